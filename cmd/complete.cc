@@ -10,6 +10,8 @@
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/znodes.h"
 #include "cmd/kafka/groups/group_requests.h"
+#include "core/admin/cluster.h"
+#include "core/admin/topics.h"
 
 namespace kz::cmd {
 namespace {
@@ -237,12 +239,12 @@ std::vector<std::string> list_from_brokers(const Command& command, const std::ve
   (*session)->set_timeout(static_cast<int32_t>(kCompletionTimeout.count()));
   std::vector<std::string> out;
   if (value == Value::kTopic) {
-    const auto topics = (*session)->call(&client::Admin::list_topics);
+    const auto topics = (*session)->run(admin::list_topics);
     if (topics) {
       for (const auto& [name, info] : *topics) out.push_back(name);
     }
   } else if (value == Value::kBroker) {
-    const auto cluster = (*session)->call(&client::Admin::describe_cluster);
+    const auto cluster = (*session)->run(admin::describe_cluster);
     if (cluster) {
       for (const auto& node : cluster->nodes) out.push_back(std::to_string(node.id));
     }

@@ -17,6 +17,7 @@
 #include "cmd/process/logging.h"
 #include "core/base/error_text.h"
 #include "storage/fs.h"
+#include "core/admin/cluster.h"
 
 namespace kz::cmd {
 namespace {
@@ -37,13 +38,13 @@ void check_cluster(const client::HostPort& broker, const std::string& command_co
     return;
   }
   (*session)->set_timeout(kFindClusterTimeoutMs);
-  const auto cluster = (*session)->find_cluster();
+  const auto cluster = (*session)->run(admin::find_cluster);
   if (!cluster) {
     std::string remedy = ToolError(cluster.error()).hint;
-    if (remedy.empty()) remedy = (*session)->wrong_peer().hint;
-    const bool silent = cluster.error().exception.ends_with("TimeoutException");  // which tells of the client's calls
+    if (remedy.empty()) remedy = (*session)->peer_problem().hint;
+    const bool silent = cluster.error().code == admin::AdminErrc::kTimeout;  // which tells of the client's calls
     if (remedy.empty() && !silent) {
-      const Findings explained = known_errors_in(cluster.error().exception + ": " + cluster.error().message, "");
+      const Findings explained = known_errors_in(ToolError(cluster.error()).to_string(), "");
       if (!explained.empty()) remedy = explained[0].remedy;
     }
     if (remedy.empty()) {

@@ -13,7 +13,7 @@
 namespace kz::cmd {
 namespace {
 
-using client::AdminError;
+using admin::AdminError;
 using kafka::ErrorCode;
 
 // Entries of users as a resource came with the third version (KIP-373).
@@ -25,7 +25,7 @@ class BrokerAcls final : public AclStore {
 
   Done add(const AclResource& resource, const AclSet& entries) override {
     const auto answer = session_.ask<kafka::CreateAclsRequest, kafka::CreateAclsResponse>(
-        "createAcls", client::Route::any(), acl_version(resource.type), [&](int16_t) {
+        "createAcls", admin::Route::any(), acl_version(resource.type), [&](int16_t) {
           kafka::CreateAclsRequest request;
           for (const AclEntry& e : entries) {
             request.creations.push_back({static_cast<int8_t>(resource.type), resource.name,
@@ -40,7 +40,7 @@ class BrokerAcls final : public AclStore {
 
   Done remove(const AclResource& filter, const AclSet& entries) override {
     const auto answer = session_.ask<kafka::DeleteAclsRequest, kafka::DeleteAclsResponse>(
-        "deleteAcls", client::Route::any(), acl_version(filter.type), [&](int16_t) {
+        "deleteAcls", admin::Route::any(), acl_version(filter.type), [&](int16_t) {
           kafka::DeleteAclsRequest request;
           const auto type = static_cast<int8_t>(filter.type), pattern = static_cast<int8_t>(filter.pattern);
           for (const AclEntry& e : entries) {
@@ -82,7 +82,7 @@ class BrokerAcls final : public AclStore {
 
   Done describe(const std::optional<AclResource>& filter, Acls& out) {
     const auto answer = session_.ask<kafka::DescribeAclsRequest, kafka::DescribeAclsResponse>(
-        "describeAcls", client::Route::any(), acl_version(filter ? filter->type : kafka::ResourceType::kAny),
+        "describeAcls", admin::Route::any(), acl_version(filter ? filter->type : kafka::ResourceType::kAny),
         [&](int16_t) {
           kafka::DescribeAclsRequest request{kAnything, {}, kAnything, {}, {}, kAnything, kAnything};
           if (filter) {
@@ -191,7 +191,7 @@ class AclSteps {
                               : "Are you sure you want to remove ACLs:" + entry_lines(entries) + " from " + where);
     asks.flush();
     std::string answer;
-    return std::getline(std::cin, answer) && means_yes(answer);
+    return std::getline(std::cin, answer) && is_affirmative(answer);
   }
 
   Done list() {

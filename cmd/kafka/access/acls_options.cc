@@ -88,10 +88,10 @@ std::string acl_usage_problem(const Parsed& p) {
     return "Command must include exactly one action: --list, --add, --remove. ";
   }
   for (const std::string& clash :
-       {clashing_option(p, "list",
-                        {"producer", "consumer", "allow-host", "allow-principal", "deny-host", "deny-principal"}),
-        clashing_option(p, "producer", {"operation", "deny-principal", "deny-host"}),
-        clashing_option(p, "consumer", {"operation", "deny-principal", "deny-host"})}) {
+       {conflicting_option(p, "list",
+                           {"producer", "consumer", "allow-host", "allow-principal", "deny-host", "deny-principal"}),
+        conflicting_option(p, "producer", {"operation", "deny-principal", "deny-host"}),
+        conflicting_option(p, "consumer", {"operation", "deny-principal", "deny-host"})}) {
     if (!clash.empty()) return clash;
   }
   if (p.has("principal") && !p.has("list")) return "The --principal option is only available if --list is set";

@@ -19,8 +19,7 @@ constexpr int kAclWriteTries = 10;
 std::expected<AclSet, ToolError> read_acls(const std::string& path, const std::string& text) {
   auto acls = broker::decode_acls(text);
   if (acls) return std::move(*acls);
-  return std::unexpected(
-      ToolError("java.lang.IllegalArgumentException", path + " holds no access control list: " + text));
+  return std::unexpected(illegal_argument(path + " holds no access control list: " + text));
 }
 
 class ZnodeAcls final : public AclStore {

@@ -12,18 +12,18 @@
 #include "cmd/kafka/common/tool.h"
 #include "cmd/kafka/common/value_errors.h"
 #include "cmd/process/logging.h"
-#include "core/text/text.h"
 #include "core/bytes/base64.h"
 #include "core/kafka/message/create_delegation_token.h"
 #include "core/kafka/message/describe_delegation_token.h"
 #include "core/kafka/message/expire_delegation_token.h"
 #include "core/kafka/message/renew_delegation_token.h"
+#include "core/text/text.h"
 
 namespace kz::cmd {
 namespace {
 
-using client::AdminError;
-using client::Route;
+using admin::AdminError;
+using admin::Route;
 using kafka::ErrorCode;
 
 constexpr Option kTokenOptions[] = {
@@ -68,7 +68,7 @@ int print_token_error(Output& out, const ToolError& e) {
 }
 
 int token_value_error(const UsageError& e) {
-  return is_of_client(e) ? report_value_error(e) : print_value_error(e, print_token_error);
+  return is_client_option_error(e) ? report_value_error(e) : print_value_error(e, print_token_error);
 }
 
 std::string token_usage_problem(const Parsed& p) {
@@ -81,12 +81,13 @@ std::string token_usage_problem(const Parsed& p) {
   for (const std::string& problem :
        {missing_argument(p, {"bootstrap-server", "command-config"}), needed("create", {"max-life-time-period"}),
         needed("renew", {"hmac", "renew-time-period"}), needed("expire", {"hmac", "expiry-time-period"}),
-        clashing_option(p, "dry-run", {"create", "renew", "describe"}),
-        clashing_option(p, "create", {"hmac", "renew-time-period", "expiry-time-period"}),
-        clashing_option(p, "renew",
-                        {"renewer-principal", "max-life-time-period", "expiry-time-period", "owner-principal"}),
-        clashing_option(p, "expire", {"renew", "max-life-time-period", "renew-time-period", "owner-principal"}),
-        clashing_option(p, "describe", {"renew-time-period", "max-life-time-period", "hmac", "expiry-time-period"})}) {
+        conflicting_option(p, "dry-run", {"create", "renew", "describe"}),
+        conflicting_option(p, "create", {"hmac", "renew-time-period", "expiry-time-period"}),
+        conflicting_option(p, "renew",
+                           {"renewer-principal", "max-life-time-period", "expiry-time-period", "owner-principal"}),
+        conflicting_option(p, "expire", {"renew", "max-life-time-period", "renew-time-period", "owner-principal"}),
+        conflicting_option(p, "describe",
+                           {"renew-time-period", "max-life-time-period", "hmac", "expiry-time-period"})}) {
     if (!problem.empty()) return problem;
   }
   return {};

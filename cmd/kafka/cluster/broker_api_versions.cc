@@ -8,6 +8,7 @@
 #include "cmd/kafka/common/option_rules.h"
 #include "cmd/kafka/common/tool.h"
 #include "cmd/process/logging.h"
+#include "core/admin/cluster.h"
 #include "core/kafka/api.h"
 
 namespace kz::cmd {
@@ -149,7 +150,7 @@ std::string api_text(const ApiVersionsResponse::ApiVersion& api, const KnownApi*
 }  // namespace
 
 std::expected<int, ToolError> show_api_versions(Tool& tool, ClientRelease release) {
-  const auto cluster = tool.session.call(&client::Admin::describe_cluster);
+  const auto cluster = tool.session.run(admin::describe_cluster);
   if (!cluster) return std::unexpected(cluster.error());
   std::map<BrokerId, ApiVersionsRequest> requests;
   for (const auto& node : cluster->nodes) {

@@ -10,10 +10,12 @@
 #include "cmd/kafka/groups/consumer_groups.h"
 #include "cmd/kafka/groups/stalled_groups.h"
 #include "cmd/process/four_letter_client.h"
+#include "core/admin/cluster.h"
+#include "core/admin/configs.h"
+#include "core/admin/topics.h"
 #include "core/client/zk/zk_client.h"
 #include "core/kafka/config_resource.h"
 #include "core/kafka/internal_topics.h"
-#include "core/kafka/message/describe_configs.h"
 #include "core/kafka/message/describe_groups.h"
 #include "core/kafka/message/describe_log_dirs.h"
 #include "core/kafka/message/list_partition_reassignments.h"
@@ -52,7 +54,7 @@ std::vector<ZooKeeperStatus> ask_zookeeper(const std::string& connect) {
 
 // Missing rights are told by Unseen.
 void note_unanswered(ClusterStatus& status, const std::string& what, const ToolError& why) {
-  if (why.to_string().contains("AuthorizationException")) return;
+  if (why.is_caused_by(admin::AdminErrc::kAuthorization)) return;
   status.unanswered.push_back(what + ": " + plain_error(why.exception, why.message));
 }
 
@@ -109,9 +111,10 @@ void ask_groups(AdminSession& session, ClusterStatus& status) {
 
 void ask_min_isr(AdminSession& session, const std::vector<std::string>& topics, ClusterStatus& status) {
   if (topics.empty()) return;
-  const auto configs = session.call(&client::Admin::describe_topic_configs, topics);
+  const auto configs = session.run(admin::describe_topic_configs, topics);
   if (!configs) {
-    const std::string why = "min.insync.replicas: " + plain_error(configs.error().exception, configs.error().message);
+    const std::string why =
+        "min.insync.replicas: " + plain_error(java_class_name(configs.error()), configs.error().message);
     if (std::ranges::count(status.unchecked, why) == 0) status.unchecked.push_back(why);
     return;
   }
@@ -139,10 +142,10 @@ void ask_min_isr(AdminSession& session, ClusterStatus& status) {
 // False if the controller does not answer.
 bool ask_controller(AdminSession& session, ClusterStatus& status) {
   const auto answer = session.ask<kafka::ListPartitionReassignmentsRequest, kafka::ListPartitionReassignmentsResponse>(
-      "listPartitionReassignments", client::Route::controller(), 0,
+      "listPartitionReassignments", admin::Route::controller(), 0,
       [](int16_t) { return kafka::ListPartitionReassignmentsRequest{}; });
   if (!answer) {
-    if (answer.error().code != kafka::ErrorCode::kUnsupportedVersion) {
+    if (answer.error().kafka_error != kafka::ErrorCode::kUnsupportedVersion) {
       note_unanswered(status, "the controller, broker " + std::to_string(status.controller), answer.error());
     }
     return false;
@@ -152,7 +155,7 @@ bool ask_controller(AdminSession& session, ClusterStatus& status) {
   }
   status.unseen.cluster = answer->body.error_code == kafka::ErrorCode::kClusterAuthorizationFailed;
   if (answer->body.error_code == kafka::ErrorCode::kUnknownServerError) {
-    status.trouble = client::AdminError::of(answer->body.error_code, answer->body.error_message).message;
+    status.trouble = admin::AdminError::of(answer->body.error_code, answer->body.error_message).message;
   }
   return true;
 }
@@ -254,8 +257,8 @@ std::set<BrokerId> down_brokers(const ClusterStatus& status) {
   return out;
 }
 
-std::expected<client::ClusterDescription, ToolError> find_usable_cluster(AdminSession& session) {
-  auto cluster = session.find_cluster();
+std::expected<admin::ClusterDescription, ToolError> find_usable_cluster(AdminSession& session) {
+  auto cluster = session.run(admin::find_cluster);
   if (cluster && !cluster->nodes.empty()) return std::move(*cluster);
   if (!cluster) return std::unexpected(cluster.error());
   return std::unexpected(ToolError("org.apache.kafka.common.errors.BrokerNotAvailableException",
@@ -264,14 +267,14 @@ std::expected<client::ClusterDescription, ToolError> find_usable_cluster(AdminSe
 
 bool may_describe_topics(AdminSession& session) {
   // Whether a topic exists is told only to who may describe it; asking does not make this one.
-  const auto found = session.call(&client::Admin::describe_topics, {std::string(kafka::kOffsetsTopic)});
-  return found || found.error().code != kafka::ErrorCode::kTopicAuthorizationFailed;
+  const auto found = session.run(admin::describe_topics, {std::string(kafka::kOffsetsTopic)});
+  return found || found.error().kafka_error != kafka::ErrorCode::kTopicAuthorizationFailed;
 }
 
 bool may_describe_groups(AdminSession& session) {
   // The right is looked at before the name: any group and any broker will do.
   const auto answer = session.ask<kafka::DescribeGroupsRequest, kafka::DescribeGroupsResponse>(
-      "describeGroups", client::Route::any(), 0, [](int16_t) {
+      "describeGroups", admin::Route::any(), 0, [](int16_t) {
         kafka::DescribeGroupsRequest request;
         request.groups.emplace_back("kz-status");
         return request;
@@ -285,15 +288,10 @@ bool may_describe_groups(AdminSession& session) {
 std::map<std::string, std::string> broker_settings(AdminSession& session, BrokerId broker,
                                                    std::vector<std::string> keys) {
   std::map<std::string, std::string> out;
-  const auto answer = session.ask<kafka::DescribeConfigsRequest, kafka::DescribeConfigsResponse>(
-      "describeConfigs", client::Route::to_broker(broker), 0, [&](int16_t) {
-        kafka::DescribeConfigsRequest request;
-        request.resources.push_back({kafka::config_resource::kBroker, std::to_string(broker), keys});
-        return request;
-      });
-  if (!answer) return out;
-  for (const auto& result : answer->body.results) {
-    for (const auto& config : result.configs) {
+  for (const auto& [name, entries] : session.run(
+           admin::describe_configs, {kafka::config_resource::kBroker, {std::to_string(broker)}, std::move(keys)})) {
+    if (!entries) continue;
+    for (const auto& config : *entries) {
       if (config.value) out[config.name] = *config.value;
     }
   }
@@ -310,7 +308,7 @@ std::expected<ClusterStatus, ToolError> ask_cluster_status(AdminSession& session
   status.stall_window = stall_window;
   // Before and after the topics, to cover a reassignment that ends or begins in between.
   const bool controller_answers = status.controller >= 0 && ask_controller(session, status);
-  KZ_TRY(status.topics, session.call(&client::Admin::list_topics));
+  KZ_TRY(status.topics, session.run(admin::list_topics));
   status.brokers = session.brokers();
   if (controller_answers) ask_controller(session, status);
   ask_min_isr(session, status);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "cmd/kafka/common/tool.h"
+#include "core/admin/cluster.h"
 #include "core/base/topic_partition.h"
 #include "core/client/cluster.h"
 
@@ -71,8 +72,8 @@ std::expected<ClusterStatus, ToolError> ask_cluster_status(AdminSession& session
                                                            std::chrono::seconds stall_window = kStalledAfter);
 // Enough for find_usable_cluster(): a broker without metadata delays its response by 5 s.
 inline constexpr int32_t kFindClusterTimeoutMs = 7000;
-// AdminSession::find_cluster(); it is also an error if no bootstrap server knows of any broker.
-std::expected<client::ClusterDescription, ToolError> find_usable_cluster(AdminSession& session);
+// admin::find_cluster(); it is also an error if no bootstrap server knows of any broker.
+std::expected<admin::ClusterDescription, ToolError> find_usable_cluster(AdminSession& session);
 // Brokers that have replicas and are not registered. Pure.
 std::set<BrokerId> down_brokers(const ClusterStatus& status);
 // What to check when a broker gets no metadata from the controller.

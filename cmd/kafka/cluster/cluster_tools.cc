@@ -7,14 +7,15 @@
 
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/cluster/broker_api_versions.h"
+#include "cmd/kafka/cluster/quorum_voters.h"
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
 #include "cmd/kafka/common/plain_error.h"
-#include "cmd/kafka/cluster/quorum_voters.h"
 #include "cmd/kafka/common/tool.h"
 #include "cmd/kafka/transactions/transactions.h"
 #include "cmd/process/logging.h"
 #include "cmd/process/wall_clock.h"
+#include "core/admin/cluster.h"
 #include "core/kafka/kraft/describe_endpoints.h"
 #include "core/kafka/kraft/describe_quorum.h"
 #include "core/kafka/kraft/unregister_broker.h"
@@ -122,14 +123,12 @@ int print_terse(Output& out, const ToolError& e) {
 }
 
 std::expected<int, ToolError> show_cluster_id(Tool& tool) {
-  const auto cluster = tool.session.call(&client::Admin::describe_cluster);
+  const auto cluster = tool.session.run(admin::describe_cluster);
   if (!cluster) return std::unexpected(execution_exception(cluster.error()));
   if (tool.format != Format::kClassic) {
     static constexpr Column kColumns[] = {{"cluster_id"}, {"controller"}, {"brokers"}};
-    std::vector<BrokerId> ids;
-    for (const auto& node : cluster->nodes) ids.push_back(node.id);
     Rows rows(tool.format, kColumns);
-    rows.add(cluster->id, cluster->controller, ids);
+    rows.add_object(*cluster);
     rows.print(tool.out);
   } else if (cluster->id.empty()) {
     tool.out.line("No cluster ID found. The Kafka version is probably too old.");
@@ -149,17 +148,17 @@ std::expected<std::vector<Endpoint>, ToolError> find_endpoints(Tool& tool) {
   }
   std::vector<Endpoint> out;
   if (!tool.options.has("include-fenced-brokers")) {
-    const auto cluster = tool.session.call(&client::Admin::describe_cluster);
+    const auto cluster = tool.session.run(admin::describe_cluster);
     if (!cluster) return std::unexpected(execution_exception(cluster.error()));
     for (const auto& node : cluster->nodes) out.push_back({node.id, node.host, node.port, node.rack, false});
   } else {
     using Request = kafka::DescribeEndpointsRequest;
     auto answer = tool.session.ask<Request, kafka::DescribeEndpointsResponse>(
-        "listNodes", client::Route::any(), 2, [](int16_t) { return Request{false, Request::kBrokers, true}; });
+        "listNodes", admin::Route::any(), 2, [](int16_t) { return Request{false, Request::kBrokers, true}; });
     if (!answer) return std::unexpected(execution_exception(answer.error()));
     if (answer->body.error_code != ErrorCode::kNone) {
       return std::unexpected(
-          execution_exception(client::AdminError::of(answer->body.error_code, answer->body.error_message)));
+          execution_exception(admin::AdminError::of(answer->body.error_code, answer->body.error_message)));
     }
     out = std::move(answer->body.brokers);
   }
@@ -200,15 +199,15 @@ std::expected<int, ToolError> unregister_broker(Tool& tool) {
   const auto id = static_cast<int32_t>(tool.options.number("id"));
   if (const auto status = tool.confirm("unregister broker " + std::to_string(id))) return *status;
   const auto answer = tool.session.ask<kafka::UnregisterBrokerRequest, kafka::UnregisterBrokerResponse>(
-      "unregisterBroker", client::Route::any(), 0, [&](int16_t) { return kafka::UnregisterBrokerRequest{id}; });
-  if (!answer && answer.error().code == ErrorCode::kUnsupportedVersion) {
+      "unregisterBroker", admin::Route::any(), 0, [&](int16_t) { return kafka::UnregisterBrokerRequest{id}; });
+  if (!answer && answer.error().kafka_error == ErrorCode::kUnsupportedVersion) {
     if (tool.format != Format::kClassic) return std::unexpected(ToolError(answer.error()));
     tool.out.line("The target cluster does not support the broker unregistration API.");
     return tool.strict() ? 1 : 0;
   }
   if (!answer) return std::unexpected(execution_exception(answer.error()));
   if (answer->body.error_code != ErrorCode::kNone) {
-    return std::unexpected(execution_exception(client::AdminError::of(answer->body.error_code)));
+    return std::unexpected(execution_exception(admin::AdminError::of(answer->body.error_code)));
   }
   tool.out.line("Broker " + std::to_string(id) + " is no longer registered.");
   return 0;
@@ -218,7 +217,7 @@ std::expected<int, ToolError> unregister_listed_controller(Tool& tool) {
   const auto id = static_cast<BrokerId>(tool.options.number("id"));
   if (const auto status = tool.confirm("unregister controller " + std::to_string(id))) return *status;
   const auto done = unregister_controller(tool.session, id);
-  if (!done && done.error().code == ErrorCode::kUnsupportedVersion && tool.format == Format::kClassic) {
+  if (!done && done.error().kafka_error == ErrorCode::kUnsupportedVersion && tool.format == Format::kClassic) {
     tool.out.line("The target cluster does not support the controller unregistration API.");
     return tool.strict() ? 1 : 0;
   }
@@ -261,7 +260,7 @@ using Quorum = kafka::DescribeQuorumResponse::PartitionData;
 
 std::expected<Quorum, ToolError> describe_quorum(AdminSession& session) {
   const auto answer = session.ask<kafka::DescribeQuorumRequest, kafka::DescribeQuorumResponse>(
-      "describeMetadataQuorum", client::Route::any(), 0, [](int16_t) {
+      "describeMetadataQuorum", admin::Route::any(), 0, [](int16_t) {
         kafka::DescribeQuorumRequest request;
         request.topics.push_back({"__cluster_metadata", {{0}}});
         return request;
@@ -271,7 +270,7 @@ std::expected<Quorum, ToolError> describe_quorum(AdminSession& session) {
   const bool there = !answer->body.topics.empty() && !answer->body.topics[0].partitions.empty();
   if (code == ErrorCode::kNone && there) code = answer->body.topics[0].partitions[0].error_code;
   if (code == ErrorCode::kNone && !there) code = ErrorCode::kUnknownServerError;
-  if (code != ErrorCode::kNone) return std::unexpected(execution_exception(client::AdminError::of(code)));
+  if (code != ErrorCode::kNone) return std::unexpected(execution_exception(admin::AdminError::of(code)));
   return answer->body.topics[0].partitions[0];
 }
 
@@ -295,7 +294,7 @@ std::expected<int, ToolError> show_quorum_status(Tool& tool, const Quorum& q, co
   const int64_t lag_ms = &*last == &leader ? 0
                          : known           ? leader.last_caught_up_timestamp - last->last_caught_up_timestamp
                                            : -1;
-  const auto cluster = tool.session.call(&client::Admin::describe_cluster);
+  const auto cluster = tool.session.run(admin::describe_cluster);
   if (!cluster) return std::unexpected(execution_exception(cluster.error()));
   const auto voters = replica_ids(q.current_voters), observers = replica_ids(q.observers);
   if (tool.format != Format::kClassic) {

@@ -8,9 +8,9 @@
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/process/logging.h"
-#include "core/text/text.h"
 #include "core/kafka/kraft/all_features.h"
 #include "core/kafka/message/update_features.h"
+#include "core/text/text.h"
 
 namespace kz::cmd {
 namespace {
@@ -91,13 +91,13 @@ int features_usage_error(const UsageError& e) {
 }
 
 std::expected<kafka::ApiVersionsResponse, ToolError> ask_features(Tool& tool) {
-  client::Route route = tool.options.has("from-controller") ? client::Route::controller() : client::Route::any();
+  admin::Route route = tool.options.has("from-controller") ? admin::Route::controller() : admin::Route::any();
   if (tool.options.has("node-id")) {
     const auto id = static_cast<BrokerId>(tool.options.number("node-id"));
     if (id < 0) {
       return std::unexpected(ToolError("", "Invalid node id " + std::to_string(id) + ": must be non-negative."));
     }
-    route = client::Route::to_broker(id);
+    route = admin::Route::to_broker(id);
   }
   const auto introduced = [](auto request) {
     request.client_software_name = "kz";
@@ -107,7 +107,8 @@ std::expected<kafka::ApiVersionsResponse, ToolError> ask_features(Tool& tool) {
   const auto newer = tool.session.ask<kafka::AllFeaturesRequest, kafka::AllFeaturesResponse>(
       "describeFeatures", route, 4, [&](int16_t) { return introduced(kafka::AllFeaturesRequest{}); });
   if (newer) return newer->body;
-  if (newer.error().code != ErrorCode::kUnsupportedVersion) return std::unexpected(execution_exception(newer.error()));
+  if (newer.error().kafka_error != ErrorCode::kUnsupportedVersion)
+    return std::unexpected(execution_exception(newer.error()));
   const auto answer = tool.session.ask<kafka::ApiVersionsRequest, kafka::ApiVersionsResponse>(
       "describeFeatures", route, 0, [&](int16_t) { return introduced(kafka::ApiVersionsRequest{}); });
   if (!answer) return std::unexpected(execution_exception(answer.error()));
@@ -149,13 +150,13 @@ std::expected<int, ToolError> describe_features(Tool& tool) {
 }
 
 // What the controller refuses; everything when the request as a whole was refused.
-std::map<std::string, client::AdminError> update_features(Tool& tool, const std::map<std::string, int16_t>& updates) {
+std::map<std::string, admin::AdminError> update_features(Tool& tool, const std::map<std::string, int16_t>& updates) {
   using Request = kafka::UpdateFeaturesRequest;
   using Response = kafka::UpdateFeaturesResponse;
   const Parsed& o = tool.options;
   const bool upgrade = o.words().front() == "upgrade", dry_run = o.has("dry-run");
   const auto answer = tool.session.ask<Request, Response>(
-      "updateFeatures", client::Route::controller(), dry_run ? 1 : 0, [&](int16_t version) {
+      "updateFeatures", admin::Route::controller(), dry_run ? 1 : 0, [&](int16_t version) {
         Request request;
         for (const auto& [name, level] : updates) {
           auto& update = request.feature_updates.emplace_back();
@@ -170,16 +171,16 @@ std::map<std::string, client::AdminError> update_features(Tool& tool, const std:
         request.validate_only = dry_run;
         return request;
       });
-  std::map<std::string, client::AdminError> refused;
+  std::map<std::string, admin::AdminError> refused;
   if (!answer || answer->body.error_code != ErrorCode::kNone) {
     const auto error =
-        answer ? client::AdminError::of(answer->body.error_code, answer->body.error_message) : answer.error();
+        answer ? admin::AdminError::of(answer->body.error_code, answer->body.error_message) : answer.error();
     for (const auto& [name, level] : updates) refused[name] = error;
     return refused;
   }
   for (const auto& r : answer->body.results) {
     if (r.error_code == ErrorCode::kNone) continue;
-    refused[r.feature] = client::AdminError::of(r.error_code, r.error_message);
+    refused[r.feature] = admin::AdminError::of(r.error_code, r.error_message);
   }
   return refused;
 }
@@ -215,11 +216,11 @@ std::expected<int, ToolError> change_features(Tool& tool) {
   const auto refused = update_features(tool, *updates);
   for (const auto& [name, level] : *updates) {
     if (const auto why = refused.find(name); why != refused.end()) {
-      tool.remark(std::string(dry_run ? "Can not " : "Could not ") + verb + " " + name +
-                  (disable ? "" : " to " + std::to_string(level)) + ". " + why->second.message);
+      tool.print_notice(std::string(dry_run ? "Can not " : "Could not ") + verb + " " + name +
+                        (disable ? "" : " to " + std::to_string(level)) + ". " + why->second.message);
     } else {
-      tool.remark(name + (dry_run ? " can be " : " was ") + verb + "d" +
-                  (disable ? "" : " to " + std::to_string(level)) + ".");
+      tool.print_notice(name + (dry_run ? " can be " : " was ") + verb + "d" +
+                        (disable ? "" : " to " + std::to_string(level)) + ".");
     }
   }
   if (refused.empty()) return 0;

@@ -8,6 +8,7 @@
 #include "cmd/kafka/common/option_rules.h"
 #include "cmd/kafka/common/tool.h"
 #include "cmd/process/logging.h"
+#include "core/admin/cluster.h"
 
 namespace kz::cmd {
 namespace {
@@ -74,7 +75,7 @@ void print_log_dir_rows(Tool& tool, const std::map<BrokerId, DescribeLogDirsResp
 }
 
 std::expected<int, ToolError> describe_log_dirs(Tool& tool) {
-  const auto cluster = tool.session.call(&client::Admin::describe_cluster);
+  const auto cluster = tool.session.run(admin::describe_cluster);
   if (!cluster) return std::unexpected(execution_exception(cluster.error()));
   std::set<BrokerId> there;
   for (const auto& node : cluster->nodes) there.insert(node.id);
@@ -110,7 +111,7 @@ std::expected<int, ToolError> describe_log_dirs(Tool& tool) {
     if (answer->body.results.empty()) {  // before 3.2 the only sign of missing rights
       const ErrorCode code = answer->body.error_code;
       return std::unexpected(execution_exception(
-          client::AdminError::of(code == ErrorCode::kNone ? ErrorCode::kClusterAuthorizationFailed : code)));
+          admin::AdminError::of(code == ErrorCode::kNone ? ErrorCode::kClusterAuthorizationFailed : code)));
     }
     for (auto& dir : answer->body.results) {
       std::ranges::sort(dir.topics, {}, &DescribeLogDirsResponse::DescribeLogDirsTopic::name);

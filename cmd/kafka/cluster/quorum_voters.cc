@@ -2,9 +2,10 @@
 
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/properties_file.h"
-#include "core/text/text.h"
+#include "core/admin/cluster.h"
 #include "core/kafka/kraft/raft_voters.h"
 #include "core/kafka/kraft/unregister_controller.h"
+#include "core/text/text.h"
 
 namespace kz::cmd {
 namespace {
@@ -44,17 +45,17 @@ std::expected<kafka::Uuid, ToolError> directory_id(const std::string& directory)
 }
 
 std::expected<std::string, ToolError> cluster_id(AdminSession& session) {
-  const auto cluster = session.call(&client::Admin::describe_cluster);
+  const auto cluster = session.run(admin::describe_cluster);
   if (!cluster) return std::unexpected(execution_exception(cluster.error()));
   return cluster->id;
 }
 
 template <class Response>
-Done done_with(const client::AdminResult<client::TypedResponse<Response>>& answer) {
+Done done_with(const admin::AdminResult<admin::TypedResponse<Response>>& answer) {
   if (!answer) return std::unexpected(execution_exception(answer.error()));
   if (answer->body.error_code == ErrorCode::kNone) return {};
   return std::unexpected(
-      execution_exception(client::AdminError::of(answer->body.error_code, answer->body.error_message)));
+      execution_exception(admin::AdminError::of(answer->body.error_code, answer->body.error_message)));
 }
 
 }  // namespace
@@ -108,7 +109,7 @@ std::expected<int, ToolError> add_controller(Tool& tool) {
     if (!cluster) return std::unexpected(cluster.error());
     using Request = kafka::AddRaftVoterRequest;
     const auto answer =
-        tool.session.ask<Request, kafka::AddRaftVoterResponse>("addRaftVoter", client::Route::any(), 0, [&](int16_t) {
+        tool.session.ask<Request, kafka::AddRaftVoterResponse>("addRaftVoter", admin::Route::any(), 0, [&](int16_t) {
           Request request{.cluster_id = *cluster, .voter_id = voter->id, .voter_directory_id = *directory};
           for (const auto& e : voter->endpoints) {
             request.listeners.push_back({e.listener, e.host, static_cast<int16_t>(e.port)});
@@ -144,7 +145,7 @@ std::expected<int, ToolError> remove_controller(Tool& tool) {
   if (!cluster) return std::unexpected(cluster.error());
   using Request = kafka::RemoveRaftVoterRequest;
   const auto answer = tool.session.ask<Request, kafka::RemoveRaftVoterResponse>(
-      "removeRaftVoter", client::Route::any(), 0,
+      "removeRaftVoter", admin::Route::any(), 0,
       [&](int16_t) { return Request{.cluster_id = *cluster, .voter_id = id, .voter_directory_id = *directory}; });
   const std::string how_later =
       ". To unregister the controller from the cluster, run `kafka-cluster.sh "
@@ -166,12 +167,12 @@ std::expected<int, ToolError> remove_controller(Tool& tool) {
   return 0;
 }
 
-client::AdminResult<void> unregister_controller(AdminSession& session, BrokerId id) {
+admin::AdminResult<void> unregister_controller(AdminSession& session, BrokerId id) {
   const auto answer = session.ask<kafka::UnregisterControllerRequest, kafka::UnregisterControllerResponse>(
-      "unregisterController", client::Route::any(), 0, [&](int16_t) { return kafka::UnregisterControllerRequest{id}; });
+      "unregisterController", admin::Route::any(), 0, [&](int16_t) { return kafka::UnregisterControllerRequest{id}; });
   if (!answer) return std::unexpected(answer.error());
   if (answer->body.error_code == ErrorCode::kNone) return {};
-  return std::unexpected(client::AdminError::of(answer->body.error_code, answer->body.error_message));
+  return std::unexpected(admin::AdminError::of(answer->body.error_code, answer->body.error_message));
 }
 
 }  // namespace kz::cmd

@@ -24,6 +24,6 @@ std::expected<int, ToolError> add_controller(Tool& tool);
 std::expected<int, ToolError> remove_controller(Tool& tool);
 
 // Takes a controller off the list of those registered; the error is the answer's.
-client::AdminResult<void> unregister_controller(AdminSession& session, BrokerId id);
+admin::AdminResult<void> unregister_controller(AdminSession& session, BrokerId id);
 
 }  // namespace kz::cmd

@@ -3,13 +3,13 @@
 #include <algorithm>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/configs/config_changes.h"
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
+#include "cmd/kafka/configs/config_changes.h"
 #include "cmd/process/logging.h"
+#include "core/admin/configs.h"
 #include "core/kafka/config_resource.h"
 #include "core/kafka/kraft/list_config_resources.h"
-#include "core/kafka/message/describe_configs.h"
 #include "core/kafka/uuid.h"
 
 namespace kz::cmd {
@@ -47,19 +47,11 @@ constexpr Option kClientMetricsOptions[] = {
 using Values = std::vector<std::pair<std::string, std::string>>;
 
 std::expected<Values, ToolError> metrics_configs(AdminSession& session, const std::string& name) {
-  const auto answer = session.ask<kafka::DescribeConfigsRequest, kafka::DescribeConfigsResponse>(
-      "describeConfigs", client::Route::any(), 1, [&](int16_t) {
-        kafka::DescribeConfigsRequest request;
-        request.resources.push_back({kafka::config_resource::kClientMetrics, name, std::nullopt});
-        return request;
-      });
-  if (!answer) return std::unexpected(ToolError(answer.error()));
   Values out;
-  for (const auto& result : answer->body.results) {
-    if (result.error_code != kafka::ErrorCode::kNone) {
-      return std::unexpected(ToolError(client::AdminError::of(result.error_code, result.error_message)));
-    }
-    for (const auto& line : result.configs) out.emplace_back(line.name, line.value.value_or("null"));
+  for (const auto& [resource, entries] :
+       session.run(admin::describe_configs, {kafka::config_resource::kClientMetrics, {name}})) {
+    if (!entries) return std::unexpected(entries.error());
+    for (const auto& entry : *entries) out.emplace_back(entry.name, entry.value.value_or("null"));
   }
   return out;
 }
@@ -137,7 +129,7 @@ std::expected<int, ToolError> change_metrics(Tool& tool) {
   if (auto done = change_configs(tool.session, kafka::config_resource::kClientMetrics, name, changes); !done) {
     return std::unexpected(done.error());
   }
-  tool.remark((remove ? "Deleted" : "Altered") + std::string(" client metrics config for ") + name + ".");
+  tool.print_notice((remove ? "Deleted" : "Altered") + std::string(" client metrics config for ") + name + ".");
   return 0;
 }
 
@@ -146,10 +138,10 @@ std::string metrics_usage_problem(const Parsed& p) {
     return "Command must include exactly one action: --alter, --delete, --describe or --list.";
   }
   for (const char* action : {"delete", "describe"}) {
-    const auto problem = clashing_option(p, action, {"generate-name", "interval", "match", "metrics"});
+    const auto problem = conflicting_option(p, action, {"generate-name", "interval", "match", "metrics"});
     if (!problem.empty()) return problem;
   }
-  return clashing_option(p, "list", {"name", "generate-name", "interval", "match", "metrics"});
+  return conflicting_option(p, "list", {"name", "generate-name", "interval", "match", "metrics"});
 }
 
 int run_client_metrics(const Invocation& invocation, const Parsed& parsed) {
@@ -178,11 +170,11 @@ std::expected<std::vector<std::string>, ToolError> list_config_resources(AdminSe
   using Response = kafka::ListConfigResourcesResponse;
   // Version 0 knows client metrics alone.
   const int16_t min_version = type == kafka::config_resource::kClientMetrics ? 0 : 1;
-  const auto answer = session.ask<Request, Response>("listConfigResources", client::Route::any(), min_version,
+  const auto answer = session.ask<Request, Response>("listConfigResources", admin::Route::any(), min_version,
                                                      [type](int16_t) { return Request{{type}}; });
   if (!answer) return std::unexpected(ToolError(answer.error()));
   if (answer->body.error_code != kafka::ErrorCode::kNone) {
-    return std::unexpected(ToolError(client::AdminError::of(answer->body.error_code)));
+    return std::unexpected(ToolError(admin::AdminError::of(answer->body.error_code)));
   }
   std::vector<std::string> names;
   for (const auto& resource : answer->body.config_resources) names.push_back(resource.resource_name);

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "cmd/kafka/common/java_text.h"
+#include "core/admin/cluster.h"
 #include "core/kafka/config_resource.h"
 #include "core/kafka/message/incremental_alter_configs.h"
 
@@ -22,18 +23,18 @@ void add_changes(IncrementalAlterConfigsRequest& request, int8_t type, std::stri
   for (const auto& [key, value] : values) resource.configs.push_back({key, value ? kSet : kDelete, value});
 }
 
-Done first_refusal(const client::AdminResult<client::TypedResponse<IncrementalAlterConfigsResponse>>& answer) {
+Done first_refusal(const admin::AdminResult<admin::TypedResponse<IncrementalAlterConfigsResponse>>& answer) {
   if (!answer) return std::unexpected(execution_exception(answer.error()));
   for (const auto& r : answer->body.responses) {
     if (r.error_code == kafka::ErrorCode::kNone) continue;
-    return std::unexpected(execution_exception(client::AdminError::of(r.error_code, r.error_message)));
+    return std::unexpected(execution_exception(admin::AdminError::of(r.error_code, r.error_message)));
   }
   return {};
 }
 
 Done ask_any(AdminSession& session, const IncrementalAlterConfigsRequest& request) {
   return first_refusal(session.ask<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
-      kAlterCall, client::Route::any(), 0, [&](int16_t) { return request; }));
+      kAlterCall, admin::Route::any(), 0, [&](int16_t) { return request; }));
 }
 
 }  // namespace
@@ -55,7 +56,7 @@ Done change_configs(AdminSession& session, int8_t type, const std::string& name,
 }
 
 Done change_broker_configs(AdminSession& session, const std::map<BrokerId, ConfigValues>& brokers) {
-  const auto cluster = session.call(&client::Admin::describe_cluster);
+  const auto cluster = session.run(admin::describe_cluster);
   if (!cluster) return std::unexpected(execution_exception(cluster.error()));
   std::set<BrokerId> live;
   for (const auto& node : cluster->nodes) live.insert(node.id);
@@ -73,9 +74,7 @@ Done change_broker_configs(AdminSession& session, const std::map<BrokerId, Confi
     if (auto done = first_refusal(answer); !done) return done;
   }
   if (missing.empty()) return {};
-  client::AdminError error = client::AdminError::of(kafka::ErrorCode::kRequestTimedOut);
-  error.message = "Timed out waiting for a node assignment. Call: " + std::string(kAlterCall);
-  ToolError out = execution_exception(error);
+  ToolError out = execution_exception(admin::AdminError::no_broker_available(kAlterCall));
   out.hint = "not running, with its configuration as it was: broker " + joined(missing, ", ");
   return std::unexpected(std::move(out));
 }
@@ -85,7 +84,7 @@ Done change_log_levels(AdminSession& session, BrokerId broker, const ConfigValue
   request.validate_only = validate_only;
   add_changes(request, kafka::config_resource::kBrokerLogger, std::to_string(broker), levels);
   return first_refusal(session.ask<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
-      kAlterCall, client::Route::to_broker(broker), 0, [&](int16_t) { return request; }));
+      kAlterCall, admin::Route::to_broker(broker), 0, [&](int16_t) { return request; }));
 }
 
 }  // namespace kz::cmd

@@ -5,7 +5,6 @@
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
-#include "cmd/kafka/topics/topics.h"
 #include "cmd/process/logging.h"
 
 namespace kz::cmd {
@@ -14,21 +13,18 @@ namespace {
 // What main() catches by class is told in one line, the rest with its trace.
 int print_configs_error(Output& out, const ToolError& e, const std::vector<std::string>& args) {
   const int status = finish_output(out, 1);
-  const bool expected = e.exception == "java.lang.IllegalArgumentException" ||
-                        e.exception == "org.apache.kafka.common.errors.InvalidConfigurationException" ||
-                        e.exception.starts_with("joptsimple.");
-  if (expected) {
+  if (e.code == ToolErrc::kInvalidArgument || e.code == ToolErrc::kInvalidConfig) {
     std::fprintf(stderr, "%s\n", e.message.c_str());
   } else {
     std::fprintf(stderr, "Error while executing config command with args '%s'\n", joined(args, " ").c_str());
-    print_thrown(e);
+    print_stack_trace(e);
   }
   return status;
 }
 
 int configs_usage_error(const UsageError& e) {
   Output out;
-  const int status = print_configs_error(out, {e.exception, e.message}, {});
+  const int status = print_configs_error(out, illegal_argument(e.message), {});
   if (!e.hint.empty()) hint(e.hint);
   return status;
 }
@@ -63,7 +59,7 @@ int run_configs(const Invocation& invocation, const Parsed& parsed) {
     return usage_and_die(invocation, "Command must include exactly one action: --describe, --alter");
   }
   for (const char* name : {"add-config", "delete-config"}) {
-    if (std::string problem = clashing_option(parsed, "describe", {name}); !problem.empty()) {
+    if (std::string problem = conflicting_option(parsed, "describe", {name}); !problem.empty()) {
       return usage_and_die(invocation, problem);
     }
   }
@@ -77,8 +73,8 @@ int run_configs(const Invocation& invocation, const Parsed& parsed) {
   aside.flush();
   if (request && parsed.has("zookeeper")) {
     CommandContext user{invocation, parsed, out, format};
-    user.remark("Warning: --zookeeper is deprecated and will be removed in a future version of Kafka.");
-    user.remark("Use --bootstrap-server instead to specify a broker to connect to.");
+    user.print_notice("Warning: --zookeeper is deprecated and will be removed in a future version of Kafka.");
+    user.print_notice("Use --bootstrap-server instead to specify a broker to connect to.");
     const auto done = configs_in_zookeeper(user, *request);
     if (done) return finish_output(out, *done);
     request = std::unexpected(done.error());

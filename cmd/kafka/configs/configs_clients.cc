@@ -3,23 +3,22 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/configs/configs.h"
 #include "cmd/kafka/configs/stored_secrets.h"
-#include "cmd/kafka/common/java_text.h"
-#include "cmd/kafka/topics/topics.h"
-#include "core/text/utf8.h"
 #include "core/kafka/message/alter_client_quotas.h"
 #include "core/kafka/message/alter_user_scram_credentials.h"
 #include "core/kafka/message/describe_client_quotas.h"
 #include "core/kafka/message/describe_user_scram_credentials.h"
 #include "core/sasl/scram.h"
+#include "core/text/utf8.h"
 #include "core/zk/monitoring/metrics.h"
 
 namespace kz::cmd {
 namespace {
 
-using client::AdminError;
-using client::Route;
+using admin::AdminError;
+using admin::Route;
 using kafka::ErrorCode;
 using QuotaEntry = kafka::DescribeClientQuotasResponse::EntryData;
 

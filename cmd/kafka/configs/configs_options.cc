@@ -2,13 +2,12 @@
 #include <algorithm>
 #include <set>
 
-#include "cmd/kafka/configs/configs.h"
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/properties_file.h"
-#include "cmd/kafka/topics/topics.h"
-#include "core/text/text.h"
+#include "cmd/kafka/configs/configs.h"
 #include "core/config/config_table.h"
 #include "core/sasl/scram.h"
+#include "core/text/text.h"
 #include "net/socket.h"
 
 namespace kz::cmd {
@@ -237,7 +236,7 @@ std::expected<ConfigRequest, ToolError> read_config_request(const Parsed& p, con
   }
   if (p.has("add-config-file")) {
     auto file = read_properties_file(p.get("add-config-file"));
-    if (!file) return std::unexpected(ToolError(file.error().exception, file.error().message, file.error().hint));
+    if (!file) return std::unexpected(ToolError(file.error()));
     r.add = std::move(*file);
   }
   if (p.has("add-config")) {
@@ -284,8 +283,6 @@ bool is_client_quota(const std::string& name) {
          name == "controller_mutation_rate";
 }
 
-ToolError invalid_configuration(std::string message) {
-  return {"org.apache.kafka.common.errors.InvalidConfigurationException", std::move(message)};
-}
+ToolError invalid_configuration(std::string message) { return {ToolErrc::kInvalidConfig, std::move(message)}; }
 
 }  // namespace kz::cmd

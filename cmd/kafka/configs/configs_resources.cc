@@ -1,36 +1,22 @@
 // Configurations of topics, brokers and their loggers. Source: ConfigCommand.scala @ 3.4.0.
 #include <algorithm>
 
+#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/configs/client_metrics.h"
 #include "cmd/kafka/configs/config_changes.h"
 #include "cmd/kafka/configs/configs.h"
-#include "cmd/kafka/common/java_text.h"
+#include "core/admin/cluster.h"
+#include "core/admin/configs.h"
+#include "core/admin/topics.h"
 #include "core/kafka/config_resource.h"
 #include "core/kafka/message/alter_configs.h"
-#include "core/kafka/message/describe_configs.h"
 
 namespace kz::cmd {
 namespace {
 
-using client::Route;
-using ConfigLine = kafka::DescribeConfigsResponse::DescribeConfigsResourceResult;
+using admin::Route;
+using ConfigLine = admin::ConfigEntry;
 using ConfigLines = std::expected<std::vector<ConfigLine>, ToolError>;
-
-// DescribeConfigsResponse.ConfigSource @ 3.4.0; 7 since 3.7, 8 since 4.0.
-constexpr const char* kSources[] = {"UNKNOWN",
-                                    "DYNAMIC_TOPIC_CONFIG",
-                                    "DYNAMIC_BROKER_CONFIG",
-                                    "DYNAMIC_DEFAULT_BROKER_CONFIG",
-                                    "STATIC_BROKER_CONFIG",
-                                    "DEFAULT_CONFIG",
-                                    "DYNAMIC_BROKER_LOGGER_CONFIG",
-                                    "DYNAMIC_CLIENT_METRICS_CONFIG",
-                                    "DYNAMIC_GROUP_CONFIG"};
-
-const char* source_name(int8_t source) {
-  const bool known = source >= 0 && static_cast<size_t>(source) < std::size(kSources);
-  return kSources[known ? static_cast<size_t>(source) : 0];
-}
 
 struct ResourceKind {
   const char* entity_type;
@@ -52,10 +38,8 @@ int8_t resource_type(const std::string& entity_type) {
       ->type;
 }
 
-// A broker's own configuration is the broker's to tell and to change.
 Route route_to(const std::string& entity_type, const std::string& name) {
-  if (!is_of_brokers(entity_type) || name.empty()) return Route::any();
-  return Route::to_broker(static_cast<BrokerId>(std::strtol(name.c_str(), nullptr, 10)));
+  return admin::config_route(resource_type(entity_type), name);
 }
 
 // What --alter and --describe without --all look at: what was changed while the cluster ran. 0 = everything.
@@ -68,18 +52,17 @@ int8_t dynamic_source(const std::string& entity_type, const std::string& name) {
 }
 
 // Brokers say nothing of a topic that is not there, and Java prints just that.
-ToolError refusal_of(const kafka::DescribeConfigsResponse::DescribeConfigsResult& result) {
-  ToolError cause = client::AdminError::of(result.error_code, result.error_message);
+ToolError refusal_of(const admin::AdminError& failure, int8_t type, const std::string& name) {
+  const ToolError cause = failure;
   ToolError error = execution_exception(cause);
-  if (result.error_code == kafka::ErrorCode::kUnknownTopicOrPartition) {
-    error.hint = "there is no topic '" + result.resource_name + "'; `kz topics --list` shows those that there are";
+  if (failure.kafka_error == kafka::ErrorCode::kUnknownTopicOrPartition) {
+    error.hint = "there is no topic '" + name + "'; " + kListTopicsHint;
   }
-  if (result.error_message && result.error_message->find("Unsupported resource type") != std::string::npos) {
-    error.hint = std::string("this needs Kafka ") +
-                 (result.resource_type == kafka::config_resource::kGroup ? "4.0" : "3.7") +
+  if (failure.message.find("Unsupported resource type") != std::string::npos) {
+    error.hint = std::string("this needs Kafka ") + (type == kafka::config_resource::kGroup ? "4.0" : "3.7") +
                  " or later without ZooKeeper; the brokers are older, or have it";
   }
-  if (!result.error_message || !result.error_message->empty()) return error;
+  if (!failure.blank_message) return error;
   error.message = cause.exception + ": ";
   error.trace = "Caused by: " + error.message + "\n";
   return error;
@@ -90,53 +73,33 @@ using Described = std::map<std::string, ConfigLines>;
 Described describe_resources(AdminSession& session, const std::string& type, const std::vector<std::string>& names,
                              bool all) {
   Described out;
-  const auto ask = [&](const std::vector<std::string>& group) {
-    const auto answer = session.ask<kafka::DescribeConfigsRequest, kafka::DescribeConfigsResponse>(
-        "describeConfigs", route_to(type, group[0]), 0, [&](int16_t) {
-          kafka::DescribeConfigsRequest request;
-          request.include_synonyms = true;
-          for (const auto& name : group) request.resources.push_back({resource_type(type), name, std::nullopt});
-          return request;
-        });
-    for (const auto& name : group) {
-      if (!answer) out.insert_or_assign(name, std::unexpected(execution_exception(answer.error())));
+  for (auto& [name, entries] : session.run(admin::describe_configs, {resource_type(type), names, std::nullopt, true})) {
+    if (!entries) {
+      out.emplace(name, std::unexpected(refusal_of(entries.error(), resource_type(type), name)));
+      continue;
     }
-    if (!answer) return;
-    for (const auto& r : answer->body.results) {
-      if (r.error_code != kafka::ErrorCode::kNone) {
-        out.insert_or_assign(r.resource_name, std::unexpected(refusal_of(r)));
-        continue;
-      }
-      std::vector<ConfigLine> lines;
-      const int8_t wanted = all ? 0 : dynamic_source(type, r.resource_name);
-      std::copy_if(r.configs.begin(), r.configs.end(), std::back_inserter(lines),
-                   [&](const ConfigLine& line) { return wanted == 0 || line.config_source == wanted; });
-      out.insert_or_assign(r.resource_name, std::move(lines));
-    }
-  };
-  if (type == "topics" && !names.empty()) {
-    ask(names);
-  } else {
-    for (const auto& name : names) ask({name});
+    const int8_t wanted = all ? 0 : dynamic_source(type, name);
+    std::erase_if(*entries, [&](const ConfigLine& line) { return wanted != 0 && line.source != wanted; });
+    out.emplace(name, std::move(*entries));
   }
   return out;
 }
 
 void tell_missing_broker(Tool& tool, const ConfigRequest& r) {
-  if (is_of_brokers(r.type()) && !r.name().empty()) tool.tell_of_waiting_for(route_to(r.type(), r.name()).broker);
+  if (is_of_brokers(r.type()) && !r.name().empty()) tool.warn_if_broker_missing(route_to(r.type(), r.name()).broker);
 }
 
 std::expected<std::vector<std::string>, ToolError> entities(Tool& tool, const ConfigRequest& r) {
   if (!r.names.empty()) return std::vector<std::string>{r.name()};
   std::vector<std::string> out;
   if (r.type() == "topics") {
-    const auto topics = tool.session.call(&client::Admin::list_topics);
+    const auto topics = tool.session.run(admin::list_topics);
     if (!topics) return std::unexpected(execution_exception(topics.error()));
     for (const auto& [name, info] : *topics) out.push_back(name);
     return out;
   }
   if (!is_of_brokers(r.type())) return list_config_resources(tool.session, resource_type(r.type()));
-  const auto cluster = tool.session.call(&client::Admin::describe_cluster);
+  const auto cluster = tool.session.run(admin::describe_cluster);
   if (!cluster) return std::unexpected(execution_exception(cluster.error()));
   for (const auto& node : cluster->nodes) out.push_back(std::to_string(node.id));
   out.emplace_back();
@@ -145,10 +108,11 @@ std::expected<std::vector<std::string>, ToolError> entities(Tool& tool, const Co
 
 void print_config_line(Output& out, const ConfigLine& line) {
   std::string text = "  " + line.name + "=" + line.value.value_or("null") +
-                     " sensitive=" + (line.is_sensitive ? "true" : "false") + " synonyms={";
+                     " sensitive=" + (line.sensitive ? "true" : "false") + " synonyms={";
   for (size_t i = 0; i < line.synonyms.size(); ++i) {
     const auto& s = line.synonyms[i];
-    text += std::string(i == 0 ? "" : ", ") + source_name(s.source) + ":" + s.name + "=" + s.value.value_or("null");
+    text += std::string(i == 0 ? "" : ", ") + admin::config_source_name(s.source) + ":" + s.name + "=" +
+            s.value.value_or("null");
   }
   out.line(text + "}");
 }
@@ -197,7 +161,7 @@ Done replace_broker_config(Tool& tool, const ConfigRequest& r, const std::vector
   if (!answer) return std::unexpected(execution_exception(answer.error()));
   for (const auto& response : answer->body.responses) {
     if (response.error_code != kafka::ErrorCode::kNone) {
-      return std::unexpected(execution_exception(client::AdminError::of(response.error_code, response.error_message)));
+      return std::unexpected(execution_exception(admin::AdminError::of(response.error_code, response.error_message)));
     }
   }
   return {};
@@ -229,13 +193,7 @@ std::expected<int, ToolError> describe_resource_configs(Tool& tool, const Config
         print_config_line(tool.out, line);
         continue;
       }
-      boost::json::array synonyms;
-      for (const auto& s : line.synonyms) {
-        synonyms.push_back(boost::json::object{
-            {"source", source_name(s.source)}, {"key", s.name}, {"value", boost::json::value_from(s.value)}});
-      }
-      rows.add(entity_word(r.type()), name.empty() ? "<default>" : name, line.name, line.value,
-               source_name(line.config_source), line.is_sensitive, line.read_only, synonyms);
+      rows.add_object(admin::ConfigRow{resource_type(r.type()), name, line});
     }
   }
   if (tool.format != Format::kClassic) rows.print(tool.out);

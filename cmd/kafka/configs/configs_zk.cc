@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <set>
 
+#include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/topic_config.h"
+#include "cmd/kafka/common/znodes.h"
 #include "cmd/kafka/configs/configs.h"
 #include "cmd/kafka/configs/stored_secrets.h"
-#include "cmd/kafka/common/java_text.h"
-#include "cmd/kafka/topics/topics.h"
-#include "cmd/kafka/common/znodes.h"
 #include "core/broker/admin/client_configs.h"
 #include "core/broker/zk/paths.h"
 #include "core/config/config_table.h"
@@ -73,7 +73,8 @@ bool only_quotas(const ConfigRequest& r) {
 
 class ZkConfigs {
  public:
-  ZkConfigs(Znodes& znodes, const ConfigRequest& request, CommandContext& user) : zk_(znodes), r_(request), user_(user) {}
+  ZkConfigs(Znodes& znodes, const ConfigRequest& request, CommandContext& user)
+      : zk_(znodes), r_(request), user_(user) {}
 
   Done describe() {
     const ZkEntities wanted = entities_of(r_);
@@ -126,16 +127,14 @@ class ZkConfigs {
         return std::unexpected(ToolError("org.apache.kafka.common.errors.UnknownTopicOrPartitionException",
                                          "Topic '" + r_.name() + "' does not exist."));
       }
-      if (auto valid = check_topic_config(configs, stored); !valid) {
-        return std::unexpected(valid.error());
-      }
+      KZ_CHECK(check_topic_config(configs, stored));
     }
     if (dry_run) {
-      user_.remark("Would " + planned + ".");
+      user_.print_notice("Would " + planned + ".");
       return {};
     }
     if (Done done = zk_.change_config(entity.root.type, entity.path(), configs); !done) return done;
-    user_.remark("Completed updating config for entity: " + entity.text() + ".");
+    user_.print_notice("Completed updating config for entity: " + entity.text() + ".");
     return {};
   }
 

@@ -26,14 +26,14 @@ std::expected<ScramPassword, ToolError> read_scram_password(const std::string& m
   if (!rest.starts_with(kPassword)) {
     std::string constant = mechanism;  // of Java's enum
     std::ranges::replace(constant, '-', '_');
-    return std::unexpected(ToolError("java.lang.IllegalArgumentException",
-                                     "Invalid credential property " + constant + "=" + text,
-                                     "for example --add-config '" + mechanism + "=[iterations=8192,password=secret]'"));
+    return std::unexpected(
+        illegal_argument("Invalid credential property " + constant + "=" + text,
+                         "for example --add-config '" + mechanism + "=[iterations=8192,password=secret]'"));
   }
   if (out.iterations < sasl::kScramIterationsMin) {
-    return std::unexpected(ToolError("java.lang.IllegalArgumentException",
-                                     "Iterations " + std::to_string(out.iterations) + " is less than the minimum " +
-                                         std::to_string(sasl::kScramIterationsMin) + " required for " + mechanism));
+    return std::unexpected(illegal_argument("Iterations " + std::to_string(out.iterations) +
+                                            " is less than the minimum " + std::to_string(sasl::kScramIterationsMin) +
+                                            " required for " + mechanism));
   }
   out.password = rest.substr(kPassword.size());
   return out;
@@ -60,7 +60,7 @@ std::expected<std::string, ToolError> encrypted_password(const std::string& pass
   encoding.key_bits = *key_bits;
   encoding.iterations = *iterations;
   const auto encoder = broker::PasswordEncoder::make(settings.at("password.encoder.secret"), encoding);
-  if (!encoder) return std::unexpected(ToolError("java.lang.IllegalArgumentException", encoder.error()));
+  if (!encoder) return std::unexpected(illegal_argument(encoder.error()));
   return encoder->encode(password, server::random_bytes);
 }
 

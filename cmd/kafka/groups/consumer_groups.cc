@@ -6,10 +6,9 @@
 #include <cstdio>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/groups/re2_syntax.h"
 #include "cmd/kafka/common/java_text.h"
-#include "cmd/kafka/topics/topics.h"
 #include "cmd/kafka/common/value_errors.h"
+#include "cmd/kafka/groups/re2_syntax.h"
 #include "cmd/process/logging.h"
 #include "core/text/text.h"
 
@@ -97,7 +96,7 @@ std::expected<int, ToolError> consumer_groups_steps(Tool& tool) {
     return tool.options.has("reset-offsets") ? reset_group_offsets(t) : delete_group_offsets(t);
   };
   auto result = act();
-  if (result || !t.classic() || result.error().exception != "java.lang.IllegalArgumentException") return result;
+  if (result || !t.classic() || result.error().code != ToolErrc::kInvalidArgument) return result;
   tool.out.flush();
   return usage_and_die(tool.invocation, result.error().message, result.error().hint);
 }
@@ -105,13 +104,13 @@ std::expected<int, ToolError> consumer_groups_steps(Tool& tool) {
 int print_group_error(Output& out, const ToolError& e, int status) {
   put_error(out, "Executing consumer group command failed due to " + e.message);
   status = finish_output(out, status);
-  print_thrown(e);
+  print_stack_trace(e);
   return status;
 }
 
 // By the original's name alone, which then ends with status 0.
 int group_value_error(const UsageError& e) {
-  if (is_of_client(e)) {
+  if (is_client_option_error(e)) {
     Invocation by_script;
     by_script.command = &kConsumerGroupsCommand;
     return usage_and_die(by_script, e.message, e.hint);
@@ -168,7 +167,7 @@ std::expected<std::vector<std::string>, ToolError> GroupTool::groups() {
 
 void GroupTool::hint_at_groups() {
   tool.out.flush();
-  hint(kShowGroups);
+  hint(kListGroupsHint);
 }
 
 void put_error(Output& out, const std::string& message) { out.line("\nError: " + message); }

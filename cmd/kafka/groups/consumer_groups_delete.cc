@@ -4,9 +4,10 @@
 #include <algorithm>
 #include <set>
 
-#include "cmd/kafka/groups/consumer_groups.h"
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/leader_requests.h"
+#include "cmd/kafka/groups/consumer_groups.h"
+#include "core/admin/topics.h"
 #include "core/kafka/message/offset_delete.h"
 
 namespace kz::cmd {
@@ -73,9 +74,9 @@ Done verify_groups(GroupTool& t, const std::vector<std::string>& groups, bool wi
   for (const auto& [group, description] : t.requests.describe(groups)) {
     if (!description) return std::unexpected(description.error());
     if (description->state == "Dead")
-      return std::unexpected(client::AdminError::of(ErrorCode::kGroupIdNotFound, "There is no group '" + group + "'"));
+      return std::unexpected(admin::AdminError::of(ErrorCode::kGroupIdNotFound, "There is no group '" + group + "'"));
     if (!without_members || description->members.empty()) continue;
-    ToolError error = client::AdminError::of(ErrorCode::kNonEmptyGroup, "Group '" + group + "' has members");
+    ToolError error = admin::AdminError::of(ErrorCode::kNonEmptyGroup, "Group '" + group + "' has members");
     error.hint = "stop its consumers first; `kz lag " + group + "` shows them";
     return std::unexpected(std::move(error));
   }
@@ -89,8 +90,8 @@ std::expected<int, ToolError> delete_groups(GroupTool& t) {
   if (!groups) return std::unexpected(groups.error());
   if (t.options().has("dry-run")) KZ_CHECK(verify_groups(t, *groups, true));
   if (const auto status = t.tool.confirm("delete " + std::to_string(groups->size()) +
-                                           (groups->size() == 1 ? " group with its" : " groups with their") +
-                                           " offsets: " + quoted(*groups))) {
+                                         (groups->size() == 1 ? " group with its" : " groups with their") +
+                                         " offsets: " + quoted(*groups))) {
     return *status;
   }
   const auto results = t.requests.remove(*groups);
@@ -117,8 +118,9 @@ std::expected<int, ToolError> delete_groups(GroupTool& t) {
     if (!deleted.empty()) {
       t.tool.out.line("\nThese consumer groups were deleted successfully: " + quoted(deleted));
     }
-    if (std::ranges::any_of(
-            results, [](const auto& r) { return !r.second && r.second.error().code == ErrorCode::kGroupIdNotFound; })) {
+    if (std::ranges::any_of(results, [](const auto& r) {
+          return !r.second && r.second.error().kafka_error == ErrorCode::kGroupIdNotFound;
+        })) {
       t.hint_at_groups();
     }
   }
@@ -133,7 +135,7 @@ std::expected<int, ToolError> delete_group_offsets(GroupTool& t) {
   DeletedOffsets results;
   std::set<TopicPartition> wanted(arguments->partitions.begin(), arguments->partitions.end());
   for (const auto& topic : arguments->topics) {
-    const auto info = t.tool.session.call(&client::Admin::describe_topics, {topic});
+    const auto info = t.tool.session.run(admin::describe_topics, {topic});
     if (!info) results[{topic, -1}] = ToolError(info.error()).to_string();
     if (info) {
       for (const auto& [index, p] : info->at(topic).partitions) wanted.insert({topic, index});
@@ -141,14 +143,15 @@ std::expected<int, ToolError> delete_group_offsets(GroupTool& t) {
   }
   if (t.options().has("dry-run")) {
     KZ_CHECK(verify_groups(t, {group}, false));
-    if (!results.empty()) return std::unexpected(no_such_partition({results.begin()->first.topic, 0}));
-    KZ_CHECK(verify_partitions(t.tool.session, {wanted.begin(), wanted.end()}));
+    if (!results.empty())
+      return std::unexpected(admin::AdminError::no_such_partition({results.begin()->first.topic, 0}));
+    KZ_CHECK(t.tool.session.run(admin::verify_partitions, {wanted.begin(), wanted.end()}));
   }
   if (const auto status = t.tool.confirm("delete the offsets of group '" + group + "' for " + joined(named, ", "))) {
     return *status;
   }
   const auto answer = t.tool.session.ask<kafka::OffsetDeleteRequest, kafka::OffsetDeleteResponse>(
-      "offsetDelete", client::Route::group(group), 0, [group, wanted](int16_t) {
+      "offsetDelete", admin::Route::group(group), 0, [group, wanted](int16_t) {
         kafka::OffsetDeleteRequest request;
         request.group_id = group;
         for (const auto& tp : wanted) {
@@ -156,17 +159,17 @@ std::expected<int, ToolError> delete_group_offsets(GroupTool& t) {
         }
         return request;
       });
-  ErrorCode code = answer ? answer->body.error_code : answer.error().code;
+  ErrorCode code = answer ? answer->body.error_code : answer.error().kafka_error;
   for (const auto& tp : wanted) {
     results[tp] = code == ErrorCode::kNone ? ""
-                  : answer                 ? ToolError(client::AdminError::of(code)).to_string()
+                  : answer                 ? ToolError(admin::AdminError::of(code)).to_string()
                                            : ToolError(answer.error()).to_string();
   }
   if (answer) {
     for (const auto& topic : answer->body.topics) {
       for (const auto& p : topic.partitions) {
         if (p.error_code == ErrorCode::kNone) continue;
-        results[{topic.name, p.partition_index}] = ToolError(client::AdminError::of(p.error_code)).to_string();
+        results[{topic.name, p.partition_index}] = ToolError(admin::AdminError::of(p.error_code)).to_string();
         if (code == ErrorCode::kNone) code = p.error_code;
       }
     }

@@ -5,8 +5,8 @@
 #include <cstdio>
 #include <iterator>
 
-#include "cmd/kafka/groups/consumer_groups.h"
 #include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/groups/consumer_groups.h"
 
 namespace kz::cmd {
 namespace {
@@ -78,7 +78,7 @@ Tone lag_tone(const boost::json::value& lag) {
 
 ToolError no_such_group(const std::string& group) {
   return {"org.apache.kafka.common.errors.GroupIdNotFoundException", "Consumer group '" + group + "' does not exist.",
-          kShowGroups};
+          kListGroupsHint};
 }
 
 std::expected<int, ToolError> describe_offsets(GroupTool& t, const std::vector<std::string>& groups) {

@@ -1,9 +1,8 @@
 // The option table of kz consumer-groups, and what ConsumerGroupCommandOptions.checkArgs() @ 3.4.0 says of a command
 // line.
-#include "cmd/kafka/groups/consumer_groups.h"
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
-#include "cmd/kafka/topics/topics.h"
+#include "cmd/kafka/groups/consumer_groups.h"
 
 namespace kz::cmd {
 namespace {
@@ -120,9 +119,9 @@ std::string consumer_groups_usage_problem(const Parsed& p) {
   if (has("reset-offsets") && has("dry-run") && has("execute")) {
     return "Option [reset-offsets] only accepts one of [execute] and [dry-run]";
   }
-  if (std::string problem = clashing_option(p, "group", {"all-groups", "list"}); !problem.empty()) return problem;
-  if (std::string problem = clashing_option(p, "export", {"output"}); !problem.empty()) return problem;
-  if (std::string problem = clashing_option(p, "topic", {"list", "describe"}); !problem.empty()) return problem;
+  if (std::string problem = conflicting_option(p, "group", {"all-groups", "list"}); !problem.empty()) return problem;
+  if (std::string problem = conflicting_option(p, "export", {"output"}); !problem.empty()) return problem;
+  if (std::string problem = conflicting_option(p, "topic", {"list", "describe"}); !problem.empty()) return problem;
   if (only_one(p, {"list", "describe", "delete", "reset-offsets", "delete-offsets", "validate-regex"}).empty()) {
     return "Command must include exactly one action: --list, --describe, --delete, --reset-offsets, --delete-offsets";
   }
@@ -137,7 +136,7 @@ std::string reset_usage_problem(const Parsed& p) {
   const char* chosen = nullptr;
   for (const char* scenario : kScenarios) {
     if (!p.has(scenario)) continue;
-    if (chosen != nullptr) return clashing_option(p, chosen, {scenario});
+    if (chosen != nullptr) return conflicting_option(p, chosen, {scenario});
     chosen = scenario;
   }
   if (!p.has("all-topics") && !p.has("topic") && !p.has("from-file")) {

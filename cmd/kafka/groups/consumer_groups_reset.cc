@@ -5,15 +5,14 @@
 #include <set>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/topics/get_offsets.h"
-#include "cmd/kafka/groups/consumer_groups.h"
-#include "cmd/kafka/groups/reset_plan.h"
 #include "cmd/kafka/common/java_text.h"
-#include "cmd/kafka/topics/topics.h"
 #include "cmd/kafka/common/user_json.h"
 #include "cmd/kafka/common/value_errors.h"
+#include "cmd/kafka/groups/consumer_groups.h"
+#include "cmd/kafka/groups/reset_plan.h"
+#include "core/admin/records.h"
+#include "core/admin/topics.h"
 #include "core/base/log.h"
-#include "core/kafka/message/list_offsets.h"
 #include "core/kafka/message/offset_commit.h"
 
 namespace kz::cmd {
@@ -54,7 +53,7 @@ class OffsetReset {
       auto offsets = plan_of(group);
       if (!offsets) return std::unexpected(offsets.error());
       if (description->state == "Dead" && t_.options().has("all-topics") && offsets->empty()) {
-        hint("there is no group '" + group + "', so --all-topics names no topic; " + kShowGroups);
+        hint("there is no group '" + group + "', so --all-topics names no topic; " + kListGroupsHint);
         rejected_ = true;
       }
       out[group] = std::move(*offsets);
@@ -66,10 +65,10 @@ class OffsetReset {
 
  private:
   void refuse(const std::string& why) {
-    remark("Error: " + why);
+    print_notice("Error: " + why);
     rejected_ = true;
   }
-  void remark(const std::string& line) { t_.tool.remark(t_.classic() ? "\n" + line : line); }
+  void print_notice(const std::string& line) { t_.tool.print_notice(t_.classic() ? "\n" + line : line); }
 
   std::expected<CommittedOffsets, ToolError> committed(const std::string& group) {
     auto answer = t_.requests.committed({group}).at(group);
@@ -89,7 +88,7 @@ class OffsetReset {
     if (!arguments) return std::unexpected(arguments.error());
     out = std::move(arguments->partitions);
     if (!arguments->topics.empty()) {
-      const auto infos = t_.tool.session.call(&client::Admin::describe_topics, arguments->topics);
+      const auto infos = t_.tool.session.run(admin::describe_topics, arguments->topics);
       if (!infos) return std::unexpected(execution_exception(infos.error()));
       for (const auto& [name, info] : *infos) {
         for (const auto& [index, p] : info.partitions) out.push_back({name, index});
@@ -111,14 +110,14 @@ class OffsetReset {
     const auto partitions = scope(group);
     if (!partitions) return std::unexpected(partitions.error());
     if (o.has("to-offset")) {
-      const auto offset = late_number(o, "to-offset");
+      const auto offset = parse_number_option(o, "to-offset");
       if (!offset) return std::unexpected(thrown(offset.error()));
       NewOffsets wanted;
       for (const auto& tp : *partitions) wanted.emplace_back(tp, *offset);
       return within_log(std::move(wanted));
     }
-    if (o.has("to-earliest")) return offsets_at(*partitions, kafka::ListOffsetsRequest::kEarliest);
-    if (o.has("to-latest")) return offsets_at(*partitions, kafka::ListOffsetsRequest::kLatest);
+    if (o.has("to-earliest")) return offsets_at(*partitions, admin::offset_spec::kEarliest);
+    if (o.has("to-latest")) return offsets_at(*partitions, admin::offset_spec::kLatest);
     if (o.has("to-datetime") || o.has("by-duration")) {
       const auto time = reset_time(o);
       if (!time) return std::unexpected(time.error());
@@ -134,7 +133,7 @@ class OffsetReset {
     const std::map<TopicPartition, int64_t> current(offsets->begin(), offsets->end());
     const bool shift = t_.options().has("shift-by");
     std::expected<int64_t, JavaException> distance = 0;
-    if (shift) distance = late_number(t_.options(), "shift-by");
+    if (shift) distance = parse_number_option(t_.options(), "shift-by");
     if (!distance) return std::unexpected(thrown(distance.error()));
     NewOffsets out;
     Partitions without;
@@ -150,7 +149,7 @@ class OffsetReset {
       }
     }
     if (shift) return within_log(std::move(out));
-    const auto ends = offsets_at(without, kafka::ListOffsetsRequest::kLatest);
+    const auto ends = offsets_at(without, admin::offset_spec::kLatest);
     if (!ends) return std::unexpected(ends.error());
     out.insert(out.end(), ends->begin(), ends->end());
     return out;
@@ -158,7 +157,7 @@ class OffsetReset {
 
   // In the order of partitions; -1 where no record is so young.
   Planned offsets_at(const Partitions& partitions, int64_t time) {
-    const auto found = ask_offsets(t_.tool.session, {t_.tool.session, partitions, {}}, time);
+    const auto found = t_.tool.session.run(admin::list_offsets, {partitions, time});
     NewOffsets out;
     for (const auto& tp : partitions) {
       const auto& offset = found.at(tp);
@@ -175,10 +174,10 @@ class OffsetReset {
     for (const auto& [tp, offset] : *out) {
       if (offset >= 0) continue;
       late.push_back(tp);
-      remark("Warn: Partition " + std::to_string(tp.partition) + " from topic " + tp.topic +
-             " is empty. Falling back to latest known offset.");
+      print_notice("Warn: Partition " + std::to_string(tp.partition) + " from topic " + tp.topic +
+                   " is empty. Falling back to latest known offset.");
     }
-    const auto ends = offsets_at(late, kafka::ListOffsetsRequest::kLatest);
+    const auto ends = offsets_at(late, admin::offset_spec::kLatest);
     if (!ends) return ends;
     auto next = ends->begin();
     for (auto& [tp, offset] : *out) {
@@ -190,9 +189,9 @@ class OffsetReset {
   Planned within_log(NewOffsets wanted) {
     Partitions partitions;
     for (const auto& [tp, offset] : wanted) partitions.push_back(tp);
-    const auto starts = offsets_at(partitions, kafka::ListOffsetsRequest::kEarliest);
+    const auto starts = offsets_at(partitions, admin::offset_spec::kEarliest);
     if (!starts) return starts;
-    const auto ends = offsets_at(partitions, kafka::ListOffsetsRequest::kLatest);
+    const auto ends = offsets_at(partitions, admin::offset_spec::kLatest);
     if (!ends) return ends;
     const log::Logger log("kafka.admin.ConsumerGroupCommand$");
     for (size_t i = 0; i < wanted.size(); ++i) {
@@ -248,7 +247,7 @@ std::string reset_action(const ResetPlan& plan) {
 
 Done commit_group_offsets(AdminSession& session, const std::string& group, const NewOffsets& offsets) {
   const auto answer = session.ask<kafka::OffsetCommitRequest, kafka::OffsetCommitResponse>(
-      "commitOffsets", client::Route::group(group), 0, [group, offsets](int16_t) {
+      "commitOffsets", admin::Route::group(group), 0, [group, offsets](int16_t) {
         kafka::OffsetCommitRequest request;
         request.group_id = group;
         std::map<std::string, std::vector<kafka::OffsetCommitRequest::OffsetCommitRequestPartition>> topics;
@@ -271,7 +270,7 @@ Done commit_group_offsets(AdminSession& session, const std::string& group, const
     }
   }
   if (failed.empty()) return {};
-  return std::unexpected(execution_exception(client::AdminError::of(
+  return std::unexpected(execution_exception(admin::AdminError::of(
       code, "Failed altering consumer group offsets for the following partitions: [" + joined(failed, ", ") + "]")));
 }
 
@@ -282,7 +281,7 @@ std::expected<int, ToolError> reset_group_offsets(GroupTool& t) {
   auto plan = reset.plan(*groups);
   if (!plan) {
     // The brokers do not say which one it is.
-    if (plan.error().message.find("UnknownTopicOrPartitionException") != std::string::npos) {
+    if (plan.error().is_caused_by(ErrorCode::kUnknownTopicOrPartition)) {
       const auto wanted = t.options().all("topic");
       plan.error().hint = (wanted.size() == 1 ? "there is no topic or partition '" + wanted[0] + "'"
                                               : "a topic or partition that is to be reset is not there") +

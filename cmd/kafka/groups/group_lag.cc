@@ -1,10 +1,9 @@
 #include <algorithm>
 #include <set>
 
-#include "cmd/kafka/topics/get_offsets.h"
-#include "cmd/kafka/groups/consumer_groups.h"
 #include "cmd/kafka/common/java_text.h"
-#include "core/kafka/message/list_offsets.h"
+#include "cmd/kafka/groups/consumer_groups.h"
+#include "core/admin/records.h"
 
 namespace kz::cmd {
 namespace {
@@ -105,8 +104,7 @@ std::expected<GroupLags, ToolError> GroupLags::find(AdminSession& session, Group
     asked = until;
     at_once = std::max<size_t>(1, kOffsetsAtOnce * asked / std::max<size_t>(1, seen));
   }
-  found.ends_ =
-      ask_offsets(session, {session, {partitions.begin(), partitions.end()}, {}}, kafka::ListOffsetsRequest::kLatest);
+  found.ends_ = session.run(admin::list_offsets, {{partitions.begin(), partitions.end()}, admin::offset_spec::kLatest});
   return found;
 }
 

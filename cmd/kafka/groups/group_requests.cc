@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "cmd/kafka/common/java_text.h"
-#include "core/text/text.h"
 #include "core/kafka/consumer_protocol.h"
 #include "core/kafka/kraft/consumer_group_describe.h"
 #include "core/kafka/kraft/list_typed_groups.h"
@@ -15,13 +14,14 @@
 #include "core/kafka/message/find_coordinator.h"
 #include "core/kafka/message/list_groups.h"
 #include "core/kafka/message/offset_fetch.h"
+#include "core/text/text.h"
 
 namespace kz::cmd {
 namespace {
 
-using client::AdminError;
-using client::AdminResult;
-using client::Route;
+using admin::AdminError;
+using admin::AdminResult;
+using admin::Route;
 using kafka::ErrorCode;
 
 constexpr std::chrono::milliseconds kAskAgain{50};
@@ -30,9 +30,8 @@ bool is_consumer_protocol(const std::string& type) { return type == "consumer" |
 
 AdminResult<GroupDescription> description_of(const kafka::DescribeGroupsResponse::DescribedGroup& group) {
   if (!is_consumer_protocol(group.protocol_type)) {
-    return std::unexpected(
-        AdminError{ErrorCode::kInconsistentGroupProtocol, "java.lang.IllegalArgumentException",
-                   "GroupId " + group.group_id + " is not a consumer group (" + group.protocol_type + ")."});
+    return std::unexpected(AdminError::invalid_argument("GroupId " + group.group_id + " is not a consumer group (" +
+                                                        group.protocol_type + ")."));
   }
   GroupDescription out{group.group_state, group.protocol_data, {}, {}};
   for (const auto& m : group.members) {
@@ -118,7 +117,7 @@ std::map<std::string, AdminResult<BrokerId>> find_coordinators(AdminSession& ses
     } else {
       for (const auto& coordinator : answer->body.coordinators) note(coordinator.key, coordinator);
     }
-    return answer || answer.error().code != ErrorCode::kUnsupportedVersion;
+    return answer || answer.error().kafka_error != ErrorCode::kUnsupportedVersion;
   };
   if (groups.empty() || (groups.size() > 1 && ask(groups, 4))) return found;
   for (const auto& group : groups) ask({group}, 0);
@@ -184,7 +183,7 @@ std::expected<std::vector<ListedGroup>, ToolError> GroupRequests::list(const std
 std::expected<std::vector<ListedGroup>, ToolError> GroupRequests::list_all() {
   auto groups = list_by<kafka::ListTypedGroupsRequest, kafka::ListTypedGroupsResponse>(
       5, [](int16_t) { return kafka::ListTypedGroupsRequest{}; });
-  if (groups || groups.error().message.find("UnsupportedVersionException") == std::string::npos) return groups;
+  if (groups || !groups.error().is_caused_by(admin::AdminErrc::kUnsupportedApi)) return groups;
   return list_by<kafka::ListGroupsRequest, kafka::ListGroupsResponse>(
       0, [](int16_t) { return kafka::ListGroupsRequest{}; });
 }
@@ -212,7 +211,7 @@ ByGroup<Value> GroupRequests::ask(const char* name, int16_t min_version, std::ve
     std::vector<std::string> later;
     // Whether another coordinator is to be asked, or the same one when it is ready.
     const auto ask_again = [&](const std::string& group, ErrorCode code) {
-      if (!Route::group(group).is_elsewhere(code) || std::chrono::steady_clock::now() >= deadline) return false;
+      if (!Route::group(group).is_misrouted(code) || std::chrono::steady_clock::now() >= deadline) return false;
       coordinators_.erase(group);
       later.push_back(group);
       return true;
@@ -223,7 +222,7 @@ ByGroup<Value> GroupRequests::ask(const char* name, int16_t min_version, std::ve
     for (const auto& [group, broker] : find_coordinators(session_, unknown)) {
       if (broker) {
         coordinators_[group] = *broker;
-      } else if (!ask_again(group, broker.error().code)) {
+      } else if (!ask_again(group, broker.error().kafka_error)) {
         results.insert_or_assign(group, std::unexpected(broker.error()));
       }
     }
@@ -302,7 +301,7 @@ ByGroup<CommittedOffsets> GroupRequests::committed(const std::vector<std::string
         for (const auto& group : response.groups) tell(group.group_id, group.error_code, offsets_of(group.topics));
       });
   for (auto& [group, offsets] : all) {
-    if (!offsets && offsets.error().code == ErrorCode::kUnsupportedVersion) offsets = committed_of(group);
+    if (!offsets && offsets.error().kafka_error == ErrorCode::kUnsupportedVersion) offsets = committed_of(group);
   }
   return all;
 }

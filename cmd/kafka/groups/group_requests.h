@@ -43,7 +43,7 @@ using CommittedOffsets = std::vector<std::pair<TopicPartition, int64_t>>;
 
 // Each group has an answer or an error of its own.
 template <class Value>
-using ByGroup = std::map<std::string, client::AdminResult<Value>>;
+using ByGroup = std::map<std::string, admin::AdminResult<Value>>;
 
 // Of one thread; remembers who coordinates what.
 class GroupRequests {
@@ -69,7 +69,7 @@ class GroupRequests {
   // each one in the answer.
   template <class Value, class Req, class Resp, class Add, class Read>
   ByGroup<Value> ask(const char* name, int16_t min_version, std::vector<std::string> open, Add add, Read read);
-  client::AdminResult<CommittedOffsets> committed_of(const std::string& group);
+  admin::AdminResult<CommittedOffsets> committed_of(const std::string& group);
   // Groups of the newer protocol are dead to those who ask for the older one.
   void describe_newer(ByGroup<GroupDescription>& described);
   template <class Req, class Resp, class Make>

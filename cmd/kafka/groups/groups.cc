@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/groups/group_requests.h"
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
+#include "cmd/kafka/groups/group_requests.h"
 #include "cmd/process/logging.h"
 #include "core/text/text.h"
 #include "core/text/utf8.h"
@@ -89,7 +89,7 @@ int run_groups(const Invocation& invocation, const Parsed& parsed) {
   for (const char* kind : {"consumer", "share", "streams"}) {
     for (const char* other : {"consumer", "group-type", "protocol", "share", "streams"}) {
       if (std::string_view(kind) == other) continue;
-      if (std::string problem = clashing_option(parsed, kind, {other}); !problem.empty()) {
+      if (std::string problem = conflicting_option(parsed, kind, {other}); !problem.empty()) {
         return usage_and_die(invocation, problem);
       }
     }

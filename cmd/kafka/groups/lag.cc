@@ -9,6 +9,7 @@
 #include "cmd/kafka/groups/consumer_groups.h"
 #include "cmd/kafka/groups/stalled_groups.h"
 #include "cmd/process/logging.h"
+#include "core/admin/topics.h"
 #include "core/kafka/internal_topics.h"
 
 namespace kz::cmd {
@@ -77,11 +78,12 @@ std::optional<ToolError> hidden_lag(AdminSession& session, const std::vector<Gro
 // The brokers and __consumer_offsets. The topic is absent if it does not exist or this user may not describe it.
 std::expected<ClusterStatus, ToolError> ask_coordinators(AdminSession& session) {
   ClusterStatus out;
-  auto topics = session.call(&client::Admin::describe_topics, {std::string(kafka::kOffsetsTopic)});
-  if (!topics && topics.error().code == kafka::ErrorCode::kRequestTimedOut) return std::unexpected(topics.error());
+  auto topics = session.run(admin::describe_topics, {std::string(kafka::kOffsetsTopic)});
+  if (!topics && topics.error().kafka_error == kafka::ErrorCode::kRequestTimedOut)
+    return std::unexpected(topics.error());
   if (topics) {
     out.topics = std::move(*topics);
-  } else if (topics.error().code == kafka::ErrorCode::kTopicAuthorizationFailed) {
+  } else if (topics.error().kafka_error == kafka::ErrorCode::kTopicAuthorizationFailed) {
     out.unchecked.emplace_back("whether all coordinators are up: this user lacks Describe on __consumer_offsets");
   }
   out.brokers = session.brokers();
@@ -92,9 +94,9 @@ void print_lag_warnings(Tool& tool, const GroupLags& groups, ClusterStatus clust
   cluster.stall_window = stalled_after(tool.options);
   StalledGroups stalled = find_stalled_groups(tool.session, groups, cluster.stall_window);
   cluster.stalled_groups = std::move(stalled.groups);
-  for (const Problem& w : warnings_of(cluster)) tool.remark("warning: " + w.what + "\n  " + w.advice);
+  for (const Problem& w : warnings_of(cluster)) tool.print_notice("warning: " + w.what + "\n  " + w.advice);
   if (!stalled.unchecked.empty()) cluster.unchecked.push_back("whether groups still commit: " + stalled.unchecked);
-  for (const std::string& what : cluster.unchecked) tool.remark("warning: could not check " + what);
+  for (const std::string& what : cluster.unchecked) tool.print_notice("warning: could not check " + what);
 }
 
 std::expected<int, ToolError> show_lag(Tool& tool) {

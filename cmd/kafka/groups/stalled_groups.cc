@@ -4,9 +4,11 @@
 #include <set>
 #include <variant>
 
-#include "cmd/kafka/topics/get_offsets.h"
+#include "cmd/kafka/common/leader_requests.h"
 #include "cmd/kafka/common/plain_error.h"
 #include "cmd/process/wall_clock.h"
+#include "core/admin/records.h"
+#include "core/admin/topics.h"
 #include "core/broker/coordinator/coordinator_log.h"
 #include "core/client/consumer/record_reader.h"
 #include "core/kafka/internal_topics.h"
@@ -33,7 +35,7 @@ GroupNames groups_with_old_lag(AdminSession& session, const GroupLags& lags, int
   });
   GroupNames out;
   if (partitions.empty()) return out;
-  const auto first_recent = ask_offsets(session, {session, {partitions.begin(), partitions.end()}, {}}, since_ms);
+  const auto first_recent = session.run(admin::list_offsets, {{partitions.begin(), partitions.end()}, since_ms});
   lags.each([&](const GroupLag& group) {
     for (const PartitionLag& p : group.partitions) {
       const auto recent = first_recent.find(p.partition);
@@ -56,13 +58,13 @@ std::expected<void, std::string> remove_active_groups(AdminSession& session, con
     topic.partitions.push_back(
         {.partition = tp.partition, .fetch_offset = from, .partition_max_bytes = kCommitFetchBytes});
     const auto response = session.ask<kafka::FetchRequest, kafka::FetchResponse>(
-        "fetch", client::Route::leader_of(tp), 4, [request](int16_t) { return request; });
-    if (!response) return std::unexpected(plain_error(response.error().exception, response.error().message));
+        "fetch", admin::Route::leader_of(tp), 4, [request](int16_t) { return request; });
+    if (!response) return std::unexpected(plain_error(java_class_name(response.error()), response.error().message));
     const auto& topics = response->body.responses;
     if (topics.empty() || topics[0].partitions.empty()) return std::unexpected("the fetch response is empty");
     const auto& data = topics[0].partitions[0];
     if (data.error_code != kafka::ErrorCode::kNone)
-      return std::unexpected(client::AdminError::of(data.error_code).message);
+      return std::unexpected(admin::AdminError::of(data.error_code).message);
     const Offset next = client::end_of_records(data.records.slice().bytes(), from);
     const std::string error = reader.read({tp, data.records.slice(), from, next, false, {}}, [&](const auto& record) {
       const auto key = kafka::decode_group_key(Slice::copy_of(as_text(record.key)));
@@ -85,7 +87,7 @@ StalledGroups find_stalled_groups(AdminSession& session, const GroupLags& lags, 
   if (candidates.empty()) return out;
   const std::string name(kafka::kOffsetsTopic);
   const auto note_unchecked = [&](const std::string& why) { out.unchecked = "cannot read " + name + ": " + why; };
-  const auto topics = session.call(&client::Admin::describe_topics, {name});
+  const auto topics = session.run(admin::describe_topics, {name});
   if (!topics || !topics->contains(name) || topics->at(name).partitions.empty()) {
     note_unchecked(topics ? "it has no partitions" : topics.error().message);
     return out;
@@ -98,7 +100,7 @@ StalledGroups find_stalled_groups(AdminSession& session, const GroupLags& lags, 
     if (!by_partition.contains(tp)) partitions.push_back(tp);
     by_partition[tp].insert(group);
   }
-  for (const auto& [tp, first_recent] : ask_offsets(session, {session, partitions, *topics}, since_ms)) {
+  for (const auto& [tp, first_recent] : session.run(admin::list_offsets, {partitions, since_ms, *topics})) {
     GroupNames& groups = by_partition[tp];
     std::expected<void, std::string> read;
     if (!first_recent) {

@@ -6,19 +6,19 @@
 #include <chrono>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/topics/get_offsets.h"
-#include "cmd/kafka/groups/consumer_groups.h"
-#include "cmd/kafka/groups/reset_plan.h"
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
 #include "cmd/kafka/common/user_json.h"
 #include "cmd/kafka/common/value_errors.h"
+#include "cmd/kafka/groups/consumer_groups.h"
+#include "cmd/kafka/groups/reset_plan.h"
 #include "cmd/process/logging.h"
+#include "core/admin/records.h"
+#include "core/admin/topics.h"
+#include "core/kafka/message/leave_group.h"
+#include "core/kafka/storage_format/scala_order.h"
 #include "core/text/java_regex.h"
 #include "core/text/utf8.h"
-#include "core/kafka/message/leave_group.h"
-#include "core/kafka/message/list_offsets.h"
-#include "core/kafka/storage_format/scala_order.h"
 
 namespace kz::cmd {
 namespace {
@@ -121,7 +121,7 @@ class StreamsReset {
       if (status) return *status;
     }
     if (Done done = empty_group(); !done) return std::unexpected(done.error());
-    auto topics = tool_.session.call(&client::Admin::list_topics);
+    auto topics = tool_.session.run(admin::list_topics);
     if (!topics) return std::unexpected(execution_exception(topics.error()));
     for (const auto& [name, info] : *topics) all_.push_back(name);
     kafka::scala_order(all_, java_hash);
@@ -166,11 +166,11 @@ class StreamsReset {
       }
     }
     const auto left = tool_.session.ask<kafka::LeaveGroupRequest, kafka::LeaveGroupResponse>(
-        "removeMembersFromConsumerGroup", client::Route::group(group_), 3, [request](int16_t) { return request; });
+        "removeMembersFromConsumerGroup", admin::Route::group(group_), 3, [request](int16_t) { return request; });
     if (!left) return std::unexpected(execution_exception(left.error()));
     for (const auto& member : left->body.members) {
       if (member.error_code != kafka::ErrorCode::kNone) {
-        return std::unexpected(execution_exception(client::AdminError::of(member.error_code)));
+        return std::unexpected(execution_exception(admin::AdminError::of(member.error_code)));
       }
     }
     return {};
@@ -234,7 +234,7 @@ class StreamsReset {
     if (!ends.empty()) {
       out_.line("Following intermediate topics offsets will be reset to end (for consumer group " + group_ + ")");
       for (const TopicPartition& tp : ends) out_.line("Topic: " + tp.topic);
-      auto offsets = offsets_at(ends, kafka::ListOffsetsRequest::kLatest);
+      auto offsets = offsets_at(ends, admin::offset_spec::kLatest);
       if (!offsets) return offsets;
       all.insert(all.end(), offsets->begin(), offsets->end());
     }
@@ -242,7 +242,7 @@ class StreamsReset {
   }
 
   std::expected<NewOffsets, ToolError> offsets_of(const std::vector<TopicPartition>& inputs) {
-    if (o_.has("to-latest")) return offsets_at(inputs, kafka::ListOffsetsRequest::kLatest);
+    if (o_.has("to-latest")) return offsets_at(inputs, admin::offset_spec::kLatest);
     if (o_.has("to-datetime") || o_.has("by-duration")) return offsets_since(inputs);
     NewOffsets wanted;
     if (o_.has("to-offset")) {
@@ -259,14 +259,14 @@ class StreamsReset {
       if (!plan) return std::unexpected(plan.error());
       wanted = std::move((*plan)[group_]);
     } else {
-      return offsets_at(inputs, kafka::ListOffsetsRequest::kEarliest);
+      return offsets_at(inputs, admin::offset_spec::kEarliest);
     }
     return within_log(std::move(wanted));
   }
 
   // -1 where no record is so young.
   std::expected<NewOffsets, ToolError> offsets_at(const std::vector<TopicPartition>& partitions, int64_t time) {
-    const auto found = ask_offsets(tool_.session, {tool_.session, partitions, infos_}, time);
+    const auto found = tool_.session.run(admin::list_offsets, {partitions, time, infos_});
     NewOffsets out;
     for (const TopicPartition& tp : partitions) {
       const auto& offset = found.at(tp);
@@ -279,7 +279,7 @@ class StreamsReset {
     const auto time = reset_time(o_);
     if (!time) return std::unexpected(time.error());
     auto offsets = offsets_at(partitions, *time);
-    const auto ends = offsets_at(partitions, kafka::ListOffsetsRequest::kLatest);
+    const auto ends = offsets_at(partitions, admin::offset_spec::kLatest);
     if (!offsets || !ends) return !offsets ? offsets : ends;
     for (size_t i = 0; i < offsets->size(); ++i) {
       auto& [tp, offset] = (*offsets)[i];
@@ -296,7 +296,7 @@ class StreamsReset {
   std::expected<NewOffsets, ToolError> current_offsets(const std::vector<TopicPartition>& partitions) {
     const auto committed = requests_.committed({group_}).at(group_);
     if (!committed) return std::unexpected(execution_exception(committed.error()));
-    auto out = offsets_at(partitions, kafka::ListOffsetsRequest::kLatest);
+    auto out = offsets_at(partitions, admin::offset_spec::kLatest);
     if (!out) return out;
     for (auto& [tp, offset] : *out) {
       const auto known = std::ranges::find(*committed, tp, &CommittedOffsets::value_type::first);
@@ -308,8 +308,8 @@ class StreamsReset {
   std::expected<NewOffsets, ToolError> within_log(NewOffsets wanted) {
     std::vector<TopicPartition> partitions;
     for (const auto& [tp, offset] : wanted) partitions.push_back(tp);
-    const auto starts = offsets_at(partitions, kafka::ListOffsetsRequest::kEarliest),
-               ends = offsets_at(partitions, kafka::ListOffsetsRequest::kLatest);
+    const auto starts = offsets_at(partitions, admin::offset_spec::kEarliest),
+               ends = offsets_at(partitions, admin::offset_spec::kLatest);
     if (!starts || !ends) return !starts ? starts : ends;
     for (size_t i = 0; i < wanted.size(); ++i) {
       int64_t& offset = wanted[i].second;
@@ -342,7 +342,7 @@ class StreamsReset {
     out_.line((chosen.empty() ? "Deleting inferred internal topics " : "Deleting specified internal topics ") +
               java_list(gone));
     if (!o_.has("dry-run") && !gone.empty()) {
-      const auto done = tool_.session.call(&client::Admin::delete_topics, gone);
+      const auto done = tool_.session.run(admin::delete_topics, gone);
       if (!done) return std::unexpected(execution_exception(done.error()));
     }
     out_.line("Done.");
@@ -362,7 +362,7 @@ class StreamsReset {
 int print_reset_error(Output& out, const ToolError& error) {
   out.flush();
   std::fprintf(stderr, "ERROR: %s\n", error.to_string().c_str());
-  print_thrown(error);
+  print_stack_trace(error);
   return 1;
 }
 
@@ -373,7 +373,7 @@ int run_streams_reset(const Invocation& invocation, const Parsed& parsed) {
   for (const char* used : kInputScenarios) {
     for (const char* other : kInputScenarios) {
       if (used == other) continue;
-      if (const std::string problem = clashing_option(parsed, used, {other}); !problem.empty()) {
+      if (const std::string problem = conflicting_option(parsed, used, {other}); !problem.empty()) {
         return usage_and_die(invocation, problem);
       }
     }

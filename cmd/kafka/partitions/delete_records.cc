@@ -1,13 +1,13 @@
 #include "cmd/kafka/partitions/delete_records.h"
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/topics/get_offsets.h"
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/leader_requests.h"
 #include "cmd/kafka/common/option_rules.h"
 #include "cmd/process/logging.h"
+#include "core/admin/records.h"
+#include "core/admin/topics.h"
 #include "core/kafka/message/delete_records.h"
-#include "core/kafka/message/list_offsets.h"
 
 namespace kz::cmd {
 namespace {
@@ -31,8 +31,8 @@ constexpr Option kDeleteRecordsOptions[] = {
 // What the leaders would refuse.
 Done verify_offsets(AdminSession& session, const std::vector<TopicPartition>& partitions,
                     const std::map<TopicPartition, int64_t>& offsets) {
-  KZ_CHECK(verify_partitions(session, partitions));
-  for (const auto& [tp, end] : ask_offsets(session, {session, partitions, {}}, kafka::ListOffsetsRequest::kLatest)) {
+  KZ_CHECK(session.run(admin::verify_partitions, partitions));
+  for (const auto& [tp, end] : session.run(admin::list_offsets, {partitions, admin::offset_spec::kLatest})) {
     if (!end) return std::unexpected(end.error());
     const int64_t offset = offsets.at(tp);
     if (offset >= -1 && offset <= *end) continue;
@@ -62,7 +62,7 @@ std::expected<int, ToolError> delete_records(Tool& tool) {
   if (classic) tool.out.line("Executing records delete operation");
   tool.out.flush();
   const auto results = ask_leaders<int64_t, DeleteRecordsRequest, DeleteRecordsResponse>(
-      tool.session, "deleteRecords", 0, {tool.session, std::move(partitions), {}},
+      tool.session, "deleteRecords", 0, std::move(partitions),
       [&](DeleteRecordsRequest& request, const TopicPartition& tp) {
         topic_entry(request.topics, tp.topic).partitions.push_back({tp.partition, offsets->at(tp)});
       },

@@ -6,9 +6,10 @@
 #include "cmd/kafka/common/option_rules.h"
 #include "cmd/kafka/common/znodes.h"
 #include "cmd/process/logging.h"
-#include "core/text/text.h"
+#include "core/admin/topics.h"
 #include "core/broker/zk/paths.h"
 #include "core/kafka/message/elect_leaders.h"
+#include "core/text/text.h"
 
 namespace kz::cmd {
 namespace {
@@ -105,7 +106,7 @@ std::expected<int, ToolError> report_elections(Tool& tool, const Elections& elec
     Rows rows(tool.format, kColumns);
     bool failed = false;
     for (const auto& [tp, error] : elections) {
-      const bool needless = error && error->code == ErrorCode::kElectionNotNeeded;
+      const bool needless = error && error->kafka_error == ErrorCode::kElectionNotNeeded;
       failed = failed || (error && !needless);
       rows.add(tp.topic, tp.partition,
                !error     ? "elected"
@@ -122,11 +123,11 @@ std::expected<int, ToolError> report_elections(Tool& tool, const Elections& elec
   for (const auto& [tp, error] : elections) {
     if (!error) {
       succeeded.push_back(tp);
-    } else if (error->code == ErrorCode::kElectionNotNeeded) {
+    } else if (error->kafka_error == ErrorCode::kElectionNotNeeded) {
       needless.push_back(tp);
     } else {
       failed.emplace_back(tp, ToolError(*error).to_string());
-      if (advice.empty()) advice = election_hint(error->code);
+      if (advice.empty()) advice = election_hint(error->kafka_error);
     }
   }
   if (!succeeded.empty()) tool.out.line(words.done + joined(succeeded, ", "));
@@ -140,9 +141,9 @@ std::expected<int, ToolError> report_elections(Tool& tool, const Elections& elec
 }
 
 // What the original says when the whole request failed, before it throws.
-std::unexpected<ToolError> whole_failure(Tool& tool, const client::AdminError& error) {
-  const std::string message = error.code == ErrorCode::kRequestTimedOut ? "Timeout waiting for election results"
-                              : error.code == ErrorCode::kClusterAuthorizationFailed
+std::unexpected<ToolError> whole_failure(Tool& tool, const admin::AdminError& error) {
+  const std::string message = error.kafka_error == ErrorCode::kRequestTimedOut ? "Timeout waiting for election results"
+                              : error.kafka_error == ErrorCode::kClusterAuthorizationFailed
                                   ? "Not authorized to perform leader election"
                                   : "";
   if (message.empty()) return std::unexpected(execution_exception(error));
@@ -164,7 +165,7 @@ std::expected<int, ToolError> elect(Tool& tool, ElectionType type) {
     partitions = {{tool.options.get("topic"), static_cast<int32_t>(tool.options.number("partition"))}};
   }
   if (partitions && tool.options.has("dry-run"))
-    KZ_CHECK(verify_partitions(tool.session, {partitions->begin(), partitions->end()}));
+    KZ_CHECK(tool.session.run(admin::verify_partitions, {partitions->begin(), partitions->end()}));
   const std::string which = partitions ? joined(*partitions, ", ") : "all partitions that need it";
   if (type == ElectionType::kUnclean || tool.options.has("dry-run")) {
     const std::string cost =
@@ -317,10 +318,10 @@ std::expected<std::set<TopicPartition>, ToolError> parse_election_file(const Use
   return std::set<TopicPartition>(partitions.begin(), partitions.end());
 }
 
-client::AdminResult<Elections> elect_leaders(AdminSession& session, ElectionType type,
-                                             const std::optional<std::set<TopicPartition>>& partitions) {
+admin::AdminResult<Elections> elect_leaders(AdminSession& session, ElectionType type,
+                                            const std::optional<std::set<TopicPartition>>& partitions) {
   const auto answer = session.ask<ElectLeadersRequest, ElectLeadersResponse>(
-      "electLeaders", client::Route::controller(), type == ElectionType::kUnclean ? 1 : 0, [&](int16_t) {
+      "electLeaders", admin::Route::controller(), type == ElectionType::kUnclean ? 1 : 0, [&](int16_t) {
         ElectLeadersRequest request;
         request.election_type = static_cast<int8_t>(type);
         if (partitions) {
@@ -334,13 +335,13 @@ client::AdminResult<Elections> elect_leaders(AdminSession& session, ElectionType
       });
   if (!answer) return std::unexpected(answer.error());
   if (answer->body.error_code != ErrorCode::kNone) {
-    return std::unexpected(client::AdminError::of(answer->body.error_code));
+    return std::unexpected(admin::AdminError::of(answer->body.error_code));
   }
   Elections out;
   for (const auto& t : answer->body.replica_election_results) {
     for (const auto& p : t.partition_result) {
       auto& error = out[{t.topic, p.partition_id}];
-      if (p.error_code != ErrorCode::kNone) error = client::AdminError::of(p.error_code, p.error_message);
+      if (p.error_code != ErrorCode::kNone) error = admin::AdminError::of(p.error_code, p.error_message);
     }
   }
   return out;

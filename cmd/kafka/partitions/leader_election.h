@@ -22,8 +22,8 @@ std::expected<std::set<TopicPartition>, ToolError> parse_election_file(const Use
 
 enum class ElectionType : int8_t { kPreferred = 0, kUnclean = 1 };
 // By partition nothing, or why there was no election. partitions: none for all of them.
-using Elections = std::map<TopicPartition, std::optional<client::AdminError>>;
-client::AdminResult<Elections> elect_leaders(AdminSession& session, ElectionType type,
-                                             const std::optional<std::set<TopicPartition>>& partitions);
+using Elections = std::map<TopicPartition, std::optional<admin::AdminError>>;
+admin::AdminResult<Elections> elect_leaders(AdminSession& session, ElectionType type,
+                                            const std::optional<std::set<TopicPartition>>& partitions);
 
 }  // namespace kz::cmd

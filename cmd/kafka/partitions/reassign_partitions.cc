@@ -4,12 +4,15 @@
 #include <thread>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/configs/config_changes.h"
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/leader_requests.h"
-#include "cmd/kafka/partitions/reassign_requests.h"
 #include "cmd/kafka/common/value_errors.h"
+#include "cmd/kafka/configs/config_changes.h"
+#include "cmd/kafka/partitions/reassign_requests.h"
 #include "cmd/process/logging.h"
+#include "core/admin/cluster.h"
+#include "core/admin/reassignments.h"
+#include "core/admin/topics.h"
 
 namespace kz::cmd {
 namespace {
@@ -17,7 +20,7 @@ namespace {
 constexpr const char* kTerse = "kafka.admin.ReassignPartitionsCommand$TerseReassignmentFailureException";
 
 int print_reassign_error(Output& out, const ToolError& e) {
-  if (e.exception == kTerse) {
+  if (e.code == ToolErrc::kTerse) {
     out.line(e.message);
   } else {
     out.line("Error: " + e.message);
@@ -59,7 +62,7 @@ class Reassignments {
     if (!file) return std::unexpected(file.error());
     if (auto valid = check_reassignment(*file); !valid) return std::unexpected(valid.error());
     const ReplicaMap proposed = file->replicas();
-    const auto running = list_reassignments(session_, std::nullopt);
+    const auto running = session_.run(admin::list_reassignments, {});
     if (!running) return std::unexpected(execution_exception(running.error()));
     if (!o_.has("additional") && !running->empty()) return std::unexpected(already_reassigning());
     if (auto there = verify_brokers(proposed); !there) return std::unexpected(there.error());
@@ -75,7 +78,7 @@ class Reassignments {
       }
     }
     for (const auto& [tp, replicas] : proposed) {  // in earnest, the controller is the one to say so
-      if (o_.has("dry-run") && !current->contains(tp)) return std::unexpected(no_such_partition(tp));
+      if (o_.has("dry-run") && !current->contains(tp)) return std::unexpected(admin::AdminError::no_such_partition(tp));
     }
     put_current_assignment(out_, *current);
     if (o_.has("dry-run")) {
@@ -96,7 +99,7 @@ class Reassignments {
   std::expected<int, ToolError> verify() {
     const auto file = read_reassignment_file(o_);
     if (!file) return std::unexpected(file.error());
-    const auto running = list_reassignments(session_, std::nullopt);
+    const auto running = session_.run(admin::list_reassignments, {});
     if (!running) return std::unexpected(execution_exception(running.error()));
     const auto states = partition_states(*file, *running);
     if (!states) return std::unexpected(states.error());
@@ -123,7 +126,7 @@ class Reassignments {
     if (!file) return std::unexpected(file.error());
     std::set<TopicPartition> named;
     for (const auto& [tp, replicas] : file->partitions) named.insert(tp);
-    const auto running = list_reassignments(session_, named);
+    const auto running = session_.run(admin::list_reassignments, {named});
     if (!running) return std::unexpected(execution_exception(running.error()));
     std::map<TopicPartition, std::optional<Replicas>> wanted;
     for (const auto& [tp, r] : *running) {
@@ -153,7 +156,7 @@ class Reassignments {
   }
 
   std::expected<int, ToolError> list() {
-    const auto running = list_reassignments(session_, std::nullopt);
+    const auto running = session_.run(admin::list_reassignments, {});
     if (!running) return std::unexpected(execution_exception(running.error()));
     if (tool_.format != Format::kClassic) {
       static constexpr Column kColumns[] = {{"topic"},  {"partition"}, {"replicas"},
@@ -178,11 +181,11 @@ class Reassignments {
   std::expected<ReplicaMap, ToolError> current_replicas(const std::set<std::string>& names) {
     ReplicaMap out;
     if (names.empty()) return out;
-    const auto topics = find_topics(session_, names);
+    const auto topics = session_.run(admin::find_topics, names);
     if (!topics) return std::unexpected(execution_exception(topics.error()));
     for (const auto& [name, topic] : *topics) {
       if (topic.error != kafka::ErrorCode::kNone) {
-        auto error = client::AdminError::of(topic.error);
+        auto error = admin::AdminError::of(topic.error);
         if (topic.error == kafka::ErrorCode::kUnknownTopicOrPartition) error.message = "Topic " + name + " not found.";
         return std::unexpected(execution_exception(error));
       }
@@ -192,7 +195,7 @@ class Reassignments {
   }
 
   std::expected<std::vector<broker::AssignmentBroker>, ToolError> live_brokers(const GenerateOptions& options) {
-    const auto cluster = session_.call(&client::Admin::describe_cluster);
+    const auto cluster = session_.run(admin::describe_cluster);
     if (!cluster) return std::unexpected(execution_exception(cluster.error()));
     std::vector<broker::AssignmentBroker> out;
     size_t racks = 0;
@@ -209,7 +212,7 @@ class Reassignments {
   }
 
   Done verify_brokers(const ReplicaMap& proposed) {
-    const auto cluster = session_.call(&client::Admin::describe_cluster);
+    const auto cluster = session_.run(admin::describe_cluster);
     if (!cluster) return std::unexpected(execution_exception(cluster.error()));
     std::set<BrokerId> there;
     for (const auto& node : cluster->nodes) there.insert(node.id);
@@ -223,7 +226,7 @@ class Reassignments {
     return {};
   }
 
-  Done set_throttles(const std::map<TopicPartition, client::Reassignment>& running, const ReassignmentFile& file,
+  Done set_throttles(const std::map<TopicPartition, admin::Reassignment>& running, const ReassignmentFile& file,
                      const ReplicaMap& current) {
     const int64_t rate = o_.number("throttle"), dir_rate = o_.number("replica-alter-log-dirs-throttle");
     if (rate >= 0 || dir_rate >= 0) out_.line(kVerifyForThrottle);
@@ -253,7 +256,7 @@ class Reassignments {
   }
 
   Done clear_throttles(const ReassignmentFile& file) {
-    const auto cluster = session_.call(&client::Admin::describe_cluster);
+    const auto cluster = session_.run(admin::describe_cluster);
     if (!cluster) return std::unexpected(execution_exception(cluster.error()));
     std::set<BrokerId> ids;
     std::set<std::string> topics;
@@ -332,14 +335,14 @@ class Reassignments {
   }
 
   std::expected<std::map<TopicPartition, ReassignmentState>, ToolError> partition_states(
-      const ReassignmentFile& file, const std::map<TopicPartition, client::Reassignment>& running) {
+      const ReassignmentFile& file, const std::map<TopicPartition, admin::Reassignment>& running) {
     std::set<std::string> settled;
     for (const auto& [tp, target] : file.partitions) {
       if (!running.contains(tp)) settled.insert(tp.topic);
     }
-    Topics topics;
+    admin::Topics topics;
     if (!settled.empty()) {
-      auto found = find_topics(session_, settled);
+      auto found = session_.run(admin::find_topics, settled);
       if (!found) return std::unexpected(execution_exception(found.error()));
       topics = std::move(*found);
     }
@@ -408,13 +411,15 @@ int run_reassign(const Invocation& invocation, const Parsed& parsed) {
 }  // namespace
 
 ToolError terse_failure(std::string message, std::string hint_text) {
-  return {kTerse, std::move(message), std::move(hint_text)};
+  ToolError error(kTerse, std::move(message), std::move(hint_text));
+  error.code = ToolErrc::kTerse;
+  return error;
 }
 
 std::optional<int> moves_held_back(CommandContext& user, const ReplicaMap& current, const ReplicaMap& proposed) {
   if (!user.options.has("dry-run")) {
     return user.confirm("move " + std::to_string(proposed.size()) +
-                          (proposed.size() == 1 ? " partition" : " partitions"));
+                        (proposed.size() == 1 ? " partition" : " partitions"));
   }
   for (const auto& [tp, replicas] : proposed) {
     user.out.line("Would move " + tp.text() + " from " + joined(current.at(tp), ",") + " to " + joined(replicas, ","));

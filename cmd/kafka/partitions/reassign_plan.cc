@@ -127,14 +127,14 @@ std::expected<ReplicaMap, ToolError> propose_assignment(const ReplicaMap& curren
                                                   static_cast<int32_t>(factors.front()), rng);
     if (!assigned) {
       const broker::ApiError& e = assigned.error();
-      return std::unexpected(ToolError(client::AdminError::of(e.code, e.message)));
+      return std::unexpected(ToolError(admin::AdminError::of(e.code, e.message)));
     }
     for (const auto& [index, replicas] : *assigned) out[{topic, index}] = replicas;
   }
   return out;
 }
 
-std::string factor_changes(const std::map<TopicPartition, client::Reassignment>& running, const ReplicaMap& proposed,
+std::string factor_changes(const std::map<TopicPartition, admin::Reassignment>& running, const ReplicaMap& proposed,
                            const ReplicaMap& current) {
   std::string out;
   for (const auto& [tp, replicas] : proposed) {
@@ -151,7 +151,7 @@ std::string factor_changes(const std::map<TopicPartition, client::Reassignment>&
   return out;
 }
 
-Moves plan_moves(const std::map<TopicPartition, client::Reassignment>& running, const ReplicaMap& proposed,
+Moves plan_moves(const std::map<TopicPartition, admin::Reassignment>& running, const ReplicaMap& proposed,
                  const ReplicaMap& current) {
   Moves moves;
   for (const auto& [tp, r] : running) {
@@ -216,7 +216,7 @@ std::string state_text(const PartitionReplica& replica, const LogDirState& state
   return partition + broker + " is being moved to log dir " + state.future + " instead of " + state.target + ".";
 }
 
-std::string reassignment_text(const TopicPartition& tp, const client::Reassignment& r) {
+std::string reassignment_text(const TopicPartition& tp, const admin::Reassignment& r) {
   return tp.text() + ": replicas: " + joined(r.replicas, ",") + "." +
          (r.adding.empty() ? "" : " adding: " + joined(r.adding, ",") + ".") +
          (r.removing.empty() ? "" : " removing: " + joined(r.removing, ",") + ".");

@@ -10,11 +10,11 @@
 #include <vector>
 
 #include "cmd/kafka/common/user_json.h"
+#include "core/admin/reassignments.h"
 #include "core/base/ids.h"
 #include "core/base/rng.h"
 #include "core/base/topic_partition.h"
 #include "core/broker/admin/topic_rules.h"
-#include "core/admin/admin.h"
 
 namespace kz::cmd {
 
@@ -49,7 +49,7 @@ std::expected<ReplicaMap, ToolError> propose_assignment(const ReplicaMap& curren
                                                         const std::vector<broker::AssignmentBroker>& brokers, Rng& rng);
 
 // What --disallow-replication-factor-change objects to, a line for each partition; "" = nothing.
-std::string factor_changes(const std::map<TopicPartition, client::Reassignment>& running, const ReplicaMap& proposed,
+std::string factor_changes(const std::map<TopicPartition, admin::Reassignment>& running, const ReplicaMap& proposed,
                            const ReplicaMap& current);
 
 // Which brokers a partition's data comes from, and which need it.
@@ -57,7 +57,7 @@ struct PartitionMove {
   std::set<BrokerId> sources, destinations;
 };
 using Moves = std::map<TopicPartition, PartitionMove>;
-Moves plan_moves(const std::map<TopicPartition, client::Reassignment>& running, const ReplicaMap& proposed,
+Moves plan_moves(const std::map<TopicPartition, admin::Reassignment>& running, const ReplicaMap& proposed,
                  const ReplicaMap& current);
 // leader.replication.throttled.replicas and follower.replication.throttled.replicas by topic: "0:1,1:2".
 std::map<std::string, std::string> leader_throttles(const Moves& moves);
@@ -82,6 +82,6 @@ struct LogDirState {
 std::string state_text(const PartitionReplica& replica, const LogDirState& state);
 
 // --list.
-std::string reassignment_text(const TopicPartition& tp, const client::Reassignment& reassignment);
+std::string reassignment_text(const TopicPartition& tp, const admin::Reassignment& reassignment);
 
 }  // namespace kz::cmd

@@ -7,39 +7,12 @@
 #include "core/kafka/message/alter_partition_reassignments.h"
 #include "core/kafka/message/alter_replica_log_dirs.h"
 #include "core/kafka/message/describe_log_dirs.h"
-#include "core/kafka/message/list_partition_reassignments.h"
 
 namespace kz::cmd {
 
-using client::AdminError;
-using client::Route;
+using admin::AdminError;
+using admin::Route;
 using kafka::ErrorCode;
-
-client::AdminResult<std::map<TopicPartition, client::Reassignment>> list_reassignments(
-    AdminSession& session, const std::optional<std::set<TopicPartition>>& partitions) {
-  using Request = kafka::ListPartitionReassignmentsRequest;
-  using Response = kafka::ListPartitionReassignmentsResponse;
-  const auto answer =
-      session.ask<Request, Response>("listPartitionReassignments", Route::controller(), 0, [&](int16_t) {
-        Request request;
-        if (partitions) {
-          auto& topics = request.topics.emplace();
-          for (const auto& tp : *partitions) topic_entry(topics, tp.topic).partition_indexes.push_back(tp.partition);
-        }
-        return request;
-      });
-  if (!answer) return std::unexpected(answer.error());
-  if (answer->body.error_code != ErrorCode::kNone) {
-    return std::unexpected(AdminError::of(answer->body.error_code, answer->body.error_message));
-  }
-  std::map<TopicPartition, client::Reassignment> out;
-  for (const auto& t : answer->body.topics) {
-    for (const auto& p : t.partitions) {
-      out[{t.name, p.partition_index}] = {p.replicas, p.adding_replicas, p.removing_replicas};
-    }
-  }
-  return out;
-}
 
 std::map<TopicPartition, AdminError> alter_reassignments(
     AdminSession& session, const std::map<TopicPartition, std::optional<Replicas>>& wanted) {
@@ -65,7 +38,7 @@ std::map<TopicPartition, AdminError> alter_reassignments(
     for (const auto& p : t.partitions) {
       if (p.error_code == ErrorCode::kNone) continue;
       // What an earlier try of this call has cancelled is cancelled.
-      if (answer->repeated && p.error_code == ErrorCode::kNoReassignmentInProgress) continue;
+      if (answer->retried && p.error_code == ErrorCode::kNoReassignmentInProgress) continue;
       refused.emplace(TopicPartition{t.name, p.partition_index}, AdminError::of(p.error_code, p.error_message));
     }
   }
@@ -73,7 +46,7 @@ std::map<TopicPartition, AdminError> alter_reassignments(
 }
 
 std::map<TopicPartition, int64_t> copied_percents(AdminSession& session,
-                                                  const std::map<TopicPartition, client::Reassignment>& running) {
+                                                  const std::map<TopicPartition, admin::Reassignment>& running) {
   using Request = kafka::DescribeLogDirsRequest;
   using Response = kafka::DescribeLogDirsResponse;
   std::map<BrokerId, Request> requests;
@@ -110,7 +83,7 @@ std::map<TopicPartition, int64_t> copied_percents(AdminSession& session,
   return out;
 }
 
-client::AdminResult<std::map<PartitionReplica, LogDirState>> log_dir_states(
+admin::AdminResult<std::map<PartitionReplica, LogDirState>> log_dir_states(
     AdminSession& session, const std::map<PartitionReplica, std::string>& targets) {
   using Request = kafka::DescribeLogDirsRequest;
   using Response = kafka::DescribeLogDirsResponse;

@@ -11,19 +11,16 @@
 
 namespace kz::cmd {
 
-// Of these partitions, or all that are being moved.
-client::AdminResult<std::map<TopicPartition, client::Reassignment>> list_reassignments(
-    AdminSession& session, const std::optional<std::set<TopicPartition>>& partitions);
 // No replicas: a running reassignment is cancelled. Gives what was refused.
-std::map<TopicPartition, client::AdminError> alter_reassignments(
+std::map<TopicPartition, admin::AdminError> alter_reassignments(
     AdminSession& session, const std::map<TopicPartition, std::optional<Replicas>>& wanted);
 
 // How many percent of its bytes a moving partition's new replicas have; without those that have none or do not tell.
 std::map<TopicPartition, int64_t> copied_percents(AdminSession& session,
-                                                  const std::map<TopicPartition, client::Reassignment>& running);
+                                                  const std::map<TopicPartition, admin::Reassignment>& running);
 
 // targets: the directory that each replica should be in.
-client::AdminResult<std::map<PartitionReplica, LogDirState>> log_dir_states(
+admin::AdminResult<std::map<PartitionReplica, LogDirState>> log_dir_states(
     AdminSession& session, const std::map<PartitionReplica, std::string>& targets);
 // Gives the replicas whose moves have begun; those that their brokers do not have yet are left out.
 std::expected<std::vector<PartitionReplica>, ToolError> alter_log_dirs(

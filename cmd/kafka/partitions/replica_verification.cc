@@ -7,11 +7,14 @@
 #include <utility>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/topics/get_offsets.h"
 #include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/leader_requests.h"
 #include "cmd/kafka/common/option_rules.h"
-#include "cmd/kafka/topics/topics.h"
 #include "cmd/process/logging.h"
+#include "core/admin/cluster.h"
+#include "core/admin/records.h"
+#include "core/admin/topic_filter.h"
+#include "core/admin/topics.h"
 #include "core/kafka/message/fetch.h"
 #include "core/kafka/record/batch.h"
 
@@ -86,9 +89,10 @@ class ReplicaVerification {
   explicit ReplicaVerification(Tool& tool) : tool_(tool), o_(tool.options) {}
 
   std::expected<int, ToolError> run() {
-    auto topics = tool_.session.call(&client::Admin::list_topics);
+    auto topics = tool_.session.run(admin::list_topics);
     if (!topics) return std::unexpected(execution_exception(topics.error()));
-    const auto filter = TopicFilter::parse(o_.get(o_.has("topics-include") ? "topics-include" : "topic-white-list"));
+    const auto filter =
+        admin::TopicFilter::parse(o_.get(o_.has("topics-include") ? "topics-include" : "topic-white-list"));
     if (!filter) return std::unexpected(filter.error());
     std::vector<TopicPartition> partitions;
     for (const auto& [name, topic] : *topics) {
@@ -110,8 +114,7 @@ class ReplicaVerification {
               "topic.");
       return 1;
     }
-    for (const auto& [tp, offset] :
-         ask_offsets(tool_.session, {tool_.session, partitions, *topics}, o_.number("time"))) {
+    for (const auto& [tp, offset] : tool_.session.run(admin::list_offsets, {partitions, o_.number("time"), *topics})) {
       if (!offset) return std::unexpected(ToolError(offset.error()));
       next_[tp] = std::max<Offset>(*offset, 0);
       found_[tp] = {};
@@ -163,7 +166,7 @@ class ReplicaVerification {
 
   std::map<BrokerId, kafka::FetchRequest> requests() {
     std::map<BrokerId, kafka::FetchRequest> out;
-    const auto cluster = tool_.session.call(&client::Admin::describe_cluster);
+    const auto cluster = tool_.session.run(admin::describe_cluster);
     for (const auto& [broker, partitions] : held_) {
       if (!cluster || std::ranges::count(cluster->nodes, broker, &client::ClusterNode::id) == 0) continue;
       kafka::FetchRequest& request = out[broker];
@@ -183,7 +186,7 @@ class ReplicaVerification {
   }
 
   // Nothing is compared in their partitions, so the others would answer the next round at once.
-  void note_silent(const client::BrokerResponses<kafka::FetchResponse>& answers) {
+  void note_silent(const admin::BrokerResponses<kafka::FetchResponse>& answers) {
     for (const auto& [broker, partitions] : held_) {
       if (const auto answer = answers.find(broker); answer != answers.end() && answer->second) {
         silent_.erase(broker);
@@ -243,7 +246,7 @@ int run_replica_verification(const Invocation& invocation, const Parsed& parsed)
     return usage_and_die(invocation, "Validate that all replicas for a set of topics have the same data.");
   }
   if (servers.empty()) return usage_and_die(invocation, missing_argument(parsed, {"broker-list"}));
-  if (const std::string bad = bad_servers(servers); !bad.empty()) return usage_and_die(invocation, bad);
+  if (const std::string bad = invalid_servers(servers); !bad.empty()) return usage_and_die(invocation, bad);
   return run_tool(
       invocation, parsed, servers, [](Tool& tool) { return ReplicaVerification(tool).run(); }, print_uncaught);
 }

@@ -7,9 +7,9 @@ namespace kz::cmd {
 namespace {
 
 std::unexpected<JavaException> not_constructed(const char* client, const JavaException& cause) {
-  return std::unexpected(JavaException{"org.apache.kafka.common.KafkaException",
-                                  std::string("Failed to construct kafka ") + client,
-                                  cause.exception + ": " + cause.message, cause.hint});
+  return std::unexpected(
+      JavaException{"org.apache.kafka.common.KafkaException", std::string("Failed to construct kafka ") + client,
+                    cause.exception + ": " + cause.message, cause.hint, ToolErrc::kClientCreationFailed});
 }
 
 }  // namespace
@@ -68,21 +68,21 @@ std::expected<client::ConsumerConfig, JavaException> consumer_config(const Clien
     const auto strategy = client::strategy_from_class(name);
     if (!strategy) {
       return std::unexpected(JavaException{"org.apache.kafka.common.KafkaException",
-                                      name + " ClassNotFoundException exception occurred\nCaused by: " +
-                                          "java.lang.ClassNotFoundException: " + name,
-                                      {},
-                                      "strategies: RangeAssignor, RoundRobinAssignor, StickyAssignor, "
-                                      "CooperativeStickyAssignor"});
+                                           name + " ClassNotFoundException exception occurred\nCaused by: " +
+                                               "java.lang.ClassNotFoundException: " + name,
+                                           {},
+                                           "strategies: RangeAssignor, RoundRobinAssignor, StickyAssignor, "
+                                           "CooperativeStickyAssignor"});
     }
     out.group.strategies.push_back(*strategy);
   }
   if (out.group.strategies.empty()) {
-    return std::unexpected(
-        JavaException{"org.apache.kafka.common.config.ConfigException", "partition.assignment.strategy is empty", {}, {}});
+    return std::unexpected(JavaException{
+        "org.apache.kafka.common.config.ConfigException", "partition.assignment.strategy is empty", {}, {}});
   }
   if (out.group.heartbeat_interval_ms >= out.group.session_timeout_ms) {
-    return std::unexpected(
-        JavaException{"java.lang.IllegalArgumentException", "Heartbeat must be set lower than the session timeout", {}, {}});
+    return std::unexpected(JavaException{
+        "java.lang.IllegalArgumentException", "Heartbeat must be set lower than the session timeout", {}, {}});
   }
   const std::string reset = c.text("auto.offset.reset");
   out.reset = reset == "earliest" ? client::OffsetReset::kEarliest

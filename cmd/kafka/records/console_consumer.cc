@@ -4,15 +4,15 @@
 #include <cstdio>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/process/end_signal.h"
+#include "cmd/kafka/common/error_hints.h"
 #include "cmd/kafka/common/plain_error.h"
 #include "cmd/kafka/common/properties_file.h"
+#include "cmd/kafka/common/tool.h"
+#include "cmd/kafka/common/value_errors.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/message_formatter.h"
 #include "cmd/kafka/records/record_source.h"
-#include "cmd/kafka/common/release_hint.h"
-#include "cmd/kafka/common/tool.h"
-#include "cmd/kafka/common/value_errors.h"
+#include "cmd/process/end_signal.h"
 #include "cmd/process/logging.h"
 #include "cmd/terminal/output.h"
 #include "core/client/consumer/consumer.h"
@@ -73,7 +73,7 @@ class Printer {
         case RecordSource::Got::kFailure:
           out_.flush();
           log_exception("Error processing message, terminating consumer process: ", failure.exception, failure.message);
-          if (const std::string missing = rights_hint(failure.exception, rights_); !missing.empty()) hint(missing);
+          if (const std::string missing = acl_hint(failure.exception, rights_); !missing.empty()) hint(missing);
           status_ = failed_;
           return finish();
         case RecordSource::Got::kWrongPeer:
@@ -227,7 +227,7 @@ std::expected<ClientConfig, std::string> console_properties(const Parsed& parsed
 }
 
 int consumer_start_error(const Invocation& invocation, const JavaException& e) {
-  if (invocation.by_own_name()) return tell_plainly(invocation, e);
+  if (invocation.by_own_name()) return report_plain_error(invocation, e);
   log_exception("Unknown error when running consumer: ", e.exception, e.message);
   if (!e.cause.empty()) std::fprintf(stderr, "Caused by: %s\n", e.cause.c_str());
   if (!e.hint.empty()) hint(e.hint);

@@ -12,18 +12,18 @@
 #include <mutex>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/process/end_signal.h"
 #include "cmd/kafka/common/client_session.h"
+#include "cmd/kafka/common/error_hints.h"
 #include "cmd/kafka/common/plain_error.h"
 #include "cmd/kafka/common/properties_file.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/line_reader.h"
-#include "cmd/kafka/common/release_hint.h"
+#include "cmd/process/end_signal.h"
 #include "cmd/process/logging.h"
 #include "core/base/log.h"
+#include "core/client/producer/producer.h"
 #include "core/text/properties.h"
 #include "core/text/utf8.h"
-#include "core/client/producer/producer.h"
 #include "storage/fs.h"
 
 namespace kz::cmd {
@@ -74,7 +74,7 @@ class Feed {
       : topic_(std::move(topic)),
         memory_(config.number("buffer.memory")),
         session_(connector_options(config), std::move(setup.kafka), [this](const PeerProblem& problem) {
-          tell(problem);
+          report_peer_problem(problem);
           given_up_ = true;
           ::eventfd_write(g_stop, 1);
         }) {
@@ -160,7 +160,7 @@ class Feed {
     if (d.ok()) return;
     failed_ = true;
     last_error_ = d.exception + ": " + d.message;
-    last_hint_ = rights_hint(d.exception, "--producer --topic " + topic_);
+    last_hint_ = acl_hint(d.exception, "--producer --topic " + topic_);
     if (quiet_) return;
     static const log::Logger logger("org.apache.kafka.clients.producer.internals.ErrorLoggingCallback");
     const auto bytes = [](int32_t n) { return n < 0 ? std::string("null") : std::to_string(n) + " bytes"; };

@@ -8,16 +8,17 @@
 #include <utility>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/process/end_signal.h"
+#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/plain_error.h"
+#include "cmd/kafka/common/value_errors.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/record_source.h"
 #include "cmd/kafka/records/shared_options.h"
-#include "cmd/kafka/topics/topics.h"
-#include "cmd/kafka/common/value_errors.h"
+#include "cmd/process/end_signal.h"
 #include "cmd/process/logging.h"
-#include "core/text/text.h"
+#include "core/admin/topic_filter.h"
 #include "core/client/producer/producer.h"
+#include "core/text/text.h"
 
 namespace kz::cmd {
 namespace {
@@ -91,7 +92,7 @@ class MirrorTarget {
       : abort_on_failure_(abort_on_failure),
         memory_(config.number("buffer.memory")),
         session_(connector_options(config), std::move(setup.kafka), [this](const PeerProblem& problem) {
-          tell(problem);
+          report_peer_problem(problem);
           failed_ = true;
         }) {
     session_.runtime().on_reactor([&] {
@@ -277,18 +278,18 @@ int original_start_error(JavaException e) {
 }
 
 int mirror_start_error(const Invocation& invocation, const JavaException& e) {
-  return invocation.by_own_name() ? tell_plainly(invocation, e) : original_start_error(e);
+  return invocation.by_own_name() ? report_plain_error(invocation, e) : original_start_error(e);
 }
 
 int mirror_usage_error(const UsageError& e) {
   start_tool_logging();
   warn_of_deprecation();
-  return original_start_error(thrown_by_value(e));
+  return original_start_error(to_java_exception(e));
 }
 
 int subscription_refused(const Invocation& invocation, const std::string& include, const JavaException& why) {
   if (invocation.by_own_name()) {
-    tell_plainly(invocation, why);
+    report_plain_error(invocation, why);
   } else {
     mirror_log().error("Invalid expression syntax: {}", include);  // the original's words for whatever it is
     tell_thread_failure(0, why);
@@ -343,9 +344,9 @@ int run_mirror_maker(const Invocation& invocation, const Parsed& parsed) {
                                            {},
                                            "--abort.on.send.failure is true or false"});
   }
-  const auto interval = late_number(parsed, "offset.commit.interval.ms", INT32_MAX);
+  const auto interval = parse_number_option(parsed, "offset.commit.interval.ms", INT32_MAX);
   if (!interval) return mirror_start_error(invocation, interval.error());
-  const auto stream_count = late_number(parsed, "num.streams", INT32_MAX);
+  const auto stream_count = parse_number_option(parsed, "num.streams", INT32_MAX);
   if (!stream_count) return mirror_start_error(invocation, stream_count.error());
   for (const char* java : {"consumer.rebalance.listener", "message.handler"}) {
     if (parsed.has(java)) {
@@ -367,7 +368,7 @@ int run_mirror_maker(const Invocation& invocation, const Parsed& parsed) {
   const auto source_setup = consumer_setup(reading);
   if (!source_setup) return mirror_start_error(invocation, source_setup.error());
   const std::string include = parsed.get(parsed.has("include") ? "include" : "whitelist");
-  const auto filter = TopicFilter::parse(include);
+  const auto filter = admin::TopicFilter::parse(include);
   if (!filter || reading.text("group.id").empty()) {
     const ToolError e =
         !filter ? filter.error()

@@ -7,12 +7,12 @@
 #include <future>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/process/end_signal.h"
 #include "cmd/kafka/common/plain_error.h"
+#include "cmd/kafka/common/tool.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/metrics_table.h"
 #include "cmd/kafka/records/producer_load.h"
-#include "cmd/kafka/common/tool.h"
+#include "cmd/process/end_signal.h"
 #include "cmd/process/logging.h"
 #include "storage/fs.h"
 
@@ -224,7 +224,7 @@ int run_producer_perf(const Invocation& invocation, const Parsed& parsed) {
     if (!over.exchange(true)) finished.set_value(ok);
   };
   ClientSession session(connector_options(*config), std::move(setup->kafka), [&](const PeerProblem& problem) {
-    tell(problem);
+    report_peer_problem(problem);
     finish(false);
   });
   std::unique_ptr<ProducerLoad> load;

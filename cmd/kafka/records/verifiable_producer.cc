@@ -4,16 +4,16 @@
 #include <future>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/process/end_signal.h"
 #include "cmd/kafka/common/client_session.h"
 #include "cmd/kafka/common/plain_error.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/verifiable.h"
+#include "cmd/process/end_signal.h"
 #include "cmd/process/logging.h"
 #include "cmd/process/wall_clock.h"
-#include "core/text/java_number.h"
 #include "core/client/producer/producer.h"
 #include "core/kafka/json_text.h"
+#include "core/text/java_number.h"
 
 namespace kz::cmd {
 
@@ -210,7 +210,7 @@ int run_verifiable_producer(const Invocation& invocation, const Parsed& parsed) 
     if (!over.exchange(true)) finished.set_value();
   };
   ClientSession session(connector_options(config), std::move(setup->kafka), [&](const PeerProblem& problem) {
-    tell(problem);
+    report_peer_problem(problem);
     lost = true;
     finish();
   });

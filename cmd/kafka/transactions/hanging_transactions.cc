@@ -5,6 +5,7 @@
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/transactions/transactions.h"
 #include "cmd/process/wall_clock.h"
+#include "core/admin/topics.h"
 
 namespace kz::cmd {
 namespace {
@@ -29,12 +30,12 @@ std::expected<std::vector<TopicPartition>, ToolError> partitions_to_search(Tool&
     return std::vector<TopicPartition>{{o.get("topic"), static_cast<int32_t>(o.number("partition"))}};
   }
   const auto topics =
-      o.has("topic") ? find_topics(tool.session, {o.get("topic")}) : tool.session.call(&client::Admin::list_topics);
+      o.has("topic") ? tool.session.run(admin::find_topics, {o.get("topic")}) : tool.session.run(admin::list_topics);
   if (!topics) return std::unexpected(transactions_error("Failed to list topics", topics.error()));
   std::vector<TopicPartition> out;
   for (const auto& [name, topic] : *topics) {
     if (o.has("topic") && topic.error != kafka::ErrorCode::kNone) {
-      return std::unexpected(transactions_error("Failed to describe 1 topics", client::AdminError::of(topic.error)));
+      return std::unexpected(transactions_error("Failed to describe 1 topics", admin::AdminError::of(topic.error)));
     }
     for (const auto& [index, p] : topic.partitions) {
       const bool there = std::find(p.replicas.begin(), p.replicas.end(), o.number("broker-id")) != p.replicas.end();
@@ -85,7 +86,7 @@ std::expected<std::map<int64_t, std::set<TopicPartition>>, ToolError> known_part
       auto description = describe_transaction(tool.session, t.transactional_id);
       if (description) {
         out[t.producer_id] = std::move(description->partitions);
-      } else if (description.error().code != kafka::ErrorCode::kTransactionalIdNotFound) {
+      } else if (description.error().kafka_error != kafka::ErrorCode::kTransactionalIdNotFound) {
         return std::unexpected(transactions_error("Failed to describe 1 transactions", description.error()));
       }
     }
@@ -101,7 +102,7 @@ std::expected<int, ToolError> find_hanging_transactions(Tool& tool) {
   if (tool.options.has("broker-id")) {
     const auto broker = static_cast<BrokerId>(tool.options.number("broker-id"));
     if (!partitions->empty()) {
-      tool.tell_of_waiting_for(broker);
+      tool.warn_if_broker_missing(broker);
     } else if (const auto missing = tool.missing_broker(broker)) {  // or the empty table would say that all is well
       if (tool.strict()) return std::unexpected(transactions_error(*missing));
       hint(*missing);

@@ -8,8 +8,8 @@
 
 namespace kz::cmd {
 
-using client::AdminError;
-using client::Route;
+using admin::AdminError;
+using admin::Route;
 using kafka::ErrorCode;
 
 ByPartition<ProducerStates> describe_producers(AdminSession& session, std::vector<TopicPartition> partitions,
@@ -26,8 +26,7 @@ ByPartition<ProducerStates> describe_producers(AdminSession& session, std::vecto
   };
   constexpr const char* kCall = "describeProducers";
   if (!broker) {
-    return ask_leaders<ProducerStates, Request, Response>(session, kCall, 0, {session, std::move(partitions), {}}, add,
-                                                          read);
+    return ask_leaders<ProducerStates, Request, Response>(session, kCall, 0, std::move(partitions), add, read);
   }
   ByPartition<ProducerStates> out;
   const auto answer = session.ask<Request, Response>(kCall, Route::to_broker(*broker), 0, [&](int16_t) {
@@ -53,7 +52,7 @@ ByPartition<ProducerStates> describe_producers(AdminSession& session, std::vecto
   return out;
 }
 
-client::AdminResult<ListedTransactions> list_transactions(AdminSession& session, std::vector<int64_t> producer_ids) {
+admin::AdminResult<ListedTransactions> list_transactions(AdminSession& session, std::vector<int64_t> producer_ids) {
   using Request = kafka::ListTransactionsRequest;
   using Response = kafka::ListTransactionsResponse;
   constexpr int kTries = 300;  // a coordinator reads its log when it begins
@@ -78,14 +77,14 @@ client::AdminResult<ListedTransactions> list_transactions(AdminSession& session,
   }
 }
 
-client::AdminResult<TransactionDescription> describe_transaction(AdminSession& session, const std::string& id) {
+admin::AdminResult<TransactionDescription> describe_transaction(AdminSession& session, const std::string& id) {
   using Request = kafka::DescribeTransactionsRequest;
   using Response = kafka::DescribeTransactionsResponse;
   auto answer = session.ask<Request, Response>("describeTransactions", Route::transaction(id), 0,
                                                [&](int16_t) { return Request{{id}}; });
   if (!answer) {
     AdminError error = answer.error();
-    if (error.code == ErrorCode::kTransactionalIdAuthorizationFailed) {
+    if (error.kafka_error == ErrorCode::kTransactionalIdAuthorizationFailed) {
       error.message = "FindCoordinator request for transactionalId `CoordinatorKey(idValue='" + id +
                       "', type=TRANSACTION)` failed due to authorization failure";
     }
@@ -101,8 +100,8 @@ client::AdminResult<TransactionDescription> describe_transaction(AdminSession& s
       return out;
     }
     AdminError error = AdminError::of(state.error_code);
-    const bool unknown = error.code == ErrorCode::kTransactionalIdNotFound;
-    const bool forbidden = error.code == ErrorCode::kTransactionalIdAuthorizationFailed;
+    const bool unknown = error.kafka_error == ErrorCode::kTransactionalIdNotFound;
+    const bool forbidden = error.kafka_error == ErrorCode::kTransactionalIdAuthorizationFailed;
     error.message = "DescribeTransactions request for transactionalId `" + id + "` failed " +
                     (unknown     ? "because the ID could not be found"
                      : forbidden ? "due to authorization failure"
@@ -112,7 +111,7 @@ client::AdminResult<TransactionDescription> describe_transaction(AdminSession& s
   return std::unexpected(AdminError::of(ErrorCode::kUnknownServerError));
 }
 
-client::AdminResult<void> fence_producer(AdminSession& session, const std::string& id) {
+admin::AdminResult<void> fence_producer(AdminSession& session, const std::string& id) {
   using Request = kafka::InitProducerIdRequest;
   using Response = kafka::InitProducerIdResponse;
   constexpr int32_t kTimeoutMs = 30000;  // the original's request.timeout.ms

@@ -6,13 +6,13 @@
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/process/logging.h"
 #include "cmd/process/wall_clock.h"
-#include "core/text/java_regex.h"
 #include "core/kafka/message/write_txn_markers.h"
+#include "core/text/java_regex.h"
 
 namespace kz::cmd {
 namespace {
 
-using client::AdminError;
+using admin::AdminError;
 using kafka::ErrorCode;
 
 constexpr const char* kOnePartition = "describe-producers|abort";
@@ -200,7 +200,7 @@ std::expected<int, ToolError> show_producers(Tool& tool) {
   const TopicPartition tp = named_partition(tool.options);
   std::optional<BrokerId> broker;
   if (tool.options.has("broker-id")) broker = static_cast<BrokerId>(tool.options.number("broker-id"));
-  if (broker) tool.tell_of_waiting_for(*broker);
+  if (broker) tool.warn_if_broker_missing(*broker);
   const auto states = describe_producers(tool.session, {tp}, broker).at(tp);
   if (!states) {
     return std::unexpected(transactions_error("Failed to describe producers for partition " + tp.text() + " on " +
@@ -292,7 +292,7 @@ std::expected<int, ToolError> abort_transaction(Tool& tool) {
   using Request = kafka::WriteTxnMarkersRequest;
   using Response = kafka::WriteTxnMarkersResponse;
   const auto result = ask_leaders<bool, Request, Response>(
-                          tool.session, "abortTransaction", 0, {tool.session, {tp}, {}},
+                          tool.session, "abortTransaction", 0, {tp},
                           [&](Request& request, const TopicPartition& p) {
                             auto& marker = request.markers.emplace_back();
                             marker.producer_id = t->producer_id;
@@ -316,7 +316,7 @@ std::expected<int, ToolError> abort_transaction(Tool& tool) {
                            ", producerEpoch=" + std::to_string(t->producer_epoch) +
                            ", coordinatorEpoch=" + std::to_string(t->coordinator_epoch) + ")";
   return std::unexpected(
-      transactions_error("Failed to abort transaction " + spec, marker_error(result.error().code, spec, *t)));
+      transactions_error("Failed to abort transaction " + spec, marker_error(result.error().kafka_error, spec, *t)));
 }
 
 std::expected<int, ToolError> force_terminate_transaction(Tool& tool) {

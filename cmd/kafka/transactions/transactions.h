@@ -21,7 +21,7 @@ extern const Command kTransactionsCommand;
 
 // The original's two forms: a message of its own, and one with what the cluster said.
 ToolError transactions_error(std::string message);
-ToolError transactions_error(const std::string& message, const client::AdminError& cause);
+ToolError transactions_error(const std::string& message, const admin::AdminError& cause);
 
 using ProducerStates = std::vector<kafka::DescribeProducersResponse::ProducerState>;
 // Of leaders, or of the replicas that one broker has.
@@ -29,17 +29,17 @@ ByPartition<ProducerStates> describe_producers(AdminSession& session, std::vecto
                                                std::optional<BrokerId> broker);
 // By coordinator. producer_ids: only theirs; none = all.
 using ListedTransactions = std::map<BrokerId, std::vector<kafka::ListTransactionsResponse::TransactionState>>;
-client::AdminResult<ListedTransactions> list_transactions(AdminSession& session, std::vector<int64_t> producer_ids);
+admin::AdminResult<ListedTransactions> list_transactions(AdminSession& session, std::vector<int64_t> producer_ids);
 
 struct TransactionDescription {
   BrokerId coordinator = -1;
   kafka::DescribeTransactionsResponse::TransactionState state;
   std::set<TopicPartition> partitions;
 };
-client::AdminResult<TransactionDescription> describe_transaction(AdminSession& session, const std::string& id);
+admin::AdminResult<TransactionDescription> describe_transaction(AdminSession& session, const std::string& id);
 
 // Aborts what the id's producer has begun, which can then write no more.
-client::AdminResult<void> fence_producer(AdminSession& session, const std::string& id);
+admin::AdminResult<void> fence_producer(AdminSession& session, const std::string& id);
 
 // Columns as wide as their widest value, each followed by a TAB.
 void put_java_table(Output& out, const std::vector<std::string>& headers,
