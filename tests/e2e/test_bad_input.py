@@ -63,7 +63,7 @@ def test_unreachable_broker(kz):
     assert f"Connection to node -1 (/127.0.0.1:{port}) could not be established. Broker may not be available." in p.stderr or \
         f"Connection to node -1 (127.0.0.1/127.0.0.1:{port}) could not be established. Broker may not be available." in p.stderr
     assert f"Bootstrap broker 127.0.0.1:{port} (id: -1 rack: null) disconnected" in p.stderr
-    assert p.stderr.count("hint:") == 1 and f"hint: nobody listens at 127.0.0.1:{port}: is the broker running" in p.stderr
+    assert p.stderr.count("hint:") == 1 and f"hint: nothing is listening at 127.0.0.1:{port}: is the broker running" in p.stderr
     assert p.returncode != 0
 
 
@@ -73,7 +73,7 @@ def test_producer_without_a_broker_exits_on_sigint(kz):
                           stderr=subprocess.PIPE, text=True) as p:
         p.stdin.write("x\n")
         p.stdin.flush()
-        assert any("hint: nobody listens" in line for line in iter(p.stderr.readline, ""))
+        assert any("hint: nothing is listening" in line for line in iter(p.stderr.readline, ""))
         kzlib.wait_for("the line to be read", lambda: fcntl.ioctl(p.stdin, termios.FIONREAD, b"\0" * 4) == b"\0" * 4)
         p.send_signal(signal.SIGINT)
         err = p.stderr.read()
@@ -86,7 +86,7 @@ def test_verifiable_producer_without_a_broker_exits_on_sigterm(kz, tmp_path):
     with subprocess.Popen([kz, "verifiable-producer", "--bootstrap-server", f"127.0.0.1:{kzlib.free_port()}", "--topic", "t", "--max-messages", "1",
                            "--producer.config", tmp_path / "patient"], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as p:
         try:
-            while "hint: nobody listens" not in p.stderr.readline():
+            while "hint: nothing is listening" not in p.stderr.readline():
                 pass
             p.send_signal(signal.SIGTERM)
             assert '"name":"tool_data","sent":1,"acked":0' in p.communicate(timeout=kzlib.LIMIT)[0]
@@ -156,7 +156,7 @@ def test_consumer_hints_at_a_missing_topic_without_auto_creation(kz, tmp_path):
     dev = kzlib.Dev(kz, tmp_path, properties="auto.create.topics.enable=false\n").start()
     try:
         p = dev.tool("console-consumer", "--topic", "nosuch", "--timeout-ms", 3000)
-        assert p.stderr.count("hint: topic nosuch does not exist: `kz topics --create --topic nosuch` makes it\n") == 1, p.stderr
+        assert p.stderr.count("hint: topic nosuch does not exist: `kz topics --create --topic nosuch` creates it\n") == 1, p.stderr
     finally:
         dev.stop()
 

@@ -20,7 +20,7 @@ def plan_file(directory, topic, *partitions, **more):
 
 @pytest.mark.parametrize("line, question", [
     ("topics --zookeeper {zk} --delete --topic {topic}", "Delete topic .* with all records"),
-    ("topics --zookeeper {zk} --alter --topic {topic} --partitions 2", "Give topic .* 2 partitions"),
+    ("topics --zookeeper {zk} --alter --topic {topic} --partitions 2", "Increase topic .* to 2 partitions"),
     ("reassign-partitions --zookeeper {zk} --execute --reassignment-json-file {plan}", "Move 1 partition"),
     ("features --bootstrap-server {at} downgrade --metadata 3.3-IV0 --unsafe", "Downgrade metadata.version to 3.3-IV0, which may lose"),
     ("delegation-tokens --bootstrap-server {at} --expire --hmac AAAA --expiry-time-period -1", "Let the token expire now"),
@@ -124,10 +124,10 @@ def test_change_of_several_topics_reports_which_succeeded(acl_dev):
         acl_dev.create_topic(name)
     may_only_describe(acl_dev, "--topic", "a2")
     grow = "--alter", "--partitions", 2
-    assert "hint: it failed for a2; this user" in acl_dev.tool("topics", *grow, "--topic", "a[123]", "--dry-run", check=1).stderr
+    assert "hint: the change failed for a2; this user" in acl_dev.tool("topics", *grow, "--topic", "a[123]", "--dry-run", check=1).stderr
     for change in grow, ("--delete",):
         p = acl_dev.tool("topics", *change, "--topic", "a[123]", check=1)
-        assert re.search("hint: it failed for a2 and was done for (a1, a3|a3, a1); this user lacks", p.stderr), p.stderr
+        assert re.search("hint: the change failed for a2 and was applied to (a1, a3|a3, a1); this user lacks", p.stderr), p.stderr
 
 
 def test_acls_accepts_yes_as_confirmation(acl_dev):
@@ -225,7 +225,7 @@ def test_unknown_broker_id_is_reported(dev, topic, tmp_path):
     (tmp_path / "hurry").write_text("default.api.timeout.ms=300\n")
     for line in f"describe-producers --topic {topic} --partition 0", "find-hanging":
         p = dev.tool("transactions", "--command-config", tmp_path / "hurry", *line.split(), "--broker-id", 9, check=1)
-        assert "no broker 9 is registered (there are: 0)" in p.stderr
+        assert "no broker 9 is registered (registered brokers: 0)" in p.stderr
 
 
 def test_selected_context_is_used_or_reported_as_missing(dev, topic, tmp_path):

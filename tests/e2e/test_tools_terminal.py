@@ -88,6 +88,6 @@ def test_application_reset_asks_for_confirmation(groups, tmp_path):
 
 def test_watch_reports_empty_output(groups, tmp_path):
     t = on_terminal(groups, tmp_path, "topics", "--describe", "--under-replicated-partitions", "--watch")
-    t.expect("nothing to show now\r\n")
+    t.expect("nothing to show\r\n")
     t.type("\x03")
     assert t.end() == -2

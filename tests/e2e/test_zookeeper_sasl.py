@@ -109,7 +109,7 @@ def test_a_broker_logs_in(kz, jaas, ours, tmp_path):
                                   ["topics", "--list", "--zookeeper"]], ids=lambda tool: tool[0])
 def test_kafka_tools_fail_immediately_on_a_wrong_password(kz, jaas, ours, tool):
     p = run(kz, *tool, ours.address, env={"KAFKA_OPTS": jaas["wrong"]}, check=1)
-    assert p.stderr.startswith(f"kz {tool[0]}: Auth failed") and "refuses the user or the password" in p.stderr, p.stderr
+    assert p.stderr.startswith(f"kz {tool[0]}: Auth failed") and "rejected the username or password" in p.stderr, p.stderr
 
 
 def test_invalid_jaas_files_are_reported(kz, tmp_path):

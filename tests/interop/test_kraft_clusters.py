@@ -133,7 +133,7 @@ def test_common_admin_tasks(kz, clusters, release, tmp_path):
                                      check=0).stdout)
     assert [(e["id"], e["endpoint_type"]) for e in endpoints] == [(0, "controller")]
     rejected = kzlib.run(kz, "acls", "--bootstrap-controller", cluster.bootstrap, "--list", check=1).stderr
-    assert "No controller of a KRaft cluster answers" in rejected
+    assert "No KRaft controller responds" in rejected
 
     # Commands added in Kafka 4.4.
     versions = kzlib.run(kz, "cluster", "api-versions", "--bootstrap-server", cluster.bootstrap, check=0).stdout

@@ -9,7 +9,7 @@ namespace kz::cmd {
 namespace {
 
 PartitionFilter list(const std::string& text) {
-  auto filter = PartitionFilter::of_list(text);
+  auto filter = parse_partition_rules(text);
   REQUIRE(filter);
   return std::move(*filter);
 }
@@ -31,18 +31,18 @@ TEST_CASE("lists of partitions") {
   CHECK(!list("t1").allows_topic("t10"));
   CHECK(list("").allows("any", 7));
   for (const char* bad : {"t:1:2", "t:a", "t:1-2-3", "t: 1"}) {
-    CHECK(PartitionFilter::of_list(bad).error().message == "Invalid rule specification: " + std::string(bad));
+    CHECK(parse_partition_rules(bad).error().message == "Invalid rule specification: " + std::string(bad));
   }
-  CHECK(PartitionFilter::of_list("t:99999999999").error().message == "For input string: \"99999999999\"");
+  CHECK(parse_partition_rules("t:99999999999").error().message == "For input string: \"99999999999\"");
 }
 
 TEST_CASE("a topic and its partitions") {
-  const auto f = PartitionFilter::of_topic("a|b", "0,2");
+  const auto f = parse_partition_filter("a|b", "0,2");
   REQUIRE(f);
   CHECK(f->allows("b", 2));
   CHECK(!f->allows("b", 1));
-  CHECK(PartitionFilter::of_topic(std::nullopt, "")->allows("any", 1));
-  CHECK(PartitionFilter::of_topic("a", "x").error().message ==
+  CHECK(parse_partition_filter(std::nullopt, "")->allows("any", 1));
+  CHECK(parse_partition_filter("a", "x").error().message ==
         "--partitions expects a comma separated list of numeric partition ids, but received: x");
 }
 

@@ -58,7 +58,7 @@ TEST_CASE("--execute rejects empty and duplicate entries") {
 }
 
 TEST_CASE("throttles cover the source and destination replicas") {
-  const std::map<TopicPartition, client::Reassignment> running{{{"foo", 0}, {{1, 2, 3, 4}, {4}, {3}}}};
+  const std::map<TopicPartition, admin::Reassignment> running{{{"foo", 0}, {{1, 2, 3, 4}, {4}, {3}}}};
   const Moves moves = plan_moves(running, {{{"foo", 0}, {1, 2, 5}}, {{"bar", 1}, {2, 3}}}, {{{"bar", 1}, {1, 2}}});
   CHECK(leader_throttles(moves) == std::map<std::string, std::string>{{"bar", "1:1,1:2"}, {"foo", "0:1,0:2,0:3"}});
   CHECK(follower_throttles(moves) == std::map<std::string, std::string>{{"bar", "1:3"}, {"foo", "0:5"}});
@@ -66,7 +66,7 @@ TEST_CASE("throttles cover the source and destination replicas") {
 }
 
 TEST_CASE("replication factor changes are detected") {
-  const std::map<TopicPartition, client::Reassignment> running{{{"foo", 0}, {{1, 2, 3}, {3}, {1}}}};
+  const std::map<TopicPartition, admin::Reassignment> running{{{"foo", 0}, {{1, 2, 3}, {3}, {1}}}};
   const ReplicaMap current{{{"foo", 0}, {1, 2, 3}}, {{"bar", 1}, {1, 2}}};
   CHECK(factor_changes(running, {{{"foo", 0}, {4, 5}}, {{"bar", 1}, {2, 3}}, {{"new", 0}, {1}}}, current).empty());
   CHECK(factor_changes(running, {{{"foo", 0}, {4}}, {{"bar", 1}, {1, 2, 3}}}, current) ==

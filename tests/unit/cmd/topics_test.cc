@@ -59,21 +59,25 @@ TEST_CASE("values: assignments and configurations") {
 TEST_CASE("--topic is a regex for the whole name; commas separate alternatives and quotes are stripped") {
   const std::vector<std::string> all = {"b", "a.b", "axb", "__consumer_offsets"};
   TopicOptions o;
-  CHECK(select_topics(all, o) == std::vector<std::string>{"__consumer_offsets", "a.b", "axb", "b"});
+  const auto selected = [&]() -> admin::AdminResult<std::vector<std::string>> {
+    KZ_TRY(const auto filter, admin::TopicFilter::parse(o.topic));
+    return filter.select(all, o.exclude_internal);
+  };
+  CHECK(selected() == std::vector<std::string>{"__consumer_offsets", "a.b", "axb", "b"});
   o.exclude_internal = true;
-  CHECK(select_topics(all, o)->size() == 3);
+  CHECK(selected()->size() == 3);
   o.topic = "a.b";
-  CHECK(select_topics(all, o) == std::vector<std::string>{"a.b", "axb"});
+  CHECK(selected() == std::vector<std::string>{"a.b", "axb"});
   o.topic = "\"a\\.b, b\"";
-  CHECK(select_topics(all, o) == std::vector<std::string>{"a.b", "b"});
+  CHECK(selected() == std::vector<std::string>{"a.b", "b"});
   o.topic = "a";
-  CHECK(select_topics(all, o)->empty());
+  CHECK(selected()->empty());
   o.topic = "*";
-  CHECK(select_topics(all, o).error().message == "* is an invalid regex.");
+  CHECK(selected().error().message == "* is an invalid regex.");
 }
 
 TEST_CASE("--describe output matches Kafka's byte for byte") {
-  TopicView t;
+  admin::TopicDescription t;
   t.name = "foo";
   t.partitions[0] = {.leader = 0, .replicas = {0, 1}, .isr = {0}};
   t.partitions[1] = {.leader = -1, .replicas = {0, 1}, .isr = {}};
@@ -95,17 +99,17 @@ TEST_CASE("--describe output matches Kafka's byte for byte") {
   CHECK(text().empty());
   o = {};
   CHECK(text().find("\tConfigs: \n") != std::string::npos);
-  o.under_replicated = true;
+  o.problems.under_replicated = true;
   CHECK(text() == p0 + p1);
   o = {};
-  o.unavailable = true;
+  o.problems.unavailable = true;
   CHECK(text() == p1);
   o = {};
-  o.at_min_isr = true;
+  o.problems.at_min_isr = true;
   CHECK(text() == p0);
   o = {};
   t.partitions[0].replicas = {0, 1, 3};
-  t.moves[0] = client::Reassignment{{0, 1, 3}, {3}, {1}};
+  t.reassignments[0] = admin::Reassignment{{0, 1, 3}, {3}, {1}};
   CHECK(text().find("ReplicationFactor: 2\t") != std::string::npos);
   CHECK(text().find("\tIsr: 0\tAdding Replicas: 3\tRemoving Replicas: 1\n") != std::string::npos);
   t.marked_for_deletion = true;

@@ -30,7 +30,7 @@ TEST_CASE("a JSON syntax error is reported with its position") {
   REQUIRE(!bad);
   CHECK(bad.error().message == "no JSON");
   CHECK(bad.error().hint.starts_with("f.json:2:3: "));
-  CHECK(UserJson::parse("f.json", "{\"a\": ", kNotJson).error().hint == "f.json:1:7: the file ends too early");
+  CHECK(UserJson::parse("f.json", "{\"a\": ", kNotJson).error().hint == "f.json:1:7: unexpected end of file");
   CHECK(!UserJson::parse("f.json", "", kNotJson));
   CHECK(UserJson::parse("f.json", "{} and more", kNotJson));  // as Jackson reads it
 }
