@@ -4,14 +4,14 @@ namespace kz::admin {
 
 Task<AdminResult<AnyResponse>> Client::send_erased(const char* name, Route route, int16_t min_version,
                                                    AnyRequest request) {
-  Answer<AdminResult<AnyResponse>> response;
+  Future<AdminResult<AnyResponse>> response;
   calls_.send(name, std::move(route), min_version, std::move(request), response.callback());
   co_return co_await response;
 }
 
 Task<AnyResponses> Client::send_each_erased(const char* name, int16_t min_version,
                                             std::map<BrokerId, AnyRequest> requests) {
-  Answer<AdminResult<AnyResponses>> pending;
+  Future<AdminResult<AnyResponses>> pending;
   calls_.send_each(name, min_version, std::move(requests), pending.callback());
   auto responses = co_await pending;
   KZ_ASSERT(responses.has_value());  // errors are reported per broker
@@ -19,13 +19,13 @@ Task<AnyResponses> Client::send_each_erased(const char* name, int16_t min_versio
 }
 
 Task<AdminResult<AnyResponses>> Client::send_all_erased(const char* name, int16_t min_version, AnyRequest request) {
-  Answer<AdminResult<AnyResponses>> responses;
+  Future<AdminResult<AnyResponses>> responses;
   calls_.send_all(name, min_version, std::move(request), responses.callback());
   co_return co_await responses;
 }
 
 Task<void> Client::sleep(Duration delay) {
-  Answer<bool> elapsed;
+  Future<bool> elapsed;
   calls_.client().executor().after(delay, [wake = elapsed.callback()] { wake(true); });
   co_await elapsed;
 }

@@ -21,7 +21,7 @@ void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const Clu
 
 Task<AdminResult<ClusterDescription>> describe_cluster(Client& client) {
   // Metadata has the same information as DescribeCluster, which Kafka 2.7 lacks.
-  Answer<AdminResult<TypedResponse<kafka::MetadataResponse>>> pending;
+  Future<AdminResult<TypedResponse<kafka::MetadataResponse>>> pending;
   client.calls().fetch_nodes("listNodes", pending.callback());
   KZ_ADMIN_TRY(const auto response, pending);
   ClusterDescription out{response.body.cluster_id.value_or(""), response.body.controller_id, {}};
@@ -32,7 +32,7 @@ Task<AdminResult<ClusterDescription>> describe_cluster(Client& client) {
 }
 
 Task<AdminResult<ClusterDescription>> find_cluster(Client& client) {
-  Answer<AdminResult<TypedResponse<kafka::MetadataResponse>>> pending;
+  Future<AdminResult<TypedResponse<kafka::MetadataResponse>>> pending;
   client.calls().find_informed_broker(pending.callback());
   KZ_ADMIN_TRY(auto best, pending);
   if (best.body.controller_id >= 0 && best.body.brokers.size() > 1) {
