@@ -92,9 +92,9 @@ std::expected<void, JavaException> ClientConfig::check() const {
     }
     if (auto parsed = config::parse_config(k->key, value); !parsed) {
       // The message for a range violation already names the allowed values; the one for a type error does not.
-      broker::ConfigKey unconstrained = k->key;
-      unconstrained.constraint = broker::Constraint::none();
-      const bool out_of_range = broker::parse_config(unconstrained, value).has_value();
+      config::ConfigKey unconstrained = k->key;
+      unconstrained.constraint = config::Constraint::none();
+      const bool out_of_range = config::parse_config(unconstrained, value).has_value();
       return std::unexpected(
           config_exception(parsed.error(), out_of_range ? "" : "allowed: " + config::config_allowed(k->key)));
     }

@@ -5,8 +5,8 @@
 
 namespace kz::cmd {
 
-// Runs broker::validate_topic_config() and returns the exception that LogConfig.validate() @ 3.4.0 would throw:
+// Runs config::validate_topic_config() and returns the exception that LogConfig.validate() @ 3.4.0 would throw:
 // ConfigException for an invalid value, InvalidConfigurationException for an unknown key or conflicting keys.
-Done check_topic_config(const broker::ConfigMap& overrides, const broker::ConfigMap& stored = {});
+Done check_topic_config(const config::ConfigMap& overrides, const config::ConfigMap& stored = {});
 
 }  // namespace kz::cmd

@@ -251,7 +251,7 @@ std::expected<TopicOptions, ToolError> read_topic_options(const Parsed& p, Outpu
   o.configs = std::move(*configs);
   for (const std::string& name : p.all("delete-config")) {
     o.delete_configs.emplace_back(trim(name));
-    if (broker::find_topic_key(o.delete_configs.back()) == nullptr) {
+    if (config::find_topic_key(o.delete_configs.back()) == nullptr) {
       return std::unexpected(
           ToolError(ToolErrc::kInvalidConfig, "Unknown topic config name: " + o.delete_configs.back()));
     }

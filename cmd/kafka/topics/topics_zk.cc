@@ -5,8 +5,8 @@
 #include "cmd/kafka/common/topic_config.h"
 #include "cmd/kafka/common/znodes.h"
 #include "cmd/kafka/topics/topics.h"
-#include "core/broker/topic_name.h"
 #include "core/broker/admin/topic_rules.h"
+#include "core/broker/topic_name.h"
 #include "core/broker/zk/paths.h"
 #include "core/broker/zk/payloads.h"
 #include "core/config/config_table.h"
@@ -93,7 +93,7 @@ class ZkTopics {
       out_.line("Would create topic " + name + ".");
       return {};
     }
-    broker::ConfigMap configs(options_.configs.begin(), options_.configs.end());
+    config::ConfigMap configs(options_.configs.begin(), options_.configs.end());
     TopicNode node;
     for (const auto& [index, ids] : assignment) node.partitions[index].replicas = ids;
     const KeeperCode code = zk_.create_topic(name, node, configs);
@@ -229,8 +229,8 @@ class ZkTopics {
         "WARNING: Altering topic configuration from this script has been deprecated and may be removed in future "
         "releases.");
     out_.line("         Going forward, please use kafka-configs.sh for this functionality");
-    KZ_TRY(const broker::ConfigMap stored, zk_.config("topics", t));
-    broker::ConfigMap map = stored;
+    KZ_TRY(const config::ConfigMap stored, zk_.config("topics", t));
+    config::ConfigMap map = stored;
     for (const auto& [k, v] : options_.configs) map[k] = v;
     for (const auto& k : options_.delete_configs) map.erase(k);
     KZ_CHECK(check_topic_config(map, stored));

@@ -8,7 +8,7 @@
 namespace kz::cmd {
 namespace {
 
-PartitionFilter list(const std::string& text) {
+admin::PartitionFilter list(const std::string& text) {
   auto filter = parse_partition_rules(text);
   REQUIRE(filter);
   return std::move(*filter);
