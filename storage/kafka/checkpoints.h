@@ -1,9 +1,9 @@
-// Reads and writes the offset checkpoint files of a log directory. The format is in core/log/checkpoint_text.h.
+// Reads and writes the offset checkpoint files of a log directory. The format is in core/log_state/checkpoint_text.h.
 // Source: OffsetCheckpointFile.scala, LogManager.scala @ 3.4.0.
 #pragma once
 #include <string>
 
-#include "core/log/checkpoint_text.h"
+#include "core/log_state/checkpoint_text.h"
 #include "storage/fs.h"
 
 namespace kz::storage {

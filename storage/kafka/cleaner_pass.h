@@ -9,8 +9,8 @@
 #include <optional>
 #include <vector>
 
-#include "core/log/batch_cleaner.h"
-#include "core/log/cleaning_plan.h"
+#include "core/log_state/batch_cleaner.h"
+#include "core/log_state/cleaning_plan.h"
 #include "storage/kafka/log.h"
 
 namespace kz::storage {

@@ -13,7 +13,7 @@
 #include "core/base/error_text.h"
 #include "core/base/file_descriptors.h"
 #include "core/kafka/record/legacy.h"
-#include "core/log/log_divergence.h"
+#include "core/log_state/log_divergence.h"
 #include "storage/kafka/names.h"
 #include "storage/kafka/partition_metadata.h"
 #include "storage/kafka/producer_history.h"

@@ -18,9 +18,9 @@
 
 #include "core/base/log.h"
 #include "core/kafka/record/validate.h"
-#include "core/log/cleaning_plan.h"
-#include "core/log/epoch_cache.h"
-#include "core/log/producer_state.h"
+#include "core/log_state/cleaning_plan.h"
+#include "core/log_state/epoch_cache.h"
+#include "core/log_state/producer_state.h"
 #include "core/ports/log.h"
 #include "storage/kafka/producer_history.h"
 #include "storage/kafka/read_position_hints.h"

@@ -11,7 +11,7 @@
 #include "core/base/check.h"
 #include "core/base/error_text.h"
 #include "core/base/saturating_add.h"
-#include "core/log/log_divergence.h"
+#include "core/log_state/log_divergence.h"
 #include "storage/bounds.h"
 #include "storage/kafka/meta_properties.h"
 #include "storage/kafka/names.h"

@@ -8,7 +8,7 @@
 #include <span>
 
 #include "core/base/time.h"
-#include "core/log/producer_state.h"
+#include "core/log_state/producer_state.h"
 #include "storage/kafka/segment.h"
 
 namespace kz::storage {

@@ -1,5 +1,5 @@
 // Manages producer snapshot files (%020d.snapshot) and rebuilds the producer state from them and the log. The file
-// format is in core/log/producer_state.h.
+// format is in core/log_state/producer_state.h.
 // Source: UnifiedLog.rebuildProducerState, ProducerStateManager.truncateAndReload @ 3.4.0.
 #pragma once
 #include <map>
@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "core/log/producer_state.h"
+#include "core/log_state/producer_state.h"
 #include "storage/kafka/segment.h"
 
 namespace kz::storage {

@@ -7,7 +7,7 @@
 #include <mutex>
 #include <vector>
 
-#include "core/log/aborted_entry.h"
+#include "core/log_state/aborted_entry.h"
 #include "storage/open_files.h"
 
 namespace kz::storage {

@@ -7,7 +7,7 @@
 #include "core/kafka/record/control.h"
 #include "core/kafka/record/legacy.h"
 #include "core/kafka/record/validate.h"
-#include "core/log/batch_cleaner.h"
+#include "core/log_state/batch_cleaner.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
 

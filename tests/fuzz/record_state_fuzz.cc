@@ -3,9 +3,9 @@
 #include <cstdint>
 #include <cstdlib>
 
-#include "core/log/checkpoint_text.h"
-#include "core/log/epoch_cache.h"
-#include "core/log/producer_state.h"
+#include "core/log_state/checkpoint_text.h"
+#include "core/log_state/epoch_cache.h"
+#include "core/log_state/producer_state.h"
 #include "storage/kafka/meta_properties.h"
 #include "storage/kafka/names.h"
 #include "storage/kafka/partition_metadata.h"

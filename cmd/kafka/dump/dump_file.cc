@@ -9,7 +9,7 @@
 #include "core/bytes/reader.h"
 #include "core/kafka/json_text.h"
 #include "core/kafka/storage_format/scala_order.h"
-#include "core/log/producer_state.h"
+#include "core/log_state/producer_state.h"
 #include "core/text/utf8.h"
 #include "storage/kafka/names.h"
 #include "storage/kafka/txn_index.h"

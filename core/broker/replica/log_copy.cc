@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "core/log/log_divergence.h"
+#include "core/log_state/log_divergence.h"
 
 namespace kz::broker {
 

@@ -1,6 +1,6 @@
 // Tests which records compaction retains: superseded records, tombstones, transactions, producer state and legacy
 // formats. The rules match LogCleanerTest.scala @ 3.4.0.
-#include "core/log/batch_cleaner.h"
+#include "core/log_state/batch_cleaner.h"
 
 #include <doctest/doctest.h>
 

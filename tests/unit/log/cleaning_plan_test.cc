@@ -1,5 +1,5 @@
 // Tests how the cleaner selects logs, offset ranges and segment groups (LogCleanerManager.scala @ 3.4.0).
-#include "core/log/cleaning_plan.h"
+#include "core/log_state/cleaning_plan.h"
 
 #include <doctest/doctest.h>
 

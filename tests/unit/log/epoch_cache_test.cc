@@ -1,9 +1,9 @@
 // Tests the leader epoch cache and the checkpoint file formats (KIP-101, KIP-279).
-#include "core/log/epoch_cache.h"
+#include "core/log_state/epoch_cache.h"
 
 #include <doctest/doctest.h>
 
-#include "core/log/checkpoint_text.h"
+#include "core/log_state/checkpoint_text.h"
 
 using namespace kz;
 using namespace kz::log_state;

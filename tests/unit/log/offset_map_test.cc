@@ -1,5 +1,5 @@
 // Tests the cleaner's offset map, which stores the last offset of each key within a memory limit.
-#include "core/log/offset_map.h"
+#include "core/log_state/offset_map.h"
 
 #include <doctest/doctest.h>
 

@@ -1,5 +1,5 @@
 // Tests the state of idempotent and transactional producers (KIP-98, KIP-360) and the snapshot format.
-#include "core/log/producer_state.h"
+#include "core/log_state/producer_state.h"
 
 #include <doctest/doctest.h>
 

@@ -12,7 +12,7 @@
 
 #include "core/kafka/record/batch.h"
 #include "core/kafka/record/validate.h"
-#include "core/log/producer_state.h"
+#include "core/log_state/producer_state.h"
 #include "core/ports/log.h"
 
 namespace kz::broker::test {

@@ -1,4 +1,4 @@
-#include "core/log/offset_map.h"
+#include "core/log_state/offset_map.h"
 
 #include <algorithm>
 #include <utility>

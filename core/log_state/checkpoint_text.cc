@@ -1,4 +1,4 @@
-#include "core/log/checkpoint_text.h"
+#include "core/log_state/checkpoint_text.h"
 
 #include <charconv>
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/kafka/record/batch.h"
-#include "core/log/aborted_entry.h"
+#include "core/log_state/aborted_entry.h"
 
 namespace kz::log_state {
 

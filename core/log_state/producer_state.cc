@@ -1,4 +1,4 @@
-#include "core/log/producer_state.h"
+#include "core/log_state/producer_state.h"
 
 #include <fmt/format.h>
 

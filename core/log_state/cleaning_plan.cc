@@ -1,4 +1,4 @@
-#include "core/log/cleaning_plan.h"
+#include "core/log_state/cleaning_plan.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "core/log/cleaned_transactions.h"
+#include "core/log_state/cleaned_transactions.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "core/log/batch_cleaner.h"
+#include "core/log_state/batch_cleaner.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "core/log/log_divergence.h"
+#include "core/log_state/log_divergence.h"
 
 #include <algorithm>
 

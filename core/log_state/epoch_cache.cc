@@ -1,10 +1,10 @@
-#include "core/log/epoch_cache.h"
+#include "core/log_state/epoch_cache.h"
 
 #include <algorithm>
 #include <charconv>
 
 #include "core/base/check.h"
-#include "core/log/checkpoint_text.h"
+#include "core/log_state/checkpoint_text.h"
 
 namespace kz::log_state {
 

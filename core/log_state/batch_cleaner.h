@@ -12,9 +12,9 @@
 #include "core/bytes/writer.h"
 #include "core/kafka/record/builder.h"
 #include "core/kafka/record/compress.h"
-#include "core/log/cleaned_transactions.h"
-#include "core/log/offset_map.h"
-#include "core/log/producer_state.h"
+#include "core/log_state/cleaned_transactions.h"
+#include "core/log_state/offset_map.h"
+#include "core/log_state/producer_state.h"
 
 namespace kz::log_state {
 
