@@ -2,6 +2,7 @@
 // It lists no header of kz, so that editing kz never invalidates it.
 #pragma once
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>

@@ -62,7 +62,8 @@ bool Listener::descriptors_left() const {
   const int lowest = ::fcntl(watch_.fd(), F_DUPFD_CLOEXEC, 0);
   if (lowest < 0) return false;
   ::close(lowest);
-  return lowest < (kind_ == Kind::kClients ? file_descriptor_budget().for_clients() : file_descriptor_budget().for_servers());
+  return lowest <
+         (kind_ == Kind::kClients ? file_descriptor_budget().for_clients() : file_descriptor_budget().for_servers());
 }
 
 void Listener::wait_for_descriptors(int error_number) {

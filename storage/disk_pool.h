@@ -68,7 +68,7 @@ class DiskPool {
   std::condition_variable idle_;
   std::deque<Job> queue_;
   std::list<std::chrono::steady_clock::time_point> running_;  // start times of the jobs in progress, oldest first
-  bool stopping_ = false;
+  [[maybe_unused]] bool stopping_ = false;                    // the simulator replaces the implementation
   std::vector<std::thread> threads_;
 };
 

@@ -64,8 +64,8 @@ enum class OpenMode : uint8_t {
 class OpenFiles;
 
 // Thread-safe. Paths are absolute or relative to the working directory. Any call that opens a file (including
-// sync_directory, list and lock) may fail with kTooManyOpenFiles. That is not a disk failure: retry after some connections
-// have closed.
+// sync_directory, list and lock) may fail with kTooManyOpenFiles. That is not a disk failure: retry after some
+// connections have closed.
 class FileSystem {
  public:
   FileSystem();

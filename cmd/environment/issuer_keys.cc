@@ -19,7 +19,7 @@ void IssuerKeys::read() {
   const auto url = net::HttpUrl::parse(issuer_.keys_url);
   if (!url) return log_.error("Invalid JWKS URL {}", issuer_.keys_url);
   request_ = std::make_unique<net::HttpClient>(reactor_, net::HttpClient::Request{*url, {}, {}, tls_},
-                                                 [this](const auto& body) { on_response(body); });
+                                               [this](const auto& body) { on_response(body); });
 }
 
 void IssuerKeys::on_response(const std::expected<std::string, std::string>& body) {

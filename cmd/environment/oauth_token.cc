@@ -31,7 +31,7 @@ std::expected<std::string, std::string> token_from_response(const std::string& b
 }
 
 std::expected<net::HttpClient::Request, std::string> token_request(const std::string& url,
-                                                                  const std::map<std::string, std::string>& options) {
+                                                                   const std::map<std::string, std::string>& options) {
   const std::string key = "sasl.oauthbearer.token.endpoint.url";
   const auto parsed = net::HttpUrl::parse(url);
   if (!parsed) {

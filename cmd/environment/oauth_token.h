@@ -19,7 +19,7 @@ std::expected<TokenSource, std::string> token_source(const std::string& url,
 
 // For callers that must not block: builds the token request, and extracts the token from the response.
 std::expected<net::HttpClient::Request, std::string> token_request(const std::string& url,
-                                                                  const std::map<std::string, std::string>& options);
+                                                                   const std::map<std::string, std::string>& options);
 std::expected<std::string, std::string> token_from_response(const std::string& body);
 
 }  // namespace kz::server

@@ -1,6 +1,7 @@
 #include "core/broker/restart_fence.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>

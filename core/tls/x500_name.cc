@@ -1,6 +1,7 @@
 #include "core/tls/x500_name.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <memory>

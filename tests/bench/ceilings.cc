@@ -65,7 +65,7 @@ std::pair<int, int> loopback() {
 
 double loopback_us() {
   const auto [fd, far] = loopback();
-  std::jthread echo([far = far] {
+  std::jthread echo([far] {
     char block[64];
     for (ssize_t n; (n = ::recv(far, block, sizeof block, 0)) > 0;) {
       if (::send(far, block, static_cast<size_t>(n), MSG_NOSIGNAL) != n) break;
@@ -73,7 +73,7 @@ double loopback_us() {
     ::close(far);
   });
   char block[64] = "";
-  const double us = median_us(20000, [&, fd = fd] {
+  const double us = median_us(20000, [&, fd] {
     if (::send(fd, block, sizeof block, 0) != sizeof block || ::recv(fd, block, sizeof block, MSG_WAITALL) <= 0) {
       die("kz_ceilings: round trip");
     }

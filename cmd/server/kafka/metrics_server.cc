@@ -1,6 +1,7 @@
 #include "cmd/server/kafka/metrics_server.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <pthread.h>
 #include <time.h>
 

@@ -34,9 +34,9 @@ std::expected<void, StartFailure> Monitoring::open(net::Reactor& reactor, Source
         reactor, kMetricsIdle, [this](const net::HttpRequest& request) { return metrics_page(request); });
     const auto port = metrics_server_->listen(config_.metrics_http_host, config_.metrics_http_port);
     if (!port) {
-      return no_provider(fmt::format("cannot listen on {}:{}: {}",
-                                     config_.metrics_http_host, config_.metrics_http_port,
-                                     net::listen_error_text(port.error())), "metricsProvider.httpPort");
+      return no_provider(fmt::format("cannot listen on {}:{}: {}", config_.metrics_http_host, config_.metrics_http_port,
+                                     net::listen_error_text(port.error())),
+                         "metricsProvider.httpPort");
     }
     metrics_port_ = *port;
     metrics_logger_.info("Starting /metrics HTTP endpoint at host: {}, port: {}, exportJvmInfo: {}",

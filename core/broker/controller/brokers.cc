@@ -1,6 +1,8 @@
 // The controller's handling of broker startup, failure and controlled shutdown, and of notifications from brokers.
 // Source: KafkaController.processBrokerChange, onBrokerStartup, onBrokerFailure, doControlledShutdown,
 // processLogDirEventNotification, processIsrChangeNotification @ 3.4.0.
+#include <fmt/ranges.h>
+
 #include <algorithm>
 
 #include "core/base/completion_guard.h"

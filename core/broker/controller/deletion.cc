@@ -1,6 +1,8 @@
 // Topic deletion: the controller stops the replicas, deletes them, and then removes the topic's znodes. Deletion also
 // ends any reassignment of the topic. Kafka behaves the same way, because its check for reassignments runs too early to
 // find any. Source: TopicDeletionManager.scala, KafkaController.processTopicDeletion @ 3.4.0.
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <iterator>
 

@@ -1,6 +1,8 @@
 // Partition reassignment. The topic znode is written before the first step and again after the last one, so a new
 // controller can resume from any point in between. Source: KafkaController.onPartitionReassignment,
 // processZkPartitionReassignment, processApiPartitionReassignment @ 3.4.0; KIP-455.
+#include <fmt/ranges.h>
+
 #include <algorithm>
 
 #include "core/broker/controller/controller.h"

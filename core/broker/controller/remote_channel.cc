@@ -48,10 +48,10 @@ void RemoteChannel::transmit(int16_t version_max, std::function<Req(int16_t)> ma
   client::SendOptions options;
   options.max_version = version_max;
   connections_.send_versioned<Req, Resp>(broker_, std::move(make), options,
-                                    [this, read = std::move(read)](Result<Resp> response, int16_t) {
-                                      if (!response) return handle_response(std::unexpected(response.error()));
-                                      handle_response(read(*response));
-                                    });
+                                         [this, read = std::move(read)](Result<Resp> response, int16_t) {
+                                           if (!response) return handle_response(std::unexpected(response.error()));
+                                           handle_response(read(*response));
+                                         });
 }
 
 void RemoteChannel::next() {

@@ -1,5 +1,7 @@
 // The partition and replica state machines. Each transition is planned, written to ZooKeeper and sent to the brokers.
 // Source: ZkPartitionStateMachine, ZkReplicaStateMachine @ 3.4.0.
+#include <fmt/ranges.h>
+
 #include <algorithm>
 
 #include "core/base/check.h"

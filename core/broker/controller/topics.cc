@@ -1,6 +1,8 @@
 // The controller's handling of new topics, added partitions and leader election requests.
 // Source: KafkaController.processTopicChange, processPartitionModifications, processTopicIds,
 // processReplicaLeaderElection @ 3.4.0.
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <climits>
 

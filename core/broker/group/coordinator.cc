@@ -36,7 +36,6 @@ ErrorCode store_error(ErrorCode code) {
 GroupCoordinator::GroupCoordinator(CoordinatorConfig config, ReplicaManager& replicas, Executor& executor,
                                    uint64_t seed)
     : config_(config),
-      replicas_(replicas),
       executor_(executor),
       rng_(seed),
       log_("kafka.coordinator.group.GroupCoordinator", fmt::format("GroupCoordinator {}", replicas.self())),

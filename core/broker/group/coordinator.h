@@ -165,7 +165,6 @@ class GroupCoordinator {
   void schedule_expiry();
 
   const CoordinatorConfig config_;
-  ReplicaManager& replicas_;
   Executor& executor_;
   Guarded<Rng> rng_;
   log::Logger log_;

@@ -1,5 +1,7 @@
 // The join phase of a group. Source: GroupCoordinator.doNewMemberJoinGroup, doCurrentMemberJoinGroup,
 // prepareRebalance, onCompleteJoin @ 3.4.0.
+#include <fmt/ranges.h>
+
 #include <algorithm>
 
 #include "core/base/check.h"

@@ -4,8 +4,8 @@
 #include <charconv>
 #include <cmath>
 
-#include "core/broker/zk/paths.h"
 #include "core/broker/zk/entity_names.h"
+#include "core/broker/zk/paths.h"
 
 namespace kz::broker {
 

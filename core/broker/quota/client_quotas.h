@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "core/base/guarded.h"
+#include "core/broker/config_types.h"
 #include "core/broker/quota/quota_manager.h"
 #include "core/broker/quota/token_bucket.h"
 #include "core/config/kafka_config.h"
-#include "core/broker/config_types.h"
 
 namespace kz::broker {
 

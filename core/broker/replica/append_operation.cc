@@ -25,7 +25,8 @@ void record_append_metrics(TopicStats& traffic, int64_t bytes, const AppendResul
   traffic.add(TopicMetric::kProduceRequests, 1);
   if (result) {
     traffic.add(TopicMetric::kBytesIn, bytes);
-    if (result->first_offset >= 0) traffic.add(TopicMetric::kMessagesIn, result->last_offset - result->first_offset + 1);
+    if (result->first_offset >= 0)
+      traffic.add(TopicMetric::kMessagesIn, result->last_offset - result->first_offset + 1);
     return;
   }
   if (result.error().code == ErrorCode::kMessageTooLarge) traffic.add(TopicMetric::kBytesRejected, bytes);

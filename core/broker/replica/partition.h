@@ -11,8 +11,8 @@
 
 #include "core/base/guarded.h"
 #include "core/base/ids.h"
-#include "core/broker/metrics/partition_metrics.h"
 #include "core/broker/metrics/broker_topic_stats.h"
+#include "core/broker/metrics/partition_metrics.h"
 #include "core/broker/replica/delayed_operation.h"
 #include "core/broker/replica/isr.h"
 #include "core/broker/replica/leadership.h"

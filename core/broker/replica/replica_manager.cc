@@ -8,8 +8,8 @@
 
 #include "core/base/check.h"
 #include "core/base/error_text.h"
-#include "core/broker/topic_name.h"
 #include "core/broker/replica/append_operation.h"
+#include "core/broker/topic_name.h"
 #include "core/kafka/internal_topics.h"
 
 namespace kz::broker {
@@ -273,7 +273,7 @@ LeadershipResult ReplicaManager::stop_replicas(const StopReplicaUpdate& update, 
   for (size_t i = 0; i < update.partitions.size(); ++i) {
     auto& [tp, code] = result.partitions[i];
     if (code != ErrorCode::kNone || !update.partitions[i].delete_partition) continue;
-    missing_logs_.with([&tp = tp](auto& missing) { missing.erase(tp); });
+    missing_logs_.with([&](auto& missing) { missing.erase(tp); });
     if (store_.find(tp) && !store_.remove(tp)) code = ErrorCode::kKafkaStorageError;
   }
   if (change_out != nullptr) *change_out = std::move(change);

@@ -17,9 +17,9 @@
 
 #include "core/base/guarded.h"
 #include "core/base/log.h"
+#include "core/broker/config_types.h"
 #include "core/broker/security/acl.h"
 #include "core/config/dynamic_config.h"
-#include "core/broker/config_types.h"
 
 namespace kz::broker {
 

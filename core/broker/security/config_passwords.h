@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
+#include "core/broker/config_types.h"
 #include "core/broker/security/password_encoder.h"
 #include "core/config/kafka_config.h"
-#include "core/broker/config_types.h"
 
 namespace kz::broker {
 

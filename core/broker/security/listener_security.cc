@@ -71,7 +71,8 @@ std::expected<TokenIssuer, std::string> token_issuer(const BrokerConfigs& config
 
 TokenRenewal token_renewal(const BrokerConfigs& configs, const Endpoint& endpoint) {
   const auto number = [&](const char* key, double low, double high) {
-    const std::string text = token_setting(configs, endpoint, key).value_or(config::find_broker_key(key)->default_value);
+    const std::string text =
+        token_setting(configs, endpoint, key).value_or(config::find_broker_key(key)->default_value);
     return std::min(high, std::max(low, std::strtod(text.c_str(), nullptr)));  // unlike std::clamp, also handles NaN
   };
   return {number("sasl.login.refresh.window.factor", 0.5, 1),  // Kafka's range

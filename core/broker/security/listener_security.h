@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "core/broker/config_types.h"
 #include "core/broker/security/principal_mapper.h"
 #include "core/config/dynamic_config.h"
 #include "core/config/endpoint.h"
@@ -17,7 +18,6 @@
 #include "core/sasl/unsecured_token.h"
 #include "core/tls/settings.h"
 #include "core/zk/config/jaas.h"
-#include "core/broker/config_types.h"
 
 namespace kz::broker {
 

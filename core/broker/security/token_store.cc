@@ -4,10 +4,10 @@
 #include <boost/json.hpp>
 
 #include "core/base/saturating_add.h"
+#include "core/broker/zk/entity_names.h"
 #include "core/broker/zk/zk_batch.h"
 #include "core/broker/zk/zk_reads.h"
 #include "core/kafka/uuid.h"
-#include "core/broker/zk/entity_names.h"
 #include "core/text/json_fields.h"
 
 namespace kz::broker {

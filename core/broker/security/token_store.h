@@ -15,13 +15,13 @@
 #include "core/base/log.h"
 #include "core/base/rng.h"
 #include "core/base/task.h"
+#include "core/broker/config_types.h"
 #include "core/broker/security/credentials.h"
 #include "core/broker/zk/change_notifications.h"
 #include "core/broker/zk/task_queue.h"
 #include "core/broker/zk/zk_port.h"
 #include "core/config/kafka_config.h"
 #include "core/kafka/error.h"
-#include "core/broker/config_types.h"
 
 namespace kz::broker {
 

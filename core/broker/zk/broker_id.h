@@ -5,8 +5,8 @@
 #include <string>
 
 #include "core/base/ids.h"
-#include "core/config/kafka_config.h"
 #include "core/broker/config_types.h"
+#include "core/config/kafka_config.h"
 
 namespace kz::broker {
 

@@ -9,11 +9,11 @@
 
 #include "core/base/ids.h"
 #include "core/base/result.h"
+#include "core/broker/config_types.h"
 #include "core/broker/metadata_image.h"
 #include "core/config/config_table.h"
 #include "core/kafka/uuid.h"
 #include "core/ports/log.h"
-#include "core/broker/config_types.h"
 
 namespace kz::broker {
 

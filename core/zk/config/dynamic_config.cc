@@ -1,6 +1,7 @@
 #include "core/zk/config/dynamic_config.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <charconv>

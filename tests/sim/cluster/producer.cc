@@ -11,8 +11,7 @@ constexpr size_t kOutstandingMax = 40;
 
 SimProducer::SimProducer(World& world, Network& network, Committed& committed, const ClusterScenario& scenario,
                          Party party)
-    : world_(world),
-      committed_(committed),
+    : committed_(committed),
       scenario_(scenario),
       party_(party),
       rng_(world.rng()),

@@ -34,7 +34,6 @@ class SimProducer {
   void send();
   void delivered(const client::Delivery& delivery);
 
-  World& world_;
   Committed& committed_;
   const ClusterScenario& scenario_;
   const Party party_;

@@ -1,5 +1,6 @@
 // ZabSim's workload, reconfigurations, fault injection and main loop.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -63,7 +64,7 @@ void ZabSim::fault() {
       // Often keep the leader down for longer, so that the others must recover the committed data without it.
       const bool late = n->peer->leader() != nullptr && rng_.chance(0.6);
       crash(*n);
-      after(ms(late ? 8000 : rng_.between(1, 500)), [this, id = id] {
+      after(ms(late ? 8000 : rng_.between(1, 500)), [this, id] {
         if (!nodes_[id]->up) boot(*nodes_[id]);
       });
     }

@@ -125,7 +125,8 @@ TEST_CASE("CreateTopics times out immediately with timeout 0, and after the time
   const auto late = DataFixture::decode<kafka::CreateTopicsResponse>(*answer, 7).topics[0];
   CHECK(late.error_code == ErrorCode::kRequestTimedOut);
   CHECK(text(late.error_message) ==
-        "The request timed out. The topic was created, but partition 0 has no leader until one of its brokers is online: 9");
+        "The request timed out. The topic was created, but partition 0 has no leader until one of its brokers is "
+        "online: 9");
 }
 
 TEST_CASE("a controller can create topics before it has applied its own UpdateMetadata") {

@@ -71,7 +71,9 @@ TEST_CASE("control requests with a stale controller epoch are rejected") {
   leadership.controller_epoch = update.controller_epoch = stopping.controller_epoch = 1;
   static int warnings;
   warnings = 0;
-  log::set_sink([](const log::Line& line) { warnings += line.message.starts_with("Ignoring a request from controller") ? 1 : 0; });
+  log::set_sink([](const log::Line& line) {
+    warnings += line.message.starts_with("Ignoring a request from controller") ? 1 : 0;
+  });
   CHECK(n.ask<kafka::LeaderAndIsrResponse>(leadership).error_code == ErrorCode::kStaleControllerEpoch);
   CHECK(n.ask<kafka::UpdateMetadataResponse>(update).error_code == ErrorCode::kStaleControllerEpoch);
   CHECK(n.ask<kafka::StopReplicaResponse>(stopping).error_code == ErrorCode::kStaleControllerEpoch);

@@ -117,10 +117,11 @@ TEST_CASE("a leader without the inter-broker listener is logged once, with the f
   f.executor.advance(ms(1000));
   log::set_sink(nullptr);
   REQUIRE(lines.size() == 1);
-  CHECK(lines[0] ==
-        "Broker 1 has no listener PLAINTEXT, which this broker uses to reach other brokers (inter.broker.listener.name, "
-        "control.plane.listener.name): the partitions that it leads cannot be replicated. Configure the same "
-        "listener name on all brokers");
+  CHECK(
+      lines[0] ==
+      "Broker 1 has no listener PLAINTEXT, which this broker uses to reach other brokers (inter.broker.listener.name, "
+      "control.plane.listener.name): the partitions that it leads cannot be replicated. Configure the same "
+      "listener name on all brokers");
 }
 
 TEST_CASE("changing num.replica.fetchers assigns each partition to exactly one fetcher") {

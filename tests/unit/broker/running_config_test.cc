@@ -103,7 +103,8 @@ TEST_CASE("a dynamic config is logged only if it does not apply immediately") {
   f.broker->mark_configured();
   CHECK(logged("log.cleaner.threads", "2") == "");
   CHECK(logged("listener.name.other.plain.sasl.jaas.config", "PlainLoginModule required;") == "");
-  CHECK(logged("listener.name.plaintext.plain.sasl.jaas.config", "PlainLoginModule required;").contains("inter-broker login"));
+  CHECK(logged("listener.name.plaintext.plain.sasl.jaas.config", "PlainLoginModule required;")
+            .contains("inter-broker login"));
   CHECK(logged("log.cleaner.backoff.ms", "2") == "");
   CHECK(logged("num.replica.fetchers", "2") == "");
   CHECK(logged("listener.name.plaintext.max.connections", "2") == "");

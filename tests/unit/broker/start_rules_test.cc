@@ -1,9 +1,9 @@
 // Settings that a broker derives at startup.
 #include <doctest/doctest.h>
 
+#include "core/broker/config_types.h"
 #include "core/broker/zk/broker_id.h"
 #include "core/config/network_threads.h"
-#include "core/broker/config_types.h"
 
 using namespace kz;
 using namespace kz::broker;

@@ -178,7 +178,8 @@ TEST_CASE("a client verifies the server's certificate against its IP address and
     CHECK_FALSE(port.connect(client));
   }
   // Kafka clients verify only the host name that they connected to.
-  const auto strict = use_tls({}, ca.trust(), TlsSide::kClient, [](tls::Settings& s) { s.strict_host_name_check = true; });
+  const auto strict =
+      use_tls({}, ca.trust(), TlsSide::kClient, [](tls::Settings& s) { s.strict_host_name_check = true; });
   Port named(use_tls(ca.issue("server", "DNS:localhost"), ca.trust(), TlsSide::kServer, open));
   CHECK_FALSE(named.connect(strict, "localhost"));
   CHECK(named.connect(strict, "127.0.0.1"));

@@ -75,7 +75,8 @@ TEST_CASE("a token is accepted if a known key signed it and its claims are valid
   TokenRules rules{"https://idp", {"kafka"}, 30'000, "sub"};
   CHECK(problem(token, rules).empty());
   rules.audiences = {"y"};
-  CHECK(problem(token, rules) == "the token of alice has an audience that does not match sasl.oauthbearer.expected.audience");
+  CHECK(problem(token, rules) ==
+        "the token of alice has an audience that does not match sasl.oauthbearer.expected.audience");
   CHECK(problem(token, {}).starts_with("the token of alice has an audience that does not match"));
   CHECK(problem(issuer.token(R"({"sub":"a","iat":1699999000,"exp":1700000100})"), {}).empty());
   rules.issuer = "https://other";
@@ -87,7 +88,8 @@ TEST_CASE("a token is accepted if a known key signed it and its claims are valid
   CHECK(has_unknown_key_id(issuer.token(kClaims, "k2"), *keys));
   CHECK_FALSE(has_unknown_key_id(stranger.token(kClaims), *keys));
   CHECK_FALSE(has_unknown_key_id("a.b", *keys));
-  CHECK(problem(url64(R"({"alg":"none"})") + "." + url64(kClaims) + ".", usual).starts_with("the token is not signed by a known key"));
+  CHECK(problem(url64(R"({"alg":"none"})") + "." + url64(kClaims) + ".", usual)
+            .starts_with("the token is not signed by a known key"));
   std::string changed = token;
   changed[token.find('.') + 5] ^= 1;
   CHECK_FALSE(problem(changed, usual).empty());

@@ -80,7 +80,9 @@ TEST_CASE("JKS, current PKCS12 and Java 8 PKCS12 stores can be read") {
 TEST_CASE("a wrong password and a corrupt store give different errors") {
   CHECK(read("key.jks", "changeit").error() == "JKS key store: the password is wrong or the file was changed");
   CHECK(read("key.p12", "").error() == "PKCS12 key store: the password is wrong");
-  CHECK(read_key_store(as_bytes(golden("key.p12")), "PKCS12", "changeit", "guess").error().contains("check the key password"));
+  CHECK(read_key_store(as_bytes(golden("key.p12")), "PKCS12", "changeit", "guess")
+            .error()
+            .contains("check the key password"));
   CHECK(read_key_store(as_bytes("no store"), "JKS", "").error() == "neither a PKCS12 nor a JKS key store");
   CHECK(read_key_store(as_bytes("no store"), "PEM", "").error() == "no PEM certificate found");
   const std::string whole = golden("key.jks");

@@ -7,9 +7,9 @@
 #include <sstream>
 #include <string>
 
+#include "core/broker/config_types.h"
 #include "core/config/config_keys.h"
 #include "core/config/config_table.h"
-#include "core/broker/config_types.h"
 
 namespace kz::broker::test {
 namespace {

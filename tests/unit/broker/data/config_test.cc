@@ -3,10 +3,10 @@
 #include <fstream>
 #include <sstream>
 
+#include "core/broker/config_types.h"
 #include "core/config/dynamic_config.h"
 #include "core/config/environment.h"
 #include "tests/unit/broker/data/data_fixture.h"
-#include "core/broker/config_types.h"
 
 namespace kz::broker::test {
 using namespace kz::config;
@@ -392,7 +392,8 @@ TEST_CASE("topic overrides: names, types, ranges, relations") {
   using Kind = ConfigProblem::Kind;
   CHECK(validate_topic_config({{"foo", "1"}}).error().kind == Kind::kUnknownKey);
   CHECK(validate_topic_config({{"retention.ms", "x"}}).error().kind == Kind::kInvalidValue);
-  CHECK(validate_topic_config({{"min.compaction.lag.ms", "10"}, {"max.compaction.lag.ms", "5"}}).error().kind == Kind::kConflict);
+  CHECK(validate_topic_config({{"min.compaction.lag.ms", "10"}, {"max.compaction.lag.ms", "5"}}).error().kind ==
+        Kind::kConflict);
   CHECK(validate_topic_config({{"leader.replication.throttled.replicas", "0:1,1:2"}}).has_value());
   CHECK_FALSE(validate_topic_config({{"leader.replication.throttled.replicas", "0-1"}}).has_value());
 }

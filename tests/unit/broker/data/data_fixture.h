@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "core/broker/kafka_apis.h"
 #include "core/broker/broker.h"
+#include "core/broker/kafka_apis.h"
 #include "core/kafka/header.h"
 #include "core/kafka/record/builder.h"
 #include "tests/unit/broker/data/fake_log.h"

@@ -5,10 +5,10 @@
 #include <set>
 
 #include "core/broker/admin/logger_levels.h"
+#include "core/broker/config_types.h"
 #include "core/config/dynamic_config.h"
 #include "core/kafka/message/describe_configs.h"
 #include "tests/unit/broker/data/data_fixture.h"
-#include "core/broker/config_types.h"
 
 namespace kz::broker::test {
 namespace {

@@ -1,8 +1,8 @@
 // Dynamic broker configs: which keys may change, and how an invalid value affects the others.
 #include "core/config/dynamic_config.h"
 
-#include "tests/unit/broker/data/data_fixture.h"
 #include "core/broker/config_types.h"
+#include "tests/unit/broker/data/data_fixture.h"
 
 namespace kz::broker::test {
 namespace {

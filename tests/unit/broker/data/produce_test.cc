@@ -325,7 +325,8 @@ TEST_CASE("a sequence gap is reported immediately, or once the producer must hav
   s.lead(false);
   CHECK(s.send(1) == ErrorCode::kNotLeaderOrFollower);
   s.lead(true);
-  for (uint32_t i = 1; i < RejectedBatches::kInFlightBatchesMax; ++i) CHECK(s.send(2) == ErrorCode::kNotLeaderOrFollower);
+  for (uint32_t i = 1; i < RejectedBatches::kInFlightBatchesMax; ++i)
+    CHECK(s.send(2) == ErrorCode::kNotLeaderOrFollower);
   CHECK(s.send(2) == ErrorCode::kOutOfOrderSequenceNumber);
 }
 
