@@ -105,7 +105,7 @@ def test_four_letter_words(server, ca):
 
 def test_each_failed_handshake_is_logged_once(server, ca, tmp_path):
     other = certs.Authority(tmp_path, "another authority")
-    other.issue("stranger")
+    other.issue("untrusted")
 
     def expect_log_line(fragment, attempt):
         before = server.process.output().count(fragment)
@@ -127,7 +127,7 @@ def test_each_failed_handshake_is_logged_once(server, ca, tmp_path):
         return attempt
 
     expect_log_line("certificate has expired (CN=late)", handshake(ca, "late"))
-    expect_log_line("(CN=stranger)", handshake(other, "stranger"))
+    expect_log_line("(CN=untrusted)", handshake(other, "untrusted"))
     expect_log_line("peer did not return a certificate", handshake(ca, None))
 
     def plain():

@@ -32,7 +32,7 @@ OPERATIONS = dict(Write=4, Read=3, Create=5, Alter=7, ClusterAction=9, DescribeC
                   DescribeTokens=14, Describe=8, Delete=6, All=2)
 # The ACLs of each user, on all resources of a type: none, just enough to pass the first authorization checks, all operations on one
 # resource type, or one operation on all resource types.
-PERMISSIONS = {"stranger": [], "reader": [(GROUP, "Read"), (TOPIC, "Describe"), (TRANSACTION, "Write")],
+PERMISSIONS = {"nobody": [], "reader": [(GROUP, "Read"), (TOPIC, "Describe"), (TRANSACTION, "Write")],
           "groups": [(GROUP, "All")], "transactions": [(TRANSACTION, "All")], "topics": [(TOPIC, "All")], "cluster": [(CLUSTER, "All")],
           **{operation: [(kind, operation) for kind in KINDS] for operation in OPERATIONS}}
 NO_RESPONSE = [("None", "DescribeUserScramCredentials")]  # Apache sends no response when it denies this request
