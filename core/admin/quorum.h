@@ -1,0 +1,62 @@
+// Admin operations on the controller quorum of a KRaft cluster: describe it (KIP-836) and change its voters (KIP-853).
+// On a cluster in ZooKeeper mode, they fail with kUnsupportedApi.
+#pragma once
+#include <boost/json/value_from.hpp>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/admin/client.h"
+#include "core/config/endpoint.h"
+
+namespace kz::admin {
+
+// A replica of the metadata log.
+struct QuorumReplica {
+  BrokerId id = -1;
+  const char* status = "";  // "Leader", "Follower" or "Observer"
+  int64_t log_end_offset = 0;
+  int64_t lag = 0;  // offsets behind the leader
+  // In milliseconds since the epoch, by the leader's clock; -1 if unknown.
+  int64_t last_fetch_timestamp = -1;
+  int64_t last_caught_up_timestamp = -1;
+};
+// {"node", "log_end_offset", "lag", "last_fetch_timestamp", "last_caught_up_timestamp", "status"}
+void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const QuorumReplica& replica);
+
+struct QuorumDescription {
+  BrokerId leader = -1;
+  int32_t leader_epoch = 0;
+  int64_t high_watermark = 0;
+  // The lag of the voter with the lowest log end offset, in offsets and in time. The time is -1 if unknown.
+  int64_t max_follower_lag = 0;
+  int64_t max_follower_lag_ms = 0;
+  std::vector<BrokerId> voters{};
+  std::vector<BrokerId> observers{};
+  std::vector<QuorumReplica> replicas{};  // the leader, then the other voters, then the observers
+};
+// Fails with kIllegalState if the quorum has no leader.
+Task<AdminResult<QuorumDescription>> describe_quorum(Client& client);
+
+// A view of a quorum together with the id of its cluster.
+struct QuorumStatusRow {
+  const std::string& cluster_id;
+  const QuorumDescription& quorum;
+};
+// {"cluster_id", "leader", "leader_epoch", "high_watermark", "max_follower_lag", "max_follower_lag_ms", "voters",
+// "observers"}
+void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const QuorumStatusRow& row);
+
+struct VoterChange {
+  std::string cluster_id;  // from describe_cluster(); the leader rejects a request for another cluster
+  BrokerId id = -1;
+  kafka::Uuid directory_id;                   // directory.id in the voter's meta.properties
+  std::vector<config::Endpoint> endpoints{};  // the controller listeners; only used by add_voter()
+};
+Task<AdminResult<void>> add_voter(Client& client, VoterChange voter);
+Task<AdminResult<void>> remove_voter(Client& client, VoterChange voter);
+
+// Removes a controller's registration from the cluster metadata. Requires Kafka 4.4.
+Task<AdminResult<void>> unregister_controller(Client& client, BrokerId id);
+
+}  // namespace kz::admin
