@@ -28,8 +28,8 @@ Consumer::Consumer(KafkaClient& client, ConsumerConfig config)
     GroupMember::Callbacks callbacks;
     callbacks.before_rebalance = [this](std::function<void()> then) { before_rebalance(std::move(then)); };
     callbacks.assigned = [this](const std::vector<TopicPartition>& list) { take_assignment(list); };
-    callbacks.failed = [this](std::string exception, std::string message) {
-      fail(std::move(exception), std::move(message));
+    callbacks.failed = [this](std::string exception, std::string message, ErrorCode code) {
+      fail(std::move(exception), std::move(message), code);
     };
     group_ = std::make_unique<GroupMember>(client_, config_.group, std::move(callbacks));
     arm_auto_commit();
@@ -44,9 +44,13 @@ Consumer::~Consumer() {
   client_.set_ready_listener(nullptr);
 }
 
-void Consumer::fail(std::string exception, std::string message) {
+void Consumer::fail(ErrorCode code, std::string message) {
+  fail(std::string(kafka::error_exception(code)), std::move(message), code);
+}
+
+void Consumer::fail(std::string exception, std::string message, ErrorCode code) {
   if (std::exchange(failed_, true)) return;
-  client_.executor().post([this, alive = alive_, f = ConsumerFailure{std::move(exception), std::move(message)}] {
+  client_.executor().post([this, alive = alive_, f = ConsumerFailure{std::move(exception), std::move(message), code}] {
     if (*alive && on_failure_) on_failure_(f);
   });
 }
@@ -54,7 +58,7 @@ void Consumer::fail(std::string exception, std::string message) {
 void Consumer::check_topics() {
   for (const auto& [name, info] : client_.cluster().topics) {
     std::string why = rejection(name, info.error);
-    if (!why.empty()) return fail(std::string(kafka::error_exception(info.error)), std::move(why));
+    if (!why.empty()) return fail(info.error, std::move(why));
   }
   for (const auto& [tp, p] : partitions_) {
     const TopicInfo* topic = client_.cluster().topic(tp.topic);
@@ -282,7 +286,7 @@ void Consumer::on_fetched(const TopicPartition& tp, Partition& p, BrokerId node,
       log_.info("Fetch position {} is out of range for partition {}, resetting offset", p.position, tp.text());
       return reset(tp, p);
     case ErrorCode::kTopicAuthorizationFailed:
-      return fail("org.apache.kafka.common.errors.TopicAuthorizationException", rejection(tp.topic, data.error_code));
+      return fail(ErrorCode::kTopicAuthorizationFailed, rejection(tp.topic, data.error_code));
     default:
       if (kafka::error_retriable(data.error_code) || data.error_code == ErrorCode::kFencedLeaderEpoch ||
           data.error_code == ErrorCode::kUnknownServerError) {

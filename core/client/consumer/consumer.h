@@ -43,6 +43,8 @@ struct ConsumerConfig {
 struct ConsumerFailure {
   std::string exception;
   std::string message;
+  // Set if the coordinator returned an error or a topic is invalid or not authorized; otherwise kNone.
+  kafka::ErrorCode error = kafka::ErrorCode::kNone;
 };
 
 class Consumer {
@@ -109,7 +111,8 @@ class Consumer {
   void commit_last(TimePoint until, std::function<void()> then);
   void commit(TimePoint until, std::function<void(GroupMember::Commit)> done);
   void arm_auto_commit();
-  void fail(std::string exception, std::string message);
+  void fail(std::string exception, std::string message, kafka::ErrorCode code = kafka::ErrorCode::kNone);
+  void fail(kafka::ErrorCode code, std::string message);
   void check_topics();
   bool check_group();
   void update_topics();

@@ -118,8 +118,7 @@ void Consumer::request_offset_resets() {
               continue;
             }
             if (result != results.end() && result->second.first == ErrorCode::kTopicAuthorizationFailed) {
-              return fail("org.apache.kafka.common.errors.TopicAuthorizationException",
-                          rejection(tp.topic, result->second.first));
+              return fail(ErrorCode::kTopicAuthorizationFailed, rejection(tp.topic, result->second.first));
             }
             p.not_before = now() + ms(config_.retry_backoff_ms);
             client_.request_metadata();

@@ -196,8 +196,10 @@ void GroupMember::on_join(Result<kafka::JoinGroupResponse> response) {
 void GroupMember::lead(const kafka::JoinGroupResponse& response) {
   const auto strategy = strategy_from_name(response.protocol_name.value_or(""));
   if (!strategy) {
-    return callbacks_.failed("java.lang.IllegalStateException", "Coordinator selected invalid assignment protocol: " +
-                                                                    response.protocol_name.value_or("null"));
+    return callbacks_.failed(
+        "java.lang.IllegalStateException",
+        "Coordinator selected invalid assignment protocol: " + response.protocol_name.value_or("null"),
+        ErrorCode::kNone);
   }
   std::vector<GroupMemberInfo> members;
   group_topics_.clear();
@@ -272,7 +274,9 @@ void GroupMember::on_sync(Result<kafka::SyncGroupResponse> response) {
   std::vector<TopicPartition> assigned;
   if (!response->assignment.empty()) {
     auto decoded = kafka::decode_assignment(response->assignment);
-    if (!decoded) return callbacks_.failed("org.apache.kafka.common.errors.SchemaException", "malformed assignment");
+    if (!decoded)
+      return callbacks_.failed("org.apache.kafka.common.errors.SchemaException", "malformed assignment",
+                               ErrorCode::kNone);
     for (const auto& t : decoded->assigned_partitions) {
       for (int32_t p : t.partitions) assigned.push_back({t.topic, p});
     }
@@ -393,7 +397,7 @@ void GroupMember::fail(ErrorCode code) {
   client_.executor().cancel(std::exchange(heartbeat_timer_, 0));
   std::string message(kafka::error_message(code));
   if (code == ErrorCode::kGroupAuthorizationFailed) message = "Not authorized to access group: " + config_.group_id;
-  callbacks_.failed(std::string(kafka::error_exception(code)), message);
+  callbacks_.failed(std::string(kafka::error_exception(code)), message, code);
 }
 
 }  // namespace kz::client

@@ -37,7 +37,8 @@ class GroupMember {
     // Called before partitions are revoked. It commits the consumed offsets and then calls its argument.
     std::function<void(std::function<void()>)> before_rebalance;
     std::function<void(const std::vector<TopicPartition>&)> assigned;  // receives the complete new assignment
-    std::function<void(std::string exception, std::string message)> failed;
+    // `code` is kNone if the client detected the failure itself.
+    std::function<void(std::string exception, std::string message, kafka::ErrorCode code)> failed;
   };
   GroupMember(KafkaClient& client, GroupConfig config, Callbacks callbacks);
   ~GroupMember();
