@@ -104,8 +104,9 @@ std::expected<void, JavaException> ClientConfig::check() const {
   for (const char* java : sasl::kPluginClassKeys) {
     if (text("security.protocol") == "PLAINTEXT" || !find_client_key(java) || text(java).empty()) continue;
     if (sasl::is_builtin_class(java, text(java))) continue;
-    return std::unexpected(config_exception(std::string(java) + "=" + text(java) + ": kz cannot load Java classes",
-                                            "remove this key from the client configuration"));
+    return std::unexpected(
+        config_exception(std::string(java) + "=" + text(java) + ": Java classes cannot be loaded by kz",
+                         "remove this key from the client configuration"));
   }
   if (const auto secured = tls(); !secured) return std::unexpected(config_exception(secured.error()));
   if (const auto account = sasl(); !account) return std::unexpected(config_exception(account.error()));

@@ -84,9 +84,8 @@ std::string release_hint(const admin::AdminError& error) {
   return "this needs Kafka " + std::string(api->release) + " or later; the broker is " + actual;
 }
 
-std::string acl_hint(std::string_view exception, const std::string& acl_options) {
-  const bool unauthorized = std::ranges::any_of(
-      kAclResourceOptions, [&](const AclResourceOption& r) { return kafka::error_exception(r.error) == exception; });
+std::string acl_hint(kafka::ErrorCode error, const std::string& acl_options) {
+  const bool unauthorized = std::ranges::count(kAclResourceOptions, error, &AclResourceOption::error) > 0;
   return unauthorized ? grant_hint(acl_options) : "";
 }
 

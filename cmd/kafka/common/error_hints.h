@@ -14,8 +14,8 @@ inline constexpr const char* kListGroupsHint = "`kz consumer-groups --list` list
 std::string error_hint(const admin::AdminError& error);
 // Names the Kafka version that introduced the unsupported API. Returns "" for other errors.
 std::string release_hint(const admin::AdminError& error);
-// For producers and consumers, which report failures by exception class. If that is an authorization failure, returns
-// the `kz acls` command with `acl_options` (such as "--producer --topic t") that grants access; otherwise "".
-std::string acl_hint(std::string_view exception, const std::string& acl_options);
+// For the errors of producers and consumers. For an authorization failure, returns the `kz acls` command that grants
+// access, using `acl_options` (such as "--producer --topic t"). Returns "" for other errors.
+std::string acl_hint(kafka::ErrorCode error, const std::string& acl_options);
 
 }  // namespace kz::cmd

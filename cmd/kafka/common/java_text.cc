@@ -40,6 +40,22 @@ std::expected<std::vector<int32_t>, ToolError> java_ints(const std::string& text
   return out;
 }
 
+void put_java_table(Output& out, const std::vector<std::string>& headers,
+                    const std::vector<std::vector<std::string>>& rows) {
+  std::vector<size_t> widths;
+  for (const auto& h : headers) widths.push_back(h.size());
+  for (const auto& row : rows) {
+    for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
+  }
+  const auto put = [&](const std::vector<std::string>& row) {
+    std::string line;
+    for (size_t i = 0; i < row.size(); ++i) line += row[i] + std::string(widths[i] - row[i].size(), ' ') + "\t";
+    out.line(line);
+  };
+  put(headers);
+  for (const auto& row : rows) put(row);
+}
+
 void put_stack_trace(Output& out, const ToolError& error) {
   out.line(error.to_string());
   out.line(error.trace);

@@ -54,6 +54,10 @@ inline void put_cell(std::string& line, std::string_view text, size_t width) {
   line.append(length < width ? width - length + 1 : 1, ' ');
 }
 
+// Like ToolsUtils.prettyPrintTable(): each cell is padded to the width of its column and followed by a tab.
+void put_java_table(Output& out, const std::vector<std::string>& headers,
+                    const std::vector<std::vector<std::string>>& rows);
+
 // Prints Utils.stackTrace() without the frames, followed by an empty line, to standard output.
 void put_stack_trace(Output& out, const ToolError& error);
 // Prints Throwable.printStackTrace() without the frames to standard error.

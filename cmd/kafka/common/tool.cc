@@ -171,6 +171,13 @@ int print_uncaught(Output& out, const ToolError& error) {
   return status;
 }
 
+int print_terse_or_uncaught(Output& out, const ToolError& error) {
+  if (error.code != ToolErrc::kTerse) return print_uncaught(out, error);
+  const int status = finish_output(out, 1);
+  std::fprintf(stderr, "%s\n", error.message.c_str());
+  return status;
+}
+
 PrintError print_failed_command(std::string what) {
   return [what = std::move(what)](Output& out, const ToolError& e) {
     out.line("Error while executing " + what + " command : " + e.message);

@@ -116,6 +116,8 @@ int end_with_error(const Invocation& invocation, Output& out, Format format, con
                    const PrintError& print_error);
 // A PrintError for tools that do not catch exceptions: `Exception in thread "main" CLASS: MESSAGE`, status 1.
 int print_uncaught(Output& out, const ToolError& error);
+// A PrintError that prints only the message of a kTerse error, and any other error like print_uncaught(); status 1.
+int print_terse_or_uncaught(Output& out, const ToolError& error);
 // A PrintError that prints "Error while executing WHAT command : MESSAGE" and then the exception; status 1.
 PrintError print_failed_command(std::string what);
 

@@ -64,6 +64,12 @@ ToolError admin_command_failed(std::string message, std::string hint_text) {
   return {"kafka.common.AdminCommandFailedException", std::move(message), std::move(hint_text)};
 }
 
+ToolError message_only_error(std::string message, std::string hint_text) {
+  ToolError error("", std::move(message), std::move(hint_text));
+  error.code = ToolErrc::kTerse;
+  return error;
+}
+
 ToolError caused_by(ToolError error, const ToolError& cause) {
   error.trace += "Caused by: " + cause.to_string() + "\n" + cause.trace;
   if (error.hint.empty()) error.hint = cause.hint;

@@ -40,6 +40,8 @@ std::string java_class_name(const admin::AdminError& error);
 ToolError illegal_argument(std::string message, std::string hint_text = {});      // IllegalArgumentException
 ToolError admin_operation(std::string message, std::string hint_text = {});       // AdminOperationException
 ToolError admin_command_failed(std::string message, std::string hint_text = {});  // AdminCommandFailedException
+// An error that Apache's tool prints without a class name or stack trace. Its code is kTerse.
+ToolError message_only_error(std::string message, std::string hint_text = {});
 // Appends a "Caused by:" line to `error`, which inherits the cause's hint if it has none.
 ToolError caused_by(ToolError error, const ToolError& cause);
 // Wraps the error as Future.get() does for a failed call.
