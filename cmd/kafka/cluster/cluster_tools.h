@@ -1,5 +1,5 @@
-// Tools for a cluster as a whole: kz cluster, kz metadata-quorum. Source of behaviour: ClusterTool.scala,
-// MetadataQuorumCommand.java @ 3.4.0.
+// kz cluster and kz metadata-quorum: tools for the nodes of a cluster and for the KRaft controller quorum.
+// Source: ClusterTool.scala, MetadataQuorumCommand.java @ 3.4.0.
 #pragma once
 #include "cmd/cli/command.h"
 

@@ -1,5 +1,5 @@
-// kz metadata-quorum add-controller and remove-controller. Source of behaviour: MetadataQuorumCommand.java @ 4.4.0;
-// KIP-853.
+// The add-controller and remove-controller subcommands of kz metadata-quorum.
+// Source: MetadataQuorumCommand.java @ 4.4.0; KIP-853.
 #pragma once
 #include <expected>
 #include <map>
@@ -11,19 +11,17 @@
 
 namespace kz::cmd {
 
-// A controller as its own properties tell of it.
+// The settings of a controller that is to join the quorum.
 struct NewVoter {
   BrokerId id = -1;
-  std::string directory;  // of the metadata
+  std::string directory;  // the metadata log directory
   std::vector<config::Endpoint> endpoints;
 };
+// Extracts these settings from the controller's configuration file.
 std::expected<NewVoter, ToolError> read_new_voter(const std::map<std::string, std::string>& properties);
 
-// Steps as run_tool's.
+// The Steps of the two subcommands.
 std::expected<int, ToolError> add_controller(Tool& tool);
 std::expected<int, ToolError> remove_controller(Tool& tool);
-
-// Takes a controller off the list of those registered; the error is the answer's.
-admin::AdminResult<void> unregister_controller(AdminSession& session, BrokerId id);
 
 }  // namespace kz::cmd

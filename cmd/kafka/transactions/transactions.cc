@@ -1,19 +1,20 @@
 #include "cmd/kafka/transactions/transactions.h"
 
-#include <cstdio>
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <vector>
 
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/tool.h"
 #include "cmd/process/logging.h"
-#include "cmd/process/wall_clock.h"
-#include "core/kafka/message/write_txn_markers.h"
-#include "core/text/java_regex.h"
+#include "core/admin/transactions.h"
 
 namespace kz::cmd {
 namespace {
 
 using admin::AdminError;
-using kafka::ErrorCode;
 
 constexpr const char* kOnePartition = "describe-producers|abort";
 
@@ -22,311 +23,274 @@ constexpr Option kTransactionsOptions[] = {
     {.name = "command-config",
      .kind = ArgKind::kString,
      .metavar = "FILE",
-     .help = "A file of properties for the admin client."},
+     .help = "Properties file with admin client settings, such as TLS and SASL."},
     {.name = "bootstrap-server",
      .kind = ArgKind::kString,
      .metavar = "host:port",
-     .help = "The brokers to ask, several separated by commas.",
+     .help = "Brokers to connect to, as a comma-separated list of host:port.",
      .required = true},
     {.name = "duration-filter",
      .kind = ArgKind::kLong,
      .metavar = "DURATION_FILTER",
-     .help =
-         "With list: only transactions that have been running for more than so many milliseconds; all when negative.",
+     .help = "With list: show only transactions that have been open for more than this many milliseconds. A negative "
+             "value shows all.",
      .default_value = "-1",
      .of_sub = "list"},
     {.name = "transactional-id-pattern",
      .kind = ArgKind::kString,
      .metavar = "TRANSACTIONAL_ID_PATTERN",
-     .help = "With list: only ids that match this regular expression as a whole.",
+     .help = "With list: show only transactional ids that fully match this regular expression.",
      .of_sub = "list"},
     {.name = "transactionalId",
      .kind = ArgKind::kString,
      .metavar = "TRANSACTIONALID",
-     .help = "With forceTerminateTransaction: whose transaction; its producer is shut out.",
+     .help = "With forceTerminateTransaction: the transactional id whose transaction is aborted and whose producer is "
+             "fenced.",
      .required = true,
      .of_sub = "forceTerminateTransaction"},
     {.name = "transactional-id",
      .kind = ArgKind::kString,
      .metavar = "TRANSACTIONAL_ID",
-     .help = "With describe: whose transaction.",
+     .help = "With describe: the transactional id to describe.",
      .required = true,
      .of_sub = "describe"},
     {.name = "broker-id",
      .kind = ArgKind::kInt,
      .metavar = "BROKER_ID",
-     .help = "With describe-producers: as this replica knows them. With find-hanging: partitions of this broker.",
+     .help = "With describe-producers: query this broker instead of the leader. With find-hanging: search the replicas "
+             "on this broker.",
      .of_sub = "describe-producers|find-hanging"},
     {.name = "max-transaction-timeout",
      .kind = ArgKind::kInt,
      .metavar = "MAX_TRANSACTION_TIMEOUT",
-     .help = "With find-hanging: minutes after which an open transaction is looked at.",
+     .help = "With find-hanging: examine only transactions that have been idle for more than this many minutes.",
      .default_value = "15",
      .of_sub = "find-hanging"},
     {.name = "topic",
      .kind = ArgKind::kString,
      .metavar = "TOPIC",
-     .help = "The topic of the partition.",
+     .help = "The topic name.",
      .required = true,
      .of_sub = kOnePartition},
     {.name = "partition",
      .kind = ArgKind::kInt,
      .metavar = "PARTITION",
-     .help = "The number of the partition.",
+     .help = "The partition number.",
      .required = true,
      .of_sub = kOnePartition},
     {.name = "topic",
      .kind = ArgKind::kString,
      .metavar = "TOPIC",
-     .help = "With find-hanging: partitions of this topic.",
+     .help = "With find-hanging: search the partitions of this topic.",
      .of_sub = "find-hanging"},
     {.name = "partition",
      .kind = ArgKind::kInt,
      .metavar = "PARTITION",
-     .help = "With find-hanging and --topic: this partition alone.",
+     .help = "With find-hanging and --topic: search only this partition.",
      .of_sub = "find-hanging"},
     {.name = "start-offset",
      .kind = ArgKind::kLong,
      .metavar = "START_OFFSET",
-     .help = "With abort: where the transaction begins (brokers from 3.0).",
+     .help = "With abort: the first offset of the transaction. Requires Kafka 3.0 or later.",
      .of_sub = "abort"},
     {.name = "producer-id",
      .kind = ArgKind::kLong,
      .metavar = "PRODUCER_ID",
-     .help = "With abort, for older brokers: whose transaction, with the two epochs.",
+     .help = "With abort, for brokers before Kafka 3.0: the producer id. Requires --producer-epoch and "
+             "--coordinator-epoch.",
      .of_sub = "abort"},
     {.name = "producer-epoch",
      .kind = ArgKind::kInt,
      .metavar = "PRODUCER_EPOCH",
-     .help = "With abort and --producer-id.",
+     .help = "With abort and --producer-id: the producer epoch.",
      .of_sub = "abort"},
     {.name = "coordinator-epoch",
      .kind = ArgKind::kInt,
      .metavar = "COORDINATOR_EPOCH",
-     .help = "With abort and --producer-id.",
+     .help = "With abort and --producer-id: the coordinator epoch.",
      .of_sub = "abort"},
     kDryRunOption,
     kOutputOption,
     kYesOption,
 };
 
-int print_transactions_error(Output& out, const ToolError& e) {
-  const int status = finish_output(out, 1);
-  std::fprintf(stderr, "%s\n", e.message.c_str());
-  return status;
+// Formats a failed request as Apache's tool does.
+std::unexpected<ToolError> request_failed(const std::string& action, const AdminError& cause) {
+  return std::unexpected(message_only_error(
+      action + ": " + cause.message + ". Enable debug logging for additional detail.", release_hint(cause)));
 }
 
-TopicPartition named_partition(const Parsed& parsed) {
+// For operations that name the failed step themselves.
+std::unexpected<ToolError> operation_failed(const AdminError& error) {
+  if (error.cause) return request_failed(error.message, *error.cause);
+  return std::unexpected(message_only_error(error.message));
+}
+
+TopicPartition partition_option(const Parsed& parsed) {
   return {parsed.get("topic"), static_cast<int32_t>(parsed.number("partition"))};
 }
 
-std::string or_none(int64_t value) { return value < 0 ? "None" : std::to_string(value); }
-boost::json::value or_null(int64_t value) { return value < 0 ? boost::json::value() : boost::json::value(value); }
+std::optional<BrokerId> broker_option(const Parsed& parsed) {
+  if (!parsed.has("broker-id")) return std::nullopt;
+  return static_cast<BrokerId>(parsed.number("broker-id"));
+}
 
-// Brokers of Kafka 4 could choose by themselves; this way those of every release do.
-Done keep_wanted(Tool& tool, ListedTransactions& listed) {
-  if (const auto pattern = tool.options.maybe("transactional-id-pattern")) {
-    const auto regex = JavaRegex::compile(*pattern);
-    if (!regex) {
-      return std::unexpected(transactions_error("Failed to list transactions: Transaction id pattern `" + *pattern +
-                                                "` is not a regular expression: " + regex.error()));
-    }
-    for (auto& [coordinator, transactions] : listed) {
-      std::erase_if(transactions, [&](const auto& t) { return !regex->matches(t.transactional_id); });
-    }
-  }
-  const int64_t longer_than = tool.options.number("duration-filter");
-  if (longer_than < 0) return {};
-  const auto is_short = [&](const auto& t) {
-    if (t.transaction_state != "Ongoing" && !t.transaction_state.starts_with("Prepare")) return true;
-    const auto described = describe_transaction(tool.session, t.transactional_id);
-    const int64_t started = described ? described->state.transaction_start_time_ms : -1;  // it may have ended meanwhile
-    return started < 0 || wall_ms() - started <= longer_than;
-  };
-  for (auto& [coordinator, transactions] : listed) std::erase_if(transactions, is_short);
-  return {};
+std::string or_none(int64_t value) { return value < 0 ? "None" : std::to_string(value); }
+
+// Prints the results in the format of --output and returns exit status 0.
+template <class Results>
+int print_results(Tool& tool, std::span<const Column> columns, const Results& results) {
+  Rows rows(tool.format, columns);
+  for (const auto& result : results) rows.add_object(result);
+  rows.print(tool.out);
+  return 0;
 }
 
 std::expected<int, ToolError> show_transactions(Tool& tool) {
-  auto listed = list_transactions(tool.session, {});
-  if (!listed) return std::unexpected(transactions_error("Failed to list transactions", listed.error()));
-  if (const Done kept = keep_wanted(tool, *listed); !kept) return std::unexpected(kept.error());
-  static constexpr Column kColumns[] = {{"transactional_id"}, {"coordinator"}, {"producer_id"}, {"state"}};
-  Rows rows(tool.format, kColumns);
-  std::vector<std::vector<std::string>> classic;
-  for (const auto& [coordinator, transactions] : *listed) {
-    for (const auto& t : transactions) {
-      classic.push_back(
-          {t.transactional_id, std::to_string(coordinator), std::to_string(t.producer_id), t.transaction_state});
-      rows.add(t.transactional_id, coordinator, t.producer_id, t.transaction_state);
-    }
+  const auto listed =
+      tool.session.run(admin::list_transactions, {.id_pattern = tool.options.maybe("transactional-id-pattern"),
+                                                  .longer_than_ms = tool.options.number("duration-filter")});
+  if (!listed && listed.error().code == admin::AdminErrc::kInvalidPattern) {
+    return std::unexpected(message_only_error("Failed to list transactions: " + listed.error().message));
   }
-  if (tool.format != Format::kClassic) return rows.print(tool.out), 0;
-  put_java_table(tool.out, {"TransactionalId", "Coordinator", "ProducerId", "TransactionState"}, classic);
+  if (!listed) return request_failed("Failed to list transactions", listed.error());
+  static constexpr Column kColumns[] = {{"transactional_id"}, {"coordinator"}, {"producer_id"}, {"state"}};
+  if (tool.format != Format::kClassic) return print_results(tool, kColumns, *listed);
+  std::vector<std::vector<std::string>> table;
+  for (const auto& t : *listed) {
+    table.push_back({t.transactional_id, std::to_string(t.coordinator), std::to_string(t.producer_id), t.state});
+  }
+  put_java_table(tool.out, {"TransactionalId", "Coordinator", "ProducerId", "TransactionState"}, table);
   return 0;
 }
 
 std::expected<int, ToolError> show_transaction(Tool& tool) {
   const std::string id = tool.options.get("transactional-id");
-  const auto t = describe_transaction(tool.session, id);
-  if (!t) {
-    return std::unexpected(
-        transactions_error("Failed to describe transaction state of transactional-id `" + id + "`", t.error()));
-  }
-  const auto& s = t->state;
-  const int64_t started = s.transaction_start_time_ms, lasts = started < 0 ? -1 : wall_ms() - started;
-  if (tool.format != Format::kClassic) {
-    static constexpr Column kColumns[] = {{"transactional_id"}, {"coordinator"}, {"producer_id"},
-                                          {"producer_epoch"},   {"state"},       {"timeout_ms"},
-                                          {"start_time_ms"},    {"duration_ms"}, {"partitions"}};
-    std::vector<std::string> partitions;
-    for (const auto& tp : t->partitions) partitions.push_back(tp.text());
-    Rows rows(tool.format, kColumns);
-    rows.add(id, t->coordinator, s.producer_id, s.producer_epoch, s.transaction_state, s.transaction_timeout_ms,
-             or_null(started), or_null(lasts), partitions);
-    rows.print(tool.out);
-    return 0;
-  }
+  const auto t = tool.session.run(admin::describe_transaction, id);
+  if (!t) return request_failed("Failed to describe transaction state of transactional-id `" + id + "`", t.error());
+  static constexpr Column kColumns[] = {{"transactional_id"}, {"coordinator"}, {"producer_id"},
+                                        {"producer_epoch"},   {"state"},       {"timeout_ms"},
+                                        {"start_time_ms"},    {"duration_ms"}, {"partitions"}};
+  if (tool.format != Format::kClassic) return print_results(tool, kColumns, std::span(&*t, 1));
   put_java_table(tool.out,
                  {"CoordinatorId", "TransactionalId", "ProducerId", "ProducerEpoch", "TransactionState",
                   "TransactionTimeoutMs", "CurrentTransactionStartTimeMs", "TransactionDurationMs", "TopicPartitions"},
-                 {{std::to_string(t->coordinator), id, std::to_string(s.producer_id), std::to_string(s.producer_epoch),
-                   s.transaction_state, std::to_string(s.transaction_timeout_ms), or_none(started), or_none(lasts),
-                   joined(t->partitions, ",")}});
+                 {{std::to_string(t->coordinator), id, std::to_string(t->producer_id),
+                   std::to_string(t->producer_epoch), t->state, std::to_string(t->timeout_ms),
+                   or_none(t->start_time_ms), or_none(t->duration_ms), joined(t->partitions, ",")}});
   return 0;
 }
 
 std::expected<int, ToolError> show_producers(Tool& tool) {
-  const TopicPartition tp = named_partition(tool.options);
-  std::optional<BrokerId> broker;
-  if (tool.options.has("broker-id")) broker = static_cast<BrokerId>(tool.options.number("broker-id"));
+  const TopicPartition tp = partition_option(tool.options);
+  const std::optional<BrokerId> broker = broker_option(tool.options);
   if (broker) tool.warn_if_broker_missing(*broker);
-  const auto states = describe_producers(tool.session, {tp}, broker).at(tp);
-  if (!states) {
-    return std::unexpected(transactions_error("Failed to describe producers for partition " + tp.text() + " on " +
-                                                  (broker ? "broker " + std::to_string(*broker) : "leader"),
-                                              states.error()));
+  const auto producers = tool.session.run(admin::describe_producers, {.partitions = {tp}, .broker = broker}).at(tp);
+  if (!producers) {
+    const std::string replica = broker ? "broker " + std::to_string(*broker) : "leader";
+    return request_failed("Failed to describe producers for partition " + tp.text() + " on " + replica,
+                          producers.error());
   }
   static constexpr Column kColumns[] = {{"producer_id"},   {"producer_epoch"}, {"coordinator_epoch"},
                                         {"last_sequence"}, {"last_timestamp"}, {"transaction_start_offset"}};
-  Rows rows(tool.format, kColumns);
-  std::vector<std::vector<std::string>> classic;
-  for (const auto& p : *states) {
-    classic.push_back({std::to_string(p.producer_id), std::to_string(p.producer_epoch),
-                       std::to_string(std::max(p.coordinator_epoch, -1)), std::to_string(p.last_sequence),
-                       std::to_string(p.last_timestamp), or_none(p.current_txn_start_offset)});
-    rows.add(p.producer_id, p.producer_epoch, or_null(p.coordinator_epoch), p.last_sequence, p.last_timestamp,
-             or_null(p.current_txn_start_offset));
+  if (tool.format != Format::kClassic) return print_results(tool, kColumns, *producers);
+  std::vector<std::vector<std::string>> table;
+  for (const auto& p : *producers) {
+    table.push_back({std::to_string(p.producer_id), std::to_string(p.producer_epoch),
+                     std::to_string(p.coordinator_epoch), std::to_string(p.last_sequence),
+                     std::to_string(p.last_timestamp), or_none(p.transaction_start_offset)});
   }
-  if (tool.format != Format::kClassic) return rows.print(tool.out), 0;
   put_java_table(tool.out,
                  {"ProducerId", "ProducerEpoch", "LatestCoordinatorEpoch", "LastSequence", "LastTimestamp",
                   "CurrentTransactionStartOffset"},
-                 classic);
+                 table);
   return 0;
 }
 
-// Whose transaction is to end: what a marker needs to know.
-struct HangingTransaction {
-  int64_t producer_id = 0;
-  int16_t producer_epoch = 0;
-  int32_t coordinator_epoch = 0;
-};
-
-std::expected<HangingTransaction, ToolError> transaction_to_abort(Tool& tool, const TopicPartition& tp) {
+std::expected<std::vector<TopicPartition>, ToolError> partitions_from_options(Tool& tool) {
   const Parsed& o = tool.options;
-  if (!o.has("start-offset") && !o.has("producer-id")) {
-    return std::unexpected(transactions_error(
+  if (!o.has("topic") && !o.has("broker-id")) {
+    return std::unexpected(message_only_error(
+        "The `find-hanging` command requires either --topic or --broker-id to limit the scope of the search"));
+  }
+  if (o.has("partition") && !o.has("topic")) {
+    return std::unexpected(message_only_error("The --partition argument requires --topic to be provided"));
+  }
+  if (o.has("partition")) return std::vector<TopicPartition>{partition_option(o)};
+  auto found = tool.session.run(admin::partitions_to_search, {.topic = o.maybe("topic"), .broker = broker_option(o)});
+  if (!found) return operation_failed(found.error());
+  return std::move(*found);
+}
+
+std::expected<int, ToolError> show_hanging_transactions(Tool& tool) {
+  auto partitions = partitions_from_options(tool);
+  if (!partitions) return std::unexpected(partitions.error());
+  const std::optional<BrokerId> broker = broker_option(tool.options);
+  if (broker && !partitions->empty()) {
+    tool.warn_if_broker_missing(*broker);
+  } else if (const auto missing = broker ? tool.missing_broker(*broker) : std::nullopt) {
+    // For a mistyped broker id, an empty table would wrongly suggest that no transaction hangs.
+    if (tool.strict()) return std::unexpected(message_only_error(*missing));
+    hint(*missing);
+  }
+  const auto hanging = tool.session.run(admin::find_hanging_transactions,
+                                        {.partitions = std::move(*partitions),
+                                         .broker = broker,
+                                         .idle_minutes_min = tool.options.number("max-transaction-timeout")});
+  if (!hanging) return operation_failed(hanging.error());
+  static constexpr Column kColumns[] = {
+      {"topic"},        {"partition"},      {"producer_id"}, {"producer_epoch"}, {"coordinator_epoch"},
+      {"start_offset"}, {"last_timestamp"}, {"minutes"}};
+  if (tool.format != Format::kClassic) return print_results(tool, kColumns, *hanging);
+  std::vector<std::vector<std::string>> table;
+  for (const auto& [tp, p, idle_minutes] : *hanging) {
+    table.push_back({tp.topic, std::to_string(tp.partition), std::to_string(p.producer_id),
+                     std::to_string(p.producer_epoch), std::to_string(p.coordinator_epoch),
+                     std::to_string(p.transaction_start_offset), std::to_string(p.last_timestamp),
+                     std::to_string(idle_minutes)});
+  }
+  put_java_table(tool.out,
+                 {"Topic", "Partition", "ProducerId", "ProducerEpoch", "CoordinatorEpoch", "StartOffset",
+                  "LastTimestamp", "Duration(min)"},
+                 table);
+  return 0;
+}
+
+std::expected<admin::AbortTransactionSpec, ToolError> transaction_to_abort(Tool& tool) {
+  const Parsed& o = tool.options;
+  const TopicPartition tp = partition_option(o);
+  if (o.has("start-offset")) {
+    const auto spec = tool.session.run(admin::plan_abort_transaction, {tp, o.number("start-offset")});
+    if (!spec) return operation_failed(spec.error());
+    return *spec;
+  }
+  if (!o.has("producer-id")) {
+    return std::unexpected(message_only_error(
         "The transaction to abort must be identified either with --start-offset (for brokers on 3.0 or above) or with "
         "--producer-id, --producer-epoch, and --coordinator-epoch (for older brokers)"));
   }
-  if (!o.has("start-offset")) {
-    for (const char* name : {"producer-epoch", "coordinator-epoch"}) {
-      if (!o.has(name)) {
-        return std::unexpected(transactions_error("Missing required argument --" + std::string(name)));
-      }
-    }
-    return HangingTransaction{o.number("producer-id"), static_cast<int16_t>(o.number("producer-epoch")),
-                              std::max(static_cast<int32_t>(o.number("coordinator-epoch")), 0)};
+  for (const char* name : {"producer-epoch", "coordinator-epoch"}) {
+    if (!o.has(name)) return std::unexpected(message_only_error("Missing required argument --" + std::string(name)));
   }
-  const auto producers = describe_producers(tool.session, {tp}, std::nullopt).at(tp);
-  if (!producers) {
-    return std::unexpected(
-        transactions_error("Failed to validate producer state for partition " + tp.text(), producers.error()));
-  }
-  for (const auto& p : *producers) {
-    if (p.current_txn_start_offset == o.number("start-offset")) {
-      return HangingTransaction{p.producer_id, static_cast<int16_t>(p.producer_epoch),
-                                std::max(p.coordinator_epoch, 0)};
-    }
-  }
-  return std::unexpected(transactions_error("Could not find any open transactions starting at offset " +
-                                            o.get("start-offset") + " on partition " + tp.text()));
+  return admin::AbortTransactionSpec{tp, o.number("producer-id"), static_cast<int16_t>(o.number("producer-epoch")),
+                                     std::max(static_cast<int32_t>(o.number("coordinator-epoch")), 0)};
 }
 
-// What the original makes of the leader's refusal.
-AdminError marker_error(ErrorCode code, const std::string& spec, const HangingTransaction& t) {
-  AdminError out = AdminError::of(code);
-  const std::string request = "WriteTxnMarkers request with " + spec + " failed ";
-  if (code == ErrorCode::kClusterAuthorizationFailed) {
-    out.message = request + "due to cluster authorization error";
-  } else if (code == ErrorCode::kInvalidProducerEpoch) {
-    out.message = request + "due an invalid producer epoch";
-  } else if (code == ErrorCode::kTransactionCoordinatorFenced) {
-    out.message = request + "since the provided coordinator epoch " + std::to_string(t.coordinator_epoch) +
-                  " has been fenced by the active coordinator";
-  } else {
-    out.message = request + "due to unexpected error: " + out.message;
-  }
-  return out;
+std::expected<int, ToolError> run_abort(Tool& tool) {
+  const auto spec = transaction_to_abort(tool);
+  if (!spec) return std::unexpected(spec.error());
+  const std::string action =
+      "abort the transaction of producer " + std::to_string(spec->producer_id) + " on " + spec->partition.text();
+  if (const auto status = tool.confirm(action)) return *status;
+  if (const auto done = tool.session.run(admin::abort_transaction, *spec); !done) return operation_failed(done.error());
+  return 0;
 }
 
-std::expected<int, ToolError> abort_transaction(Tool& tool) {
-  const TopicPartition tp = named_partition(tool.options);
-  const auto t = transaction_to_abort(tool, tp);
-  if (!t) return std::unexpected(t.error());
-  if (const auto status =
-          tool.confirm("abort the transaction of producer " + std::to_string(t->producer_id) + " on " + tp.text())) {
-    return *status;
-  }
-  using Request = kafka::WriteTxnMarkersRequest;
-  using Response = kafka::WriteTxnMarkersResponse;
-  const auto result = ask_leaders<bool, Request, Response>(
-                          tool.session, "abortTransaction", 0, {tp},
-                          [&](Request& request, const TopicPartition& p) {
-                            auto& marker = request.markers.emplace_back();
-                            marker.producer_id = t->producer_id;
-                            marker.producer_epoch = t->producer_epoch;
-                            marker.coordinator_epoch = t->coordinator_epoch;
-                            marker.topics.push_back({p.topic, {p.partition}});
-                          },
-                          [](const Response& response, const auto& tell) {
-                            for (const auto& m : response.markers) {
-                              for (const auto& topic : m.topics) {
-                                for (const auto& p : topic.partitions) {
-                                  tell({topic.name, p.partition_index}, p.error_code, true);
-                                }
-                              }
-                            }
-                          })
-                          .at(tp);
-  if (result) return 0;
-  const std::string spec = "AbortTransactionSpec(topicPartition=" + tp.text() +
-                           ", producerId=" + std::to_string(t->producer_id) +
-                           ", producerEpoch=" + std::to_string(t->producer_epoch) +
-                           ", coordinatorEpoch=" + std::to_string(t->coordinator_epoch) + ")";
-  return std::unexpected(
-      transactions_error("Failed to abort transaction " + spec, marker_error(result.error().kafka_error, spec, *t)));
-}
-
-std::expected<int, ToolError> force_terminate_transaction(Tool& tool) {
+std::expected<int, ToolError> run_force_terminate(Tool& tool) {
   const std::string id = tool.options.get("transactionalId");
-  if (const auto status = tool.confirm("abort the transaction of " + id + " and shut its producer out")) {
-    return *status;
-  }
-  if (const auto fenced = fence_producer(tool.session, id); !fenced) {
-    return std::unexpected(
-        transactions_error("Failed to force terminate transactionalId `" + id + "`", fenced.error()));
+  if (const auto status = tool.confirm("abort the transaction of " + id + " and fence its producer")) return *status;
+  if (const auto done = tool.session.run(admin::force_terminate_transaction, id); !done) {
+    return request_failed("Failed to force terminate transactionalId `" + id + "`", done.error());
   }
   return 0;
 }
@@ -336,10 +300,10 @@ int run_transactions(const Invocation& invocation, const Parsed& parsed) {
   if (const std::string file = parsed.get("command-config"); !file.empty()) {
     if (const auto read = ClientConfig(ClientKind::kAdmin).load(file); !read) {
       Output out;
-      ToolError error = transactions_error("Failed to load admin client properties: " + read.error().message +
-                                           ". Enable debug logging for additional detail.");
-      error.hint = read.error().hint;
-      return end_with_error(invocation, out, format_of(parsed.get("output")), error, print_transactions_error);
+      const ToolError error = message_only_error("Failed to load admin client properties: " + read.error().message +
+                                                     ". Enable debug logging for additional detail.",
+                                                 read.error().hint);
+      return end_with_error(invocation, out, format_of(parsed.get("output")), error, print_terse_or_uncaught);
     }
   }
   const std::string& command = parsed.words().front();
@@ -347,36 +311,14 @@ int run_transactions(const Invocation& invocation, const Parsed& parsed) {
     if (command == "list") return show_transactions(tool);
     if (command == "describe") return show_transaction(tool);
     if (command == "describe-producers") return show_producers(tool);
-    if (command == "abort") return abort_transaction(tool);
-    if (command == "forceTerminateTransaction") return force_terminate_transaction(tool);
-    return find_hanging_transactions(tool);
+    if (command == "abort") return run_abort(tool);
+    if (command == "forceTerminateTransaction") return run_force_terminate(tool);
+    return show_hanging_transactions(tool);
   };
-  return run_tool(invocation, parsed, parsed.get("bootstrap-server"), steps, print_transactions_error);
+  return run_tool(invocation, parsed, parsed.get("bootstrap-server"), steps, print_terse_or_uncaught);
 }
 
 }  // namespace
-
-ToolError transactions_error(std::string message) { return {"", std::move(message)}; }
-
-ToolError transactions_error(const std::string& message, const AdminError& cause) {
-  return {"", message + ": " + cause.message + ". Enable debug logging for additional detail.", release_hint(cause)};
-}
-
-void put_java_table(Output& out, const std::vector<std::string>& headers,
-                    const std::vector<std::vector<std::string>>& rows) {
-  std::vector<size_t> widths;
-  for (const auto& h : headers) widths.push_back(h.size());
-  for (const auto& row : rows) {
-    for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
-  }
-  const auto put = [&](const std::vector<std::string>& row) {
-    std::string line;
-    for (size_t i = 0; i < row.size(); ++i) line += row[i] + std::string(widths[i] - row[i].size(), ' ') + "\t";
-    out.line(line);
-  };
-  put(headers);
-  for (const auto& row : rows) put(row);
-}
 
 const Command kTransactionsCommand{
     .name = "transactions",
@@ -386,9 +328,10 @@ const Command kTransactionsCommand{
         "--bootstrap-server HOSTS (list | describe | describe-producers | abort | find-hanging | "
         "forceTerminateTransaction) [OPTION]...",
     .description =
-        "Shows what transactional producers have begun, as Apache's kafka-transactions.sh does; find-hanging "
-        "finds transactions that nobody will end, which keep readers from going on, and abort ends one. "
-        "forceTerminateTransaction ends that of a producer that still lives.",
+        "Lists and describes transactions and producers, like Apache's kafka-transactions.sh. `find-hanging` finds "
+        "open transactions that no coordinator will complete; these block read_committed consumers. `abort` aborts "
+        "such a transaction on one partition. `forceTerminateTransaction` aborts the transaction of a running producer "
+        "and fences that producer.",
     .options = kTransactionsOptions,
     .grammar = Grammar::kArgparse,
     .run = run_transactions,

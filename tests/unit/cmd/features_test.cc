@@ -8,6 +8,9 @@
 namespace kz::cmd {
 namespace {
 
+using admin::feature_level_text;
+using admin::metadata_level;
+
 std::string updates(const char* command, std::map<std::string, std::vector<std::string>, std::less<>> values) {
   Parsed p;
   p.values_ = std::move(values);

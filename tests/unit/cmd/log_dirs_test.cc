@@ -9,14 +9,14 @@ namespace kz::cmd {
 namespace {
 
 TEST_CASE("log directories are printed as one JSON line, as in Apache's tool") {
-  std::map<BrokerId, kafka::DescribeLogDirsResponse> brokers;
-  auto& good = brokers[1].results.emplace_back();
-  good.log_dir = "/data/\"a\"";
+  admin::BrokerLogDirs brokers;
+  auto& good = brokers[1]->emplace_back();
+  good.path = "/data/\"a\"";
   good.topics.push_back({"orders", {{0, 100, 0, false}, {1, 7, 3, true}}});
   good.topics.push_back({"other", {{0, 1, 0, false}}});
-  auto& bad = brokers[1].results.emplace_back();
-  bad.log_dir = "/gone";
-  bad.error_code = kafka::ErrorCode::kKafkaStorageError;
+  auto& bad = brokers[1]->emplace_back();
+  bad.path = "/gone";
+  bad.error = kafka::ErrorCode::kKafkaStorageError;
   brokers[2];
   CHECK(printed([&](Output& out) { print_log_dirs_json(out, brokers, {"orders"}); }) ==
         "{\"version\":1,\"brokers\":[{\"broker\":1,\"logDirs\":[{\"logDir\":\"/data/\\\"a\\\"\",\"error\":null,"
