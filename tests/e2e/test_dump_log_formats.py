@@ -59,4 +59,4 @@ def test_offset_gaps_are_not_corruption(kz, tmp_path):
 
 
 def test_directory_without_log_files_is_an_error(kz):
-    assert "has no files of a log" in kzlib.run(kz, "dump-log", "--files", PARTITION.parent, check=1).stderr
+    assert "contains no log files" in kzlib.run(kz, "dump-log", "--files", PARTITION.parent, check=1).stderr

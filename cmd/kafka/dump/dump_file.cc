@@ -186,10 +186,11 @@ std::expected<void, JavaException> dump_file(storage::FileSystem& fs, const std:
   const std::string name = name_of(file);
   const size_t dot = name.rfind('.');
   if (dot == std::string::npos) {
-    return dump_error(
+    return std::unexpected(JavaException{
         "java.lang.StringIndexOutOfBoundsException",
-        fmt::format("begin -1, end {}, length {}", name.size(), name.size()),
-        "--files takes the files of a partition's directory: .log, .index, .timeindex, .txnindex, .snapshot");
+        fmt::format("begin -1, end {}, length {}", name.size(), name.size()), "",
+        "--files takes the files of a partition's directory: .log, .index, .timeindex, .txnindex, .snapshot",
+        ToolErrc::kUnknownFileType});
   }
   const std::string_view suffix = std::string_view(name).substr(dot);
   if (suffix == storage::kLogSuffix || suffix == ".checkpoint") return dump_segment(fs, file, options, out, findings);

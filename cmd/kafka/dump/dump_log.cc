@@ -19,43 +19,44 @@ namespace {
 constexpr const char* kStringDecoder = "kafka.serializer.StringDecoder";
 
 constexpr Option kDumpLogOptions[] = {
-    {.name = "cluster-metadata-decoder", .help = "Show records of a KRaft controller's log as JSON."},
+    {.name = "cluster-metadata-decoder", .help = "Decode the records of the KRaft metadata log as JSON."},
     {.name = "deep-iteration",
-     .help = "Show the records of each batch too. Follows from --print-data-log and the decoders."},
+     .help = "Also print the records in each batch. Implied by --print-data-log and the decoder options."},
     {.name = "files",
      .kind = ArgKind::kString,
      .metavar = "String: file1, file2, ...",
-     .help = "REQUIRED: the files to show, separated by commas: .log, .index, .timeindex, .txnindex, .snapshot; or a "
-             "partition's directory for all that are in it."},
+     .help = "REQUIRED: comma-separated files to dump (.log, .index, .timeindex, .txnindex or .snapshot). A partition "
+             "directory selects all such files in it."},
     {.name = "index-sanity-check",
-     .help = "Only check indexes as a broker does when it starts, which rebuilds those that fail."},
+     .help = "Only run the index checks that a broker runs at startup to decide whether to rebuild an index."},
     {.name = "key-decoder-class",
      .kind = ArgKind::kOptional,
      .metavar = "String",
-     .help = "How keys are shown: kafka.serializer.StringDecoder, LongDecoder, IntegerDecoder or DefaultDecoder.",
+     .help = "The key decoder: kafka.serializer.StringDecoder, LongDecoder, IntegerDecoder or DefaultDecoder.",
      .default_value = kStringDecoder},
     {.name = "max-bytes",
      .kind = ArgKind::kInt,
      .metavar = "Integer: size",
-     .help = "Read no more than this of each log.",
+     .help = "Maximum number of bytes to read from each log segment.",
      .default_value = "2147483647"},
     {.name = "max-message-size",
      .kind = ArgKind::kInt,
      .metavar = "Integer: size",
-     .help = "The largest batch that an index may name.",
+     .help = "Size in bytes of the largest batch that an index entry may point to.",
      .default_value = "5242880"},
-    {.name = "offsets-decoder", .help = "Show records of __consumer_offsets: commits and groups."},
-    {.name = "print-data-log", .help = "Show keys and values. Follows from the decoders."},
-    {.name = "remote-log-metadata-decoder", .help = "Show records of __remote_log_metadata, of tiered storage."},
-    {.name = "share-group-state-decoder", .help = "Show records of __share_group_state, of Kafka 4."},
-    {.name = "skip-record-metadata", .help = "Of records show keys and values alone."},
-    {.name = "transaction-log-decoder", .help = "Show records of __transaction_state."},
+    {.name = "offsets-decoder",
+     .help = "Decode the records of __consumer_offsets (offset commits and group metadata)."},
+    {.name = "print-data-log", .help = "Print keys and values. Implied by the decoder options."},
+    {.name = "remote-log-metadata-decoder", .help = "Decode the records of __remote_log_metadata (tiered storage)."},
+    {.name = "share-group-state-decoder", .help = "Decode the records of __share_group_state (Kafka 4)."},
+    {.name = "skip-record-metadata", .help = "Print only the key and value of each record, without its metadata."},
+    {.name = "transaction-log-decoder", .help = "Decode the records of __transaction_state."},
     {.name = "value-decoder-class",
      .kind = ArgKind::kOptional,
      .metavar = "String",
-     .help = "How values are shown; as --key-decoder-class.",
+     .help = "The value decoder. Accepts the same classes as --key-decoder-class.",
      .default_value = kStringDecoder},
-    {.name = "verify-index-only", .help = "Compare indexes with their logs without printing their entries."},
+    {.name = "verify-index-only", .help = "Verify indexes against their log segments without printing their entries."},
     kOutputOption,
 };
 
@@ -85,17 +86,17 @@ DumpOptions read_dump_options(const Parsed& parsed) {
   return o;
 }
 
-// A directory stands for the files in it that can be shown; the original takes none.
-std::vector<std::string> files_of(storage::FileSystem& fs, const std::string& path) {
+// Expands a directory to the supported files in it. Apache's tool does not accept directories.
+std::vector<std::string> expand_directory(storage::FileSystem& fs, const std::string& path) {
   const auto info = fs.stat(path);
   const auto names = info && info->directory ? fs.list(path) : Result<std::vector<std::string>>();
   if (!info || !info->directory || !names) return {path};
   std::vector<std::string> out;
   for (const std::string& name : *names) {
     const std::string_view suffix = std::string_view(name).substr(std::min(name.rfind('.'), name.size()));
-    for (const std::string_view known : {storage::kLogSuffix, storage::kIndexSuffix, storage::kTimeIndexSuffix,
-                                         storage::kTxnIndexSuffix, storage::kSnapshotSuffix}) {
-      if (suffix == known) out.push_back(path + "/" + name);
+    for (const std::string_view supported : {storage::kLogSuffix, storage::kIndexSuffix, storage::kTimeIndexSuffix,
+                                             storage::kTxnIndexSuffix, storage::kSnapshotSuffix}) {
+      if (suffix == supported) out.push_back(path + "/" + name);
     }
   }
   std::ranges::sort(out);
@@ -115,9 +116,9 @@ int run_dump_log(const Invocation& invocation, const Parsed& parsed) {
   Output out;
   DumpPrinter printer(format_of(parsed.get("output")), out);
   const auto print = [&](std::string_view text) { printer.put(text); };
-  bool complained = false;
-  const auto complain = [&](std::string_view text) {
-    complained = true;
+  bool printed_error = false;
+  const auto print_error = [&](std::string_view text) {
+    printed_error = true;
     out.flush();
     std::fwrite(text.data(), 1, text.size(), stderr);
   };
@@ -126,24 +127,24 @@ int run_dump_log(const Invocation& invocation, const Parsed& parsed) {
   for (size_t from = 0; from <= files.size();) {
     const size_t comma = std::min(files.find(',', from), files.size());
     const std::string path = files.substr(from, comma - from);
-    const std::vector<std::string> named = files_of(fs, path);
-    if (named.empty()) {
+    const std::vector<std::string> expanded = expand_directory(fs, path);
+    if (expanded.empty()) {
       printer.finish();
       const int status = finish_output(out, 1);
       report(invocation, {"java.io.FileNotFoundException",
-                          path + " has no files of a log",
+                          path + " contains no log files",
                           {},
-                          "--files takes a partition's directory, TOPIC-NUMBER in one of log.dirs, or files in it"});
+                          "--files takes a partition directory (TOPIC-PARTITION in one of log.dirs) or files in it"});
       return status;
     }
-    for (const std::string& file : named) {
-      if (const auto done = dump_file(fs, file, options, print, complain, findings); !done) {
+    for (const std::string& file : expanded) {
+      if (const auto done = dump_file(fs, file, options, print, print_error, findings); !done) {
         const JavaException& e = done.error();
         printer.finish();
         const int status = finish_output(out, 1);
-        // Java's words for a name without a dot.
-        const bool other_file = e.exception == "java.lang.StringIndexOutOfBoundsException" && invocation.by_own_name();
-        report(invocation, {e.exception, other_file ? file + " is no file of a log" : e.message, e.cause, e.hint});
+        // Apache's message for a name without an extension is only a string index, so `kz dump-log` replaces it.
+        const bool unknown_type = e.code == ToolErrc::kUnknownFileType && invocation.by_own_name();
+        report(invocation, {e.exception, unknown_type ? file + " is not a log file" : e.message, e.cause, e.hint});
         return status;
       }
       if (out.failed()) return finish_output(out, 0);
@@ -151,8 +152,8 @@ int run_dump_log(const Invocation& invocation, const Parsed& parsed) {
     from = comma + 1;
   }
   printer.finish();
-  const int status = finish_output(out, options.batches.json && (complained || findings.has_corruption()) ? 1 : 0);
-  complain(findings.text());
+  const int status = finish_output(out, options.batches.json && (printed_error || findings.has_corruption()) ? 1 : 0);
+  print_error(findings.text());
   return status;
 }
 
@@ -165,12 +166,12 @@ const Command kDumpLogCommand{
     .summary = "Print log segments and index files",
     .synopsis = "--files FILE[,FILE...] [--deep-iteration | --print-data-log | --offsets-decoder | ...]",
     .description =
-        "Shows batches, records, index entries, aborted transactions and producers of the files of a partition's "
-        "directory, of Apache's brokers or kz's, running or not. What an index and its log disagree on comes last, on "
-        "standard error.\n\nWith --output the status is 1 when a file is damaged or cannot be shown. Keys and values "
-        "are text there too: bytes "
-        "that are no UTF-8 become U+FFFD. Tables are printed at the end of each file, one for each kind of thing in "
-        "it; the other forms as they come.",
+        "Prints the batches, records, index entries, aborted transactions and producer state in the files of a "
+        "partition directory. Works on files of Apache's brokers and of kz, even while the broker is running. "
+        "Mismatches between an index and its log segment are printed last, on standard error.\n\n"
+        "With --output, the exit status is 1 if a file is corrupt or cannot be read. Keys and values are printed as "
+        "text, with U+FFFD in place of invalid UTF-8. Tables are printed at the end of each file, one per entry type. "
+        "The other formats are streamed.",
     .options = kDumpLogOptions,
     .grammar = Grammar::kJoptUncaught,
     .run = run_dump_log,

@@ -1,4 +1,5 @@
-// kz dump-log: what is in the files of a partition's directory. Source of behaviour: DumpLogSegments.scala @ 3.4.0.
+// kz dump-log: prints the log segments, indexes and producer snapshots of a partition.
+// Source: DumpLogSegments.scala @ 3.4.0.
 #pragma once
 #include "cmd/cli/command.h"
 

@@ -7,15 +7,15 @@
 namespace kz::cmd {
 namespace {
 
-// Without the first key, "kind".
+// Returns a column for each key except the first, "kind".
 std::vector<Column> dump_columns(const boost::json::object& row) {
-  static constexpr std::string_view kSeldomWanted[] = {"magic",          "log_append_time", "leader_epoch",
-                                                       "producer_epoch", "base_sequence",   "sequence",
-                                                       "transactional",  "control",         "crc"};
+  static constexpr std::string_view kWideOnlyColumns[] = {"magic",          "log_append_time", "leader_epoch",
+                                                          "producer_epoch", "base_sequence",   "sequence",
+                                                          "transactional",  "control",         "crc"};
   std::vector<Column> columns;
   for (auto field = row.begin() + 1; field != row.end(); ++field) {
-    const bool seldom = std::ranges::count(kSeldomWanted, std::string_view(field->key())) > 0;
-    columns.push_back({field->key_c_str(), seldom});
+    const bool wide_only = std::ranges::count(kWideOnlyColumns, std::string_view(field->key())) > 0;
+    columns.push_back({field->key_c_str(), wide_only});
   }
   return columns;
 }
@@ -25,23 +25,23 @@ std::vector<Column> dump_columns(const boost::json::object& row) {
 DumpPrinter::Table::Table(Format format, const boost::json::object& row)
     : first(row), columns(dump_columns(first)), rows(format, columns) {}
 
-// Batches of the old formats have fewer fields than those behind them.
-bool DumpPrinter::Table::takes(const boost::json::object& row) const {
+// Batches in message formats v0 and v1 have fewer fields than v2 batches, so they need a separate table.
+bool DumpPrinter::Table::accepts(const boost::json::object& row) const {
   return row.size() == first.size() && row.at("kind") == first.at("kind");
 }
 
 void DumpPrinter::put(std::string_view text) {
   if (format_ == Format::kClassic || format_ == Format::kJsonLines) return out_.put(text);
   for (size_t end = text.find('\n'); end != std::string_view::npos; end = text.find('\n')) {
-    begun_ += text.substr(0, end);
-    take(begun_);
-    begun_.clear();
+    partial_line_ += text.substr(0, end);
+    on_line(partial_line_);
+    partial_line_.clear();
     text.remove_prefix(end + 1);
   }
-  begun_ += text;
+  partial_line_ += text;
 }
 
-void DumpPrinter::take(std::string_view line) {
+void DumpPrinter::on_line(std::string_view line) {
   ++lines_;
   if (format_ == Format::kJson) {
     out_.put(lines_ == 1 ? "[\n  " : ",\n  ");
@@ -61,7 +61,7 @@ void DumpPrinter::add_to_table(boost::json::object row) {
     return out_.line(escape_to_one_line(std::string(row.at("name").as_string())) + ":");
   }
   if (row.size() == 1) return out_.line(row.at("kind").as_string());
-  auto table = std::ranges::find_if(tables_, [&](const Table& t) { return t.takes(row); });
+  auto table = std::ranges::find_if(tables_, [&](const Table& t) { return t.accepts(row); });
   if (table == tables_.end()) table = tables_.emplace(table, format_, row);
   boost::json::array values;
   for (auto field = row.begin() + 1; field != row.end(); ++field) values.push_back(std::move(field->value()));

@@ -1,5 +1,5 @@
-// What dump-log finds, in the form that --output asks for. The dump itself knows two: Kafka's text, and an object of
-// JSON in each line, of which the other forms are made here.
+// Converts the output of dump-log to the format selected by --output. The dump code produces either Apache's text or
+// one JSON object per line; all other formats are derived from the JSON lines.
 #pragma once
 #include <boost/json/object.hpp>
 #include <list>
@@ -12,31 +12,31 @@
 
 namespace kz::cmd {
 
-// Everything leaves as it comes, but for tables: a file has one for each kind of thing in it, kept until its end.
+// All formats are streamed except tables. Those are buffered until the end of each file, with one table per entry type.
 class DumpPrinter {
  public:
   DumpPrinter(Format format, Output& out) : format_(format), out_(out) {}
 
-  // Of the dump; it may end anywhere in a line.
+  // Accepts the next piece of the dump, which may end in the middle of a line.
   void put(std::string_view text);
-  // Behind the last text, also of a dump that failed: what was printed is whole then.
+  // Completes the output. Call this after the last put(), even if the dump failed, so that the output is well-formed.
   void finish();
 
  private:
   struct Table {
     Table(Format format, const boost::json::object& first);
-    bool takes(const boost::json::object& row) const;
-    const boost::json::object first;  // has the keys of the columns
+    bool accepts(const boost::json::object& row) const;
+    const boost::json::object first;  // the first row, which owns the column names
     const std::vector<Column> columns;
     Rows rows;
   };
-  void take(std::string_view line);
+  void on_line(std::string_view line);
   void add_to_table(boost::json::object row);
   void print_tables();
 
   const Format format_;
   Output& out_;
-  std::string begun_;  // a line without its end
+  std::string partial_line_;  // an incomplete line
   size_t lines_ = 0;
   std::list<Table> tables_;
 };
