@@ -84,7 +84,7 @@ def test_verifiable_consumer_accepts_kafka_4_options(dev, topic):
     dev.tool("verifiable-producer", "--topic", topic, "--max-messages", 3, check=0)
     args = ["--topic", topic, "--group-id", topic, "--max-messages", 3, "--close-timeout", 1000, "--group-protocol"]
     assert '"count":3' in dev.tool("verifiable-consumer", *args, "CLASSIC", check=0).stdout
-    assert "do not speak 'consumer'" in dev.tool("verifiable-consumer", *args, "consumer", check=1).stderr
+    assert "do not support 'consumer'" in dev.tool("verifiable-consumer", *args, "consumer", check=1).stderr
 
 
 def test_metrics_of_the_client(dev, topic):

@@ -6,7 +6,7 @@
 namespace kz::cmd {
 namespace {
 
-std::unexpected<JavaException> not_constructed(const char* client, const JavaException& cause) {
+std::unexpected<JavaException> construction_failed(const char* client, const JavaException& cause) {
   return std::unexpected(
       JavaException{"org.apache.kafka.common.KafkaException", std::string("Failed to construct kafka ") + client,
                     cause.exception + ": " + cause.message, cause.hint, ToolErrc::kClientCreationFailed});
@@ -30,25 +30,25 @@ std::expected<client::ProducerConfig, JavaException> producer_config(const Clien
   p.max_request_size = c.number32("max.request.size");
   p.ignore_keys = c.boolean("partitioner.ignore.keys");
   p.idempotence = c.boolean("enable.idempotence");
-  const auto refuse = [](std::string message) {
+  const auto config_error = [](std::string message) {
     return std::unexpected(JavaException{"org.apache.kafka.common.config.ConfigException", std::move(message), {}, {}});
   };
-  const int64_t least = int64_t{p.linger_ms} + p.request_timeout_ms;
-  if (p.delivery_timeout_ms < least) {
+  const int64_t delivery_timeout_min = int64_t{p.linger_ms} + p.request_timeout_ms;
+  if (p.delivery_timeout_ms < delivery_timeout_min) {
     if (c.has("delivery.timeout.ms")) {
-      return refuse("delivery.timeout.ms should be equal to or larger than linger.ms + request.timeout.ms");
+      return config_error("delivery.timeout.ms should be equal to or larger than linger.ms + request.timeout.ms");
     }
-    p.delivery_timeout_ms = static_cast<int32_t>(std::min<int64_t>(least, INT32_MAX));
+    p.delivery_timeout_ms = static_cast<int32_t>(std::min<int64_t>(delivery_timeout_min, INT32_MAX));
   }
   if (p.idempotence) {
-    const char* against = p.acks != -1     ? "Must set acks to all in order to use the idempotent producer. Otherwise "
-                                             "we cannot guarantee idempotence."
-                          : p.retries == 0 ? "Must set retries to non-zero when using the idempotent producer."
-                          : p.max_in_flight > 5 ? "Must set max.in.flight.requests.per.connection to at most 5 to use "
-                                                  "the idempotent producer."
-                                                : nullptr;
-    if (against != nullptr) {
-      if (c.has("enable.idempotence")) return refuse(against);
+    const char* conflict = p.acks != -1     ? "Must set acks to all in order to use the idempotent producer. Otherwise "
+                                              "we cannot guarantee idempotence."
+                           : p.retries == 0 ? "Must set retries to non-zero when using the idempotent producer."
+                           : p.max_in_flight > 5 ? "Must set max.in.flight.requests.per.connection to at most 5 to use "
+                                                   "the idempotent producer."
+                                                 : nullptr;
+    if (conflict != nullptr) {
+      if (c.has("enable.idempotence")) return config_error(conflict);
       p.idempotence = false;
     }
   }
@@ -71,7 +71,7 @@ std::expected<client::ConsumerConfig, JavaException> consumer_config(const Clien
                                            name + " ClassNotFoundException exception occurred\nCaused by: " +
                                                "java.lang.ClassNotFoundException: " + name,
                                            {},
-                                           "strategies: RangeAssignor, RoundRobinAssignor, StickyAssignor, "
+                                           "supported strategies: RangeAssignor, RoundRobinAssignor, StickyAssignor, "
                                            "CooperativeStickyAssignor"});
     }
     out.group.strategies.push_back(*strategy);
@@ -103,14 +103,14 @@ std::expected<client::ConsumerConfig, JavaException> consumer_config(const Clien
 std::expected<ProducerSetup, JavaException> producer_setup(const ClientConfig& config) {
   auto producer = producer_config(config);
   auto bootstrap = config.bootstrap();
-  if (!producer || !bootstrap) return not_constructed("producer", producer ? bootstrap.error() : producer.error());
+  if (!producer || !bootstrap) return construction_failed("producer", producer ? bootstrap.error() : producer.error());
   return ProducerSetup{std::move(*producer), config.client_config(std::move(*bootstrap))};
 }
 
 std::expected<ConsumerSetup, JavaException> consumer_setup(const ClientConfig& config) {
   auto consumer = consumer_config(config);
   auto bootstrap = config.bootstrap();
-  if (!consumer || !bootstrap) return not_constructed("consumer", consumer ? bootstrap.error() : consumer.error());
+  if (!consumer || !bootstrap) return construction_failed("consumer", consumer ? bootstrap.error() : consumer.error());
   return ConsumerSetup{std::move(*consumer), config.client_config(std::move(*bootstrap))};
 }
 

@@ -1,5 +1,6 @@
-// What the constructors of Java's producer and consumer make of a configuration that was checked. Source:
-// ProducerConfig.postProcessParsedConfig, KafkaProducer.configureDeliveryTimeout, KafkaConsumer @ 3.4.0.
+// Converts a validated ClientConfig into the settings of a producer or consumer, with the same checks as the
+// constructors of Java's clients.
+// Source: ProducerConfig.postProcessParsedConfig, KafkaProducer.configureDeliveryTimeout, KafkaConsumer @ 3.4.0.
 #pragma once
 #include <expected>
 
@@ -9,7 +10,7 @@
 
 namespace kz::cmd {
 
-// What the properties mean; refuses what contradicts itself.
+// These fail if settings conflict with each other.
 std::expected<client::ProducerConfig, JavaException> producer_config(const ClientConfig& config);
 std::expected<client::ConsumerConfig, JavaException> consumer_config(const ClientConfig& config);
 
@@ -21,7 +22,8 @@ struct ConsumerSetup {
   client::ConsumerConfig consumer;
   client::KafkaClientConfig kafka;
 };
-// The same with the brokers to start from. What is refused comes as the cause of a KafkaException.
+// Like the functions above, but these also parse bootstrap.servers. As in Java, an error is wrapped in a
+// KafkaException.
 std::expected<ProducerSetup, JavaException> producer_setup(const ClientConfig& config);
 std::expected<ConsumerSetup, JavaException> consumer_setup(const ClientConfig& config);
 

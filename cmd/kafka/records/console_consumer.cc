@@ -31,7 +31,7 @@ void log_exception(const char* text, const std::string& exception, const std::st
   std::fprintf(stderr, "%s%s%s\n", exception.c_str(), message.empty() ? "" : ": ", message.c_str());
 }
 
-// Subscribes or assigns as the command line says.
+// Assigns the partition given by --partition, or else subscribes to --topic or --include.
 void start_reading(client::Consumer& consumer, client::KafkaClient& kafka, const ConsumePlan& plan,
                    bool exclude_internal) {
   if (plan.partition) {
@@ -46,23 +46,25 @@ void start_reading(client::Consumer& consumer, client::KafkaClient& kafka, const
   }
 }
 
-// Prints until one of the ends: enough messages, silence, a signal, a closed pipe, an error.
+// Prints records until --max-messages or --timeout-ms is reached, a signal arrives, the output is closed or an error
+// occurs.
 class Printer {
  public:
-  // rights: what the consumer needs, as options of `kz acls`. failed: the status when it cannot go on.
+  // `acl_options` are the `kz acls` options that grant this consumer access, for use in a hint. `failure_status` is the
+  // exit status after a fatal consumer error.
   Printer(RecordSource& source, MessageFormatter& formatter, const ConsumePlan& plan, bool check_crcs,
-          std::string rights, int failed)
+          std::string acl_options, int failure_status)
       : source_(source),
         formatter_(formatter),
         plan_(plan),
-        rights_(std::move(rights)),
-        failed_(failed),
+        acl_options_(std::move(acl_options)),
+        failure_status_(failure_status),
         reader_(check_crcs) {}
 
   int run() {
     auto last = std::chrono::steady_clock::now();
-    const auto enough = [&] { return plan_.max_messages >= 0 && count_ >= plan_.max_messages; };
-    while (!enough() && end_signal() == 0 && !out_.failed() && status_ == 0) {
+    const auto reached_limit = [&] { return plan_.max_messages >= 0 && count_ >= plan_.max_messages; };
+    while (!reached_limit() && end_signal() == 0 && !out_.failed() && status_ == 0) {
       if (source_.empty()) {
         out_.flush();
         if (out_.reader_gone()) break;
@@ -70,19 +72,19 @@ class Printer {
       client::FetchedChunk chunk;
       client::ConsumerFailure failure;
       switch (source_.next(chunk, failure, 50)) {
-        case RecordSource::Got::kFailure:
+        case RecordSource::PollStatus::kFailure:
           out_.flush();
           log_exception("Error processing message, terminating consumer process: ", failure.exception, failure.message);
-          if (const std::string missing = acl_hint(failure.exception, rights_); !missing.empty()) hint(missing);
-          status_ = failed_;
+          if (const std::string missing = acl_hint(failure.error, acl_options_); !missing.empty()) hint(missing);
+          status_ = failure_status_;
           return finish();
-        case RecordSource::Got::kWrongPeer:
+        case RecordSource::PollStatus::kWrongPeer:
           hint(source_.wrong_peer());
           status_ = 1;
           return finish();
-        case RecordSource::Got::kGroupChange:
-          continue;  // not asked for
-        case RecordSource::Got::kNothing:
+        case RecordSource::PollStatus::kGroupChange:
+          continue;  // not requested from this source
+        case RecordSource::PollStatus::kNothing:
           if (plan_.timeout_ms >= 0 &&
               std::chrono::steady_clock::now() - last >= std::chrono::milliseconds(plan_.timeout_ms)) {
             out_.flush();
@@ -91,7 +93,7 @@ class Printer {
             return finish();
           }
           continue;
-        case RecordSource::Got::kChunk:
+        case RecordSource::PollStatus::kChunk:
           break;
       }
       const int64_t before = count_;
@@ -105,7 +107,7 @@ class Printer {
  private:
   bool print(const client::FetchedChunk& chunk) {
     Offset up_to = chunk.from;
-    bool go_on = true;
+    bool proceed = true;
     const std::string error = reader_.read(chunk, [&](const client::ConsumedRecord& record) {
       if (plan_.max_messages >= 0 && count_ >= plan_.max_messages) return false;
       ++count_;
@@ -121,14 +123,14 @@ class Printer {
             ok.error().exception, ok.error().message);
         if (!skip) {
           status_ = 1;
-          go_on = false;
+          proceed = false;
         }
       }
-      return go_on && !out_.failed() && end_signal() == 0;
+      return proceed && !out_.failed() && end_signal() == 0;
     });
-    const bool whole = error.empty() && go_on && !out_.failed() && end_signal() == 0 &&
-                       (plan_.max_messages < 0 || count_ < plan_.max_messages);
-    source_.release(chunk.tp, chunk.records.size(), whole ? chunk.next : up_to);
+    const bool fully_consumed = error.empty() && proceed && !out_.failed() && end_signal() == 0 &&
+                                (plan_.max_messages < 0 || count_ < plan_.max_messages);
+    source_.release(chunk.tp, chunk.records.size(), fully_consumed ? chunk.next : up_to);
     if (!error.empty()) {
       out_.flush();
       log_exception(
@@ -136,10 +138,10 @@ class Printer {
           "Received exception when fetching the next record from " + chunk.tp.text() +
               ". If needed, please seek past the record to continue consumption.");
       std::fprintf(stderr, "Caused by: org.apache.kafka.common.KafkaException: %s\n", error.c_str());
-      status_ = failed_;
+      status_ = failure_status_;
       return false;
     }
-    return go_on;
+    return proceed;
   }
 
   int finish() {
@@ -151,8 +153,8 @@ class Printer {
   RecordSource& source_;
   MessageFormatter& formatter_;
   const ConsumePlan& plan_;
-  std::string rights_;
-  int failed_;
+  std::string acl_options_;
+  int failure_status_;
   client::RecordReader reader_;
   Output out_;
   std::string line_;
@@ -162,7 +164,7 @@ class Printer {
 
 using Properties = std::map<std::string, std::string>;
 
-std::expected<std::unique_ptr<MessageFormatter>, JavaException> formatter_of(const Parsed& parsed) {
+std::expected<std::unique_ptr<MessageFormatter>, JavaException> create_formatter(const Parsed& parsed) {
   Properties properties;
   if (const std::string path = parsed.get("formatter-config"); !path.empty()) {
     auto loaded = read_properties_file(path);
@@ -179,9 +181,9 @@ std::expected<std::unique_ptr<MessageFormatter>, JavaException> formatter_of(con
   return std::move(*formatter);
 }
 
-// The group that was named, if any, or the usage error of several.
-std::expected<std::optional<std::string>, std::string> group_named(const Parsed& parsed, const ClientConfig& file,
-                                                                   const Properties& extra) {
+// Returns the group id if the user specified one, or a usage error if the options and the file disagree.
+std::expected<std::optional<std::string>, std::string> explicit_group_id(const Parsed& parsed, const ClientConfig& file,
+                                                                         const Properties& extra) {
   std::vector<std::string> groups;
   const auto add = [&](const std::string& id) {
     if (std::find(groups.begin(), groups.end(), id) == groups.end()) groups.push_back(id);
@@ -199,7 +201,7 @@ std::expected<std::optional<std::string>, std::string> group_named(const Parsed&
       list);
 }
 
-// The client's configuration, or what is wrong with it.
+// Merges the options into the configuration from the file. Returns an error message if they conflict.
 std::expected<ClientConfig, std::string> console_properties(const Parsed& parsed, ClientConfig config,
                                                             const Properties& extra,
                                                             const std::optional<std::string>& group) {
@@ -241,18 +243,18 @@ int run_consumer(const Invocation& invocation, const Parsed& parsed) {
                          "This tool helps to read data from Kafka topics and outputs it to standard output.");
   }
   ConsumePlan plan;
-  // The original loads files and classes before it looks at the rest.
+  // Apache's tool loads files and classes before it validates the other options, so those errors come first.
   ClientConfig file(ClientKind::kConsumer);
   if (const std::string path = parsed.get("consumer.config"); !path.empty()) {
     if (auto ok = file.load(path); !ok) return report(invocation, ok.error());
   }
-  const auto formatter = formatter_of(parsed);
+  const auto formatter = create_formatter(parsed);
   if (!formatter) return report(invocation, formatter.error());
   if (std::string problem = read_consume_plan(parsed, plan); !problem.empty()) {
     return usage_and_die(invocation, problem);
   }
   const Properties extra = key_values(parsed.all("consumer-property"));
-  const auto group = group_named(parsed, file, extra);
+  const auto group = explicit_group_id(parsed, file, extra);
   if (!group) return usage_and_die(invocation, group.error());
   if (*group && plan.partition) {
     return usage_and_die(invocation, "Options group and partition cannot be specified together.");
@@ -280,7 +282,7 @@ int run_consumer(const Invocation& invocation, const Parsed& parsed) {
                       [&](client::Consumer& c, client::KafkaClient& kafka) {
                         start_reading(c, kafka, plan, config->boolean("exclude.internal.topics"));
                       });
-  // A group that was not named has another name each time.
+  // A generated group id changes with each run, so the ACL hint uses a wildcard for it.
   Printer printer(source, **formatter, plan, config->boolean("check.crcs"),
                   "--consumer --topic " + plan.topic.value_or("TOPIC") + " --group " + group->value_or("'*'"),
                   strict_exit(invocation) ? 1 : 0);
@@ -300,8 +302,8 @@ const Command kConsoleConsumerCommand{
     .summary = "Print records from a topic",
     .synopsis = "--bootstrap-server HOSTS (--topic NAME | --include REGEX) [--from-beginning] ...",
     .description =
-        "Prints records until interrupted, as a member of a consumer group or, with --partition, alone. Standard error "
-        "ends with `Processed a total of N messages`.",
+        "Prints records until interrupted. Joins a consumer group unless --partition is given. The last line on "
+        "standard error is `Processed a total of N messages`.",
     .options = console_consumer_options(),
     .grammar = Grammar::kJoptUsage,
     .run = run_consumer,

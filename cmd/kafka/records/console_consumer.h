@@ -1,4 +1,4 @@
-// kz console-consumer: records of topics on standard output. Source of behaviour: ConsoleConsumer.scala @ 3.4.0.
+// kz console-consumer: prints the records of topics to standard output. Source: ConsoleConsumer.scala @ 3.4.0.
 #pragma once
 #include <optional>
 #include <span>
@@ -11,21 +11,22 @@ namespace kz::cmd {
 
 extern const Command kConsoleConsumerCommand;
 
-// Of console_consumer_options.cc.
+// Defined in console_consumer_options.cc.
 std::span<const Option> console_consumer_options();
-// What is read, from the command line.
+// The command-line options that select which records are consumed.
 struct ConsumePlan {
   std::optional<std::string> topic;
   std::optional<std::string> include;
-  std::optional<JavaRegex> regex;  // of include; set when that is checked
+  std::optional<JavaRegex> regex;  // compiled from `include` after the client configuration has been validated
   std::optional<int32_t> partition;
-  int64_t start = -1;  // offset, -1 = the end, -2 = the beginning
+  int64_t start = -1;  // an offset, -1 for the log end or -2 for the log start
   int64_t max_messages = -1;
   int64_t timeout_ms = -1;
   bool skip_on_error = false;
   bool systest = false;
 };
-// The rules of the original's ConsumerConfig in its order; the text of a usage error, or empty.
+// Validates the options in the same order as Apache's tool and fills in `plan`. Returns a usage error, or "" on
+// success.
 std::string read_consume_plan(const Parsed& parsed, ConsumePlan& plan);
 
 }  // namespace kz::cmd

@@ -32,9 +32,9 @@ namespace {
 constexpr size_t kReadBytes = 256 * 1024;
 constexpr int kFlushAfterSignalMs = 3000;
 
-int g_stop = -1;  // an eventfd that is written to when reading must stop
+int g_stop = -1;  // an eventfd that is signaled to stop reading standard input
 
-// Waits until standard input has something; false when it is to be left alone.
+// Blocks until standard input is readable. Returns false if g_stop has been signaled.
 bool input_ready() {
   pollfd fds[2] = {{.fd = g_stop, .events = POLLIN, .revents = 0}, {.fd = 0, .events = POLLIN, .revents = 0}};
   while (::poll(fds, 2, -1) < 0 && errno == EINTR) {
@@ -42,7 +42,7 @@ bool input_ready() {
   return fds[0].revents == 0;
 }
 
-// Records on their way from the reading thread to the reactor: one copy of their bytes, cut into fields.
+// Parsed records that the input thread hands to the reactor. All fields refer to ranges of one buffer.
 struct Chunk {
   struct Field {
     size_t at = 0;
@@ -67,35 +67,36 @@ struct Chunk {
   }
 };
 
-// The producer on its reactor, fed by the reading thread, which waits while too much is under way.
-class Feed {
+// Passes records from the input thread to a producer on the reactor. The input thread blocks while the undelivered
+// records exceed buffer.memory.
+class ProducerFeed {
  public:
-  Feed(const ClientConfig& config, ProducerSetup setup, std::string topic)
+  ProducerFeed(const ClientConfig& config, ProducerSetup setup, std::string topic)
       : topic_(std::move(topic)),
         memory_(config.number("buffer.memory")),
         session_(connector_options(config), std::move(setup.kafka), [this](const PeerProblem& problem) {
           report_peer_problem(problem);
-          given_up_ = true;
+          peer_failed_ = true;
           ::eventfd_write(g_stop, 1);
         }) {
     runtime_.on_reactor([&] {
       producer_ = std::make_unique<client::Producer>(session_.kafka(), setup.producer);
       producer_->set_listener([this](const client::Delivery& d) { on_delivery(d); });
-      producer_->set_drain_listener([this] { publish(); });
-      session_.kafka()
-          .request_metadata();  // who types hears before the first line that no broker answers, as from Apache's
+      producer_->set_drain_listener([this] { update_buffered_bytes(); });
+      // Like Apache's tool, report an unreachable broker before the user types the first line.
+      session_.kafka().request_metadata();
     });
   }
-  ~Feed() {
+  ~ProducerFeed() {
     runtime_.on_reactor([&] { producer_.reset(); });
   }
 
-  // Waits while the memory is used up.
+  // Blocks while buffer.memory is exhausted.
   void push(Chunk chunk) {
     const auto size = static_cast<int64_t>(chunk.bytes.size() + chunk.records.size() * sizeof(Chunk::Record));
     {
       std::unique_lock lock(mutex_);
-      while (posted_ + buffered_ > memory_ && !ended()) room_.wait_for(lock, std::chrono::milliseconds(200));
+      while (posted_ + buffered_ > memory_ && !ended()) space_available_.wait_for(lock, std::chrono::milliseconds(200));
       posted_ += size;
     }
     runtime_.executor().post([this, chunk = std::move(chunk), size] {
@@ -105,23 +106,23 @@ class Feed {
       buffered_ = static_cast<int64_t>(producer_->buffered_bytes());
     });
   }
-  // Until everything is delivered or has failed; after a signal a few seconds at most, and not at all when no broker
-  // takes a connection.
+  // Blocks until every record has been acknowledged or has failed. After a signal it waits at most kFlushAfterSignalMs,
+  // and not at all if no broker is connected.
   void flush() {
     auto done = std::make_shared<std::promise<void>>();
     auto future = done->get_future();
     runtime_.executor().post([this, done] { producer_->flush([done] { done->set_value(); }); });
     int waited_ms = 0;
-    while (future.wait_for(std::chrono::milliseconds(100)) != std::future_status::ready && !given_up_) {
+    while (future.wait_for(std::chrono::milliseconds(100)) != std::future_status::ready && !peer_failed_) {
       if (end_signal() != 0 && ((waited_ms += 100) >= kFlushAfterSignalMs || !connected())) return abandon();
     }
   }
-  bool failed() const { return failed_ || given_up_; }
-  // No more input is wanted: a signal came, or no broker answers at the address.
-  bool ended() const { return end_signal() != 0 || given_up_; }
+  bool failed() const { return failed_ || peer_failed_; }
+  // Whether to stop reading, because a signal arrived or the peer is not a usable broker.
+  bool ended() const { return end_signal() != 0 || peer_failed_; }
   const std::string& last_error() const { return last_error_; }
   const std::string& last_hint() const { return last_hint_; }
-  void quiet() { quiet_ = true; }  // sync mode prints the error itself
+  void suppress_error_log() { error_log_suppressed_ = true; }  // with --sync, the caller prints the error
 
  private:
   bool connected() {
@@ -150,18 +151,18 @@ class Feed {
       producer_->send(record);
     }
   }
-  void publish() {
+  void update_buffered_bytes() {
     std::lock_guard lock(mutex_);
     const bool was_full = posted_ + buffered_ > memory_;
     buffered_ = static_cast<int64_t>(producer_->buffered_bytes());
-    if (was_full && posted_ + buffered_ <= memory_) room_.notify_one();
+    if (was_full && posted_ + buffered_ <= memory_) space_available_.notify_one();
   }
   void on_delivery(const client::Delivery& d) {
     if (d.ok()) return;
     failed_ = true;
     last_error_ = d.exception + ": " + d.message;
-    last_hint_ = acl_hint(d.exception, "--producer --topic " + topic_);
-    if (quiet_) return;
+    last_hint_ = acl_hint(d.error, "--producer --topic " + topic_);
+    if (error_log_suppressed_) return;
     static const log::Logger logger("org.apache.kafka.clients.producer.internals.ErrorLoggingCallback");
     const auto bytes = [](int32_t n) { return n < 0 ? std::string("null") : std::to_string(n) + " bytes"; };
     for (const auto& r : d.records) {
@@ -174,27 +175,28 @@ class Feed {
 
   std::string topic_;
   std::mutex mutex_;
-  std::condition_variable room_;
-  std::atomic<bool> given_up_ = false;
+  std::condition_variable space_available_;
+  std::atomic<bool> peer_failed_ = false;
   int64_t memory_;
   int64_t posted_ = 0;
   int64_t buffered_ = 0;
   std::atomic<bool> failed_ = false;
-  std::atomic<bool> quiet_ = false;
+  std::atomic<bool> error_log_suppressed_ = false;
   std::string last_error_;
   std::string last_hint_;
-  bool hinted_ = false;  // the reactor's
+  bool hinted_ = false;  // accessed on the reactor only
   ClientSession session_;
   ToolRuntime& runtime_ = session_.runtime();
   std::unique_ptr<client::Producer> producer_;
 };
 
-// Option > property > the option's default, as CommandLineUtils.maybeMergeOptions.
+// An explicit option overrides the property, which overrides the option's default. Source:
+// CommandLineUtils.maybeMergeOptions.
 void merge(ClientConfig& config, const Parsed& parsed, const char* key, const char* option) {
   if (parsed.has(option) || !config.has(key)) config.set(key, parsed.get(option));
 }
 
-int read_lines(const Invocation& invocation, Feed& feed, const LineReaderOptions& reader, bool sync) {
+int read_lines(const Invocation& invocation, ProducerFeed& feed, const LineReaderOptions& reader, bool sync) {
   const bool prompt = isatty(0) && isatty(1);
   LineSplitter splitter;
   std::vector<char> input(kReadBytes);
@@ -203,7 +205,7 @@ int read_lines(const Invocation& invocation, Feed& feed, const LineReaderOptions
   std::string repaired;
   int64_t number = 0;
   std::optional<JavaException> error;
-  const auto take = [&](std::string_view raw) {
+  const auto on_line = [&](std::string_view raw) {
     if (error || (sync && feed.ended())) return;
     ++number;
     const std::string_view text = repair_utf8(raw, repaired) ? std::string_view(repaired) : raw;
@@ -237,11 +239,11 @@ int read_lines(const Invocation& invocation, Feed& feed, const LineReaderOptions
       break;
     }
     if (n == 0) {
-      splitter.finish(take);
-      if (prompt) std::puts("");  // the shell's prompt begins a line of its own
+      splitter.finish(on_line);
+      if (prompt) std::puts("");  // so that the shell's prompt starts on a new line
       break;
     }
-    splitter.feed({input.data(), static_cast<size_t>(n)}, take);
+    splitter.feed({input.data(), static_cast<size_t>(n)}, on_line);
     if (!chunk.records.empty()) feed.push(std::exchange(chunk, {}));
   }
   if (!chunk.records.empty()) feed.push(std::exchange(chunk, {}));
@@ -255,8 +257,8 @@ int read_lines(const Invocation& invocation, Feed& feed, const LineReaderOptions
   return feed.failed() ? 1 : 0;
 }
 
-// Every item is host:port, and there is one.
-bool ports_given(const std::string& servers) {
+// Whether the list is not empty and every entry has the form host:port.
+bool is_valid_server_list(const std::string& servers) {
   const auto parsed = client::parse_bootstrap(servers);
   return parsed.bad.empty() && !parsed.servers.empty();
 }
@@ -269,7 +271,7 @@ int run_producer(const Invocation& invocation, const Parsed& parsed) {
   if (!parsed.has("topic")) return usage_and_die(invocation, "Missing required argument \"[topic]\"");
   const bool bootstrap_given = parsed.has("bootstrap-server") || !parsed.has("broker-list");
   const std::string servers = parsed.get(bootstrap_given ? "bootstrap-server" : "broker-list");
-  if (!ports_given(servers)) {
+  if (!is_valid_server_list(servers)) {
     return usage_and_die(invocation, "Please provide valid host:port like host1:9091,host2:9092\n ");
   }
   if (const std::string reader = parsed.get("line-reader"); reader != "kafka.tools.ConsoleProducer$LineMessageReader" &&
@@ -277,7 +279,7 @@ int run_producer(const Invocation& invocation, const Parsed& parsed) {
     return report_trace(invocation, {"java.lang.ClassNotFoundException",
                                      reader,
                                      {},
-                                     "kz has the reader kafka.tools.ConsoleProducer$LineMessageReader alone"});
+                                     "kz only supports the reader kafka.tools.ConsoleProducer$LineMessageReader"});
   }
   std::map<std::string, std::string> reader_properties;
   if (const std::string file = parsed.get("reader-config"); !file.empty()) {
@@ -318,8 +320,8 @@ int run_producer(const Invocation& invocation, const Parsed& parsed) {
 
   g_stop = ::eventfd(0, EFD_CLOEXEC);
   catch_end_signals(g_stop);
-  Feed feed(config, std::move(*setup), parsed.get("topic"));
-  if (parsed.has("sync")) feed.quiet();
+  ProducerFeed feed(config, std::move(*setup), parsed.get("topic"));
+  if (parsed.has("sync")) feed.suppress_error_log();
   return read_lines(invocation, feed, *reader, parsed.has("sync"));
 }
 
@@ -332,8 +334,8 @@ const Command kConsoleProducerCommand{
     .summary = "Send lines from standard input to a topic",
     .synopsis = "--bootstrap-server HOSTS --topic NAME [--property parse.key=true] ...",
     .description =
-        "Each line is a record. Ends with standard input, after everything is delivered; the status is 1 when a record "
-        "was not (Apache's tool reports 0).",
+        "Sends each line as one record. At the end of the input, waits until all records are acknowledged. Exits with "
+        "status 1 if a record could not be delivered; Apache's tool exits with 0.",
     .options = console_producer_options(),
     .grammar = Grammar::kJoptUsage,
     .run = run_producer,

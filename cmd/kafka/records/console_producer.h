@@ -1,4 +1,4 @@
-// kz console-producer: lines of standard input as records. Source of behaviour: ConsoleProducer.scala @ 3.4.0.
+// kz console-producer: sends each line of standard input as a record. Source: ConsoleProducer.scala @ 3.4.0.
 #pragma once
 #include <span>
 
@@ -8,7 +8,7 @@ namespace kz::cmd {
 
 extern const Command kConsoleProducerCommand;
 
-// Of console_producer_options.cc.
+// Defined in console_producer_options.cc.
 std::span<const Option> console_producer_options();
 
 }  // namespace kz::cmd

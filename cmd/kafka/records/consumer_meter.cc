@@ -10,7 +10,7 @@
 namespace kz::cmd {
 namespace {
 
-// "%.4f" of java.util.Formatter.
+// Like "%.4f" in java.util.Formatter.
 std::string fixed4(double value) {
   if (std::isfinite(value)) return fmt::format("{:.4f}", value);
   return std::isnan(value) ? "NaN" : value < 0 ? "-Infinity" : "Infinity";
@@ -27,14 +27,14 @@ bool ConsumerMeter::run() {
   while (total_.records < plan_.records && now - last <= plan_.timeout_ms) {
     client::FetchedChunk chunk;
     client::ConsumerFailure failure;
-    const RecordSource::Got got = source_.next(chunk, failure, 100);
+    const RecordSource::PollStatus got = source_.next(chunk, failure, 100);
     now = wall_ms();
-    if (got == RecordSource::Got::kNothing) continue;
-    if (got == RecordSource::Got::kWrongPeer) {
+    if (got == RecordSource::PollStatus::kNothing) continue;
+    if (got == RecordSource::PollStatus::kWrongPeer) {
       hint(source_.wrong_peer());
       return false;
     }
-    if (got == RecordSource::Got::kFailure) {
+    if (got == RecordSource::PollStatus::kFailure) {
       report({failure.exception, failure.message, {}, {}});
       return false;
     }
@@ -60,7 +60,7 @@ bool ConsumerMeter::run() {
   return true;
 }
 void ConsumerMeter::progress(int64_t now) {
-  const int64_t join_ms = join_.take_lately();
+  const int64_t join_ms = join_.take_recent();
   if (plan_.detailed && plan_.format == Format::kClassic) {
     const auto elapsed = static_cast<double>(now - reported_at_);
     const int64_t fetch_ms = now - reported_at_ - join_ms;

@@ -1,5 +1,5 @@
-// ConsumerMeter: reads records and measures how many come in which time. Source of the lines:
-// ConsumerPerformance.scala @ 3.4.0.
+// ConsumerMeter consumes records and reports the throughput, for kz consumer-perf-test.
+// Source of the output format: ConsumerPerformance.scala @ 3.4.0.
 #pragma once
 #include <atomic>
 #include <cstdint>
@@ -7,32 +7,33 @@
 
 #include "cmd/kafka/records/load_stats.h"
 #include "cmd/kafka/records/record_source.h"
+#include "cmd/process/wall_clock.h"
 #include "cmd/terminal/output.h"
 #include "cmd/terminal/rows.h"
-#include "cmd/process/wall_clock.h"
 #include "core/client/consumer/record_reader.h"
 
 namespace kz::cmd {
 
 struct ReadCount {
   int64_t records = 0;
-  int64_t bytes = 0;  // of keys and values
+  int64_t bytes = 0;  // keys and values only
 };
 
-// How long the group took to hand out partitions; written on the reactor's thread.
+// The time spent in rebalances, in milliseconds. The reactor updates it and the tool's thread reads it.
 class JoinTime {
  public:
   void revoked() { since_ = wall_ms(); }
   void assigned() {
     const int64_t took = wall_ms() - since_;
     all_ += took;
-    lately_ += took;
+    recent_ += took;
   }
   int64_t all() const { return all_; }
-  int64_t take_lately() { return lately_.exchange(0); }
+  // Returns the time accumulated since the previous call.
+  int64_t take_recent() { return recent_.exchange(0); }
 
  private:
-  std::atomic<int64_t> since_ = wall_ms(), all_ = 0, lately_ = 0;
+  std::atomic<int64_t> since_ = wall_ms(), all_ = 0, recent_ = 0;
 };
 
 struct ConsumerPerfPlan {
@@ -49,10 +50,11 @@ class ConsumerMeter {
   ConsumerMeter(RecordSource& source, JoinTime& join, const ConsumerPerfPlan& plan, Output& out)
       : source_(source), join_(join), plan_(plan), out_(out) {}
 
-  // Until the plan's records are read or none comes in time. False: the consumer cannot go on.
+  // Consumes until plan.records have been read or no record arrives for plan.timeout_ms. Returns false after printing a
+  // fatal consumer error.
   bool run();
   const ReadCount& total() const { return total_; }
-  // The one line for all that was read between start and end.
+  // Prints the summary. `start` and `end` are wall-clock times in milliseconds.
   void print(int64_t start, int64_t end) const;
 
  private:
@@ -64,7 +66,7 @@ class ConsumerMeter {
   Output& out_;
   client::RecordReader reader_{false};
   ReadCount total_, reported_;
-  LatencyHistogram age_;  // of records when they arrived here, by their timestamps
+  LatencyHistogram age_;  // the time from each record's timestamp to its arrival
   int64_t reported_at_ = 0;
 };
 

@@ -4,13 +4,13 @@
 
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/common/plain_error.h"
+#include "cmd/kafka/common/tool.h"
+#include "cmd/kafka/common/value_errors.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/consumer_meter.h"
 #include "cmd/kafka/records/java_date.h"
 #include "cmd/kafka/records/metrics_table.h"
 #include "cmd/kafka/records/shared_options.h"
-#include "cmd/kafka/common/tool.h"
-#include "cmd/kafka/common/value_errors.h"
 #include "cmd/process/logging.h"
 #include "core/text/java_regex.h"
 
@@ -18,79 +18,80 @@ namespace kz::cmd {
 namespace {
 
 constexpr Option kConsumerPerfOptions[] = {
-    kStartServerOption,
+    kRequiredServerOption,
     kBrokerListOption,
     {.name = "command-property",
      .kind = ArgKind::kString,
      .metavar = "String: prop1=val1",
-     .help = "A property of the consumer, key=value.",
+     .help = "A consumer property, as key=value.",
      .repeatable = true,
      .own = true},
     {.name = "consumer.config",
      .kind = ArgKind::kString,
      .metavar = "String: config file",
-     .help = "A file of properties of the consumer.",
+     .help = "Consumer properties file.",
      .also = "command-config"},
     {.name = "date-format",
      .kind = ArgKind::kString,
      .metavar = "String: date format",
-     .help = "How times are printed: a pattern of java.text.SimpleDateFormat.",
+     .help = "Format of the printed times, as a java.text.SimpleDateFormat pattern.",
      .default_value = "yyyy-MM-dd HH:mm:ss:SSS"},
     {.name = "fetch-size",
      .kind = ArgKind::kInt,
      .metavar = "Integer: size",
-     .help = "Bytes of a partition that one request asks for (max.partition.fetch.bytes).",
+     .help = "Maximum bytes to fetch per partition and request (max.partition.fetch.bytes).",
      .default_value = "1048576"},
     {.name = "from-latest",
-     .help = "Where the group has no offset, begin with the newest record and not with the oldest."},
+     .help =
+         "Start at the log end instead of the log start in partitions for which the group has no committed offset."},
     {.name = "group",
      .kind = ArgKind::kString,
      .metavar = "String: gid",
-     .help = "The group to read in; without it a new one, perf-consumer-NUMBER."},
-    {.name = "hide-header", .help = "Leave out the line with the columns' names."},
+     .help = "The consumer group to join. By default, a new group named perf-consumer-NUMBER."},
+    {.name = "hide-header", .help = "Do not print the header line."},
     {.name = "include",
      .kind = ArgKind::kString,
      .metavar = "String: Java regex (String)",
-     .help = "Instead of --topic: a regular expression that must match the whole names of topics to read."},
+     .help = "Instead of --topic: consume all topics whose names fully match this regular expression."},
     {.name = "messages",
      .kind = ArgKind::kLong,
      .metavar = "Long: count",
-     .help = "REQUIRED: how many records to read.",
+     .help = "REQUIRED: the number of records to consume.",
      .also = "num-records"},
     {.name = "num-fetch-threads",
      .kind = ArgKind::kInt,
      .metavar = "Integer: count",
-     .help = "Accepted and without effect.",
+     .help = "Ignored.",
      .default_value = "1",
      .deprecated = "nothing"},
     kOutputOption,
-    {.name = "print-metrics", .help = "Print what the client counted, at the end."},
+    {.name = "print-metrics", .help = "Print the client's metrics at the end of the test."},
     {.name = "reporting-interval",
      .kind = ArgKind::kInt,
      .metavar = "Integer: interval_ms",
-     .help = "Milliseconds between the lines of --show-detailed-stats.",
+     .help = "Interval between the lines of --show-detailed-stats, in milliseconds.",
      .default_value = "5000"},
-    {.name = "show-detailed-stats", .help = "Print a line every --reporting-interval and none for all."},
+    {.name = "show-detailed-stats", .help = "Print statistics for each --reporting-interval instead of a summary."},
     {.name = "socket-buffer-size",
      .kind = ArgKind::kInt,
      .metavar = "Integer: size",
-     .help = "Bytes of the socket's receive buffer (receive.buffer.bytes).",
+     .help = "Size of the socket receive buffer in bytes (receive.buffer.bytes).",
      .default_value = "2097152"},
     {.name = "threads",
      .kind = ArgKind::kInt,
      .metavar = "Integer: count",
-     .help = "Accepted and without effect.",
+     .help = "Ignored.",
      .default_value = "10",
      .deprecated = "nothing"},
     {.name = "timeout",
      .kind = ArgKind::kOptional,
      .metavar = "Long: milliseconds",
-     .help = "How long to wait for a record before giving up.",
+     .help = "Stop if no record arrives for this many milliseconds.",
      .default_value = "10000"},
     {.name = "topic",
      .kind = ArgKind::kString,
      .metavar = "String: topic",
-     .help = "REQUIRED without --include: the topic to read."},
+     .help = "REQUIRED unless --include is given: the topic to consume."},
 };
 
 std::expected<ClientConfig, JavaException> consumer_perf_properties(const Parsed& parsed) {
@@ -111,7 +112,7 @@ std::expected<ClientConfig, JavaException> consumer_perf_properties(const Parsed
   return config;
 }
 
-// What is measured. The error is the exit status: what is wrong was told.
+// Reads the test parameters from the options. For an invalid option, prints the error and returns the exit status.
 std::expected<ConsumerPerfPlan, int> consumer_perf_plan(const Invocation& invocation, const Parsed& parsed) {
   const auto illegal = [&](std::string message, std::string hint_text) {
     return std::unexpected(throw_usage_error(
@@ -237,9 +238,9 @@ const Command kConsumerPerfTestCommand{
     .summary = "Measure consumer throughput",
     .synopsis = "--bootstrap-server HOSTS --topic NAME --messages N ...",
     .description =
-        "Reads records of a topic as a member of a group and prints how many came in which time, with and without the "
-        "time that the group took to form. With -o json also how old the records were when they arrived "
-        "(record_age_*), by their timestamps: while somebody writes, the latency from end to end.",
+        "Consumes a topic as a member of a consumer group and prints the throughput, both including and excluding the "
+        "rebalance time. With -o json it also reports the age of the records on arrival (record_age_*), based on their "
+        "timestamps. While a producer is writing, that age is the end-to-end latency.",
     .options = kConsumerPerfOptions,
     .grammar = Grammar::kJoptUsage,
     .run = run_consumer_perf,

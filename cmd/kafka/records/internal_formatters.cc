@@ -114,7 +114,8 @@ class TransactionLogFormatter final : public MessageFormatter {
   }
 };
 
-// The forms that these have since 4.0 (CoordinatorRecordMessageFormatter.java): JSON, one object behind the other.
+// The formatters of Kafka 4.0 and later (CoordinatorRecordMessageFormatter.java). They print one JSON object per
+// record, with no separator between records.
 template <class Key, class Value>
 class JsonRecordFormatter final : public MessageFormatter {
  public:
@@ -122,7 +123,7 @@ class JsonRecordFormatter final : public MessageFormatter {
     int16_t version = 0;
     if (!record.has_key) return {};
     const auto key = kafka::decode_versioned<Key>(Slice::copy_of(record.key), &version);
-    if (!key) return {};  // a record of the other kind
+    if (!key) return {};  // a record type that this formatter skips
     std::string text = fmt::format("{{\"key\":{{\"type\":{},\"data\":{}}},\"value\":", version, to_json(*key, version));
     if (record.has_value) {
       const auto value = kafka::decode_versioned<Value>(Slice::copy_of(record.value), &version);

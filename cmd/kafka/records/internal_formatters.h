@@ -1,6 +1,7 @@
-// How console-consumer prints records of Kafka's internal topics. Source: OffsetsMessageFormatter and
-// GroupMetadataMessageFormatter in GroupMetadataManager.scala, TransactionLogMessageFormatter in TransactionLog.scala
-// @ 3.4.0. Collections are printed in the order in which Scala 2.13's hash tables hold them.
+// The console-consumer formatters for Kafka's internal topics. Collections are printed in the iteration order of Scala
+// 2.13's hash tables, to match Apache's output.
+// Source: OffsetsMessageFormatter and GroupMetadataMessageFormatter in GroupMetadataManager.scala,
+// TransactionLogMessageFormatter in TransactionLog.scala @ 3.4.0.
 #pragma once
 #include <memory>
 #include <string>
@@ -9,7 +10,7 @@
 
 namespace kz::cmd {
 
-// Null: not the name of one of them.
+// Returns null if `class_name` is not one of these formatters.
 std::unique_ptr<MessageFormatter> make_internal_formatter(const std::string& class_name);
 
 }  // namespace kz::cmd

@@ -12,13 +12,13 @@ constexpr std::string_view kMonths[] = {"January", "February", "March",     "Apr
                                         "July",    "August",   "September", "October", "November", "December"};
 constexpr std::string_view kDays[] = {"Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday"};
 
-std::string zone_offset(const std::tm& t, std::string_view between) {
+std::string zone_offset(const std::tm& t, std::string_view separator) {
   const long minutes = t.tm_gmtoff / 60;
   const long size = minutes < 0 ? -minutes : minutes;
-  return fmt::format("{}{:02}{}{:02}", minutes < 0 ? '-' : '+', size / 60, between, size % 60);
+  return fmt::format("{}{:02}{}{:02}", minutes < 0 ? '-' : '+', size / 60, separator, size % 60);
 }
 
-// One letter of the pattern, repeated `count` times; empty: no letter of SimpleDateFormat.
+// Formats a pattern letter that is repeated `count` times. Returns "" if the letter is not supported.
 std::string field(char letter, size_t count, const std::tm& t, int64_t millis) {
   const auto number = [&](int64_t value) { return fmt::format("{:0{}}", value, count); };
   const auto name = [&](std::string_view full) { return std::string(count >= 4 ? full : full.substr(0, 3)); };
@@ -75,15 +75,17 @@ std::expected<std::string, std::string> java_date(std::string_view pattern, int6
   for (size_t i = 0; i < pattern.size();) {
     const char c = pattern[i];
     if (c == '\'') {
-      // Text; two quotes stand for one, in it and outside.
-      const auto two = [&] { return i + 1 < pattern.size() && pattern[i] == '\'' && pattern[i + 1] == '\''; };
-      if (two()) {
+      // Quoted literal text. Two consecutive quotes produce one quote, both inside and outside quoted text.
+      const auto at_escaped_quote = [&] {
+        return i + 1 < pattern.size() && pattern[i] == '\'' && pattern[i + 1] == '\'';
+      };
+      if (at_escaped_quote()) {
         out += '\'';
         i += 2;
         continue;
       }
-      for (++i; i < pattern.size() && (pattern[i] != '\'' || two()); ++i) {
-        if (two()) ++i;
+      for (++i; i < pattern.size() && (pattern[i] != '\'' || at_escaped_quote()); ++i) {
+        if (at_escaped_quote()) ++i;
         out += pattern[i];
       }
       if (i++ == pattern.size()) return std::unexpected("Unterminated quote");

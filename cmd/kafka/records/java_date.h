@@ -1,4 +1,4 @@
-// java.text.SimpleDateFormat in English, for options that take its patterns.
+// An implementation of java.text.SimpleDateFormat for the English locale, for options such as --date-format.
 #pragma once
 #include <cstdint>
 #include <expected>
@@ -7,8 +7,8 @@
 
 namespace kz::cmd {
 
-// Local time by a pattern such as "yyyy-MM-dd HH:mm:ss:SSS". The error is the message of Java's
-// IllegalArgumentException.
+// Formats a time in the local time zone with a pattern such as "yyyy-MM-dd HH:mm:ss:SSS". For an invalid pattern,
+// returns the message of Java's IllegalArgumentException.
 std::expected<std::string, std::string> java_date(std::string_view pattern, int64_t wall_ms);
 
 }  // namespace kz::cmd

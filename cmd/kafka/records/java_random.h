@@ -1,4 +1,4 @@
-// java.util.Random: the numbers that its documentation defines, so that a test's records are the original's.
+// The generator specified by java.util.Random, so that a seed produces the same test records as in Apache's tools.
 #pragma once
 #include <cstdint>
 
@@ -7,13 +7,13 @@ namespace kz::cmd {
 class JavaRandom {
  public:
   explicit JavaRandom(int64_t seed) : state_((static_cast<uint64_t>(seed) ^ kMultiplier) & kMask) {}
-  // From 0 to bound - 1; bound > 0.
+  // Returns a number in [0, bound). REQUIRES: bound > 0.
   int32_t next_int(int32_t bound) {
-    const int32_t most = bound - 1;
+    const int32_t max_value = bound - 1;
     int32_t r = next();
-    if ((bound & most) == 0) return static_cast<int32_t>((int64_t{bound} * r) >> 31);
-    // The last, incomplete range of numbers is thrown away.
-    for (int32_t u = r; int64_t{u} - (r = u % bound) + most > INT32_MAX;) u = next();
+    if ((bound & max_value) == 0) return static_cast<int32_t>((int64_t{bound} * r) >> 31);
+    // Reject values in the last, incomplete multiple of `bound`, which would bias the result.
+    for (int32_t u = r; int64_t{u} - (r = u % bound) + max_value > INT32_MAX;) u = next();
     return r;
   }
 

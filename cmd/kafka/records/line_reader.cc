@@ -12,11 +12,13 @@ JavaException kafka_exception(std::string message) {
   return {"org.apache.kafka.common.KafkaException", std::move(message), {}, {}};
 }
 
-// The text from `from` up to the mark; nullopt when there is none. Fails unless errors are to be ignored.
-std::expected<std::optional<std::string_view>, JavaException> cut(const LineReaderOptions& o, std::string_view line,
-                                                             size_t from, const std::string& mark, const char* name,
-                                                             int64_t number) {
-  const size_t at = line.find(mark, from);
+// Returns the text between `from` and the next `delimiter`. A missing delimiter is an error, or nullopt with
+// ignore.error=true.
+std::expected<std::optional<std::string_view>, JavaException> read_field(const LineReaderOptions& o,
+                                                                         std::string_view line, size_t from,
+                                                                         const std::string& delimiter, const char* name,
+                                                                         int64_t number) {
+  const size_t at = line.find(delimiter, from);
   if (at != std::string_view::npos) return line.substr(from, at - from);
   if (o.ignore_error) return std::nullopt;
   return std::unexpected(kafka_exception("No " + std::string(name) + " found on line number " + std::to_string(number) +
@@ -25,8 +27,8 @@ std::expected<std::optional<std::string_view>, JavaException> cut(const LineRead
 
 }  // namespace
 
-std::expected<LineReaderOptions, JavaException> line_reader_options(const std::map<std::string, std::string>& properties,
-                                                               std::vector<std::string>& unknown) {
+std::expected<LineReaderOptions, JavaException> line_reader_options(
+    const std::map<std::string, std::string>& properties, std::vector<std::string>& unknown) {
   LineReaderOptions o;
   for (const auto& [key, value] : properties) {
     if (key == "parse.key") {
@@ -60,41 +62,43 @@ std::expected<LineReaderOptions, JavaException> line_reader_options(const std::m
     }
   }
   if (o.null_marker) {
-    const std::pair<const char*, const std::string*> marks[] = {{"key.separator", &o.key_separator},
-                                                                {"headers.separator", &o.headers_separator},
-                                                                {"headers.delimiter", &o.headers_delimiter},
-                                                                {"headers.key.separator", &o.headers_key_separator}};
-    for (const auto& [name, mark] : marks) {
-      if (*o.null_marker == *mark) {
+    const std::pair<const char*, const std::string*> delimiters[] = {
+        {"key.separator", &o.key_separator},
+        {"headers.separator", &o.headers_separator},
+        {"headers.delimiter", &o.headers_delimiter},
+        {"headers.key.separator", &o.headers_key_separator}};
+    for (const auto& [name, delimiter] : delimiters) {
+      if (*o.null_marker == *delimiter) {
         return std::unexpected(kafka_exception("null.marker and " + std::string(name) + " may not be equal"));
       }
     }
   }
   auto between = JavaRegex::compile(o.headers_separator);
   if (!between) {
-    return std::unexpected(JavaException{"java.util.regex.PatternSyntaxException",
-                                    between.error() + ": " + o.headers_separator,
-                                    {},
-                                    "headers.separator is a regular expression: put a backslash before . | * + ( [ {"});
+    return std::unexpected(
+        JavaException{"java.util.regex.PatternSyntaxException",
+                      between.error() + ": " + o.headers_separator,
+                      {},
+                      "headers.separator is a regular expression: use a backslash to escape . | * + ( [ {"});
   }
-  o.between_headers = std::move(*between);
+  o.headers_separator_regex = std::move(*between);
   return o;
 }
 
 std::expected<void, JavaException> parse_line(const LineReaderOptions& o, std::string_view line, int64_t number,
-                                         ParsedLine& out) {
+                                              ParsedLine& out) {
   out.key.reset();
   out.headers.clear();
   size_t offset = 0;
   std::optional<std::string_view> headers;
   if (o.parse_headers) {
-    auto found = cut(o, line, 0, o.headers_delimiter, "headers delimiter", number);
+    auto found = read_field(o, line, 0, o.headers_delimiter, "headers delimiter", number);
     if (!found) return std::unexpected(found.error());
     headers = *found;
     if (headers) offset = headers->size() + o.headers_delimiter.size();
   }
   if (o.parse_key) {
-    auto found = cut(o, line, offset, o.key_separator, "key separator", number);
+    auto found = read_field(o, line, offset, o.key_separator, "key separator", number);
     if (!found) return std::unexpected(found.error());
     out.key = *found;
     if (out.key) offset += out.key->size() + o.key_separator.size();
@@ -106,7 +110,7 @@ std::expected<void, JavaException> parse_line(const LineReaderOptions& o, std::s
     if (headers == *o.null_marker) headers.reset();
   }
   if (!headers) return {};
-  for (const std::string_view pair : o.between_headers->split(*headers)) {
+  for (const std::string_view pair : o.headers_separator_regex->split(*headers)) {
     const size_t at = pair.find(o.headers_key_separator);
     if (at == std::string_view::npos) {
       if (!o.ignore_error) {

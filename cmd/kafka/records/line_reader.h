@@ -1,4 +1,5 @@
-// Lines of console-producer's input as records. Source: ConsoleProducer.LineMessageReader @ 3.4.0.
+// Splits console-producer's input into lines and parses each into headers, a key and a value.
+// Source: ConsoleProducer.LineMessageReader @ 3.4.0.
 #pragma once
 #include <cstdint>
 #include <expected>
@@ -21,27 +22,28 @@ struct LineReaderOptions {
   std::string key_separator = "\t";
   std::string headers_delimiter = "\t";
   std::string headers_separator = ",";  // a regular expression
-  std::optional<JavaRegex> between_headers;
+  std::optional<JavaRegex> headers_separator_regex;
   std::string headers_key_separator = ":";
   std::optional<std::string> null_marker;
 };
-// From the reader's properties; refuses separators that cannot be told apart. unknown: keys that nobody reads.
-std::expected<LineReaderOptions, JavaException> line_reader_options(const std::map<std::string, std::string>& properties,
-                                                               std::vector<std::string>& unknown);
+// Parses the reader's properties and appends unrecognized keys to `unknown`. Fails if separators are ambiguous.
+std::expected<LineReaderOptions, JavaException> line_reader_options(
+    const std::map<std::string, std::string>& properties, std::vector<std::string>& unknown);
 
-// The parts of one line; views into it.
+// The fields of one line, as views into that line. nullopt means null.
 struct ParsedLine {
   std::optional<std::string_view> key;
   std::optional<std::string_view> value;
   std::vector<std::pair<std::string_view, std::optional<std::string_view>>> headers;
 };
+// `number` is the line number, for error messages.
 std::expected<void, JavaException> parse_line(const LineReaderOptions& options, std::string_view line, int64_t number,
-                                         ParsedLine& out);
+                                              ParsedLine& out);
 
-// Cuts a stream of bytes into lines at \n, \r and \r\n.
+// Splits a byte stream into lines at \n, \r and \r\n.
 class LineSplitter {
  public:
-  // Calls line(view) for each whole line in data; keeps the rest.
+  // Calls line(view) for each complete line and buffers the remainder.
   template <class F>
   void feed(std::string_view data, F&& line) {
     while (!data.empty()) {
@@ -68,7 +70,7 @@ class LineSplitter {
       data.remove_prefix(end + 1);
     }
   }
-  // The last line, when it has no end.
+  // Call at the end of the input. Emits the last line if it has no terminator.
   template <class F>
   void finish(F&& line) {
     if (!rest_.empty()) line(std::string_view(rest_));
@@ -81,7 +83,7 @@ class LineSplitter {
   bool skip_newline_ = false;
 };
 
-// As String.trim().equalsIgnoreCase("true"), by which the tools read their properties.
+// Like trim().equalsIgnoreCase("true"), which is how Apache's tools parse boolean properties.
 bool is_true(std::string_view text);
 
 }  // namespace kz::cmd

@@ -5,15 +5,15 @@
 
 #include "cmd/kafka/records/internal_formatters.h"
 #include "cmd/kafka/records/line_reader.h"
-#include "core/text/utf8.h"
 #include "core/bytes/reader.h"
+#include "core/text/utf8.h"
 
 namespace kz::cmd {
 namespace {
 
 constexpr std::string_view kSerializationPackage = "org.apache.kafka.common.serialization.";
 
-// One of Java's deserializers: bytes to text.
+// Converts bytes to text like one of Kafka's built-in deserializers followed by toString().
 class Deserializer {
  public:
   enum class Kind : uint8_t {
@@ -51,10 +51,11 @@ class Deserializer {
         if (class_name.substr(kSerializationPackage.size()) == name) return Deserializer(kind);
       }
     }
-    return std::unexpected(JavaException{"java.lang.ClassNotFoundException",
-                                    std::string(class_name),
-                                    {},
-                                    "the deserializers are those of org.apache.kafka.common.serialization"});
+    return std::unexpected(
+        JavaException{"java.lang.ClassNotFoundException",
+                      std::string(class_name),
+                      {},
+                      "kz only supports the deserializers in org.apache.kafka.common.serialization"});
   }
   Deserializer() = default;
 
@@ -119,12 +120,13 @@ class Deserializer {
  private:
   explicit Deserializer(Kind kind) : kind_(kind) {}
   static std::unexpected<JavaException> wrong_size(const char* name, int size) {
-    return std::unexpected(JavaException{"org.apache.kafka.common.errors.SerializationException",
-                                    "Size of data received by " + std::string(name) + " is not " + std::to_string(size),
-                                    {},
-                                    {}});
+    return std::unexpected(
+        JavaException{"org.apache.kafka.common.errors.SerializationException",
+                      "Size of data received by " + std::string(name) + " is not " + std::to_string(size),
+                      {},
+                      {}});
   }
-  // org.apache.kafka.common.utils.Bytes.toString.
+  // Like org.apache.kafka.common.utils.Bytes.toString().
   static void escape(Bytes bytes, std::string& out) {
     constexpr char kHex[] = "0123456789ABCDEF";
     for (const std::byte b : bytes) {
@@ -143,7 +145,7 @@ class Deserializer {
 class DefaultFormatter final : public MessageFormatter {
  public:
   std::expected<void, JavaException> configure(const std::map<std::string, std::string>& properties,
-                                          std::vector<std::string>& unknown) {
+                                               std::vector<std::string>& unknown) {
     const std::pair<std::string_view, bool*> flags[] = {
         {"print.epoch", &epoch_},     {"print.delivery", &delivery_}, {"print.timestamp", &timestamp_},
         {"print.key", &key_},         {"print.offset", &offset_},     {"print.partition", &partition_},
@@ -164,7 +166,7 @@ class DefaultFormatter final : public MessageFormatter {
         if (n == name) *value = text, known = true;
       }
       for (const auto& [n, reader] : readers) {
-        if (name.starts_with(std::string(n) + ".")) known = true;  // settings of a deserializer: ours have none
+        if (name.starts_with(std::string(n) + ".")) known = true;  // a deserializer's own setting; ignored
         if (n != name) continue;
         auto parsed = Deserializer::parse(text);
         if (!parsed) return std::unexpected(parsed.error());
@@ -177,30 +179,30 @@ class DefaultFormatter final : public MessageFormatter {
   }
 
   std::expected<void, JavaException> write(const std::string&, int32_t partition, const client::ConsumedRecord& r,
-                                      std::string& out) override {
+                                           std::string& out) override {
     using Time = client::ConsumedRecord::Time;
     const auto end = [&](bool more) { out += more ? separator_ : line_end_; };
-    // What is behind a field is separated from it; the last one ends the line.
-    const bool behind = epoch_ || headers_ || key_ || value_;
+    // Each field is followed by the separator, except the last one, which is followed by the line terminator.
+    const bool more_fields = epoch_ || headers_ || key_ || value_;
     if (timestamp_) {
       if (r.time == Time::kNone) {
         out += "NO_TIMESTAMP";
       } else {
         out += (r.time == Time::kCreate ? "CreateTime:" : "LogAppendTime:") + std::to_string(r.timestamp);
       }
-      end(offset_ || partition_ || delivery_ || behind);
+      end(offset_ || partition_ || delivery_ || more_fields);
     }
     if (partition_) {
       out += "Partition:" + std::to_string(partition);
-      end(offset_ || delivery_ || behind);
+      end(offset_ || delivery_ || more_fields);
     }
     if (offset_) {
       out += "Offset:" + std::to_string(r.offset);
-      end(delivery_ || behind);
+      end(delivery_ || more_fields);
     }
     if (delivery_) {
-      out += "Delivery:NOT_PRESENT";  // of share groups alone
-      end(behind);
+      out += "Delivery:NOT_PRESENT";  // only share groups have a delivery count
+      end(more_fields);
     }
     if (epoch_) {
       out += "Epoch:" + (r.leader_epoch < 0 ? "NOT_PRESENT" : std::to_string(r.leader_epoch));
@@ -247,7 +249,7 @@ class DefaultFormatter final : public MessageFormatter {
 class NoOpFormatter final : public MessageFormatter {
  public:
   std::expected<void, JavaException> write(const std::string&, int32_t, const client::ConsumedRecord&,
-                                      std::string&) override {
+                                           std::string&) override {
     return {};
   }
 };
@@ -263,17 +265,17 @@ std::expected<std::unique_ptr<MessageFormatter>, JavaException> make_formatter(
   }
   if (name == "NoOpMessageFormatter") return std::make_unique<NoOpFormatter>();
   if (auto internal = make_internal_formatter(class_name)) return internal;
-  // The logging one prints the same; its log lines are INFO, which tools do not show.
+  // LoggingMessageFormatter prints the same as the default one. It also logs at INFO, which the tools do not show.
   if (name == class_name || (name != "DefaultMessageFormatter" && name != "LoggingMessageFormatter")) {
-    return std::unexpected(JavaException{"java.lang.ClassNotFoundException",
-                                    class_name,
-                                    {},
-                                    "kz has kafka.tools.DefaultMessageFormatter, LoggingMessageFormatter and "
-                                    "NoOpMessageFormatter, and those of the internal topics: "
-                                    "kafka.coordinator.group.GroupMetadataManager$OffsetsMessageFormatter, "
-                                    "...$GroupMetadataMessageFormatter and "
-                                    "kafka.coordinator.transaction.TransactionLog$TransactionLogMessageFormatter; and "
-                                    "all by their names since 4.0, org.apache.kafka.tools.consumer..."});
+    return std::unexpected(JavaException{
+        "java.lang.ClassNotFoundException",
+        class_name,
+        {},
+        "kz supports kafka.tools.DefaultMessageFormatter, LoggingMessageFormatter and NoOpMessageFormatter; for the "
+        "internal topics, kafka.coordinator.group.GroupMetadataManager$OffsetsMessageFormatter, "
+        "...$GroupMetadataMessageFormatter and "
+        "kafka.coordinator.transaction.TransactionLog$TransactionLogMessageFormatter; and their Kafka 4.0 equivalents "
+        "in org.apache.kafka.tools.consumer"});
   }
   auto formatter = std::make_unique<DefaultFormatter>();
   if (auto ok = formatter->configure(properties, unknown); !ok) return std::unexpected(ok.error());

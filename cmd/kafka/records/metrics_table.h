@@ -1,6 +1,6 @@
-// What --print-metrics prints: the counts that a client kept, under Java's names. Source: ToolsUtils.printMetrics,
-// SenderMetricsRegistry, SelectorMetrics @ 3.4.0. What only a JVM has (the time in its selector, the waits for its
-// buffer pool) is left out.
+// The output of --print-metrics: the client's counters under their Java metric names. Metrics that are specific to the
+// Java client, such as selector time and buffer pool waits, are omitted.
+// Source: ToolsUtils.printMetrics, SenderMetricsRegistry, SelectorMetrics @ 3.4.0.
 #pragma once
 #include <map>
 #include <string>
@@ -11,11 +11,11 @@
 
 namespace kz::cmd {
 
-// By "group:name:{tags}".
+// Keyed by "group:name:{tags}".
 using Metrics = std::map<std::string, double>;
 void print_metrics(Output& out, const Metrics& metrics);
 
-// Of the connections, each broker's and all together. client: "producer" or "consumer".
+// Adds the network metrics for each broker and their totals. `client` is "producer" or "consumer".
 void add_traffic(Metrics& metrics, const std::string& client, const std::string& client_id,
                  const std::map<BrokerId, client::NodeTraffic>& traffic, double seconds);
 

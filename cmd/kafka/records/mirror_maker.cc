@@ -34,44 +34,49 @@ constexpr Option kMirrorMakerOptions[] = {
     {.name = "abort.on.send.failure",
      .kind = ArgKind::kString,
      .metavar = "String: Stop the entire mirror maker when a send failure occurs",
-     .help = "End when a record cannot be delivered, so that none is lost; false: leave it out and go on.",
+     .help = "If true, exit when a record cannot be delivered, so that no record is lost. If false, skip the record "
+             "and continue.",
      .default_value = "true"},
     {.name = "consumer.config",
      .kind = ArgKind::kString,
      .metavar = "String: config file",
-     .help = "REQUIRED: a file of properties of the consumer, which reads the source cluster."},
+     .help = "REQUIRED: consumer properties file for the source cluster."},
     {.name = "consumer.rebalance.listener",
      .kind = ArgKind::kString,
      .metavar = "String: A custom rebalance listener of type ConsumerRebalanceListener",
-     .help = "A class of Java: refused."},
+     .help = "Not supported, because kz cannot load Java classes."},
     {.name = "include",
      .kind = ArgKind::kString,
      .metavar = "String: Java regex (String)",
-     .help = "The topics to copy: a regular expression, or names separated by commas."},
+     .help = "The topics to mirror, as a regular expression or a comma-separated list."},
     {.name = "message.handler",
      .kind = ArgKind::kString,
      .metavar = "String: A custom message handler of type MirrorMakerMessageHandler",
-     .help = "A class of Java: refused."},
-    {.name = "message.handler.args", .kind = ArgKind::kString, .metavar = "String", .help = "Of --message.handler."},
-    {.name = "new.consumer", .help = "Accepted: there is no other.", .deprecated = "nothing"},
+     .help = "Not supported, because kz cannot load Java classes."},
+    {.name = "message.handler.args",
+     .kind = ArgKind::kString,
+     .metavar = "String",
+     .help = "Arguments for --message.handler. Ignored."},
+    {.name = "new.consumer", .help = "Ignored.", .deprecated = "nothing"},
     {.name = "num.streams",
      .kind = ArgKind::kString,
      .metavar = "Integer: Number of threads",
-     .help = "How many consumers share the partitions.",
+     .help = "Number of consumer threads.",
      .default_value = "1"},
     {.name = "offset.commit.interval.ms",
      .kind = ArgKind::kString,
      .metavar = "Integer: offset commit interval in millisecond",
-     .help = "How often the source's offsets are committed, each time after what was sent has been acknowledged.",
+     .help = "Interval between offset commits on the source cluster, in milliseconds. Each commit first waits until "
+             "the target has acknowledged all sent records.",
      .default_value = "60000"},
     {.name = "producer.config",
      .kind = ArgKind::kString,
      .metavar = "String: config file",
-     .help = "REQUIRED: a file of properties of the producer, which writes to the target cluster."},
+     .help = "REQUIRED: producer properties file for the target cluster."},
     {.name = "rebalance.listener.args",
      .kind = ArgKind::kString,
      .metavar = "String",
-     .help = "Of --consumer.rebalance.listener."},
+     .help = "Arguments for --consumer.rebalance.listener. Ignored."},
     kWhitelistOption,
 };
 
@@ -79,13 +84,14 @@ log::Logger thread_log(int64_t thread) {
   return log::Logger("kafka.tools.MirrorMaker$MirrorMakerThread", "mirrormaker-thread-" + std::to_string(thread));
 }
 
-// log4j has what was thrown behind the line.
-void tell_thread_failure(int64_t thread, const JavaException& why) {
+// Like log4j, prints the exception after the log line.
+void log_thread_failure(int64_t thread, const JavaException& cause) {
   thread_log(thread).error("Mirror maker thread failure due to ");
-  report_trace(why);
+  report_trace(cause);
 }
 
-// The target: one producer on a thread of its own, to which all streams give what they read.
+// The producer for the target cluster. It runs on its own reactor and is shared by all streams. The public methods are
+// thread-safe.
 class MirrorTarget {
  public:
   MirrorTarget(const ClientConfig& config, ProducerSetup setup, bool abort_on_failure)
@@ -104,10 +110,11 @@ class MirrorTarget {
     session_.runtime().on_reactor([&] { producer_.reset(); });
   }
 
-  // Nothing more is to be committed or sent: a record was lost.
+  // Whether a record was lost. After that, nothing more may be sent or committed.
   bool failed() const { return failed_; }
 
-  // Waits for room. The chunk is decoded where it is sent from. False: it is damaged, or sending has ended.
+  // Queues a chunk, which the reactor decodes and sends. Blocks while buffer.memory is exhausted. Returns false if the
+  // target has failed, for example because a chunk was corrupt.
   bool send(client::FetchedChunk chunk, bool check_crcs) {
     while (pending_ > memory_ && !failed_) std::this_thread::sleep_for(std::chrono::milliseconds(1));
     if (failed_) return false;
@@ -120,7 +127,7 @@ class MirrorTarget {
         return true;
       });
       if (!error.empty()) {
-        tell_thread_failure(0, {"org.apache.kafka.common.KafkaException", error, {}, {}});
+        log_thread_failure(0, {"org.apache.kafka.common.KafkaException", error, {}, {}});
         failed_ = true;
       }
       pending_ -= size;
@@ -132,7 +139,7 @@ class MirrorTarget {
     }
     return !failed_;
   }
-  // Everything sent so far has been acknowledged; false: or given up.
+  // Blocks until all records sent so far have been acknowledged. Returns false if the target has failed.
   bool flush() {
     if (!failed_) {
       std::atomic<bool> done = false;
@@ -173,7 +180,7 @@ class MirrorTarget {
   int64_t memory_;
   std::atomic<bool> failed_ = false;
   std::atomic<int64_t> pending_ = 0, buffered_ = 0;
-  std::vector<kafka::HeaderField> headers_;  // the reactor's
+  std::vector<kafka::HeaderField> headers_;  // accessed on the reactor only
   ClientSession session_;
   std::unique_ptr<client::Producer> producer_;
 };
@@ -184,7 +191,7 @@ struct MirrorPlan {
   bool check_crcs = true;
 };
 
-// One consumer and its thread.
+// Copies the records of one consumer to the target. Each stream runs on its own thread.
 class MirrorStream {
  public:
   MirrorStream(int64_t number, std::unique_ptr<RecordSource> source, MirrorTarget& target, const MirrorPlan& plan)
@@ -196,19 +203,19 @@ class MirrorStream {
       client::FetchedChunk chunk;
       client::ConsumerFailure failure;
       switch (source_->next(chunk, failure, 100)) {
-        case RecordSource::Got::kChunk:
+        case RecordSource::PollStatus::kChunk:
           copy(std::move(chunk));
           break;
-        case RecordSource::Got::kGroupChange:
+        case RecordSource::PollStatus::kGroupChange:
           on_change(source_->take_change());
           break;
-        case RecordSource::Got::kFailure:
-          tell_thread_failure(number_, {failure.exception, failure.message, {}, {}});
+        case RecordSource::PollStatus::kFailure:
+          log_thread_failure(number_, {failure.exception, failure.message, {}, {}});
           return end();
-        case RecordSource::Got::kWrongPeer:
+        case RecordSource::PollStatus::kWrongPeer:
           hint(source_->wrong_peer());
           return end();
-        case RecordSource::Got::kNothing:
+        case RecordSource::PollStatus::kNothing:
           break;
       }
       const auto now = std::chrono::steady_clock::now();
@@ -238,9 +245,9 @@ class MirrorStream {
   void on_change(const RecordSource::GroupChange& change) {
     if (!change.revoked) return;
     commit();
-    source_->go_on();
+    source_->resume_rebalance();
   }
-  // What the target has acknowledged, and nothing else.
+  // Flushes the producer first, so that only offsets of acknowledged records are committed.
   void commit() {
     if (sent_.empty() || !target_.flush()) return;
     for (const auto& [tp, next] : sent_) source_->release(tp, 0, next);
@@ -249,7 +256,7 @@ class MirrorStream {
     if (!ok) {
       mirror_log().warn(
           "Failed to commit offsets because the consumer group has rebalanced and assigned partitions to another "
-          "instance, or its coordinator does not answer. Records since the last commit may be copied twice.");
+          "instance, or its coordinator is not responding. Records since the last commit may be copied twice.");
     }
   }
 
@@ -264,11 +271,11 @@ void warn_of_deprecation() {
   mirror_log().warn("This tool is deprecated and may be removed in a future major release.");
 }
 
-int original_start_error(JavaException e) {
+int print_apache_start_error(JavaException e) {
   const std::string hint_text = std::exchange(e.hint, {});
   mirror_log().error("Exception when starting mirror maker.");
   report_trace(e);
-  // The original goes on, with the threads that it has not made.
+  // Apache's tool continues after the error and then fails because its thread list is null.
   return report(
       {"java.lang.NullPointerException",
        "Cannot invoke \"scala.collection.immutable.Seq.foreach(scala.Function1)\" because the return value of "
@@ -278,28 +285,28 @@ int original_start_error(JavaException e) {
 }
 
 int mirror_start_error(const Invocation& invocation, const JavaException& e) {
-  return invocation.by_own_name() ? report_plain_error(invocation, e) : original_start_error(e);
+  return invocation.by_own_name() ? report_plain_error(invocation, e) : print_apache_start_error(e);
 }
 
 int mirror_usage_error(const UsageError& e) {
   start_tool_logging();
   warn_of_deprecation();
-  return original_start_error(to_java_exception(e));
+  return print_apache_start_error(to_java_exception(e));
 }
 
-int subscription_refused(const Invocation& invocation, const std::string& include, const JavaException& why) {
+int subscription_failed(const Invocation& invocation, const std::string& include, const JavaException& cause) {
   if (invocation.by_own_name()) {
-    report_plain_error(invocation, why);
+    report_plain_error(invocation, cause);
   } else {
-    mirror_log().error("Invalid expression syntax: {}", include);  // the original's words for whatever it is
-    tell_thread_failure(0, why);
+    mirror_log().error("Invalid expression syntax: {}", include);  // Apache's tool logs this for any cause
+    log_thread_failure(0, cause);
     thread_log(0).error(kMirrorStops);
   }
   return 255;
 }
 
-// The producer's configuration. No record is lost and none overtakes another, unless the file wants it so.
-std::expected<ClientConfig, JavaException> mirror_writing(const std::string& file, MirrorPlan& plan) {
+// Loads the producer configuration. The defaults prevent loss and reordering, but the file may override them.
+std::expected<ClientConfig, JavaException> mirror_producer_config(const std::string& file, MirrorPlan& plan) {
   ClientConfig config(ClientKind::kProducer);
   if (auto ok = config.load(file); !ok) return std::unexpected(ok.error());
   plan.sync = config.take("producer.type") == "sync";
@@ -323,13 +330,14 @@ int run_mirror_maker(const Invocation& invocation, const Parsed& parsed) {
       return usage_and_die(invocation, "Missing required argument \"[" + std::string(needed) + "]\"");
     }
   }
-  ClientConfig reading(ClientKind::kConsumer);
-  if (auto ok = reading.load(parsed.get("consumer.config")); !ok) return mirror_start_error(invocation, ok.error());
+  ClientConfig source_config(ClientKind::kConsumer);
+  if (auto ok = source_config.load(parsed.get("consumer.config")); !ok)
+    return mirror_start_error(invocation, ok.error());
   if (!parsed.has("include") && !parsed.has("whitelist")) {
     mirror_log().error("include list must be specified");
     return 1;
   }
-  if (!reading.has("partition.assignment.strategy")) {
+  if (!source_config.has("partition.assignment.strategy")) {
     std::fputs(
         "WARNING: The default partition assignment strategy of the mirror maker will change from 'range' to "
         "'roundrobin' in an upcoming release (so that better load balancing can be achieved). If you prefer to make "
@@ -342,7 +350,7 @@ int run_mirror_maker(const Invocation& invocation, const Parsed& parsed) {
     return mirror_start_error(invocation, {"java.lang.IllegalArgumentException",
                                            "For input string: \"" + parsed.get("abort.on.send.failure") + "\"",
                                            {},
-                                           "--abort.on.send.failure is true or false"});
+                                           "--abort.on.send.failure must be true or false"});
   }
   const auto interval = parse_number_option(parsed, "offset.commit.interval.ms", INT32_MAX);
   if (!interval) return mirror_start_error(invocation, interval.error());
@@ -350,45 +358,46 @@ int run_mirror_maker(const Invocation& invocation, const Parsed& parsed) {
   if (!stream_count) return mirror_start_error(invocation, stream_count.error());
   for (const char* java : {"consumer.rebalance.listener", "message.handler"}) {
     if (parsed.has(java)) {
-      return mirror_start_error(
-          invocation, {"java.lang.ClassNotFoundException",
-                       parsed.get(java),
-                       {},
-                       "--" + std::string(java) + " names a class of Java, which a native program cannot run"});
+      return mirror_start_error(invocation,
+                                {"java.lang.ClassNotFoundException",
+                                 parsed.get(java),
+                                 {},
+                                 "--" + std::string(java) + " is not supported: Java classes cannot be loaded by kz"});
     }
   }
   MirrorPlan plan;
   plan.commit_interval = std::chrono::milliseconds(*interval);
-  const auto writing = mirror_writing(parsed.get("producer.config"), plan);
-  if (!writing) return mirror_start_error(invocation, writing.error());
-  reading.set_default("enable.auto.commit", "false");
-  auto target_setup = producer_setup(*writing);
+  const auto target_config = mirror_producer_config(parsed.get("producer.config"), plan);
+  if (!target_config) return mirror_start_error(invocation, target_config.error());
+  source_config.set_default("enable.auto.commit", "false");
+  auto target_setup = producer_setup(*target_config);
   if (!target_setup) return mirror_start_error(invocation, target_setup.error());
-  if (auto ok = reading.check(); !ok) return mirror_start_error(invocation, ok.error());
-  const auto source_setup = consumer_setup(reading);
+  if (auto ok = source_config.check(); !ok) return mirror_start_error(invocation, ok.error());
+  const auto source_setup = consumer_setup(source_config);
   if (!source_setup) return mirror_start_error(invocation, source_setup.error());
   const std::string include = parsed.get(parsed.has("include") ? "include" : "whitelist");
   const auto filter = admin::TopicFilter::parse(include);
-  if (!filter || reading.text("group.id").empty()) {
+  if (!filter || source_config.text("group.id").empty()) {
     const ToolError e =
         !filter ? filter.error()
                 : ToolError("org.apache.kafka.common.errors.InvalidGroupIdException",
                             "To use the group management or offset commit APIs, you must provide a valid group.id in "
                             "the consumer configuration.",
-                            "the file of --consumer.config needs a line such as group.id=mirror");
-    return subscription_refused(invocation, include, {e.exception, e.message, {}, e.hint});
+                            "add a line such as group.id=mirror to the --consumer.config file");
+    return subscription_failed(invocation, include, {e.exception, e.message, {}, e.hint});
   }
 
   catch_end_signals();
-  MirrorTarget target(*writing, std::move(*target_setup), plan.sync || abort == "true");
-  plan.check_crcs = reading.boolean("check.crcs");
-  const bool exclude_internal = reading.boolean("exclude.internal.topics");
+  MirrorTarget target(*target_config, std::move(*target_setup), plan.sync || abort == "true");
+  plan.check_crcs = source_config.boolean("check.crcs");
+  const bool exclude_internal = source_config.boolean("exclude.internal.topics");
   std::vector<std::unique_ptr<MirrorStream>> streams;
   for (int64_t i = 0; i < *stream_count; ++i) {
-    ClientConfig own = reading;
-    own.set("client.id", reading.text("group.id") + "-" + std::to_string(i));
+    ClientConfig stream_config = source_config;
+    stream_config.set("client.id", source_config.text("group.id") + "-" + std::to_string(i));
     auto source = std::make_unique<RecordSource>(
-        connector_options(own), own.client_config(source_setup->kafka.bootstrap), source_setup->consumer,
+        connector_options(stream_config), stream_config.client_config(source_setup->kafka.bootstrap),
+        source_setup->consumer,
         [&](client::Consumer& c, client::KafkaClient&) {
           c.subscribe_matching(
               [f = *filter, exclude_internal](const std::string& topic) { return f.allows(topic, exclude_internal); });
@@ -404,7 +413,7 @@ int run_mirror_maker(const Invocation& invocation, const Parsed& parsed) {
         stream->run();
         if (end_signal() == 0 && !ended.exchange(true)) {
           thread_log(stream->number()).error(kMirrorStops);
-          std::raise(SIGTERM);  // the others commit and go as well
+          std::raise(SIGTERM);  // makes the other streams commit and exit
         }
       });
     }
@@ -420,9 +429,10 @@ const Command kMirrorMakerCommand{
     .summary = "Copy topics between clusters (MirrorMaker 1)",
     .synopsis = "--consumer.config FILE --producer.config FILE --include REGEX [--num.streams N] ...",
     .description =
-        "Reads topics as a member of a group and writes their records, with keys, headers and timestamps, to topics of "
-        "the same names in another cluster. An offset is committed after its record has been acknowledged there: after "
-        "a crash records may be copied twice, and none is lost. Status 255 when it ended by itself.",
+        "Consumes topics as a member of a consumer group and produces their records, including keys, headers and "
+        "timestamps, to topics with the same names in another cluster. Delivery is at least once: an offset is "
+        "committed only after the target has acknowledged the record, so a crash can duplicate records but not lose "
+        "them. Exits with status 255 if it stops because of an error.",
     .options = kMirrorMakerOptions,
     .grammar = Grammar::kJoptCaught,
     .run = run_mirror_maker,

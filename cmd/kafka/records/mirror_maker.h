@@ -1,5 +1,5 @@
-// kz mirror-maker: copies topics of one cluster to another, record by record. Source of behaviour: MirrorMaker.scala
-// @ 3.4.0, the classic one.
+// kz mirror-maker: copies topics from one cluster to another by consuming and producing each record.
+// Source: MirrorMaker.scala @ 3.4.0 (MirrorMaker 1).
 #pragma once
 #include "cmd/cli/command.h"
 

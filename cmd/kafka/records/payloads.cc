@@ -27,24 +27,24 @@ Payloads Payloads::of_numbers() {
 }
 
 std::expected<Payloads, JavaException> Payloads::of_file(const std::string& path, const std::string& delimiter,
-                                                    int64_t seed) {
-  const auto refuse = [](std::string message, std::string hint_text) {
+                                                         int64_t seed) {
+  const auto invalid = [](std::string message, std::string hint_text) {
     return std::unexpected(
         JavaException{"java.lang.IllegalArgumentException", std::move(message), {}, std::move(hint_text)});
   };
   auto text = storage::posix_fs().read_file(path);
   if (!text || text->empty()) {
-    return refuse(
-        "File does not exist or empty file provided.",
-        path + (text ? " is empty" : " cannot be read") + "; --payload-file takes a text file with a record a line");
+    return invalid("File does not exist or empty file provided.",
+                   path + (text ? " is empty" : " cannot be read") +
+                       "; --payload-file takes a text file with one record per line");
   }
   const auto regex = JavaRegex::compile(delimiter);
-  if (!regex) return refuse(delimiter + ": " + regex.error(), "--payload-delimiter is a regular expression");
+  if (!regex) return invalid(delimiter + ": " + regex.error(), "--payload-delimiter is a regular expression");
   std::string repaired;
   if (repair_utf8(*text, repaired)) *text = std::move(repaired);
   Payloads p(seed);
   for (const std::string_view line : regex->split(*text)) p.lines_.emplace_back(line);
-  if (p.lines_.empty()) return refuse("bound must be positive", "the file holds delimiters alone");
+  if (p.lines_.empty()) return invalid("bound must be positive", "the file contains only delimiters");
   return p;
 }
 

@@ -1,4 +1,5 @@
-// What producer-perf-test sends. Source: ProducerPerformance.readPayloadFile, generateRandomPayload @ 3.4.0.
+// The record values that producer-perf-test sends.
+// Source: ProducerPerformance.readPayloadFile, generateRandomPayload @ 3.4.0.
 #pragma once
 #include <cstdint>
 #include <expected>
@@ -12,17 +13,18 @@
 
 namespace kz::cmd {
 
-// The records that are sent: random capital letters, lines of a file in random order, or numbers.
+// Generates random uppercase letters, randomly chosen entries of a file, or ascending numbers.
 class Payloads {
  public:
   static Payloads of_size(size_t bytes, int64_t seed = 0);
   static Payloads of_numbers();  // "0", "1", ...
-  // Java's exception for a file that cannot be used.
+  // Fails if the file is unreadable or empty. `delimiter` is a regular expression.
   static std::expected<Payloads, JavaException> of_file(const std::string& path, const std::string& delimiter,
-                                                   int64_t seed = 0);
-  size_t count() const { return lines_.size(); }  // of a file
-  // Until the next call. The first ones are byte for byte the original's; making new ones for each record would cost
-  // more than sending them, so that letters repeat after some megabytes, cut at other places.
+                                                        int64_t seed = 0);
+  size_t count() const { return lines_.size(); }  // the number of entries in the file
+  // Returns the next value, which is valid until the next call. The first 4 MB of random letters equal those of
+  // Apache's tool. After that they are reused at shifted positions, because generating letters costs more than sending
+  // them.
   Bytes next();
 
  private:

@@ -6,22 +6,22 @@
 namespace kz::cmd {
 namespace {
 
-// Records between two looks at the clock, and between two looks at the sockets.
-constexpr int kRecordsPerTime = 32;
-constexpr int kRecordsPerTurn = 512;
+// The number of records to send before reading the clock again, and before yielding to the reactor.
+constexpr int kRecordsPerClockRead = 32;
+constexpr int kRecordsPerBurst = 512;
 
 int64_t us(TimePoint t) { return t.ns / 1000; }
-// The executor's time is that of its event; this is now.
-TimePoint steady() { return {std::chrono::steady_clock::now().time_since_epoch().count()}; }
+// Reads the clock. Executor::now() would return the cached time of the current event.
+TimePoint steady_now() { return {std::chrono::steady_clock::now().time_since_epoch().count()}; }
 double seconds_between(TimePoint from, TimePoint to) {
   return std::max(1e-9, std::chrono::duration<double>(to - from).count());
 }
-double seconds_since(TimePoint from) { return seconds_between(from, steady()); }
+double seconds_since(TimePoint from) { return seconds_between(from, steady_now()); }
 
 }  // namespace
 
 ProducerLoad::ProducerLoad(ClientSession& session, const client::ProducerConfig& config, LoadPlan plan,
-                           Payloads payloads, std::function<void(const LoadPart&)> on_window)
+                           Payloads payloads, std::function<void(const LoadStats&)> on_window)
     : executor_(session.runtime().executor()),
       producer_(session.kafka(), config),
       plan_(std::move(plan)),
@@ -33,7 +33,7 @@ ProducerLoad::ProducerLoad(ClientSession& session, const client::ProducerConfig&
       transaction_started_(started_) {
   producer_.set_listener([this](const client::Delivery& d) { on_delivery(d); });
   producer_.set_drain_listener([this] {
-    if (full_ && room()) schedule();
+    if (full_ && has_buffer_space()) schedule();
   });
 }
 
@@ -42,14 +42,14 @@ void ProducerLoad::run(std::function<void()> done) {
   schedule();
 }
 
-LoadPart ProducerLoad::steady_state() const {
-  LoadPart out = steady_state_;
+LoadStats ProducerLoad::steady_state() const {
+  LoadStats out = steady_state_;
   out.seconds = seconds_since(steady_started_);
   return out;
 }
 
-LoadPart ProducerLoad::total() const {
-  LoadPart out = total_;
+LoadStats ProducerLoad::total() const {
+  LoadStats out = total_;
   out.add(window_);
   out.seconds = seconds_since(started_);
   return out;
@@ -58,12 +58,12 @@ LoadPart ProducerLoad::total() const {
 void ProducerLoad::schedule() {
   full_ = false;
   if (std::exchange(scheduled_, true)) return;
-  executor_.post([this] { turn(); });
+  executor_.post([this] { send_burst(); });
 }
 
-void ProducerLoad::turn() {
+void ProducerLoad::send_burst() {
   scheduled_ = false;
-  int64_t allowed = kRecordsPerTurn;
+  int64_t allowed = kRecordsPerBurst;
   if (plan_.per_second >= 0) {
     const double due = seconds_since(started_) * plan_.per_second;
     allowed = std::min(allowed, static_cast<int64_t>(due) + 1 - sent_);
@@ -71,8 +71,8 @@ void ProducerLoad::turn() {
   client::ProducerRecord record;
   record.topic = plan_.topic;
   for (int64_t i = 0; i < allowed && sent_ < plan_.records && !full_; ++i) {
-    if (i % kRecordsPerTime == 0) {
-      record.token = static_cast<uint64_t>(us(steady()));
+    if (i % kRecordsPerClockRead == 0) {
+      record.token = static_cast<uint64_t>(us(steady_now()));
       record.timestamp_ms = executor_.now().wall_ms;
     }
     if (plan_.keys > 0) {
@@ -80,23 +80,23 @@ void ProducerLoad::turn() {
       record.key = as_bytes(key_);
     }
     record.value = payloads_.next();
-    if (sent_ == plan_.warmup) steady_started_ = steady();
+    if (sent_ == plan_.warmup) steady_started_ = steady_now();
     producer_.send(record);
     ++sent_;
-    full_ = !room();
+    full_ = !has_buffer_space();
   }
-  const TimePoint at = steady();
+  const TimePoint at = steady_now();
   if (sent_ >= plan_.records) {
     plan_.transaction_ms > 0 ? commit([this] { done_(); }) : producer_.flush([this] { done_(); });
   } else if (plan_.transaction_ms > 0 && at - transaction_started_ >= ms(plan_.transaction_ms)) {
     commit([this] {
-      transaction_started_ = steady();
+      transaction_started_ = steady_now();
       schedule();
     });
-  } else if (plan_.per_second < 0 || allowed == kRecordsPerTurn) {
+  } else if (plan_.per_second < 0 || allowed == kRecordsPerBurst) {
     if (!full_) schedule();
   } else if (timer_ == 0) {
-    // Bursts of a millisecond's records.
+    // When throttled, send one burst per millisecond.
     timer_ = executor_.after(ms(1), [this] {
       timer_ = 0;
       if (!full_) schedule();
@@ -105,7 +105,7 @@ void ProducerLoad::turn() {
 }
 
 void ProducerLoad::commit(std::function<void()> then) {
-  scheduled_ = true;  // nothing is sent meanwhile
+  scheduled_ = true;  // blocks sending until the commit completes
   producer_.end_transaction(true, [this, then = std::move(then)](const std::string& error) {
     if (!error.empty()) std::fprintf(stderr, "%s\n", error.c_str());
     scheduled_ = false;
@@ -114,11 +114,11 @@ void ProducerLoad::commit(std::function<void()> then) {
 }
 
 void ProducerLoad::on_delivery(const client::Delivery& d) {
-  const TimePoint at = steady();
+  const TimePoint at = steady_now();
   const int64_t now_us = us(at);
   if (!d.ok()) report_trace({d.exception, d.message, {}, {}});
   for (const client::DeliveredRecord& r : d.records) {
-    // As the original, which counts failed records as sent.
+    // Like Apache's tool, count failed records as sent.
     window_.latency.add(now_us - static_cast<int64_t>(r.token));
     window_.bytes += std::max(r.value_bytes, 0);
   }

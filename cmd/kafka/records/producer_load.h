@@ -1,4 +1,4 @@
-// ProducerLoad: sends records as fast as the brokers take them, or at a given rate, and measures what becomes of them.
+// ProducerLoad generates the load for producer-perf-test and measures throughput and latency.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -14,34 +14,35 @@ namespace kz::cmd {
 struct LoadPlan {
   std::string topic;
   int64_t records = 0;
-  int32_t per_second = -1;
-  int64_t memory = 0;  // buffer.memory
+  int32_t per_second = -1;  // records per second; -1 for no limit
+  int64_t memory = 0;       // buffer.memory
   int64_t window_ms = 5000;
   int64_t transaction_ms = 0;  // 0: no transactions
-  int64_t warmup = 0;          // records
-  int32_t keys = 0;            // 0: records have none
+  int64_t warmup = 0;          // number of records excluded from the steady-state statistics
+  int32_t keys = 0;            // number of distinct keys; 0 for null keys
   bool random_keys = false;
   int64_t seed = 0;
 };
 
-// Sends from the producer's own thread: a record costs its copy into a batch and nothing else.
+// Runs on the producer's reactor, so that a record costs only one copy into its batch. Create, use and destroy it on
+// that reactor.
 class ProducerLoad {
  public:
-  // Lives on the session's reactor. on_window: called there every plan.window_ms.
+  // `on_window` receives the statistics of each plan.window_ms interval.
   ProducerLoad(ClientSession& session, const client::ProducerConfig& config, LoadPlan plan, Payloads payloads,
-               std::function<void(const LoadPart&)> on_window);
+               std::function<void(const LoadStats&)> on_window);
   ~ProducerLoad() { executor_.cancel(timer_); }
 
-  // done: everything is delivered or has failed.
+  // Starts sending. Calls `done` when every record has been acknowledged or has failed.
   void run(std::function<void()> done);
-  // Without the records of the warm-up.
-  LoadPart steady_state() const;
-  LoadPart total() const;
+  // The statistics without the warm-up records.
+  LoadStats steady_state() const;
+  LoadStats total() const;
 
  private:
-  bool room() const { return static_cast<int64_t>(producer_.buffered_bytes()) < plan_.memory; }
+  bool has_buffer_space() const { return static_cast<int64_t>(producer_.buffered_bytes()) < plan_.memory; }
   void schedule();
-  void turn();
+  void send_burst();
   void commit(std::function<void()> then);
   void on_delivery(const client::Delivery& d);
   void add_steady(const client::Delivery& d, int64_t now_us);
@@ -50,12 +51,12 @@ class ProducerLoad {
   client::Producer producer_;
   LoadPlan plan_;
   Payloads payloads_;
-  std::function<void(const LoadPart&)> on_window_;
+  std::function<void(const LoadStats&)> on_window_;
   std::function<void()> done_;
   JavaRandom random_;
   std::string key_;
   TimePoint started_, window_started_, transaction_started_, steady_started_;
-  LoadPart window_, total_, steady_state_;
+  LoadStats window_, total_, steady_state_;
   int64_t delivered_ = 0;
   int64_t sent_ = 0;
   bool full_ = false;

@@ -19,97 +19,103 @@
 namespace kz::cmd {
 namespace {
 
-// Batches come and go all the time: given back to the system, their pages would be cleared anew for each.
+// Batches are allocated and freed constantly. If malloc returned their memory to the system, the kernel would have to
+// zero the pages again for each batch.
 void keep_freed_memory() {
   ::mallopt(M_MMAP_THRESHOLD, 32 << 20);
   ::mallopt(M_TRIM_THRESHOLD, 256 << 20);
 }
 
 constexpr Option kProducerPerfOptions[] = {
-    {.name = "topic", .kind = ArgKind::kString, .metavar = "TOPIC", .help = "The topic to write to.", .required = true},
+    {.name = "topic",
+     .kind = ArgKind::kString,
+     .metavar = "TOPIC",
+     .help = "The topic to produce to.",
+     .required = true},
     {.name = "num-records",
      .kind = ArgKind::kLong,
      .metavar = "NUM-RECORDS",
-     .help = "How many records to send.",
+     .help = "Number of records to send.",
      .required = true},
     {.name = "payload-delimiter",
      .kind = ArgKind::kString,
      .metavar = "PAYLOAD-DELIMITER",
-     .help = "What separates the records of --payload-file: a regular expression.",
+     .help = "Regular expression that separates the records in --payload-file.",
      .default_value = "\\n"},
     {.name = "throughput",
      .kind = ArgKind::kInt,
      .metavar = "THROUGHPUT",
-     .help = "Records a second at most; -1 for as many as the brokers take.",
+     .help = "Maximum number of records per second, or -1 for no limit.",
      .required = true},
     {.name = "producer-props",
      .kind = ArgKind::kWords,
      .metavar = "PROP-NAME=PROP-VALUE",
-     .help = "Properties of the producer, such as bootstrap.servers=HOST:PORT; they go before --producer.config.",
+     .help = "Producer properties, such as bootstrap.servers=HOST:PORT. They override --producer.config.",
      .also = "command-property"},
     {.name = "producer.config",
      .kind = ArgKind::kString,
      .metavar = "CONFIG-FILE",
-     .help = "A file of properties of the producer.",
+     .help = "Producer properties file.",
      .also = "command-config"},
-    {.name = "print-metrics", .help = "Print what the client counted, at the end."},
+    {.name = "print-metrics", .help = "Print the client's metrics at the end of the test."},
     {.name = "transactional-id",
      .kind = ArgKind::kString,
      .metavar = "TRANSACTIONAL-ID",
-     .help = "The transactional id, with --transaction-duration-ms.",
+     .help = "The transactional id to use with --transaction-duration-ms.",
      .default_value = "performance-producer-default-transactional-id"},
     {.name = "transaction-duration-ms",
      .kind = ArgKind::kLong,
      .metavar = "TRANSACTION-DURATION",
-     .help = "Send in transactions, each committed after this time; 0 for none.",
+     .help = "Use transactions and commit each after this many milliseconds. 0 disables transactions.",
      .default_value = "0"},
     {.name = "record-size",
      .kind = ArgKind::kInt,
      .metavar = "RECORD-SIZE",
-     .help = "Bytes of each record.",
+     .help = "Size of each record in bytes.",
      .one_of = "payload"},
     {.name = "payload-file",
      .kind = ArgKind::kString,
      .metavar = "PAYLOAD-FILE",
-     .help = "A text file with records, of which one after the other is sent by chance.",
+     .help = "Text file with the payloads. Each record uses a randomly chosen one.",
      .one_of = "payload"},
     {.name = "payload-monotonic",
-     .help = "Records are the numbers from 0 on, as text.",
+     .help = "Send ascending numbers as text, starting at 0.",
      .own = true,
      .one_of = "payload"},
     {.name = "bootstrap-server",
      .kind = ArgKind::kString,
      .metavar = "BOOTSTRAP-SERVER",
-     .help = "The brokers to start from; goes before bootstrap.servers of the properties.",
+     .help = "Brokers to connect to. Overrides the bootstrap.servers property.",
      .own = true},
     {.name = "reporting-interval",
      .kind = ArgKind::kInt,
      .metavar = "INTERVAL-MS",
-     .help = "Milliseconds between two lines.",
+     .help = "Interval between progress lines, in milliseconds.",
      .default_value = "5000",
      .own = true},
     {.name = "warmup-records",
      .kind = ArgKind::kLong,
      .metavar = "WARMUP-RECORDS",
-     .help = "Leave so many records out of a second summary.",
+     .help = "Print a second, steady-state summary that excludes this many initial records.",
      .default_value = "0",
      .own = true},
     {.name = "key-distribution",
      .kind = ArgKind::kString,
      .metavar = "KEY-DISTRIBUTION",
-     .help = "Keys from 0 to below --record-key-range: none, one after the other (range), or by chance (random).",
+     .help = "How keys are chosen: none (null keys), range (round-robin) or random. Keys are numbers from 0 to "
+             "--record-key-range minus 1.",
      .default_value = "none",
      .choices = "none|range|random",
      .own = true},
     {.name = "record-key-range",
      .kind = ArgKind::kInt,
      .metavar = "KEY-RANGE",
-     .help = "How many keys there are, with --key-distribution.",
+     .help = "With --key-distribution: the number of distinct keys.",
      .own = true},
     {.name = "random-seed",
      .kind = ArgKind::kLong,
      .metavar = "RANDOM-SEED",
-     .help = "Where chance begins: another number gives other records and keys, the same one the same.",
+     .help = "Seed for random payloads and keys. The same seed produces the same records.",
      .default_value = "0",
      .own = true},
     kOutputOption,
@@ -119,7 +125,7 @@ constexpr Column kLoadColumns[] = {{"records"},         {"seconds"},        {"re
                                    {"latency_avg_ms"},  {"latency_p50_ms"}, {"latency_p95_ms"},  {"latency_p99_ms"},
                                    {"latency_p999_ms"}, {"latency_max_ms"}, {"failed"}};
 
-void print_load(Output& out, Format format, const LoadPart& part) {
+void print_load(Output& out, Format format, const LoadStats& part) {
   Rows rows(format, kLoadColumns);
   const LatencyHistogram& l = part.latency;
   rows.add(part.records, rounded(part.seconds), rounded(part.records_per_second()), rounded(part.mb_per_second()),
@@ -129,16 +135,16 @@ void print_load(Output& out, Format format, const LoadPart& part) {
   out.flush();
 }
 
-// The topic is the only one.
-Metrics load_metrics(const LoadPart& total, const std::string& client_id, const std::string& topic) {
+// The test uses a single topic, so the topic's metrics equal the producer's totals.
+Metrics load_metrics(const LoadStats& total, const std::string& client_id, const std::string& topic) {
   Metrics out;
-  for (const std::string place : {"producer-metrics:", "producer-topic-metrics:"}) {
+  for (const std::string group : {"producer-metrics:", "producer-topic-metrics:"}) {
     const std::string tags =
-        ":{client-id=" + client_id + (place == "producer-metrics:" ? "" : ", topic=" + topic) + "}";
-    out[place + "record-send-total" + tags] = static_cast<double>(total.records - total.failed);
-    out[place + "record-send-rate" + tags] = total.records_per_second();
-    out[place + "record-error-total" + tags] = static_cast<double>(total.failed);
-    out[place + "record-error-rate" + tags] = static_cast<double>(total.failed) / total.seconds;
+        ":{client-id=" + client_id + (group == "producer-metrics:" ? "" : ", topic=" + topic) + "}";
+    out[group + "record-send-total" + tags] = static_cast<double>(total.records - total.failed);
+    out[group + "record-send-rate" + tags] = total.records_per_second();
+    out[group + "record-error-total" + tags] = static_cast<double>(total.failed);
+    out[group + "record-error-rate" + tags] = static_cast<double>(total.failed) / total.seconds;
   }
   return out;
 }
@@ -151,8 +157,10 @@ std::expected<ClientConfig, JavaException> perf_properties(const Parsed& parsed)
   for (const std::string& item : parsed.all("producer-props")) {
     const size_t eq = item.find('=');
     if (eq == std::string::npos || eq + 1 == item.size() || item.find('=', eq + 1) != std::string::npos) {
-      return std::unexpected(JavaException{
-          "java.lang.IllegalArgumentException", "Invalid property: " + item, {}, "properties are given as name=value"});
+      return std::unexpected(JavaException{"java.lang.IllegalArgumentException",
+                                           "Invalid property: " + item,
+                                           {},
+                                           "specify each property as name=value"});
     }
     config.set(item.substr(0, eq), item.substr(eq + 1));
   }
@@ -218,17 +226,17 @@ int run_producer_perf(const Invocation& invocation, const Parsed& parsed) {
   if (!setup) return report(invocation, setup.error());
 
   catch_end_signals();
-  std::promise<bool> finished;  // false: no broker answers there
-  std::atomic<bool> over = false;
+  std::promise<bool> finished;  // false if the peer is not a usable broker
+  std::atomic<bool> finish_called = false;
   const auto finish = [&](bool ok) {
-    if (!over.exchange(true)) finished.set_value(ok);
+    if (!finish_called.exchange(true)) finished.set_value(ok);
   };
   ClientSession session(connector_options(*config), std::move(setup->kafka), [&](const PeerProblem& problem) {
     report_peer_problem(problem);
     finish(false);
   });
   std::unique_ptr<ProducerLoad> load;
-  const auto on_window = [&](const LoadPart& window) {
+  const auto on_window = [&](const LoadStats& window) {
     if (format == Format::kClassic) {
       out.line(window_line(window));
       out.flush();
@@ -254,7 +262,7 @@ int run_producer_perf(const Invocation& invocation, const Parsed& parsed) {
   while (future.wait_for(std::chrono::milliseconds(50)) != std::future_status::ready) {
     if (end_signal() != 0) break;
   }
-  LoadPart total, steady_state;
+  LoadStats total, steady_state;
   std::map<BrokerId, client::NodeTraffic> traffic;
   session.runtime().on_reactor([&] {
     traffic = session.kafka().connections().traffic();
@@ -290,8 +298,8 @@ const Command kProducerPerfTestCommand{
     .synopsis =
         "--topic NAME --num-records N --record-size BYTES --throughput N --producer-props bootstrap.servers=HOSTS",
     .description =
-        "Sends records as fast as the brokers take them, or at a given rate, and prints rates and latencies every five "
-        "seconds and at the end.",
+        "Sends records as fast as possible or at a given rate. Prints throughput and latency every five seconds, and a "
+        "summary at the end.",
     .options = kProducerPerfOptions,
     .grammar = Grammar::kArgparse,
     .run = run_producer_perf,

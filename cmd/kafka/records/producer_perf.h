@@ -1,4 +1,4 @@
-// kz producer-perf-test: how many records a cluster takes. Source of behaviour: ProducerPerformance.java @ 3.4.0.
+// kz producer-perf-test: measures producer throughput and latency. Source: ProducerPerformance.java @ 3.4.0.
 #pragma once
 #include "cmd/cli/command.h"
 

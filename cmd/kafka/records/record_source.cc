@@ -7,7 +7,7 @@
 namespace kz::cmd {
 
 RecordSource::RecordSource(net::ConnectorOptions connector, client::KafkaClientConfig client,
-                           const client::ConsumerConfig& consumer, const Start& start, bool tell)
+                           const client::ConsumerConfig& consumer, const Start& start, bool report_rebalances)
     : session_(std::move(connector), std::move(client), [this](PeerProblem problem) {
         std::lock_guard lock(mutex_);
         wrong_peer_ = std::move(problem.hint);
@@ -27,8 +27,9 @@ RecordSource::RecordSource(net::ConnectorOptions connector, client::KafkaClientC
       arrived_.notify_one();
     });
     const auto& strategies = consumer.group.strategies;
-    if (tell) {
-      tell_changes(std::ranges::all_of(strategies, [](auto s) { return s == client::Strategy::kCooperativeSticky; }));
+    if (report_rebalances) {
+      install_rebalance_listeners(
+          std::ranges::all_of(strategies, [](auto s) { return s == client::Strategy::kCooperativeSticky; }));
     }
     start(*consumer_, session_.kafka());
   });
@@ -60,40 +61,41 @@ void RecordSource::stop(const std::function<void(const GroupChange&)>& on_change
   runtime().on_reactor([&] { consumer_.reset(); });
 }
 
-RecordSource::Got RecordSource::next(client::FetchedChunk& chunk, client::ConsumerFailure& failure, int64_t wait_ms) {
+RecordSource::PollStatus RecordSource::next(client::FetchedChunk& chunk, client::ConsumerFailure& failure,
+                                            int64_t wait_ms) {
   std::unique_lock lock(mutex_);
   arrived_.wait_for(lock, std::chrono::milliseconds(wait_ms),
                     [&] { return !changes_.empty() || !chunks_.empty() || failure_ || !wrong_peer_.empty(); });
-  if (!changes_.empty()) return Got::kGroupChange;
+  if (!changes_.empty()) return PollStatus::kGroupChange;
   if (!chunks_.empty()) {
     chunk = std::move(chunks_.front());
     chunks_.pop_front();
-    return Got::kChunk;
+    return PollStatus::kChunk;
   }
-  if (!wrong_peer_.empty()) return Got::kWrongPeer;
-  if (!failure_) return Got::kNothing;
+  if (!wrong_peer_.empty()) return PollStatus::kWrongPeer;
+  if (!failure_) return PollStatus::kNothing;
   failure = *failure_;
-  return Got::kFailure;
+  return PollStatus::kFailure;
 }
 
-void RecordSource::tell_changes(bool cooperative) {
+void RecordSource::install_rebalance_listeners(bool cooperative) {
   consumer_->set_assignment_listener([this, cooperative](const auto& partitions) { assign(partitions, cooperative); });
   if (cooperative) return;
   consumer_->set_revocation_listener([this](const std::vector<TopicPartition>& partitions, std::function<void()> then) {
-    giving_up_ = !partitions.empty();
+    revoking_all_ = !partitions.empty();
     revoke(partitions, std::move(then));
   });
 }
 
-void RecordSource::tell(bool revoked, std::vector<TopicPartition> partitions) {
+void RecordSource::queue_change(bool revoked, std::vector<TopicPartition> partitions) {
   std::lock_guard lock(mutex_);
   changes_.push_back({revoked, std::move(partitions)});
   arrived_.notify_one();
 }
 
-// What was fetched of the partitions and not read yet is somebody else's now.
+// Drops the queued chunks of these partitions, because their next owner will fetch those records.
 void RecordSource::revoke(std::vector<TopicPartition> partitions, std::function<void()> then) {
-  then_ = std::move(then);
+  resume_ = std::move(then);
   std::deque<client::FetchedChunk> kept, dropped;
   {
     std::lock_guard lock(mutex_);
@@ -104,7 +106,7 @@ void RecordSource::revoke(std::vector<TopicPartition> partitions, std::function<
     chunks_ = std::move(kept);
   }
   for (const client::FetchedChunk& chunk : dropped) consumer_->release(chunk.tp, chunk.records.size(), -1);
-  tell(true, std::move(partitions));
+  queue_change(true, std::move(partitions));
 }
 
 void RecordSource::assign(const std::vector<TopicPartition>& partitions, bool cooperative) {
@@ -114,14 +116,14 @@ void RecordSource::assign(const std::vector<TopicPartition>& partitions, bool co
                          [&](const TopicPartition& tp) { return std::ranges::find(in, tp) == in.end(); });
     return out;
   };
-  if (std::exchange(giving_up_, false) && partitions.empty()) {
-    held_.clear();
+  if (std::exchange(revoking_all_, false) && partitions.empty()) {
+    assigned_.clear();
     return;
   }
-  const std::vector<TopicPartition> before = std::exchange(held_, partitions);
-  if (!cooperative) return tell(false, partitions);
+  const std::vector<TopicPartition> before = std::exchange(assigned_, partitions);
+  if (!cooperative) return queue_change(false, partitions);
   if (auto lost = missing_in(before, partitions); !lost.empty()) revoke(std::move(lost), [] {});
-  tell(false, missing_in(partitions, before));
+  queue_change(false, missing_in(partitions, before));
 }
 
 RecordSource::GroupChange RecordSource::take_change() {
@@ -131,9 +133,9 @@ RecordSource::GroupChange RecordSource::take_change() {
   return out;
 }
 
-void RecordSource::go_on() {
+void RecordSource::resume_rebalance() {
   runtime().executor().post([this] {
-    if (auto then = std::exchange(then_, nullptr)) then();
+    if (auto then = std::exchange(resume_, nullptr)) then();
   });
 }
 

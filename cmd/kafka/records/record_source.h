@@ -1,5 +1,6 @@
-// RecordSource: a consumer on its reactor's thread. What it fetched waits here for the tool's own thread, which decodes
-// it and gives it back; while too much waits, no more is asked for.
+// RecordSource runs a consumer on its own reactor and queues the fetched chunks for the tool's thread. That thread
+// decodes each chunk and then releases it. The consumer pauses fetching while too many bytes are unreleased.
+// Call the public methods from the tool's thread.
 #pragma once
 #include <condition_variable>
 #include <deque>
@@ -17,47 +18,51 @@ namespace kz::cmd {
 
 class RecordSource {
  public:
-  // start: sets further listeners and says what to read; on the reactor.
+  // Runs once on the reactor to subscribe or assign, and to set additional listeners.
   using Start = std::function<void(client::Consumer&, client::KafkaClient&)>;
-  // tell_changes: next() tells when partitions come and go.
+  // With `report_rebalances`, next() also returns kGroupChange when partitions are assigned or revoked.
   RecordSource(net::ConnectorOptions connector, client::KafkaClientConfig client,
-               const client::ConsumerConfig& consumer, const Start& start, bool tell_changes = false);
+               const client::ConsumerConfig& consumer, const Start& start, bool report_rebalances = false);
   ~RecordSource();
 
   struct GroupChange {
-    bool revoked = false;  // else assigned
+    bool revoked = false;  // false: the partitions were assigned
     std::vector<TopicPartition> partitions;
   };
-  // After kGroupChange. The group waits for go_on() before partitions are given up: the last chance to commit.
+  // Call take_change() after next() returned kGroupChange. After a revocation, the rebalance waits for
+  // resume_rebalance(), so that the caller can commit first.
   GroupChange take_change();
-  void go_on();
+  void resume_rebalance();
 
-  enum class Got : uint8_t { kChunk, kGroupChange, kNothing, kFailure, kWrongPeer };
-  // Waits as long at most, so that signals are seen.
-  Got next(client::FetchedChunk& chunk, client::ConsumerFailure& failure, int64_t wait_ms);
+  enum class PollStatus : uint8_t { kChunk, kGroupChange, kNothing, kFailure, kWrongPeer };
+  // Waits for an event for at most wait_ms, so that the caller can check for signals.
+  PollStatus next(client::FetchedChunk& chunk, client::ConsumerFailure& failure, int64_t wait_ms);
   bool empty();
-  // What answers where a broker should, and what to try.
+  // After kWrongPeer: a hint that names the service found at the broker's address.
   std::string wrong_peer();
-  // The records up to this offset are the tool's: they may be committed.
+  // Returns `bytes` of a chunk to the fetch budget and allows offsets before `up_to` to be committed. With -1, the
+  // position is unchanged.
   void release(const TopicPartition& tp, size_t bytes, Offset up_to);
-  // Commits where that is wanted and leaves the group; on_change: for changes that are told meanwhile. Nothing is read
-  // afterwards.
+  // Commits if auto-commit is enabled, leaves the group and destroys the consumer. Rebalance events that occur
+  // meanwhile go to `on_change`.
   void stop(const std::function<void(const GroupChange&)>& on_change = {});
 
   std::map<BrokerId, client::NodeTraffic> traffic();
 
   ToolRuntime& runtime() { return session_.runtime(); }
-  client::Consumer& consumer() { return *consumer_; }  // the reactor's
+  client::Consumer& consumer() { return *consumer_; }  // use on the reactor only
 
  private:
-  void tell_changes(bool cooperative);
+  void install_rebalance_listeners(bool cooperative);
   void revoke(std::vector<TopicPartition> partitions, std::function<void()> then);
   void assign(const std::vector<TopicPartition>& partitions, bool cooperative);
-  void tell(bool revoked, std::vector<TopicPartition> partitions);
+  void queue_change(bool revoked, std::vector<TopicPartition> partitions);
 
-  std::vector<TopicPartition> held_;  // the reactor's
-  bool giving_up_ = false;            // the reactor's: everything goes before the group forms anew
-  std::function<void()> then_;        // the reactor's
+  // These three are accessed on the reactor only.
+  std::vector<TopicPartition> assigned_;
+  bool revoking_all_ = false;     // an eager rebalance is revoking the whole assignment
+  std::function<void()> resume_;  // continues the rebalance
+
   std::mutex mutex_;
   std::condition_variable arrived_;
   std::deque<client::FetchedChunk> chunks_;

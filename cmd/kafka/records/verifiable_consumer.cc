@@ -2,74 +2,74 @@
 #include <utility>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/process/end_signal.h"
 #include "cmd/kafka/common/plain_error.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/record_source.h"
 #include "cmd/kafka/records/verifiable.h"
+#include "cmd/process/end_signal.h"
 #include "cmd/process/logging.h"
-#include "core/text/text.h"
 #include "core/client/consumer/record_reader.h"
+#include "core/text/text.h"
 
 namespace kz::cmd {
 namespace {
 
 constexpr Option kVerifiableConsumerOptions[] = {
-    {.name = "topic", .kind = ArgKind::kString, .metavar = "TOPIC", .help = "The topic to read.", .required = true},
+    {.name = "topic", .kind = ArgKind::kString, .metavar = "TOPIC", .help = "The topic to consume.", .required = true},
     {.name = "group-id",
      .kind = ArgKind::kString,
      .metavar = "GROUP_ID",
-     .help = "The group to read in.",
+     .help = "The consumer group to join.",
      .required = true},
     {.name = "group-instance-id",
      .kind = ArgKind::kString,
      .metavar = "GROUP_INSTANCE_ID",
-     .help = "Makes the consumer a static member of its group."},
+     .help = "Join the group as a static member with this group.instance.id."},
     {.name = "max-messages",
      .kind = ArgKind::kInt,
      .metavar = "MAX-MESSAGES",
-     .help = "How many records to read; -1: until a signal comes.",
+     .help = "Number of records to consume, or -1 to run until interrupted.",
      .default_value = "-1"},
     {.name = "session-timeout",
      .kind = ArgKind::kInt,
      .metavar = "TIMEOUT_MS",
-     .help = "After how many milliseconds of silence the group goes on without the consumer.",
+     .help = "Session timeout in milliseconds (session.timeout.ms).",
      .default_value = "30000"},
-    {.name = "verbose", .help = "Print each record too."},
-    {.name = "enable-autocommit", .help = "Commit every few seconds and not after each portion of records."},
+    {.name = "verbose", .help = "Also print an event for each record."},
+    {.name = "enable-autocommit", .help = "Commit offsets periodically instead of after each poll."},
     {.name = "reset-policy",
      .kind = ArgKind::kString,
      .metavar = "RESETPOLICY",
-     .help = "Where to begin without a committed offset: earliest, latest or none.",
+     .help = "Where to start if there is no committed offset: earliest, latest or none (auto.offset.reset).",
      .default_value = "earliest"},
     {.name = "assignment-strategy",
      .kind = ArgKind::kString,
      .metavar = "ASSIGNMENTSTRATEGY",
-     .help = "How partitions are divided among members: a class of org.apache.kafka.clients.consumer.",
+     .help = "The partition assignor: a class in org.apache.kafka.clients.consumer.",
      .default_value = "org.apache.kafka.clients.consumer.RangeAssignor"},
     {.name = "consumer.config",
      .kind = ArgKind::kString,
      .metavar = "CONFIG_FILE",
-     .help = "A file of properties of the consumer; what the options say goes before it.",
+     .help = "Consumer properties file. The other options override it.",
      .also = "command-config"},
     kVerifiableServerOption,
     kVerifiableBrokerListOption,
-    // Of Kafka 4.
+    // Options added in Kafka 4.
     {.name = "close-timeout",
      .kind = ArgKind::kInt,
      .metavar = "CLOSE-TIMEOUT-MS",
-     .help = "Accepted: leaving the group takes no longer than its coordinator's answer.",
+     .help = "Ignored. Closing only waits for the coordinator's response.",
      .own = true},
     {.name = "group-protocol",
      .kind = ArgKind::kString,
      .metavar = "GROUP-PROTOCOL",
-     .help = "classic, which kz's consumers speak to brokers of every release.",
+     .help = "The group protocol. Only classic is supported; it works with all broker versions.",
      .default_value = "classic",
      .own = true},
     {.name = "group-remote-assignor",
      .kind = ArgKind::kString,
      .metavar = "GROUP-REMOTE-ASSIGNOR",
-     .help = "Accepted: it is for the other protocol.",
+     .help = "Ignored, because it only applies to the consumer group protocol (KIP-848).",
      .own = true},
 };
 
@@ -85,7 +85,7 @@ std::string partition_list(const std::vector<TopicPartition>& partitions) {
 
 class EventPrinter {
  public:
-  // poll_max: max.poll.records. The original tells of each poll().
+  // `poll_max` is max.poll.records. Apache's tool prints one event per poll(), so chunks are split at that size.
   EventPrinter(RecordSource& source, Output& out, const Parsed& parsed, int64_t poll_max)
       : source_(source),
         out_(out),
@@ -94,77 +94,77 @@ class EventPrinter {
         verbose_(parsed.has("verbose")),
         auto_commit_(parsed.has("enable-autocommit")) {}
 
-  // The exit status.
+  // Returns the exit status.
   int run() {
     Event("startup_complete").print(out_);
     out_.flush();
-    while (!enough() && end_signal() == 0 && !out_.failed()) {
+    while (!reached_limit() && end_signal() == 0 && !out_.failed()) {
       client::FetchedChunk chunk;
       client::ConsumerFailure failure;
       switch (source_.next(chunk, failure, 50)) {
-        case RecordSource::Got::kGroupChange:
-          tell(source_.take_change());
+        case RecordSource::PollStatus::kGroupChange:
+          print_event(source_.take_change());
           break;
-        case RecordSource::Got::kChunk:
+        case RecordSource::PollStatus::kChunk:
           read(chunk);
           break;
-        case RecordSource::Got::kFailure:
+        case RecordSource::PollStatus::kFailure:
           log::Logger("org.apache.kafka.tools.VerifiableConsumer")
               .error("Error during processing, terminating consumer process: ");
-          report_trace({failure.exception, failure.message, {}, {}});  // log4j has it behind the logger's name
+          report_trace({failure.exception, failure.message, {}, {}});  // log4j prints it after the logger's name
           return 0;
-        case RecordSource::Got::kWrongPeer:
+        case RecordSource::PollStatus::kWrongPeer:
           hint(source_.wrong_peer());
           return 1;
-        case RecordSource::Got::kNothing:
+        case RecordSource::PollStatus::kNothing:
           break;
       }
     }
     return 0;
   }
-  // While the consumer leaves its group.
-  void tell(const RecordSource::GroupChange& change) {
+  // Public because rebalance events also occur while the consumer leaves its group.
+  void print_event(const RecordSource::GroupChange& change) {
     Event(change.revoked ? "partitions_revoked" : "partitions_assigned")
         .raw("partitions", partition_list(change.partitions))
         .print(out_);
     out_.flush();
     if (change.revoked) {
-      std::erase_if(held_, [&](const TopicPartition& tp) {
+      std::erase_if(assigned_, [&](const TopicPartition& tp) {
         return std::ranges::find(change.partitions, tp) != change.partitions.end();
       });
-      source_.go_on();
+      source_.resume_rebalance();
     } else {
-      held_.insert(held_.end(), change.partitions.begin(), change.partitions.end());
+      assigned_.insert(assigned_.end(), change.partitions.begin(), change.partitions.end());
     }
   }
-  // A consumer that has failed leaves its group without a word; the original's tells of it.
+  // A failed consumer leaves its group without a revocation event. Apache's tool prints one, so it is added here.
   void end() {
-    if (!held_.empty()) Event("partitions_revoked").raw("partitions", partition_list(held_)).print(out_);
+    if (!assigned_.empty()) Event("partitions_revoked").raw("partitions", partition_list(assigned_)).print(out_);
     Event("shutdown_complete").print(out_);
   }
 
  private:
-  bool enough() const { return records_max_ >= 0 && read_ >= records_max_; }
+  bool reached_limit() const { return records_max_ >= 0 && read_ >= records_max_; }
 
-  // What one poll() of the original would have given of a chunk.
-  struct Portion {
-    int64_t polled = 0, count = 0;  // with and without those beyond --max-messages: the original tells of both
+  // The part of a chunk that one poll() of Java's consumer would return.
+  struct PollResult {
+    int64_t polled = 0, count = 0;  // `polled` includes records beyond --max-messages and `count` does not
     Offset first = -1, last = -1;
   };
 
   void read(const client::FetchedChunk& chunk) {
-    Portion now;
+    PollResult current;
     const std::string error = reader_.read(chunk, [&](const client::ConsumedRecord& r) {
-      if (now.polled == poll_max_) {
-        source_.release(chunk.tp, 0, now.last + 1);
-        tell(chunk.tp, std::exchange(now, {}));
-        if (enough()) return false;
+      if (current.polled == poll_max_) {
+        source_.release(chunk.tp, 0, current.last + 1);
+        print_event(chunk.tp, std::exchange(current, {}));
+        if (reached_limit()) return false;
       }
-      ++now.polled;
-      if (enough()) return true;
-      if (now.first < 0) now.first = r.offset;
-      now.last = r.offset;
-      ++now.count;
+      ++current.polled;
+      if (reached_limit()) return true;
+      if (current.first < 0) current.first = r.offset;
+      current.last = r.offset;
+      ++current.count;
       ++read_;
       if (verbose_) {
         Event event("record_data");
@@ -176,24 +176,29 @@ class EventPrinter {
       return true;
     });
     if (!error.empty()) log::Logger("org.apache.kafka.tools.VerifiableConsumer").error("{}", error);
-    source_.release(chunk.tp, chunk.records.size(), !enough() ? chunk.next : now.count > 0 ? now.last + 1 : -1);
-    if (now.count > 0) tell(chunk.tp, now);
+    source_.release(chunk.tp, chunk.records.size(),
+                    !reached_limit()    ? chunk.next
+                    : current.count > 0 ? current.last + 1
+                                        : -1);
+    if (current.count > 0) print_event(chunk.tp, current);
   }
 
-  void tell(const TopicPartition& tp, const Portion& of_poll) {
+  void print_event(const TopicPartition& tp, const PollResult& polled_records) {
     const std::string where = partition_list({tp});
-    const std::string of = where.substr(0, where.size() - 2);  // open: more follows
+    // without the closing "}]", so that fields can be appended
+    const std::string prefix = where.substr(0, where.size() - 2);
     Event("records_consumed")
-        .number("count", of_poll.polled)
-        .raw("partitions", of + ",\"count\":" + std::to_string(of_poll.count) + ",\"minOffset\":" +
-                               std::to_string(of_poll.first) + ",\"maxOffset\":" + std::to_string(of_poll.last) + "}]")
+        .number("count", polled_records.polled)
+        .raw("partitions", prefix + ",\"count\":" + std::to_string(polled_records.count) +
+                               ",\"minOffset\":" + std::to_string(polled_records.first) +
+                               ",\"maxOffset\":" + std::to_string(polled_records.last) + "}]")
         .print(out_);
     if (!auto_commit_) {
       const bool ok = source_.runtime().wait<bool>([&](auto done) { source_.consumer().commit_released(done); });
       Event event("offsets_committed");
-      event.raw("offsets", of + ",\"offset\":" + std::to_string(of_poll.last + 1) + "}]");
+      event.raw("offsets", prefix + ",\"offset\":" + std::to_string(polled_records.last + 1) + "}]");
       if (!ok)
-        event.text("error", "Offset commit failed: the group is forming anew or its coordinator does not answer.");
+        event.text("error", "Offset commit failed: the group is rebalancing or its coordinator is not responding.");
       event.raw("success", ok ? "true" : "false").print(out_);
     }
     out_.flush();
@@ -205,15 +210,15 @@ class EventPrinter {
   int64_t records_max_;
   bool verbose_, auto_commit_;
   client::RecordReader reader_{true};
-  std::vector<TopicPartition> held_;
+  std::vector<TopicPartition> assigned_;
   int64_t read_ = 0;
 };
 
 int run_verifiable_consumer(const Invocation& invocation, const Parsed& parsed) {
   start_tool_logging();
   if (const std::string protocol = parsed.get("group-protocol"); lower(protocol) != "classic") {
-    return usage_and_die(invocation, "argument --group-protocol: kz's consumers do not speak '" + protocol + "'",
-                         "without it they join in the classic protocol, which brokers of Kafka 4 take as well");
+    return usage_and_die(invocation, "argument --group-protocol: kz's consumers do not support '" + protocol + "'",
+                         "omit the option to use the classic protocol, which Kafka 4 brokers also support");
   }
   ClientConfig config(ClientKind::kConsumer);
   if (const std::string file = parsed.get("consumer.config"); !file.empty()) {
@@ -236,10 +241,10 @@ int run_verifiable_consumer(const Invocation& invocation, const Parsed& parsed) 
   RecordSource source(
       connector_options(config), std::move(setup->kafka), setup->consumer,
       [&](client::Consumer& c, client::KafkaClient&) { c.subscribe({parsed.get("topic")}); }, true);
-  EventPrinter witness(source, out, parsed, config.number("max.poll.records"));
-  int status = witness.run();
-  source.stop([&](const RecordSource::GroupChange& change) { witness.tell(change); });
-  witness.end();
+  EventPrinter printer(source, out, parsed, config.number("max.poll.records"));
+  int status = printer.run();
+  source.stop([&](const RecordSource::GroupChange& change) { printer.print_event(change); });
+  printer.end();
   status = finish_output(out, status);
   return status_at_end(status);
 }
@@ -253,8 +258,8 @@ const Command kVerifiableConsumerCommand{
     .summary = "Consume records and print events as JSON",
     .synopsis = "--topic NAME --group-id GROUP --bootstrap-server HOSTS [--max-messages N] [--verbose] ...",
     .description =
-        "Reads a topic as a member of a group and prints a line of JSON for each portion of records, each commit and "
-        "each change of the group, for tests of clusters.",
+        "Consumes a topic as a member of a consumer group and prints a line of JSON for each poll, commit and "
+        "rebalance. Intended for system tests.",
     .options = kVerifiableConsumerOptions,
     .grammar = Grammar::kArgparse,
     .run = run_verifiable_consumer,

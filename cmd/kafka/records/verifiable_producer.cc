@@ -38,41 +38,45 @@ Event& Event::raw(const char* name, std::string_view json) {
 namespace {
 
 constexpr Option kVerifiableProducerOptions[] = {
-    {.name = "topic", .kind = ArgKind::kString, .metavar = "TOPIC", .help = "The topic to write to.", .required = true},
+    {.name = "topic",
+     .kind = ArgKind::kString,
+     .metavar = "TOPIC",
+     .help = "The topic to produce to.",
+     .required = true},
     {.name = "max-messages",
      .kind = ArgKind::kInt,
      .metavar = "MAX-MESSAGES",
-     .help = "How many records to send; -1: until a signal comes.",
+     .help = "Number of records to send, or -1 to run until interrupted.",
      .default_value = "-1"},
     {.name = "throughput",
      .kind = ArgKind::kInt,
      .metavar = "THROUGHPUT",
-     .help = "Records a second at most; -1 for as many as the brokers take.",
+     .help = "Maximum number of records per second, or -1 for no limit.",
      .default_value = "-1"},
     {.name = "acks",
      .kind = ArgKind::kInt,
      .metavar = "ACKS",
-     .help = "Who must have a record before it counts as sent: 0 nobody, 1 the leader, -1 the in-sync replicas.",
+     .help = "Required acknowledgments: 0 for none, 1 for the leader, -1 for all in-sync replicas.",
      .default_value = "-1",
      .choices = "0|1|-1"},
     {.name = "producer.config",
      .kind = ArgKind::kString,
      .metavar = "CONFIG_FILE",
-     .help = "A file of properties of the producer.",
+     .help = "Producer properties file.",
      .also = "command-config"},
     {.name = "message-create-time",
      .kind = ArgKind::kLong,
      .metavar = "CREATETIME",
-     .help = "The first record's timestamp, in milliseconds since 1970; -1 for the time of sending.",
+     .help = "Timestamp of the first record, in milliseconds since the epoch, or -1 to use the current time.",
      .default_value = "-1"},
     {.name = "value-prefix",
      .kind = ArgKind::kInt,
      .metavar = "VALUE-PREFIX",
-     .help = "A number in front of each value, before a dot."},
+     .help = "Prefix each value with this number and a dot."},
     {.name = "repeating-keys",
      .kind = ArgKind::kInt,
      .metavar = "REPEATING-KEYS",
-     .help = "Keys from 0 up to this number, again and again; without it records have none."},
+     .help = "Cycle through the keys from 0 to this number minus 1. By default, keys are null."},
     kVerifiableServerOption,
     kVerifiableBrokerListOption,
 };
@@ -82,11 +86,12 @@ struct SendPlan {
   int64_t records = -1;
   int64_t per_second = -1;
   std::optional<int64_t> create_time;
-  std::string prefix;  // "1."
+  std::string prefix;  // such as "1."
   std::optional<int64_t> keys;
 };
 
-// Sends ascending numbers from the producer's own thread; what was sent and is not answered is remembered by number.
+// Sends ascending numbers and prints the outcome of each. The number is also the record's delivery token, so no other
+// state is kept per record. Runs on the producer's reactor.
 class NumberSender {
  public:
   NumberSender(ClientSession& session, const client::ProducerConfig& config, SendPlan plan, int64_t memory, Output& out)
@@ -102,9 +107,9 @@ class NumberSender {
 
   void run(std::function<void()> done) {
     done_ = std::move(done);
-    turn();
+    send_burst();
   }
-  // Sends no more; done follows once everything is answered.
+  // Stops sending. The `done` callback runs when all outstanding records have completed.
   void stop() {
     if (std::exchange(stopped_, true)) return;
     producer_.flush([this] { done_(); });
@@ -117,7 +122,7 @@ class NumberSender {
   std::string key_of(int64_t n) const { return std::to_string(n % std::max<int64_t>(1, *plan_.keys)); }
   std::string value_of(int64_t n) const { return plan_.prefix + std::to_string(n); }
 
-  void turn() {
+  void send_burst() {
     timer_ = 0;
     if (stopped_) return;
     constexpr int64_t kBurst = 200;
@@ -129,7 +134,7 @@ class NumberSender {
       full = static_cast<int64_t>(producer_.buffered_bytes()) >= memory_;
     }
     if (sent_ == plan_.records) return stop();
-    timer_ = executor_.after(allowed == kBurst && !full ? ms(0) : ms(1), [this] { turn(); });
+    timer_ = executor_.after(allowed == kBurst && !full ? ms(0) : ms(1), [this] { send_burst(); });
   }
 
   void send(int64_t number) {
@@ -140,7 +145,7 @@ class NumberSender {
     record.value = as_bytes(value);
     record.timestamp_ms = executor_.now().wall_ms;
     if (plan_.create_time) {
-      // Each time moves on by what has passed since the start, as the original's.
+      // As in Apache's tool, each record advances the timestamp by the total time since the start.
       record.timestamp_ms = *plan_.create_time;
       *plan_.create_time += executor_.now().wall_ms - started_.wall_ms;
     }
@@ -151,7 +156,7 @@ class NumberSender {
   void on_delivery(const client::Delivery& d) {
     for (size_t i = 0; i < d.records.size(); ++i) {
       const auto number = static_cast<int64_t>(d.records[i].token);
-      // Jackson's order of each.
+      // The field order matches Jackson's output for each event type.
       Event event(d.ok() ? "producer_send_success" : "producer_send_error");
       if (!d.ok()) event.text("topic", plan_.topic);
       plan_.keys ? event.text("key", key_of(number)) : event.null("key");
@@ -205,13 +210,13 @@ int run_verifiable_producer(const Invocation& invocation, const Parsed& parsed) 
   catch_end_signals();
   Output out;
   std::promise<void> finished;
-  std::atomic<bool> over = false, lost = false;
+  std::atomic<bool> finish_called = false, peer_failed = false;
   const auto finish = [&] {
-    if (!over.exchange(true)) finished.set_value();
+    if (!finish_called.exchange(true)) finished.set_value();
   };
   ClientSession session(connector_options(config), std::move(setup->kafka), [&](const PeerProblem& problem) {
     report_peer_problem(problem);
-    lost = true;
+    peer_failed = true;
     finish();
   });
   std::unique_ptr<NumberSender> sender;
@@ -226,7 +231,7 @@ int run_verifiable_producer(const Invocation& invocation, const Parsed& parsed) 
     if (end_signal() == 0) continue;
     session.runtime().on_reactor([&] {
       sender->stop();
-      if (!session.kafka().has_metadata()) finish();  // there is nobody to wait for
+      if (!session.kafka().has_metadata()) finish();  // no broker was reached, so do not wait
     });
   }
   session.runtime().on_reactor([&] {
@@ -239,7 +244,7 @@ int run_verifiable_producer(const Invocation& invocation, const Parsed& parsed) 
         .print(out);
     sender.reset();
   });
-  const int status = finish_output(out, lost ? 1 : 0);
+  const int status = finish_output(out, peer_failed ? 1 : 0);
   return status_at_end(status);
 }
 
@@ -252,8 +257,8 @@ const Command kVerifiableProducerCommand{
     .summary = "Produce integers and print the acks as JSON",
     .synopsis = "--topic NAME --bootstrap-server HOSTS [--max-messages N] [--throughput N] ...",
     .description =
-        "Sends ascending numbers and prints a line of JSON for each that the brokers have taken or refused, for tests "
-        "of clusters.",
+        "Sends ascending numbers and prints a line of JSON for each acknowledged or failed record. Intended for system "
+        "tests.",
     .options = kVerifiableProducerOptions,
     .grammar = Grammar::kArgparse,
     .run = run_verifiable_producer,

@@ -48,7 +48,7 @@ TEST_CASE("latency quantiles are accurate to about one percent") {
 }
 
 TEST_CASE("the lines of kafka-producer-perf-test") {
-  LoadPart part{.records = 1000, .bytes = 1048576, .seconds = 2};
+  LoadStats part{.records = 1000, .bytes = 1048576, .seconds = 2};
   for (int i = 0; i < 1000; ++i) part.latency.add(i < 950 ? 2500 : 40000);
   CHECK(window_line(part) ==
         "1000 records sent, 500.0 records/sec (0.50 MB/sec), 4.4 ms avg latency, 40.0 ms max latency.");
