@@ -176,8 +176,8 @@ size_t TopicDescription::replication_factor(int32_t partition) const {
   const auto found = reassignments.find(partition);
   if (found == reassignments.end()) return replicas.size();
   const Reassignment& r = found->second;
-  const auto is_adding = [&](BrokerId id) { return std::ranges::count(r.adding, id) > 0; };
-  const auto is_moving = [&](BrokerId id) { return is_adding(id) || std::ranges::count(r.removing, id) > 0; };
+  const auto is_adding = [&](BrokerId b) { return std::ranges::count(r.adding, b) > 0; };
+  const auto is_moving = [&](BrokerId b) { return is_adding(b) || std::ranges::count(r.removing, b) > 0; };
   // The metadata and the reassignments come from separate responses. Ignore a reassignment that the replicas do not
   // reflect.
   if (std::ranges::none_of(replicas, is_moving)) return replicas.size();

@@ -83,7 +83,7 @@ Result<std::string> unescape(std::string_view in, int line) {
           value = value * 16 + static_cast<uint32_t>(digit);
         }
         if (value >> 10 == 0xDC00 >> 10 && high_surrogate != 0 && high_end == out.size()) {
-          out.resize(out.size() - 3);
+          out.erase(out.size() - 3);
           value = 0x10000 + ((high_surrogate & 0x3FF) << 10 | (value & 0x3FF));
         }
         append_utf8(out, value);
