@@ -59,6 +59,10 @@ class Broker {
     return unregistered_ ? id_ : image.controller_id();
   }
   void set_unregistered(bool unregistered) { unregistered_ = unregistered; }
+  // True while the controller may have moved leadership without notifying this broker: while it is disconnected from
+  // ZooKeeper, and from the loss of its registration until the next LeaderAndIsr request.
+  bool leadership_may_be_stale() const { return leadership_may_be_stale_; }
+  void set_leadership_may_be_stale(bool stale) { leadership_may_be_stale_ = stale; }
   // Enables request and traffic metrics. Call it before the first request and before the first partition is created.
   void enable_metrics() {
     request_times_ = std::make_unique<RequestTimes>();
@@ -96,6 +100,7 @@ class Broker {
   const BrokerId id_;
   const std::string cluster_id_;
   std::atomic<bool> unregistered_{false};
+  std::atomic<bool> leadership_may_be_stale_{false};
   ReplicaManager replicas_;
   FetchSessions fetch_sessions_;
   RequestResources resources_;

@@ -127,6 +127,9 @@ ClusterMember::ClusterMember(Broker& broker, ZkPort& zk, Executor& executor, Rng
                            // it retry.
                            if (broker_.replicas().missing_log_has_leader()) notify_log_dir_failure();
                            if (notify) notify();
+                         },
+                         [this] {
+                           if (registered_) set_awaiting_roles(false);
                          }}),
       controller_(controller_config(broker.config(), broker.id()), zk, executor, rng,
                   controller_host(std::move(host.channels))),
@@ -354,6 +357,21 @@ void ClusterMember::register_now(std::move_only_function<void(Outcome<void>)> do
   registration_.register_broker(node_, expiry_wait() / ms(1), std::move(registered), std::move(prepare));
 }
 
+void ClusterMember::on_session_expired() {
+  registered_ = false;
+  set_awaiting_roles(true);
+}
+
+void ClusterMember::on_connection_changed(bool connected) {
+  zk_connected_ = connected;
+  broker_.set_leadership_may_be_stale(!zk_connected_ || awaiting_roles_);
+}
+
+void ClusterMember::set_awaiting_roles(bool awaiting) {
+  awaiting_roles_ = awaiting;
+  broker_.set_leadership_may_be_stale(!zk_connected_ || awaiting_roles_);
+}
+
 void ClusterMember::watch_registration() {
   zk_.exists(zkpath::broker(node_.id), true, [this, w = std::weak_ptr<int>(alive_)](const ZkResult& r) {
     if (w.expired()) return;
@@ -371,6 +389,7 @@ void ClusterMember::on_watch(ZkWatch, const std::string& path) {
 // broker, which would keep acting as leader unless it registers again.
 void ClusterMember::registration_deleted() {
   if (!registered_.exchange(false)) return;
+  set_awaiting_roles(true);
   log_.warn("{} was deleted while this broker is running; registering again", zkpath::broker(node_.id));
   register_now([this](const Outcome<void>& registered) { on_reregistered(registered); });
 }

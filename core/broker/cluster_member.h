@@ -87,7 +87,9 @@ class ClusterMember : private ZkPort::Listener {
 
  private:
   void on_watch(ZkWatch what, const std::string& path) override;
-  void on_session_expired() override { registered_ = false; }
+  void on_session_expired() override;
+  void on_connection_changed(bool connected) override;
+  void set_awaiting_roles(bool awaiting);
   Controller::Host controller_host(BrokerChannelFactory channels);
   MarkerSender::Host marker_host(decltype(MarkerSender::Host::send_remote) ask);
   void apply_config(const std::string& type, const std::string& entity, const ConfigMap& config);
@@ -127,6 +129,8 @@ class ClusterMember : private ZkPort::Listener {
   const std::function<void()> on_config_;
   const std::function<void()> on_address_rates_;
   bool joined_ = false;
+  bool zk_connected_ = true;
+  bool awaiting_roles_ = false;  // the registration was lost, and no LeaderAndIsr request has followed the new one
   TimerId replication_timer_ = 0;
   bool old_passwords_ = false;  // some dynamic ones are still encrypted with password.encoder.old.secret
   std::atomic<bool> registered_{false};

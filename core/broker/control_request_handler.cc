@@ -110,6 +110,7 @@ Task<LeadershipResult> ControlRequestHandler::process(RequestPtr request) {
     co_return result;
   }
   result = co_await apply(request);
+  if (std::holds_alternative<LeaderAndIsrUpdate>(request->body) && host_.on_leader_and_isr) host_.on_leader_and_isr();
   if (const auto* metadata = std::get_if<MetadataUpdate>(&request->body)) {
     const std::vector<std::string> deleted = deleted_topics(*metadata);
     for (const std::string& topic : deleted) configs_.topic_deleted(topic);

@@ -35,6 +35,8 @@ class ControlRequestHandler {
     std::function<void(const std::vector<std::string>& topics)> on_topics_deleted;
     // Called after an UpdateMetadata request was applied.
     std::function<void()> on_metadata;
+    // Called after a LeaderAndIsr request was applied.
+    std::function<void()> on_leader_and_isr{};
   };
   // All references outlive the object and the jobs passed to Host::run.
   ControlRequestHandler(BrokerId self, ReplicaManager& replicas, ConfigChanges& configs, Executor& executor, Host host);

@@ -278,10 +278,10 @@ class Writer:
         assert not self.failures, self.failures[:3]
         for p, acknowledged in self.acknowledged.items():
             records = self.read(bootstrap, p, upto=max((o for o, _ in acknowledged), default=-1))
+            lost = [(o, v) for o, v in acknowledged if records.get(o) != v]
+            lost += [(None, v) for v in set(self.acknowledged_without_offset[p]) - set(records.values())]
+            assert not lost, f"partition {p}: {len(lost)} of {len(acknowledged)} acknowledged records lost, starting with {lost[:3]}"
             numbers = [int(records[o]) for o in sorted(records)]
             assert len(numbers) == len(set(numbers)), f"partition {p}: duplicate records"
             known = [n for n in numbers if n not in self.unknown]  # records with an unknown outcome may have been appended late
             assert known == sorted(known), f"partition {p}: out of order"
-            lost = [(o, v) for o, v in acknowledged if records.get(o) != v]
-            lost += [(None, v) for v in set(self.acknowledged_without_offset[p]) - set(records.values())]
-            assert not lost, f"partition {p}: {len(lost)} of {len(acknowledged)} acknowledged records lost, starting with {lost[:3]}"

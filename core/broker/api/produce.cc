@@ -24,6 +24,7 @@ namespace {
 constexpr std::string_view kAdminClientId = "__admin_client";
 
 struct Pending {
+  const Broker& broker;
   RequestContext context;
   ProduceResponse response;  // topics and partitions are filled in; results are not
   bool no_acks = false;
@@ -77,6 +78,11 @@ void finish(const std::shared_ptr<Pending>& pending, std::vector<AppendOutcome> 
     for (const auto& topic : pending->response.responses) {
       for (const auto& partition : topic.partition_responses) {
         ErrorCode& code = outcomes[i++].code;
+        // A deposed leader lacks the batches that its successor accepted, so the gap may be its own. Reporting it would
+        // make the producer fail, or bump its epoch and write duplicates.
+        if (code == ErrorCode::kOutOfOrderSequenceNumber && pending->broker.leadership_may_be_stale()) {
+          code = ErrorCode::kNotLeaderOrFollower;
+        }
         code = rejections.resolve_error({topic.name, partition.index}, code);
       }
     }
@@ -216,7 +222,7 @@ void handle(const Services& services, RequestContext& context, ProduceRequest&& 
 
   const bool has_sequences = any_batch(request, idempotent);
   // Not parked yet: the frame is charged until its batches are written, which slows down reading if the disk is slow.
-  auto pending = std::make_shared<Pending>(Pending{std::move(context), {}, request.acks == 0, has_sequences});
+  auto pending = std::make_shared<Pending>(Pending{services.broker, std::move(context), {}, request.acks == 0, has_sequences});
   BrokerSession& session = pending->context.session();
   RejectedBatches& rejections = session.rejected_batches();
   if (has_sequences) rejections.begin_request();

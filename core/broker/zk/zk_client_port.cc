@@ -77,6 +77,7 @@ void ZkClientPort::on_event(client::ZkEvent event) {
     case client::ZkEvent::kConnected:
       failed_attempts_ = 0;
       hints_.clear();
+      each_listener([](Listener& l) { l.on_connection_changed(true); });
       if (!first_) {
         log_.info("Reconnected to ZooKeeper at {} with {} session 0x{:x}", client_.server(),
                   client_.session_id() == known_session_ ? "the existing" : "the new",
@@ -96,6 +97,7 @@ void ZkClientPort::on_event(client::ZkEvent event) {
       if (!first_ && !closing_) maybe_start_probe();
       break;
     case client::ZkEvent::kDisconnected:
+      each_listener([](Listener& l) { l.on_connection_changed(false); });
       break;
     case client::ZkEvent::kExpired:
       if (closing_) return;

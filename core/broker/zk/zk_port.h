@@ -108,6 +108,8 @@ class ZkPort {
     virtual void on_watch(ZkWatch what, const std::string& path) = 0;
     virtual void on_session_expired() {}
     virtual void on_session_ready() {}
+    // The connection was lost or established. While it is lost, the session may expire unnoticed.
+    virtual void on_connection_changed(bool /*connected*/) {}
   };
   virtual void add_listener(Listener* listener) = 0;
   virtual void remove_listener(Listener* listener) = 0;
