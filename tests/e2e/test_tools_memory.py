@@ -7,7 +7,8 @@ import pytest
 
 import kzlib
 
-LIMIT_KB = 15 * 1024
+# Above a tool that has read nothing, whose size depends on the build and on the shared libraries.
+GROWTH_MAX_KB = 10 * 1024
 # Maps each command to text near the end of its output. --watch keeps the process alive after that, so its peak memory can be read.
 COMMANDS = {
     "topics --list": "\nlarge\n",
@@ -49,19 +50,25 @@ def peak_memory(dev, commands, output):
     return peak_kb
 
 
-def test_ten_thousand_partitions_fit_in_fifteen_megabytes(own_dev, tmp_path):
+@pytest.fixture
+def idle_kb(own_dev, tmp_path):
+    own_dev.create_topic("a")
+    return peak_memory(own_dev, {"topics --list": "\na\n"}, tmp_path / "output")["topics --list"]
+
+
+def test_ten_thousand_partitions_fit_in_ten_megabytes(own_dev, idle_kb, tmp_path):
     for i in range(100):
         own_dev.create_topic(f"a-{i:02}", 1)
     own_dev.create_topic("large", 10000)
     peak_kb = peak_memory(own_dev, COMMANDS, tmp_path / "output")
-    assert max(peak_kb.values()) < LIMIT_KB, peak_kb
+    assert max(peak_kb.values()) - idle_kb < GROWTH_MAX_KB, (idle_kb, peak_kb)
 
 
-def test_a_hundred_thousand_offsets_fit_in_fifteen_megabytes(own_dev, tmp_path):
+def test_a_hundred_thousand_offsets_fit_in_ten_megabytes(own_dev, idle_kb, tmp_path):
     own_dev.create_topic("read", 100)
     groups = [f"group-{i}" for i in range(1000)]
     (tmp_path / "plan").write_text("".join(f"{group},read,{p},0\n" for group in groups for p in range(100)))
     own_dev.tool("consumer-groups", "--reset-offsets", "--execute", "--from-file", tmp_path / "plan",
                  *(word for group in groups for word in ("--group", group)), check=0)
     peak_kb = peak_memory(own_dev, GROUP_COMMANDS, tmp_path / "output")
-    assert max(peak_kb.values()) < LIMIT_KB, peak_kb
+    assert max(peak_kb.values()) - idle_kb < GROWTH_MAX_KB, (idle_kb, peak_kb)

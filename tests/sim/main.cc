@@ -142,7 +142,7 @@ int main(int argc, char** argv) {
     }
   }
   const auto* cluster_bug = find_bug(kz::sim::cluster_bugs(), cluster ? bug : "");
-  const auto* ensemble_bug = find_bug(kz::sim::planted_bugs(), cluster ? "" : bug);
+  const auto* ensemble_bug = find_bug(kz::sim::ensemble_bugs(), cluster ? "" : bug);
   uint64_t failed = 0;
   uint64_t skipped = 0;
   size_t lossy_restarts = 0;

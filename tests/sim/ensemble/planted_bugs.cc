@@ -30,6 +30,6 @@ constexpr PlantedBug kBugs[] = {
 
 }  // namespace
 
-std::span<const PlantedBug> planted_bugs() { return kBugs; }
+std::span<const PlantedBug> ensemble_bugs() { return kBugs; }
 
 }  // namespace kz::sim

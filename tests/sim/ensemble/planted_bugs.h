@@ -14,6 +14,6 @@ struct PlantedBug {
   void (*plant)(EnsembleScenario& scenario);
 };
 
-std::span<const PlantedBug> planted_bugs();
+std::span<const PlantedBug> ensemble_bugs();
 
 }  // namespace kz::sim

@@ -40,7 +40,7 @@ TEST_CASE("an ensemble simulation is deterministic") {
 }
 
 TEST_CASE("every planted bug is found within its number of seeds" * doctest::skip(kSanitized)) {
-  for (const PlantedBug& bug : planted_bugs()) {
+  for (const PlantedBug& bug : ensemble_bugs()) {
     uint64_t found = 0;
     for (uint64_t seed = 1; seed <= bug.seeds && found == 0; ++seed) {
       EnsembleScenario s = EnsembleScenario::from_seed(seed);
