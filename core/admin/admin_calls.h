@@ -153,6 +153,7 @@ class AdminCalls {
   // Sends Route::any() requests to this broker until one of them fails.
   void prefer(BrokerId node) { preferred_ = node; }
 
+  Duration api_timeout() const { return ms(api_timeout_ms_); }
   void set_timeout(int32_t api_timeout_ms) { api_timeout_ms_ = api_timeout_ms; }
   // Fails all current and future calls: with an authentication error if `rejection` is given, otherwise with a timeout.
   void abort_calls(std::optional<client::Rejection> rejection = {});

@@ -72,6 +72,7 @@ class Client {
   Now now() { return calls_.client().executor().now(); }
   // The brokers listed in the most recent metadata. Sends no request.
   const std::map<BrokerId, client::ClusterNode>& brokers() { return calls_.client().cluster().nodes; }
+  Duration api_timeout() const { return calls_.api_timeout(); }
   // Changes api_timeout_ms for later requests.
   void set_timeout(int32_t api_timeout_ms) { calls_.set_timeout(api_timeout_ms); }
 

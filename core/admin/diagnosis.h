@@ -1,0 +1,53 @@
+// Derives problems and warnings from a ClusterStatus, each with a suggested fix. All functions are pure.
+#pragma once
+#include <boost/json/value_from.hpp>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/admin/health.h"
+
+namespace kz::admin {
+
+// A disk that is at least this full is a problem.
+inline constexpr int kDiskFullPercent = 90;
+
+inline constexpr std::string_view kNoMetadataAdvice =
+    "the controller must be able to reach the broker's advertised.listeners and must be allowed ClusterAction "
+    "(super.users); run `kz doctor server.properties` on the broker's host to check both";
+inline constexpr std::string_view kRestoreQuorumAdvice =
+    "a majority of the ensemble must be running and able to reach each other: start the other servers; `kz doctor "
+    "zoo.cfg` on a ZooKeeper host shows which are missing";
+
+struct Diagnosis {
+  std::string message;  // such as "2 partitions are under-replicated: orders-0, orders-1"
+  std::string advice;   // may be empty
+};
+
+// Returns the current failures. Causes, such as a broker that is down, come before their consequences.
+std::vector<Diagnosis> find_problems(const ClusterStatus& status);
+// Returns the conditions that need attention although the cluster works.
+std::vector<Diagnosis> find_warnings(const ClusterStatus& status);
+// Like find_warnings(), followed by one warning for each skipped check.
+std::vector<Diagnosis> find_warnings_and_skipped_checks(const ClusterStatus& status);
+
+// Two of the checks in find_problems(). Each returns nullopt if it finds no problem.
+std::optional<Diagnosis> diagnose_permissions(const MissingPermissions& missing);
+// Reports offline partitions of __consumer_offsets. No broker lists the groups that they store.
+std::optional<Diagnosis> diagnose_coordinators(const ClusterStatus& status);
+
+// The number of partitions that a broker leads and hosts.
+struct BrokerLoad {
+  size_t leaders = 0;
+  size_t replicas = 0;
+};
+// Brokers without replicas are omitted.
+std::map<BrokerId, BrokerLoad> broker_loads(const ClusterStatus& status);
+
+// {"cluster_id", "healthy", "topics", "partitions", "brokers", "zookeeper", "log_dirs", "groups", "problems",
+// "warnings", "reassigning_partitions"}
+void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const ClusterStatus& status);
+
+}  // namespace kz::admin

@@ -1,0 +1,286 @@
+#include "core/admin/group_lag.h"
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <cstdlib>
+#include <utility>
+#include <variant>
+
+#include "core/admin/records.h"
+#include "core/admin/topics.h"
+#include "core/client/consumer/record_reader.h"
+#include "core/kafka/internal_topics.h"
+#include "core/kafka/message/fetch.h"
+#include "core/kafka/storage_format/group_records.h"
+#include "core/text/utf8.h"
+
+namespace kz::admin {
+namespace {
+
+// Committed offsets are fetched in batches of about this size. A larger decoded response would need more memory than
+// the packed offsets of all groups.
+constexpr size_t kOffsetsPerBatch = 5000;
+constexpr size_t kGroupsInFirstBatch = 20;
+
+constexpr int32_t kCommitFetchBytes = 1 << 20;
+constexpr int kCommitFetchesMax = 32;  // per partition of __consumer_offsets
+
+using GroupNames = std::set<std::string>;
+
+std::optional<int64_t> committed_offset(const GroupOffsets& offsets, const TopicPartition& tp) {
+  const auto at = std::lower_bound(offsets.begin(), offsets.end(), tp,
+                                   [](const auto& entry, const TopicPartition& key) { return entry.first < key; });
+  return at == offsets.end() || at->first != tp ? std::nullopt : std::optional(at->second);
+}
+
+std::vector<PartitionLag> consumed_partitions(const GroupDescription& group, const GroupOffsets& committed) {
+  std::vector<size_t> order;
+  for (size_t i = 0; i < group.members.size(); ++i) order.push_back(i);
+  std::stable_sort(order.begin(), order.end(), [&](size_t a, size_t b) {
+    return group.members[a].assignment.size() > group.members[b].assignment.size();
+  });
+  std::vector<PartitionLag> out;
+  std::set<TopicPartition> assigned;
+  for (const size_t member : order) {
+    for (const TopicPartition& tp : group.members[member].assignment) {
+      out.push_back({tp, committed_offset(committed, tp), std::nullopt, member});
+      assigned.insert(tp);
+    }
+  }
+  for (const auto& [tp, offset] : committed) {
+    if (!assigned.contains(tp)) out.push_back({tp, offset, std::nullopt, std::nullopt});
+  }
+  return out;
+}
+
+// Returns the groups with a member that has not yet committed a record older than since_ms.
+Task<GroupNames> groups_with_old_lag(Client& client, const GroupLags& lags, int64_t since_ms) {
+  // A lag of 1 may be a transaction marker, which no consumer commits past.
+  const auto lagging = [](const PartitionLag& p) { return p.member && p.lag().value_or(0) > 1; };
+  std::set<TopicPartition> partitions;
+  lags.for_each([&](const GroupLag& group) {
+    for (const PartitionLag& p : group.partitions) {
+      if (lagging(p)) partitions.insert(p.partition);
+    }
+  });
+  ListOffsetsOptions lookup{{partitions.begin(), partitions.end()}, since_ms};
+  const auto first_recent = co_await list_offsets(client, std::move(lookup));
+  GroupNames out;
+  if (first_recent.empty()) co_return std::move(out);
+  lags.for_each([&](const GroupLag& group) {
+    for (const PartitionLag& p : group.partitions) {
+      const auto recent = first_recent.find(p.partition);
+      if (!lagging(p) || recent == first_recent.end() || !recent->second) continue;
+      if (*recent->second < 0 || *recent->second > *p.committed + 1) out.insert(group.group);
+    }
+  });
+  co_return std::move(out);
+}
+
+// The partition of __consumer_offsets that stores a group. Source: GroupMetadataManager.partitionFor @ 3.4.0.
+int32_t offsets_partition_for(const std::string& group, size_t partition_count) {
+  const auto hash = static_cast<int32_t>(java_hash(group));
+  return hash == INT32_MIN ? 0 : std::abs(hash) % static_cast<int32_t>(partition_count);
+}
+
+// Reads a partition of __consumer_offsets from `from` to its end, and removes each group that has a record there from
+// `groups`. Returns an error message, or "" on success.
+Task<std::string> remove_active_groups(Client& client, TopicPartition tp, kafka::Uuid topic_id, Offset from,
+                                       GroupNames& groups) {
+  client::RecordReader reader(false);
+  const auto on_record = [&groups](const client::ConsumedRecord& record) {
+    const auto key = kafka::decode_group_key(Slice::copy_of(as_text(record.key)));
+    if (key && record.has_value) std::visit([&](const auto& k) { groups.erase(k.group); }, *key);
+    return !groups.empty();
+  };
+  for (int fetches = 0; fetches < kCommitFetchesMax; ++fetches) {
+    kafka::FetchRequest request;
+    request.replica_id = -1;
+    auto& topic = topic_entry(request.topics, tp.topic);
+    topic.topic_id = topic_id;
+    topic.partitions.push_back(
+        {.partition = tp.partition, .fetch_offset = from, .partition_max_bytes = kCommitFetchBytes});
+    const auto response =
+        co_await client.send<kafka::FetchResponse>("fetch", Route::leader_of(tp), 4, std::move(request));
+    if (!response) co_return response.error().message;
+    const auto& topics = response->body.responses;
+    if (topics.empty() || topics[0].partitions.empty()) co_return "the fetch response is empty";
+    const auto& data = topics[0].partitions[0];
+    if (data.error_code != kafka::ErrorCode::kNone) co_return AdminError::of(data.error_code).message;
+    const Offset next = client::end_of_records(data.records.slice().bytes(), from);
+    std::string error = reader.read({tp, data.records.slice(), from, next, false, {}}, on_record);
+    if (!error.empty() || groups.empty() || next >= data.high_watermark) co_return std::move(error);
+    from = next;
+  }
+  co_return "it has too many recent records";
+}
+
+}  // namespace
+
+std::optional<int64_t> GroupLag::total() const {
+  int64_t sum = 0;
+  for (const PartitionLag& p : partitions) {
+    if (p.committed && !p.end) return std::nullopt;
+    sum += p.lag().value_or(0);
+  }
+  const auto committed = [](const PartitionLag& p) { return p.committed.has_value(); };
+  const auto never_written = [](const PartitionLag& p) { return p.end == 0; };
+  if (std::ranges::none_of(partitions, committed) && !std::ranges::all_of(partitions, never_written)) {
+    return std::nullopt;
+  }
+  return sum;
+}
+
+void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const PartitionLagRow& row) {
+  const PartitionLag& p = row.partition;
+  const auto member_field = [&](std::string GroupMember::* field) {
+    return p.member ? boost::json::value(row.group.description.members[*p.member].*field) : boost::json::value();
+  };
+  json = boost::json::object{{"group", row.group.group},
+                             {"topic", p.partition.topic},
+                             {"partition", p.partition.partition},
+                             {"current_offset", boost::json::value_from(p.committed)},
+                             {"log_end_offset", boost::json::value_from(p.end)},
+                             {"lag", boost::json::value_from(p.lag())},
+                             {"consumer_id", member_field(&GroupMember::id)},
+                             {"host", member_field(&GroupMember::host)},
+                             {"client_id", member_field(&GroupMember::client_id)},
+                             {"state", row.group.description.state}};
+}
+
+void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const LagSummary& summary) {
+  json = boost::json::object{{"group", summary.group},           {"state", summary.state},
+                             {"members", summary.members},       {"topics", summary.topics},
+                             {"partitions", summary.partitions}, {"lag", boost::json::value_from(summary.lag)}};
+}
+
+std::vector<GroupLags::Run> GroupLags::pack(const GroupOffsets& offsets) {
+  std::vector<Run> runs;
+  for (const auto& [tp, offset] : offsets) {
+    const bool consecutive =
+        !runs.empty() && *runs.back().topic == tp.topic &&
+        tp.partition == runs.back().first_partition + static_cast<int32_t>(runs.back().offsets.size());
+    if (!consecutive) runs.push_back({&*topics_.insert(tp.topic).first, tp.partition, {}});
+    runs.back().offsets.push_back(offset);
+  }
+  for (Run& run : runs) run.offsets.shrink_to_fit();
+  return runs;
+}
+
+GroupOffsets GroupLags::unpack(const std::vector<Run>& runs) {
+  GroupOffsets out;
+  for (const Run& run : runs) {
+    int32_t partition = run.first_partition;
+    for (const int64_t offset : run.offsets) out.push_back({{*run.topic, partition++}, offset});
+  }
+  return out;
+}
+
+const std::string* GroupLags::first_missing() const {
+  const auto missing = std::ranges::find_if(groups_, [](const auto& g) { return !g.second.description.exists(); });
+  return missing == groups_.end() ? nullptr : &missing->first;
+}
+
+void GroupLags::for_each(const std::function<void(const GroupLag&)>& visit) const {
+  for (const auto& [name, group] : groups_) {
+    GroupLag lag{name, group.description, consumed_partitions(group.description, unpack(group.committed))};
+    auto end = end_offsets_.begin();
+    for (PartitionLag& p : lag.partitions) {
+      if (end == end_offsets_.end() || end->first != p.partition) end = end_offsets_.find(p.partition);
+      if (end == end_offsets_.end()) continue;
+      if (end->second) p.end = *end->second;
+      ++end;
+    }
+    visit(lag);
+  }
+}
+
+std::vector<LagSummary> GroupLags::summaries() const {
+  std::vector<LagSummary> out;
+  for_each([&](const GroupLag& g) {
+    std::set<std::string> topics;
+    for (const PartitionLag& p : g.partitions) topics.insert(p.partition.topic);
+    out.push_back(
+        {g.group, g.description.state, g.description.members.size(), topics.size(), g.partitions.size(), g.total()});
+  });
+  std::ranges::stable_sort(out, std::greater{}, [](const LagSummary& g) { return g.lag.value_or(INT64_MAX); });
+  return out;
+}
+
+Task<AdminResult<GroupLags>> fetch_group_lags(Client& client, GroupSet groups) {
+  GroupLags lags;
+  auto described = co_await describe_groups(client, std::move(groups));
+  for (auto& entry : described) {
+    if (!entry.second) co_return std::unexpected(entry.second.error());
+    lags.groups_[entry.first].description = std::move(*entry.second);
+  }
+  described.clear();
+  std::set<TopicPartition> partitions;
+  size_t groups_done = 0, offsets_done = 0, batch_size = kGroupsInFirstBatch;
+  for (auto next = lags.groups_.begin(); next != lags.groups_.end();) {
+    GroupSet batch;
+    for (; next != lags.groups_.end() && batch.size() < batch_size; ++next) {
+      batch.emplace(next->first, next->second.description.coordinator.id);
+    }
+    groups_done += batch.size();
+    const auto committed = co_await fetch_committed_offsets(client, std::move(batch));
+    for (const auto& entry : committed) {
+      if (!entry.second) co_return std::unexpected(entry.second.error());
+      GroupLags::Group& group = lags.groups_.at(entry.first);
+      group.committed = lags.pack(*entry.second);
+      auto position = partitions.begin();  // an insertion hint: the offsets are sorted, and groups share most topics
+      for (const auto& offset : *entry.second) position = std::next(partitions.insert(position, offset.first));
+      for (const GroupMember& member : group.description.members) {
+        partitions.insert(member.assignment.begin(), member.assignment.end());
+      }
+      offsets_done += entry.second->size();
+    }
+    batch_size = std::max<size_t>(1, kOffsetsPerBatch * groups_done / std::max<size_t>(1, offsets_done));
+  }
+  ListOffsetsOptions lookup{{partitions.begin(), partitions.end()}, offset_spec::kLatest};
+  partitions.clear();
+  auto end_offsets = co_await list_offsets(client, std::move(lookup));
+  lags.end_offsets_ = std::move(end_offsets);
+  co_return std::move(lags);
+}
+
+Task<StalledGroups> find_stalled_groups(Client& client, const GroupLags& lags, std::chrono::seconds window) {
+  const int64_t since_ms = std::max<int64_t>(0, client.now().wall_ms - window / std::chrono::milliseconds(1));
+  const GroupNames candidates = co_await groups_with_old_lag(client, lags, since_ms);
+  StalledGroups out;
+  if (candidates.empty()) co_return std::move(out);
+  const std::string name(kafka::kOffsetsTopic), error_prefix = "cannot read " + name + ": ";
+  std::vector<std::string> names(1, name);
+  const auto metadata = co_await describe_topics(client, std::move(names));
+  if (!metadata || !metadata->contains(name) || metadata->at(name).partitions.empty()) {
+    out.check_error = error_prefix + (metadata ? "it has no partitions" : metadata.error().message);
+    co_return std::move(out);
+  }
+  const client::TopicInfo& topic = metadata->at(name);
+  std::map<TopicPartition, GroupNames> by_partition;
+  ListOffsetsOptions lookup{{}, since_ms, *metadata};
+  for (const std::string& group : candidates) {
+    const TopicPartition tp{name, offsets_partition_for(group, topic.partitions.size())};
+    if (!by_partition.contains(tp)) lookup.partitions.push_back(tp);
+    by_partition[tp].insert(group);
+  }
+  const auto first_recent = co_await list_offsets(client, std::move(lookup));
+  for (const auto& entry : first_recent) {
+    GroupNames& groups = by_partition[entry.first];
+    std::string error;
+    if (!entry.second) {
+      error = entry.second.error().message;
+    } else if (*entry.second >= 0) {
+      error = co_await remove_active_groups(client, entry.first, topic.id, *entry.second, groups);
+    }
+    if (error.empty()) {
+      out.groups.insert(out.groups.end(), groups.begin(), groups.end());
+    } else {
+      out.check_error = error_prefix + error;
+    }
+  }
+  std::ranges::sort(out.groups);
+  co_return std::move(out);
+}
+
+}  // namespace kz::admin

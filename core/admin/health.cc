@@ -1,0 +1,243 @@
+#include "core/admin/health.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include "core/admin/configs.h"
+#include "core/admin/log_dirs.h"
+#include "core/kafka/config_resource.h"
+#include "core/kafka/internal_topics.h"
+#include "core/kafka/message/describe_groups.h"
+#include "core/kafka/message/list_partition_reassignments.h"
+#include "core/kafka/message/metadata.h"
+
+namespace kz::admin {
+namespace {
+
+using kafka::ErrorCode;
+
+// The configurations of fully replicated topics are fetched only up to this count, because the response is large.
+constexpr size_t kHealthyTopicConfigsMax = 500;
+constexpr const char* kZooKeeperConnectKey = "zookeeper.connect";
+
+void record_failed_query(ClusterStatus& status, const std::string& subject, const AdminError& error) {
+  if (error.code == AdminErrc::kAuthorization) return;  // reported through missing_permissions
+  status.failed_queries.push_back(subject + ": " + error.message);
+}
+
+Task<AdminResult<Topics>> describe_offsets_topic(Client& client) {
+  return describe_topics(client, {std::string(kafka::kOffsetsTopic)});
+}
+
+// Records the reassignments in progress. The response also shows whether the user may describe the cluster and whether
+// the controller can apply changes. Returns false if there is no response.
+Task<bool> check_controller(Client& client, ClusterStatus& status) {
+  kafka::ListPartitionReassignmentsRequest request;
+  const auto response = co_await client.send<kafka::ListPartitionReassignmentsResponse>(
+      "listPartitionReassignments", Route::controller(), 0, std::move(request));
+  if (!response) {
+    if (response.error().code != AdminErrc::kUnsupportedApi) {
+      record_failed_query(status, "the controller (broker " + std::to_string(status.controller) + ")",
+                          response.error());
+    }
+    co_return false;
+  }
+  const auto& body = response->body;
+  for (const auto& topic : body.topics) {
+    for (const auto& p : topic.partitions) status.reassigning[{topic.name, p.partition_index}] = p.adding_replicas;
+  }
+  status.missing_permissions.cluster = body.error_code == ErrorCode::kClusterAuthorizationFailed;
+  if (body.error_code == ErrorCode::kUnknownServerError) status.controller_error = error_of(body).error().message;
+  co_return true;
+}
+
+Task<void> fetch_min_isr_of(Client& client, std::vector<std::string> topics, ClusterStatus& status) {
+  if (topics.empty()) co_return;
+  const auto configs = co_await describe_topic_configs(client, std::move(topics));
+  if (!configs) {
+    const std::string skipped = "min.insync.replicas: " + configs.error().message;
+    if (std::ranges::count(status.skipped_checks, skipped) == 0) status.skipped_checks.push_back(skipped);
+    co_return;
+  }
+  for (const auto& topic : *configs) {
+    for (const ConfigEntry& entry : topic.second) {
+      if (entry.name != "min.insync.replicas" || !entry.value) continue;
+      status.min_isr[topic.first] = std::strtoul(entry.value->c_str(), nullptr, 10);
+    }
+  }
+}
+
+Task<void> check_min_isr(Client& client, ClusterStatus& status) {
+  const auto has_small_isr = [](const auto& p) { return p.second.isr.size() < p.second.replicas.size(); };
+  std::vector<std::string> under_replicated, healthy;
+  for (const auto& topic : status.topics) {
+    (std::ranges::any_of(topic.second.partitions, has_small_isr) ? under_replicated : healthy).push_back(topic.first);
+  }
+  co_await fetch_min_isr_of(client, std::move(under_replicated), status);
+  // A fully replicated topic has a problem only if min.insync.replicas exceeds its replication factor.
+  if (healthy.size() <= kHealthyTopicConfigsMax) co_await fetch_min_isr_of(client, std::move(healthy), status);
+}
+
+// Returns the brokers that responded.
+Task<std::set<BrokerId>> check_log_dirs(Client& client, ClusterStatus& status) {
+  DescribeLogDirsOptions options;
+  for (const auto& entry : status.brokers) options.brokers.push_back(entry.first);
+  options.partitions.emplace();
+  const auto described = co_await describe_log_dirs(client, std::move(options));
+  std::set<BrokerId> responsive;
+  for (const auto& entry : described) {
+    const BrokerId broker = entry.first;
+    if (entry.second || entry.second.error().code == AdminErrc::kAuthorization) responsive.insert(broker);
+    if (!entry.second) {
+      record_failed_query(status, "the log directories of broker " + std::to_string(broker), entry.second.error());
+      continue;
+    }
+    for (const LogDirDescription& dir : *entry.second) {
+      LogDirHealth health{broker, dir.path, dir.error != ErrorCode::kNone, std::nullopt};
+      if (dir.total_bytes > 0) health.used_percent = static_cast<int>(100 - 100 * dir.usable_bytes / dir.total_bytes);
+      status.log_dirs.push_back(std::move(health));
+    }
+  }
+  co_return std::move(responsive);
+}
+
+// A broker that the controller cannot reach serves other requests, but its Metadata response is empty or delayed.
+Task<void> check_broker_metadata(Client& client, const std::set<BrokerId>& responsive, ClusterStatus& status) {
+  std::map<BrokerId, kafka::MetadataRequest> requests;
+  for (const BrokerId id : responsive) requests.try_emplace(id);
+  const auto responses = co_await client.send_each<kafka::MetadataResponse>("listNodes", 1, std::move(requests));
+  for (const auto& entry : responses) {
+    if (!entry.second || entry.second->body.brokers.empty()) status.brokers_without_metadata.insert(entry.first);
+  }
+}
+
+Task<void> check_group_lag(Client& client, ClusterStatus& status) {
+  auto groups = co_await all_consumer_groups(client);
+  if (!groups) {
+    record_failed_query(status, "the consumer groups", groups.error());
+    co_return;
+  }
+  const auto lags = co_await fetch_group_lags(client, std::move(*groups));
+  if (!lags) {
+    record_failed_query(status, "the consumer lag", lags.error());
+    co_return;
+  }
+  status.groups = lags->summaries();
+  StalledGroups stalled = co_await find_stalled_groups(client, *lags, status.stall_window);
+  status.record_stalled_groups(std::move(stalled));
+}
+
+Task<void> check_consumer_groups(Client& client, ClusterStatus& status) {
+  // Looking up a coordinator would create __consumer_offsets, so groups are queried only if that topic may exist.
+  const bool has_offsets_topic = status.topics.contains(std::string(kafka::kOffsetsTopic));
+  bool topics_visible = true, groups_visible = true;
+  if (!has_offsets_topic) topics_visible = co_await may_describe_topics(client);
+  if (has_offsets_topic || !topics_visible) co_await check_group_lag(client, status);
+  if (status.groups.empty()) groups_visible = co_await may_describe_groups(client);
+  status.missing_permissions.topics = !topics_visible && status.topics.empty();
+  status.missing_permissions.groups = !groups_visible;
+}
+
+}  // namespace
+
+std::set<BrokerId> ClusterStatus::down_brokers() const {
+  std::set<BrokerId> out;
+  for (const auto& [name, topic] : topics) {
+    for (const auto& [index, p] : topic.partitions) {
+      for (const BrokerId replica : p.replicas) {
+        if (!brokers.contains(replica)) out.insert(replica);
+      }
+    }
+  }
+  return out;
+}
+
+size_t ClusterStatus::partition_count() const {
+  size_t count = 0;
+  for (const auto& [name, topic] : topics) count += topic.partitions.size();
+  return count;
+}
+
+void ClusterStatus::record_stalled_groups(StalledGroups stalled) {
+  stalled_groups = std::move(stalled.groups);
+  if (!stalled.check_error.empty()) skipped_checks.push_back("for stalled groups: " + stalled.check_error);
+}
+
+Task<AdminResult<ClusterDescription>> find_usable_cluster(Client& client) {
+  auto cluster = co_await find_cluster(client);
+  if (!cluster || !cluster->nodes.empty()) co_return std::move(cluster);
+  co_return std::unexpected(
+      AdminError::of(ErrorCode::kBrokerNotAvailable, "the broker receives no metadata from the controller"));
+}
+
+Task<AdminResult<ClusterStatus>> fetch_cluster_status(Client& client, ClusterStatusOptions options) {
+  KZ_ASSERT(!options.cluster.nodes.empty());
+  ClusterStatus status;
+  status.id = options.cluster.id;
+  status.controller = options.cluster.controller;
+  status.stall_window = options.stall_window;
+  // Reassignments are listed before and after the topics, to cover one that starts or ends in between.
+  bool controller_responds = false;
+  if (status.controller >= 0) controller_responds = co_await check_controller(client, status);
+  KZ_ADMIN_TRY(status.topics, list_topics(client));
+  status.brokers = client.brokers();
+  if (controller_responds) co_await check_controller(client, status);
+  co_await check_min_isr(client, status);
+  std::set<BrokerId> responsive = co_await check_log_dirs(client, status);
+  co_await check_broker_metadata(client, responsive, status);
+  for (const BrokerId id : status.brokers_without_metadata) responsive.erase(id);
+  const BrokerId healthy_broker = responsive.empty() ? options.cluster.nodes.front().id : *responsive.begin();
+  std::vector<std::string> keys(1, kZooKeeperConnectKey);
+  auto settings = co_await fetch_broker_settings(client, healthy_broker, std::move(keys));
+  status.zookeeper_connect = settings[kZooKeeperConnectKey];
+  co_await check_consumer_groups(client, status);
+  co_return std::move(status);
+}
+
+Task<AdminResult<ClusterStatus>> fetch_coordinator_status(Client& client) {
+  ClusterStatus status;
+  auto topics = co_await describe_offsets_topic(client);
+  if (topics) {
+    status.topics = std::move(*topics);
+  } else if (topics.error().code == AdminErrc::kTimeout) {
+    co_return std::unexpected(topics.error());
+  } else if (topics.error().code == AdminErrc::kAuthorization) {
+    status.skipped_checks.emplace_back(
+        "whether all coordinators are up: this user lacks Describe on __consumer_offsets");
+  }
+  status.brokers = client.brokers();
+  co_return std::move(status);
+}
+
+Task<bool> may_describe_topics(Client& client) {
+  // A broker checks authorization before it checks that the topic exists. This request does not create the topic.
+  const auto topics = co_await describe_offsets_topic(client);
+  co_return topics || topics.error().kafka_error != ErrorCode::kTopicAuthorizationFailed;
+}
+
+Task<bool> may_describe_groups(Client& client) {
+  // A broker checks authorization before it looks up the group, so any group id and any broker will do.
+  kafka::DescribeGroupsRequest request;
+  request.groups.emplace_back("kz-status");
+  const auto response =
+      co_await client.send<kafka::DescribeGroupsResponse>("describeGroups", Route::any(), 0, std::move(request));
+  const auto denied = [](const auto& group) { return group.error_code == ErrorCode::kGroupAuthorizationFailed; };
+  co_return !response || std::ranges::none_of(response->body.groups, denied);
+}
+
+Task<std::map<std::string, std::string>> fetch_broker_settings(Client& client, BrokerId broker,
+                                                               std::vector<std::string> keys) {
+  DescribeConfigsOptions options{kafka::config_resource::kBroker, {std::to_string(broker)}, std::move(keys)};
+  const auto described = co_await describe_configs(client, std::move(options));
+  std::map<std::string, std::string> out;
+  for (const auto& resource : described) {
+    if (!resource.second) continue;
+    for (const ConfigEntry& entry : *resource.second) {
+      if (entry.value) out[entry.name] = *entry.value;
+    }
+  }
+  co_return std::move(out);
+}
+
+}  // namespace kz::admin
