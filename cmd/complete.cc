@@ -4,13 +4,13 @@
 #include <optional>
 
 #include "cmd/cli/config_toml.h"
-#include "cmd/kafka/cluster/daily.h"
 #include "cmd/kafka/common/client_config.h"
 #include "cmd/kafka/common/client_keys.h"
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/znodes.h"
-#include "cmd/kafka/groups/group_requests.h"
+#include "cmd/kafka/configs/config_explain.h"
 #include "core/admin/cluster.h"
+#include "core/admin/groups.h"
 #include "core/admin/topics.h"
 
 namespace kz::cmd {
@@ -249,7 +249,7 @@ std::vector<std::string> list_from_brokers(const Command& command, const std::ve
       for (const auto& node : cluster->nodes) out.push_back(std::to_string(node.id));
     }
   } else {
-    const auto groups = GroupRequests(**session, kCompletionTimeout).list();
+    const auto groups = (*session)->run(admin::list_consumer_groups, {});
     if (groups) {
       for (const auto& group : *groups) out.push_back(group.id);
     }

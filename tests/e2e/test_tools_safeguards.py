@@ -116,7 +116,7 @@ def test_failed_offset_reset_lists_the_groups_already_reset(acl_dev):
     acl_dev.create_topic("t")
     may_only_describe(acl_dev, "--group", "b")
     p = acl_dev.tool("consumer-groups", "--reset-offsets", "--group", "a", "--group", "b", "--topic", "t", "--to-earliest", "--execute", check=1)
-    assert "it ended at group 'b'; reset before that: a" in p.stderr
+    assert "the reset failed for group 'b' and was already applied to a" in p.stderr
 
 
 def test_change_of_several_topics_reports_which_succeeded(acl_dev):
@@ -169,8 +169,8 @@ def test_dry_runs_check_that_their_targets_exist(dev, topic, tmp_path):
         plan = plan_file(tmp_path, topic, partition, offset=offset)
         assert expected in dev.tool("delete-records", "--offset-json-file", plan, "--dry-run", check=1).stderr
     for line, expected in (("leader-election --election-type preferred --topic nope --partition 0", "There is no partition nope-0"),
-                       ("consumer-groups --delete --group nope", "There is no group 'nope'"),
-                       (f"consumer-groups --delete-offsets --group nope --topic {topic}", "There is no group 'nope'"),
+                       ("consumer-groups --delete --group nope", "Group 'nope' does not exist"),
+                       (f"consumer-groups --delete-offsets --group nope --topic {topic}", "Group 'nope' does not exist"),
                        (f"consumer-groups --delete-offsets --group {topic} --topic nope", "There is no partition nope-0"),
                        (f"consumer-groups --delete-offsets --group {topic} --topic {topic}:3", f"There is no partition {topic}-3")):
         assert expected in dev.tool(*line.split(), "--dry-run", check=1).stderr, line
@@ -180,7 +180,7 @@ def test_dry_runs_check_that_their_targets_exist(dev, topic, tmp_path):
 def test_offset_reset_that_skips_a_group_fails(dev, topic, tmp_path):
     dev.create_topic(topic)
     reset = "consumer-groups", "--reset-offsets", "--group", "typo", "--execute"
-    assert "there is no group 'typo'" in dev.tool(*reset, "--all-topics", "--to-earliest", check=1).stderr
+    assert "group 'typo' does not exist" in dev.tool(*reset, "--all-topics", "--to-earliest", check=1).stderr
     (tmp_path / "plan.csv").write_text(f"other,{topic},0,0\n")
     p = dev.tool(*reset, "--from-file", tmp_path / "plan.csv", "-o", "json", check=1)
     assert json.loads(p.stdout) == [] and "No reset plan" in p.stderr
@@ -260,7 +260,7 @@ def test_status_fails_while_a_broker_hangs(kz, tmp_path):
     try:
         cluster.brokers[1].process.p.send_signal(signal.SIGSTOP)
         p = kzlib.run(kz, "status", "--bootstrap-server", f"127.0.0.1:{cluster.brokers[0].port}", check=1)
-        assert "no answer about the disks of broker 1" in p.stdout, p.stdout + p.stderr
+        assert "could not query the log directories of broker 1" in p.stdout, p.stdout + p.stderr
     finally:
         cluster.brokers[1].kill()
         cluster.close()

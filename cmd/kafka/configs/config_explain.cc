@@ -3,11 +3,11 @@
 
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/common/client_keys.h"
-#include "cmd/kafka/configs/config_meanings.h"
-#include "cmd/kafka/cluster/daily.h"
 #include "cmd/kafka/common/tool.h"
-#include "core/text/text.h"
+#include "cmd/kafka/configs/config_explain.h"
+#include "cmd/kafka/configs/config_meanings.h"
 #include "core/config/config_table.h"
+#include "core/text/text.h"
 #include "core/zk/config/config.h"
 
 namespace kz::cmd {

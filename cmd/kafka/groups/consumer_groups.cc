@@ -8,7 +8,6 @@
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/value_errors.h"
-#include "cmd/kafka/groups/re2_syntax.h"
 #include "cmd/process/logging.h"
 #include "core/text/text.h"
 
@@ -29,7 +28,7 @@ std::expected<std::vector<std::string>, ToolError> read_states(const std::string
   return states;
 }
 
-// In Kafka 4's form.
+// --list --type, in the layout of Kafka 4's tool.
 std::expected<int, ToolError> list_typed_groups(GroupTool& t) {
   const std::string given = t.options().get("type");
   std::vector<std::string> types;
@@ -40,15 +39,13 @@ std::expected<int, ToolError> list_typed_groups(GroupTool& t) {
   }
   const auto states = read_states(t.options().get("state"));
   if (!states) return std::unexpected(states.error());
-  auto groups = t.requests.list_typed(types);
-  if (!groups) return std::unexpected(groups.error());
-  std::erase_if(*groups, [&](const ListedGroup& g) {
-    return !states->empty() && std::ranges::find(*states, g.state) == states->end();
-  });
+  const auto groups =
+      t.tool.session.run(admin::list_consumer_groups, {.states = *states, .include_types = true, .types = types});
+  if (!groups) return std::unexpected(group_listing_error(groups.error()));
   if (!t.classic()) {
     static constexpr Column kColumns[] = {{"group"}, {"type"}, {"state"}};
     Rows rows(t.tool.format, kColumns);
-    for (const auto& g : *groups) rows.add(g.id, g.type_name(), g.state);
+    for (const auto& g : *groups) rows.add_object(g);
     rows.print(t.tool.out);
     return 0;
   }
@@ -67,12 +64,12 @@ std::expected<int, ToolError> list_groups(GroupTool& t) {
   if (t.options().has("type")) return list_typed_groups(t);
   const auto states = read_states(t.options().get("state"));
   if (!states) return std::unexpected(states.error());
-  const auto groups = t.requests.list(*states);
-  if (!groups) return std::unexpected(groups.error());
+  const auto groups = t.tool.session.run(admin::list_consumer_groups, {.states = *states});
+  if (!groups) return std::unexpected(group_listing_error(groups.error()));
   if (!t.classic()) {
     static constexpr Column kColumns[] = {{"group"}, {"state"}};
     Rows rows(t.tool.format, kColumns);
-    for (const auto& g : *groups) rows.add(g.id, g.state);
+    for (const auto& g : *groups) rows.add_object(g);
     rows.print(t.tool.out);
   } else if (t.options().has("state")) {
     size_t width = 15;
@@ -86,9 +83,8 @@ std::expected<int, ToolError> list_groups(GroupTool& t) {
 }
 
 std::expected<int, ToolError> consumer_groups_steps(Tool& tool) {
-  const auto timeout_ms = static_cast<int32_t>(tool.options.number("timeout"));
-  tool.session.set_timeout(timeout_ms);
-  GroupTool t{tool, {tool.session, std::chrono::milliseconds(timeout_ms)}};
+  tool.session.set_timeout(static_cast<int32_t>(tool.options.number("timeout")));
+  GroupTool t{tool};
   const auto act = [&] {
     if (tool.options.has("list")) return list_groups(t);
     if (tool.options.has("describe")) return describe_groups(t);
@@ -108,15 +104,15 @@ int print_group_error(Output& out, const ToolError& e, int status) {
   return status;
 }
 
-// By the original's name alone, which then ends with status 0.
+// Reports an invalid option value under Apache's script name, where most such errors exit with status 0.
 int group_value_error(const UsageError& e) {
   if (is_client_option_error(e)) {
     Invocation by_script;
     by_script.command = &kConsumerGroupsCommand;
     return usage_and_die(by_script, e.message, e.hint);
   }
-  const bool of_original = !e.cause.empty() || e.kind == UsageError::Kind::kRepeatedOption;
-  if (!of_original) return report_value_error(e);
+  const bool apache_detects = !e.cause.empty() || e.kind == UsageError::Kind::kRepeatedOption;
+  if (!apache_detects) return report_value_error(e);
   return print_value_error(e, [](Output& out, const ToolError& error) {
     return print_group_error(out, error, strict_exit_wanted() ? 1 : 0);
   });
@@ -130,16 +126,16 @@ int run_consumer_groups(const Invocation& invocation, const Parsed& parsed) {
     return report_usage_error(
         invocation, {"Option(s) [" + std::string(name) + "] are unavailable given other options on the command line",
                      "joptsimple.UnavailableOptionException",
-                     "--" + std::string(name) + " goes with " + (name == "type" ? "--list" : "--describe")});
+                     "--" + std::string(name) + " requires " + (name == "type" ? "--list" : "--describe")});
   }
   if (const std::string problem = consumer_groups_usage_problem(parsed); !problem.empty()) {
     return usage_and_die(invocation, problem);
   }
   if (const auto regex = parsed.maybe("validate-regex")) {
-    const std::string_view problem = re2_problem(*regex);
+    const std::string problem = re2_problem(*regex);
     Output out;
     out.line("The regular expression `" + *regex + "` is " +
-             (problem.empty() ? "valid." : "invalid: " + std::string(problem) + "."));
+             (problem.empty() ? "valid." : "invalid: " + problem + "."));
     return finish_output(out, strict_exit(invocation) && !problem.empty() ? 1 : 0);
   }
   if (parsed.has("reset-offsets") && !parsed.has("dry-run") && !parsed.has("execute")) {
@@ -160,14 +156,21 @@ int run_consumer_groups(const Invocation& invocation, const Parsed& parsed) {
 
 }  // namespace
 
-std::expected<std::vector<std::string>, ToolError> GroupTool::groups() {
-  if (!options().has("all-groups")) return options().all("group");
-  return requests.names();
+std::expected<admin::GroupSet, ToolError> GroupTool::groups() {
+  if (!options().has("all-groups")) return admin::group_set(options().all("group"));
+  auto all = tool.session.run(admin::all_consumer_groups);
+  if (!all) return std::unexpected(group_listing_error(all.error()));
+  return std::move(*all);
 }
 
-void GroupTool::hint_at_groups() {
+void GroupTool::print_list_hint() {
   tool.out.flush();
   hint(kListGroupsHint);
+}
+
+ToolError group_listing_error(const admin::AdminError& error) {
+  if (error.kafka_error != kafka::ErrorCode::kBrokerNotAvailable) return execution_exception(error);
+  return execution_exception({"org.apache.kafka.common.KafkaException", error.message});
 }
 
 void put_error(Output& out, const std::string& message) { out.line("\nError: " + message); }
@@ -181,8 +184,12 @@ const Command kConsumerGroupsCommand{
         "--bootstrap-server HOSTS (--list | --describe | --delete | --reset-offsets | --delete-offsets) "
         "[--group NAME | --all-groups] ...",
     .description =
-        "Prints what Apache's kafka-consumer-groups.sh prints. By that name, failures that a broker reports end with "
-        "status 0, as there (KZ_STRICT_EXIT=1 changes that); as `kz consumer-groups` and with --output with status 1.",
+        "Lists, describes and deletes consumer groups, and resets or deletes their committed offsets. The output "
+        "matches "
+        "that of Apache's kafka-consumer-groups.sh. Under that script name, an error from a broker exits with status "
+        "0, "
+        "as in Apache Kafka, unless KZ_STRICT_EXIT=1 is set. As `kz consumer-groups` or with --output, it exits with "
+        "status 1.",
     .options = consumer_groups_option_table(),
     .grammar = Grammar::kJoptUncaught,
     .run = run_consumer_groups,

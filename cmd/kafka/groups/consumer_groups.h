@@ -1,112 +1,62 @@
-// kz consumer-groups: list, describe and delete groups, reset and delete their offsets.
-// Source of behaviour: ConsumerGroupCommand.scala @ 3.4.0.
+// `kz consumer-groups` lists, describes and deletes consumer groups, and resets and deletes their offsets. This header
+// also connects the command's source files. Source: ConsumerGroupCommand.scala @ 3.4.0.
 #pragma once
-#include <functional>
-#include <map>
-#include <optional>
-#include <set>
+#include <expected>
 #include <span>
 #include <string>
-#include <utility>
+#include <string_view>
 #include <vector>
 
 #include "cmd/cli/command.h"
-#include "cmd/kafka/groups/group_requests.h"
-#include "cmd/kafka/groups/reset_plan.h"
-#include "cmd/kafka/common/leader_requests.h"
+#include "cmd/kafka/common/tool.h"
+#include "core/admin/group_lag.h"
+#include "core/admin/groups.h"
 
 namespace kz::cmd {
 
 extern const Command kConsumerGroupsCommand;
 
+// ---- Options ----
+
 std::span<const Option> consumer_groups_option_table();
-// What ConsumerGroupCommandOptions.checkArgs() objects to, or empty.
+// Returns the error that ConsumerGroupCommandOptions.checkArgs() reports for these options, or "".
 std::string consumer_groups_usage_problem(const Parsed& parsed);
-// What is missing or too much for --reset-offsets; said behind the warning that nothing is done without --execute.
+// The same for the options of --reset-offsets. Apache's tool checks them after its warning about a missing --execute.
 std::string reset_usage_problem(const Parsed& parsed);
+// Parses the values of --topic, such as "orders" or "orders:0,3".
+std::expected<admin::TopicsAndPartitions, ToolError> read_topic_arguments(const std::vector<std::string>& texts);
+// Returns the syntax error in an RE2 regular expression, or "". This is an approximation based on JavaRegex: the
+// wording differs from RE2/J's, and class names and repeat counts are not checked.
+std::string re2_problem(std::string_view pattern);
 
-// ---- how far groups have read (group_lag.cc) ----
+// ---- Actions ----
 
-struct PartitionLag {
-  TopicPartition partition;
-  std::optional<int64_t> committed;
-  std::optional<int64_t> end;    // none: the partition has no leader, or is gone
-  std::optional<size_t> member;  // whose it is: index into the description's members
-  std::optional<int64_t> lag() const { return committed && end ? std::optional(*end - *committed) : std::nullopt; }
-};
-// While it is looked at.
-struct GroupLag {
-  const std::string& group;
-  const GroupDescription& description;
-  std::vector<PartitionLag> partitions;  // of members with most partitions first, then those that nobody has
-  // None: it has read in a partition whose end is not known, or has records to read and committed nothing yet.
-  std::optional<int64_t> total() const;
-};
-// Of many groups. They may have some 100,000 offsets together, which take little more than their eight bytes each.
-class GroupLags {
- public:
-  // The error is that of the first group that cannot be described.
-  static std::expected<GroupLags, ToolError> find(AdminSession& session, GroupRequests& requests,
-                                                  const std::vector<std::string>& groups);
-  GroupLags(GroupLags&&) = default;  // a copy's runs would name the topics of the other
-
-  const std::string* dead() const;                                    // the first that does not exist
-  void each(const std::function<void(const GroupLag&)>& look) const;  // by name
-
- private:
-  struct Run {  // offsets of partitions that follow each other
-    const std::string* topic;
-    int32_t first;
-    std::vector<int64_t> offsets;
-  };
-  struct Group {
-    GroupDescription description;
-    std::vector<Run> committed;
-  };
-  GroupLags() = default;
-  std::vector<Run> pack(const CommittedOffsets& offsets);
-  static CommittedOffsets unpack(const std::vector<Run>& runs);
-
-  std::set<std::string> topics_;
-  std::map<std::string, Group> groups_;
-  ByPartition<int64_t> ends_;
-};
-
-// In the original's layout, behind an empty line.
-void print_offset_table(Output& out, const GroupLag& group);
-
-// Of a group without members.
-Done commit_group_offsets(AdminSession& session, const std::string& group, const NewOffsets& offsets);
-
-// ---- the tool's parts ----
-
+// The running command.
 struct GroupTool {
   Tool& tool;
-  GroupRequests requests;
 
   const Parsed& options() const { return tool.options; }
   bool classic() const { return tool.format == Format::kClassic; }
-  // The original ends with status 0 whatever goes wrong.
+  // Whether failures exit with status 1. Apache's tool exits with 0.
   bool strict() const { return tool.strict(); }
-  // --group, or all there are with --all-groups.
-  std::expected<std::vector<std::string>, ToolError> groups();
-  // After a group that does not exist.
-  void hint_at_groups();
+  // The groups that --group or --all-groups selects.
+  std::expected<admin::GroupSet, ToolError> groups();
+  // Prints how to list the existing groups.
+  void print_list_hint();
 };
-// Steps as run_tool's.
+// Each returns the exit status or a fatal error.
 std::expected<int, ToolError> describe_groups(GroupTool& tool);
 std::expected<int, ToolError> delete_groups(GroupTool& tool);
 std::expected<int, ToolError> reset_group_offsets(GroupTool& tool);
 std::expected<int, ToolError> delete_group_offsets(GroupTool& tool);
 
-// --topic: "orders" or "orders:0,3".
-struct TopicArguments {
-  std::vector<TopicPartition> partitions;  // named one by one
-  std::vector<std::string> topics;         // whole ones
-};
-std::expected<TopicArguments, ToolError> read_topic_arguments(const std::vector<std::string>& texts);
+// ---- Output ----
 
-// "\nError: ..." on standard output.
+// Converts the error of a group listing to the exception that Apache's tools print.
+ToolError group_listing_error(const admin::AdminError& error);
+// Prints an empty line and the offset table of --describe in Apache's layout.
+void print_offset_table(Output& out, const admin::GroupLag& group);
+// Prints an empty line and "Error: MESSAGE" to standard output.
 void put_error(Output& out, const std::string& message);
 
 }  // namespace kz::cmd

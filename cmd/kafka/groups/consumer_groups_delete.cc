@@ -1,51 +1,49 @@
-// --delete and --delete-offsets. Source: ConsumerGroupCommand.scala @ 3.4.0.
+// Implements `kz consumer-groups --delete` and `--delete-offsets`. Source: ConsumerGroupCommand.scala @ 3.4.0.
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <set>
+#include <map>
 
 #include "cmd/kafka/common/java_text.h"
-#include "cmd/kafka/common/leader_requests.h"
 #include "cmd/kafka/groups/consumer_groups.h"
-#include "core/admin/topics.h"
-#include "core/kafka/message/offset_delete.h"
 
 namespace kz::cmd {
 namespace {
 
 using kafka::ErrorCode;
-// What went wrong with each partition; "" = its offset is deleted. A topic that is not there has partition -1.
-using DeletedOffsets = std::map<TopicPartition, std::string>;
+using DeletionResults = admin::ByPartition<void>;
 
-std::string deletion_status(const std::string& error) { return error.empty() ? "Successful" : "Error: " + error; }
+std::string deletion_status(const admin::AdminResult<void>& result) {
+  return result ? "Successful" : "Error: " + ToolError(result.error()).to_string();
+}
 
-void print_deleted_table(Output& out, const DeletedOffsets& results) {
+void print_deleted_table(Output& out, const DeletionResults& results) {
   const auto row = [&](const auto& topic, const auto& partition, const auto& status) {
     out.line(fmt::format("{:<30} {:<15} {:<15}", topic, partition, status));
   };
   out.put("\n");
   row("TOPIC", "PARTITION", "STATUS");
-  // By the text of topic and partition together: 10 comes before 2.
-  std::map<std::string, const DeletedOffsets::value_type*> sorted;
+  // Apache's tool sorts by the concatenation of topic and partition, so partition 10 comes before partition 2.
+  std::map<std::string, const DeletionResults::value_type*> sorted;
   for (const auto& result : results) {
     sorted.emplace(result.first.topic + std::to_string(result.first.partition) + "/" + result.first.topic, &result);
   }
   for (const auto& [key, result] : sorted) {
-    const auto& [tp, error] = *result;
-    row(tp.topic, tp.partition >= 0 ? std::to_string(tp.partition) : "Not Provided", deletion_status(error));
+    const auto& [tp, outcome] = *result;
+    row(tp.topic, tp.partition >= 0 ? std::to_string(tp.partition) : "Not Provided", deletion_status(outcome));
   }
 }
 
-void print_deleted_rows(GroupTool& t, const std::string& group, const DeletedOffsets& results) {
+void print_deleted_rows(GroupTool& t, const std::string& group, const DeletionResults& results) {
   static constexpr Column kColumns[] = {{"group"}, {"topic"}, {"partition"}, {"status"}};
   Rows rows(t.tool.format, kColumns);
-  for (const auto& [tp, error] : results) {
-    rows.add(group, tp.topic, tp.partition >= 0 ? std::optional(tp.partition) : std::nullopt, deletion_status(error));
+  for (const auto& [tp, outcome] : results) {
+    rows.add(group, tp.topic, tp.partition >= 0 ? std::optional(tp.partition) : std::nullopt, deletion_status(outcome));
   }
   rows.print(t.tool.out);
 }
 
-// What deleting a group's offsets as a whole came to; "" = done.
+// Returns Apache's summary of a failed offset deletion, or "" on success.
 std::string deletion_problem(ErrorCode code, const std::string& group) {
   switch (code) {
     case ErrorCode::kNone:
@@ -69,18 +67,24 @@ std::string deletion_problem(ErrorCode code, const std::string& group) {
 
 std::string quoted(const std::vector<std::string>& groups) { return "'" + joined(groups, "', '") + "'"; }
 
-// For dry runs: what the coordinators would refuse.
-Done verify_groups(GroupTool& t, const std::vector<std::string>& groups, bool without_members) {
-  for (const auto& [group, description] : t.requests.describe(groups)) {
-    if (!description) return std::unexpected(description.error());
-    if (description->state == "Dead")
-      return std::unexpected(admin::AdminError::of(ErrorCode::kGroupIdNotFound, "There is no group '" + group + "'"));
-    if (!without_members || description->members.empty()) continue;
-    ToolError error = admin::AdminError::of(ErrorCode::kNonEmptyGroup, "Group '" + group + "' has members");
-    error.hint = "stop its consumers first; `kz lag " + group + "` shows them";
+// For --dry-run: fails for the first group that its coordinator would not delete.
+Done check_deletable(GroupTool& t, const admin::GroupSet& groups) {
+  for (const auto& [group, result] : t.tool.session.run(admin::validate_delete_groups, groups)) {
+    if (result) continue;
+    ToolError error = result.error();
+    if (error.is_caused_by(ErrorCode::kNonEmptyGroup)) {
+      error.hint = "stop its consumers first; `kz lag " + group + "` lists them";
+    }
     return std::unexpected(std::move(error));
   }
   return {};
+}
+
+std::string delete_groups_action(const admin::GroupSet& groups) {
+  std::vector<std::string> ids;
+  for (const auto& [id, coordinator] : groups) ids.push_back(id);
+  return fmt::format("delete {} {} offsets: {}", ids.size(), ids.size() == 1 ? "group with its" : "groups with their",
+                     quoted(ids));
 }
 
 }  // namespace
@@ -88,13 +92,9 @@ Done verify_groups(GroupTool& t, const std::vector<std::string>& groups, bool wi
 std::expected<int, ToolError> delete_groups(GroupTool& t) {
   const auto groups = t.groups();
   if (!groups) return std::unexpected(groups.error());
-  if (t.options().has("dry-run")) KZ_CHECK(verify_groups(t, *groups, true));
-  if (const auto status = t.tool.confirm("delete " + std::to_string(groups->size()) +
-                                         (groups->size() == 1 ? " group with its" : " groups with their") +
-                                         " offsets: " + quoted(*groups))) {
-    return *status;
-  }
-  const auto results = t.requests.remove(*groups);
+  if (t.options().has("dry-run")) KZ_CHECK(check_deletable(t, *groups));
+  if (const auto status = t.tool.confirm(delete_groups_action(*groups))) return *status;
+  const auto results = t.tool.session.run(admin::delete_groups, *groups);
   std::vector<std::string> deleted;
   for (const auto& [group, result] : results) {
     if (result) deleted.push_back(group);
@@ -121,7 +121,7 @@ std::expected<int, ToolError> delete_groups(GroupTool& t) {
     if (std::ranges::any_of(results, [](const auto& r) {
           return !r.second && r.second.error().kafka_error == ErrorCode::kGroupIdNotFound;
         })) {
-      t.hint_at_groups();
+      t.print_list_hint();
     }
   }
   return t.strict() && deleted.size() < results.size() ? 1 : 0;
@@ -130,51 +130,15 @@ std::expected<int, ToolError> delete_groups(GroupTool& t) {
 std::expected<int, ToolError> delete_group_offsets(GroupTool& t) {
   const std::string group = t.options().get("group");
   const auto named = t.options().all("topic");
-  auto arguments = read_topic_arguments(named);
-  if (!arguments) return std::unexpected(arguments.error());
-  DeletedOffsets results;
-  std::set<TopicPartition> wanted(arguments->partitions.begin(), arguments->partitions.end());
-  for (const auto& topic : arguments->topics) {
-    const auto info = t.tool.session.run(admin::describe_topics, {topic});
-    if (!info) results[{topic, -1}] = ToolError(info.error()).to_string();
-    if (info) {
-      for (const auto& [index, p] : info->at(topic).partitions) wanted.insert({topic, index});
-    }
-  }
-  if (t.options().has("dry-run")) {
-    KZ_CHECK(verify_groups(t, {group}, false));
-    if (!results.empty())
-      return std::unexpected(admin::AdminError::no_such_partition({results.begin()->first.topic, 0}));
-    KZ_CHECK(t.tool.session.run(admin::verify_partitions, {wanted.begin(), wanted.end()}));
-  }
+  KZ_TRY(const auto selection, read_topic_arguments(named));
+  const auto plan = t.tool.session.run(admin::plan_delete_offsets, group, selection);
+  if (t.options().has("dry-run")) KZ_CHECK(t.tool.session.run(admin::validate_delete_offsets, plan));
   if (const auto status = t.tool.confirm("delete the offsets of group '" + group + "' for " + joined(named, ", "))) {
     return *status;
   }
-  const auto answer = t.tool.session.ask<kafka::OffsetDeleteRequest, kafka::OffsetDeleteResponse>(
-      "offsetDelete", admin::Route::group(group), 0, [group, wanted](int16_t) {
-        kafka::OffsetDeleteRequest request;
-        request.group_id = group;
-        for (const auto& tp : wanted) {
-          topic_entry(request.topics, tp.topic).partitions.push_back({tp.partition});
-        }
-        return request;
-      });
-  ErrorCode code = answer ? answer->body.error_code : answer.error().kafka_error;
-  for (const auto& tp : wanted) {
-    results[tp] = code == ErrorCode::kNone ? ""
-                  : answer                 ? ToolError(admin::AdminError::of(code)).to_string()
-                                           : ToolError(answer.error()).to_string();
-  }
-  if (answer) {
-    for (const auto& topic : answer->body.topics) {
-      for (const auto& p : topic.partitions) {
-        if (p.error_code == ErrorCode::kNone) continue;
-        results[{topic.name, p.partition_index}] = ToolError(admin::AdminError::of(p.error_code)).to_string();
-        if (code == ErrorCode::kNone) code = p.error_code;
-      }
-    }
-  }
-  const std::string problem = deletion_problem(code, group);
+  const admin::DeletedOffsets deleted = t.tool.session.run(admin::delete_offsets, plan);
+  const DeletionResults& results = deleted.partitions;
+  const std::string problem = deletion_problem(deleted.first_error, group);
   if (!t.classic()) {
     print_deleted_rows(t, group, results);
   } else if (problem.empty()) {
@@ -183,7 +147,7 @@ std::expected<int, ToolError> delete_group_offsets(GroupTool& t) {
     put_error(t.tool.out, problem);
   }
   if (t.classic()) print_deleted_table(t.tool.out, results);
-  const bool failed = std::any_of(results.begin(), results.end(), [](const auto& r) { return !r.second.empty(); });
+  const bool failed = std::any_of(results.begin(), results.end(), [](const auto& r) { return !r.second; });
   return t.strict() && (failed || !problem.empty()) ? 1 : 0;
 }
 

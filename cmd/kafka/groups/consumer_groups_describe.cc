@@ -1,4 +1,4 @@
-// What --describe prints of offsets, members and states. Widths and texts: ConsumerGroupCommand.scala @ 3.4.0.
+// Implements `kz consumer-groups --describe`. Column widths and messages: ConsumerGroupCommand.scala @ 3.4.0.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -11,8 +11,8 @@
 namespace kz::cmd {
 namespace {
 
-// What comes before a group's table, and whether there is one.
-bool announce(Output& out, const std::string& group, const std::string& state, size_t rows) {
+// Prints a notice if the group is missing, empty or rebalancing. Returns whether its table should be printed.
+bool print_state_notice(Output& out, const std::string& group, const std::string& state, size_t rows) {
   if (state == "Dead") {
     put_error(out, "Consumer group '" + group + "' does not exist.");
     return false;
@@ -37,7 +37,8 @@ std::string assignment_text(const std::vector<TopicPartition>& assignment) {
   return out.empty() ? "-" : out + ")";
 }
 
-void print_member_table(Output& out, const std::string& group, const std::vector<GroupMember>& members, bool verbose) {
+void print_member_table(Output& out, const std::string& group, const std::vector<admin::GroupMember>& members,
+                        bool verbose) {
   size_t group_width = 15, id_width = 15, instance_width = 17, host_width = 15, client_width = 15;
   bool with_instance = false;
   group_width = std::max(group_width, group.size());
@@ -48,7 +49,7 @@ void print_member_table(Output& out, const std::string& group, const std::vector
     client_width = std::max(client_width, m.client_id.size());
     with_instance = with_instance || !m.instance_id.empty();
   }
-  const auto row = [&](const std::string& name, const GroupMember& m, const std::string& partitions,
+  const auto row = [&](const std::string& name, const admin::GroupMember& m, const std::string& partitions,
                        const std::string& assignment) {
     std::string line = fmt::format("{:<{}} {:<{}} ", name, group_width, m.id, id_width);
     if (with_instance) line += fmt::format("{:<{}} ", m.instance_id, instance_width);
@@ -60,9 +61,10 @@ void print_member_table(Output& out, const std::string& group, const std::vector
   for (const auto& m : members) row(group, m, std::to_string(m.assignment.size()), assignment_text(m.assignment));
 }
 
-void print_state(Output& out, const std::string& group, const GroupDescription& d) {
+void print_state(Output& out, const std::string& group, const admin::GroupDescription& d) {
   const std::string coordinator = fmt::format("{}:{} ({})", d.coordinator.host, d.coordinator.port, d.coordinator.id);
-  const size_t width = std::max<size_t>(25, coordinator.size());  // the group's column has the coordinator's width
+  const size_t width =
+      std::max<size_t>(25, coordinator.size());  // Apache's tool applies this width to the group column
   const auto row = [&](const auto& name, const auto& broker, const auto& assignor, const auto& state,
                        const auto& members) {
     out.put(fmt::format("\n{:<{}} {:<25} {:<20} {:<15} {}", name, width, broker, assignor, state, members));
@@ -81,52 +83,45 @@ ToolError no_such_group(const std::string& group) {
           kListGroupsHint};
 }
 
-std::expected<int, ToolError> describe_offsets(GroupTool& t, const std::vector<std::string>& groups) {
+std::expected<int, ToolError> describe_offsets(GroupTool& t, admin::GroupSet groups) {
   static constexpr Column kColumns[] = {
       {"group"},       {"topic"}, {"partition"},       {"current_offset"}, {"log_end_offset"}, {"lag", false, lag_tone},
       {"consumer_id"}, {"host"},  {"client_id", true}, {"state", true}};
-  const auto lags = GroupLags::find(t.tool.session, t.requests, groups);
-  if (!lags) return std::unexpected(lags.error());
-  const std::string* missing = lags->dead();
+  const auto lags = t.tool.session.run(admin::fetch_group_lags, std::move(groups));
+  if (!lags) return std::unexpected(execution_exception(lags.error()));
+  const std::string* missing = lags->first_missing();
   if (missing != nullptr && !t.classic()) return std::unexpected(no_such_group(*missing));
   Rows rows(t.tool.format, kColumns);
   rows.stream_to(t.tool.out);
-  lags->each([&](const GroupLag& g) {
+  lags->for_each([&](const admin::GroupLag& g) {
     if (t.classic()) {
-      if (announce(t.tool.out, g.group, g.description.state, g.partitions.size())) print_offset_table(t.tool.out, g);
+      if (print_state_notice(t.tool.out, g.group, g.description.state, g.partitions.size()))
+        print_offset_table(t.tool.out, g);
       return;
     }
-    for (const auto& p : g.partitions) {
-      const GroupMember* m = p.member ? &g.description.members[*p.member] : nullptr;
-      const auto of_member = [&](std::string GroupMember::* field) {
-        return m == nullptr ? std::nullopt : std::optional(m->*field);
-      };
-      rows.add(g.group, p.partition.topic, p.partition.partition, p.committed, p.end, p.lag(),
-               of_member(&GroupMember::id), of_member(&GroupMember::host), of_member(&GroupMember::client_id),
-               g.description.state);
-    }
+    for (const auto& p : g.partitions) rows.add_object(admin::PartitionLagRow{g, p});
   });
   if (!t.classic()) rows.print(t.tool.out);
-  if (missing != nullptr) t.hint_at_groups();
+  if (missing != nullptr) t.print_list_hint();
   return missing != nullptr && t.strict() ? 1 : 0;
 }
 
-std::expected<int, ToolError> describe_others(GroupTool& t, const std::vector<std::string>& groups) {
+std::expected<int, ToolError> describe_members_or_state(GroupTool& t, admin::GroupSet groups) {
   static constexpr Column kMemberColumns[] = {{"group"},     {"consumer_id"}, {"group_instance_id"}, {"host"},
                                               {"client_id"}, {"partitions"},  {"assignment", true}};
   static constexpr Column kStateColumns[] = {
       {"group"}, {"coordinator"}, {"coordinator_id", true}, {"assignment_strategy"}, {"state"}, {"members"}};
   const bool members = t.options().has("members");
-  const auto described = t.requests.describe(groups);
+  const auto described = t.tool.session.run(admin::describe_groups, std::move(groups));
   for (const auto& [group, d] : described) {
     if (!d) return std::unexpected(execution_exception(d.error()));
   }
   Rows rows(t.tool.format, members ? std::span<const Column>(kMemberColumns) : std::span<const Column>(kStateColumns));
   bool missing = false;
   for (const auto& [group, d] : described) {
-    missing = missing || d->state == "Dead";
+    missing = missing || !d->exists();
     if (t.classic()) {
-      if (!announce(t.tool.out, group, d->state, members ? d->members.size() : 1)) continue;
+      if (!print_state_notice(t.tool.out, group, d->state, members ? d->members.size() : 1)) continue;
       if (members) {
         print_member_table(t.tool.out, group, d->members, t.options().has("verbose"));
       } else {
@@ -134,31 +129,25 @@ std::expected<int, ToolError> describe_others(GroupTool& t, const std::vector<st
       }
       continue;
     }
-    if (d->state == "Dead") return std::unexpected(no_such_group(group));
+    if (!d->exists()) return std::unexpected(no_such_group(group));
     if (!members) {
-      rows.add(group, d->coordinator.host + ":" + std::to_string(d->coordinator.port), d->coordinator.id, d->assignor,
-               d->state, d->members.size());
+      rows.add_object(admin::GroupRow{group, *d});
       continue;
     }
-    for (const auto& m : d->members) {
-      std::map<std::string, std::vector<int32_t>> assignment;
-      for (const auto& tp : m.assignment) assignment[tp.topic].push_back(tp.partition);
-      rows.add(group, m.id, m.instance_id.empty() ? std::nullopt : std::optional(m.instance_id), m.host, m.client_id,
-               m.assignment.size(), assignment);
-    }
+    for (const auto& m : d->members) rows.add_object(admin::MemberRow{group, m});
   }
   if (!t.classic()) rows.print(t.tool.out);
-  if (missing) t.hint_at_groups();
+  if (missing) t.print_list_hint();
   return missing && t.strict() ? 1 : 0;
 }
 
 }  // namespace
 
 std::expected<int, ToolError> describe_groups(GroupTool& t) {
-  const auto groups = t.groups();
+  auto groups = t.groups();
   if (!groups) return std::unexpected(groups.error());
   const bool offsets = !t.options().has("members") && !t.options().has("state");
-  return offsets ? describe_offsets(t, *groups) : describe_others(t, *groups);
+  return offsets ? describe_offsets(t, std::move(*groups)) : describe_members_or_state(t, std::move(*groups));
 }
 
 }  // namespace kz::cmd

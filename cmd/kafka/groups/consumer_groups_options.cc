@@ -1,93 +1,105 @@
-// The option table of kz consumer-groups, and what ConsumerGroupCommandOptions.checkArgs() @ 3.4.0 says of a command
-// line.
+// The option table of `kz consumer-groups` and the validation of its command line.
+// Source: ConsumerGroupCommandOptions.checkArgs() @ 3.4.0.
+#include <algorithm>
+
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
 #include "cmd/kafka/groups/consumer_groups.h"
+#include "core/text/java_regex.h"
 
 namespace kz::cmd {
 namespace {
 
 constexpr Option kConsumerGroupsOptions[] = {
-    {.name = "all-groups", .help = "Act on all consumer groups."},
-    {.name = "all-topics", .help = "With --reset-offsets: all topics of which the group has offsets."},
+    {.name = "all-groups", .help = "Apply the action to all consumer groups."},
+    {.name = "all-topics",
+     .help = "With --reset-offsets: select all partitions for which the group has committed offsets."},
     kBootstrapServerOption,
     {.name = "by-duration",
      .kind = ArgKind::kString,
      .metavar = "String: duration",
-     .help = "Reset to the first record that is not older than this: PnDTnHnMnS."},
+     .help = "Reset to the first record that is at most this old. Format: PnDTnHnMnS, such as PT2H."},
     kCommandConfigOption,
-    {.name = "delete", .help = "Delete groups without members, with their offsets."},
-    {.name = "delete-offsets", .help = "Delete a group's offsets of the topics that --topic names."},
-    {.name = "describe", .help = "Show how far groups have read and what is left (the lag)."},
-    {.name = "dry-run", .help = "Show what --reset-offsets, --delete or --delete-offsets would do, and do nothing."},
-    {.name = "execute", .help = "With --reset-offsets: do it. Without, the new offsets are only shown."},
-    {.name = "export", .help = "With --reset-offsets: print the new offsets as CSV, for --from-file."},
+    {.name = "delete", .help = "Delete groups and their committed offsets. The groups must have no members."},
+    {.name = "delete-offsets", .help = "Delete a group's committed offsets for the topics given with --topic."},
+    {.name = "describe", .help = "Show the committed offset, log end offset and lag of each partition."},
+    {.name = "dry-run",
+     .help = "Show what --reset-offsets, --delete or --delete-offsets would do without changing anything."},
+    {.name = "execute",
+     .help = "With --reset-offsets: commit the new offsets. Without this option they are only shown."},
+    {.name = "export",
+     .help = "With --reset-offsets: print the new offsets as CSV, in the format that --from-file reads."},
     {.name = "from-file",
      .kind = ArgKind::kString,
      .metavar = "String: path to CSV file",
-     .help = "Reset to the offsets in this file."},
+     .help =
+         "Reset to the offsets in this CSV file: GROUP,TOPIC,PARTITION,OFFSET. For a single group, GROUP is optional."},
     {.name = "group",
      .kind = ArgKind::kString,
      .metavar = "String: consumer group",
-     .help = "The group to act on; may be given several times.",
+     .help = "The consumer group to act on. May be repeated.",
      .repeatable = true},
     {.name = "list", .help = "List the consumer groups."},
-    {.name = "members", .help = "With --describe: show the members."},
-    {.name = "offsets", .help = "With --describe: show offsets and lag; this is what it does by itself."},
+    {.name = "members", .help = "With --describe: show the members of the group."},
+    {.name = "offsets", .help = "With --describe: show offsets and lag (the default)."},
     kOutputOption,
     {.name = "reset-offsets",
-     .help = "Move the offsets of groups without members, of --topic or --all-topics, to where one of the --to-... "
-             "options, --shift-by, --by-duration or --from-file says."},
-    // The original looks at the numbers of these two when it comes to use them.
+     .help = "Reset the committed offsets of groups that have no members. Select partitions with --topic or "
+             "--all-topics, and the target with a --to-* option, --shift-by, --by-duration or --from-file. Nothing "
+             "changes without --execute."},
+    // --shift-by and --to-offset are strings because Apache's tool parses them only when it needs the value.
     {.name = "shift-by",
      .kind = ArgKind::kString,
      .metavar = "Long: number-of-offsets",
-     .help = "Reset to so many records behind the current offsets; before them when negative."},
+     .help = "Add this number to the committed offsets. A positive number skips records; a negative number rewinds, so "
+             "that records are consumed again."},
     {.name = "state",
      .kind = ArgKind::kOptional,
      .metavar = "String",
-     .help = "With --describe: show the state of groups. With --list: show it too, or only groups in the states given, "
-             "separated by commas."},
+     .help = "With --describe: show the state of the group. With --list: add a state column, optionally filtered by a "
+             "comma-separated list of states."},
     {.name = "timeout",
      .kind = ArgKind::kLong,
      .metavar = "Long: timeout (ms)",
-     .help = "How long each question to the brokers may take.",
+     .help = "Timeout for each request, including its retries, in milliseconds.",
      .default_value = "5000"},
-    {.name = "to-current", .help = "Reset to the current offsets, and to the end where there is none."},
+    {.name = "to-current",
+     .help = "Keep the committed offsets, and reset partitions without one to the log end offset."},
     {.name = "to-datetime",
      .kind = ArgKind::kString,
      .metavar = "String: datetime",
-     .help = "Reset to the first record from this time on: YYYY-MM-DDTHH:mm:SS.sss, UTC unless a zone follows."},
-    {.name = "to-earliest", .help = "Reset to the first record."},
-    {.name = "to-latest", .help = "Reset to the end."},
+     .help = "Reset to the first record at or after this time. Format: YYYY-MM-DDTHH:mm:SS.sss, in UTC unless a zone "
+             "offset follows."},
+    {.name = "to-earliest", .help = "Reset to the log start offset, so that all retained records are consumed again."},
+    {.name = "to-latest", .help = "Reset to the log end offset, which skips all unconsumed records."},
     {.name = "to-offset",
      .kind = ArgKind::kString,
      .metavar = "Long: offset",
-     .help = "Reset to this offset, or to the nearest that the log has."},
+     .help = "Reset to this offset. An offset outside the log is replaced by the log start or end offset."},
     {.name = "topic",
      .kind = ArgKind::kString,
      .metavar = "String: topic",
-     .help = "A topic whose offsets to reset or delete, or some of its partitions: topic:0,1,2. May be given several "
-             "times.",
+     .help = "The topic whose offsets are reset or deleted. Use TOPIC:0,1,2 to select partitions. May be repeated.",
      .repeatable = true},
     {.name = "type",
      .kind = ArgKind::kOptional,
      .metavar = "String",
-     .help = "With --list: show the type of groups too, or only groups of the types given: classic,consumer."},
+     .help =
+         "With --list: add a type column, optionally filtered by a comma-separated list of types (classic, consumer)."},
     {.name = "validate-regex",
      .kind = ArgKind::kString,
      .metavar = "String: regex",
-     .help = "Say whether this is a regular expression of RE2, by which consumers of Kafka 4 choose topics. Asks no "
-             "broker."},
-    {.name = "verbose", .help = "With --describe --members: show the partitions of each member."},
+     .help = "Check the syntax of an RE2 regular expression, as used for topic subscriptions in Kafka 4. The check is "
+             "approximate and contacts no broker."},
+    {.name = "verbose", .help = "With --describe --members: show the partitions assigned to each member."},
     kWatchOption,
     kYesOption,
 };
 
-// Where to reset to, in the order in which two of them are objected to.
+// The mutually exclusive reset targets, in the order in which Apache's tool reports conflicts.
 constexpr const char* kScenarios[] = {"to-offset", "to-datetime", "by-duration", "to-earliest",
                                       "to-latest", "to-current",  "shift-by",    "from-file"};
-// And as Scala prints the set of them.
+// The same options as Scala prints their set.
 constexpr const char* kScenarioSet =
     "HashSet([by-duration], [to-offset], [from-file], [to-datetime], [to-earliest], [to-current], [shift-by], "
     "[to-latest])";
@@ -125,7 +137,7 @@ std::string consumer_groups_usage_problem(const Parsed& p) {
   if (only_one(p, {"list", "describe", "delete", "reset-offsets", "delete-offsets", "validate-regex"}).empty()) {
     return "Command must include exactly one action: --list, --describe, --delete, --reset-offsets, --delete-offsets";
   }
-  return has("watch") && !has("list") && !has("describe") ? "--watch goes with --list and --describe" : "";
+  return has("watch") && !has("list") && !has("describe") ? "--watch requires --list or --describe" : "";
 }
 
 std::string reset_usage_problem(const Parsed& p) {
@@ -146,8 +158,8 @@ std::string reset_usage_problem(const Parsed& p) {
   return "Option '[reset-offsets]' requires one of the following scenarios: " + std::string(kScenarioSet);
 }
 
-std::expected<TopicArguments, ToolError> read_topic_arguments(const std::vector<std::string>& texts) {
-  TopicArguments out;
+std::expected<admin::TopicsAndPartitions, ToolError> read_topic_arguments(const std::vector<std::string>& texts) {
+  admin::TopicsAndPartitions out;
   for (const std::string& text : texts) {
     const size_t colon = text.find(':');
     if (colon == std::string::npos) {
@@ -168,6 +180,38 @@ std::expected<TopicArguments, ToolError> read_topic_arguments(const std::vector<
     }
   }
   return out;
+}
+
+std::string re2_problem(std::string_view pattern) {
+  // Rejects Java syntax that RE2 lacks, and replaces RE2 syntax that Java lacks with a placeholder.
+  std::string java;
+  bool in_class = false;
+  while (!pattern.empty()) {
+    const auto at = [&](auto... prefixes) { return (pattern.starts_with(prefixes) || ...); };
+    const auto through = [&](std::string_view end) {
+      return std::min(pattern.find(end, 2), pattern.size()) + end.size();
+    };
+    if (!in_class && at("(?=", "(?!", "(?<=", "(?<!", "(?>")) return "invalid or unsupported Perl syntax";
+    if (!in_class && at("*+", "++", "?+", "**")) return "invalid nested repetition operator";
+    if (at("\\") && pattern.size() > 1 && pattern[1] >= '1' && pattern[1] <= '9') return "invalid escape sequence";
+    size_t length = at("\\") ? 2 : 1;
+    std::string_view replacement = pattern.substr(0, length);
+    if (at("\\Q", "\\p{", "\\P{") || (in_class && at("[:"))) {
+      length = through(at("\\Q") ? "\\E" : at("[:") ? ":]" : "}");
+      replacement = "\\w";
+    } else if (!in_class && at("(?P<")) {
+      length = through(">");
+      replacement = "(";
+    } else if (at("[", "]")) {
+      if (in_class && at("[")) replacement = "\\[";
+      in_class = at("[");
+    }
+    java += replacement;
+    pattern.remove_prefix(std::min(length, pattern.size()));
+  }
+  const auto regex = JavaRegex::compile(java);
+  if (regex) return {};
+  return regex.error().substr(0, regex.error().find_last_not_of('.') + 1);
 }
 
 }  // namespace kz::cmd

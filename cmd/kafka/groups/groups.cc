@@ -5,7 +5,7 @@
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
-#include "cmd/kafka/groups/group_requests.h"
+#include "cmd/kafka/groups/consumer_groups.h"
 #include "cmd/process/logging.h"
 #include "core/text/text.h"
 #include "core/text/utf8.h"
@@ -14,52 +14,53 @@ namespace kz::cmd {
 namespace {
 
 constexpr const char* kGroupTypes[] = {"Classic", "Consumer", "Share", "Streams"};
-constexpr std::chrono::milliseconds kGroupsTimeout{30000};
+constexpr int32_t kGroupsTimeoutMs = 30000;
 
 constexpr Option kGroupsOptions[] = {
     {.name = "bootstrap-server",
      .kind = ArgKind::kString,
      .metavar = "String: server to connect to",
-     .help = "The brokers to ask, host:port, several separated by commas.",
+     .help = "Brokers to connect to, as a comma-separated list of host:port.",
      .required = true},
     kCommandConfigOption,
-    {.name = "consumer", .help = "Only groups of consumers, of either protocol, and those that only commit offsets."},
+    {.name = "consumer", .help = "List only consumer groups, including groups that only commit offsets."},
     {.name = "group-type",
      .kind = ArgKind::kString,
      .metavar = "String: type",
-     .help = "Only groups of this type: classic, consumer, share or streams."},
+     .help = "List only groups of this type: classic, consumer, share or streams."},
     {.name = "list", .help = "List the groups."},
     kOutputOption,
     {.name = "protocol",
      .kind = ArgKind::kString,
      .metavar = "String: protocol",
-     .help = "Only groups of this protocol."},
-    {.name = "share", .help = "Only share groups."},
-    {.name = "streams", .help = "Only groups of Kafka Streams' own protocol."},
+     .help = "List only groups with this protocol type."},
+    {.name = "share", .help = "List only share groups."},
+    {.name = "streams", .help = "List only streams groups."},
     kWatchOption,
 };
 
-void keep_asked_for(std::vector<ListedGroup>& groups, const Parsed& o) {
+void apply_group_filters(std::vector<admin::ListedGroup>& groups, const Parsed& o) {
   const std::string type = o.has("share") ? "share" : o.has("streams") ? "streams" : o.get("group-type");
-  if (!type.empty()) std::erase_if(groups, [&](const ListedGroup& g) { return !equals_ignore_case(g.type, type); });
+  if (!type.empty())
+    std::erase_if(groups, [&](const admin::ListedGroup& g) { return !equals_ignore_case(g.type, type); });
   if (const auto protocol = o.maybe("protocol")) {
-    std::erase_if(groups, [&](const ListedGroup& g) { return g.protocol != *protocol; });
+    std::erase_if(groups, [&](const admin::ListedGroup& g) { return g.protocol != *protocol; });
   }
   if (!o.has("consumer")) return;
-  std::erase_if(groups, [](const ListedGroup& g) {
+  std::erase_if(groups, [](const admin::ListedGroup& g) {
     return g.protocol != "consumer" && !g.protocol.empty() && !equals_ignore_case(g.type, "consumer");
   });
 }
 
 std::expected<int, ToolError> list_all_groups(Tool& tool) {
-  tool.session.set_timeout(static_cast<int32_t>(kGroupsTimeout.count()));
-  auto groups = GroupRequests(tool.session, kGroupsTimeout).list_all();
-  if (!groups) return std::unexpected(groups.error());
-  keep_asked_for(*groups, tool.options);
+  tool.session.set_timeout(kGroupsTimeoutMs);
+  auto groups = tool.session.run(admin::list_groups);
+  if (!groups) return std::unexpected(group_listing_error(groups.error()));
+  apply_group_filters(*groups, tool.options);
   if (tool.format != Format::kClassic) {
     static constexpr Column kColumns[] = {{"group"}, {"type"}, {"protocol"}, {"state"}};
     Rows rows(tool.format, kColumns);
-    for (const auto& g : *groups) rows.add(g.id, g.type_name(), g.protocol, g.state);
+    for (const auto& g : *groups) rows.add_object(g);
     rows.print(tool.out);
     return 0;
   }
@@ -69,7 +70,7 @@ std::expected<int, ToolError> list_all_groups(Tool& tool) {
   const auto row = [&](std::string_view id, std::string_view type, std::string_view protocol, bool title) {
     line.clear();
     for (const std::string_view cell : {id, type, protocol}) put_cell(line, cell, width);
-    if (title) line.pop_back();  // no space behind the last title
+    if (title) line.pop_back();  // Apache's header has no space after its last cell
     tool.out.line(line);
   };
   row("GROUP", "TYPE", "PROTOCOL", true);
@@ -83,8 +84,9 @@ int run_groups(const Invocation& invocation, const Parsed& parsed) {
   const std::string type = lower(parsed.get("group-type"));
   if (parsed.has("group-type") && std::none_of(std::begin(kGroupTypes), std::end(kGroupTypes),
                                                [&](const char* name) { return lower(name) == type; })) {
-    return throw_usage_error(invocation, {"--group-type must be a valid group type.",
-                                          "java.lang.IllegalArgumentException", "classic, consumer, share or streams"});
+    return throw_usage_error(invocation,
+                             {"--group-type must be a valid group type.", "java.lang.IllegalArgumentException",
+                              "the valid types are classic, consumer, share and streams"});
   }
   for (const char* kind : {"consumer", "share", "streams"}) {
     for (const char* other : {"consumer", "group-type", "protocol", "share", "streams"}) {
@@ -105,8 +107,9 @@ const Command kGroupsCommand{
     .summary = "List consumer, share and streams groups",
     .synopsis = "--bootstrap-server HOSTS --list [--group-type TYPE | --consumer | --share | --streams]",
     .description =
-        "Prints what kafka-groups.sh of Apache Kafka 4 prints, on brokers of any release. Brokers before 3.8 do "
-        "not tell the type of a group. `kz consumer-groups` and `kz lag` say more of groups of consumers.",
+        "Lists groups of all types. The output matches that of kafka-groups.sh in Apache Kafka 4. Older brokers are "
+        "supported, but those before Kafka 3.8 do not report group types. For details about consumer groups, use `kz "
+        "consumer-groups` or `kz lag`.",
     .options = kGroupsOptions,
     .grammar = Grammar::kJoptUsage,
     .run = run_groups,

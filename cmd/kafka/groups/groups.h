@@ -1,4 +1,4 @@
-// kz groups: groups of every kind. Source of behaviour: GroupsCommand.java @ 4.4.0.
+// `kz groups` lists groups of all types. Source: GroupsCommand.java @ 4.4.0.
 #pragma once
 #include "cmd/cli/command.h"
 

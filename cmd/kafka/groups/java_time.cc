@@ -9,43 +9,43 @@
 namespace kz::cmd {
 namespace {
 
-// Reads from the front of a text; the first thing that is not there ends it all.
+// Consumes a text from left to right. After the first mismatch, the reader converts to false and all reads fail.
 class TimeReader {
  public:
   explicit TimeReader(std::string_view text) : rest_(text) {}
-  explicit operator bool() const { return good_; }
+  explicit operator bool() const { return ok_; }
   bool at_end() const { return rest_.empty(); }
   bool skip(char c) {
-    if (!good_ || rest_.empty() || rest_[0] != c) return false;
+    if (!ok_ || rest_.empty() || rest_[0] != c) return false;
     rest_.remove_prefix(1);
     return true;
   }
-  void need(char c) { good_ = skip(c); }
+  void expect(char c) { ok_ = skip(c); }
   int64_t number(size_t digits_max = 18) {
     int64_t value = 0;
     const auto [end, bad] = std::from_chars(rest_.data(), rest_.data() + std::min(rest_.size(), digits_max), value);
-    good_ = good_ && bad == std::errc{} && value >= 0 && !rest_.starts_with('-');
-    if (good_) rest_.remove_prefix(static_cast<size_t>(end - rest_.data()));
-    return good_ ? value : 0;
+    ok_ = ok_ && bad == std::errc{} && value >= 0 && !rest_.starts_with('-');
+    if (ok_) rest_.remove_prefix(static_cast<size_t>(end - rest_.data()));
+    return ok_ ? value : 0;
   }
   int64_t number_in(int64_t low, int64_t high) {
     const int64_t value = number();
-    good_ = good_ && value >= low && value <= high;
+    ok_ = ok_ && value >= low && value <= high;
     return value;
   }
-  // "Z", "+01" or "+01:30": what local time is ahead.
+  // Reads "Z", "+01" or "+01:30" and returns the offset from UTC.
   std::chrono::minutes zone() {
     if (skip('Z')) return {};
     const bool west = skip('-');
-    if (!west) need('+');
-    std::chrono::minutes ahead = std::chrono::hours(number(2));
-    if (skip(':')) ahead += std::chrono::minutes(number(2));
-    return west ? -ahead : ahead;
+    if (!west) expect('+');
+    std::chrono::minutes utc_offset = std::chrono::hours(number(2));
+    if (skip(':')) utc_offset += std::chrono::minutes(number(2));
+    return west ? -utc_offset : utc_offset;
   }
 
  private:
   std::string_view rest_;
-  bool good_ = true;
+  bool ok_ = true;
 };
 
 std::unexpected<ToolError> unparseable(std::string message, std::string hint_text) {
@@ -56,7 +56,7 @@ std::unexpected<ToolError> unparseable(std::string message, std::string hint_tex
 
 std::expected<int64_t, ToolError> java_date_time(const std::string& text) {
   constexpr const char* kExample =
-      "a time looks like 2023-02-07T10:11:12.345, with +01:00 behind it where it is not UTC";
+      "use the format 2023-02-07T10:11:12.345, followed by an offset such as +01:00 if the time is not UTC";
   const size_t t = text.find('T');
   if (t == std::string::npos || t + 1 == text.size()) {
     return unparseable("Error parsing timestamp. It does not contain a 'T' according to ISO8601 format", kExample);
@@ -64,22 +64,22 @@ std::expected<int64_t, ToolError> java_date_time(const std::string& text) {
   const std::string zoned = text.find_first_of("+-Z", t) == std::string::npos ? text + "Z" : text;
   TimeReader in(zoned);
   const auto year = std::chrono::year(static_cast<int>(in.number_in(0, 9999)));
-  in.need('-');
+  in.expect('-');
   const auto month = std::chrono::month(static_cast<unsigned>(in.number_in(1, 12)));
-  in.need('-');
+  in.expect('-');
   const auto day = std::chrono::day(static_cast<unsigned>(in.number_in(1, 31)));
-  in.need('T');
+  in.expect('T');
   const auto hour = std::chrono::hours(in.number_in(0, 23));
-  in.need(':');
+  in.expect(':');
   const auto minute = std::chrono::minutes(in.number_in(0, 59));
-  in.need(':');
+  in.expect(':');
   const auto second = std::chrono::seconds(in.number_in(0, 59));
-  in.need('.');
+  in.expect('.');
   const auto milli = std::chrono::milliseconds(in.number_in(0, 999));
-  const auto ahead = in.zone();
+  const auto utc_offset = in.zone();
   const std::chrono::year_month_day date{year, month, day};
   if (!in || !date.ok()) return unparseable("Unparseable date: \"" + zoned + "\"", kExample);
-  const auto time = std::chrono::sys_days(date) + hour + minute + second + milli - ahead;
+  const auto time = std::chrono::sys_days(date) + hour + minute + second + milli - utc_offset;
   return std::chrono::duration_cast<std::chrono::milliseconds>(time.time_since_epoch()).count();
 }
 
@@ -93,15 +93,15 @@ std::expected<int64_t, ToolError> java_duration(const std::string& text) {
   TimeReader in(letters);
   const bool negative = in.skip('-');
   if (!negative) in.skip('+');
-  in.need('P');
+  in.expect('P');
   int64_t total_ms = 0;
-  size_t next = 0;     // units come in their order, each once
-  bool timed = false;  // behind the T
-  bool any = false;
+  size_t next = 0;            // each unit may appear once, in the order of kUnits
+  bool in_time_part = false;  // after the T
+  bool complete = false;
   while (in && !in.at_end()) {
-    if (!timed && in.skip('T')) {
-      timed = true;
-      any = false;  // something has to follow
+    if (!in_time_part && in.skip('T')) {
+      in_time_part = true;
+      complete = false;  // a component must follow the T
       next = std::max<size_t>(next, 1);
       continue;
     }
@@ -118,16 +118,16 @@ std::expected<int64_t, ToolError> java_duration(const std::string& text) {
       value_ms += *digit * place;
     }
     while (next < std::size(kUnits) && !in.skip(kUnits[next].letter)) ++next;
-    if (next == std::size(kUnits) || (next > 0) != timed || (fraction && kUnits[next].letter != 'S')) {
-      any = false;
+    if (next == std::size(kUnits) || (next > 0) != in_time_part || (fraction && kUnits[next].letter != 'S')) {
+      complete = false;
       break;
     }
     total_ms += sign * value_ms * kUnits[next++].seconds;
-    any = true;
+    complete = true;
   }
-  if (!in || !any) {
+  if (!in || !complete) {
     return std::unexpected(ToolError("java.time.format.DateTimeParseException", "Text cannot be parsed to a Duration",
-                                     "a duration looks like P7D, PT2H30M or PT10S"));
+                                     "use an ISO 8601 duration such as P7D, PT2H30M or PT10S"));
   }
   return negative ? -total_ms : total_ms;
 }

@@ -1,4 +1,4 @@
-// Times and durations as the tools read them from the command line.
+// Parses timestamps and durations on the command line in the same way as Apache's tools.
 #pragma once
 #include <cstdint>
 #include <expected>
@@ -8,10 +8,10 @@
 
 namespace kz::cmd {
 
-// "2023-02-07T10:11:12.345", with Z, +01 or +01:00 behind it or as UTC: milliseconds since 1970.
-// Source: Utils.getDateTime @ 3.4.0 (SimpleDateFormat, not lenient; what follows the zone does not count).
+// Parses "2023-02-07T10:11:12.345" into milliseconds since the epoch. The time is UTC unless a zone (Z, +01 or +01:00)
+// follows. Text after the zone is ignored. Source: Utils.getDateTime @ 3.4.0 (a non-lenient SimpleDateFormat).
 std::expected<int64_t, ToolError> java_date_time(const std::string& text);
-// "P1DT2H3M4.5S", each part with a sign of its own: milliseconds. Source: java.time.Duration.parse.
+// Parses "P1DT2H3M4.5S" into milliseconds. Each component may have a sign. Source: java.time.Duration.parse.
 std::expected<int64_t, ToolError> java_duration(const std::string& text);
 
 }  // namespace kz::cmd

@@ -12,7 +12,7 @@
 namespace kz::cmd {
 namespace {
 
-// CsvEncoder quotes what is long without looking at it, and what has a character up to the comma.
+// Jackson's CsvEncoder quotes a value that is longer than this or contains a character up to ',' in ASCII order.
 constexpr size_t kUnquotedMax = 24;
 
 std::string csv_text(const std::string& value) {
@@ -25,7 +25,7 @@ std::string csv_text(const std::string& value) {
   return out + "\"";
 }
 
-// Nothing: a quote is not closed, or something follows it.
+// Returns nullopt if a quote is not closed, or if text follows the closing quote.
 std::optional<std::vector<std::string>> csv_fields(std::string_view line) {
   std::vector<std::string> fields(1);
   for (size_t i = 0; i < line.size(); ++i) {
@@ -56,7 +56,7 @@ struct PlanLine {
   int64_t offset = 0;
 };
 
-// group: "" when the line has it.
+// Pass an empty `group` if the line has a GROUP column.
 std::optional<PlanLine> plan_line(std::string_view line, const std::string& group) {
   auto fields = csv_fields(line);
   if (fields && !group.empty()) fields->insert(fields->begin(), group);
@@ -88,10 +88,11 @@ std::expected<ResetPlan, ToolError> read_reset_plan(const std::string& text, con
     lines.push_back(std::move(line));
   }
   while (!lines.empty() && lines.back().empty()) lines.pop_back();
-  // For one group both forms are read; the first line tells which it is.
+  // With a single group, the first line determines whether the file has a GROUP column.
   const std::string implied = !lines.empty() && plan_line(lines[0], group) ? group : "";
   ResetPlan plan;
-  std::map<std::string, std::map<TopicPartition, size_t>> places;  // of what was named before: the last line counts
+  std::map<std::string, std::map<TopicPartition, size_t>>
+      indexes;  // a later line for a partition overrides an earlier one
   for (size_t i = 0; i < lines.size(); ++i) {
     auto line = plan_line(lines[i], implied);
     if (!line) {
@@ -99,14 +100,14 @@ std::expected<ResetPlan, ToolError> read_reset_plan(const std::string& text, con
           ToolError("com.fasterxml.jackson.databind.exc.MismatchedInputException",
                     "line " + std::to_string(i + 1) + " of the reset plan is not " +
                         (implied.empty() ? "GROUP,TOPIC,PARTITION,OFFSET: " : "TOPIC,PARTITION,OFFSET: ") + lines[i],
-                    "`--reset-offsets --export` writes such a file"));
+                    "`--reset-offsets --export` writes a file in this format"));
     }
-    NewOffsets& offsets = plan[line->group];
-    const auto [place, fresh] = places[line->group].emplace(line->partition, offsets.size());
-    if (fresh) {
+    admin::GroupOffsets& offsets = plan[line->group];
+    const auto [index, inserted] = indexes[line->group].emplace(line->partition, offsets.size());
+    if (inserted) {
       offsets.emplace_back(std::move(line->partition), line->offset);
     } else {
-      offsets[place->second].second = line->offset;
+      offsets[index->second].second = line->offset;
     }
   }
   return plan;
@@ -114,9 +115,9 @@ std::expected<ResetPlan, ToolError> read_reset_plan(const std::string& text, con
 
 std::expected<int64_t, ToolError> reset_time(const Parsed& options) {
   if (options.has("to-datetime")) return java_date_time(options.get("to-datetime"));
-  const auto back = java_duration(options.get("by-duration"));
-  if (!back) return back;
-  return wall_ms() - *back;
+  const auto duration_ms = java_duration(options.get("by-duration"));
+  if (!duration_ms) return duration_ms;
+  return wall_ms() - *duration_ms;
 }
 
 }  // namespace kz::cmd

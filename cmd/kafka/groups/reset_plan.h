@@ -1,28 +1,24 @@
-// Where offsets are reset to: a time, or a plan as CSV. --reset-offsets --export writes it and --from-file reads it:
-// TOPIC,PARTITION,OFFSET for one group, GROUP,TOPIC,PARTITION,OFFSET for several.
+// Parses and formats the targets of an offset reset. A reset plan is CSV, written by --export and read by --from-file:
+// TOPIC,PARTITION,OFFSET for one group, or GROUP,TOPIC,PARTITION,OFFSET for several.
 // Source: ConsumerGroupCommand.CsvUtils @ 3.4.0 (Jackson's CsvMapper).
 #pragma once
 #include <cstdint>
 #include <expected>
-#include <map>
 #include <string>
-#include <utility>
-#include <vector>
 
 #include "cmd/kafka/common/tool.h"
-#include "core/base/topic_partition.h"
+#include "core/admin/offset_reset.h"
 
 namespace kz::cmd {
 
-using NewOffsets = std::vector<std::pair<TopicPartition, int64_t>>;
-using ResetPlan = std::map<std::string, NewOffsets>;
+using ResetPlan = admin::OffsetsByGroup;
 
-// with_group: the group is the first column.
+// Formats a plan as CSV, with or without the GROUP column.
 std::string csv_of(const ResetPlan& plan, bool with_group);
-// group: whose offsets lines without a group are; "" = every line has its group. The error names the line.
+// Parses a plan. If `group` is not empty, the GROUP column may be omitted and defaults to it. An error names the line.
 std::expected<ResetPlan, ToolError> read_reset_plan(const std::string& text, const std::string& group);
 
-// The time that --to-datetime names, or that lies --by-duration back.
+// Returns the time that --to-datetime or --by-duration specifies, in milliseconds since the epoch.
 std::expected<int64_t, ToolError> reset_time(const Parsed& options);
 
 }  // namespace kz::cmd

@@ -3,19 +3,16 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <chrono>
 
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
 #include "cmd/kafka/common/user_json.h"
 #include "cmd/kafka/common/value_errors.h"
-#include "cmd/kafka/groups/consumer_groups.h"
 #include "cmd/kafka/groups/reset_plan.h"
 #include "cmd/process/logging.h"
-#include "core/admin/records.h"
+#include "core/admin/offset_reset.h"
 #include "core/admin/topics.h"
-#include "core/kafka/message/leave_group.h"
 #include "core/kafka/storage_format/scala_order.h"
 #include "core/text/java_regex.h"
 #include "core/text/utf8.h"
@@ -25,7 +22,7 @@ namespace {
 
 using Names = std::vector<std::string>;
 
-// Where input topics go, in the order in which two of them are objected to.
+// The mutually exclusive reset targets for input topics, in the order in which Apache's tool reports conflicts.
 constexpr const char* kInputScenarios[] = {"to-offset", "to-datetime", "by-duration", "to-earliest",
                                            "to-latest", "from-file",   "shift-by"};
 
@@ -33,53 +30,61 @@ constexpr Option kStreamsResetOptions[] = {
     {.name = "application-id",
      .kind = ArgKind::kString,
      .metavar = "String: id",
-     .help = "The application's id (application.id), which is its group's too.",
+     .help = "The application.id of the application, which is also its group id.",
      .required = true},
     {.name = "bootstrap-server",
      .kind = ArgKind::kString,
      .metavar = "String: server to connect to",
-     .help = "The brokers to ask, host:port, several separated by commas; localhost:9092 without it."},
+     .help = "Brokers to connect to, as a comma-separated list of host:port (default: localhost:9092)."},
     {.name = "bootstrap-servers",
      .kind = ArgKind::kString,
      .metavar = "String: urls",
-     .help = "The older name of --bootstrap-server.",
+     .help = "Former name of --bootstrap-server.",
      .deprecated = "--bootstrap-server"},
-    {.name = "by-duration", .kind = ArgKind::kString, .help = "Input topics go back by this time: PnDTnHnMnS."},
+    {.name = "by-duration",
+     .kind = ArgKind::kString,
+     .help = "Reset input topics to the first record that is at most this old. Format: PnDTnHnMnS."},
     {.name = "config-file",
      .kind = ArgKind::kString,
      .metavar = "String: file name",
-     .help = "A file of properties for the admin client.",
+     .help = "Properties file with admin client settings, such as TLS and SASL.",
      .also = "command-config"},
-    {.name = "dry-run", .help = "Say what would be done, and do nothing."},
-    {.name = "execute", .help = "Of Kafka 2; had no effect there either.", .deprecated = "nothing"},
-    {.name = "force",
-     .help = "Take members out of the group that did not leave it; the application must not be running."},
-    {.name = "from-file", .kind = ArgKind::kString, .help = "Offsets from a file of lines TOPIC,PARTITION,OFFSET."},
+    {.name = "dry-run", .help = "Show what would be done without changing anything."},
+    {.name = "execute", .help = "Ignored; accepted for compatibility with Kafka 2.", .deprecated = "nothing"},
+    {.name = "force", .help = "Remove members that are still in the group. Stop the application first."},
+    {.name = "from-file",
+     .kind = ArgKind::kString,
+     .help = "Reset to the offsets in this CSV file: TOPIC,PARTITION,OFFSET."},
     {.name = "input-topics",
      .kind = ArgKind::kString,
      .metavar = "String: list",
-     .help = "Topics that are read again: from the beginning, unless another option says from where.",
+     .help = "Comma-separated input topics. They are reset to the earliest offset unless another target is given.",
      .repeatable = true},
     {.name = "intermediate-topics",
      .kind = ArgKind::kString,
      .metavar = "String: list",
-     .help = "Topics that the application writes and reads: their end is where it goes on.",
+     .help = "Comma-separated topics that the application both writes and reads. They are reset to the log end offset.",
      .repeatable = true},
     {.name = "internal-topics",
      .kind = ArgKind::kString,
      .metavar = "String: list",
-     .help = "Delete these internal topics alone; --dry-run lists all.",
+     .help = "Delete only these internal topics instead of all. --dry-run lists the candidates.",
      .repeatable = true},
     {.name = "shift-by",
      .kind = ArgKind::kLong,
      .metavar = "Long: number-of-offsets",
-     .help = "Input topics go forward, or back, by so many offsets."},
-    {.name = "to-datetime", .kind = ArgKind::kString, .help = "Input topics go to this time: YYYY-MM-DDTHH:mm:SS.sss."},
-    {.name = "to-earliest", .help = "Input topics go to their beginning."},
-    {.name = "to-latest", .help = "Input topics go to their end."},
-    {.name = "to-offset", .kind = ArgKind::kLong, .help = "Input topics go to this offset."},
+     .help =
+         "Add this number to the offsets of input topics. A positive number skips records; a negative number rewinds."},
+    {.name = "to-datetime",
+     .kind = ArgKind::kString,
+     .help = "Reset input topics to the first record at or after this time. Format: YYYY-MM-DDTHH:mm:SS.sss."},
+    {.name = "to-earliest", .help = "Reset input topics to the log start offset (the default)."},
+    {.name = "to-latest", .help = "Reset input topics to the log end offset, which skips all unconsumed records."},
+    {.name = "to-offset", .kind = ArgKind::kLong, .help = "Reset input topics to this offset."},
     kYesOption,
-    {.name = "zookeeper", .help = "Of Kafka 2; had no effect there either.", .deprecated = "--bootstrap-server"},
+    {.name = "zookeeper",
+     .help = "Ignored; accepted for compatibility with Kafka 2.",
+     .deprecated = "--bootstrap-server"},
 };
 
 Names comma_list(const Parsed& options, const char* name) {
@@ -90,10 +95,10 @@ Names comma_list(const Parsed& options, const char* name) {
   return out;
 }
 bool has_name(const Names& names, const std::string& name) { return std::ranges::find(names, name) != names.end(); }
-// java.util.List.toString.
+// Like java.util.List.toString().
 std::string java_list(const Names& names) { return "[" + joined(names, ", ") + "]"; }
 
-// The names by which Kafka Streams knows its own topics.
+// Whether the name matches one of the patterns that Kafka Streams uses for internal topics.
 bool named_as_internal(const std::string& topic) {
   static const JavaRegex kJoin =
       *JavaRegex::compile(".+-KTABLE-FK-JOIN-SUBSCRIPTION-(REGISTRATION|RESPONSE)-\\d+-topic");
@@ -108,25 +113,24 @@ class StreamsReset {
  public:
   explicit StreamsReset(Tool& tool)
       : tool_(tool),
-        o_(tool.options),
+        options_(tool.options),
         out_(tool.out),
-        group_(o_.get("application-id")),
-        inputs_(comma_list(o_, "input-topics")),
-        intermediate_(comma_list(o_, "intermediate-topics")),
-        requests_(tool.session, std::chrono::seconds(10)) {}
+        group_(options_.get("application-id")),
+        inputs_(comma_list(options_, "input-topics")),
+        intermediate_(comma_list(options_, "intermediate-topics")) {}
 
   std::expected<int, ToolError> run() {
-    if (!o_.has("dry-run")) {  // which has a text of its own
+    if (!options_.has("dry-run")) {  // a dry run prints Apache's text instead
       const auto status = tool_.confirm("reset the offsets of '" + group_ + "' and delete its internal topics");
       if (status) return *status;
     }
-    if (Done done = empty_group(); !done) return std::unexpected(done.error());
+    if (Done done = ensure_group_empty(); !done) return std::unexpected(done.error());
     auto topics = tool_.session.run(admin::list_topics);
     if (!topics) return std::unexpected(execution_exception(topics.error()));
-    for (const auto& [name, info] : *topics) all_.push_back(name);
-    kafka::scala_order(all_, java_hash);
-    infos_ = std::move(*topics);
-    if (o_.has("dry-run")) {
+    for (const auto& [name, info] : *topics) all_topics_.push_back(name);
+    kafka::scala_order(all_topics_, java_hash);
+    metadata_ = std::move(*topics);
+    if (options_.has("dry-run")) {
       out_.line("----Dry run displays the actions which will be performed when running Streams Reset Tool----");
     }
     const auto status = seek();
@@ -136,13 +140,13 @@ class StreamsReset {
   }
 
  private:
-  Done empty_group() {
-    const auto described = requests_.describe({group_}).at(group_);
+  Done ensure_group_empty() {
+    const auto described = tool_.session.run(admin::describe_groups, admin::group_set({group_})).at(group_);
     if (!described) return std::unexpected(execution_exception(described.error()));
     if (described->members.empty()) return {};
-    if (!o_.has("force")) {
+    if (!options_.has("force")) {
       Names members;
-      for (const GroupMember& m : described->members) {
+      for (const admin::GroupMember& m : described->members) {
         members.push_back(fmt::format(
             "(memberId={}, groupInstanceId={}, clientId={}, host={}, assignment=(topicPartitions={}))", m.id,
             m.instance_id.empty() ? "null" : m.instance_id, m.client_id, m.host, joined(m.assignment, ",")));
@@ -154,36 +158,20 @@ class StreamsReset {
               "'--force' to remove active members from the group."});
     }
     out_.line("Force deleting all active members in the group: " + group_);
-    if (o_.has("dry-run")) return {};
-    kafka::LeaveGroupRequest request;
-    request.group_id = group_;
-    for (const GroupMember& m : described->members) {
-      auto& member = request.members.emplace_back();
-      if (m.instance_id.empty()) {
-        member.member_id = m.id;
-      } else {
-        member.group_instance_id = m.instance_id;
-      }
-    }
-    const auto left = tool_.session.ask<kafka::LeaveGroupRequest, kafka::LeaveGroupResponse>(
-        "removeMembersFromConsumerGroup", admin::Route::group(group_), 3, [request](int16_t) { return request; });
-    if (!left) return std::unexpected(execution_exception(left.error()));
-    for (const auto& member : left->body.members) {
-      if (member.error_code != kafka::ErrorCode::kNone) {
-        return std::unexpected(execution_exception(admin::AdminError::of(member.error_code)));
-      }
-    }
+    if (options_.has("dry-run")) return {};
+    const auto removed = tool_.session.run(admin::remove_group_members, group_, described->members);
+    if (!removed) return std::unexpected(execution_exception(removed.error()));
     return {};
   }
 
-  // Names that no topic has are told and left out.
-  Names existing(const Names& wanted, const char* title, const char* before_name) {
+  // Returns the topics that exist, and prints the others under `title`.
+  Names existing(const Names& wanted, const char* title, const char* prefix) {
     Names found, missing;
-    for (const std::string& name : wanted) (has_name(all_, name) ? found : missing).push_back(name);
+    for (const std::string& name : wanted) (has_name(all_topics_, name) ? found : missing).push_back(name);
     if (missing.empty()) return found;
     out_.line(title);
-    for (const std::string& name : missing) out_.line(before_name + name);
-    missing_ = true;
+    for (const std::string& name : missing) out_.line(prefix + name);
+    topic_missing_ = true;
     return found;
   }
 
@@ -197,34 +185,36 @@ class StreamsReset {
     const Names inputs = existing(inputs_, "Following input topics are not found, skipping them", "Topic: ");
     Names ends = existing(intermediate_, "Following intermediate topics are not found, skipping them", "Topic:");
     std::erase_if(ends, [&](const std::string& name) { return has_name(inputs, name); });
-    if (inputs.empty() && ends.empty()) return missing_ ? 1 : 0;
-    const auto plan = plan_of(partitions_of(inputs), partitions_of(ends));
+    if (inputs.empty() && ends.empty()) return topic_missing_ ? 1 : 0;
+    const auto plan = plan_offsets(partitions_of(inputs), partitions_of(ends));
     if (!plan) {
       std::fputs("ERROR: Resetting offsets failed.\n", stderr);
       return std::unexpected(plan.error());
     }
-    if (!o_.has("dry-run")) {
-      if (Done done = commit_group_offsets(tool_.session, group_, *plan); !done) return std::unexpected(done.error());
+    if (!options_.has("dry-run")) {
+      const auto committed = tool_.session.run(admin::commit_offsets, group_, *plan);
+      if (!committed) return std::unexpected(execution_exception(committed.error()));
     }
     out_.line("Done.");
-    return missing_ ? 1 : 0;
+    return topic_missing_ ? 1 : 0;
   }
 
   std::vector<TopicPartition> partitions_of(const Names& topics) const {
     std::vector<TopicPartition> out;
     for (const std::string& name : topics) {
-      for (const auto& [index, p] : infos_.at(name).partitions) out.push_back({name, index});
+      for (const auto& [index, p] : metadata_.at(name).partitions) out.push_back({name, index});
     }
     kafka::scala_order(out, kafka::partition_hash);
     return out;
   }
 
-  std::expected<NewOffsets, ToolError> plan_of(const std::vector<TopicPartition>& inputs,
-                                               const std::vector<TopicPartition>& ends) {
-    NewOffsets all;
+  std::expected<admin::GroupOffsets, ToolError> plan_offsets(const std::vector<TopicPartition>& inputs,
+                                                             const std::vector<TopicPartition>& ends) {
+    admin::GroupOffsets all;
     if (!inputs.empty()) {
       out_.line("Following input topics offsets will be reset to (for consumer group " + group_ + ")");
-      auto offsets = offsets_of(inputs);
+      KZ_TRY(auto target, input_target());
+      auto offsets = resolve(inputs, std::move(target));
       if (!offsets) return offsets;
       for (const auto& [tp, offset] : *offsets) {
         out_.line(fmt::format("Topic: {} Partition: {} Offset: {}", tp.topic, tp.partition, offset));
@@ -234,115 +224,69 @@ class StreamsReset {
     if (!ends.empty()) {
       out_.line("Following intermediate topics offsets will be reset to end (for consumer group " + group_ + ")");
       for (const TopicPartition& tp : ends) out_.line("Topic: " + tp.topic);
-      auto offsets = offsets_at(ends, admin::offset_spec::kLatest);
+      auto offsets = resolve(ends, {admin::ResetTarget::Kind::kLatest});
       if (!offsets) return offsets;
       all.insert(all.end(), offsets->begin(), offsets->end());
     }
     return all;
   }
 
-  std::expected<NewOffsets, ToolError> offsets_of(const std::vector<TopicPartition>& inputs) {
-    if (o_.has("to-latest")) return offsets_at(inputs, admin::offset_spec::kLatest);
-    if (o_.has("to-datetime") || o_.has("by-duration")) return offsets_since(inputs);
-    NewOffsets wanted;
-    if (o_.has("to-offset")) {
-      for (const TopicPartition& tp : inputs) wanted.emplace_back(tp, o_.number("to-offset"));
-    } else if (o_.has("shift-by")) {
-      auto current = current_offsets(inputs);
-      if (!current) return current;
-      wanted = std::move(*current);
-      for (auto& [tp, offset] : wanted) offset += o_.number("shift-by");
-    } else if (o_.has("from-file")) {
-      const auto text = read_user_file(o_.get("from-file"));
-      if (!text) return std::unexpected(text.error());
-      auto plan = read_reset_plan(*text, group_);
-      if (!plan) return std::unexpected(plan.error());
-      wanted = std::move((*plan)[group_]);
-    } else {
-      return offsets_at(inputs, admin::offset_spec::kEarliest);
+  std::expected<admin::ResetTarget, ToolError> input_target() const {
+    using Kind = admin::ResetTarget::Kind;
+    if (options_.has("to-latest")) return admin::ResetTarget{Kind::kLatest};
+    if (options_.has("to-offset")) return admin::ResetTarget{Kind::kOffset, options_.number("to-offset")};
+    if (options_.has("shift-by")) return admin::ResetTarget{Kind::kShiftOrFromEnd, options_.number("shift-by")};
+    if (options_.has("to-datetime") || options_.has("by-duration")) {
+      KZ_TRY(const int64_t timestamp, reset_time(options_));
+      return admin::ResetTarget{Kind::kTimestamp, timestamp};
     }
-    return within_log(std::move(wanted));
+    if (!options_.has("from-file")) return admin::ResetTarget{Kind::kEarliest};
+    KZ_TRY(const auto text, read_user_file(options_.get("from-file")));
+    KZ_TRY(auto listed, read_reset_plan(text, group_));
+    return admin::ResetTarget{Kind::kListed, 0, std::move(listed)};
   }
 
-  // -1 where no record is so young.
-  std::expected<NewOffsets, ToolError> offsets_at(const std::vector<TopicPartition>& partitions, int64_t time) {
-    const auto found = tool_.session.run(admin::list_offsets, {partitions, time, infos_});
-    NewOffsets out;
-    for (const TopicPartition& tp : partitions) {
-      const auto& offset = found.at(tp);
-      if (!offset) return std::unexpected(ToolError(offset.error()));
-      out.emplace_back(tp, *offset);
-    }
-    return out;
-  }
-  std::expected<NewOffsets, ToolError> offsets_since(const std::vector<TopicPartition>& partitions) {
-    const auto time = reset_time(o_);
-    if (!time) return std::unexpected(time.error());
-    auto offsets = offsets_at(partitions, *time);
-    const auto ends = offsets_at(partitions, admin::offset_spec::kLatest);
-    if (!offsets || !ends) return !offsets ? offsets : ends;
-    for (size_t i = 0; i < offsets->size(); ++i) {
-      auto& [tp, offset] = (*offsets)[i];
-      if (offset >= 0) continue;
-      offset = (*ends)[i].second;
+  // Computes the new offsets and prints a notice for each one that was adjusted.
+  std::expected<admin::GroupOffsets, ToolError> resolve(const std::vector<TopicPartition>& partitions,
+                                                        admin::ResetTarget target) {
+    auto reset = tool_.session.run(
+        admin::resolve_offsets,
+        {.group = group_, .partitions = partitions, .target = std::move(target), .metadata = metadata_});
+    if (!reset) return std::unexpected(reset.error());
+    for (const TopicPartition& tp : reset->without_record) {
       out_.line(
           fmt::format("Partition {} from topic {} is empty, without a committed record. Falling back to latest "
                       "known offset.",
                       tp.partition, tp.topic));
     }
-    return offsets;
-  }
-  // Committed ones, and the end where there is none.
-  std::expected<NewOffsets, ToolError> current_offsets(const std::vector<TopicPartition>& partitions) {
-    const auto committed = requests_.committed({group_}).at(group_);
-    if (!committed) return std::unexpected(execution_exception(committed.error()));
-    auto out = offsets_at(partitions, admin::offset_spec::kLatest);
-    if (!out) return out;
-    for (auto& [tp, offset] : *out) {
-      const auto known = std::ranges::find(*committed, tp, &CommittedOffsets::value_type::first);
-      if (known != committed->end()) offset = known->second;
+    // Apache's tool also prints this for an offset that equals the limit.
+    for (const admin::ClampedOffset& c : reset->clamped) {
+      out_.line(fmt::format("New offset ({}) is {} offset. Value will be set to {}", c.requested,
+                            c.at_end ? "higher than latest" : "lower than earliest", c.limit));
     }
-    return out;
-  }
-  // The original says so of the limits themselves, too.
-  std::expected<NewOffsets, ToolError> within_log(NewOffsets wanted) {
-    std::vector<TopicPartition> partitions;
-    for (const auto& [tp, offset] : wanted) partitions.push_back(tp);
-    const auto starts = offsets_at(partitions, admin::offset_spec::kEarliest),
-               ends = offsets_at(partitions, admin::offset_spec::kLatest);
-    if (!starts || !ends) return !starts ? starts : ends;
-    for (size_t i = 0; i < wanted.size(); ++i) {
-      int64_t& offset = wanted[i].second;
-      const int64_t start = (*starts)[i].second, end = (*ends)[i].second;
-      if (offset < end && offset > start) continue;
-      const bool high = offset >= end;
-      out_.line(fmt::format("New offset ({}) is {} offset. Value will be set to {}", offset,
-                            high ? "higher than latest" : "lower than earliest", high ? end : start));
-      offset = high ? end : start;
-    }
-    return wanted;
+    return std::move(reset->offsets);
   }
 
   Done delete_internal() {
     Names internal;
-    for (const std::string& name : all_) {
+    for (const std::string& name : all_topics_) {
       if (!has_name(inputs_, name) && !has_name(intermediate_, name) && name.starts_with(group_ + "-") &&
           named_as_internal(name)) {
         internal.push_back(name);
       }
     }
-    const Names chosen = comma_list(o_, "internal-topics");
+    const Names chosen = comma_list(options_, "internal-topics");
     if (!std::ranges::all_of(chosen, [&](const std::string& name) { return has_name(internal, name); })) {
       return std::unexpected(illegal_argument(
           "Invalid topic specified in the --internal-topics option. Ensure that the topics specified are all internal "
           "topics. Do a dry run without the --internal-topics option to see the list of all internal topics that can "
           "be deleted."));
     }
-    const Names& gone = chosen.empty() ? internal : chosen;
+    const Names& to_delete = chosen.empty() ? internal : chosen;
     out_.line((chosen.empty() ? "Deleting inferred internal topics " : "Deleting specified internal topics ") +
-              java_list(gone));
-    if (!o_.has("dry-run") && !gone.empty()) {
-      const auto done = tool_.session.run(admin::delete_topics, gone);
+              java_list(to_delete));
+    if (!options_.has("dry-run") && !to_delete.empty()) {
+      const auto done = tool_.session.run(admin::delete_topics, to_delete);
       if (!done) return std::unexpected(execution_exception(done.error()));
     }
     out_.line("Done.");
@@ -350,13 +294,12 @@ class StreamsReset {
   }
 
   Tool& tool_;
-  const Parsed& o_;
+  const Parsed& options_;
   Output& out_;
   std::string group_;
-  Names inputs_, intermediate_, all_;
-  std::map<std::string, client::TopicInfo> infos_;
-  GroupRequests requests_;
-  bool missing_ = false;
+  Names inputs_, intermediate_, all_topics_;
+  std::map<std::string, client::TopicInfo> metadata_;
+  bool topic_missing_ = false;
 };
 
 int print_reset_error(Output& out, const ToolError& error) {
@@ -395,9 +338,10 @@ const Command kStreamsApplicationResetCommand{
     .summary = "Reset a Kafka Streams application",
     .synopsis = "--application-id ID [--input-topics A,B] [--intermediate-topics C] [--dry-run] ...",
     .description =
-        "Sets the application's offsets of input topics to their beginning, or where the options say, those of "
-        "intermediate topics to their end, and deletes its internal topics. The application must be stopped, and its "
-        "local state deleted as well (KafkaStreams.cleanUp()).",
+        "Resets the application's offsets and deletes its internal topics. Input topics are reset to the earliest "
+        "offset "
+        "or to the given target, and intermediate topics to the log end offset. Stop the application first, and also "
+        "delete its local state (KafkaStreams.cleanUp()).",
     .options = kStreamsResetOptions,
     .grammar = Grammar::kJoptUsage,
     .run = run_streams_reset,

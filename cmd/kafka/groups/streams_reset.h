@@ -1,5 +1,5 @@
-// kz streams-application-reset: a Kafka Streams application begins anew. Source of behaviour: StreamsResetter.java @
-// 3.4.0.
+// `kz streams-application-reset` resets a Kafka Streams application so that it reprocesses its input.
+// Source: StreamsResetter.java @ 3.4.0.
 #pragma once
 #include "cmd/cli/command.h"
 

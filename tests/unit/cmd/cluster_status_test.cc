@@ -1,15 +1,17 @@
 // The problems that kz status detects, and the output of kz config explain.
-#include "cmd/kafka/cluster/cluster_status.h"
-
 #include <doctest/doctest.h>
 
-#include "cmd/kafka/cluster/daily.h"
 #include "cmd/kafka/common/client_keys.h"
+#include "cmd/kafka/configs/config_explain.h"
 #include "cmd/kafka/configs/config_meanings.h"
+#include "core/admin/diagnosis.h"
 #include "core/zk/config/config.h"
 
 namespace kz::cmd {
 namespace {
+
+using admin::ClusterStatus;
+using admin::find_problems;
 
 client::PartitionInfo partition_of(BrokerId leader, std::vector<BrokerId> replicas, std::vector<BrokerId> isr) {
   client::PartitionInfo p;
@@ -27,7 +29,7 @@ ClusterStatus two_brokers() {
   return s;
 }
 
-TEST_CASE("a healthy cluster has no problems") { CHECK(problems_of(two_brokers()).empty()); }
+TEST_CASE("a healthy cluster has no problems") { CHECK(find_problems(two_brokers()).empty()); }
 
 TEST_CASE("each problem comes with advice") {
   ClusterStatus s = two_brokers();
@@ -39,18 +41,18 @@ TEST_CASE("each problem comes with advice") {
   s.log_dirs = {{1, "/data", false, 95}, {1, "/more", true, std::nullopt}, {1, "/fine", false, 20}};
   s.zookeeper = {{"z1:2181", "leader"}, {"z2:2181", ""}};
   std::vector<std::string> what;
-  for (const Problem& p : problems_of(s)) what.push_back(p.what);
+  for (const admin::Diagnosis& p : find_problems(s)) what.push_back(p.message);
   CHECK(what == std::vector<std::string>{
-                    "no answer from ZooKeeper on z2:2181", "broker 2 is down", "/data of broker 1 is 95% full",
-                    "/more of broker 1 is offline", "1 partition has no leader: t-1",
-                    "1 partition has fewer in-sync replicas than min.insync.replicas: u-0; producers with acks=all are "
-                    "refused",
-                    "1 partition has replicas behind: t-0"});
-  CHECK(problems_of(s)[4].advice.starts_with("start broker 2, or"));
+                    "ZooKeeper at z2:2181 does not respond", "broker 2 is down",
+                    "the disk of log directory /data on broker 1 is 95% full",
+                    "log directory /more on broker 1 is offline", "1 partition is offline (no leader): t-1",
+                    "1 partition is under min ISR (min.insync.replicas): u-0; writes with acks=all are rejected",
+                    "1 partition is under-replicated: t-0"});
+  CHECK(find_problems(s)[4].advice.starts_with("start broker 2, or"));
   s.topics["t"].partitions[1] = partition_of(-1, {2, 3}, {2});
-  CHECK(problems_of(s)[4].advice.starts_with("start broker 2, or accept data loss"));  // 3 was not in sync
+  CHECK(find_problems(s)[4].advice.starts_with("start broker 2, or accept data loss"));  // 3 was not in sync
   s.topics["t"].partitions[1] = partition_of(-1, {2, 3}, {2, 3});
-  CHECK(problems_of(s)[4].advice.starts_with("start brokers 2, 3, or"));
+  CHECK(find_problems(s)[4].advice.starts_with("start brokers 2, 3, or"));
 }
 
 TEST_CASE("only adding replicas may be out of sync during a reassignment") {
@@ -58,33 +60,35 @@ TEST_CASE("only adding replicas may be out of sync during a reassignment") {
   s.brokers[3].id = 3;
   s.reassigning[{"t", 0}] = {3};
   s.topics["t"].partitions[0] = partition_of(1, {1, 2, 3}, {1, 2});
-  CHECK(problems_of(s).empty());
+  CHECK(find_problems(s).empty());
   s.topics["t"].partitions[0] = partition_of(1, {1, 2, 3}, {1});
-  CHECK(problems_of(s).size() == 1);
+  CHECK(find_problems(s).size() == 1);
 }
 
 TEST_CASE("min.insync.replicas above the replication factor is reported separately") {
   ClusterStatus s = two_brokers();
   s.min_isr["t"] = 2;
-  CHECK(problems_of(s).empty());
+  CHECK(find_problems(s).empty());
   s.min_isr["t"] = 3;
-  REQUIRE(problems_of(s).size() == 1);
-  CHECK(problems_of(s)[0].what ==
-        "1 partition has fewer replicas than min.insync.replicas: t-0; producers with acks=all are always refused");
-  CHECK(problems_of(s)[0].advice.starts_with("lower it (`kz configs --alter --topic t --add-config min.insync.rep"));
+  REQUIRE(find_problems(s).size() == 1);
+  CHECK(
+      find_problems(s)[0].message ==
+      "1 partition is assigned fewer replicas than min.insync.replicas: t-0; writes with acks=all are always rejected");
+  CHECK(find_problems(s)[0].advice.starts_with(
+      "lower the setting (`kz configs --alter --topic t --add-config min.insync.rep"));
 }
 
 TEST_CASE("missing permissions and controller errors are reported as problems") {
   ClusterStatus s = two_brokers();
-  s.unseen = {.cluster = true, .topics = false, .groups = true};
-  REQUIRE(problems_of(s).size() == 1);
-  CHECK(problems_of(s)[0].what.starts_with("this user lacks the right Describe on the cluster, groups"));
-  CHECK(problems_of(s)[0].advice.find("--operation Describe --cluster --group '*'`") != std::string::npos);
-  s.unseen = {};
-  s.trouble = "ZooKeeper holds nothing. Put its dataDir back";
-  REQUIRE(problems_of(s).size() == 1);
-  CHECK(problems_of(s)[0].what == "ZooKeeper holds nothing");
-  CHECK(problems_of(s)[0].advice == "Put its dataDir back");
+  s.missing_permissions = {.cluster = true, .topics = false, .groups = true};
+  REQUIRE(find_problems(s).size() == 1);
+  CHECK(find_problems(s)[0].message.starts_with("this user lacks the Describe permission on the cluster, groups"));
+  CHECK(find_problems(s)[0].advice.find("--operation Describe --cluster --group '*'`") != std::string::npos);
+  s.missing_permissions = {};
+  s.controller_error = "ZooKeeper holds nothing. Put its dataDir back";
+  REQUIRE(find_problems(s).size() == 1);
+  CHECK(find_problems(s)[0].message == "ZooKeeper holds nothing");
+  CHECK(find_problems(s)[0].advice == "Put its dataDir back");
 }
 
 TEST_CASE("a key is explained for each component that has it") {

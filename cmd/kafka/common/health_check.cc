@@ -1,0 +1,61 @@
+#include "cmd/kafka/common/health_check.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cmd/process/four_letter_client.h"
+#include "core/admin/diagnosis.h"
+#include "core/client/zk/zk_client.h"
+
+namespace kz::cmd {
+namespace {
+
+constexpr int kSrvrTimeoutMs = 1000;
+
+// Sends the four-letter word `srvr` to each server in a zookeeper.connect value.
+std::vector<admin::ZooKeeperHealth> query_zookeeper_modes(const std::string& connect) {
+  std::vector<admin::ZooKeeperHealth> out;
+  const auto ensemble = client::parse_zk_connect(connect);
+  if (!ensemble) return out;
+  for (const auto& server : ensemble->hosts) {
+    admin::ZooKeeperHealth health{client::HostPort{server.host, server.port}.text(), {}};
+    const auto response = send_four_letter_word(server.host, server.port, "srvr", {}, kSrvrTimeoutMs);
+    constexpr std::string_view kMode = "Mode: ";
+    const size_t at = response ? response->find(kMode) : std::string::npos;
+    if (at != std::string::npos) {
+      health.mode = response->substr(at + kMode.size(), response->find('\n', at) - at - kMode.size());
+    } else if (response && lacks_quorum(*response)) {
+      health.mode = admin::kNoQuorumMode;
+    }
+    out.push_back(std::move(health));
+  }
+  return out;
+}
+
+}  // namespace
+
+std::chrono::seconds stalled_after(const Parsed& options) {
+  const char* name = kStalledAfterOption.name;
+  if (!options.has(name)) return admin::kDefaultStallWindow;
+  return std::chrono::seconds(std::max<int64_t>(options.number(name), 0));
+}
+
+std::expected<admin::ClusterDescription, ToolError> connect_for_health_check(AdminSession& session) {
+  session.set_timeout(admin::kFindClusterTimeoutMs);
+  auto cluster = session.run(admin::find_usable_cluster);
+  session.set_timeout(admin::kHealthTimeoutMs);
+  if (cluster) return std::move(*cluster);
+  ToolError error = cluster.error();
+  if (error.is_caused_by(kafka::ErrorCode::kBrokerNotAvailable)) error.hint = admin::kNoMetadataAdvice;
+  return std::unexpected(std::move(error));
+}
+
+std::expected<admin::ClusterStatus, ToolError> query_cluster_status(AdminSession& session,
+                                                                    std::chrono::seconds stall_window) {
+  KZ_TRY(const auto cluster, connect_for_health_check(session));
+  KZ_TRY(auto status, session.run(admin::fetch_cluster_status, {cluster, stall_window}));
+  status.zookeeper = query_zookeeper_modes(status.zookeeper_connect);
+  return status;
+}
+
+}  // namespace kz::cmd
