@@ -1,34 +1,33 @@
-// The pure part of addresses.h.
+// Turns the results of address probes into findings. See addresses.h.
 #include <algorithm>
 
 #include "cmd/doctor/addresses.h"
-#include "cmd/process/four_letter_client.h"
-#include "core/client/peer_hint.h"
+#include "core/admin/diagnosis.h"
 
 namespace kz::cmd {
 namespace {
 
-client::PeerKind kind_of_peer(Answer answer) {
-  switch (answer) {
-    case Answer::kTls:
-      return client::PeerKind::kTls;
-    case Answer::kHttp:
-      return client::PeerKind::kHttp;
-    case Answer::kSsh:
-      return client::PeerKind::kSsh;
-    default:
-      return client::PeerKind::kUnknown;
-  }
-}
-
 std::string port_purpose(uint16_t port) {
-  return port == 2181 ? "ZooKeeper" : port == 9092 ? "Kafka" : "a server of Kafka or ZooKeeper";
+  return port == 2181 ? "ZooKeeper" : port == 9092 ? "Kafka" : "Kafka or ZooKeeper";
 }
 
-// Whether something of this host answers or refuses: then it is up, and the network leads there.
-bool host_is_up(const std::vector<AskedAddress>& asked, const std::string& host) {
-  return std::any_of(asked.begin(), asked.end(), [&](const AskedAddress& a) {
-    return a.facts.address.host == host && (a.facts.reached() || a.facts.why == Errc::kRefused);
+Finding tls_finding(const client::HostPort& address) {
+  return {Level::kProblem, address.text(), "this port uses TLS",
+          address.port == 2181
+              ? "connect to the plaintext port, or set zookeeper.client.secure=true and zookeeper.ssl.* for this client"
+              : "set security.protocol=SSL (or SASL_SSL) in the client's properties, or use the address of a PLAINTEXT "
+                "listener"};
+}
+
+Finding wrong_service_finding(const client::HostPort& address, const std::string& service) {
+  return {Level::kProblem, address.text(), "this is an " + service + " server, not " + port_purpose(address.port),
+          "check the port"};
+}
+
+// A host is up if any of its ports accepted or actively refused a connection.
+bool host_is_up(const std::vector<ProbedAddress>& probed, const std::string& host) {
+  return std::any_of(probed.begin(), probed.end(), [&](const ProbedAddress& a) {
+    return a.facts.address.host == host && (a.facts.reached() || a.facts.connect_error == Errc::kRefused);
   });
 }
 
@@ -37,77 +36,82 @@ bool host_is_up(const std::vector<AskedAddress>& asked, const std::string& host)
 Finding unreachable_finding(const AddressFacts& facts, const std::string& expected) {
   const std::string& host = facts.address.host;
   const std::string port = std::to_string(facts.address.port);
-  const std::string open_port = "on " + host +
-                                " `systemctl stop firewalld`, or `firewall-cmd --permanent --add-port=" + port +
-                                "/tcp && firewall-cmd --reload`";
+  const std::string open_port = "open the port on " + host + " with `firewall-cmd --permanent --add-port=" + port +
+                                "/tcp && firewall-cmd --reload`, or run `systemctl stop firewalld`";
   Finding out{Level::kProblem, facts.address.text(), {}, {}};
-  switch (facts.why) {
+  switch (facts.connect_error) {
     case Errc::kResolve:
       out.what = "the name " + host + " does not resolve on this machine";
-      out.remedy = "check its spelling, or add it to DNS or /etc/hosts here";
+      out.remedy = "check the spelling, or add the name to DNS or /etc/hosts";
       break;
     case Errc::kRefused:
-      out.what = "the host is up, and nobody listens on port " + port;
-      out.remedy =
-          "start " + expected + " there; if it runs, `ss -ltn` on " + host + " shows at which address it listens";
+      out.what = "connection refused: the host is up, but nothing is listening on port " + port;
+      out.remedy = "start " + expected + " on that host; if it is running, `ss -ltn` on " + host +
+                   " shows the address it listens on";
       break;
     case Errc::kUnreachable:
-      out.what = "no route to host: a firewall on " + host + " turns connections away, or the host is off";
+      out.what = "no route to host: a firewall on " + host + " rejects connections, or the host is down";
       out.remedy = open_port;
       break;
     default:
-      out.what = "no answer at all: a firewall drops connections to port " + port + ", or the host is off";
-      out.remedy = "`ping " + host + "` shows whether it is up; then " + open_port;
+      out.what = "connection timed out: a firewall drops connections to port " + port + ", or the host is down";
+      out.remedy = "check the host with `ping " + host + "`; if it is up, " + open_port;
   }
   return out;
 }
 
 Finding no_quorum_finding(const std::string& where) {
-  return {Level::kProblem, where, "this ZooKeeper server has no quorum and serves no clients",
-          std::string(kNoQuorumAdvice)};
+  return {Level::kProblem, where, "this ZooKeeper server has no quorum and is not serving clients",
+          std::string(admin::kRestoreQuorumAdvice)};
 }
 
-Findings address_findings(const std::vector<AskedAddress>& asked) {
+Findings address_findings(const std::vector<ProbedAddress>& probed) {
   Findings out;
-  for (const auto& [facts, port_given] : asked) {
+  for (const auto& [facts, port_given] : probed) {
     const std::string where = facts.address.text();
-    switch (facts.answer) {
-      case Answer::kNone: {
-        const bool elsewhere = std::any_of(asked.begin(), asked.end(), [&](const AskedAddress& a) {
+    switch (facts.service) {
+      case PeerService::kNone: {
+        const bool other_port_open = std::any_of(probed.begin(), probed.end(), [&](const ProbedAddress& a) {
           return a.facts.address.host == facts.address.host && a.facts.reached();
         });
         Finding finding = unreachable_finding(facts, port_purpose(facts.address.port));
-        if (!port_given && elsewhere && facts.why == Errc::kRefused) finding.level = Level::kNote;
-        if (facts.why != Errc::kRefused && facts.why != Errc::kResolve && host_is_up(asked, facts.address.host)) {
-          finding.what = "a firewall keeps port " + std::to_string(facts.address.port) + " closed: the host is up";
+        if (!port_given && other_port_open && facts.connect_error == Errc::kRefused) finding.level = Level::kNote;
+        if (facts.connect_error != Errc::kRefused && facts.connect_error != Errc::kResolve &&
+            host_is_up(probed, facts.address.host)) {
+          finding.what = "a firewall blocks port " + std::to_string(facts.address.port) + "; the host itself is up";
         }
-        // A name that does not resolve is told once.
-        const bool told = std::any_of(out.begin(), out.end(), [&](const Finding& f) { return f.what == finding.what; });
-        if (facts.why != Errc::kResolve || !told) out.push_back(std::move(finding));
+        // Report an unresolvable name once, not for each port.
+        const bool reported =
+            std::any_of(out.begin(), out.end(), [&](const Finding& f) { return f.what == finding.what; });
+        if (facts.connect_error != Errc::kResolve || !reported) out.push_back(std::move(finding));
         break;
       }
-      case Answer::kKafka:
-        out.push_back({Level::kNote, where, "a Kafka broker answers", {}});
+      case PeerService::kKafka:
+        out.push_back({Level::kNote, where, "this is a Kafka broker", {}});
         break;
-      case Answer::kZooKeeper:
+      case PeerService::kZooKeeper:
         out.push_back(
-            {Level::kNote, where, "a ZooKeeper server answers: clients of Kafka take a broker's address instead", {}});
+            {Level::kNote, where, "this is a ZooKeeper server; Kafka clients need a broker's address instead", {}});
         break;
-      case Answer::kZooKeeperNoQuorum:
+      case PeerService::kZooKeeperNoQuorum:
         out.push_back(no_quorum_finding(where));
         break;
-      case Answer::kSilent:
-        out.push_back({Level::kProblem, where,
-                       "somebody takes connections there, and answers neither as Kafka nor as ZooKeeper",
-                       "`ss -ltnp` on " + facts.address.host +
-                           " shows who; a SASL listener needs a client with security.protocol=SASL_PLAINTEXT"});
+      case PeerService::kUnidentified:
+        out.push_back(
+            {Level::kProblem, where,
+             "the port accepts connections but responds to neither Kafka nor ZooKeeper requests",
+             "`ss -ltnp` on " + facts.address.host +
+                 " shows the process; if it is a SASL listener, the client needs security.protocol=SASL_PLAINTEXT"});
         break;
-      default: {
-        std::string hint = client::peer_hint(kind_of_peer(facts.answer), where, port_purpose(facts.address.port));
-        if (hint.starts_with(where + " ")) hint.erase(0, where.size() + 1);
-        const size_t colon = hint.find(": ");
-        out.push_back({Level::kProblem, where, hint.substr(0, colon), hint.substr(std::min(colon + 2, hint.size()))});
-      }
+      case PeerService::kTls:
+        out.push_back(tls_finding(facts.address));
+        break;
+      case PeerService::kHttp:
+        out.push_back(wrong_service_finding(facts.address, "HTTP"));
+        break;
+      case PeerService::kSsh:
+        out.push_back(wrong_service_finding(facts.address, "SSH"));
+        break;
     }
   }
   return out;

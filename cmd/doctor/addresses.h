@@ -1,4 +1,4 @@
-// What stands at an address, and what that means to whoever wanted to reach something there.
+// Probes network addresses to identify the service behind each, and explains why a connection failed.
 #pragma once
 #include <cstdint>
 #include <string>
@@ -10,38 +10,38 @@
 
 namespace kz::cmd {
 
-enum class Answer : uint8_t {
-  kNone,  // no connection: AddressFacts::why
+enum class PeerService : uint8_t {
+  kNone,  // the connection failed; see AddressFacts::connect_error
   kKafka,
   kZooKeeper,
   kZooKeeperNoQuorum,
   kTls,
   kHttp,
   kSsh,
-  kSilent,  // takes connections and says nothing that is known
+  kUnidentified,  // accepts connections, but the protocol was not identified
 };
 struct AddressFacts {
   client::HostPort address;
-  Answer answer = Answer::kNone;
-  Errc why = Errc::kInternal;  // kResolve, kRefused, kUnreachable, kTimeout
-  bool reached() const { return answer != Answer::kNone; }
+  PeerService service = PeerService::kNone;
+  Errc connect_error = Errc::kInternal;  // if not reached: kResolve, kRefused, kUnreachable or kTimeout
+  bool reached() const { return service != PeerService::kNone; }
 };
 
-// Tries all at once, within some seconds. greet: a request is sent and the answer read; without, a connection is all
-// (ports between servers, which log what they do not understand).
-std::vector<AddressFacts> look_at(const std::vector<client::HostPort>& addresses, bool greet = true);
+// Probes all addresses concurrently and blocks for a few seconds. Without `identify`, only connects and sends nothing.
+// Use that for ports between servers, which log unexpected requests.
+std::vector<AddressFacts> probe_addresses(const std::vector<client::HostPort>& addresses, bool identify = true);
 
-// Why nothing is there and what to do. expected: "Kafka", "ZooKeeper", "another ZooKeeper server". Pure.
+// Explains a failed connection. `expected` names the server that should be listening, such as "ZooKeeper". Pure.
 Finding unreachable_finding(const AddressFacts& facts, const std::string& expected);
-// For Answer::kZooKeeperNoQuorum. Pure.
+// The finding for a ZooKeeper server without a quorum. Pure.
 Finding no_quorum_finding(const std::string& where);
-// An address that somebody asked about. At a port that nobody named, a refusal is no fault where the host answers at
-// another one.
-struct AskedAddress {
+// An address from the command line or a client's configuration. If the user gave no port, the default ports are probed,
+// and a refused connection is no problem as long as another port is open.
+struct ProbedAddress {
   AddressFacts facts;
   bool port_given = true;
 };
-// Pure.
-Findings address_findings(const std::vector<AskedAddress>& asked);
+// Describes each probed address. Pure.
+Findings address_findings(const std::vector<ProbedAddress>& probed);
 
 }  // namespace kz::cmd

@@ -1,4 +1,4 @@
-// The part of broker_file.h that looks around.
+// Collects the facts about a broker's configuration from the disk and from ZooKeeper. See broker_file.h.
 #include "cmd/doctor/broker_file.h"
 
 #include <algorithm>
@@ -6,9 +6,9 @@
 #include "cmd/doctor/dry_run_fs.h"
 #include "cmd/doctor/inter_broker_access.h"
 #include "cmd/kafka/kafka_server.h"
-#include "core/text/trailing_comment.h"
 #include "core/broker/zk/paths.h"
 #include "core/kafka/internal_topics.h"
+#include "core/text/trailing_comment.h"
 #include "core/zk/protocol/path.h"
 #include "storage/fs.h"
 #include "storage/kafka/names.h"
@@ -19,10 +19,10 @@ namespace {
 
 constexpr size_t kTopicsSampled = 100;
 
-LogDirFacts ask_log_dir(const std::string& path) {
+LogDirFacts inspect_log_dir(const std::string& path) {
   auto& fs = storage::posix_fs();
   LogDirFacts facts;
-  static_cast<DirectoryFacts&>(facts) = ask_directory(path);
+  static_cast<DirectoryFacts&>(facts) = inspect_directory(path);
   facts.in_use = is_locked(path + "/" + storage::kLockName);
   for (const std::string& name : fs.list(path).value_or(std::vector<std::string>())) {
     if (!storage::parse_partition_directory(name)) continue;
@@ -36,7 +36,7 @@ LogDirFacts ask_log_dir(const std::string& path) {
   return facts;
 }
 
-// Tries to create the first znode that is missing on the way to `path`. Empty if that is allowed.
+// Tests whether the first missing znode on `path` could be created. Returns the error, or "" if it could.
 std::string znode_write_error(Znodes& root, std::string path) {
   zk::KeeperCode code = root.try_create(path);
   while (code == zk::KeeperCode::kNoNode && !zk::parent_path(path).empty()) {
@@ -46,7 +46,7 @@ std::string znode_write_error(Znodes& root, std::string path) {
   return code == zk::KeeperCode::kOk || code == zk::KeeperCode::kNodeExists ? "" : keeper_error(code, path).message;
 }
 
-// What the dry run and the authorizer need from ZooKeeper, besides RegistryFacts.
+// The dynamic configuration and ACLs in ZooKeeper, which the dry run and the authorizer check need.
 struct StoredSettings {
   server::BrokerDryRun dry_run;
   std::optional<broker::AclSet> cluster_acls;
@@ -70,9 +70,9 @@ Done read_registry(const server::BrokerOptions& options, BrokerFileFacts& facts,
   const auto where = client::parse_zk_connect(connect);  // validated with the configuration
   std::vector<client::HostPort> servers;
   for (const auto& host : where->hosts) servers.push_back({host.host, host.port});
-  facts.zookeeper = look_at(servers);
+  facts.zookeeper = probe_addresses(servers);
   if (std::ranges::none_of(facts.zookeeper, [](const AddressFacts& server) {
-        return server.answer == Answer::kZooKeeper || server.answer == Answer::kTls;
+        return server.service == PeerService::kZooKeeper || server.service == PeerService::kTls;
       })) {
     return std::unexpected(ToolError("", "no ZooKeeper server is available"));
   }
@@ -109,20 +109,21 @@ void examine_registration(BrokerFileFacts& facts) {
   const auto& brokers = facts.registry->cluster.brokers;
   const auto node = std::ranges::find(brokers, facts.id, &broker::BrokerNode::id);
   if (node == brokers.end() || node->endpoints.empty()) return;
-  const config::Endpoint& there = node->endpoints.front();
+  const config::Endpoint& registered = node->endpoints.front();
   facts.registered_here = std::ranges::any_of(facts.loaded.config.advertised, [&](const config::Endpoint& own) {
-    return (own.port == there.port || own.port == 0) &&
-           (own.host.empty() ? is_own_address(there.host) : own.host == there.host);
+    return (own.port == registered.port || own.port == 0) &&
+           (own.host.empty() ? is_own_address(registered.host) : own.host == registered.host);
   });
-  facts.registered_reachable = look_at({{there.host, static_cast<uint16_t>(there.port)}}, false).front().reached();
+  facts.registered_reachable =
+      probe_addresses({{registered.host, static_cast<uint16_t>(registered.port)}}, false).front().reached();
 }
 
-BrokerFileFacts ask_broker_file(const std::string& file, BrokerSetup setup) {
+BrokerFileFacts collect_broker_facts(const std::string& file, BrokerSetup setup) {
   BrokerFileFacts facts;
   facts.file = file;
   facts.loaded = std::move(setup.loaded);
   const config::KafkaConfig& config = facts.loaded.config;
-  for (const auto& dir : config.data_dirs) facts.log_dirs.push_back(ask_log_dir(dir));
+  for (const auto& dir : config.data_dirs) facts.log_dirs.push_back(inspect_log_dir(dir));
   facts.stored =
       storage::read_meta_properties(storage::posix_fs(), config.data_dirs).value_or(storage::MetaProperties());
   facts.id = config.broker_id >= 0 ? config.broker_id : facts.stored.broker_id.value_or(-1);
@@ -138,7 +139,7 @@ BrokerFileFacts ask_broker_file(const std::string& file, BrokerSetup setup) {
     const auto fs = make_dry_run_fs(facts.running);
     auto result = server::BrokerServer::dry_run(*fs, setup.options, stored.dry_run);
     if (result.configs) {
-      facts.loaded.config = *result.configs->current();  // with listeners that were changed at run time
+      facts.loaded.config = *result.configs->current();  // includes dynamically updated listeners
       facts.access = inter_broker_access(*result.configs, setup.options.jaas, stored.cluster_acls);
     }
     return std::move(result.errors);
@@ -150,14 +151,14 @@ BrokerFileFacts ask_broker_file(const std::string& file, BrokerSetup setup) {
 
 Findings check_broker_file(const std::string& file) {
   auto setup = read_broker_setup(file, {});
-  if (setup) return broker_file_findings(ask_broker_file(file, std::move(*setup)));
+  if (setup) return broker_file_findings(collect_broker_facts(file, std::move(*setup)));
   Findings out;
   for (const config::ConfigProblem& p : setup.error()) {
     const std::string where = p.file.empty() ? file : p.file;
     const bool explain = !p.key.empty() && !find_trailing_comment(p.value);
     out.push_back({Level::kProblem, p.line > 0 ? where + ":" + std::to_string(p.line) : where,
                    (p.key.empty() ? "" : p.key + "=" + p.value + ": ") + p.message,
-                   explain ? "`kz config explain " + p.key + "` says what it takes" : ""});
+                   explain ? "`kz config explain " + p.key + "` shows the valid values" : ""});
   }
   return out;
 }

@@ -1,5 +1,5 @@
-// A broker's server.properties, checked where the broker is to run. The broker's own start-up code does a dry run; what
-// it would learn by joining the cluster is read from ZooKeeper.
+// Checks a server.properties file on the host where the broker will run. The broker's own startup code runs as a dry
+// run. The state that the broker would get by joining the cluster is read from ZooKeeper.
 #pragma once
 #include <optional>
 #include <set>
@@ -16,44 +16,45 @@
 namespace kz::cmd {
 
 struct LogDirFacts : DirectoryFacts {
-  bool in_use = false;  // a broker runs on it
+  bool in_use = false;  // locked by a running broker
   bool has_logs = false;
-  bool clean = false;                  // the last stop was
+  bool clean = false;                  // the last shutdown was clean
   std::vector<std::string> set_aside;  // directories with committed records that a leader lost
 };
-// What ZooKeeper holds at the broker's chroot.
+// The cluster state in ZooKeeper under the broker's chroot.
 struct RegistryFacts {
   ZkCluster cluster;
   std::vector<ZkCluster> other_clusters;  // under other chroots; searched only if this one has no other broker
-  std::set<BrokerId> replica_holders;     // from a sample of the topics
+  std::set<BrokerId> replica_holders;     // brokers with replicas in a sample of the topics
   bool has_offsets_topic = false;
   std::string write_error;  // why the broker could not create its znodes; empty if it could
 };
-// Who this broker is to the other brokers' authorizers.
+// The principal under which this broker connects to other brokers, and whether their authorizers accept it.
 struct InterBrokerAccess {
   std::string listener;
-  std::string principal;        // empty: not known
-  std::optional<bool> allowed;  // ClusterAction; null: it depends on what is not known
+  std::string principal;        // empty if unknown
+  std::optional<bool> allowed;  // whether ClusterAction is allowed; nullopt if that cannot be determined
 };
 struct BrokerFileFacts {
   std::string file;
   config::LoadedConfig loaded;
   std::vector<LogDirFacts> log_dirs;
-  storage::MetaProperties stored;  // empty if there is none, or none that can be read
-  BrokerId id = -1;                // configured, else stored
+  storage::MetaProperties stored;  // empty if meta.properties is missing or unreadable
+  BrokerId id = -1;                // from the configuration, or else from meta.properties
   bool running = false;            // a broker with this id holds the log directories
   StartReport start;
   std::vector<AddressFacts> zookeeper;
-  std::optional<RegistryFacts> registry;  // null: ZooKeeper could not be read
+  std::optional<RegistryFacts> registry;  // nullopt if ZooKeeper could not be read
   std::string registry_error;
-  // If the id is registered: whether with this file's address, and whether anything listens there.
+  // If the id is registered in ZooKeeper: whether the registered address matches this file, and whether it accepts
+  // connections.
   bool registered_here = false, registered_reachable = false;
-  std::optional<InterBrokerAccess> access;  // null: no authorizer
+  std::optional<InterBrokerAccess> access;  // nullopt without an authorizer
 };
 
-// Pure.
+// Derives the findings from the collected facts. Pure.
 Findings broker_file_findings(const BrokerFileFacts& facts);
-// All of it: what is wrong in the file, else around it. Changes nothing.
+// Reports the errors in the file. If it has none, checks the host and the cluster. Blocks and changes nothing.
 Findings check_broker_file(const std::string& file);
 
 }  // namespace kz::cmd

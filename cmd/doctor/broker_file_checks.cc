@@ -1,4 +1,4 @@
-// The pure part of broker_file.h.
+// Derives findings from BrokerFileFacts, without I/O. See broker_file.h.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -14,44 +14,47 @@ namespace {
 
 void check_dirs(const BrokerFileFacts& facts, Findings& out) {
   for (const LogDirFacts& dir : facts.log_dirs) {
-    check_directory(dir, facts.file, {"log.dirs", "make room, or shorten log.retention.hours", "/var/lib/kafka"}, out);
+    check_directory(dir, facts.file, {"log.dirs", "free disk space, or lower log.retention.hours", "/var/lib/kafka"},
+                    out);
     if (dir.has_logs && !dir.clean && !dir.in_use) {
       out.push_back({Level::kNote, dir.path,
-                     "the broker was not shut down cleanly: its next start checks the logs first",
-                     "let it finish; a liveness probe that restarts it meanwhile makes it begin anew"});
+                     "the broker was not shut down cleanly, so its next start runs log recovery",
+                     "let recovery finish; it starts over if a liveness probe restarts the broker"});
     }
     for (const std::string& path : dir.set_aside) {
-      out.push_back({Level::kWarning, path, "holds committed records that the partition's leader lost",
-                     "read them with `kz dump-log --print-data-log --files`, produce what you need again, then delete "
-                     "the directory"});
+      out.push_back(
+          {Level::kWarning, path, "contains committed records that the partition's leader lost",
+           "read them with `kz dump-log --print-data-log --files`, produce the ones you need again, then delete "
+           "the directory"});
     }
   }
 }
 
 void check_zookeeper_servers(const BrokerFileFacts& facts, Findings& out) {
   std::vector<AddressFacts> servers = facts.zookeeper;
-  std::ranges::stable_partition(servers, std::not_fn(&AddressFacts::reached));  // those that are down cost the quorum
+  // servers that are down explain a lost quorum, so they come first
+  std::ranges::stable_partition(servers, std::not_fn(&AddressFacts::reached));
   for (const AddressFacts& server : servers) {
-    // A TLS port is right if a session could be opened.
-    if (server.answer == Answer::kZooKeeper || (server.answer == Answer::kTls && facts.registry)) continue;
+    // A TLS port is accepted as ZooKeeper if a session was established.
+    if (server.service == PeerService::kZooKeeper || (server.service == PeerService::kTls && facts.registry)) continue;
     Finding finding = unreachable_finding(server, "ZooKeeper");
-    if (server.answer == Answer::kZooKeeperNoQuorum) {
+    if (server.service == PeerService::kZooKeeperNoQuorum) {
       finding = no_quorum_finding(finding.where);
-    } else if (server.answer == Answer::kTls) {
-      finding.what = "this port speaks TLS, and no ZooKeeper session could be opened";
+    } else if (server.service == PeerService::kTls) {
+      finding.what = "this port uses TLS, and no ZooKeeper session could be established";
       finding.remedy = "check zookeeper.ssl.client.enable and the other zookeeper.ssl.* settings";
     } else if (server.reached()) {
-      finding.what = server.answer == Answer::kKafka ? "a Kafka broker" : "something else";
-      finding.what += " answers where zookeeper.connect expects ZooKeeper";
-      finding.remedy = "give ZooKeeper's port, mostly 2181";
+      finding.what = server.service == PeerService::kKafka ? "a Kafka broker" : "another service";
+      finding.what += " is listening where zookeeper.connect expects ZooKeeper";
+      finding.remedy = "use ZooKeeper's client port, usually 2181";
     }
-    if (facts.registry) finding.level = Level::kWarning;  // the others serve
+    if (facts.registry) finding.level = Level::kWarning;  // another server in the ensemble is available
     finding.where = "zookeeper.connect " + finding.where;
     out.push_back(std::move(finding));
   }
 }
 
-// Says why the cluster id does not match, which the broker's own error cannot tell.
+// Explains a cluster id mismatch, whose cause the broker's own error message cannot name.
 void check_chroot(const BrokerFileFacts& facts, Findings& out) {
   const ZkCluster& here = facts.registry->cluster;
   const std::string& connect = *facts.loaded.config.zookeeper_connect;
@@ -69,15 +72,16 @@ void check_chroot(const BrokerFileFacts& facts, Findings& out) {
     } else if (here.id.empty()) {
       out.push_back(
           {Level::kProblem, facts.file,
-           "ZooKeeper holds nothing of cluster " + own + ": it has lost its data, or zookeeper.connect is wrong",
+           "ZooKeeper has no data for cluster " + own + ": it has lost its data, or zookeeper.connect is wrong",
            std::string(storage::kOtherClusterRemedy)});
     }
   } else if (!others.empty()) {
     out.push_back(
         {Level::kWarning, facts.file,
-         fmt::format("this broker {} at {}, and ZooKeeper has another cluster at {}",
-                     here.id.empty() ? "would start a new cluster" : "is alone", place(here), place(others.front())),
-         "to join that one, set " + setting(others.front()) + (own.empty() ? "" : " and use empty log.dirs")});
+         fmt::format("this broker {} at {}, but ZooKeeper has another cluster at {}",
+                     here.id.empty() ? "would start a new cluster" : "is the only broker", place(here),
+                     place(others.front())),
+         "to join that cluster, set " + setting(others.front()) + (own.empty() ? "" : " and use empty log.dirs")});
   }
 }
 
@@ -87,8 +91,8 @@ void check_registration(const BrokerFileFacts& facts, Findings& out) {
   if (!facts.registry->write_error.empty()) {
     out.push_back(
         {Level::kProblem, facts.file, "the broker cannot register in ZooKeeper: " + facts.registry->write_error,
-         "if ZooKeeper uses ACLs, give the broker its login: KAFKA_OPTS=-Djava.security.auth.login.config=FILE "
-         "with a Client section; zookeeper.set.acl=true needs one too"});
+         "if ZooKeeper uses ACLs, give the broker credentials: KAFKA_OPTS=-Djava.security.auth.login.config=FILE "
+         "with a Client section; zookeeper.set.acl=true also requires them"});
   }
   broker::BrokerNode own;
   own.endpoints = config.advertised;
@@ -100,14 +104,14 @@ void check_registration(const BrokerFileFacts& facts, Findings& out) {
       out.push_back({Level::kProblem, facts.file,
                      fmt::format("broker {} has no listener {}, which is this broker's inter-broker listener", other.id,
                                  listener),
-                     "give all brokers a listener of one name, and put it in inter.broker.listener.name"});
+                     "define a listener with the same name on all brokers, and set inter.broker.listener.name to it"});
     }
   }
   const auto node = std::ranges::find(brokers, facts.id, &broker::BrokerNode::id);
   if (node == brokers.end()) {
     if (!facts.running || facts.stored.cluster_id != facts.registry->cluster.id) return;
     out.push_back({Level::kProblem, facts.file, "the broker is running but is not registered in ZooKeeper",
-                   "it may still be starting; otherwise its log says why"});
+                   "it may still be starting; otherwise check its log"});
     return;
   }
   if (node->endpoints.empty()) return;
@@ -117,25 +121,26 @@ void check_registration(const BrokerFileFacts& facts, Findings& out) {
     if (facts.registered_reachable) return;
     out.push_back({Level::kWarning, facts.file,
                    "the broker advertises " + address + ", which cannot be reached from here",
-                   "the controller and clients must reach it: check advertised.listeners"});
+                   "the controller and clients must be able to reach it: check advertised.listeners"});
   } else if (owns_id && !facts.registered_reachable) {
-    out.push_back(
-        {Level::kNote, facts.file, "ZooKeeper still has the session of this broker from before it ended",
-         fmt::format("it is gone within zookeeper.session.timeout.ms ({} ms)", config.zookeeper_session_timeout_ms)});
+    out.push_back({Level::kNote, facts.file, "ZooKeeper still has the session of this broker's previous run",
+                   fmt::format("the session expires within zookeeper.session.timeout.ms ({} ms)",
+                               config.zookeeper_session_timeout_ms)});
   } else if (facts.registered_here && facts.registered_reachable) {
     out.push_back({Level::kProblem, facts.file,
-                   fmt::format("broker {} is already running at {}, but not on this machine's {}", facts.id, address,
-                               fmt::join(config.data_dirs, ",")),
+                   fmt::format("broker {} is already running at {}, but not with this machine's log.dirs ({})",
+                               facts.id, address, fmt::join(config.data_dirs, ",")),
                    "to check that broker, run kz doctor on its host, in its working directory; a second broker needs "
                    "its own broker.id and address"});
   } else {
     out.push_back({Level::kProblem, facts.file,
-                   fmt::format("broker.id={} is taken by the broker at {}: this one cannot join", facts.id, address),
-                   "give each broker a broker.id of its own"});
+                   fmt::format("broker.id={} is already in use by the broker at {}, so this broker cannot join",
+                               facts.id, address),
+                   "give each broker a unique broker.id"});
   }
 }
 
-// Brokers that are registered or have replicas, and this one.
+// Returns this broker and all brokers that are registered or host replicas.
 std::set<BrokerId> cluster_members(const BrokerFileFacts& facts) {
   std::set<BrokerId> out{facts.id};
   if (!facts.registry) return out;
@@ -167,10 +172,10 @@ void check_inter_broker_access(const BrokerFileFacts& facts, Findings& out) {
     out.push_back({Level::kWarning, facts.file,
                    fmt::format("could not check whether the authorizer allows ClusterAction to {} on listener {}",
                                principal, access.listener),
-                   "it must be in super.users or have an ACL; `kz status` shows brokers that get no metadata"});
+                   "it must be in super.users or have an ACL; `kz status` shows brokers that receive no metadata"});
     return;
   }
-  // A single broker talks to its own controller without the network.
+  // A single broker reaches its own controller without the network, so it is not affected.
   const bool single = cluster_members(facts).size() == 1 && facts.loaded.config.offsets_topic_replication_factor == 1;
   Finding finding{
       single ? Level::kWarning : Level::kProblem, facts.file,
@@ -178,7 +183,7 @@ void check_inter_broker_access(const BrokerFileFacts& facts, Findings& out) {
                   single ? "any second broker" : "the controller and the other brokers", principal, access.listener),
       "add " + principal + " to super.users on every broker, and restart them"};
   if (access.principal.ends_with(":ANONYMOUS")) {
-    finding.remedy += "; that also admits every client of this listener, so prefer SASL or client certificates there";
+    finding.remedy += "; this makes every client of the listener a super user, so prefer SASL or client certificates";
   }
   out.push_back(std::move(finding));
 }
@@ -192,7 +197,7 @@ Findings broker_file_findings(const BrokerFileFacts& facts) {
     out.push_back(
         {mistake ? Level::kWarning : Level::kNote, warning.starts_with(facts.file) ? "" : facts.file, warning, {}});
   }
-  // Causes come before the start-up errors that follow from them.
+  // Report causes before the startup errors that they lead to.
   check_zookeeper_servers(facts, out);
   check_dirs(facts, out);
   if (facts.registry) {

@@ -1,10 +1,12 @@
 #include "cmd/doctor/cluster_checks.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <cstdlib>
 
 #include "cmd/doctor/zoo_file.h"
+#include "core/admin/diagnosis.h"
 #include "core/kafka/internal_topics.h"
 
 namespace kz::cmd {
@@ -16,29 +18,34 @@ std::string broker_name(BrokerId id) { return "broker " + std::to_string(id); }
 
 void check_advertised(const ClusterFacts& facts, Findings& out) {
   for (const auto& [id, address] : facts.advertised) {
-    const std::string told = "it sends clients to " + address.address.text() + " (advertised.listeners)";
+    const std::string advertises = "it advertises " + address.address.text() + " (advertised.listeners)";
     const std::string remedy =
-        "set advertised.listeners in its server.properties to an address that clients reach, and restart it";
-    if (is_loopback(address.address.host) && !is_loopback(facts.asked)) {
-      out.push_back({Level::kProblem, broker_name(id), told + ", where each client finds itself", remedy});
+        "set advertised.listeners in its server.properties to an address that clients can reach, and restart the "
+        "broker";
+    if (is_loopback(address.address.host) && !is_loopback(facts.bootstrap_host)) {
+      out.push_back({Level::kProblem, broker_name(id),
+                     advertises + ", a loopback address that remote clients cannot use", remedy});
     } else if (!address.reached()) {
-      const Finding why = unreachable_finding(address, "the broker");
-      out.push_back({Level::kProblem, broker_name(id), told + ", which cannot be reached from here: " + why.what,
-                     address.why == Errc::kResolve ? why.remedy + "; or " + remedy : remedy + "; or " + why.remedy});
-    } else if (address.answer != Answer::kKafka && address.answer != Answer::kTls &&
-               address.answer != Answer::kSilent) {
-      out.push_back({Level::kProblem, broker_name(id), told + ", where something else than a broker answers", remedy});
+      const Finding failure = unreachable_finding(address, "the broker");
+      out.push_back({Level::kProblem, broker_name(id),
+                     advertises + ", which cannot be reached from here: " + failure.what,
+                     address.connect_error == Errc::kResolve ? failure.remedy + "; or " + remedy
+                                                             : remedy + "; or " + failure.remedy});
+    } else if (address.service != PeerService::kKafka && address.service != PeerService::kTls &&
+               address.service != PeerService::kUnidentified) {
+      out.push_back({Level::kProblem, broker_name(id),
+                     advertises + ", but the service at that address is not a Kafka broker", remedy});
     }
   }
 }
 
 struct ReplicationSetting {
   const char* key;
-  std::string_view topic;  // "" = of all new topics
+  std::string_view topic;  // the topic that the setting applies to; empty for all new topics
   const char* effect;
 };
 constexpr ReplicationSetting kReplicationSettings[] = {
-    {"default.replication.factor", "", "topics without a factor of their own cannot be created"},
+    {"default.replication.factor", "", "topics without an explicit replication factor cannot be created"},
     {"offsets.topic.replication.factor", kafka::kOffsetsTopic, "consumer groups cannot start"},
     {"transaction.state.log.replication.factor", kafka::kTransactionsTopic, "transactional producers cannot start"},
 };
@@ -50,11 +57,11 @@ void check_replication(const ClusterFacts& facts, Findings& out) {
     return found == facts.settings.end() ? 0 : std::strtol(found->second.c_str(), nullptr, 10);
   };
   for (const ReplicationSetting& setting : kReplicationSettings) {
-    // A topic that is there already had its replicas once.
+    // The setting applies only when the topic is created.
     if (number(setting.key) <= live || facts.status.topics.contains(std::string(setting.topic))) continue;
     const bool transactions = setting.topic == kafka::kTransactionsTopic;
     Finding finding = replication_factor_finding(setting.key, number(setting.key), facts.status.brokers.size(),
-                                                 down_brokers(facts.status), setting.effect);
+                                                 facts.status.down_brokers(), setting.effect);
     if (!transactions) finding.level = Level::kProblem;
     out.push_back(std::move(finding));
   }
@@ -62,7 +69,7 @@ void check_replication(const ClusterFacts& facts, Findings& out) {
       !facts.status.topics.contains(std::string(kafka::kOffsetsTopic))) {
     out.push_back({Level::kWarning, "server.properties",
                    fmt::format("offsets.topic.replication.factor=1 with {} brokers: __consumer_offsets will have one "
-                               "replica, so a broker that stops will stop consumer groups",
+                               "replica, so consumer groups become unavailable when their coordinator stops",
                                live),
                    fmt::format("set it to {} on all brokers before the first consumer starts", std::min(live, 3L))});
   }
@@ -70,8 +77,8 @@ void check_replication(const ClusterFacts& facts, Findings& out) {
   if (factor > 0 && number("min.insync.replicas") > factor) {
     out.push_back({Level::kWarning, "server.properties",
                    "min.insync.replicas=" + std::to_string(number("min.insync.replicas")) +
-                       " is more than default.replication.factor=" + std::to_string(factor) +
-                       ": topics without a factor of their own refuse producers with acks=all",
+                       " exceeds default.replication.factor=" + std::to_string(factor) +
+                       ": topics with the default replication factor reject writes with acks=all",
                    "raise default.replication.factor, or lower min.insync.replicas"});
   }
 }
@@ -93,7 +100,7 @@ Finding replication_factor_finding(const std::string& key, long factor, size_t l
   } else {
     // A broker without replicas leaves no trace when it stops, so the cluster may be larger than it looks.
     out.remedy = fmt::format(
-        "start the other brokers; the setting is wrong only if the cluster is meant to have fewer than {}", factor);
+        "start the other brokers; the setting is wrong only if the cluster should have fewer than {} brokers", factor);
   }
   return out;
 }
@@ -101,20 +108,23 @@ Finding replication_factor_finding(const std::string& key, long factor, size_t l
 Findings cluster_findings(const ClusterFacts& facts) {
   Findings out;
   const std::string cluster = "cluster " + facts.status.id;
-  check_advertised(facts, out);  // first: an unreachable broker explains most of what follows
-  for (const Problem& p : problems_of(facts.status)) out.push_back({Level::kProblem, cluster, p.what, p.advice});
+  check_advertised(facts, out);  // an unreachable broker causes most other problems, so it comes first
+  for (const auto& p : admin::find_problems(facts.status))
+    out.push_back({Level::kProblem, cluster, p.message, p.advice});
   check_replication(facts, out);
-  for (const std::string& what : facts.status.unchecked) out.push_back(unchecked_finding(cluster, what, ""));
-  for (const Problem& p : warnings_of(facts.status)) out.push_back({Level::kWarning, cluster, p.what, p.advice});
+  for (const std::string& what : facts.status.skipped_checks) out.push_back(unchecked_finding(cluster, what, ""));
+  for (const auto& p : admin::find_warnings(facts.status))
+    out.push_back({Level::kWarning, cluster, p.message, p.advice});
   if (!facts.status.reassigning.empty()) {
-    out.push_back({Level::kNote, cluster, "a reassignment is running", "`kz reassign-partitions --list` shows it"});
+    out.push_back({Level::kNote, cluster, "a reassignment is in progress", "`kz reassign-partitions --list` shows it"});
   }
-  if (facts.status.brokers.size() == 1 && down_brokers(facts.status).empty()) {
+  if (facts.status.brokers.size() == 1 && facts.status.down_brokers().empty()) {
     out.push_back(
         {Level::kNote, cluster,
-         "broker " + std::to_string(facts.status.brokers.begin()->first) + " is alone: topics can have one replica",
-         "if there should be more brokers, `kz doctor server.properties` on their hosts says why they are not "
-         "here"});
+         "broker " + std::to_string(facts.status.brokers.begin()->first) +
+             " is the only broker, so topics cannot be replicated",
+         "if there should be more brokers, run `kz doctor server.properties` on their hosts to see why they have not "
+         "joined"});
   }
   check_ensemble_size(facts.status.zookeeper.size(), cluster, out);
   return out;

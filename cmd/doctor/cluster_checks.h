@@ -1,29 +1,31 @@
-// What is wrong with a running cluster, beyond what `kz status` shows: what clients are told, and settings that do not
-// fit the number of brokers.
+// Checks a running cluster. In addition to the problems that `kz status` reports, it checks the advertised listeners
+// and the settings that depend on the number of brokers.
 #pragma once
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "cmd/doctor/addresses.h"
-#include "cmd/kafka/cluster/cluster_status.h"
+#include "core/admin/health.h"
 
 namespace kz::cmd {
 
 struct ClusterFacts {
-  std::string asked;  // the host that was asked
-  ClusterStatus status;
-  std::map<BrokerId, AddressFacts> advertised;  // where the cluster sends clients, tried from here
-  std::map<std::string, std::string> settings;  // of one broker
+  std::string bootstrap_host;  // the host of the bootstrap server
+  admin::ClusterStatus status;
+  std::map<BrokerId, AddressFacts> advertised;  // each broker's advertised listener, probed from this host
+  std::map<std::string, std::string> settings;  // the checked_settings() of one broker
 };
-// The settings that the checks read.
+// The broker configuration keys that cluster_findings() needs.
 std::vector<std::string> checked_settings();
 
-// A warning that a replication factor exceeds the live brokers. down: brokers that have replicas and are not live.
-// Pure.
+// Returns a warning that a replication factor exceeds the number of live brokers. `down` lists the brokers that host
+// replicas but are not registered. Pure.
 Finding replication_factor_finding(const std::string& key, long factor, size_t live, const std::set<BrokerId>& down,
                                    const std::string& effect);
 
+// Derives the findings from the collected facts. Pure.
 Findings cluster_findings(const ClusterFacts& facts);
 
 }  // namespace kz::cmd

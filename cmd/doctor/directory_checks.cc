@@ -1,8 +1,8 @@
-// The pure part of machine.h.
+// Derives findings from DirectoryFacts, without I/O. See machine.h.
 #include <fmt/format.h>
 
 #include "cmd/doctor/machine.h"
-#include "cmd/kafka/cluster/cluster_status.h"
+#include "core/admin/diagnosis.h"
 
 namespace kz::cmd {
 
@@ -13,21 +13,21 @@ void check_directory(const DirectoryFacts& directory, const std::string& file, c
     const std::string more = directory.unwritable > 1 ? fmt::format(" and {} more", directory.unwritable - 1) : "";
     out.push_back({Level::kProblem, file,
                    fmt::format("{}user {} cannot write {} (owner {}){}", key, directory.user,
-                               directory.first_unwritable, directory.its_owner, more),
+                               directory.first_unwritable, directory.first_unwritable_owner, more),
                    fmt::format("if the server runs as {0}: `chown -R {0} {1} && chmod -R u+rwX {1}`; otherwise run kz "
                                "doctor as the server's user",
                                directory.user, directory.path)});
     if (!directory.user_known) out.back().level = Level::kWarning;
   }
-  if (directory.used_percent.value_or(0) >= kFullPercent) {
+  if (directory.used_percent.value_or(0) >= admin::kDiskFullPercent) {
     out.push_back({Level::kProblem, file,
                    key + "the disk of " + directory.path + " is " + std::to_string(*directory.used_percent) + "% full",
-                   advice.make_room});
+                   advice.free_space_hint});
   }
   if (directory.path.starts_with("/tmp/")) {
-    out.push_back({Level::kWarning, file, key + directory.path + " is lost when the system empties /tmp",
-                   "choose a directory of its own, such as " + std::string(advice.place) +
-                       ", and move there what is to be kept"});
+    out.push_back({Level::kWarning, file, key + directory.path + " will be lost when the system clears /tmp",
+                   "use a persistent directory, such as " + std::string(advice.place) +
+                       ", and move any data that you need there"});
   }
 }
 

@@ -12,12 +12,14 @@
 #include "cmd/doctor/zk_clusters.h"
 #include "cmd/doctor/zoo_file.h"
 #include "cmd/kafka/common/client_keys.h"
+#include "cmd/kafka/common/health_check.h"
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/tool.h"
 #include "cmd/process/logging.h"
+#include "core/admin/cluster.h"
+#include "core/admin/diagnosis.h"
 #include "core/base/error_text.h"
 #include "storage/fs.h"
-#include "core/admin/cluster.h"
 
 namespace kz::cmd {
 namespace {
@@ -28,75 +30,80 @@ constexpr int64_t kLogBytesMax = 64 << 20;
 
 void add(Findings& to, Findings more) { std::move(more.begin(), more.end(), std::back_inserter(to)); }
 
-// Through any of these brokers; clusters that were looked at before are passed over.
-void check_cluster(const client::HostPort& broker, const std::string& command_config, std::set<std::string>& known,
-                   Findings& out) {
+// Checks the cluster that this broker belongs to, unless its id is already in `checked_ids`.
+void check_cluster(const client::HostPort& broker, const std::string& command_config,
+                   std::set<std::string>& checked_ids, Findings& out) {
   const auto session = AdminSession::open(broker.text(), command_config);
   if (!session) {
     out.push_back({Level::kProblem, command_config.empty() ? broker.text() : command_config, session.error().message,
                    session.error().hint});
     return;
   }
-  (*session)->set_timeout(kFindClusterTimeoutMs);
+  (*session)->set_timeout(admin::kFindClusterTimeoutMs);
   const auto cluster = (*session)->run(admin::find_cluster);
   if (!cluster) {
     std::string remedy = ToolError(cluster.error()).hint;
     if (remedy.empty()) remedy = (*session)->peer_problem().hint;
-    const bool silent = cluster.error().code == admin::AdminErrc::kTimeout;  // which tells of the client's calls
-    if (remedy.empty() && !silent) {
+    // The message of a timeout only names an internal call, so it is not shown.
+    const bool timed_out = cluster.error().code == admin::AdminErrc::kTimeout;
+    if (remedy.empty() && !timed_out) {
       const Findings explained = known_errors_in(ToolError(cluster.error()).to_string(), "");
       if (!explained.empty()) remedy = explained[0].remedy;
     }
     if (remedy.empty()) {
-      remedy = "if its listener wants a login or TLS: --command-config FILE with security.protocol, sasl.* and ssl.*";
+      remedy =
+          "if the listener requires SASL or TLS, pass --command-config FILE with security.protocol, sasl.* and ssl.*";
     }
     out.push_back({Level::kProblem, broker.text(),
-                   "a broker answers, and not to this client" + (silent ? "" : ": " + cluster.error().message),
+                   "the broker is reachable, but this client cannot get metadata from it" +
+                       (timed_out ? "" : ": " + cluster.error().message),
                    std::move(remedy)});
     return;
   }
   if (cluster->nodes.empty()) {
-    out.push_back({Level::kProblem, broker.text(), "this broker gets no metadata from the controller",
-                   std::string(kCutOffAdvice)});
+    out.push_back({Level::kProblem, broker.text(), "this broker receives no metadata from the controller",
+                   std::string(admin::kNoMetadataAdvice)});
     return;
   }
-  if (!known.insert(cluster->id).second) return;
+  if (!checked_ids.insert(cluster->id).second) return;
   ClusterFacts facts;
-  facts.asked = broker.host;
+  facts.bootstrap_host = broker.host;
   facts.status.id = cluster->id;
   facts.status.controller = cluster->controller;
-  std::vector<client::HostPort> told;
+  std::vector<client::HostPort> listeners;
   for (const auto& node : cluster->nodes) {
     facts.status.brokers[node.id] = node;
-    told.push_back({node.host, node.port});
+    listeners.push_back({node.host, node.port});
   }
-  const auto seen = look_at(told);
-  for (size_t i = 0; i < seen.size(); ++i) facts.advertised.emplace(cluster->nodes[i].id, seen[i]);
-  // All else is asked where the cluster sends its clients.
+  const auto probed = probe_addresses(listeners);
+  for (size_t i = 0; i < probed.size(); ++i) facts.advertised.emplace(cluster->nodes[i].id, probed[i]);
+  // The remaining checks connect to the advertised addresses.
   const auto reached = std::find_if(facts.advertised.begin(), facts.advertised.end(),
                                     [](const auto& address) { return address.second.reached(); });
   if (reached != facts.advertised.end()) {
-    if (auto status = ask_cluster_status(**session)) {
+    if (auto status = query_cluster_status(**session)) {
       facts.status = std::move(*status);
-      facts.settings = broker_settings(**session, reached->first, checked_settings());
+      facts.settings = (*session)->run(admin::fetch_broker_settings, reached->first, checked_settings());
       if (facts.settings.empty()) {
-        facts.status.unchecked.push_back("the settings of broker " + std::to_string(reached->first) +
-                                         ": it does not answer, or this user lacks DescribeConfigs on the cluster");
+        facts.status.skipped_checks.push_back(
+            "the settings of broker " + std::to_string(reached->first) +
+            ": it does not respond, or this user lacks DescribeConfigs on the cluster");
       }
     } else {
-      facts.status.unchecked.push_back("topics, disks and groups: " + status.error().message);
+      facts.status.skipped_checks.push_back("topics, disks and groups: " + status.error().message);
     }
   }
   add(out, cluster_findings(facts));
 }
 
-// The brokers that a ZooKeeper server knows, at its root or under a chroot: what clients should have been given.
-std::vector<client::HostPort> brokers_behind(const client::HostPort& zookeeper, Finding& finding, Findings& out) {
+// Returns the brokers of the first cluster that is registered in this ZooKeeper, at the root or under a chroot. Sets
+// the finding's remedy to the bootstrap servers of all such clusters.
+std::vector<client::HostPort> registered_brokers(const client::HostPort& zookeeper, Finding& finding, Findings& out) {
   std::vector<client::HostPort> brokers;
   const auto znodes = open_zookeeper(zookeeper.text(), {}, std::nullopt);
   const auto clusters = znodes ? find_clusters(**znodes) : std::unexpected(znodes.error());
   if (!clusters) {
-    out.push_back(unchecked_finding(zookeeper.text(), "which brokers it knows: " + clusters.error().message,
+    out.push_back(unchecked_finding(zookeeper.text(), "which brokers are registered: " + clusters.error().message,
                                     clusters.error().hint));
     return brokers;
   }
@@ -115,7 +122,7 @@ std::vector<client::HostPort> brokers_behind(const client::HostPort& zookeeper, 
   finding.remedy = joined(lines, "; ");
   if (lines.empty()) {
     finding.remedy = clusters->empty() ? "no Kafka cluster was found at its root or up to two levels below"
-                                       : "no broker of its Kafka cluster is running: start one";
+                                       : "no broker of this Kafka cluster is running: start one";
   }
   return brokers;
 }
@@ -125,30 +132,32 @@ struct GivenAddress {
   bool port_given = true;
 };
 
-// Addresses first, then the clusters that answer there. brokers_expected: whoever named them took them for brokers.
+// Checks the addresses, and then the clusters found there. With brokers_expected, the addresses were given as bootstrap
+// servers, so a ZooKeeper address is a problem.
 void check_addresses(const std::vector<GivenAddress>& addresses, bool brokers_expected,
                      const std::string& command_config, Findings& out) {
   std::vector<client::HostPort> all;
   for (const GivenAddress& given : addresses) all.push_back(given.address);
-  const auto seen = look_at(all);
-  // A file's properties, or those of kz.toml's context.
+  const auto probed = probe_addresses(all);
+  // The client settings come from --command-config or from the context in kz.toml.
   const bool client_secured =
       !command_config.empty() || ClientConfig(ClientKind::kAdmin).text("security.protocol") != "PLAINTEXT";
-  std::vector<AskedAddress> asked;
-  for (size_t i = 0; i < seen.size(); ++i) asked.push_back({seen[i], addresses[i].port_given});
-  Findings found = address_findings(asked), unchecked;
+  std::vector<ProbedAddress> results;
+  for (size_t i = 0; i < probed.size(); ++i) results.push_back({probed[i], addresses[i].port_given});
+  Findings found = address_findings(results), unchecked;
   std::vector<client::HostPort> brokers;
-  for (const AddressFacts& facts : seen) {
-    // These may be the listeners that the properties are for.
-    const bool secured = client_secured && (facts.answer == Answer::kTls || facts.answer == Answer::kSilent);
-    if (facts.answer == Answer::kKafka || secured) brokers.push_back(facts.address);
+  for (const AddressFacts& facts : probed) {
+    // A TLS or unidentified port may be the secured listener that those settings are meant for.
+    const bool secured =
+        client_secured && (facts.service == PeerService::kTls || facts.service == PeerService::kUnidentified);
+    if (facts.service == PeerService::kKafka || secured) brokers.push_back(facts.address);
     const auto finding =
         std::find_if(found.begin(), found.end(), [&](const Finding& f) { return f.where == facts.address.text(); });
     if (secured && finding != found.end()) found.erase(finding);
-    if (facts.answer != Answer::kZooKeeper || finding == found.end()) continue;
-    const auto behind = brokers_behind(facts.address, *finding, unchecked);
+    if (facts.service != PeerService::kZooKeeper || finding == found.end()) continue;
+    const auto registered = registered_brokers(facts.address, *finding, unchecked);
     if (brokers_expected) finding->level = Level::kProblem;
-    if (brokers.empty()) brokers = behind;
+    if (brokers.empty()) brokers = registered;
   }
   add(out, std::move(found));
   add(out, std::move(unchecked));
@@ -159,7 +168,7 @@ void check_addresses(const std::vector<GivenAddress>& addresses, bool brokers_ex
     for (const std::string& id : clusters) ids += (ids.empty() ? "" : ", ") + id;
     out.push_back({Level::kWarning, "",
                    "these brokers belong to " + std::to_string(clusters.size()) + " clusters: " + ids,
-                   "brokers of one cluster have the same zookeeper.connect, what follows the last slash included"});
+                   "all brokers of a cluster need the same zookeeper.connect, including the chroot"});
   }
 }
 
@@ -177,7 +186,8 @@ void check_client_file(const std::string& file, const std::vector<Property>& pro
                      near.empty() ? "" : "did you mean " + near + "?"});
     } else if (key != nullptr) {
       if (const auto parsed = config::parse_config(key->key, p.value); !parsed) {
-        out.push_back({Level::kProblem, where, parsed.error(), "it takes " + config::config_allowed(key->key)});
+        out.push_back(
+            {Level::kProblem, where, parsed.error(), "the value must be " + config::config_allowed(key->key)});
       }
     }
   }
@@ -185,19 +195,21 @@ void check_client_file(const std::string& file, const std::vector<Property>& pro
   const auto list = client::parse_bootstrap(servers);
   for (const auto& server : list.servers) addresses.push_back({server});
   if (!list.bad.empty()) {
-    out.push_back({Level::kProblem, file, "bootstrap.servers: " + list.bad + " is no address", "write host:port"});
+    out.push_back({Level::kProblem, file, "bootstrap.servers: " + list.bad + " is not a valid address",
+                   "use the form host:port"});
   }
   if (!addresses.empty()) {
     check_addresses(addresses, true, file, out);
   } else if (list.bad.empty()) {
     out.push_back({Level::kWarning, file, "only the keys were checked: the file has no bootstrap.servers",
-                   "`kz doctor --bootstrap-server HOSTS --command-config " + file + "` tries it on a cluster"});
+                   "`kz doctor --bootstrap-server HOSTS --command-config " + file + "` tests it against a cluster"});
   }
 }
 
 enum class FileKind : uint8_t { kZooKeeper, kBroker, kClient, kLog };
 
-// By its keys, else by its name: a server's file that is empty or cannot be parsed must not pass as a harmless log.
+// Classifies a file by its keys, or else by its name. The name matters because an empty or malformed server
+// configuration must not be mistaken for a log without errors.
 FileKind kind_of_file(const std::string& path, const std::vector<Property>& properties) {
   const auto has = [&](std::initializer_list<std::string_view> keys) {
     return std::any_of(properties.begin(), properties.end(),
@@ -215,8 +227,9 @@ FileKind kind_of_file(const std::string& path, const std::vector<Property>& prop
   return client ? FileKind::kClient : FileKind::kLog;
 }
 
-// The end of a large one: what went wrong last.
-Result<std::string> read_end(const std::string& path, bool& whole) {
+// Reads at most the last kLogBytesMax bytes, where a log has its most recent errors. Sets `whole` if that is the entire
+// file.
+Result<std::string> read_tail(const std::string& path, bool& whole) {
   KZ_TRY(const auto file, storage::posix_fs().open(path, storage::OpenMode::kRead));
   KZ_TRY(const int64_t size, file->size());
   whole = size <= kLogBytesMax;
@@ -226,24 +239,25 @@ Result<std::string> read_end(const std::string& path, bool& whole) {
   return text;
 }
 
-// The servers take the last line of a key and say nothing of the others: server.1 twice is an ensemble of one less.
+// Servers silently use the last assignment of a key. For example, a duplicated server.1 leaves the ensemble one server
+// short.
 void check_repeated(const std::string& path, const std::vector<Property>& properties, Findings& out) {
   std::map<std::string, const Property*> last;
   for (const Property& p : properties) {
     const Property* before = std::exchange(last[p.key], &p);
     if (before == nullptr || before->value == p.value) continue;
     out.push_back({Level::kWarning, path + ":" + std::to_string(p.line),
-                   p.key + " has another value in line " + std::to_string(before->line) + ", which does not count",
-                   "take one of the two out"});
+                   p.key + " is also set in line " + std::to_string(before->line) + ", and that value is ignored",
+                   "remove one of the two lines"});
   }
 }
 
-// Whether it is a configuration, whose server or client was looked at.
+// Returns true if the file is a configuration, and false if it is a log or cannot be read.
 bool check_file(const std::string& path, const Invocation& invocation, Findings& out) {
   bool whole = true;
-  const auto text = read_end(path, whole);
+  const auto text = read_tail(path, whole);
   if (!text) {
-    out.push_back({Level::kProblem, path, error_text(text.error()), "is the path right, and may you read it?"});
+    out.push_back({Level::kProblem, path, error_text(text.error()), "check the path and the file's permissions"});
     return false;
   }
   const auto properties = parse_properties(*text);
@@ -267,14 +281,15 @@ bool check_file(const std::string& path, const Invocation& invocation, Findings&
     case FileKind::kLog:
       break;
   }
-  const std::string name = whole ? path : path + ", its last 64 MB";
-  Findings known = known_errors_in(*text, name);
-  if (known.empty()) known.push_back({Level::kNote, name, "no line in it is an error that is known here", ""});
-  add(out, std::move(known));
+  const std::string name = whole ? path : path + " (last 64 MB)";
+  Findings errors = known_errors_in(*text, name);
+  if (errors.empty())
+    errors.push_back({Level::kNote, name, "the file contains no error that kz doctor recognizes", ""});
+  add(out, std::move(errors));
   return false;
 }
 
-// A name without a slash that is no host's.
+// Whether an argument is a file name rather than a host name.
 bool names_file(const std::string& word) {
   static constexpr std::string_view kEndings[] = {".log", ".out", ".txt", ".properties", ".cfg", ".conf", ".toml"};
   return storage::posix_fs().exists(word) || word.find('/') != std::string::npos ||
@@ -289,12 +304,13 @@ Tone level_tone(const boost::json::value& level) {
   return level == "problem" ? Tone::kBad : level == "warning" ? Tone::kWarning : Tone::kPlain;
 }
 
-// looked: at a server or a configuration, and not only at texts, of which nobody can say that all is well.
-int print_findings(const Findings& findings, Format format, bool looked) {
+// `checked_system` is true if a server or a configuration was checked. Without that, the absence of findings does not
+// mean that anything is healthy, so no summary is printed.
+int print_findings(const Findings& findings, Format format, bool checked_system) {
   static constexpr Column kColumns[] = {{"level", false, level_tone}, {"where"}, {"finding"}, {"remedy"}};
   Output out;
   Rows rows(format, kColumns);
-  const bool wrong =
+  const bool has_problem =
       std::any_of(findings.begin(), findings.end(), [](const Finding& f) { return f.level == Level::kProblem; });
   for (const Finding& f : findings) {
     if (format != Format::kClassic) {
@@ -308,52 +324,52 @@ int print_findings(const Findings& findings, Format format, bool looked) {
   }
   if (format != Format::kClassic) {
     rows.print(out);
-  } else if (!wrong && std::ranges::count(findings, Level::kWarning, &Finding::level) > 0) {
-    if (looked) out.line("no problem was found, but see the warnings");
-  } else if (!wrong && looked) {
-    put_toned(out, Tone::kGood, "nothing is wrong");
+  } else if (!has_problem && std::ranges::count(findings, Level::kWarning, &Finding::level) > 0) {
+    if (checked_system) out.line("no problems, but see the warnings above");
+  } else if (!has_problem && checked_system) {
+    put_toned(out, Tone::kGood, "no problems found");
     out.put("\n");
   }
-  return finish_output(out, wrong ? 1 : 0);
+  return finish_output(out, has_problem ? 1 : 0);
 }
 
 int run_doctor(const Invocation& invocation, const Parsed& parsed) {
-  start_tool_logging(LogLayout::kKafkaTool, log::Level::kError);  // the findings say it
+  start_tool_logging(LogLayout::kKafkaTool, log::Level::kError);  // connection warnings would repeat the findings
   Findings found;
   std::vector<GivenAddress> addresses;
   const bool cluster = parsed.words().empty();
   std::string command_config = parsed.get("command-config");
   const bool config_given = std::any_of(invocation.args.begin(), invocation.args.end(),
                                         [](const std::string& a) { return a.starts_with("--command-config"); });
-  if (!cluster && !config_given) {  // what kz.toml has is for another cluster than the host's
+  if (!cluster && !config_given) {  // the settings in kz.toml may be for a different cluster than the given host
     command_config.clear();
     set_client_defaults({});
   }
   if (cluster) {
     const auto list = client::parse_bootstrap(parsed.get("bootstrap-server"));
     if (!list.bad.empty() || list.servers.empty()) {
-      return report_usage_error(invocation,
-                                {"--bootstrap-server '" + parsed.get("bootstrap-server") + "' is no address", "",
-                                 "servers are given as host:port, several separated by commas"});
+      return report_usage_error(
+          invocation, {"--bootstrap-server '" + parsed.get("bootstrap-server") + "' is not a valid address", "",
+                       "use a comma-separated list of host:port"});
     }
     for (const auto& server : list.servers) addresses.push_back({server});
   }
-  bool looked = false;
+  bool checked_system = false;
   for (const std::string& word : parsed.words()) {
     if ((word.contains(' ') || names_error(word)) && !storage::posix_fs().exists(word)) {
       add(found, explain_message(word));
     } else if (names_file(word)) {
-      looked |= check_file(word, invocation, found);
+      checked_system |= check_file(word, invocation, found);
     } else if (const auto address = client::parse_host_port(word)) {
       addresses.push_back({*address});
     } else {
       for (const uint16_t port : kUsualPorts) addresses.push_back({{word, port}, false});
     }
   }
-  looked |= !addresses.empty();
+  checked_system |= !addresses.empty();
   if (!addresses.empty()) check_addresses(addresses, cluster, command_config, found);
   std::stable_sort(found.begin(), found.end(), [](const Finding& a, const Finding& b) { return a.level < b.level; });
-  return print_findings(found, format_of(parsed.get("output")), looked);
+  return print_findings(found, format_of(parsed.get("output")), checked_system);
 }
 
 }  // namespace
@@ -364,12 +380,13 @@ const Command kDoctorCommand{
     .summary = "Diagnose a cluster, config file or error",
     .synopsis = "[HOST[:PORT] | FILE | MESSAGE]... [--bootstrap-server HOSTS] [-o FORMAT]",
     .description =
-        "Without a word it looks at the cluster, as a client would: also at each address to which the cluster sends "
-        "clients. HOST: what answers there, or what is in the way. FILE: a server.properties, zoo.cfg or client's "
-        "properties, with what they need of this machine and of others; or a log, whose known errors are explained, as "
-        "is a MESSAGE in quotes. For a server's file it runs the server's own start-up code as a dry run, so run it as "
-        "the server's user, in its working directory and with its environment. Nothing is changed. Status 1 when there "
-        "is a problem or a check could not run.",
+        "Finds problems and suggests fixes, without changing anything. Without arguments, checks the cluster as a "
+        "client sees it, including every advertised listener. With HOST, identifies the service on the port or "
+        "explains why the connection fails. With a configuration FILE (server.properties, zoo.cfg or client "
+        "properties), checks the settings, this machine and the servers that the file refers to. With a log FILE or a "
+        "quoted MESSAGE, explains known errors. A server's file is checked with a dry run of the server's startup "
+        "code, so run kz doctor as the server's user, in its working directory and with its environment. Exits with "
+        "status 1 if there is a problem or a check could not run.",
     .options = kDoctorOptions,
     .grammar = Grammar::kPlain,
     .run = run_doctor,

@@ -1,4 +1,4 @@
-// kz doctor: from an error, a host, a configuration file or a cluster to what is wrong and what to do.
+// `kz doctor` diagnoses a cluster, an address, a configuration file, a log or an error message, and suggests fixes.
 #pragma once
 #include "cmd/cli/command.h"
 

@@ -21,15 +21,15 @@ constexpr int64_t kOverlayPageBytes = 4096;
 // A file or directory as the dry run sees it.
 struct OverlayNode {
   FileInfo info;
-  std::string real_path;                            // what it is a view of; empty if the dry run created it
-  int64_t real_bytes = 0;                           // how much of the real file shows through; truncation lowers it
+  std::string real_path;   // the underlying file; empty if the dry run created the node
+  int64_t real_bytes = 0;  // the length of the real file's visible prefix; truncation lowers it
   std::map<int64_t, std::vector<std::byte>> pages;  // written pages, by index
 };
 using OverlayNodePtr = std::shared_ptr<OverlayNode>;
 
 class OverlayFile final : public File {
  public:
-  // real: null if the node has no real file. mutex: guards all nodes.
+  // `real` is null if the node has no underlying file. `mutex` guards all nodes.
   OverlayFile(std::string path, OverlayNodePtr node, std::unique_ptr<File> real, std::mutex& mutex)
       : path_(std::move(path)), node_(std::move(node)), real_(std::move(real)), mutex_(mutex) {}
 
@@ -88,7 +88,7 @@ class OverlayFile final : public File {
   const std::string& path() const override { return path_; }
 
  private:
-  // Zeros where the real file has nothing.
+  // Reads the underlying file, and fills the range beyond its visible prefix with zeros.
   Status read_real(MutableBytes into, int64_t position) {
     std::ranges::fill(into, std::byte{0});
     const int64_t count = std::min(node_->real_bytes - position, std::ssize(into));
@@ -123,7 +123,7 @@ class DryRunFs final : public FileSystem {
     if (!node->real_path.empty()) {
       KZ_TRY(real, posix_fs().open(node->real_path, OpenMode::kRead));
     }
-    nodes_[key] = node;  // all who open it share one node
+    nodes_[key] = node;  // all open handles share one node
     lock.unlock();
     auto file = std::make_unique<OverlayFile>(path, node, std::move(real), mutex_);
     if (mode == OpenMode::kTruncate) KZ_CHECK(file->truncate(0));
@@ -237,7 +237,8 @@ class DryRunFs final : public FileSystem {
   }
 
  private:
-  // Absolute, without "." and repeated or trailing slashes. ".." stays: it may follow a symbolic link.
+  // Normalizes a path: absolute, without "." and repeated or trailing slashes. ".." is kept because it may follow a
+  // symbolic link.
   static std::string key_of(const std::string& path) {
     std::string key = absolute_path(path) + "/";
     for (const std::string_view noise : {"//", "/./"}) {
@@ -252,7 +253,7 @@ class DryRunFs final : public FileSystem {
     return fail(Errc::kPermission, "access", errno);
   }
 
-  // The nearest ancestor in nodes_ decides where on the disk to look, since directories can be renamed.
+  // Directories can be renamed, so the nearest ancestor in nodes_ determines the path on disk.
   Result<OverlayNodePtr> find(const std::string& key) const {
     std::string real_path = key;
     for (std::string ancestor = key; ancestor != "/"; ancestor = parent_directory(ancestor)) {
@@ -267,7 +268,7 @@ class DryRunFs final : public FileSystem {
     return std::make_shared<OverlayNode>(OverlayNode{info, real_path, info.size, {}});
   }
 
-  // Whether this process may add or remove that name.
+  // Checks that this process may add or remove the directory entry.
   Status check_parent(const std::string& key) const {
     KZ_TRY(const OverlayNodePtr parent, find(parent_directory(key)));
     if (!parent->info.directory) return fail(Errc::kNotFound, "open", ENOTDIR);
@@ -290,7 +291,7 @@ class DryRunFs final : public FileSystem {
 
   const bool ignore_locks_;
   std::mutex mutex_;
-  std::map<std::string, OverlayNodePtr> nodes_;  // opened or changed, by key_of(); null: removed
+  std::map<std::string, OverlayNodePtr> nodes_;  // the opened or changed nodes, by key_of(); null if removed
   std::set<std::string> locked_;
 };
 

@@ -9,8 +9,8 @@
 namespace kz::cmd {
 
 // Nothing on disk is created, changed, removed or locked. Later reads see earlier changes. Memory use is about the
-// number of bytes written. A full disk is not simulated. ignore_locks: lock() succeeds even if another process holds
-// the file. Thread-safe; must outlive the files that it opened.
+// number of bytes written. A full disk is not simulated. With ignore_locks, lock() succeeds even if another process
+// holds the lock. Thread-safe. The file system must outlive the files that it opens.
 std::unique_ptr<storage::FileSystem> make_dry_run_fs(bool ignore_locks);
 
 // Whether a process holds this lock file, by flock (kz) or fcntl (Java). False if the file cannot be opened.

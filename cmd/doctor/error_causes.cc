@@ -3,227 +3,238 @@
 namespace kz::cmd {
 namespace {
 
-constexpr const char* kBrokerAway =
-    "another broker did not answer this one: it was stopped, it died, or a firewall is between the two";
-constexpr const char* kWhoIsAway = "`kz status` shows which brokers are missing now";
+constexpr const char* kBrokerUnreachable =
+    "this broker could not connect to another broker: that broker is down, or a firewall blocks the connection";
+constexpr const char* kListDownBrokers = "`kz status` shows which brokers are currently down";
 
 constexpr const char* kIdInUse =
-    "the broker.id is in use: by another broker, or by this one's session from before a crash, which ends within "
-    "zookeeper.session.timeout.ms";
-constexpr const char* kOtherId =
-    "start it again after that time; if it fails again, give it another broker.id (`kz doctor server.properties` "
-    "names who has it)";
+    "the broker.id is in use, either by another broker or by this broker's ZooKeeper session from before a crash, "
+    "which expires after zookeeper.session.timeout.ms";
+constexpr const char* kIdInUseRemedy =
+    "restart the broker after that timeout; if it fails again, choose another broker.id (`kz doctor server.properties` "
+    "shows which broker uses the id)";
 constexpr const char* kSlowProbe =
-    "the probe's command took longer than the probe may: each of Apache's tools starts a JVM first, and a broker that "
-    "checks its logs does not answer yet";
+    "the health probe timed out: each of Apache's tools must first start a JVM, and a broker does not respond during "
+    "log recovery";
 constexpr const char* kProbeRemedy =
-    "let it call kz's tools, which answer in milliseconds, and give it a timeoutSeconds and failureThreshold for a "
-    "start after a crash";
+    "use kz's tools in the probe, which start in milliseconds, and set timeoutSeconds and failureThreshold high enough "
+    "for a restart after a crash";
 constexpr const char* kOutOfMemory =
-    "the container used more memory than it may: a second JVM, as each of Apache's tools is one, counts beside the "
-    "broker";
+    "the container exceeded its memory limit; each of Apache's tools starts a second JVM, which counts toward the same "
+    "limit as the broker";
 constexpr const char* kMemoryRemedy =
-    "call kz's tools there, which take some 15 MB, or raise the limit above -Xmx and what the tools take";
+    "use kz's tools in the container, which need about 15 MB, or raise the limit to cover -Xmx plus the tools";
 
 // Sources of the texts: NetworkClient.java, AdminUtils.scala, KafkaZkClient.scala,
 // BrokerMetadataCheckpoint.scala, KafkaServer.scala, DefaultAutoTopicCreationManager.scala @ 2.7.1 and 3.4.0;
 // QuorumCnxManager.java, QuorumPeerConfig.java, FileTxnLog.java @ 3.8.0.
 constexpr KnownError kKnownErrors[] = {
     {"Bootstrap broker ", ":2181 (id: -", Level::kProblem,
-     "the client was given ZooKeeper's address: port 2181 is ZooKeeper's, and a client of Kafka asks a broker",
-     "give --bootstrap-server (--broker-list) the brokers' own port, mostly 9092; `kz doctor HOST:2181` shows which "
-     "brokers there are"},
+     "the client was given ZooKeeper's address: port 2181 is ZooKeeper's client port, but Kafka clients must connect "
+     "to a broker",
+     "set --bootstrap-server (or --broker-list) to a broker's address, usually on port 9092; `kz doctor HOST:2181` "
+     "lists the brokers"},
     {"Bootstrap broker ", " disconnected", Level::kProblem,
-     "what listens at that address does not speak Kafka's plain protocol: an SSL or SASL listener, or another service",
-     "`kz doctor HOST:PORT` says what answers there"},
+     "the address is not a PLAINTEXT Kafka listener: it is an SSL or SASL listener, or another service",
+     "`kz doctor HOST:PORT` identifies the service on that port"},
     {"larger than available brokers|InvalidReplicationFactor|INVALID_REPLICATION_FACTOR", "", Level::kProblem,
-     "a topic was to have more replicas than brokers are in the cluster: the others have not started, have a broker.id "
-     "that is taken, or are kept from ZooKeeper by a firewall",
-     "`kz status` shows which brokers are there; `kz doctor server.properties` on the host of a missing one says why"},
+     "the topic needs more replicas than there are live brokers: the other brokers are down, have a duplicate "
+     "broker.id, or cannot reach ZooKeeper",
+     "`kz status` lists the live brokers; run `kz doctor server.properties` on a missing broker's host to find the "
+     "cause"},
     {"Number of alive brokers ", "offsets topic", Level::kProblem,
-     "consumer groups wait for ever: the topic of their offsets needs more replicas than there are brokers",
-     "start more brokers, or set offsets.topic.replication.factor to their number in server.properties and restart"},
+     "consumer groups wait indefinitely, because __consumer_offsets needs more replicas than there are live brokers",
+     "start more brokers, or lower offsets.topic.replication.factor in server.properties and restart"},
     {"oordinatorNotAvailable|COORDINATOR_NOT_AVAILABLE|oordinator is not available", "", Level::kWarning,
-     "the group's coordinator is just starting, or the topic of the offsets cannot be made: "
-     "offsets.topic.replication.factor is larger than the number of brokers",
-     "if it lasts, `kz doctor` without a word compares the two, and `kz status` names partitions without a leader"},
+     "the group coordinator is still starting, or __consumer_offsets cannot be created because "
+     "offsets.topic.replication.factor exceeds the number of brokers",
+     "if the error persists, run `kz doctor` to check that setting and to find offline partitions"},
     {"o route host|o route to host|NoRouteToHost", "", Level::kProblem,
-     "a firewall on that host turns connections away, or the host is off",
-     "on that host `systemctl stop firewalld`, or open the ports: 2181, 2888 and 3888 for ZooKeeper, 9092 for Kafka"},
+     "a firewall on the remote host rejects connections, or the host is down",
+     "open the ports on that host (2181, 2888 and 3888 for ZooKeeper, 9092 for Kafka), or run `systemctl stop "
+     "firewalld`"},
     {"Cannot open channel to ", " at election address", Level::kWarning,
-     "another server of the ensemble does not answer on its election port: it has not started yet, or a firewall is "
-     "between them",
-     "start it; if the line comes again, `kz doctor zoo.cfg` here says what its port does"},
+     "another ZooKeeper server is unreachable on its election port: it has not started yet, or a firewall blocks the "
+     "port",
+     "start that server; if the error persists, run `kz doctor zoo.cfg` on this host to test the port"},
     {"OutOfMemoryError: Map failed", "", Level::kProblem,
-     "the broker has mapped as many files as the system lets a process: two for each segment of its logs",
-     "`sysctl -w vm.max_map_count=262144`, and the same line in /etc/sysctl.conf; fewer segments need fewer"},
+     "the broker has reached the system's limit on memory-mapped files; it maps two for each log segment",
+     "run `sysctl -w vm.max_map_count=262144` and add the setting to /etc/sysctl.conf, or reduce the number of "
+     "segments"},
     {"OutOfMemoryError: Java heap space", "", Level::kProblem,
-     "in a client or tool this is mostly a plain connection to a TLS port, whose answer is taken for a length of 300 "
-     "MB",
-     "set security.protocol=SSL in the client's properties (--command-config); `kz doctor HOST:PORT` tells whether the "
-     "port speaks TLS"},
+     "in a client or tool, the usual cause is a plaintext connection to a TLS port: the client reads the TLS alert as "
+     "a response length of over 300 MB",
+     "set security.protocol=SSL in the client's properties (--command-config); `kz doctor HOST:PORT` shows whether the "
+     "port uses TLS"},
     {"Invalid receive (size = |InvalidReceiveException", "", Level::kProblem,
-     "somebody speaks TLS or HTTP to a plain port, whose first bytes are taken for a length",
-     "clients of this port need security.protocol=PLAINTEXT (SASL_PLAINTEXT with a login); those with TLS belong to a "
-     "listener SSL:// of its own"},
-    // Between brokers; the lines behind these are clients'.
-    {"targetBrokerId=", "could not be established", Level::kWarning, kBrokerAway, kWhoIsAway},
-    {"replicaId=", "could not be established", Level::kWarning, kBrokerAway, kWhoIsAway},
-    {"to the controller] ", "could not be established", Level::kWarning, kBrokerAway, kWhoIsAway},
-    {"BrokerToControllerChannelManager", "could not be established", Level::kWarning, kBrokerAway, kWhoIsAway},
+     "a client sent TLS or HTTP to a plaintext port, and the broker read its first bytes as a request length",
+     "clients of this port need security.protocol=PLAINTEXT or SASL_PLAINTEXT; TLS clients need a separate SSL:// "
+     "listener"},
+    // Connections between brokers. These must precede the two entries for clients, which match the same lines.
+    {"targetBrokerId=", "could not be established", Level::kWarning, kBrokerUnreachable, kListDownBrokers},
+    {"replicaId=", "could not be established", Level::kWarning, kBrokerUnreachable, kListDownBrokers},
+    {"to the controller] ", "could not be established", Level::kWarning, kBrokerUnreachable, kListDownBrokers},
+    {"BrokerToControllerChannelManager", "could not be established", Level::kWarning, kBrokerUnreachable,
+     kListDownBrokers},
     {"Connection to node -", "could not be established", Level::kProblem,
-     "nobody answers at the bootstrap address: the broker is not running, or listens at another address",
-     "`kz doctor HOST:PORT` says which; `listeners` in server.properties is where the broker listens"},
+     "the bootstrap server is unreachable: the broker is not running, or it listens on a different address",
+     "test the address with `kz doctor HOST:PORT`, and compare it with `listeners` in server.properties"},
     {"Connection to node ", "could not be established", Level::kProblem,
-     "the bootstrap server answered, and sent the client to an address that it cannot reach: the broker's "
-     "advertised.listeners",
-     "set advertised.listeners to an address that clients reach, and restart the broker; `kz doctor` from the client's "
-     "host tries each"},
-    {"/brokers/ids/", "already", Level::kProblem, kIdInUse, kOtherId},
+     "the client reached the bootstrap server, but cannot reach the address in a broker's advertised.listeners",
+     "set advertised.listeners to an address that clients can reach, and restart the broker; `kz doctor` on the "
+     "client's host tests each address"},
+    {"/brokers/ids/", "already", Level::kProblem, kIdInUse, kIdInUseRemedy},
     {"NodeExistsException: KeeperErrorCode = NodeExists for /", "", Level::kNote,
-     "a znode that was to be made is there already", ""},
-    {"NodeExistsException", "", Level::kProblem, kIdInUse, kOtherId},  // the same broker's next line
+     "a client tried to create a znode that already exists", ""},
+    // a broker logs this right after the /brokers/ids/ error
+    {"NodeExistsException", "", Level::kProblem, kIdInUse, kIdInUseRemedy},
     {"doesn't match stored clusterId|InconsistentClusterId", "", Level::kProblem,
-     "the data in log.dirs belongs to another cluster than ZooKeeper has: zookeeper.connect is wrong, or ZooKeeper has "
-     "lost its data",
-     "`kz doctor server.properties` shows both ids and the file, and what is safe"},
+     "the data in log.dirs belongs to a different cluster than the one in ZooKeeper: zookeeper.connect is wrong, or "
+     "ZooKeeper has lost its data",
+     "`kz doctor server.properties` shows both ids and how to recover safely"},
     {"doesn't match stored broker|InconsistentBrokerId", "", Level::kProblem,
-     "broker.id was changed, or the data in log.dirs is another broker's",
-     "set broker.id back to the stored one; `kz doctor server.properties` shows both"},
+     "broker.id was changed, or the data in log.dirs belongs to another broker",
+     "set broker.id back to the stored id; `kz doctor server.properties` shows both"},
     {"in advertised listeners are already registered by broker ", "", Level::kProblem,
-     "two brokers tell clients the same address, such as localhost:9092 on several hosts",
-     "set advertised.listeners (or listeners) of each to an address of its own that the other hosts reach"},
+     "two brokers advertise the same address, such as localhost:9092 on different hosts",
+     "give each broker a unique address in advertised.listeners (or listeners) that the other hosts can reach"},
     {"BrokerMetadata is not consistent across log.dirs", "", Level::kProblem,
-     "log.dirs names directories of different brokers or clusters: the lines below it say whose each is",
-     "take out of log.dirs what is not this broker's"},
-    {"zookeeper is not a recognized option", "", Level::kProblem, "Kafka 3.0 took --zookeeper away from its tools",
-     "use --bootstrap-server with a broker's address; kz's tools take both"},
-    {"kafka-preferred-replica-election", "not found", Level::kProblem, "Kafka 3.0 took this script away",
-     "`kafka-leader-election.sh --election-type preferred --all-topic-partitions`; kz has both"},
+     "log.dirs contains directories of different brokers or clusters; the following log lines show the owner of each",
+     "remove the directories of other brokers from log.dirs"},
+    {"zookeeper is not a recognized option", "", Level::kProblem,
+     "Kafka 3.0 removed the --zookeeper option from its tools",
+     "use --bootstrap-server with a broker's address; kz's tools accept both options"},
+    {"kafka-preferred-replica-election", "not found", Level::kProblem, "Kafka 3.0 removed this script",
+     "use `kafka-leader-election.sh --election-type preferred --all-topic-partitions`; kz provides both scripts"},
     {"Could not find or load main class kafka.", "", Level::kProblem,
-     "the class belongs to another release of Kafka, where many have moved to org.apache.kafka.tools",
-     "call the script in bin/ that starts it, or `kz run-class CLASS`, which knows the names of all releases"},
-    {"is not a recognized option", "", Level::kProblem, "the option belongs to another release of the tool",
-     "kz's tools take the spellings of all releases from 2.7 on: `kz help TOOL`"},
+     "the class name is from a different Kafka version; many tools have moved to org.apache.kafka.tools",
+     "use the tool's script in bin/, or `kz run-class CLASS`, which accepts the class names of all versions"},
+    {"is not a recognized option", "", Level::kProblem, "the option is from a different version of the tool",
+     "kz's tools accept the options of all Kafka versions since 2.7; see `kz help TOOL`"},
     {"Skipping recovery for all logs", "", Level::kNote, "the broker was shut down cleanly", ""},
     {"Attempting recovery for all logs|Recovering unflushed segment", "", Level::kWarning,
-     "the broker was not shut down cleanly and checks its logs before it serves, which takes minutes for large ones",
-     "let it finish: whatever restarts it meanwhile (a liveness probe) makes it begin anew; raise "
-     "num.recovery.threads.per.data.dir"},
+     "the broker was not shut down cleanly, so it runs log recovery before serving requests, which can take minutes",
+     "let recovery finish, because it starts over if a liveness probe restarts the broker; raise "
+     "num.recovery.threads.per.data.dir to speed it up"},
     {"probe failed|probe errored|ealth check exceeded timeout", "", Level::kWarning, kSlowProbe, kProbeRemedy},
     {"OOMKilled|Exited (137)|exit code 137|exited with code 137", "", Level::kProblem, kOutOfMemory, kMemoryRemedy},
     {"Exit Code:", "137", Level::kProblem, kOutOfMemory, kMemoryRemedy},
     {"insufficient memory for the Java Runtime|Cannot allocate memory", "", Level::kProblem,
-     "there is no room for another JVM: each of Apache's tools is one, beside the broker's",
-     "call kz's tools there, which take some 15 MB, or lower -Xmx in KAFKA_HEAP_OPTS"},
+     "there is not enough memory for another JVM; each of Apache's tools starts one in addition to the broker's",
+     "use kz's tools, which need about 15 MB, or lower -Xmx in KAFKA_HEAP_OPTS"},
     {"Timed out waiting for a node assignment|Call(callName=", "", Level::kProblem,
-     "no broker answered in time: the address is wrong, or the listener there wants TLS or a login",
-     "`kz doctor HOST:PORT` with the address that the tool was given says which"},
+     "no broker responded in time: the address is wrong, or the listener requires TLS or SASL",
+     "run `kz doctor HOST:PORT` with the bootstrap address to find out which"},
     {"not present in metadata after", "", Level::kProblem,
-     "the producer waited in vain for the topic or its partition: it does not exist, or no broker answers",
-     "`kz topics --list` shows the topics, `kz doctor HOST:PORT` whether a broker answers"},
+     "the producer timed out waiting for metadata: the topic or partition does not exist, or no broker is reachable",
+     "check the topic with `kz topics --list` and the broker with `kz doctor HOST:PORT`"},
     {"LEADER_NOT_AVAILABLE|LeaderNotAvailable", "", Level::kWarning,
-     "the partition has no leader: the topic is just being made, or the brokers with its replicas are gone",
-     "once after a topic is made it means nothing; if it comes again, `kz status` names the partitions"},
+     "the partition has no leader: the topic is still being created, or all of its in-sync replicas are down",
+     "this is normal right after topic creation; if it persists, `kz status` lists the offline partitions"},
     {"No space left on device", "", Level::kProblem, "a disk is full",
-     "`df -h` shows which; for Kafka shorten retention.ms of large topics, for ZooKeeper `kz zk-cleanup`"},
-    {"Too many open files", "", Level::kProblem, "the process has used up its file descriptors",
-     "raise the limit (`ulimit -n`, LimitNOFILE= of a systemd unit) to 100000 and restart"},
+     "find it with `df -h`; for Kafka, lower retention.ms of the largest topics; for ZooKeeper, run `kz zk-cleanup`"},
+    {"Too many open files", "", Level::kProblem, "the process has reached its file descriptor limit",
+     "raise the limit (`ulimit -n`, or LimitNOFILE= in a systemd unit) to 100000 and restart"},
     {"Address already in use", "", Level::kProblem,
-     "another process listens on the port, mostly an older start of the same",
-     "`ss -ltnp` shows who; end it, or choose another port"},
-    {"myid file is missing", "", Level::kProblem, "the server does not know which server.N line of zoo.cfg is its own",
-     "write that number into the file myid in dataDir: `echo 1 > DATADIR/myid`"},
-    {"not in the peer list", "", Level::kProblem, "the number in dataDir's file myid has no server.N line in zoo.cfg",
-     "write the number of this host's line into myid, or add the line on all servers"},
-    {"Unreasonable length", "", Level::kProblem, "a record is larger than jute.maxbuffer lets this process read",
-     "start it with a larger one, as the others have: SERVER_JVMFLAGS=-Djute.maxbuffer=BYTES"},
+     "another process is listening on the port, often an earlier instance of the same server",
+     "find the process with `ss -ltnp` and stop it, or choose another port"},
+    {"myid file is missing", "", Level::kProblem,
+     "without a myid file, the server cannot determine its server.N line in zoo.cfg",
+     "write the server's id to the myid file in dataDir: `echo 1 > DATADIR/myid`"},
+    {"not in the peer list", "", Level::kProblem, "zoo.cfg has no server.N line for the id in dataDir/myid",
+     "write the number of this host's server.N line to myid, or add the line on all servers"},
+    {"Unreasonable length", "", Level::kProblem, "a record exceeds the jute.maxbuffer limit of this process",
+     "restart it with the same limit as the other servers: SERVER_JVMFLAGS=-Djute.maxbuffer=BYTES"},
     {"not currently serving requests", "", Level::kProblem,
-     "the ZooKeeper server runs without a quorum: fewer than half of the ensemble see each other",
-     "`kz doctor zoo.cfg` on its host says which of the others do not answer"},
+     "the ZooKeeper server is running but has no quorum: it cannot reach a majority of the ensemble",
+     "run `kz doctor zoo.cfg` on its host to see which servers are unreachable"},
     {"Error contacting service. It is probably not running", "", Level::kProblem,
-     "no ZooKeeper server answers at the clientPort of zoo.cfg",
-     "its log says why it ended; `kz doctor zoo.cfg` looks at what it needs"},
-    {"UnknownHostException", "", Level::kProblem, "a host's name does not resolve on the machine of this log",
-     "add it to DNS or to /etc/hosts there"},
-    // What clients are told.
+     "no ZooKeeper server responds on the clientPort in zoo.cfg",
+     "check the server's log, or run `kz doctor zoo.cfg` to see whether it can start"},
+    {"UnknownHostException", "", Level::kProblem, "a host name does not resolve on the machine that logged this error",
+     "add the name to DNS or to /etc/hosts on that machine"},
+    // Errors that clients receive.
     {"NOT_ENOUGH_REPLICAS|NotEnoughReplicas", "", Level::kProblem,
-     "acks=all wants min.insync.replicas replicas in sync, and fewer are: brokers are away or behind",
-     "`kz status` shows which; where one replica is enough, `kz configs --alter --topic NAME --add-config "
-     "min.insync.replicas=1`"},
+     "a write with acks=all was rejected because the ISR is smaller than min.insync.replicas: brokers are down or "
+     "lagging",
+     "`kz status` shows the affected partitions; to accept writes with only one copy, run `kz configs --alter --topic "
+     "NAME --add-config min.insync.replicas=1`"},
     {"NOT_LEADER|NotLeader", "", Level::kNote,
-     "the partition's leader has moved to another broker; clients find it by themselves", ""},
+     "the partition's leadership has moved to another broker; clients find the new leader automatically", ""},
     {"UNKNOWN_TOPIC_OR_PARTITION|UnknownTopicOrPartition", "", Level::kWarning,
-     "there is no such topic or partition: its name is wrong, or it was just made or deleted",
-     "`kz topics --list` shows the topics; `kz topics --create --topic NAME` makes one"},
+     "the topic or partition does not exist: the name is wrong, or the topic was just created or deleted",
+     "list the topics with `kz topics --list`, or create the topic with `kz topics --create --topic NAME`"},
     {"MESSAGE_TOO_LARGE|RecordTooLarge", "", Level::kProblem,
-     "a record is larger than the producer's max.request.size or the topic's max.message.bytes allows",
-     "raise both: the first in the producer's properties, the second by `kz configs --alter --topic NAME --add-config "
+     "a record exceeds the producer's max.request.size or the topic's max.message.bytes",
+     "raise max.request.size in the producer's properties, and run `kz configs --alter --topic NAME --add-config "
      "max.message.bytes=BYTES`"},
     {"OFFSET_OUT_OF_RANGE|OffsetOutOfRange", "", Level::kWarning,
-     "the next record of a consumer is there no more: it was away for longer than the topic keeps records",
-     "auto.offset.reset says where it goes on; a longer retention.ms gives it more time"},
+     "the consumer's offset is no longer in the log, usually because retention deleted the records before they were "
+     "consumed",
+     "auto.offset.reset determines where the consumer resumes; raise retention.ms to give consumers more time"},
     {"CommitFailedException", "", Level::kWarning,
-     "the group has given the consumer's partitions to others, mostly because it took longer than max.poll.interval.ms "
-     "for the records of one poll",
+     "the group rebalanced and reassigned the consumer's partitions, usually because the time between two polls "
+     "exceeded max.poll.interval.ms",
      "lower max.poll.records or raise max.poll.interval.ms in the consumer's properties"},
     {"PRODUCER_FENCED|ProducerFenced|INVALID_PRODUCER_EPOCH|InvalidProducerEpoch", "", Level::kProblem,
-     "another producer has taken over the transactional.id, or the transaction was open for longer than "
+     "the producer was fenced: another producer uses the same transactional.id, or the transaction exceeded "
      "transaction.timeout.ms",
-     "give each running producer a transactional.id of its own; `kz transactions list` shows those in use"},
-    {"AUTHORIZATION_FAILED|AuthorizationException", "", Level::kProblem, "no access list allows this user to do that",
-     "`kz acls --list` shows who may do what; `kz acls --add --allow-principal User:NAME ...` gives the right"},
+     "give each running producer a unique transactional.id; `kz transactions list` shows the ids in use"},
+    {"AUTHORIZATION_FAILED|AuthorizationException", "", Level::kProblem,
+     "no ACL allows this user to perform the operation",
+     "list the ACLs with `kz acls --list`; grant the permission with `kz acls --add --allow-principal User:NAME ...`"},
     {"PKIX path building failed|unable to find valid certification path|self-signed certificate|unable to get local "
      "issuer",
-     "", Level::kProblem, "the other side's certificate comes from an authority that is not trusted here",
-     "put the authority's certificate into the store of ssl.truststore.location"},
+     "", Level::kProblem, "the peer's certificate is not signed by a trusted CA",
+     "add the CA certificate to the trust store at ssl.truststore.location"},
     {"No subject alternative|No name matching", "", Level::kProblem,
-     "the certificate does not have the name by which the server was called",
-     "call it by a name of the certificate, or have one made with this name"},
+     "host name verification failed: the server's certificate does not contain the name that the client connected to",
+     "connect with a name that is in the certificate, or issue a certificate with this name as a subject alternative "
+     "name"},
     {"SSL handshake failed|SslAuthenticationException|SSLHandshakeException", "", Level::kProblem,
-     "the two sides did not agree on TLS: one of them speaks none, or does not trust the other's certificate",
-     "`kz doctor HOST:PORT` says whether the port speaks TLS; the broker's log says what it did not like"},
+     "the TLS handshake failed: one side does not use TLS, or does not trust the other's certificate",
+     "`kz doctor HOST:PORT` shows whether the port uses TLS; the broker's log has the reason for the failure"},
     {"SaslAuthenticationException|SASL_AUTHENTICATION_FAILED|Authentication failed", "", Level::kProblem,
-     "the broker does not know the user, or the password is wrong",
-     "compare sasl.jaas.config and sasl.mechanism of the client with what the broker's listener takes; its log says "
-     "more"},
+     "SASL authentication failed: the user is unknown, or the password is wrong",
+     "compare the client's sasl.jaas.config and sasl.mechanism with the listener's settings; the broker's log has "
+     "details"},
     {"terminated during authentication", "", Level::kProblem,
-     "the listener wants another login than the client's, or TLS",
-     "set security.protocol and sasl.* as the broker's listener has them; `kz doctor HOST:PORT` says what answers "
-     "there"},
-    // What brokers say when they do not start, or lose ZooKeeper.
+     "the listener requires TLS or a different SASL mechanism than the client uses",
+     "set security.protocol and sasl.* to match the listener; `kz doctor HOST:PORT` shows whether the port uses TLS"},
+    // Errors of brokers that fail to start or lose their ZooKeeper connection.
     {"Timed out waiting for connection while in state|ZooKeeperClientTimeout", "", Level::kProblem,
-     "no ZooKeeper server answers at zookeeper.connect",
-     "start ZooKeeper first; `kz doctor server.properties` tries each address"},
+     "no ZooKeeper server in zookeeper.connect responds",
+     "start ZooKeeper first; `kz doctor server.properties` tests each address"},
     {"Failed to acquire lock on file .lock", "", Level::kProblem,
-     "another broker runs on the same log.dirs, mostly an older start of this one",
-     "end it (`kz kafka-server-stop`), or give each broker a log.dirs of its own; removing the file .lock does not "
-     "help"},
+     "another broker is using the same log.dirs, often an earlier instance of this broker",
+     "stop it (`kz kafka-server-stop`), or give each broker separate log.dirs; deleting the .lock file does not help"},
     {"SessionExpiredException|= Session expired", "", Level::kWarning,
-     "ZooKeeper did not hear from this client for its session's timeout: the machine or the JVM stood still, or the "
-     "network was gone",
-     "a broker comes back by itself; if it happens often, look for swapping, full disks and long garbage collections"},
+     "the ZooKeeper session expired because no heartbeat arrived within the session timeout: the machine or the JVM "
+     "paused, or the network failed",
+     "a broker reconnects automatically; if this happens often, check for swapping, full disks and long GC pauses"},
     {"ConnectionLossException|= ConnectionLoss", "", Level::kProblem,
-     "the connection to ZooKeeper ended, or there was none: no server answers, or it has no quorum",
-     "`kz doctor HOST:2181` says what answers there"},
-    {"NoAuthException|= NoAuth", "", Level::kProblem, "the znode's access list does not allow this client to do that",
-     "`kz zk-cli getAcl PATH` shows the list; log in as its owner (`addauth`, or a JAAS file)"},
+     "the ZooKeeper connection was lost or never established: no server is reachable, or the ensemble has no quorum",
+     "test the server with `kz doctor HOST:2181`"},
+    {"NoAuthException|= NoAuth", "", Level::kProblem,
+     "the znode's ACL does not allow this client to perform the operation",
+     "`kz zk-cli getAcl PATH` shows the ACL; authenticate as an identity that it allows (`addauth`, or a JAAS file)"},
     {"Unable to load database on disk", "", Level::kProblem,
-     "the ZooKeeper server cannot read its snapshots and logs: a file is damaged or missing, or the disk is full",
-     "the next lines name the file; where the others of the ensemble run, move version-2 aside: it is filled from them "
-     "(keep myid)"},
+     "the ZooKeeper server cannot load its snapshots and transaction logs: a file is corrupt or missing, or the disk "
+     "is full",
+     "the following log lines name the file; if the other servers have a quorum, move version-2 aside (keep myid) and "
+     "restart, so that the server syncs from the leader"},
     {"SecurityDisabledException|SECURITY_DISABLED|No Authorizer is configured", "", Level::kProblem,
-     "the brokers keep no access lists: everybody may do everything",
-     "`kz config explain authorizer.class.name` says how they begin to"},
+     "the brokers have no authorizer, so ACLs are not supported and every operation is allowed",
+     "to enable ACLs, see `kz config explain authorizer.class.name`"},
     {"Missing required option|Missing required argument", "", Level::kProblem,
-     "the tool was not told something that it needs", "`kz help TOOL` shows its options, with examples"},
-    {"UnsupportedClassVersionError", "", Level::kProblem, "Java is older than this release of Kafka needs",
-     "install a newer one (17 for Kafka 4), or use kz's tools, which need none"},
+     "a required option is missing from the command line", "`kz help TOOL` shows its options, with examples"},
+    {"UnsupportedClassVersionError", "", Level::kProblem, "the installed Java is too old for this Kafka version",
+     "install a newer Java (17 for Kafka 4), or use kz's tools, which do not need Java"},
     {"UNSUPPORTED_VERSION|UnsupportedVersionException", "", Level::kProblem,
-     "the broker is of a release that does not know the request, or no longer",
-     "`kz broker-api-versions` shows what it takes; use a client of about its release"},
-    {"Connection refused", "", Level::kProblem, "nobody listens at the address that the line names",
-     "start what should be there; `kz doctor HOST:PORT` tries it"},
+     "the broker does not support this request or its version: the broker is too old or too new for the client",
+     "`kz broker-api-versions` lists the supported versions; use a client version close to the broker's"},
+    {"Connection refused", "", Level::kProblem, "nothing is listening at the address in the message",
+     "start the server at that address; `kz doctor HOST:PORT` tests the connection"},
 };
 
 }  // namespace

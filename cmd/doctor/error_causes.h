@@ -1,4 +1,4 @@
-// The errors that `kz doctor` knows by their text.
+// The table of error messages that `kz doctor` recognizes, with their causes and remedies.
 #pragma once
 #include <span>
 #include <string_view>
@@ -8,13 +8,13 @@
 namespace kz::cmd {
 
 struct KnownError {
-  std::string_view has;   // one of these texts, with '|' between them, is in the line
-  std::string_view also;  // and this one; "" = nothing more
+  std::string_view has;   // '|'-separated alternatives; the line must contain one of them
+  std::string_view also;  // the line must also contain this text; may be empty
   Level level;
   const char* cause;
   const char* remedy;
 };
-// The first that fits a line counts.
+// The first entry that matches a line applies.
 std::span<const KnownError> known_errors();
 
 }  // namespace kz::cmd

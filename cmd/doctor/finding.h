@@ -1,5 +1,5 @@
-// What `kz doctor` says: what is wrong, where, why, and what to do. The checks are pure functions from facts to
-// findings, in files called *_checks.cc; others gather the facts.
+// Finding: one result of `kz doctor`. The checks in the *_checks.cc files are pure functions from facts to findings.
+// The other files collect the facts.
 #pragma once
 #include <cstdint>
 #include <string>
@@ -9,20 +9,20 @@
 namespace kz::cmd {
 
 enum class Level : uint8_t {
-  kProblem,  // something does not work, or will not
-  kWarning,  // works until it does not
+  kProblem,  // something is failing or will fail
+  kWarning,  // it works now but is at risk
   kNote,
 };
 
 struct Finding {
   Level level = Level::kProblem;
-  std::string where;   // "server.properties:12", "broker 1", "10.0.0.1:9092"
-  std::string what;    // with its cause
-  std::string remedy;  // may be empty, for notes alone
+  std::string where;   // such as "server.properties:12", "broker 1" or "10.0.0.1:9092"
+  std::string what;    // the observation and its cause
+  std::string remedy;  // may be empty
 };
 using Findings = std::vector<Finding>;
 
-// A check that could not run is a problem: nobody may conclude that all is well.
+// A check that could not run counts as a problem, so that the user does not conclude that the system is healthy.
 inline Finding unchecked_finding(std::string where, const std::string& what, std::string remedy) {
   return {Level::kProblem, std::move(where), "could not check " + what, std::move(remedy)};
 }

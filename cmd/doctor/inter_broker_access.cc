@@ -15,7 +15,7 @@ broker::AclResource cluster_acl_resource(std::string_view name = kafka::kCluster
   return {kafka::ResourceType::kCluster, kafka::PatternType::kLiteral, std::string(name)};
 }
 
-// Empty if it cannot be told from the configuration, as with OAUTHBEARER.
+// Returns "" if the principal cannot be derived from the configuration, as with OAUTHBEARER.
 std::string inter_broker_principal(const config::BrokerConfigs& configs, const zk::JaasFile& jaas,
                                    const std::string& listener) {
   const auto config = configs.current();
@@ -36,7 +36,7 @@ std::string inter_broker_principal(const config::BrokerConfigs& configs, const z
   return name ? "User:" + *name : "";
 }
 
-// From any host: which address the other brokers connect from is not known here.
+// The addresses of the other brokers are unknown, so an ACL for any host is accepted.
 bool allows_cluster_action(const broker::Authorizer& authorizer, const std::string& principal,
                            const broker::AclSet& acls) {
   const auto from = [&](std::string_view host) {
@@ -75,8 +75,8 @@ std::optional<InterBrokerAccess> inter_broker_access(const config::BrokerConfigs
       out.allowed = true;
       continue;
     }
-    const bool anybody_allowed = !settings->super_users.empty() || !known.empty();
-    if (acls && (!out.principal.empty() || !anybody_allowed)) out.allowed = false;
+    const bool has_grants = !settings->super_users.empty() || !known.empty();
+    if (acls && (!out.principal.empty() || !has_grants)) out.allowed = false;
     break;
   }
   return out;

@@ -1,5 +1,5 @@
-// Whether the authorizer lets the controller and the other brokers send their requests. A broker starts without that,
-// and then never gets metadata. All brokers are assumed to log in as this one does.
+// Checks whether the authorizer allows requests from the controller and the other brokers. If it does not, a broker
+// starts normally but never receives metadata. All brokers are assumed to authenticate as this one does.
 #pragma once
 #include <optional>
 #include <string>
@@ -10,10 +10,11 @@
 
 namespace kz::cmd {
 
-// The ACLs on the cluster resource. root: a session without a chroot. Blocks.
+// Reads the ACLs on the cluster resource. `root` is a session without a chroot. Blocks.
 std::expected<broker::AclSet, ToolError> read_cluster_acls(Znodes& root, const std::string& chroot);
 
-// Null if there is no authorizer, or the configuration is invalid. acls: null if not known. May read a key store.
+// Returns nullopt if there is no authorizer or the configuration is invalid. Pass nullopt for `acls` if they are
+// unknown. May read a key store.
 std::optional<InterBrokerAccess> inter_broker_access(const config::BrokerConfigs& configs, const zk::JaasFile& jaas,
                                                      const std::optional<broker::AclSet>& acls);
 

@@ -24,7 +24,7 @@ const KnownError* known_error_of(std::string_view line) {
   return nullptr;
 }
 
-// An error of Kafka's protocol, by its name or its Java exception; the longest of those in the text.
+// Finds a Kafka protocol error by its name or its Java exception. The longest match wins.
 Findings protocol_error_in(std::string_view text) {
   constexpr int kCodes = 130;
   kafka::ErrorCode found = kafka::ErrorCode::kNone;
@@ -43,10 +43,9 @@ Findings protocol_error_in(std::string_view text) {
   if (length == 0) return {};
   std::string_view message = kafka::error_message(found);
   if (message.ends_with('.')) message.remove_suffix(1);
-  const bool passes = kafka::error_retriable(found);
-  return {
-      {passes ? Level::kWarning : Level::kProblem, "", std::string(message),
-       passes ? "clients try again by themselves; if it lasts, `kz status` shows what is wrong with the cluster" : ""}};
+  const bool retriable = kafka::error_retriable(found);
+  return {{retriable ? Level::kWarning : Level::kProblem, "", std::string(message),
+           retriable ? "clients retry automatically; if the error persists, check the cluster with `kz status`" : ""}};
 }
 
 }  // namespace
@@ -60,7 +59,7 @@ Findings known_errors_in(std::string_view text, const std::string& name) {
   };
   std::vector<Seen> seen;
   size_t number = 0;
-  size_t started = 0;  // the line of the last start that went well
+  size_t started = 0;  // the line number of the last successful broker start
   while (!text.empty()) {
     const size_t end = std::min(text.find('\n'), text.size());
     const std::string_view line = text.substr(0, end);
@@ -84,7 +83,8 @@ Findings known_errors_in(std::string_view text, const std::string& name) {
           (where.empty() ? "" : " and ") + std::to_string(s.count - 1) + (s.count == 2 ? " more line" : " more lines");
     const bool past = s.last < started;
     out.push_back({past ? Level::kNote : s.error->level, std::move(where),
-                   s.error->cause + std::string(past ? "; the broker has started since" : ""), s.error->remedy});
+                   s.error->cause + std::string(past ? "; the broker has since started successfully" : ""),
+                   s.error->remedy});
   }
   return out;
 }
@@ -93,8 +93,8 @@ Findings explain_message(std::string_view text) {
   Findings out = known_errors_in(text, "");
   if (out.empty()) out = protocol_error_in(text);
   if (out.empty()) {
-    out.push_back({Level::kNote, "", "this message is not known here",
-                   "`kz doctor` looks at a cluster, `kz doctor FILE` at its configuration or log"});
+    out.push_back({Level::kNote, "", "kz doctor does not recognize this message",
+                   "run `kz doctor` to check the cluster, or `kz doctor FILE` to check a configuration or log"});
   }
   return out;
 }

@@ -1,4 +1,4 @@
-// Errors that people meet in the logs and on the screens of Kafka and ZooKeeper, with their causes and remedies.
+// Recognizes common Kafka and ZooKeeper errors in logs and pasted messages, and explains them.
 #pragma once
 #include <string>
 #include <string_view>
@@ -7,11 +7,13 @@
 
 namespace kz::cmd {
 
-// Of a log: each known error once, in the order of its first line. name: the file's, or "" for a single message.
+// Returns one finding per known error, in order of first occurrence. `name` is the log's file name, or "" for a single
+// message.
 Findings known_errors_in(std::string_view text, const std::string& name);
-// Of what somebody pasted: at least one finding, also when the message is not known.
+// Explains a pasted message. Returns at least one finding, even if the message is not recognized.
 Findings explain_message(std::string_view text);
-// "OOMKilled", "java.net.ConnectException", "NOT_CONTROLLER": a single word that is no host's name.
+// Whether a single word is an error rather than a host name, such as "OOMKilled", "java.net.ConnectException" or
+// "NOT_CONTROLLER".
 bool names_error(std::string_view word);
 
 }  // namespace kz::cmd

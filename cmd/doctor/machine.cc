@@ -18,15 +18,15 @@ std::string nearest_existing(std::string path) {
   return path;
 }
 
-// Nothing: a server can listen there.
-std::optional<Errc> why_not_listen(const std::string& host, uint16_t port) {
+// Returns nullopt if a server can listen on the address.
+std::optional<Errc> listen_error(const std::string& host, uint16_t port) {
   const auto fd = net::listen_socket(host, port, 1, -1);
   if (!fd) return fd.error().code;
   ::close(*fd);
   return std::nullopt;
 }
 
-// Not by getpwuid(): the static build cannot load the C library's look-up modules.
+// Avoids getpwuid(), because the static build cannot load the C library's NSS modules.
 std::string user_name(uid_t uid) {
   std::ifstream passwd("/etc/passwd");
   const std::string id = std::to_string(uid);
@@ -38,7 +38,7 @@ std::string user_name(uid_t uid) {
   return id;
 }
 
-// owner: of the server's directory.
+// `owner` is the stat of the server's top-level directory.
 void count_unwritable(const std::string& path, const struct stat& owner, int depth, DirectoryFacts& out) {
   struct stat info{};
   if (::stat(path.c_str(), &info) != 0) return;
@@ -47,7 +47,7 @@ void count_unwritable(const std::string& path, const struct stat& owner, int dep
                                              (info.st_gid == owner.st_gid && (info.st_mode & S_IWGRP) != 0);
   if (!writable && out.unwritable++ == 0) {
     out.first_unwritable = path;
-    out.its_owner = user_name(info.st_uid);
+    out.first_unwritable_owner = user_name(info.st_uid);
   }
   if (depth == 0 || !S_ISDIR(info.st_mode)) return;
   for (const std::string& name : storage::posix_fs().list(path).value_or(std::vector<std::string>())) {
@@ -57,8 +57,8 @@ void count_unwritable(const std::string& path, const struct stat& owner, int dep
   }
 }
 
-std::optional<int> used_percent(const std::string& there) {
-  const auto space = storage::posix_fs().space(there);
+std::optional<int> used_percent(const std::string& existing_path) {
+  const auto space = storage::posix_fs().space(existing_path);
   if (!space || space->first <= 0) return std::nullopt;
   return static_cast<int>(100 - space->second * 100 / space->first);
 }
@@ -66,13 +66,13 @@ std::optional<int> used_percent(const std::string& there) {
 }  // namespace
 
 bool is_own_address(const std::string& host) {
-  const auto why = why_not_listen(host, 0);
+  const auto why = listen_error(host, 0);
   return why != Errc::kNotFound && why != Errc::kResolve;
 }
 
-bool is_port_taken(const std::string& host, uint16_t port) { return why_not_listen(host, port) == Errc::kAddressInUse; }
+bool is_port_taken(const std::string& host, uint16_t port) { return listen_error(host, port) == Errc::kAddressInUse; }
 
-DirectoryFacts ask_directory(const std::string& path) {
+DirectoryFacts inspect_directory(const std::string& path) {
   DirectoryFacts out;
   out.path = path;
   out.used_percent = used_percent(nearest_existing(path));

@@ -1,4 +1,4 @@
-// What this machine offers to a server that is to run here: addresses, ports, disks.
+// Inspects the addresses, ports and directories that a server needs on this machine.
 #pragma once
 #include <cstdint>
 #include <optional>
@@ -8,30 +8,31 @@
 
 namespace kz::cmd {
 
-// Whether a server can listen there: a name or address of this machine; "" = all.
+// Whether a server can bind to this host name or address. An empty host means all interfaces.
 bool is_own_address(const std::string& host);
 bool is_port_taken(const std::string& host, uint16_t port);
 
-// A directory that a server is to write to. One that is not there yet is judged by where it would be made.
+// A directory that a server writes to. If it does not exist yet, the disk usage is that of its nearest existing
+// ancestor.
 struct DirectoryFacts {
   std::string path;
   std::optional<int> used_percent;  // of its file system
-  // Files and directories, two levels deep, that the server cannot write. When doctor runs as root, the server's user
-  // is taken to be the owner of `path`.
+  // The number of files and directories, up to two levels deep, that the server cannot write. If doctor runs as root,
+  // the owner of `path` is assumed to be the server's user.
   size_t unwritable = 0;
-  std::string first_unwritable, its_owner;
-  std::string user;         // the server's
-  bool user_known = false;  // false: it is a guess
+  std::string first_unwritable, first_unwritable_owner;
+  std::string user;         // the user that the server runs as
+  bool user_known = false;  // false if `user` is an assumption
 };
-DirectoryFacts ask_directory(const std::string& path);
+DirectoryFacts inspect_directory(const std::string& path);
 
-// What to do about a directory, by whose it is.
+// The server-specific parts of the findings about a directory.
 struct DirectoryAdvice {
-  const char* key;        // of the file that names it
-  std::string make_room;  // "shorten log.retention.hours"
-  const char* place;      // a better one than /tmp: "/var/lib/kafka"
+  const char* key;              // the configuration key that names the directory
+  std::string free_space_hint;  // how to free disk space, such as "lower log.retention.hours"
+  const char* place;            // a suggested location instead of /tmp, such as "/var/lib/kafka"
 };
-// Pure. file: the one that names the directory.
+// Appends the findings about a directory. `file` is the configuration file that names it. Pure.
 void check_directory(const DirectoryFacts& directory, const std::string& file, const DirectoryAdvice& advice,
                      Findings& out);
 

@@ -1,4 +1,4 @@
-// What a dry run of a server's start-up code reported, and how that becomes findings.
+// Collects the errors from a dry run of a server's startup code and turns them into findings.
 #pragma once
 #include <functional>
 #include <string>
@@ -9,15 +9,16 @@
 namespace kz::cmd {
 
 struct StartReport {
-  std::vector<std::string> errors;         // each stops the start
-  std::vector<std::string> logged_errors;  // a server may go on after these, such as one failed log directory of two
+  std::vector<std::string> errors;  // fatal errors
+  // errors that the server may survive, such as one failed log directory out of two
+  std::vector<std::string> logged_errors;
 };
 
 // Calls dry_run, which returns its errors, and collects what any thread logs at level ERROR meanwhile. Replaces the
 // process's log sink, so call it from the main thread only.
 StartReport report_start(const std::function<std::vector<std::string>()>& dry_run);
 
-// server: "the broker". Pure.
+// `server` is the subject of the messages, such as "the broker". Pure.
 void add_start_findings(const StartReport& report, const std::string& file, const std::string& server, Findings& out);
 
 }  // namespace kz::cmd

@@ -1,4 +1,4 @@
-// The Kafka clusters that a ZooKeeper ensemble holds, at its root or under chroots. All calls block and change nothing.
+// Finds the Kafka clusters in a ZooKeeper ensemble, at its root or under chroots. All calls block and change nothing.
 #pragma once
 #include <expected>
 #include <memory>
@@ -13,14 +13,14 @@ namespace kz::cmd {
 
 struct ZkCluster {
   std::string chroot;                       // "" or "/kafka"
-  std::string id;                           // empty: there is no cluster at this chroot
-  std::vector<broker::BrokerNode> brokers;  // registered now
+  std::string id;                           // empty if there is no cluster at this chroot
+  std::vector<broker::BrokerNode> brokers;  // the currently registered brokers
 };
 
-// Znodes::open with a timeout of a few seconds.
+// Calls Znodes::open() with a timeout of a few seconds.
 std::expected<std::unique_ptr<Znodes>, ToolError> open_zookeeper(const std::string& connect, ZkProperties properties,
                                                                  std::optional<bool> secure);
-// root: a session without a chroot. A failed read is an error, never an empty cluster.
+// `root` is a session without a chroot. A failed read returns an error, never an empty cluster.
 std::expected<ZkCluster, ToolError> read_cluster(Znodes& root, const std::string& chroot);
 // Searches the root and two levels below it, a few hundred znodes at most. Skips znodes that it may not read.
 std::expected<std::vector<ZkCluster>, ToolError> find_clusters(Znodes& root);

@@ -1,4 +1,4 @@
-// The part of zoo_file.h that looks around.
+// Collects the facts about a ZooKeeper configuration from the disk and the network. See zoo_file.h.
 #include "cmd/doctor/zoo_file.h"
 
 #include <algorithm>
@@ -7,22 +7,22 @@
 #include <utility>
 
 #include "cmd/doctor/dry_run_fs.h"
-#include "cmd/server/zookeeper/quorum_zookeeper.h"
 #include "cmd/environment/system_properties.h"
-#include "cmd/zookeeper/zk_run.h"
+#include "cmd/server/zookeeper/quorum_zookeeper.h"
 #include "cmd/zookeeper/common/zk_script_env.h"
+#include "cmd/zookeeper/zk_run.h"
 #include "core/text/text.h"
 #include "storage/zk/data_dir.h"
 
 namespace kz::cmd {
 namespace {
 
-// The configuration with free ports and an empty data directory, for a dry run beside the running server.
+// Returns the configuration with free ports and an empty data directory, for a dry run while the server is running.
 zk::ZooConfig without_ports_and_data(zk::ZooConfig config) {
   config.data_dir += "/kz-doctor";
   config.data_log_dir += "/kz-doctor";
   config.datadir_autocreate = true;
-  // Port 0 would disable the TLS port, so its keys are loaded for the plain one.
+  // Port 0 would disable the TLS port. Port unification makes the dry run load the key stores anyway.
   config.client_port_unification |= std::exchange(config.secure_client_port, std::nullopt).has_value();
   if (config.client_port) config.client_port = 0;
   config.admin_port = config.metrics_http_port = 0;
@@ -52,7 +52,7 @@ std::vector<std::string> dry_run_zookeeper(const ZooFileFacts& facts) {
   return errors;
 }
 
-// Apache's server does not lock its data directory. Its last argument is its configuration file.
+// Apache's server does not lock its data directory, so this looks for a process with the file as its last argument.
 bool apache_zookeeper_runs(const std::string& file) {
   return std::ranges::any_of(find_processes({"java", "org.apache.zookeeper.server"}), [&](pid_t pid) {
     const std::string line(trim(command_line_of(pid)));
@@ -62,7 +62,7 @@ bool apache_zookeeper_runs(const std::string& file) {
   });
 }
 
-// Whether the server of this file runs: its data directory is in use, and so is its client port.
+// The server counts as running if both its data directory and its client port are in use.
 void find_running_server(ZooFileFacts& facts) {
   const zk::ZooConfig& c = facts.config;
   if (!is_locked(c.data_dir + storage::zk::kLockFile) && !apache_zookeeper_runs(facts.file)) return;
@@ -73,7 +73,7 @@ void find_running_server(ZooFileFacts& facts) {
   facts.running = !address || is_port_taken(address->host, address->port);
   if (!address || !facts.running) return;
   const bool any = address->host.empty() || address->host == "0.0.0.0" || address->host == "::";
-  facts.answer = look_at({{any ? "localhost" : address->host, address->port}}).front().answer;
+  facts.service = probe_addresses({{any ? "localhost" : address->host, address->port}}).front().service;
 }
 
 // The system properties that either start script would pass.
@@ -89,14 +89,14 @@ std::expected<zk::SystemProperties, std::string> server_system_properties(const 
 
 }  // namespace
 
-ZooFileFacts ask_zoo_file(const std::string& file, zk::ZooConfig config) {
+ZooFileFacts collect_zoo_facts(const std::string& file, zk::ZooConfig config) {
   ZooFileFacts facts;
   facts.file = file;
   facts.config = std::move(config);
   const zk::ZooConfig& c = facts.config;
   for (const std::string& dir : {c.data_dir, c.data_log_dir}) {
     if (!facts.dirs.empty() && dir == facts.dirs.front().path) continue;
-    facts.dirs.push_back(ask_directory(dir));
+    facts.dirs.push_back(inspect_directory(dir));
   }
   if (c.wants_quorum()) {
     const auto id = server::read_myid(storage::posix_fs(), c.data_dir);
@@ -114,7 +114,7 @@ ZooFileFacts ask_zoo_file(const std::string& file, zk::ZooConfig config) {
     if (server.addresses.empty()) continue;
     const zk::HostPort& election = server.addresses.front().election;
     if (id == facts.id) {
-      facts.own_line_here = c.quorum_listen_on_all_ips || is_own_address(election.host);
+      facts.own_address_is_local = c.quorum_listen_on_all_ips || is_own_address(election.host);
       const zk::HostPort& quorum = server.addresses.front().quorum;
       if (!facts.running && is_port_taken(quorum.host, quorum.port)) facts.quorum_port_taken = quorum.port;
       continue;
@@ -122,7 +122,7 @@ ZooFileFacts ask_zoo_file(const std::string& file, zk::ZooConfig config) {
     ids.push_back(id);
     elections.push_back({election.host, election.port});
   }
-  const auto seen = look_at(elections, false);
+  const auto seen = probe_addresses(elections, false);
   for (size_t i = 0; i < ids.size(); ++i) facts.others.emplace(ids[i], seen[i]);
   return facts;
 }
@@ -131,15 +131,14 @@ Findings check_zoo_file(const std::string& file, const Invocation& invocation) {
   const auto properties = server_system_properties(invocation);
   if (!properties) return {{Level::kProblem, file, properties.error(), ""}};
   auto config = load_zoo_config(file, *properties);
-  if (config) return zoo_file_findings(ask_zoo_file(file, std::move(*config)));
+  if (config) return zoo_file_findings(collect_zoo_facts(file, std::move(*config)));
   Findings out;
   std::istringstream lines(config.error().message);
   for (std::string line; std::getline(lines, line);) {
     out.push_back({Level::kProblem, line.starts_with(file) ? "" : file, line, ""});
     if (!line.contains("myid")) continue;
     out.back().remedy =
-        "the file myid in dataDir has the number of this host's server.N line, and nothing else: `echo 1 > "
-        "DATADIR/myid`";
+        "the myid file in dataDir must contain only the number of this host's server.N line: `echo 1 > DATADIR/myid`";
   }
   return out;
 }

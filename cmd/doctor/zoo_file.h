@@ -1,4 +1,4 @@
-// A ZooKeeper server's zoo.cfg, looked at where the server is to run.
+// Checks a zoo.cfg file on the host where the ZooKeeper server will run.
 #pragma once
 #include <map>
 #include <optional>
@@ -16,22 +16,25 @@ namespace kz::cmd {
 struct ZooFileFacts {
   std::string file;
   zk::ZooConfig config;
-  std::optional<ServerId> id;     // of an ensemble's member: what its myid says
-  bool running = false;           // this server runs, so the dry run used neither its ports nor its data
-  Answer answer = Answer::kNone;  // at its client port, if it runs
+  std::optional<ServerId> id;  // the content of myid, for a member of an ensemble
+  bool running = false;        // if the server is running, the dry run uses neither its ports nor its data
+  PeerService service = PeerService::kNone;  // the result of probing the client port of a running server
   StartReport start;
-  std::optional<uint16_t> quorum_port_taken;  // a start binds it only when the server is elected
+  // checked separately, because a server binds this port only when it becomes the leader
+  std::optional<uint16_t> quorum_port_taken;
   std::vector<DirectoryFacts> dirs;
-  bool own_line_here = true;                // the host of the server's own line is this machine
-  std::map<ServerId, AddressFacts> others;  // their election ports
+  bool own_address_is_local = true;         // whether the host in this server's server.N line is this machine
+  std::map<ServerId, AddressFacts> others;  // the election ports of the other servers
 };
 
-ZooFileFacts ask_zoo_file(const std::string& file, zk::ZooConfig config);
-// Pure.
+// Runs the dry run and probes the other servers. Blocks.
+ZooFileFacts collect_zoo_facts(const std::string& file, zk::ZooConfig config);
+// Derives the findings from the collected facts. Pure.
 Findings zoo_file_findings(const ZooFileFacts& facts);
-// A note where there is one server too many, or too few. Pure.
+// Appends a note if the number of servers is even. Pure.
 void check_ensemble_size(size_t servers, const std::string& where, Findings& out);
-// All of it: what is wrong in the file, else around it. invocation: to find the start script's environment.
+// Reports the errors in the file. If it has none, checks the host and the ensemble. `invocation` is used to find the
+// start script's environment. Blocks and changes nothing.
 Findings check_zoo_file(const std::string& file, const Invocation& invocation);
 
 }  // namespace kz::cmd

@@ -1,17 +1,18 @@
-// The pure part of zoo_file.h.
+// Derives findings from ZooFileFacts, without I/O. See zoo_file.h.
 #include "cmd/doctor/zoo_file.h"
 
 namespace kz::cmd {
 namespace {
 
 void check_data_dirs(const ZooFileFacts& facts, Findings& out) {
-  const std::string make_room = "`kz zk-cleanup " + facts.file + " -n 3` removes old logs and snapshots";
+  const std::string free_space_hint = "`kz zk-cleanup " + facts.file + " -n 3` removes old logs and snapshots";
   for (const DirectoryFacts& dir : facts.dirs) {
-    check_directory(dir, facts.file, {"dataDir", make_room, "/var/lib/zookeeper"}, out);
+    check_directory(dir, facts.file, {"dataDir", free_space_hint, "/var/lib/zookeeper"}, out);
   }
   if (facts.config.autopurge_purge_interval_h == 0) {
-    out.push_back({Level::kNote, facts.file, "old logs and snapshots are kept for ever, until the disk is full",
-                   "autopurge.purgeInterval=24 removes them once a day"});
+    out.push_back({Level::kNote, facts.file,
+                   "old logs and snapshots are never purged and will eventually fill the disk",
+                   "set autopurge.purgeInterval=24 to purge them once a day"});
   }
 }
 
@@ -26,26 +27,27 @@ std::set<ServerId> reachable_voters(const ZooFileFacts& facts) {
 
 void check_members(const ZooFileFacts& facts, Findings& out) {
   const auto& quorum = facts.config.quorum;
-  if (facts.id && !facts.own_line_here) {
+  if (facts.id && !facts.own_address_is_local) {
     const std::string id = std::to_string(*facts.id);
-    out.push_back({Level::kProblem, facts.file,
-                   "dataDir/myid says " + id + ", and the host of server." + id + " is no address of this machine",
-                   "write the number of this host's own line into myid, or correct the line on all servers"});
+    out.push_back(
+        {Level::kProblem, facts.file,
+         "dataDir/myid contains " + id + ", but the host of server." + id + " is not an address of this machine",
+         "write the number of this host's server.N line to myid, or correct the line on all servers"});
   }
-  const std::set<ServerId> there = reachable_voters(facts);
-  const bool enough = quorum.is_quorum(there);
+  const std::set<ServerId> reachable = reachable_voters(facts);
+  const bool has_quorum = quorum.is_quorum(reachable);
   for (const auto& [id, address] : facts.others) {
     if (address.reached()) continue;
     Finding finding = unreachable_finding(address, "that server");
     finding.where = "server." + std::to_string(id) + " " + finding.where;
-    if (enough) finding.level = Level::kWarning;
+    if (has_quorum) finding.level = Level::kWarning;
     out.push_back(std::move(finding));
   }
-  if (!enough) {
+  if (!has_quorum) {
     out.push_back({Level::kProblem, facts.file,
-                   "no quorum: " + std::to_string(there.size()) + " of " + std::to_string(quorum.voters().size()) +
-                       " servers can vote, this one included, and clients are not served",
-                   "start the others, or let connections to them through"});
+                   "no quorum: " + std::to_string(reachable.size()) + " of " + std::to_string(quorum.voters().size()) +
+                       " voting servers reachable, including this one, so clients cannot be served",
+                   "start the other servers, or open their ports in the firewall"});
   }
   check_ensemble_size(quorum.voters().size(), facts.file, out);
 }
@@ -55,9 +57,9 @@ void check_members(const ZooFileFacts& facts, Findings& out) {
 void check_ensemble_size(size_t servers, const std::string& where, Findings& out) {
   if (servers == 0 || servers % 2 != 0) return;
   out.push_back({Level::kNote, where,
-                 std::to_string(servers) + " ZooKeeper servers bear the loss of no more of them than " +
+                 std::to_string(servers) + " ZooKeeper servers tolerate no more failures than " +
                      std::to_string(servers - 1) + " would",
-                 "an odd number is usual"});
+                 "use an odd number of servers"});
 }
 
 Findings zoo_file_findings(const ZooFileFacts& facts) {
@@ -68,19 +70,21 @@ Findings zoo_file_findings(const ZooFileFacts& facts) {
   add_start_findings(facts.start, facts.file, facts.running ? "after a restart, the server" : "the server", out);
   if (facts.quorum_port_taken && facts.start.errors.empty()) {
     const std::string port = std::to_string(*facts.quorum_port_taken);
-    out.push_back({Level::kProblem, facts.file, "the quorum port " + port + " is in use: this server cannot lead",
-                   "`ss -ltnp 'sport = :" + port + "'` shows by which process"});
+    out.push_back({Level::kProblem, facts.file,
+                   "the quorum port " + port + " is in use, so this server cannot become the leader",
+                   "`ss -ltnp 'sport = :" + port + "'` shows the process that uses it"});
   }
   if (!facts.running) return out;
   out.push_back({Level::kNote, facts.file, "this server is running, so its data was not loaded", ""});
-  if (facts.answer == Answer::kZooKeeperNoQuorum && facts.config.quorum.is_quorum(reachable_voters(facts))) {
+  if (facts.service == PeerService::kZooKeeperNoQuorum && facts.config.quorum.is_quorum(reachable_voters(facts))) {
     Finding finding = no_quorum_finding(facts.file);
     finding.remedy =
-        "enough servers are reachable: if this lasts, compare the server.N lines and myid on all of them, and open the "
+        "enough servers are reachable: if this persists, compare the server.N lines and myid on all of them, and open "
+        "the "
         "quorum port as well as the election port";
     out.push_back(std::move(finding));
-  } else if (facts.answer == Answer::kSilent) {
-    out.push_back({Level::kProblem, facts.file, "the server is running but does not answer at its client port",
+  } else if (facts.service == PeerService::kUnidentified) {
+    out.push_back({Level::kProblem, facts.file, "the server is running but does not respond on its client port",
                    "its log shows whether it is still loading or rejects clients (maxClientCnxns)"});
   }
   return out;

@@ -37,7 +37,7 @@ def test_one_of_three_brokers_is_down(kz, tmp_path):
         found = problems(kz, "--bootstrap-server", f"127.0.0.1:{cluster.brokers[0].port}")
         assert found[0].startswith("broker 2 is down") and all("-> start broker 2" in p for p in found), found
         output = kzlib.run(kz, "doctor", properties_of(cluster.brokers[0])).stdout
-        assert "start broker 2" in output and "set it to" not in output and "taken" not in output
+        assert "start broker 2" in output and "set it to" not in output and "in use" not in output
 
 
 def test_offsets_with_one_replica_and_a_coordinator_that_is_down(kz, tmp_path):
@@ -48,7 +48,7 @@ def test_offsets_with_one_replica_and_a_coordinator_that_is_down(kz, tmp_path):
         cluster.wait_in_sync("__consumer_offsets")
         for tool in "status", "lag", "doctor":
             output = cluster.tool(tool).stdout
-            assert "__consumer_offsets has one replica in a cluster of 3 brokers" in output and "nothing is wrong" not in output
+            assert "__consumer_offsets has one replica in a cluster of 3 brokers" in output and "no problems found" not in output
         coordinator = cluster.brokers[cluster.partitions("__consumer_offsets")[0][0]]
         coordinator.stop()
         cluster.wait_everywhere("no leader", "__consumer_offsets", lambda found: found[0][0] < 0)
@@ -78,7 +78,7 @@ def test_an_authorizer_locks_out_the_controller(kz, tmp_path):
         [problem] = problems(kz, properties_of(locked_out))
         assert "locks out the controller" in problem and "add User:ANONYMOUS to super.users" in problem
         found = status(cluster)
-        assert found["topics"] == 1 and any("broker 1 gets no metadata from the controller" in p["problem"] for p in found["problems"]), found
+        assert found["topics"] == 1 and any("broker 1 receives no metadata from the controller" in p["problem"] for p in found["problems"]), found
 
 
 def test_the_principal_of_a_broker_with_a_certificate(dev, tmp_path):
@@ -120,7 +120,7 @@ def test_zookeeper_without_a_quorum(kz, tmp_path):
         [problem] = problems(kz, member.address)
         assert "has no quorum" in problem
         found = problems(kz, member.config)
-        assert len(found) == 3 and "nobody listens" in found[0] and found[2].startswith("no quorum: 1 of 3"), found
+        assert len(found) == 3 and "nothing is listening" in found[0] and found[2].startswith("no quorum: 1 of 3"), found
         member.config.write_text(member.config.read_text() + f"secureClientPort=1\nssl.clientAuth=none\nssl.keyStore.location={tmp_path}/none.jks\n")
         assert problems(kz, member.config)[3].startswith("after a restart, the server cannot start")
         (tmp_path / "server.properties").write_text(f"zookeeper.connect={member.address}\nlisteners=PLAINTEXT://127.0.0.1:0\nlog.dirs={tmp_path}/data\n")
@@ -157,4 +157,4 @@ def test_doctor_run_as_root_finds_files_owned_by_root(dev, tmp_path):
     path = tmp_path / "server.properties"
     path.write_text(f"zookeeper.connect={dev.zookeeper}\nbroker.id=5\nlisteners=PLAINTEXT://127.0.0.1:0\nlog.dirs={tmp_path}/data\n")
     output = kzlib.run(dev.kz, "doctor", path).stdout
-    assert "data/t-0 (owner root)" in output and "chown -R" in output and "nothing is wrong" not in output
+    assert "data/t-0 (owner root)" in output and "chown -R" in output and "no problems found" not in output

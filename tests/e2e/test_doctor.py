@@ -22,9 +22,9 @@ def doctor(kz, *args, status=1, **kw):
 
 def test_healthy_cluster(dev):
     found = doctor(dev.kz, "--bootstrap-server", dev.bootstrap, status=0)
-    assert not found["problem"] and any("is alone" in n for n in found["note"])
+    assert not found["problem"] and any("is the only broker" in n for n in found["note"])
     p = kzlib.run(dev.kz, "doctor", "--bootstrap-server", dev.bootstrap, check=0)
-    assert p.stdout.endswith("\nnothing is wrong\n") and p.stderr == ""
+    assert p.stdout.endswith("\nno problems found\n") and p.stderr == ""
 
 
 def test_zookeeper_address_given_as_bootstrap_server(dev):
@@ -47,13 +47,13 @@ def properties(dev, tmp_path, **changes):
 def test_server_properties(dev, tmp_path):
     assert not doctor(dev.kz, properties(dev, tmp_path), status=0)["problem"]
     [problem] = doctor(dev.kz, properties(dev, tmp_path, broker_id=0))["problem"]
-    assert f"broker.id=0 is taken by the broker at {dev.bootstrap}" in problem
+    assert f"broker.id=0 is already in use by the broker at {dev.bootstrap}" in problem
     found = doctor(dev.kz, properties(dev, tmp_path, listeners="PLAINTEXT://192.0.2.1:9092"))["problem"]
     assert any("not an address of this machine" in p for p in found)
     found = doctor(dev.kz, properties(dev, tmp_path, listeners=f"PLAINTEXT://{dev.bootstrap}"))["problem"]
     assert any(f"{dev.port}: Address already in use" in p for p in found)
     found = doctor(dev.kz, properties(dev, tmp_path, zookeeper_connect=dev.bootstrap))["problem"]
-    assert any("a Kafka broker answers where zookeeper.connect expects ZooKeeper" in p for p in found)
+    assert any("a Kafka broker is listening where zookeeper.connect expects ZooKeeper" in p for p in found)
     [problem] = doctor(dev.kz, properties(dev, tmp_path, log_retention_hours="week"))["problem"]
     assert "server.properties:6: log.retention.hours=week" in problem and "kz config explain" in problem
 
@@ -102,7 +102,7 @@ def test_zoo_cfg(dev, tmp_path):
     assert "myid" in problem and "echo 1 >" in problem
     (data / "myid").write_text("1\n")
     found = doctor(dev.kz, path)["problem"]
-    assert any("server.2" in p and "nobody listens" in p for p in found) and any("no quorum: 1 of 3" in p for p in found)
+    assert any("server.2" in p and "nothing is listening" in p for p in found) and any("no quorum: 1 of 3" in p for p in found)
 
 
 @pytest.mark.skipif(not hosts.possible(), reason="needs root")
@@ -137,7 +137,7 @@ def test_a_key_with_two_values(kz, tmp_path):
     path = tmp_path / "zoo.cfg"
     path.write_text(f"dataDir={tmp_path}\nclientPort={kzlib.free_port()}\ninitLimit=5\nsyncLimit=2\nserver.1=a:1:2\nserver.1=b:1:2\n")
     p = kzlib.run(kz, "doctor", path, "-o", "json")
-    assert "server.1 has another value in line 5" in p.stdout
+    assert "server.1 is also set in line 5" in p.stdout
 
 
 def test_errors_in_a_log_and_on_the_command_line(kz, tmp_path):
@@ -148,7 +148,7 @@ def test_errors_in_a_log_and_on_the_command_line(kz, tmp_path):
     [problem] = doctor(kz, log)["problem"]
     assert problem.startswith(f"{log}:1 and 2 more lines: the client was given ZooKeeper's address")
     p = kzlib.run(kz, "doctor", "Replication factor: 2 larger than available brokers: 1", check=1)
-    assert "broker.id that is taken" in p.stdout
+    assert "duplicate broker.id" in p.stdout
     assert "second JVM" in kzlib.run(kz, "doctor", "OOMKilled", check=1).stdout  # not treated as a host name
 
 
@@ -156,11 +156,11 @@ def test_unrecognized_text_is_not_reported_as_healthy(kz, tmp_path):
     """kz doctor may report success only for servers and configurations that it has checked."""
     log = tmp_path / "app.log"
     log.write_text("all fine\nERROR something odd\n")
-    for word, expected in (("some unknown message", "not known here"), (log, "no line in it is an error that is known")):
+    for word, expected in (("some unknown message", "does not recognize this message"), (log, "contains no error that kz doctor recognizes")):
         p = kzlib.run(kz, "doctor", word, check=0)
-        assert expected in p.stdout and "nothing is wrong" not in p.stdout
+        assert expected in p.stdout and "no problems found" not in p.stdout
 
 
 def test_a_single_word_may_be_an_error_or_a_file(kz, tmp_path):
-    assert "another cluster" in kzlib.run(kz, "doctor", "InconsistentClusterIdException", check=1).stdout
+    assert "different cluster" in kzlib.run(kz, "doctor", "InconsistentClusterIdException", check=1).stdout
     assert "no-such.log: not found" in kzlib.run(kz, "doctor", "no-such.log", check=1, cwd=tmp_path).stdout

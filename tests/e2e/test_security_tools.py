@@ -65,8 +65,8 @@ def test_scram_users_and_acls(cluster, topic):
     assert f"kz acls --add --allow-principal User:NAME --consumer --topic {topic} --group g1`" in rejected.stderr, rejected.stderr
     assert "kz acls --add" in c.run_as(alice, "log-dirs", "--describe", check=1).stderr
     # Missing permissions are reported, so the cluster does not look empty.
-    assert "lacks the right Describe on the cluster, topics, groups" in c.run_as(alice, "status", check=1).stdout
-    assert "lacks the right Describe on topics, groups" in c.run_as(alice, "lag", check=1).stderr
+    assert "lacks the Describe permission on the cluster, topics, groups" in c.run_as(alice, "status", check=1).stdout
+    assert "lacks the Describe permission on topics, groups" in c.run_as(alice, "lag", check=1).stderr
 
     c.run_as(c.admin, "acls", "--add", "--allow-principal", "User:alice", "--producer", "--consumer", "--topic", topic[:6], "--group", "g",
           "--resource-pattern-type", "prefixed", check=0)
@@ -133,7 +133,7 @@ def test_context_supplies_credentials(cluster, tmp_path):
     env = {"KZ_CONFIG": str(tmp_path / "kz.toml")}
     assert json.loads(kzlib.run(cluster.kz, "status", "-o", "json", env=env, check=0).stdout)["healthy"] is True
     # With the context's credentials, kz doctor recognizes the listener.
-    assert "answers neither" not in kzlib.run(cluster.kz, "doctor", env=env).stdout
+    assert "responds to neither" not in kzlib.run(cluster.kz, "doctor", env=env).stdout
     kzlib.run(cluster.kz, "console-consumer", "--topic", "nothing", "--timeout-ms", 500, env=env, check=0)
     assert kzlib.run(cluster.kz, "get-offsets", env=env, check=0).stdout  # needs no --bootstrap-server
     elsewhere = kzlib.run(cluster.kz, "lag", "--bootstrap-server", cluster.bootstrap, env=env, check=1)

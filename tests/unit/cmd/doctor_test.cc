@@ -9,8 +9,10 @@
 namespace kz::cmd {
 namespace {
 
-AddressFacts gone(const char* host, uint16_t port, Errc why) { return {{host, port}, Answer::kNone, why}; }
-AddressFacts there(const char* host, uint16_t port, Answer answer) { return {{host, port}, answer, Errc::kInternal}; }
+AddressFacts gone(const char* host, uint16_t port, Errc why) { return {{host, port}, PeerService::kNone, why}; }
+AddressFacts there(const char* host, uint16_t port, PeerService answer) {
+  return {{host, port}, answer, Errc::kInternal};
+}
 
 std::string problems(const Findings& findings) {
   std::string out;
@@ -39,24 +41,24 @@ TEST_CASE("known log errors map to a cause and a remedy") {
        "port 2181 is ZooKeeper's", "9092"},
       {"ERROR org.apache.kafka.common.errors.InvalidReplicationFactorException: Replication factor: 2 larger than "
        "available brokers: 1(kafka.admin.TopicCommand$)",
-       "broker.id that is taken", "kz doctor server.properties"},
+       "duplicate broker.id", "kz doctor server.properties"},
       {"java.net.NoRouteToHostException: No route to host (Host unreachable)", "firewall", "firewalld"},
       {"Bootstrap broker localhost:9093 (id: -1 rack: null) disconnected", "SSL", "kz doctor"},
       {"java.lang.OutOfMemoryError: Java heap space", "TLS port", "security.protocol=SSL"},
       {"WARN [Controller id=2, targetBrokerId=1] Connection to node 1 (kafka-1/10.0.0.1:9092) could not be "
        "established. Broker may not be available.",
-       "another broker did not answer", "kz status"},
+       "could not connect to another broker", "kz status"},
       {"WARN Connection to node 1 (kafka-1/10.0.0.1:9092) could not be established. Broker may not be available.",
        "advertised.listeners", "advertised.listeners"},
       {"ERROR Error while creating ephemeral at /brokers/ids/2, node already exists and owner '72' does not match "
        "current session '73'",
        "in use", "another broker.id"},
       {"A broker is already registered on the path /brokers/ids/2.", "in use", "another broker.id"},
-      {"Configured broker.id 2 doesn't match stored broker.id 1 in meta.properties.", "was changed", "the stored one"},
-      {"Configured brokerId 2 doesn't match stored brokerId 1 in meta.properties.", "was changed", "the stored one"},
+      {"Configured broker.id 2 doesn't match stored broker.id 1 in meta.properties.", "was changed", "the stored id"},
+      {"Configured brokerId 2 doesn't match stored brokerId 1 in meta.properties.", "was changed", "the stored id"},
       {"kafka.common.InconsistentClusterIdException: The Cluster ID a doesn't match stored clusterId Some(b) in "
        "meta.properties.",
-       "another cluster", "both ids"},
+       "different cluster", "both ids"},
       {"java.lang.IllegalArgumentException: requirement failed: Configured end points localhost:9092 in advertised "
        "listeners are already registered by broker 0",
        "the same address", "advertised.listeners"},
@@ -65,7 +67,7 @@ TEST_CASE("known log errors map to a cause and a remedy") {
        "different brokers", "log.dirs"},
       {"org.apache.kafka.common.KafkaException: Failed to acquire lock on file .lock in /tmp/kafka-logs. A Kafka "
        "instance in another process or thread is using this directory.",
-       "older start", "log.dirs of its own"},
+       "earlier instance", "separate log.dirs"},
       {"zookeeper is not a recognized option", "3.0", "--bootstrap-server"},
       {"Number of alive brokers '1' does not meet the required replication factor '3' for the offsets topic", "wait",
        "offsets.topic.replication.factor"},
@@ -74,10 +76,10 @@ TEST_CASE("known log errors map to a cause and a remedy") {
        "104857600)",
        "TLS or HTTP", "security.protocol"},
       {"bash: kafka-preferred-replica-election.sh: command not found", "3.0", "kafka-leader-election.sh"},
-      {"Error: Could not find or load main class kafka.tools.GetOffsetShell", "another release", "run-class"},
+      {"Error: Could not find or load main class kafka.tools.GetOffsetShell", "different Kafka version", "run-class"},
       {"Readiness probe failed: command timed out", "JVM", "timeoutSeconds"},
       {"OOMKilled", "second JVM", "15 MB"},
-      {"Timed out waiting for a node assignment. Call: listTopics", "no broker answered", "kz doctor"},
+      {"Timed out waiting for a node assignment. Call: listTopics", "no broker responded", "kz doctor"},
       {"org.apache.kafka.common.errors.TimeoutException: Topic t not present in metadata after 60000 ms.", "not exist",
        "kz topics --list"},
       {"WARN Error while fetching metadata with correlation id 1 : {t=LEADER_NOT_AVAILABLE}", "no leader", "kz status"},
@@ -85,18 +87,18 @@ TEST_CASE("known log errors map to a cause and a remedy") {
       {"Health check exceeded timeout (2s)", "JVM", "milliseconds"},
       {"    Exit Code:    137", "second JVM", "15 MB"},
       {"There is insufficient memory for the Java Runtime Environment to continue.", "another JVM", "KAFKA_HEAP_OPTS"},
-      {"InconsistentClusterIdException", "another cluster", "both ids"},
+      {"InconsistentClusterIdException", "different cluster", "both ids"},
       {"org.apache.zookeeper.KeeperException$NodeExistsException: KeeperErrorCode = NodeExists", "in use",
        "another broker.id"},
       {"org.apache.kafka.common.errors.GroupCoordinatorNotAvailableException: The coordinator is not available.",
        "offsets.topic.replication.factor", "kz doctor"},
       {"org.apache.kafka.common.errors.TimeoutException: Call(callName=listTopics, deadlineMs=1) timed out at 1 after "
        "1 attempt(s)",
-       "no broker answered", "kz doctor"},
+       "no broker responded", "kz doctor"},
       {"NOT_ENOUGH_REPLICAS", "min.insync.replicas", "kz status"},
       {"Exception in thread \"main\" joptsimple.MissingRequiredOptionsException: Missing required option(s) "
        "[bootstrap-server]",
-       "not told", "kz help TOOL"},
+       "required option is missing", "kz help TOOL"},
       {"Error while fetching metadata with correlation id 2 : {t=INVALID_REPLICATION_FACTOR}", "more replicas than",
        "kz status"},
   };
@@ -136,18 +138,19 @@ TEST_CASE("a pasted message always gets an explanation") {
 
 TEST_CASE("DNS failures, refused connections and firewalls are distinguished") {
   CHECK(address_findings({{gone("h", 1, Errc::kRefused), true}})[0].remedy.starts_with(
-      "start a server of Kafka or ZooKeeper there;"));
+      "start Kafka or ZooKeeper on that host;"));
   CHECK(unreachable_finding(gone("h", 9092, Errc::kResolve), "Kafka").remedy.find("/etc/hosts") != std::string::npos);
-  CHECK(unreachable_finding(gone("h", 9092, Errc::kRefused), "Kafka").what.find("nobody listens") != std::string::npos);
+  CHECK(unreachable_finding(gone("h", 9092, Errc::kRefused), "Kafka").what.find("nothing is listening") !=
+        std::string::npos);
   CHECK(unreachable_finding(gone("h", 9092, Errc::kUnreachable), "Kafka").what.find("firewall") != std::string::npos);
   CHECK(unreachable_finding(gone("h", 9092, Errc::kTimeout), "Kafka").what.find("drops") != std::string::npos);
   // The host responds on another port, so a firewall is the cause.
   const Findings firewall =
-      address_findings({{there("h", 2181, Answer::kZooKeeper), true}, {gone("h", 9092, Errc::kTimeout), true}});
-  CHECK(problems(firewall) == "h:9092: a firewall keeps port 9092 closed: the host is up\n");
+      address_findings({{there("h", 2181, PeerService::kZooKeeper), true}, {gone("h", 9092, Errc::kTimeout), true}});
+  CHECK(problems(firewall) == "h:9092: a firewall blocks port 9092; the host itself is up\n");
   // If the user named no port, one of the two default ports is enough.
-  CHECK(problems(
-            address_findings({{there("h", 2181, Answer::kZooKeeper), false}, {gone("h", 9092, Errc::kRefused), false}}))
+  CHECK(problems(address_findings(
+                     {{there("h", 2181, PeerService::kZooKeeper), false}, {gone("h", 9092, Errc::kRefused), false}}))
             .empty());
   CHECK(address_findings({{gone("h", 2181, Errc::kResolve), false}, {gone("h", 9092, Errc::kResolve), false}}).size() ==
         1);
@@ -155,20 +158,21 @@ TEST_CASE("DNS failures, refused connections and firewalls are distinguished") {
 
 ClusterFacts one_broker() {
   ClusterFacts facts;
-  facts.asked = "10.0.0.1";
+  facts.bootstrap_host = "10.0.0.1";
   facts.status.id = "c";
   facts.status.controller = 0;
   facts.status.brokers[0].id = 0;
-  facts.advertised.emplace(0, there("10.0.0.1", 9092, Answer::kKafka));
+  facts.advertised.emplace(0, there("10.0.0.1", 9092, PeerService::kKafka));
   return facts;
 }
 
 TEST_CASE("a cluster's addresses and settings") {
   CHECK(problems(cluster_findings(one_broker())).empty());
   ClusterFacts facts = one_broker();
-  facts.advertised.at(0) = there("localhost", 9092, Answer::kKafka);
-  CHECK(problems(cluster_findings(facts)).find("where each client finds itself") != std::string::npos);
-  facts.asked = "localhost";
+  facts.advertised.at(0) = there("localhost", 9092, PeerService::kKafka);
+  CHECK(problems(cluster_findings(facts)).find("a loopback address that remote clients cannot use") !=
+        std::string::npos);
+  facts.bootstrap_host = "localhost";
   CHECK(problems(cluster_findings(facts)).empty());
   facts.advertised.at(0) = gone("kafka-1", 9092, Errc::kResolve);
   CHECK(problems(cluster_findings(facts)).find("the name kafka-1 does not resolve") != std::string::npos);
@@ -193,7 +197,7 @@ BrokerFileFacts server_properties(const char* more = "") {
   facts.id = 0;
   facts.log_dirs.push_back({});
   facts.log_dirs[0].path = "/data";
-  facts.zookeeper.push_back(there("z", 2181, Answer::kZooKeeper));
+  facts.zookeeper.push_back(there("z", 2181, PeerService::kZooKeeper));
   facts.registry.emplace().cluster.id = "one";
   return facts;
 }
@@ -213,9 +217,9 @@ TEST_CASE("a broker.id that another broker has") {
   BrokerFileFacts facts = server_properties();
   facts.registry->cluster.brokers = {node_at(0, "10.0.0.2")};
   facts.registered_reachable = true;
-  CHECK(problems(broker_file_findings(facts)).contains("broker.id=0 is taken by the broker at 10.0.0.2:9092"));
+  CHECK(problems(broker_file_findings(facts)).contains("broker.id=0 is already in use by the broker at 10.0.0.2:9092"));
   facts.stored = {0, "one"};  // a copy of that broker's directory
-  CHECK(problems(broker_file_findings(facts)).contains("is taken"));
+  CHECK(problems(broker_file_findings(facts)).contains("is already in use"));
   facts.registered_reachable = false;  // its own session from before a crash, even if the address was changed since
   const Findings own = broker_file_findings(facts);
   CHECK(problems(own).empty());
@@ -238,7 +242,7 @@ TEST_CASE("the cause of a cluster id mismatch comes before the start-up error") 
   facts.start.errors = {"The Cluster ID doesn't match"};
   const Findings wiped = broker_file_findings(facts);
   REQUIRE(wiped.size() == 2);
-  CHECK(wiped[0].what.starts_with("ZooKeeper holds nothing of cluster two"));
+  CHECK(wiped[0].what.starts_with("ZooKeeper has no data for cluster two"));
   CHECK(wiped[0].remedy.contains("restore ZooKeeper's old dataDir"));
   facts.registry->other_clusters = {{"/kafka", "two", {}}};
   CHECK(broker_file_findings(facts)[0].remedy == "set zookeeper.connect=z:2181/kafka");
@@ -258,7 +262,7 @@ TEST_CASE("doctor reports a full disk, an unreachable ZooKeeper and misspelled k
 
 TEST_CASE("a check of a cluster that could not run is a problem") {
   ClusterFacts facts = one_broker();
-  facts.status.unchecked = {"min.insync.replicas: not authorized"};
+  facts.status.skipped_checks = {"min.insync.replicas: not authorized"};
   CHECK(problems(cluster_findings(facts)) == "cluster c: could not check min.insync.replicas: not authorized\n");
 }
 
@@ -275,7 +279,7 @@ ZooFileFacts three_servers() {
   facts.config = std::move(*config);
   facts.id = 1;
   facts.dirs.emplace_back().path = "/data";
-  facts.others = {{2, there("b", 3888, Answer::kSilent)}, {3, there("c", 3888, Answer::kSilent)}};
+  facts.others = {{2, there("b", 3888, PeerService::kUnidentified)}, {3, there("c", 3888, PeerService::kUnidentified)}};
   return facts;
 }
 
@@ -291,8 +295,8 @@ TEST_CASE("an ensemble's servers and their firewalls") {
   CHECK(two.find("server.2 b:3888: no route to host: a firewall") != std::string::npos);
   CHECK(two.find("no quorum: 1 of 3") != std::string::npos);
   facts = three_servers();
-  facts.own_line_here = false;
-  CHECK(problems(zoo_file_findings(facts)).find("dataDir/myid says 1") != std::string::npos);
+  facts.own_address_is_local = false;
+  CHECK(problems(zoo_file_findings(facts)).find("dataDir/myid contains 1") != std::string::npos);
 }
 
 }  // namespace

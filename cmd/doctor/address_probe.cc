@@ -1,0 +1,152 @@
+// Connects to addresses and identifies the service behind each. See addresses.h.
+#include <memory>
+#include <utility>
+
+#include "cmd/doctor/addresses.h"
+#include "cmd/process/four_letter_client.h"
+#include "cmd/process/tool_runtime.h"
+#include "core/bytes/writer.h"
+#include "core/client/peer_probe.h"
+
+namespace kz::cmd {
+namespace {
+
+constexpr Duration kProbeConnectTimeout = ms(3000);
+constexpr Duration kProbeResponseTimeout =
+    ms(1000);  // how long to wait for a Kafka response before trying other protocols
+constexpr int kFourLetterTimeoutMs = 3000;
+constexpr int16_t kApiVersions = 18;
+constexpr int32_t kProbeCorrelationId = 1803;
+
+// Sends a ClientHello that offers only the null cipher (RFC 5246, 7.4.1.2). A TLS server rejects it with an alert.
+bool speaks_tls(const client::HostPort& address) {
+  std::string hello("\x16\x03\x01\x00\x2d\x01\x00\x00\x29\x03\x03", 11);
+  hello.append(32, '\x5a');                         // random
+  hello.append("\x00\x00\x02\x00\x00\x01\x00", 7);  // no session, one cipher, no compression
+  const auto response =
+      send_four_letter_word(address.host, address.port, hello, {}, static_cast<int>(kProbeResponseTimeout / ms(1)));
+  return response && client::identify_peer(*response) == client::PeerKind::kTls;
+}
+
+// Probes one address. Owned by the runtime's reactor.
+class AddressProbe final : private ConnectionHandler {
+ public:
+  AddressProbe(ToolRuntime& runtime, client::HostPort address, bool identify, std::function<void(AddressFacts)> done)
+      : runtime_(runtime),
+        probe_(runtime.connector(), runtime.executor()),
+        identify_(identify),
+        done_(std::move(done)) {
+    facts_.address = std::move(address);
+    conn_ = runtime_.connector().open(facts_.address.host, facts_.address.port, *this, 1 << 20);
+  }
+  ~AddressProbe() override {
+    runtime_.executor().cancel(timer_);
+    if (conn_ != 0) runtime_.connector().close(conn_);
+  }
+
+ private:
+  void on_connected(ConnId conn) override {
+    if (!identify_) return finish(PeerService::kUnidentified);
+    // Every broker responds to ApiVersions v0, regardless of its version and the client's permissions.
+    Buffer request;
+    request.i16(kApiVersions);
+    request.i16(0);
+    request.i32(kProbeCorrelationId);
+    request.i16(-1);  // no client id
+    runtime_.connector().send(conn, Chain(request.to_slice()));
+    timer_ = runtime_.executor().after(kProbeResponseTimeout, [this] {
+      timer_ = 0;
+      runtime_.connector().close(std::exchange(conn_, 0));
+      try_other_protocols();
+    });
+  }
+  void on_frame(ConnId, Slice frame) override {
+    const Bytes bytes = frame.bytes();
+    Buffer expected;
+    expected.i32(kProbeCorrelationId);
+    if (as_text(bytes).starts_with(as_text(expected.bytes()))) return finish(PeerService::kKafka);
+    runtime_.connector().close(std::exchange(conn_, 0));
+    try_other_protocols();
+  }
+  void on_closed(ConnId, Error why, std::string first_bytes) override {
+    conn_ = 0;
+    const bool connected = timer_ != 0;
+    runtime_.executor().cancel(std::exchange(timer_, 0));
+    if (!connected) {
+      facts_.connect_error = why.code;
+      return finish(PeerService::kNone);
+    }
+    const auto kind = client::identify_peer(first_bytes);
+    kind == client::PeerKind::kUnknown ? try_other_protocols() : on_identified(kind);
+  }
+  void try_other_protocols() {
+    probe_.ask(facts_.address.host, facts_.address.port, [this](client::PeerKind kind) { on_identified(kind); });
+  }
+  void on_identified(client::PeerKind kind) {
+    switch (kind) {
+      case client::PeerKind::kTls:
+        return finish(PeerService::kTls);
+      case client::PeerKind::kHttp:
+        return finish(PeerService::kHttp);
+      case client::PeerKind::kSsh:
+        return finish(PeerService::kSsh);
+      case client::PeerKind::kZooKeeper:
+        return finish(PeerService::kZooKeeper);
+      case client::PeerKind::kUnknown:
+      case client::PeerKind::kNoListener:
+        return finish(PeerService::kUnidentified);
+    }
+  }
+  void finish(PeerService service) {
+    runtime_.executor().cancel(std::exchange(timer_, 0));
+    if (conn_ != 0) runtime_.connector().close(std::exchange(conn_, 0));
+    facts_.service = service;
+    if (auto done = std::exchange(done_, nullptr)) done(facts_);
+  }
+
+  ToolRuntime& runtime_;
+  client::PeerProbe probe_;
+  const bool identify_;
+  std::function<void(AddressFacts)> done_;
+  AddressFacts facts_;
+  ConnId conn_ = 0;
+  TimerId timer_ = 0;  // the response timeout; nonzero only after the connection is established
+};
+
+}  // namespace
+
+std::vector<AddressFacts> probe_addresses(const std::vector<client::HostPort>& addresses, bool identify) {
+  std::vector<AddressFacts> out(addresses.size());
+  if (addresses.empty()) return out;
+  net::ConnectorOptions options;
+  options.connect_timeout = kProbeConnectTimeout;
+  ToolRuntime runtime(std::move(options));
+  std::vector<std::unique_ptr<AddressProbe>> probes;
+  size_t pending = addresses.size();
+  runtime.wait<bool>([&](auto done) {
+    for (size_t i = 0; i < addresses.size(); ++i) {
+      probes.push_back(
+          std::make_unique<AddressProbe>(runtime, addresses[i], identify, [&, i, done](AddressFacts facts) {
+            out[i] = std::move(facts);
+            if (--pending == 0) done(true);
+          }));
+    }
+  });
+  runtime.on_reactor([&] { probes.clear(); });
+  for (AddressFacts& facts : out) {
+    if (!identify || facts.service != PeerService::kUnidentified) continue;
+    // Without a quorum, ZooKeeper closes client connections but still responds to four-letter words.
+    const auto srvr = send_four_letter_word(facts.address.host, facts.address.port, "srvr", {}, kFourLetterTimeoutMs);
+    if (srvr && lacks_quorum(*srvr)) {
+      facts.service = PeerService::kZooKeeperNoQuorum;
+    } else if (srvr && srvr->contains("Mode: ")) {
+      facts.service = PeerService::kZooKeeper;
+      // most TLS servers silently close a connection that does not start with TLS
+    } else if (speaks_tls(facts.address)) {
+      facts.service = PeerService::kTls;
+    }
+  }
+  return out;
+}
+
+}  // namespace kz::cmd
