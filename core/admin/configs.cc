@@ -1,10 +1,19 @@
 #include "core/admin/configs.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
 #include <boost/json.hpp>
 #include <cstdlib>
 #include <utility>
 
+#include "core/admin/cluster.h"
+#include "core/admin/topics.h"
+#include "core/kafka/kraft/list_config_resources.h"
+#include "core/kafka/message/alter_configs.h"
 #include "core/kafka/message/describe_configs.h"
+#include "core/kafka/message/incremental_alter_configs.h"
 
 namespace kz::admin {
 namespace {
@@ -19,7 +28,11 @@ constexpr const char* kSourceNames[] = {"UNKNOWN",
                                         "DYNAMIC_BROKER_LOGGER_CONFIG",
                                         "DYNAMIC_CLIENT_METRICS_CONFIG",
                                         "DYNAMIC_GROUP_CONFIG"};
-constexpr int8_t kSourceDefault = 5;
+constexpr int8_t kSourceTopic = 1, kSourceBroker = 2, kSourceBrokerDefault = 3, kSourceDefault = 5;
+constexpr int8_t kSourceClientMetrics = 7, kSourceGroup = 8;
+
+constexpr int8_t kOpSet = 0, kOpDelete = 1;  // AlterConfigOp.OpType @ 3.4.0
+constexpr const char* kIncrementalAlterCall = "incrementalAlterConfigs";
 
 const char* entity_type_name(int8_t resource_type) {
   switch (resource_type) {
@@ -51,6 +64,79 @@ AdminResult<std::vector<ConfigEntry>> config_entries(kafka::DescribeConfigsRespo
     for (auto& s : c.synonyms) entries.back().synonyms.push_back({std::move(s.name), std::move(s.value), s.source});
   }
   return entries;
+}
+
+void add_config_changes(kafka::IncrementalAlterConfigsRequest& request, int8_t resource_type, std::string name,
+                        const ConfigChanges& changes) {
+  auto& resource = request.resources.emplace_back();
+  resource.resource_type = resource_type;
+  resource.resource_name = std::move(name);
+  for (const auto& [key, value] : changes) resource.configs.push_back({key, value ? kOpSet : kOpDelete, value});
+}
+
+// Returns all dynamic values that the broker must have after the change.
+AdminResult<ConfigChanges> merged_broker_configs(const ConfigChangeOptions& options,
+                                                 const std::vector<ConfigEntry>& current) {
+  std::map<std::string, std::optional<std::string>> values;
+  for (const ConfigEntry& entry : current) values[entry.name] = entry.value;
+  for (const auto& [key, value] : options.set) values[key] = value;
+  for (const std::string& key : options.remove) values.erase(key);
+  // Brokers do not return sensitive values, so these cannot be sent back.
+  std::vector<std::string> sensitive;
+  for (const auto& [key, value] : values) {
+    if (!value) sensitive.push_back(key);
+  }
+  if (sensitive.empty()) return ConfigChanges(values.begin(), values.end());
+  return std::unexpected(AdminError::invalid_config(
+      fmt::format("All sensitive broker config entries must be specified for --alter, missing entries: Set({})",
+                  fmt::join(sensitive, ", "))));
+}
+
+AdminResult<ConfigChangePlan> config_change_plan(const ConfigChangeOptions& options, std::vector<ConfigEntry> current) {
+  std::erase_if(current,
+                [&](const ConfigEntry& e) { return !is_dynamic_config(options.resource_type, options.name, e); });
+  const bool loggers = options.resource_type == kafka::config_resource::kBrokerLogger;
+  std::vector<std::string> unknown = options.remove;
+  if (loggers) {
+    for (const auto& [key, value] : options.set) unknown.push_back(key);
+  }
+  std::erase_if(unknown,
+                [&](const std::string& key) { return std::ranges::count(current, key, &ConfigEntry::name) > 0; });
+  if (!unknown.empty()) {
+    return std::unexpected(AdminError::invalid_config(
+        fmt::format("Invalid {}(s): {}", loggers ? "broker logger" : "config", fmt::join(unknown, ","))));
+  }
+  ConfigChangePlan plan{options.resource_type, options.name, {}, {}};
+  for (const ConfigEntry& entry : current) {
+    if (entry.value) plan.current[entry.name] = *entry.value;
+  }
+  if (options.resource_type == kafka::config_resource::kBroker) {
+    KZ_TRY(plan.changes, merged_broker_configs(options, current));
+    return plan;
+  }
+  for (const auto& [key, value] : options.set) plan.changes.emplace_back(key, value);
+  for (const std::string& key : options.remove) plan.changes.emplace_back(key, std::nullopt);
+  return plan;
+}
+
+Task<AdminResult<void>> replace_broker_configs(Client& client, ConfigChangePlan plan, bool validate_only) {
+  kafka::AlterConfigsRequest request;
+  request.validate_only = validate_only;
+  auto& resource = request.resources.emplace_back();
+  resource.resource_type = plan.resource_type;
+  resource.resource_name = plan.name;
+  for (const auto& [key, value] : plan.changes) resource.configs.push_back({key, value});
+  Route route = config_route(plan.resource_type, plan.name);
+  KZ_ADMIN_TRY(const auto response,
+               client.send<kafka::AlterConfigsResponse>("alterConfigs", std::move(route), 0, std::move(request)));
+  co_return first_entry_error(response.body.responses);
+}
+
+Task<AdminResult<void>> send_config_change(Client& client, ConfigChangePlan plan, bool validate_only) {
+  if (plan.resource_type == kafka::config_resource::kBroker) {
+    return replace_broker_configs(client, std::move(plan), validate_only);
+  }
+  return incremental_alter_configs(client, {plan.resource_type, {{plan.name, plan.changes}}, validate_only});
 }
 
 }  // namespace
@@ -119,6 +205,99 @@ Task<AdminResult<TopicConfigs>> describe_topic_configs(Client& client, std::vect
     out.emplace(name, std::move(*entries));
   }
   co_return std::move(out);
+}
+
+bool is_dynamic_config(int8_t resource_type, const std::string& resource_name, const ConfigEntry& entry) {
+  switch (resource_type) {
+    case kafka::config_resource::kTopic:
+      return entry.source == kSourceTopic;
+    case kafka::config_resource::kBroker:
+      return entry.source == (resource_name.empty() ? kSourceBrokerDefault : kSourceBroker);
+    case kafka::config_resource::kClientMetrics:
+      return entry.source == kSourceClientMetrics;
+    case kafka::config_resource::kGroup:
+      return entry.source == kSourceGroup;
+    default:
+      return true;
+  }
+}
+
+Task<AdminResult<std::vector<std::string>>> list_config_resources(Client& client, int8_t resource_type) {
+  if (resource_type == kafka::config_resource::kTopic) {
+    KZ_ADMIN_TRY(const Topics topics, list_topics(client));
+    co_return topic_names(topics);
+  }
+  std::vector<std::string> names;
+  if (resource_type == kafka::config_resource::kBroker || resource_type == kafka::config_resource::kBrokerLogger) {
+    KZ_ADMIN_TRY(const auto cluster, describe_cluster(client));
+    for (const client::ClusterNode& node : cluster.nodes) names.push_back(std::to_string(node.id));
+    names.emplace_back();
+    co_return std::move(names);
+  }
+  // Version 0 lists only client metrics.
+  const int16_t min_version = resource_type == kafka::config_resource::kClientMetrics ? 0 : 1;
+  kafka::ListConfigResourcesRequest request{{resource_type}};
+  KZ_ADMIN_TRY(const auto response, client.send<kafka::ListConfigResourcesResponse>("listConfigResources", Route::any(),
+                                                                                    min_version, std::move(request)));
+  if (response.body.error_code != kafka::ErrorCode::kNone)
+    co_return std::unexpected(AdminError::of(response.body.error_code));
+  for (const auto& resource : response.body.config_resources) names.push_back(resource.resource_name);
+  std::ranges::sort(names);
+  co_return std::move(names);
+}
+
+Task<AdminResult<void>> incremental_alter_configs(Client& client, AlterConfigsOptions options) {
+  if (options.resources.empty()) co_return AdminResult<void>();
+  kafka::IncrementalAlterConfigsRequest request;
+  request.validate_only = options.validate_only;
+  for (const auto& [name, changes] : options.resources)
+    add_config_changes(request, options.resource_type, name, changes);
+  Route route = config_route(options.resource_type, options.resources.begin()->first);
+  KZ_ADMIN_TRY(const auto response, client.send<kafka::IncrementalAlterConfigsResponse>(
+                                        kIncrementalAlterCall, std::move(route), 0, std::move(request)));
+  co_return first_entry_error(response.body.responses);
+}
+
+Task<AdminResult<void>> alter_broker_configs(Client& client, std::map<BrokerId, ConfigChanges> brokers) {
+  KZ_ADMIN_TRY(const auto cluster, describe_cluster(client));
+  std::map<BrokerId, kafka::IncrementalAlterConfigsRequest> requests;
+  ErrorDetails skipped;
+  for (const auto& [id, changes] : brokers) {
+    if (std::ranges::count(cluster.nodes, id, &client::ClusterNode::id) > 0) {
+      add_config_changes(requests[id], kafka::config_resource::kBroker, std::to_string(id), changes);
+    } else {
+      skipped.offline_brokers.push_back(id);
+    }
+  }
+  const auto responses =
+      co_await client.send_each<kafka::IncrementalAlterConfigsResponse>(kIncrementalAlterCall, 0, std::move(requests));
+  for (const auto& [id, response] : responses) {
+    if (!response) co_return std::unexpected(response.error());
+    if (auto altered = first_entry_error(response->body.responses); !altered) co_return std::move(altered);
+  }
+  if (skipped.offline_brokers.empty()) co_return AdminResult<void>();
+  AdminError error = AdminError::no_broker_available(kIncrementalAlterCall);
+  error.set_details(std::move(skipped));
+  co_return std::unexpected(std::move(error));
+}
+
+Task<AdminResult<ConfigChangePlan>> plan_config_change(Client& client, ConfigChangeOptions options) {
+  DescribeConfigsOptions describe;
+  describe.resource_type = options.resource_type;
+  describe.names.push_back(options.name);
+  describe.include_synonyms = true;
+  DescribedConfigs described = co_await describe_configs(client, std::move(describe));
+  auto& current = described[options.name];
+  if (!current) co_return std::unexpected(std::move(current.error()));
+  co_return config_change_plan(options, std::move(*current));
+}
+
+Task<AdminResult<void>> validate_config_change(Client& client, ConfigChangePlan plan) {
+  return send_config_change(client, std::move(plan), true);
+}
+
+Task<AdminResult<void>> apply_config_change(Client& client, ConfigChangePlan plan) {
+  return send_config_change(client, std::move(plan), false);
 }
 
 }  // namespace kz::admin

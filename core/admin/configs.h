@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/admin/client.h"
@@ -57,5 +58,52 @@ Task<DescribedConfigs> describe_configs(Client& client, DescribeConfigsOptions o
 using TopicConfigs = std::map<std::string, std::vector<ConfigEntry>>;
 // Like describe_configs() for all keys of these topics, but fails as a whole if any topic fails.
 Task<AdminResult<TopicConfigs>> describe_topic_configs(Client& client, std::vector<std::string> topics);
+
+// Whether the entry was set at run time on this very resource, as opposed to being inherited or static. Log levels
+// always are.
+bool is_dynamic_config(int8_t resource_type, const std::string& resource_name, const ConfigEntry& entry);
+
+// Returns the names of all resources of a type. For brokers and their loggers, these are the ids of the live brokers,
+// followed by "" for the cluster-wide default. Other names are sorted. Client metrics require Kafka 3.7, and groups
+// require ListConfigResources v1 (KIP-1142).
+Task<AdminResult<std::vector<std::string>>> list_config_resources(Client& client, int8_t resource_type);
+
+// ---- Changes ----
+
+// Pairs of key and new value. nullopt deletes the key, which restores its default.
+using ConfigChanges = std::vector<std::pair<std::string, std::optional<std::string>>>;
+
+struct AlterConfigsOptions {
+  int8_t resource_type = kafka::config_resource::kTopic;
+  std::map<std::string, ConfigChanges> resources{};  // by name; at most one for brokers and broker loggers
+  bool validate_only = false;
+};
+// Sends one IncrementalAlterConfigs request (KIP-339). Fails with the error of the first rejected resource.
+Task<AdminResult<void>> incremental_alter_configs(Client& client, AlterConfigsOptions options);
+
+// Changes the configs of several brokers concurrently. Offline brokers are skipped; the operation then fails after
+// changing the others, and lists them in ErrorDetails::offline_brokers.
+Task<AdminResult<void>> alter_broker_configs(Client& client, std::map<BrokerId, ConfigChanges> brokers);
+
+struct ConfigChangeOptions {
+  int8_t resource_type = kafka::config_resource::kTopic;
+  std::string name{};
+  std::map<std::string, std::string> set{};
+  std::vector<std::string> remove{};
+};
+struct ConfigChangePlan {
+  int8_t resource_type = kafka::config_resource::kTopic;
+  std::string name;
+  // For a broker, this includes the unchanged dynamic values, because AlterConfigs replaces all of them.
+  ConfigChanges changes;
+  std::map<std::string, std::string> current;  // the dynamic values before the change, except sensitive ones
+};
+// Checks a change to one resource against its current configs, as ConfigCommand.scala @ 3.4.0 does. Fails with
+// AdminError::invalid_config() if a key to remove is not set, a logger does not exist, or the change would drop a
+// sensitive broker config. Changes nothing.
+Task<AdminResult<ConfigChangePlan>> plan_config_change(Client& client, ConfigChangeOptions options);
+// Has a broker check the plan without applying it.
+Task<AdminResult<void>> validate_config_change(Client& client, ConfigChangePlan plan);
+Task<AdminResult<void>> apply_config_change(Client& client, ConfigChangePlan plan);
 
 }  // namespace kz::admin

@@ -65,6 +65,10 @@ AdminError AdminError::illegal_state(std::string text) {
   return {AdminErrc::kIllegalState, ErrorCode::kInvalidRequest, std::move(text)};
 }
 
+AdminError AdminError::invalid_config(std::string text) {
+  return {AdminErrc::kInvalidArgument, ErrorCode::kInvalidConfig, std::move(text)};
+}
+
 AdminError AdminError::unsupported_api(std::string_view request_name, std::string broker_release) {
   const std::string constant = api_constant(request_name);
   AdminError out = of(ErrorCode::kUnsupportedVersion, "The broker does not support " + constant);

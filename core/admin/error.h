@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/ids.h"
 #include "core/base/topic_partition.h"
 #include "core/client/broker_connections.h"
 #include "core/kafka/error.h"
@@ -38,6 +39,8 @@ struct ErrorDetails {
   // For a change to several topics: those for which it failed, and those to which it was applied nevertheless.
   std::vector<std::string> failed_topics{};
   std::vector<std::string> changed_topics{};
+  std::vector<BrokerId> offline_brokers{};  // the brokers that a change skipped because they are not registered
+  std::vector<BrokerId> live_brokers{};     // the valid choices, if the options name an unknown broker
 };
 
 struct AdminError {
@@ -58,6 +61,8 @@ struct AdminError {
   static AdminError of(kafka::ErrorCode error, std::optional<std::string> text = std::nullopt);
   static AdminError invalid_argument(std::string text);
   static AdminError illegal_state(std::string text);
+  // A config change that the client rejects: kInvalidArgument with the Kafka error INVALID_CONFIG.
+  static AdminError invalid_config(std::string text);
   // request_name is the request's kName, such as "ListOffsetsRequest".
   static AdminError unsupported_api(std::string_view request_name, std::string broker_release);
   static AdminError authentication_failed(client::Rejection reason);
@@ -73,6 +78,15 @@ using AdminResult = std::expected<T, AdminError>;
 template <class Entry>
 std::unexpected<AdminError> error_of(const Entry& entry) {
   return std::unexpected(AdminError::of(entry.error_code, entry.error_message));
+}
+
+// Returns the error of the first entry that has one.
+template <class Entries>
+AdminResult<void> first_entry_error(const Entries& entries) {
+  for (const auto& entry : entries) {
+    if (entry.error_code != kafka::ErrorCode::kNone) return error_of(entry);
+  }
+  return {};
 }
 
 }  // namespace kz::admin

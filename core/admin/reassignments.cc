@@ -1,11 +1,69 @@
 #include "core/admin/reassignments.h"
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <utility>
 
+#include "core/kafka/message/alter_partition_reassignments.h"
+#include "core/kafka/message/alter_replica_log_dirs.h"
+#include "core/kafka/message/describe_log_dirs.h"
+#include "core/kafka/message/elect_leaders.h"
 #include "core/kafka/message/list_partition_reassignments.h"
 
 namespace kz::admin {
+namespace {
+
+using kafka::ErrorCode;
+
+constexpr Duration kLogDirMoveBackoff = ms(100);
+
+// The largest replica is taken as the size of the partition.
+std::optional<int64_t> copied_percent_of(const TopicPartition& tp, const Reassignment& reassignment,
+                                         const std::map<PartitionReplica, int64_t>& sizes) {
+  const auto size_on = [&](BrokerId id) {
+    const auto size = sizes.find({id, tp});
+    return size == sizes.end() ? int64_t{0} : size->second;
+  };
+  int64_t total = 0, copied = 0;
+  for (const BrokerId id : reassignment.replicas) total = std::max(total, size_on(id));
+  for (const BrokerId id : reassignment.adding) copied += size_on(id);
+  if (reassignment.adding.empty() || total <= 0) return std::nullopt;
+  return copied * 100 / (total * std::ssize(reassignment.adding));
+}
+
+std::map<BrokerId, kafka::AlterReplicaLogDirsRequest> log_dir_move_requests(const LogDirTargets& targets) {
+  std::map<BrokerId, kafka::AlterReplicaLogDirsRequest> requests;
+  for (const auto& target : targets) {
+    const TopicPartition& tp = target.first.partition;
+    auto& dirs = requests[target.first.broker].dirs;
+    auto dir = std::ranges::find_if(dirs, [&](const auto& d) { return d.path == target.second; });
+    if (dir == dirs.end()) dir = dirs.insert(dir, {target.second, {}});
+    topic_entry(dir->topics, tp.topic).partitions.push_back(tp.partition);
+  }
+  return requests;
+}
+
+// Returns the replicas whose move has started, sorted.
+std::expected<std::vector<PartitionReplica>, LogDirMoves::Failure> started_log_dir_moves(
+    const LogDirTargets& targets, const BrokerResponses<kafka::AlterReplicaLogDirsResponse>& responses) {
+  std::vector<PartitionReplica> started;
+  for (const auto& [id, response] : responses) {
+    if (!response) return std::unexpected(LogDirMoves::Failure{targets.lower_bound({id, {}})->first, response.error()});
+    for (const auto& t : response->body.results) {
+      for (const auto& p : t.partitions) {
+        const PartitionReplica replica{id, {t.topic_name, p.partition_index}};
+        if (p.error_code == ErrorCode::kReplicaNotAvailable) continue;
+        if (p.error_code != ErrorCode::kNone)
+          return std::unexpected(LogDirMoves::Failure{replica, AdminError::of(p.error_code)});
+        started.push_back(replica);
+      }
+    }
+  }
+  std::sort(started.begin(), started.end());
+  return started;
+}
+
+}  // namespace
 
 void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const Reassignment& reassignment) {
   json = boost::json::object{{"replicas", boost::json::value_from(reassignment.replicas)},
@@ -26,6 +84,162 @@ Task<AdminResult<Reassignments>> list_reassignments(Client& client, ListReassign
   for (const auto& t : response.body.topics) {
     for (const auto& p : t.partitions) {
       out[{t.name, p.partition_index}] = {p.replicas, p.adding_replicas, p.removing_replicas};
+    }
+  }
+  co_return std::move(out);
+}
+
+Task<std::map<TopicPartition, int64_t>> reassignment_progress(Client& client, Reassignments reassignments) {
+  std::map<BrokerId, kafka::DescribeLogDirsRequest> requests;
+  for (const auto& [tp, r] : reassignments) {
+    if (r.adding.empty()) continue;
+    for (const BrokerId id : r.replicas) topic_entry(*requests[id].topics, tp.topic).partitions.push_back(tp.partition);
+  }
+  const auto responses =
+      co_await client.send_each<kafka::DescribeLogDirsResponse>("describeReplicaLogDirs", 0, std::move(requests));
+  std::map<PartitionReplica, int64_t> sizes;
+  for (const auto& [id, response] : responses) {
+    if (!response) continue;
+    for (const auto& dir : response->body.results) {
+      for (const auto& t : dir.topics) {
+        for (const auto& p : t.partitions) {
+          if (!p.is_future_key) sizes[{id, {t.name, p.partition_index}}] = p.partition_size;
+        }
+      }
+    }
+  }
+  std::map<TopicPartition, int64_t> out;
+  for (const auto& [tp, r] : reassignments) {
+    if (const auto percent = copied_percent_of(tp, r, sizes)) out[tp] = *percent;
+  }
+  co_return std::move(out);
+}
+
+void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const ReassignmentRow& row) {
+  using boost::json::value_from;
+  json = boost::json::object{{"topic", row.partition.topic},
+                             {"partition", row.partition.partition},
+                             {"replicas", value_from(row.reassignment.replicas)},
+                             {"adding", value_from(row.reassignment.adding)},
+                             {"removing", value_from(row.reassignment.removing)},
+                             {"copied_percent", value_from(row.copied_percent)}};
+}
+
+Task<RejectedPartitions> alter_reassignments(Client& client, ReassignmentTargets targets) {
+  kafka::AlterPartitionReassignmentsRequest request;
+  for (auto& [tp, replicas] : targets) {
+    topic_entry(request.topics, tp.topic).partitions.push_back({tp.partition, std::move(replicas)});
+  }
+  auto response = co_await client.send<kafka::AlterPartitionReassignmentsResponse>(
+      "alterPartitionReassignments", Route::controller(), 0, std::move(request));
+  if (response && response->body.error_code != ErrorCode::kNone) response = error_of(response->body);
+  RejectedPartitions rejected;
+  if (!response) {
+    for (const auto& entry : targets) rejected.emplace(entry.first, response.error());
+    co_return std::move(rejected);
+  }
+  for (const auto& t : response->body.responses) {
+    for (const auto& p : t.partitions) {
+      if (p.error_code == ErrorCode::kNone) continue;
+      // An earlier attempt may have canceled the reassignment.
+      if (response->retried && p.error_code == ErrorCode::kNoReassignmentInProgress) continue;
+      rejected.emplace(TopicPartition{t.name, p.partition_index}, error_of(p).error());
+    }
+  }
+  co_return std::move(rejected);
+}
+
+Task<AdminResult<CanceledReassignments>> cancel_reassignments(Client& client, std::set<TopicPartition> partitions) {
+  ListReassignmentsOptions list;
+  list.partitions = std::move(partitions);
+  KZ_ADMIN_TRY(const Reassignments in_progress, list_reassignments(client, std::move(list)));
+  CanceledReassignments out;
+  ReassignmentTargets targets;
+  for (const auto& [tp, r] : in_progress) {
+    if (r.adding.empty() && r.removing.empty()) continue;
+    out.active.push_back(tp);
+    targets.emplace(tp, std::nullopt);
+  }
+  if (!targets.empty()) out.rejected = co_await alter_reassignments(client, std::move(targets));
+  co_return std::move(out);
+}
+
+Task<AdminResult<LogDirMoveStates>> describe_log_dir_moves(Client& client, LogDirTargets targets) {
+  LogDirMoveStates out;
+  std::map<BrokerId, kafka::DescribeLogDirsRequest> requests;
+  for (const auto& [replica, dir] : targets) {
+    out[replica].target = dir;
+    const TopicPartition& tp = replica.partition;
+    topic_entry(*requests[replica.broker].topics, tp.topic).partitions.push_back(tp.partition);
+  }
+  const auto responses =
+      co_await client.send_each<kafka::DescribeLogDirsResponse>("describeReplicaLogDirs", 0, std::move(requests));
+  for (const auto& [id, response] : responses) {
+    if (!response) co_return std::unexpected(response.error());
+    for (const auto& dir : response->body.results) {
+      for (auto& [replica, state] : out) {
+        if (replica.broker == id && state.target == dir.log_dir)
+          state.target_online = dir.error_code == ErrorCode::kNone;
+      }
+      for (const auto& t : dir.topics) {
+        for (const auto& p : t.partitions) {
+          const auto found = out.find({id, {t.name, p.partition_index}});
+          if (found != out.end()) (p.is_future_key ? found->second.future : found->second.current) = dir.log_dir;
+        }
+      }
+    }
+  }
+  co_return std::move(out);
+}
+
+LogDirTargets plan_cancel_log_dir_moves(const LogDirMoveStates& states) {
+  LogDirTargets targets;
+  for (const auto& [replica, state] : states) {
+    if (state.moving()) targets[replica] = state.current;
+  }
+  return targets;
+}
+
+Task<LogDirMoves> move_log_dirs(Client& client, MoveLogDirsOptions options) {
+  const TimePoint deadline = client.now().mono + ms(options.timeout_ms);
+  LogDirTargets& pending = options.targets;
+  LogDirMoves out;
+  while (!pending.empty()) {
+    auto requests = log_dir_move_requests(pending);
+    const auto responses =
+        co_await client.send_each<kafka::AlterReplicaLogDirsResponse>("alterReplicaLogDirs", 0, std::move(requests));
+    auto started = started_log_dir_moves(pending, responses);
+    if (!started) {
+      out.failure = std::move(started.error());
+      co_return std::move(out);
+    }
+    for (const PartitionReplica& replica : *started) pending.erase(replica);
+    if (!started->empty()) out.started.push_back(std::move(*started));
+    if (pending.empty() || client.now().mono >= deadline) break;
+    co_await client.sleep(kLogDirMoveBackoff);
+  }
+  for (const auto& entry : pending) out.timed_out.push_back(entry.first);
+  co_return std::move(out);
+}
+
+Task<AdminResult<Elections>> elect_leaders(Client& client, ElectLeadersOptions options) {
+  kafka::ElectLeadersRequest request;
+  request.election_type = static_cast<int8_t>(options.type);
+  if (options.partitions) {
+    for (const auto& tp : *options.partitions)
+      topic_entry(*request.topic_partitions, tp.topic).partitions.push_back(tp.partition);
+  } else {
+    request.topic_partitions.reset();
+  }
+  const int16_t min_version = options.type == ElectionType::kUnclean ? 1 : 0;
+  KZ_ADMIN_TRY(const auto response, client.send<kafka::ElectLeadersResponse>("electLeaders", Route::controller(),
+                                                                             min_version, std::move(request)));
+  if (response.body.error_code != ErrorCode::kNone) co_return std::unexpected(AdminError::of(response.body.error_code));
+  Elections out;
+  for (const auto& t : response.body.replica_election_results) {
+    for (const auto& p : t.partition_result) {
+      auto& error = out[{t.topic, p.partition_id}];
+      if (p.error_code != ErrorCode::kNone) error = error_of(p).error();
     }
   }
   co_return std::move(out);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/kafka/kraft/list_tiered_offsets.h"
+#include "core/kafka/message/delete_records.h"
 #include "core/kafka/message/list_offsets.h"
 
 namespace kz::admin {
@@ -89,6 +90,37 @@ void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const Off
   json = boost::json::object{{"topic", row.topic},
                              {"partition", row.result.partition},
                              {"offset", offset < 0 ? boost::json::value() : boost::json::value(offset)}};
+}
+
+Task<AdminResult<void>> validate_delete_records(Client& client, DeleteRecordsOffsets offsets) {
+  ListOffsetsOptions latest;
+  for (const auto& entry : offsets) latest.partitions.push_back(entry.first);
+  auto verified = co_await verify_partitions(client, latest.partitions);
+  if (!verified) co_return std::move(verified);
+  const ByPartition<int64_t> ends = co_await list_offsets(client, std::move(latest));
+  for (const auto& [tp, end] : ends) {
+    if (!end) co_return std::unexpected(end.error());
+    const int64_t offset = offsets.at(tp);
+    if (offset >= -1 && offset <= *end) continue;
+    co_return std::unexpected(AdminError::invalid_argument("Offset " + std::to_string(offset) + " is outside of " +
+                                                           tp.text() + ", which ends at " + std::to_string(*end)));
+  }
+  co_return AdminResult<void>();
+}
+
+Task<ByPartition<int64_t>> delete_records(Client& client, DeleteRecordsOffsets offsets) {
+  std::vector<TopicPartition> partitions;
+  for (const auto& entry : offsets) partitions.push_back(entry.first);
+  auto add = [before = std::move(offsets)](kafka::DeleteRecordsRequest& request, const TopicPartition& tp) {
+    topic_entry(request.topics, tp.topic).partitions.push_back({tp.partition, before.at(tp)});
+  };
+  const auto read = [](const kafka::DeleteRecordsResponse& response, const auto& emit) {
+    for (const auto& t : response.topics) {
+      for (const auto& p : t.partitions) emit({t.name, p.partition_index}, p.error_code, p.low_watermark);
+    }
+  };
+  return send_to_leaders<int64_t, kafka::DeleteRecordsRequest, kafka::DeleteRecordsResponse>(
+      client, "deleteRecords", 0, LeaderSearch(client, std::move(partitions), {}), std::move(add), read);
 }
 
 }  // namespace kz::admin

@@ -50,4 +50,12 @@ struct OffsetRow {
 // {"topic", "partition", "offset"}; the offset is null if no record matches.
 void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const OffsetRow& row);
 
+// For each partition, the offset before which records are deleted. -1 means the high watermark.
+using DeleteRecordsOffsets = std::map<TopicPartition, int64_t>;
+// Fails if a partition does not exist or an offset is out of range. DeleteRecords has no validate-only mode, so this
+// checks on the client.
+Task<AdminResult<void>> validate_delete_records(Client& client, DeleteRecordsOffsets offsets);
+// Advances the log start offsets (KIP-107). Returns the new low watermark or an error for each partition.
+Task<ByPartition<int64_t>> delete_records(Client& client, DeleteRecordsOffsets offsets);
+
 }  // namespace kz::admin

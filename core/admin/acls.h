@@ -1,0 +1,57 @@
+// Admin operations on access control lists (KIP-140, KIP-290).
+#pragma once
+#include <boost/json/value_from.hpp>
+#include <compare>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/admin/client.h"
+#include "core/kafka/acl.h"
+
+namespace kz::admin {
+
+// Java's AccessControlEntry.
+struct AclEntry {
+  std::string principal;  // "User:alice", or "User:*" for all users
+  std::string host = "*";
+  kafka::AclOperation operation = kafka::AclOperation::kAll;
+  kafka::AclPermission permission = kafka::AclPermission::kAllow;
+  friend auto operator<=>(const AclEntry&, const AclEntry&) = default;
+};
+using AclSet = std::set<AclEntry>;
+
+// Java's ResourcePattern. When it is used as a filter, `pattern` may also be kAny or kMatch.
+struct AclResource {
+  kafka::ResourceType type = kafka::ResourceType::kTopic;
+  kafka::PatternType pattern = kafka::PatternType::kLiteral;
+  std::string name;
+  friend auto operator<=>(const AclResource&, const AclResource&) = default;
+};
+using Acls = std::map<AclResource, AclSet>;
+
+// A view of one ACL.
+struct AclRow {
+  const AclResource& resource;
+  const AclEntry& entry;
+};
+// {"resource_type", "name", "pattern_type", "principal", "host", "operation", "permission"}
+void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const AclRow& row);
+
+// Returns the ACLs of the resources that match any of the filters, or all ACLs if there are no filters.
+Task<AdminResult<Acls>> describe_acls(Client& client, std::vector<AclResource> filters);
+
+struct AclChange {
+  AclResource resource;  // for a deletion, a filter
+  AclSet entries;        // for a deletion, an empty set selects all entries
+};
+Task<AdminResult<void>> create_acls(Client& client, AclChange change);
+Task<AdminResult<void>> delete_acls(Client& client, AclChange change);
+
+// Return the ACLs that a change would actually create or delete. `existing` is the result of describe_acls() for
+// change.resource.
+Acls plan_create_acls(const AclChange& change, const Acls& existing);
+Acls plan_delete_acls(const AclChange& change, const Acls& existing);
+
+}  // namespace kz::admin

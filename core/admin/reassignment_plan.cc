@@ -1,0 +1,326 @@
+#include "core/admin/reassignment_plan.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <boost/json.hpp>
+
+#include "core/admin/cluster.h"
+#include "core/admin/configs.h"
+
+namespace kz::admin {
+namespace {
+
+using kafka::ErrorCode;
+
+template <class T>
+std::set<T> repeated_values(const std::vector<T>& values) {
+  std::set<T> seen, repeated;
+  for (const T& value : values) {
+    if (!seen.insert(value).second) repeated.insert(value);
+  }
+  return repeated;
+}
+
+// Returns a list such as "0:1,0:2" for each topic. `side` selects the sources or the destinations.
+std::map<std::string, std::string> throttled_replicas(const PartitionMoves& moves,
+                                                      std::set<BrokerId> PartitionMove::* side) {
+  std::map<std::string, std::set<std::string>> by_topic;
+  for (const auto& [tp, move] : moves) {
+    auto& replicas = by_topic[tp.topic];
+    for (const BrokerId id : move.*side) replicas.insert(fmt::format("{}:{}", tp.partition, id));
+  }
+  std::map<std::string, std::string> out;
+  for (const auto& [topic, replicas] : by_topic) out[topic] = fmt::format("{}", fmt::join(replicas, ","));
+  return out;
+}
+
+// Returns the replicas of all partitions of these topics.
+Task<AdminResult<ReplicaMap>> fetch_replica_map(Client& client, std::set<std::string> names) {
+  ReplicaMap out;
+  if (names.empty()) co_return std::move(out);
+  KZ_ADMIN_TRY(const Topics topics, find_topics(client, std::move(names)));
+  for (const auto& [name, topic] : topics) {
+    if (topic.error == ErrorCode::kUnknownTopicOrPartition) {
+      co_return std::unexpected(AdminError::of(topic.error, "Topic " + name + " not found."));
+    }
+    if (topic.error != ErrorCode::kNone) co_return std::unexpected(AdminError::of(topic.error));
+    for (const auto& [index, p] : topic.partitions) out[{name, index}] = p.replicas;
+  }
+  co_return std::move(out);
+}
+
+AdminResult<void> check_target_brokers(const ReplicaMap& proposed, std::vector<BrokerId> live) {
+  std::ranges::sort(live);
+  for (const auto& [tp, replicas] : proposed) {
+    for (const BrokerId id : replicas) {
+      if (std::ranges::binary_search(live, id)) continue;
+      AdminError error{AdminErrc::kInvalidArgument, ErrorCode::kBrokerNotAvailable,
+                       fmt::format("Unknown broker id {}", id)};
+      error.set_details({.live_brokers = std::move(live)});
+      return std::unexpected(std::move(error));
+    }
+  }
+  return {};
+}
+
+std::unexpected<AdminError> reassignment_conflict(ErrorCode error, std::string message) {
+  return std::unexpected(AdminError{AdminErrc::kIllegalState, error, std::move(message)});
+}
+
+}  // namespace
+
+Task<AdminResult<Placement>> describe_placement(Client& client, PlacementOptions options) {
+  Placement out;
+  std::set<std::string> topics(options.topics.begin(), options.topics.end());
+  KZ_ADMIN_TRY(out.current, fetch_replica_map(client, std::move(topics)));
+  KZ_ADMIN_TRY(const auto cluster, describe_cluster(client));
+  size_t with_rack = 0;
+  for (const client::ClusterNode& node : cluster.nodes) {
+    if (std::ranges::count(options.brokers, node.id) == 0) continue;
+    out.brokers.push_back({node.id, options.rack_aware ? node.rack : std::nullopt});
+    with_rack += out.brokers.back().rack.has_value();
+  }
+  std::ranges::sort(out.brokers, {}, &BrokerRack::id);
+  if (with_rack == 0 || with_rack == out.brokers.size()) co_return std::move(out);
+  co_return reassignment_conflict(ErrorCode::kInvalidReplicaAssignment, "Not all brokers have rack information.");
+}
+
+AdminResult<ReplicaMap> propose_assignment(const Placement& placement, const ReplicaAssignor& assign) {
+  std::map<std::string, std::vector<size_t>> topics;  // the replication factor of each partition
+  for (const auto& [tp, replicas] : placement.current) topics[tp.topic].push_back(replicas.size());
+  ReplicaMap out;
+  for (const auto& [topic, factors] : topics) {
+    KZ_TRY(const auto assigned,
+           assign(placement.brokers, static_cast<int32_t>(factors.size()), static_cast<int32_t>(factors.front())));
+    for (const auto& [index, replicas] : assigned) out[{topic, index}] = replicas;
+  }
+  return out;
+}
+
+void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const ProposalRow& row) {
+  json = boost::json::object{{"topic", row.partition.topic},
+                             {"partition", row.partition.partition},
+                             {"replicas", boost::json::value_from(row.current)},
+                             {"proposed", boost::json::value_from(row.proposed)}};
+}
+
+std::set<std::string> ReassignmentSpec::topics() const {
+  std::set<std::string> out;
+  for (const auto& entry : partitions) out.insert(entry.first.topic);
+  return out;
+}
+
+AdminResult<void> check_reassignment(const ReassignmentSpec& spec) {
+  const auto invalid = [](std::string text) { return std::unexpected(AdminError::invalid_argument(std::move(text))); };
+  if (spec.partitions.empty()) return invalid("Partition reassignment list cannot be empty");
+  std::vector<TopicPartition> partitions;
+  std::vector<std::string> repeated_replicas, repeated_partitions;
+  for (const auto& [tp, replicas] : spec.partitions) {
+    if (replicas.empty()) return invalid("Partition replica list cannot be empty");
+    partitions.push_back(tp);
+    if (const auto ids = repeated_values(replicas); !ids.empty()) {
+      repeated_replicas.push_back(fmt::format("{} contains multiple entries for {}", tp.text(), fmt::join(ids, ",")));
+    }
+  }
+  for (const TopicPartition& tp : repeated_values(partitions)) repeated_partitions.push_back(tp.text());
+  if (!repeated_partitions.empty()) {
+    return invalid(fmt::format("Partition reassignment contains duplicate topic partitions: {}",
+                               fmt::join(repeated_partitions, ",")));
+  }
+  if (!repeated_replicas.empty()) {
+    return invalid(fmt::format("Partition replica lists may not contain duplicate entries: {}",
+                               fmt::join(repeated_replicas, ". ")));
+  }
+  return {};
+}
+
+Task<AdminResult<ReassignmentPlan>> plan_reassignment(Client& client, PlanReassignmentOptions options) {
+  if (const auto valid = check_reassignment(options.spec); !valid) co_return std::unexpected(valid.error());
+  ReassignmentPlan plan;
+  plan.proposed = options.spec.replicas();
+  plan.log_dirs = std::move(options.spec.log_dirs);
+  ListReassignmentsOptions all_partitions;
+  KZ_ADMIN_TRY(plan.in_progress, list_reassignments(client, std::move(all_partitions)));
+  if (!options.additional && !plan.in_progress.empty()) {
+    co_return reassignment_conflict(ErrorCode::kReassignmentInProgress,
+                                    "Another partition reassignment is in progress.");
+  }
+  KZ_ADMIN_TRY(const auto cluster, describe_cluster(client));
+  if (const auto live = check_target_brokers(plan.proposed, cluster.broker_ids()); !live)
+    co_return std::unexpected(live.error());
+  std::set<std::string> topics = options.spec.topics();
+  KZ_ADMIN_TRY(plan.current, fetch_replica_map(client, std::move(topics)));
+  std::erase_if(plan.current, [&](const auto& entry) { return !plan.proposed.contains(entry.first); });
+  if (!options.allow_replication_factor_change) {
+    // Controllers before Kafka 4 cannot check this, so the client does. It rejects the whole plan, whereas a Kafka 4
+    // controller would start the other partitions.
+    if (const std::string changes = factor_changes(plan.in_progress, plan.proposed, plan.current); !changes.empty()) {
+      co_return reassignment_conflict(ErrorCode::kInvalidReplicationFactor,
+                                      "Error reassigning partition(s):" + changes);
+    }
+  }
+  co_return std::move(plan);
+}
+
+std::string factor_changes(const Reassignments& in_progress, const ReplicaMap& proposed, const ReplicaMap& current) {
+  std::string out;
+  for (const auto& [tp, replicas] : proposed) {
+    size_t before = 0;
+    if (const auto move = in_progress.find(tp); move != in_progress.end()) {
+      before = move->second.replicas.size() - move->second.removing.size();  // after that reassignment completes
+    } else if (const auto existing = current.find(tp); existing != current.end()) {
+      before = existing->second.size();
+    }
+    if (before == 0 || before == replicas.size()) continue;  // the controller reports unknown partitions
+    out += fmt::format("\n{}: The replication factor is changed from {} to {}", tp.text(), before, replicas.size());
+  }
+  return out;
+}
+
+PartitionMoves plan_moves(const Reassignments& in_progress, const ReplicaMap& proposed, const ReplicaMap& current) {
+  PartitionMoves moves;
+  for (const auto& [tp, r] : in_progress) {
+    PartitionMove& move = moves[tp];
+    move.sources.insert(r.replicas.begin(), r.replicas.end());
+    for (const BrokerId id : r.adding) move.sources.erase(id);
+    move.destinations.insert(r.adding.begin(), r.adding.end());
+  }
+  for (const auto& [tp, replicas] : proposed) {
+    PartitionMove& move = moves[tp];
+    if (const auto existing = current.find(tp); !in_progress.contains(tp) && existing != current.end()) {
+      move.sources.insert(existing->second.begin(), existing->second.end());
+    }
+    move.destinations.clear();
+    for (const BrokerId id : replicas) {
+      if (!move.sources.contains(id)) move.destinations.insert(id);
+    }
+  }
+  return moves;
+}
+
+std::map<std::string, std::string> leader_throttles(const PartitionMoves& moves) {
+  return throttled_replicas(moves, &PartitionMove::sources);
+}
+
+std::map<std::string, std::string> follower_throttles(const PartitionMoves& moves) {
+  return throttled_replicas(moves, &PartitionMove::destinations);
+}
+
+std::set<BrokerId> moving_brokers(const PartitionMoves& moves) {
+  std::set<BrokerId> out;
+  for (const auto& [tp, move] : moves) {
+    out.insert(move.sources.begin(), move.sources.end());
+    out.insert(move.destinations.begin(), move.destinations.end());
+  }
+  return out;
+}
+
+Task<AdminResult<void>> throttle_replication(Client& client, PartitionMoves moves, int64_t bytes_per_second) {
+  AlterConfigsOptions topics;
+  for (const auto& [topic, list] : leader_throttles(moves))
+    topics.resources[topic].emplace_back(kLeaderThrottledReplicas, list);
+  for (const auto& [topic, list] : follower_throttles(moves))
+    topics.resources[topic].emplace_back(kFollowerThrottledReplicas, list);
+  auto altered = co_await incremental_alter_configs(client, std::move(topics));
+  if (!altered) co_return std::move(altered);
+  std::map<BrokerId, ConfigChanges> brokers;
+  for (const BrokerId id : moving_brokers(moves)) {
+    brokers[id].emplace_back(kLeaderThrottledRate, std::to_string(bytes_per_second));
+    brokers[id].emplace_back(kFollowerThrottledRate, std::to_string(bytes_per_second));
+  }
+  co_return co_await alter_broker_configs(client, std::move(brokers));
+}
+
+Task<AdminResult<void>> throttle_log_dir_moves(Client& client, LogDirTargets targets, int64_t bytes_per_second) {
+  std::map<BrokerId, ConfigChanges> brokers;
+  for (const auto& [replica, dir] : targets)
+    brokers[replica.broker] = {{kLogDirThrottledRate, std::to_string(bytes_per_second)}};
+  return alter_broker_configs(client, std::move(brokers));
+}
+
+Task<AdminResult<std::set<BrokerId>>> find_throttled_brokers(Client& client, ReassignmentSpec spec) {
+  KZ_ADMIN_TRY(const auto cluster, describe_cluster(client));
+  std::set<BrokerId> ids;
+  for (const client::ClusterNode& node : cluster.nodes) ids.insert(node.id);
+  for (const auto& [tp, replicas] : spec.partitions) ids.insert(replicas.begin(), replicas.end());
+  co_return std::move(ids);
+}
+
+Task<AdminResult<void>> clear_broker_throttles(Client& client, std::set<BrokerId> brokers) {
+  std::map<BrokerId, ConfigChanges> changes;
+  for (const BrokerId id : brokers) {
+    changes[id] = {{kLeaderThrottledRate, std::nullopt},
+                   {kFollowerThrottledRate, std::nullopt},
+                   {kLogDirThrottledRate, std::nullopt}};
+  }
+  return alter_broker_configs(client, std::move(changes));
+}
+
+Task<AdminResult<void>> clear_topic_throttles(Client& client, std::set<std::string> topics) {
+  AlterConfigsOptions options;
+  for (const std::string& topic : topics) {
+    options.resources[topic] = {{kLeaderThrottledReplicas, std::nullopt}, {kFollowerThrottledReplicas, std::nullopt}};
+  }
+  return incremental_alter_configs(client, std::move(options));
+}
+
+Task<RejectedPartitions> start_reassignment(Client& client, ReplicaMap proposed) {
+  ReassignmentTargets targets;
+  for (auto& [tp, replicas] : proposed) targets.emplace(tp, std::move(replicas));
+  return alter_reassignments(client, std::move(targets));
+}
+
+std::vector<PartitionStatusRow> status_rows(const ReassignmentStatus& status) {
+  std::map<TopicPartition, std::vector<BrokerId>> pending;
+  std::set<TopicPartition> moving;
+  for (const auto& [replica, dir] : status.log_dirs) {
+    if (dir.current != dir.target) pending[replica.partition].push_back(replica.broker);
+    if (dir.moving()) moving.insert(replica.partition);
+  }
+  std::vector<PartitionStatusRow> rows;
+  for (const auto& [tp, state] : status.partitions)
+    rows.push_back({tp, state, std::move(pending[tp]), moving.contains(tp)});
+  return rows;
+}
+
+void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const PartitionStatusRow& row) {
+  const bool active = !row.state.done || row.log_dir_moving;
+  const bool on_target = row.state.current == row.state.target && row.log_dirs_pending.empty();
+  const char* state = active ? "in progress" : on_target ? "completed" : "not active";
+  json = boost::json::object{{"topic", row.partition.topic},
+                             {"partition", row.partition.partition},
+                             {"state", state},
+                             {"replicas", boost::json::value_from(row.state.current)},
+                             {"target", boost::json::value_from(row.state.target)},
+                             {"log_dirs_pending", boost::json::value_from(row.log_dirs_pending)}};
+}
+
+Task<AdminResult<ReassignmentStatus>> verify_reassignment(Client& client, ReassignmentSpec spec) {
+  ListReassignmentsOptions all_partitions;
+  KZ_ADMIN_TRY(const Reassignments in_progress, list_reassignments(client, std::move(all_partitions)));
+  std::set<std::string> idle_topics;
+  for (const auto& [tp, target] : spec.partitions) {
+    if (!in_progress.contains(tp)) idle_topics.insert(tp.topic);
+  }
+  Topics topics;
+  if (!idle_topics.empty()) {
+    KZ_ADMIN_TRY(topics, find_topics(client, std::move(idle_topics)));
+  }
+  ReassignmentStatus status;
+  for (const auto& [tp, target] : spec.partitions) {
+    if (const auto move = in_progress.find(tp); move != in_progress.end()) {
+      status.partitions[tp] = {move->second.replicas, target, false};
+    } else {
+      // A topic or partition that does not exist is reported with no replicas.
+      status.partitions[tp] = {topics[tp.topic].partitions[tp.partition].replicas, target, true};
+    }
+  }
+  KZ_ADMIN_TRY(status.log_dirs, describe_log_dir_moves(client, std::move(spec.log_dirs)));
+  status.in_progress = !in_progress.empty();
+  for (const auto& [replica, state] : status.log_dirs) status.in_progress = status.in_progress || !state.done();
+  co_return std::move(status);
+}
+
+}  // namespace kz::admin

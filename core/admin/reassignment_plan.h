@@ -1,0 +1,152 @@
+// The steps of a partition reassignment: propose an assignment, plan it, start it with throttles, check its status and
+// clear the throttles. Source: ReassignPartitionsCommand.scala @ 3.4.0.
+#pragma once
+#include <boost/json/value_from.hpp>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/admin/client.h"
+#include "core/admin/reassignments.h"
+#include "core/admin/topics.h"
+
+namespace kz::admin {
+
+using Replicas = std::vector<BrokerId>;
+using ReplicaMap = std::map<TopicPartition, Replicas>;
+
+// ---- Proposing an assignment ----
+
+struct BrokerRack {
+  BrokerId id = -1;
+  std::optional<std::string> rack;
+};
+struct PlacementOptions {
+  std::vector<std::string> topics{};
+  std::vector<BrokerId> brokers{};  // the candidates; offline brokers are ignored
+  bool rack_aware = true;
+};
+struct Placement {
+  ReplicaMap current;
+  std::vector<BrokerRack> brokers;  // sorted by id
+};
+// Fetches the input of propose_assignment(). With rack_aware, fails with kIllegalState and INVALID_REPLICA_ASSIGNMENT
+// if only some of the brokers have a rack.
+Task<AdminResult<Placement>> describe_placement(Client& client, PlacementOptions options);
+
+// Places the replicas of one topic on these brokers.
+using ReplicaAssignor = std::function<AdminResult<ReplicaAssignment>(const std::vector<BrokerRack>& brokers,
+                                                                     int32_t partitions, int32_t replication_factor)>;
+// Assigns every topic from scratch, keeping its partition count and the replication factor of its first partition.
+AdminResult<ReplicaMap> propose_assignment(const Placement& placement, const ReplicaAssignor& assign);
+
+// A view of the proposal for one partition.
+struct ProposalRow {
+  const TopicPartition& partition;
+  const Replicas& current;
+  const Replicas& proposed;
+};
+// {"topic", "partition", "replicas", "proposed"}
+void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const ProposalRow& row);
+
+// ---- Planning ----
+
+// The desired placement of replicas, as in a reassignment JSON file.
+struct ReassignmentSpec {
+  std::vector<std::pair<TopicPartition, Replicas>> partitions;  // in the user's order, possibly with duplicates
+  LogDirTargets log_dirs;                                       // only replicas that must be in a specific directory
+  ReplicaMap replicas() const { return {partitions.begin(), partitions.end()}; }
+  std::set<std::string> topics() const;
+};
+// Fails with kInvalidArgument if a list is empty or has duplicates.
+AdminResult<void> check_reassignment(const ReassignmentSpec& spec);
+
+struct PlanReassignmentOptions {
+  ReassignmentSpec spec{};
+  bool additional = false;  // proceed even if reassignments are in progress
+  bool allow_replication_factor_change = true;
+};
+struct ReassignmentPlan {
+  ReplicaMap proposed;
+  ReplicaMap current;  // of the proposed partitions; lacks those that do not exist, which the controller will reject
+  LogDirTargets log_dirs;
+  Reassignments in_progress;
+};
+// Checks the spec against the cluster. Changes nothing. Besides the errors of check_reassignment(), the client reports:
+//   kIllegalState, REASSIGNMENT_IN_PROGRESS     unless `additional` is set
+//   kInvalidArgument, BROKER_NOT_AVAILABLE      for an offline or unknown broker; see ErrorDetails::live_brokers
+//   kIllegalState, INVALID_REPLICATION_FACTOR   unless allow_replication_factor_change is set
+Task<AdminResult<ReassignmentPlan>> plan_reassignment(Client& client, PlanReassignmentOptions options);
+
+// Describes each partition whose replication factor would change, on a line that starts with '\n'. Empty if none does.
+std::string factor_changes(const Reassignments& in_progress, const ReplicaMap& proposed, const ReplicaMap& current);
+
+// ---- Throttles (KIP-73) ----
+
+// Broker configs, in bytes per second.
+inline constexpr const char* kLeaderThrottledRate = "leader.replication.throttled.rate";
+inline constexpr const char* kFollowerThrottledRate = "follower.replication.throttled.rate";
+inline constexpr const char* kLogDirThrottledRate = "replica.alter.log.dirs.io.max.bytes.per.second";
+// Topic configs: lists of PARTITION:BROKER, such as "0:1,1:2".
+inline constexpr const char* kLeaderThrottledReplicas = "leader.replication.throttled.replicas";
+inline constexpr const char* kFollowerThrottledReplicas = "follower.replication.throttled.replicas";
+
+// The brokers that have a partition's data, and the brokers that must copy it.
+struct PartitionMove {
+  std::set<BrokerId> sources, destinations;
+};
+using PartitionMoves = std::map<TopicPartition, PartitionMove>;
+// Combines the reassignments in progress with the proposed ones, so that new throttles cover both.
+PartitionMoves plan_moves(const Reassignments& in_progress, const ReplicaMap& proposed, const ReplicaMap& current);
+// Return the value of kLeaderThrottledReplicas and kFollowerThrottledReplicas for each topic.
+std::map<std::string, std::string> leader_throttles(const PartitionMoves& moves);
+std::map<std::string, std::string> follower_throttles(const PartitionMoves& moves);
+std::set<BrokerId> moving_brokers(const PartitionMoves& moves);
+
+// Throttles replication between the brokers involved in the moves.
+Task<AdminResult<void>> throttle_replication(Client& client, PartitionMoves moves, int64_t bytes_per_second);
+// Throttles moves between log directories on the brokers that have a target.
+Task<AdminResult<void>> throttle_log_dir_moves(Client& client, LogDirTargets targets, int64_t bytes_per_second);
+
+// Returns the brokers that may have a throttle from this reassignment: all live brokers and all target replicas.
+Task<AdminResult<std::set<BrokerId>>> find_throttled_brokers(Client& client, ReassignmentSpec spec);
+Task<AdminResult<void>> clear_broker_throttles(Client& client, std::set<BrokerId> brokers);
+Task<AdminResult<void>> clear_topic_throttles(Client& client, std::set<std::string> topics);
+
+// ---- Starting and verifying ----
+
+// Starts the moves between brokers. Set throttles before this call. Afterwards, pass plan.log_dirs to move_log_dirs().
+Task<RejectedPartitions> start_reassignment(Client& client, ReplicaMap proposed);
+
+struct ReassignmentState {
+  Replicas current, target;
+  bool done = false;  // no reassignment is in progress; `current` may still differ from `target`
+};
+struct ReassignmentStatus {
+  std::map<TopicPartition, ReassignmentState> partitions;
+  LogDirMoveStates log_dirs;
+  // Any partition in the cluster is being reassigned, or a log directory move of the spec is not done. Throttles are
+  // still needed.
+  bool in_progress = false;
+};
+Task<AdminResult<ReassignmentStatus>> verify_reassignment(Client& client, ReassignmentSpec spec);
+
+// The status of one partition, including its moves between log directories.
+struct PartitionStatusRow {
+  const TopicPartition& partition;
+  const ReassignmentState& state;
+  std::vector<BrokerId> log_dirs_pending{};  // the brokers whose replica is not yet in its target directory
+  bool log_dir_moving = false;
+};
+// {"topic", "partition", "state", "replicas", "target", "log_dirs_pending"}; the state is "completed", "in progress" or
+// "not active".
+void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const PartitionStatusRow& row);
+// The rows refer to `status`.
+std::vector<PartitionStatusRow> status_rows(const ReassignmentStatus& status);
+
+}  // namespace kz::admin
