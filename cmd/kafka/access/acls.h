@@ -1,4 +1,5 @@
-// kz acls: who may do what on a cluster. Source of behaviour: AclCommand.scala @ 3.4.0.
+// kz acls: lists, adds and removes ACLs, through the brokers or directly in ZooKeeper. Source: AclCommand.scala
+// @ 3.4.0.
 #pragma once
 #include <expected>
 #include <map>
@@ -9,48 +10,44 @@
 
 #include "cmd/cli/command.h"
 #include "cmd/kafka/common/tool.h"
+#include "core/admin/acls.h"
 #include "core/broker/security/acl.h"
 
 namespace kz::cmd {
 
 extern const Command kAclsCommand;
 
-using broker::AclEntry;
-using broker::AclResource;
-using broker::AclSet;
-using Acls = std::map<AclResource, AclSet>;
+using admin::AclEntry;
+using admin::AclResource;
+using admin::Acls;
+using admin::AclSet;
 
-// The resource as a filter, whose pattern may then be kAny or kMatch as well.
-inline broker::AclFilter filter_of(const AclResource& r) {
-  broker::AclFilter out;
-  out.type = r.type;
-  out.pattern = r.pattern;
-  out.name = r.name;
-  return out;
-}
+// Convert to the authorizer's types, which provide the ZooKeeper encoding and Java's toString() texts.
+inline broker::AclResource stored_acl(const AclResource& r) { return {r.type, r.pattern, r.name}; }
+inline broker::AclEntry stored_acl(const AclEntry& e) { return {e.principal, e.host, e.operation, e.permission}; }
 
 std::span<const Option> acl_option_table();
 
-// What the options ask for.
+// The ACLs that the command line specifies.
 struct AclRequest {
-  std::string problem;               // for usage_and_die: nothing else counts then
-  std::vector<AclResource> filters;  // what to list; none: everything
-  Acls entries;                      // what to add, or to remove; nothing for a resource: all that it has
-  std::vector<std::string> principals;
+  std::string problem;               // a usage error; if it is set, the other fields are incomplete
+  std::vector<AclResource> filters;  // the resources to list; empty selects all resources
+  Acls entries;                      // to add or remove; for --remove, an empty set selects all entries of the resource
+  std::vector<std::string> principals;  // if not empty, only entries of these principals are listed
 };
 std::expected<AclRequest, ToolError> read_acl_request(const Parsed& parsed);
 
-// Where access control lists are kept.
+// Reads and writes ACLs, either through the brokers or in ZooKeeper.
 class AclStore {
  public:
   virtual ~AclStore() = default;
   virtual Done add(const AclResource& resource, const AclSet& entries) = 0;
-  // filter: see filter_of. No entries: all of them.
+  // An empty set removes all entries of the matching resources.
   virtual Done remove(const AclResource& filter, const AclSet& entries) = 0;
-  // Of all resources that one of the filters fits; without filters of all.
+  // Returns the ACLs of the resources that match any of the filters, or all ACLs if there are no filters.
   virtual std::expected<Acls, ToolError> find(const std::vector<AclResource>& filters) = 0;
 };
-// The znodes of kafka.security.authorizer.AclAuthorizer; by --authorizer-properties.
+// Opens the znodes of kafka.security.authorizer.AclAuthorizer, as configured by --authorizer-properties.
 std::expected<std::unique_ptr<AclStore>, ToolError> acls_in_zookeeper(const Parsed& parsed);
 
 }  // namespace kz::cmd

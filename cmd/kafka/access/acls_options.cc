@@ -1,4 +1,4 @@
-// The option table of kz acls, and what AclCommandOptions.checkArgs() @ 3.4.0 says of a command line.
+// The options of kz acls and their validation. Source: AclCommandOptions in AclCommand.scala @ 3.4.0.
 #include <algorithm>
 
 #include "cmd/kafka/access/acls.h"
@@ -20,57 +20,63 @@ constexpr Option acl_text_option(const char* name, const char* help, bool repeat
 }
 
 constexpr Option kAclOptions[] = {
-    {.name = "add", .help = "Add entries."},
-    acl_text_option("allow-host", "Hosts from which --allow-principal may act; all of them when not given."),
-    acl_text_option("allow-principal", "Who is allowed, as TYPE:NAME; User:* is everybody."),
+    {.name = "add", .help = "Add ACLs."},
+    acl_text_option("allow-host", "Host from which --allow-principal is allowed access. The default is all hosts."),
+    acl_text_option("allow-principal", "Principal to allow, as TYPE:NAME. User:* matches all users."),
     {.name = "authorizer",
      .kind = ArgKind::kString,
      .metavar = "authorizer",
-     .help = "The class whose znodes --authorizer-properties leads to; kafka.security.authorizer.AclAuthorizer is the "
-             "only one.",
+     .help = "Authorizer class for --authorizer-properties. Only kafka.security.authorizer.AclAuthorizer is supported.",
      .deprecated = "--bootstrap-server"},
     {.name = "authorizer-properties",
      .kind = ArgKind::kString,
      .metavar = "authorizer-properties",
-     .help = "zookeeper.connect=HOST:2181 to act on the znodes themselves; zookeeper.set.acl and zookeeper.ssl.* too.",
+     .help = "Set zookeeper.connect=HOST:2181 to manage ACLs directly in ZooKeeper. Also accepts zookeeper.set.acl and "
+             "zookeeper.ssl.*.",
      .repeatable = true,
      .deprecated = "--bootstrap-server"},
     kBootstrapControllerOption,
     kBootstrapServerOption,
-    {.name = "cluster", .help = "Entries of the cluster itself."},
+    {.name = "cluster", .help = "Select the cluster resource."},
     kCommandConfigOption,
-    {.name = "consumer", .help = "What a consumer needs: READ and DESCRIBE on --topic, READ on --group."},
-    acl_text_option("delegation-token", "A token by its id; * for all."),
-    acl_text_option("deny-host", "Hosts from which --deny-principal may not act; all of them when not given."),
-    acl_text_option("deny-principal", "Who is denied although others are allowed, as TYPE:NAME."),
+    {.name = "consumer",
+     .help = "Select the operations that a consumer needs: READ and DESCRIBE on --topic, and READ on --group."},
+    acl_text_option("delegation-token", "Select the delegation token with this id, or * for all tokens."),
+    acl_text_option("deny-host", "Host from which --deny-principal is denied access. The default is all hosts."),
+    acl_text_option("deny-principal", "Principal to deny, as TYPE:NAME. A deny ACL overrides allow ACLs."),
     kDryRunOption,
-    {.name = "force", .help = "Ask no question before entries are removed.", .also = "yes"},
-    acl_text_option("group", "A consumer group; * for all."),
-    {.name = "idempotent", .help = "With --producer: an idempotent one without a --transactional-id."},
-    {.name = "list", .help = "Show entries, of the resources given or all of them."},
+    {.name = "force", .help = "Do not ask for confirmation before removing ACLs.", .also = "yes"},
+    acl_text_option("group", "Select this consumer group, or * for all groups."),
+    {.name = "idempotent",
+     .help = "With --producer: add IDEMPOTENT_WRITE on the cluster, for idempotent producers without a "
+             "--transactional-id."},
+    {.name = "list", .help = "List the ACLs of the selected resources, or all ACLs."},
     {.name = "operation",
      .kind = ArgKind::kString,
-     .help = "Read, Write, Create, Delete, Alter, Describe, ClusterAction, DescribeConfigs, AlterConfigs, "
+     .help = "Operation to allow or deny: Read, Write, Create, Delete, Alter, Describe, ClusterAction, "
+             "DescribeConfigs, AlterConfigs, "
              "IdempotentWrite, CreateTokens, DescribeTokens or All.",
      .default_value = "All",
      .repeatable = true},
     kOutputOption,
-    acl_text_option("principal", "With --list: only entries of this one."),
-    {.name = "producer", .help = "What a producer needs: WRITE, DESCRIBE and CREATE on --topic."},
-    {.name = "remove", .help = "Remove entries, or all of a resource when no principal is given."},
+    acl_text_option("principal", "With --list: show only the ACLs of this principal."),
+    {.name = "producer", .help = "Select the operations that a producer needs: WRITE, DESCRIBE and CREATE on --topic."},
+    {.name = "remove", .help = "Remove ACLs. Without a principal, removes all ACLs of the resource."},
     {.name = "resource-pattern-type",
      .kind = ArgKind::kString,
      .metavar = "ANY|MATCH|LITERAL|PREFIXED",
-     .help = "literal: the resource of this name. prefixed: those whose names begin so. With --list and --remove also "
-             "any: of either kind with this name, and match: all that concern a resource of this name.",
+     .help = "How to interpret resource names. literal is the exact name, and prefixed covers all names with this "
+             "prefix. --list and --remove also accept any (literal and prefixed ACLs with exactly this name) and match "
+             "(all ACLs that apply to a resource with this name).",
      .default_value = "LITERAL"},
-    acl_text_option("topic", "A topic; * for all."),
-    acl_text_option("transactional-id", "A transactional id; * for all."),
-    acl_text_option("user-principal", "A user for whom others may create or describe delegation tokens."),
+    acl_text_option("topic", "Select this topic, or * for all topics."),
+    acl_text_option("transactional-id", "Select this transactional id, or * for all transactional ids."),
+    acl_text_option("user-principal",
+                    "Select this user as a resource, to let others create or describe its delegation tokens."),
     {.name = "zk-tls-config-file",
      .kind = ArgKind::kString,
      .metavar = "Authorizer ZooKeeper TLS configuration",
-     .help = "zookeeper.ssl.* for --authorizer-properties.",
+     .help = "Properties file with the zookeeper.ssl.* settings for --authorizer-properties.",
      .deprecated = "--bootstrap-server"},
 };
 
@@ -87,12 +93,12 @@ std::string acl_usage_problem(const Parsed& p) {
   if (only_one(p, {"add", "remove", "list"}).empty()) {
     return "Command must include exactly one action: --list, --add, --remove. ";
   }
-  for (const std::string& clash :
+  for (const std::string& conflict :
        {conflicting_option(p, "list",
                            {"producer", "consumer", "allow-host", "allow-principal", "deny-host", "deny-principal"}),
         conflicting_option(p, "producer", {"operation", "deny-principal", "deny-host"}),
         conflicting_option(p, "consumer", {"operation", "deny-principal", "deny-host"})}) {
-    if (!clash.empty()) return clash;
+    if (!conflict.empty()) return conflict;
   }
   if (p.has("principal") && !p.has("list")) return "The --principal option is only available if --list is set";
   if (p.has("producer") && !p.has("topic")) return "With --producer you must specify a --topic";
@@ -107,7 +113,7 @@ std::string acl_usage_problem(const Parsed& p) {
   return {};
 }
 
-std::vector<AclResource> named_resources(const Parsed& p, PatternType pattern) {
+std::vector<AclResource> selected_resources(const Parsed& p, PatternType pattern) {
   static constexpr std::pair<const char*, ResourceType> kTypes[] = {
       {"topic", ResourceType::kTopic},
       {"group", ResourceType::kGroup},
@@ -136,14 +142,15 @@ std::expected<std::vector<std::string>, ToolError> principals(const Parsed& p, c
   return out;
 }
 
-// Everybody who is named, from every host that is named, for each operation.
-std::expected<AclSet, ToolError> named_entries(const Parsed& p, const std::set<AclOperation>& operations) {
+// Returns one entry for each combination of principal, host and operation on the command line.
+std::expected<AclSet, ToolError> selected_entries(const Parsed& p, const std::set<AclOperation>& operations) {
   AclSet out;
-  for (const auto& [who, from, permission] : {std::tuple{"allow-principal", "allow-host", AclPermission::kAllow},
-                                              std::tuple{"deny-principal", "deny-host", AclPermission::kDeny}}) {
-    const auto names = principals(p, who);
+  for (const auto& [principal_option, host_option, permission] :
+       {std::tuple{"allow-principal", "allow-host", AclPermission::kAllow},
+        std::tuple{"deny-principal", "deny-host", AclPermission::kDeny}}) {
+    const auto names = principals(p, principal_option);
     if (!names) return std::unexpected(names.error());
-    std::vector<std::string> hosts = p.all(from);
+    std::vector<std::string> hosts = p.all(host_option);
     if (hosts.empty()) hosts = {"*"};
     for (const std::string& name : *names) {
       for (const std::string& host : hosts) {
@@ -154,8 +161,8 @@ std::expected<AclSet, ToolError> named_entries(const Parsed& p, const std::set<A
   return out;
 }
 
-// What producers and consumers need of each resource, or what --operation says.
-std::vector<std::pair<AclResource, std::set<AclOperation>>> wanted_operations(
+// Returns the operations for each resource: those that --producer and --consumer imply, or else those of --operation.
+std::vector<std::pair<AclResource, std::set<AclOperation>>> requested_operations(
     const Parsed& p, const std::vector<AclResource>& resources) {
   using enum AclOperation;
   std::vector<std::pair<AclResource, std::set<AclOperation>>> out;
@@ -192,9 +199,9 @@ std::expected<AclRequest, ToolError> read_acl_request(const Parsed& parsed) {
         {"joptsimple.OptionArgumentConversionException",
          "Cannot parse argument '" + kind + "' of option resource-pattern-type"},
         {"joptsimple.ValueConversionException", "Value [" + kind + "] is not one of [ANY|MATCH|LITERAL|PREFIXED]",
-         "literal, prefixed, any and match are known"}));
+         "valid pattern types are literal, prefixed, any and match"}));
   }
-  out.filters = named_resources(parsed, pattern);
+  out.filters = selected_resources(parsed, pattern);
   auto shown = principals(parsed, "principal");
   if (!shown) return std::unexpected(shown.error());
   out.principals = std::move(*shown);
@@ -211,8 +218,8 @@ std::expected<AclRequest, ToolError> read_acl_request(const Parsed& parsed) {
         "--delegation-token <Delegation Token ID>";
     return out;
   }
-  for (const auto& [resource, operations] : wanted_operations(parsed, out.filters)) {
-    const auto entries = named_entries(parsed, operations);
+  for (const auto& [resource, operations] : requested_operations(parsed, out.filters)) {
+    const auto entries = selected_entries(parsed, operations);
     if (!entries) return std::unexpected(entries.error());
     out.entries[resource].insert(entries->begin(), entries->end());
     if (add && entries->empty()) {

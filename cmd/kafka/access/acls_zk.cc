@@ -1,5 +1,5 @@
-// kz acls --authorizer-properties: the znodes of Kafka's AclAuthorizer (core/broker/security/acl.h), with a note for
-// the brokers that go by them. Source: AclAuthorizer.scala @ 3.4.0.
+// kz acls --authorizer-properties: reads and writes the znodes of Kafka's AclAuthorizer (see
+// core/broker/security/acl.h) and creates change notifications for the brokers. Source: AclAuthorizer.scala @ 3.4.0.
 #include <algorithm>
 #include <chrono>
 #include <thread>
@@ -17,9 +17,25 @@ using zk::KeeperCode;
 constexpr int kAclWriteTries = 10;
 
 std::expected<AclSet, ToolError> read_acls(const std::string& path, const std::string& text) {
-  auto acls = broker::decode_acls(text);
-  if (acls) return std::move(*acls);
-  return std::unexpected(illegal_argument(path + " holds no access control list: " + text));
+  const auto stored = broker::decode_acls(text);
+  if (!stored) return std::unexpected(illegal_argument(path + " does not contain a valid ACL: " + text));
+  AclSet entries;
+  for (const broker::AclEntry& e : *stored) entries.insert({e.principal, e.host, e.operation, e.permission});
+  return entries;
+}
+
+std::string encode_entries(const AclSet& entries) {
+  broker::AclSet stored;
+  for (const AclEntry& e : entries) stored.insert(stored_acl(e));
+  return broker::encode_acls(stored);
+}
+
+bool filter_matches(const AclResource& filter, const AclResource& resource) {
+  broker::AclFilter stored;
+  stored.type = filter.type;
+  stored.pattern = filter.pattern;
+  stored.name = filter.name;
+  return stored.matches(stored_acl(resource));
 }
 
 class ZnodeAcls final : public AclStore {
@@ -33,7 +49,7 @@ class ZnodeAcls final : public AclStore {
   Done remove(const AclResource& filter, const AclSet& entries) override {
     const auto found = find({filter});
     if (!found) return std::unexpected(found.error());
-    for (const auto& [resource, theirs] : *found) {
+    for (const auto& [resource, existing] : *found) {
       auto done = change(resource, [&](AclSet& all) {
         if (entries.empty()) return all.clear();
         for (const AclEntry& e : entries) all.erase(e);
@@ -54,11 +70,9 @@ class ZnodeAcls final : public AclStore {
         KZ_TRY(const auto names, zk_->children(root + "/" + type_name));
         for (const std::string& name : names) {
           const AclResource resource{type, pattern, name};
-          const bool wanted = filters.empty() || std::ranges::any_of(filters, [&](const AclResource& f) {
-                                return filter_of(f).matches(resource);
-                              });
-          if (!wanted) continue;
-          const std::string path = broker::zkpath::acl(resource);
+          const auto matches = [&](const AclResource& filter) { return filter_matches(filter, resource); };
+          if (!filters.empty() && std::ranges::none_of(filters, matches)) continue;
+          const std::string path = broker::zkpath::acl(stored_acl(resource));
           KZ_TRY(const std::string data, zk_->content(path));
           auto entries = read_acls(path, data);
           if (!entries) return std::unexpected(entries.error());
@@ -70,10 +84,10 @@ class ZnodeAcls final : public AclStore {
   }
 
  private:
-  // Reads, changes and writes what nobody else has changed meanwhile.
+  // Updates the entries of a resource with a conditional write. Retries if another client changed them concurrently.
   template <class Change>
-  Done change(const AclResource& resource, Change make) {
-    const std::string path = broker::zkpath::acl(resource);
+  Done change(const AclResource& resource, Change update) {
+    const std::string path = broker::zkpath::acl(stored_acl(resource));
     for (int tries = 0; tries < kAclWriteTries; ++tries) {
       const Znodes::Data data = zk_->get(path);
       const bool exists = data.code == KeeperCode::kOk;
@@ -81,27 +95,28 @@ class ZnodeAcls final : public AclStore {
       const auto before = read_acls(path, data.data);
       if (!before) return std::unexpected(before.error());
       AclSet after = *before;
-      make(after);
-      // A write that was sent again after a lost connection is refused although it has happened.
+      update(after);
+      // A write that is resent after a connection loss can fail although it was applied. Brokers must still be
+      // notified.
       if (after == *before) return tries == 0 ? Done{} : notify(resource);
       const KeeperCode code = after.empty() ? zk_->remove(path, data.stat.version)
-                              : exists      ? zk_->set(path, broker::encode_acls(after), data.stat.version)
-                                            : zk_->create(path, broker::encode_acls(after));
+                              : exists      ? zk_->set(path, encode_entries(after), data.stat.version)
+                                            : zk_->create(path, encode_entries(after));
       if (code == KeeperCode::kOk) return notify(resource);
       const bool raced =
           code == KeeperCode::kBadVersion || code == KeeperCode::kNodeExists || code == KeeperCode::kNoNode;
       if (!raced) return std::unexpected(keeper_error(code, path));
       std::this_thread::sleep_for(std::chrono::milliseconds(100));
     }
-    return std::unexpected(ToolError("java.lang.IllegalStateException", "Failed to update ACLs for " + resource.text() +
-                                                                            " after trying a maximum of " +
-                                                                            std::to_string(kAclWriteTries) + " times"));
+    return std::unexpected(ToolError("java.lang.IllegalStateException",
+                                     "Failed to update ACLs for " + stored_acl(resource).text() +
+                                         " after trying a maximum of " + std::to_string(kAclWriteTries) + " times"));
   }
 
   Done notify(const AclResource& r) {
     const std::string path = broker::zkpath::acl_changes(r.pattern) + "/acl_changes_";
-    const KeeperCode code =
-        zk_->create(path, broker::encode_acl_change(r), static_cast<int32_t>(zk::CreateMode::kPersistentSequential));
+    const KeeperCode code = zk_->create(path, broker::encode_acl_change(stored_acl(r)),
+                                        static_cast<int32_t>(zk::CreateMode::kPersistentSequential));
     if (code != KeeperCode::kOk) return std::unexpected(keeper_error(code, path));
     return {};
   }
@@ -116,13 +131,13 @@ std::expected<std::unique_ptr<AclStore>, ToolError> acls_in_zookeeper(const Pars
   if (!authorizer.empty() && authorizer != "kafka.security.authorizer.AclAuthorizer" &&
       authorizer != "kafka.security.auth.SimpleAclAuthorizer") {
     return std::unexpected(ToolError("java.lang.ClassNotFoundException", authorizer,
-                                     "kz knows kafka.security.authorizer.AclAuthorizer; others answer to "
-                                     "--bootstrap-server"));
+                                     "kz supports only kafka.security.authorizer.AclAuthorizer here; for other "
+                                     "authorizers, use --bootstrap-server"));
   }
   std::map<std::string, std::string> properties;
   for (const auto& [key, value] : key_values(parsed.all("authorizer-properties"))) {
     if (value.empty()) return std::unexpected(illegal_argument("Missing value for key " + key));
-    // authorizer.zookeeper.url and its like stand for the same keys without the prefix.
+    // The authorizer.zookeeper.* keys are aliases of the zookeeper.* keys.
     const std::string name = key.starts_with("authorizer.zookeeper.") ? key.substr(key.find('.') + 1) : key;
     properties[name == "zookeeper.url" ? "zookeeper.connect" : name] = value;
   }

@@ -12,49 +12,45 @@
 #include "cmd/kafka/common/tool.h"
 #include "cmd/kafka/common/value_errors.h"
 #include "cmd/process/logging.h"
+#include "core/admin/credentials.h"
 #include "core/bytes/base64.h"
-#include "core/kafka/message/create_delegation_token.h"
-#include "core/kafka/message/describe_delegation_token.h"
-#include "core/kafka/message/expire_delegation_token.h"
-#include "core/kafka/message/renew_delegation_token.h"
 #include "core/text/text.h"
 
 namespace kz::cmd {
 namespace {
 
-using admin::AdminError;
-using admin::Route;
-using kafka::ErrorCode;
+using admin::TokenPrincipal;
 
 constexpr Option kTokenOptions[] = {
     kBootstrapServerOption,
     kCommandConfigOption,
     {.name = "create", .help = "Create a token."},
-    {.name = "describe", .help = "Show tokens: one's own and those that one may see, or those of --owner-principal."},
-    {.name = "expire", .help = "Let a token end."},
+    {.name = "describe", .help = "Show all tokens that you may describe, or the tokens of --owner-principal."},
+    {.name = "expire", .help = "Expire a token."},
     {.name = "expiry-time-period",
      .kind = ArgKind::kLong,
      .metavar = "Long",
-     .help = "With --expire: milliseconds until then; -1 for at once."},
-    {.name = "hmac", .kind = ArgKind::kString, .help = "With --renew and --expire: the token's HMAC."},
+     .help = "With --expire: milliseconds until the token expires; -1 expires it immediately."},
+    {.name = "hmac", .kind = ArgKind::kString, .help = "With --renew and --expire: the HMAC of the token, in base64."},
     {.name = "max-life-time-period",
      .kind = ArgKind::kLong,
      .metavar = "Long",
-     .help =
-         "With --create: milliseconds for which the token can be renewed; -1 for delegation.token.max.lifetime.ms."},
+     .help = "With --create: maximum lifetime of the token in milliseconds, including renewals; -1 uses the broker's "
+             "delegation.token.max.lifetime.ms."},
     kOutputOption,
     {.name = "owner-principal",
      .kind = ArgKind::kString,
-     .help = "Whose token, as TYPE:NAME; with --describe several.",
+     .help = "Owner of the token, as TYPE:NAME. May be repeated with --describe.",
      .repeatable = true},
-    {.name = "renew", .help = "Let a token live on."},
+    {.name = "renew", .help = "Renew a token, which extends its expiry time."},
     {.name = "renew-time-period",
      .kind = ArgKind::kLong,
      .metavar = "Long",
-     .help = "With --renew: milliseconds from now; -1 for delegation.token.expiry.time.ms."},
+     .help = "With --renew: milliseconds from now until the token expires; -1 uses the broker's "
+             "delegation.token.expiry.time.ms."},
     {.name = "renewer-principal",
      .kind = ArgKind::kString,
-     .help = "With --create: who else may renew it, as TYPE:NAME.",
+     .help = "With --create: another principal that may renew the token, as TYPE:NAME.",
      .repeatable = true},
     kYesOption,
     kDryRunOption,
@@ -75,12 +71,12 @@ std::string token_usage_problem(const Parsed& p) {
   if (only_one(p, {"create", "renew", "expire", "describe"}).empty()) {
     return "Command must include exactly one action: --create, --renew, --expire or --describe";
   }
-  const auto needed = [&](const char* action, OptionNames names) {
+  const auto required = [&](const char* action, OptionNames names) {
     return p.has(action) ? missing_argument(p, names) : std::string();
   };
   for (const std::string& problem :
-       {missing_argument(p, {"bootstrap-server", "command-config"}), needed("create", {"max-life-time-period"}),
-        needed("renew", {"hmac", "renew-time-period"}), needed("expire", {"hmac", "expiry-time-period"}),
+       {missing_argument(p, {"bootstrap-server", "command-config"}), required("create", {"max-life-time-period"}),
+        required("renew", {"hmac", "renew-time-period"}), required("expire", {"hmac", "expiry-time-period"}),
         conflicting_option(p, "dry-run", {"create", "renew", "describe"}),
         conflicting_option(p, "create", {"hmac", "renew-time-period", "expiry-time-period"}),
         conflicting_option(p, "renew",
@@ -93,10 +89,6 @@ std::string token_usage_problem(const Parsed& p) {
   return {};
 }
 
-struct TokenPrincipal {
-  std::string type, name;
-  std::string text() const { return type + ":" + name; }
-};
 std::string java_list(const std::vector<TokenPrincipal>& principals) {
   std::vector<std::string> names;
   for (const auto& p : principals) names.push_back(p.text());
@@ -117,21 +109,21 @@ std::expected<std::vector<TokenPrincipal>, ToolError> token_principals(const Par
   return out;
 }
 
-std::expected<Slice, ToolError> token_hmac(std::string text) {
+// Decodes --hmac like java.util.Base64, with the same error messages. Padding is optional.
+std::expected<std::string, ToolError> decode_hmac(std::string text) {
   const size_t digits = text.size();
-  const auto foreign = std::ranges::find_if(
+  const auto illegal = std::ranges::find_if(
       text, [](unsigned char c) { return std::isalnum(c) == 0 && c != '+' && c != '/' && c != '='; });
-  // As java.util.Base64 does: the end may lack its padding.
   const std::string problem = digits == 1             ? "Input byte[] should at least have 2 bytes for base64 bytes"
-                              : foreign != text.end() ? fmt::format("Illegal base64 character {:x}", *foreign)
+                              : illegal != text.end() ? fmt::format("Illegal base64 character {:x}", *illegal)
                               : digits % 4 == 1       ? "Last unit does not have enough valid bits"
                                                       : "Input byte array has wrong 4-byte ending unit";
   text.append((4 - digits % 4) % 4, '=');
-  if (const auto bytes = from_base64(text)) return Slice::copy_of(*bytes);
-  return std::unexpected(illegal_argument(problem, "--describe shows the HMAC of tokens"));
+  if (const auto bytes = from_base64(text)) return *bytes;
+  return std::unexpected(illegal_argument(problem, "--describe shows the HMAC of each token"));
 }
 
-// "2023-02-07T12:00", local time.
+// Formats the time in the local time zone, as in "2023-02-07T12:00".
 std::string token_date(int64_t ms_since_epoch) {
   const std::time_t seconds = ms_since_epoch / 1000;
   std::tm local{};
@@ -140,14 +132,7 @@ std::string token_date(int64_t ms_since_epoch) {
   return {text, std::strftime(text, sizeof text, "%Y-%m-%dT%H:%M", &local)};
 }
 
-struct TokenView {
-  std::string id, hmac;
-  TokenPrincipal owner, requester;
-  std::vector<TokenPrincipal> renewers;
-  int64_t issued = 0, expires = 0, max = 0;
-};
-
-void print_tokens(Tool& tool, const std::vector<TokenView>& tokens) {
+void print_tokens(Tool& tool, const std::vector<admin::DelegationToken>& tokens) {
   if (tool.format != Format::kClassic) {
     static constexpr Column kColumns[] = {{"token_id"}, {"hmac", true}, {"owner"},   {"requester"},
                                           {"renewers"}, {"issued"},     {"expires"}, {"max_date"}};
@@ -155,8 +140,8 @@ void print_tokens(Tool& tool, const std::vector<TokenView>& tokens) {
     for (const auto& t : tokens) {
       std::vector<std::string> renewers;
       for (const auto& r : t.renewers) renewers.push_back(r.text());
-      rows.add(t.id, t.hmac, t.owner.text(), t.requester.text(), renewers, token_date(t.issued), token_date(t.expires),
-               token_date(t.max));
+      rows.add(t.id, to_base64(t.hmac), t.owner.text(), t.requester.text(), renewers, token_date(t.issue_ms),
+               token_date(t.expiry_ms), token_date(t.max_ms));
     }
     return rows.print(tool.out);
   }
@@ -171,8 +156,8 @@ void print_tokens(Tool& tool, const std::vector<TokenView>& tokens) {
   };
   row({"TOKENID", "HMAC", "OWNER", "REQUESTER", "RENEWERS", "ISSUEDATE", "EXPIRYDATE", "MAXDATE"});
   for (const auto& t : tokens) {
-    row({t.id, t.hmac, t.owner.text(), t.requester.text(), java_list(t.renewers), token_date(t.issued),
-         token_date(t.expires), token_date(t.max)});
+    row({t.id, to_base64(t.hmac), t.owner.text(), t.requester.text(), java_list(t.renewers), token_date(t.issue_ms),
+         token_date(t.expiry_ms), token_date(t.max_ms)});
     tool.out.line("");
   }
 }
@@ -180,51 +165,33 @@ void print_tokens(Tool& tool, const std::vector<TokenView>& tokens) {
 std::expected<int, ToolError> create_token(Tool& tool) {
   const auto renewers = token_principals(tool.options, "renewer-principal");
   if (!renewers) return std::unexpected(renewers.error());
-  const int64_t life = tool.options.number("max-life-time-period");
+  const int64_t lifetime_ms = tool.options.number("max-life-time-period");
   const bool classic = tool.format == Format::kClassic;
   if (classic) {
     tool.out.line("Calling create token operation with renewers :" + java_list(*renewers) +
-                  " , max-life-time-period :" + std::to_string(life));
+                  " , max-life-time-period :" + std::to_string(lifetime_ms));
   }
   const auto owners = token_principals(tool.options, "owner-principal");
   if (!owners) return std::unexpected(owners.error());
-  const auto answer = tool.session.ask<kafka::CreateDelegationTokenRequest, kafka::CreateDelegationTokenResponse>(
-      "createDelegationToken", Route::any(), owners->empty() ? 0 : 3, [&](int16_t) {
-        kafka::CreateDelegationTokenRequest request;
-        for (const auto& r : *renewers) request.renewers.push_back({r.type, r.name});
-        if (!owners->empty()) {
-          request.owner_principal_type = owners->front().type;
-          request.owner_principal_name = owners->front().name;
-        }
-        request.max_lifetime_ms = life;
-        return request;
-      });
-  if (!answer) return std::unexpected(execution_exception(answer.error()));
-  const auto& t = answer->body;
-  if (t.error_code != ErrorCode::kNone) return std::unexpected(execution_exception(AdminError::of(t.error_code)));
-  if (classic) tool.out.line("Created delegation token with tokenId : " + t.token_id);
-  const TokenPrincipal owner{t.principal_type, t.principal_name};
-  const TokenPrincipal requester{t.token_requester_principal_type, t.token_requester_principal_name};
-  print_tokens(tool, {{t.token_id, to_base64(t.hmac.text()), owner, requester.type.empty() ? owner : requester,
-                       *renewers, t.issue_timestamp_ms, t.expiry_timestamp_ms, t.max_timestamp_ms}});
+  const auto owner = owners->empty() ? std::nullopt : std::optional(owners->front());
+  KZ_TRY(const auto token,
+         or_execution_exception(tool.session.run(admin::create_delegation_token, {owner, *renewers, lifetime_ms})));
+  if (classic) tool.out.line("Created delegation token with tokenId : " + token.id);
+  print_tokens(tool, {token});
   return 0;
 }
 
-// Renewing and expiring differ in names alone.
-template <class Req, class Resp, class Make>
-std::expected<int, ToolError> change_end(Tool& tool, const char* call, const char* verb, const std::string& period,
-                                         Make make) {
-  const std::string given = tool.options.get("hmac");
+// Runs --renew or --expire. `verb` and `period_label` are the parts of the output in which the two differ.
+std::expected<int, ToolError> change_expiry(Tool& tool, decltype(&admin::renew_delegation_token) operation,
+                                            const char* verb, const char* period_label, int64_t period_ms) {
+  const std::string encoded = tool.options.get("hmac");
   const bool classic = tool.format == Format::kClassic;
-  if (classic) tool.out.line("Calling " + std::string(verb) + " token operation with hmac :" + given + period);
-  const auto hmac = token_hmac(given);
-  if (!hmac) return std::unexpected(hmac.error());
-  const auto answer = tool.session.ask<Req, Resp>(call, Route::any(), 0, [&](int16_t) { return make(*hmac); });
-  if (!answer) return std::unexpected(execution_exception(answer.error()));
-  if (answer->body.error_code != ErrorCode::kNone) {
-    return std::unexpected(execution_exception(AdminError::of(answer->body.error_code)));
-  }
-  const std::string date = token_date(answer->body.expiry_timestamp_ms);
+  if (classic)
+    tool.out.line(
+        fmt::format("Calling {} token operation with hmac :{} , {}{}", verb, encoded, period_label, period_ms));
+  KZ_TRY(const std::string hmac, decode_hmac(encoded));
+  KZ_TRY(const int64_t expiry_ms, or_execution_exception(tool.session.run(operation, {hmac, period_ms})));
+  const std::string date = token_date(expiry_ms);
   if (classic) {
     tool.out.line("Completed " + std::string(verb) + " operation. New expiry date : " + date);
   } else {
@@ -237,20 +204,15 @@ std::expected<int, ToolError> change_end(Tool& tool, const char* call, const cha
 }
 
 std::expected<int, ToolError> renew_token(Tool& tool) {
-  const int64_t ms = tool.options.number("renew-time-period");
-  return change_end<kafka::RenewDelegationTokenRequest, kafka::RenewDelegationTokenResponse>(
-      tool, "renewDelegationToken", "renew", " , renew-time-period :" + std::to_string(ms),
-      [ms](const Slice& hmac) { return kafka::RenewDelegationTokenRequest{hmac, ms}; });
+  return change_expiry(tool, admin::renew_delegation_token, "renew",
+                       "renew-time-period :", tool.options.number("renew-time-period"));
 }
 
 std::expected<int, ToolError> expire_token(Tool& tool) {
-  const int64_t ms = tool.options.number("expiry-time-period");
-  if (const auto status =
-          tool.confirm("let the token expire " + (ms <= 0 ? "now" : "in " + std::to_string(ms) + " ms")))
-    return *status;
-  return change_end<kafka::ExpireDelegationTokenRequest, kafka::ExpireDelegationTokenResponse>(
-      tool, "expireDelegationToken", "expire", " , expire-time-period : " + std::to_string(ms),
-      [ms](const Slice& hmac) { return kafka::ExpireDelegationTokenRequest{hmac, ms}; });
+  const int64_t period_ms = tool.options.number("expiry-time-period");
+  const std::string when = period_ms <= 0 ? "now" : "in " + std::to_string(period_ms) + " ms";
+  if (const auto status = tool.confirm("expire the token " + when)) return *status;
+  return change_expiry(tool, admin::expire_delegation_token, "expire", "expire-time-period : ", period_ms);
 }
 
 std::expected<int, ToolError> describe_tokens(Tool& tool) {
@@ -261,31 +223,7 @@ std::expected<int, ToolError> describe_tokens(Tool& tool) {
     tool.out.line(owners->empty() ? "Calling describe token operation for current user."
                                   : "Calling describe token operation for owners :" + java_list(*owners));
   }
-  const auto answer = tool.session.ask<kafka::DescribeDelegationTokenRequest, kafka::DescribeDelegationTokenResponse>(
-      "describeDelegationToken", Route::any(), 0, [&](int16_t) {
-        kafka::DescribeDelegationTokenRequest request;
-        if (owners->empty()) request.owners.reset();
-        for (const auto& o : *owners) request.owners->push_back({o.type, o.name});
-        return request;
-      });
-  if (!answer) return std::unexpected(execution_exception(answer.error()));
-  if (answer->body.error_code != ErrorCode::kNone) {
-    return std::unexpected(execution_exception(AdminError::of(answer->body.error_code)));
-  }
-  std::vector<TokenView> tokens;
-  for (const auto& t : answer->body.tokens) {
-    const TokenPrincipal owner{t.principal_type, t.principal_name};
-    const TokenPrincipal requester{t.token_requester_principal_type, t.token_requester_principal_name};
-    TokenView& view = tokens.emplace_back(TokenView{t.token_id,
-                                                    to_base64(t.hmac.text()),
-                                                    owner,
-                                                    requester.type.empty() ? owner : requester,
-                                                    {},
-                                                    t.issue_timestamp,
-                                                    t.expiry_timestamp,
-                                                    t.max_timestamp});
-    for (const auto& r : t.renewers) view.renewers.push_back({r.principal_type, r.principal_name});
-  }
+  KZ_TRY(const auto tokens, or_execution_exception(tool.session.run(admin::describe_delegation_tokens, *owners)));
   if (classic) tool.out.line("Total number of tokens : " + std::to_string(tokens.size()));
   print_tokens(tool, tokens);
   return 0;
@@ -297,7 +235,7 @@ int run_delegation_tokens(const Invocation& invocation, const Parsed& parsed) {
     return usage_and_die(invocation, "This tool helps to create, renew, expire, or describe delegation tokens.");
   }
   Parsed checked = parsed;
-  // The context of kz.toml, too, may say how to log in.
+  // Under `kz COMMAND`, --command-config is optional, because the context in kz.toml may provide the credentials.
   if (invocation.by_own_name()) checked.values_.try_emplace("command-config", std::vector<std::string>{""});
   if (const std::string problem = token_usage_problem(checked); !problem.empty()) {
     return usage_and_die(invocation, problem);
@@ -318,7 +256,9 @@ const Command kDelegationTokensCommand{
     .summary = "Create, renew, expire and list delegation tokens",
     .synopsis =
         "--bootstrap-server HOSTS --command-config FILE (--create | --renew | --expire | --describe) [OPTION]...",
-    .description = "As Apache's kafka-delegation-tokens.sh does. Brokers give tokens to clients that have logged in.",
+    .description =
+        "Manages delegation tokens, which let a client authenticate as the token's owner. Brokers issue tokens only to "
+        "authenticated clients. Compatible with kafka-delegation-tokens.sh.",
     .options = kTokenOptions,
     .grammar = Grammar::kJoptUncaught,
     .run = run_delegation_tokens,

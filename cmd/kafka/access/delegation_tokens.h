@@ -1,5 +1,5 @@
-// kz delegation-tokens: tokens with which others act in a user's name. Source of
-// behaviour: DelegationTokenCommand.scala @ 3.4.0; KIP-48.
+// kz delegation-tokens: manages delegation tokens (KIP-48), which let a client authenticate as the token's owner.
+// Source: DelegationTokenCommand.scala @ 3.4.0.
 #pragma once
 #include "cmd/cli/command.h"
 

@@ -3,14 +3,14 @@
 #include <cstdio>
 
 #include "cmd/cli/command_line.h"
+#include "cmd/environment/system_properties.h"
+#include "cmd/environment/zk_login.h"
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/plain_error.h"
 #include "cmd/kafka/common/znodes.h"
 #include "cmd/process/logging.h"
-#include "cmd/environment/system_properties.h"
-#include "cmd/environment/zk_login.h"
-#include "core/text/text.h"
 #include "core/broker/zk/znode_acl.h"
+#include "core/text/text.h"
 #include "storage/fs.h"
 
 namespace kz::cmd {
@@ -22,7 +22,7 @@ constexpr const char* kMigrationHelp =
     "ZooKeeper Migration Tool Help. This tool updates the ACLs of znodes as part of the process of setting up "
     "ZooKeeper authentication.";
 
-// ZkData.SecureRootPaths.
+// Source: ZkData.SecureRootPaths.
 constexpr const char* kSecureRoots[] = {"/admin",
                                         "/brokers",
                                         "/cluster",
@@ -41,27 +41,30 @@ constexpr const char* kSecureRoots[] = {"/admin",
                                         "/kafka-acl-extended-changes"};
 
 constexpr Option kMigrationOptions[] = {
-    {.name = "enable.path.check", .help = "Change nothing when one of Kafka's znodes is not there."},
+    {.name = "enable.path.check",
+     .help = "Stop before migrating Kafka's znodes if any of their root paths is missing."},
     {.name = "zk-tls-config-file",
      .kind = ArgKind::kString,
      .metavar = "String: ZooKeeper TLS configuration",
-     .help = "zookeeper.ssl.* of a client with a certificate, when there is no SASL login."},
+     .help =
+         "Properties file with zookeeper.ssl.* settings, to authenticate with a client certificate instead of SASL."},
     {.name = "zookeeper.acl",
      .kind = ArgKind::kString,
-     .help = "secure: only who has logged in as this user may write, and read secrets. unsecure: everybody may."},
+     .help = "secure: only the authenticated user may write Kafka's znodes or read their secrets. unsecure: all "
+             "clients have full access."},
     {.name = "zookeeper.connect",
      .kind = ArgKind::kString,
-     .help = "The ensemble, host:port, several separated by commas.",
+     .help = "ZooKeeper servers, as a comma-separated list of host:port.",
      .default_value = "localhost:2181"},
     {.name = "zookeeper.connection.timeout",
      .kind = ArgKind::kInt,
      .metavar = "Integer",
-     .help = "Milliseconds to wait for a server.",
+     .help = "ZooKeeper connection timeout in milliseconds.",
      .default_value = "30000"},
     {.name = "zookeeper.session.timeout",
      .kind = ArgKind::kInt,
      .metavar = "Integer",
-     .help = "Milliseconds after which the ensemble gives this session up.",
+     .help = "ZooKeeper session timeout in milliseconds.",
      .default_value = "30000"},
 };
 
@@ -84,25 +87,25 @@ class ZnodeMigration {
       }
     }
     for (const std::string path : kSecureRoots) {
-      // The controller's own znode is made by who becomes it.
+      // Only the broker that becomes the controller may create /controller.
       if (zk_.get(path).code == KeeperCode::kNoNode && path != "/controller") zk_.create(path, "");
-      if (auto done = set_below(path); !done) return done;
+      if (auto done = set_acl_recursively(path); !done) return done;
     }
     return {};
   }
 
  private:
-  // What is gone meanwhile needs nothing.
-  Done set(const std::string& path) {
+  // Ignores a znode that was deleted concurrently.
+  Done set_acl(const std::string& path) {
     const KeeperCode code = zk_.set_acl(path, broker::znode_acl(path, secure_));
     if (code == KeeperCode::kOk || code == KeeperCode::kNoNode) return {};
     return std::unexpected(keeper_error(code, path));
   }
-  Done set_below(const std::string& path) {
+  Done set_acl_recursively(const std::string& path) {
     if (auto done = set(path); !done) return done;
     KZ_TRY(const auto names, zk_.children(path));
     for (const std::string& name : names) {
-      if (auto done = set_below(path + "/" + name); !done) return done;
+      if (auto done = set_acl_recursively(path + "/" + name); !done) return done;
     }
     return {};
   }
@@ -135,8 +138,9 @@ int run_zk_security_migration(const Invocation& invocation, const Parsed& parsed
   if (!certificate && !*login) {
     if (const std::string jaas = (*system)[kJaasFileProperty]; !jaas.empty()) {
       std::printf("ERROR: Security isn't enabled, most likely the file isn't set properly: %s\n", jaas.c_str());
-      return migration_failed(invocation,
-                              illegal_argument("Incorrect configuration", "a section Client has the login"));
+      return migration_failed(
+          invocation,
+          illegal_argument("Incorrect configuration", "the JAAS file must have a Client section with the credentials"));
     }
     std::fputs(
         "ERROR: No JAAS configuration file has been specified and no TLS client certificate has been specified. Please "
@@ -144,9 +148,9 @@ int run_zk_security_migration(const Invocation& invocation, const Parsed& parsed
         "configuration via --zk-tls-config-file <filename> identifying at least zookeeper.ssl.client.enable, "
         "zookeeper.clientCnxnSocket, and zookeeper.ssl.keystore.location\n",
         stderr);
-    return migration_failed(invocation,
-                            illegal_argument("Incorrect configuration",
-                                             "KAFKA_OPTS=-Djava.security.auth.login.config=FILE names a JAAS file"));
+    return migration_failed(
+        invocation, illegal_argument("Incorrect configuration",
+                                     "specify a JAAS file with KAFKA_OPTS=-Djava.security.auth.login.config=FILE"));
   }
   const std::string acl = parsed.get("zookeeper.acl");
   if (acl != "secure" && acl != "unsecure") return usage_and_die(invocation, kMigrationHelp);
@@ -169,8 +173,8 @@ const Command kZkSecurityMigrationCommand{
     .summary = "Set or remove the ACLs on Kafka's znodes",
     .synopsis = "--zookeeper.acl (secure | unsecure) [--zookeeper.connect HOSTS]",
     .description =
-        "As Apache's zookeeper-security-migration.sh does. The login comes from the JAAS file that KAFKA_OPTS "
-        "names, or from a certificate.",
+        "Restricts Kafka's znodes to the authenticated user, or opens them to all clients. Authenticates with the JAAS "
+        "file given in KAFKA_OPTS, or with a client certificate. Compatible with zookeeper-security-migration.sh.",
     .options = kMigrationOptions,
     .grammar = Grammar::kJoptCaught,
     .run = run_zk_security_migration,

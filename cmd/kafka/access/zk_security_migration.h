@@ -1,5 +1,5 @@
-// kz zookeeper-security-migration: Kafka's znodes for the brokers alone, or for everybody again. Source of behaviour:
-// ZkSecurityMigrator.scala @ 3.4.0.
+// kz zookeeper-security-migration: sets the ZooKeeper ACLs of Kafka's znodes, either to restrict them to the brokers or
+// to open them to all clients. Source: ZkSecurityMigrator.scala @ 3.4.0.
 #pragma once
 #include "cmd/cli/command.h"
 

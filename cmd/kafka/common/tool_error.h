@@ -47,4 +47,11 @@ ToolError caused_by(ToolError error, const ToolError& cause);
 // Wraps the error as Future.get() does for a failed call.
 ToolError execution_exception(const ToolError& cause);
 
+// Applies execution_exception() to the error of an admin operation.
+template <class T>
+std::expected<T, ToolError> or_execution_exception(admin::AdminResult<T> result) {
+  if (!result) return std::unexpected(execution_exception(result.error()));
+  return std::expected<T, ToolError>(std::move(result));
+}
+
 }  // namespace kz::cmd
