@@ -2,18 +2,12 @@
 
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/common/java_text.h"
-#include "cmd/kafka/common/leader_requests.h"
 #include "cmd/kafka/common/option_rules.h"
 #include "cmd/process/logging.h"
 #include "core/admin/records.h"
-#include "core/admin/topics.h"
-#include "core/kafka/message/delete_records.h"
 
 namespace kz::cmd {
 namespace {
-
-using kafka::DeleteRecordsRequest;
-using kafka::DeleteRecordsResponse;
 
 constexpr Option kDeleteRecordsOptions[] = {
     kBootstrapServerOption,
@@ -22,55 +16,36 @@ constexpr Option kDeleteRecordsOptions[] = {
     {.name = "offset-json-file",
      .kind = ArgKind::kString,
      .metavar = "String: Offset json file path",
-     .help = "What to delete:\n{\"partitions\":\n  [{\"topic\": \"foo\", \"partition\": 1, \"offset\": 10}],\n "
-             "\"version\":1\n}\nRecords before the offset go; -1 stands for all that is replicated."},
+     .help = "JSON file with an offset for each partition:\n{\"partitions\":\n  [{\"topic\": \"foo\", \"partition\": "
+             "1, \"offset\": 10}],\n "
+             "\"version\":1\n}\nAll records before the offset are deleted. An offset of -1 means the high watermark."},
     kOutputOption,
     kYesOption,
 };
 
-// What the leaders would refuse.
-Done verify_offsets(AdminSession& session, const std::vector<TopicPartition>& partitions,
-                    const std::map<TopicPartition, int64_t>& offsets) {
-  KZ_CHECK(session.run(admin::verify_partitions, partitions));
-  for (const auto& [tp, end] : session.run(admin::list_offsets, {partitions, admin::offset_spec::kLatest})) {
-    if (!end) return std::unexpected(end.error());
-    const int64_t offset = offsets.at(tp);
-    if (offset >= -1 && offset <= *end) continue;
-    return std::unexpected(illegal_argument(
-        "Offset " + std::to_string(offset) + " is outside of " + tp.text() + ", which ends at " + std::to_string(*end),
-        "-1 stands for the end"));
-  }
-  return {};
+Done validate_offsets(AdminSession& session, const admin::DeleteRecordsOffsets& offsets) {
+  const auto valid = session.run(admin::validate_delete_records, offsets);
+  if (valid) return {};
+  if (valid.error().code != admin::AdminErrc::kInvalidArgument) return std::unexpected(valid.error());
+  return std::unexpected(illegal_argument(valid.error().message, "use -1 to delete all records"));
 }
 
-std::expected<int, ToolError> delete_records(Tool& tool) {
+std::expected<int, ToolError> delete_records_steps(Tool& tool) {
   auto file =
       UserJson::read(tool.options.get("offset-json-file"), admin_operation("The input string is not a valid JSON"));
   if (!file) return std::unexpected(file.error());
-  const auto offsets = parse_offset_file(*file);
-  if (!offsets) return std::unexpected(offsets.error());
-  std::string what;
-  std::vector<TopicPartition> partitions;
-  for (const auto& [tp, offset] : *offsets) {
-    partitions.push_back(tp);
-    what += (what.empty() ? "" : ", ") + tp.text() +
-            (offset == -1 ? std::string(" (all)") : " (before " + std::to_string(offset) + ")");
+  KZ_TRY(auto offsets, parse_offset_file(*file));
+  std::string summary;
+  for (const auto& [tp, offset] : offsets) {
+    summary += (summary.empty() ? "" : ", ") + tp.text() +
+               (offset == -1 ? std::string(" (all)") : " (before " + std::to_string(offset) + ")");
   }
-  if (tool.options.has("dry-run")) KZ_CHECK(verify_offsets(tool.session, partitions, *offsets));
-  if (const auto status = tool.confirm("delete records of " + what)) return *status;
+  if (tool.options.has("dry-run")) KZ_CHECK(validate_offsets(tool.session, offsets));
+  if (const auto status = tool.confirm("delete records of " + summary)) return *status;
   const bool classic = tool.format == Format::kClassic;
   if (classic) tool.out.line("Executing records delete operation");
   tool.out.flush();
-  const auto results = ask_leaders<int64_t, DeleteRecordsRequest, DeleteRecordsResponse>(
-      tool.session, "deleteRecords", 0, std::move(partitions),
-      [&](DeleteRecordsRequest& request, const TopicPartition& tp) {
-        topic_entry(request.topics, tp.topic).partitions.push_back({tp.partition, offsets->at(tp)});
-      },
-      [](const DeleteRecordsResponse& response, const auto& tell) {
-        for (const auto& t : response.topics) {
-          for (const auto& p : t.partitions) tell({t.name, p.partition_index}, p.error_code, p.low_watermark);
-        }
-      });
+  const auto results = tool.session.run(admin::delete_records, std::move(offsets));
   if (classic) tool.out.line("Records delete operation completed:");
   static constexpr Column kColumns[] = {{"topic"}, {"partition"}, {"low_watermark"}, {"error"}};
   Rows rows(tool.format, kColumns);
@@ -99,7 +74,7 @@ int run_delete_records(const Invocation& invocation, const Parsed& parsed) {
   if (auto missing = missing_argument(parsed, {"bootstrap-server", "offset-json-file"}); !missing.empty()) {
     return usage_and_die(invocation, missing);
   }
-  return run_tool(invocation, parsed, parsed.get("bootstrap-server"), delete_records, print_uncaught);
+  return run_tool(invocation, parsed, parsed.get("bootstrap-server"), delete_records_steps, print_uncaught);
 }
 
 }  // namespace
@@ -125,9 +100,9 @@ std::expected<std::map<TopicPartition, int64_t>, ToolError> parse_offset_file(co
     }
   }
   if (file.error()) return std::unexpected(*file.error());
-  if (const auto twice = duplicates(std::move(named)); !twice.empty()) {
+  if (const auto repeated = duplicates(std::move(named)); !repeated.empty()) {
     return std::unexpected(
-        admin_command_failed("Offset json file contains duplicate topic partitions: " + joined(twice, ",")));
+        admin_command_failed("Offset json file contains duplicate topic partitions: " + joined(repeated, ",")));
   }
   return offsets;
 }
@@ -139,9 +114,8 @@ const Command kDeleteRecordsCommand{
     .summary = "Delete records before an offset",
     .synopsis = "--bootstrap-server HOSTS --offset-json-file FILE",
     .description =
-        "Moves the start of each partition's log up to the offset in the file, as Apache's "
-        "kafka-delete-records.sh does. What a partition refuses is said in its line; by that name the status is "
-        "0 then too, as there.",
+        "Advances the log start offset of each partition to the offset in the file. Errors are printed per partition. "
+        "Compatible with kafka-delete-records.sh; under that name the exit status is 0 even if a partition fails.",
     .options = kDeleteRecordsOptions,
     .grammar = Grammar::kJoptUncaught,
     .run = run_delete_records,

@@ -1,4 +1,4 @@
-// kz delete-records: the start of logs moved up. Source of behaviour: DeleteRecordsCommand.scala @ 3.4.0.
+// kz delete-records: deletes records by advancing the log start offset. Source: DeleteRecordsCommand.scala @ 3.4.0.
 #pragma once
 #include <expected>
 #include <map>
@@ -11,7 +11,7 @@ namespace kz::cmd {
 
 extern const Command kDeleteRecordsCommand;
 
-// Up to which offset each partition is to lose its records; -1: up to the high watermark.
+// Parses --offset-json-file. Returns for each partition the offset before which to delete; -1 is the high watermark.
 std::expected<std::map<TopicPartition, int64_t>, ToolError> parse_offset_file(const UserJson& file);
 
 }  // namespace kz::cmd

@@ -2,52 +2,56 @@
 
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/common/java_text.h"
-#include "cmd/kafka/common/leader_requests.h"
 #include "cmd/kafka/common/option_rules.h"
 #include "cmd/kafka/common/znodes.h"
 #include "cmd/process/logging.h"
+#include "core/admin/reassignments.h"
 #include "core/admin/topics.h"
 #include "core/broker/zk/paths.h"
-#include "core/kafka/message/elect_leaders.h"
 #include "core/text/text.h"
 
 namespace kz::cmd {
 namespace {
 
-using kafka::ElectLeadersRequest;
-using kafka::ElectLeadersResponse;
+using admin::Elections;
+using admin::ElectionType;
 using kafka::ErrorCode;
 
 constexpr const char* kElectionFileHelp =
-    "The partitions:\n{\"partitions\":\n  [{\"topic\": \"foo\", \"partition\": 1},\n   {\"topic\": \"foobar\", "
+    "JSON file that lists the partitions:\n{\"partitions\":\n  [{\"topic\": \"foo\", \"partition\": 1},\n   "
+    "{\"topic\": \"foobar\", "
     "\"partition\": 2}]\n}";
 
 constexpr Option kAdminConfigOption{.name = "admin.config",
                                     .kind = ArgKind::kString,
                                     .metavar = "String: config file",
-                                    .help = "A file of properties for the admin client."};
+                                    .help = "Properties file with admin client settings, such as TLS and SASL."};
 
 constexpr Option kLeaderElectionOptions[] = {
     kAdminConfigOption,
-    {.name = "all-topic-partitions", .help = "All partitions that such an election can help."},
+    {.name = "all-topic-partitions",
+     .help = "Elect leaders for all partitions that are eligible for this election type."},
     kBootstrapServerOption,
     kCommandConfigOption,
     kDryRunOption,
     {.name = "election-type",
      .kind = ArgKind::kString,
      .metavar = "String: election type",
-     .help = "preferred: the first replica of each partition is to lead. unclean: where no in-sync replica is left, "
-             "another one is to lead, and records that it lacks are lost."},
+     .help = "preferred: make the first replica of each partition its leader. unclean: if a partition has no live "
+             "in-sync replica, elect an out-of-sync replica. An unclean election can lose data."},
     kOutputOption,
     {.name = "partition",
      .kind = ArgKind::kInt,
      .metavar = "Integer: partition id",
-     .help = "With --topic, and required there: the partition."},
+     .help = "Partition to elect a leader for. Required with --topic."},
     {.name = "path-to-json-file",
      .kind = ArgKind::kString,
      .metavar = "String: Path to JSON file",
      .help = kElectionFileHelp},
-    {.name = "topic", .kind = ArgKind::kString, .metavar = "String: topic name", .help = "The topic of one partition."},
+    {.name = "topic",
+     .kind = ArgKind::kString,
+     .metavar = "String: topic name",
+     .help = "Topic of the partition to elect a leader for."},
     kYesOption,
 };
 
@@ -62,11 +66,11 @@ constexpr Option kPreferredElectionOptions[] = {
     {.name = "zookeeper",
      .kind = ArgKind::kString,
      .metavar = "String: urls",
-     .help = "Ask the controller through ZooKeeper.",
+     .help = "Trigger the election through this ZooKeeper ensemble.",
      .deprecated = "--bootstrap-server"},
 };
 
-// validate() of the original: the message of the exception, or "".
+// Runs the checks of Apache's validate(). Returns the first error message, or "".
 std::string leader_election_problem(const Parsed& p) {
   std::string missing;
   for (const char* name : {"election-type", "bootstrap-server"}) {
@@ -81,67 +85,69 @@ std::string leader_election_problem(const Parsed& p) {
   return {};
 }
 
-// The words in which the two tools differ.
-struct ElectionWords {
-  std::string done, needless, failed, could_not;
+// The parts of the output in which the two tools differ.
+struct ElectionMessages {
+  std::string elected, not_needed, failed, failure_summary;
 };
 
-// What Kafka's texts leave open: what is to be done.
+// Kafka's error messages do not say how to fix the problem.
 std::string election_hint(ErrorCode code) {
   switch (code) {
     case ErrorCode::kPreferredLeaderNotAvailable:
-      return "the first of a partition's replicas is its preferred leader, and has to run and be in sync: `kz topics "
-             "--describe` shows both";
+      return "the preferred leader is the first replica of a partition and must be online and in sync; check with `kz "
+             "topics --describe`";
     case ErrorCode::kEligibleLeadersNotAvailable:
-      return "no broker with a replica of the partition runs: start one (`kz topics --describe` names them)";
+      return "all replicas of the partition are offline; start one of their brokers (`kz topics --describe` lists "
+             "them)";
     default:
       return {};
   }
 }
 
-// What came of it, and the exception where a partition was refused.
-std::expected<int, ToolError> report_elections(Tool& tool, const Elections& elections, const ElectionWords& words) {
+// Prints the result for each partition. Fails if any election failed.
+std::expected<int, ToolError> report_elections(Tool& tool, const Elections& elections,
+                                               const ElectionMessages& messages) {
   if (tool.format != Format::kClassic) {
     static constexpr Column kColumns[] = {{"topic"}, {"partition"}, {"result"}, {"error"}};
     Rows rows(tool.format, kColumns);
     bool failed = false;
     for (const auto& [tp, error] : elections) {
-      const bool needless = error && error->kafka_error == ErrorCode::kElectionNotNeeded;
-      failed = failed || (error && !needless);
+      const bool not_needed = error && error->kafka_error == ErrorCode::kElectionNotNeeded;
+      failed = failed || (error && !not_needed);
       rows.add(tp.topic, tp.partition,
-               !error     ? "elected"
-               : needless ? "not needed"
-                          : "failed",
-               error && !needless ? boost::json::value(ToolError(*error).to_string()) : boost::json::value());
+               !error       ? "elected"
+               : not_needed ? "not needed"
+                            : "failed",
+               error && !not_needed ? boost::json::value(ToolError(*error).to_string()) : boost::json::value());
     }
     rows.print(tool.out);
     return failed ? 1 : 0;
   }
-  std::vector<TopicPartition> succeeded, needless;
+  std::vector<TopicPartition> succeeded, not_needed;
   std::vector<std::pair<TopicPartition, std::string>> failed;
   std::string advice;
   for (const auto& [tp, error] : elections) {
     if (!error) {
       succeeded.push_back(tp);
     } else if (error->kafka_error == ErrorCode::kElectionNotNeeded) {
-      needless.push_back(tp);
+      not_needed.push_back(tp);
     } else {
       failed.emplace_back(tp, ToolError(*error).to_string());
       if (advice.empty()) advice = election_hint(error->kafka_error);
     }
   }
-  if (!succeeded.empty()) tool.out.line(words.done + joined(succeeded, ", "));
-  if (!needless.empty()) tool.out.line(words.needless + joined(needless, ", "));
-  for (const auto& [tp, error] : failed) tool.out.line(words.failed + tp.text() + ": " + error);
+  if (!succeeded.empty()) tool.out.line(messages.elected + joined(succeeded, ", "));
+  if (!not_needed.empty()) tool.out.line(messages.not_needed + joined(not_needed, ", "));
+  for (const auto& [tp, error] : failed) tool.out.line(messages.failed + tp.text() + ": " + error);
   if (failed.empty()) return 0;
-  ToolError error = admin_command_failed(std::to_string(failed.size()) + words.could_not);
-  for (const auto& [tp, why] : failed) error.trace += "\tSuppressed: " + why + "\n";
+  ToolError error = admin_command_failed(std::to_string(failed.size()) + messages.failure_summary);
+  for (const auto& [tp, cause] : failed) error.trace += "\tSuppressed: " + cause + "\n";
   error.hint = std::move(advice);
   return std::unexpected(std::move(error));
 }
 
-// What the original says when the whole request failed, before it throws.
-std::unexpected<ToolError> whole_failure(Tool& tool, const admin::AdminError& error) {
+// Reports a failure of the whole request. For two errors, Apache's tool prints a line before it throws.
+std::unexpected<ToolError> request_failure(Tool& tool, const admin::AdminError& error) {
   const std::string message = error.kafka_error == ErrorCode::kRequestTimedOut ? "Timeout waiting for election results"
                               : error.kafka_error == ErrorCode::kClusterAuthorizationFailed
                                   ? "Not authorized to perform leader election"
@@ -168,12 +174,11 @@ std::expected<int, ToolError> elect(Tool& tool, ElectionType type) {
     KZ_CHECK(tool.session.run(admin::verify_partitions, {partitions->begin(), partitions->end()}));
   const std::string which = partitions ? joined(*partitions, ", ") : "all partitions that need it";
   if (type == ElectionType::kUnclean || tool.options.has("dry-run")) {
-    const std::string cost =
-        type == ElectionType::kUnclean ? ", among replicas that may lack records, which are lost" : "";
-    if (const auto status = tool.confirm("elect leaders of " + which + cost)) return *status;
+    const std::string warning = type == ElectionType::kUnclean ? " from out-of-sync replicas, which can lose data" : "";
+    if (const auto status = tool.confirm("elect leaders of " + which + warning)) return *status;
   }
-  const auto elections = elect_leaders(tool.session, type, partitions);
-  if (!elections) return whole_failure(tool, elections.error());
+  const auto elections = tool.session.run(admin::elect_leaders, {type, partitions});
+  if (!elections) return request_failure(tool, elections.error());
   const std::string kind = type == ElectionType::kPreferred ? "(PREFERRED)" : "(UNCLEAN)";
   return report_elections(
       tool, *elections,
@@ -195,13 +200,14 @@ int run_leader_election(const Invocation& invocation, const Parsed& parsed) {
     const std::string given = parsed.get("election-type");
     if (invocation.by_own_name()) {
       return usage_and_die(invocation, "Cannot parse argument '" + given + "' of option election-type",
-                           "it is preferred or unclean");
+                           "valid election types are preferred and unclean");
     }
     Output out;
     return end_with_error(
         invocation, out, Format::kClassic,
         caused_by({"joptsimple.OptionArgumentConversionException",
-                   "Cannot parse argument '" + given + "' of option election-type", "it is preferred or unclean"},
+                   "Cannot parse argument '" + given + "' of option election-type",
+                   "valid election types are preferred and unclean"},
                   {"joptsimple.ValueConversionException", "Value [" + given + "] is not one of [[PREFERRED,UNCLEAN]]"}),
         print_uncaught);
   }
@@ -226,8 +232,8 @@ std::expected<std::optional<std::set<TopicPartition>>, ToolError> preferred_part
 std::expected<int, ToolError> elect_preferred(Tool& tool) {
   const auto partitions = preferred_partitions(tool.options);
   if (!partitions) return std::unexpected(partitions.error());
-  const auto elections = elect_leaders(tool.session, ElectionType::kPreferred, *partitions);
-  if (!elections) return whole_failure(tool, elections.error());
+  const auto elections = tool.session.run(admin::elect_leaders, {ElectionType::kPreferred, *partitions});
+  if (!elections) return request_failure(tool, elections.error());
   return report_elections(
       tool, *elections,
       {"Successfully completed preferred leader election for partitions ",
@@ -235,43 +241,45 @@ std::expected<int, ToolError> elect_preferred(Tool& tool) {
        "Error completing preferred leader election for partition: ", " preferred replica(s) could not be elected"});
 }
 
-// The controller watches the znode.
+// Creates /admin/preferred_replica_election, which the controller watches.
 Done elect_preferred_through_zookeeper(const Parsed& parsed, Output& out) {
   if (parsed.has("output")) {
     return std::unexpected(
-        illegal_argument("--output needs --bootstrap-server", "ZooKeeper does not tell how elections end"));
+        illegal_argument("--output needs --bootstrap-server", "election results are not available through ZooKeeper"));
   }
   out.line("Warning: --zookeeper is deprecated and will be removed in a future version of Kafka.");
   out.line("Use --bootstrap-server instead to specify a broker to connect to.");
-  const auto named = preferred_partitions(parsed);
-  if (!named) return std::unexpected(named.error());
+  const auto requested = preferred_partitions(parsed);
+  if (!requested) return std::unexpected(requested.error());
   auto znodes = Znodes::open(parsed.get("zookeeper"));
   if (!znodes) return std::unexpected(znodes.error());
-  std::vector<TopicPartition> there;
+  std::vector<TopicPartition> existing;
   KZ_TRY(const auto names, (*znodes)->children(broker::zkpath::kTopics));
   for (const auto& name : names) {
     KZ_TRY(const auto topic, (*znodes)->topic(name));
     if (!topic) continue;
-    for (const auto& [index, replicas] : topic->partitions) there.push_back({name, index});
+    for (const auto& [index, replicas] : topic->partitions) existing.push_back({name, index});
   }
-  std::sort(there.begin(), there.end());
+  std::sort(existing.begin(), existing.end());
   std::vector<TopicPartition> missing;
-  if (*named) {
-    std::set_difference((*named)->begin(), (*named)->end(), there.begin(), there.end(), std::back_inserter(missing));
-    std::erase_if(there, [&](const TopicPartition& tp) { return !(*named)->contains(tp); });
+  if (*requested) {
+    std::set_difference((*requested)->begin(), (*requested)->end(), existing.begin(), existing.end(),
+                        std::back_inserter(missing));
+    std::erase_if(existing, [&](const TopicPartition& tp) { return !(*requested)->contains(tp); });
   }
-  const auto code = (*znodes)->create(broker::zkpath::kPreferredElection, broker::encode_partition_list(there));
+  const auto code = (*znodes)->create(broker::zkpath::kPreferredElection, broker::encode_partition_list(existing));
   if (code == zk::KeeperCode::kNodeExists) {
     return std::unexpected(admin_command_failed(
-        "Admin command failed", "a preferred replica election is under way; it ends when the controller has done it"));
+        "Admin command failed",
+        "a preferred replica election is already in progress; retry after the controller has completed it"));
   }
   if (code != zk::KeeperCode::kOk) {
     return std::unexpected(
         admin_command_failed("Admin command failed", keeper_error(code, broker::zkpath::kPreferredElection).message));
   }
-  out.line("Created preferred replica election path with " + joined(there, ","));
+  out.line("Created preferred replica election path with " + joined(existing, ","));
   out.line("Successfully started preferred replica election for partitions " +
-           std::string(there.size() > 4 ? "HashSet(" : "Set(") + joined(there, ", ") + ")");
+           std::string(existing.size() > 4 ? "HashSet(" : "Set(") + joined(existing, ", ") + ")");
   for (const auto& tp : missing) {
     out.line("Skipping preferred replica leader election for partition " + tp.text() + " since it doesn't exist.");
   }
@@ -312,39 +320,10 @@ std::expected<std::set<TopicPartition>, ToolError> parse_election_file(const Use
     for (const auto& p : list->items()) partitions.push_back({p.field("topic").text(), p.field("partition").int32()});
   }
   if (file.error()) return std::unexpected(*file.error());
-  if (const auto twice = duplicates(partitions); !twice.empty()) {
-    return std::unexpected(admin_operation(duplicated + joined(twice, ",")));
+  if (const auto repeated = duplicates(partitions); !repeated.empty()) {
+    return std::unexpected(admin_operation(duplicated + joined(repeated, ",")));
   }
   return std::set<TopicPartition>(partitions.begin(), partitions.end());
-}
-
-admin::AdminResult<Elections> elect_leaders(AdminSession& session, ElectionType type,
-                                            const std::optional<std::set<TopicPartition>>& partitions) {
-  const auto answer = session.ask<ElectLeadersRequest, ElectLeadersResponse>(
-      "electLeaders", admin::Route::controller(), type == ElectionType::kUnclean ? 1 : 0, [&](int16_t) {
-        ElectLeadersRequest request;
-        request.election_type = static_cast<int8_t>(type);
-        if (partitions) {
-          for (const auto& tp : *partitions) {
-            topic_entry(*request.topic_partitions, tp.topic).partitions.push_back(tp.partition);
-          }
-        } else {
-          request.topic_partitions.reset();
-        }
-        return request;
-      });
-  if (!answer) return std::unexpected(answer.error());
-  if (answer->body.error_code != ErrorCode::kNone) {
-    return std::unexpected(admin::AdminError::of(answer->body.error_code));
-  }
-  Elections out;
-  for (const auto& t : answer->body.replica_election_results) {
-    for (const auto& p : t.partition_result) {
-      auto& error = out[{t.topic, p.partition_id}];
-      if (p.error_code != ErrorCode::kNone) error = admin::AdminError::of(p.error_code, p.error_message);
-    }
-  }
-  return out;
 }
 
 const Command kLeaderElectionCommand{
@@ -356,8 +335,8 @@ const Command kLeaderElectionCommand{
         "--bootstrap-server HOSTS --election-type preferred|unclean (--topic NAME --partition N | "
         "--all-topic-partitions | --path-to-json-file FILE)",
     .description =
-        "Hands partitions back to their preferred leaders, or gives partitions without an in-sync replica a "
-        "leader that may lack records, as Apache's kafka-leader-election.sh does.",
+        "Moves leadership back to the preferred replicas, or elects an out-of-sync replica for partitions without a "
+        "live in-sync replica. Compatible with kafka-leader-election.sh.",
     .options = kLeaderElectionOptions,
     .grammar = Grammar::kJoptUncaught,
     .run = run_leader_election,
@@ -371,7 +350,9 @@ const Command kPreferredReplicaElectionCommand{
                 "kafka.admin.PreferredReplicaLeaderElectionCommand"},
     .summary = "Elect preferred leaders (Kafka 2 syntax)",
     .synopsis = "(--bootstrap-server HOSTS | --zookeeper HOSTS) [--path-to-json-file FILE]",
-    .description = "As Apache's kafka-preferred-replica-election.sh of Kafka 2.7 did, for scripts that still call it.",
+    .description =
+        "Compatible with kafka-preferred-replica-election.sh from Kafka 2.7, for existing scripts. Prefer `kz "
+        "leader-election`.",
     .options = kPreferredElectionOptions,
     .grammar = Grammar::kJoptUncaught,
     .run = run_preferred_election,

@@ -1,4 +1,4 @@
-// The option table of kz reassign-partitions, and what validateAndParseArgs() @ 3.4.0 and 2.7.1 says of a command line.
+// The options of kz reassign-partitions and their validation. Source: validateAndParseArgs() @ 3.4.0 and 2.7.1.
 #include <algorithm>
 
 #include "cmd/kafka/common/java_text.h"
@@ -10,67 +10,72 @@ namespace {
 
 constexpr Option kReassignOptions[] = {
     {.name = "additional",
-     .help = "With --execute: although other partitions are being moved. Also changes the throttle of moves under way, "
-             "when the same file is given again."},
+     .help = "With --execute: proceed even if other reassignments are in progress. Resubmit the same file with this "
+             "option to change its throttle."},
     kBootstrapControllerOption,
     kBootstrapServerOption,
     {.name = "broker-list",
      .kind = ArgKind::kString,
      .metavar = "String: brokerlist",
-     .help = "With --generate: the brokers that are to have the partitions, \"0,1,2\"."},
-    {.name = "cancel", .help = "Take back moves under way: the partitions of the file get the replicas that they had."},
+     .help = "With --generate: brokers to assign the partitions to, such as \"0,1,2\"."},
+    {.name = "cancel",
+     .help = "Cancel the active reassignments of the partitions in the file. They revert to their original replicas."},
     kCommandConfigOption,
-    {.name = "disable-rack-aware", .help = "With --generate: without regard to racks."},
+    {.name = "disable-rack-aware", .help = "With --generate: ignore the racks of the brokers."},
     {.name = "disallow-replication-factor-change",
-     .help = "With --execute: move nothing when a partition would have more or fewer replicas than before."},
+     .help = "With --execute: fail without moving anything if the replication factor of a partition would change."},
     kDryRunOption,
-    {.name = "execute", .help = "Begin to move partitions as --reassignment-json-file says."},
+    {.name = "execute", .help = "Start the reassignment in --reassignment-json-file."},
     {.name = "generate",
-     .help = "Propose replicas for the partitions of the topics in --topics-to-move-json-file. Moves nothing."},
-    {.name = "list", .help = "Show the partitions that are being moved."},
+     .help = "Propose an assignment for the topics in --topics-to-move-json-file. Changes nothing."},
+    {.name = "list", .help = "List the reassignments in progress."},
     kOutputOption,
-    {.name = "preserve-throttles", .help = "With --verify and --cancel: leave the throttles of brokers and topics."},
+    {.name = "preserve-throttles", .help = "With --verify and --cancel: do not remove the broker and topic throttles."},
     {.name = "reassignment-json-file",
      .kind = ArgKind::kString,
      .metavar = "String: manual assignment json file path",
-     .help = "Which replicas partitions are to have:\n{\"partitions\":\n  [{\"topic\": \"foo\",\n    \"partition\": "
+     .help = "JSON file with the target replicas of each partition:\n{\"partitions\":\n  [{\"topic\": \"foo\",\n    "
+             "\"partition\": "
              "1,\n    \"replicas\": [1,2,3],\n    \"log_dirs\": [\"any\",\"any\",\"/data\"] }],\n \"version\":1\n}\n"
-             "log_dirs may be left out; a path there moves the replica into that directory of its broker."},
+             "log_dirs is optional. A path there moves the replica to that log directory on its broker."},
     {.name = "replica-alter-log-dirs-throttle",
      .kind = ArgKind::kLong,
      .metavar = "Long: replicaAlterLogDirsThrottle",
-     .help = "With --execute: bytes a second that a broker moves between its log directories, 1024 at least.",
+     .help = "With --execute: limit moves between the log directories of a broker to this many bytes per second (at "
+             "least 1024).",
      .default_value = "-1"},
     {.name = "throttle",
      .kind = ArgKind::kLong,
      .metavar = "Long: throttle",
-     .help = "With --execute: bytes a second that are moved between brokers, 1024 at least. --verify takes the "
-             "throttle back once all is done.",
+     .help = "With --execute: limit replication between brokers to this many bytes per second (at least 1024). Run "
+             "--verify after the reassignment completes to remove the throttle.",
      .default_value = "-1"},
     {.name = "timeout",
      .kind = ArgKind::kLong,
      .metavar = "Long: timeout",
-     .help = "Milliseconds to wait until moves between log directories have begun.",
+     .help = "Milliseconds to wait for moves between log directories to start.",
      .default_value = "10000"},
     {.name = "topics-to-move-json-file",
      .kind = ArgKind::kString,
      .metavar = "String: topics to reassign json file path",
-     .help = "With --generate:\n{\"topics\":\n  [{\"topic\": \"foo\"},{\"topic\": \"foo1\"}],\n \"version\":1\n}"},
+     .help = "With --generate: JSON file that lists the topics:\n{\"topics\":\n  [{\"topic\": \"foo\"},{\"topic\": "
+             "\"foo1\"}],\n \"version\":1\n}"},
     {.name = "verify",
-     .help = "Show how far the moves of --reassignment-json-file are, and take throttles back when all are done."},
+     .help =
+         "Show the status of the reassignment in --reassignment-json-file. Removes the throttles if it has completed."},
     kWatchOption,
     kYesOption,
     {.name = "zookeeper",
      .kind = ArgKind::kString,
      .metavar = "String: urls",
-     .help = "Ask the controller through ZooKeeper.",
+     .help = "Submit the reassignment through this ZooKeeper ensemble.",
      .deprecated = "--bootstrap-server"},
 };
 
 struct ActionRule {
   const char* name;
   OptionNames required;
-  OptionNames allowed;  // beside those, the servers and what prints and asks
+  OptionNames allowed;  // in addition to the required options, the connection options and --yes
 };
 
 constexpr const char* kFile = "reassignment-json-file";
@@ -92,7 +97,7 @@ const ActionRule* find_rule(std::string_view action) {
   return found == std::end(kRules) ? nullptr : found;
 }
 
-bool among(std::string_view name, OptionNames names) {
+bool is_one_of(std::string_view name, OptionNames names) {
   return std::find(names.begin(), names.end(), name) != names.end();
 }
 
@@ -115,8 +120,8 @@ ReassignAction reassign_action(const Parsed& parsed) {
     return {action, "Option \"[bootstrap-controller]\" can't be used with action \"[" + action + "]\""};
   }
   for (const auto& [name, values] : parsed.values_) {
-    if (name == action || among(name, rule->required) || among(name, rule->allowed) ||
-        among(name, {"bootstrap-server", "bootstrap-controller", "command-config", "yes"})) {
+    if (name == action || is_one_of(name, rule->required) || is_one_of(name, rule->allowed) ||
+        is_one_of(name, {"bootstrap-server", "bootstrap-controller", "command-config", "yes"})) {
       continue;
     }
     return {action, "Option \"[" + name + "]\" can't be used with action \"[" + action + "]\""};
@@ -124,23 +129,23 @@ ReassignAction reassign_action(const Parsed& parsed) {
   return {action, ""};
 }
 
-std::expected<ReassignmentFile, ToolError> read_reassignment_file(const Parsed& parsed) {
+std::expected<admin::ReassignmentSpec, ToolError> read_reassignment_file(const Parsed& parsed) {
   auto file = UserJson::read(parsed.get(kFile), admin_operation("The input string is not a valid JSON"));
   if (!file) return std::unexpected(file.error());
   return parse_reassignment_file(*file);
 }
 
-std::expected<GenerateOptions, ToolError> read_generate_options(const Parsed& parsed) {
+std::expected<admin::PlacementOptions, ToolError> read_generate_options(const Parsed& parsed) {
   auto brokers = java_ints(parsed.get("broker-list"));
   if (!brokers) return std::unexpected(brokers.error());
-  if (const auto twice = duplicates(*brokers); !twice.empty()) {
-    return std::unexpected(admin_command_failed("Broker list contains duplicate entries: " + joined(twice, ",")));
+  if (const auto repeated = duplicates(*brokers); !repeated.empty()) {
+    return std::unexpected(admin_command_failed("Broker list contains duplicate entries: " + joined(repeated, ",")));
   }
   auto file = UserJson::read(parsed.get(kTopicsFile), admin_operation("The input string is not a valid JSON"));
   if (!file) return std::unexpected(file.error());
   auto topics = parse_topics_file(*file);
   if (!topics) return std::unexpected(topics.error());
-  return GenerateOptions{std::move(*topics), std::move(*brokers), !parsed.has("disable-rack-aware")};
+  return admin::PlacementOptions{std::move(*topics), std::move(*brokers), !parsed.has("disable-rack-aware")};
 }
 
 }  // namespace kz::cmd

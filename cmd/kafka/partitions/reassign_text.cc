@@ -1,4 +1,5 @@
-// What both generations of kz reassign-partitions say. Source of the texts: ReassignPartitionsCommand.scala @ 3.4.0.
+// The output that kz reassign-partitions prints with both --bootstrap-server and --zookeeper.
+// Source: ReassignPartitionsCommand.scala @ 3.4.0.
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/partitions/reassign_partitions.h"
 

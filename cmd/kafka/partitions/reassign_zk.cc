@@ -1,8 +1,8 @@
-// kz reassign-partitions --zookeeper: what Kafka 2.x did on the znodes itself. Source: ReassignPartitionsCommand.scala
-// @ 2.7.1.
+// kz reassign-partitions --zookeeper: reads and writes the reassignment and throttle znodes directly, as the tool of
+// Kafka 2.x did. Source: ReassignPartitionsCommand.scala @ 2.7.1.
 #include "cmd/kafka/common/java_text.h"
-#include "cmd/kafka/partitions/reassign_partitions.h"
 #include "cmd/kafka/common/znodes.h"
+#include "cmd/kafka/partitions/reassign_partitions.h"
 #include "core/broker/zk/paths.h"
 
 namespace kz::cmd {
@@ -12,38 +12,39 @@ namespace zkpath = broker::zkpath;
 
 class ZkReassignments {
  public:
-  ZkReassignments(Znodes& znodes, CommandContext& user) : zk_(znodes), user_(user), o_(user.options), out_(user.out) {}
+  ZkReassignments(Znodes& znodes, CommandContext& context)
+      : zk_(znodes), context_(context), options_(context.options), out_(context.out) {}
 
   Done generate() {
-    const auto options = read_generate_options(o_);
+    const auto options = read_generate_options(options_);
     if (!options) return std::unexpected(options.error());
-    KZ_TRY(const ReplicaMap current, replicas_of({options->topics.begin(), options->topics.end()}));
-    auto brokers = zk_.live_brokers(options->rack_aware);
-    if (!brokers) return std::unexpected(brokers.error());
-    std::erase_if(*brokers, [&](const auto& b) {
-      return std::find(options->brokers.begin(), options->brokers.end(), b.id) == options->brokers.end();
-    });
-    const auto proposed = propose_assignment(current, *brokers, zk_.rng());
-    if (!proposed) return std::unexpected(proposed.error());
-    put_generated(out_, current, *proposed);
+    admin::Placement placement;
+    KZ_TRY(placement.current, replicas_of({options->topics.begin(), options->topics.end()}));
+    KZ_TRY(const auto brokers, zk_.live_brokers(options->rack_aware));
+    for (const auto& b : brokers) {
+      if (std::ranges::count(options->brokers, b.id) > 0) placement.brokers.push_back({b.id, b.rack});
+    }
+    KZ_TRY(const ReplicaMap proposed, admin::propose_assignment(placement, default_replica_assignor(zk_.rng())));
+    put_generated(out_, placement.current, proposed);
     return {};
   }
 
   std::expected<int, ToolError> execute() {
     const auto file = read_file();
     if (!file) return std::unexpected(file.error());
-    if (auto valid = check_reassignment(*file); !valid) return status_of(valid);
+    if (auto valid = admin::check_reassignment(*file); !valid)
+      return std::unexpected(reassignment_error(valid.error()));
     const ReplicaMap proposed = file->replicas();
-    KZ_TRY(const ReplicaMap current, replicas_of(topics_of(*file)));
-    if (auto there = check_existence(proposed, current); !there) return status_of(there);
+    KZ_TRY(const ReplicaMap current, replicas_of(file->topics()));
+    KZ_CHECK(check_existence(proposed, current));
     KZ_TRY(const bool in_progress, zk_.exists(zkpath::kReassign));
     if (in_progress) return std::unexpected(already_reassigning());
-    ReplicaMap named = current;
-    std::erase_if(named, [&](const auto& p) { return !proposed.contains(p.first); });
-    put_current_assignment(out_, named);
-    if (const auto status = moves_held_back(user_, named, proposed)) return *status;
-    if (const int64_t rate = o_.number("throttle"); rate >= 0) {
-      if (auto done = set_throttles(plan_moves({}, proposed, current), rate); !done) return status_of(done);
+    ReplicaMap affected = current;
+    std::erase_if(affected, [&](const auto& p) { return !proposed.contains(p.first); });
+    put_current_assignment(out_, affected);
+    if (const auto status = confirm_moves(context_, affected, proposed)) return *status;
+    if (const int64_t rate = options_.number("throttle"); rate >= 0) {
+      if (auto done = set_throttles(admin::plan_moves({}, proposed, current), rate); !done) return status_of(done);
     }
     const auto code = zk_.create(zkpath::kReassign, broker::encode_reassignment(proposed));
     if (code == zk::KeeperCode::kNodeExists) return std::unexpected(already_reassigning());
@@ -60,31 +61,27 @@ class ZkReassignments {
         "--bootstrap-server instead for more accurate results.");
     KZ_TRY(const std::string listed, zk_.content(zkpath::kReassign));
     const auto running = broker::decode_reassignment(listed);
-    KZ_TRY(const ReplicaMap current, replicas_of(topics_of(*file)));
+    KZ_TRY(const ReplicaMap current, replicas_of(file->topics()));
     out_.line("Status of partition reassignment:");
     for (const auto& [tp, target] : file->replicas()) {
-      const auto now = current.find(tp);
+      const auto existing = current.find(tp);
       const bool moving = running && running->contains(tp);
-      const ReassignmentState state{now == current.end() ? Replicas{} : now->second, target, !moving};
-      // 2.7.1 has "complete" where 3.4.0 has "completed".
+      const admin::ReassignmentState state{existing == current.end() ? admin::Replicas{} : existing->second, target,
+                                           !moving};
+      // Kafka 2.7.1 prints "complete" where 3.4.0 prints "completed".
       out_.line(state.done && state.current == target ? "Reassignment of partition " + tp.text() + " is complete."
                                                       : state_text(tp, state));
     }
-    if ((running && !running->empty()) || o_.has("preserve-throttles")) return {};
+    if ((running && !running->empty()) || options_.has("preserve-throttles")) return {};
     return clear_throttles(*file);
   }
 
  private:
-  std::expected<ReassignmentFile, ToolError> read_file() {
-    auto file = read_reassignment_file(o_);
+  std::expected<admin::ReassignmentSpec, ToolError> read_file() {
+    auto file = read_reassignment_file(options_);
     if (!file || file->log_dirs.empty()) return file;
     return std::unexpected(
         admin_command_failed("bootstrap-server needs to be provided when replica reassignments are present."));
-  }
-  static std::set<std::string> topics_of(const ReassignmentFile& file) {
-    std::set<std::string> out;
-    for (const auto& [tp, replicas] : file.partitions) out.insert(tp.topic);
-    return out;
   }
   std::expected<ReplicaMap, ToolError> replicas_of(const std::set<std::string>& topics) {
     ReplicaMap out;
@@ -97,44 +94,44 @@ class ZkReassignments {
   }
 
   Done check_existence(const ReplicaMap& proposed, const ReplicaMap& current) {
-    std::vector<TopicPartition> no_partition;
-    std::set<BrokerId> wanted, live;
+    std::vector<TopicPartition> unknown_partitions;
+    std::set<BrokerId> unknown_brokers, live;
     for (const auto& [tp, replicas] : proposed) {
-      if (!current.contains(tp)) no_partition.push_back(tp);
-      wanted.insert(replicas.begin(), replicas.end());
+      if (!current.contains(tp)) unknown_partitions.push_back(tp);
+      unknown_brokers.insert(replicas.begin(), replicas.end());
     }
-    if (!no_partition.empty()) {
+    if (!unknown_partitions.empty()) {
       return std::unexpected(admin_command_failed("The proposed assignment contains non-existent partitions: List(" +
-                                                  joined(no_partition, ", ") + ")"));
+                                                  joined(unknown_partitions, ", ") + ")"));
     }
     const auto brokers = zk_.live_brokers(false);
     if (!brokers) return std::unexpected(brokers.error());
     for (const auto& b : *brokers) live.insert(b.id);
-    std::erase_if(wanted, [&](BrokerId id) { return live.contains(id); });
-    if (wanted.empty()) return {};
-    return std::unexpected(
-        admin_command_failed("The proposed assignment contains non-existent brokerIDs: " + joined(wanted, ",")));
+    std::erase_if(unknown_brokers, [&](BrokerId id) { return live.contains(id); });
+    if (unknown_brokers.empty()) return {};
+    return std::unexpected(admin_command_failed("The proposed assignment contains non-existent brokerIDs: " +
+                                                joined(unknown_brokers, ",")));
   }
 
-  Done set_throttles(const Moves& moves, int64_t rate) {
+  Done set_throttles(const admin::PartitionMoves& moves, int64_t rate) {
     out_.line(kVerifyForThrottle);
-    const auto leaders = leader_throttles(moves), followers = follower_throttles(moves);
+    const auto leaders = admin::leader_throttles(moves), followers = admin::follower_throttles(moves);
     for (const auto& [topic, replicas] : leaders) {
       KZ_TRY(auto config, zk_.config("topics", topic));
-      config[kLeaderReplicas] = replicas;
-      config[kFollowerReplicas] = followers.at(topic);
+      config[admin::kLeaderThrottledReplicas] = replicas;
+      config[admin::kFollowerThrottledReplicas] = followers.at(topic);
       if (auto done = zk_.change_config("topics", topic, config); !done) return done;
     }
-    for (const BrokerId id : moving_brokers(moves)) {
+    for (const BrokerId id : admin::moving_brokers(moves)) {
       KZ_TRY(auto config, zk_.config("brokers", std::to_string(id)));
-      config[kLeaderRate] = config[kFollowerRate] = std::to_string(rate);
+      config[admin::kLeaderThrottledRate] = config[admin::kFollowerThrottledRate] = std::to_string(rate);
       if (auto done = zk_.change_config("brokers", std::to_string(id), config); !done) return done;
     }
     put_throttle(out_, rate);
     return {};
   }
 
-  // Where there is none, nothing is written.
+  // Removes these keys from the config of an entity. Writes nothing if none of them is set.
   Done clear(const std::string& type, const std::string& entity, std::initializer_list<const char*> keys) {
     KZ_TRY(auto config, zk_.config(type, entity));
     size_t found = 0;
@@ -142,7 +139,7 @@ class ZkReassignments {
     return found == 0 ? Done{} : zk_.change_config(type, entity, config);
   }
 
-  Done clear_throttles(const ReassignmentFile& file) {
+  Done clear_throttles(const admin::ReassignmentSpec& file) {
     std::set<BrokerId> ids;
     const auto brokers = zk_.live_brokers(false);
     if (!brokers) return std::unexpected(brokers.error());
@@ -150,36 +147,40 @@ class ZkReassignments {
     for (const auto& [tp, replicas] : file.partitions) ids.insert(replicas.begin(), replicas.end());
     put_cleared_brokers(out_, ids);
     for (const BrokerId id : ids) {
-      if (auto done = clear("brokers", std::to_string(id), {kLeaderRate, kFollowerRate, kLogDirRate}); !done)
+      if (auto done = clear("brokers", std::to_string(id),
+                            {admin::kLeaderThrottledRate, admin::kFollowerThrottledRate, admin::kLogDirThrottledRate});
+          !done)
         return done;
     }
-    const auto topics = topics_of(file);
+    const auto topics = file.topics();
     put_cleared_topics(out_, topics);
     for (const auto& topic : topics) {
-      if (auto done = clear("topics", topic, {kLeaderReplicas, kFollowerReplicas}); !done) return done;
+      if (auto done = clear("topics", topic, {admin::kLeaderThrottledReplicas, admin::kFollowerThrottledReplicas});
+          !done)
+        return done;
     }
     return {};
   }
 
   Znodes& zk_;
-  CommandContext& user_;
-  const Parsed& o_;
+  CommandContext& context_;
+  const Parsed& options_;
   Output& out_;
 };
 
 }  // namespace
 
-std::expected<int, ToolError> reassign_through_zookeeper(CommandContext& user, const std::string& action) {
+std::expected<int, ToolError> reassign_through_zookeeper(CommandContext& context, const std::string& action) {
   for (const char* name : {"additional", "cancel", "command-config", "replica-alter-log-dirs-throttle", "list",
                            "timeout", "output", "watch"}) {
-    if (!user.options.has(name)) continue;
+    if (!context.options.has(name)) continue;
     return std::unexpected(ToolError("java.lang.RuntimeException",
                                      "You must specify --bootstrap-server when using \"[" + std::string(name) + "]\""));
   }
-  user.out.line("Warning: --zookeeper is deprecated, and will be removed in a future version of Kafka.");
-  auto znodes = Znodes::open(user.options.get("zookeeper"));
+  context.out.line("Warning: --zookeeper is deprecated, and will be removed in a future version of Kafka.");
+  auto znodes = Znodes::open(context.options.get("zookeeper"));
   if (!znodes) return std::unexpected(znodes.error());
-  ZkReassignments reassignments(**znodes, user);
+  ZkReassignments reassignments(**znodes, context);
   if (action == "generate") return status_of(reassignments.generate());
   if (action == "execute") return reassignments.execute();
   return status_of(reassignments.verify());

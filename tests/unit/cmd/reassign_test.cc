@@ -9,7 +9,9 @@
 namespace kz::cmd {
 namespace {
 
-std::expected<ReassignmentFile, ToolError> parse_plan(std::string text) {
+using admin::PartitionReplica;
+
+std::expected<admin::ReassignmentSpec, ToolError> parse_plan(std::string text) {
   auto file = UserJson::parse("plan.json", std::move(text), {"some.Exception", "no JSON"});
   REQUIRE(file);
   return parse_reassignment_file(*file);
@@ -18,7 +20,7 @@ std::expected<ReassignmentFile, ToolError> parse_plan(std::string text) {
 std::string plan_error(std::string text) {
   const auto file = parse_plan(std::move(text));
   REQUIRE(file);
-  const Done done = check_reassignment(*file);
+  const auto done = admin::check_reassignment(*file);
   return done ? "" : done.error().message;
 }
 
@@ -59,7 +61,8 @@ TEST_CASE("--execute rejects empty and duplicate entries") {
 
 TEST_CASE("throttles cover the source and destination replicas") {
   const std::map<TopicPartition, admin::Reassignment> running{{{"foo", 0}, {{1, 2, 3, 4}, {4}, {3}}}};
-  const Moves moves = plan_moves(running, {{{"foo", 0}, {1, 2, 5}}, {{"bar", 1}, {2, 3}}}, {{{"bar", 1}, {1, 2}}});
+  const admin::PartitionMoves moves =
+      admin::plan_moves(running, {{{"foo", 0}, {1, 2, 5}}, {{"bar", 1}, {2, 3}}}, {{{"bar", 1}, {1, 2}}});
   CHECK(leader_throttles(moves) == std::map<std::string, std::string>{{"bar", "1:1,1:2"}, {"foo", "0:1,0:2,0:3"}});
   CHECK(follower_throttles(moves) == std::map<std::string, std::string>{{"bar", "1:3"}, {"foo", "0:5"}});
   CHECK(moving_brokers(moves) == std::set<BrokerId>{1, 2, 3, 5});
@@ -76,12 +79,12 @@ TEST_CASE("replication factor changes are detected") {
 TEST_CASE("a proposal keeps each topic's partitions and replicas") {
   Rng rng(1);
   const ReplicaMap current{{{"a", 0}, {0, 1}}, {{"a", 1}, {1, 0}}, {{"b", 0}, {0}}};
-  const auto proposed = propose_assignment(current, {{2, {}}, {3, {}}}, rng);
+  const auto proposed = admin::propose_assignment({current, {{2, {}}, {3, {}}}}, default_replica_assignor(rng));
   REQUIRE(proposed);
   CHECK(proposed->size() == 3);
   CHECK(proposed->at({"a", 0}).size() == 2);
   CHECK(proposed->at({"b", 0}).size() == 1);
-  CHECK(propose_assignment(current, {{2, {}}}, rng).error().message ==
+  CHECK(admin::propose_assignment({current, {{2, {}}}}, default_replica_assignor(rng)).error().message ==
         "Replication factor: 2 larger than available brokers: 1.");
 }
 

@@ -1,17 +1,17 @@
 // Replica comparison in kz replica-verification. Expected values: ReplicaBuffer.verifyCheckSum @ 3.4.0.
-#include "cmd/kafka/partitions/replica_verification.h"
+#include "core/admin/replica_verification.h"
 
 #include <doctest/doctest.h>
 
 #include "core/kafka/record/builder.h"
 
-namespace kz::cmd {
+namespace kz::admin {
 namespace {
 
-const TopicPartition kFoo{"foo", 0};
+const TopicPartition kVerifiedPartition{"foo", 0};
 
 // Builds a replica with consecutive batches of these values.
-FetchedReplica replica(std::vector<std::vector<std::string>> batches, Offset high_watermark) {
+FetchedReplica replica_with(std::vector<std::vector<std::string>> batches, Offset high_watermark) {
   std::string bytes;
   Offset next = 0;
   for (const auto& values : batches) {
@@ -25,27 +25,30 @@ FetchedReplica replica(std::vector<std::vector<std::string>> batches, Offset hig
 }
 
 TEST_CASE("replicas that agree") {
-  const auto same =
-      compare_replicas(kFoo, 0, {{1, replica({{"a", "b"}, {"c"}}, 3)}, {2, replica({{"a", "b"}, {"c"}}, 3)}});
+  const auto same = compare_replicas(
+      kVerifiedPartition, 0, {{1, replica_with({{"a", "b"}, {"c"}}, 3)}, {2, replica_with({{"a", "b"}, {"c"}}, 3)}});
   CHECK(same.problems.empty());
   CHECK(same.next == 3);
   CHECK(same.lag == 0);
-  const auto behind = compare_replicas(kFoo, 0, {{1, replica({{"a", "b"}, {"c"}}, 3)}, {2, replica({{"a", "b"}}, 2)}});
+  const auto behind = compare_replicas(kVerifiedPartition, 0,
+                                       {{1, replica_with({{"a", "b"}, {"c"}}, 3)}, {2, replica_with({{"a", "b"}}, 2)}});
   CHECK(behind.problems.empty());
   CHECK(behind.next == 2);
   CHECK(behind.lag == 1);
 }
 
 TEST_CASE("replicas that differ") {
-  const auto changed = compare_replicas(kFoo, 0, {{1, replica({{"a"}}, 1)}, {2, replica({{"b"}}, 1)}});
+  const auto changed =
+      compare_replicas(kVerifiedPartition, 0, {{1, replica_with({{"a"}}, 1)}, {2, replica_with({{"b"}}, 1)}});
   REQUIRE(changed.problems.size() == 1);
   CHECK(changed.problems[0].starts_with("partition foo-0 has unmatched checksum at offset 0; replica 1's checksum "));
-  CHECK(!changed.shifted);
-  const auto shifted = compare_replicas(kFoo, 0, {{1, replica({{"a", "b"}}, 2)}, {2, replica({{"a"}}, 2)}});
+  CHECK(!changed.misaligned);
+  const auto shifted =
+      compare_replicas(kVerifiedPartition, 0, {{1, replica_with({{"a", "b"}}, 2)}, {2, replica_with({{"a"}}, 2)}});
   CHECK(shifted.problems ==
         std::vector<std::string>{"partition foo-0: replica 1's offset 1 doesn't match replica 2's offset 0"});
-  CHECK(shifted.shifted);
+  CHECK(shifted.misaligned);
 }
 
 }  // namespace
-}  // namespace kz::cmd
+}  // namespace kz::admin
