@@ -65,7 +65,7 @@ std::string zookeeper_key_rows(const zk::ConfigKey& key) {
     const std::string prefix(key.name.substr(0, key.name.size() - 1));
     for (const ZooTlsKey& tls : zoo_tls_keys()) {
       out += markdown_row(
-          {markdown_code(prefix + tls.ending), tls.allowed, tls.default_value, "no", honored, tls.meaning});
+          {markdown_code(prefix + tls.suffix), tls.allowed, tls.default_value, "no", honored, tls.meaning});
     }
     return out;
   }

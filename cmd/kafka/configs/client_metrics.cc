@@ -5,11 +5,10 @@
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
-#include "cmd/kafka/configs/config_changes.h"
+#include "cmd/kafka/common/tool.h"
 #include "cmd/process/logging.h"
 #include "core/admin/configs.h"
 #include "core/kafka/config_resource.h"
-#include "core/kafka/kraft/list_config_resources.h"
 #include "core/kafka/uuid.h"
 
 namespace kz::cmd {
@@ -18,27 +17,27 @@ namespace {
 constexpr int32_t kMetricsTimeoutMs = 30000;
 
 constexpr Option kClientMetricsOptions[] = {
-    {.name = "alter", .help = "Set what is collected under --name or --generate-name."},
+    {.name = "alter", .help = "Create or change the subscription given by --name or --generate-name."},
     kBootstrapServerOption,
     kCommandConfigOption,
-    {.name = "delete", .help = "Collect no more under --name."},
-    {.name = "describe", .help = "Show what is collected under --name, or all."},
-    {.name = "generate-name", .help = "With --alter: under a new name."},
+    {.name = "delete", .help = "Delete the subscription given by --name."},
+    {.name = "describe", .help = "Show the subscription given by --name, or all subscriptions."},
+    {.name = "generate-name", .help = "With --alter: create a subscription with a random name."},
     {.name = "interval",
      .kind = ArgKind::kString,
      .metavar = "String: push interval",
-     .help = "How often clients send, in milliseconds; empty: the default again."},
-    {.name = "list", .help = "List the names."},
+     .help = "How often clients push metrics, in milliseconds. An empty value restores the default."},
+    {.name = "list", .help = "List the names of all subscriptions."},
     {.name = "match",
      .kind = ArgKind::kString,
      .metavar = "String: k1=v1,k2=v2",
-     .help = "From which clients, by regular expressions for client_id, client_instance_id, client_software_name, "
+     .help = "Select clients by regular expressions for client_id, client_instance_id, client_software_name, "
              "client_software_version, client_source_address and client_source_port."},
     {.name = "metrics",
      .kind = ArgKind::kString,
      .metavar = "String: m1,m2",
-     .help = "What their names begin with; * for all."},
-    {.name = "name", .kind = ArgKind::kString, .metavar = "String: name", .help = "The name of what is collected."},
+     .help = "Prefixes of the metric names to collect, or * for all metrics."},
+    {.name = "name", .kind = ArgKind::kString, .metavar = "String: name", .help = "Name of the subscription."},
     kOutputOption,
     kYesOption,
     kDryRunOption,
@@ -57,13 +56,13 @@ std::expected<Values, ToolError> metrics_configs(AdminSession& session, const st
 }
 
 std::expected<int, ToolError> describe_metrics(Tool& tool) {
-  auto names = list_config_resources(tool.session, kafka::config_resource::kClientMetrics);
-  if (!names) return std::unexpected(names.error());
+  KZ_TRY(auto names, tool.session.run(admin::list_config_resources, kafka::config_resource::kClientMetrics));
   if (const auto wanted = tool.options.maybe("name")) {
-    if (std::find(names->begin(), names->end(), *wanted) == names->end()) {
+    if (std::ranges::count(names, *wanted) == 0) {
       const std::string missing =
           "The client metric resource " + *wanted + " doesn't exist and doesn't have dynamic config.";
-      if (tool.strict()) return std::unexpected(ToolError("", missing, "`kz client-metrics --list` shows the names"));
+      if (tool.strict())
+        return std::unexpected(ToolError("", missing, "`kz client-metrics --list` lists the subscriptions"));
       tool.out.line(missing);
       return 0;
     }
@@ -71,7 +70,7 @@ std::expected<int, ToolError> describe_metrics(Tool& tool) {
   }
   static constexpr Column kColumns[] = {{"name"}, {"key"}, {"value"}};
   Rows rows(tool.format, kColumns);
-  for (const auto& name : *names) {
+  for (const auto& name : names) {
     const auto values = metrics_configs(tool.session, name);
     if (!values) return std::unexpected(values.error());
     if (tool.format == Format::kClassic) tool.out.line("Client metrics configs for " + name + " are:");
@@ -88,15 +87,14 @@ std::expected<int, ToolError> describe_metrics(Tool& tool) {
 }
 
 std::expected<int, ToolError> list_metrics(Tool& tool) {
-  const auto names = list_config_resources(tool.session, kafka::config_resource::kClientMetrics);
-  if (!names) return std::unexpected(names.error());
+  KZ_TRY(const auto names, tool.session.run(admin::list_config_resources, kafka::config_resource::kClientMetrics));
   if (tool.format == Format::kClassic) {
-    tool.out.line(joined(*names, "\n"));
+    tool.out.line(joined(names, "\n"));
     return 0;
   }
   static constexpr Column kColumns[] = {{"name"}};
   Rows rows(tool.format, kColumns);
-  for (const auto& name : *names) rows.add(name);
+  for (const auto& name : names) rows.add(name);
   rows.print(tool.out);
   return 0;
 }
@@ -105,7 +103,7 @@ std::expected<int, ToolError> change_metrics(Tool& tool) {
   const Parsed& o = tool.options;
   const bool remove = o.has("delete");
   std::string name = o.get("name");
-  ConfigValues changes;
+  admin::ConfigChanges changes;
   if (remove) {
     const auto current = metrics_configs(tool.session, name);
     if (!current) return std::unexpected(current.error());
@@ -126,9 +124,8 @@ std::expected<int, ToolError> change_metrics(Tool& tool) {
     if (const auto status = tool.confirm((remove ? "delete" : "alter") + (" the client metrics config " + name)))
       return *status;
   }
-  if (auto done = change_configs(tool.session, kafka::config_resource::kClientMetrics, name, changes); !done) {
-    return std::unexpected(done.error());
-  }
+  KZ_CHECK(or_execution_exception(
+      tool.session.run(admin::incremental_alter_configs, {kafka::config_resource::kClientMetrics, {{name, changes}}})));
   tool.print_notice((remove ? "Deleted" : "Altered") + std::string(" client metrics config for ") + name + ".");
   return 0;
 }
@@ -165,29 +162,14 @@ int run_client_metrics(const Invocation& invocation, const Parsed& parsed) {
 
 }  // namespace
 
-std::expected<std::vector<std::string>, ToolError> list_config_resources(AdminSession& session, int8_t type) {
-  using Request = kafka::ListConfigResourcesRequest;
-  using Response = kafka::ListConfigResourcesResponse;
-  // Version 0 knows client metrics alone.
-  const int16_t min_version = type == kafka::config_resource::kClientMetrics ? 0 : 1;
-  const auto answer = session.ask<Request, Response>("listConfigResources", admin::Route::any(), min_version,
-                                                     [type](int16_t) { return Request{{type}}; });
-  if (!answer) return std::unexpected(ToolError(answer.error()));
-  if (answer->body.error_code != kafka::ErrorCode::kNone) {
-    return std::unexpected(ToolError(admin::AdminError::of(answer->body.error_code)));
-  }
-  std::vector<std::string> names;
-  for (const auto& resource : answer->body.config_resources) names.push_back(resource.resource_name);
-  std::sort(names.begin(), names.end());
-  return names;
-}
-
 const Command kClientMetricsCommand{
     .name = "client-metrics",
     .aliases = {"kafka-client-metrics", "kafka-client-metrics.sh", "org.apache.kafka.tools.ClientMetricsCommand"},
     .summary = "Manage client metrics subscriptions (Kafka 3.7+)",
     .synopsis = "--bootstrap-server HOSTS (--list | --describe | --alter | --delete) [--name NAME] ...",
-    .description = "As Apache's kafka-client-metrics.sh does, on KRaft clusters.",
+    .description =
+        "Lists, describes, changes and deletes client metrics subscriptions (KIP-714) on KRaft clusters. Compatible "
+        "with kafka-client-metrics.sh.",
     .options = kClientMetricsOptions,
     .grammar = Grammar::kJoptUsage,
     .run = run_client_metrics,

@@ -1,10 +1,10 @@
-// kz config explain: what a configuration key means, takes and does, from the tables that the servers and clients read.
+#include "cmd/kafka/configs/config_explain.h"
+
 #include <algorithm>
 
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/common/client_keys.h"
 #include "cmd/kafka/common/tool.h"
-#include "cmd/kafka/configs/config_explain.h"
 #include "cmd/kafka/configs/config_meanings.h"
 #include "core/config/config_table.h"
 #include "core/text/text.h"
@@ -21,32 +21,32 @@ std::string shown_default(const char* value) {
   return value == nullptr ? "none" : *value == '\0' ? "empty" : std::string(value);
 }
 
-std::string broker_change(const config::ConfigKey& key) {
+std::string broker_update_mode(const config::ConfigKey& key) {
   const std::string alter = "`kz configs --alter --broker ID --add-config " + std::string(key.name) + "=...`";
   switch (key.dynamic) {
     case ConfigDynamic::kReadOnly:
-      return "no: the broker has to be restarted";
+      return "no: restart the broker";
     case ConfigDynamic::kPerBroker:
-      return "yes, for each broker by itself: " + alter;
+      return "yes, per broker: " + alter;
     case ConfigDynamic::kClusterWide:
       return "yes: " + alter + ", or --broker-defaults for all brokers";
     case ConfigDynamic::kDynamicOnly:
-      return "only so: " + alter + ", or --broker-defaults for all brokers";
+      return "yes, and only at run time: " + alter + ", or --broker-defaults for all brokers";
   }
   return {};
 }
 
-// "log.retention.ms, log.retention.minutes" for a topic's key, its topic key for a broker's.
-std::string related_keys(const config::ConfigKey& key, bool of_topic) {
-  if (of_topic) {
+// Returns a note that names the broker keys behind a topic key, or the topic key that overrides a broker key.
+std::string related_keys(const config::ConfigKey& key, bool is_topic_key) {
+  if (is_topic_key) {
     std::string keys;
     for (const char c : key.synonyms) keys += c == ',' ? std::string(", ") : std::string(1, c);
-    return keys.empty() ? "" : "without it the broker's counts: " + keys;
+    return keys.empty() ? "" : "if unset, the broker config applies: " + keys;
   }
   for (const auto& topic : config::topic_config_keys()) {
     const std::string all = "," + std::string(topic.synonyms) + ",";
     if (all.find("," + std::string(key.name) + ",") != std::string::npos) {
-      return "a topic's own " + std::string(topic.name) + " goes before it";
+      return "the topic config " + std::string(topic.name) + " overrides this key";
     }
   }
   return {};
@@ -60,7 +60,7 @@ std::string note_of(const config::ConfigKey& key, std::string related) {
 void explain_kafka(const std::string& name, std::vector<ExplainedKey>& out) {
   if (const auto* key = config::find_broker_or_listener_key(name); key != nullptr) {
     out.push_back({name, "broker", std::string(key->documentation), config::config_allowed(*key),
-                   shown_default(key->default_value), "server.properties", broker_change(*key),
+                   shown_default(key->default_value), "server.properties", broker_update_mode(*key),
                    note_of(*key, related_keys(*key, false))});
   }
   if (const auto* key = config::find_topic_key(name); key != nullptr) {
@@ -78,80 +78,82 @@ void explain_kafka(const std::string& name, std::vector<ExplainedKey>& out) {
   }
   const auto meanings = client_key_meanings();
   const auto meaning = std::find_if(meanings.begin(), meanings.end(), [&](const auto& m) { return name == m.key; });
-  const auto* brokers = config::find_broker_key(name);  // ssl.* mean the same to both
-  const std::string said = meaning != meanings.end() ? meaning->meaning
-                           : brokers != nullptr      ? std::string(brokers->documentation)
-                                                     : "";
-  out.push_back({name, "client", said, config::config_allowed(client->key), shown_default(client->key.default_value),
-                 "the client's properties (" + kinds + ")", "no: the client has to be started anew",
-                 client->key.implemented ? "" : "no effect on kz's own tools"});
+  const auto* broker_key = config::find_broker_key(name);  // the ssl.* keys have the same meaning for both
+  const std::string description = meaning != meanings.end() ? meaning->meaning
+                                  : broker_key != nullptr   ? std::string(broker_key->documentation)
+                                                            : "";
+  out.push_back({name, "client", description, config::config_allowed(client->key),
+                 shown_default(client->key.default_value), "the client's properties (" + kinds + ")",
+                 "no: restart the client", client->key.implemented ? "" : "no effect on kz's own tools"});
 }
 
 // Source: QuotaConfigs.java @ 3.4.0.
 struct QuotaKey {
-  const char *name, *meaning, *whose;
+  const char *name, *meaning, *entity_options;
 };
 constexpr const char* kUserOrClient = "--user NAME, --client ID or both";
 constexpr QuotaKey kQuotaKeys[] = {
-    {"producer_byte_rate", "Bytes a second that a client may write to each broker.", kUserOrClient},
-    {"consumer_byte_rate", "Bytes a second that a client may read from each broker.", kUserOrClient},
-    {"request_percentage", "Percent of one thread's time that a client's requests may take on each broker.",
+    {"producer_byte_rate", "Bytes per second that a client may produce to each broker.", kUserOrClient},
+    {"consumer_byte_rate", "Bytes per second that a client may fetch from each broker.", kUserOrClient},
+    {"request_percentage", "Percentage of one thread's time that a client's requests may use on each broker.",
      kUserOrClient},
-    {"controller_mutation_rate", "Partitions a second that a client may create or delete.", kUserOrClient},
-    {"connection_creation_rate", "Connections a second that each broker takes from an address.", "--ip ADDRESS"}};
+    {"controller_mutation_rate", "Partitions per second that a client may create or delete.", kUserOrClient},
+    {"connection_creation_rate", "New connections per second that each broker accepts from an IP address.",
+     "--ip ADDRESS"}};
 
 void explain_quota(const std::string& name, std::vector<ExplainedKey>& out) {
   for (const QuotaKey& key : kQuotaKeys) {
     if (name != key.name) continue;
     out.push_back({name, "quota", key.meaning, "a number above 0", "no limit",
-                   "`kz configs --alter --add-config " + name + "=...` with " + key.whose, "yes", ""});
+                   "`kz configs --alter --add-config " + name + "=...` with " + key.entity_options, "yes", ""});
   }
 }
 
-bool names_zoo_key(std::string_view pattern, std::string_view name) {
+bool matches_zoo_key(std::string_view pattern, std::string_view name) {
   if (!pattern.ends_with('*')) return pattern == name;
   pattern.remove_suffix(1);
   if (!name.starts_with(pattern)) return false;
   if (pattern != "server." && pattern != "group." && pattern != "weight.") return true;
-  // A number follows, or what people write for one: group.id is Kafka's.
+  // Accept only a number or a one-letter placeholder such as "server.N". For example, group.id is a Kafka key.
   const std::string_view rest = name.substr(pattern.size());
   return rest.size() == 1 || rest.find_first_not_of("0123456789") == std::string_view::npos;
 }
 
-// Properties of the JVM that Apache's server reads under this name alone.
+// Whether Apache ZooKeeper reads this system property without the "zookeeper." prefix.
 bool is_plain_property(std::string_view name) {
   return name == "jute.maxbuffer" || name == "readonlymode.enabled" || name == "java.security.auth.login.config" ||
          name.starts_with("znode.container.");
 }
 
-std::string zoo_place(const std::string& name) {
-  return is_plain_property(name) ? "-D" + name + " in SERVER_JVMFLAGS; kz's server takes it from zoo.cfg too"
+std::string zoo_key_location(const std::string& name) {
+  return is_plain_property(name) ? "-D" + name + " in SERVER_JVMFLAGS; kz also reads it from zoo.cfg"
                                  : "zoo.cfg, or -Dzookeeper." + name + " in SERVER_JVMFLAGS";
 }
 
 void explain_zoo(std::string name, std::vector<ExplainedKey>& out) {
-  if (name.starts_with("zookeeper.") && config::find_broker_key(name) == nullptr) name.erase(0, 10);  // as -D has it
-  constexpr const char* kRestart = "no: the server has to be restarted";
+  // Accept the system property form of a key.
+  if (name.starts_with("zookeeper.") && config::find_broker_key(name) == nullptr) name.erase(0, 10);
+  constexpr const char* kRestart = "no: restart the server";
   for (const zk::ConfigKey& key : zk::config_keys()) {
-    if (!names_zoo_key(key.name, name)) continue;
+    if (!matches_zoo_key(key.name, name)) continue;
     if (key.name.starts_with("ssl.")) {
-      const std::string_view ending = std::string_view(name).substr(key.name.size() - 1);
+      const std::string_view suffix = std::string_view(name).substr(key.name.size() - 1);
       for (const ZooTlsKey& tls : zoo_tls_keys()) {
-        if (ending != tls.ending) continue;
-        const char* whose = key.name == "ssl.*" ? "TLS of clients: " : "TLS between servers: ";
-        out.push_back({name, "zookeeper", whose + std::string(tls.meaning), tls.allowed, tls.default_value,
-                       zoo_place(name), kRestart, ""});
+        if (suffix != tls.suffix) continue;
+        const char* scope = key.name == "ssl.*" ? "Client TLS: " : "Quorum TLS: ";
+        out.push_back({name, "zookeeper", scope + std::string(tls.meaning), tls.allowed, tls.default_value,
+                       zoo_key_location(name), kRestart, ""});
       }
       return;
     }
     const auto meanings = zoo_key_meanings();
     const auto meaning =
         std::find_if(meanings.begin(), meanings.end(), [&](const auto& m) { return key.name == m.key; });
-    const bool known = meaning != meanings.end();
-    out.push_back({name, "zookeeper", known ? meaning->meaning : "", std::string(key.allowed),
-                   known && *meaning->default_value != '\0' ? meaning->default_value : "none", zoo_place(name),
+    const bool found = meaning != meanings.end();
+    out.push_back({name, "zookeeper", found ? meaning->meaning : "", std::string(key.allowed),
+                   found && *meaning->default_value != '\0' ? meaning->default_value : "none", zoo_key_location(name),
                    name.starts_with("server.") ? "yes, with reconfigEnabled: `kz zk-cli reconfig`" : kRestart,
-                   key.ignored.empty() ? "" : "by kz's server " + std::string(key.ignored)});
+                   key.ignored.empty() ? "" : "in kz, this key is " + std::string(key.ignored)});
     return;
   }
 }
@@ -159,7 +161,7 @@ void explain_zoo(std::string name, std::vector<ExplainedKey>& out) {
 void print_explained(Output& out, const ExplainedKey& key) {
   out.line(key.key + "  (" + key.of + ")");
   if (!key.meaning.empty()) out.line("  " + key.meaning);
-  const std::pair<const char*, const std::string&> lines[] = {{"takes", key.allowed},
+  const std::pair<const char*, const std::string&> lines[] = {{"values", key.allowed},
                                                               {"default", key.default_value},
                                                               {"set in", key.set_in},
                                                               {"at run time", key.at_run_time},
@@ -176,8 +178,8 @@ int run_config(const Invocation& invocation, const Parsed& parsed) {
   const auto& words = parsed.words();
   if (words.size() < 2 || words[0] != "explain") {
     const std::string key = words.empty() || words.back() == "explain" ? "log.retention.hours" : words.back();
-    return report_usage_error(invocation,
-                              {"what is asked for is missing", "", "for example `kz config explain " + key + "`"});
+    return report_usage_error(
+        invocation, {"expected `explain` and a configuration key", "", "for example `kz config explain " + key + "`"});
   }
   static constexpr Column kColumns[] = {{"key"},     {"of"},           {"default"},           {"takes"},
                                         {"meaning"}, {"set_in", true}, {"at_run_time", true}, {"note", true}};
@@ -191,7 +193,7 @@ int run_config(const Invocation& invocation, const Parsed& parsed) {
     if (found.empty()) {
       out.flush();
       const std::string similar = similar_config_keys(*word);
-      std::fprintf(stderr, "kz config: no configuration key is called '%s'\n", word->c_str());
+      std::fprintf(stderr, "kz config: unknown configuration key '%s'\n", word->c_str());
       if (!similar.empty()) hint(similar);
       status = 1;
     }
@@ -217,8 +219,8 @@ std::vector<ExplainedKey> explain_config_key(const std::string& key) {
   explain_zoo(key, out);
   for (const auto& removed : config::removed_config_keys()) {
     if (out.empty() && removed.name == key) {
-      out.push_back({key, "broker", "gone since Kafka " + std::string(removed.version), "", "", "", "",
-                     removed.instead.empty() ? "" : "its place has " + std::string(removed.instead)});
+      out.push_back({key, "broker", "removed in Kafka " + std::string(removed.version), "", "", "", "",
+                     removed.instead.empty() ? "" : "replaced by " + std::string(removed.instead)});
     }
   }
   return out;
@@ -235,7 +237,7 @@ std::vector<std::string> config_key_names() {
     if (!k.name.ends_with('*')) names.emplace_back(k.name);
   }
   for (const ZooTlsKey& k : zoo_tls_keys()) {
-    for (const char* family : {"ssl.", "ssl.quorum."}) names.push_back(family + std::string(k.ending));
+    for (const char* family : {"ssl.", "ssl.quorum."}) names.push_back(family + std::string(k.suffix));
   }
   std::sort(names.begin(), names.end());
   names.erase(std::unique(names.begin(), names.end()), names.end());
@@ -245,19 +247,19 @@ std::vector<std::string> config_key_names() {
 std::string similar_config_keys(const std::string& key) {
   constexpr size_t kShown = 12;
   const std::vector<std::string> names = config_key_names();
-  const std::string small = lower(key);
-  std::vector<std::string> with;
+  const std::string lowercase = lower(key);
+  std::vector<std::string> matches;
   for (const std::string& name : names) {
-    if (lower(name) == small) return "did you mean " + name + "?";
-    if (small.size() >= 3 && lower(name).find(small) != std::string::npos) with.push_back(name);
+    if (lower(name) == lowercase) return "did you mean " + name + "?";
+    if (lowercase.size() >= 3 && lower(name).find(lowercase) != std::string::npos) matches.push_back(name);
   }
-  if (with.size() < 2) {
-    const std::string near = with.empty() ? nearest(key, names) : with.front();
-    return near.empty() ? "" : "did you mean " + near + "?";
+  if (matches.size() < 2) {
+    const std::string closest = matches.empty() ? nearest(key, names) : matches.front();
+    return closest.empty() ? "" : "did you mean " + closest + "?";
   }
-  std::string out = "these have it in their names: ";
-  for (size_t i = 0; i < std::min(with.size(), kShown); ++i) out += (i == 0 ? "" : ", ") + with[i];
-  return with.size() <= kShown ? out : out + " and " + std::to_string(with.size() - kShown) + " more";
+  std::string out = "matching keys: ";
+  for (size_t i = 0; i < std::min(matches.size(), kShown); ++i) out += (i == 0 ? "" : ", ") + matches[i];
+  return matches.size() <= kShown ? out : out + " and " + std::to_string(matches.size() - kShown) + " more";
 }
 
 const Command kConfigCommand{
@@ -266,8 +268,8 @@ const Command kConfigCommand{
     .summary = "Explain a configuration key",
     .synopsis = "explain KEY... [-o FORMAT]",
     .description =
-        "What the key means, what it takes, its default, where it is set and whether it can change at run "
-        "time. `kz configs` shows and changes the values of a cluster.",
+        "Shows the meaning, valid values and default of a key, where to set it, and whether it can be changed at run "
+        "time. Use `kz configs` to show and change the values in a cluster.",
     .options = kConfigOptions,
     .grammar = Grammar::kPlain,
     .run = run_config,

@@ -1,4 +1,4 @@
-// `kz config explain` describes a configuration key: its meaning, valid values and default, and how to change it.
+// kz config explain: describes a configuration key, using the same tables as the servers and clients.
 #pragma once
 #include <string>
 #include <vector>
@@ -14,17 +14,17 @@ struct ExplainedKey {
   std::string key;
   std::string of;  // the component: "broker", "topic", "client", "quota" or "zookeeper"
   std::string meaning;
-  std::string allowed;  // such as "a 32-bit integer, at least 1"
+  std::string allowed;  // for example "a 32-bit integer, at least 1"
   std::string default_value;
   std::string set_in;
-  std::string at_run_time;  // whether and how the value can be changed without a restart
-  std::string note;         // for example, that kz ignores the key; may be empty
+  std::string at_run_time;  // whether and how the key can be changed without a restart
+  std::string note;         // says that kz ignores the key, or names a related key; may be empty
 };
-// Returns one entry for each component that has the key.
+// Returns one description for each component that has the key.
 std::vector<ExplainedKey> explain_config_key(const std::string& key);
 // Returns the keys of all components, sorted.
 std::vector<std::string> config_key_names();
-// Suggests keys that resemble or contain `key`, such as "did you mean retention.ms?". May be empty.
+// Returns a hint that suggests similar keys, such as "did you mean retention.ms?", or "" if there are none.
 std::string similar_config_keys(const std::string& key);
 
 }  // namespace kz::cmd

@@ -1,5 +1,5 @@
-// What the keys of Kafka's clients and of zoo.cfg mean, for `kz config explain`. Their types and ranges are in
-// client_keys.h and core/zk/config/config_keys.cc; a test compares the names.
+// Descriptions of the Kafka client keys and the zoo.cfg keys, for `kz config explain` and the configuration reference.
+// Types and ranges are in client_keys.h and core/zk/config/config_keys.cc. A test checks that every key has an entry.
 #pragma once
 #include <span>
 
@@ -12,15 +12,15 @@ struct ClientKeyMeaning {
 std::span<const ClientKeyMeaning> client_key_meanings();
 
 struct ZooKeyMeaning {
-  const char* key;  // a trailing '*' stands for any ending
+  const char* key;  // a trailing '*' matches any suffix
   const char* default_value;
   const char* meaning;
 };
 std::span<const ZooKeyMeaning> zoo_key_meanings();
 
-// What the families ssl.* and ssl.quorum.* consist of, without that beginning: "keyStore.location".
+// A key of the ssl.* and ssl.quorum.* families, without that prefix. An example is "keyStore.location".
 struct ZooTlsKey {
-  const char* ending;
+  const char* suffix;
   const char* default_value;
   const char* allowed;
   const char* meaning;

@@ -10,7 +10,7 @@
 namespace kz::cmd {
 namespace {
 
-// What main() catches by class is told in one line, the rest with its trace.
+// Apache's tool prints one line for the two exception classes that its main() catches, and a stack trace for others.
 int print_configs_error(Output& out, const ToolError& e, const std::vector<std::string>& args) {
   const int status = finish_output(out, 1);
   if (e.code == ToolErrc::kInvalidArgument || e.code == ToolErrc::kInvalidConfig) {
@@ -68,14 +68,14 @@ int run_configs(const Invocation& invocation, const Parsed& parsed) {
   };
   Output out;
   const Format format = format_of(parsed.get("output"));
-  Output aside(STDERR_FILENO);
-  auto request = read_config_request(parsed, invocation.args, format == Format::kClassic ? out : aside);
-  aside.flush();
+  Output err(STDERR_FILENO);
+  auto request = read_config_request(parsed, invocation.args, format == Format::kClassic ? out : err);
+  err.flush();
   if (request && parsed.has("zookeeper")) {
-    CommandContext user{invocation, parsed, out, format};
-    user.print_notice("Warning: --zookeeper is deprecated and will be removed in a future version of Kafka.");
-    user.print_notice("Use --bootstrap-server instead to specify a broker to connect to.");
-    const auto done = configs_in_zookeeper(user, *request);
+    CommandContext context{invocation, parsed, out, format};
+    context.print_notice("Warning: --zookeeper is deprecated and will be removed in a future version of Kafka.");
+    context.print_notice("Use --bootstrap-server instead to specify a broker to connect to.");
+    const auto done = configs_in_zookeeper(context, *request);
     if (done) return finish_output(out, *done);
     request = std::unexpected(done.error());
   }
@@ -100,8 +100,9 @@ const Command kConfigsCommand{
         "--bootstrap-server HOSTS (--describe | --alter) --entity-type TYPE [--entity-name NAME | "
         "--entity-default] [--add-config KEY=VALUE,...] [--delete-config KEY,...]",
     .description =
-        "Prints what Apache's kafka-configs.sh prints; status 1 after any error. --topic NAME, --broker ID, --user "
-        "NAME and the like stand for --entity-type and --entity-name together.",
+        "Describes and changes the configs of topics and brokers, log levels, client quotas and SCRAM credentials. "
+        "--topic NAME, --broker ID, --user NAME and similar options are shorthand for --entity-type with "
+        "--entity-name. Compatible with kafka-configs.sh. The exit status is 1 after any error.",
     .options = configs_option_table(),
     .grammar = Grammar::kJoptCaught,
     .run = run_configs,

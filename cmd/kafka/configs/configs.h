@@ -1,5 +1,5 @@
-// kz configs: configurations of topics, brokers and their loggers, quotas of users, clients and addresses, SCRAM
-// credentials. Source of behaviour: ConfigCommand.scala @ 3.4.0; with --zookeeper also what 2.7.1 could do there.
+// kz configs: describes and changes the configs of topics, brokers and broker loggers, client quotas and SCRAM
+// credentials. Source: ConfigCommand.scala @ 3.4.0; --zookeeper also supports the operations of 2.7.1.
 #pragma once
 #include <expected>
 #include <map>
@@ -14,10 +14,10 @@ namespace kz::cmd {
 
 extern const Command kConfigsCommand;
 
-// The command line, read.
+// The entity and the changes that the command line specifies.
 struct ConfigRequest {
   std::vector<std::string> types;  // "topics", "clients", "users", "brokers", "broker-loggers", "ips"
-  std::vector<std::string> names;  // of the types, in their order; "" = the default of that type
+  std::vector<std::string> names;  // names[i] belongs to types[i]; "" selects the default entity
   std::map<std::string, std::string> add;
   std::vector<std::string> remove;
 
@@ -26,27 +26,28 @@ struct ConfigRequest {
 };
 
 std::span<const Option> configs_option_table();
-// args: the command line itself, for the order of --entity-name and --entity-default. Warnings go to out.
+// `args` is the raw command line, which gives the order of --entity-name and --entity-default. Prints warnings to
+// `out`.
 std::expected<ConfigRequest, ToolError> read_config_request(const Parsed& parsed, const std::vector<std::string>& args,
                                                             Output& out);
-// "k1=v1,k2=[a,b]". The error is that of require().
+// Parses the value of --add-config, such as "k1=v1,k2=[a,b]".
 std::expected<std::map<std::string, std::string>, ToolError> read_added_configs(const std::string& text);
 
-// Steps as run_tool's. Topics, brokers and their loggers:
+// These functions return the exit status. For topics, brokers, broker loggers, client metrics and groups:
 std::expected<int, ToolError> describe_resource_configs(Tool& tool, const ConfigRequest& request);
 std::expected<int, ToolError> alter_resource_configs(Tool& tool, const ConfigRequest& request);
-// Users, clients and addresses:
+// For users, clients and IP addresses:
 std::expected<int, ToolError> describe_client_configs(Tool& tool, const ConfigRequest& request);
 std::expected<int, ToolError> alter_client_configs(Tool& tool, const ConfigRequest& request);
-// Through ZooKeeper; brokers that run are asked themselves instead.
-std::expected<int, ToolError> configs_in_zookeeper(CommandContext& user, const ConfigRequest& request);
+// For --zookeeper. The configs of a running broker cannot be changed this way, except for replication throttles.
+std::expected<int, ToolError> configs_in_zookeeper(CommandContext& context, const ConfigRequest& request);
 
-// "change topic t: retention.ms=1000 (now 500)", for --dry-run; secrets by their keys alone. now: what is set.
-std::string planned_changes(const ConfigRequest& request, const std::map<std::string, std::string>& now);
+// Describes the change for --dry-run, as in "change topic t: retention.ms=1000 (currently 500)". Omits secret values.
+std::string planned_changes(const ConfigRequest& request, const std::map<std::string, std::string>& current);
 
 bool is_scram_mechanism(const std::string& name);
-// "producer_byte_rate" and the others of users and clients.
+// Whether `name` is a quota of users and client ids, such as "producer_byte_rate".
 bool is_client_quota(const std::string& name);
-ToolError invalid_configuration(std::string message);
+ToolError invalid_configuration(std::string message);  // InvalidConfigurationException
 
 }  // namespace kz::cmd

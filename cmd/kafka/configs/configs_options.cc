@@ -1,4 +1,4 @@
-// The option table of kz configs, and what ConfigCommandOptions @ 3.4.0 reads out of a command line or objects to.
+// The options of kz configs and their validation. Source: ConfigCommandOptions in ConfigCommand.scala @ 3.4.0.
 #include <algorithm>
 #include <set>
 
@@ -17,65 +17,68 @@ constexpr Option kConfigsOptions[] = {
     {.name = "add-config",
      .kind = ArgKind::kString,
      .metavar = "String",
-     .help = "Configurations to set: k1=v1,k2=[v2,v3]. Brackets hold values with commas. `kz config explain` tells of "
-             "each key; users and clients have producer_byte_rate, consumer_byte_rate, request_percentage, "
-             "controller_mutation_rate, users SCRAM-SHA-256 and SCRAM-SHA-512, ips connection_creation_rate."},
+     .help = "Configs to set, as k1=v1,k2=[v2,v3]. Put brackets around a value that contains commas. `kz config "
+             "explain KEY` describes a key. The quotas of users and clients are producer_byte_rate, "
+             "consumer_byte_rate, request_percentage and controller_mutation_rate. Users also have SCRAM-SHA-256 and "
+             "SCRAM-SHA-512, and ips have connection_creation_rate."},
     {.name = "add-config-file",
      .kind = ArgKind::kString,
      .metavar = "String",
-     .help = "A properties file of configurations to set."},
-    {.name = "all", .help = "With --describe: defaults and what server.properties says as well."},
-    {.name = "alter", .help = "Change configurations."},
+     .help = "Properties file with the configs to set."},
+    {.name = "all", .help = "With --describe: also show default values and static values from server.properties."},
+    {.name = "alter", .help = "Change the configs of an entity."},
     kBootstrapControllerOption,
     kBootstrapServerOption,
-    {.name = "broker", .kind = ArgKind::kString, .metavar = "String", .help = "A broker's id."},
-    {.name = "broker-defaults", .help = "What holds for all brokers."},
+    {.name = "broker", .kind = ArgKind::kString, .metavar = "String", .help = "Select the broker with this id."},
+    {.name = "broker-defaults", .help = "Select the cluster-wide defaults for brokers."},
     {.name = "broker-logger",
      .kind = ArgKind::kString,
      .metavar = "String",
-     .help = "The id of a broker whose log levels are meant."},
-    {.name = "client", .kind = ArgKind::kString, .metavar = "String", .help = "A client id."},
-    {.name = "client-defaults", .help = "What holds for all client ids."},
+     .help = "Select the log levels of the broker with this id."},
+    {.name = "client", .kind = ArgKind::kString, .metavar = "String", .help = "Select this client id."},
+    {.name = "client-defaults", .help = "Select the default quotas for client ids."},
     {.name = "client-metrics",
      .kind = ArgKind::kString,
      .metavar = "String",
-     .help = "What is collected from clients, by its name; see also `kz client-metrics` (Kafka 3.7)."},
+     .help =
+         "Select the client metrics subscription with this name (Kafka 3.7 or later). See also `kz client-metrics`."},
     kCommandConfigOption,
     {.name = "delete-config",
      .kind = ArgKind::kString,
      .metavar = "String",
-     .help = "Keys to take back: k1,k2.",
+     .help = "Keys to delete, as k1,k2. They revert to their default values.",
      .repeatable = true},
-    {.name = "describe", .help = "Show configurations."},
+    {.name = "describe", .help = "Show the configs of an entity, or of all entities of a type."},
     kDryRunOption,
-    {.name = "entity-default", .help = "The default of the --entity-type before it."},
+    {.name = "entity-default", .help = "Select the default entity of the preceding --entity-type."},
     {.name = "entity-name",
      .kind = ArgKind::kString,
      .metavar = "String",
-     .help = "The topic, client id, user principal, broker id or address.",
+     .help = "Name of the entity: a topic, client id, user principal, broker id or IP address.",
      .repeatable = true},
     {.name = "entity-type",
      .kind = ArgKind::kString,
      .metavar = "String",
-     .help = "What is configured: topics, clients, users, brokers, broker-loggers or ips; on newer brokers also "
-             "client-metrics and groups. users and clients together are the clients of a user.",
+     .help = "Type of the entity: topics, clients, users, brokers, broker-loggers or ips. Newer brokers also have "
+             "client-metrics and groups. Specify both users and clients to select a client id of one user.",
      .repeatable = true},
-    {.name = "force", .help = "Accepted for scripts of old; no question is ever asked."},
-    {.name = "group", .kind = ArgKind::kString, .metavar = "String", .help = "A group (Kafka 4)."},
-    {.name = "ip", .kind = ArgKind::kString, .metavar = "String", .help = "A client's address."},
-    {.name = "ip-defaults", .help = "What holds for all addresses."},
+    {.name = "force", .help = "Has no effect. Accepted for compatibility with old scripts."},
+    {.name = "group", .kind = ArgKind::kString, .metavar = "String", .help = "Select this group (Kafka 4.0 or later)."},
+    {.name = "ip", .kind = ArgKind::kString, .metavar = "String", .help = "Select this client IP address."},
+    {.name = "ip-defaults", .help = "Select the default quotas for IP addresses."},
     kOutputOption,
-    {.name = "topic", .kind = ArgKind::kString, .metavar = "String", .help = "A topic."},
-    {.name = "user", .kind = ArgKind::kString, .metavar = "String", .help = "A user principal."},
-    {.name = "user-defaults", .help = "What holds for all users."},
+    {.name = "topic", .kind = ArgKind::kString, .metavar = "String", .help = "Select this topic."},
+    {.name = "user", .kind = ArgKind::kString, .metavar = "String", .help = "Select this user principal."},
+    {.name = "user-defaults", .help = "Select the default quotas for users."},
     {.name = "zk-tls-config-file",
      .kind = ArgKind::kString,
      .metavar = "String: ZooKeeper TLS configuration",
-     .help = "A properties file that says how to speak TLS to ZooKeeper."},
+     .help = "Properties file with the TLS settings for connecting to ZooKeeper."},
     {.name = "zookeeper",
      .kind = ArgKind::kString,
      .metavar = "String: urls",
-     .help = "Act on the znodes of a ZooKeeper ensemble: for SCRAM credentials and for brokers that do not run.",
+     .help = "Read and write the configs directly in this ZooKeeper ensemble. Use this for SCRAM credentials and "
+             "broker configs before the brokers are started.",
      .deprecated = "--bootstrap-server"},
 };
 
@@ -101,7 +104,7 @@ bool in(const std::vector<std::string>& list, const std::string& item) {
   return std::find(list.begin(), list.end(), item) != list.end();
 }
 
-// The values of --entity-name and a "" for each --entity-default, in the order of the command line.
+// Returns the value of each --entity-name and "" for each --entity-default, in command-line order.
 std::vector<std::string> entity_names(const Parsed& parsed, const std::vector<std::string>& args) {
   std::vector<std::string> out;
   auto names = parsed.all("entity-name");
@@ -114,7 +117,7 @@ std::vector<std::string> entity_names(const Parsed& parsed, const std::vector<st
   return out;
 }
 
-// Whether text[at] separates: what follows has no bracket, or an opening one first.
+// A position is outside brackets if the next bracket after it is an opening one, or if there is none.
 bool is_outside_brackets(const std::string& text, size_t at) {
   const size_t bracket = text.find_first_of("[]", at + 1);
   return bracket == std::string::npos || text[bracket] == '[';
@@ -132,12 +135,12 @@ std::vector<std::string> split_outside_brackets(const std::string& text, char se
   return parts;
 }
 
-// What checkArgs() says, in its order; the message of an IllegalArgumentException.
+// Runs the checks of Apache's checkArgs() in the same order. Returns the first error message, or "".
 std::string config_request_problem(const Parsed& p, const ConfigRequest& r) {
   const auto has = [&](const char* name) { return p.has(name); };
   const bool zookeeper = has("zookeeper") && !has("bootstrap-server");
-  std::vector<std::string> twice = duplicates(r.types);
-  if (!twice.empty()) return "Duplicate entity type(s) specified: " + joined(twice, ",");
+  const std::vector<std::string> repeated = duplicates(r.types);
+  if (!repeated.empty()) return "Duplicate entity type(s) specified: " + joined(repeated, ",");
   const auto& allowed = zookeeper ? kZooKeeperTypes : kBrokerTypes;
   for (const auto& type : r.types) {
     if (!in(allowed, type) && (zookeeper || !in(kNewerTypes, type))) {
@@ -256,23 +259,23 @@ std::expected<ConfigRequest, ToolError> read_config_request(const Parsed& p, con
   return r;
 }
 
-std::string planned_changes(const ConfigRequest& r, const std::map<std::string, std::string>& now) {
+std::string planned_changes(const ConfigRequest& r, const std::map<std::string, std::string>& current) {
   std::string out = "change ";
   for (size_t i = 0; i < r.types.size(); ++i) {
     const std::string name = i < r.names.size() ? r.names[i] : "";
     out += i == 0 ? "" : ", ";
-    out += name.empty() ? "the default of " + r.types[i] : r.types[i].substr(0, r.types[i].size() - 1) + " " + name;
+    out += name.empty() ? "the defaults for " + r.types[i] : r.types[i].substr(0, r.types[i].size() - 1) + " " + name;
   }
   std::string_view separator = ": ";
   const auto add = [&](const std::string& key, const std::string& change) {
     const bool secret = is_scram_mechanism(key) || config::password_key(key);
-    const auto old = now.find(key);
+    const auto old = current.find(key);
     out += separator;
-    out += key + (secret ? "" : change) + (secret || old == now.end() ? "" : " (now " + old->second + ")");
+    out += key + (secret ? "" : change) + (secret || old == current.end() ? "" : " (currently " + old->second + ")");
     separator = ", ";
   };
   for (const auto& [key, value] : r.add) add(key, "=" + value);
-  for (const auto& key : r.remove) add(key, " taken back");
+  for (const auto& key : r.remove) add(key, " deleted");
   return out;
 }
 

@@ -1,5 +1,5 @@
-// kz configs --zookeeper: what brokers have not to be asked for. Source: ConfigCommand.scala @ 3.4.0 and 2.7.1 (which
-// could also change topics, clients and quotas there).
+// kz configs --zookeeper: reads and writes configs directly in ZooKeeper. Source: ConfigCommand.scala @ 3.4.0 and
+// 2.7.1. The latter could also change topics, clients and quotas this way.
 #include <algorithm>
 #include <set>
 
@@ -19,22 +19,22 @@ namespace {
 
 namespace zkpath = broker::zkpath;
 
-// One znode below /config, or all of a type.
+// A znode under /config, or all znodes of a type if there is no name.
 struct ZkEntity {
   std::string type;
-  std::optional<std::string> name;  // as in the znode
+  std::optional<std::string> name;  // encoded as in the znode path
   std::string text() const {
-    const std::string word = type == "users"     ? "user-principal"
-                             : type == "clients" ? "client-id"
-                             : type == "topics"  ? "topic"
-                                                 : type;
+    const std::string label = type == "users"     ? "user-principal"
+                              : type == "clients" ? "client-id"
+                              : type == "topics"  ? "topic"
+                                                  : type;
     if (!name) return type;
-    if (*name == zkpath::kDefaultEntity) return "default " + word;
+    if (*name == zkpath::kDefaultEntity) return "default " + label;
     const bool encoded = type == "users" || type == "clients";
-    return word + " '" + (encoded ? broker::name_of_znode(*name) : *name) + "'";
+    return label + " '" + (encoded ? broker::name_of_znode(*name) : *name) + "'";
   }
 };
-// A user, and with clients the clients of a user.
+// An entity with an optional child. Only users have children, namely client ids.
 struct ZkEntities {
   ZkEntity root;
   std::optional<ZkEntity> child;
@@ -43,7 +43,7 @@ struct ZkEntities {
     if (part.type != type || !part.name) return std::nullopt;
     return *part.name == zkpath::kDefaultEntity ? *part.name : broker::name_of_znode(*part.name);
   }
-  // Below /config/TYPE.
+  // The path relative to /config/TYPE.
   std::string path() const {
     return root.name.value_or("") + (child ? "/" + child->type + (child->name ? "/" + *child->name : "") : "");
   }
@@ -61,8 +61,8 @@ ZkEntities entities_of(const ConfigRequest& r) {
   return {all[0], all.size() > 1 ? std::optional(all[1]) : std::nullopt};
 }
 
-// Replication quotas alone may change while brokers run (2.7.1).
-bool only_quotas(const ConfigRequest& r) {
+// As in 2.7.1, replication throttles are the only broker configs that may be changed while the broker is running.
+bool only_throttles(const ConfigRequest& r) {
   const auto quota = [](const std::string& key) {
     return key == "leader.replication.throttled.rate" || key == "follower.replication.throttled.rate" ||
            key == "replica.alter.log.dirs.io.max.bytes.per.second";
@@ -73,24 +73,24 @@ bool only_quotas(const ConfigRequest& r) {
 
 class ZkConfigs {
  public:
-  ZkConfigs(Znodes& znodes, const ConfigRequest& request, CommandContext& user)
-      : zk_(znodes), r_(request), user_(user) {}
+  ZkConfigs(Znodes& znodes, const ConfigRequest& request, CommandContext& context)
+      : zk_(znodes), r_(request), context_(context) {}
 
   Done describe() {
-    const ZkEntities wanted = entities_of(r_);
-    const bool all_users = wanted.root.type == "users" && !wanted.root.name && !wanted.child;
-    // The first columns of what brokers tell.
-    static constexpr Column kOfResources[] = {{"entity_type"}, {"entity"}, {"key"}, {"value"}};
-    static constexpr Column kOfClients[] = {{"user"}, {"client_id"}, {"ip"}, {"key"}, {"value"}};
-    const std::string& type = wanted.root.type;
+    const ZkEntities selected = entities_of(r_);
+    const bool all_users = selected.root.type == "users" && !selected.root.name && !selected.child;
+    // The same columns as with --bootstrap-server, without those that only a broker can provide.
+    static constexpr Column kResourceColumns[] = {{"entity_type"}, {"entity"}, {"key"}, {"value"}};
+    static constexpr Column kClientColumns[] = {{"user"}, {"client_id"}, {"ip"}, {"key"}, {"value"}};
+    const std::string& type = selected.root.type;
     const bool resource = type == "topics" || type == "brokers";
-    Rows rows = resource ? Rows(user_.format, kOfResources) : Rows(user_.format, kOfClients);
-    KZ_TRY(const auto entities, expand(wanted));
+    Rows rows = resource ? Rows(context_.format, kResourceColumns) : Rows(context_.format, kClientColumns);
+    KZ_TRY(const auto entities, expand(selected));
     for (const ZkEntities& entity : entities) {
       KZ_TRY(const auto configs, zk_.config(entity.root.type, entity.path()));
-      // Users that are there for the quotas of their clients alone are left out.
+      // Skip users whose znode exists only as the parent of client quotas.
       if (configs.empty() && all_users) continue;
-      if (user_.format != Format::kClassic) {
+      if (context_.format != Format::kClassic) {
         for (const auto& [key, value] : configs) {
           if (resource) {
             rows.add(type.substr(0, type.size() - 1), entity.name_of(type), key, value);
@@ -102,9 +102,9 @@ class ZkConfigs {
       }
       std::string text;
       for (const auto& [key, value] : configs) text += (text.empty() ? "" : ",") + key + "=" + value;
-      user_.out.line("Configs for " + entity.text() + " are " + text);
+      context_.out.line("Configs for " + entity.text() + " are " + text);
     }
-    if (user_.format != Format::kClassic) rows.print(user_.out);
+    if (context_.format != Format::kClassic) rows.print(context_.out);
     return {};
   }
 
@@ -130,34 +130,34 @@ class ZkConfigs {
       KZ_CHECK(check_topic_config(configs, stored));
     }
     if (dry_run) {
-      user_.print_notice("Would " + planned + ".");
+      context_.print_notice("Would " + planned + ".");
       return {};
     }
     if (Done done = zk_.change_config(entity.root.type, entity.path(), configs); !done) return done;
-    user_.print_notice("Completed updating config for entity: " + entity.text() + ".");
+    context_.print_notice("Completed updating config for entity: " + entity.text() + ".");
     return {};
   }
 
  private:
-  // The znodes that are meant where names are left out.
-  std::expected<std::vector<ZkEntities>, ToolError> expand(const ZkEntities& wanted) {
-    std::vector<ZkEntities> roots = {wanted};
-    if (!wanted.root.name) {
+  // Replaces each missing name with all names that exist in ZooKeeper.
+  std::expected<std::vector<ZkEntities>, ToolError> expand(const ZkEntities& selected) {
+    std::vector<ZkEntities> roots = {selected};
+    if (!selected.root.name) {
       roots.clear();
-      KZ_TRY(const auto names, zk_.children("/config/" + wanted.root.type));
-      for (const auto& name : names) roots.push_back({{wanted.root.type, name}, wanted.child});
+      KZ_TRY(const auto names, zk_.children("/config/" + selected.root.type));
+      for (const auto& name : names) roots.push_back({{selected.root.type, name}, selected.child});
     }
-    if (!wanted.child || wanted.child->name) return roots;
+    if (!selected.child || selected.child->name) return roots;
     std::vector<ZkEntities> out;
     for (const auto& root : roots) {
-      const std::string path = root.root.type + "/" + *root.root.name + "/" + wanted.child->type;
+      const std::string path = root.root.type + "/" + *root.root.name + "/" + selected.child->type;
       KZ_TRY(const auto names, zk_.children("/config/" + path));
-      for (const auto& name : names) out.push_back({root.root, ZkEntity{wanted.child->type, name}});
+      for (const auto& name : names) out.push_back({root.root, ZkEntity{selected.child->type, name}});
     }
     return out;
   }
 
-  // What is added, as it is stored: credentials and passwords are never kept as they were given.
+  // Returns the added configs as they are stored. Credentials and passwords are never stored in plain text.
   std::expected<config::ConfigMap, ToolError> stored_form(const ZkEntities& entity) {
     if (entity.root.type == "brokers") return stored_broker_form();
     config::ConfigMap out = r_.add;
@@ -181,7 +181,7 @@ class ZkConfigs {
 
   std::expected<config::ConfigMap, ToolError> stored_broker_form() {
     KZ_TRY(const std::string running, running_brokers());
-    if (!running.empty() && !only_quotas(r_)) {
+    if (!running.empty() && !only_throttles(r_)) {
       std::string add;
       for (const auto& [key, value] : r_.add) add += (add.empty() ? "" : ", ") + key + "=" + value;
       return std::unexpected(illegal_argument(
@@ -210,7 +210,7 @@ class ZkConfigs {
     return out;
   }
 
-  // "broker 0 is" or "2 brokers are"; "" when none of those that are meant runs.
+  // Returns "broker 0 is" or "2 brokers are" for the error message, or "" if no affected broker is running.
   std::expected<std::string, ToolError> running_brokers() {
     KZ_TRY(const auto ids, zk_.children(zkpath::kBrokerIds));
     if (r_.name().empty()) return ids.empty() ? "" : std::to_string(ids.size()) + " brokers are";
@@ -219,13 +219,13 @@ class ZkConfigs {
 
   Znodes& zk_;
   const ConfigRequest& r_;
-  CommandContext& user_;
+  CommandContext& context_;
 };
 
 }  // namespace
 
-std::expected<int, ToolError> configs_in_zookeeper(CommandContext& user, const ConfigRequest& request) {
-  const Parsed& parsed = user.options;
+std::expected<int, ToolError> configs_in_zookeeper(CommandContext& context, const ConfigRequest& request) {
+  const Parsed& parsed = context.options;
   ZkProperties tls;
   if (parsed.has("zk-tls-config-file")) {
     if (auto added = add_kafka_tls_file(parsed.get("zk-tls-config-file"), tls); !added) {
@@ -234,7 +234,7 @@ std::expected<int, ToolError> configs_in_zookeeper(CommandContext& user, const C
   }
   auto znodes = Znodes::open(parsed.get("zookeeper"), std::move(tls));
   if (!znodes) return std::unexpected(znodes.error());
-  ZkConfigs configs(**znodes, request, user);
+  ZkConfigs configs(**znodes, request, context);
   const Done done = parsed.has("alter") ? configs.alter(parsed.has("dry-run")) : configs.describe();
   if (!done) return std::unexpected(done.error());
   return 0;

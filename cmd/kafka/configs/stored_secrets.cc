@@ -24,7 +24,7 @@ std::expected<ScramPassword, ToolError> read_scram_password(const std::string& m
     if (given && *given != -1) out.iterations = *given;
   }
   if (!rest.starts_with(kPassword)) {
-    std::string constant = mechanism;  // of Java's enum
+    std::string constant = mechanism;  // becomes the name of Java's enum constant
     std::ranges::replace(constant, '-', '_');
     return std::unexpected(
         illegal_argument("Invalid credential property " + constant + "=" + text,
@@ -46,8 +46,8 @@ std::expected<std::string, ToolError> encrypted_password(const std::string& pass
   const auto setting = [&](const char* name) {
     const std::string key = "password.encoder." + std::string(name);
     const auto given = settings.find(key);
-    const auto* known = config::find_broker_key(key);
-    return given != settings.end() ? given->second : std::string(known->default_value);
+    const auto* definition = config::find_broker_key(key);
+    return given != settings.end() ? given->second : std::string(definition->default_value);
   };
   const auto key_bits = java_int(setting("key.length")), iterations = java_int(setting("iterations"));
   if (!key_bits) return std::unexpected(key_bits.error());

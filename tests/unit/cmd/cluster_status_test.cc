@@ -105,7 +105,7 @@ TEST_CASE("a key is explained for each component that has it") {
 TEST_CASE("only existing zoo.cfg TLS keys are explained") {
   const auto found = explain_config_key("ssl.quorum.keyStore.location");
   REQUIRE(found.size() == 1);
-  CHECK(found[0].meaning == "TLS between servers: file with the private key and its certificates");
+  CHECK(found[0].meaning == "Quorum TLS: File with the private key and its certificate chain.");
   CHECK(explain_config_key("ssl.clientAuth")[0].default_value == "need");
   CHECK(explain_config_key("ssl.no.such").empty());
   for (const auto& place : explain_config_key("ssl.keystore.location")) CHECK(place.of != "zookeeper");  // Kafka's
@@ -115,7 +115,7 @@ TEST_CASE("the explanation says where a key is set and whether it has an effect"
   CHECK(explain_config_key("jute.maxbuffer")[0].set_in.starts_with("-Djute.maxbuffer in SERVER_JVMFLAGS"));
   CHECK(explain_config_key("snapCount")[0].set_in == "zoo.cfg, or -Dzookeeper.snapCount in SERVER_JVMFLAGS");
   CHECK(explain_config_key("snapCount")[0].note.empty());
-  CHECK(explain_config_key("watchManagerName")[0].note.starts_with("by kz's server ignored"));
+  CHECK(explain_config_key("watchManagerName")[0].note.starts_with("in kz, this key is ignored"));
 }
 
 TEST_CASE("a partial or misspelled key gets suggestions") {

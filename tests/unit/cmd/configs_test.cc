@@ -60,9 +60,9 @@ TEST_CASE("a dry run says what would change, without secrets") {
     return planned_changes(*config_request(std::move(args)), now);
   };
   CHECK(planned({"--topic", "t", "--add-config", "a=1,b=2", "--delete-config", "c"}, {{"a", "0"}, {"c", "3"}}) ==
-        "change topic t: a=1 (now 0), b=2, c taken back (now 3)");
+        "change topic t: a=1 (currently 0), b=2, c deleted (currently 3)");
   CHECK(planned({"--broker-defaults", "--add-config", "ssl.key.password=x"}, {}) ==
-        "change the default of brokers: ssl.key.password");
+        "change the defaults for brokers: ssl.key.password");
   CHECK(planned({"--user", "u", "--client", "c", "--add-config", "producer_byte_rate=1"}, {}).starts_with("change "));
   CHECK(planned({"--user", "u", "--add-config", "SCRAM-SHA-256=[password=x]"}, {}) == "change user u: SCRAM-SHA-256");
 }
