@@ -49,7 +49,7 @@ Task<BrokerLogDirs> describe_log_dirs(Client& client, DescribeLogDirsOptions opt
   }
   std::map<BrokerId, kafka::DescribeLogDirsRequest> requests;
   for (const BrokerId id : options.brokers) requests.emplace(id, request);
-  auto responses = co_await client.send_each<kafka::DescribeLogDirsResponse>("describeLogDirs", 0, std::move(requests));
+  auto responses = co_await client.send_each<kafka::DescribeLogDirsResponse>(options.call_name, 0, std::move(requests));
   BrokerLogDirs out;
   for (auto& [id, response] : responses) {
     if (response) {

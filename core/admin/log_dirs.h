@@ -38,6 +38,7 @@ struct DescribeLogDirsOptions {
   std::vector<BrokerId> brokers{};
   // nullopt selects all replicas. An empty list returns only the directories.
   std::optional<std::vector<TopicPartition>> partitions{};
+  const char* call_name = "describeLogDirs";  // appears in timeout messages
 };
 using BrokerLogDirs = std::map<BrokerId, AdminResult<std::vector<LogDirDescription>>>;
 // Queries the brokers concurrently and returns the directories or an error for each. A broker fails with

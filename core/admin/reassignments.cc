@@ -4,9 +4,9 @@
 #include <boost/json.hpp>
 #include <utility>
 
+#include "core/admin/log_dirs.h"
 #include "core/kafka/message/alter_partition_reassignments.h"
 #include "core/kafka/message/alter_replica_log_dirs.h"
-#include "core/kafka/message/describe_log_dirs.h"
 #include "core/kafka/message/elect_leaders.h"
 #include "core/kafka/message/list_partition_reassignments.h"
 
@@ -16,6 +16,19 @@ namespace {
 using kafka::ErrorCode;
 
 constexpr Duration kLogDirMoveBackoff = ms(100);
+
+// Describes the directories of the brokers that host these replicas. The result may include other replicas.
+Task<BrokerLogDirs> describe_replica_log_dirs(Client& client, const std::vector<PartitionReplica>& replicas) {
+  std::set<BrokerId> brokers;
+  std::set<TopicPartition> partitions;
+  for (const PartitionReplica& replica : replicas) {
+    brokers.insert(replica.broker);
+    partitions.insert(replica.partition);
+  }
+  return describe_log_dirs(client, {.brokers = {brokers.begin(), brokers.end()},
+                                    .partitions = std::vector<TopicPartition>(partitions.begin(), partitions.end()),
+                                    .call_name = "describeReplicaLogDirs"});
+}
 
 // The largest replica is taken as the size of the partition.
 std::optional<int64_t> copied_percent_of(const TopicPartition& tp, const Reassignment& reassignment,
@@ -90,20 +103,19 @@ Task<AdminResult<Reassignments>> list_reassignments(Client& client, ListReassign
 }
 
 Task<std::map<TopicPartition, int64_t>> reassignment_progress(Client& client, Reassignments reassignments) {
-  std::map<BrokerId, kafka::DescribeLogDirsRequest> requests;
+  std::vector<PartitionReplica> replicas;
   for (const auto& [tp, r] : reassignments) {
     if (r.adding.empty()) continue;
-    for (const BrokerId id : r.replicas) topic_entry(*requests[id].topics, tp.topic).partitions.push_back(tp.partition);
+    for (const BrokerId id : r.replicas) replicas.push_back({id, tp});
   }
-  const auto responses =
-      co_await client.send_each<kafka::DescribeLogDirsResponse>("describeReplicaLogDirs", 0, std::move(requests));
+  const BrokerLogDirs brokers = co_await describe_replica_log_dirs(client, replicas);
   std::map<PartitionReplica, int64_t> sizes;
-  for (const auto& [id, response] : responses) {
-    if (!response) continue;
-    for (const auto& dir : response->body.results) {
-      for (const auto& t : dir.topics) {
-        for (const auto& p : t.partitions) {
-          if (!p.is_future_key) sizes[{id, {t.name, p.partition_index}}] = p.partition_size;
+  for (const auto& [id, dirs] : brokers) {
+    if (!dirs) continue;
+    for (const LogDirDescription& dir : *dirs) {
+      for (const TopicLogs& t : dir.topics) {
+        for (const ReplicaLog& p : t.partitions) {
+          if (!p.is_future) sizes[{id, {t.name, p.partition}}] = p.size_bytes;
         }
       }
     }
@@ -166,25 +178,24 @@ Task<AdminResult<CanceledReassignments>> cancel_reassignments(Client& client, st
 
 Task<AdminResult<LogDirMoveStates>> describe_log_dir_moves(Client& client, LogDirTargets targets) {
   LogDirMoveStates out;
-  std::map<BrokerId, kafka::DescribeLogDirsRequest> requests;
+  std::vector<PartitionReplica> replicas;
   for (const auto& [replica, dir] : targets) {
     out[replica].target = dir;
-    const TopicPartition& tp = replica.partition;
-    topic_entry(*requests[replica.broker].topics, tp.topic).partitions.push_back(tp.partition);
+    replicas.push_back(replica);
   }
-  const auto responses =
-      co_await client.send_each<kafka::DescribeLogDirsResponse>("describeReplicaLogDirs", 0, std::move(requests));
-  for (const auto& [id, response] : responses) {
-    if (!response) co_return std::unexpected(response.error());
-    for (const auto& dir : response->body.results) {
+  const BrokerLogDirs brokers = co_await describe_replica_log_dirs(client, replicas);
+  for (const auto& [id, dirs] : brokers) {
+    // As in Java's admin client, the replicas are reported as missing if the user may not describe the cluster.
+    if (!dirs && dirs.error().code == AdminErrc::kAuthorization) continue;
+    if (!dirs) co_return std::unexpected(dirs.error());
+    for (const LogDirDescription& dir : *dirs) {
       for (auto& [replica, state] : out) {
-        if (replica.broker == id && state.target == dir.log_dir)
-          state.target_online = dir.error_code == ErrorCode::kNone;
+        if (replica.broker == id && state.target == dir.path) state.target_online = dir.error == ErrorCode::kNone;
       }
-      for (const auto& t : dir.topics) {
-        for (const auto& p : t.partitions) {
-          const auto found = out.find({id, {t.name, p.partition_index}});
-          if (found != out.end()) (p.is_future_key ? found->second.future : found->second.current) = dir.log_dir;
+      for (const TopicLogs& t : dir.topics) {
+        for (const ReplicaLog& p : t.partitions) {
+          const auto found = out.find({id, {t.name, p.partition}});
+          if (found != out.end()) (p.is_future ? found->second.future : found->second.current) = dir.path;
         }
       }
     }
