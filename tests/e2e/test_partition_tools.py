@@ -106,7 +106,7 @@ def test_failed_election_prints_a_hint(cluster, topic):
     cluster.tool("topics", "--create", "--topic", topic, "--replica-assignment", "7:0", check=0)  # there is no broker 7
     rejected = cluster.tool("leader-election", "--election-type", "preferred", "--topic", topic, "--partition", 0, check=1)
     assert "PreferredLeaderNotAvailableException: Failed to elect leader for partition" in rejected.stdout
-    assert "hint: the first of a partition's replicas is its preferred leader, and has to run" in rejected.stderr
+    assert "hint: the preferred leader is the first replica of a partition and must be online" in rejected.stderr
 
 
 def test_replica_verification_finds_no_difference(kz, cluster, topic, tmp_path):

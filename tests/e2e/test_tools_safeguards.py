@@ -23,7 +23,7 @@ def plan_file(directory, topic, *partitions, **more):
     ("topics --zookeeper {zk} --alter --topic {topic} --partitions 2", "Increase topic .* to 2 partitions"),
     ("reassign-partitions --zookeeper {zk} --execute --reassignment-json-file {plan}", "Move 1 partition"),
     ("features --bootstrap-server {at} downgrade --metadata 3.3-IV0 --unsafe", "Downgrade metadata.version to 3.3-IV0, which may lose"),
-    ("delegation-tokens --bootstrap-server {at} --expire --hmac AAAA --expiry-time-period -1", "Let the token expire now"),
+    ("delegation-tokens --bootstrap-server {at} --expire --hmac AAAA --expiry-time-period -1", "Expire the token now"),
 ], ids=["delete", "alter", "reassign", "features", "tokens"])
 def test_declined_confirmation_and_dry_run_change_nothing(dev, topic, tmp_path, line, question):
     dev.create_topic(topic)
@@ -83,7 +83,7 @@ def test_dry_run_rejects_impossible_changes(dev, topic, tmp_path):
     for directory, status in (there, 0), ("/typo", 1):
         plan = plan_file(tmp_path, topic, 0, log_dirs=[directory])
         p = dev.tool("reassign-partitions", "--execute", "--dry-run", "--reassignment-json-file", plan, check=status)
-    assert "Broker 0 serves no log directory /typo" in p.stderr
+    assert "Broker 0 has no online log directory /typo" in p.stderr
     dev.tool("consumer-groups", "--reset-offsets", "--group", "g", "--topic", topic, "--to-earliest", "--execute", check=0)
     assert "internal topic" in dev.tool("topics", "--zookeeper", dev.zookeeper, "--delete", "--topic", ".*", "--dry-run", check=1).stderr
 
@@ -91,9 +91,9 @@ def test_dry_run_rejects_impossible_changes(dev, topic, tmp_path):
 def test_reassignment_reports_partial_failure(dev, topic, tmp_path):
     dev.create_topic(topic)
     p = dev.tool("reassign-partitions", "--execute", "--reassignment-json-file", plan_file(tmp_path, topic, 0, 7), check=1)
-    assert f"{topic}-7" in p.stderr and "hint: for the other 1 of 2 partitions it was done" in p.stderr
+    assert f"{topic}-7" in p.stderr and "hint: the change was applied to the other 1 of 2 partitions" in p.stderr
     p = dev.tool("reassign-partitions", "--execute", "--reassignment-json-file", plan_file(tmp_path, topic, 0, 7, log_dirs=["/x"]), check=1)
-    assert "nothing was done about log directories" in p.stderr
+    assert "log directories were not changed" in p.stderr
     plan = plan_file(tmp_path, topic, 0, log_dirs=["/elsewhere"])
     assert "hint: /elsewhere: " in dev.tool("reassign-partitions", "--execute", "--reassignment-json-file", plan, check=1).stderr
     p = dev.tool("reassign-partitions", "--verify", "--reassignment-json-file", plan, "-o", "json", check=0)

@@ -73,7 +73,7 @@ class ZnodeMigration {
   ZnodeMigration(Znodes& znodes, bool secure, Output& out) : zk_(znodes), secure_(secure), out_(out) {}
 
   Done run(bool check) {
-    if (auto done = set("/"); !done) return done;
+    if (auto done = set_acl("/"); !done) return done;
     std::vector<std::string> missing;
     for (const char* path : kSecureRoots) {
       if (zk_.get(path).code == KeeperCode::kNoNode) missing.emplace_back(path);
@@ -102,7 +102,7 @@ class ZnodeMigration {
     return std::unexpected(keeper_error(code, path));
   }
   Done set_acl_recursively(const std::string& path) {
-    if (auto done = set(path); !done) return done;
+    if (auto done = set_acl(path); !done) return done;
     KZ_TRY(const auto names, zk_.children(path));
     for (const std::string& name : names) {
       if (auto done = set_acl_recursively(path + "/" + name); !done) return done;

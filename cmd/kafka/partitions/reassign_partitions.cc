@@ -234,12 +234,12 @@ int run_reassign(const Invocation& invocation, const Parsed& parsed) {
     if (done) return finish_output(out, *done);
     return end_with_error(invocation, out, Format::kClassic, done.error(), print_reassign_error);
   }
-  const auto steps = [&action = action](Tool& tool) {
+  const auto steps = [&name = action](Tool& tool) {
     ReassignActions reassignments(tool);
-    if (action == "generate") return reassignments.generate();
-    if (action == "execute") return reassignments.execute();
-    if (action == "verify") return reassignments.verify();
-    if (action == "cancel") return reassignments.cancel();
+    if (name == "generate") return reassignments.generate();
+    if (name == "execute") return reassignments.execute();
+    if (name == "verify") return reassignments.verify();
+    if (name == "cancel") return reassignments.cancel();
     return reassignments.list();
   };
   return run_caught_tool(invocation, parsed, parsed.get("bootstrap-server"), steps, print_reassign_error);
