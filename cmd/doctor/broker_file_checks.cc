@@ -193,7 +193,7 @@ void check_inter_broker_access(const BrokerFileFacts& facts, Findings& out) {
 Findings broker_file_findings(const BrokerFileFacts& facts) {
   Findings out;
   for (const std::string& warning : facts.loaded.warnings) {
-    const bool mistake = warning.contains("not a known key") || warning.contains("the comment");
+    const bool mistake = std::ranges::count(facts.loaded.mistakes, warning) > 0;
     out.push_back(
         {mistake ? Level::kWarning : Level::kNote, warning.starts_with(facts.file) ? "" : facts.file, warning, {}});
   }

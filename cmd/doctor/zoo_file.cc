@@ -136,7 +136,7 @@ Findings check_zoo_file(const std::string& file, const Invocation& invocation) {
   std::istringstream lines(config.error().message);
   for (std::string line; std::getline(lines, line);) {
     out.push_back({Level::kProblem, line.starts_with(file) ? "" : file, line, ""});
-    if (!line.contains("myid")) continue;
+    if (!config.error().bad_myid) continue;
     out.back().remedy =
         "the myid file in dataDir must contain only the number of this host's server.N line: `echo 1 > DATADIR/myid`";
   }

@@ -15,9 +15,5 @@ Result<std::string> send_four_letter_word(const std::string& host, uint16_t port
 
 // Whether this response to `srvr` or `stat` comes from a server that is not part of a quorum.
 inline bool lacks_quorum(std::string_view response) { return response.contains("not currently serving requests"); }
-inline constexpr std::string_view kNoQuorumAdvice =
-    "more than half of the ensemble must be running and able to reach each other: start the other servers; `kz doctor "
-    "zoo.cfg` on a "
-    "ZooKeeper host shows which are missing";
 
 }  // namespace kz::cmd

@@ -65,6 +65,10 @@ std::unexpected<ZkConfigFailure> config_failure(std::string message) {
   return std::unexpected(ZkConfigFailure{std::move(message), kExitBadConfig});
 }
 
+std::unexpected<ZkConfigFailure> myid_failure(std::string message) {
+  return std::unexpected(ZkConfigFailure{.message = std::move(message), .bad_myid = true});
+}
+
 // Checks this server's own server.N line against the rest of the configuration. Returns an error message, or "".
 // Source: QuorumPeerConfig.setupClientPort and setupPeerType @ 3.8.0.
 std::string check_own_line(zk::ZooConfig& config, ServerId id) {
@@ -139,9 +143,9 @@ std::expected<zk::ZooConfig, ZkConfigFailure> load_zoo_config(const std::string&
   }
   if (config->wants_quorum()) {
     const auto id = server::read_myid(storage::posix_fs(), config->data_dir);
-    if (!id) return config_failure(id.error());
+    if (!id) return myid_failure(id.error());
     if (!config->quorum.servers.contains(*id)) {
-      return config_failure(
+      return myid_failure(
           fmt::format("My id {} not in the peer list: the id comes from {}/myid, but {} has no server.{} line", *id,
                       config->data_dir, file, *id));
     }

@@ -18,6 +18,7 @@ struct ZkConfigFailure {
   std::string message;  // for the operator: one line per problem
   int exit_status = kExitBadConfig;
   bool unsupported = false;  // see zk::ConfigError
+  bool bad_myid = false;     // the myid file is missing or does not match a server line
 };
 // Reads and parses a configuration file and its dynamic configuration file. For an ensemble, also checks the myid file.
 // `properties` comes from load_system_properties().

@@ -77,12 +77,6 @@ Task<GroupNames> groups_with_old_lag(Client& client, const GroupLags& lags, int6
   co_return std::move(out);
 }
 
-// The partition of __consumer_offsets that stores a group. Source: GroupMetadataManager.partitionFor @ 3.4.0.
-int32_t offsets_partition_for(const std::string& group, size_t partition_count) {
-  const auto hash = static_cast<int32_t>(java_hash(group));
-  return hash == INT32_MIN ? 0 : std::abs(hash) % static_cast<int32_t>(partition_count);
-}
-
 // Reads a partition of __consumer_offsets from `from` to its end, and removes each group that has a record there from
 // `groups`. Returns an error message, or "" on success.
 Task<std::string> remove_active_groups(Client& client, TopicPartition tp, kafka::Uuid topic_id, Offset from,
@@ -260,7 +254,7 @@ Task<StalledGroups> find_stalled_groups(Client& client, const GroupLags& lags, s
   std::map<TopicPartition, GroupNames> by_partition;
   ListOffsetsOptions lookup{{}, since_ms, *metadata};
   for (const std::string& group : candidates) {
-    const TopicPartition tp{name, offsets_partition_for(group, topic.partitions.size())};
+    const TopicPartition tp{name, kafka::coordinator_partition(group, static_cast<int32_t>(topic.partitions.size()))};
     if (!by_partition.contains(tp)) lookup.partitions.push_back(tp);
     by_partition[tp].insert(group);
   }

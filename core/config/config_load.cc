@@ -55,7 +55,7 @@ std::optional<std::pair<std::string, std::string>> unsupported_plugin(const Kafk
   return std::nullopt;
 }
 
-std::vector<std::string> warnings_of(const ServerProperties& properties) {
+std::vector<std::string> warnings_of(const ServerProperties& properties, std::vector<std::string>& mistakes) {
   std::vector<std::string> out;
   std::map<std::string_view, std::string> without_effect;  // by reason
   for (const auto& [name, value] : properties.values) {
@@ -89,6 +89,7 @@ std::vector<std::string> warnings_of(const ServerProperties& properties) {
       out.push_back(std::move(line));
     } else {
       out.push_back(name + location_of(properties, name) + " is not a known key and is ignored");
+      mistakes.push_back(out.back());
     }
   }
   for (const auto& [why, names] : without_effect) out.push_back("No effect, " + std::string(why) + ": " + names);
@@ -143,7 +144,9 @@ std::expected<LoadedConfig, ConfigProblem> load_config(const ServerProperties& p
                   "the key");
   }
   if (const auto plugin = unsupported_plugin(*config)) return reject(plugin->first, plugin->second);
-  return LoadedConfig{std::move(*config), warnings_of(properties)};
+  LoadedConfig loaded{std::move(*config), {}, {}};
+  loaded.warnings = warnings_of(properties, loaded.mistakes);
+  return loaded;
 }
 
 }  // namespace kz::config

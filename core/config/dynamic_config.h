@@ -39,6 +39,7 @@ struct ServerProperties {
 struct LoadedConfig {
   KafkaConfig config;
   std::vector<std::string> warnings;  // one line each, about unknown, removed and unimplemented keys
+  std::vector<std::string> mistakes;  // those of the warnings that point to a probable mistake in the file
 };
 // Parses and validates the whole configuration. zookeeper.connect is required.
 std::expected<LoadedConfig, ConfigProblem> load_config(const ServerProperties& properties);

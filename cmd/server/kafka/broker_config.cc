@@ -57,6 +57,7 @@ class ConfigValidator {
     auto loaded = load_dropping_bad_keys();
     if (problems_.empty()) {
       loaded->warnings.insert(loaded->warnings.begin(), warnings_.begin(), warnings_.end());
+      loaded->mistakes.insert(loaded->mistakes.end(), warnings_.begin(), warnings_.end());
       return std::move(*loaded);
     }
     std::ranges::stable_sort(problems_, {}, [](const ConfigProblem& p) { return std::tie(p.file, p.line); });

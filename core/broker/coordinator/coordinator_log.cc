@@ -15,12 +15,6 @@ namespace kz::broker {
 
 using kafka::ErrorCode;
 
-int32_t coordinator_partition(std::string_view key, int32_t partitions) {
-  const auto value = static_cast<int32_t>(java_hash(key));
-  if (value == INT32_MIN) return 0;
-  return (value < 0 ? -value : value) % partitions;
-}
-
 ErrorCode coordinator_error(kafka::ErrorCode code) {
   switch (code) {
     case ErrorCode::kUnknownTopicOrPartition:

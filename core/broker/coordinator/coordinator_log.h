@@ -14,12 +14,12 @@
 #include "core/base/log.h"
 #include "core/broker/coordinator/caller.h"
 #include "core/broker/replica/replica_manager.h"
+#include "core/kafka/internal_topics.h"
 #include "core/kafka/record/batch.h"
 
 namespace kz::broker {
 
-// Returns Utils.abs(key.hashCode()) % partitions, with Java's hash of the UTF-16 string.
-int32_t coordinator_partition(std::string_view key, int32_t partitions);
+using kafka::coordinator_partition;
 
 // Maps an append error to the error that a coordinator returns to clients. Other codes are returned unchanged.
 kafka::ErrorCode coordinator_error(kafka::ErrorCode code);

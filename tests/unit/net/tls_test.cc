@@ -155,7 +155,7 @@ TEST_CASE("a listener accepts trusted clients and reports why it rejects others"
   Authority ca, other("other authority");
   Port port(use_tls(ca.issue("server", kHere), ca.trust(), TlsSide::kServer));
   const auto client = [&](const tls::StoreSettings& key) { return use_tls(key, ca.trust(), TlsSide::kClient); };
-  CHECK(port.rejection_reason(client(other.issue("stranger", ""))) ==
+  CHECK(port.rejection_reason(client(other.issue("untrusted", ""))) ==
         std::string("self-signed certificate in certificate chain"));
   CHECK(port.rejection_reason(client(ca.issue("late", "", -60))) == std::string("certificate has expired"));
   CHECK(port.rejection_reason(client(ca.issue("early", "", 3600, 600))) == std::string("certificate is not yet valid"));

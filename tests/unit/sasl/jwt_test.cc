@@ -60,7 +60,7 @@ const std::string kClaims =
     R"({"sub":"alice","iss":"https://idp","aud":["kafka","x"],"iat":1699999000,"exp":1700000100})";
 
 TEST_CASE("a token is accepted if a known key signed it and its claims are valid") {
-  const Issuer issuer, stranger;
+  const Issuer issuer, untrusted;
   const auto keys = KeySet::parse(issuer.keys("k1"));
   REQUIRE(keys);
   const TokenRules usual{"", {"kafka"}, 30'000, "sub"};
@@ -83,10 +83,10 @@ TEST_CASE("a token is accepted if a known key signed it and its claims are valid
   CHECK(problem(token, rules) == "the token of alice is not from https://other");
   CHECK(problem(token, usual, kNow + 129'000).empty());
   CHECK(problem(token, usual, kNow + 131'000) == "the token of alice expired 31 s ago; check for clock skew");
-  CHECK(problem(stranger.token(kClaims), usual) == "the token is not signed by a known key (alg=ES256, kid=k1)");
+  CHECK(problem(untrusted.token(kClaims), usual) == "the token is not signed by a known key (alg=ES256, kid=k1)");
   CHECK(problem(issuer.token(kClaims, "k2"), usual) == "the token is not signed by a known key (alg=ES256, kid=k2)");
   CHECK(has_unknown_key_id(issuer.token(kClaims, "k2"), *keys));
-  CHECK_FALSE(has_unknown_key_id(stranger.token(kClaims), *keys));
+  CHECK_FALSE(has_unknown_key_id(untrusted.token(kClaims), *keys));
   CHECK_FALSE(has_unknown_key_id("a.b", *keys));
   CHECK(problem(url64(R"({"alg":"none"})") + "." + url64(kClaims) + ".", usual)
             .starts_with("the token is not signed by a known key"));
