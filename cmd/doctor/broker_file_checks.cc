@@ -1,5 +1,6 @@
 // Derives findings from BrokerFileFacts, without I/O. See broker_file.h.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <functional>

@@ -2,6 +2,8 @@
 // Source: bin/kafka-server-start.sh, kafka-server-stop.sh, kafka-run-class.sh, Kafka.scala @ 3.4.0.
 #include "cmd/kafka/kafka_server.h"
 
+#include <fmt/ranges.h>
+
 #include <signal.h>
 #include <unistd.h>
 

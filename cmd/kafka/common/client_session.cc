@@ -93,13 +93,6 @@ void AdminSession::block_on(const std::function<Task<void>()>& make_task) {
   session_.runtime().on_reactor([&] { task.reset(); });
 }
 
-admin::AdminResult<admin::AnyResponse> AdminSession::ask(const char* name, admin::Route route, int16_t min_version,
-                                                         admin::AnyRequest request) {
-  return run([&](admin::Client& client) {
-    return client.send_erased(name, std::move(route), min_version, std::move(request));
-  });
-}
-
 std::map<BrokerId, client::ClusterNode> AdminSession::brokers() {
   std::map<BrokerId, client::ClusterNode> nodes;
   session_.runtime().on_reactor([&] { nodes = admin_->brokers(); });

@@ -64,25 +64,6 @@ class AdminSession {
     return std::move(*result);
   }
 
-  // Blocking forms of admin::Client::send(), send_all() and send_each(), for commands that still build their own
-  // requests. New code adds an operation to core/admin instead.
-  template <class Req, class Resp, class Make>
-  admin::AdminResult<admin::TypedResponse<Resp>> ask(const char* name, admin::Route route, int16_t min_version,
-                                                     Make make) {
-    return admin::typed<Resp>(
-        ask(name, std::move(route), min_version, admin::AnyRequest::of<Req, Resp>(std::move(make))));
-  }
-  template <class Req, class Resp, class Make>
-  admin::AdminResult<admin::BrokerResponses<Resp>> ask_all(const char* name, int16_t min_version, Make make) {
-    return run([&](admin::Client& client) {
-      return client.send_all<Resp>(name, min_version, admin::AnyRequest::of<Req, Resp>(std::move(make)));
-    });
-  }
-  template <class Req, class Resp>
-  admin::BrokerResponses<Resp> ask_each(const char* name, int16_t min_version, std::map<BrokerId, Req> requests) {
-    return run([&](admin::Client& client) { return client.send_each<Resp>(name, min_version, std::move(requests)); });
-  }
-
   // The brokers listed in the most recent metadata.
   std::map<BrokerId, client::ClusterNode> brokers();
   // Overrides default.api.timeout.ms, which limits each request including its retries.
@@ -92,8 +73,6 @@ class AdminSession {
 
  private:
   AdminSession(const ClientConfig& config, client::KafkaClientConfig client);
-  admin::AdminResult<admin::AnyResponse> ask(const char* name, admin::Route route, int16_t min_version,
-                                             admin::AnyRequest request);
   // Creates, runs and destroys the task on the reactor.
   void block_on(const std::function<Task<void>()>& make_task);
   template <class T>
