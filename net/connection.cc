@@ -19,7 +19,7 @@ constexpr int kReadsPerEvent = 4;             // limits how long one connection 
 constexpr Duration kMemoryRetry = ms(5);
 constexpr Duration kMemoryRetryMax = ms(100);
 constexpr Duration kStarved = ms(500);  // on_starved() is called after waiting this long for memory
-constexpr size_t kProgressSteps = 8;    // a frame must arrive in this many steps, so larger frames must arrive faster
+constexpr size_t kProgressSteps = 8;    // at least 1/8 of a frame must arrive within each stall_timeout
 constexpr Duration kLinger = ms(5000);
 
 constexpr Duration kHangUpPollInterval = ms(1000);
@@ -128,7 +128,7 @@ bool Connection::reserve_frame() {
     Slice whole = Slice::allocate(frame_size_);
     if (partial_have_ > 0) std::memcpy(whole.mutable_bytes().data(), partial_.data(), partial_have_);
     partial_ = std::move(whole);
-    last_activity_ = last_progress_ = reactor_.now().mono;  // do not blame the peer for our wait
+    last_activity_ = last_progress_ = reactor_.now().mono;  // waiting for memory is not a stall by the peer
   } catch (const std::bad_alloc&) {
     fail_with({Errc::kTooLarge, "no memory for a frame", static_cast<int64_t>(frame_size_)});
     return false;

@@ -129,7 +129,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   size_t frame_size_ = 0;  // the size of the incomplete frame
   size_t partial_have_ = 0;
   size_t charged_ = 0;
-  // The incomplete frame. It has the full frame size once memory is reserved, and holds only the received bytes before.
+  // The incomplete frame. Until memory is reserved, it holds only the received bytes. Afterward it has the full size.
   Slice partial_;
   bool in_frame_ = false;
   MemoryPool* reservation_pool_ = nullptr;  // the pool in which frame_size_ bytes are reserved

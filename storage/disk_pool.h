@@ -68,7 +68,7 @@ class DiskPool {
   std::condition_variable idle_;
   std::deque<Job> queue_;
   std::list<std::chrono::steady_clock::time_point> running_;  // start times of the jobs in progress, oldest first
-  [[maybe_unused]] bool stopping_ = false;                    // the simulator replaces the implementation
+  [[maybe_unused]] bool stopping_ = false;                    // unused in the simulator's implementation of DiskPool
   std::vector<std::thread> threads_;
 };
 

@@ -1,4 +1,4 @@
-// Connects to addresses and identifies the service behind each. See addresses.h.
+// Connects to addresses and identifies the service listening on each. See addresses.h.
 #include <memory>
 #include <utility>
 

@@ -1,4 +1,4 @@
-// Probes network addresses to identify the service behind each, and explains why a connection failed.
+// Probes network addresses to identify the service listening on each, and explains why a connection failed.
 #pragma once
 #include <cstdint>
 #include <string>
@@ -31,17 +31,18 @@ struct AddressFacts {
 // Use that for ports between servers, which log unexpected requests.
 std::vector<AddressFacts> probe_addresses(const std::vector<client::HostPort>& addresses, bool identify = true);
 
-// Explains a failed connection. `expected` names the server that should be listening, such as "ZooKeeper". Pure.
+// Explains a failed connection. `expected` names the server that should be listening, such as "ZooKeeper". Performs no
+// I/O.
 Finding unreachable_finding(const AddressFacts& facts, const std::string& expected);
-// The finding for a ZooKeeper server without a quorum. Pure.
+// The finding for a ZooKeeper server without a quorum. Performs no I/O.
 Finding no_quorum_finding(const std::string& where);
 // An address from the command line or a client's configuration. If the user gave no port, the default ports are probed,
-// and a refused connection is no problem as long as another port is open.
+// and a refused connection is not reported if another port is open.
 struct ProbedAddress {
   AddressFacts facts;
   bool port_given = true;
 };
-// Describes each probed address. Pure.
+// Describes each probed address. Performs no I/O.
 Findings address_findings(const std::vector<ProbedAddress>& probed);
 
 }  // namespace kz::cmd

@@ -52,7 +52,7 @@ struct BrokerFileFacts {
   std::optional<InterBrokerAccess> access;  // nullopt without an authorizer
 };
 
-// Derives the findings from the collected facts. Pure.
+// Derives the findings from the collected facts. Performs no I/O.
 Findings broker_file_findings(const BrokerFileFacts& facts);
 // Reports the errors in the file. If it has none, checks the host and the cluster. Blocks and changes nothing.
 Findings check_broker_file(const std::string& file);

@@ -98,7 +98,7 @@ Finding replication_factor_finding(const std::string& key, long factor, size_t l
   if (!down.empty()) {
     out.remedy = fmt::format("start broker{} {}", down.size() == 1 ? "" : "s", fmt::join(down, ", "));
   } else {
-    // A broker without replicas leaves no trace when it stops, so the cluster may be larger than it looks.
+    // A stopped broker that hosts no replicas does not appear in the metadata, so the cluster may have more brokers.
     out.remedy = fmt::format(
         "start the other brokers; the setting is wrong only if the cluster should have fewer than {} brokers", factor);
   }

@@ -21,11 +21,11 @@ struct ClusterFacts {
 std::vector<std::string> checked_settings();
 
 // Returns a warning that a replication factor exceeds the number of live brokers. `down` lists the brokers that host
-// replicas but are not registered. Pure.
+// replicas but are not registered. Performs no I/O.
 Finding replication_factor_finding(const std::string& key, long factor, size_t live, const std::set<BrokerId>& down,
                                    const std::string& effect);
 
-// Derives the findings from the collected facts. Pure.
+// Derives the findings from the collected facts. Performs no I/O.
 Findings cluster_findings(const ClusterFacts& facts);
 
 }  // namespace kz::cmd

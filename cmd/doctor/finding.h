@@ -22,7 +22,7 @@ struct Finding {
 };
 using Findings = std::vector<Finding>;
 
-// A check that could not run counts as a problem, so that the user does not conclude that the system is healthy.
+// A check that could not run is reported as a problem, so that the user does not conclude that the system is healthy.
 inline Finding unchecked_finding(std::string where, const std::string& what, std::string remedy) {
   return {Level::kProblem, std::move(where), "could not check " + what, std::move(remedy)};
 }

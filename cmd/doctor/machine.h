@@ -32,7 +32,7 @@ struct DirectoryAdvice {
   std::string free_space_hint;  // how to free disk space, such as "lower log.retention.hours"
   const char* place;            // a suggested location instead of /tmp, such as "/var/lib/kafka"
 };
-// Appends the findings about a directory. `file` is the configuration file that names it. Pure.
+// Appends the findings about a directory. `file` is the configuration file that names it. Performs no I/O.
 void check_directory(const DirectoryFacts& directory, const std::string& file, const DirectoryAdvice& advice,
                      Findings& out);
 

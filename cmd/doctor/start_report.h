@@ -18,7 +18,7 @@ struct StartReport {
 // process's log sink, so call it from the main thread only.
 StartReport report_start(const std::function<std::vector<std::string>()>& dry_run);
 
-// `server` is the subject of the messages, such as "the broker". Pure.
+// `server` is the subject of the messages, such as "the broker". Performs no I/O.
 void add_start_findings(const StartReport& report, const std::string& file, const std::string& server, Findings& out);
 
 }  // namespace kz::cmd

@@ -62,7 +62,7 @@ bool apache_zookeeper_runs(const std::string& file) {
   });
 }
 
-// The server counts as running if both its data directory and its client port are in use.
+// The server is considered running if both its data directory and its client port are in use.
 void find_running_server(ZooFileFacts& facts) {
   const zk::ZooConfig& c = facts.config;
   if (!is_locked(c.data_dir + storage::zk::kLockFile) && !apache_zookeeper_runs(facts.file)) return;

@@ -29,9 +29,9 @@ struct ZooFileFacts {
 
 // Runs the dry run and probes the other servers. Blocks.
 ZooFileFacts collect_zoo_facts(const std::string& file, zk::ZooConfig config);
-// Derives the findings from the collected facts. Pure.
+// Derives the findings from the collected facts. Performs no I/O.
 Findings zoo_file_findings(const ZooFileFacts& facts);
-// Appends a note if the number of servers is even. Pure.
+// Appends a note if the number of servers is even. Performs no I/O.
 void check_ensemble_size(size_t servers, const std::string& where, Findings& out);
 // Reports the errors in the file. If it has none, checks the host and the ensemble. `invocation` is used to find the
 // start script's environment. Blocks and changes nothing.

@@ -67,7 +67,7 @@ class BrokerSession final : public ClientSession, public std::enable_shared_from
   // Records the connection's first client id, for log messages.
   void note_client_id(const std::optional<std::string>& id);
   const std::string& first_client_id() const { return first_client_id_; }
-  // Whether the connection is closed, so that responses are no longer needed. Any thread.
+  // Whether the connection is closed, so that responses are no longer needed. May be called from any thread.
   bool closed() const { return closed_.load(std::memory_order_relaxed); }
 
   // Registers a delayed operation, which is canceled if the connection closes.

@@ -33,7 +33,8 @@ class ClusterMember : private ZkPort::Listener {
     std::function<void(std::move_only_function<void()> job)> run;
     // Creates the controller's channels to brokers in other processes. If empty, those brokers are unreachable.
     BrokerChannelFactory channels;
-    // Reports partitions for which this broker became leader or follower, or stopped being a replica. Any thread.
+    // Reports partitions for which this broker became leader or follower, or stopped being a replica. May be called
+    // from any thread.
     std::function<void(std::vector<TopicPartition> partitions)> on_roles;
     // Called after an UpdateMetadata request was applied.
     std::function<void()> on_metadata;
@@ -71,12 +72,12 @@ class ClusterMember : private ZkPort::Listener {
   // Stops the controller and the coordinators. The ephemeral znodes disappear when the owner closes the session.
   void stop();
 
-  // Whether the broker is registered in ZooKeeper. False from session expiry until it has registered again. Any thread.
+  // Whether the broker is registered in ZooKeeper. False from session expiry until it has registered again. May be
+  // called from any thread.
   bool registered() const { return registered_; }
 
   Controller& controller() { return controller_; }
   AdminManager& admin() { return admin_; }
-  // The owner must set the coordinator's read_chain before join().
   GroupCoordinator& groups() { return groups_; }
   const GroupCoordinator& groups() const { return groups_; }
   TransactionCoordinator& transactions() { return transactions_; }
@@ -130,9 +131,9 @@ class ClusterMember : private ZkPort::Listener {
   const std::function<void()> on_address_rates_;
   bool joined_ = false;
   bool zk_connected_ = true;
-  bool awaiting_roles_ = false;  // the registration was lost, and no LeaderAndIsr request has followed the new one
+  bool awaiting_roles_ = false;  // set when the registration is lost; cleared by LeaderAndIsr after re-registering
   TimerId replication_timer_ = 0;
-  bool old_passwords_ = false;  // some dynamic ones are still encrypted with password.encoder.old.secret
+  bool old_passwords_ = false;  // some dynamic passwords are still encrypted with password.encoder.old.secret
   std::atomic<bool> registered_{false};
   std::function<void(int64_t, Controller::ShutdownDone)> send_controlled_shutdown_;
   std::shared_ptr<int> alive_ = std::make_shared<int>(0);

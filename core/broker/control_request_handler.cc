@@ -12,7 +12,7 @@ using kafka::ErrorCode;
 
 namespace {
 
-constexpr Duration kReminderPauseMin = ms(5);  // usually a coordinator waits for a single write
+constexpr Duration kReminderPauseMin = ms(5);  // a deferred coordinator load usually waits for only one write
 constexpr Duration kReminderPauseMax = ms(5000);
 
 struct Sender {

@@ -33,7 +33,8 @@ class KafkaApis final : public RequestService {
   // response was sent or the connection was closed.
   const ServedApi* admit(const BrokerSession& session, const Result<kafka::RequestHeader>& header, Reply& reply,
                          TimePoint now);
-  // Logs an error at most once a minute, because such a follower retries every second.
+  // Logs that a follower uses an unsupported request version. Logs at most once a minute, because the follower retries
+  // every second.
   void report_newer_follower(const BrokerSession& session, const kafka::RequestHeader& header, TimePoint now);
 
   const Services services_;

@@ -47,7 +47,7 @@ class RequestContext {
   // the thread that read the request, which also runs its timers
   Executor& reactor() const { return *request_.reactor; }
   size_t request_bytes() const { return request_bytes_; }  // the context does not keep the frame itself
-  // Address, listener, principal and client id, for log messages. On the reactor.
+  // Returns the address, listener, principal and client id, for log messages. Call it on the reactor.
   std::string describe_client() const;
 
   // ---- memory accounting; call on the reactor ----
@@ -60,13 +60,13 @@ class RequestContext {
   void park(size_t bytes) {
     if (request_.reply) request_.reply->park(bytes);
   }
-  // Like park(), for a request that is canceled when its connection closes. Its reservations are released, because the
-  // connection's budget now covers them and can be enforced by closing the connection.
+  // Like park(), for a request that is canceled when its connection closes. The reserved memory is charged to the
+  // connection instead of the shared budget, because closing the connection frees it.
   void park_evictable(size_t bytes) {
     park(bytes + reserved_bytes_);
     reservations_.clear();
   }
-  // Like park(), for a request that holds its decoded entries and results of about the same size.
+  // Calls park() with twice the reserved memory, to cover the decoded request and results of about the same size.
   void park() { park(2 * reserved_bytes_); }
 
   // Encodes the response in the request's version and sends it.
@@ -171,7 +171,7 @@ class RequestContext {
   IncomingRequest request_;
   size_t request_bytes_;
   size_t reserved_bytes_ = 0;
-  size_t unbudgeted_bytes_ = 0;  // the part of reserved_bytes_ that is too small to be taken from the budget
+  size_t unbudgeted_bytes_ = 0;  // the part of reserved_bytes_ not yet taken from the shared budget
   std::vector<MemoryBudget::Reservation> reservations_;
   std::shared_ptr<RequestCost> cost_;  // null if no request quota applies
   TimePoint throttled_until_;

@@ -13,7 +13,7 @@ namespace kz::broker {
 
 // All limits are in bytes.
 struct RequestLimits {
-  size_t client_requests = MemoryBudget::kUnlimited;        // decoded requests of clients that are in flight
+  size_t client_requests = MemoryBudget::kUnlimited;        // decoded client requests that are in flight
   size_t inter_broker_requests = MemoryBudget::kUnlimited;  // the same for brokers and the controller
   size_t group_members = MemoryBudget::kUnlimited;          // member metadata held by the group coordinator
   size_t fetch_sessions = size_t{256} << 20;                // enough for a million partitions
@@ -34,9 +34,9 @@ class RequestResources {
   }
   MemoryBudget& group_members() { return group_members_; }
 
-  // The decompression budget of a request with `bytes` of records. It amounts to milliseconds of CPU time on a reactor
-  // and to seconds on the worker threads. Both budgets grow with the request, so that a client cannot cause much work
-  // with little traffic.
+  // Return the decompression budget of a request with `bytes` of records. The reactor budget allows milliseconds of CPU
+  // time, and the worker budget allows seconds. Both grow with the request, so that a small request cannot cause much
+  // work.
   CodecBudget reactor_budget(size_t bytes) const;
   CodecBudget worker_budget(size_t bytes) const;
 

@@ -43,7 +43,7 @@ inline constexpr std::string_view kLeaderSelector = "org.apache.kafka.common.rep
 // The built-in value of authorizer.class.name, and that authorizer's configuration keys.
 inline constexpr std::string_view kAclAuthorizer = "kafka.security.authorizer.AclAuthorizer";
 inline constexpr std::string_view kSimpleAclAuthorizer =
-    "kafka.security.auth.SimpleAclAuthorizer";  // its name until 2.8
+    "kafka.security.auth.SimpleAclAuthorizer";  // the authorizer's name until Kafka 2.8
 inline constexpr std::string_view kSuperUsersKey = "super.users";
 inline constexpr std::string_view kAllowWithoutAclsKey = "allow.everyone.if.no.acl.found";
 
@@ -54,7 +54,7 @@ struct KafkaConfig {
 
   // Derived.
   int32_t protocol_version = 304;        // of inter.broker.protocol.version
-  bool controller_records_isr = true;    // AlterPartition is used (2.7-IV2+); before, leaders wrote the ISR
+  bool controller_records_isr = true;    // leaders change the ISR with AlterPartition (2.7-IV2+), not in ZooKeeper
   std::vector<std::string> data_dirs;    // log.dirs, else log.dir
   std::vector<Endpoint> bind_endpoints;  // listeners; host "" = all interfaces
   std::vector<Endpoint> advertised;      // advertised.listeners, else listeners

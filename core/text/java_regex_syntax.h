@@ -1,5 +1,5 @@
 // Translates a java.util.regex pattern into Boost.Regex's Perl syntax, over code points. Source: the documentation of
-// java.util.regex.Pattern (Java 17). Pure.
+// java.util.regex.Pattern (Java 17). Performs no I/O.
 #pragma once
 #include <expected>
 #include <string>

@@ -14,7 +14,7 @@ constexpr const char* kNoRevocation =
     "kz does not check certificates for revocation; remove the setting to accept revoked certificates";
 constexpr const char* kNoJavaCode = "Java classes cannot be loaded by kz; remove the key to use the built-in TLS";
 
-// Keys that select Java code, with the values that select the JDK's own.
+// Keys that name a Java implementation. kz accepts only the listed values, which name the JDK's built-in ones.
 constexpr std::pair<const char*, std::string_view> kJdkImplementations[] = {
     {"ssl.provider", "SUNJSSE"},
     {"ssl.keymanager.algorithm", "SUNX509,NEWSUNX509,PKIX"},

@@ -379,7 +379,7 @@ void Leader::on_tick(TimePoint now, Effects& out) {
   }
   for (const auto& [link, reason] : timed_out) drop(link, reason, out);
   if (serving()) {
-    // With an oracle, a returning follower counts as soon as its synchronization starts.
+    // With an oracle, a reconnecting follower counts toward the quorum as soon as its synchronization starts.
     const auto is_synced = [&](const Learner& l) {
       return l.acked_leader ? now - l.last_heard <= sync : options_.oracle && l.forwarding;
     };

@@ -70,7 +70,7 @@ struct LearnerInfo {
 Slice encode(const LearnerInfo& info);
 LearnerInfo decode_learner_info(const zk::NullableBytes& data);
 
-// The data of a learner's PING: (long session id, int timeout in ms) for each session that its clients touched.
+// The data of a learner's PING: (long session id, int timeout in ms) for each session with recent client activity.
 using Touches = std::vector<std::pair<SessionId, int32_t>>;
 Slice encode(const Touches& touches);
 Touches decode_touches(const zk::NullableBytes& data);

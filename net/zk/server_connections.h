@@ -82,8 +82,8 @@ class ZkServerConnections {
 
   // Adds the length prefix and sends the frame. Does nothing if the connection is closed.
   void send(ConnId conn, Slice body);
-  // Sends bytes that already include their length prefixes. `frames` is their count, or 0 for a four-letter word
-  // response.
+  // Sends frames that already include their length prefixes. `frames` is the number of frames, or 0 for the response to
+  // a four-letter word.
   void send_raw(ConnId conn, Chain bytes, uint64_t frames);
   // Sends the response to a four-letter word as raw text and then closes the connection.
   void send_text_and_close(ConnId conn, std::string text);

@@ -721,8 +721,9 @@ bool Log::should_roll(size_t bytes, int64_t max_timestamp, Offset last, int64_t 
 std::expected<std::shared_ptr<Segment>, Error> Log::roll_if_needed(size_t bytes, int64_t max_timestamp, Offset first,
                                                                    Offset last, int64_t now_ms) {
   if (should_roll(bytes, max_timestamp, last, now_ms)) {
-    // A power failure can lose the end of an unsynced segment and keep the next one. Recovery truncates at such a gap,
-    // but in a compacted log it cannot tell it from one that compaction left. So there the gap must not arise.
+    // A power failure can lose the end of an unsynced segment and keep the next one. Recovery truncates at the
+    // resulting offset gap. In a compacted log, gaps are normal and recovery cannot detect the loss, so sync before
+    // rolling.
     KZ_CHECK(roll(std::max(first, log_end_.load()), now_ms, compacted()));
   }
   std::lock_guard lock(mutex_);

@@ -624,7 +624,6 @@ Result<std::shared_ptr<Log>> LogManager::load_one(Directory& d, const std::strin
 // 3. T-P.<id>-delete/ in the source and T-P/ in the destination.
 // Apache Kafka can start from states 1 and 3, and in state 2 requires the operator to delete one directory. load()
 // resolves state 2 automatically.
-// between it asks the administrator which of the two to delete; load() finds out by itself.
 
 namespace {
 

@@ -89,7 +89,7 @@ class LogManager final : public LogStore {
   std::string lock_identity() const;
   std::vector<std::shared_ptr<Log>> current_logs() const;
   int64_t wall_ms() const;
-  // Called for LogEnvironment::before_truncation of every directory. The cleaner sets it before the logs are used.
+  // Called before any log is truncated; see LogEnvironment. The cleaner sets it before the logs are used.
   std::function<Status(const std::string& log_dir, const TopicPartition&, Offset)> before_truncation;
 
  private:

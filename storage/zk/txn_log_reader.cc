@@ -14,15 +14,15 @@ constexpr int64_t kWindow = 1 << 18;
 constexpr int64_t kSector = 512;
 constexpr std::byte kTrailer{0x42};
 constexpr int64_t kPayloadMin = 32;         // the size of a TxnHeader
-constexpr int64_t kPastMark = 16;           // this many bytes from an end mark are not all zero if an entry follows
+constexpr int64_t kPastMark = 16;           // bytes checked, starting at an end mark, to detect a following entry
 constexpr int64_t kSearchMax = 64ll << 20;  // bytes searched after an unreadable entry
 
 bool all_zero(Bytes bytes) {
   return std::all_of(bytes.begin(), bytes.end(), [](std::byte b) { return b == std::byte{0}; });
 }
 
-// Returns true if the entry's part of some sector is all zeros. Parts of up to 4 bytes are ignored, because the upper
-// half of the checksum is always zero.
+// Returns true if all bytes of the entry within one disk sector are zero. Ranges of up to 4 bytes are ignored, because
+// the upper half of the checksum field is always zero.
 bool misses_sectors(Bytes entry, int64_t position) {
   for (int64_t at = 0; at < std::ssize(entry);) {
     const int64_t count = std::min(kSector - (position + at) % kSector, std::ssize(entry) - at);
@@ -168,7 +168,7 @@ Result<bool> LogFileReader::closed() {
   Bytes rest = end.bytes();
   while (const auto at = find_txn(rest)) {
     const auto length = static_cast<size_t>(Reader(rest.subspan(static_cast<size_t>(*at) + 8)).i32());
-    rest = rest.subspan(static_cast<size_t>(*at + kEntryOverhead) + length - 1);  // from its end mark
+    rest = rest.subspan(static_cast<size_t>(*at + kEntryOverhead) + length - 1);  // resume at the entry's end mark
   }
   return rest.size() == 1;
 }

@@ -23,7 +23,7 @@ enum class ToolErrc : uint8_t {
   kInvalidArgument,
   kInvalidConfig,         // a configuration key is unknown or conflicts with another
   kClientCreationFailed,  // the cause has the actual reason
-  kUnknownFileType,       // a file's name has no extension that tells its format
+  kUnknownFileType,       // the file extension does not identify a format
   kTerse,                 // Apache's tool prints only the message, without a stack trace
 };
 

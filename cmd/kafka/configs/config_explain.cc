@@ -36,7 +36,8 @@ std::string broker_update_mode(const config::ConfigKey& key) {
   return {};
 }
 
-// Returns a note that names the broker keys behind a topic key, or the topic key that overrides a broker key.
+// Returns a note that names the broker keys that provide a topic key's default, or the topic key that overrides a
+// broker key.
 std::string related_keys(const config::ConfigKey& key, bool is_topic_key) {
   if (is_topic_key) {
     std::string keys;

@@ -28,7 +28,7 @@ std::expected<std::vector<std::string>, ToolError> read_states(const std::string
   return states;
 }
 
-// --list --type, in the layout of Kafka 4's tool.
+// Implements --list --type, with the output layout of Kafka 4's tool.
 std::expected<int, ToolError> list_typed_groups(GroupTool& t) {
   const std::string given = t.options().get("type");
   std::vector<std::string> types;
@@ -104,7 +104,7 @@ int print_group_error(Output& out, const ToolError& e, int status) {
   return status;
 }
 
-// Reports an invalid option value under Apache's script name, where most such errors exit with status 0.
+// Reports an invalid option value when run under Apache's script name. Most such errors exit with status 0.
 int group_value_error(const UsageError& e) {
   if (is_client_option_error(e)) {
     Invocation by_script;

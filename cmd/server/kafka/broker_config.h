@@ -11,7 +11,7 @@ namespace kz::server {
 
 // Runs load_config and the checks that need other layers: the syntax of zookeeper.connect, and comments after values.
 // `fs` is used only to check whether paths exist. On failure, returns at least one problem, ordered by file and line.
-// Any thread.
+// May be called from any thread.
 std::expected<config::LoadedConfig, std::vector<config::ConfigProblem>> validate_broker_config(
     const config::ServerProperties& properties, storage::FileSystem& fs);
 

@@ -18,8 +18,8 @@ struct SessionRecord {
   std::string lock;       // FileLock::identity() of the log directory that the session's owner had locked
   int64_t opened_ms = 0;  // wall clock
 
-  // The owner is proven dead if the caller now holds the same lock. The file by itself proves nothing, because it may
-  // have been copied from a running broker.
+  // The owner has certainly exited if the caller now holds the same lock. The file by itself proves nothing, because it
+  // may have been copied from a running broker.
   bool owner_is_dead(const std::string& held_lock) const { return !lock.empty() && lock == held_lock; }
 };
 

@@ -63,7 +63,7 @@ AdminManager::TopicNames AdminManager::unsatisfied(const MetadataCondition& cond
     if (!p || p->leader_epoch < epoch) out.insert(tp.topic);
   }
   // A topic leaves the metadata before its znodes are deleted, and the client may re-create it immediately. The
-  // controller therefore also waits for the znodes, unless the deletion is blocked by an offline broker.
+  // controller therefore also waits until the znodes are deleted, unless an offline broker blocks the deletion.
   const ControllerContext& context = controller_.context();
   for (const std::string& topic : condition.deleted) {
     const bool deleting =

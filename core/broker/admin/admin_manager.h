@@ -141,7 +141,7 @@ class AdminManager final : public TopicAdmin {
     };
   }
   void post(std::move_only_function<void()> work);
-  // Starts `task` on the executor and passes its result to `done`. Any thread.
+  // Starts `task` on the executor and passes its result to `done`. May be called from any thread.
   template <class T, class Callback>
   void spawn(Task<T> task, Callback done) {
     post([this, t = std::move(task), d = std::move(done)]() mutable {

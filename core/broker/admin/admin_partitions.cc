@@ -107,7 +107,8 @@ Task<AdminManager::TopicErrors> AdminManager::run_partition_creation(std::vector
   for (const NewPartitions& wanted : topics) {
     const std::string& name = wanted.topic;
     ApiError& result = results[name];
-    // An illegal name is reported as an unknown topic. ZooKeeper would reject its path, which looks like a failed read.
+    // Report an illegal name as an unknown topic. Skip the read, because ZooKeeper would reject the path and the client
+    // would get UNKNOWN_SERVER_ERROR.
     ZkResult znode;
     znode.code = ZkCode::kNoNode;
     if (valid_topic_name(name)) {

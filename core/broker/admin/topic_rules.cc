@@ -18,7 +18,7 @@ size_t replica_index(size_t first, size_t second_shift, size_t replica, size_t b
   return (first + shift) % brokers;
 }
 
-// rack1: 0,1,2 rack2: 3,4,5 -> 0,3,1,4,2,5.
+// Interleaves the brokers by rack. For example, racks {0,1,2} and {3,4,5} give 0,3,1,4,2,5.
 std::vector<AssignmentBroker> rack_alternated(const std::vector<AssignmentBroker>& brokers) {
   std::map<std::string, std::vector<AssignmentBroker>> by_rack;
   for (const AssignmentBroker& b : brokers) by_rack[*b.rack].push_back(b);

@@ -65,7 +65,7 @@ void respond(Pending& pending, std::vector<AppendOutcome> outcomes) {
   }
 }
 
-// Sends the response when all appends have completed. Any thread.
+// Sends the response when all appends have completed. May be called from any thread.
 void finish(const std::shared_ptr<Pending>& pending, std::vector<AppendOutcome> outcomes) {
   const auto tracked = [](const AppendOutcome& outcome) { return RejectedBatches::is_tracked(outcome.code); };
   if (!pending->has_sequences || std::ranges::none_of(outcomes, tracked)) {

@@ -74,7 +74,7 @@ class Controller final : private ZkPort::Listener {
   // Resigns in memory only. Closing the session removes /controller.
   void shutdown();
 
-  // Any thread.
+  // May be called from any thread.
   bool active() const { return active_.load(std::memory_order_acquire); }
   bool ready() const { return ready_.load(std::memory_order_acquire); }
   BrokerId active_controller() const { return active_controller_.load(std::memory_order_acquire); }
@@ -103,7 +103,7 @@ class Controller final : private ZkPort::Listener {
   // Call when unclean.leader.election.enable becomes true for `topic`, or for the cluster if `topic` is empty.
   void unclean_election_enabled(std::string topic);
 
-  // For administrative requests and tests. Executor thread.
+  // For administrative requests and tests. Call on the executor.
   const ControllerContext& context() const { return context_; }
 
  private:

@@ -27,7 +27,7 @@ class ControllerEventManager {
   ControllerEventManager(const ControllerEventManager&) = delete;
   ControllerEventManager& operator=(const ControllerEventManager&) = delete;
 
-  // The event never starts before the call returns.
+  // Queues the event. It never starts before enqueue() returns.
   void enqueue(Event event);
   // Destroys the current event at its suspension point. Must not be called from inside that event. The queue does not
   // continue until the next call of enqueue() or schedule_next().

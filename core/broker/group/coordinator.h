@@ -44,13 +44,13 @@ class GroupCoordinator {
   GroupCoordinator(CoordinatorConfig config, ReplicaManager& replicas, Executor& executor, uint64_t seed);
   ~GroupCoordinator();
 
-  // Executor thread.
+  // Call on the executor.
   void startup();
   void shutdown();
   // Loads and unloads partitions of __consumer_offsets, and ignores other topics. If loading() is still true afterward,
   // a load was deferred. The next call retries it, even with an empty change.
   void on_leadership_change(const ReplicaManager::LeadershipChange& change);
-  // Removes the committed offsets of deleted topics. Executor thread.
+  // Removes the committed offsets of deleted topics. Call on the executor.
   void on_topics_deleted(const std::vector<std::string>& topics);
 
   // ---- requests ----

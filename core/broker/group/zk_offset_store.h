@@ -35,7 +35,7 @@ class ZkOffsetStore {
 
   // Stores each entry's offset, and creates missing znodes.
   void commit(std::string group, std::vector<Entry> entries, Done done);
-  // Fills in each entry's offset. A partition without one gets UNKNOWN_TOPIC_OR_PARTITION, as from Apache's broker.
+  // Fills in each entry's offset. As in Apache Kafka, a partition without an offset gets UNKNOWN_TOPIC_OR_PARTITION.
   void fetch(std::string group, std::vector<Entry> entries, Done done);
 
  private:

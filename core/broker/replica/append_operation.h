@@ -29,7 +29,7 @@ class AppendOperation final : public DelayedOperation {
   // anything, if `budget` is too small to validate the records.
   bool append(size_t index, std::shared_ptr<Partition> partition, LeaderEpoch epoch, Slice records, Now now,
               CodecBudget& budget);
-  // Marks that all appends have been started, and completes the operation if none is outstanding. Executor thread.
+  // Marks that all appends have been started, and completes the operation if none is outstanding. Call on the executor.
   void seal();
 
  private:

@@ -24,9 +24,9 @@ class DelayedOperation : public std::enable_shared_from_this<DelayedOperation> {
   // start offset, or a deletion). Called from any thread, under the partition's lock.
   void wake(int64_t appended_bytes);
 
-  // Tries to complete, then starts the timer. Register the operation with its partitions first. Executor thread.
+  // Tries to complete, then starts the timer. Register the operation with its partitions first. Call on the executor.
   void start(Duration timeout);
-  // Drops the operation without completing it, because its connection was closed. Executor thread.
+  // Drops the operation without completing it, because its connection was closed. Call on the executor.
   void cancel();
   // Completes an operation that only waits for more data. One that waits for replication keeps waiting. Executor
   // thread.
@@ -35,7 +35,8 @@ class DelayedOperation : public std::enable_shared_from_this<DelayedOperation> {
   Executor& executor() const { return executor_; }
 
  protected:
-  // Returns true if the operation has responded. timed_out: respond with the data available now. Executor thread.
+  // Returns true if the operation has responded. timed_out: respond with the data available now. Called on the
+  // executor.
   virtual bool try_complete(bool timed_out) = 0;
   // Removes the operation from its partitions. Called once on the executor, after completion or cancellation.
   virtual void unregister() = 0;

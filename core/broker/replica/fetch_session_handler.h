@@ -40,7 +40,7 @@ class FetchSessionHandler {
     PartitionFetch fetch;
     bool sent = false;        // the leader has received the current parameters
     bool in_session = false;  // the leader's session contains the partition
-    bool removed = false;     // erased once a request has listed it as forgotten
+    bool removed = false;     // erased after a request has listed it as forgotten
   };
   struct IdHash {
     size_t operator()(const kafka::Uuid& id) const {

@@ -21,7 +21,7 @@ void copy_round(const std::shared_ptr<Partition>& partition, const std::shared_p
                 const LogStore& store, int64_t max_bytes, Now now, std::move_only_function<void(CopyRound)> done) {
   using Next = CopyRound::Next;
   PartitionLog& log = partition->log();
-  // Remember the last record's offset and epoch. While the log still has that record, the earlier ones are unchanged.
+  // Remember the last record's offset and epoch. If both still match after the read, the log was not truncated.
   const Offset end = log.log_end_offset();
   const LeaderEpoch last_epoch = log.epoch_for_offset(end - 1);
   const Offset copy_end = copy->log_end_offset();
@@ -45,8 +45,8 @@ void copy_round(const std::shared_ptr<Partition>& partition, const std::shared_p
     return done({Next::kCaughtUp, 0, ""});
   }
   Result<Slice> records = store.load(read->records);
-  // Discard the read if the log was truncated meanwhile. find_divergence() cannot detect stale records once records of
-  // a newer epoch follow them.
+  // Discard the read if the log was truncated meanwhile. If stale records were copied and records of a newer epoch were
+  // appended after them, find_divergence() could not detect them.
   if (log.log_end_offset() < end || log.epoch_for_offset(end - 1) != last_epoch) return done({});
   if (!records) return done({Next::kFailed, 0, "failed to read the current log"});
   const auto bytes = static_cast<int64_t>(records->size());

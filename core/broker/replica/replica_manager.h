@@ -68,7 +68,7 @@ class ReplicaManager {
   ReplicaManager(BrokerId self, LogStore& store, Duration lag_max, QuotaWindow window, QuotaWindow moves = {});
   ~ReplicaManager();  // the executors of all delayed operations must have stopped
 
-  // The partitions that a control request made this broker lead or stop leading.
+  // The partitions for which a control request made this broker the leader or ended its leadership.
   struct LeadershipChange {
     std::vector<std::shared_ptr<Partition>> leaders;
     std::vector<TopicPartition> resigned;
@@ -114,7 +114,7 @@ class ReplicaManager {
 
   // Applies a changed topic configuration to the topic's logs and partitions.
   void set_topic_config(std::string_view topic, const LogConfig& config);
-  // Wakes the delayed operations of partitions in offline log directories. Any thread.
+  // Wakes the delayed operations of partitions in offline log directories. May be called from any thread.
   void wake_offline();
   // Quotas for throttled replicas outside the ISR: bytes sent as leader and bytes received as follower.
   ReplicationQuota& leader_quota() { return leader_quota_; }

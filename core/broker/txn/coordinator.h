@@ -39,7 +39,7 @@ class TransactionCoordinator {
                          Executor& executor);
   ~TransactionCoordinator();
 
-  // Executor thread.
+  // Call on the executor.
   void startup();
   void shutdown();
   // Loads and unloads partitions of __transaction_state, and ignores other topics. If loading() is still true
@@ -66,7 +66,7 @@ class TransactionCoordinator {
 
   bool loading() const { return coordinator_log_.loading(); }  // whether any partition is being loaded
 
-  // Periodic tasks. Executor thread.
+  // Periodic tasks. Call them on the executor.
   void abort_timed_out_transactions(Caller caller);
   void expire(Caller caller);
 

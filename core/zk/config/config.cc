@@ -172,8 +172,8 @@ std::string canonical(std::string_view key) {
   return std::string(key.starts_with(kPrefix) ? key.substr(kPrefix.size()) : key);
 }
 
-// Apache reads these keys with "zookeeper." in a -D flag and without it in the file. The other spelling has no effect
-// there, so it must not grant access here.
+// Drops security-relaxing settings that Apache would ignore, so that they do not grant access in kz. Apache requires
+// the "zookeeper." prefix in a -D flag, and no prefix in zoo.cfg.
 void drop_misspelled_grants(std::vector<Assignment>& all, bool flags, std::vector<std::string>& notices) {
   std::erase_if(all, [&](const Assignment& a) {
     const std::string key = canonical(a.key), value = lower(a.value);
@@ -217,7 +217,8 @@ std::string store_assignment(ZooConfig& config, const Assignment& a) {
   return apply(config, *row, a);
 }
 
-// Stores one assignment without a comment after its value, unless the value is free text. Appends to `problems`.
+// Stores one assignment. A trailing comment is stripped and reported in `problems`. In a free-text value, it is kept
+// and causes at most a notice.
 void store_checking_comment(ZooConfig& config, Assignment a, std::vector<std::string>& problems) {
   const KeyRow* row = row_of(canonical(a.key));
   const auto comment = find_trailing_comment(a.value);

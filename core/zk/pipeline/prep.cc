@@ -176,7 +176,7 @@ Prep::Outcome Prep::create(Context& c, OpCode type, CreateTtlRequest q) {
   parent->stat.pzxid = c.zxid;
   delta_.put(parent_name, std::move(*parent));
 
-  // The opcode determines the node type, not the flags. A plain create with the container flag creates a plain node.
+  // The node type depends on the opcode: a plain create with the container flag creates a plain node.
   int64_t owner = 0;
   if (type == OpCode::kCreateContainer) {
     owner = kContainerOwner;
@@ -308,7 +308,8 @@ Prep::Outcome Prep::reconfig(Context& c, Reader& r) {
 
 Prep::Outcome Prep::sub_op(Context& c, MultiOp& op) {
   if (auto* create_request = std::get_if<CreateRequest>(&op.request)) {
-    // The flags determine the type. create2 becomes create, because 3.8 does not apply create2 inside a multi.
+    // Inside a multi, the flags determine the opcode. create2 becomes create, because ZooKeeper 3.8 does not apply
+    // create2 there.
     op.type = create_request->flags == static_cast<int32_t>(CreateMode::kContainer) ? OpCode::kCreateContainer
                                                                                     : OpCode::kCreate;
     return create(c, op.type,

@@ -25,7 +25,8 @@ namespace kz::zk {
 using NullableBytes = std::optional<Slice>;
 using NullableString = std::optional<std::string>;
 
-// jute.maxbuffer and jute.maxbuffer.extrasize. A server rejects a request with a string or buffer above their sum.
+// jute.maxbuffer and jute.maxbuffer.extrasize. A server rejects a request that contains a string or buffer longer than
+// the sum of the two.
 struct JuteLimits {
   int64_t max_buffer = 0xfffff;
   int64_t extra_size = 0xfffff;

@@ -148,7 +148,7 @@ struct MultiTxn {
   static constexpr void fields(auto&& v, auto& m) { v(m.txns, "txns"); }
 };
 
-// monostate stands for a transaction without a body (closeSession before 3.6) or of an unknown type.
+// monostate represents a transaction without a body (closeSession before 3.6) or of an unknown type.
 using TxnBody = std::variant<std::monostate, CreateTxn, CreateContainerTxn, CreateTtlTxn, DeleteTxn, SetDataTxn,
                              SetAclTxn, CheckVersionTxn, CreateSessionTxn, CloseSessionTxn, ErrorTxn, MultiTxn>;
 

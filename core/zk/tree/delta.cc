@@ -105,7 +105,7 @@ void Delta::applied(Zxid zxid) {
   while (!order_.empty() && order_.front().first <= zxid) {
     const auto [at, entry] = order_.front();
     order_.pop_front();
-    // A later change of the same node keeps the record; its own entry in order_ will remove it.
+    // Keep the record if a later transaction changed the same node. It is removed when that transaction is applied.
     if (entry->second.zxid == at) records_.erase(records_.find(entry->first));
   }
 }
