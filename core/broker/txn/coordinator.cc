@@ -308,11 +308,14 @@ void TransactionCoordinator::load(const CoordinatorLog::ElectedPartition& electe
     log_.warn("{} records of {}-{} cannot be read by this broker; they were skipped", skipped,
               kafka::kTransactionsTopic, coordinator_epoch->partition);
   }
-  std::vector<IdPtr> loaded_entries;
+  // Resume only the transactions that are prepared now. Requests are served before the posted job runs, and a
+  // transaction that they end sends its own markers. A second marker could end the producer's next transaction.
+  std::vector<IdPtr> prepared;
   for (auto& [id, transaction] : found) {
+    const TxnState state = transaction.state();
     auto entry = std::make_shared<Ids::Entry>(coordinator_epoch, std::move(transaction));
     ids_.replace(id, entry);
-    loaded_entries.push_back(std::move(entry));
+    if (state == TxnState::kPrepareCommit || state == TxnState::kPrepareAbort) prepared.push_back(std::move(entry));
   }
   coordinator_log_.loaded(*coordinator_epoch);
   if (!found.empty()) {
@@ -320,10 +323,10 @@ void TransactionCoordinator::load(const CoordinatorLog::ElectedPartition& electe
               coordinator_epoch->partition, coordinator_epoch->epoch, found.size());
   }
   // Resume on the executor, because this thread has no clock.
-  executor_.post([this, loaded_entries = std::move(loaded_entries), w = std::weak_ptr<int>(alive_)] {
+  executor_.post([this, prepared = std::move(prepared), w = std::weak_ptr<int>(alive_)] {
     if (w.expired()) return;
     const Caller at{executor_.now(), &executor_};
-    for (const IdPtr& entry : loaded_entries) {
+    for (const IdPtr& entry : prepared) {
       step(entry, at, [&](Transaction& t, TxnEffects& out) { t.loaded(at.now, out); });
     }
   });
