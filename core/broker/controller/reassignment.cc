@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "core/base/completion_guard.h"
 #include "core/broker/controller/controller.h"
 #include "core/broker/zk/paths.h"
 #include "core/broker/zk/zk_reads.h"
@@ -14,6 +15,7 @@ namespace kz::broker {
 using kafka::ErrorCode;
 
 void Controller::alter_reassignments(ReassignmentTargets targets, ReassignDone done) {
+  done = guard_completion(executor_, alive_, std::move(done), std::nullopt);
   post([this, w = std::move(targets), d = std::move(done)]() mutable {
     enqueue({{}, [this, v = std::move(w), e = std::move(d)]() mutable {
                return do_alter_reassignments(std::move(v), std::move(e));

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <climits>
 
+#include "core/base/completion_guard.h"
 #include "core/broker/controller/controller.h"
 #include "core/broker/zk/paths.h"
 
@@ -135,6 +136,9 @@ Task<> Controller::process_preferred_election() {
 }
 
 void Controller::elect_leaders(bool unclean, std::vector<TopicPartition> partitions, bool all, ElectDone done) {
+  PartitionErrors aborted;
+  for (const TopicPartition& tp : partitions) aborted[tp] = kafka::ErrorCode::kNotController;
+  done = guard_completion(executor_, alive_, std::move(done), std::move(aborted));
   post([this, unclean, partitions = std::move(partitions), all, d = std::move(done)]() mutable {
     enqueue({{}, [this, unclean, p = std::move(partitions), all, e = std::move(d)]() mutable {
                return do_elect_leaders(unclean, std::move(p), all, std::move(e));
