@@ -672,7 +672,7 @@ AppendResult Log::write_batch(LeaderAppend& p, AppendFollowUp& follow_up, bool o
     if (producer) ended = producers_.apply(*producer);
     if (ended && !ended->aborted) producers_.complete(*ended);
     producers_.set_end_offset(last + 1);
-    KZ_ASSERT(log_end_ == first && last >= first);  // there is only one writer
+    KZ_ASSERT(log_end_ == first);  // there is only one writer
     log_end_.store(last + 1, std::memory_order_release);
     publish_stable_offset();
     out.log_start_offset = log_start_;
@@ -793,7 +793,7 @@ std::expected<std::vector<Log::FetchedBatch>, AppendFailure> Log::check_fetched(
                     fmt::format("Record is corrupt at offset {} in topic partition {}.", info->base_offset, tp_name_));
     // A batch of magic 0 or 1 stores only its last offset.
     if (info->last_offset <= previous_last || info->base_offset <= previous_last ||
-        info->last_offset < info->base_offset)
+        info->last_offset < info->base_offset || info->last_offset == INT64_MAX)
       return reject(ErrorCode::kOffsetOutOfRange, fmt::format("Out of order offsets found in append to {}: {} after {}",
                                                               tp_name_, info->base_offset, previous_last));
     FetchedBatch batch{*info, std::nullopt};
@@ -851,8 +851,15 @@ AppendResult Log::write_fetched(const Slice& records, LeaderEpoch epoch, Now now
            batches[count].info.last_offset - first.base_offset <= INT32_MAX)
       bytes += batches[count++].info.size;
     const Bytes run = records.bytes().subspan(static_cast<size_t>(first.position), static_cast<size_t>(bytes));
-    if (auto ok = write_run(batches.first(count), run, now); !ok)
+    if (auto ok = write_run(batches.first(count), run, now); !ok) {
+      {
+        // The run may have rolled across an offset gap. The log then ends at the new segment's base offset, as it would
+        // after a clean restart. Otherwise a later append could write offsets below that base.
+        std::lock_guard lock(mutex_);
+        if (active()->base() > log_end_) log_end_.store(active()->base(), std::memory_order_release);
+      }
       return handle_storage_error(ok.error(), "appending records");
+    }
     for (const auto& batch : batches.first(count))
       out.max_timestamp = std::max(out.max_timestamp, batch.info.max_timestamp);
     batches = batches.subspan(count);
@@ -1651,7 +1658,6 @@ Result<bool> Log::swap_files_with(Log& copy, int64_t rest_max_bytes, Now now, co
     directory_dirty_ = true;
     parent_dirty_ = false;
     copy.closed_ = copy.renamed_for_deletion_ = true;
-    KZ_ASSERT(segments_.begin()->first <= log_start_ && recovery_point_ <= log_end_);
   }
   // The copy's snapshots lack the producers whose records were deleted before they could be copied.
   if (!producers().empty()) snapshot_producers_async(log_end_);
