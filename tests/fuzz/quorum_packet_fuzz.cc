@@ -53,8 +53,7 @@ zk::QuorumConfig three() {
 // Drives a QuorumPeer whose disk operations complete immediately.
 struct Driver {
   explicit Driver(bool observer)
-      : peer({.self = 1, .observer = observer, .election = {}, .leader = {}, .learner = {}}, three(), {1, 1, start},
-             history) {}
+      : peer({.self = 1, .observer = observer, .election = {}, .leader = {}}, three(), {1, 1, start}, history) {}
 
   template <class F>
   void step(F&& fn) {

@@ -198,28 +198,6 @@ int show_release_features(const Parsed& parsed) {
   return finish_output(out, 0);
 }
 
-// Returns the text that `feature-dependencies` prints for one feature level.
-std::expected<std::string, ToolError> feature_dependencies(const std::string& feature, int16_t level) {
-  const std::optional<int16_t> highest = admin::highest_feature_level(feature);
-  if (!highest) return std::unexpected(message_only_error("Unknown feature: " + feature));
-  const std::string setting = feature + "=" + std::to_string(level);
-  if (feature == kMetadataVersion) {
-    if (level < 1 || level > *highest) {
-      return std::unexpected(message_only_error("Unknown metadata.version " + std::to_string(level)));
-    }
-    return setting + " (" + feature_level_text(feature, level) + ") has no dependencies.";
-  }
-  if (level < 0 || level > *highest) {
-    return std::unexpected(
-        message_only_error("No feature:" + feature + " with feature level " + std::to_string(level)));
-  }
-  if (const auto needed = admin::needed_metadata_level(feature, level)) {
-    return setting + " requires:\n    metadata.version=" + std::to_string(*needed) + " (" +
-           feature_level_text(kMetadataVersion, *needed) + ")";
-  }
-  return setting + " has no dependencies.";
-}
-
 int show_dependencies(const Parsed& parsed) {
   Output out;
   static constexpr Column kColumns[] = {{"feature"}, {"level"}, {"requires_metadata_version"}};
@@ -249,6 +227,27 @@ int run_features(const Invocation& invocation, const Parsed& parsed) {
 }
 
 }  // namespace
+
+std::expected<std::string, ToolError> feature_dependencies(const std::string& feature, int16_t level) {
+  const std::optional<int16_t> highest = admin::highest_feature_level(feature);
+  if (!highest) return std::unexpected(message_only_error("Unknown feature: " + feature));
+  const std::string setting = feature + "=" + std::to_string(level);
+  if (feature == kMetadataVersion) {
+    if (level < 1 || level > *highest) {
+      return std::unexpected(message_only_error("Unknown metadata.version " + std::to_string(level)));
+    }
+    return setting + " (" + feature_level_text(feature, level) + ") has no dependencies.";
+  }
+  if (level < 0 || level > *highest) {
+    return std::unexpected(
+        message_only_error("No feature:" + feature + " with feature level " + std::to_string(level)));
+  }
+  if (const auto needed = admin::needed_metadata_level(feature, level)) {
+    return setting + " requires:\n    metadata.version=" + std::to_string(*needed) + " (" +
+           feature_level_text(kMetadataVersion, *needed) + ")";
+  }
+  return setting + " has no dependencies.";
+}
 
 std::expected<admin::FeatureLevels, ToolError> read_feature_updates(const Parsed& parsed) {
   admin::FeatureLevels out;

@@ -1,6 +1,8 @@
 // kz features: shows and changes the feature levels of a cluster. Source: FeatureCommand.scala @ 3.4.0 and 2.7.1.
 #pragma once
+#include <cstdint>
 #include <expected>
+#include <string>
 
 #include "cmd/cli/command.h"
 #include "cmd/kafka/common/tool_error.h"
@@ -13,5 +15,8 @@ extern const Command kFeaturesCommand;
 // Returns the target levels from --metadata, --release-version and --feature. The value of --feature is NAME=LEVEL, or
 // only NAME for `disable`.
 std::expected<admin::FeatureLevels, ToolError> read_feature_updates(const Parsed& parsed);
+
+// Returns the text that `feature-dependencies` prints for one feature level.
+std::expected<std::string, ToolError> feature_dependencies(const std::string& feature, int16_t level);
 
 }  // namespace kz::cmd
