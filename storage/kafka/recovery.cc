@@ -84,6 +84,11 @@ Result<int64_t> recover_segment(Segment& segment, const LoadOptions& options, lo
     if (before_truncation) KZ_CHECK(before_truncation());
   }
   KZ_CHECK(segment.truncate_file(good));
+  // The truncation must be durable before new records are appended. Otherwise another power failure could bring the old
+  // bytes back in between the new ones.
+  if (good < size) {
+    if (auto ok = segment.file().sync(); !ok && !is_resource_exhausted(ok.error())) return std::unexpected(ok.error());
+  }
   // If resources are exhausted, the index entries stay buffered in memory.
   if (auto ok = segment.seal(); !ok && !is_resource_exhausted(ok.error())) return std::unexpected(ok.error());
   KZ_ASSERT(segment.size() == good);

@@ -203,3 +203,19 @@ TEST_CASE("a power failure leaves no gap between the segments of a compacted log
       REQUIRE(read_bases(*log, offset, 1) == std::vector{offset});
   }
 }
+
+TEST_CASE("bytes that recovery truncated do not come back after another power failure") {
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    LogFixture f(seed);
+    const std::string segment = f.dir + "/00000000000000000000.log";
+    {
+      const auto log = f.create();
+      for (int i = 0; i < 8; ++i) REQUIRE(append(*log, batch_of(1)));
+    }
+    f.disk.sync_all();
+    f.disk.flip_bit(segment, 30, 0);
+    REQUIRE(f.load(false)->log_end_offset() == 0);
+    f.disk.power_loss();
+    REQUIRE(f.disk.stat(segment)->size == 0);
+  }
+}
