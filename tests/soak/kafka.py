@@ -140,6 +140,12 @@ class Soak:
     def topics(self, *args, server=None):
         return kzlib.run(self.kz, "topics", "--bootstrap-server", server or self.bootstrap, *args)
 
+    def restart_and_check_health(self):
+        """A broker that started while its link was down exits a few seconds later, as Apache's does, possibly after the fault is over."""
+        for h in self.hosts:
+            h.ensure_running()
+        return self.healthy()
+
     def healthy(self, server=None):
         """Returns whether every partition has a leader and a full ISR."""
         lines = [line.split("\t") for line in self.topics("--describe", server=server).stdout.splitlines() if "Partition: " in line]
@@ -397,12 +403,10 @@ def run(args):
             for h in soak.hosts:
                 h.ensure_running()
             if rng.random() < 0.7:  # otherwise the next fault hits a cluster that is still recovering
-                kzlib.wait_for(f"the cluster to be healthy after {name}", soak.healthy, 90)
+                kzlib.wait_for(f"the cluster to be healthy after {name}", soak.restart_and_check_health, 90)
                 history.check()
             assert not writer.failures, writer.failures[:3]
-        for h in soak.hosts:
-            h.ensure_running()
-        kzlib.wait_for("the cluster to be healthy", soak.healthy, 90)
+        kzlib.wait_for("the cluster to be healthy", soak.restart_and_check_health, 90)
         writer.stop()
         writer.check(soak.bootstrap)
         kzlib.wait_for("the group to have read everything",
