@@ -61,6 +61,20 @@ std::optional<UsageError> take_positionals(const Command& command, const CLI::Ap
   return std::nullopt;
 }
 
+// Returns the arguments in reverse, as CLI11 expects them. "-o=json" becomes "--output=json", because CLI11 would take
+// "=json" for the value.
+std::vector<std::string> reversed_arguments(const Command& command, const std::vector<std::string>& args) {
+  std::vector<std::string> out(args.rbegin(), args.rend());
+  for (std::string& argument : out) {
+    for (const Option& o : command.options) {
+      if (o.short_name != 0 && argument.starts_with(std::string{'-', o.short_name, '='})) {
+        argument = o.spelled() + argument.substr(2);
+      }
+    }
+  }
+  return out;
+}
+
 }  // namespace
 
 ParseOutcome parse_cli11(const Command& command, const std::vector<std::string>& args) {
@@ -73,7 +87,7 @@ ParseOutcome parse_cli11(const Command& command, const std::vector<std::string>&
 
   ParseOutcome out;
   try {
-    app.parse(std::vector<std::string>(args.rbegin(), args.rend()));  // CLI11 expects the arguments in reverse
+    app.parse(reversed_arguments(command, args));
     error = take_positionals(command, app, out.parsed);
     for (const Option& o : command.options) {
       const CLI::Option* given = app.get_option(o.spelled());

@@ -124,6 +124,7 @@ TEST_CASE("CLI11 parses options and positional arguments of kz's own commands") 
   CHECK(outcome.parsed.words() == std::vector<std::string>{"status", "[c,d]", "-1", "--host"});
   CHECK_FALSE(parse_command_line(dev, {"--fresh=false"}).parsed.has("fresh"));
   CHECK(parse_command_line(dev, {"--data-dir", ""}).parsed.has("data-dir"));
+  CHECK(parse_command_line(dev, {"-o=json"}).parsed.get("output") == "json");
   CHECK(parse_command_line(dev, {"-h"}).help);
   CHECK(parse_command_line(dev, {"--version"}).version);
 }
