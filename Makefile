@@ -32,7 +32,7 @@ run: dev ## Run `kz dev` in the foreground
 test: packages-test ## Install packages and run the unit, simulation and end-to-end tests
 	@scripts/test.sh test
 
-test-all: lint test interop tidy sanitize test-release test-builds ## Run every suite below (about two hours)
+test-all: lint test interop tidy sanitize test-release test-builds ## Run every suite below (well over an hour)
 
 lint: packages-lint ## Check formatting, Python and shell code
 	@scripts/test.sh lint

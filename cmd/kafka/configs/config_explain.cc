@@ -276,6 +276,6 @@ const Command kConfigCommand{
     .run = run_config,
     .examples =
         "kz config explain retention.ms\n"
-        "kz config explain purge\n"};
+        "kz config explain autopurge.purgeInterval\n"};
 
 }  // namespace kz::cmd
