@@ -4,7 +4,7 @@
 
 #include "core/admin/controllers.h"
 #include "core/client/broker_release.h"
-#include "core/kafka/kraft/describe_endpoints.h"
+#include "core/kafka/message/describe_cluster.h"
 #include "core/kafka/message/metadata.h"
 
 namespace kz::admin {
@@ -47,7 +47,7 @@ void AdminCalls::send(const char* name, Route route, int16_t min_version, AnyReq
   call->route = std::move(route);
   // In a KRaft quorum, only the active controller can serve every request.
   if (client_.config().controllers && call->route.to == Route::To::kAny &&
-      request.api_key != kafka::DescribeEndpointsRequest::kApiKey) {
+      request.api_key != kafka::DescribeClusterRequest::kApiKey) {
     call->route = Route::controller();
   }
   call->min_version = min_version;
@@ -140,7 +140,7 @@ void AdminCalls::retry_with_lookup(const CallPtr& call) {
 
 void AdminCalls::on_failure(const CallPtr& call, BrokerId node, const Error& error, const char* request) {
   if (error.code == Errc::kUnsupportedVersion && client_.config().controllers &&
-      std::string_view(request) == kafka::DescribeEndpointsRequest::kName) {
+      std::string_view(request) == kafka::DescribeClusterRequest::kName) {
     return call->done(std::unexpected(AdminError::of(
         ErrorCode::kUnsupportedVersion,
         "No KRaft controller responds at the --bootstrap-controller addresses; to connect to brokers, use "
@@ -301,7 +301,7 @@ void AdminCalls::lookup_controllers(const CallPtr& call, BrokerId node, client::
         if (!*alive) return;
         const auto response = body ? decode(*body, version) : std::unexpected(body.error());
         if (!response && response.error().code == Errc::kUnsupportedVersion) {
-          return on_failure(call, node, response.error(), kafka::DescribeEndpointsRequest::kName);
+          return on_failure(call, node, response.error(), kafka::DescribeClusterRequest::kName);
         }
         if (!response) return retry(call);
         client_.adopt(std::move(*static_cast<kafka::MetadataResponse*>(response->get())));

@@ -7,9 +7,9 @@
 
 #include "core/admin/cluster.h"
 #include "core/kafka/api.h"
-#include "core/kafka/kraft/describe_endpoints.h"
 #include "core/kafka/kraft/unregister_broker.h"
 #include "core/kafka/message/api_versions.h"
+#include "core/kafka/message/describe_cluster.h"
 
 namespace kz::admin {
 namespace {
@@ -131,10 +131,10 @@ constexpr ClientApi kClientApis44[] = {
 Task<AdminResult<std::vector<NodeEndpoint>>> list_endpoints(Client& client, ListEndpointsOptions options) {
   std::vector<NodeEndpoint> out;
   if (options.include_fenced) {
-    kafka::DescribeEndpointsRequest request;
+    kafka::DescribeClusterRequest request;
     request.include_fenced_brokers = true;
     KZ_ADMIN_TRY(const auto response,
-                 client.send<kafka::DescribeEndpointsResponse>("listNodes", Route::any(), 2, std::move(request)));
+                 client.send<kafka::DescribeClusterResponse>("listNodes", Route::any(), 2, std::move(request)));
     if (response.body.error_code != ErrorCode::kNone) co_return error_of(response.body);
     for (const auto& b : response.body.brokers) out.push_back({b.broker_id, b.host, b.port, b.rack, b.is_fenced});
   } else {

@@ -1,6 +1,6 @@
 #include "core/admin/controllers.h"
 
-#include "core/kafka/kraft/describe_endpoints.h"
+#include "core/kafka/message/describe_cluster.h"
 #include "core/kafka/message/metadata.h"
 
 namespace kz::admin {
@@ -8,7 +8,7 @@ namespace {
 
 Result<std::shared_ptr<void>> decode_as_metadata(const Slice& body, int16_t version) {
   Reader reader(body);
-  KZ_TRY(const auto response, kafka::decode_body<kafka::DescribeEndpointsResponse>(reader, version));
+  KZ_TRY(const auto response, kafka::decode_body<kafka::DescribeClusterResponse>(reader, version));
   if (response.error_code != kafka::ErrorCode::kNone) return fail(Errc::kUnsupportedVersion, "not a controller");
   auto out = std::make_shared<kafka::MetadataResponse>();
   out->cluster_id = response.cluster_id;
@@ -26,9 +26,10 @@ Result<std::shared_ptr<void>> decode_as_metadata(const Slice& body, int16_t vers
 }  // namespace
 
 AnyRequest controllers_request() {
-  using Request = kafka::DescribeEndpointsRequest;
-  AnyRequest out = AnyRequest::of<Request, kafka::DescribeEndpointsResponse>(
+  using Request = kafka::DescribeClusterRequest;
+  AnyRequest out = AnyRequest::of<Request, kafka::DescribeClusterResponse>(
       [](int16_t) { return Request{.endpoint_type = Request::kControllers}; });
+  out.versions.min = 1;  // version 0 has no endpoint type
   out.decode = decode_as_metadata;
   out.is_misrouted = [](const Route&, const void*) { return false; };
   return out;

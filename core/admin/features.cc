@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
-#include "core/kafka/kraft/all_features.h"
 #include "core/kafka/message/api_versions.h"
 #include "core/kafka/message/update_features.h"
 
@@ -27,14 +26,6 @@ constexpr FeatureStep kFeatureSteps[] = {{"kraft.version", 1, 21},  {"transactio
                                          {"group.version", 1, 22},  {"eligible.leader.replicas.version", 1, 26},
                                          {"share.version", 1, 28},  {"share.version", 2, 31},
                                          {"streams.version", 1, 29}};
-
-template <class Request>
-Request features_request() {
-  Request request;
-  request.client_software_name = "kz";
-  request.client_software_version = KZ_VERSION;
-  return request;
-}
 
 std::vector<FeatureDescription> read_features(const kafka::ApiVersionsResponse& response) {
   std::vector<FeatureDescription> out;
@@ -114,16 +105,11 @@ std::optional<int16_t> highest_feature_level(const std::string& feature) {
 }
 
 Task<AdminResult<std::vector<FeatureDescription>>> describe_features(Client& client, Route route) {
-  // Only ApiVersions v4 includes the features whose minimum level is 0, so that version is tried first.
-  auto newer = features_request<kafka::AllFeaturesRequest>();
-  Route first_route = route;
-  const auto all =
-      co_await client.send<kafka::AllFeaturesResponse>("describeFeatures", std::move(first_route), 4, std::move(newer));
-  if (all) co_return read_features(all->body);
-  if (all.error().kafka_error != ErrorCode::kUnsupportedVersion) co_return std::unexpected(all.error());
-  auto older = features_request<kafka::ApiVersionsRequest>();
+  kafka::ApiVersionsRequest request;
+  request.client_software_name = "kz";
+  request.client_software_version = KZ_VERSION;
   KZ_ADMIN_TRY(const auto response,
-               client.send<kafka::ApiVersionsResponse>("describeFeatures", std::move(route), 0, std::move(older)));
+               client.send<kafka::ApiVersionsResponse>("describeFeatures", std::move(route), 0, std::move(request)));
   co_return read_features(response.body);
 }
 

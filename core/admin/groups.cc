@@ -11,7 +11,6 @@
 #include "core/admin/topics.h"
 #include "core/kafka/consumer_protocol.h"
 #include "core/kafka/kraft/consumer_group_describe.h"
-#include "core/kafka/kraft/list_typed_groups.h"
 #include "core/kafka/message/delete_groups.h"
 #include "core/kafka/message/describe_groups.h"
 #include "core/kafka/message/find_coordinator.h"
@@ -141,8 +140,7 @@ void sort_groups_by_id(std::vector<ListedGroup>& groups) {
   groups.erase(std::ranges::unique(groups, {}, &ListedGroup::id).begin(), groups.end());
 }
 
-template <class Resp>
-GroupListing merge_group_listings(BrokerResponses<Resp> responses) {
+GroupListing merge_group_listings(BrokerResponses<kafka::ListGroupsResponse> responses) {
   std::vector<ListedGroup> out;
   for (auto& [broker, response] : responses) {
     if (!response) return std::unexpected(response.error());
@@ -150,18 +148,17 @@ GroupListing merge_group_listings(BrokerResponses<Resp> responses) {
       return std::unexpected(AdminError::of(response->body.error_code));
     if (out.empty()) out.reserve(response->body.groups.size() * responses.size());
     for (auto& group : response->body.groups) {
-      ListedGroup& listed = out.emplace_back(std::move(group.group_id), std::move(group.group_state), std::string(),
-                                             std::move(group.protocol_type), broker);
-      if constexpr (requires { group.group_type; }) listed.type = std::move(group.group_type);
+      out.emplace_back(std::move(group.group_id), std::move(group.group_state), std::move(group.group_type),
+                       std::move(group.protocol_type), broker);
     }
   }
   sort_groups_by_id(out);
   return out;
 }
 
-template <class Resp, class Req>
-Task<GroupListing> list_groups_with(Client& client, int16_t min_version, Req request) {
-  auto responses = co_await client.send_all<Resp>("listConsumerGroups", min_version, std::move(request));
+Task<GroupListing> list_groups_with(Client& client, int16_t min_version, kafka::ListGroupsRequest request) {
+  auto responses =
+      co_await client.send_all<kafka::ListGroupsResponse>("listConsumerGroups", min_version, std::move(request));
   if (!responses) {
     co_return std::unexpected(
         AdminError::of(ErrorCode::kBrokerNotAvailable, "Failed to find brokers to send ListGroups"));
@@ -379,11 +376,8 @@ void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const Mem
 }
 
 Task<AdminResult<std::vector<ListedGroup>>> list_groups(Client& client) {
-  kafka::ListTypedGroupsRequest with_types;
-  auto groups = co_await list_groups_with<kafka::ListTypedGroupsResponse>(client, 5, std::move(with_types));
-  if (groups || groups.error().code != AdminErrc::kUnsupportedApi) co_return std::move(groups);
   kafka::ListGroupsRequest request;
-  co_return co_await list_groups_with<kafka::ListGroupsResponse>(client, 0, std::move(request));
+  co_return co_await list_groups_with(client, 0, std::move(request));
 }
 
 Task<AdminResult<std::vector<ListedGroup>>> list_consumer_groups(Client& client, ListConsumerGroupsOptions options) {
@@ -395,7 +389,7 @@ Task<AdminResult<std::vector<ListedGroup>>> list_consumer_groups(Client& client,
   kafka::ListGroupsRequest request;
   request.states_filter = options.states;
   const int16_t min_version = options.states.empty() ? 0 : 4;
-  KZ_ADMIN_TRY(auto groups, list_groups_with<kafka::ListGroupsResponse>(client, min_version, std::move(request)));
+  KZ_ADMIN_TRY(auto groups, list_groups_with(client, min_version, std::move(request)));
   std::erase_if(groups, [](const ListedGroup& group) { return !is_consumer_protocol(group.protocol); });
   co_return std::move(groups);
 }

@@ -5,7 +5,6 @@
 #include <functional>
 #include <utility>
 
-#include "core/kafka/kraft/list_tiered_offsets.h"
 #include "core/kafka/message/delete_records.h"
 #include "core/kafka/message/list_offsets.h"
 
@@ -29,8 +28,9 @@ int16_t list_offsets_min_version(int64_t timestamp) {
   }
 }
 
-template <class Request, class Response>
-Task<void> stream_offsets_with(Client& client, ListOffsetsOptions options, OnOffset on_offset) {
+Task<void> stream_offsets(Client& client, ListOffsetsOptions options, OnOffset on_offset) {
+  using Request = kafka::ListOffsetsRequest;
+  using Response = kafka::ListOffsetsResponse;
   const auto add = [timestamp = options.timestamp](Request& request, const TopicPartition& tp) {
     request.replica_id = -1;
     auto& p = topic_entry(request.topics, tp.topic).partitions.emplace_back();
@@ -46,15 +46,6 @@ Task<void> stream_offsets_with(Client& client, ListOffsetsOptions options, OnOff
   return stream_from_leaders<int64_t, Request, Response>(client, "listOffsets",
                                                          list_offsets_min_version(options.timestamp), std::move(search),
                                                          add, read, std::move(on_offset));
-}
-
-Task<void> stream_offsets(Client& client, ListOffsetsOptions options, OnOffset on_offset) {
-  if (list_offsets_min_version(options.timestamp) >= kafka::ListTieredOffsetsRequest::kMinVersion) {
-    return stream_offsets_with<kafka::ListTieredOffsetsRequest, kafka::ListTieredOffsetsResponse>(
-        client, std::move(options), std::move(on_offset));
-  }
-  return stream_offsets_with<kafka::ListOffsetsRequest, kafka::ListOffsetsResponse>(client, std::move(options),
-                                                                                    std::move(on_offset));
 }
 
 }  // namespace

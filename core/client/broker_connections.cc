@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 
+#include "core/kafka/api.h"
 #include "core/kafka/message/api_versions.h"
 
 namespace kz::client {
@@ -231,7 +232,7 @@ void BrokerConnections::ensure_connection(Node& n) {
 void BrokerConnections::open(Node& n) {
   n.state = State::kConnecting;
   n.last_attempt = now();
-  n.api_versions_version = kafka::ApiVersionsRequest::kMaxVersion;
+  n.api_versions_version = kafka::kMaxVersion34<kafka::ApiVersionsRequest>;
   n.conn = connector_.open(n.address.host, n.address.port, *this, config_.frame_max);
   by_conn_[n.conn] = &n;
 }

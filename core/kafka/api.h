@@ -107,6 +107,11 @@ constexpr const ApiInfo* find_api(int16_t key) {
   }
   return nullptr;
 }
+// The newest version of a request in Kafka 3.4.0. The codec may support later ones, so a sender that does not implement
+// them limits itself to this version.
+template <class Request>
+inline constexpr int16_t kMaxVersion34 = find_api(Request::kApiKey)->max_version;
+
 // Returns a name such as "Fetch", or "unknown".
 constexpr std::string_view api_name(int16_t key) {
   const ApiInfo* api = find_api(key);

@@ -228,7 +228,7 @@ class Program {
 
   // Returns the response if it arrives without advancing the clock.
   template <class Response, class Request>
-  std::optional<Response> call(const Request& request, int16_t version = Request::kMaxVersion) {
+  std::optional<Response> call(const Request& request, int16_t version = kafka::kMaxVersion34<Request>) {
     const auto reply = node_.send(kafka::encode_request(version, 1, "fuzz", request));
     sent_.emplace_back(ApiAtVersion{AnyMessage::of<Request>(), AnyMessage::of<Response>(), version}, reply);
     if (!reply->frame) return std::nullopt;

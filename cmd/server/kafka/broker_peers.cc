@@ -8,6 +8,7 @@
 #include "core/broker/controller/remote_channel.h"
 #include "core/broker/replica/isr_in_zookeeper.h"
 #include "core/client/sasl_login.h"
+#include "core/kafka/api.h"
 #include "core/kafka/message/controlled_shutdown.h"
 #include "core/kafka/message/list_offsets.h"
 #include "storage/bounds.h"
@@ -305,6 +306,7 @@ void BrokerPeers::fetch_end_offsets(BrokerId leader, std::vector<TopicPartition>
     }
     client::SendOptions options;
     options.min_version = 1;
+    options.max_version = kafka::kMaxVersion34<kafka::ListOffsetsRequest>;
     options.timeout_ms = 2000;
     end_offsets_link_->send<kafka::ListOffsetsRequest, kafka::ListOffsetsResponse>(leader, std::move(request), options,
                                                                                    std::move(on_response));

@@ -8,6 +8,7 @@
 #include "core/base/error_text.h"
 #include "core/base/planted_bugs.h"
 #include "core/broker/replica/truncation.h"
+#include "core/kafka/api.h"
 
 namespace kz::broker {
 
@@ -373,7 +374,7 @@ void ReplicaFetcher::list_offset(const TopicPartition& tp, const PartitionFetchS
   topic.partitions.push_back({tp.partition, f.epoch, timestamp, 1});
   client::SendOptions options;
   options.min_version = 1;
-  options.max_version = config_.offsets_version_max;
+  options.max_version = std::min(config_.offsets_version_max, kafka::kMaxVersion34<kafka::ListOffsetsRequest>);
   options.timeout_ms = config_.request_timeout_ms;
   connections_.send<kafka::ListOffsetsRequest, kafka::ListOffsetsResponse>(
       leader_, std::move(request), options,

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/client/consumer/consumer.h"
+#include "core/kafka/api.h"
 #include "core/kafka/message/list_offsets.h"
 
 namespace kz::client {
@@ -92,6 +93,7 @@ void Consumer::request_offset_resets() {
     }
     SendOptions options;
     options.min_version = config_.read_committed ? 2 : 1;
+    options.max_version = kafka::kMaxVersion34<kafka::ListOffsetsRequest>;
     client_.send<kafka::ListOffsetsRequest, kafka::ListOffsetsResponse>(
         node, std::move(request), options,
         [this, alive = alive_, generations](Result<kafka::ListOffsetsResponse> response, int16_t) {

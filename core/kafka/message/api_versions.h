@@ -1,7 +1,8 @@
 // ApiVersions, api key 18: lists the API versions that a broker supports. Most clients send it first.
-// Source: ApiVersionsRequest.json, ApiVersionsResponse.json @ 3.4.0.
+// Source: ApiVersionsRequest.json, ApiVersionsResponse.json @ 3.4.0 and 4.4.0.
 //   v1: throttle time.  v2: responds before throttling (KIP-219).
-// v3: flexible; client software name and version (KIP-511), features as tagged response fields (KIP-584).
+//   v3: flexible; client software name and version (KIP-511), features as tagged response fields (KIP-584).
+//   v4 (Kafka 3.9): also lists features with minimum level 0, which older clients cannot handle (KAFKA-17011).
 // The response header is v0 in all versions. If the request version is unsupported, the broker sends a v0 response with
 // UNSUPPORTED_VERSION and its version range for this API.
 #pragma once
@@ -11,7 +12,7 @@ namespace kz::kafka {
 
 struct ApiVersionsRequest {
   static constexpr const char* kName = "ApiVersionsRequest";
-  static constexpr int16_t kApiKey = 18, kMinVersion = 0, kMaxVersion = 3, kFlexibleSince = 3;
+  static constexpr int16_t kApiKey = 18, kMinVersion = 0, kMaxVersion = 4, kFlexibleSince = 3;
 
   std::string client_software_name{};
   std::string client_software_version{};
@@ -24,7 +25,7 @@ struct ApiVersionsRequest {
 
 struct ApiVersionsResponse {
   static constexpr const char* kName = "ApiVersionsResponse";
-  static constexpr int16_t kApiKey = 18, kMinVersion = 0, kMaxVersion = 3, kFlexibleSince = 3;
+  static constexpr int16_t kApiKey = 18, kMinVersion = 0, kMaxVersion = 4, kFlexibleSince = 3;
 
   struct ApiVersion {
     int16_t api_key = 0;

@@ -11,7 +11,7 @@ namespace {
 
 // Runs the broker only until it responds, leaving any later work pending.
 template <class Res, class Req>
-Res call_until_response(Node& n, const Req& request, int16_t version = Req::kMaxVersion) {
+Res call_until_response(Node& n, const Req& request, int16_t version = served_max_version<Req>()) {
   const auto answer = n.data.send(request, version);
   while (answer->pending()) REQUIRE(n.data.reactor.step());
   return DataFixture::decode<Res>(*answer, version);

@@ -43,7 +43,7 @@ TEST_CASE("a request with 50,000 invalid entries gets an error for each") {
 
 namespace {
 template <class Request>
-bool closes_connection(Node& n, const Request& request, int16_t version = Request::kMaxVersion) {
+bool closes_connection(Node& n, const Request& request, int16_t version = served_max_version<Request>()) {
   const auto answer = n.data.send(request, version);
   n.data.reactor.run();
   REQUIRE(!answer->pending());

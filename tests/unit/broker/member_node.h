@@ -2,6 +2,7 @@
 #pragma once
 #include <doctest/doctest.h>
 
+#include "core/broker/api/table.h"
 #include "core/broker/cluster_member.h"
 #include "core/broker/replica/log_dir_moves.h"
 #include "core/broker/zk/paths.h"
@@ -14,6 +15,11 @@ namespace kz::broker::test {
 using kafka::ErrorCode;
 using kz::test::FakeZk;
 using kz::test::FakeZkSession;
+
+template <class Req>
+int16_t served_max_version() {
+  return find_served_api(Req::kApiKey)->max_version;
+}
 
 inline const ConfigMap kSmall = {{"offsets.topic.num.partitions", "3"},
                                  {"offsets.topic.replication.factor", "1"},
@@ -79,7 +85,7 @@ struct Node {
   }
 
   template <class Res, class Req>
-  Res ask(const Req& request, int16_t version = Req::kMaxVersion, ConnId conn = 1) {
+  Res ask(const Req& request, int16_t version = served_max_version<Req>(), ConnId conn = 1) {
     const std::shared_ptr<RequestOutcome> answer = data.send(request, version, "test", conn);
     data.reactor.run();
     return DataFixture::decode<Res>(*answer, version);

@@ -47,7 +47,7 @@ class FakeCluster {
       if (!request) return;
       if (auto response = handler(*request, version)) reply(conn, id, version, *response);
     };
-    max_version.emplace(Req::kApiKey, Req::kMaxVersion);
+    max_version.emplace(Req::kApiKey, kafka::kMaxVersion34<Req>);
   }
   template <class Resp>
   void reply(ConnId conn, int32_t id, int16_t version, const Resp& response) {

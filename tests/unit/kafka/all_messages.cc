@@ -20,6 +20,11 @@ MessageType message_type() {
 
 }  // namespace
 
+int16_t last_golden_version(const schema::Message& message) {
+  const ApiInfo* api = find_api(message.api_key);
+  return api != nullptr ? api->max_version : message.last;
+}
+
 std::vector<ApiMessages> api_messages() {
   return {
 #define X(key, name, max34, max27, flexible, inter) {message_type<name##Request>(), message_type<name##Response>()},

@@ -15,6 +15,9 @@ struct ApiMessages {
   MessageType request, response;
 };
 
+// The newest version that Kafka 3.4.0, the source of the golden files, has of this message.
+int16_t last_golden_version(const schema::Message& message);
+
 std::vector<ApiMessages> api_messages();
 std::vector<MessageType> stored_messages();
 std::vector<MessageType> all_messages();

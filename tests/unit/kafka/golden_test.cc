@@ -109,7 +109,8 @@ TEST_CASE("every message at every version matches Apache Kafka's encoding") {
   for (const MessageType& type : kafka::test::all_messages()) {
     CAPTURE(type.schema->name);
     const Golden golden = load(type.schema->name);
-    CHECK(golden.size() == static_cast<size_t>(type.schema->last - type.schema->first + 1));
+    CHECK(golden.size() ==
+          static_cast<size_t>(kafka::test::last_golden_version(*type.schema) - type.schema->first + 1));
     for (const auto& [version, texts] : golden) {
       CAPTURE(version);
       check_golden(type, static_cast<int16_t>(version), texts);

@@ -27,6 +27,20 @@ std::map<std::string, std::string> golden_schemas() {
   return blocks;
 }
 
+// Dumps a schema without the versions and fields that were added after Kafka 3.4.0.
+std::string dump_golden_versions(schema::Message message) {
+  message.last = kafka::test::last_golden_version(message);
+  std::istringstream lines(dump(message));
+  std::string out;
+  for (std::string line; std::getline(lines, line);) {
+    std::string name, type;
+    int first_version = 0;
+    if (line.starts_with(' ')) std::istringstream(line) >> name >> type >> first_version;
+    if (first_version <= message.last) out += line + '\n';
+  }
+  return out;
+}
+
 }  // namespace
 
 TEST_CASE("every message has exactly the fields of Kafka 3.4.0's schema") {
@@ -34,13 +48,15 @@ TEST_CASE("every message has exactly the fields of Kafka 3.4.0's schema") {
   CHECK(golden.size() == 128);
   for (const auto& type : kafka::test::all_messages()) {
     CAPTURE(type.schema->name);
-    CHECK(golden[type.schema->name] == dump(*type.schema));
+    CHECK(golden[type.schema->name] == dump_golden_versions(*type.schema));
     golden.erase(type.schema->name);
   }
   for (const auto& [name, text] : golden) FAIL_CHECK("not built: " << name);
 }
 
 TEST_CASE("the API table agrees with the messages") {
+  const std::map<std::string_view, int16_t> newer{
+      {"ApiVersions", 4}, {"DescribeCluster", 2}, {"ListGroups", 5}, {"ListOffsets", 11}};
   size_t count = 0;
   for (const auto& [request, response] : kafka::test::api_messages()) {
     const schema::Message &q = *request.schema, &r = *response.schema;
@@ -54,7 +70,7 @@ TEST_CASE("the API table agrees with the messages") {
     CHECK(std::string(api->name) + "Response" == r.name);
     CHECK(q.first == 0);
     CHECK(r.first == 0);
-    CHECK(api->max_version == q.last);
+    CHECK(q.last == (newer.contains(api->name) ? newer.at(api->name) : api->max_version));
     CHECK(r.last == q.last);
     CHECK(api->max_version_2_7 <= api->max_version);
     CHECK(api->flexible_since == q.flexible_since);

@@ -26,7 +26,7 @@ struct ApiAtVersion {
   int16_t version = 0;
 };
 
-// Every version of every API, once.
+// Every version of every API of Kafka 3.4.0, once.
 inline std::vector<ApiAtVersion> shuffled_apis(Rng& rng) {
   const ApiAtVersion apis[] = {
 #define X(key, name, ...) {AnyMessage::of<kafka::name##Request>(), AnyMessage::of<kafka::name##Response>()},
@@ -35,7 +35,7 @@ inline std::vector<ApiAtVersion> shuffled_apis(Rng& rng) {
   };
   std::vector<ApiAtVersion> out;
   for (ApiAtVersion api : apis) {
-    for (; api.request.schema->has(api.version); ++api.version) {
+    for (; api.version <= kafka::find_api(api.request.schema->api_key)->max_version; ++api.version) {
       out.push_back(api);
       std::swap(out.back(), out[rng.below(out.size())]);
     }

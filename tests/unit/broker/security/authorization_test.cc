@@ -76,7 +76,7 @@ struct Walk {
                   int16_t first_version = Req::kMinVersion) {
     asked.insert(Req::kApiKey);
     if (!served(Req::kApiKey)) return;
-    for (int16_t version = first_version; version <= Req::kMaxVersion; ++version) {
+    for (int16_t version = first_version; version <= served_max_version<Req>(); ++version) {
       INFO(Req::kName, " ", version);
       for (size_t given = 0; given <= required.size(); ++given) {
         for (size_t i = 0; i < required.size(); ++i) grant(required[i].first, i < given);
@@ -370,11 +370,11 @@ Resp send_with_race(DataFixture& data, const Req& request, std::function<void()>
   log::set_sink([](const log::Line&) {
     if (due) std::exchange(due, nullptr)();
   });
-  const auto answer = data.send(request, Req::kMaxVersion);
+  const auto answer = data.send(request, served_max_version<Req>());
   log::set_sink(nullptr);
   REQUIRE_FALSE(static_cast<bool>(due));
   data.reactor.run();
-  return DataFixture::decode<Resp>(*answer, Req::kMaxVersion);
+  return DataFixture::decode<Resp>(*answer, served_max_version<Req>());
 }
 }  // namespace
 
