@@ -1,9 +1,7 @@
 // Admin operations on access control lists (KIP-140, KIP-290).
 #pragma once
 #include <boost/json/value_from.hpp>
-#include <compare>
 #include <map>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -12,23 +10,10 @@
 
 namespace kz::admin {
 
-// Java's AccessControlEntry.
-struct AclEntry {
-  std::string principal;  // "User:alice", or "User:*" for all users
-  std::string host = "*";
-  kafka::AclOperation operation = kafka::AclOperation::kAll;
-  kafka::AclPermission permission = kafka::AclPermission::kAllow;
-  friend auto operator<=>(const AclEntry&, const AclEntry&) = default;
-};
-using AclSet = std::set<AclEntry>;
+using kafka::AclEntry;
+using kafka::AclResource;
+using kafka::AclSet;
 
-// Java's ResourcePattern. When it is used as a filter, `pattern` may also be kAny or kMatch.
-struct AclResource {
-  kafka::ResourceType type = kafka::ResourceType::kTopic;
-  kafka::PatternType pattern = kafka::PatternType::kLiteral;
-  std::string name;
-  friend auto operator<=>(const AclResource&, const AclResource&) = default;
-};
 using Acls = std::map<AclResource, AclSet>;
 
 // A view of one ACL.

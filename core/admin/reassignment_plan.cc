@@ -82,19 +82,20 @@ Task<AdminResult<Placement>> describe_placement(Client& client, PlacementOptions
     out.brokers.push_back({node.id, options.rack_aware ? node.rack : std::nullopt});
     with_rack += out.brokers.back().rack.has_value();
   }
-  std::ranges::sort(out.brokers, {}, &BrokerRack::id);
+  std::ranges::sort(out.brokers, {}, &kafka::BrokerRack::id);
   if (with_rack == 0 || with_rack == out.brokers.size()) co_return std::move(out);
   co_return reassignment_conflict(ErrorCode::kInvalidReplicaAssignment, "Not all brokers have rack information.");
 }
 
-AdminResult<ReplicaMap> propose_assignment(const Placement& placement, const ReplicaAssignor& assign) {
+AdminResult<ReplicaMap> propose_assignment(const Placement& placement, Rng& rng) {
   std::map<std::string, std::vector<size_t>> topics;  // the replication factor of each partition
   for (const auto& [tp, replicas] : placement.current) topics[tp.topic].push_back(replicas.size());
   ReplicaMap out;
   for (const auto& [topic, factors] : topics) {
-    KZ_TRY(const auto assigned,
-           assign(placement.brokers, static_cast<int32_t>(factors.size()), static_cast<int32_t>(factors.front())));
-    for (const auto& [index, replicas] : assigned) out[{topic, index}] = replicas;
+    const auto assigned = kafka::assign_replicas(placement.brokers, static_cast<int32_t>(factors.size()),
+                                                 static_cast<int32_t>(factors.front()), rng);
+    if (!assigned) return std::unexpected(AdminError::of(assigned.error().code, assigned.error().message));
+    for (const auto& [index, replicas] : *assigned) out[{topic, index}] = replicas;
   }
   return out;
 }

@@ -3,7 +3,6 @@
 #pragma once
 #include <boost/json/value_from.hpp>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -14,6 +13,8 @@
 #include "core/admin/client.h"
 #include "core/admin/reassignments.h"
 #include "core/admin/topics.h"
+#include "core/base/rng.h"
+#include "core/kafka/replica_assignment.h"
 
 namespace kz::admin {
 
@@ -22,10 +23,6 @@ using ReplicaMap = std::map<TopicPartition, Replicas>;
 
 // ---- Proposing an assignment ----
 
-struct BrokerRack {
-  BrokerId id = -1;
-  std::optional<std::string> rack;
-};
 struct PlacementOptions {
   std::vector<std::string> topics{};
   std::vector<BrokerId> brokers{};  // the candidates; offline brokers are ignored
@@ -33,17 +30,15 @@ struct PlacementOptions {
 };
 struct Placement {
   ReplicaMap current;
-  std::vector<BrokerRack> brokers;  // sorted by id
+  std::vector<kafka::BrokerRack> brokers;  // sorted by id
 };
 // Fetches the input of propose_assignment(). With rack_aware, fails with kIllegalState and INVALID_REPLICA_ASSIGNMENT
 // if only some of the brokers have a rack.
 Task<AdminResult<Placement>> describe_placement(Client& client, PlacementOptions options);
 
-// Places the replicas of one topic on these brokers.
-using ReplicaAssignor = std::function<AdminResult<ReplicaAssignment>(const std::vector<BrokerRack>& brokers,
-                                                                     int32_t partitions, int32_t replication_factor)>;
 // Assigns every topic from scratch, keeping its partition count and the replication factor of its first partition.
-AdminResult<ReplicaMap> propose_assignment(const Placement& placement, const ReplicaAssignor& assign);
+// Uses the same algorithm as brokers do for new topics.
+AdminResult<ReplicaMap> propose_assignment(const Placement& placement, Rng& rng);
 
 // A view of the proposal for one partition.
 struct ProposalRow {

@@ -14,6 +14,7 @@
 #include "core/admin/reassignments.h"
 #include "core/admin/topic_filter.h"
 #include "core/client/cluster.h"
+#include "core/kafka/replica_assignment.h"
 
 namespace kz::admin {
 
@@ -99,7 +100,7 @@ Task<AdminResult<TopicDetails>> describe_topic_details(Client& client, Topics to
 // A request whose response was lost is retried, so the retry may find the change already applied. delete_topics() then
 // succeeds. The other operations fail with kTimeout, because another client may have made the change.
 
-using ReplicaAssignment = std::map<int32_t, std::vector<BrokerId>>;  // by partition
+using kafka::ReplicaAssignment;
 
 struct NewTopic {
   std::string name;

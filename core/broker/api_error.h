@@ -1,19 +1,9 @@
-// ApiError: the error code and error message of a response. Source: ApiError.java @ 3.4.0.
+// Makes kafka::ApiError, which most of the broker uses, available without its namespace.
 #pragma once
-#include <optional>
-#include <string>
-
-#include "core/kafka/error.h"
+#include "core/kafka/api_error.h"
 
 namespace kz::broker {
 
-struct ApiError {
-  kafka::ErrorCode code = kafka::ErrorCode::kNone;
-  std::string message;  // empty: clients show the code's default message
-  bool ok() const { return code == kafka::ErrorCode::kNone; }
-  // The value of a response's error_message field: null if the message is empty.
-  std::optional<std::string> text() const { return message.empty() ? std::nullopt : std::optional(message); }
-  friend bool operator==(const ApiError&, const ApiError&) = default;
-};
+using kafka::ApiError;
 
 }  // namespace kz::broker

@@ -97,4 +97,14 @@ std::span<const AclOperation> operations_of(ResourceType type) {
   }
 }
 
+std::string AclEntry::text() const {
+  return "(principal=" + principal + ", host=" + host + ", operation=" + std::string(operation_constant(operation)) +
+         ", permissionType=" + std::string(permission_constant(permission)) + ")";
+}
+
+std::string AclResource::text() const {
+  return "ResourcePattern(resourceType=" + std::string(resource_constant(type)) + ", name=" + name +
+         ", patternType=" + std::string(pattern_constant(pattern)) + ")";
+}
+
 }  // namespace kz::kafka

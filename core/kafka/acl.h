@@ -1,8 +1,11 @@
-// The ACL enumerations, with their wire values and the names used in ZooKeeper, the tools and the audit log.
+// The ACL types, with their wire values and the names used in ZooKeeper, the tools and the audit log.
 // Source: ResourceType, PatternType, AclOperation, AclPermissionType, SecurityUtils.java, AclEntry.scala @ 3.4.0.
 #pragma once
+#include <compare>
 #include <cstdint>
+#include <set>
 #include <span>
+#include <string>
 #include <string_view>
 
 namespace kz::kafka {
@@ -57,5 +60,25 @@ AclPermission acl_permission(std::string_view name);
 
 // Returns the operations that apply to a resource type, excluding kAll.
 std::span<const AclOperation> operations_of(ResourceType type);
+
+struct AclEntry {
+  std::string principal;  // "User:alice", or "User:*" for all users
+  std::string host = "*";
+  AclOperation operation = AclOperation::kAll;
+  AclPermission permission = AclPermission::kAllow;
+  friend auto operator<=>(const AclEntry&, const AclEntry&) = default;
+  std::string text() const;  // as AccessControlEntry.toString
+};
+using AclSet = std::set<AclEntry>;
+
+// A resource pattern: one resource or, with kPrefixed, all resources whose names start with `name`. In a filter,
+// `pattern` may also be kAny or kMatch.
+struct AclResource {
+  ResourceType type = ResourceType::kTopic;
+  PatternType pattern = PatternType::kLiteral;
+  std::string name;
+  friend auto operator<=>(const AclResource&, const AclResource&) = default;
+  std::string text() const;  // as ResourcePattern.toString
+};
 
 }  // namespace kz::kafka

@@ -38,7 +38,7 @@ int acl_value_error(const UsageError& e) { return print_value_error(e, print_acl
 
 std::string entry_lines(const AclSet& entries) {
   std::vector<std::string> lines;
-  for (const AclEntry& e : entries) lines.push_back("\t" + stored_acl(e).text());
+  for (const AclEntry& e : entries) lines.push_back("\t" + e.text());
   return " \n " + joined(lines, "\n") + " \n";
 }
 
@@ -52,8 +52,7 @@ class AclSteps {
     if (options_.has("dry-run") && !options_.has("list")) return print_dry_run();
     if (options_.has("add")) {
       for (const auto& [resource, entries] : request_.entries) {
-        if (classic())
-          out_.line("Adding ACLs for resource `" + stored_acl(resource).text() + "`:" + entry_lines(entries));
+        if (classic()) out_.line("Adding ACLs for resource `" + resource.text() + "`:" + entry_lines(entries));
         if (auto done = store_.add(resource, entries); !done) return done;
       }
     } else if (options_.has("remove")) {
@@ -83,8 +82,8 @@ class AclSteps {
       return {};
     }
     for (const auto& [resource, entries] : changes) {
-      out_.line((add ? "Would add ACLs for resource `" : "Would remove ACLs from resource `") +
-                stored_acl(resource).text() + "`:" + entry_lines(entries));
+      out_.line((add ? "Would add ACLs for resource `" : "Would remove ACLs from resource `") + resource.text() +
+                "`:" + entry_lines(entries));
     }
     if (changes.empty()) out_.line("Would change nothing.");
     return {};
@@ -92,7 +91,7 @@ class AclSteps {
 
   bool confirmed(const AclResource& filter, const AclSet& entries) {
     if (options_.has("force")) return true;
-    const std::string where = "resource filter `" + stored_acl(filter).text() + "`? (y/n)";
+    const std::string where = "resource filter `" + filter.text() + "`? (y/n)";
     Output errors(2);
     Output& prompt = classic() ? out_ : errors;
     prompt.line(entries.empty() ? "Are you sure you want to delete all ACLs for " + where
@@ -122,7 +121,7 @@ class AclSteps {
       AclSet shown = entries;
       if (principal != nullptr) std::erase_if(shown, [&](const AclEntry& e) { return e.principal != *principal; });
       if (shown.empty()) continue;
-      out_.line("Current ACLs for resource `" + stored_acl(resource).text() + "`:" + entry_lines(shown));
+      out_.line("Current ACLs for resource `" + resource.text() + "`:" + entry_lines(shown));
     }
   }
 

@@ -11,20 +11,15 @@
 #include "cmd/cli/command.h"
 #include "cmd/kafka/common/tool.h"
 #include "core/admin/acls.h"
-#include "core/broker/security/acl.h"
 
 namespace kz::cmd {
 
 extern const Command kAclsCommand;
 
-using admin::AclEntry;
-using admin::AclResource;
 using admin::Acls;
-using admin::AclSet;
-
-// Convert to the authorizer's types, which provide the ZooKeeper encoding and Java's toString() texts.
-inline broker::AclResource stored_acl(const AclResource& r) { return {r.type, r.pattern, r.name}; }
-inline broker::AclEntry stored_acl(const AclEntry& e) { return {e.principal, e.host, e.operation, e.permission}; }
+using kafka::AclEntry;
+using kafka::AclResource;
+using kafka::AclSet;
 
 std::span<const Option> acl_option_table();
 

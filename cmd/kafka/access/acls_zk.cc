@@ -7,6 +7,7 @@
 #include "cmd/kafka/access/acls.h"
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/znodes.h"
+#include "core/broker/security/acl.h"
 #include "core/text/text.h"
 
 namespace kz::cmd {
@@ -19,15 +20,7 @@ constexpr int kAclWriteTries = 10;
 std::expected<AclSet, ToolError> read_acls(const std::string& path, const std::string& text) {
   const auto stored = broker::decode_acls(text);
   if (!stored) return std::unexpected(illegal_argument(path + " does not contain a valid ACL: " + text));
-  AclSet entries;
-  for (const broker::AclEntry& e : *stored) entries.insert({e.principal, e.host, e.operation, e.permission});
-  return entries;
-}
-
-std::string encode_entries(const AclSet& entries) {
-  broker::AclSet stored;
-  for (const AclEntry& e : entries) stored.insert(stored_acl(e));
-  return broker::encode_acls(stored);
+  return *stored;
 }
 
 bool filter_matches(const AclResource& filter, const AclResource& resource) {
@@ -35,7 +28,7 @@ bool filter_matches(const AclResource& filter, const AclResource& resource) {
   stored.type = filter.type;
   stored.pattern = filter.pattern;
   stored.name = filter.name;
-  return stored.matches(stored_acl(resource));
+  return stored.matches(resource);
 }
 
 class ZnodeAcls final : public AclStore {
@@ -72,7 +65,7 @@ class ZnodeAcls final : public AclStore {
           const AclResource resource{type, pattern, name};
           const auto matches = [&](const AclResource& filter) { return filter_matches(filter, resource); };
           if (!filters.empty() && std::ranges::none_of(filters, matches)) continue;
-          const std::string path = broker::zkpath::acl(stored_acl(resource));
+          const std::string path = broker::zkpath::acl(resource);
           KZ_TRY(const std::string data, zk_->content(path));
           auto entries = read_acls(path, data);
           if (!entries) return std::unexpected(entries.error());
@@ -87,7 +80,7 @@ class ZnodeAcls final : public AclStore {
   // Updates the entries of a resource with a conditional write. Retries if another client changed them concurrently.
   template <class Change>
   Done change(const AclResource& resource, Change update) {
-    const std::string path = broker::zkpath::acl(stored_acl(resource));
+    const std::string path = broker::zkpath::acl(resource);
     for (int tries = 0; tries < kAclWriteTries; ++tries) {
       const Znodes::Data data = zk_->get(path);
       const bool exists = data.code == KeeperCode::kOk;
@@ -100,23 +93,23 @@ class ZnodeAcls final : public AclStore {
       // notified.
       if (after == *before) return tries == 0 ? Done{} : notify(resource);
       const KeeperCode code = after.empty() ? zk_->remove(path, data.stat.version)
-                              : exists      ? zk_->set(path, encode_entries(after), data.stat.version)
-                                            : zk_->create(path, encode_entries(after));
+                              : exists      ? zk_->set(path, broker::encode_acls(after), data.stat.version)
+                                            : zk_->create(path, broker::encode_acls(after));
       if (code == KeeperCode::kOk) return notify(resource);
       const bool raced =
           code == KeeperCode::kBadVersion || code == KeeperCode::kNodeExists || code == KeeperCode::kNoNode;
       if (!raced) return std::unexpected(keeper_error(code, path));
       std::this_thread::sleep_for(std::chrono::milliseconds(100));
     }
-    return std::unexpected(ToolError("java.lang.IllegalStateException",
-                                     "Failed to update ACLs for " + stored_acl(resource).text() +
-                                         " after trying a maximum of " + std::to_string(kAclWriteTries) + " times"));
+    return std::unexpected(ToolError("java.lang.IllegalStateException", "Failed to update ACLs for " + resource.text() +
+                                                                            " after trying a maximum of " +
+                                                                            std::to_string(kAclWriteTries) + " times"));
   }
 
   Done notify(const AclResource& r) {
     const std::string path = broker::zkpath::acl_changes(r.pattern) + "/acl_changes_";
-    const KeeperCode code = zk_->create(path, broker::encode_acl_change(stored_acl(r)),
-                                        static_cast<int32_t>(zk::CreateMode::kPersistentSequential));
+    const KeeperCode code =
+        zk_->create(path, broker::encode_acl_change(r), static_cast<int32_t>(zk::CreateMode::kPersistentSequential));
     if (code != KeeperCode::kOk) return std::unexpected(keeper_error(code, path));
     return {};
   }

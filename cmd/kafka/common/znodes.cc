@@ -213,9 +213,9 @@ std::expected<std::optional<broker::TopicNode>, ToolError> Znodes::topic(const s
   return *node;
 }
 
-std::expected<std::vector<broker::AssignmentBroker>, ToolError> Znodes::live_brokers(bool rack_aware) {
+std::expected<std::vector<kafka::BrokerRack>, ToolError> Znodes::live_brokers(bool rack_aware) {
   KZ_TRY(const auto ids, children(zkpath::kBrokerIds));
-  std::vector<broker::AssignmentBroker> brokers;
+  std::vector<kafka::BrokerRack> brokers;
   size_t racks = 0;
   for (const auto& text : ids) {
     const auto id = static_cast<BrokerId>(std::strtol(text.c_str(), nullptr, 10));

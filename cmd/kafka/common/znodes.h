@@ -14,6 +14,7 @@
 #include "core/broker/admin/topic_rules.h"
 #include "core/broker/zk/payloads.h"
 #include "core/client/zk/zk_client.h"
+#include "core/kafka/replica_assignment.h"
 
 namespace kz::cmd {
 
@@ -55,7 +56,7 @@ class Znodes {
   zk::KeeperCode create_topic(const std::string& name, const broker::TopicNode& node, const config::ConfigMap& config);
   std::expected<std::optional<broker::TopicNode>, ToolError> topic(const std::string& name);
   // Returns the registered brokers sorted by id. With rack_aware, it is an error if only some of them have a rack.
-  std::expected<std::vector<broker::AssignmentBroker>, ToolError> live_brokers(bool rack_aware);
+  std::expected<std::vector<kafka::BrokerRack>, ToolError> live_brokers(bool rack_aware);
   // Reads a dynamic configuration. See zkpath::config() for `type` and `entity`.
   std::expected<config::ConfigMap, ToolError> config(const std::string& type, const std::string& entity);
   // Writes a dynamic configuration and creates the change notification for the brokers.

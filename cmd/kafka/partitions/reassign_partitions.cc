@@ -41,7 +41,7 @@ class ReassignActions {
     KZ_TRY(auto options, read_generate_options(options_));
     KZ_TRY(const auto placement, checked(session_.run(admin::describe_placement, std::move(options))));
     Rng rng(random_seed());
-    KZ_TRY(const ReplicaMap proposed, admin::propose_assignment(placement, default_replica_assignor(rng)));
+    KZ_TRY(const ReplicaMap proposed, admin::propose_assignment(placement, rng));
     if (classic()) {
       put_generated(out_, placement.current, proposed);
       return 0;

@@ -4,7 +4,6 @@
 #include <boost/json.hpp>
 
 #include "cmd/kafka/common/java_text.h"
-#include "core/broker/admin/topic_rules.h"
 
 namespace kz::cmd {
 namespace {
@@ -77,17 +76,6 @@ std::string reassignment_json(const ReplicaMap& partitions) {
                                    {"log_dirs", json::array(replicas.size(), json::value(kAnyLogDir))}});
   }
   return json::serialize(json::object{{"version", 1}, {"partitions", std::move(list)}});
-}
-
-admin::ReplicaAssignor default_replica_assignor(Rng& rng) {
-  return [&rng](const std::vector<admin::BrokerRack>& brokers, int32_t partitions,
-                int32_t replication_factor) -> admin::AdminResult<admin::ReplicaAssignment> {
-    std::vector<broker::AssignmentBroker> candidates;
-    for (const admin::BrokerRack& b : brokers) candidates.push_back({b.id, b.rack});
-    auto assigned = broker::assign_replicas(candidates, partitions, replication_factor, rng);
-    if (!assigned) return std::unexpected(admin::AdminError::of(assigned.error().code, assigned.error().message));
-    return std::move(*assigned);
-  };
 }
 
 std::string state_text(const TopicPartition& tp, const admin::ReassignmentState& state) {

@@ -7,7 +7,6 @@
 
 #include "cmd/kafka/common/user_json.h"
 #include "core/admin/reassignment_plan.h"
-#include "core/base/rng.h"
 
 namespace kz::cmd {
 
@@ -19,9 +18,6 @@ std::expected<admin::ReassignmentSpec, ToolError> parse_reassignment_file(const 
 std::expected<std::vector<std::string>, ToolError> parse_topics_file(const UserJson& file);
 // Formats an assignment for --reassignment-json-file, with "any" for all log directories.
 std::string reassignment_json(const ReplicaMap& partitions);
-
-// Returns the algorithm that brokers use for new topics. `rng` must outlive the result.
-admin::ReplicaAssignor default_replica_assignor(Rng& rng);
 
 // The lines of --verify, for a partition and for a move between log directories.
 std::string state_text(const TopicPartition& tp, const admin::ReassignmentState& state);

@@ -22,9 +22,9 @@ class ZkReassignments {
     KZ_TRY(placement.current, replicas_of({options->topics.begin(), options->topics.end()}));
     KZ_TRY(const auto brokers, zk_.live_brokers(options->rack_aware));
     for (const auto& b : brokers) {
-      if (std::ranges::count(options->brokers, b.id) > 0) placement.brokers.push_back({b.id, b.rack});
+      if (std::ranges::count(options->brokers, b.id) > 0) placement.brokers.push_back(b);
     }
-    KZ_TRY(const ReplicaMap proposed, admin::propose_assignment(placement, default_replica_assignor(zk_.rng())));
+    KZ_TRY(const ReplicaMap proposed, admin::propose_assignment(placement, zk_.rng()));
     put_generated(out_, placement.current, proposed);
     return {};
   }

@@ -11,6 +11,7 @@
 #include "core/broker/zk/payloads.h"
 #include "core/config/config_table.h"
 #include "core/kafka/internal_topics.h"
+#include "core/kafka/replica_assignment.h"
 
 namespace kz::cmd {
 namespace {
@@ -78,7 +79,7 @@ class ZkTopics {
       if (auto e = broker::check_new_partitions(*options_.partitions, 0); !e.ok()) return api_error(e);
       auto brokers = zk_.live_brokers(options_.rack_aware);
       if (!brokers) return std::unexpected(brokers.error());
-      auto assigned = broker::assign_replicas(*brokers, *options_.partitions, *options_.replication_factor, zk_.rng());
+      auto assigned = kafka::assign_replicas(*brokers, *options_.partitions, *options_.replication_factor, zk_.rng());
       if (!assigned) return api_error(assigned.error());
       assignment = std::move(*assigned);
     } else {
@@ -272,8 +273,8 @@ class ZkTopics {
       while (start < static_cast<int32_t>(brokers->size()) && (*brokers)[static_cast<size_t>(start)].id < first[0])
         ++start;
       if (start == static_cast<int32_t>(brokers->size())) start = 0;
-      auto assigned = broker::assign_replicas(*brokers, *options_.partitions - count,
-                                              static_cast<int32_t>(first.size()), zk_.rng(), start, count);
+      auto assigned = kafka::assign_replicas(*brokers, *options_.partitions - count, static_cast<int32_t>(first.size()),
+                                             zk_.rng(), start, count);
       if (!assigned) return api_error(assigned.error());
       added = std::move(*assigned);
     } else {

@@ -11,6 +11,7 @@
 #include "core/broker/zk/zk_batch.h"
 #include "core/broker/zk/zk_reads.h"
 #include "core/kafka/internal_topics.h"
+#include "core/kafka/replica_assignment.h"
 
 namespace kz::broker {
 
@@ -131,14 +132,14 @@ AdminManager::Plan AdminManager::assign_topic(const NewTopic& topic, int32_t cre
   const int32_t partitions = topic.partitions == -1 ? config->num_partitions : topic.partitions;
   const int32_t factor = topic.replication_factor == -1 ? config->default_replication_factor : topic.replication_factor;
   if (ApiError error = check_new_partitions(partitions, created); !error.ok()) return std::unexpected(std::move(error));
-  std::vector<AssignmentBroker> brokers;
+  std::vector<kafka::BrokerRack> brokers;
   if (controller_.ready()) {  // the controller sees a new broker before the metadata image does
     for (const auto& [id, node] : controller_.context().live) brokers.push_back({id, node.rack});
   } else {
     const MetadataImagePtr image = broker_.image();
     for (const auto& [id, info] : image->brokers()) brokers.push_back({id, info.rack});
   }
-  return assign_replicas(brokers, partitions, factor, rng_);
+  return kafka::assign_replicas(brokers, partitions, factor, rng_);
 }
 
 // Checks the topic against ZooKeeper and returns its final assignment. Apache Kafka rejects a topic that is still being

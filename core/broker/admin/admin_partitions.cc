@@ -10,6 +10,7 @@
 #include "core/broker/zk/paths.h"
 #include "core/broker/zk/zk_batch.h"
 #include "core/broker/zk/zk_reads.h"
+#include "core/kafka/replica_assignment.h"
 
 namespace kz::broker {
 
@@ -23,7 +24,7 @@ std::expected<Assignments, ApiError> assign_added(const NewPartitions& wanted, i
                                                   const std::vector<BrokerId>& first,
                                                   const std::map<BrokerId, BrokerNode>& live, Rng& rng) {
   const int32_t increment = wanted.count - existing;
-  std::vector<AssignmentBroker> brokers;
+  std::vector<kafka::BrokerRack> brokers;
   std::vector<BrokerId> ids;
   for (const auto& [id, broker] : live) {
     brokers.push_back({id, broker.rack});
@@ -32,7 +33,7 @@ std::expected<Assignments, ApiError> assign_added(const NewPartitions& wanted, i
   if (!wanted.assignments) {
     const auto at = std::ranges::find_if(ids, [&](BrokerId id) { return !first.empty() && id >= first[0]; });
     const auto start = at == ids.end() ? 0 : static_cast<int32_t>(at - ids.begin());
-    return assign_replicas(brokers, increment, static_cast<int32_t>(first.size()), rng, start, existing);
+    return kafka::assign_replicas(brokers, increment, static_cast<int32_t>(first.size()), rng, start, existing);
   }
   const auto reject = [](std::string text) {
     return std::unexpected(ApiError{ErrorCode::kInvalidReplicaAssignment, std::move(text)});

@@ -13,24 +13,6 @@ namespace {
 
 using kafka::ErrorCode;
 
-size_t replica_index(size_t first, size_t second_shift, size_t replica, size_t brokers) {
-  const size_t shift = 1 + (second_shift + replica) % (brokers - 1);
-  return (first + shift) % brokers;
-}
-
-// Interleaves the brokers by rack. For example, racks {0,1,2} and {3,4,5} give 0,3,1,4,2,5.
-std::vector<AssignmentBroker> rack_alternated(const std::vector<AssignmentBroker>& brokers) {
-  std::map<std::string, std::vector<AssignmentBroker>> by_rack;
-  for (const AssignmentBroker& b : brokers) by_rack[*b.rack].push_back(b);
-  std::vector<AssignmentBroker> out;
-  for (size_t i = 0; out.size() < brokers.size(); ++i) {
-    for (const auto& [rack, members] : by_rack) {
-      if (i < members.size()) out.push_back(members[i]);
-    }
-  }
-  return out;
-}
-
 std::string broker_list(const std::vector<BrokerId>& ids) { return fmt::format("{}", fmt::join(ids, ", ")); }
 
 }  // namespace
@@ -71,52 +53,6 @@ ApiError check_new_partitions(int32_t wanted, int32_t created) {
       fmt::format("Number of partitions must not be larger than {} in one request, but {} were requested{}.",
                   kNewPartitionsMax, wanted, created > 0 ? fmt::format(" after {}", created) : "");
   return {ErrorCode::kInvalidPartitions, std::move(text)};
-}
-
-std::expected<Assignments, ApiError> assign_replicas(const std::vector<AssignmentBroker>& brokers, int32_t partitions,
-                                                     int32_t replication_factor, Rng& rng, int32_t start_index,
-                                                     int32_t first_partition) {
-  if (partitions <= 0) {
-    return std::unexpected(ApiError{ErrorCode::kInvalidPartitions, "Number of partitions must be larger than 0."});
-  }
-  if (replication_factor <= 0) {
-    return std::unexpected(ApiError{ErrorCode::kInvalidReplicationFactor, "Replication factor must be larger than 0."});
-  }
-  if (static_cast<size_t>(replication_factor) > brokers.size()) {
-    return std::unexpected(ApiError{
-        ErrorCode::kInvalidReplicationFactor,
-        fmt::format("Replication factor: {} larger than available brokers: {}.", replication_factor, brokers.size())});
-  }
-  // Racks are used only if every broker has one. Kafka returns UNKNOWN_SERVER_ERROR instead, which blocks topic
-  // creation while broker.rack is being rolled out.
-  const bool racks = std::ranges::all_of(brokers, [](const AssignmentBroker& b) { return b.rack.has_value(); });
-  const std::vector<AssignmentBroker> order = racks ? rack_alternated(brokers) : brokers;
-  const size_t n = order.size();
-  std::set<std::string> all_racks;
-  if (racks) {
-    for (const AssignmentBroker& b : order) all_racks.insert(*b.rack);
-  }
-  const size_t start = start_index >= 0 ? static_cast<size_t>(start_index) : rng.below(n);
-  size_t shift = start_index >= 0 ? static_cast<size_t>(start_index) : rng.below(n);
-  Assignments out;
-  auto partition = static_cast<size_t>(std::max(0, first_partition));
-  for (int32_t i = 0; i < partitions; ++i, ++partition) {
-    if (partition > 0 && partition % n == 0) ++shift;
-    const size_t first = (partition + start) % n;
-    std::vector<BrokerId>& replicas = out[static_cast<int32_t>(partition)];
-    replicas.push_back(order[first].id);
-    std::set<std::string> used_racks;
-    if (racks) used_racks.insert(*order[first].rack);
-    size_t k = 0;
-    while (replicas.size() < static_cast<size_t>(replication_factor)) {
-      const AssignmentBroker& b = order[replica_index(first, racks ? shift * all_racks.size() : shift, k++, n)];
-      if (std::ranges::find(replicas, b.id) != replicas.end()) continue;
-      if (racks && used_racks.contains(*b.rack) && used_racks.size() < all_racks.size()) continue;
-      replicas.push_back(b.id);
-      if (racks) used_racks.insert(*b.rack);
-    }
-  }
-  return out;
 }
 
 ApiError check_assignment(const Assignments& assignments) {

@@ -25,16 +25,6 @@ Result<boost::json::object> acl_object(std::string_view text, const char* what) 
 
 }  // namespace
 
-std::string AclEntry::text() const {
-  return "(principal=" + principal + ", host=" + host + ", operation=" + std::string(operation_constant(operation)) +
-         ", permissionType=" + std::string(permission_constant(permission)) + ")";
-}
-
-std::string AclResource::text() const {
-  return "ResourcePattern(resourceType=" + std::string(resource_constant(type)) + ", name=" + name +
-         ", patternType=" + std::string(pattern_constant(pattern)) + ")";
-}
-
 bool AclFilter::matches(const AclResource& resource) const {
   if (type != ResourceType::kAny && type != resource.type) return false;
   const bool any = pattern == PatternType::kAny;

@@ -6,7 +6,6 @@
 #pragma once
 #include <compare>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,24 +15,9 @@
 
 namespace kz::broker {
 
-struct AclEntry {
-  std::string principal;  // "User:alice", or "User:*" for all users
-  std::string host = "*";
-  kafka::AclOperation operation = kafka::AclOperation::kAll;
-  kafka::AclPermission permission = kafka::AclPermission::kAllow;
-  friend auto operator<=>(const AclEntry&, const AclEntry&) = default;
-  std::string text() const;  // as AccessControlEntry.toString
-};
-using AclSet = std::set<AclEntry>;
-
-// A resource pattern: one resource or, with kPrefixed, all resources whose names start with `name`.
-struct AclResource {
-  kafka::ResourceType type = kafka::ResourceType::kTopic;
-  kafka::PatternType pattern = kafka::PatternType::kLiteral;
-  std::string name;
-  friend auto operator<=>(const AclResource&, const AclResource&) = default;
-  std::string text() const;  // as ResourcePattern.toString
-};
+using kafka::AclEntry;
+using kafka::AclResource;
+using kafka::AclSet;
 
 struct AclBinding {
   AclResource resource;

@@ -8,10 +8,10 @@ using namespace kz::broker;
 
 namespace {
 
-Assignments assigned(const std::vector<AssignmentBroker>& brokers, int32_t partitions, int32_t factor, int32_t start,
+Assignments assigned(const std::vector<kafka::BrokerRack>& brokers, int32_t partitions, int32_t factor, int32_t start,
                      int32_t first = 0) {
   Rng rng(1);
-  const auto out = assign_replicas(brokers, partitions, factor, rng, start, first);
+  const auto out = kafka::assign_replicas(brokers, partitions, factor, rng, start, first);
   REQUIRE(out);
   return *out;
 }
@@ -19,17 +19,17 @@ Assignments assigned(const std::vector<AssignmentBroker>& brokers, int32_t parti
 }  // namespace
 
 TEST_CASE("replicas are spread over racks, and leaders over all brokers") {
-  const std::vector<AssignmentBroker> brokers = {{1, "a"}, {2, "a"}, {3, "b"}, {4, "b"}, {5, "a"}};
+  const std::vector<kafka::BrokerRack> brokers = {{1, "a"}, {2, "a"}, {3, "b"}, {4, "b"}, {5, "a"}};
   CHECK(assigned(brokers, 6, 3, 1) ==
         Assignments{{0, {3, 5, 1}}, {1, {2, 3, 4}}, {2, {4, 2, 5}}, {3, {5, 4, 1}}, {4, {1, 4, 5}}, {5, {3, 2, 4}}});
   CHECK(assigned(brokers, 2, 2, 1, 6) == Assignments{{6, {2, 3}}, {7, {4, 2}}});  // partitions added
 }
 
 TEST_CASE("without racks each round of leaders shifts the followers") {
-  const std::vector<AssignmentBroker> brokers = {{1, {}}, {2, {}}, {3, {}}, {4, {}}, {5, {}}};
+  const std::vector<kafka::BrokerRack> brokers = {{1, {}}, {2, {}}, {3, {}}, {4, {}}, {5, {}}};
   const Assignments expected = {{0, {1, 2}}, {1, {2, 3}}, {2, {3, 4}}, {3, {4, 5}}, {4, {5, 1}}, {5, {1, 3}}};
   CHECK(assigned(brokers, 6, 2, 0) == expected);
-  std::vector<AssignmentBroker> some = brokers;
+  std::vector<kafka::BrokerRack> some = brokers;
   some[0].rack = "a";  // racks are ignored unless every broker has one
   CHECK(assigned(some, 6, 2, 0) == expected);
 }

@@ -21,8 +21,8 @@ AclRequest request(Given values) {
 std::string texts(const Acls& acls) {
   std::string out;
   for (const auto& [resource, entries] : acls) {
-    out += stored_acl(resource).text() + "\n";
-    for (const AclEntry& e : entries) out += stored_acl(e).text() + "\n";
+    out += resource.text() + "\n";
+    for (const AclEntry& e : entries) out += e.text() + "\n";
   }
   return out;
 }

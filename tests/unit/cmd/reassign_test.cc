@@ -79,12 +79,12 @@ TEST_CASE("replication factor changes are detected") {
 TEST_CASE("a proposal keeps each topic's partitions and replicas") {
   Rng rng(1);
   const ReplicaMap current{{{"a", 0}, {0, 1}}, {{"a", 1}, {1, 0}}, {{"b", 0}, {0}}};
-  const auto proposed = admin::propose_assignment({current, {{2, {}}, {3, {}}}}, default_replica_assignor(rng));
+  const auto proposed = admin::propose_assignment({current, {{2, {}}, {3, {}}}}, rng);
   REQUIRE(proposed);
   CHECK(proposed->size() == 3);
   CHECK(proposed->at({"a", 0}).size() == 2);
   CHECK(proposed->at({"b", 0}).size() == 1);
-  CHECK(admin::propose_assignment({current, {{2, {}}}}, default_replica_assignor(rng)).error().message ==
+  CHECK(admin::propose_assignment({current, {{2, {}}}}, rng).error().message ==
         "Replication factor: 2 larger than available brokers: 1.");
 }
 
