@@ -69,11 +69,7 @@ void diagnose_zookeeper(const ClusterStatus& s, std::vector<Diagnosis>& out) {
 
 void diagnose_brokers(const ClusterStatus& s, std::vector<Diagnosis>& out) {
   if (!s.controller_error.empty()) {
-    // A kz controller states the problem in the first sentence and the fix in the rest.
-    const size_t end = s.controller_error.find(". ");
-    out.push_back({s.controller_error.substr(0, end),
-                   end == std::string::npos ? fmt::format("see the log of broker {} for details", s.controller)
-                                            : s.controller_error.substr(end + 2)});
+    out.push_back({s.controller_error, fmt::format("see the log of broker {} for details", s.controller)});
   }
   if (s.controller < 0) {
     out.push_back({"the cluster has no active controller", "check that ZooKeeper has a leader: `kz zk-server status`"});

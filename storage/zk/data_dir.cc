@@ -58,8 +58,9 @@ Status make_truncation_durable(FileSystem& fs, const std::string& dir) {
 }
 
 // `last` is the last zxid before the corruption, or 0 if the file has none.
-std::string remedy(const Error& corruption, const std::string& file, Zxid last) {
-  if (corruption.what == std::string_view(kWrongEndMark))
+std::string remedy(const TxnLogReader& reader, Zxid last) {
+  const std::string& file = reader.path();
+  if (reader.wrong_end_mark())
     return fmt::format(
         "The transaction itself is intact. Repair the file with: zkTxnLogToolkit.sh -r -y {0} (put {0}.fixed in its "
         "place)",
@@ -249,7 +250,7 @@ DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recove
                        error_text(next.error()));
       return failure(next.error(), "Transaction log {} is corrupt at byte {}: {} after zxid 0x{}. {}", reader->path(),
                      next.error().detail, next.error().what, hex(last),
-                     remedy(next.error(), reader->path(), reader->path() == last_path ? last : 0));
+                     remedy(*reader, reader->path() == last_path ? last : 0));
     }
     if (!*next) break;
     const auto& txn = **next;

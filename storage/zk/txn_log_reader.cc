@@ -205,6 +205,7 @@ Result<std::optional<TxnLogReader::Txn>> TxnLogReader::next() {
       KZ_TRY(current_, LogFileReader::open(*fs_, path_));
     }
     KZ_TRY(LogEntry entry, current_->next());
+    wrong_end_mark_ = entry.kind == LogEntry::Kind::kBadMark;
     const bool last_file = next_file_ == files_.size();
     switch (entry.kind) {
       case LogEntry::Kind::kTxn: {
@@ -215,7 +216,7 @@ Result<std::optional<TxnLogReader::Txn>> TxnLogReader::next() {
         return Txn{zxid, std::move(entry.payload), entry.position};
       }
       case LogEntry::Kind::kBadMark:
-        return fail(Errc::kChecksum, kWrongEndMark, entry.position);
+        return fail(Errc::kChecksum, "wrong end mark", entry.position);
       case LogEntry::Kind::kBadChecksum:
         return fail(Errc::kChecksum, "wrong checksum", entry.position);
       case LogEntry::Kind::kSectorsLost: {

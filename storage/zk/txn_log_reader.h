@@ -23,8 +23,6 @@ namespace kz::storage::zk {
 
 inline constexpr int64_t kLogHeaderSize = 16;
 inline constexpr int64_t kEntryOverhead = 13;  // checksum, length, 'B'
-// Error::what of a kChecksum error whose transaction is intact
-inline constexpr const char* kWrongEndMark = "wrong end mark";
 
 struct LogEntry {
   enum class Kind : uint8_t {  // the corrupt kinds come last
@@ -100,6 +98,8 @@ class TxnLogReader {
   // position in path().
   Result<std::optional<Txn>> next();
   const std::string& path() const { return path_; }  // the file of the last entry or error
+  // After a kChecksum error: whether the transaction is intact and only its end mark is wrong.
+  bool wrong_end_mark() const { return wrong_end_mark_; }
 
   // The repairs that recovery must make before it writes new files. Valid after next() has returned nullopt.
   struct Tail {
@@ -123,6 +123,7 @@ class TxnLogReader {
   std::optional<LogFileReader> current_;
   std::string path_;
   Tail tail_;
+  bool wrong_end_mark_ = false;
   int64_t bytes_ = 0;
 };
 

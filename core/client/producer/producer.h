@@ -67,7 +67,7 @@ struct Delivery {
   std::string message;
   Offset base_offset = -1;  // -1 with acks=0 and for duplicates
   std::vector<DeliveredRecord> records;
-  bool ok() const { return exception.empty(); }
+  bool ok() const { return error == kafka::ErrorCode::kNone; }
 };
 
 class Producer {

@@ -176,7 +176,7 @@ bool Producer::split(Partition& p, const BatchPtr& batch) {
 void Producer::finish(Partition& p, const BatchPtr& batch, ErrorCode code, std::string exception, std::string message,
                       Offset base_offset) {
   std::erase(p.in_flight, batch);
-  const bool failed = !exception.empty();
+  const bool failed = code != ErrorCode::kNone;
   if (failed && transactions_ && !std::exchange(aborting_, true)) abort_queued();
   Delivery d{p.tp.topic,  p.tp.partition,           code, std::move(exception), std::move(message),
              base_offset, std::move(batch->records)};

@@ -87,8 +87,8 @@ TEST_CASE("missing permissions and controller errors are reported as problems") 
   s.missing_permissions = {};
   s.controller_error = "ZooKeeper holds nothing. Put its dataDir back";
   REQUIRE(find_problems(s).size() == 1);
-  CHECK(find_problems(s)[0].message == "ZooKeeper holds nothing");
-  CHECK(find_problems(s)[0].advice == "Put its dataDir back");
+  CHECK(find_problems(s)[0].message == s.controller_error);
+  CHECK(find_problems(s)[0].advice == "see the log of broker " + std::to_string(s.controller) + " for details");
 }
 
 TEST_CASE("a key is explained for each component that has it") {

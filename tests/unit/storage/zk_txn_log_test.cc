@@ -50,6 +50,7 @@ void write_log(SimDisk& disk, Zxid first, Zxid last, TxnLogOptions options = {.p
 struct ReadBack {
   std::vector<Zxid> zxids;
   std::optional<Error> error;
+  bool wrong_end_mark = false;
   TxnLogReader::Tail tail;
 };
 
@@ -64,6 +65,7 @@ ReadBack read(FileSystem& fs, Zxid from = 1) {
     auto next = reader->next();
     if (!next) {
       out.error = next.error();
+      out.wrong_end_mark = reader->wrong_end_mark();
       return out;
     }
     if (!*next) break;
@@ -209,7 +211,7 @@ TEST_CASE("txn log: a bit flip is reported with its position unless it looks lik
     REQUIRE(got.error.has_value());
     CHECK(got.error->code == Errc::kChecksum);
     CHECK(got.error->detail == 16 + before * entry);
-    CHECK((got.error->what == std::string_view(kWrongEndMark)) == (into == entry - 1));
+    CHECK(got.wrong_end_mark == (into == entry - 1));
   }
 }
 
