@@ -107,4 +107,14 @@ struct ElectLeadersOptions {
 using Elections = std::map<TopicPartition, std::optional<AdminError>>;
 Task<AdminResult<Elections>> elect_leaders(Client& client, ElectLeadersOptions options);
 
+// A view of the election result for one partition.
+struct ElectionRow {
+  const TopicPartition& partition;
+  const std::optional<AdminError>& error;
+  std::string error_text;  // the error as the front end words it; ignored unless failed()
+  bool failed() const { return error && error->kafka_error != kafka::ErrorCode::kElectionNotNeeded; }
+};
+// {"topic", "partition", "result", "error"}; the result is "elected", "not needed" or "failed".
+void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const ElectionRow& row);
+
 }  // namespace kz::admin

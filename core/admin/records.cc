@@ -114,4 +114,12 @@ Task<ByPartition<int64_t>> delete_records(Client& client, DeleteRecordsOffsets o
       client, "deleteRecords", 0, LeaderSearch(client, std::move(partitions), {}), std::move(add), read);
 }
 
+void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const DeletedRecordsRow& row) {
+  using boost::json::value;
+  json = boost::json::object{{"topic", row.partition.topic},
+                             {"partition", row.partition.partition},
+                             {"low_watermark", row.low_watermark ? value(*row.low_watermark) : value()},
+                             {"error", row.low_watermark ? value() : value(row.error_text)}};
+}
+
 }  // namespace kz::admin

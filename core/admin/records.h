@@ -58,4 +58,13 @@ Task<AdminResult<void>> validate_delete_records(Client& client, DeleteRecordsOff
 // Advances the log start offsets (KIP-107). Returns the new low watermark or an error for each partition.
 Task<ByPartition<int64_t>> delete_records(Client& client, DeleteRecordsOffsets offsets);
 
+// A view of the result of delete_records() for one partition.
+struct DeletedRecordsRow {
+  const TopicPartition& partition;
+  const AdminResult<int64_t>& low_watermark;
+  std::string error_text;  // the error as the front end words it; ignored on success
+};
+// {"topic", "partition", "low_watermark", "error"}; one of the last two is null.
+void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const DeletedRecordsRow& row);
+
 }  // namespace kz::admin

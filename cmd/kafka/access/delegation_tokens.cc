@@ -137,12 +137,7 @@ void print_tokens(Tool& tool, const std::vector<admin::DelegationToken>& tokens)
     static constexpr Column kColumns[] = {{"token_id"}, {"hmac", true}, {"owner"},   {"requester"},
                                           {"renewers"}, {"issued"},     {"expires"}, {"max_date"}};
     Rows rows(tool.format, kColumns);
-    for (const auto& t : tokens) {
-      std::vector<std::string> renewers;
-      for (const auto& r : t.renewers) renewers.push_back(r.text());
-      rows.add(t.id, to_base64(t.hmac), t.owner.text(), t.requester.text(), renewers, token_date(t.issue_ms),
-               token_date(t.expiry_ms), token_date(t.max_ms));
-    }
+    for (const auto& t : tokens) rows.add_object(admin::TokenRow{t, token_date});
     return rows.print(tool.out);
   }
   const auto row = [&](const std::vector<std::string>& cells) {
@@ -191,13 +186,12 @@ std::expected<int, ToolError> change_expiry(Tool& tool, decltype(&admin::renew_d
         fmt::format("Calling {} token operation with hmac :{} , {}{}", verb, encoded, period_label, period_ms));
   KZ_TRY(const std::string hmac, decode_hmac(encoded));
   KZ_TRY(const int64_t expiry_ms, or_execution_exception(tool.session.run(operation, {hmac, period_ms})));
-  const std::string date = token_date(expiry_ms);
   if (classic) {
-    tool.out.line("Completed " + std::string(verb) + " operation. New expiry date : " + date);
+    tool.out.line("Completed " + std::string(verb) + " operation. New expiry date : " + token_date(expiry_ms));
   } else {
     static constexpr Column kColumns[] = {{"expires"}};
     Rows rows(tool.format, kColumns);
-    rows.add(date);
+    rows.add_object(admin::TokenExpiryRow{expiry_ms, token_date});
     rows.print(tool.out);
   }
   return 0;

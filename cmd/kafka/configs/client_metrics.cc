@@ -78,7 +78,7 @@ std::expected<int, ToolError> describe_metrics(Tool& tool) {
       if (tool.format == Format::kClassic) {
         tool.out.line("  " + key + "=" + value);
       } else {
-        rows.add(name, key, value);
+        rows.add_object(admin::ClientMetricsRow{name, key, value});
       }
     }
   }
@@ -94,7 +94,7 @@ std::expected<int, ToolError> list_metrics(Tool& tool) {
   }
   static constexpr Column kColumns[] = {{"name"}};
   Rows rows(tool.format, kColumns);
-  for (const auto& name : names) rows.add(name);
+  for (const auto& name : names) rows.add_object(admin::ConfigResourceRow{name});
   rows.print(tool.out);
   return 0;
 }

@@ -57,8 +57,7 @@ std::expected<int, ToolError> delete_records_steps(Tool& tool) {
       tool.out.line("partition: " + tp.text() +
                     (low ? "\tlow_watermark: " + std::to_string(*low) : "\terror: " + error));
     } else {
-      rows.add(tp.topic, tp.partition, low ? boost::json::value(*low) : boost::json::value(),
-               low ? boost::json::value() : boost::json::value(error));
+      rows.add_object(admin::DeletedRecordsRow{tp, low, error});
     }
   }
   if (!classic) rows.print(tool.out);

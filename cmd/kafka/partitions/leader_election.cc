@@ -112,13 +112,9 @@ std::expected<int, ToolError> report_elections(Tool& tool, const Elections& elec
     Rows rows(tool.format, kColumns);
     bool failed = false;
     for (const auto& [tp, error] : elections) {
-      const bool not_needed = error && error->kafka_error == ErrorCode::kElectionNotNeeded;
-      failed = failed || (error && !not_needed);
-      rows.add(tp.topic, tp.partition,
-               !error       ? "elected"
-               : not_needed ? "not needed"
-                            : "failed",
-               error && !not_needed ? boost::json::value(ToolError(*error).to_string()) : boost::json::value());
+      const admin::ElectionRow row{tp, error, error ? ToolError(*error).to_string() : ""};
+      failed = failed || row.failed();
+      rows.add_object(row);
     }
     rows.print(tool.out);
     return failed ? 1 : 0;
