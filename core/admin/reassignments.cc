@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 #include <utility>
 
+#include "core/admin/cluster.h"
 #include "core/admin/log_dirs.h"
 #include "core/kafka/message/alter_partition_reassignments.h"
 #include "core/kafka/message/alter_replica_log_dirs.h"
@@ -103,10 +104,16 @@ Task<AdminResult<Reassignments>> list_reassignments(Client& client, ListReassign
 }
 
 Task<std::map<TopicPartition, int64_t>> reassignment_progress(Client& client, Reassignments reassignments) {
+  // A request to an offline broker would wait for it until the API timeout.
+  const auto cluster = co_await describe_cluster(client);
+  std::vector<BrokerId> live;
+  if (cluster) live = cluster->broker_ids();
   std::vector<PartitionReplica> replicas;
   for (const auto& [tp, r] : reassignments) {
     if (r.adding.empty()) continue;
-    for (const BrokerId id : r.replicas) replicas.push_back({id, tp});
+    for (const BrokerId id : r.replicas) {
+      if (std::ranges::count(live, id) > 0) replicas.push_back({id, tp});
+    }
   }
   const BrokerLogDirs brokers = co_await describe_replica_log_dirs(client, replicas);
   std::map<PartitionReplica, int64_t> sizes;

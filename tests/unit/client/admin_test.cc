@@ -6,6 +6,7 @@
 
 #include "core/admin/cluster.h"
 #include "core/admin/configs.h"
+#include "core/admin/reassignments.h"
 #include "core/admin/records.h"
 #include "core/admin/topics.h"
 #include "core/kafka/message/create_partitions.h"
@@ -14,6 +15,7 @@
 #include "core/kafka/message/delete_topics.h"
 #include "core/kafka/message/describe_configs.h"
 #include "core/kafka/message/describe_groups.h"
+#include "core/kafka/message/describe_log_dirs.h"
 #include "core/kafka/message/find_coordinator.h"
 #include "core/kafka/message/list_offsets.h"
 #include "tests/unit/client/fake_broker.h"
@@ -380,6 +382,19 @@ TEST_CASE("list_offsets follows a moved leader and fails only the missing partit
   CHECK(hosts == std::vector<std::string>{"b0", "b1"});
   CHECK(offsets.at({"t", 0}).value_or(-1) == 42);
   CHECK(offsets.at({"missing", 0}).error().code == AdminErrc::kNotFound);
+}
+
+TEST_CASE("reassignment_progress does not wait for an offline broker") {
+  AdminFixture f;
+  f.brokers.on<kafka::DescribeLogDirsRequest, kafka::DescribeLogDirsResponse>([&](const auto&, int16_t) {
+    kafka::DescribeLogDirsResponse response;
+    auto& replica = topic_entry(response.results.emplace_back().topics, "t").partitions.emplace_back();
+    replica.partition_size = f.asked() == "b1" ? 50 : 200;
+    return response;
+  });
+  Reassignments moves;
+  moves[{"t", 0}] = {.replicas = {1, 0, 2}, .adding = {1}, .removing = {2}};
+  CHECK(f.run(reassignment_progress(*f.admin, moves)).at({"t", 0}) == 25);
 }
 
 }  // namespace
