@@ -356,7 +356,8 @@ def test_kafkas_start_and_stop(kz, tmp_path):
     config.write_text(f"dataDir={tmp_path}/data\nclientPort={port}\nmaxClientCnxns=0\nadmin.enableServer=false\n")
     p = run(bin_dir / "zookeeper-server-start.sh")
     assert (p.returncode, p.stdout) == (1, f"USAGE: {bin_dir}/zookeeper-server-start.sh [-daemon] zookeeper.properties\n")
-    p = run(bin_dir / "zookeeper-server-start.sh", "-daemon", config)
+    # Started through PATH, the server still logs relative to the script and not to the working directory.
+    p = run("env", f"PATH={bin_dir}", "zookeeper-server-start.sh", "-daemon", config)
     assert (p.returncode, p.stdout) == (0, "")
     assert "Mode: standalone" in four_letter(port, "srvr")
     out = tmp_path / "kafka/logs/zookeeper.out"
