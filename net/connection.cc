@@ -375,6 +375,8 @@ void Connection::fail_with(Error why) {
   reactor_.post([self = shared_from_this(), why] { self->on_closed(why, std::move(self->first_bytes_)); });
 }
 
-void Connection::on_four_letter_word(std::string, std::string) { fail_with({Errc::kMalformed, "word", 0}); }
+void Connection::on_four_letter_word(std::string, std::string) {
+  fail_with({Errc::kMalformed, "unexpected four-letter command", 0});
+}
 
 }  // namespace kz::net

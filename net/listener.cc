@@ -39,7 +39,7 @@ void Listener::resume() {
 void Listener::accept_some() {
   const auto alive = alive_;
   for (int i = 0; i < kAcceptsPerEvent && !paused_; ++i) {
-    if (!descriptors_left()) return wait_for_descriptors(EMFILE);
+    if (!has_spare_file_descriptors()) return wait_for_descriptors(EMFILE);
     Address peer;
     peer.size = sizeof peer.storage;
     const int fd = ::accept4(watch_.fd(), peer.get(), &peer.size, SOCK_NONBLOCK | SOCK_CLOEXEC);
@@ -57,7 +57,7 @@ void Listener::accept_some() {
 
 // The kernel always allocates the lowest free file descriptor. If that is at or above the limit for connections, all
 // lower ones are in use.
-bool Listener::descriptors_left() const {
+bool Listener::has_spare_file_descriptors() const {
   if (file_descriptor_budget().limit() == FileDescriptorBudget::kNoLimit) return true;
   const int lowest = ::fcntl(watch_.fd(), F_DUPFD_CLOEXEC, 0);
   if (lowest < 0) return false;
@@ -82,7 +82,7 @@ void Listener::wait_for_descriptors(int error_number) {
   waiting_ = true;
   reactor_.after(kAcceptRetry, [this, alive = alive_] {
     if (!*alive) return;
-    if (!descriptors_left()) return wait_for_descriptors(EMFILE);
+    if (!has_spare_file_descriptors()) return wait_for_descriptors(EMFILE);
     waiting_ = false;
     if (!paused_) watch_.arm_read();
   });

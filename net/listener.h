@@ -24,7 +24,7 @@ class Listener {
 
  private:
   void accept_some();
-  bool descriptors_left() const;
+  bool has_spare_file_descriptors() const;
   void wait_for_descriptors(int error_number);
   Reactor& reactor_;
   Accepted accepted_;

@@ -46,8 +46,8 @@ void send_all(int socket, std::string_view text) {
   }
 }
 
-void send_response(int socket, const DevResponse& answer) {
-  send_all(socket, answer ? "+" + *answer : "-" + answer.error());
+void send_response(int socket, const DevResponse& response) {
+  send_all(socket, response ? "+" + *response : "-" + response.error());
 }
 
 // Reads up to, but not including, the delimiter `end`; without a delimiter, reads until the peer closes. Returns
@@ -130,12 +130,12 @@ void DevControl::handle_client(int client) {
   ::setsockopt(client, SOL_SOCKET, SO_RCVTIMEO, &kClientTimeout, sizeof kClientTimeout);
   ::setsockopt(client, SOL_SOCKET, SO_SNDTIMEO, &kClientTimeout, sizeof kClientTimeout);
   if (const auto line = read_until(client, '\n', kRequestMax)) {
-    const std::optional<DevResponse> answer = handler_(split_words(*line));
-    if (!answer) {
+    const std::optional<DevResponse> response = handler_(split_words(*line));
+    if (!response) {
       waiting_.push_back(client);
       return;
     }
-    send_response(client, *answer);
+    send_response(client, *response);
   }
   ::close(client);
 }
@@ -152,11 +152,12 @@ std::optional<DevResponse> send_dev_request(const std::string& directory, const 
   std::string line;
   for (const std::string& word : words) line += (line.empty() ? "" : " ") + word;
   send_all(socket, line + "\n");
-  const auto answer = read_until(socket, std::nullopt, size_t{1} << 20);
+  const auto response = read_until(socket, std::nullopt, size_t{1} << 20);
   ::close(socket);
-  if (!answer || answer->empty()) return std::unexpected("the kz dev on " + directory + " exited before it responded");
-  if (answer->front() == '+') return answer->substr(1);
-  return std::unexpected(answer->substr(1));
+  if (!response || response->empty())
+    return std::unexpected("the kz dev on " + directory + " exited before it responded");
+  if (response->front() == '+') return response->substr(1);
+  return std::unexpected(response->substr(1));
 }
 
 }  // namespace kz::cmd

@@ -80,7 +80,7 @@ class AddressProbe final : private ConnectionHandler {
     kind == client::PeerKind::kUnknown ? try_other_protocols() : on_identified(kind);
   }
   void try_other_protocols() {
-    probe_.ask(facts_.address.host, facts_.address.port, [this](client::PeerKind kind) { on_identified(kind); });
+    probe_.identify(facts_.address.host, facts_.address.port, [this](client::PeerKind kind) { on_identified(kind); });
   }
   void on_identified(client::PeerKind kind) {
     switch (kind) {

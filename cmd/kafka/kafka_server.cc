@@ -157,7 +157,8 @@ int cannot_start(const std::string& problem) {
 int serve(BrokerSetup setup, const std::string& log_dir, Daemon* daemon) {
   server::BrokerOptions options = std::move(setup.options);
   std::unique_ptr<SessionWatchdog> watchdog;
-  if (const char* setting = std::getenv("KZ_LAST_WILL"); setting == nullptr || std::string_view(setting) != "off") {
+  if (const char* setting = std::getenv("KZ_SESSION_WATCHDOG");
+      setting == nullptr || std::string_view(setting) != "off") {
     watchdog = SessionWatchdog::make(server::zookeeper_of(setup.loaded.config, options), options.zookeeper_tls);
   }
   if (watchdog)
@@ -344,7 +345,8 @@ const Command kKafkaServerStartCommand{
         "serves /metrics for Prometheus, a liveness check at /live, and a readiness check at /ready. The metric names "
         "match those of the JMX exporter and kafka_exporter, so existing dashboards work.\n\n"
         "If the broker is killed, a small watchdog process closes its ZooKeeper session immediately. Other brokers "
-        "then take over its partitions without waiting for zookeeper.session.timeout.ms. Set KZ_LAST_WILL=off to "
+        "then take over its partitions without waiting for zookeeper.session.timeout.ms. Set KZ_SESSION_WATCHDOG=off "
+        "to "
         "disable the watchdog.",
     .options = {},
     .grammar = Grammar::kRaw,

@@ -167,7 +167,7 @@ Services ClusterMember::services() {
 void ClusterMember::leadership_changed(const ReplicaManager::LeadershipChange& change) {
   groups_.on_leadership_change(change);
   transactions_.on_leadership_change(change);
-  if (groups_.loading() || transactions_.loading()) control_requests_.schedule_reminder();
+  if (groups_.loading() || transactions_.loading()) control_requests_.schedule_load_retry();
   if (!on_roles_ || change.empty()) return;
   std::vector<TopicPartition> partitions = change.resigned;
   for (const auto& partition : change.leaders) partitions.push_back(partition->topic_partition());
@@ -195,13 +195,13 @@ Controller::Host ClusterMember::controller_host(BrokerChannelFactory channels) {
   return out;
 }
 
-MarkerSender::Host ClusterMember::marker_host(decltype(MarkerSender::Host::send_remote) ask) {
+MarkerSender::Host ClusterMember::marker_host(decltype(MarkerSender::Host::send_remote) send_remote) {
   MarkerSender::Host out;
   out.write = [this](kafka::WriteTxnMarkersRequest request, Caller from, MarkerSender::Written done) {
     write_txn_markers(broker_.replicas(), groups_, std::move(request), ms(broker_.config().request_timeout_ms), from,
                       std::move(done));
   };
-  out.send_remote = std::move(ask);
+  out.send_remote = std::move(send_remote);
   return out;
 }
 

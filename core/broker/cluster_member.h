@@ -92,7 +92,7 @@ class ClusterMember : private ZkPort::Listener {
   void on_connection_changed(bool connected) override;
   void set_awaiting_roles(bool awaiting);
   Controller::Host controller_host(BrokerChannelFactory channels);
-  MarkerSender::Host marker_host(decltype(MarkerSender::Host::send_remote) ask);
+  MarkerSender::Host marker_host(decltype(MarkerSender::Host::send_remote) send_remote);
   void apply_config(const std::string& type, const std::string& entity, const ConfigMap& config);
   void load_acls(Done done);
   void load_tokens(Done done);

@@ -12,8 +12,8 @@ using kafka::ErrorCode;
 
 namespace {
 
-constexpr Duration kReminderPauseMin = ms(5);  // a deferred coordinator load usually waits for only one write
-constexpr Duration kReminderPauseMax = ms(5000);
+constexpr Duration kLoadRetryBackoffMin = ms(5);  // a deferred coordinator load usually waits for only one write
+constexpr Duration kLoadRetryBackoffMax = ms(5000);
 
 struct Sender {
   BrokerId controller_id = -1;
@@ -71,13 +71,13 @@ void ControlRequestHandler::submit(ControlRequest request, Done done) {
   });
 }
 
-void ControlRequestHandler::schedule_reminder() {
+void ControlRequestHandler::schedule_load_retry() {
   executor_.post([this, w = std::weak_ptr<int>(alive_)] {
-    if (w.expired() || std::exchange(reminding_, true)) return;
-    reminder_pause_ = std::clamp(2 * reminder_pause_, kReminderPauseMin, kReminderPauseMax);
-    executor_.after(reminder_pause_, [this, w] {
+    if (w.expired() || std::exchange(load_retry_scheduled_, true)) return;
+    load_retry_backoff_ = std::clamp(2 * load_retry_backoff_, kLoadRetryBackoffMin, kLoadRetryBackoffMax);
+    executor_.after(load_retry_backoff_, [this, w] {
       if (w.expired() || stopped_) return;
-      reminding_ = false;
+      load_retry_scheduled_ = false;
       run([&notify = host_.on_leadership_change] { notify({}); });
     });
   });
@@ -93,7 +93,7 @@ Task<> ControlRequestHandler::work() {
   while (!queue_.empty()) {
     QueuedRequest next = std::move(queue_.front());
     queue_.pop_front();
-    reminder_pause_ = {};
+    load_retry_backoff_ = {};
     LeadershipResult result = co_await process(next.request);
     next.done(std::move(result));
   }
@@ -166,9 +166,9 @@ Task<bool> ControlRequestHandler::read_configs(const RequestPtr& request) {
 }
 
 Future<LeadershipResult> ControlRequestHandler::apply(RequestPtr request) {
-  Future<LeadershipResult> answer;
+  Future<LeadershipResult> future;
   auto job = [&replicas = replicas_, &executor = executor_, &notify = host_.on_leadership_change,
-              request = std::move(request), done = answer.callback()]() mutable {
+              request = std::move(request), done = future.callback()]() mutable {
     LeadershipResult result;
     ReplicaManager::LeadershipChange change;
     if (const auto* leadership = std::get_if<LeaderAndIsrUpdate>(&request->body)) {
@@ -182,7 +182,7 @@ Future<LeadershipResult> ControlRequestHandler::apply(RequestPtr request) {
     executor.post([done = std::move(done), result = std::move(result)]() mutable { done(std::move(result)); });
   };
   run(std::move(job));
-  return answer;
+  return future;
 }
 
 void ControlRequestHandler::run(std::move_only_function<void()> job) const {

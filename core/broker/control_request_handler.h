@@ -22,7 +22,7 @@
 
 namespace kz::broker {
 
-// Thread rule: submit() and schedule_reminder() may be called from any thread, everything else on the executor.
+// Thread rule: submit() and schedule_load_retry() may be called from any thread, everything else on the executor.
 class ControlRequestHandler {
  public:
   struct Host {
@@ -46,7 +46,7 @@ class ControlRequestHandler {
   void submit(ControlRequest request, Done done);
   // Schedules a call of on_leadership_change with an empty change, so that coordinators can continue loading. The delay
   // doubles with each call and is reset by the next control request.
-  void schedule_reminder();
+  void schedule_load_retry();
 
   // The czxid of this broker's registration, or -1 before it registers. Requests with a lower epoch are rejected.
   void set_broker_epoch(int64_t epoch) { broker_epoch_ = epoch; }
@@ -80,8 +80,8 @@ class ControlRequestHandler {
   // the last rejection: controller id, controller epoch, broker epoch
   std::optional<std::tuple<BrokerId, int32_t, int64_t>> rejected_;
   std::deque<QueuedRequest> queue_;
-  Duration reminder_pause_{};
-  bool reminding_ = false;
+  Duration load_retry_backoff_{};
+  bool load_retry_scheduled_ = false;
   bool busy_ = false;
   bool stopped_ = false;
   Task<> work_;

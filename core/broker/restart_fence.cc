@@ -114,8 +114,8 @@ LogCondition RestartFence::condition_of(const TopicPartition& tp, const ZkStat& 
   if (const auto log = logs_.find(tp)) {
     return is_other_topic(log->topic_id(), pending_.at(tp)) ? LogCondition::kMissing : present;
   }
-  const bool never_created =
-      previous_.crashed_session_ms && state.ctime >= *previous_.crashed_session_ms && !previous_.vanished.contains(tp);
+  const bool never_created = previous_.crashed_session_ms && state.ctime >= *previous_.crashed_session_ms &&
+                             !previous_.missing_logs.contains(tp);
   return never_created ? LogCondition::kUncertain : LogCondition::kMissing;
 }
 

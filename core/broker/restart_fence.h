@@ -28,9 +28,9 @@ namespace kz::broker {
 struct PreviousRun {
   bool writes_survived = false;  // it crashed in these directories, and the machine has not rebooted
   // When the process opened its last ZooKeeper session (wall clock, ms). It may have crashed before it created the logs
-  // of newer partitions. Set only if `vanished` can distinguish such logs from lost ones.
+  // of newer partitions. Set only if `missing_logs` can distinguish such logs from lost ones.
   std::optional<int64_t> crashed_session_ms{};
-  std::set<TopicPartition> vanished{};  // logs that it is known to have created and that are now missing
+  std::set<TopicPartition> missing_logs{};  // logs that it is known to have created and that are now missing
 };
 
 class RestartFence {

@@ -12,7 +12,7 @@ PeerProbe::~PeerProbe() {
   executor_.cancel(timer_);
 }
 
-void PeerProbe::ask(const std::string& host, uint16_t port, std::function<void(PeerKind)> done) {
+void PeerProbe::identify(const std::string& host, uint16_t port, std::function<void(PeerKind)> done) {
   if (done_) return;
   host_ = host;
   port_ = port;

@@ -15,7 +15,7 @@ class PeerProbe final : private ConnectionHandler {
   PeerProbe(Connector& connector, Executor& executor) : connector_(connector), executor_(executor) {}
   ~PeerProbe() override;
   // Calls `done` once, within four seconds. The call is ignored if a probe is already running.
-  void ask(const std::string& host, uint16_t port, std::function<void(PeerKind)> done);
+  void identify(const std::string& host, uint16_t port, std::function<void(PeerKind)> done);
 
  private:
   enum class Stage : uint8_t { kZooKeeper, kClosingSession, kHttp };

@@ -9,7 +9,7 @@ namespace {
 constexpr std::string_view kKerberos = "Kerberos is not supported";
 constexpr std::string_view kTieredStorage = "there is no tiered storage";
 constexpr std::string_view kJvm = "there is no JVM, so no Java classes and no JMX";
-constexpr std::string_view kSizing = "requests run on the network threads and use no sized queue or purgatory";
+constexpr std::string_view kSizing = "requests run on the network threads; there is no queue or purgatory to size";
 
 struct Reason {
   std::string_view prefix;

@@ -192,7 +192,7 @@ void HttpServer::Impl::send_piece(uint64_t id) {
   if (!client.pieces || keep->bytes_to_send() > 0) return;  // called again when the stream has drained
   std::string piece;
   const HttpPiece what = client.pieces(piece);
-  if (what == HttpPiece::kLater) {
+  if (what == HttpPiece::kPending) {
     client.piece_scheduled = true;
     reactor.after(kLaterPause, [weak = weak_from_this(), id] {
       if (const auto self = weak.lock()) self->send_piece(id);

@@ -21,7 +21,7 @@ struct HttpRequest {
 };
 
 // The result of producing a piece of a streamed body: more follows, this was the last piece, or no data is ready yet.
-enum class HttpPiece : uint8_t { kMore, kLast, kLater };
+enum class HttpPiece : uint8_t { kMore, kLast, kPending };
 
 struct HttpResponse {
   int status = 200;

@@ -494,7 +494,7 @@ std::expected<void, std::string> LogManager::load(const LogThreads& threads) {
   }
   if (std::all_of(directories_.begin(), directories_.end(), [](const auto& d) { return d->offline.load(); }))
     return std::unexpected(std::string("Shutdown broker because all log dirs have failed"));
-  std::erase_if(vanished_, [this](const TopicPartition& tp) { return logs_.contains(tp); });
+  std::erase_if(missing_logs_, [this](const TopicPartition& tp) { return logs_.contains(tp); });
   return resolve_duplicates();
 }
 
@@ -552,7 +552,7 @@ std::expected<void, std::string> LogManager::load_directory(Directory& d, const 
   const auto found = find_logs(d, std::move(*names));
   if (!found) return failed(found.error(), "listing");
   for (const auto* checkpoint : {&*recovery_points, &*high_watermarks}) {
-    for (const auto& [tp, offset] : *checkpoint) vanished_.insert(tp);  // load() removes those that are found
+    for (const auto& [tp, offset] : *checkpoint) missing_logs_.insert(tp);  // load() removes those that are found
   }
   const std::vector<FoundLog>& jobs = *found;
   if (jobs.empty()) {

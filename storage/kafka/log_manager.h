@@ -84,7 +84,7 @@ class LogManager final : public LogStore {
   // Returns true if every online directory had the clean shutdown marker.
   bool was_clean() const { return was_clean_; }
   // Partitions that the checkpoint files listed at load() but that had no directory.
-  const std::set<TopicPartition>& vanished() const { return vanished_; }
+  const std::set<TopicPartition>& missing_logs() const { return missing_logs_; }
   // FileLock::identity() of the first log directory; empty if it is not locked.
   std::string lock_identity() const;
   std::vector<std::shared_ptr<Log>> current_logs() const;
@@ -158,7 +158,7 @@ class LogManager final : public LogStore {
     bool is_future;
   };
   std::vector<DuplicateLog> duplicates_;  // additional logs that load() found for a partition; guarded by mutex_
-  std::set<TopicPartition> vanished_;
+  std::set<TopicPartition> missing_logs_;
   bool was_clean_ = false;
   bool stopped_ = false;
   std::mutex submit_mutex_;

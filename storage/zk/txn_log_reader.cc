@@ -13,9 +13,9 @@ namespace {
 constexpr int64_t kWindow = 1 << 18;
 constexpr int64_t kSector = 512;
 constexpr std::byte kTrailer{0x42};
-constexpr int64_t kPayloadMin = 32;         // the size of a TxnHeader
-constexpr int64_t kPastMark = 16;           // bytes checked, starting at an end mark, to detect a following entry
-constexpr int64_t kSearchMax = 64ll << 20;  // bytes searched after an unreadable entry
+constexpr int64_t kPayloadMin = 32;             // the size of a TxnHeader
+constexpr int64_t kEndMarkLookaheadBytes = 16;  // bytes checked, starting at an end mark, to detect a following entry
+constexpr int64_t kSearchMax = 64ll << 20;      // bytes searched after an unreadable entry
 
 bool all_zero(Bytes bytes) {
   return std::all_of(bytes.begin(), bytes.end(), [](std::byte b) { return b == std::byte{0}; });
@@ -23,7 +23,7 @@ bool all_zero(Bytes bytes) {
 
 // Returns true if all bytes of the entry within one disk sector are zero. Ranges of up to 4 bytes are ignored, because
 // the upper half of the checksum field is always zero.
-bool misses_sectors(Bytes entry, int64_t position) {
+bool has_zeroed_sectors(Bytes entry, int64_t position) {
   for (int64_t at = 0; at < std::ssize(entry);) {
     const int64_t count = std::min(kSector - (position + at) % kSector, std::ssize(entry) - at);
     if (count > 4 && all_zero(entry.subspan(static_cast<size_t>(at), static_cast<size_t>(count)))) return true;
@@ -122,13 +122,13 @@ Result<LogEntry> LogFileReader::next() {
   const bool checksum_ok = length >= kPayloadMin && adler32(payload) == entry.checksum;
   if (whole.bytes().back() != kTrailer) {
     if (!checksum_ok) return entry;
-    KZ_TRY(const bool written, written_past(position_ + length + kEntryOverhead - 1));
+    KZ_TRY(const bool written, has_data_at(position_ + length + kEntryOverhead - 1));
     if (!written) return entry;
     entry.kind = LogEntry::Kind::kBadMark;
   } else if (checksum_ok) {
     entry.kind = LogEntry::Kind::kTxn;
   } else {
-    entry.kind = misses_sectors(whole, position_) ? LogEntry::Kind::kSectorsLost : LogEntry::Kind::kBadChecksum;
+    entry.kind = has_zeroed_sectors(whole, position_) ? LogEntry::Kind::kSectorsLost : LogEntry::Kind::kBadChecksum;
   }
   entry.payload = payload;
   position_ += length + kEntryOverhead;
@@ -136,8 +136,8 @@ Result<LogEntry> LogFileReader::next() {
   return entry;
 }
 
-Result<bool> LogFileReader::written_past(int64_t mark) {
-  KZ_TRY(const Slice around, bytes(mark, std::min(kPastMark, size_ - mark)));
+Result<bool> LogFileReader::has_data_at(int64_t mark) {
+  KZ_TRY(const Slice around, bytes(mark, std::min(kEndMarkLookaheadBytes, size_ - mark)));
   return !all_zero(around);
 }
 
@@ -155,7 +155,7 @@ Result<LogFileReader::TrailingData> LogFileReader::trailing_data() {
   if (!next) return TrailingData::kNothing;
   // The sector in which that transaction starts was written, so only earlier sectors can be lost.
   const int64_t unsure = std::max<int64_t>(*next - (from + *next) % kSector, 0);
-  if (!misses_sectors(rest.bytes().first(static_cast<size_t>(unsure)), from)) return TrailingData::kTxns;
+  if (!has_zeroed_sectors(rest.bytes().first(static_cast<size_t>(unsure)), from)) return TrailingData::kTxns;
   KZ_TRY(const bool finished, closed());
   return finished ? TrailingData::kTxns : TrailingData::kInterrupted;
 }

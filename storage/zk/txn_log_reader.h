@@ -71,7 +71,7 @@ class LogFileReader {
       : file_(std::move(file)), path_(std::move(path)), size_(size) {}
   Result<Slice> bytes(int64_t position, int64_t count);
   // Returns true if the end mark or the bytes after it are nonzero, which means that the mark was written incorrectly.
-  Result<bool> written_past(int64_t mark);
+  Result<bool> has_data_at(int64_t mark);
 
   std::unique_ptr<File> file_;
   std::string path_;

@@ -76,8 +76,8 @@ void PeerWatch::report_missing_topics() {
 
 void PeerWatch::probe(const client::HostPort& address) {
   if (reported_) return;
-  probe_.ask(address.host, address.port,
-             [this, text = address.text()](client::PeerKind kind) { on_identified(kind, text); });
+  probe_.identify(address.host, address.port,
+                  [this, text = address.text()](client::PeerKind kind) { on_identified(kind, text); });
 }
 
 void PeerWatch::on_identified(client::PeerKind kind, const std::string& address) {
@@ -96,7 +96,7 @@ void PeerWatch::probe_others(std::vector<client::HostPort> others, PeerProblem p
   if (others.empty()) return on_problem_(std::move(problem));
   const client::HostPort next = others.back();
   others.pop_back();
-  others_probe_.ask(
+  others_probe_.identify(
       next.host, next.port, [this, others = std::move(others), problem = std::move(problem)](client::PeerKind kind) {
         const bool other_service = kind != client::PeerKind::kUnknown && kind != client::PeerKind::kNoListener;
         other_service ? probe_others(others, problem) : hint(problem.hint);

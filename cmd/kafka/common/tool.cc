@@ -85,9 +85,9 @@ void Tool::warn_if_broker_missing(BrokerId id) {
 
 bool CommandContext::strict() const { return format != Format::kClassic || strict_exit(invocation); }
 
-bool strict_exit(const Invocation& invocation) { return invocation.by_own_name() || strict_exit_wanted(); }
+bool strict_exit(const Invocation& invocation) { return invocation.by_own_name() || strict_exit_from_environment(); }
 
-bool strict_exit_wanted() {
+bool strict_exit_from_environment() {
   const char* given = std::getenv("KZ_STRICT_EXIT");
   const std::string wanted = lower(given != nullptr ? given : "");
   return !wanted.empty() && wanted != "0" && wanted != "false" && wanted != "no" && wanted != "off";

@@ -96,7 +96,7 @@ struct Tool : CommandContext {
 bool is_affirmative(std::string_view answer);
 // True under `kz COMMAND`, and under Apache's script names if KZ_STRICT_EXIT is set.
 bool strict_exit(const Invocation& invocation);
-bool strict_exit_wanted();  // checks only KZ_STRICT_EXIT
+bool strict_exit_from_environment();  // checks only KZ_STRICT_EXIT
 
 // The body of a tool. Returns the exit status or a fatal error.
 using Steps = std::function<std::expected<int, ToolError>(Tool&)>;

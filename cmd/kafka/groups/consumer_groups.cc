@@ -114,7 +114,7 @@ int group_value_error(const UsageError& e) {
   const bool apache_detects = !e.cause.empty() || e.kind == UsageError::Kind::kRepeatedOption;
   if (!apache_detects) return report_value_error(e);
   return print_value_error(e, [](Output& out, const ToolError& error) {
-    return print_group_error(out, error, strict_exit_wanted() ? 1 : 0);
+    return print_group_error(out, error, strict_exit_from_environment() ? 1 : 0);
   });
 }
 

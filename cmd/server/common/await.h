@@ -57,13 +57,13 @@ class Awaited : public std::enable_shared_from_this<Awaited<T>> {
 template <class T, class F>
 Future<std::optional<T>> await(Executor& home, net::Reactor& reactor, Duration limit, F begin,
                                std::function<bool()> should_cancel = {}) {
-  Future<std::optional<T>> answer;
-  const auto awaited = std::make_shared<Awaited<T>>(home, answer.callback(), std::move(should_cancel));
+  Future<std::optional<T>> future;
+  const auto awaited = std::make_shared<Awaited<T>>(home, future.callback(), std::move(should_cancel));
   awaited->wait(home.now().mono + limit);
   reactor.post([awaited, begin = std::move(begin)]() mutable {
     begin([awaited](T value) { awaited->deliver(std::move(value)); });
   });
-  return answer;
+  return future;
 }
 
 }  // namespace kz::server

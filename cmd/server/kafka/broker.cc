@@ -268,7 +268,7 @@ Task<Started> BrokerServer::Impl::load() {
     broker::ClusterMember::Host host = peers_->host();
     host.run = [this](std::move_only_function<void()> job) {
       const bool accepted = control_request_pool_->submit(std::move(job));
-      KZ_ASSERT_MSG(accepted, "one control request and the coordinators' reminders cannot fill the queue");
+      KZ_ASSERT_MSG(accepted, "one control request and the coordinators' load retries cannot fill the queue");
     };
     host.on_config = [this] {
       if (config_listener_) config_listener_->reconfigure();
@@ -326,7 +326,7 @@ broker::Services BrokerServer::Impl::services() {
 broker::PreviousRun BrokerServer::Impl::previous_run() const {
   broker::PreviousRun out;
   out.writes_survived = zookeeper_->predecessor_died_here();
-  out.vanished = storage_->vanished_logs();
+  out.missing_logs = storage_->missing_logs();
   // A failed startup after the crash rewrites the checkpoints and leaves a clean shutdown marker.
   if (out.writes_survived && !storage_->was_clean() && !storage_->has_new_directory())
     out.crashed_session_ms = zookeeper_->predecessor()->opened_ms;

@@ -209,7 +209,7 @@ bool BrokerStorage::has_new_directory() const {
   });
 }
 bool BrokerStorage::was_clean() const { return impl_->logs_.was_clean(); }
-const std::set<TopicPartition>& BrokerStorage::vanished_logs() const { return impl_->logs_.vanished(); }
+const std::set<TopicPartition>& BrokerStorage::missing_logs() const { return impl_->logs_.missing_logs(); }
 
 std::expected<BrokerId, std::string> BrokerStorage::check_identity(const std::string& cluster_id, BrokerId configured) {
   const auto stored = storage::read_meta_properties(impl_->fs_, impl_->online());

@@ -34,7 +34,7 @@ class BrokerStorage {
   bool has_new_directory() const;
   // Valid after load(): whether every directory was shut down cleanly, and which checkpointed logs are missing.
   bool was_clean() const;
-  const std::set<TopicPartition>& vanished_logs() const;
+  const std::set<TopicPartition>& missing_logs() const;
   // The disk threads that appends depend on. Valid between load() and stop().
   std::vector<const storage::DiskPool*> pools() const;
 

@@ -196,8 +196,8 @@ class MetricsServer::Impl {
       metrics.page = make_page();
     }
     switch (metrics.page->write(text)) {
-      case broker::MetricsWriter::Next::kLater:
-        return net::HttpPiece::kLater;
+      case broker::MetricsWriter::Next::kPending:
+        return net::HttpPiece::kPending;
       case broker::MetricsWriter::Next::kLast:
         return net::HttpPiece::kLast;
       default:

@@ -99,27 +99,27 @@ bool Controller::lost_session(const Results& results) {
 }
 
 Future<Controller::Results> Controller::zk_batch(std::vector<ZkRequest> requests) {
-  Future<Results> answer;
+  Future<Results> future;
   zk_all(zk_, std::move(requests),
          [this, alive = std::weak_ptr<int>(alive_), id = events_.current_id(),
-          done = answer.callback()](Results r) mutable {
+          done = future.callback()](Results r) mutable {
            if (alive.expired() || id != events_.current_id() || lost_session(r)) return;
            done(std::move(r));
          });
-  return answer;
+  return future;
 }
 
 Future<ZkResult> Controller::zk_call(ZkRequest request) {
-  Future<ZkResult> answer;
+  Future<ZkResult> future;
   std::vector<ZkRequest> one;
   one.push_back(std::move(request));
   zk_all(zk_, std::move(one),
          [this, alive = std::weak_ptr<int>(alive_), id = events_.current_id(),
-          done = answer.callback()](Results r) mutable {
+          done = future.callback()](Results r) mutable {
            if (alive.expired() || id != events_.current_id() || lost_session(r)) return;
            done(std::move(r[0]));
          });
-  return answer;
+  return future;
 }
 
 Future<Controller::OpResults> Controller::write(std::vector<ZkOp> ops) {
@@ -131,10 +131,10 @@ Future<Controller::OpResults> Controller::write(std::vector<ZkOp> ops) {
     both.push_back(std::move(op));
     requests.push_back(ZkRequest::multi(std::move(both)));
   }
-  Future<OpResults> answer;
+  Future<OpResults> future;
   zk_all(zk_, std::move(requests),
          [this, alive = std::weak_ptr<int>(alive_), id = events_.current_id(),
-          done = answer.callback()](Results results) mutable {
+          done = future.callback()](Results results) mutable {
            if (alive.expired() || id != events_.current_id() || lost_session(results)) return;
            OpResults out;
            out.reserve(results.size());
@@ -154,14 +154,14 @@ Future<Controller::OpResults> Controller::write(std::vector<ZkOp> ops) {
            }
            done(std::move(out));
          });
-  return answer;
+  return future;
 }
 
 Future<bool> Controller::back_off(int tries) {
-  Future<bool> answer;
+  Future<bool> future;
   const int64_t wait_ms = std::min(int64_t{10} << std::min(tries - 1, 7), int64_t{1000});
-  executor_.after(ms(wait_ms), [done = answer.callback()]() mutable { done(true); });
-  return answer;
+  executor_.after(ms(wait_ms), [done = future.callback()]() mutable { done(true); });
+  return future;
 }
 
 }  // namespace kz::broker

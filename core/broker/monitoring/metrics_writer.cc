@@ -155,7 +155,7 @@ MetricsWriter::Next MetricsWriter::write(std::string& out) {
   while (out.size() - begin < kChunkBytes) {
     if (family_ == families_.size()) {
       if (has_groups_) return Next::kLast;
-      if (!ends_->complete()) return out.size() == begin ? Next::kLater : Next::kMore;
+      if (!ends_->complete()) return out.size() == begin ? Next::kPending : Next::kMore;
       add_groups();
       has_groups_ = true;
       continue;

@@ -23,8 +23,8 @@ class MetricsWriter {
   MetricsWriter(const MetricsWriter&) = delete;  // families_ refers to other members
   MetricsWriter& operator=(const MetricsWriter&) = delete;
 
-  enum class Next : uint8_t { kMore, kLast, kLater };
-  // Appends the next chunk of about 64 KB. Returns kLater, without appending, while waiting for other brokers' end
+  enum class Next : uint8_t { kMore, kLast, kPending };
+  // Appends the next chunk of about 64 KB. Returns kPending, without appending, while waiting for other brokers' end
   // offsets.
   Next write(std::string& out);
 

@@ -38,10 +38,10 @@ std::string Authenticator::invalid_credentials() const {
          " due to invalid credentials with SASL mechanism " + mechanism_->name;
 }
 
-Authenticator::Verdict Authenticator::reject(std::string why, Chain answer) {
+Authenticator::Verdict Authenticator::reject(std::string why, Chain reply) {
   state_ = State::kFailed;
   server_.reset();
-  return {Verdict::Kind::kReject, std::move(answer), std::move(why)};
+  return {Verdict::Kind::kReject, std::move(reply), std::move(why)};
 }
 
 Authenticator::Verdict Authenticator::take(const Slice& frame, Now now) {

@@ -132,18 +132,18 @@ void zk_all(ZkPort& zk, std::vector<ZkRequest> requests, ZkAllDone done) {
 }
 
 Future<std::vector<ZkResult>> zk_send(ZkPort& zk, std::vector<ZkRequest> requests) {
-  Future<std::vector<ZkResult>> answer;
-  zk_all(zk, std::move(requests), answer.callback());
-  return answer;
+  Future<std::vector<ZkResult>> future;
+  zk_all(zk, std::move(requests), future.callback());
+  return future;
 }
 
 Future<ZkResult> zk_send(ZkPort& zk, ZkRequest request) {
-  Future<ZkResult> answer;
+  Future<ZkResult> future;
   std::vector<ZkRequest> one;
   one.push_back(std::move(request));
   zk_all(zk, std::move(one),
-         [back = answer.callback()](std::vector<ZkResult> results) mutable { back(std::move(results[0])); });
-  return answer;
+         [back = future.callback()](std::vector<ZkResult> results) mutable { back(std::move(results[0])); });
+  return future;
 }
 
 void zk_list_recursive(ZkPort& zk, std::string path,

@@ -147,12 +147,12 @@ std::string apply(ZooConfig& config, const KeyRow& row, const Assignment& a) {
 }
 
 void note(ZooConfig& config, const KeyRow& row, const Assignment& a, bool quorum) {
-  const bool ensemble_key = row.use == KeyUse::kEnsemble || row.use == KeyUse::kEnsembleLater;
-  const bool later = row.use == KeyUse::kLater || row.use == KeyUse::kEnsembleLater;
+  const bool ensemble_key = row.use == KeyUse::kEnsemble || row.use == KeyUse::kEnsembleUnimplemented;
+  const bool unimplemented = row.use == KeyUse::kUnimplemented || row.use == KeyUse::kEnsembleUnimplemented;
   // The sample configuration sets these for standalone servers too, so they get no notice.
   if (!quorum && (a.key == "initLimit" || a.key == "syncLimit")) return;
   const char* why = ensemble_key && !quorum    ? "ignored: applies only to an ensemble, and this server is standalone"
-                    : later                    ? "recognized but not implemented yet"
+                    : unimplemented            ? "recognized but not implemented yet"
                     : row.use == KeyUse::kJava ? row.why
                                                : nullptr;
   if (why) config.notices.push_back(fmt::format("{}: {}: {}", a.where, a.key, why));

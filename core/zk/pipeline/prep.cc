@@ -32,7 +32,7 @@ std::expected<int32_t, KeeperCode> next_version(int32_t current, int32_t expecte
 
 // Returns how many bytes the expansion of auth: entries may add. The transaction must still fit a quorum packet, whose
 // limit is item_max plus 64 KiB. Sequence numbers can make a multi up to 25% longer.
-int64_t acl_room_bytes(const JuteLimits& limits, const Slice& request) {
+int64_t acl_bytes_max(const JuteLimits& limits, const Slice& request) {
   return std::max(limits.item_max() - std::ssize(request.bytes()) * 5 / 4, int64_t{32} * 1024);
 }
 
@@ -50,7 +50,7 @@ struct Prep::Context {
   const PrepRequest& request;
   Zxid zxid;
   int64_t wall_ms;
-  int64_t acl_room_bytes;
+  int64_t acl_bytes_max;
   bool error_digest = false;  // the error transaction carries a digest
 };
 
@@ -64,7 +64,7 @@ struct Prep::Context {
   } while (false)
 
 Proposal Prep::prepare(const PrepRequest& request, int64_t wall_ms) {
-  Context c{request, ++last_zxid_, wall_ms, acl_room_bytes(config_.jute, request.body)};
+  Context c{request, ++last_zxid_, wall_ms, acl_bytes_max(config_.jute, request.body)};
   Reader r(request.body);
   Outcome outcome = body_of(c, request.type, r);
   Proposal proposal;
@@ -152,7 +152,7 @@ Prep::Outcome Prep::create(Context& c, OpCode type, CreateTtlRequest q) {
   const size_t slash = q.path.rfind('/');
   if (slash == std::string::npos || q.path.find('\0') != std::string::npos) return reject(KeeperCode::kBadArguments);
   const std::string parent_name = q.path.substr(0, slash);
-  std::optional<AclList> acl = auth_.fix_up(q.acl, *c.request.auth, c.acl_room_bytes);
+  std::optional<AclList> acl = auth_.fix_up(q.acl, *c.request.auth, c.acl_bytes_max);
   if (!acl) return reject(KeeperCode::kInvalidAcl);
   std::optional<ChangeRecord> parent = delta_.get(parent_name);
   if (!parent) return reject(KeeperCode::kNoNode);
@@ -261,7 +261,7 @@ Prep::Outcome Prep::set_data(Context& c, SetDataRequest q) {
 
 Prep::Outcome Prep::set_acl(Context& c, SetAclRequest q) {
   if (!path_valid(q.path)) return reject(KeeperCode::kBadArguments);
-  std::optional<AclList> acl = auth_.fix_up(q.acl, *c.request.auth, c.acl_room_bytes);
+  std::optional<AclList> acl = auth_.fix_up(q.acl, *c.request.auth, c.acl_bytes_max);
   if (!acl) return reject(KeeperCode::kInvalidAcl);
   std::optional<ChangeRecord> node = delta_.get(q.path);
   if (!node) return reject(KeeperCode::kNoNode);

@@ -78,9 +78,9 @@ Task<bool> SimGroupMember::fetch_committed_offset() {
   auto pending_response = send_request<kafka::OffsetFetchResponse>(coordinator(), std::move(request));
   const auto response = co_await pending_response;
   if (!response || !handle_error_code(response->groups.at(0).error_code)) co_return false;
-  const auto& answer = response->groups.at(0).topics.at(0).partitions.at(0);
-  if (!handle_error_code(answer.error_code)) co_return false;
-  offset_ = answer.committed_offset;
+  const auto& fetched = response->groups.at(0).topics.at(0).partitions.at(0);
+  if (!handle_error_code(fetched.error_code)) co_return false;
+  offset_ = fetched.committed_offset;
   world_.note(party(), fmt::format("JOINED {} generation {}{}, coordinator {}: committed offset {}", group_,
                                    generation_, is_committer_ ? " as committer" : "", coordinator_, offset_));
   if (const auto wrong = offsets_.check(group_, known, offset_)) {

@@ -25,7 +25,7 @@ class GroupOffsets {
   };
   Known before(const std::string& group, int32_t generation) const;
   // Checks the result of an OffsetFetch that was sent after `known` was acknowledged. Returns the violation, if any.
-  std::optional<std::string> check(const std::string& group, const Known& known, Offset answer) const;
+  std::optional<std::string> check(const std::string& group, const Known& known, Offset fetched) const;
 
   size_t acknowledged() const { return acknowledged_; }  // the number of commits
 

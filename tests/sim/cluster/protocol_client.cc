@@ -54,14 +54,14 @@ Task<> SimProtocolClient::pause() {
 Task<BrokerId> SimProtocolClient::find_coordinator(kafka::CoordinatorType kind, const std::string& key) {
   const BrokerId node = client_->pick_node();
   if (node == client::kNoNode) co_return client::kNoNode;
-  Future<std::optional<client::Coordinator>> answer;
-  auto done = [back = answer.callback()](Result<client::Coordinator> found) mutable {
+  Future<std::optional<client::Coordinator>> future;
+  auto done = [back = future.callback()](Result<client::Coordinator> found) mutable {
     back(found ? std::optional<client::Coordinator>(std::move(*found)) : std::nullopt);
   };
   client::SendOptions options;
   options.timeout_ms = kRequestTimeoutMs;
   client::find_coordinator(*client_, node, kind, key, options, std::move(done));
-  const std::optional<client::Coordinator> found = co_await answer;
+  const std::optional<client::Coordinator> found = co_await future;
   const bool known = found && found->error == kafka::ErrorCode::kNone && client_->connections().knows(found->node.id);
   if (!known) client_->request_metadata();
   co_return known ? found->node.id : client::kNoNode;

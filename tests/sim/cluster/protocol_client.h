@@ -59,14 +59,14 @@ class SimProtocolClient {
 
 template <class Resp, class Req>
 Task<std::optional<Resp>> SimProtocolClient::send_request(BrokerId node, Req request) {
-  Future<std::optional<Resp>> answer;
-  auto done = [back = answer.callback()](Result<Resp> response, int16_t) mutable {
+  Future<std::optional<Resp>> future;
+  auto done = [back = future.callback()](Result<Resp> response, int16_t) mutable {
     back(response ? std::optional<Resp>(std::move(*response)) : std::nullopt);
   };
   client::SendOptions options;
   options.timeout_ms = kRequestTimeoutMs;
   client_->send<Req, Resp>(node, std::move(request), options, std::move(done));
-  std::optional<Resp> response = co_await answer;
+  std::optional<Resp> response = co_await future;
   co_return response;
 }
 

@@ -16,9 +16,9 @@ namespace {
 struct FakeService {
   std::vector<std::move_only_function<void(std::string)>> pending;
   Future<std::string> request() {
-    Future<std::string> answer;
-    pending.push_back(answer.callback());
-    return answer;
+    Future<std::string> future;
+    pending.push_back(future.callback());
+    return future;
   }
   void complete_all(const std::string& text) {
     for (auto& one : std::exchange(pending, {})) one(text);
@@ -66,11 +66,11 @@ TEST_CASE("a task destroyed while suspended releases its state and does not resu
 }
 
 TEST_CASE("awaiting an available result does not suspend") {
-  Future<int> answer;
-  answer.callback()(7);
+  Future<int> future;
+  future.callback()(7);
   int got = 0;
   const auto step = [](Future<int>& from, int& to) -> Task<> { to = co_await from; };
-  Task<> task = step(answer, got);
+  Task<> task = step(future, got);
   task.start();
   CHECK(got == 7);
 }

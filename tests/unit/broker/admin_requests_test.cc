@@ -12,9 +12,9 @@ namespace {
 // Runs the broker only until it responds, leaving any later work pending.
 template <class Res, class Req>
 Res call_until_response(Node& n, const Req& request, int16_t version = served_max_version<Req>()) {
-  const auto answer = n.data.send(request, version);
-  while (answer->pending()) REQUIRE(n.data.reactor.step());
-  return DataFixture::decode<Res>(*answer, version);
+  const auto outcome = n.data.send(request, version);
+  while (outcome->pending()) REQUIRE(n.data.reactor.step());
+  return DataFixture::decode<Res>(*outcome, version);
 }
 
 std::string described(Node& n, int8_t type, const std::string& name, const std::string& key) {
@@ -69,7 +69,7 @@ TEST_CASE("a broker that cannot re-register applies a config change only if the 
   n.data.reactor.run();
   n.session->expire();
   n.data.reactor.run();
-  n.ask<kafka::IncrementalAlterConfigsResponse>(alteration(2, "t", "retention.ms", "1000"));
+  n.call<kafka::IncrementalAlterConfigsResponse>(alteration(2, "t", "retention.ms", "1000"));
   CHECK(described(n, 2, "t", "retention.ms") == expected);
 }
 
@@ -79,7 +79,7 @@ TEST_CASE("a topic does not inherit the config of a deleted topic with the same 
   kafka::DeleteTopicsRequest gone;
   gone.timeout_ms = 1000;
   gone.topics.push_back({"t", {}});
-  CHECK(n.ask<kafka::DeleteTopicsResponse>(gone).responses.at(0).error_code == ErrorCode::kNone);
+  CHECK(n.call<kafka::DeleteTopicsResponse>(gone).responses.at(0).error_code == ErrorCode::kNone);
   // Create the topic by hand, without a config znode.
   TopicNode node;
   node.partitions[0].replicas = {7};
@@ -150,7 +150,7 @@ TEST_CASE("logger levels can be changed at runtime") {
   lines = 0;
   log::set_sink([](const log::Line& line) { lines += line.logger == "kafka.log.LogLoader" ? 1 : 0; });
   const auto set = [&](const std::string& logger, std::optional<std::string> level) {
-    const auto response = n.ask<kafka::IncrementalAlterConfigsResponse>(alteration(8, "7", logger, std::move(level)));
+    const auto response = n.call<kafka::IncrementalAlterConfigsResponse>(alteration(8, "7", logger, std::move(level)));
     return std::pair(response.responses.at(0).error_code, text(response.responses[0].error_message));
   };
   noisy.info("heard");
@@ -177,32 +177,33 @@ TEST_CASE("logger levels can be changed at runtime") {
 
 TEST_CASE("ACL, SASL and delegation token requests fail when security is disabled") {
   Node n;
-  CHECK(n.ask<kafka::DescribeAclsResponse>(kafka::DescribeAclsRequest{}).error_code == ErrorCode::kSecurityDisabled);
+  CHECK(n.call<kafka::DescribeAclsResponse>(kafka::DescribeAclsRequest{}).error_code == ErrorCode::kSecurityDisabled);
   kafka::CreateAclsRequest create;
   create.creations.resize(2);
-  const auto created = n.ask<kafka::CreateAclsResponse>(create);
+  const auto created = n.call<kafka::CreateAclsResponse>(create);
   REQUIRE(created.results.size() == 2);
   CHECK(created.results[1].error_code == ErrorCode::kSecurityDisabled);
   kafka::DeleteAclsRequest remove;
   remove.filters.resize(1);
-  CHECK(n.ask<kafka::DeleteAclsResponse>(remove).filter_results.at(0).error_code == ErrorCode::kSecurityDisabled);
-  CHECK(n.ask<kafka::SaslHandshakeResponse>(kafka::SaslHandshakeRequest{"PLAIN"}).error_code ==
+  CHECK(n.call<kafka::DeleteAclsResponse>(remove).filter_results.at(0).error_code == ErrorCode::kSecurityDisabled);
+  CHECK(n.call<kafka::SaslHandshakeResponse>(kafka::SaslHandshakeRequest{"PLAIN"}).error_code ==
         ErrorCode::kIllegalSaslState);
-  CHECK(n.ask<kafka::SaslAuthenticateResponse>(kafka::SaslAuthenticateRequest{}).error_code ==
+  CHECK(n.call<kafka::SaslAuthenticateResponse>(kafka::SaslAuthenticateRequest{}).error_code ==
         ErrorCode::kIllegalSaslState);
-  CHECK(n.ask<kafka::CreateDelegationTokenResponse>(kafka::CreateDelegationTokenRequest{}).error_code ==
+  CHECK(n.call<kafka::CreateDelegationTokenResponse>(kafka::CreateDelegationTokenRequest{}).error_code ==
         ErrorCode::kDelegationTokenRequestNotAllowed);
-  CHECK(n.ask<kafka::DescribeDelegationTokenResponse>(kafka::DescribeDelegationTokenRequest{}).error_code ==
+  CHECK(n.call<kafka::DescribeDelegationTokenResponse>(kafka::DescribeDelegationTokenRequest{}).error_code ==
         ErrorCode::kDelegationTokenRequestNotAllowed);
 }
 
 TEST_CASE("quotas and SCRAM credentials are described as stored in ZooKeeper") {
   Node n;
-  const auto ask = [&](std::vector<kafka::DescribeClientQuotasRequest::ComponentData> components, bool strict) {
-    return n.ask<kafka::DescribeClientQuotasResponse>(
+  const auto describe_quotas = [&](std::vector<kafka::DescribeClientQuotasRequest::ComponentData> components,
+                                   bool strict) {
+    return n.call<kafka::DescribeClientQuotasResponse>(
         kafka::DescribeClientQuotasRequest{std::move(components), strict});
   };
-  CHECK(ask({}, false).entries->empty());
+  CHECK(describe_quotas({}, false).entries->empty());
   // The znodes that Apache's kafka-configs writes.
   const auto store = [&](const std::string& path, const ConfigMap& config) {
     n.session->create("/config/" + path, encode_config(config), ZkMode::kPersistent, [](const ZkResult&) {});
@@ -214,27 +215,29 @@ TEST_CASE("quotas and SCRAM credentials are described as stored in ZooKeeper") {
   store("users/alice%40x/clients/app", {{"request_percentage", "50"}});
   store("users/<default>", {{"consumer_byte_rate", "7"}});
   store("ips/10.0.0.1", {{"connection_creation_rate", "3"}});
-  CHECK(ask({}, false).entries->size() == 4);
-  const auto alice = ask({{"user", 0, "alice@x"}}, true);
+  CHECK(describe_quotas({}, false).entries->size() == 4);
+  const auto alice = describe_quotas({{"user", 0, "alice@x"}}, true);
   REQUIRE(alice.entries->size() == 1);
   CHECK(alice.entries->at(0).values.at(0).key == "producer_byte_rate");
   CHECK(alice.entries->at(0).values[0].value == 1024.5);
-  CHECK(ask({{"user", 0, "alice@x"}}, false).entries->size() == 2);
-  const auto anybody = ask({{"user", 1, std::nullopt}}, true);
+  CHECK(describe_quotas({{"user", 0, "alice@x"}}, false).entries->size() == 2);
+  const auto anybody = describe_quotas({{"user", 1, std::nullopt}}, true);
   REQUIRE(anybody.entries->size() == 1);
   CHECK_FALSE(anybody.entries->at(0).entity.at(0).entity_name.has_value());
-  CHECK(ask({{"ip", 2, std::nullopt}}, true).entries->size() == 1);
-  CHECK(ask({{"ip", 2, std::nullopt}, {"user", 2, std::nullopt}}, true).error_code == ErrorCode::kInvalidRequest);
-  CHECK(text(ask({{"planet", 2, std::nullopt}}, true).error_message) == "Custom entity type 'planet' not supported");
+  CHECK(describe_quotas({{"ip", 2, std::nullopt}}, true).entries->size() == 1);
+  CHECK(describe_quotas({{"ip", 2, std::nullopt}, {"user", 2, std::nullopt}}, true).error_code ==
+        ErrorCode::kInvalidRequest);
+  CHECK(text(describe_quotas({{"planet", 2, std::nullopt}}, true).error_message) ==
+        "Custom entity type 'planet' not supported");
 
   kafka::DescribeUserScramCredentialsRequest users;
-  const auto all = n.ask<kafka::DescribeUserScramCredentialsResponse>(users);
+  const auto all = n.call<kafka::DescribeUserScramCredentialsResponse>(users);
   REQUIRE(all.results.size() == 1);
   CHECK(all.results[0].user == "alice@x");
   CHECK(all.results[0].credential_infos.at(0).mechanism == 1);
   CHECK(all.results[0].credential_infos[0].iterations == 8192);
   users.users->push_back({"bob"});
-  CHECK(n.ask<kafka::DescribeUserScramCredentialsResponse>(users).results.at(0).error_code ==
+  CHECK(n.call<kafka::DescribeUserScramCredentialsResponse>(users).results.at(0).error_code ==
         ErrorCode::kResourceNotFound);
 }
 
@@ -244,7 +247,7 @@ TEST_CASE("reassigning a replica to its current broker or log directory succeeds
   const auto reassign = [&](const std::string& topic, std::optional<std::vector<int32_t>> replicas) {
     kafka::AlterPartitionReassignmentsRequest request;
     request.topics.push_back({topic, {{0, std::move(replicas)}}});
-    const auto response = n.ask<kafka::AlterPartitionReassignmentsResponse>(request);
+    const auto response = n.call<kafka::AlterPartitionReassignmentsResponse>(request);
     return response.responses.at(0).partitions.at(0);
   };
   CHECK(reassign("t", std::vector<int32_t>{7}).error_code == ErrorCode::kNone);
@@ -253,12 +256,12 @@ TEST_CASE("reassigning a replica to its current broker or log directory succeeds
         "Replica assignment has brokers that are not alive. Replica list: ArrayBuffer(9), live broker list: Set(7)");
   CHECK(reassign("t", std::vector<int32_t>{}).error_code == ErrorCode::kInvalidReplicaAssignment);
   CHECK(reassign("nope", std::vector<int32_t>{7}).error_code == ErrorCode::kUnknownTopicOrPartition);
-  CHECK(n.ask<kafka::ListPartitionReassignmentsResponse>(kafka::ListPartitionReassignmentsRequest{}).topics.empty());
+  CHECK(n.call<kafka::ListPartitionReassignmentsResponse>(kafka::ListPartitionReassignmentsRequest{}).topics.empty());
 
   const auto move = [&](const std::string& dir, const std::string& topic) {
     kafka::AlterReplicaLogDirsRequest request;
     request.dirs.push_back({dir, {{topic, {0}}}});
-    return n.ask<kafka::AlterReplicaLogDirsResponse>(request).results.at(0).partitions.at(0).error_code;
+    return n.call<kafka::AlterReplicaLogDirsResponse>(request).results.at(0).partitions.at(0).error_code;
   };
   CHECK(move("/data", "t") == ErrorCode::kNone);
   CHECK(move("/nowhere", "t") == ErrorCode::kLogDirNotFound);
@@ -270,13 +273,13 @@ TEST_CASE("ListTransactions and DescribeTransactions on a broker without transac
   Node n;
   kafka::ListTransactionsRequest list;
   list.state_filters = {"Ongoing", "Lost"};
-  const auto none = n.ask<kafka::ListTransactionsResponse>(list);
+  const auto none = n.call<kafka::ListTransactionsResponse>(list);
   CHECK(none.error_code == ErrorCode::kNone);
   CHECK(none.transaction_states.empty());
   CHECK(none.unknown_state_filters == std::vector<std::string>{"Lost"});
   kafka::DescribeTransactionsRequest describe;
   describe.transactional_ids = {"x", ""};
-  const auto described = n.ask<kafka::DescribeTransactionsResponse>(describe);
+  const auto described = n.call<kafka::DescribeTransactionsResponse>(describe);
   CHECK(described.transaction_states.at(0).error_code == ErrorCode::kNotCoordinator);
   CHECK(described.transaction_states.at(1).error_code == ErrorCode::kInvalidRequest);
 }

@@ -27,10 +27,10 @@ struct Consumer {
     subscription.topics = {"t"};
     request.protocols.push_back({"range", kafka::encode_subscription(subscription)});
     request.member_id = member;
-    auto response = n.ask<kafka::JoinGroupResponse>(request);
+    auto response = n.call<kafka::JoinGroupResponse>(request);
     if (response.error_code == ErrorCode::kMemberIdRequired) {
       member = request.member_id = response.member_id;
-      response = n.ask<kafka::JoinGroupResponse>(request);
+      response = n.call<kafka::JoinGroupResponse>(request);
     }
     generation = response.generation_id;
     return response.error_code;
@@ -43,7 +43,7 @@ struct Consumer {
     request.protocol_type = "consumer";
     request.protocol_name = "range";
     request.assignments.push_back({member, Slice::copy_of("assigned")});
-    const auto response = n.ask<kafka::SyncGroupResponse>(request);
+    const auto response = n.call<kafka::SyncGroupResponse>(request);
     if (response.error_code == ErrorCode::kNone) CHECK(response.assignment.text() == "assigned");
     return response.error_code;
   }
@@ -57,14 +57,14 @@ struct Consumer {
     auto& p = t.partitions.emplace_back();
     p.committed_offset = offset;
     p.committed_metadata = std::move(metadata);
-    return n.ask<kafka::OffsetCommitResponse>(request).topics.at(0).partitions.at(0).error_code;
+    return n.call<kafka::OffsetCommitResponse>(request).topics.at(0).partitions.at(0).error_code;
   }
   Offset fetch(const std::string& topic = "t") {
     kafka::OffsetFetchRequest request;
     auto& g = request.groups.emplace_back();
     g.group_id = group;
     g.topics->push_back({topic, {0}});
-    const auto response = n.ask<kafka::OffsetFetchResponse>(request);
+    const auto response = n.call<kafka::OffsetFetchResponse>(request);
     REQUIRE(response.groups.at(0).error_code == ErrorCode::kNone);
     return response.groups[0].topics.at(0).partitions.at(0).committed_offset;
   }
@@ -73,9 +73,9 @@ struct Consumer {
 void find_coordinator(Node& n) {
   kafka::FindCoordinatorRequest request;
   request.coordinator_keys = {"g"};
-  const auto first = n.ask<kafka::FindCoordinatorResponse>(request);
+  const auto first = n.call<kafka::FindCoordinatorResponse>(request);
   CHECK(first.coordinators.at(0).error_code == ErrorCode::kCoordinatorNotAvailable);
-  const auto second = n.ask<kafka::FindCoordinatorResponse>(request);
+  const auto second = n.call<kafka::FindCoordinatorResponse>(request);
   REQUIRE(second.coordinators.at(0).error_code == ErrorCode::kNone);
   CHECK(second.coordinators[0].node_id == DataFixture::kSelf);
   CHECK(second.coordinators[0].host == "broker.example");
@@ -93,7 +93,7 @@ TEST_CASE("FindCoordinator creates __consumer_offsets with its configuration") {
   CHECK(config.at("segment.bytes") == "104857600");
   kafka::FindCoordinatorRequest request;
   request.key = "g";
-  const auto old = n.ask<kafka::FindCoordinatorResponse>(request, 3);
+  const auto old = n.call<kafka::FindCoordinatorResponse>(request, 3);
   CHECK(old.error_code == ErrorCode::kNone);
   CHECK(old.port == 9092);
 }
@@ -105,7 +105,7 @@ TEST_CASE("__consumer_offsets is not created if its replication factor exceeds t
   kafka::FindCoordinatorRequest request;
   request.coordinator_keys = {"g"};
   for (int i = 0; i < 2; ++i) {
-    CHECK(n.ask<kafka::FindCoordinatorResponse>(request).coordinators.at(0).error_code ==
+    CHECK(n.call<kafka::FindCoordinatorResponse>(request).coordinators.at(0).error_code ==
           ErrorCode::kCoordinatorNotAvailable);
   }
   CHECK(!n.zk.has("/brokers/topics/__consumer_offsets"));
@@ -129,13 +129,13 @@ TEST_CASE("a consumer joins, commits and leaves, and the group state survives cr
 
   kafka::ListGroupsRequest list;
   list.states_filter = {"Stable"};
-  const auto listed = n.ask<kafka::ListGroupsResponse>(list);
+  const auto listed = n.call<kafka::ListGroupsResponse>(list);
   REQUIRE(listed.groups.size() == 1);
   CHECK(listed.groups[0].group_id == "g");
   CHECK(listed.groups[0].protocol_type == "consumer");
   kafka::DescribeGroupsRequest describe;
   describe.groups = {"g", "unknown"};
-  const auto described = n.ask<kafka::DescribeGroupsResponse>(describe);
+  const auto described = n.call<kafka::DescribeGroupsResponse>(describe);
   CHECK(described.groups.at(0).group_state == "Stable");
   CHECK(described.groups[0].protocol_data == "range");
   CHECK(described.groups[0].members.at(0).client_host == "/127.0.0.1");
@@ -150,36 +150,36 @@ TEST_CASE("a consumer joins, commits and leaves, and the group state survives cr
   beat.group_id = "g";
   beat.member_id = c.member;
   beat.generation_id = 1;
-  CHECK(n.ask<kafka::HeartbeatResponse>(beat).error_code == ErrorCode::kNone);
+  CHECK(n.call<kafka::HeartbeatResponse>(beat).error_code == ErrorCode::kNone);
   CHECK(again.sync() == ErrorCode::kNone);
 
   kafka::DeleteGroupsRequest remove;
   remove.groups_names = {"g", "unknown"};
-  auto removed = n.ask<kafka::DeleteGroupsResponse>(remove);
+  auto removed = n.call<kafka::DeleteGroupsResponse>(remove);
   CHECK(removed.results.at(0).error_code == ErrorCode::kNonEmptyGroup);
   CHECK(removed.results.at(1).error_code == ErrorCode::kGroupIdNotFound);
   kafka::OffsetDeleteRequest forget;
   forget.group_id = "g";
   forget.topics.push_back({"t", {{0}}});
-  CHECK(n.ask<kafka::OffsetDeleteResponse>(forget).topics.at(0).partitions.at(0).error_code ==
+  CHECK(n.call<kafka::OffsetDeleteResponse>(forget).topics.at(0).partitions.at(0).error_code ==
         ErrorCode::kGroupSubscribedToTopic);
   kafka::LeaveGroupRequest leave;
   leave.group_id = "g";
   leave.members.push_back({c.member, std::nullopt, std::nullopt});
   leave.members.push_back({"nobody", std::nullopt, std::nullopt});
-  const auto left = n.ask<kafka::LeaveGroupResponse>(leave);
+  const auto left = n.call<kafka::LeaveGroupResponse>(leave);
   CHECK(left.members.at(0).error_code == ErrorCode::kNone);
   CHECK(left.members.at(1).error_code == ErrorCode::kUnknownMemberId);
   CHECK(again.fetch() == 42);
 
   // Empty groups are reloaded; deleted groups are not.
   n.crash_and_restart();
-  CHECK(n.ask<kafka::ListGroupsResponse>(kafka::ListGroupsRequest{}).groups.at(0).group_state == "Empty");
+  CHECK(n.call<kafka::ListGroupsResponse>(kafka::ListGroupsRequest{}).groups.at(0).group_state == "Empty");
   remove.groups_names = {"g"};
-  CHECK(n.ask<kafka::DeleteGroupsResponse>(remove).results.at(0).error_code == ErrorCode::kNone);
-  CHECK(n.ask<kafka::ListGroupsResponse>(kafka::ListGroupsRequest{}).groups.empty());
+  CHECK(n.call<kafka::DeleteGroupsResponse>(remove).results.at(0).error_code == ErrorCode::kNone);
+  CHECK(n.call<kafka::ListGroupsResponse>(kafka::ListGroupsRequest{}).groups.empty());
   n.crash_and_restart();
-  CHECK(n.ask<kafka::ListGroupsResponse>(kafka::ListGroupsRequest{}).groups.empty());
+  CHECK(n.call<kafka::ListGroupsResponse>(kafka::ListGroupsRequest{}).groups.empty());
   CHECK(Consumer{n}.fetch() == -1);
 }
 
@@ -195,11 +195,11 @@ TEST_CASE("offsets can be committed without joining, and are removed with their 
   all.groups.emplace_back();
   all.groups[0].group_id = "g";
   all.groups[0].topics = std::nullopt;
-  CHECK(n.ask<kafka::OffsetFetchResponse>(all).groups.at(0).topics.size() == 2);
+  CHECK(n.call<kafka::OffsetFetchResponse>(all).groups.at(0).topics.size() == 2);
   kafka::OffsetFetchRequest old;
   old.group_id = "g";
   old.topics->push_back({"u", {0, 1}});
-  const auto fetched = n.ask<kafka::OffsetFetchResponse>(old, 1);
+  const auto fetched = n.call<kafka::OffsetFetchResponse>(old, 1);
   CHECK(fetched.topics.at(0).partitions.at(0).committed_offset == 6);
   CHECK(fetched.topics[0].partitions.at(1).committed_offset == -1);
   CHECK(fetched.topics[0].partitions[1].error_code == ErrorCode::kNone);
@@ -211,14 +211,14 @@ TEST_CASE("offsets can be committed without joining, and are removed with their 
   kafka::DeleteTopicsRequest drop;
   drop.timeout_ms = 1000;
   drop.topics.push_back({"u", {}});
-  CHECK(n.ask<kafka::DeleteTopicsResponse>(drop).responses.at(0).error_code == ErrorCode::kNone);
-  CHECK(n.ask<kafka::OffsetFetchResponse>(all).groups.at(0).topics.size() == 1);
+  CHECK(n.call<kafka::DeleteTopicsResponse>(drop).responses.at(0).error_code == ErrorCode::kNone);
+  CHECK(n.call<kafka::OffsetFetchResponse>(all).groups.at(0).topics.size() == 1);
   n.crash_and_restart();
-  CHECK(n.ask<kafka::OffsetFetchResponse>(all).groups.at(0).topics.size() == 1);
+  CHECK(n.call<kafka::OffsetFetchResponse>(all).groups.at(0).topics.size() == 1);
   // The remaining offsets expire after a week.
   n.data.reactor.advance(ms(7LL * 24 * 60 * 60 * 1000 + 600'000));
-  CHECK(n.ask<kafka::OffsetFetchResponse>(all).groups.at(0).topics.empty());
-  CHECK(n.ask<kafka::ListGroupsResponse>(kafka::ListGroupsRequest{}).groups.empty());
+  CHECK(n.call<kafka::OffsetFetchResponse>(all).groups.at(0).topics.empty());
+  CHECK(n.call<kafka::ListGroupsResponse>(kafka::ListGroupsRequest{}).groups.empty());
 }
 
 TEST_CASE("JoinGroup rejects a session timeout outside the broker's limits") {
@@ -229,12 +229,12 @@ TEST_CASE("JoinGroup rejects a session timeout outside the broker's limits") {
   request.session_timeout_ms = 5999;
   request.protocol_type = "consumer";
   request.protocols.push_back({"range", {}});
-  CHECK(n.ask<kafka::JoinGroupResponse>(request).error_code == ErrorCode::kInvalidSessionTimeout);
+  CHECK(n.call<kafka::JoinGroupResponse>(request).error_code == ErrorCode::kInvalidSessionTimeout);
   request.session_timeout_ms = 1'800'001;
-  CHECK(n.ask<kafka::JoinGroupResponse>(request).error_code == ErrorCode::kInvalidSessionTimeout);
+  CHECK(n.call<kafka::JoinGroupResponse>(request).error_code == ErrorCode::kInvalidSessionTimeout);
   request.session_timeout_ms = 6000;
   request.group_id = "";
-  CHECK(n.ask<kafka::JoinGroupResponse>(request).error_code == ErrorCode::kInvalidGroupId);
+  CHECK(n.call<kafka::JoinGroupResponse>(request).error_code == ErrorCode::kInvalidGroupId);
 }
 
 TEST_CASE("offsets expire by the timestamp or retention time of old OffsetCommit versions, without overflow") {
@@ -247,10 +247,10 @@ TEST_CASE("offsets expire by the timestamp or retention time of old OffsetCommit
   auto ancient = request;
   ancient.group_id = "ancient";
   ancient.topics[0].partitions[0].commit_timestamp = INT64_MIN;
-  n.ask<kafka::OffsetCommitResponse>(ancient, 1);
+  n.call<kafka::OffsetCommitResponse>(ancient, 1);
   request.group_id = "for ever";
   request.retention_time_ms = INT64_MAX;
-  n.ask<kafka::OffsetCommitResponse>(request, 2);
+  n.call<kafka::OffsetCommitResponse>(request, 2);
   CHECK(Consumer(n, "ancient").fetch() == 3);
   n.data.reactor.advance(std::chrono::days(30));
   CHECK(Consumer(n, "ancient").fetch() == -1);
@@ -266,11 +266,11 @@ TEST_CASE("coordinators do not serve a partition that failed to load") {
   kafka::FindCoordinatorRequest find;
   find.key_type = 1;
   find.coordinator_keys = {"x"};
-  n.ask<kafka::FindCoordinatorResponse>(find);
+  n.call<kafka::FindCoordinatorResponse>(find);
   kafka::InitProducerIdRequest request;
   request.transactional_id = "x";
   request.transaction_timeout_ms = 1000;
-  const auto init = [&] { return n.ask<kafka::InitProducerIdResponse>(request); };
+  const auto init = [&] { return n.call<kafka::InitProducerIdResponse>(request); };
   REQUIRE(init().error_code == ErrorCode::kNone);
   const auto fail_reads = [&](std::optional<Errc> code) {
     for (const auto& [tp, log] : n.data.store.logs) log->read_error = code;

@@ -70,7 +70,7 @@ TEST_CASE("CreateTopics rejects invalid topics with Kafka's error messages") {
   twice.timeout_ms = 1000;
   twice.topics.resize(2);
   twice.topics[0].name = twice.topics[1].name = "twice";
-  const auto response = n.ask<kafka::CreateTopicsResponse>(twice);
+  const auto response = n.call<kafka::CreateTopicsResponse>(twice);
   REQUIRE(response.topics.size() == 2);
   for (const auto& topic : response.topics) {
     CHECK(topic.error_code == ErrorCode::kInvalidRequest);
@@ -87,15 +87,15 @@ TEST_CASE("CreateTopics: manual assignments and validate_only") {
   topic.num_partitions = -1;
   topic.replication_factor = -1;
   topic.assignments = {{0, {7}}, {1, {7}}};
-  CHECK(n.ask<kafka::CreateTopicsResponse>(request).topics[0].num_partitions == 2);
+  CHECK(n.call<kafka::CreateTopicsResponse>(request).topics[0].num_partitions == 2);
   topic.name = "gap";
   topic.assignments = {{0, {7}}, {2, {7}}};
-  CHECK(text(n.ask<kafka::CreateTopicsResponse>(request).topics[0].error_message) ==
+  CHECK(text(n.call<kafka::CreateTopicsResponse>(request).topics[0].error_message) ==
         "partitions should be a consecutive 0-based integer sequence");
   topic.assignments = {{0, {7, 7}}};
-  CHECK(n.ask<kafka::CreateTopicsResponse>(request).topics[0].error_code == ErrorCode::kInvalidReplicaAssignment);
+  CHECK(n.call<kafka::CreateTopicsResponse>(request).topics[0].error_code == ErrorCode::kInvalidReplicaAssignment);
   topic.num_partitions = 1;
-  CHECK(n.ask<kafka::CreateTopicsResponse>(request).topics[0].error_code == ErrorCode::kInvalidRequest);
+  CHECK(n.call<kafka::CreateTopicsResponse>(request).topics[0].error_code == ErrorCode::kInvalidRequest);
   const auto checked = n.create("dry", 3, 1, {}, true);
   CHECK(checked.error_code == ErrorCode::kNone);
   CHECK(checked.num_partitions == 3);
@@ -109,7 +109,7 @@ TEST_CASE("CreateTopics times out immediately with timeout 0, and after the time
   request.timeout_ms = 0;
   request.topics.emplace_back().name = "now";
   request.topics[0].num_partitions = request.topics[0].replication_factor = 1;
-  CHECK(n.ask<kafka::CreateTopicsResponse>(request).topics[0].error_code == ErrorCode::kRequestTimedOut);
+  CHECK(n.call<kafka::CreateTopicsResponse>(request).topics[0].error_code == ErrorCode::kRequestTimedOut);
   CHECK(n.zk.has("/brokers/topics/now"));
   // The only replica is on a broker that is not running.
   kafka::CreateTopicsRequest lost;
@@ -118,11 +118,11 @@ TEST_CASE("CreateTopics times out immediately with timeout 0, and after the time
   topic.name = "lost";
   topic.num_partitions = topic.replication_factor = -1;
   topic.assignments = {{0, {9}}};
-  const auto answer = n.data.send(lost, 7);
+  const auto outcome = n.data.send(lost, 7);
   n.data.reactor.run();
-  CHECK(answer->pending());
+  CHECK(outcome->pending());
   n.data.reactor.advance(ms(500));
-  const auto late = DataFixture::decode<kafka::CreateTopicsResponse>(*answer, 7).topics[0];
+  const auto late = DataFixture::decode<kafka::CreateTopicsResponse>(*outcome, 7).topics[0];
   CHECK(late.error_code == ErrorCode::kRequestTimedOut);
   CHECK(text(late.error_message) ==
         "The request timed out. The topic was created, but partition 0 has no leader until one of its brokers is "
@@ -139,7 +139,7 @@ TEST_CASE("a controller can create topics before it has applied its own UpdateMe
   request.timeout_ms = 0;
   request.topics.emplace_back().name = "early";
   request.topics[0].num_partitions = request.topics[0].replication_factor = 1;
-  CHECK(n.ask<kafka::CreateTopicsResponse>(request).topics[0].error_code == ErrorCode::kRequestTimedOut);
+  CHECK(n.call<kafka::CreateTopicsResponse>(request).topics[0].error_code == ErrorCode::kRequestTimedOut);
   REQUIRE(n.zk.has("/brokers/topics/early"));
   while (!control_requests.empty()) {
     for (auto& order : std::exchange(control_requests, {})) order();
@@ -157,7 +157,7 @@ TEST_CASE("a request that exceeds the partition limit is rejected") {
         "Number of partitions must not be larger than 100000 in one request, but 2147483647 were requested.");
   kafka::CreatePartitionsRequest grow;
   grow.topics.push_back({"t", INT32_MAX, std::nullopt});
-  CHECK(n.ask<kafka::CreatePartitionsResponse>(grow).results.at(0).error_code == ErrorCode::kInvalidPartitions);
+  CHECK(n.call<kafka::CreatePartitionsResponse>(grow).results.at(0).error_code == ErrorCode::kInvalidPartitions);
   // The limit applies to the sum over all topics in the request.
   kafka::CreateTopicsRequest several;
   several.validate_only = true;
@@ -167,9 +167,9 @@ TEST_CASE("a request that exceeds the partition limit is rejected") {
     topic.num_partitions = 40'000;
     topic.replication_factor = 1;
   }
-  const auto answer = n.ask<kafka::CreateTopicsResponse>(several);
-  CHECK(answer.topics.at(1).error_code == ErrorCode::kNone);
-  CHECK(answer.topics.at(2).error_code == ErrorCode::kInvalidPartitions);
+  const auto outcome = n.call<kafka::CreateTopicsResponse>(several);
+  CHECK(outcome.topics.at(1).error_code == ErrorCode::kNone);
+  CHECK(outcome.topics.at(2).error_code == ErrorCode::kInvalidPartitions);
 }
 
 TEST_CASE("a topic that exceeds jute.maxbuffer is rejected and leaves no znodes") {
@@ -189,7 +189,7 @@ TEST_CASE("CreatePartitions") {
     kafka::CreatePartitionsRequest request;
     request.timeout_ms = 1000;
     request.topics.push_back({name, count, std::nullopt});
-    return n.ask<kafka::CreatePartitionsResponse>(request).results.at(0);
+    return n.call<kafka::CreatePartitionsResponse>(request).results.at(0);
   };
   CHECK(text(grow(1).error_message) == "Topic currently has 2 partitions, which is higher than the requested 1.");
   CHECK(text(grow(2).error_message) == "Topic already has 2 partitions.");
@@ -210,7 +210,7 @@ TEST_CASE("DeleteTopics by name and by id") {
   request.topics.push_back({std::nullopt, by_id});
   request.topics.push_back({std::nullopt, kafka::Uuid{1, 1}});
   request.topics.push_back({"nope", {}});
-  const auto response = n.ask<kafka::DeleteTopicsResponse>(request);
+  const auto response = n.call<kafka::DeleteTopicsResponse>(request);
   REQUIRE(response.responses.size() == 4);
   CHECK(response.responses[0].error_code == ErrorCode::kNone);
   CHECK(response.responses[1].error_code == ErrorCode::kNone);
@@ -234,7 +234,7 @@ TEST_CASE("configurations are altered through /config/changes and reach the log"
     resource.resource_type = 2;
     resource.resource_name = topic;
     resource.configs.push_back({key, op, std::move(value)});
-    return n.ask<kafka::IncrementalAlterConfigsResponse>(request).responses.at(0);
+    return n.call<kafka::IncrementalAlterConfigsResponse>(request).responses.at(0);
   };
   CHECK(alter("t", "segment.bytes", 0, "4096").error_code == ErrorCode::kNone);
   CHECK(n.data.store.log("t", 0).config().segment_bytes == 4096);
@@ -260,7 +260,7 @@ TEST_CASE("configurations are altered through /config/changes and reach the log"
   // AlterConfigs replaces the whole config.
   kafka::AlterConfigsRequest replace;
   replace.resources.push_back({2, "t", {{"retention.ms", "5"}}});
-  CHECK(n.ask<kafka::AlterConfigsResponse>(replace).responses.at(0).error_code == ErrorCode::kNone);
+  CHECK(n.call<kafka::AlterConfigsResponse>(replace).responses.at(0).error_code == ErrorCode::kNone);
   CHECK(*decode_config(n.zk.data("/config/topics/t")) == ConfigMap{{"retention.ms", "5"}});
   // Changes that a tool writes directly to ZooKeeper are applied too.
   n.session->set("/config/topics/t", encode_config({{"retention.ms", "6"}}), -1, [](const ZkResult&) {});
@@ -275,7 +275,7 @@ TEST_CASE("an invalid dynamic broker config is rejected with INVALID_REQUEST") {
   const auto alter = [&](const std::string& key, const std::string& value) {
     kafka::IncrementalAlterConfigsRequest request;
     request.resources.push_back({4, "", {{key, 0, value}}});
-    return n.ask<kafka::IncrementalAlterConfigsResponse>(request).responses.at(0);
+    return n.call<kafka::IncrementalAlterConfigsResponse>(request).responses.at(0);
   };
   const auto rejected = alter("log.dirs", "/x");
   CHECK(rejected.error_code == ErrorCode::kInvalidRequest);
@@ -292,10 +292,10 @@ TEST_CASE("old notifications of configuration changes are purged") {
   n.create("t");
   kafka::AlterConfigsRequest replace;
   replace.resources.push_back({2, "t", {{"retention.ms", "5"}}});
-  n.ask<kafka::AlterConfigsResponse>(replace);
+  n.call<kafka::AlterConfigsResponse>(replace);
   CHECK(n.zk.children("/config/changes").size() == 1);
   n.data.reactor.advance(ms(16 * 60 * 1000));
-  n.ask<kafka::AlterConfigsResponse>(replace);
+  n.call<kafka::AlterConfigsResponse>(replace);
   CHECK(n.zk.children("/config/changes") == std::vector<std::string>{"config_change_0000000001"});
 }
 
@@ -331,7 +331,7 @@ TEST_CASE("a log directory failure notifies the controller and takes only its pa
   request.topics.emplace();
   request.topics->emplace_back().name = "t";
   request.topics->emplace_back().name = "u";
-  const auto metadata = n.ask<kafka::MetadataResponse>(request);
+  const auto metadata = n.call<kafka::MetadataResponse>(request);
   for (const auto& topic : metadata.topics) {
     const bool lost = topic.name == "t";
     const auto& p = topic.partitions.at(0);
@@ -343,7 +343,7 @@ TEST_CASE("a log directory failure notifies the controller and takes only its pa
   produce.acks = 1;
   produce.topic_data.push_back({"t", {{0, DataFixture::batch({"x"})}}});
   produce.topic_data.push_back({"u", {{0, DataFixture::batch({"x"})}}});
-  const auto produced = n.ask<kafka::ProduceResponse>(produce, 9);
+  const auto produced = n.call<kafka::ProduceResponse>(produce, 9);
   CHECK(produced.responses.at(0).partition_responses.at(0).error_code == ErrorCode::kKafkaStorageError);
   CHECK(produced.responses.at(1).partition_responses.at(0).error_code == ErrorCode::kNone);
 }
@@ -357,7 +357,7 @@ TEST_CASE("a broker that is not the controller also creates __consumer_offsets")
   REQUIRE(!n.member->controller().active());
   kafka::FindCoordinatorRequest request;
   request.coordinator_keys = {"g"};
-  const auto response = n.ask<kafka::FindCoordinatorResponse>(request);
+  const auto response = n.call<kafka::FindCoordinatorResponse>(request);
   CHECK(response.coordinators.at(0).error_code == ErrorCode::kCoordinatorNotAvailable);
   REQUIRE(n.zk.has("/brokers/topics/__consumer_offsets"));
   CHECK(decode_topic(n.zk.data("/brokers/topics/__consumer_offsets"))->partitions.size() == 3);
@@ -369,9 +369,9 @@ TEST_CASE("Metadata auto-creates an unknown topic with the broker's defaults") {
   request.topics.emplace();
   request.topics->emplace_back().name = "auto";
   request.allow_auto_topic_creation = true;
-  const auto first = n.ask<kafka::MetadataResponse>(request);
+  const auto first = n.call<kafka::MetadataResponse>(request);
   CHECK(first.topics.at(0).error_code != ErrorCode::kNone);
-  const auto second = n.ask<kafka::MetadataResponse>(request);
+  const auto second = n.call<kafka::MetadataResponse>(request);
   CHECK(second.topics.at(0).error_code == ErrorCode::kNone);
   CHECK(second.topics[0].partitions.size() == 2);
 }

@@ -52,19 +52,19 @@ TEST_CASE("LeaderAndIsr reads the topic's config before it creates the log") {
   Node n;
   n.session->create("/config/topics/w", encode_config({{"segment.bytes", "4096"}}), ZkMode::kPersistent,
                     [](const ZkResult& r) { REQUIRE(r.ok()); });
-  const auto response = n.ask<kafka::LeaderAndIsrResponse>(lead("w", 0));
+  const auto response = n.call<kafka::LeaderAndIsrResponse>(lead("w", 0));
   CHECK(response.error_code == ErrorCode::kNone);
   REQUIRE(response.topics.size() == 1);
   CHECK(response.topics[0].topic_id == kafka::Uuid{5, 6});
   CHECK(response.topics[0].partition_errors.at(0).error_code == ErrorCode::kNone);
   CHECK(n.data.store.log("w", 0).config().segment_bytes == 4096);
-  CHECK(n.ask<kafka::StopReplicaResponse>(stop("w")).partition_errors.at(0).error_code == ErrorCode::kNone);
+  CHECK(n.call<kafka::StopReplicaResponse>(stop("w")).partition_errors.at(0).error_code == ErrorCode::kNone);
   CHECK(n.data.store.logs.empty());
 }
 
 TEST_CASE("control requests with a stale controller epoch are rejected") {
   Node n;
-  CHECK(n.ask<kafka::UpdateMetadataResponse>(metadata("seen", kSelf)).error_code == ErrorCode::kNone);
+  CHECK(n.call<kafka::UpdateMetadataResponse>(metadata("seen", kSelf)).error_code == ErrorCode::kNone);
   auto leadership = lead("w", 0);
   auto update = metadata("w", kSelf);
   auto stopping = stop("seen");
@@ -74,9 +74,9 @@ TEST_CASE("control requests with a stale controller epoch are rejected") {
   log::set_sink([](const log::Line& line) {
     warnings += line.message.starts_with("Ignoring a request from controller") ? 1 : 0;
   });
-  CHECK(n.ask<kafka::LeaderAndIsrResponse>(leadership).error_code == ErrorCode::kStaleControllerEpoch);
-  CHECK(n.ask<kafka::UpdateMetadataResponse>(update).error_code == ErrorCode::kStaleControllerEpoch);
-  CHECK(n.ask<kafka::StopReplicaResponse>(stopping).error_code == ErrorCode::kStaleControllerEpoch);
+  CHECK(n.call<kafka::LeaderAndIsrResponse>(leadership).error_code == ErrorCode::kStaleControllerEpoch);
+  CHECK(n.call<kafka::UpdateMetadataResponse>(update).error_code == ErrorCode::kStaleControllerEpoch);
+  CHECK(n.call<kafka::StopReplicaResponse>(stopping).error_code == ErrorCode::kStaleControllerEpoch);
   log::set_sink(nullptr);
   CHECK(warnings == 1);
   CHECK(n.data.store.logs.empty());
@@ -92,13 +92,13 @@ TEST_CASE("control requests with a stale broker epoch are rejected") {
   auto update = metadata("w", kSelf);
   auto stopping = stop("w");
   leadership.broker_epoch = update.broker_epoch = stopping.broker_epoch = epoch - 1;
-  CHECK(n.ask<kafka::LeaderAndIsrResponse>(leadership).error_code == ErrorCode::kStaleBrokerEpoch);
-  CHECK(n.ask<kafka::UpdateMetadataResponse>(update).error_code == ErrorCode::kStaleBrokerEpoch);
-  CHECK(n.ask<kafka::StopReplicaResponse>(stopping).error_code == ErrorCode::kStaleBrokerEpoch);
+  CHECK(n.call<kafka::LeaderAndIsrResponse>(leadership).error_code == ErrorCode::kStaleBrokerEpoch);
+  CHECK(n.call<kafka::UpdateMetadataResponse>(update).error_code == ErrorCode::kStaleBrokerEpoch);
+  CHECK(n.call<kafka::StopReplicaResponse>(stopping).error_code == ErrorCode::kStaleBrokerEpoch);
   CHECK(!n.data.broker->image()->topic("w"));
   // The controller may see a registration before the broker receives ZooKeeper's response.
   update.broker_epoch = epoch + 1;
-  CHECK(n.ask<kafka::UpdateMetadataResponse>(update).error_code == ErrorCode::kNone);
+  CHECK(n.call<kafka::UpdateMetadataResponse>(update).error_code == ErrorCode::kNone);
   CHECK(n.data.broker->image()->topic("w"));
 }
 
@@ -107,33 +107,33 @@ TEST_CASE("committed offsets are removed when a remote controller deletes the to
   n.create("t");
   kafka::FindCoordinatorRequest find;
   find.coordinator_keys = {"g"};
-  n.ask<kafka::FindCoordinatorResponse>(find);
-  REQUIRE(n.ask<kafka::FindCoordinatorResponse>(find).coordinators.at(0).error_code == ErrorCode::kNone);
+  n.call<kafka::FindCoordinatorResponse>(find);
+  REQUIRE(n.call<kafka::FindCoordinatorResponse>(find).coordinators.at(0).error_code == ErrorCode::kNone);
   kafka::OffsetCommitRequest commit;
   commit.group_id = "g";
   commit.generation_id = -1;
   auto& partition = commit.topics.emplace_back("t").partitions.emplace_back();
   partition.committed_offset = 3;
-  REQUIRE(n.ask<kafka::OffsetCommitResponse>(commit).topics.at(0).partitions.at(0).error_code == ErrorCode::kNone);
+  REQUIRE(n.call<kafka::OffsetCommitResponse>(commit).topics.at(0).partitions.at(0).error_code == ErrorCode::kNone);
   const auto committed = [&] {
     kafka::OffsetFetchRequest request;
     auto& g = request.groups.emplace_back();
     g.group_id = "g";
     g.topics->push_back({"t", {0}});
-    return n.ask<kafka::OffsetFetchResponse>(request).groups.at(0).topics.at(0).partitions.at(0).committed_offset;
+    return n.call<kafka::OffsetFetchResponse>(request).groups.at(0).topics.at(0).partitions.at(0).committed_offset;
   };
   REQUIRE(committed() == 3);
-  CHECK(n.ask<kafka::UpdateMetadataResponse>(metadata("t", kLeaderDuringDelete)).error_code == ErrorCode::kNone);
+  CHECK(n.call<kafka::UpdateMetadataResponse>(metadata("t", kLeaderDuringDelete)).error_code == ErrorCode::kNone);
   CHECK(committed() == -1);
 }
 
 TEST_CASE("control requests with an out-of-range partition index are rejected") {
   Node n;
   for (const int32_t number : {-1, INT32_MAX}) {
-    CHECK(n.ask<kafka::LeaderAndIsrResponse>(lead("w", number)).error_code == ErrorCode::kInvalidRequest);
+    CHECK(n.call<kafka::LeaderAndIsrResponse>(lead("w", number)).error_code == ErrorCode::kInvalidRequest);
     auto update = metadata("w", kSelf);
     update.topic_states[0].partition_states[0].partition_index = number;
-    CHECK(n.ask<kafka::UpdateMetadataResponse>(update).error_code == ErrorCode::kInvalidRequest);
+    CHECK(n.call<kafka::UpdateMetadataResponse>(update).error_code == ErrorCode::kInvalidRequest);
   }
   CHECK(!n.data.broker->image()->topic("w"));
 }
@@ -141,7 +141,7 @@ TEST_CASE("control requests with an out-of-range partition index are rejected") 
 TEST_CASE("LeaderAndIsr with an invalid partition state creates no log") {
   Node n;
   const auto rejection = [&](const kafka::LeaderAndIsrRequest& request) {
-    return n.ask<kafka::LeaderAndIsrResponse>(request).topics.at(0).partition_errors.at(0).error_code;
+    return n.call<kafka::LeaderAndIsrResponse>(request).topics.at(0).partition_errors.at(0).error_code;
   };
   CHECK(rejection(lead("w", 0, -5)) == ErrorCode::kStaleControllerEpoch);
   auto leader_out_of_sync = lead("w", 0), twice = lead("w", 0);
@@ -155,7 +155,7 @@ TEST_CASE("LeaderAndIsr with an invalid partition state creates no log") {
 TEST_CASE("LeaderAndIsr with an invalid topic name creates no log") {
   Node n;
   for (const std::string& name : {std::string("../outside"), std::string(300, 'x')}) {
-    const auto response = n.ask<kafka::LeaderAndIsrResponse>(lead(name, 0));
+    const auto response = n.call<kafka::LeaderAndIsrResponse>(lead(name, 0));
     CHECK(response.topics.at(0).partition_errors.at(0).error_code == ErrorCode::kInvalidTopicException);
   }
   CHECK(n.data.store.logs.empty());
@@ -166,8 +166,8 @@ TEST_CASE("a high partition index allocates nothing for lower indexes") {
   for (const int32_t number : {999'999, 1, 500}) {
     auto update = metadata("w", kSelf);
     update.topic_states[0].partition_states[0].partition_index = number;
-    n.ask<kafka::UpdateMetadataResponse>(update);
-    n.ask<kafka::LeaderAndIsrResponse>(lead("w", number));
+    n.call<kafka::UpdateMetadataResponse>(update);
+    n.call<kafka::LeaderAndIsrResponse>(lead("w", number));
   }
   CHECK(n.data.broker->image()->topic("w")->partitions.size() == 3);
   CHECK(n.data.broker->image()->topic("w")->partition_count() == 1'000'000);

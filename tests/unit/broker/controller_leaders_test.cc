@@ -190,15 +190,15 @@ TEST_CASE("AllocateProducerIds returns consecutive blocks and validates the brok
   Member& one = c.start(1);
   Member& two = c.start(2);
   std::vector<std::expected<ProducerIdBlock, kafka::ErrorCode>> got;
-  const auto ask = [&](Member& of, BrokerId id, int64_t epoch) {
+  const auto send_request = [&](Member& of, BrokerId id, int64_t epoch) {
     of.controller->allocate_producer_ids(id, epoch, [&](auto block) { got.push_back(block); });
     c.executor.run();
   };
-  ask(one, 2, two.epoch);
-  ask(one, 2, two.epoch);
-  ask(one, 2, two.epoch - 1);
-  ask(one, 3, 0);
-  ask(two, 2, two.epoch);
+  send_request(one, 2, two.epoch);
+  send_request(one, 2, two.epoch);
+  send_request(one, 2, two.epoch - 1);
+  send_request(one, 3, 0);
+  send_request(two, 2, two.epoch);
   REQUIRE(got.size() == 5);
   CHECK(got[0].value() == ProducerIdBlock{2, 0, 999});
   CHECK(got[1].value() == ProducerIdBlock{2, 1000, 1999});

@@ -27,16 +27,16 @@ TEST_CASE("a request with 50,000 invalid entries gets an error for each") {
     quotas.entries.emplace_back().entity.push_back({"ip", name});
     describe.users->emplace_back().name = name;
   }
-  const auto created = n.ask<kafka::CreateTopicsResponse>(create);
+  const auto created = n.call<kafka::CreateTopicsResponse>(create);
   REQUIRE(created.topics.size() == kNames);
   CHECK(created.topics.back().error_code == ErrorCode::kInvalidTopicException);
-  const auto altered = n.ask<kafka::IncrementalAlterConfigsResponse>(alter);
+  const auto altered = n.call<kafka::IncrementalAlterConfigsResponse>(alter);
   REQUIRE(altered.responses.size() == kNames);
   CHECK(altered.responses.back().error_code == ErrorCode::kUnknownTopicOrPartition);
-  const auto limited = n.ask<kafka::AlterClientQuotasResponse>(quotas);
+  const auto limited = n.call<kafka::AlterClientQuotasResponse>(quotas);
   REQUIRE(limited.entries.size() == kNames);
   CHECK(limited.entries.back().error_code == ErrorCode::kInvalidRequest);
-  const auto described = n.ask<kafka::DescribeUserScramCredentialsResponse>(describe);
+  const auto described = n.call<kafka::DescribeUserScramCredentialsResponse>(describe);
   REQUIRE(described.results.size() == kNames);
   CHECK(described.results.back().error_code == ErrorCode::kResourceNotFound);
 }
@@ -44,10 +44,10 @@ TEST_CASE("a request with 50,000 invalid entries gets an error for each") {
 namespace {
 template <class Request>
 bool closes_connection(Node& n, const Request& request, int16_t version = served_max_version<Request>()) {
-  const auto answer = n.data.send(request, version);
+  const auto outcome = n.data.send(request, version);
   n.data.reactor.run();
-  REQUIRE(!answer->pending());
-  return answer->closed;
+  REQUIRE(!outcome->pending());
+  return outcome->closed;
 }
 }  // namespace
 
@@ -97,12 +97,12 @@ TEST_CASE("the number of duplicate entries in a request is limited") {
     CHECK(closes_connection(n, segments, 0) == excessive);
     kafka::MetadataRequest metadata;
     metadata.topics.emplace().resize(times, {.topic_id = id});
-    CHECK(n.ask<kafka::MetadataResponse>(metadata).topics.size() == 1);
+    CHECK(n.call<kafka::MetadataResponse>(metadata).topics.size() == 1);
   }
   // Entries with large responses weigh more, and different spellings of a broker id are duplicates.
   kafka::DescribeConfigsRequest configs;
   for (size_t zeros = 0; zeros < 1000; ++zeros) configs.resources.push_back({4, std::string(zeros, '0') + "7", {}});
   CHECK(closes_connection(n, configs));
   configs.resources.resize(2);
-  CHECK(n.ask<kafka::DescribeConfigsResponse>(configs).results.size() == 2);
+  CHECK(n.call<kafka::DescribeConfigsResponse>(configs).results.size() == 2);
 }

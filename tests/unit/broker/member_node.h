@@ -85,10 +85,10 @@ struct Node {
   }
 
   template <class Res, class Req>
-  Res ask(const Req& request, int16_t version = served_max_version<Req>(), ConnId conn = 1) {
-    const std::shared_ptr<RequestOutcome> answer = data.send(request, version, "test", conn);
+  Res call(const Req& request, int16_t version = served_max_version<Req>(), ConnId conn = 1) {
+    const std::shared_ptr<RequestOutcome> outcome = data.send(request, version, "test", conn);
     data.reactor.run();
-    return DataFixture::decode<Res>(*answer, version);
+    return DataFixture::decode<Res>(*outcome, version);
   }
   kafka::CreateTopicsResponse::CreatableTopicResult create(const std::string& name, int32_t partitions = 1,
                                                            int16_t factor = 1, ConfigMap config = {},
@@ -101,7 +101,7 @@ struct Node {
     topic.num_partitions = partitions;
     topic.replication_factor = factor;
     for (const auto& [key, value] : config) topic.configs.push_back({key, value});
-    auto response = ask<kafka::CreateTopicsResponse>(request, version);
+    auto response = call<kafka::CreateTopicsResponse>(request, version);
     REQUIRE(response.topics.size() == 1);
     return response.topics[0];
   }

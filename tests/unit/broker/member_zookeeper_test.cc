@@ -15,15 +15,15 @@ TEST_CASE("admin requests report that ZooKeeper has lost its data") {
   const std::string lost = "ZooKeeper no longer has any data for this Kafka cluster";
   CHECK(text(rejected.error_message).starts_with(lost));
   // `topics --describe` lists reassignments, and would retry NOT_CONTROLLER for a minute.
-  const auto moves = n.ask<kafka::ListPartitionReassignmentsResponse>(kafka::ListPartitionReassignmentsRequest{});
+  const auto moves = n.call<kafka::ListPartitionReassignmentsResponse>(kafka::ListPartitionReassignmentsRequest{});
   CHECK(moves.error_code == ErrorCode::kUnknownServerError);
   CHECK(text(moves.error_message).starts_with(lost));
   kafka::AlterPartitionReassignmentsRequest move;
   move.topics.push_back({"t", {{0, std::vector<int32_t>{7}}}});
-  CHECK(text(n.ask<kafka::AlterPartitionReassignmentsResponse>(move).error_message).starts_with(lost));
+  CHECK(text(n.call<kafka::AlterPartitionReassignmentsResponse>(move).error_message).starts_with(lost));
   kafka::ElectLeadersRequest elect;
   elect.topic_partitions.emplace().push_back({"t", {0}});
-  const auto elections = n.ask<kafka::ElectLeadersResponse>(elect);
+  const auto elections = n.call<kafka::ElectLeadersResponse>(elect);
   REQUIRE(elections.replica_election_results.size() == 1);
   CHECK(text(elections.replica_election_results[0].partition_result.at(0).error_message).starts_with(lost));
 }
@@ -87,9 +87,9 @@ TEST_CASE("recreating a topic whose znodes were removed by hand explains the pro
   auto& topic = again.topics.emplace_back();
   topic.name = "t";
   topic.num_partitions = topic.replication_factor = 1;
-  const auto answer = n.data.send(again, 7, "test", 1);
+  const auto outcome = n.data.send(again, 7, "test", 1);
   n.data.reactor.advance(ms(15'000));
-  const auto rejected = DataFixture::decode<kafka::CreateTopicsResponse>(*answer, 7).topics.at(0);
+  const auto rejected = DataFixture::decode<kafka::CreateTopicsResponse>(*outcome, 7).topics.at(0);
   CHECK(rejected.error_code == ErrorCode::kTopicAlreadyExists);
   CHECK(text(rejected.error_message)
             .starts_with("Topic 't' was removed from ZooKeeper without being deleted. To clean up"));
@@ -102,8 +102,8 @@ TEST_CASE("a broker that has lost its cluster reports itself as the controller")
   for (const auto& [id, info] : n.data.broker->image()->brokers()) update.live_brokers.push_back(info);
   n.data.broker->apply_metadata(update);
   const auto controllers = [&] {
-    return std::pair(n.ask<kafka::MetadataResponse>(kafka::MetadataRequest{}).controller_id,
-                     n.ask<kafka::DescribeClusterResponse>(kafka::DescribeClusterRequest{}).controller_id);
+    return std::pair(n.call<kafka::MetadataResponse>(kafka::MetadataRequest{}).controller_id,
+                     n.call<kafka::DescribeClusterResponse>(kafka::DescribeClusterRequest{}).controller_id);
   };
   CHECK(controllers() == std::pair(BrokerId{9}, BrokerId{9}));
   n.zk.lose_everything();

@@ -29,7 +29,7 @@ struct LeaderlessNode : Node {
     kafka::AlterConfigsRequest request;
     request.resources.push_back({type, name, {}});
     for (const auto& [key, value] : config) request.resources[0].configs.push_back({key, value});
-    REQUIRE(ask<kafka::AlterConfigsResponse>(request).responses.at(0).error_code == ErrorCode::kNone);
+    REQUIRE(call<kafka::AlterConfigsResponse>(request).responses.at(0).error_code == ErrorCode::kNone);
     return state().leader;
   }
 };

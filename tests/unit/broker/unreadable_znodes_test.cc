@@ -87,9 +87,9 @@ TEST_CASE("unreadable: a user's znode does not affect other users, and is neithe
   n.failing_reads["/config/users/a"] = ZkCode::kNoAuth;
   n.crash_and_restart();
   CHECK(n.knows("b"));
-  const auto users = n.ask<kafka::DescribeUserScramCredentialsResponse>(kafka::DescribeUserScramCredentialsRequest{});
+  const auto users = n.call<kafka::DescribeUserScramCredentialsResponse>(kafka::DescribeUserScramCredentialsRequest{});
   CHECK(text(users.error_message).contains("/config/users/a"));
-  const auto quotas = n.ask<kafka::DescribeClientQuotasResponse>(kafka::DescribeClientQuotasRequest{});
+  const auto quotas = n.call<kafka::DescribeClientQuotasResponse>(kafka::DescribeClientQuotasRequest{});
   CHECK(quotas.error_code == ErrorCode::kUnknownServerError);
   ApiError outcome;
   n.member->admin().alter_client_configs({{"users/a", [](const ConfigMap& stored) { return stored; }}}, false,
@@ -106,7 +106,7 @@ TEST_CASE("unreadable: a configuration is not altered, but can be replaced") {
   kafka::IncrementalAlterConfigsRequest alter;
   alter.resources.push_back({2, "t", {{"segment.ms", 0, "9"}}});
   const auto rejection = [&] {
-    return text(n.ask<kafka::IncrementalAlterConfigsResponse>(alter).responses.at(0).error_message);
+    return text(n.call<kafka::IncrementalAlterConfigsResponse>(alter).responses.at(0).error_message);
   };
   CHECK(rejection().contains("kz zk-cli set"));
   n.session->lose_get = n.kOfTopic;
@@ -114,7 +114,7 @@ TEST_CASE("unreadable: a configuration is not altered, but can be replaced") {
   CHECK(n.zk.data(n.kOfTopic) == n.kMalformedConfig);
   kafka::AlterConfigsRequest replace;
   replace.resources.push_back({2, "t", {{"retention.ms", "6"}}});
-  n.ask<kafka::AlterConfigsResponse>(replace);
+  n.call<kafka::AlterConfigsResponse>(replace);
   CHECK(n.config().retention_ms == 6);
 }
 
@@ -122,7 +122,7 @@ TEST_CASE("unreadable: AlterConfigs cannot store a value that would prevent star
   Node n;
   kafka::AlterConfigsRequest replace;
   replace.resources.push_back({4, "", {{"of.a.plugin\xc0", "\xff"}}});
-  n.ask<kafka::AlterConfigsResponse>(replace);
+  n.call<kafka::AlterConfigsResponse>(replace);
   n.crash_and_restart();
 }
 
@@ -212,13 +212,13 @@ TEST_CASE("unreadable: admin requests name the znode, and do not call the topic 
   };
   kafka::DeleteTopicsRequest deletion;
   deletion.topics.push_back({"t", {}});
-  check(n.ask<kafka::DeleteTopicsResponse>(deletion).responses.at(0));
+  check(n.call<kafka::DeleteTopicsResponse>(deletion).responses.at(0));
   kafka::CreatePartitionsRequest growth;
   growth.topics.push_back({"t", 2, std::nullopt});
-  check(n.ask<kafka::CreatePartitionsResponse>(growth).results.at(0));
+  check(n.call<kafka::CreatePartitionsResponse>(growth).results.at(0));
   kafka::AlterPartitionReassignmentsRequest move;
   move.topics.push_back({"t", {{0, std::vector<int32_t>{7}}}});
-  check(n.ask<kafka::AlterPartitionReassignmentsResponse>(move).responses.at(0).partitions.at(0));
+  check(n.call<kafka::AlterPartitionReassignmentsResponse>(move).responses.at(0).partitions.at(0));
 }
 
 TEST_CASE("unreadable: no topic is created unless collisions and a pending deletion are ruled out") {
@@ -237,7 +237,7 @@ TEST_CASE("unreadable: the configuration of a topic on other brokers is not desc
   n.session->failing["/config/topics/far"] = ZkCode::kNoAuth;
   kafka::DescribeConfigsRequest request;
   request.resources.push_back({2, "far", std::nullopt});
-  CHECK(n.ask<kafka::DescribeConfigsResponse>(request).results.at(0).error_code == ErrorCode::kUnknownServerError);
+  CHECK(n.call<kafka::DescribeConfigsResponse>(request).results.at(0).error_code == ErrorCode::kUnknownServerError);
 }
 
 TEST_CASE("unreadable: a broker with an unreadable registration is not treated as dead") {

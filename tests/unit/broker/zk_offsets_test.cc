@@ -14,13 +14,13 @@ struct OldConsumer : Node {
     p.partition_index = partition;
     p.committed_offset = offset;
     p.committed_metadata = std::move(metadata);
-    return ask<kafka::OffsetCommitResponse>(request, 0).topics.at(0).partitions.at(0).error_code;
+    return call<kafka::OffsetCommitResponse>(request, 0).topics.at(0).partitions.at(0).error_code;
   }
   auto fetch_all(const std::string& group, std::vector<int32_t> partitions) {
     kafka::OffsetFetchRequest request;
     request.group_id = group;
     request.topics->push_back({"t", std::move(partitions)});
-    return ask<kafka::OffsetFetchResponse>(request, 0).topics.at(0).partitions;
+    return call<kafka::OffsetFetchResponse>(request, 0).topics.at(0).partitions;
   }
   std::pair<ErrorCode, Offset> fetch(const std::string& group, int32_t partition) {
     const auto p = fetch_all(group, {partition}).at(0);

@@ -240,20 +240,20 @@ TEST_CASE("requests reach a group's coordinator, a partition's leader and a name
     hosts.push_back(f.asked());
     return kafka::DeleteRecordsResponse{};
   });
-  int answers = 0;
+  int completed = 0;
   f.admin->calls().send<kafka::DescribeGroupsRequest, kafka::DescribeGroupsResponse>(
-      "describeConsumerGroups", Route::group("g"), 0, groups, [&](auto r) { answers += r.has_value() ? 1 : 0; });
+      "describeConsumerGroups", Route::group("g"), 0, groups, [&](auto r) { completed += r.has_value() ? 1 : 0; });
   f.executor.advance(ms(1000));
-  CHECK(answers == 1);
+  CHECK(completed == 1);
   CHECK(hosts == std::vector<std::string>{"b0", "b1"});
 
   const auto records = [](int16_t) { return kafka::DeleteRecordsRequest{}; };
   for (const Route& route : {Route::leader_of({"t", 0}), Route::to_broker(0)}) {
     f.admin->calls().send<kafka::DeleteRecordsRequest, kafka::DeleteRecordsResponse>(
-        "deleteRecords", route, 0, records, [&](auto r) { answers += r.has_value() ? 1 : 0; });
+        "deleteRecords", route, 0, records, [&](auto r) { completed += r.has_value() ? 1 : 0; });
     f.executor.advance(ms(1000));
   }
-  CHECK(answers == 3);
+  CHECK(completed == 3);
   CHECK(hosts == std::vector<std::string>{"b0", "b1", "b1", "b0"});
 
   hosts.clear();
@@ -262,8 +262,8 @@ TEST_CASE("requests reach a group's coordinator, a partition's leader and a name
                             AnyRequest::of<kafka::DeleteRecordsRequest, kafka::DeleteRecordsResponse>(records),
                             [&](auto all) {
                               REQUIRE(all);
-                              for (const auto& [id, answer] : *all) {
-                                if (answer) answered.push_back(id);
+                              for (const auto& [id, received] : *all) {
+                                if (received) answered.push_back(id);
                               }
                             });
   f.executor.advance(ms(1000));
@@ -288,7 +288,7 @@ TEST_CASE("a call can send a different request to each broker, and each response
   std::vector<BrokerId> answered;
   f.admin->calls().send_each("deleteRecords", 0, {{0, maker("a")}, {1, maker("b")}}, [&](auto all) {
     REQUIRE(all);
-    for (const auto& [id, answer] : *all) answered.push_back(answer ? answer->broker : -1);
+    for (const auto& [id, received] : *all) answered.push_back(received ? received->broker : -1);
   });
   f.executor.advance(ms(1000));
   CHECK(answered == std::vector<BrokerId>{0, 1});

@@ -98,13 +98,13 @@ class FakeCluster {
     if (request->topics) {
       response.topics.clear();
       for (const auto& asked : *request->topics) {
-        kafka::MetadataResponse::MetadataResponseTopic answer;
-        answer.name = asked.name;
-        answer.error_code = kafka::ErrorCode::kUnknownTopicOrPartition;
+        kafka::MetadataResponse::MetadataResponseTopic entry;
+        entry.name = asked.name;
+        entry.error_code = kafka::ErrorCode::kUnknownTopicOrPartition;
         for (const auto& t : cluster.topics) {
-          if (t.name == asked.name) answer = t;
+          if (t.name == asked.name) entry = t;
         }
-        response.topics.push_back(std::move(answer));
+        response.topics.push_back(std::move(entry));
       }
     }
     reply(conn, id, version, response);

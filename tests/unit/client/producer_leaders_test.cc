@@ -24,7 +24,7 @@ struct MovingLeaders {
   struct Held {
     test::FakeCluster::ReceivedRequest asked;
     kafka::ProduceRequest request;
-    std::optional<Answer> answer;  // set if the records were appended but not acknowledged
+    std::optional<Answer> response;  // set if the records were appended but not acknowledged
   };
   struct Broker {
     bool silent = false;
@@ -83,9 +83,9 @@ struct MovingLeaders {
     for (const auto& p : request.topic_data[0].partition_data) {
       const kafka::BatchView batch(p.records->bytes());
       REQUIRE(batch.crc_ok());
-      auto& answer = topic.partition_responses.emplace_back();
-      answer.index = p.index;
-      answer.error_code =
+      auto& response = topic.partition_responses.emplace_back();
+      response.index = p.index;
+      response.error_code =
           partition(p.index).leader_id == id ? append(logs[p.index], *p.records) : ErrorCode::kNotLeaderOrFollower;
     }
     return out;
@@ -115,8 +115,8 @@ struct MovingLeaders {
     Broker& b = broker[id];
     b.silent = false;
     for (Held& h : std::exchange(b.held, {})) {
-      const Answer answer = h.answer ? *h.answer : handle_produce(id, h.request);
-      brokers.reply(h.asked.conn, h.asked.id, h.asked.version, answer);
+      const Answer response = h.response ? *h.response : handle_produce(id, h.request);
+      brokers.reply(h.asked.conn, h.asked.id, h.asked.version, response);
     }
   }
   void send(int32_t index) {

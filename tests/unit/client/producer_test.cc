@@ -61,19 +61,19 @@ struct ProducerFixture {
       for (const auto& p : t.partition_data) {
         const auto code = fate(++batches);
         if (!code) return std::nullopt;
-        ErrorCode answer = *code;
+        ErrorCode reply = *code;
         const kafka::BatchView batch(p.records->bytes());
         REQUIRE(batch.whole());
         REQUIRE(batch.crc_ok());
-        if (answer == ErrorCode::kNone && batch.has_producer_id()) {
+        if (reply == ErrorCode::kNone && batch.has_producer_id()) {
           if (batch.producer_epoch() != last_epoch) {
             last_epoch = batch.producer_epoch();
             next_sequence.clear();
           }
-          if (batch.base_sequence() < next_sequence[p.index]) answer = ErrorCode::kDuplicateSequenceNumber;
-          if (batch.base_sequence() > next_sequence[p.index]) answer = ErrorCode::kOutOfOrderSequenceNumber;
+          if (batch.base_sequence() < next_sequence[p.index]) reply = ErrorCode::kDuplicateSequenceNumber;
+          if (batch.base_sequence() > next_sequence[p.index]) reply = ErrorCode::kOutOfOrderSequenceNumber;
         }
-        if (answer == ErrorCode::kNone) {
+        if (reply == ErrorCode::kNone) {
           next_sequence[p.index] = batch.last_sequence() + 1;
           kafka::Decompressor d;
           auto body = kafka::uncompressed_body(*p.records, d, 1 << 20);
@@ -84,7 +84,7 @@ struct ProducerFixture {
         }
         auto& a = out.partition_responses.emplace_back();
         a.index = p.index;
-        a.error_code = answer;
+        a.error_code = reply;
       }
     }
     return response;

@@ -63,9 +63,9 @@ struct TransactionFixture {
         const kafka::BatchView batch(p.records->bytes());
         CHECK(batch.transactional());
         happened.push_back("produce " + std::to_string(p.index) + " epoch " + std::to_string(batch.producer_epoch()));
-        auto& answer = topic.partition_responses.emplace_back();
-        answer.index = p.index;
-        answer.error_code = produce_error;
+        auto& received = topic.partition_responses.emplace_back();
+        received.index = p.index;
+        received.error_code = produce_error;
       }
       return response;
     });

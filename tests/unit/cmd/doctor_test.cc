@@ -10,8 +10,8 @@ namespace kz::cmd {
 namespace {
 
 AddressFacts gone(const char* host, uint16_t port, Errc why) { return {{host, port}, PeerService::kNone, why}; }
-AddressFacts there(const char* host, uint16_t port, PeerService answer) {
-  return {{host, port}, answer, Errc::kInternal};
+AddressFacts there(const char* host, uint16_t port, PeerService response) {
+  return {{host, port}, response, Errc::kInternal};
 }
 
 std::string problems(const Findings& findings) {

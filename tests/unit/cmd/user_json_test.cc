@@ -17,10 +17,10 @@ UserJson document(std::string text) {
   return std::move(*parsed);
 }
 
-template <class Ask>
-ToolError json_error(std::string text, Ask ask) {
+template <class Access>
+ToolError json_error(std::string text, Access access) {
   const UserJson file = document(std::move(text));
-  ask(file.root());
+  access(file.root());
   REQUIRE(file.error());
   return *file.error();
 }

@@ -81,7 +81,7 @@ std::string read_chunks(net::test::SocketClient& client) {
 HttpResponse in_pieces() {
   HttpResponse out{200, "text/plain", "", {}};
   out.pieces = [n = 0](std::string& text) mutable {
-    if (++n == 5) return HttpPiece::kLater;
+    if (++n == 5) return HttpPiece::kPending;
     text.assign(100'000, static_cast<char>('a' + n));
     return n < 100 ? HttpPiece::kMore : HttpPiece::kLast;
   };

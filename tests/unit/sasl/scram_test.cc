@@ -39,10 +39,10 @@ TEST_CASE("the repeated client nonce of librdkafka 2.0 is accepted, but a wrong 
   const ScramCredential known = credential(mechanism, "secret");
   const auto log_in = [&](const std::string& nonces) {
     ScramServer server(mechanism, [&](const std::string&, bool, Identity&) { return known; }, "server");
-    const std::string first = "n=alice,r=client", answer = server.step("n,," + first).token;
+    const std::string first = "n=alice,r=client", response = server.step("n,," + first).token;
     const std::string last = "c=biws,r=" + nonces;
     std::string proof = hmac(mechanism, salted_password(mechanism, "secret", "salt", 4096), "Client Key");
-    const std::string signature = hmac(mechanism, known.stored_key, first + "," + answer + "," + last);
+    const std::string signature = hmac(mechanism, known.stored_key, first + "," + response + "," + last);
     for (size_t i = 0; i < proof.size(); ++i) proof[i] = static_cast<char>(proof[i] ^ signature[i]);
     return server.step(last + ",p=" + to_base64(proof)).kind;
   };

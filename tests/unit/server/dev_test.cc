@@ -28,14 +28,14 @@ DevOptions options_in(const std::string& directory) {
 std::string metadata(uint16_t port) {
   SocketClient client(port);
   client.write(net::test::framed(std::string("\0\3\0\1\0\0\0\7\0\1x\0\0\0\0", 15)));
-  std::string answer = client.read_frame();
-  REQUIRE(answer.size() > 12);
-  return answer;
+  std::string response = client.read_frame();
+  REQUIRE(response.size() > 12);
+  return response;
 }
 // Whether it names broker 0 as controller.
 bool has_controller(uint16_t port) {
-  const std::string answer = metadata(port);
-  return answer.substr(answer.size() - 8, 4) == std::string(4, '\0');
+  const std::string response = metadata(port);
+  return response.substr(response.size() - 8, 4) == std::string(4, '\0');
 }
 int brokers_known(uint16_t port) { return metadata(port)[7]; }
 

@@ -30,11 +30,11 @@ struct SilentResolver {
     net::set_resolver(&resolve_late);
   }
   ~SilentResolver() {
-    answer();
+    response();
     while (net::lookup_threads() > 0) std::this_thread::yield();
     net::set_resolver(nullptr);
   }
-  static void answer() {
+  static void response() {
     resolver_answers = true;
     resolver_answers.notify_all();
   }
@@ -74,7 +74,7 @@ TEST_CASE("connection limits do not wait for host name resolution") {
   });
   CHECK(slow.empty());
   CHECK(numeric == std::vector<std::string>{"10.0.0.1"});
-  SilentResolver::answer();
+  SilentResolver::response();
   changed.get_future().wait();
   home.run_sync(look);
   CHECK(slow == std::vector<std::string>{"127.0.0.1"});

@@ -135,8 +135,8 @@ struct ProducerLoop {
     request.timeout_ms = 60000;
     request.topic_data.push_back({"t", {{0, DataFixture::batch({"record"})}}});
     link.request(kafka::encode_request<kafka::ProduceRequest>(9, 42, "p", request), [this](Chain chain) {
-      const RequestOutcome answer{whole(chain), false, false};
-      Reader reader(*answer.frame);
+      const RequestOutcome outcome{whole(chain), false, false};
+      Reader reader(*outcome.frame);
       const auto header = kafka::decode_response_header(reader, 0, 9);
       const auto body = kafka::decode_body<kafka::ProduceResponse>(reader, 9);
       if (!header || !body || body->responses[0].partition_responses[0].error_code != kafka::ErrorCode::kNone) ++failed;

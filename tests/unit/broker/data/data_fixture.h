@@ -97,11 +97,11 @@ struct RequestOutcome {
 
 class TestReply final : public Reply {
  public:
-  explicit TestReply(std::shared_ptr<RequestOutcome> answer) : answer_(std::move(answer)) {}
-  void allow_pipelining() override { answer_->next_may_start = true; }
-  void throttle(Duration time) override { answer_->rest = time; }
+  explicit TestReply(std::shared_ptr<RequestOutcome> outcome) : outcome_(std::move(outcome)) {}
+  void allow_pipelining() override { outcome_->next_may_start = true; }
+  void throttle(Duration time) override { outcome_->rest = time; }
   void send(Chain body) override {
-    REQUIRE(answer_->pending());
+    REQUIRE(outcome_->pending());
     Slice whole = Slice::allocate(body.size());
     size_t at = 0;
     for (const auto& piece : body.pieces()) {
@@ -109,23 +109,23 @@ class TestReply final : public Reply {
       std::memcpy(whole.mutable_bytes().data() + at, s.data(), s.size());
       at += s.size();
     }
-    answer_->frame = std::move(whole);
+    outcome_->frame = std::move(whole);
   }
   void send_last(Chain body) override {
     send(std::move(body));
-    answer_->last = true;
+    outcome_->last = true;
   }
   void send_no_response() override {
-    REQUIRE(answer_->pending());
-    answer_->no_response = true;
+    REQUIRE(outcome_->pending());
+    outcome_->no_response = true;
   }
   void close() override {
-    REQUIRE(answer_->pending());
-    answer_->closed = true;
+    REQUIRE(outcome_->pending());
+    outcome_->closed = true;
   }
 
  private:
-  std::shared_ptr<RequestOutcome> answer_;
+  std::shared_ptr<RequestOutcome> outcome_;
 };
 
 class DataFixture {
@@ -182,9 +182,9 @@ class DataFixture {
     return send_frame(kafka::encode_request(version, 42, client, request), conn);
   }
   std::shared_ptr<RequestOutcome> send_frame(Slice frame, ConnId conn = 1) {
-    auto answer = std::make_shared<RequestOutcome>();
-    session(conn).on_request({std::move(frame), reactor.now(), &reactor, std::make_shared<TestReply>(answer)});
-    return answer;
+    auto outcome = std::make_shared<RequestOutcome>();
+    session(conn).on_request({std::move(frame), reactor.now(), &reactor, std::make_shared<TestReply>(outcome)});
+    return outcome;
   }
   ClientSession& session(ConnId conn) {
     auto& session = sessions[conn];
@@ -192,9 +192,9 @@ class DataFixture {
     return *session;
   }
   template <class Res>
-  static Res decode(const RequestOutcome& answer, int16_t version) {
-    REQUIRE(answer.frame.has_value());
-    Reader reader(*answer.frame);
+  static Res decode(const RequestOutcome& outcome, int16_t version) {
+    REQUIRE(outcome.frame.has_value());
+    Reader reader(*outcome.frame);
     const auto correlation = kafka::decode_response_header(reader, Res::kApiKey, version);
     REQUIRE(correlation.has_value());
     CHECK(*correlation == 42);

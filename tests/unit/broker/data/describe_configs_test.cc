@@ -71,24 +71,24 @@ TEST_CASE("topic and broker are described as a real 3.4.0 broker with the same s
   MetadataUpdate update;
   update.topics.push_back({"described", {1, 1}, {{0, PartitionInfo{0, 0, 0, 0, {0}, {0}, {}}}}});
   real.apply_metadata(update);
-  const auto answers = [&](int8_t type, const std::string& name) {
-    auto answer = std::make_shared<RequestOutcome>();
+  const auto described_lines = [&](int8_t type, const std::string& name) {
+    auto outcome = std::make_shared<RequestOutcome>();
     IncomingRequest request;
     request.frame = kafka::encode_request<DescribeConfigsRequest>(4, 42, "c", describe(type, name));
     request.reactor = &f.reactor;
-    request.reply = std::make_shared<TestReply>(answer);
+    request.reply = std::make_shared<TestReply>(outcome);
     apis.on_open({})->on_request(std::move(request));
     std::vector<std::string> out;
-    const auto response = DataFixture::decode<DescribeConfigsResponse>(*answer, 4);
+    const auto response = DataFixture::decode<DescribeConfigsResponse>(*outcome, 4);
     for (const auto& c : response.results.at(0).configs) {
       if (c.name == "listeners" || c.name == "zookeeper.connect" || c.name == "log.dirs") continue;
       out.push_back(recorded(c));
     }
     return out;
   };
-  CHECK(answers(2, "described") == lines("describe_topic.tsv"));  // the order too
+  CHECK(described_lines(2, "described") == lines("describe_topic.tsv"));  // the order too
   auto expected = lines("describe_broker.tsv");
-  auto got = answers(4, "0");
+  auto got = described_lines(4, "0");
   std::ranges::sort(expected);
   std::ranges::sort(got);
   REQUIRE(got.size() == expected.size());

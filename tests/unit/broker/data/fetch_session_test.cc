@@ -84,11 +84,11 @@ TEST_CASE("a waiting fetch of a session wakes for a partition that the request d
   const int32_t id = f.fetch(request(0, 0, {fetch_at(0, 0), fetch_at(1, 0)})).session_id;
   FetchRequest wait = request(id, 1, {});
   wait.max_wait_ms = 500;
-  const auto answer = f.send(wait, 12);
-  REQUIRE(answer->pending());
+  const auto outcome = f.send(wait, 12);
+  REQUIRE(outcome->pending());
   f.append(1);
   f.reactor.run();
-  CHECK(partitions_of(f.decode<FetchResponse>(*answer, 12)) == Ints{1});
+  CHECK(partitions_of(f.decode<FetchResponse>(*outcome, 12)) == Ints{1});
 }
 
 TEST_CASE("a partition is included once more after its error clears") {

@@ -88,12 +88,12 @@ TEST_CASE("offsets outside the log get OFFSET_OUT_OF_RANGE without a high waterm
 TEST_CASE("an empty fetch waits, and an append wakes it on its own reactor") {
   DataFixture f;
   f.make_topic("t", 1);
-  const auto answer = f.send(fetch("t", 0, 0), 12);
-  CHECK(answer->pending());
+  const auto outcome = f.send(fetch("t", 0, 0), 12);
+  CHECK(outcome->pending());
   append(f, "t", 0, {"a"});
-  CHECK(answer->pending());
+  CHECK(outcome->pending());
   CHECK(f.reactor.run() == 1);
-  const auto p = only(f.decode<FetchResponse>(*answer, 12));
+  const auto p = only(f.decode<FetchResponse>(*outcome, 12));
   CHECK(p.high_watermark == 1);
   CHECK(base_offset(p) == 0);
   CHECK(f.reactor.timers() == 0);
@@ -105,11 +105,11 @@ TEST_CASE("an empty fetch waits, and an append wakes it on its own reactor") {
 TEST_CASE("max_wait ends an empty fetch without an error") {
   DataFixture f;
   f.make_topic("t", 1);
-  const auto answer = f.send(fetch("t", 0, 0, 300), 12);
+  const auto outcome = f.send(fetch("t", 0, 0, 300), 12);
   f.reactor.advance(ms(299));
-  CHECK(answer->pending());
+  CHECK(outcome->pending());
   f.reactor.advance(ms(1));
-  const auto p = only(f.decode<FetchResponse>(*answer, 12));
+  const auto p = only(f.decode<FetchResponse>(*outcome, 12));
   CHECK(p.error_code == ErrorCode::kNone);
   CHECK(p.records.size() == 0);
   CHECK_FALSE(p.records.is_null());  // Java's clients want an empty set, not null
@@ -131,14 +131,14 @@ TEST_CASE("a fetch waits until min_bytes have accumulated across its partitions"
   second.partition = 1;
   request.topics[0].partitions.push_back(second);
   request.min_bytes = 3 * bytes;
-  const auto answer = f.send(request, 12);
+  const auto outcome = f.send(request, 12);
   append(f, "t", 0, {"a"});
   append(f, "t", 1, {"a"});
   f.reactor.run();
-  CHECK(answer->pending());
+  CHECK(outcome->pending());
   append(f, "t", 1, {"a"});
   f.reactor.run();
-  const auto response = f.decode<FetchResponse>(*answer, 12);
+  const auto response = f.decode<FetchResponse>(*outcome, 12);
   CHECK(response.responses[0].partitions[0].records.size() == static_cast<size_t>(bytes));
   CHECK(response.responses[0].partitions[1].records.size() == static_cast<size_t>(2 * bytes));
 }
@@ -253,23 +253,23 @@ TEST_CASE("partition deletion and leadership loss complete a delayed fetch") {
 TEST_CASE("a log directory failure completes a delayed fetch") {
   DataFixture f;
   f.make_topic("t", 1);
-  const auto answer = f.send(fetch("t", 0, 0), 12);
+  const auto outcome = f.send(fetch("t", 0, 0), 12);
   f.store.log("t", 0).is_offline = true;
   f.store.on_directory_failed("/data", "EIO");
   f.reactor.run();
-  CHECK(only(f.decode<FetchResponse>(*answer, 12)).error_code == ErrorCode::kKafkaStorageError);
+  CHECK(only(f.decode<FetchResponse>(*outcome, 12)).error_code == ErrorCode::kKafkaStorageError);
 }
 
 TEST_CASE("closing the connection cancels its delayed fetch") {
   DataFixture f;
   f.make_topic("t", 1);
-  const auto answer = f.send(fetch("t", 0, 0), 12, "c", 5);
+  const auto outcome = f.send(fetch("t", 0, 0), 12, "c", 5);
   f.session(5).on_closed();
   f.reactor.run();
   CHECK(f.reactor.timers() == 0);
   append(f, "t", 0, {"a"});
   CHECK(f.reactor.run() == 0);
-  CHECK_FALSE(answer->frame.has_value());
+  CHECK_FALSE(outcome->frame.has_value());
 }
 
 TEST_CASE("down-conversion fails if the topic disables it or the records use zstd") {
@@ -358,10 +358,10 @@ TEST_CASE("a consumer is sent to the replica of its rack, and a follower serves 
   const auto preferred = [&](const std::string& rack, Offset offset, int16_t version = 12) {
     FetchRequest request = fetch("t", 0, offset);
     request.rack_id = rack;
-    const auto answer = f.send(request, version, "consumer", 99);
+    const auto outcome = f.send(request, version, "consumer", 99);
     f.reactor.run();
-    if (answer->pending()) f.reactor.advance(ms(501));
-    const auto data = only(f.decode<FetchResponse>(*answer, version));
+    if (outcome->pending()) f.reactor.advance(ms(501));
+    const auto data = only(f.decode<FetchResponse>(*outcome, version));
     CHECK(data.error_code == ErrorCode::kNone);
     return data.preferred_read_replica;
   };

@@ -108,18 +108,18 @@ TEST_CASE("Metadata for a partition with a suspected leader waits for the next l
   CHECK(leader(f.call<MetadataResponse>(metadata_for({"other"}), 12)) == 7);
 
   SUBCASE("a new leader is elected") {
-    const auto answer = f.send(metadata_for({"t"}), 12);
+    const auto outcome = f.send(metadata_for({"t"}), 12);
     f.reactor.advance(ms(100));
-    REQUIRE(answer->pending());
+    REQUIRE(outcome->pending());
     update.topics[0].partitions[0].second = {7, 2, 2, 0, {7, 8}, {7}, {}};
     f.broker->apply_metadata(update);
     f.reactor.advance(ms(5));
-    CHECK(leader(f.decode<MetadataResponse>(*answer, 12)) == 7);
+    CHECK(leader(f.decode<MetadataResponse>(*outcome, 12)) == 7);
   }
   SUBCASE("no leader is elected before the timeout") {
-    const auto answer = f.send(metadata_for({"t"}), 12);
+    const auto outcome = f.send(metadata_for({"t"}), 12);
     f.reactor.advance(ms(500));
-    CHECK(leader(f.decode<MetadataResponse>(*answer, 12)) == 8);
+    CHECK(leader(f.decode<MetadataResponse>(*outcome, 12)) == 8);
   }
   SUBCASE("the suspected leader reconnects") {
     f.broker->replicas().suspected_leaders().on_reconnect(8);
@@ -137,11 +137,11 @@ TEST_CASE("a repeated Metadata request is briefly delayed in case the client not
   f.reactor.advance(ms(900));
   CHECK(!f.send(metadata_for({"t"}), 12)->pending());
   f.reactor.advance(ms(1100));
-  const auto answer = f.send(metadata_for({"t"}), 12);
+  const auto outcome = f.send(metadata_for({"t"}), 12);
   f.reactor.advance(ms(15));
-  CHECK(answer->pending());
+  CHECK(outcome->pending());
   f.reactor.advance(ms(5));
-  CHECK(!answer->pending());
+  CHECK(!outcome->pending());
 }
 
 TEST_CASE("without auto-creation, Metadata reports unknown topics and invalid names") {
@@ -181,10 +181,10 @@ TEST_CASE("auto-creation returns LEADER_NOT_AVAILABLE while in progress, and the
   admin.code = ErrorCode::kInvalidReplicationFactor;
   CHECK(f.call<MetadataResponse>(metadata_for({"x"}), 9).topics[0].error_code == ErrorCode::kInvalidReplicationFactor);
   admin.hold = true;
-  const auto answer = f.send(metadata_for({"x"}), 9);
-  CHECK(answer->pending());
+  const auto outcome = f.send(metadata_for({"x"}), 9);
+  CHECK(outcome->pending());
   admin.held({ErrorCode::kTopicAlreadyExists});
-  CHECK(f.decode<MetadataResponse>(*answer, 9).topics[0].error_code == ErrorCode::kLeaderNotAvailable);
+  CHECK(f.decode<MetadataResponse>(*outcome, 9).topics[0].error_code == ErrorCode::kLeaderNotAvailable);
 }
 
 TEST_CASE("auto-creation times out if the controller does not respond") {
@@ -192,11 +192,11 @@ TEST_CASE("auto-creation times out if the controller does not respond") {
   DataFixture f({}, &admin);
   admin.fixture = &f;
   admin.hold = true;
-  const auto answer = f.send(metadata_for({"x"}), 9);
+  const auto outcome = f.send(metadata_for({"x"}), 9);
   f.reactor.advance(ms(4999));
-  CHECK(answer->pending());
+  CHECK(outcome->pending());
   f.reactor.advance(ms(1));
-  CHECK(f.decode<MetadataResponse>(*answer, 9).topics[0].error_code == ErrorCode::kLeaderNotAvailable);
+  CHECK(f.decode<MetadataResponse>(*outcome, 9).topics[0].error_code == ErrorCode::kLeaderNotAvailable);
   admin.held({ErrorCode::kNone});  // too late, and harmless
 }
 
@@ -205,12 +205,12 @@ TEST_CASE("a broker without cluster metadata does not report topics as unknown")
   f.broker->apply_metadata({});
   MetadataRequest request = metadata_for({"t"});
   request.allow_auto_topic_creation = false;
-  const auto answer = f.send(request, 9);
+  const auto outcome = f.send(request, 9);
   f.reactor.advance(ms(100));
-  CHECK(answer->pending());
+  CHECK(outcome->pending());
   f.make_topic("t", 1);
   f.reactor.advance(ms(10));
-  CHECK(f.decode<MetadataResponse>(*answer, 9).topics[0].partitions.size() == 1);
+  CHECK(f.decode<MetadataResponse>(*outcome, 9).topics[0].partitions.size() == 1);
   // The wait is bounded if no controller sends metadata.
   f.broker->apply_metadata({});
   request.topics->front().name = "untold";

@@ -21,7 +21,7 @@ void append_offsets(DataFixture& f, const std::string& topic, Slice batch) {
   const auto response = f.call<kafka::ProduceResponse>(request, 9);
   REQUIRE(response.responses[0].partition_responses[0].error_code == ErrorCode::kNone);
 }
-ListOffsetsRequest ask_offsets(int64_t timestamp, const std::string& topic = "t", int32_t partition = 0) {
+ListOffsetsRequest offsets_request(int64_t timestamp, const std::string& topic = "t", int32_t partition = 0) {
   ListOffsetsRequest request;
   request.replica_id = -1;
   ListOffsetsRequest::ListOffsetsPartition p;
@@ -39,18 +39,18 @@ TEST_CASE("ListOffsets finds the earliest, latest, by-timestamp and max-timestam
   append_offsets(f, "t", f.batch({"c"}, 3000));
   append_offsets(f, "t", f.batch({"d"}, 2000));
   for (int16_t version = 1; version <= 7; ++version) {
-    const auto latest = only_offsets(f.call<ListOffsetsResponse>(ask_offsets(-1), version));
+    const auto latest = only_offsets(f.call<ListOffsetsResponse>(offsets_request(-1), version));
     CHECK(latest.offset == 4);
     CHECK(latest.timestamp == -1);
     CHECK(latest.leader_epoch == (version >= 4 ? 3 : -1));
-    CHECK(only_offsets(f.call<ListOffsetsResponse>(ask_offsets(-2), version)).offset == 0);
-    const auto found = only_offsets(f.call<ListOffsetsResponse>(ask_offsets(2500), version));
+    CHECK(only_offsets(f.call<ListOffsetsResponse>(offsets_request(-2), version)).offset == 0);
+    const auto found = only_offsets(f.call<ListOffsetsResponse>(offsets_request(2500), version));
     CHECK(found.offset == 2);
     CHECK(found.timestamp == 3000);
-    const auto none = only_offsets(f.call<ListOffsetsResponse>(ask_offsets(9000), version));
+    const auto none = only_offsets(f.call<ListOffsetsResponse>(offsets_request(9000), version));
     CHECK(none.offset == -1);
     CHECK(none.error_code == ErrorCode::kNone);
-    CHECK(only_offsets(f.call<ListOffsetsResponse>(ask_offsets(-3), version)).offset == 2);
+    CHECK(only_offsets(f.call<ListOffsetsResponse>(offsets_request(-3), version)).offset == 2);
   }
 }
 
@@ -61,7 +61,7 @@ TEST_CASE("ListOffsets v0 returns segment base offsets by modification time, new
   const int64_t now = f.reactor.now().wall_ms;
   f.store.log("t", 0).segments = {{0, 1000}, {4, 2000}, {8, now - 10}};
   const auto offsets = [&](int64_t timestamp, int32_t max, int32_t replica = -1) {
-    ListOffsetsRequest request = ask_offsets(timestamp);
+    ListOffsetsRequest request = offsets_request(timestamp);
     request.replica_id = replica;
     request.topics[0].partitions[0].max_num_offsets = max;
     const auto p = only_offsets(f.call<ListOffsetsResponse>(request, 0));
@@ -79,7 +79,7 @@ TEST_CASE("ListOffsets v0 returns segment base offsets by modification time, new
   f.store.log("t", 0).force_high_watermark(6);
   CHECK(offsets(-1, 10) == Offsets{6, 4, 0});
   CHECK(offsets(-1, 1, -2) == Offsets{10});
-  CHECK(only_offsets(f.call<ListOffsetsResponse>(ask_offsets(-1, "nope"), 0)).error_code ==
+  CHECK(only_offsets(f.call<ListOffsetsResponse>(offsets_request(-1, "nope"), 0)).error_code ==
         ErrorCode::kUnknownTopicOrPartition);
 }
 
@@ -90,7 +90,7 @@ TEST_CASE("read_committed stops at the last stable offset, consumers at the high
   FakeLog& log = f.store.log("t", 0);
   log.force_high_watermark(2);
   log.set_last_stable(1);
-  ListOffsetsRequest request = ask_offsets(-1);
+  ListOffsetsRequest request = offsets_request(-1);
   CHECK(only_offsets(f.call<ListOffsetsResponse>(request, 7)).offset == 2);
   request.isolation_level = 1;
   CHECK(only_offsets(f.call<ListOffsetsResponse>(request, 7)).offset == 1);
@@ -105,15 +105,15 @@ TEST_CASE("a new leader does not return the latest offset until its high waterma
   LeaderAndIsrUpdate again;
   again.partitions.push_back({{"t", 0}, {1, 2}, 0, 7, 1, {7, 8}, 1, {7, 8}, false});
   REQUIRE(f.broker->become_leader_or_follower(again).partitions.at(0).code == ErrorCode::kNone);
-  CHECK(only_offsets(f.call<ListOffsetsResponse>(ask_offsets(-1), 5)).error_code == ErrorCode::kOffsetNotAvailable);
-  CHECK(only_offsets(f.call<ListOffsetsResponse>(ask_offsets(-1), 4)).error_code == ErrorCode::kLeaderNotAvailable);
-  CHECK(only_offsets(f.call<ListOffsetsResponse>(ask_offsets(-2), 5)).offset == 0);
+  CHECK(only_offsets(f.call<ListOffsetsResponse>(offsets_request(-1), 5)).error_code == ErrorCode::kOffsetNotAvailable);
+  CHECK(only_offsets(f.call<ListOffsetsResponse>(offsets_request(-1), 4)).error_code == ErrorCode::kLeaderNotAvailable);
+  CHECK(only_offsets(f.call<ListOffsetsResponse>(offsets_request(-2), 5)).offset == 0);
 }
 
 TEST_CASE("ListOffsets rejects duplicate partitions, unknown topics and stale epochs individually") {
   DataFixture f;
   f.make_topic("t", 2, {1, 2}, {7}, 2);
-  ListOffsetsRequest request = ask_offsets(-1);
+  ListOffsetsRequest request = offsets_request(-1);
   request.topics[0].partitions.push_back(request.topics[0].partitions[0]);
   request.topics[0].partitions.push_back({1, 1, -1, 1});
   request.topics.push_back({"nope", {{0, -1, -1, 1}}});

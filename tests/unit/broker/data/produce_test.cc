@@ -186,24 +186,24 @@ TEST_CASE("acks=all responds once the high watermark passes the batch") {
   DataFixture f;
   f.make_topic("t", 1, {1, 2}, {7, 8});
   FakeLog& log = f.store.log("t", 0);
-  const auto answer = f.send(produce("t", 0, f.batch({"a"})), 9);
-  CHECK(answer->pending());
+  const auto outcome = f.send(produce("t", 0, f.batch({"a"})), 9);
+  CHECK(outcome->pending());
   log.force_high_watermark(1);
   f.broker->replicas().find("t", 0)->wake_all();
-  CHECK(answer->pending());  // completion is posted to the request's reactor
+  CHECK(outcome->pending());  // completion is posted to the request's reactor
   f.reactor.run();
-  CHECK(only_produce(f.decode<ProduceResponse>(*answer, 9)).error_code == ErrorCode::kNone);
+  CHECK(only_produce(f.decode<ProduceResponse>(*outcome, 9)).error_code == ErrorCode::kNone);
   CHECK(f.reactor.timers() == 0);
 }
 
 TEST_CASE("acks=all fails with REQUEST_TIMED_OUT after the request's timeout") {
   DataFixture f;
   f.make_topic("t", 1, {1, 2}, {7, 8});
-  const auto answer = f.send(produce("t", 0, f.batch({"a"})), 9);
+  const auto outcome = f.send(produce("t", 0, f.batch({"a"})), 9);
   f.reactor.advance(ms(1499));
-  CHECK(answer->pending());
+  CHECK(outcome->pending());
   f.reactor.advance(ms(1));
-  const auto p = only_produce(f.decode<ProduceResponse>(*answer, 9));
+  const auto p = only_produce(f.decode<ProduceResponse>(*outcome, 9));
   CHECK(p.error_code == ErrorCode::kRequestTimedOut);
   CHECK(p.base_offset == 0);
 }
@@ -211,25 +211,25 @@ TEST_CASE("acks=all fails with REQUEST_TIMED_OUT after the request's timeout") {
 TEST_CASE("closing the connection cancels a delayed produce") {
   DataFixture f;
   f.make_topic("t", 1, {1, 2}, {7, 8});
-  const auto answer = f.send(produce("t", 0, f.batch({"a"})), 9, "c", 5);
+  const auto outcome = f.send(produce("t", 0, f.batch({"a"})), 9, "c", 5);
   CHECK(f.reactor.timers() == 1);
   f.session(5).on_closed();
   CHECK(f.reactor.timers() == 0);
   f.store.log("t", 0).force_high_watermark(1);
   f.broker->replicas().find("t", 0)->wake_all();
   CHECK(f.reactor.run() == 0);
-  CHECK_FALSE(answer->frame.has_value());
+  CHECK_FALSE(outcome->frame.has_value());
 }
 
 TEST_CASE("losing leadership fails a delayed produce with NOT_LEADER_OR_FOLLOWER") {
   DataFixture f;
   f.make_topic("t", 1, {1, 2}, {7, 8});
-  const auto answer = f.send(produce("t", 0, f.batch({"a"})), 9);
+  const auto outcome = f.send(produce("t", 0, f.batch({"a"})), 9);
   LeaderAndIsrUpdate away;
   away.partitions.push_back({{"t", 0}, {1, 2}, 0, 8, 1, {8}, 1, {7, 8}, false});
   REQUIRE(f.broker->become_leader_or_follower(away).partitions.at(0).code == ErrorCode::kNone);
   f.reactor.run();
-  CHECK(only_produce(f.decode<ProduceResponse>(*answer, 9)).error_code == ErrorCode::kNotLeaderOrFollower);
+  CHECK(only_produce(f.decode<ProduceResponse>(*outcome, 9)).error_code == ErrorCode::kNotLeaderOrFollower);
 }
 
 TEST_CASE("the response waits for a slow append and keeps the request's partition order") {
@@ -240,11 +240,11 @@ TEST_CASE("the response waits for a slow append and keeps the request's partitio
   ProduceRequest request;
   request.acks = 1;
   request.topic_data.push_back({"t", {{0, f.batch({"a"})}, {1, f.batch({"b", "c"})}}});
-  const auto answer = f.send(request, 9);
-  CHECK(answer->pending());
+  const auto outcome = f.send(request, 9);
+  CHECK(outcome->pending());
   CHECK(f.store.log("t", 1).log_end_offset() == 2);
   std::exchange(slow.held, {}).at(0)();  // also releases the held callback
-  const auto response = f.decode<ProduceResponse>(*answer, 9);
+  const auto response = f.decode<ProduceResponse>(*outcome, 9);
   CHECK(response.responses[0].partition_responses[0].index == 0);
   CHECK(response.responses[0].partition_responses[0].base_offset == 0);
   CHECK(response.responses[0].partition_responses[1].index == 1);
@@ -277,9 +277,9 @@ struct Sequences {
   ErrorCode send(int32_t sequence, const char* topic = "t") {
     kafka::BatchBuilder batch({.producer_id = 5, .producer_epoch = 0, .base_sequence = sequence});
     batch.append(1700000000000, std::nullopt, as_bytes("x"));
-    const auto answer = f.send(produce(topic, 0, batch.finish()), 9);
+    const auto outcome = f.send(produce(topic, 0, batch.finish()), 9);
     f.reactor.run();
-    return only_produce(f.decode<ProduceResponse>(*answer, 9)).error_code;
+    return only_produce(f.decode<ProduceResponse>(*outcome, 9)).error_code;
   }
   void lead(bool self) {
     LeaderAndIsrUpdate leadership;
@@ -338,12 +338,12 @@ TEST_CASE("pipelining starts immediately, or after the append for batches with s
   kafka::BatchBuilder idempotent({.producer_id = 5, .producer_epoch = 0, .base_sequence = 0});
   idempotent.append(1700000000000, std::nullopt, as_bytes("x"));
   for (const bool sequence : {false, true}) {
-    const auto answer = f.send(produce("t", 0, sequence ? idempotent.finish() : f.batch({"x"})), 9);
-    CHECK(answer->next_may_start == !sequence);
+    const auto outcome = f.send(produce("t", 0, sequence ? idempotent.finish() : f.batch({"x"})), 9);
+    CHECK(outcome->next_may_start == !sequence);
     std::exchange(log.held, {}).at(0)();
     f.reactor.run();
-    CHECK(answer->pending());  // still waiting for the follower
-    CHECK(answer->next_may_start);
+    CHECK(outcome->pending());  // still waiting for the follower
+    CHECK(outcome->next_may_start);
   }
 }
 

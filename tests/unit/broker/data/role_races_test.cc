@@ -45,12 +45,12 @@ struct RacingReplica : DataFixture {
     p.last_fetched_epoch = replica >= 0 ? 0 : -1;
     p.partition_max_bytes = 1 << 20;
     request.topics.push_back({"t", {1, 2}, {p}});
-    auto answer = send(request, 12, "test", ++connections);
+    auto outcome = send(request, 12, "test", ++connections);
     reactor.run();
-    return answer;
+    return outcome;
   }
-  static auto data(const RequestOutcome& answer) {
-    return decode<kafka::FetchResponse>(answer, 12).responses.at(0).partitions.at(0);
+  static auto data(const RequestOutcome& outcome) {
+    return decode<kafka::FetchResponse>(outcome, 12).responses.at(0).partitions.at(0);
   }
 
   std::optional<ErrorCode> produced;
@@ -66,27 +66,27 @@ TEST_CASE("a follower's fetch waits until the new leader's log has finished its 
   f.set_leader(kHere, 2);
   CHECK(!f.partition().end_offset_for_epoch(2, 0));
   SUBCASE("a truncation: the fetch does not acknowledge the records that replace the truncated ones") {
-    const auto answer = f.fetch(kPeer, 2);
+    const auto outcome = f.fetch(kPeer, 2);
     f.truncate_log(1);
     f.log().drain_queue();
     f.produce();
     f.reactor.run();
     CHECK(!f.produced);
-    CHECK(RacingReplica::data(*answer).diverging_epoch.end_offset == 1);
+    CHECK(RacingReplica::data(*outcome).diverging_epoch.end_offset == 1);
   }
   SUBCASE("an append: the fetch advances the high watermark without a retry") {
-    const auto answer = f.fetch(kPeer, 3);
-    CHECK(answer->pending());
+    const auto outcome = f.fetch(kPeer, 3);
+    CHECK(outcome->pending());
     f.append_directly();
     f.log().drain_queue();
     f.reactor.run();
     CHECK(f.log().high_watermark() == 3);
   }
   SUBCASE("a slow job: the fetch returns no records and no error") {
-    const auto answer = f.fetch(kPeer, 1);
+    const auto outcome = f.fetch(kPeer, 1);
     f.reactor.advance(ms(500));
-    CHECK(RacingReplica::data(*answer).error_code == ErrorCode::kNone);
-    CHECK(RacingReplica::data(*answer).records.size() == 0);
+    CHECK(RacingReplica::data(*outcome).error_code == ErrorCode::kNone);
+    CHECK(RacingReplica::data(*outcome).records.size() == 0);
   }
 }
 
@@ -124,14 +124,14 @@ TEST_CASE("an append is acknowledged in a later epoch only if the replica led wi
 TEST_CASE("a read_committed fetch is woken by a marker that was replicated before its append completed") {
   RacingReplica f;
   f.log().set_last_stable(0);
-  const auto answer = f.fetch(-1, 0, 1, 1);
+  const auto outcome = f.fetch(-1, 0, 1, 1);
   f.append_directly();
   f.fetch(kPeer, 1);
-  REQUIRE(answer->pending());
+  REQUIRE(outcome->pending());
   f.log().set_last_stable(1);
   f.partition().after_append(0, 1, kWakeAllBytes);
   f.reactor.run();
-  CHECK(!answer->pending());
+  CHECK(!outcome->pending());
 }
 
 TEST_CASE("a rejected ISR expansion completes produce requests that waited for the follower") {
@@ -148,19 +148,19 @@ TEST_CASE("a rejected ISR expansion completes produce requests that waited for t
 TEST_CASE("a reader is woken when its bytes are committed in several steps") {
   RacingReplica f;
   for (int i = 0; i < 3; ++i) f.produce();
-  const auto answer = f.fetch(-1, 0, 3 * RacingReplica::batch({"a"}).size());
+  const auto outcome = f.fetch(-1, 0, 3 * RacingReplica::batch({"a"}).size());
   f.fetch(kPeer, 1);
   f.fetch(kPeer, 2);
-  REQUIRE(answer->pending());
+  REQUIRE(outcome->pending());
   SUBCASE("on the leader") { f.fetch(kPeer, 3); }
   SUBCASE("on a follower") {
     f.set_leader(kPeer, 1);
     f.reactor.run();
-    REQUIRE(answer->pending());
+    REQUIRE(outcome->pending());
     f.partition().follow_high_watermark(1, 3);
     f.reactor.run();
   }
-  CHECK(!answer->pending());
+  CHECK(!outcome->pending());
 }
 
 TEST_CASE("uncommitted bytes do not accumulate while followers stay one batch behind") {

@@ -45,8 +45,8 @@ TEST_CASE("an unsupported ApiVersions version gets a v0 response with UNSUPPORTE
   DataFixture f;
   Slice frame = kafka::encode_request<ApiVersionsRequest>(3, 42, "future", versions()).detach();
   frame.mutable_bytes()[3] = std::byte{77};  // api version
-  const auto answer = f.send_frame(std::move(frame));
-  const auto response = f.decode<ApiVersionsResponse>(*answer, 0);
+  const auto outcome = f.send_frame(std::move(frame));
+  const auto response = f.decode<ApiVersionsResponse>(*outcome, 0);
   CHECK(response.error_code == ErrorCode::kUnsupportedVersion);
   REQUIRE(response.api_keys.size() == 1);
   CHECK(response.api_keys[0].api_key == 18);
@@ -72,8 +72,8 @@ TEST_CASE("a malformed or unsupported request closes the connection") {
   produce.topic_data.push_back({"t", {{0, f.batch({"a"})}}});
   const Slice whole = kafka::encode_request<kafka::ProduceRequest>(9, 42, "c", produce);
   for (size_t n = 0; n < whole.size(); ++n) {
-    const auto answer = f.send_frame(whole.sub(0, n).detach());
-    CHECK(answer->closed);
+    const auto outcome = f.send_frame(whole.sub(0, n).detach());
+    CHECK(outcome->closed);
   }
   CHECK(f.store.log("t", 0).log_end_offset() == 0);
   // Envelope exists, and is not served.
@@ -84,16 +84,16 @@ TEST_CASE("a malformed or unsupported request closes the connection") {
 }
 
 TEST_CASE("a RequestContext destroyed without a response closes its connection") {
-  auto answer = std::make_shared<RequestOutcome>();
+  auto outcome = std::make_shared<RequestOutcome>();
   {
     IncomingRequest request;
-    request.reply = std::make_shared<TestReply>(answer);
+    request.reply = std::make_shared<TestReply>(outcome);
     RequestContext context(nullptr, {}, std::move(request));
     RequestContext later = context.respond_later();
     CHECK(context.responded());
-    CHECK(answer->pending());
+    CHECK(outcome->pending());
   }
-  CHECK(answer->closed);
+  CHECK(outcome->closed);
 }
 
 TEST_CASE("LeaderAndIsr validates leader epochs, topic ids and the assignment") {

@@ -54,7 +54,7 @@ std::string whole(BrokerMetrics metrics,
   std::string out;
   while (true) {
     const MetricsWriter::Next next = page.write(out);
-    REQUIRE(next != MetricsWriter::Next::kLater);
+    REQUIRE(next != MetricsWriter::Next::kPending);
     if (next == MetricsWriter::Next::kLast) return out;
   }
 }
@@ -135,10 +135,10 @@ TEST_CASE("consumer lag waits for the log end offsets from remote leaders") {
   std::string text;
   CHECK(written.write(text) == MetricsWriter::Next::kMore);
   const size_t before = text.size();
-  CHECK(written.write(text) == MetricsWriter::Next::kLater);
+  CHECK(written.write(text) == MetricsWriter::Next::kPending);
   CHECK(text.size() == before);
   ends->add_response({{{"a", 1}, 7}});
-  CHECK(written.write(text) == MetricsWriter::Next::kLater);
+  CHECK(written.write(text) == MetricsWriter::Next::kPending);
   ends->give_up();  // b's leader does not respond
   CHECK(written.write(text) == MetricsWriter::Next::kLast);
   const ReadPage page(text);
@@ -196,7 +196,7 @@ TEST_CASE("the metrics reflect the requests that the broker handled") {
   produce.acks = 1;
   produce.topic_data.push_back({"t", {{1, DataFixture::batch({"a", "b", "c"})}}});
   const size_t bytes = DataFixture::batch({"a", "b", "c"}).size();
-  n.ask<kafka::ProduceResponse>(produce, 9);
+  n.call<kafka::ProduceResponse>(produce, 9);
   kafka::FetchRequest fetch;
   fetch.replica_id = -1;
   fetch.min_bytes = 1;
@@ -205,7 +205,7 @@ TEST_CASE("the metrics reflect the requests that the broker handled") {
   asked.partition = 1;
   asked.partition_max_bytes = 1 << 20;
   fetch.topics.push_back({"t", {}, {asked}});
-  n.ask<kafka::FetchResponse>(fetch, 11);
+  n.call<kafka::FetchResponse>(fetch, 11);
   const std::string size = std::to_string(bytes);
   {
     const ReadPage page(whole(collect_metrics(*n.data.broker, *n.member, n.data.reactor.now().mono)));
@@ -228,7 +228,7 @@ TEST_CASE("the metrics reflect the requests that the broker handled") {
   kafka::DeleteTopicsRequest remove;
   remove.topic_names = {"t"};
   remove.timeout_ms = 1000;
-  n.ask<kafka::DeleteTopicsResponse>(remove, 5);
+  n.call<kafka::DeleteTopicsResponse>(remove, 5);
   const ReadPage page(whole(collect_metrics(*n.data.broker, *n.member, n.data.reactor.now().mono)));
   CHECK(page["kafka_server_brokertopicmetrics_messagesin_total{topic=\"t\"}"] == "(none)");
   CHECK(page["kafka_server_brokertopicmetrics_messagesin_total"] == "3");
@@ -243,13 +243,13 @@ TEST_CASE("quota metrics use the JMX exporter's names") {
   kafka::ProduceRequest produce;
   produce.acks = 1;
   produce.topic_data.push_back({"t", {{0, DataFixture::batch({"a", "b", "c"})}}});
-  n.ask<kafka::ProduceResponse>(produce, 9);
+  n.call<kafka::ProduceResponse>(produce, 9);
   CHECK(page()["kafka_server_quota_byte_rate{resource=\"Produce\",clientId=\"test\"}"] == "(none)");
   n.data.broker->quotas().set("clients", "test", {{"producer_byte_rate", "1"}});
-  const auto response = n.ask<kafka::ProduceResponse>(produce, 9);
+  const auto response = n.call<kafka::ProduceResponse>(produce, 9);
   CHECK(response.throttle_time_ms > 0);
   n.data.broker->quotas().set("users", "<default>", {{"request_percentage", "1000"}});
-  n.ask<kafka::ProduceResponse>(produce, 9);
+  n.call<kafka::ProduceResponse>(produce, 9);
   const ReadPage after = page();
   const std::string produced = "{resource=\"Produce\",clientId=\"test\"}";
   CHECK(std::stod(after["kafka_server_quota_byte_rate" + produced]) > 10);

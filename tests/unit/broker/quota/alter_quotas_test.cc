@@ -13,7 +13,7 @@ kafka::AlterClientQuotasResponse::EntryData alter_quota(Node& n, QuotaEntry entr
   kafka::AlterClientQuotasRequest request;
   request.validate_only = validate_only;
   request.entries.push_back(std::move(entry));
-  auto response = n.ask<kafka::AlterClientQuotasResponse>(request);
+  auto response = n.call<kafka::AlterClientQuotasResponse>(request);
   REQUIRE(response.entries.size() == 1);
   return std::move(response.entries[0]);
 }
@@ -89,26 +89,26 @@ TEST_CASE("exceeding the mutation quota rejects new request versions and throttl
   auto& topic = create.topics.emplace_back();
   topic.name = "b";
   topic.num_partitions = topic.replication_factor = 1;
-  const auto rejected = n.ask<kafka::CreateTopicsResponse>(create, 7);
+  const auto rejected = n.call<kafka::CreateTopicsResponse>(create, 7);
   CHECK(rejected.topics.at(0).error_code == ErrorCode::kThrottlingQuotaExceeded);
   CHECK(text(rejected.topics[0].error_message) == "The throttling quota has been exceeded.");
   CHECK(rejected.throttle_time_ms == 9000);
   kafka::CreatePartitionsRequest grow;
   grow.timeout_ms = 1000;
   grow.topics.push_back({"a", 21, std::nullopt});
-  CHECK(n.ask<kafka::CreatePartitionsResponse>(grow, 3).results.at(0).error_code ==
+  CHECK(n.call<kafka::CreatePartitionsResponse>(grow, 3).results.at(0).error_code ==
         ErrorCode::kThrottlingQuotaExceeded);
   kafka::DeleteTopicsRequest drop;
   drop.timeout_ms = 1000;
   drop.topics.push_back({"a", {}});
-  CHECK(n.ask<kafka::DeleteTopicsResponse>(drop, 6).responses.at(0).error_code == ErrorCode::kThrottlingQuotaExceeded);
+  CHECK(n.call<kafka::DeleteTopicsResponse>(drop, 6).responses.at(0).error_code == ErrorCode::kThrottlingQuotaExceeded);
   create.validate_only = true;
-  CHECK(n.ask<kafka::CreateTopicsResponse>(create, 7).topics.at(0).error_code == ErrorCode::kNone);
+  CHECK(n.call<kafka::CreateTopicsResponse>(create, 7).topics.at(0).error_code == ErrorCode::kNone);
   create.validate_only = false;
-  const auto old = n.ask<kafka::CreateTopicsResponse>(create, 5);
+  const auto old = n.call<kafka::CreateTopicsResponse>(create, 5);
   CHECK(old.topics.at(0).error_code == ErrorCode::kNone);
   CHECK(old.throttle_time_ms == 10000);
   n.data.reactor.advance(ms(10000));
   create.topics[0].name = "c";
-  CHECK(n.ask<kafka::CreateTopicsResponse>(create, 7).topics.at(0).error_code == ErrorCode::kNone);
+  CHECK(n.call<kafka::CreateTopicsResponse>(create, 7).topics.at(0).error_code == ErrorCode::kNone);
 }

@@ -60,12 +60,12 @@ TEST_CASE("a consumer over its quota gets an empty throttled response; followers
   for (int i = 0; i < 3; ++i) f.call<kafka::ProduceResponse>(produce_of(8000), 9);
   f.broker->quotas().set("clients", "test", {{"consumer_byte_rate", "1000"}});
   CHECK(f.call<kafka::FetchResponse>(fetch_of(0), 12).throttle_time_ms == 0);  // 8 KB; a fetch is capped at 10 KB
-  const auto answer = f.send(fetch_of(1), 12);
-  const auto throttled = DataFixture::decode<kafka::FetchResponse>(*answer, 12);
+  const auto outcome = f.send(fetch_of(1), 12);
+  const auto throttled = DataFixture::decode<kafka::FetchResponse>(*outcome, 12);
   CHECK(throttled.error_code == kafka::ErrorCode::kNone);
   CHECK(throttled.responses.empty());
   CHECK(throttled.throttle_time_ms > 5000);
-  CHECK(answer->rest == ms(throttled.throttle_time_ms));
+  CHECK(outcome->rest == ms(throttled.throttle_time_ms));
   CHECK(f.call<kafka::FetchResponse>(fetch_of(0, 9), 12).throttle_time_ms == 0);
   CHECK(f.call<kafka::FetchResponse>(fetch_of(1), 12, "another").responses.size() == 1);
   f.reactor.advance(ms(throttled.throttle_time_ms) + ms(5000));
@@ -102,14 +102,16 @@ TEST_CASE("request_percentage measures handler time and exempts followers") {
   f.make_topic("t", 1);
   f.broker->quotas().set("users", "<default>", {{"request_percentage", "1"}});
   f.reactor.time_per_clock_read = ms(50);
-  const auto ask = [&] { return f.call<kafka::MetadataResponse>(kafka::MetadataRequest{}, 12).throttle_time_ms; };
-  CHECK(ask() == 0);
-  CHECK(ask() == 0);  // 100 ms in 10 s
-  CHECK(ask() == 1000);
+  const auto throttle_ms = [&] {
+    return f.call<kafka::MetadataResponse>(kafka::MetadataRequest{}, 12).throttle_time_ms;
+  };
+  CHECK(throttle_ms() == 0);
+  CHECK(throttle_ms() == 0);  // 100 ms in 10 s
+  CHECK(throttle_ms() == 1000);
   CHECK(f.call<kafka::FetchResponse>(fetch_of(0, 9), 12).throttle_time_ms == 0);
   CHECK(f.send(produce_of(1, 0), 9)->rest == Duration{});
   f.broker->quotas().set("users", "<default>", {});
-  CHECK(ask() == 0);
+  CHECK(throttle_ms() == 0);
 }
 
 }  // namespace kz::broker::test

@@ -25,7 +25,7 @@ void populate_broker(Node& n, LikelyValues& likely) {
   kafka::ProduceRequest produce;
   produce.acks = 1;
   produce.topic_data.push_back({"t", {{0, DataFixture::batch({"a", "b"})}}});
-  n.ask<kafka::ProduceResponse>(produce);
+  n.call<kafka::ProduceResponse>(produce);
 
   kafka::JoinGroupRequest join;
   join.group_id = "g";
@@ -33,12 +33,12 @@ void populate_broker(Node& n, LikelyValues& likely) {
   join.session_timeout_ms = join.rebalance_timeout_ms = 60'000;
   join.protocol_type = "consumer";
   join.protocols.push_back({"range", {}});
-  likely.member_id = n.ask<kafka::JoinGroupResponse>(join).member_id;
+  likely.member_id = n.call<kafka::JoinGroupResponse>(join).member_id;
   kafka::SyncGroupRequest sync;
   sync.group_id = "g";
   sync.generation_id = 1;
   sync.member_id = likely.member_id;
-  REQUIRE(n.ask<kafka::SyncGroupResponse>(sync, 0).error_code == ErrorCode::kNone);
+  REQUIRE(n.call<kafka::SyncGroupResponse>(sync, 0).error_code == ErrorCode::kNone);
 
   kafka::InitProducerIdRequest init;
   init.transactional_id = "tx";
@@ -46,8 +46,8 @@ void populate_broker(Node& n, LikelyValues& likely) {
   kafka::AddOffsetsToTxnRequest add;
   add.transactional_id = "tx";
   add.group_id = "g";
-  add.producer_id = likely.producer_id = n.ask<kafka::InitProducerIdResponse>(init).producer_id;
-  REQUIRE(n.ask<kafka::AddOffsetsToTxnResponse>(add).error_code == ErrorCode::kNone);
+  add.producer_id = likely.producer_id = n.call<kafka::InitProducerIdResponse>(init).producer_id;
+  REQUIRE(n.call<kafka::AddOffsetsToTxnResponse>(add).error_code == ErrorCode::kNone);
 }
 
 void send_at_random(std::span<const ApiAtVersion> apis, Rng& rng) {
@@ -79,11 +79,11 @@ void send_at_random(std::span<const ApiAtVersion> apis, Rng& rng) {
   for (int i = 0; i < 3; ++i) n.data.reactor.advance(ms(waited ? INT32_MAX : 0));
   for (size_t i = 0; i < apis.size(); ++i) {
     INFO(sent[i].first);
-    const RequestOutcome& answer = *sent[i].second;
-    if (waited) CHECK(!answer.pending());
-    if (!answer.frame) continue;
+    const RequestOutcome& outcome = *sent[i].second;
+    if (waited) CHECK(!outcome.pending());
+    if (!outcome.frame) continue;
     const AnyMessage& response = apis[i].response;
-    Reader reader(*answer.frame);
+    Reader reader(*outcome.frame);
     CHECK(kafka::decode_response_header(reader, response.schema->api_key, apis[i].version).has_value());
     CHECK(kafka::schema::decode_body(*response.schema, response.value().get(), reader, apis[i].version).has_value());
     CHECK(reader.at_end());

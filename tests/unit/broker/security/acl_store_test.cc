@@ -244,7 +244,7 @@ TEST_CASE("CreateAcls, DescribeAcls and DeleteAcls respond as Kafka does") {
   create.creations.push_back({4, "cluster", 3, "User:a", "*", 3, 3});
   create.creations.push_back({2, "", 3, "User:a", "*", 3, 3});
   create.creations.push_back({2, "foo", 4, "User:a", "*", 3, 3});
-  const auto created = node.ask<kafka::CreateAclsResponse>(create);
+  const auto created = node.call<kafka::CreateAclsResponse>(create);
   REQUIRE(created.results.size() == 3);
   CHECK(text(created.results[0].error_message) == "The only valid name for the CLUSTER resource is kafka-cluster");
   CHECK(text(created.results[1].error_message) == "Invalid empty resource name");
@@ -253,16 +253,16 @@ TEST_CASE("CreateAcls, DescribeAcls and DeleteAcls respond as Kafka does") {
   kafka::DescribeAclsRequest describe;
   describe.resource_type_filter = describe.pattern_type_filter = describe.operation = describe.permission_type = 1;
   describe.resource_name_filter = describe.principal_filter = describe.host_filter = std::nullopt;
-  const auto described = node.ask<kafka::DescribeAclsResponse>(describe);
+  const auto described = node.call<kafka::DescribeAclsResponse>(describe);
   REQUIRE(described.resources.size() == 1);
   CHECK(described.resources[0].resource_name == "foo");
   CHECK(described.resources[0].acls.at(0).principal == "User:a");
   describe.pattern_type_filter = 3;
-  CHECK(node.ask<kafka::DescribeAclsResponse>(describe, 0).resources.empty());
+  CHECK(node.call<kafka::DescribeAclsResponse>(describe, 0).resources.empty());
 
   kafka::DeleteAclsRequest remove;
   remove.filters.push_back({2, "foobar", 2, std::nullopt, std::nullopt, 1, 1});
-  const auto gone = node.ask<kafka::DeleteAclsResponse>(remove);
+  const auto gone = node.call<kafka::DeleteAclsResponse>(remove);
   CHECK(gone.filter_results.at(0).matching_acls.at(0).resource_name == "foo");
 }
 
@@ -276,7 +276,7 @@ TEST_CASE("SCRAM credentials can be set, described and deleted, and apply immedi
   alter.upsertions.push_back({"two", 1, 4096, salt, salt});
   alter.deletions.push_back({"two", 1});
   alter.deletions.push_back({"gone", 1});
-  const auto results = node.ask<kafka::AlterUserScramCredentialsResponse>(alter).results;
+  const auto results = node.call<kafka::AlterUserScramCredentialsResponse>(alter).results;
   std::map<std::string, ErrorCode> codes;
   for (const auto& r : results) codes[r.user] = r.error_code;
   CHECK(codes == std::map<std::string, ErrorCode>{{"a/b", ErrorCode::kNone},
@@ -289,11 +289,11 @@ TEST_CASE("SCRAM credentials can be set, described and deleted, and apply immedi
   REQUIRE(known.scram(sasl::ScramMechanism::kSha512, "a/b"));
   CHECK(known.scram(sasl::ScramMechanism::kSha512, "a/b")->iterations == 8192);
   const auto users =
-      node.ask<kafka::DescribeUserScramCredentialsResponse>(kafka::DescribeUserScramCredentialsRequest{}).results;
+      node.call<kafka::DescribeUserScramCredentialsResponse>(kafka::DescribeUserScramCredentialsRequest{}).results;
   REQUIRE(users.size() == 1);
   CHECK(users[0].user == "a/b");
   kafka::AlterUserScramCredentialsRequest remove;
   remove.deletions.push_back({"a/b", 2});
-  CHECK(node.ask<kafka::AlterUserScramCredentialsResponse>(remove).results.at(0).error_code == ErrorCode::kNone);
+  CHECK(node.call<kafka::AlterUserScramCredentialsResponse>(remove).results.at(0).error_code == ErrorCode::kNone);
   CHECK_FALSE(known.scram(sasl::ScramMechanism::kSha512, "a/b"));
 }

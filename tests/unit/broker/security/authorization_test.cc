@@ -80,11 +80,11 @@ struct Walk {
       INFO(Req::kName, " ", version);
       for (size_t given = 0; given <= required.size(); ++given) {
         for (size_t i = 0; i < required.size(); ++i) grant(required[i].first, i < given);
-        const auto answer = node.data.send(make(version), version, "test", next_connection_++);
+        const auto outcome = node.data.send(make(version), version, "test", next_connection_++);
         node.data.reactor.run();
         const ErrorCode expected = given < required.size() ? required[given].second : ErrorCode::kNone;
-        if (answer->pending() && expected == ErrorCode::kNone) continue;  // authorized and delayed
-        CHECK(kafka::error_name(authorization_error_in(DataFixture::decode<Resp>(*answer, version))) ==
+        if (outcome->pending() && expected == ErrorCode::kNone) continue;  // authorized and delayed
+        CHECK(kafka::error_name(authorization_error_in(DataFixture::decode<Resp>(*outcome, version))) ==
               kafka::error_name(expected));
       }
       for (const auto& [acl, code] : required) grant(acl, false);
@@ -338,9 +338,9 @@ TEST_CASE("Metadata lists only topics that the client may describe") {
   kafka::MetadataRequest all;
   all.topics.reset();
   all.include_topic_authorized_operations = true;
-  const auto seen = [&] { return node.ask<kafka::MetadataResponse>(all).topics; };
+  const auto seen = [&] { return node.call<kafka::MetadataResponse>(all).topics; };
   CHECK(seen().empty());
-  CHECK(node.ask<kafka::MetadataResponse>(kafka::MetadataRequest{}, 0).topics.empty());  // all, in version 0
+  CHECK(node.call<kafka::MetadataResponse>(kafka::MetadataRequest{}, 0).topics.empty());  // all, in version 0
   walk.grant(on_topic(kRead), true);
   REQUIRE(seen().size() == 1);
   CHECK(seen()[0].topic_authorized_operations == ((1 << 3) | (1 << 8)));  // Read implies Describe
@@ -348,7 +348,7 @@ TEST_CASE("Metadata lists only topics that the client may describe") {
   kafka::MetadataRequest both;
   both.topics->emplace_back().name = "t";
   both.topics->emplace_back().name = "secret";
-  const auto some = node.ask<kafka::MetadataResponse>(both);
+  const auto some = node.call<kafka::MetadataResponse>(both);
   REQUIRE(some.topics.size() == 2);
   CHECK(some.topics[0].error_code == ErrorCode::kNone);
   CHECK(some.topics[1].error_code == kTopicDenied);  // whether it exists or not
@@ -370,11 +370,11 @@ Resp send_with_race(DataFixture& data, const Req& request, std::function<void()>
   log::set_sink([](const log::Line&) {
     if (due) std::exchange(due, nullptr)();
   });
-  const auto answer = data.send(request, served_max_version<Req>());
+  const auto outcome = data.send(request, served_max_version<Req>());
   log::set_sink(nullptr);
   REQUIRE_FALSE(static_cast<bool>(due));
   data.reactor.run();
-  return DataFixture::decode<Resp>(*answer, served_max_version<Req>());
+  return DataFixture::decode<Resp>(*outcome, served_max_version<Req>());
 }
 }  // namespace
 

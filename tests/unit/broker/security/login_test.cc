@@ -47,11 +47,11 @@ struct LoginFixture : DataFixture {
   // Expects a delayed response, after which the connection closes.
   template <class Res, class Req>
   Res rejected(const Req& request, int16_t version) {
-    const auto answer = send(request, version);
-    CHECK(answer->pending());
+    const auto outcome = send(request, version);
+    CHECK(outcome->pending());
     reactor.advance(ms(100));
-    CHECK(answer->last);
-    return decode<Res>(*answer, version);
+    CHECK(outcome->last);
+    return decode<Res>(*outcome, version);
   }
 };
 
@@ -105,9 +105,9 @@ TEST_CASE("an unauthenticated user name is truncated and sanitized in the log") 
 
 TEST_CASE("other requests before authentication close the connection") {
   LoginFixture f;
-  const auto answer = f.send(kafka::ListGroupsRequest{}, 4);
+  const auto outcome = f.send(kafka::ListGroupsRequest{}, 4);
   f.reactor.advance(ms(100));
-  CHECK(answer->closed);
+  CHECK(outcome->closed);
   f.open(2);
   f.sessions[1] = f.sessions[2];
   const auto mechanisms = f.rejected<kafka::SaslHandshakeResponse>(kafka::SaslHandshakeRequest{"GSSAPI"}, 1);
@@ -119,9 +119,9 @@ TEST_CASE("other requests before authentication close the connection") {
 TEST_CASE("after SaslHandshake v0 clients send raw SASL tokens") {
   LoginFixture f;
   CHECK(f.call<kafka::SaslHandshakeResponse>(kafka::SaslHandshakeRequest{"PLAIN"}, 0).error_code == ErrorCode::kNone);
-  const auto answer = f.send_frame(Slice::copy_of("\0bob\0builder"sv));
-  REQUIRE(answer->frame);
-  CHECK(answer->frame->empty());
+  const auto outcome = f.send_frame(Slice::copy_of("\0bob\0builder"sv));
+  REQUIRE(outcome->frame);
+  CHECK(outcome->frame->empty());
   CHECK(f.principal() == "User:bob");
 }
 

@@ -70,7 +70,7 @@ TEST_CASE("a dynamic password is stored encrypted, applied, and hidden from Desc
   const auto alter = [&](std::optional<std::string> value) {
     kafka::IncrementalAlterConfigsRequest request;
     request.resources.push_back({4, "7", {{kPasswordKey, static_cast<int8_t>(value ? 0 : 1), std::move(value)}}});
-    return n.ask<kafka::IncrementalAlterConfigsResponse>(request).responses.at(0).error_code;
+    return n.call<kafka::IncrementalAlterConfigsResponse>(request).responses.at(0).error_code;
   };
   CHECK(alter("keystore-password") == ErrorCode::kNone);
   const std::string stored = stored_password(n);
@@ -81,13 +81,13 @@ TEST_CASE("a dynamic password is stored encrypted, applied, and hidden from Desc
   resource.resource_type = 4;
   resource.resource_name = "7";
   resource.configuration_keys->push_back(kPasswordKey);
-  const auto described = n.ask<kafka::DescribeConfigsResponse>(describe);
+  const auto described = n.call<kafka::DescribeConfigsResponse>(describe);
   CHECK_FALSE(described.results.at(0).configs.at(0).value.has_value());
   CHECK(described.results[0].configs[0].is_sensitive);
   // Another key changes; the password stays as it was stored.
   kafka::IncrementalAlterConfigsRequest other;
   other.resources.push_back({4, "7", {{"log.cleaner.backoff.ms", 0, "5"}}});
-  CHECK(n.ask<kafka::IncrementalAlterConfigsResponse>(other).responses.at(0).error_code == ErrorCode::kNone);
+  CHECK(n.call<kafka::IncrementalAlterConfigsResponse>(other).responses.at(0).error_code == ErrorCode::kNone);
   CHECK(stored_password(n) == stored);
   CHECK(alter(std::nullopt) == ErrorCode::kNone);
   CHECK(stored_password(n).empty());
@@ -95,7 +95,7 @@ TEST_CASE("a dynamic password is stored encrypted, applied, and hidden from Desc
   Node without;
   kafka::IncrementalAlterConfigsRequest request;
   request.resources.push_back({4, "7", {{kPasswordKey, 0, "x"}}});
-  const auto refused = without.ask<kafka::IncrementalAlterConfigsResponse>(request).responses.at(0);
+  const auto refused = without.call<kafka::IncrementalAlterConfigsResponse>(request).responses.at(0);
   CHECK(refused.error_code == ErrorCode::kInvalidConfig);
   CHECK(text(refused.error_message).find("Password encoder secret not configured") != std::string::npos);
 }

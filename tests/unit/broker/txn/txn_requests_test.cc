@@ -22,13 +22,13 @@ struct TxnClient {
     kafka::FindCoordinatorRequest request;
     request.key_type = 1;
     request.coordinator_keys = {id};
-    return n.ask<kafka::FindCoordinatorResponse>(request).coordinators.at(0).error_code;
+    return n.call<kafka::FindCoordinatorResponse>(request).coordinators.at(0).error_code;
   }
   ErrorCode init(int32_t timeout_ms = 60'000) {
     kafka::InitProducerIdRequest request;
     request.transactional_id = id;
     request.transaction_timeout_ms = timeout_ms;
-    const auto response = n.ask<kafka::InitProducerIdResponse>(request);
+    const auto response = n.call<kafka::InitProducerIdResponse>(request);
     if (response.error_code == ErrorCode::kNone) {
       producer_id = response.producer_id;
       epoch = response.producer_epoch;
@@ -42,7 +42,7 @@ struct TxnClient {
     request.producer_id = producer_id;
     request.producer_epoch = epoch;
     request.topics.push_back({topic, {partition}});
-    return n.ask<kafka::AddPartitionsToTxnResponse>(request, version).results.at(0).results.at(0).error_code;
+    return n.call<kafka::AddPartitionsToTxnResponse>(request, version).results.at(0).results.at(0).error_code;
   }
   ErrorCode produce(const std::string& topic, std::string_view value) {
     kafka::BatchBuilder builder(
@@ -53,7 +53,7 @@ struct TxnClient {
     request.acks = -1;
     request.timeout_ms = 1000;
     request.topic_data.push_back({topic, {{0, builder.finish()}}});
-    return n.ask<kafka::ProduceResponse>(request).responses.at(0).partition_responses.at(0).error_code;
+    return n.call<kafka::ProduceResponse>(request).responses.at(0).partition_responses.at(0).error_code;
   }
   ErrorCode commit_offset(const std::string& group, Offset offset) {
     kafka::AddOffsetsToTxnRequest add;
@@ -61,7 +61,7 @@ struct TxnClient {
     add.producer_id = producer_id;
     add.producer_epoch = epoch;
     add.group_id = group;
-    const ErrorCode added = n.ask<kafka::AddOffsetsToTxnResponse>(add).error_code;
+    const ErrorCode added = n.call<kafka::AddOffsetsToTxnResponse>(add).error_code;
     if (added != ErrorCode::kNone) return added;
     kafka::TxnOffsetCommitRequest request;
     request.transactional_id = id;
@@ -69,7 +69,7 @@ struct TxnClient {
     request.producer_id = producer_id;
     request.producer_epoch = epoch;
     request.topics.push_back({"t", {{0, offset, -1, ""}}});
-    return n.ask<kafka::TxnOffsetCommitResponse>(request).topics.at(0).partitions.at(0).error_code;
+    return n.call<kafka::TxnOffsetCommitResponse>(request).topics.at(0).partitions.at(0).error_code;
   }
   ErrorCode end(bool commit) {
     kafka::EndTxnRequest request;
@@ -77,12 +77,12 @@ struct TxnClient {
     request.producer_id = producer_id;
     request.producer_epoch = epoch;
     request.committed = commit;
-    return n.ask<kafka::EndTxnResponse>(request).error_code;
+    return n.call<kafka::EndTxnResponse>(request).error_code;
   }
   std::string state() {
     kafka::DescribeTransactionsRequest request;
     request.transactional_ids = {id};
-    return n.ask<kafka::DescribeTransactionsResponse>(request).transaction_states.at(0).transaction_state;
+    return n.call<kafka::DescribeTransactionsResponse>(request).transaction_states.at(0).transaction_state;
   }
 };
 
@@ -104,7 +104,7 @@ Offset committed(Node& n, const std::string& group) {
   auto& one = request.groups.emplace_back();
   one.group_id = group;
   one.topics.emplace().push_back({"t", {0}});
-  const auto p = n.ask<kafka::OffsetFetchResponse>(request).groups.at(0).topics.at(0).partitions.at(0);
+  const auto p = n.call<kafka::OffsetFetchResponse>(request).groups.at(0).topics.at(0).partitions.at(0);
   return p.error_code == ErrorCode::kUnstableOffsetCommit ? -2 : p.committed_offset;
 }
 
@@ -202,16 +202,16 @@ TEST_CASE("InitProducerId without a transactional id returns a new id in every v
   kafka::InitProducerIdRequest request;
   request.transactional_id.reset();
   for (int16_t version = 0; version <= 4; ++version) {
-    const auto response = n.ask<kafka::InitProducerIdResponse>(request, version);
+    const auto response = n.call<kafka::InitProducerIdResponse>(request, version);
     CHECK(response.error_code == ErrorCode::kNone);
     CHECK(response.producer_id == version);
     CHECK(response.producer_epoch == 0);
   }
   request.producer_id = 5;  // and no epoch
-  CHECK(n.ask<kafka::InitProducerIdResponse>(request).error_code == ErrorCode::kInvalidRequest);
+  CHECK(n.call<kafka::InitProducerIdResponse>(request).error_code == ErrorCode::kInvalidRequest);
   request.producer_id = -1;
   request.transactional_id = "";
-  CHECK(n.ask<kafka::InitProducerIdResponse>(request).error_code == ErrorCode::kInvalidRequest);
+  CHECK(n.call<kafka::InitProducerIdResponse>(request).error_code == ErrorCode::kInvalidRequest);
 }
 
 TEST_CASE("WriteTxnMarkers can abort a hanging transaction") {
@@ -219,7 +219,7 @@ TEST_CASE("WriteTxnMarkers can abort a hanging transaction") {
   TxnClient p = ready(n);
   kafka::WriteTxnMarkersRequest request;
   request.markers.push_back({p.producer_id, p.epoch, false, {{"t", {0, 9}}, {"__consumer_offsets", {1}}}, 3});
-  const auto response = n.ask<kafka::WriteTxnMarkersResponse>(request);
+  const auto response = n.call<kafka::WriteTxnMarkersResponse>(request);
   const auto& topics = response.markers.at(0).topics;
   CHECK(topics.at(0).partitions.at(0).error_code == ErrorCode::kNone);
   CHECK(topics.at(0).partitions.at(1).error_code == ErrorCode::kUnknownTopicOrPartition);
