@@ -135,7 +135,7 @@ ErrorCode ControlRequestHandler::fence(const ControlRequest& request) {
       log_.info(
           "Ignoring a request from controller {} epoch {} since its broker epoch {} is below the current broker epoch "
           "{}",
-          sender.controller_id, sender.controller_epoch, request.broker_epoch, broker_epoch_);
+          sender.controller_id, sender.controller_epoch, request.broker_epoch, broker_epoch_.load());
     }
     return ErrorCode::kStaleBrokerEpoch;
   }

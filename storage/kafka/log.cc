@@ -6,6 +6,7 @@
 #include <chrono>
 #include <list>
 #include <ranges>
+#include <tuple>
 #include <utility>
 
 #include "core/base/check.h"
@@ -195,7 +196,7 @@ bool Log::stays_online_when_full() const {
 }
 
 void Log::storage_failed(const Error& error, const char* doing) {
-  if (error.code != Errc::kCancelled) handle_storage_error(error, doing);
+  if (error.code != Errc::kCancelled) std::ignore = handle_storage_error(error, doing);
 }
 
 AppendResult Log::handle_storage_error(const Error& error, const char* doing) {
@@ -286,7 +287,7 @@ Status Log::flush_to(Offset offset, bool with_active) {
       std::lock_guard lock(mutex_);
       directory_dirty_ = true;
     }
-    handle_storage_error(ok.error(), "flushing log");
+    std::ignore = handle_storage_error(ok.error(), "flushing log");
     return ok;
   }
   std::lock_guard lock(mutex_);
@@ -370,7 +371,7 @@ Result<std::string> Log::rename_for_deletion(const std::string& name) {
     return {};
   };
   if (auto ok = rename(); !ok) {
-    handle_storage_error(ok.error(), "renaming the log for deletion");
+    std::ignore = handle_storage_error(ok.error(), "renaming the log for deletion");
     return std::unexpected(ok.error());
   }
   return to;
@@ -1267,7 +1268,7 @@ Result<int> Log::delete_by_retention(Now now) {
       return now.wall_ms - i.segment->largest_timestamp() > config.retention_ms;
     });
   if (!ok) {
-    handle_storage_error(ok.error(), "deleting segments");
+    std::ignore = handle_storage_error(ok.error(), "deleting segments");
     return std::unexpected(ok.error());
   }
   return static_cast<int>(deleted);
@@ -1403,7 +1404,7 @@ Status Log::truncate(Offset offset) {
     return target.sync();
   };
   auto ok = work();
-  if (!ok) handle_storage_error(ok.error(), "truncating log");
+  if (!ok) std::ignore = handle_storage_error(ok.error(), "truncating log");
   return ok;
 }
 
@@ -1443,7 +1444,7 @@ Status Log::truncate_fully(Offset offset) {
     return {};
   };
   auto ok = work();
-  if (!ok) handle_storage_error(ok.error(), "truncating log");
+  if (!ok) std::ignore = handle_storage_error(ok.error(), "truncating log");
   return ok;
 }
 
@@ -1586,8 +1587,10 @@ Status Log::swap_in(const std::vector<std::shared_ptr<Segment>>& old, const std:
   if (!ready) {
     // A leftover .swap file would overwrite later changes to the log at the next startup.
     const Status removed = cleaned->remove_files();
-    if (ready.error().code != Errc::kCancelled) handle_storage_error(ready.error(), "replacing cleaned segments");
-    if (!removed && !is_closed_or_offline()) handle_storage_error(removed.error(), "removing a cleaned segment");
+    if (ready.error().code != Errc::kCancelled)
+      std::ignore = handle_storage_error(ready.error(), "replacing cleaned segments");
+    if (!removed && !is_closed_or_offline())
+      std::ignore = handle_storage_error(removed.error(), "removing a cleaned segment");
     return ready;
   }
   {
@@ -1606,7 +1609,7 @@ Status Log::swap_in(const std::vector<std::shared_ptr<Segment>>& old, const std:
     return cleaned->change_suffix({});
   };
   if (auto ok = rename(); !ok) {
-    handle_storage_error(ok.error(), "replacing cleaned segments");
+    std::ignore = handle_storage_error(ok.error(), "replacing cleaned segments");
     return ok;
   }
   for (const auto& segment : old) remove_later(segment, delay_ms);

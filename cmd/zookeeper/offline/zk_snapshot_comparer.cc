@@ -51,7 +51,8 @@ const TreeNode& add(TreeInfo& info, const SnapshotTree& snapshot, const zk::Node
   tree_node.path = path;
   tree_node.size = static_cast<int64_t>(node.data().size());
   for (const zk::Node* child : snapshot.children(node)) {
-    const TreeNode& below = add(info, snapshot, *child, path + "/" + std::string(child->name()), depth + 1);
+    const std::string child_path = path + "/" + std::string(child->name());
+    const TreeNode& below = add(info, snapshot, *child, child_path, depth + 1);
     tree_node.size += below.size;
     tree_node.count += below.count + 1;
     tree_node.children.push_back(&below);
