@@ -83,7 +83,7 @@ bool LeaderSearch::retry_if_moved(const TopicPartition& tp, ErrorCode code) {
   const bool stale = code == ErrorCode::kNotLeaderOrFollower || code == ErrorCode::kLeaderNotAvailable ||
                      code == ErrorCode::kUnknownTopicOrPartition || code == ErrorCode::kReplicaNotAvailable ||
                      code == ErrorCode::kKafkaStorageError || code == ErrorCode::kFencedLeaderEpoch ||
-                     code == ErrorCode::kUnknownLeaderEpoch;
+                     code == ErrorCode::kUnknownLeaderEpoch || code == ErrorCode::kOffsetNotAvailable;
   if (!stale || client_.now().mono >= deadline_) return false;
   pending_.push_back(tp);
   return true;

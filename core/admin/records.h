@@ -27,6 +27,7 @@ struct ListOffsetsOptions {
   std::vector<TopicPartition> partitions{};
   int64_t timestamp = offset_spec::kLatest;  // milliseconds since the epoch, or an offset_spec constant
   Topics metadata{};                         // optional; recent metadata saves a request
+  bool read_committed = false;               // the log ends at the last stable offset (KIP-98)
 };
 // Returns for each partition the offset of the first record at or after the timestamp, -1 if there is no such record,
 // or an error.

@@ -28,14 +28,16 @@ LAYERS = {
     "core/zab": ["core/election"],
     "core/client": ["core/ports", "core/zk", "core/sasl"],
     "core/admin": ["core/client", "core/config"],
+    "core/admin/browse": ["core/admin"],
     "core/broker": ["core/client", "core/config", "core/log_state"],
     "storage": ["core/log_state", "core/zk"],
     "net": ["core/ports", "core/zab"],
-    "cmd": ["core/admin", "core/broker", "storage", "net"],
+    "cmd": ["core/admin/browse", "core/broker", "storage", "net"],
 }
 
 # Headers that take seconds to compile stay in one place.
-HEAVY_HEADERS = {"boost/asio": "net/", "boost/beast": "net/http/", "spdlog/": "cmd/process/logging.cc", "CLI/": "cmd/cli/", "toml++/": "cmd/cli/"}
+HEAVY_HEADERS = {"boost/asio": "net/", "boost/beast": "net/http/", "spdlog/": "cmd/process/logging.cc", "CLI/": "cmd/cli/", "toml++/": "cmd/cli/",
+                 "re2/": "core/admin/browse/record_filter.cc"}
 BANNED_IN_CORE = {"thread", "filesystem", "fstream", "iostream", "random", "unistd.h", "fcntl.h", "sys/socket.h", "netinet/in.h",
                   "sys/epoll.h", "sys/stat.h", "pthread.h"}
 

@@ -65,7 +65,8 @@ std::string RecordReader::read(const FetchedChunk& chunk, const std::function<bo
       continue;
     }
     const kafka::BatchView batch(*bytes);
-    if (batch.last_offset() < chunk.from) continue;
+    // An earlier marker still ends its aborted transaction, which matters if the caller resumes within a chunk.
+    if (batch.last_offset() < chunk.from && !batch.control()) continue;
     if (check_crcs_ && !batch.crc_ok()) {
       return invalid(chunk.tp, batch.base_offset(),
                      "Record is corrupt (stored crc = " + std::to_string(batch.crc()) +

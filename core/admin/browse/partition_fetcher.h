@@ -1,0 +1,58 @@
+// PartitionFetcher sends one round of Fetch requests to the leaders of some partitions. It does not retry: the caller
+// decides what to fetch again, and the next round then uses fresh metadata. The requests are not long polls, which
+// would delay other requests on the same connections.
+// Owned by the Client's executor and not thread-safe.
+#pragma once
+#include <cstddef>
+#include <cstdint>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/admin/client.h"
+#include "core/admin/topics.h"
+#include "core/client/consumer/record_reader.h"
+
+namespace kz::admin {
+
+// The largest uncompressed record batch that is decoded. It bounds the memory that a compression bomb can take.
+inline constexpr size_t kUncompressedBatchBytesMax = size_t{128} << 20;
+
+struct FetchTarget {
+  TopicPartition tp{};
+  Offset offset = 0;
+  int32_t max_bytes = 0;
+};
+
+struct FetchOutcome {
+  kafka::ErrorCode error = kafka::ErrorCode::kNetworkException;
+  // No offset in [chunk.from, chunk.next) has a record outside of the chunk. The range is empty if the log ends at the
+  // fetch offset, or if the next batch did not fit. It always fits for the first target of each leader.
+  client::FetchedChunk chunk{};
+  Offset end = -1;  // the high watermark, or the last stable offset with read_committed
+};
+
+class PartitionFetcher {
+ public:
+  // `metadata` has the topics of all later targets.
+  PartitionFetcher(Client& client, Topics metadata, bool read_committed)
+      : client_(client), topics_(std::move(metadata)), read_committed_(read_committed) {}
+
+  // Returns one outcome per target, in the same order. A partition may occur only once. The responses have about
+  // `total_bytes` together. Fails if the metadata cannot be refreshed.
+  Task<AdminResult<std::vector<FetchOutcome>>> fetch(std::vector<FetchTarget> targets, size_t total_bytes);
+  // Makes the next round refresh the topic's metadata first.
+  void invalidate(const std::string& topic) { stale_.insert(topic); }
+  const Topics& metadata() const { return topics_; }
+
+ private:
+  Task<AdminResult<void>> refresh();
+
+  Client& client_;
+  Topics topics_;
+  std::set<std::string> stale_;
+  bool read_committed_;
+};
+
+}  // namespace kz::admin

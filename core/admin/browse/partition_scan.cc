@@ -1,0 +1,153 @@
+#include "core/admin/browse/partition_scan.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace kz::admin {
+namespace {
+
+// Fetches and windows start small, because most scans end after one page.
+constexpr size_t kScanFetchBytesMin = size_t{16} << 10;
+constexpr size_t kScanFetchBytesMax = size_t{4} << 20;
+constexpr int64_t kFirstWindowOffsets = 64;
+constexpr int kScanGrowth = 4;
+
+}  // namespace
+
+PartitionScan::PartitionScan(TopicPartition tp, Direction direction, Offset start, Offset stop, size_t buffer_bytes)
+    : tp_(std::move(tp)),
+      direction_(direction),
+      start_(start),
+      stop_(direction == Direction::kForward ? std::max(start, stop) : std::min(start, stop)),
+      position_(start),
+      buffer_bytes_(buffer_bytes),
+      fetch_bytes_(std::clamp(buffer_bytes, kScanFetchBytesMin, kScanGrowth * kScanFetchBytesMin)),
+      window_offsets_(kFirstWindowOffsets) {}
+
+Offset PartitionScan::cursor() const {
+  if (!has_record()) return position_;
+  return forward() ? records_.front().offset : records_.back().offset + 1;
+}
+
+std::optional<int64_t> PartitionScan::timestamp() const {
+  if (!has_record()) return scanned_timestamp_;
+  return (forward() ? records_.front() : records_.back()).timestamp_ms;
+}
+
+Record PartitionScan::pop(bool oldest) {
+  Record record = std::move(oldest ? records_.front() : records_.back());
+  if (oldest) {
+    records_.pop_front();
+  } else {
+    records_.pop_back();
+  }
+  buffered_bytes_ -= record.bytes();
+  return record;
+}
+
+Record PartitionScan::take() { return pop(forward()); }
+
+void PartitionScan::clear() {
+  records_.clear();
+  buffered_bytes_ = 0;
+}
+
+// Moves the lower edge of the scanned offsets above the oldest record, so that a later window reads it again.
+void PartitionScan::drop_oldest() {
+  const Record dropped = pop(true);
+  (window_ ? window_->first : position_) = dropped.offset + 1;
+  (window_ ? window_->timestamp : scanned_timestamp_) = dropped.timestamp_ms;
+}
+
+FetchTarget PartitionScan::next_fetch() {
+  if (!window_) overflowed_ = false;
+  if (!forward() && !window_) {
+    const Offset first = position_ - std::min(window_offsets_, position_ - stop_);
+    window_ = Window{.first = first, .next = first};
+  }
+  return {tp_, window_ ? window_->next : position_, static_cast<int32_t>(fetch_bytes_)};
+}
+
+bool PartitionScan::add(const client::ConsumedRecord& record, const RecordFilter& filter) {
+  if (record.offset >= (forward() ? stop_ : position_)) return false;
+  if (forward()) {
+    position_ = record.offset + 1;
+    scanned_timestamp_ = record.timestamp;
+    deferred_ = false;
+  } else {
+    window_->next = record.offset + 1;
+    if (!window_->timestamp) window_->timestamp = record.timestamp;
+  }
+  if (!filter.accepts(record)) return true;
+  buffered_bytes_ += records_.emplace_back(Record::copy_of(tp_, record)).bytes();
+  if (buffered_bytes_ <= buffer_bytes_) return true;
+  overflowed_ = true;
+  if (forward()) return false;
+  while (records_.size() > 1 && buffered_bytes_ > buffer_bytes_) drop_oldest();
+  return true;
+}
+
+void PartitionScan::finish_fetch(const client::FetchedChunk& chunk) {
+  const bool overflowed_forward = forward() && overflowed_;
+  if (overflowed_forward) {
+    fetch_bytes_ = std::max(fetch_bytes_ / 2, kScanFetchBytesMin);
+  } else if (chunk.next < (forward() ? stop_ : position_)) {
+    fetch_bytes_ = std::min(fetch_bytes_ * 2, kScanFetchBytesMax);
+  }
+  if (!forward()) return advance_window(chunk);
+  if (!overflowed_forward) position_ = std::clamp(chunk.next, position_, stop_);
+}
+
+void PartitionScan::advance_window(const client::FetchedChunk& chunk) {
+  Window& window = *window_;
+  if (chunk.next == chunk.from) return;
+  window.next = std::max(window.next, chunk.next);
+  // A fetch also returns records after the window. Count only the window's share.
+  const double share =
+      static_cast<double>(std::min(chunk.next, position_) - chunk.from) / static_cast<double>(chunk.next - chunk.from);
+  window.fetched_bytes += static_cast<size_t>(share * static_cast<double>(chunk.records.size()));
+  if (window.next < position_) {
+    // A window that grew over a compaction gap may reach far into dense data. Search for the gap's edge instead.
+    const int64_t remaining = position_ - window.next;
+    if (remaining / (2 * kScanGrowth) <= chunk.next - chunk.from) return;
+    const Offset middle = position_ - remaining / 2;
+    clear();
+    window = {.first = middle, .next = middle, .narrowed = true};
+    return;
+  }
+  const int64_t size = position_ - window.first;
+  if (window.narrowed) {
+    window_offsets_ = std::max<int64_t>(size / 2, 1);
+  } else if (overflowed_) {
+    window_offsets_ = std::max<int64_t>(size, 1);
+  } else if (window.fetched_bytes < kScanFetchBytesMax / kScanGrowth && buffered_bytes_ <= buffer_bytes_ / 2) {
+    window_offsets_ = std::min(size, INT64_MAX / kScanGrowth) * kScanGrowth;
+  }
+  position_ = window.first;
+  if (window.timestamp) scanned_timestamp_ = window.timestamp;
+  deferred_ = false;
+  window_.reset();
+}
+
+void PartitionScan::defer_oversized_record() {
+  if (buffered_bytes_ <= buffer_bytes_) return;
+  deferred_ = !window_;
+  if (!forward()) return drop_oldest();
+  position_ = pop(false).offset;
+}
+
+void PartitionScan::extend(Offset end) { stop_ = std::max(stop_, end); }
+
+int64_t PartitionScan::skip_expired(Offset log_start) {
+  if (forward()) {
+    const Offset resumed = std::max(position_, log_start);
+    stop_ = std::max(stop_, resumed);
+    return resumed - std::exchange(position_, resumed);
+  }
+  clear();
+  window_.reset();
+  const Offset raised = std::clamp(log_start, stop_, position_);
+  return raised - std::exchange(stop_, raised);
+}
+
+}  // namespace kz::admin

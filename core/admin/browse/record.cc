@@ -1,0 +1,162 @@
+#include "core/admin/browse/record.h"
+
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+#include <charconv>
+#include <utility>
+
+#include "core/base/result.h"
+#include "core/bytes/base64.h"
+#include "core/text/utf8.h"
+
+namespace kz::admin {
+namespace {
+
+namespace json = boost::json;
+using NullableBytes = std::optional<std::string>;
+
+json::value bytes_to_json(const std::string& bytes) {
+  std::string repaired;
+  if (!repair_utf8(bytes, repaired)) return json::string(bytes);
+  return json::object{{"base64", to_base64(bytes)}};
+}
+
+json::value nullable_to_json(const NullableBytes& bytes) { return bytes ? bytes_to_json(*bytes) : json::value(); }
+
+const char* timestamp_type_name(client::ConsumedRecord::Time type) {
+  using enum client::ConsumedRecord::Time;
+  return type == kCreate ? "create" : type == kLogAppend ? "log_append" : "none";
+}
+
+std::unexpected<AdminError> invalid_record(std::string message) {
+  return std::unexpected(AdminError::invalid_argument(std::move(message)));
+}
+
+AdminResult<NullableBytes> bytes_from_json(const json::value& value, std::string_view field) {
+  if (value.is_null()) return NullableBytes();
+  if (const json::string* text = value.if_string()) return NullableBytes(std::string_view(*text));
+  const json::object* wrapper = value.if_object();
+  const json::value* encoded = wrapper != nullptr && wrapper->size() == 1 ? wrapper->if_contains("base64") : nullptr;
+  if (encoded == nullptr || !encoded->is_string()) {
+    return invalid_record(fmt::format(R"({} must be a string, null or {{"base64": "..."}})", field));
+  }
+  NullableBytes decoded = from_base64(encoded->get_string());
+  if (!decoded) return invalid_record(fmt::format("{} is not valid base64", field));
+  return decoded;
+}
+
+AdminResult<std::optional<int64_t>> integer_from_json(const json::value& value, std::string_view field, int64_t min,
+                                                      int64_t max) {
+  std::optional<int64_t> number;
+  if (value.is_null()) return number;
+  if (value.is_int64()) number = value.get_int64();
+  if (const json::string* text = value.if_string()) {
+    int64_t parsed = 0;
+    const auto [end, error] = std::from_chars(text->begin(), text->end(), parsed);
+    if (error == std::errc{} && end == text->end()) number = parsed;
+  }
+  if (number && *number >= min && *number <= max) return number;
+  return invalid_record(fmt::format("{} must be an integer from {} to {}", field, min, max));
+}
+
+AdminResult<std::vector<RecordHeader>> headers_from_json(const json::value& value) {
+  constexpr const char* kExpected = R"("headers" must be an array of {"key": ..., "value": ...})";
+  std::vector<RecordHeader> headers;
+  if (value.is_null()) return headers;
+  if (!value.is_array()) return invalid_record(kExpected);
+  for (const json::value& item : value.get_array()) {
+    const json::object* header = item.if_object();
+    if (header == nullptr || header->size() != 2 || !header->contains("key") || !header->contains("value")) {
+      return invalid_record(kExpected);
+    }
+    KZ_TRY(NullableBytes key, bytes_from_json(header->at("key"), "the key of a header"));
+    KZ_TRY(NullableBytes bytes, bytes_from_json(header->at("value"), "the value of a header"));
+    if (!key) return invalid_record("the key of a header must not be null");
+    headers.push_back({std::move(*key), std::move(bytes)});
+  }
+  return headers;
+}
+
+}  // namespace
+
+Record Record::copy_of(const TopicPartition& tp, const client::ConsumedRecord& record) {
+  Record copy{tp.topic, tp.partition, record.offset, record.timestamp, record.time};
+  if (record.has_key) copy.key = as_text(record.key);
+  if (record.has_value) copy.value = as_text(record.value);
+  if (record.view == nullptr) return copy;
+  kafka::HeaderIterator iterator(*record.view);
+  for (kafka::HeaderView header; iterator.next(header);) {
+    RecordHeader& added = copy.headers.emplace_back();
+    added.key = header.key;
+    if (header.has_value) added.value = as_text(header.value);
+  }
+  return copy;
+}
+
+size_t Record::bytes() const {
+  const auto size = [](const NullableBytes& field) { return field ? field->size() : 0; };
+  size_t total = sizeof(Record) + topic.size() + size(key) + size(value);
+  for (const RecordHeader& header : headers) total += sizeof(header) + header.key.size() + size(header.value);
+  return total;
+}
+
+std::optional<Bytes> view_of(const std::optional<std::string>& field) {
+  return field ? std::optional(as_bytes(*field)) : std::nullopt;
+}
+
+std::vector<kafka::HeaderField> view_of(const std::vector<RecordHeader>& headers) {
+  std::vector<kafka::HeaderField> fields;
+  for (const RecordHeader& header : headers) fields.push_back({header.key, view_of(header.value)});
+  return fields;
+}
+
+void tag_invoke(json::value_from_tag, json::value& out, const Record& record) {
+  json::object& fields = out.emplace_object();
+  fields.reserve(8);
+  fields["topic"] = record.topic;
+  fields["partition"] = record.partition;
+  fields["offset"] = record.offset;
+  fields["timestamp"] = record.timestamp_ms;
+  fields["timestamp_type"] = timestamp_type_name(record.timestamp_type);
+  fields["key"] = nullable_to_json(record.key);
+  fields["value"] = nullable_to_json(record.value);
+  json::array& headers = fields["headers"].emplace_array();
+  for (const RecordHeader& header : record.headers) {
+    headers.push_back(json::object{{"key", bytes_to_json(header.key)}, {"value", nullable_to_json(header.value)}});
+  }
+}
+
+AdminResult<NewRecord> record_from_json(const json::value& value) {
+  if (!value.is_object()) return invalid_record(R"(a record must be a JSON object, such as {"value": "text"})");
+  NewRecord record;
+  for (const auto& field : value.get_object()) {
+    const std::string_view name = field.key();
+    if (name == "key") {
+      KZ_TRY(record.key, bytes_from_json(field.value(), R"("key")"));
+    } else if (name == "value") {
+      KZ_TRY(record.value, bytes_from_json(field.value(), R"("value")"));
+    } else if (name == "headers") {
+      KZ_TRY(record.headers, headers_from_json(field.value()));
+    } else if (name == "timestamp") {
+      KZ_TRY(record.timestamp_ms, integer_from_json(field.value(), R"("timestamp")", kafka::kNoTimestamp, INT64_MAX));
+    } else if (name == "partition") {
+      KZ_TRY(const auto partition, integer_from_json(field.value(), R"("partition")", 0, INT32_MAX));
+      if (partition) record.partition = static_cast<int32_t>(*partition);
+    } else if (name != "topic" && name != "offset" && name != "timestamp_type") {
+      return invalid_record(
+          fmt::format(R"(unknown field "{}"; expected key, value, headers, timestamp or partition)", name));
+    }
+  }
+  if (!value.get_object().contains("value")) return invalid_record(R"("value" is missing; use null for a tombstone)");
+  return record;
+}
+
+AdminResult<NewRecord> parse_record(std::string_view text) {
+  boost::system::error_code error;
+  const json::value value = json::parse(text, error);
+  if (error) return invalid_record("invalid JSON: " + error.message());
+  return record_from_json(value);
+}
+
+}  // namespace kz::admin

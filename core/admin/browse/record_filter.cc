@@ -1,0 +1,94 @@
+#include "core/admin/browse/record_filter.h"
+
+#include <fmt/format.h>
+#include <re2/re2.h>
+
+#include <algorithm>
+#include <cstring>
+#include <string_view>
+#include <utility>
+
+namespace kz::admin {
+namespace {
+
+constexpr size_t kConditionsMax = 16;
+constexpr size_t kConditionBytesMax = 4096;
+// In the worst case, RE2 takes time proportional to the program size for each byte of input.
+constexpr int kRegexProgramSizeMax = 5000;
+
+}  // namespace
+
+class RecordFilter::Matcher {
+ public:
+  explicit Matcher(RecordCondition condition) : condition_(std::move(condition)) {
+    const bool is_regex = condition_.match == RecordCondition::Match::kRegex;
+    if (!is_regex && !condition_.ignore_case) return;
+    RE2::Options options;
+    options.set_log_errors(false);
+    options.set_literal(!is_regex);
+    options.set_case_sensitive(!condition_.ignore_case);
+    options.set_never_capture(true);
+    regex_.emplace(condition_.text, options);
+  }
+
+  AdminResult<void> check() const {
+    if (!regex_ || (regex_->ok() && regex_->ProgramSize() <= kRegexProgramSizeMax)) return {};
+    AdminError error = AdminError::invalid_argument(
+        fmt::format("invalid pattern '{}': {}", condition_.text, regex_->ok() ? "too complex" : regex_->error()));
+    error.code = AdminErrc::kInvalidPattern;
+    return std::unexpected(std::move(error));
+  }
+
+  bool accepts(const client::ConsumedRecord& record) const {
+    using enum RecordCondition::Field;
+    const auto covers = [this](auto field) { return condition_.field == kAny || condition_.field == field; };
+    if (covers(kKey) && record.has_key && matches(as_text(record.key))) return true;
+    if (covers(kValue) && record.has_value && matches(as_text(record.value))) return true;
+    if (!covers(kHeader) || record.view == nullptr) return false;
+    kafka::HeaderIterator iterator(*record.view);
+    for (kafka::HeaderView header; iterator.next(header);) {
+      if (matches(header.key) || (header.has_value && matches(as_text(header.value)))) return true;
+    }
+    return false;
+  }
+
+ private:
+  bool matches(std::string_view field) const {
+    const bool whole = condition_.match == RecordCondition::Match::kEquals;
+    if (regex_) {
+      const re2::StringPiece input(field.data(), field.size());
+      return regex_->Match(input, 0, input.size(), whole ? RE2::ANCHOR_BOTH : RE2::UNANCHORED, nullptr, 0);
+    }
+    const std::string& text = condition_.text;
+    if (whole) return field == text;
+    // Unlike std::string_view::find, memmem takes linear time.
+    return text.empty() || (!field.empty() && memmem(field.data(), field.size(), text.data(), text.size()) != nullptr);
+  }
+
+  RecordCondition condition_;
+  std::optional<RE2> regex_;
+};
+
+AdminResult<RecordFilter> RecordFilter::compile(std::vector<RecordCondition> conditions,
+                                                std::optional<int64_t> since_ms) {
+  const auto too_long = [](const RecordCondition& c) { return c.text.size() > kConditionBytesMax; };
+  if (conditions.size() > kConditionsMax || std::ranges::any_of(conditions, too_long)) {
+    return std::unexpected(AdminError::invalid_argument(
+        fmt::format("a filter may have at most {} conditions of {} bytes each", kConditionsMax, kConditionBytesMax)));
+  }
+  RecordFilter filter;
+  filter.since_ms_ = since_ms;
+  for (RecordCondition& condition : conditions) {
+    auto matcher = std::make_shared<const Matcher>(std::move(condition));
+    if (auto valid = matcher->check(); !valid) return std::unexpected(std::move(valid.error()));
+    filter.matchers_.push_back(std::move(matcher));
+  }
+  return filter;
+}
+
+bool RecordFilter::accepts(const client::ConsumedRecord& record) const {
+  if (since_ms_ && record.timestamp < *since_ms_) return false;
+  return std::ranges::all_of(matchers_, [&](const auto& matcher) { return matcher->accepts(record); });
+}
+
+}  // namespace kz::admin

@@ -1,0 +1,51 @@
+// RecordFilter selects records by conditions that are plain data. Matching takes time linear in the size of the record,
+// also for regular expressions (RE2), so the conditions may come from an untrusted user.
+#pragma once
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/admin/error.h"
+#include "core/client/consumer/record_reader.h"
+
+namespace kz::admin {
+
+// A null key or value satisfies no condition.
+struct RecordCondition {
+  enum class Field : uint8_t {
+    kAny,  // the key, the value or a header
+    kKey,
+    kValue,
+    kHeader,  // the name or the value of any header
+  };
+  enum class Match : uint8_t {
+    kContains,
+    kEquals,
+    kRegex,  // RE2 syntax; matches anywhere in the field
+  };
+  Field field = Field::kAny;
+  Match match = Match::kContains;
+  std::string text{};        // at most 4096 bytes; must be UTF-8 for kRegex and with ignore_case
+  bool ignore_case = false;  // Unicode case folding
+};
+
+// Immutable and cheap to copy. A default-constructed filter accepts every record.
+class RecordFilter {
+ public:
+  // A record must satisfy all conditions (at most 16) and have a timestamp of at least since_ms. Fails with
+  // kInvalidPattern if an expression is invalid or too complex, and with kInvalidArgument if a limit is exceeded.
+  static AdminResult<RecordFilter> compile(std::vector<RecordCondition> conditions,
+                                           std::optional<int64_t> since_ms = std::nullopt);
+
+  bool accepts(const client::ConsumedRecord& record) const;
+  bool accepts_all() const { return matchers_.empty() && !since_ms_; }
+
+ private:
+  class Matcher;
+  std::vector<std::shared_ptr<const Matcher>> matchers_;
+  std::optional<int64_t> since_ms_;
+};
+
+}  // namespace kz::admin

@@ -1,0 +1,360 @@
+#include "core/admin/browse/record_scan.h"
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <cstdlib>
+#include <deque>
+#include <functional>
+#include <set>
+
+#include "core/admin/browse/partition_fetcher.h"
+#include "core/admin/browse/partition_scan.h"
+#include "core/admin/browse/topic_offsets.h"
+#include "core/base/saturating_add.h"
+
+namespace kz::admin {
+namespace {
+
+constexpr Duration kScanRetryBackoff = ms(100);
+constexpr Duration kBusyPollInterval = ms(20);
+constexpr Duration kIdlePollInterval = ms(200);
+constexpr Duration kNewPartitionsInterval = ms(5000);
+// A broker that is starting does not know any topic yet. After this time the topic counts as deleted.
+constexpr Duration kUnknownTopicGrace = ms(5000);
+// Decoding yields to the executor after either amount. The clock is read once per kClockCheckBytes.
+constexpr Duration kDecodeSliceTime = ms(10);
+constexpr int64_t kDecodeSliceBytes = int64_t{4} << 20;
+constexpr int64_t kClockCheckBytes = int64_t{16} << 10;
+
+int64_t consumed_bytes(const client::ConsumedRecord& record) {
+  constexpr size_t kFraming = 7;  // the smallest record of magic 2
+  return static_cast<int64_t>(kFraming + record.key.size() + record.value.size() +
+                              (record.view != nullptr ? record.view->headers.size() : 0));
+}
+
+}  // namespace
+
+class RecordScan::Impl {
+ public:
+  Impl(Client& client, ScanOptions options, Topics metadata)
+      : client_(client),
+        options_(std::move(options)),
+        fetcher_(client, std::move(metadata), options_.selection.read_committed),
+        partitions_checked_(client.now().mono) {}
+
+  Task<AdminResult<void>> find_ranges();
+  Task<AdminResult<std::vector<Record>>> next(RecordLimits limits);
+
+ private:
+  friend class RecordScan;
+
+  bool forward() const { return options_.direction == Direction::kForward; }
+  bool at_stop() const { return std::ranges::all_of(partitions_, &PartitionScan::done); }
+  const client::Partitions& topic_partitions() const {
+    return fetcher_.metadata().at(options_.selection.topic).partitions;
+  }
+  bool precedes(const PartitionScan* a, const PartitionScan* b) const;
+  Task<AdminResult<OffsetsByPartition>> look_up(std::vector<TopicPartition> partitions, int64_t timestamp,
+                                                bool read_committed);
+  Task<AdminResult<OffsetsByPartition>> resolve(LogPosition position, std::vector<TopicPartition> partitions,
+                                                const OffsetsByPartition& first, const OffsetsByPartition& end);
+  std::vector<Record> take(RecordLimits limits);
+  void add_new_partitions();
+  Task<AdminResult<void>> fetch_round();
+  Task<AdminResult<void>> decode(PartitionScan& partition, client::FetchedChunk chunk);
+  Task<AdminResult<bool>> skip_expired(std::vector<PartitionScan*> partitions);
+  Task<AdminResult<void>> back_off(AdminError error);
+
+  Client& client_;
+  ScanOptions options_;
+  PartitionFetcher fetcher_;
+  client::RecordReader reader_{true, kUncompressedBatchBytesMax};
+  std::deque<PartitionScan> partitions_;
+  ScanProgress progress_;
+  bool started_inside_log_ = false;
+  bool idle_ = false;  // the last poll found no new offsets
+  TimePoint partitions_checked_;
+  std::optional<TimePoint> failing_since_;
+  TimePoint slice_started_;
+  int64_t slice_bytes_ = 0;
+};
+
+// The merge order. A partition about which nothing is known comes first, because it could have the next record.
+bool RecordScan::Impl::precedes(const PartitionScan* a, const PartitionScan* b) const {
+  const std::optional<int64_t> time_a = a->timestamp(), time_b = b->timestamp();
+  if (time_a.has_value() != time_b.has_value()) return !time_a;
+  const auto key_a = std::pair(time_a.value_or(0), a->partition().partition);
+  const auto key_b = std::pair(time_b.value_or(0), b->partition().partition);
+  return forward() ? key_a < key_b : key_b < key_a;
+}
+
+Task<AdminResult<OffsetsByPartition>> RecordScan::Impl::look_up(std::vector<TopicPartition> partitions,
+                                                                int64_t timestamp, bool read_committed) {
+  return require_offsets(client_, {std::move(partitions), timestamp, fetcher_.metadata(), read_committed});
+}
+
+Task<AdminResult<OffsetsByPartition>> RecordScan::Impl::resolve(LogPosition position,
+                                                                std::vector<TopicPartition> partitions,
+                                                                const OffsetsByPartition& first,
+                                                                const OffsetsByPartition& end) {
+  using enum LogPosition::Kind;
+  if (position.kind == kTime) {
+    const int64_t timestamp = std::max<int64_t>(position.value, 0);  // negative values have special meanings
+    KZ_ADMIN_TRY(position.offsets, look_up(std::move(partitions), timestamp, options_.selection.read_committed));
+  }
+  OffsetsByPartition offsets;
+  for (const auto& entry : end) {
+    Offset wanted = position.kind == kOffset ? position.value : position.offsets[entry.first];
+    if (position.kind == kEnd || (position.kind == kTime && wanted < 0)) wanted = entry.second;
+    offsets[entry.first] = std::max(first.at(entry.first), std::min(wanted, entry.second));
+  }
+  co_return std::move(offsets);
+}
+
+Task<AdminResult<void>> RecordScan::Impl::find_ranges() {
+  const RecordSelection& selection = options_.selection;
+  const std::set<int32_t> selected(selection.partitions.begin(), selection.partitions.end());
+  std::vector<TopicPartition> all;
+  for (const auto& entry : topic_partitions()) {
+    if (selected.empty() || selected.contains(entry.first)) all.push_back({selection.topic, entry.first});
+  }
+  // The high watermark is read first, so that records that arrive meanwhile do not count as held back.
+  KZ_ADMIN_TRY(const OffsetsByPartition first, look_up(all, offset_spec::kEarliest, false));
+  KZ_ADMIN_TRY(const OffsetsByPartition high_watermarks, look_up(all, offset_spec::kLatest, false));
+  OffsetsByPartition end = high_watermarks;
+  if (selection.read_committed) {
+    KZ_ADMIN_TRY(end, look_up(all, offset_spec::kLatest, true));
+  }
+  LogPosition from = options_.start.value_or(forward() ? LogPosition::beginning() : LogPosition::end());
+  LogPosition to = options_.stop.value_or(forward() ? LogPosition::end() : LogPosition::beginning());
+  KZ_ADMIN_TRY(const OffsetsByPartition start, resolve(std::move(from), all, first, end));
+  KZ_ADMIN_TRY(const OffsetsByPartition stop, resolve(std::move(to), all, first, end));
+  for (const TopicPartition& tp : all) {
+    const int32_t p = tp.partition;
+    partitions_.emplace_back(tp, options_.direction, start.at(p), stop.at(p), options_.buffer_bytes / all.size());
+    started_inside_log_ |= forward() ? start.at(p) > first.at(p) : start.at(p) < end.at(p);
+    progress_.offsets_held += std::max<int64_t>(high_watermarks.at(p) - end.at(p), 0);
+  }
+  co_return AdminResult<void>();
+}
+
+// Merges the buffered records, up to the point where a partition must be fetched first.
+std::vector<Record> RecordScan::Impl::take(RecordLimits limits) {
+  std::vector<PartitionScan*> heap;
+  for (PartitionScan& partition : partitions_) {
+    if (!partition.done()) heap.push_back(&partition);
+  }
+  const auto follows = [this](const PartitionScan* a, const PartitionScan* b) { return precedes(b, a); };
+  std::make_heap(heap.begin(), heap.end(), follows);
+  std::vector<Record> records;
+  size_t bytes = 0;
+  while (!heap.empty() && heap.front()->has_record() && records.size() < limits.records && bytes < limits.bytes) {
+    std::pop_heap(heap.begin(), heap.end(), follows);
+    bytes += records.emplace_back(heap.back()->take()).bytes();
+    if (heap.back()->done()) {
+      heap.pop_back();
+    } else {
+      std::push_heap(heap.begin(), heap.end(), follows);
+    }
+  }
+  return records;
+}
+
+Task<AdminResult<std::vector<Record>>> RecordScan::Impl::next(RecordLimits limits) {
+  co_await client_.sleep(Duration::zero());  // a caller's loop must not keep the executor busy
+  std::vector<Record> records = take(limits);
+  if (!records.empty() || (at_stop() && !options_.follow)) co_return std::move(records);
+  const auto fetched = co_await fetch_round();
+  if (!fetched) co_return std::unexpected(fetched.error());
+  co_return take(limits);
+}
+
+void RecordScan::Impl::add_new_partitions() {
+  if (!options_.selection.partitions.empty()) return;
+  const size_t count = topic_partitions().size();
+  while (partitions_.size() < count) {
+    const TopicPartition tp{options_.selection.topic, static_cast<int32_t>(partitions_.size())};
+    partitions_.emplace_back(tp, Direction::kForward, 0, 0, options_.buffer_bytes / count);
+  }
+  if (client_.now().mono - partitions_checked_ < kNewPartitionsInterval) return;
+  partitions_checked_ = client_.now().mono;
+  fetcher_.invalidate(options_.selection.topic);
+}
+
+Task<AdminResult<void>> RecordScan::Impl::fetch_round() {
+  // A following scan works in passes, so that a busy partition cannot hide the new records of the others.
+  const bool poll = at_stop();
+  if (poll) {
+    const Duration interval = idle_ ? kIdlePollInterval : kBusyPollInterval;
+    co_await client_.sleep(interval);
+    add_new_partitions();
+  }
+  std::vector<PartitionScan*> wanted;
+  for (PartitionScan& partition : partitions_) {
+    if (poll || !partition.done()) wanted.push_back(&partition);
+  }
+  std::ranges::sort(wanted, [this](const PartitionScan* a, const PartitionScan* b) { return precedes(a, b); });
+  const PartitionScan* const blocking = wanted.front();
+  std::erase_if(wanted, [&](const PartitionScan* p) { return p->has_record() || (p->deferred() && p != blocking); });
+  std::vector<FetchTarget> targets;
+  for (PartitionScan* partition : wanted) targets.push_back(partition->next_fetch());
+  KZ_ADMIN_TRY(std::vector<FetchOutcome> outcomes, fetcher_.fetch(std::move(targets), options_.buffer_bytes));
+
+  slice_started_ = client_.calls().client().executor().clock();
+  slice_bytes_ = 0;
+  size_t buffered = 0;
+  for (const PartitionScan& partition : partitions_) buffered += partition.buffered_bytes();
+  std::optional<AdminError> failure;
+  std::vector<PartitionScan*> out_of_range;
+  if (poll) idle_ = true;
+  for (size_t i = 0; i < wanted.size(); ++i) {
+    PartitionScan& partition = *wanted[i];
+    FetchOutcome& outcome = outcomes[i];
+    if (outcome.error == kafka::ErrorCode::kOffsetOutOfRange) {
+      out_of_range.push_back(&partition);
+      continue;
+    }
+    if (outcome.error != kafka::ErrorCode::kNone) {
+      failure = read_error(partition.partition(), AdminError::of(outcome.error));
+      if (!kafka::error_retriable(outcome.error)) co_return std::unexpected(std::move(*failure));
+      continue;
+    }
+    if (poll) partition.extend(outcome.end);
+    if (partition.done()) continue;
+    idle_ = false;
+    if (&partition == blocking && outcome.chunk.next == outcome.chunk.from && outcome.end >= 0) {
+      // The high watermark of a new leader may still be behind.
+      failure = read_error(partition.partition(), AdminError::of(kafka::ErrorCode::kOffsetNotAvailable));
+    }
+    const bool needed_now = &partition == blocking && partition.deferred();
+    buffered -= partition.buffered_bytes();
+    const auto decoded = co_await decode(partition, std::move(outcome.chunk));
+    if (!decoded) co_return decoded;
+    if (!needed_now && buffered + partition.buffered_bytes() > 2 * options_.buffer_bytes) {
+      partition.defer_oversized_record();
+    }
+    buffered += partition.buffered_bytes();
+  }
+  if (!out_of_range.empty()) {
+    const TopicPartition tp = out_of_range.front()->partition();
+    KZ_ADMIN_TRY(const bool skipped, skip_expired(std::move(out_of_range)));
+    if (!skipped) {
+      co_return std::unexpected(read_error(
+          tp, AdminError::of(kafka::ErrorCode::kOffsetOutOfRange, "the log was truncated or the topic was recreated")));
+    }
+  }
+  if (failure) co_return co_await back_off(std::move(*failure));
+  failing_since_.reset();
+  co_return AdminResult<void>();
+}
+
+Task<AdminResult<void>> RecordScan::Impl::decode(PartitionScan& partition, client::FetchedChunk chunk) {
+  const Executor& executor = client_.calls().client().executor();
+  const Offset fetch_offset = chunk.from;
+  std::optional<Offset> resume_at;
+  const std::function<bool(const client::ConsumedRecord&)> on_record = [&](const client::ConsumedRecord& record) {
+    const int64_t bytes = consumed_bytes(record);
+    if (record.offset < std::max(partition.start(), partition.stop())) {
+      ++progress_.records_scanned;
+      progress_.bytes_scanned += bytes;
+    }
+    if (!partition.add(record, options_.selection.filter)) return false;
+    const int64_t before = std::exchange(slice_bytes_, slice_bytes_ + bytes);
+    if (before / kClockCheckBytes == slice_bytes_ / kClockCheckBytes) return true;
+    if (slice_bytes_ < kDecodeSliceBytes && executor.clock() - slice_started_ < kDecodeSliceTime) return true;
+    resume_at = record.offset + 1;
+    return false;
+  };
+  while (true) {
+    std::string error = reader_.read(chunk, on_record);
+    if (!error.empty()) co_return std::unexpected(AdminError::of(kafka::ErrorCode::kCorruptMessage, std::move(error)));
+    if (!resume_at) break;
+    chunk.from = *std::exchange(resume_at, std::nullopt);
+    co_await client_.sleep(Duration::zero());
+    slice_started_ = executor.clock();
+    slice_bytes_ = 0;
+  }
+  chunk.from = fetch_offset;
+  partition.finish_fetch(chunk);
+  co_return AdminResult<void>();
+}
+
+// Returns whether retention explains why the partitions were out of range.
+Task<AdminResult<bool>> RecordScan::Impl::skip_expired(std::vector<PartitionScan*> partitions) {
+  std::vector<TopicPartition> names;
+  for (const PartitionScan* partition : partitions) names.push_back(partition->partition());
+  KZ_ADMIN_TRY(const OffsetsByPartition first, look_up(std::move(names), offset_spec::kEarliest, false));
+  bool explained = true;
+  for (PartitionScan* partition : partitions) {
+    const int64_t skipped = partition->skip_expired(first.at(partition->partition().partition));
+    progress_.offsets_expired += skipped;
+    explained = explained && skipped > 0;
+  }
+  co_return explained;
+}
+
+// Waits before a retry, or returns the error if it has lasted too long.
+Task<AdminResult<void>> RecordScan::Impl::back_off(AdminError error) {
+  const TimePoint now = client_.now().mono;
+  if (!failing_since_) failing_since_ = now;
+  const Duration limit = error.code == AdminErrc::kNotFound ? kUnknownTopicGrace : client_.api_timeout();
+  if (now - *failing_since_ >= limit) {
+    failing_since_.reset();
+    co_return std::unexpected(std::move(error));
+  }
+  co_await client_.sleep(kScanRetryBackoff);
+  co_return AdminResult<void>();
+}
+
+RecordScan::RecordScan(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+RecordScan::~RecordScan() = default;
+
+Task<AdminResult<std::unique_ptr<RecordScan>>> RecordScan::open(Client& client, ScanOptions options) {
+  if (options.follow && (options.direction != Direction::kForward || options.stop)) {
+    co_return std::unexpected(AdminError::invalid_argument("only a forward scan without an end can follow a topic"));
+  }
+  KZ_ADMIN_TRY(Topics metadata, require_topic(client, options.selection.topic, options.selection.partitions));
+  auto impl = std::make_unique<Impl>(client, std::move(options), std::move(metadata));
+  const auto found = co_await impl->find_ranges();
+  if (!found) co_return std::unexpected(found.error());
+  co_return std::unique_ptr<RecordScan>(new RecordScan(std::move(impl)));
+}
+
+Task<AdminResult<std::vector<Record>>> RecordScan::next(RecordLimits limits) { return impl_->next(limits); }
+
+bool RecordScan::done() const { return !impl_->options_.follow && impl_->at_stop(); }
+
+bool RecordScan::has_buffered_records() const {
+  return std::ranges::any_of(impl_->partitions_, [](const PartitionScan& p) { return p.has_record() || p.deferred(); });
+}
+
+Cursor RecordScan::cursor() const {
+  Cursor out{.direction = impl_->options_.direction};
+  for (const PartitionScan& p : impl_->partitions_) out.offsets.emplace(p.partition().partition, p.cursor());
+  return out;
+}
+
+ScanProgress RecordScan::progress() const {
+  ScanProgress out = impl_->progress_;
+  for (const PartitionScan& p : impl_->partitions_) {
+    out.offsets_done = saturating_add(out.offsets_done, std::abs(p.cursor() - p.start()));
+    out.offsets_total = saturating_add(out.offsets_total, std::abs(p.stop() - p.start()));
+  }
+  return out;
+}
+
+OffsetsByPartition RecordScan::start_offsets() const {
+  OffsetsByPartition out;
+  for (const PartitionScan& p : impl_->partitions_) out.emplace(p.partition().partition, p.start());
+  return out;
+}
+
+bool RecordScan::started_inside_log() const { return impl_->started_inside_log_; }
+
+void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const ScanProgress& progress) {
+  json = boost::json::object{{"records_scanned", progress.records_scanned}, {"bytes_scanned", progress.bytes_scanned},
+                             {"offsets_done", progress.offsets_done},       {"offsets_total", progress.offsets_total},
+                             {"offsets_expired", progress.offsets_expired}, {"offsets_held", progress.offsets_held}};
+}
+
+}  // namespace kz::admin
