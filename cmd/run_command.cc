@@ -3,13 +3,17 @@
 #include <cstdio>
 #include <map>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "cmd/cli/command_line.h"
 #include "cmd/cli/config_toml.h"
 #include "cmd/cli/help.h"
+#include "cmd/cli/option_table.h"
 #include "cmd/environment/config_providers.h"
 #include "cmd/kafka/common/client_config.h"
 #include "cmd/kafka/common/properties_file.h"
+#include "cmd/kafka/common/tool.h"
 #include "cmd/process/logging.h"
 
 namespace kz::cmd {
@@ -38,6 +42,17 @@ std::string servers_in_files(const Parsed& parsed, const std::map<std::string, s
   return {};
 }
 
+// Under its kz name, a tool that Apache also has takes -b like kz's own commands.
+std::vector<std::string> with_long_server_option(const Command& command, std::vector<std::string> args) {
+  if (command.grammar == Grammar::kRaw || find_option(command, "b") != nullptr) return args;
+  for (size_t i = 0; i < args.size() && args[i] != "--"; ++i) {
+    if (args[i] == "-b" || args[i].starts_with("-b=")) args[i].replace(0, 2, kLocalServerOption.spelled());
+    const Option* option = args[i].starts_with("--") ? find_option(command, args[i].substr(2)) : nullptr;
+    if (option != nullptr && option->kind != ArgKind::kFlag && option->kind != ArgKind::kOptional) ++i;  // its value
+  }
+  return args;
+}
+
 }  // namespace
 
 int print_text(const std::string& text) {
@@ -58,12 +73,20 @@ int run_command(const Invocation& invocation) {
     std::fprintf(stderr, "kz: %s\n", configured.error().c_str());
     return 1;
   }
-  ParseOutcome outcome = parse_command_line(command, invocation.args, *configured);
+  std::vector<std::string> args = invocation.args;
+  if (invocation.by_own_name() && needs_bootstrap_server(command)) {
+    args = with_long_server_option(command, std::move(args));
+    // Without arguments, a tool shows its usage instead of connecting.
+    if (!args.empty() && !configured->contains("zookeeper")) {
+      configured->emplace(kLocalServerOption.name, kLocalServerOption.default_value);
+    }
+  }
+  ParseOutcome outcome = parse_command_line(command, args, *configured);
   if (outcome.uses_context && configured->contains("bootstrap-server")) {
     // Servers in such a file disable the context, just like servers on the command line.
     if (const std::string servers = servers_in_files(outcome.parsed, *configured); !servers.empty()) {
       configured = std::map<std::string, std::string>{{"bootstrap-server", servers}};
-      outcome = parse_command_line(command, invocation.args, *configured);
+      outcome = parse_command_line(command, args, *configured);
     }
   }
   if (!outcome.errors.empty()) return report_usage_error(invocation, outcome.errors[0]);

@@ -39,12 +39,9 @@ constexpr std::string_view kServerOptions[] = {"bootstrap-server", "bootstrap-se
 // The hint for a usage error that has none of its own.
 std::string default_hint(const Invocation& invocation) {
   const Command& command = *invocation.command;
-  if (needs_bootstrap_server(command)) {
-    const ParseOutcome outcome = parse_command_line(command, invocation.args);
-    const bool complete = outcome.errors.empty() || outcome.errors[0].kind == UsageError::Kind::kMissingOption;
-    if (complete && outcome.uses_context && configured_servers("bootstrap-server").empty()) {
-      return "specify the brokers, for example --bootstrap-server localhost:9092";
-    }
+  // With any argument, run_command() supplies the default address.
+  if (needs_bootstrap_server(command) && invocation.args.empty() && configured_servers("bootstrap-server").empty()) {
+    return "specify the brokers, for example --bootstrap-server localhost:9092";
   }
   return "`kz help " + std::string(command.name) + "` lists the options";
 }

@@ -11,7 +11,7 @@ std::string option_columns(const Command& command);
 // Whether the command has a --bootstrap-server option without a default. Its examples omit that option.
 bool needs_bootstrap_server(const Command& command);
 // A note that explains the omitted --bootstrap-server.
-inline constexpr const char* kExamplesNote = "add --bootstrap-server HOST:PORT unless it is set in kz.toml";
+inline constexpr const char* kExamplesNote = "add -b HOST:PORT unless kz.toml or localhost:9092 applies";
 // The "Examples" section of the help. Long lines are continued with a backslash.
 std::string examples(const Command& command);
 // `kz help COMMAND` and `kz COMMAND --help`.

@@ -36,12 +36,13 @@ inline constexpr Option kBootstrapControllerOption{
         "Connect to KRaft controllers (Kafka 3.7 or later) instead of --bootstrap-server. This works even when no "
         "broker is available.",
     .own = true};
-// --bootstrap-server with a default, for commands that Apache Kafka does not have.
+// --bootstrap-server with a default and a short name, for commands that Apache Kafka does not have.
 inline constexpr Option kLocalServerOption{.name = "bootstrap-server",
                                            .kind = ArgKind::kString,
                                            .metavar = "HOSTS",
                                            .help = "Brokers to connect to, as a comma-separated list of host:port.",
-                                           .default_value = "localhost:9092"};
+                                           .default_value = "localhost:9092",
+                                           .short_name = 'b'};
 inline constexpr Option kCommandConfigOption{
     .name = "command-config",
     .kind = ArgKind::kString,
