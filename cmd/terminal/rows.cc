@@ -264,7 +264,8 @@ void Rows::store_cells(std::string& cells, const json::array& row) {
     if (text.empty()) text = "-";      // keeps the number of fields per line constant for awk
     constexpr size_t kWidthMax = 512;  // one long record must not widen every line
     if (const size_t width = width_of(text); width <= kWidthMax) s.width = std::max(s.width, width);
-    s.right = s.right && (is_number(value) || value.is_null());
+    const bool estimate = text.size() > 1 && text[0] == '~' && text.find_first_not_of("0123456789", 1) == text.npos;
+    s.right = s.right && (is_number(value) || value.is_null() || estimate);
     put_cell(cells, {column.tone == nullptr ? Tone::kPlain : column.tone(value), text});
   }
 }

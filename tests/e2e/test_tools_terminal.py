@@ -48,9 +48,9 @@ def test_colors_are_used_only_on_a_terminal(groups, tmp_path):
 
 def test_watch_shows_what_changed(groups, tmp_path):
     t = on_terminal(groups, tmp_path, "lag", "--watch")
-    t.expect("one .* 2\r\n")
+    t.expect(r"one [^\n]* 2  \w+ +steady\r\n")
     groups.tool("console-producer", "--topic", "t", input="c\n", check=0)
-    t.expect("one .* 3\r\n")
+    t.expect(r"one [^\n]* 3  \w+ +\+0\.\d/s\r\n")
     t.type("\x03")
     assert t.end() == -2
 

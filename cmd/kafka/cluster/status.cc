@@ -1,10 +1,13 @@
 #include "cmd/kafka/cluster/status.h"
 
 #include <algorithm>
+#include <functional>
+#include <utility>
 
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/common/health_check.h"
 #include "cmd/process/logging.h"
+#include "core/admin/browse/record_lag.h"
 #include "core/admin/diagnosis.h"
 
 namespace kz::cmd {
@@ -12,8 +15,9 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr Option kStatusOptions[] = {kLocalServerOption, kCommandConfigOption, kOutputOption, kWatchOption,
-                                     kStalledAfterOption};
+constexpr Option kStatusOptions[] = {kLocalServerOption,  kCommandConfigOption,
+                                     kOutputOption,       kWatchOption,
+                                     kStalledAfterOption, {.name = "internal", .help = "Count internal topics too."}};
 constexpr size_t kGroupsShown = 5;
 
 Tone mode_tone(const json::value& mode) {
@@ -22,6 +26,34 @@ Tone mode_tone(const json::value& mode) {
 Tone broker_state_tone(const json::value& state) { return state == "down" ? Tone::kBad : Tone::kPlain; }
 Tone used_tone(const json::value& used) {
   return used.is_int64() && used.get_int64() >= admin::kDiskFullPercent ? Tone::kBad : Tone::kPlain;
+}
+
+// The numbers of topics and partitions to show. Problems of internal topics are always reported.
+std::pair<size_t, size_t> shown_counts(const Tool& tool, const admin::ClusterStatus& status) {
+  size_t topics = 0, partitions = 0;
+  for (const auto& [name, topic] : status.topics) {
+    if (topic.internal && !tool.options.has("internal")) continue;
+    ++topics;
+    partitions += topic.partitions.size();
+  }
+  return {topics, partitions};
+}
+
+// Replaces small lags with counts that leave out transaction markers, as `kz lag` shows them.
+void count_small_lags(Tool& tool, std::vector<admin::LagSummary>& groups) {
+  constexpr size_t kGroupsMax = 500;
+  admin::LagOptions options;
+  for (const admin::LagSummary& g : groups) {
+    const bool small = g.lag > 0 && g.lag <= admin::kCountedOffsetsMax;
+    if (small && options.groups.size() < kGroupsMax) options.groups.emplace(g.group, client::kNoNode);
+  }
+  if (options.groups.empty()) return;
+  const auto measured = tool.session.run(admin::measure_lag, std::move(options));
+  if (!measured) return;  // the plain differences remain
+  for (const admin::GroupRecordLag& g : *measured) {
+    std::ranges::find(groups, g.group, &admin::LagSummary::group)->lag = g.lag.records;
+  }
+  std::ranges::stable_sort(groups, std::greater{}, [](const auto& g) { return g.lag.value_or(INT64_MAX); });
 }
 
 void print_status(Tool& tool, const admin::ClusterStatus& s, const std::vector<admin::Diagnosis>& problems) {
@@ -36,8 +68,8 @@ void print_status(Tool& tool, const admin::ClusterStatus& s, const std::vector<a
   static constexpr Column kZooKeeper[] = {{"zookeeper"}, {"mode", false, mode_tone}};
   static constexpr Column kGroups[] = {{"group"}, {"state"}, {"lag"}};
   const auto counted = [](size_t n, const char* what) { return std::to_string(n) + what + (n == 1 ? "" : "s"); };
-  tool.out.line("cluster " + s.id + ": " + counted(s.topics.size(), " topic") + ", " +
-                counted(s.partition_count(), " partition") + "\n");
+  const auto [topics, partitions] = shown_counts(tool, s);
+  tool.out.line("cluster " + s.id + ": " + counted(topics, " topic") + ", " + counted(partitions, " partition") + "\n");
   Rows brokers(tool.format, kBrokers);
   auto loads = admin::broker_loads(s);
   for (const auto& [id, node] : s.brokers) {
@@ -92,13 +124,18 @@ void print_status(Tool& tool, const admin::ClusterStatus& s, const std::vector<a
 }
 
 std::expected<int, ToolError> show_status(Tool& tool) {
-  const auto status = query_cluster_status(tool.session, stalled_after(tool.options));
+  auto status = query_cluster_status(tool.session, stalled_after(tool.options));
   if (!status) return std::unexpected(status.error());
+  count_small_lags(tool, status->groups);
   const auto problems = admin::find_problems(*status);
   if (tool.format <= Format::kWide) {
     print_status(tool, *status, problems);
   } else {
-    print_document(tool.out, tool.format, json::value_from(*status));
+    json::value document = json::value_from(*status);
+    const auto [topics, partitions] = shown_counts(tool, *status);
+    document.as_object()["topics"] = topics;
+    document.as_object()["partitions"] = partitions;
+    print_document(tool.out, tool.format, document);
   }
   return problems.empty() ? 0 : 1;
 }
@@ -118,7 +155,7 @@ const Command kStatusCommand{
     .name = "status",
     .aliases = {},
     .summary = "Show cluster health and suggest next steps",
-    .synopsis = "[--bootstrap-server HOSTS] [--watch] [-o FORMAT]",
+    .synopsis = "[-b HOSTS] [--watch] [-o FORMAT]",
     .description =
         "Shows the brokers, ZooKeeper servers, disk usage and consumer lag. Reports problems such as offline, "
         "under-replicated and under-min-ISR partitions, each with a suggested fix. Exits with status 1 if there is a "
@@ -128,7 +165,7 @@ const Command kStatusCommand{
     .run = run_status,
     .examples =
         "kz status\n"
-        "kz status --bootstrap-server kafka1:9092 --watch\n"
+        "kz status -b kafka1:9092 --watch\n"
         "kz status -o json\n"};
 
 }  // namespace kz::cmd

@@ -1,13 +1,21 @@
 #include "cmd/kafka/groups/lag.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <chrono>
+#include <cmath>
+#include <functional>
+#include <map>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/common/health_check.h"
 #include "cmd/kafka/groups/consumer_groups.h"
 #include "cmd/process/logging.h"
+#include "core/admin/browse/record_lag.h"
 #include "core/admin/diagnosis.h"
 
 namespace kz::cmd {
@@ -18,33 +26,116 @@ constexpr Option kLagOptions[] = {kLocalServerOption, kCommandConfigOption, kOut
 
 Tone lag_or_caught_up_tone(const boost::json::value& lag) {
   if (lag.is_null()) return Tone::kPlain;
-  return lag.is_int64() && lag.get_int64() > 0 ? Tone::kWarning : Tone::kGood;
+  return lag == 0 ? Tone::kGood : Tone::kWarning;
 }
 
-void print_lag_summaries(Tool& tool, const std::vector<admin::LagSummary>& groups) {
-  static constexpr Column kColumns[] = {{"group"},  {"state"},      {"members"},
-                                        {"topics"}, {"partitions"}, {"lag", false, lag_or_caught_up_tone}};
-  Rows rows(tool.format, kColumns);
-  for (const admin::LagSummary& group : groups) rows.add_object(group);
-  rows.print(tool.out);
-  if (groups.empty() || groups.front().lag || tool.options.has("watch")) return;
+// "45s", "3m12s", "2h5m" or "4d1h".
+std::string age_text(int64_t age_ms) {
+  const int64_t s = age_ms / 1000, m = s / 60, h = m / 60;
+  if (m == 0) return fmt::format("{}s", s);
+  if (h == 0) return fmt::format("{}m{}s", m, s % 60);
+  return h < 24 ? fmt::format("{}h{}m", h, m % 60) : fmt::format("{}d{}h", h / 24, h % 24);
+}
+
+// Remembers the recent lags of each row under --watch. Groups commit every few seconds, so the trend is taken over a
+// longer time than one refresh.
+class LagTrends {
+ public:
+  // Starts a refresh, and forgets the rows that the previous one did not have.
+  void refresh() {
+    previous_ = std::exchange(current_, {});
+    now_ = std::chrono::steady_clock::now();
+  }
+  // Adds a sample. Returns the change in records per second, or nullopt for a row's first sample.
+  std::optional<double> add(const std::string& row, std::optional<int64_t> lag) {
+    if (!lag) return std::nullopt;
+    std::vector<Sample>& samples = current_[row] = std::move(previous_[row]);
+    while (samples.size() > 1 && now_ - samples.front().time > kWindow) samples.erase(samples.begin());
+    samples.push_back({now_, *lag});
+    if (samples.size() == 1) return std::nullopt;
+    const std::chrono::duration<double> elapsed = now_ - samples.front().time;
+    return static_cast<double>(*lag - samples.front().lag) / elapsed.count();
+  }
+
+ private:
+  static constexpr std::chrono::seconds kWindow{15};
+  struct Sample {
+    std::chrono::steady_clock::time_point time;
+    int64_t lag;
+  };
+  std::chrono::steady_clock::time_point now_;
+  std::map<std::string, std::vector<Sample>> previous_, current_;
+};
+
+std::string trend_text(double per_second) {
+  if (per_second == 0) return "steady";
+  return fmt::format("{:+.{}f}/s", per_second, std::abs(per_second) < 10 ? 1 : 0);
+}
+
+// Prints rows that have a lag. Tables show it for reading ("~1500", "3m12s"), and the other formats as numbers.
+class LagRows {
+ public:
+  LagRows(Tool& tool, LagTrends& trends, std::vector<Column> before, const std::vector<Column>& after)
+      : tool_(tool),
+        trends_(trends),
+        columns_(all_columns(tool, std::move(before), after)),
+        rows_(tool.format, columns_) {}
+
+  void add(const std::string& name, boost::json::value result, const admin::RecordLag& lag) {
+    boost::json::object& fields = result.as_object();
+    if (lag.time_ms) fields["time_lag"] = age_text(*lag.time_ms);
+    if (is_table(tool_) && lag.records && lag.estimated) fields["lag"] = fmt::format("~{}", *lag.records);
+    if (const auto trend = tool_.options.has("watch") ? trends_.add(name, lag.records) : std::nullopt) {
+      fields["trend"] = trend_text(*trend);
+      fields["lag_per_second"] = std::llround(*trend);
+    }
+    boost::json::array row;
+    for (const Column& column : columns_) row.push_back(std::move(fields[column.key]));
+    rows_.add_values(std::move(row));
+  }
+  void print() { rows_.print(tool_.out); }
+
+ private:
+  static bool is_table(const Tool& tool) { return tool.format <= Format::kWide; }
+  static std::vector<Column> all_columns(const Tool& tool, std::vector<Column> columns,
+                                         const std::vector<Column>& after) {
+    columns.push_back({"lag", false, lag_or_caught_up_tone});
+    if (!is_table(tool)) columns.push_back({"lag_estimated"});
+    columns.push_back({is_table(tool) ? "time_lag" : "lag_ms"});
+    if (tool.options.has("watch")) columns.push_back({is_table(tool) ? "trend" : "lag_per_second"});
+    columns.insert(columns.end(), after.begin(), after.end());
+    return columns;
+  }
+
+  Tool& tool_;
+  LagTrends& trends_;
+  std::vector<Column> columns_;
+  Rows rows_;
+};
+
+void print_lag_summaries(Tool& tool, LagTrends& trends, std::vector<admin::GroupRecordLag>& groups) {
+  std::ranges::stable_sort(groups, std::greater{}, [](const auto& g) { return g.lag.records.value_or(INT64_MAX); });
+  LagRows rows(tool, trends, {{"group"}, {"state"}, {"members"}, {"topics"}, {"partitions"}, {"uncommitted"}}, {});
+  for (const admin::GroupRecordLag& group : groups) rows.add(group.group, boost::json::value_from(group), group.lag);
+  rows.print();
+  if (groups.empty() || groups.front().lag.records || tool.options.has("watch")) return;
   tool.out.flush();
   hint("the lag is unknown if a partition is offline or the group has not committed yet; `kz lag " +
        groups.front().group + "` shows each partition");
 }
 
-void print_partition_lags(Tool& tool, const admin::GroupLag& group) {
-  static constexpr Column kColumns[] = {
-      {"topic"},     {"partition"}, {"current_offset"},   {"log_end_offset"}, {"lag", false, lag_or_caught_up_tone},
-      {"client_id"}, {"host"},      {"consumer_id", true}};
-  Rows rows(tool.format, kColumns);
-  for (const auto& p : group.partitions) rows.add_object(admin::PartitionLagRow{group, p});
-  rows.print(tool.out);
+void print_partition_lags(Tool& tool, LagTrends& trends, const admin::GroupRecordLag& group) {
+  LagRows rows(tool, trends, {{"topic"}, {"partition"}, {"current_offset"}, {"log_end_offset"}},
+               {{"next_record_offset", true}, {"client_id"}, {"host"}, {"consumer_id", true}});
+  for (const admin::PartitionRecordLag& p : group.partitions) {
+    rows.add(p.partition.text(), boost::json::value_from(admin::PartitionRecordLagRow{group, p}), p.lag);
+  }
+  rows.print();
 }
 
 // Fails if the output is empty because the user may not describe topics or groups.
-Done check_lag_permissions(AdminSession& session, const std::vector<admin::LagSummary>& groups) {
-  if (std::ranges::any_of(groups, [](const admin::LagSummary& g) { return g.partitions > 0; })) return {};
+Done check_lag_permissions(AdminSession& session, const std::vector<admin::GroupRecordLag>& groups) {
+  if (std::ranges::any_of(groups, [](const auto& g) { return g.partition_count > 0; })) return {};
   const auto problem =
       admin::diagnose_permissions({.topics = !session.run(admin::may_describe_topics),
                                    .groups = groups.empty() && !session.run(admin::may_describe_groups)});
@@ -61,16 +152,21 @@ Done check_coordinators(const admin::ClusterStatus& cluster) {
       ToolError("org.apache.kafka.common.errors.CoordinatorNotAvailableException", problem->message, problem->advice));
 }
 
-void print_lag_warnings(Tool& tool, const admin::GroupLags& lags, admin::ClusterStatus cluster) {
+void print_lag_warnings(Tool& tool, const admin::GroupLags& lags, const std::vector<admin::GroupRecordLag>& measured,
+                        admin::ClusterStatus cluster) {
   cluster.stall_window = stalled_after(tool.options);
-  cluster.record_stalled_groups(tool.session.run(
-      [&](admin::Client& client) { return admin::find_stalled_groups(client, lags, cluster.stall_window); }));
+  admin::StalledGroups stalled = tool.session.run(
+      [&](admin::Client& client) { return admin::find_stalled_groups(client, lags, cluster.stall_window); });
+  for (const admin::GroupRecordLag& group : measured) {
+    if (group.lag.records == 0) std::erase(stalled.groups, group.group);  // only markers and aborted records remain
+  }
+  cluster.record_stalled_groups(std::move(stalled));
   for (const admin::Diagnosis& warning : admin::find_warnings_and_skipped_checks(cluster)) {
     tool.print_notice("warning: " + warning.message + (warning.advice.empty() ? "" : "\n  " + warning.advice));
   }
 }
 
-std::expected<int, ToolError> show_lag(Tool& tool) {
+std::expected<int, ToolError> show_lag(Tool& tool, LagTrends& trends) {
   const auto& named = tool.options.words();
   KZ_CHECK(connect_for_health_check(tool.session));
   KZ_TRY(const auto cluster, tool.session.run(admin::fetch_coordinator_status));
@@ -82,18 +178,20 @@ std::expected<int, ToolError> show_lag(Tool& tool) {
     if (lags.error().kafka_error == kafka::ErrorCode::kCoordinatorNotAvailable) KZ_CHECK(check_coordinators(cluster));
     return std::unexpected(execution_exception(lags.error()));
   }
-  const auto summaries = lags->summaries();
+  auto measured = tool.session.run(
+      [&](admin::Client& client) { return admin::measure_fetched_lag(client, *lags, !named.empty()); });
+  trends.refresh();
   if (named.empty()) {
-    print_lag_summaries(tool, summaries);
+    print_lag_summaries(tool, trends, measured);
   } else if (const std::string* missing = lags->first_missing()) {
     return std::unexpected(ToolError("org.apache.kafka.common.errors.GroupIdNotFoundException",
                                      "group '" + *missing + "' does not exist", "`kz lag` lists all groups"));
   } else {
-    lags->for_each([&](const admin::GroupLag& group) { print_partition_lags(tool, group); });
+    for (const admin::GroupRecordLag& group : measured) print_partition_lags(tool, trends, group);
   }
-  print_lag_warnings(tool, *lags, cluster);
+  print_lag_warnings(tool, *lags, measured, cluster);
   if (named.empty()) KZ_CHECK(check_coordinators(cluster));
-  return status_of(check_lag_permissions(tool.session, summaries));
+  return status_of(check_lag_permissions(tool.session, measured));
 }
 
 int run_lag(const Invocation& invocation, const Parsed& parsed) {
@@ -102,7 +200,9 @@ int run_lag(const Invocation& invocation, const Parsed& parsed) {
     return report_usage_error(invocation, {"unexpected argument '" + parsed.words()[1] + "': name at most one group",
                                            "", "`kz lag` without arguments shows all groups"});
   }
-  return run_tool(invocation, parsed, parsed.get("bootstrap-server"), show_lag, print_uncaught);
+  LagTrends trends;
+  const auto steps = [&trends](Tool& tool) { return show_lag(tool, trends); };
+  return run_tool(invocation, parsed, parsed.get("bootstrap-server"), steps, print_uncaught);
 }
 
 }  // namespace
@@ -113,7 +213,12 @@ const Command kLagCommand{
     .summary = "Show consumer group lag",
     .synopsis = "[GROUP] [--watch] [-o FORMAT]",
     .description =
-        "Shows the total lag of every consumer group, largest first, or the lag of each partition of one GROUP. Warns "
+        "Shows the total lag of every consumer group, largest first, or the lag of each partition of one GROUP. LAG "
+        "counts "
+        "records, without transaction markers, aborted records and compaction gaps. A leading ~ marks an upper bound: "
+        "the lag is too large to count, or the user may not read the topic. TIME-LAG is the age of the first "
+        "unconsumed record. UNCOMMITTED counts the partitions without a committed offset. With --watch, TREND is the "
+        "change in records per second. Warns "
         "about groups that have stopped committing. Exits with status 1 if a group coordinator is down, because its "
         "groups cannot be listed.",
     .options = kLagOptions,
