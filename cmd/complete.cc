@@ -7,6 +7,7 @@
 #include "cmd/kafka/common/client_config.h"
 #include "cmd/kafka/common/client_keys.h"
 #include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/tool.h"
 #include "cmd/kafka/common/znodes.h"
 #include "cmd/kafka/configs/config_explain.h"
 #include "core/admin/cluster.h"
@@ -198,6 +199,8 @@ CompletionTarget completion_target(const Command& command, const std::vector<std
     w.choices = all_subs;
   } else if (name == "lag") {
     w.value = Value::kGroup;
+  } else if (name == "consume" || (name == "produce" && words.size() == 2)) {  // produce takes files after the topic
+    w.value = Value::kTopic;
   } else if (name == "config") {
     if (words.size() == 2) w.choices = "explain";
     if (words.size() > 2) w.value = Value::kAnyKey;
@@ -226,6 +229,7 @@ std::vector<std::string> list_znodes(const Command& command, const std::vector<s
 
 std::vector<std::string> list_from_brokers(const Command& command, const std::vector<std::string>& words, Value value) {
   std::string servers = value_given(words, "bootstrap-server");
+  if (servers.empty()) servers = value_given(words, "b");
   std::string config = value_given(words, "command-config");
   if (servers.empty()) {
     const auto configured = configured_defaults(command, is_client_property);
@@ -234,14 +238,16 @@ std::vector<std::string> list_from_brokers(const Command& command, const std::ve
     if (configured->contains("command-config")) config = configured->at("command-config");
     set_client_defaults(*configured);
   }
-  auto session = AdminSession::open(servers.empty() ? "localhost:9092" : servers, config);
+  auto session = AdminSession::open(servers.empty() ? kLocalServerOption.default_value : servers, config);
   if (!session) return {};
   (*session)->set_timeout(static_cast<int32_t>(kCompletionTimeout.count()));
   std::vector<std::string> out;
   if (value == Value::kTopic) {
     const auto topics = (*session)->run(admin::list_topics);
     if (topics) {
-      for (const auto& [name, info] : *topics) out.push_back(name);
+      for (const auto& [name, info] : *topics) {
+        if (!info.internal || !words.back().empty()) out.push_back(name);  // internal topics need a typed prefix
+      }
     }
   } else if (value == Value::kBroker) {
     const auto cluster = (*session)->run(admin::describe_cluster);

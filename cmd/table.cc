@@ -27,8 +27,10 @@
 #include "cmd/kafka/partitions/replica_verification.h"
 #include "cmd/kafka/records/console_consumer.h"
 #include "cmd/kafka/records/console_producer.h"
+#include "cmd/kafka/records/consume.h"
 #include "cmd/kafka/records/consumer_perf.h"
 #include "cmd/kafka/records/mirror_maker.h"
+#include "cmd/kafka/records/produce.h"
 #include "cmd/kafka/records/producer_perf.h"
 #include "cmd/kafka/records/verifiable.h"
 #include "cmd/kafka/topics/get_offsets.h"
@@ -43,12 +45,12 @@ namespace kz::cmd {
 
 std::span<const CommandGroup> command_groups() {
   static const CommandGroup kGroups[] = {
-      {"Getting started",
-       {&kDevCommand, &kTopicsCommand, &kConsoleProducerCommand, &kConsoleConsumerCommand, &kStatusCommand}},
+      {"Getting started", {&kDevCommand, &kTopicsCommand, &kProduceCommand, &kConsumeCommand, &kStatusCommand}},
       {"Consumer groups", {&kLagCommand, &kConsumerGroupsCommand, &kGroupsCommand, &kStreamsApplicationResetCommand}},
       {"Records and partitions",
-       {&kGetOffsetsCommand, &kDeleteRecordsCommand, &kReassignPartitionsCommand, &kLeaderElectionCommand,
-        &kPreferredReplicaElectionCommand, &kTransactionsCommand, &kMirrorMakerCommand}},
+       {&kConsoleProducerCommand, &kConsoleConsumerCommand, &kGetOffsetsCommand, &kDeleteRecordsCommand,
+        &kReassignPartitionsCommand, &kLeaderElectionCommand, &kPreferredReplicaElectionCommand, &kTransactionsCommand,
+        &kMirrorMakerCommand}},
       {"Configuration and cluster",
        {&kConfigsCommand, &kConfigCommand, &kClusterCommand, &kFeaturesCommand, &kMetadataQuorumCommand,
         &kClientMetricsCommand}},

@@ -57,6 +57,7 @@ def test_values_of_a_running_cluster(dev, shells):
         for line, offered in (("kz topics --describe --topic orders-", ["orders-in", "orders-out"]),
                               ("kafka-topics.sh --describe --topic orders-i", ["orders-in"]),
                               ("kz consumer-groups --describe --group b", ["billing"]), ("kz lag b", ["billing"]),
+                              ("kz consume orders-i", ["orders-in"]), ("kz produce orders-i", ["orders-in"]),
                               ("kz lag --watch b", ["billing"]), ("kz streams-application-reset --input-topics orders-i", ["orders-in"]),
                               ("kz configs --describe --broker ", ["0"]), ("kz log-dirs --describe --broker-list ", ["0"]),
                               ("kz zk-cli ls /brokers/t", ["/brokers/topics"])):

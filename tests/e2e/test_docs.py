@@ -28,6 +28,7 @@ FENCE = re.compile(r"^```(\w*)([^\n]*)\n(.*?)^```$", re.M | re.S)
 SESSIONS = {
     "readme": (1, ["README.md"]),
     "getting-started": (1, ["docs/getting-started.md"]),
+    "records": (1, ["docs/records.md"]),
     "install": (1, ["docs/install.md"]),
     "security": (1, ["docs/security.md"]),
     "monitoring": (1, ["docs/monitoring.md"]),

@@ -14,6 +14,15 @@ std::unexpected<JavaException> construction_failed(const char* client, const Jav
 
 }  // namespace
 
+std::expected<ClientConfig, ToolError> command_client_config(ClientKind kind, const Parsed& options) {
+  ClientConfig config(kind);
+  if (const std::string file = options.get("command-config"); !file.empty()) {
+    if (auto loaded = config.load(file); !loaded) return std::unexpected(ToolError(loaded.error()));
+  }
+  config.set("bootstrap.servers", options.get("bootstrap-server"));
+  return config;
+}
+
 std::expected<client::ProducerConfig, JavaException> producer_config(const ClientConfig& c) {
   client::ProducerConfig p;
   const std::string acks = c.text("acks");

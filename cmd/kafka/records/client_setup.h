@@ -4,11 +4,16 @@
 #pragma once
 #include <expected>
 
+#include "cmd/cli/command.h"
 #include "cmd/kafka/common/client_config.h"
+#include "cmd/kafka/common/tool_error.h"
 #include "core/client/consumer/consumer.h"
 #include "core/client/producer/producer.h"
 
 namespace kz::cmd {
+
+// For kz's own commands: the properties of --command-config and --bootstrap-server. They are not validated yet.
+std::expected<ClientConfig, ToolError> command_client_config(ClientKind kind, const Parsed& options);
 
 // These fail if settings conflict with each other.
 std::expected<client::ProducerConfig, JavaException> producer_config(const ClientConfig& config);

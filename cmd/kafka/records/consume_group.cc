@@ -1,0 +1,106 @@
+#include "cmd/kafka/records/consume_group.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "cmd/kafka/records/client_setup.h"
+#include "cmd/kafka/records/record_source.h"
+#include "cmd/process/end_signal.h"
+#include "core/admin/browse/partition_fetcher.h"
+
+namespace kz::cmd {
+namespace {
+
+constexpr int64_t kGroupPollMs = 50;
+
+// Whether the consumer has fetched its partitions up to `ends`, and all chunks have been taken.
+bool reached_ends(RecordSource& source, const admin::OffsetsByPartition& ends) {
+  bool reached = false;
+  source.runtime().on_reactor([&] {
+    reached = source.empty() && std::ranges::all_of(source.consumer().assignment(), [&](const TopicPartition& tp) {
+                const auto end = ends.find(tp.partition);
+                return end == ends.end() || source.consumer().position(tp) >= end->second;
+              });
+  });
+  return reached;
+}
+
+std::expected<ClientConfig, ToolError> group_client_config(const Parsed& options, bool read_committed) {
+  KZ_TRY(ClientConfig config, command_client_config(ClientKind::kConsumer, options));
+  config.set("group.id", options.get("group"));
+  config.set("isolation.level", read_committed ? "read_committed" : "read_uncommitted");
+  config.set("enable.auto.commit", "true");
+  config.set("allow.auto.create.topics", "false");
+  config.set_default("auto.offset.reset", "earliest");
+  config.set_default("client.id", "kz-consume");
+  if (auto valid = config.check(); !valid) return std::unexpected(ToolError(valid.error()));
+  return config;
+}
+
+}  // namespace
+
+Done consume_in_group(Tool& tool, const admin::RecordSelection& selection, bool follow, int64_t limit,
+                      RecordPrinter& printer) {
+  admin::ScanOptions from_end{.selection = selection, .start = admin::LogPosition::end()};
+  KZ_TRY(const auto scan, tool.session.run(admin::RecordScan::open, std::move(from_end)));
+  admin::OffsetsByPartition ends = scan->start_offsets();
+  KZ_TRY(const ClientConfig config, group_client_config(tool.options, selection.read_committed));
+  auto setup = consumer_setup(config);
+  if (!setup) return std::unexpected(ToolError(setup.error()));
+
+  catch_end_signals();
+  const auto subscribe = [&](client::Consumer& consumer, client::KafkaClient&) {
+    consumer.subscribe({selection.topic});
+  };
+  RecordSource source(connector_options(config), std::move(setup->kafka), setup->consumer, subscribe, true);
+  bool assigned = false;
+  const auto on_change = [&](const RecordSource::GroupChange& change) {
+    assigned = !change.revoked;
+    if (change.revoked) source.resume_rebalance();
+  };
+  client::RecordReader reader(true, admin::kUncompressedBatchBytesMax);
+  const auto print_chunk = [&](const client::FetchedChunk& chunk) -> Done {
+    const Offset end = follow ? chunk.next : std::min(chunk.next, ends[chunk.tp.partition]);
+    Offset consumed = end;
+    const std::string error = reader.read(chunk, [&](const client::ConsumedRecord& record) {
+      if (record.offset >= end) return false;
+      if (selection.filter.accepts(record)) printer.print(admin::Record::copy_of(chunk.tp, record));
+      if (printer.count() == limit) consumed = record.offset + 1;
+      return printer.count() < limit;
+    });
+    tool.out.flush();
+    if (!error.empty()) return std::unexpected(message_only_error(error));
+    source.release(chunk.tp, chunk.records.size(), tool.out.failed() || consumed <= chunk.from ? -1 : consumed);
+    return {};
+  };
+
+  Done result;
+  while (result && printer.count() < limit && end_signal() == 0 && !tool.out.reader_gone()) {
+    if (!follow && assigned && reached_ends(source, ends)) break;
+    client::FetchedChunk chunk;
+    client::ConsumerFailure failure;
+    switch (source.next(chunk, failure, kGroupPollMs)) {
+      case RecordSource::PollStatus::kChunk:
+        result = print_chunk(chunk);
+        break;
+      case RecordSource::PollStatus::kGroupChange:
+        on_change(source.take_change());
+        break;
+      case RecordSource::PollStatus::kFailure: {
+        const std::string acl = "--consumer --topic " + selection.topic + " --group " + tool.options.get("group");
+        result = std::unexpected(ToolError(failure.exception, failure.message, acl_hint(failure.error, acl)));
+        break;
+      }
+      case RecordSource::PollStatus::kWrongPeer:
+        result = std::unexpected(message_only_error(source.wrong_peer()));
+        break;
+      case RecordSource::PollStatus::kNothing:
+        break;
+    }
+  }
+  source.stop(on_change);
+  return result;
+}
+
+}  // namespace kz::cmd

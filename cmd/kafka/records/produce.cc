@@ -1,0 +1,394 @@
+#include "cmd/kafka/records/produce.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <condition_variable>
+#include <cstdio>
+#include <cstring>
+#include <memory>
+#include <mutex>
+#include <utility>
+
+#include "cmd/cli/command_line.h"
+#include "cmd/kafka/common/plain_error.h"
+#include "cmd/kafka/common/tool.h"
+#include "cmd/kafka/records/client_setup.h"
+#include "cmd/kafka/records/line_reader.h"
+#include "cmd/process/logging.h"
+#include "core/admin/browse/record.h"
+#include "core/admin/browse/topic_offsets.h"
+#include "core/text/text.h"
+
+namespace kz::cmd {
+namespace {
+
+constexpr size_t kProduceReadBytes = size_t{256} << 10;
+constexpr size_t kProduceBufferBytes = size_t{16} << 20;
+// The topic's max.message.bytes should decide what is too large. This stays below socket.request.max.bytes.
+constexpr size_t kProduceRequestBytesMax = size_t{64} << 20;
+constexpr int kInputPollMs = 100;
+
+constexpr Option kProduceOptions[] = {
+    kLocalServerOption,
+    kCommandConfigOption,
+    {.name = "input",
+     .kind = ArgKind::kString,
+     .metavar = "FORMAT",
+     .help = "lines: each line is a value. file: each file is one value. jsonl: each line is a record as `kz consume "
+             "-o jsonl` prints it; only \"value\" is required.",
+     .default_value = "lines",
+     .choices = "lines|file|jsonl"},
+    {.name = "key", .kind = ArgKind::kString, .metavar = "KEY", .help = "The key of every record.", .short_name = 'k'},
+    {.name = "key-separator",
+     .kind = ArgKind::kString,
+     .metavar = "TEXT",
+     .help = "Split each line into key and value at the first occurrence of TEXT.",
+     .short_name = 'K'},
+    {.name = "header",
+     .kind = ArgKind::kString,
+     .metavar = "NAME=VALUE",
+     .help = "Add a header to every record. May be repeated.",
+     .repeatable = true,
+     .short_name = 'H'},
+    {.name = "tombstone", .help = "Send a null value for --key, or else for the key on each line."},
+    {.name = "partition",
+     .kind = ArgKind::kInt,
+     .metavar = "N",
+     .help = "Send all records to this partition.",
+     .short_name = 'p'},
+    {.name = "repartition", .help = "Ignore the partitions in jsonl input and choose them by key."},
+    {.name = "compression",
+     .kind = ArgKind::kString,
+     .metavar = "CODEC",
+     .help = "Compress the record batches.",
+     .choices = "none|gzip|snappy|lz4|zstd"},
+};
+
+// Turns the input into records, according to the options.
+struct InputRules {
+  std::string format{};
+  std::optional<std::string> key{};
+  std::optional<std::string> key_separator{};
+  std::vector<admin::RecordHeader> headers{};
+  std::optional<int32_t> partition{};
+  bool tombstone = false;
+  bool repartition = false;
+
+  std::expected<admin::NewRecord, std::string> record_of(std::string_view text) const {
+    admin::NewRecord record;
+    if (format == "jsonl") {
+      auto parsed = admin::parse_record(text);
+      if (!parsed) return std::unexpected(parsed.error().message);
+      record = std::move(*parsed);
+    } else if (tombstone) {
+      record.key = text;
+    } else if (key_separator) {
+      const size_t at = text.find(*key_separator);
+      if (at == std::string_view::npos) return std::unexpected("the key separator '" + *key_separator + "' is missing");
+      record.key = text.substr(0, at);
+      record.value = text.substr(at + key_separator->size());
+    } else {
+      record.value = text;
+    }
+    if (key) record.key = key;
+    if (partition || repartition) record.partition = partition;
+    record.headers.insert(record.headers.end(), headers.begin(), headers.end());
+    return record;
+  }
+};
+
+std::expected<InputRules, UsageError> input_rules(const Parsed& parsed) {
+  const auto reject = [](std::string message) { return std::unexpected(UsageError{std::move(message)}); };
+  if (parsed.words().empty()) return std::unexpected(UsageError{"the topic is missing", "", kListTopicsHint});
+  InputRules rules{.format = parsed.get("input"),
+                   .key = parsed.maybe("key"),
+                   .key_separator = parsed.maybe("key-separator"),
+                   .tombstone = parsed.has("tombstone"),
+                   .repartition = parsed.has("repartition")};
+  if (parsed.has("partition")) rules.partition = static_cast<int32_t>(parsed.number("partition"));
+  if (rules.key_separator && (rules.key || rules.tombstone)) {
+    return reject("--key-separator cannot be combined with --key or --tombstone");
+  }
+  if (rules.key_separator == "") return reject("--key-separator must not be empty");
+  if (rules.format != "lines" && (rules.key_separator || rules.tombstone)) {
+    return reject("--key-separator and --tombstone cannot be combined with --input " + rules.format);
+  }
+  if (rules.repartition && (rules.format != "jsonl" || rules.partition)) {
+    return reject("--repartition needs --input jsonl and cannot be combined with --partition");
+  }
+  if (rules.tombstone && rules.key && parsed.words().size() > 1) return reject("--tombstone with --key reads no file");
+  for (const std::string& header : parsed.all("header")) {
+    const size_t at = header.find('=');
+    if (at == std::string::npos) return reject("invalid value '" + header + "' for --header: expected NAME=VALUE");
+    rules.headers.push_back({header.substr(0, at), header.substr(at + 1)});
+  }
+  return rules;
+}
+
+// Sends records with a producer on its own reactor. Call the methods from the tool's thread.
+class RecordSink {
+ public:
+  struct Failure {
+    uint64_t line = 0;
+    ToolError error;
+  };
+  struct Numbered {
+    uint64_t line = 0;
+    admin::NewRecord record{};
+  };
+
+  RecordSink(const ClientConfig& config, ProducerSetup setup, std::string topic)
+      : topic_(std::move(topic)),
+        session_(connector_options(config), std::move(setup.kafka), [this](const PeerProblem& problem) {
+          update([&] { peer_problem_ = problem.rejection ? problem.rejection->message : problem.hint; });
+        }) {
+    session_.runtime().on_reactor([&] {
+      producer_ = std::make_unique<client::Producer>(session_.kafka(), setup.producer);
+      producer_->set_listener([this](const client::Delivery& delivery) { update([&] { count(delivery); }); });
+      producer_->set_drain_listener([this] { update([] {}); });
+    });
+  }
+  ~RecordSink() {
+    session_.runtime().on_reactor([&] { producer_.reset(); });
+  }
+
+  // Blocks while too many records are unacknowledged.
+  void send(const std::vector<Numbered>& records) {
+    session_.runtime().on_reactor([&] {
+      const int64_t now_ms = session_.runtime().executor().now().wall_ms;
+      for (const auto& [line, r] : records) {
+        producer_->send({topic_, r.partition, admin::view_of(r.key), admin::view_of(r.value), admin::view_of(r.headers),
+                         r.timestamp_ms.value_or(now_ms), line});
+      }
+      update([&] { pending_ += records.size(); });
+    });
+    wait_until([this] { return buffered_bytes_ < kProduceBufferBytes; });
+  }
+  // Blocks until every record has been acknowledged or has failed.
+  void flush() {
+    session_.runtime().on_reactor([&] { producer_->flush([] {}); });
+    wait_until([this] { return pending_ == 0; });
+  }
+  // The failure with the lowest line number. Its line is 0 if the connection failed.
+  std::optional<Failure> failure() {
+    const std::lock_guard lock(mutex_);
+    return peer_problem_ ? Failure{0, message_only_error(*peer_problem_)} : failure_;
+  }
+  size_t stored() {
+    const std::lock_guard lock(mutex_);
+    return stored_;
+  }
+
+ private:
+  // Runs on the reactor.
+  template <class Change>
+  void update(Change change) {
+    const std::lock_guard lock(mutex_);
+    change();
+    if (producer_) buffered_bytes_ = producer_->buffered_bytes();
+    changed_.notify_one();
+  }
+  template <class Condition>
+  void wait_until(Condition condition) {
+    std::unique_lock lock(mutex_);
+    changed_.wait(lock, [&] { return peer_problem_ || condition(); });
+  }
+  void count(const client::Delivery& delivery) {
+    pending_ -= delivery.records.size();
+    if (delivery.ok()) stored_ += delivery.records.size();
+    if (delivery.ok() || delivery.records.empty()) return;
+    const uint64_t line = delivery.records.front().token;
+    if (failure_ && failure_->line < line) return;
+    const std::string advice = acl_hint(delivery.error, "--producer --topic " + topic_);
+    failure_ = Failure{line, ToolError(delivery.exception, delivery.message, advice)};
+  }
+
+  std::string topic_;
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  size_t buffered_bytes_ = 0;
+  size_t pending_ = 0;
+  size_t stored_ = 0;
+  std::optional<Failure> failure_;
+  std::optional<std::string> peer_problem_;
+  std::unique_ptr<client::Producer> producer_;  // accessed on the reactor only
+  ClientSession session_;
+};
+
+// Reads the inputs one after the other and passes their records to the sink. Stops at the first error.
+class InputFeeder {
+ public:
+  InputFeeder(const InputRules& rules, size_t partition_count, RecordSink& sink)
+      : rules_(rules), partition_count_(partition_count), sink_(sink) {}
+
+  // "-" is standard input.
+  void feed_file(const std::string& path) {
+    if (stopped()) return;
+    sources_.emplace_back(line_, path == "-" ? "standard input" : path);
+    const int fd = path == "-" ? STDIN_FILENO : ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+    if (fd < 0) return fail_to_read();
+    feed_descriptor(fd);
+    if (path != "-") ::close(fd);
+  }
+  void feed_key(const std::string& key) {
+    sources_.emplace_back(line_, "--key");
+    add(key);
+    sink_.send(std::exchange(batch_, {}));
+  }
+  // Waits for the outstanding records and returns the first error.
+  Done finish() {
+    sink_.flush();
+    if (auto failure = sink_.failure()) {
+      error_ = std::move(failure->error);
+      error_->message = location(failure->line) + plain_error(error_->exception, error_->message);
+    }
+    if (!error_) return {};
+    error_->message += fmt::format(" (records stored: {})", sink_.stored());
+    return std::unexpected(std::move(*error_));
+  }
+
+ private:
+  bool stopped() { return error_ || sink_.failure(); }
+  void fail_to_read() {
+    error_ = message_only_error(fmt::format("cannot read {}: {}", sources_.back().second, std::strerror(errno)));
+  }
+  std::string location(uint64_t line) const {
+    const auto source = std::find_if(sources_.rbegin(), sources_.rend(), [&](const auto& s) { return s.first < line; });
+    if (source == sources_.rend()) return "";
+    if (rules_.format == "file") return source->second + ": ";
+    return fmt::format("{}, line {}: ", source->second, line - source->first);
+  }
+
+  void add(std::string_view text) {
+    ++line_;
+    if (error_ || (rules_.format == "jsonl" && trim(text).empty())) return;
+    auto record = rules_.record_of(text);
+    if (!record) {
+      error_ = message_only_error(location(line_) + record.error());
+    } else if (record->partition && static_cast<size_t>(*record->partition) >= partition_count_) {
+      error_ = message_only_error(
+          fmt::format("{}the topic has no partition {}", location(line_), *record->partition),
+          "add partitions with `kz topics --alter`, or use --repartition to choose the partitions by key");
+    } else {
+      batch_.push_back({line_, std::move(*record)});
+    }
+  }
+
+  void feed_descriptor(int fd) {
+    const bool whole = rules_.format == "file";
+    const auto add_line = [this](std::string_view text) { add(text); };
+    std::string buffer(kProduceReadBytes, '\0'), contents;
+    LineSplitter splitter;
+    size_t unsplit_bytes = 0;
+    for (ssize_t size = -1; size != 0 && !stopped();) {
+      // The timeout lets a failed delivery end the command while the input is idle.
+      pollfd input{.fd = fd, .events = POLLIN, .revents = 0};
+      if (::poll(&input, 1, kInputPollMs) <= 0) continue;
+      size = ::read(fd, buffer.data(), buffer.size());
+      if (size < 0 && (errno == EINTR || errno == EAGAIN)) continue;
+      if (size < 0) return fail_to_read();
+      const std::string_view data(buffer.data(), static_cast<size_t>(size));
+      const uint64_t line_before = line_;
+      if (whole) {
+        contents += data;
+        if (size == 0) add(contents);
+      } else {
+        splitter.feed(data, add_line);
+        if (size == 0) splitter.finish(add_line);
+      }
+      unsplit_bytes = line_ == line_before ? unsplit_bytes + data.size() : 0;
+      if (unsplit_bytes > 2 * kProduceRequestBytesMax) {
+        error_ = message_only_error(location(line_ + 1) + "the record is too large");
+      }
+      sink_.send(std::exchange(batch_, {}));
+    }
+  }
+
+  const InputRules& rules_;
+  size_t partition_count_;
+  RecordSink& sink_;
+  uint64_t line_ = 0;                                      // counted across all inputs
+  std::vector<std::pair<uint64_t, std::string>> sources_;  // the number of lines before each input, and its name
+  std::vector<RecordSink::Numbered> batch_;
+  std::optional<ToolError> error_;
+};
+
+std::expected<ClientConfig, ToolError> produce_client_config(const Parsed& options) {
+  KZ_TRY(ClientConfig config, command_client_config(ClientKind::kProducer, options));
+  config.set("acks", "all");
+  if (options.has("compression")) config.set("compression.type", options.get("compression"));
+  config.set_default("max.request.size", std::to_string(kProduceRequestBytesMax));
+  config.set_default("client.id", "kz-produce");
+  if (auto valid = config.check(); !valid) return std::unexpected(ToolError(valid.error()));
+  return config;
+}
+
+Done produce_input(Tool& tool, const InputRules& rules) {
+  const std::string& topic = tool.options.words()[0];
+  std::vector<int32_t> named;
+  if (rules.partition) named.push_back(*rules.partition);
+  const auto metadata = tool.session.run(admin::require_topic, topic, named);
+  if (!metadata) {
+    ToolError error = metadata.error();
+    if (error.is_caused_by(admin::AdminErrc::kNotFound) && !metadata.error().details().partition) {
+      error.hint = "create it with `kz topics --create --topic " + topic + "`";
+    }
+    return std::unexpected(std::move(error));
+  }
+  KZ_TRY(const ClientConfig config, produce_client_config(tool.options));
+  auto setup = producer_setup(config);
+  if (!setup) return std::unexpected(ToolError(setup.error()));
+  setup->kafka.allow_auto_topic_creation = false;
+  RecordSink sink(config, std::move(*setup), topic);
+
+  InputFeeder feeder(rules, metadata->at(topic).partitions.size(), sink);
+  std::vector<std::string> files(tool.options.words().begin() + 1, tool.options.words().end());
+  const bool interactive = isatty(STDERR_FILENO) == 1;
+  if (rules.tombstone && rules.key) {
+    feeder.feed_key(*rules.key);
+  } else if (files.empty()) {
+    if (interactive && isatty(STDIN_FILENO) == 1) std::fputs("Reading from the terminal; Ctrl-D ends.\n", stderr);
+    files.emplace_back("-");
+  }
+  for (const std::string& file : files) feeder.feed_file(file);
+  KZ_CHECK(feeder.finish());
+  if (interactive)
+    fmt::print(stderr, "Produced {} record{} to {}.\n", sink.stored(), sink.stored() == 1 ? "" : "s", topic);
+  return {};
+}
+
+int run_produce(const Invocation& invocation, const Parsed& parsed) {
+  const auto rules = input_rules(parsed);
+  if (!rules) return report_usage_error(invocation, rules.error());
+  start_tool_logging(LogLayout::kKafkaTool, log::Level::kError);  // connection warnings would repeat the hint
+  const auto steps = [&](Tool& tool) { return status_of(produce_input(tool, *rules)); };
+  return run_tool(invocation, parsed, parsed.get("bootstrap-server"), steps, print_uncaught);
+}
+
+}  // namespace
+
+const Command kProduceCommand{
+    .name = "produce",
+    .aliases = {},
+    .summary = "Write lines, files or JSON records to a topic",
+    .synopsis = "TOPIC [FILE]... [--input FORMAT] [--key KEY] [--header NAME=VALUE]",
+    .description =
+        "Reads the FILEs, or standard input, and writes their records to TOPIC with acks=all. The topic must exist. "
+        "Stops at the first invalid line or rejected record, names that line, and exits with status 1. With --input "
+        "jsonl, the records keep their partitions, timestamps, keys and headers.",
+    .options = kProduceOptions,
+    .grammar = Grammar::kPlain,
+    .run = run_produce,
+    .examples =
+        "kz produce orders orders.txt\n"
+        "kz produce orders -K : -H source=import < keys-and-values.txt\n"
+        "kz produce images --input file --key logo logo.png\n"
+        "kz produce users --key alice --tombstone\n"
+        "kz produce orders-copy --input jsonl < orders.jsonl\n"};
+
+}  // namespace kz::cmd
