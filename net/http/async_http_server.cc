@@ -1,0 +1,334 @@
+#include "net/http/async_http_server.h"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <ctime>
+#include <optional>
+#include <set>
+
+#include "core/text/text.h"
+#include "net/listener.h"
+#include "net/stream.h"
+
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wconversion"
+#pragma GCC diagnostic ignored "-Wsign-conversion"
+#pragma GCC diagnostic ignored "-Wshadow"
+#pragma GCC diagnostic ignored "-Wpedantic"
+#include <boost/beast/http/parser.hpp>
+#include <boost/beast/http/string_body.hpp>
+#pragma GCC diagnostic pop
+
+namespace kz::net {
+namespace {
+
+namespace http = boost::beast::http;
+
+constexpr size_t kUnsentMax = 4 << 20;  // limits the output queued for a client that pipelines and does not read
+constexpr Duration kTimeoutCheckInterval = ms(1000);
+
+std::string http_date(int64_t wall_ms) {
+  return fmt::format("{:%a, %d %b %Y %H:%M:%S} GMT", fmt::gmtime(static_cast<std::time_t>(wall_ms / 1000)));
+}
+
+std::string reason_phrase(int status) { return std::string(http::obsolete_reason(static_cast<http::status>(status))); }
+
+}  // namespace
+
+struct AsyncHttpServer::Impl {
+  Impl(Reactor& r, HttpLimits l, Handler h) : reactor(r), limits(l), handler(std::move(h)) {}
+
+  void accepted(SecuredSocket socket, const Address& peer);
+  bool make_room();
+  void check_timeouts();
+
+  Reactor& reactor;
+  const HttpLimits limits;
+  const Handler handler;
+  std::unique_ptr<Listener> listener;
+  std::set<std::shared_ptr<HttpConnection>> connections;
+  size_t input_bytes = 0;
+  TimerId timer = 0;
+  TlsConfig tls;
+  TlsHandshakes handshakes{reactor};
+  int64_t plain_connections = 0;
+};
+
+// Owned by the server until it closes. Callers hold a reference while they call a method.
+class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
+ public:
+  HttpConnection(AsyncHttpServer::Impl& server, std::shared_ptr<Stream> stream, std::string peer_ip)
+      : server_(server), stream_(std::move(stream)), peer_ip_(std::move(peer_ip)), active_(now()) {}
+
+  void start() {
+    const std::weak_ptr<HttpConnection> weak = weak_from_this();
+    stream_->start(
+        [weak](Bytes bytes) {
+          if (const auto self = weak.lock()) self->received(as_text(bytes));
+        },
+        [weak](Error) {
+          if (const auto self = weak.lock()) self->close(true);
+        },
+        [weak] {
+          const auto self = weak.lock();
+          if (!self || !self->exchange_) return;
+          if (const auto callback = self->exchange_->on_drained) callback();
+        });
+  }
+
+  void close(bool notify) {
+    const auto exchange = release();
+    stream_->close();
+    if (notify && exchange && exchange->on_closed) std::exchange(exchange->on_closed, nullptr)();
+  }
+
+  // Sends the status line and the headers, followed by the body unless it will be streamed.
+  void send_head(int status, const HttpHeaders& headers, std::optional<std::string_view> body) {
+    if (!body && !http11_) keep_alive_ = false;  // without chunks, closing the connection ends the body
+    std::string text = fmt::format("HTTP/1.1 {} {}\r\nDate: {}\r\n", status, reason_phrase(status),
+                                   http_date(server_.reactor.now().wall_ms));
+    for (const auto& [name, value] : headers) text += name + ": " + value + "\r\n";
+    if (!keep_alive_) text += "Connection: close\r\n";
+    if (keep_alive_ && !http11_) text += "Connection: keep-alive\r\n";
+    if (body) text += fmt::format("Content-Length: {}\r\n", body->size());
+    if (!body && http11_) text += "Transfer-Encoding: chunked\r\n";
+    text += fmt::format("Server: kz/{}\r\n\r\n", KZ_VERSION);
+    if (body && !head_) text += *body;
+    send(text);
+    if (body || head_) finish();
+  }
+
+  // An empty chunk ends the body.
+  void send_chunk(std::string_view data) {
+    send(http11_ ? fmt::format("{:x}\r\n{}\r\n", data.size(), data) : std::string(data));
+    if (data.empty()) finish();
+  }
+
+  size_t unsent_bytes() const { return stream_->bytes_to_send(); }
+  // When the connection last made progress; nullopt while a response is in progress.
+  std::optional<TimePoint> idle_since() const {
+    return exchange_ || unsent_bytes() > 0 ? std::nullopt : std::optional(active_);
+  }
+
+  bool timed_out() {
+    const size_t unsent = unsent_bytes();
+    const bool waits_for_handler = exchange_ && unsent == 0;
+    if (waits_for_handler || queued_bytes_ - unsent != written_bytes_) active_ = now();
+    written_bytes_ = queued_bytes_ - unsent;
+    const HttpLimits& limits = server_.limits;
+    if (parser_ && limits.request_timeout > Duration{} && now() - request_start_ > limits.request_timeout) return true;
+    return now() - active_ > limits.idle_timeout;
+  }
+
+ private:
+  TimePoint now() const { return server_.reactor.now().mono; }
+
+  void send(std::string_view text) {
+    if (text.empty()) return;
+    queued_bytes_ += text.size();
+    stream_->send(Chain(Slice::copy_of(text)));
+  }
+
+  void set_input_bytes(size_t bytes) { server_.input_bytes += bytes - std::exchange(input_bytes_, bytes); }
+
+  std::shared_ptr<HttpExchange> detach_exchange() {
+    if (exchange_) exchange_->connection_.reset();
+    return std::move(exchange_);
+  }
+
+  // Leaves the server, and returns the exchange that was in progress.
+  std::shared_ptr<HttpExchange> release() {
+    if (!std::exchange(released_, true)) {
+      set_input_bytes(0);
+      server_.connections.erase(shared_from_this());
+    }
+    return detach_exchange();
+  }
+
+  void received(std::string_view bytes) {
+    if (released_) return;
+    if (unsent_bytes() == 0) active_ = now();
+    unparsed_ += bytes;
+    set_input_bytes(input_bytes_ + bytes.size());
+    process_requests();
+    // This limits pipelined input and the line that starts a chunk, which Beast does not.
+    const HttpLimits& limits = server_.limits;
+    const bool too_much = unparsed_.size() > limits.header_bytes + limits.body_bytes ||
+                          (input_bytes_ > 0 && server_.input_bytes > limits.input_bytes);
+    if (too_much && !released_) close(true);
+  }
+
+  void process_requests() {
+    processing_ = true;
+    while (!released_ && !exchange_ && !unparsed_.empty() && parse_some()) {
+    }
+    processing_ = false;
+  }
+
+  // Returns false if more input is needed.
+  bool parse_some() {
+    if (!parser_) {
+      parser_.emplace();
+      parser_->header_limit(server_.limits.header_bytes);
+      parser_->body_limit(server_.limits.body_bytes);
+      request_start_ = now();
+    }
+    boost::beast::error_code error;
+    const size_t used = parser_->put(boost::asio::buffer(unparsed_), error);
+    unparsed_.erase(0, used);
+    if (error == http::error::need_more) return false;
+    if (error) {
+      head_ = keep_alive_ = false;
+      const int status = error == http::error::header_limit ? 431 : error == http::error::body_limit ? 413 : 400;
+      HttpExchange(weak_from_this(), HttpMessage()).respond_with_error_page(status);
+      return false;
+    }
+    if (!parser_->is_done()) return used > 0;
+    exchange_ = std::make_shared<HttpExchange>(weak_from_this(), take_request());
+    server_.handler(std::shared_ptr(exchange_));
+    return true;
+  }
+
+  HttpMessage take_request() {
+    auto& parsed = parser_->get();
+    head_ = parsed.method() == http::verb::head;
+    keep_alive_ = parsed.keep_alive();
+    http11_ = parsed.version() >= 11;
+    HttpMessage out{std::string(parsed.method_string()), std::string(parsed.target())};
+    for (const auto& field : parsed) {
+      const auto [entry, added] = out.headers.try_emplace(lower(std::string(field.name_string())));
+      if (!added) entry->second += entry->first == "cookie" ? "; " : ", ";
+      entry->second += std::string(field.value());
+    }
+    out.body = std::move(parsed.body());
+    out.peer_ip = peer_ip_;
+    out.tls = stream_->tls() != nullptr;
+    parser_.reset();
+    if (unparsed_.empty()) unparsed_.shrink_to_fit();
+    set_input_bytes(unparsed_.size());
+    return out;
+  }
+
+  void finish() {
+    detach_exchange();
+    active_ = now();
+    if (!keep_alive_ || unsent_bytes() > kUnsentMax) {
+      release();
+      return stream_->close_after_send();
+    }
+    if (processing_ || unparsed_.empty()) return;
+    // Posted, so that the handler does not run inside the code that completed the previous response.
+    server_.reactor.post([weak = weak_from_this()] {
+      if (const auto self = weak.lock()) self->process_requests();
+    });
+  }
+
+  AsyncHttpServer::Impl& server_;
+  const std::shared_ptr<Stream> stream_;
+  const std::string peer_ip_;
+  std::optional<http::request_parser<http::string_body>> parser_;  // set while a request is incomplete
+  std::string unparsed_;
+  std::shared_ptr<HttpExchange> exchange_;  // the request that awaits its response
+  size_t input_bytes_ = 0;                  // this connection's part of the server's input_bytes
+  size_t queued_bytes_ = 0, written_bytes_ = 0;
+  TimePoint active_, request_start_;
+  bool head_ = false, keep_alive_ = false, http11_ = true;  // of the current request
+  bool processing_ = false, released_ = false;
+};
+
+void HttpExchange::respond(int status, const HttpHeaders& headers, std::string_view body) {
+  if (const auto connection = connection_.lock()) connection->send_head(status, headers, body);
+}
+
+void HttpExchange::respond_with_error_page(int status, HttpHeaders headers) {
+  headers.emplace(headers.begin(), "Content-Type", "text/html;charset=utf-8");
+  respond(
+      status, headers,
+      fmt::format("<html><head><title>Error {0} {1}</title></head><body><h2>HTTP ERROR {0} {1}</h2></body></html>\n",
+                  status, reason_phrase(status)));
+}
+
+void HttpExchange::begin(int status, const HttpHeaders& headers) {
+  if (const auto connection = connection_.lock()) connection->send_head(status, headers, std::nullopt);
+}
+
+void HttpExchange::write(std::string_view data) {
+  if (const auto connection = connection_.lock(); connection && !data.empty()) connection->send_chunk(data);
+}
+
+void HttpExchange::end() {
+  if (const auto connection = connection_.lock()) connection->send_chunk({});
+}
+
+void HttpExchange::abort() {
+  if (const auto connection = connection_.lock()) connection->close(false);
+}
+
+size_t HttpExchange::unsent_bytes() const {
+  const auto connection = connection_.lock();
+  return connection ? connection->unsent_bytes() : 0;
+}
+
+bool AsyncHttpServer::Impl::make_room() {
+  if (connections.size() < limits.connections) return true;
+  if (!limits.replace_idle_connections) return false;
+  const std::shared_ptr<HttpConnection> oldest = *std::ranges::min_element(
+      connections, {}, [](const auto& connection) { return connection->idle_since().value_or(TimePoint::max()); });
+  if (!oldest->idle_since()) return false;
+  oldest->close(true);
+  return true;
+}
+
+void AsyncHttpServer::Impl::accepted(SecuredSocket socket, const Address& peer) {
+  if (tls && !socket.tls) ++plain_connections;
+  auto stream = std::make_shared<Stream>(reactor, std::move(socket), peer.loopback());
+  if (!make_room()) return stream->close();
+  const auto connection = std::make_shared<HttpConnection>(*this, std::move(stream), peer.ip());
+  connections.insert(connection);
+  connection->start();
+  if (timer == 0) check_timeouts();
+}
+
+void AsyncHttpServer::Impl::check_timeouts() {
+  timer = 0;
+  for (const auto& connection : std::vector(connections.begin(), connections.end())) {
+    if (connection->timed_out()) connection->close(true);
+  }
+  if (connections.empty()) return;
+  timer = reactor.after(std::min(limits.idle_timeout, kTimeoutCheckInterval), [this] { check_timeouts(); });
+}
+
+AsyncHttpServer::AsyncHttpServer(Reactor& reactor, HttpLimits limits, Handler handler)
+    : impl_(std::make_unique<Impl>(reactor, limits, std::move(handler))) {}
+
+AsyncHttpServer::~AsyncHttpServer() {
+  impl_->listener.reset();
+  impl_->reactor.cancel(impl_->timer);
+  for (const auto& connection : std::exchange(impl_->connections, {})) connection->close(false);
+}
+
+int64_t AsyncHttpServer::take_plain_connections() { return std::exchange(impl_->plain_connections, 0); }
+
+Result<uint16_t> AsyncHttpServer::listen(const std::string& host, uint16_t port, TlsConfig tls) {
+  KZ_TRY(const int fd, listen_socket(host == "0.0.0.0" ? "" : host, port, -1, -1));
+  KZ_TRY(const uint16_t bound, local_port(fd));
+  impl_->tls = std::move(tls);
+  impl_->listener =
+      std::make_unique<Listener>(impl_->reactor, fd, [impl = impl_.get()](int peer, const Address& address) {
+        if (impl->handshakes.size() >= impl->limits.connections) {
+          ::close(peer);
+          return;
+        }
+        configure_stream(peer, address);
+        impl->handshakes.start(peer, impl->tls, {address, ""}, [impl, address](Result<SecuredSocket> socket) {
+          if (socket) impl->accepted(std::move(*socket), address);
+        });
+      });
+  impl_->listener->start();
+  return bound;
+}
+
+}  // namespace kz::net
