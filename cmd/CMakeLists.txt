@@ -1,6 +1,6 @@
 kz_library(kz_process FOLDERS process environment LINKS kz_net kz_storage kz_client ${KZ_SPDLOG_AND_TOML})
 kz_library(kz_server FOLDERS server LINKS kz_process kz_broker)
-kz_library(kz_cmd FOLDERS cli terminal kafka zookeeper dev doctor LINKS kz_server kz_admin CLI11::CLI11 PkgConfig::libedit)
+kz_library(kz_cmd FOLDERS cli terminal kafka zookeeper dev checks doctor LINKS kz_server kz_admin CLI11::CLI11 PkgConfig::libedit)
 target_sources(kz_cmd PRIVATE complete.cc config_reference.cc jvm_only.cc run_class.cc run_command.cc table.cc)
 
 # string(TIMESTAMP) honors SOURCE_DATE_EPOCH. Only one small object depends on the date.

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/doctor/addresses.h"
+#include "cmd/checks/addresses.h"
 #include "cmd/doctor/machine.h"
 #include "cmd/doctor/start_report.h"
 #include "cmd/doctor/zk_clusters.h"

@@ -6,8 +6,8 @@
 #include <functional>
 #include <utility>
 
+#include "cmd/checks/cluster_checks.h"
 #include "cmd/doctor/broker_file.h"
-#include "cmd/doctor/cluster_checks.h"
 #include "core/broker/zk/registration.h"
 
 namespace kz::cmd {

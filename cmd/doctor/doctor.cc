@@ -5,9 +5,9 @@
 #include <set>
 #include <utility>
 
+#include "cmd/checks/cluster_checks.h"
 #include "cmd/cli/command_line.h"
 #include "cmd/doctor/broker_file.h"
-#include "cmd/doctor/cluster_checks.h"
 #include "cmd/doctor/known_errors.h"
 #include "cmd/doctor/zk_clusters.h"
 #include "cmd/doctor/zoo_file.h"
@@ -294,10 +294,6 @@ bool names_file(const std::string& word) {
   static constexpr std::string_view kEndings[] = {".log", ".out", ".txt", ".properties", ".cfg", ".conf", ".toml"};
   return storage::posix_fs().exists(word) || word.find('/') != std::string::npos ||
          std::any_of(std::begin(kEndings), std::end(kEndings), [&](std::string_view e) { return word.ends_with(e); });
-}
-
-const char* level_name(Level level) {
-  return level == Level::kProblem ? "problem" : level == Level::kWarning ? "warning" : "note";
 }
 
 Tone level_tone(const boost::json::value& level) {

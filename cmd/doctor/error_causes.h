@@ -3,7 +3,7 @@
 #include <span>
 #include <string_view>
 
-#include "cmd/doctor/finding.h"
+#include "cmd/checks/finding.h"
 
 namespace kz::cmd {
 

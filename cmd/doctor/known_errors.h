@@ -3,7 +3,7 @@
 #include <string>
 #include <string_view>
 
-#include "cmd/doctor/finding.h"
+#include "cmd/checks/finding.h"
 
 namespace kz::cmd {
 

@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "cmd/doctor/finding.h"
+#include "cmd/checks/finding.h"
 
 namespace kz::cmd {
 

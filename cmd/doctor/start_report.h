@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/doctor/finding.h"
+#include "cmd/checks/finding.h"
 
 namespace kz::cmd {
 

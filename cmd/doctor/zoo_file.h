@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "cmd/checks/addresses.h"
 #include "cmd/cli/command.h"
-#include "cmd/doctor/addresses.h"
 #include "cmd/doctor/machine.h"
 #include "cmd/doctor/start_report.h"
 #include "core/zk/config/config.h"
@@ -31,8 +31,6 @@ struct ZooFileFacts {
 ZooFileFacts collect_zoo_facts(const std::string& file, zk::ZooConfig config);
 // Derives the findings from the collected facts. Performs no I/O.
 Findings zoo_file_findings(const ZooFileFacts& facts);
-// Appends a note if the number of servers is even. Performs no I/O.
-void check_ensemble_size(size_t servers, const std::string& where, Findings& out);
 // Reports the errors in the file. If it has none, checks the host and the ensemble. `invocation` is used to find the
 // start script's environment. Blocks and changes nothing.
 Findings check_zoo_file(const std::string& file, const Invocation& invocation);

@@ -1,4 +1,5 @@
 // Derives findings from ZooFileFacts, without I/O. See zoo_file.h.
+#include "cmd/checks/cluster_checks.h"
 #include "cmd/doctor/zoo_file.h"
 
 namespace kz::cmd {
@@ -53,14 +54,6 @@ void check_members(const ZooFileFacts& facts, Findings& out) {
 }
 
 }  // namespace
-
-void check_ensemble_size(size_t servers, const std::string& where, Findings& out) {
-  if (servers == 0 || servers % 2 != 0) return;
-  out.push_back({Level::kNote, where,
-                 std::to_string(servers) + " ZooKeeper servers tolerate no more failures than " +
-                     std::to_string(servers - 1) + " would",
-                 "use an odd number of servers"});
-}
 
 Findings zoo_file_findings(const ZooFileFacts& facts) {
   Findings out;

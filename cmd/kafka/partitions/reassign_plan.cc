@@ -1,14 +1,11 @@
 #include "cmd/kafka/partitions/reassign_plan.h"
 
 #include <algorithm>
-#include <boost/json.hpp>
 
 #include "cmd/kafka/common/java_text.h"
 
 namespace kz::cmd {
 namespace {
-
-constexpr const char* kAnyLogDir = "any";
 
 bool is_version_1(const UserJson& file, std::optional<ToolError>& error) {
   const auto version = file.root().maybe("version");
@@ -64,18 +61,6 @@ std::expected<std::vector<std::string>, ToolError> parse_topics_file(const UserJ
         admin_command_failed("List of topics to reassign contains duplicate entries: " + joined(repeated, ",")));
   }
   return topics;
-}
-
-std::string reassignment_json(const ReplicaMap& partitions) {
-  namespace json = boost::json;
-  json::array list;
-  for (const auto& [tp, replicas] : partitions) {
-    list.emplace_back(json::object{{"topic", tp.topic},
-                                   {"partition", tp.partition},
-                                   {"replicas", json::value_from(replicas)},
-                                   {"log_dirs", json::array(replicas.size(), json::value(kAnyLogDir))}});
-  }
-  return json::serialize(json::object{{"version", 1}, {"partitions", std::move(list)}});
 }
 
 std::string state_text(const TopicPartition& tp, const admin::ReassignmentState& state) {

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "cmd/kafka/common/reassignment_file.h"
 #include "cmd/kafka/common/user_json.h"
 #include "core/admin/reassignment_plan.h"
 
@@ -16,8 +17,6 @@ using admin::ReplicaMap;
 std::expected<admin::ReassignmentSpec, ToolError> parse_reassignment_file(const UserJson& file);
 // Parses --topics-to-move-json-file.
 std::expected<std::vector<std::string>, ToolError> parse_topics_file(const UserJson& file);
-// Formats an assignment for --reassignment-json-file, with "any" for all log directories.
-std::string reassignment_json(const ReplicaMap& partitions);
 
 // The lines of --verify, for a partition and for a move between log directories.
 std::string state_text(const TopicPartition& tp, const admin::ReassignmentState& state);

@@ -1,8 +1,8 @@
 // The checks of kz doctor that derive findings from collected facts, without I/O.
 #include <doctest/doctest.h>
 
+#include "cmd/checks/cluster_checks.h"
 #include "cmd/doctor/broker_file.h"
-#include "cmd/doctor/cluster_checks.h"
 #include "cmd/doctor/known_errors.h"
 #include "cmd/doctor/zoo_file.h"
 

@@ -2,7 +2,7 @@
 #include <memory>
 #include <utility>
 
-#include "cmd/doctor/addresses.h"
+#include "cmd/checks/addresses.h"
 #include "cmd/process/four_letter_client.h"
 #include "cmd/process/tool_runtime.h"
 #include "core/bytes/writer.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/doctor/addresses.h"
+#include "cmd/checks/addresses.h"
 #include "core/admin/health.h"
 
 namespace kz::cmd {
@@ -25,6 +25,8 @@ std::vector<std::string> checked_settings();
 Finding replication_factor_finding(const std::string& key, long factor, size_t live, const std::set<BrokerId>& down,
                                    const std::string& effect);
 
+// Appends a note if the number of servers is even. Performs no I/O.
+void check_ensemble_size(size_t servers, const std::string& where, Findings& out);
 // Derives the findings from the collected facts. Performs no I/O.
 Findings cluster_findings(const ClusterFacts& facts);
 

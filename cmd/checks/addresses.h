@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/doctor/finding.h"
+#include "cmd/checks/finding.h"
 #include "core/base/errc.h"
 #include "core/client/host_port.h"
 

@@ -1,7 +1,7 @@
 // Turns the results of address probes into findings. See addresses.h.
 #include <algorithm>
 
-#include "cmd/doctor/addresses.h"
+#include "cmd/checks/addresses.h"
 #include "core/admin/diagnosis.h"
 
 namespace kz::cmd {

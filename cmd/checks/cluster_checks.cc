@@ -1,11 +1,10 @@
-#include "cmd/doctor/cluster_checks.h"
+#include "cmd/checks/cluster_checks.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <cstdlib>
 
-#include "cmd/doctor/zoo_file.h"
 #include "core/admin/diagnosis.h"
 #include "core/kafka/internal_topics.h"
 
@@ -103,6 +102,14 @@ Finding replication_factor_finding(const std::string& key, long factor, size_t l
         "start the other brokers; the setting is wrong only if the cluster should have fewer than {} brokers", factor);
   }
   return out;
+}
+
+void check_ensemble_size(size_t servers, const std::string& where, Findings& out) {
+  if (servers == 0 || servers % 2 != 0) return;
+  out.push_back({Level::kNote, where,
+                 std::to_string(servers) + " ZooKeeper servers tolerate no more failures than " +
+                     std::to_string(servers - 1) + " would",
+                 "use an odd number of servers"});
 }
 
 Findings cluster_findings(const ClusterFacts& facts) {

@@ -14,6 +14,10 @@ enum class Level : uint8_t {
   kNote,
 };
 
+inline const char* level_name(Level level) {
+  return level == Level::kProblem ? "problem" : level == Level::kWarning ? "warning" : "note";
+}
+
 struct Finding {
   Level level = Level::kProblem;
   std::string where;   // such as "server.properties:12", "broker 1" or "10.0.0.1:9092"
