@@ -1,6 +1,13 @@
 kz_library(kz_process FOLDERS process environment LINKS kz_net kz_storage kz_client ${KZ_SPDLOG_AND_TOML})
 kz_library(kz_server FOLDERS server LINKS kz_process kz_broker)
-kz_library(kz_cmd FOLDERS cli terminal kafka zookeeper dev checks doctor LINKS kz_server kz_admin CLI11::CLI11 PkgConfig::libedit)
+add_library(kz_web_assets STATIC ui/no_assets/no_assets.cc)
+target_link_libraries(kz_web_assets PRIVATE kz_options)
+kz_library(kz_cmd FOLDERS cli terminal kafka zookeeper dev checks doctor ui/api ui/security
+  LINKS kz_server kz_admin kz_web_assets CLI11::CLI11 PkgConfig::libedit)
+# Not a folder above, because that would include the assets and the front end.
+file(GLOB ui_sources CONFIGURE_DEPENDS ui/*.cc)
+set_source_files_properties(${ui_sources} PROPERTIES UNITY_GROUP ui_)
+target_sources(kz_cmd PRIVATE ${ui_sources})
 target_sources(kz_cmd PRIVATE complete.cc config_reference.cc jvm_only.cc run_class.cc run_command.cc table.cc)
 
 # string(TIMESTAMP) honors SOURCE_DATE_EPOCH. Only one small object depends on the date.

@@ -37,6 +37,7 @@
 #include "cmd/kafka/topics/topics.h"
 #include "cmd/kafka/transactions/transactions.h"
 #include "cmd/run_class.h"
+#include "cmd/ui/ui.h"
 #include "cmd/zookeeper/offline/zk_tools.h"
 #include "cmd/zookeeper/shell/zk_cli.h"
 #include "cmd/zookeeper/zk_server.h"
@@ -45,7 +46,8 @@ namespace kz::cmd {
 
 std::span<const CommandGroup> command_groups() {
   static const CommandGroup kGroups[] = {
-      {"Getting started", {&kDevCommand, &kTopicsCommand, &kProduceCommand, &kConsumeCommand, &kStatusCommand}},
+      {"Getting started",
+       {&kDevCommand, &kUiCommand, &kTopicsCommand, &kProduceCommand, &kConsumeCommand, &kStatusCommand}},
       {"Consumer groups", {&kLagCommand, &kConsumerGroupsCommand, &kGroupsCommand, &kStreamsApplicationResetCommand}},
       {"Records and partitions",
        {&kConsoleProducerCommand, &kConsoleConsumerCommand, &kGetOffsetsCommand, &kDeleteRecordsCommand,

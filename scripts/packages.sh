@@ -7,6 +7,7 @@ set -eu
 build="g++ cmake ninja-build ccache pkg-config libboost1.81-dev libboost-json1.81-dev libspdlog-dev libfmt-dev libcli11-dev
 libtomlplusplus-dev zlib1g-dev liblz4-dev libzstd-dev libsnappy-dev libdeflate-dev libssl-dev libedit-dev libre2-dev"
 test="$build doctest-dev python3 python3-pytest python3-pytest-xdist python3-kafka python3-kazoo python3-pure-sasl
+python3-jsonschema python3-yaml
 python3-confluent-kafka python3-prometheus-client python3-snappy python3-lz4 python3-zstandard kafkacat zookeeper zookeeper-bin
 librdkafka-dev libzookeeper-mt-dev default-jre-headless openssl netcat-openbsd procps time zsh fish iproute2 util-linux tzdata curl"
 

@@ -93,7 +93,7 @@ case ${1:?which suite?} in
     tests/tools/peers.sh
     tree=build/release
     for bench in "run.py $tree" "zk_bench.py $tree" "tools.py $tree --apache" "kafka_cluster.py $tree/kz $tree" "tls.py $tree --apache" \
-      "exactly_once.py $tree/kz" "cleaning.py $tree" "idle_partitions.py $tree/kz" "metrics.py $tree/kz"; do
+      "exactly_once.py $tree/kz" "cleaning.py $tree" "idle_partitions.py $tree/kz" "metrics.py $tree/kz" "ui.py $tree/kz"; do
       [[ $bench == "${B:-}"* ]] || continue
       step "$bench"
       # shellcheck disable=SC2086

@@ -10,6 +10,8 @@
 #include <optional>
 #include <string_view>
 
+#include "core/text/text.h"
+
 namespace kz::cmd {
 namespace {
 
@@ -101,6 +103,63 @@ std::string no_such_context(const std::string& path, const toml::table& root, co
   return path + ": there is no [contexts." + context + "]" + names;
 }
 
+// A missing file is empty, unless $KZ_CONFIG names it.
+std::expected<toml::table, std::string> read_optional_toml(const std::string& path) {
+  if (environment_value("KZ_CONFIG").empty() && access(path.c_str(), F_OK) != 0) return toml::table();
+  return read_toml(path);
+}
+
+// Reads the table that has the defaults of a command's options. The caller reads `subtable`.
+std::expected<std::map<std::string, std::string>, std::string> option_values(const std::string& path,
+                                                                             const toml::table& root,
+                                                                             const std::string& command,
+                                                                             std::span<const Option> options,
+                                                                             std::string_view subtable = {}) {
+  std::map<std::string, std::string> out;
+  const toml::table* table = root[command].as_table();
+  if (table == nullptr) return out;
+  for (const auto& [key, node] : *table) {
+    const std::string name(key.str());
+    if (!subtable.empty() && name == subtable) continue;
+    const auto option = std::ranges::find(options, name, &Option::name);
+    if (option == options.end()) {
+      return std::unexpected(at(path, node) +
+                             fmt::format("[{0}] has no option '{1}'; `kz help {0}` lists them", command, name));
+    }
+    if (option->kind == ArgKind::kFlag ? !node.is_boolean() : option->kind == ArgKind::kInt && !node.is_integer()) {
+      return std::unexpected(at(path, node) + name + " must be " +
+                             (option->kind == ArgKind::kFlag ? "true or false" : "a number"));
+    }
+    if (node.value_exact<bool>() == false) continue;  // a flag is enabled by its presence
+    const auto text = text_of(node);
+    if (!text) return std::unexpected(at(path, node) + name + " must be a string or a number");
+    out[name] = *text;
+  }
+  return out;
+}
+
+std::expected<std::map<std::string, std::string>, std::string> context_values(
+    const std::string& path, const toml::table& root, const std::string& context,
+    bool (*is_client_property)(const std::string&)) {
+  const toml::table* table = root["contexts"][context].as_table();
+  if (table == nullptr) return std::unexpected(no_such_context(path, root, context));
+  std::vector<std::pair<std::string, const toml::node*>> entries;
+  flatten(*table, "", entries);
+  std::map<std::string, std::string> out;
+  for (auto& [name, node] : entries) {
+    if (name == "bootstrap.servers") name = "bootstrap-server";  // accept the client property name too
+    const auto text = text_of(*node);
+    if (!text) return std::unexpected(at(path, *node) + name + " must be a string, a number or a list of them");
+    if (!is_client_property(name) && std::ranges::find(kContextKeys, name) == std::end(kContextKeys)) {
+      return std::unexpected(
+          at(path, *node) + "'" + name +
+          "' is not a valid key; expected bootstrap-server, zookeeper, command-config or a Kafka client property");
+    }
+    out[name] = *text;
+  }
+  return out;
+}
+
 }  // namespace
 
 bool reads_config(const Command& command) {
@@ -127,45 +186,47 @@ std::expected<std::map<std::string, std::string>, std::string> configured_defaul
   const auto config = read_toml(path);
   if (!config) return std::unexpected(config.error());
   const toml::table& root = *config;
-  if (dev) {
-    if (const toml::table* table = root["dev"].as_table()) {
-      for (const auto& [key, node] : *table) {
-        const std::string name(key.str());
-        const auto option = std::ranges::find(command.options, name, &Option::name);
-        if (option == command.options.end())
-          return std::unexpected(at(path, node) + "[dev] has no option '" + name + "'; `kz help dev` lists them");
-        if (option->kind == ArgKind::kFlag ? !node.is_boolean() : option->kind == ArgKind::kInt && !node.is_integer())
-          return std::unexpected(at(path, node) + name + " must be " +
-                                 (option->kind == ArgKind::kFlag ? "true or false" : "a number"));
-        if (node.value_exact<bool>() == false) continue;  // a flag is enabled by its presence
-        const auto text = text_of(node);
-        if (!text) return std::unexpected(at(path, node) + name + " must be a string or a number");
-        out[name] = *text;
-      }
-    }
-    return out;
-  }
+  if (dev) return option_values(path, root, "dev", command.options);
   const std::string context = chosen_context(root);
   if (context.empty()) return out;
-  const toml::table* table = root["contexts"][context].as_table();
-  if (table == nullptr) return std::unexpected(no_such_context(path, root, context));
-  std::vector<std::pair<std::string, const toml::node*>> entries;
-  flatten(*table, "", entries);
-  for (auto& [name, node] : entries) {
-    if (name == "bootstrap.servers") name = "bootstrap-server";  // accept the client property name too
-    const auto text = text_of(*node);
-    if (!text) return std::unexpected(at(path, *node) + name + " must be a string, a number or a list of them");
-    if (is_client_property(name)) {
-      if (has_option(command, "bootstrap-server")) out[name] = *text;
-      continue;
+  KZ_TRY(const auto values, context_values(path, root, context, is_client_property));
+  for (const auto& [name, value] : values) {
+    if (has_option(command, is_client_property(name) ? "bootstrap-server" : name)) out[name] = value;
+    if (zk_cli && name == "zookeeper") out["server"] = value;
+  }
+  return out;
+}
+
+std::expected<std::vector<Context>, std::string> configured_contexts(bool (*is_client_property)(const std::string&)) {
+  const std::string path = config_path();
+  KZ_TRY(const toml::table root, read_optional_toml(path));
+  std::vector<Context> out;
+  const toml::table* all = root["contexts"].as_table();
+  if (all == nullptr) return out;
+  for (const auto& entry : *all) {
+    const std::string name(entry.first.str());
+    KZ_TRY(auto values, context_values(path, root, name, is_client_property));
+    out.push_back({name, std::move(values), name == chosen_context(root)});
+  }
+  return out;
+}
+
+std::expected<ConsoleConfig, std::string> configured_console(std::span<const Option> options) {
+  const std::string path = config_path();
+  KZ_TRY(const toml::table root, read_optional_toml(path));
+  ConsoleConfig out;
+  KZ_TRY(out.options, option_values(path, root, "ui", options, "users"));
+  const toml::node* users = root["ui"]["users"].node();
+  if (users == nullptr) return out;
+  constexpr const char* kUserForm = "a user is a table [ui.users.NAME] with the keys password-hash and roles";
+  if (!users->is_table()) return std::unexpected(at(path, *users) + kUserForm);
+  for (const auto& [name, node] : *users->as_table()) {
+    const toml::table* user = node.as_table();
+    if (user == nullptr || user->size() != 2 || !user->contains("password-hash") || !user->contains("roles")) {
+      return std::unexpected(at(path, node) + kUserForm);
     }
-    if (std::find(std::begin(kContextKeys), std::end(kContextKeys), name) == std::end(kContextKeys)) {
-      return std::unexpected(
-          at(path, *node) + "'" + name +
-          "' is not a valid key; expected bootstrap-server, zookeeper, command-config or a Kafka client property");
-    }
-    if (has_option(command, name)) out[name] = *text;
-    if (zk_cli && name == "zookeeper") out["server"] = *text;
+    out.users.push_back({std::string(name.str()), text_of(*user->get("password-hash")).value_or(""),
+                         comma_list(text_of(*user->get("roles")).value_or("")), at(path, node)});
   }
   return out;
 }

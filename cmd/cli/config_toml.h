@@ -10,6 +10,11 @@
 //   security.protocol = "SASL_SSL"         # any Kafka client property
 //   [dev]
 //   port = 9092                            # any option of `kz dev`
+//   [ui]
+//   read-only = true                       # an option of `kz ui`, except those that name a cluster
+//   [ui.users.alice]
+//   password-hash = "pbkdf2-sha256:..."
+//   roles = ["read", "produce"]
 #pragma once
 #include <map>
 #include <string>
@@ -28,6 +33,26 @@ bool reads_config(const Command& command);
 // invalid, the error is a complete message with the file, line and key.
 std::expected<std::map<std::string, std::string>, std::string> configured_defaults(
     const Command& command, bool (*is_client_property)(const std::string&));
+struct Context {
+  std::string name;
+  std::map<std::string, std::string> values;
+  bool is_chosen = false;  // the tools use this one
+};
+// Returns all contexts, sorted by name. Fails like configured_defaults().
+std::expected<std::vector<Context>, std::string> configured_contexts(bool (*is_client_property)(const std::string&));
+
+struct ConsoleUser {
+  std::string name, password_hash;
+  std::vector<std::string> roles;
+  std::string location;  // "FILE:LINE: ", for error messages
+};
+struct ConsoleConfig {
+  std::map<std::string, std::string> options;
+  std::vector<ConsoleUser> users;
+};
+// Returns the table [ui], which may set these options. Fails like configured_defaults().
+std::expected<ConsoleConfig, std::string> configured_console(std::span<const Option> options);
+
 // Returns the value of `key` ("bootstrap-server" or "zookeeper") in every context.
 std::vector<std::string> configured_servers(std::string_view key);
 

@@ -7,6 +7,7 @@
 #include <climits>
 #include <cstdio>
 
+#include "cmd/dev/dev_console.h"
 #include "cmd/dev/dev_verbs.h"
 #include "cmd/environment/config_providers.h"
 #include "cmd/process/daemon.h"
@@ -33,6 +34,9 @@ constexpr Option kOptions[] = {
     {"metrics-port", ArgKind::kInt, "port",
      "Port of the first broker's metrics endpoint (/metrics for Prometheus, /live and /ready). The other brokers and "
      "then ZooKeeper use the following ports. 0 picks free ports and prints them. Disabled by default."},
+    {"ui-port", ArgKind::kInt, "port",
+     "Port of the web console. 0 picks a free port and prints it. Default: 8080, or a free port if that is taken."},
+    {"no-ui", ArgKind::kFlag, "", "Do not start the web console."},
     {"data-dir", ArgKind::kString, "directory",
      "Data directory. Default: $XDG_DATA_HOME/kz/dev or ~/.local/share/kz/dev, with the suffix -N for N brokers."},
     {"host", ArgKind::kString, "address", "The address that all servers listen on.", "127.0.0.1"},
@@ -85,7 +89,7 @@ std::string metrics_of(const server::DevServer& dev, const std::string& host) {
 
 // `kz` is the command by which the user started this program.
 void print_banner(const std::string& kz, const server::DevServer& dev, const server::DevOptions& options,
-                  const std::string& log) {
+                  const std::string& log, const ui::Console* console) {
   const std::string here = options.listens_everywhere() ? "localhost" : options.host;
   const std::string name = options.advertised_host.empty() ? here : options.advertised_host;
   std::string addresses;
@@ -93,7 +97,7 @@ void print_banner(const std::string& kz, const server::DevServer& dev, const ser
   const bool cluster = options.brokers > 1;
   std::printf(
       "kz dev started: ZooKeeper on %s:%u, %s on %s\n"
-      "%sdata in %s%s\n"
+      "%s%sdata in %s%s\n"
       "\n"
       "Try:\n"
       "  %s topics --bootstrap-server %s --create --topic hello --partitions 3\n"
@@ -101,8 +105,9 @@ void print_banner(const std::string& kz, const server::DevServer& dev, const ser
       "  %s console-consumer --bootstrap-server %s --topic hello --from-beginning\n",
       options.host.c_str(), dev.zookeeper_port(),
       cluster ? ("brokers 0 to " + std::to_string(options.brokers - 1)).c_str() : "broker", addresses.c_str(),
-      metrics_of(dev, here).c_str(), options.data_dir.c_str(), log.c_str(), kz.c_str(), addresses.c_str(), kz.c_str(),
-      addresses.c_str(), kz.c_str(), addresses.c_str());
+      metrics_of(dev, here).c_str(), console != nullptr ? ("web console on " + console->url() + "\n").c_str() : "",
+      options.data_dir.c_str(), log.c_str(), kz.c_str(), addresses.c_str(), kz.c_str(), addresses.c_str(), kz.c_str(),
+      addresses.c_str());
   if (cluster) {
     const std::string where =
         options.data_dir == default_dev_directory(options.brokers) ? "" : " --data-dir " + options.data_dir;
@@ -182,6 +187,12 @@ int run_dev(const Invocation& invocation, const Parsed& parsed) {
   auto read = dev_options(parsed, brokers);
   if (!read) return print_dev_error(read.error());
   server::DevOptions& options = *read;
+  std::optional<uint16_t> ui_port;
+  if (parsed.has("ui-port")) {
+    const auto port = port_of(parsed, "ui-port");
+    if (!port) return print_dev_error(port.error());
+    ui_port = *port;
+  }
   bool failed = false;
   options.on_fatal = [&failed](const std::string& why) {
     if (!std::exchange(failed, true)) std::fprintf(stderr, "kz dev: %s\n", why.c_str());
@@ -218,10 +229,21 @@ int run_dev(const Invocation& invocation, const Parsed& parsed) {
     std::fprintf(stderr, "kz dev: %s/control: %s; `kz dev status`, start, stop and kill will not reach this instance\n",
                  options.data_dir.c_str(), error_text(control.error()).c_str());
   }
+  std::unique_ptr<ui::Console> console;
+  if (!parsed.has("no-ui")) {
+    auto started = start_dev_console(**dev, options, ui_port);
+    if (started) {
+      console = std::move(*started);
+    } else {
+      std::fprintf(stderr, "kz dev: the web console is not available: %s\n", started.error().c_str());
+    }
+  }
   const bool in_path = std::string_view(program_invocation_name).find('/') == std::string_view::npos;
-  print_banner(in_path ? "kz" : invocation.called_path, **dev, options, log.empty() ? "" : " (log file: kz-dev.log)");
+  print_banner(in_path ? "kz" : invocation.called_path, **dev, options, log.empty() ? "" : " (log file: kz-dev.log)",
+               console.get());
   wait_for_stop_signal();
   const ShutdownDeadline deadline(kShutdownTimeout, "The next start recovers the logs");
+  console.reset();
   if (control) (*control)->close();
   (*dev)->stop();
   dev->reset();
@@ -239,6 +261,8 @@ const Command kDevCommand{
         "Starts a ZooKeeper server and a Kafka broker in one process, prints their addresses and the data directory, "
         "and runs until Ctrl-C. The defaults suit local development: the internal topics have one replica, and "
         "consumer groups have no initial rebalance delay.\n\n"
+        "It also starts the web console (see `kz help ui`). If --host is not a loopback address, the console listens "
+        "on it only if it has users, and otherwise on 127.0.0.1.\n\n"
         "With --brokers 3, it runs a cluster whose brokers you can stop and start individually from another terminal. "
         "`kz dev stop 2` performs a controlled shutdown of broker 2, and `kz dev kill 2` simulates a crash. `kz dev "
         "start 2` restarts the broker with its data. `kz dev status` lists the servers, and `kz dev stop` stops the "

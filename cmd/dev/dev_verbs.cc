@@ -8,6 +8,7 @@
 #include <boost/json/serialize.hpp>
 #include <cstdio>
 #include <cstdlib>
+#include <mutex>
 
 #include "cmd/process/daemon.h"
 #include "cmd/terminal/rows.h"
@@ -138,6 +139,9 @@ std::optional<DevResponse> handle_dev_verb(DevServer& dev, const std::string& ho
     request_stop();
     return std::nullopt;
   }
+  // The control channel and the web console call this concurrently, and a broker must not be stopped twice.
+  static std::mutex one_at_a_time;
+  const std::lock_guard held(one_at_a_time);
   const std::vector<DevServer::Broker> brokers = dev.brokers();
   if (words.size() < 2) return std::unexpected(verb + " requires a broker id; available: " + names_of(brokers));
   const auto found = std::ranges::find(brokers, words[1], [](const auto& b) { return std::to_string(b.id); });

@@ -222,7 +222,8 @@ class Dev:
 
     def start(self):
         self.starts += 1
-        self.process = Process([self.kz, "dev", "--data-dir", self.data, "--zookeeper-port", self.zk_port, "--port", self.port,
+        console = [] if "--ui-port" in self.options else ["--ui-port", 0]  # leaves port 8080 to other tests
+        self.process = Process([self.kz, "dev", *console, "--data-dir", self.data, "--zookeeper-port", self.zk_port, "--port", self.port,
                                 *self.options], self.dir / f"dev-{self.starts}.log")
 
         def ready():

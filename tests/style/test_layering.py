@@ -99,6 +99,15 @@ def test_no_command_is_another_commands_library():
     assert [f"{path} includes {header}" for path, header in INCLUDES if forbidden(path, header)] == []
 
 
+def test_only_kz_dev_embeds_the_console():
+    """The console and kz doctor share code through cmd/checks."""
+    users = {"cmd/ui/": ("cmd/ui/", "cmd/dev/dev_console.", "cmd/table.cc"), "cmd/dev/": ("cmd/dev/", "cmd/table.cc")}
+    assert [f"{path} includes {header}" for path, header in INCLUDES for folder, allowed in users.items()
+            if header.startswith(folder) and not path.startswith(allowed)] == []
+    assert [f"{path} includes {header}" for path, header in INCLUDES
+            if path.startswith(("cmd/ui/", "cmd/checks/")) and header.startswith("cmd/doctor/")] == []
+
+
 def test_servers_know_no_command_line_or_terminal():
     assert [f"{path} includes {header}" for path, header in INCLUDES
             if path.startswith("cmd/server/") and header.startswith(("cmd/cli/", "cmd/terminal/"))] == []
@@ -106,7 +115,7 @@ def test_servers_know_no_command_line_or_terminal():
 
 def test_no_command_builds_a_wire_request():
     assert [f"{path} includes {header}" for path, header in INCLUDES
-            if path.startswith(("cmd/kafka/", "cmd/doctor/", "cmd/dev/")) and header.startswith(("core/kafka/message/", "core/kafka/kraft/"))] == []
+            if path.startswith(("cmd/kafka/", "cmd/checks/", "cmd/doctor/", "cmd/dev/", "cmd/ui/")) and header.startswith(("core/kafka/message/", "core/kafka/kraft/"))] == []
 
 
 def test_core_has_no_sockets_files_threads_or_clocks():

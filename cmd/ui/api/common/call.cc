@@ -1,0 +1,156 @@
+#include "cmd/ui/api/common/call.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <boost/json.hpp>
+#include <utility>
+
+#include "core/broker/topic_name.h"
+#include "core/text/text.h"
+#include "core/text/utf8.h"
+
+namespace kz::cmd::ui {
+namespace {
+
+constexpr int64_t kPageItemsDefault = 50, kPageItemsMax = 500;
+
+constexpr std::pair<kafka::ErrorCode, kafka::ResourceType> kDeniedResources[] = {
+    {kafka::ErrorCode::kTopicAuthorizationFailed, kafka::ResourceType::kTopic},
+    {kafka::ErrorCode::kGroupAuthorizationFailed, kafka::ResourceType::kGroup},
+    {kafka::ErrorCode::kClusterAuthorizationFailed, kafka::ResourceType::kCluster},
+    {kafka::ErrorCode::kTransactionalIdAuthorizationFailed, kafka::ResourceType::kTransactionalId}};
+
+}  // namespace
+
+Permissions Services::permissions_of(const std::optional<std::string>& user) const {
+  Permissions out;
+  if (users.empty()) out = *role_permissions("admin");
+  if (const auto found = user ? users.find(*user) : users.end(); found != users.end()) out = found->second.permissions;
+  if (read_only) std::erase_if(out, changes_cluster);
+  return out;
+}
+
+void Change::add(const std::string& subject, const std::optional<std::string>& before,
+                 const std::optional<std::string>& after) {
+  changes.push_back(
+      json::object{{"subject", subject}, {"before", json::value_from(before)}, {"after", json::value_from(after)}});
+}
+
+Page::Page(Input& query)
+    : filter_(lower(query.maybe_text("filter").value_or(""))),
+      offset_(static_cast<size_t>(query.maybe_integer("offset", 0).value_or(0))),
+      limit_(static_cast<size_t>(query.maybe_integer("limit", 1, kPageItemsMax).value_or(kPageItemsDefault))) {}
+
+bool Page::matches(std::string_view name) const { return filter_.empty() || lower(name).contains(filter_); }
+
+json::value Page::result(size_t total, json::array items) {
+  json::object out;
+  out["total"] = total;
+  out["items"] = std::move(items);
+  return out;
+}
+
+json::value Page::result(const std::vector<json::value>& rows) const {
+  const auto visible = slice(rows);
+  return result(rows.size(), json::array(visible.begin(), visible.end()));
+}
+
+std::string json_text_of(const json::value& value) { return valid_utf8(json::serialize(value)); }
+
+ApiResult<void> Call::check_input() const {
+  KZ_CHECK(query.check());
+  return body.check();
+}
+
+Task<ApiResult<void>> Call::connect() {
+  KZ_API_CHECK(check_input());
+  co_return co_await cluster->connect();
+}
+
+void Call::needs(kafka::AclOperation operation, kafka::ResourceType type, std::string_view name) {
+  needs_[type] = {operation, std::string(name)};
+}
+
+ApiError Call::explain(ApiError error) const {
+  if (error.code != ApiErrc::kAclDenied) return error;
+  error.missing_acl = znode_need_;
+  for (const auto& [code, type] : kDeniedResources) {
+    if (code != error.kafka_error) continue;
+    // Without a statement, the request was for metadata.
+    auto operation = kafka::AclOperation::kDescribe;
+    std::string name = type == kafka::ResourceType::kTopic && !topic.empty() ? topic : std::string(kafka::kAnyResource);
+    if (const auto found = needs_.find(type); found != needs_.end()) std::tie(operation, name) = found->second;
+    ShellCommand grant("kz acls --add --allow-principal User:NAME");
+    grant.option("--operation", kafka::operation_name(operation));
+    if (type == kafka::ResourceType::kCluster) name = kafka::kClusterName;
+    add_resource_option(grant, type, name);
+    error.missing_acl = MissingAcl{std::string(kafka::operation_constant(operation)),
+                                   std::string(kafka::resource_constant(type)), name};
+    error.hint = "an administrator can grant the console's principal this permission with `" + grant.text() + "`";
+  }
+  return error;
+}
+
+json::value Call::change_result() const {
+  return json::object{{"dry_run", dry_run},
+                      {"summary", change.summary},
+                      {"changes", change.changes},
+                      {"warnings", json::value_from(change.warnings)},
+                      {"command", change.command.empty() ? json::value() : json::value(change.command)}};
+}
+
+void Call::begin_stream(std::string_view content_type) {
+  streaming_ = true;
+  headers.emplace_back("Content-Type", content_type);
+  headers.emplace_back("X-Accel-Buffering", "no");  // nginx would hold events back
+  exchange->begin(200, headers);
+}
+
+Task<void> Call::write(std::string data) {
+  exchange->write(data);
+  data = std::string();
+  if (exchange->unsent_bytes() == 0) co_return;
+  Future<bool> drained;
+  exchange->on_drained = [http = exchange.get(), reactor = &services.reactor, wake = drained.callback()] {
+    reactor->post([wake] { wake(true); });
+    http->on_drained = nullptr;
+  };
+  co_await drained;
+}
+
+Task<void> Call::send_event(const char* name, const json::value& data) { return write(event_text(name, data)); }
+
+std::string Call::event_text(std::string_view name, const json::value& data) {
+  return fmt::format("event: {}\ndata: {}\n\n", name, json_text_of(data));
+}
+
+std::string read_topic(Input& input, std::string_view key) {
+  std::string name = input.text(key);
+  input.require(broker::valid_topic_name(name), key, "must have 1 to 249 ASCII letters, digits, '.', '_' and '-'");
+  return name;
+}
+
+std::vector<std::string> read_topics(Input& input, std::string_view key) {
+  std::vector<std::string> names = input.texts(key);
+  input.require(!names.empty() && std::ranges::all_of(names, broker::valid_topic_name), key,
+                "must list at least one valid topic name");
+  return names;
+}
+
+void add_resource_option(ShellCommand& command, kafka::ResourceType type, const std::string& name) {
+  std::string option = "--" + lower(kafka::resource_constant(type));
+  std::ranges::replace(option, '_', '-');
+  if (type == kafka::ResourceType::kCluster) {
+    command.word(option);
+  } else {
+    command.option(type == kafka::ResourceType::kUser ? "--user-principal" : option, name);
+  }
+}
+
+std::string id_list(const std::vector<int32_t>& ids) { return fmt::format("{}", fmt::join(ids, ",")); }
+
+std::string name_or_count(const std::vector<std::string>& names, std::string_view noun) {
+  return names.size() == 1 ? fmt::format("{} {}", noun, names[0]) : fmt::format("{} {}s", names.size(), noun);
+}
+
+}  // namespace kz::cmd::ui

@@ -1,0 +1,261 @@
+#include "cmd/ui/api/common/cluster.h"
+
+#include <algorithm>
+#include <sstream>
+#include <utility>
+
+#include "cmd/checks/cluster_checks.h"
+#include "cmd/process/four_letter_client.h"
+#include "cmd/process/tool_runtime.h"
+#include "core/text/text.h"
+#include "net/stream.h"
+
+namespace kz::cmd::ui {
+namespace {
+
+constexpr int32_t kProbeTimeoutMs = 4000, kQuickTimeoutMs = 3000, kReadTimeoutMs = 10'000, kWriteTimeoutMs = 30'000;
+constexpr int kServerStatisticsTimeoutMs = 1500;
+constexpr size_t kEnsembleServersMax = 16;
+constexpr Duration kSampleInterval = ms(1000);
+constexpr Duration kSampleAgeMax = ms(15'000);  // an older sample is from before a pause in which nobody watched
+
+// Blocks.
+ZooKeeperServer query_server(const client::ZkConnectString::Host& host, const net::TlsConfig& tls) {
+  ZooKeeperServer out{client::HostPort{host.host, host.port}.text()};
+  const auto response = send_four_letter_word(host.host, host.port, "srvr", tls, kServerStatisticsTimeoutMs);
+  std::istringstream lines(response.value_or(""));
+  for (std::string line; std::getline(lines, line);) {
+    const size_t colon = line.find(": ");
+    if (colon != std::string::npos) out.statistics[line.substr(0, colon)] = line.substr(colon + 2);
+  }
+  if (!response) {
+    out.error = net::stream_error_text(response.error());
+  } else if (lacks_quorum(*response)) {
+    out.mode = admin::kNoQuorumMode;
+  } else if (out.statistics.contains("Mode")) {
+    out.mode = out.statistics["Mode"];
+  } else {
+    out.error = "The server did not report its state; 4lw.commands.whitelist must include srvr";
+    out.statistics.clear();
+  }
+  return out;
+}
+
+Findings unreachable_findings(const ApiError& error, const std::vector<AddressFacts>& addresses) {
+  std::vector<ProbedAddress> probed;
+  for (const AddressFacts& facts : addresses) probed.push_back({facts});
+  Findings out = address_findings(probed);
+  out.insert(out.begin(), {Level::kProblem, "", error.message, error.hint});
+  return out;
+}
+
+}  // namespace
+
+Cluster::Cluster(ClusterSettings cluster_settings, net::Reactor& reactor, Workers& workers)
+    : settings(std::move(cluster_settings)),
+      reactor_(reactor),
+      workers_(workers),
+      rng_(random_seed()),
+      kafka_connector_(reactor, settings.kafka_connector),
+      zookeeper_connector_(reactor, settings.zookeeper_connector),
+      probe_kafka_(settings.kafka, kafka_connector_, reactor, rng_),
+      read_kafka_(settings.kafka, kafka_connector_, reactor, rng_),
+      write_kafka_(settings.kafka, kafka_connector_, reactor, rng_),
+      quick_(read_kafka_, kQuickTimeoutMs),
+      reader_(read_kafka_, kReadTimeoutMs),
+      writer_(write_kafka_, kWriteTimeoutMs),
+      reachable_(reactor, ms(500), [this] { return probe(); }),
+      zookeeper_connect_(reactor, ms(600'000), [this] { return fetch_zookeeper_connect(); }),
+      metadata(reactor, ms(400), [this] { return fetch_metadata(); }),
+      status(reactor, ms(2000), [this] { return fetch_status(); }),
+      findings(reactor, ms(2000), [this] { return fetch_findings(); }),
+      groups(reactor, ms(1000), [this] { return fetch_groups(); }),
+      lags(reactor, ms(2000), [this] { return fetch_lags(); }),
+      throughput(reactor, Duration(), [this] { return fetch_throughput(); }),
+      ensemble(reactor, ms(1000), [this] { return fetch_ensemble(); }) {
+  probe_kafka_.set_loss_listener([this](const client::ConnectionLoss& loss) {
+    if (!loss.rejection) return;
+    reactor_.post([this, rejection = loss.rejection] { prober_->calls().abort_calls(rejection); });
+  });
+}
+
+// Asks all bootstrap servers, so that the console also finds a cluster that comes back with other brokers.
+Task<ApiResult<bool>> Cluster::probe() {
+  if (settings.bootstrap_servers.empty()) {
+    co_return api_failure(ApiErrc::kUnsupported, "No brokers are configured for " + settings.name,
+                          "set bootstrap-server");
+  }
+  prober_ = std::make_unique<admin::Client>(probe_kafka_, kProbeTimeoutMs);
+  Future<admin::AdminResult<admin::TypedResponse<kafka::MetadataResponse>>> pending;
+  prober_->calls().find_informed_broker(pending.callback());
+  const auto response = co_await pending;
+  if (!response && response.error().code != admin::AdminErrc::kTimeout) co_return std::unexpected(response.error());
+  if (!response || response->body.brokers.empty()) {
+    co_return api_failure(ApiErrc::kClusterUnreachable, "No broker responds at " + settings.bootstrap_servers,
+                          "check that the brokers are running; `kz doctor` looks for the cause");
+  }
+  // The controller learns of changes first, so a list that is requested right after a change shows it.
+  for (admin::Client* each : {&reader_, &writer_}) {
+    each->calls().client().adopt(response->body);
+    if (each->calls().client().connections().ready(response->body.controller_id)) {
+      each->calls().prefer(response->body.controller_id);
+    }
+  }
+  co_return true;
+}
+
+Task<ApiResult<void>> Cluster::connect() {
+  KZ_API_CHECK(co_await reachable_.get());
+  co_return ApiResult<void>();
+}
+
+void Cluster::invalidate() {
+  reachable_.invalidate();
+  metadata.invalidate();
+  status.invalidate();
+  groups.invalidate();
+  lags.invalidate();
+}
+
+Task<ApiResult<admin::ClusterStatus>> Cluster::fetch_metadata() {
+  KZ_API_CHECK(co_await connect());
+  admin::ClusterStatus out;
+  KZ_ADMIN_TRY(out.topics, admin::list_topics(reader_));
+  out.id = read_kafka_.cluster().id;
+  out.controller = read_kafka_.cluster().controller;
+  out.brokers = reader_.brokers();
+  co_return std::move(out);
+}
+
+Task<ApiResult<admin::ClusterStatus>> Cluster::fetch_status() {
+  KZ_API_CHECK(co_await connect());
+  admin::ClusterStatusOptions options;
+  KZ_ADMIN_TRY(options.cluster, admin::find_usable_cluster(reader_));
+  KZ_ADMIN_TRY(auto out, admin::fetch_cluster_status(reader_, std::move(options)));
+  const auto queried = co_await ensemble.get();
+  if (queried) {
+    for (const ZooKeeperServer& each : (*queried)->servers) out.zookeeper.push_back({each.address, each.mode});
+  }
+  co_return std::move(out);
+}
+
+Task<ApiResult<Findings>> Cluster::fetch_findings() {
+  const ApiResult<void> connected = co_await connect();
+  ClusterFacts facts;
+  std::vector<client::HostPort> addresses = settings.kafka.bootstrap;
+  if (connected) {
+    facts.bootstrap_host = addresses.front().host;
+    facts.status.id = probe_kafka_.cluster().id;
+    facts.status.controller = probe_kafka_.cluster().controller;
+    facts.status.brokers = probe_kafka_.cluster().nodes;
+    addresses.clear();
+    for (const auto& node : facts.status.brokers) addresses.push_back({node.second.host, node.second.port});
+  }
+  std::function<std::vector<AddressFacts>()> job = [addresses] { return probe_addresses(addresses); };
+  KZ_ADMIN_TRY(const auto probed, workers_.run(std::move(job)));
+  if (!connected) co_return unreachable_findings(connected.error(), probed);
+
+  std::optional<BrokerId> reached;
+  for (const auto& node : facts.status.brokers) {
+    const AddressFacts& address = probed[facts.advertised.size()];
+    facts.advertised.emplace(node.first, address);
+    if (!reached && address.reached()) reached = node.first;
+  }
+  if (reached) {
+    const auto fetched = co_await status.get();
+    if (fetched) {
+      facts.status = **fetched;
+      facts.settings = co_await admin::fetch_broker_settings(reader_, *reached, checked_settings());
+    } else {
+      facts.status.skipped_checks.push_back("topics, disks and groups: " + fetched.error().message);
+    }
+  }
+  Findings out = cluster_findings(facts);
+  std::ranges::stable_sort(out, {}, &Finding::level);
+  co_return std::move(out);
+}
+
+Task<ApiResult<std::vector<admin::ListedGroup>>> Cluster::fetch_groups() {
+  KZ_API_CHECK(co_await connect());
+  co_return co_await admin::list_groups(reader_);
+}
+
+Task<ApiResult<admin::GroupLags>> Cluster::fetch_lags() {
+  KZ_API_CHECK(co_await connect());
+  KZ_ADMIN_TRY(auto all, admin::all_consumer_groups(reader_));
+  co_return co_await admin::fetch_group_lags(reader_, std::move(all));
+}
+
+// Takes a sample after a pause, which is longer in a cluster where sampling is expensive. All watchers wait for the
+// same fetch.
+Task<ApiResult<Throughput>> Cluster::fetch_throughput() {
+  while (true) {
+    if (last_sample_ && reactor_.now().mono - last_sample_->time.mono > kSampleAgeMax) last_sample_.reset();
+    if (last_sample_) co_await quick_.sleep(kSampleInterval + ms(std::ssize(last_sample_->topics) / 4));
+    KZ_ADMIN_TRY(const auto current, metadata.get());
+    admin::LogSample sample = co_await admin::sample_logs(quick_, current->topics);
+    const std::optional<admin::LogSample> before = std::exchange(last_sample_, std::move(sample));
+    if (before) co_return Throughput{last_sample_->time.wall_ms, admin::write_rates(*before, *last_sample_)};
+  }
+}
+
+Task<ApiResult<std::string>> Cluster::fetch_zookeeper_connect() {
+  if (!settings.zookeeper.connect.empty()) co_return settings.zookeeper.connect;
+  const std::string advice = "if the cluster uses ZooKeeper, set `zookeeper` in its context or pass --zookeeper";
+  // Credentials go only to servers that the user has named.
+  if (settings.zookeeper.sasl || settings.zookeeper_connector.tls) {
+    co_return api_failure(ApiErrc::kUnsupported, "No ZooKeeper address is configured", advice);
+  }
+  KZ_API_CHECK(co_await connect());
+  const BrokerId broker = reader_.brokers().begin()->first;
+  std::vector<std::string> keys(1, "zookeeper.connect");
+  const auto values = co_await admin::fetch_broker_settings(reader_, broker, std::move(keys));
+  const auto found = values.find("zookeeper.connect");
+  if (found != values.end() && !found->second.empty() && client::parse_zk_connect(found->second))
+    co_return found->second;
+  co_return api_failure(ApiErrc::kUnsupported, "The brokers report no ZooKeeper address", advice);
+}
+
+Task<ApiResult<Ensemble>> Cluster::fetch_ensemble() {
+  KZ_ADMIN_TRY(const auto address, zookeeper_connect_.get());
+  std::function<Ensemble()> job = [address, tls = settings.zookeeper_connector.tls] {
+    Ensemble out{*address};
+    const auto parsed = client::parse_zk_connect(*address);
+    for (const auto& host : parsed->hosts) {
+      if (out.servers.size() < kEnsembleServersMax) out.servers.push_back(query_server(host, tls));
+    }
+    return out;
+  };
+  co_return co_await workers_.run(std::move(job));
+}
+
+Task<ApiResult<std::shared_ptr<client::ZkClient>>> Cluster::zookeeper() {
+  KZ_ADMIN_TRY(const auto address, zookeeper_connect_.get());
+  // Only this class destroys a client, because a request ends inside the client's callback.
+  if (zookeeper_.use_count() == 1 && (zookeeper_->over() || session_connect_ != *address)) zookeeper_.reset();
+  if (!zookeeper_) {
+    client::ZkClientConfig config = settings.zookeeper;
+    config.connect = session_connect_ = *address;
+    config.connection_timeout_ms = kProbeTimeoutMs;
+    config.fail_queued = true;
+    zookeeper_ = std::make_shared<client::ZkClient>(std::move(config), zookeeper_connector_, reactor_, rng_);
+    zookeeper_->start();
+  }
+  session_used_ = true;
+  co_return zookeeper_;
+}
+
+void Cluster::close_idle_session() {
+  if (!std::exchange(session_used_, false) && zookeeper_.use_count() == 1) zookeeper_.reset();
+}
+
+ShellCommand Cluster::command(std::string_view tool) const {
+  if (settings.is_context) return ShellCommand("KZ_CONTEXT=" + shell_quote(settings.name) + " kz").word(tool);
+  ShellCommand out = ShellCommand("kz").word(tool).option("--bootstrap-server", settings.bootstrap_servers);
+  if (!settings.command_config.empty()) out.option("--command-config", settings.command_config);
+  return out;
+}
+
+ShellCommand Cluster::zookeeper_command() const { return ShellCommand("kz zk-cli -server").word(session_connect_); }
+
+}  // namespace kz::cmd::ui

@@ -1,0 +1,114 @@
+// Cluster holds the console's connections to one Kafka cluster and its ZooKeeper ensemble, and the results that all
+// requests share. It connects on first use.
+#pragma once
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cmd/checks/finding.h"
+#include "cmd/ui/api/common/cached.h"
+#include "cmd/ui/api/common/shell_command.h"
+#include "cmd/ui/api/common/workers.h"
+#include "core/admin/health.h"
+#include "core/admin/throughput.h"
+#include "net/connector.h"
+
+namespace kz::cmd::ui {
+
+struct ClusterSettings {
+  std::string name{};
+  bool is_default = false;
+  bool is_context = false;          // command lines select it with KZ_CONTEXT
+  std::string bootstrap_servers{};  // empty if there is only ZooKeeper
+  std::string command_config{};     // for command lines
+  client::KafkaClientConfig kafka{};
+  net::ConnectorOptions kafka_connector{};
+  client::ZkClientConfig zookeeper{};  // if `connect` is empty, the brokers' zookeeper.connect is used
+  net::ConnectorOptions zookeeper_connector{};
+};
+
+struct Throughput {
+  int64_t time_ms = 0;
+  std::map<std::string, admin::WriteRate> topics{};
+};
+
+struct ZooKeeperServer {
+  std::string address{};
+  std::string mode{};   // as in admin::ZooKeeperHealth
+  std::string error{};  // why the mode is unknown
+  std::map<std::string, std::string> statistics{};
+};
+
+struct Ensemble {
+  std::string connect{};
+  std::vector<ZooKeeperServer> servers{};
+};
+
+// Use it only on the reactor's thread. Destroy the tasks that use it first.
+class Cluster {
+ public:
+  Cluster(ClusterSettings cluster_settings, net::Reactor& reactor, Workers& workers);
+
+  // Succeeds if a broker has just responded. Otherwise it fails within a few seconds, with kClusterUnreachable or
+  // kClusterAuthentication. Call it before using the clients.
+  Task<ApiResult<void>> connect();
+  // Connects if necessary. The client stays valid while the caller holds it.
+  Task<ApiResult<std::shared_ptr<client::ZkClient>>> zookeeper();
+  // The start of a command line for the ensemble. Call zookeeper() first.
+  ShellCommand zookeeper_command() const;
+  // The start of a command line that runs a tool against this cluster.
+  ShellCommand command(std::string_view tool) const;
+  // Discards the shared results after a change.
+  void invalidate();
+  // Ends the ZooKeeper session if no request has used it since the previous call.
+  void close_idle_session();
+
+  // The three clients differ in their timeouts. quick() is for information that a response can do without.
+  admin::Client& quick() { return quick_; }
+  admin::Client& reader() { return reader_; }
+  admin::Client& writer() { return writer_; }
+  Rng& rng() { return rng_; }
+
+  const ClusterSettings settings;
+
+ private:
+  Task<ApiResult<bool>> probe();
+  Task<ApiResult<admin::ClusterStatus>> fetch_metadata();
+  Task<ApiResult<admin::ClusterStatus>> fetch_status();
+  Task<ApiResult<Findings>> fetch_findings();
+  Task<ApiResult<std::vector<admin::ListedGroup>>> fetch_groups();
+  Task<ApiResult<admin::GroupLags>> fetch_lags();
+  Task<ApiResult<Throughput>> fetch_throughput();
+  Task<ApiResult<std::string>> fetch_zookeeper_connect();
+  Task<ApiResult<Ensemble>> fetch_ensemble();
+
+  net::Reactor& reactor_;
+  Workers& workers_;
+  Rng rng_;
+  net::TcpConnector kafka_connector_, zookeeper_connector_;
+  // A broker handles the requests of a connection in order. With their own connections, probes do not wait for
+  // anything, and reads do not wait for changes.
+  client::KafkaClient probe_kafka_, read_kafka_, write_kafka_;
+  std::unique_ptr<admin::Client> prober_;
+  admin::Client quick_, reader_, writer_;
+  std::shared_ptr<client::ZkClient> zookeeper_;
+  std::string session_connect_;  // the connect string of zookeeper_
+  bool session_used_ = false;
+  std::optional<admin::LogSample> last_sample_;
+  Cached<bool> reachable_;
+  Cached<std::string> zookeeper_connect_;
+
+ public:
+  // The shared results. Each one calls connect() as necessary.
+  Cached<admin::ClusterStatus> metadata;  // only the id, the controller, the brokers and the topics
+  Cached<admin::ClusterStatus> status;
+  Cached<Findings> findings;
+  Cached<std::vector<admin::ListedGroup>> groups;
+  Cached<admin::GroupLags> lags;  // of all consumer groups
+  Cached<Throughput> throughput;
+  Cached<Ensemble> ensemble;
+};
+
+}  // namespace kz::cmd::ui

@@ -1,0 +1,152 @@
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <algorithm>
+#include <boost/json.hpp>
+#include <utility>
+
+#include "cmd/ui/api/data/handlers.h"
+#include "core/admin/configs.h"
+#include "core/config/config_table.h"
+#include "core/text/text.h"
+#include "core/text/utf8.h"
+
+namespace kz::cmd::ui {
+namespace {
+
+constexpr const char* kHiddenValue = "(hidden)";
+
+// The topic or the broker that a route names.
+struct ConfigResource {
+  explicit ConfigResource(const Call& call)
+      : is_topic(!call.topic.empty()),
+        type(is_topic ? kafka::config_resource::kTopic : kafka::config_resource::kBroker),
+        name(is_topic                   ? call.topic
+             : call.broker == "default" ? ""
+                                        : call.broker) {}
+
+  const config::ConfigKey* definition(const std::string& key) const {
+    return is_topic ? config::find_topic_key(key) : config::find_broker_or_listener_key(key);
+  }
+  // Brokers treat the keys that they do not know as sensitive, too.
+  bool is_secret(const std::string& key) const {
+    return !is_topic && (config::password_key(key) || definition(key) == nullptr);
+  }
+  void state_need(Call& call, kafka::AclOperation operation) const {
+    call.needs(operation, is_topic ? kafka::ResourceType::kTopic : kafka::ResourceType::kCluster, name);
+  }
+
+  bool is_topic;
+  int8_t type;
+  std::string name;
+};
+
+// A request to a broker that is down would wait for it until the timeout.
+ApiResult<void> check_broker_is_up(Call& call, const ConfigResource& resource) {
+  const auto is_named = [&](const auto& node) { return std::to_string(node.first) == resource.name; };
+  if (resource.is_topic || resource.name.empty() || std::ranges::any_of(call.client().brokers(), is_named)) return {};
+  return api_failure(ApiErrc::kNotFound, "Broker " + resource.name + " is not running");
+}
+
+json::object config_row(const ConfigResource& resource, admin::ConfigEntry entry) {
+  // Does not rely on the broker to withhold the value.
+  entry.sensitive = entry.sensitive || config::password_key(entry.name);
+  if (entry.sensitive) {
+    entry.value.reset();
+    for (admin::ConfigSynonym& synonym : entry.synonyms) synonym.value.reset();
+  }
+  json::object row = json::value_from(admin::ConfigRow{resource.type, resource.name, entry}).as_object();
+  const config::ConfigKey* key = resource.definition(entry.name);
+  row["overridden"] = admin::is_dynamic_config(resource.type, resource.name, entry);
+  row["documentation"] = key != nullptr ? json::value(key->documentation) : json::value();
+  row["allowed"] = key != nullptr ? json::value(config::config_allowed(*key)) : json::value();
+  return row;
+}
+
+std::string property_text(std::string_view text) {
+  std::string out;
+  each_utf16(text, [&out](char16_t c) {
+    const bool plain = c > ' ' && c < 0x7f && !std::string_view("\\=:#!").contains(static_cast<char>(c));
+    out += plain ? std::string(1, static_cast<char>(c)) : fmt::format("\\u{:04x}", static_cast<unsigned>(c));
+  });
+  return out;
+}
+
+ShellCommand config_command(const Cluster& cluster, const ConfigResource& resource,
+                            const admin::ConfigChangeOptions& options) {
+  ShellCommand command = cluster.command("configs").word("--alter");
+  if (resource.name.empty()) {
+    command.word("--broker-defaults");
+  } else {
+    command.option(resource.is_topic ? "--topic" : "--broker", resource.name);
+  }
+  if (!options.remove.empty()) command.option("--delete-config", fmt::format("{}", fmt::join(options.remove, ",")));
+  // --add-config drops brackets from values, so such values go through a file.
+  std::string list, file;
+  for (const auto& [key, value] : options.set) {
+    if (!resource.is_secret(key) && value.find_first_of("[]") != std::string::npos) {
+      file += property_text(key) + "=" + property_text(value) + "\n";
+      continue;
+    }
+    if (!list.empty()) list += ',';
+    if (resource.is_secret(key)) {
+      list += shell_quote(key + "=[") + secret_variable(key) + "']'";
+    } else {
+      list += shell_quote(
+          key + "=" + (value.empty() || value.find_first_of(",=") != std::string::npos ? "[" + value + "]" : value));
+    }
+  }
+  if (file.empty()) return list.empty() ? command : command.quoted_option("--add-config", list);
+  // The two options exclude each other.
+  admin::ConfigChangeOptions none;
+  const ShellCommand second = config_command(cluster, resource, none).quoted_option("--add-config", list);
+  command.file_option("--add-config-file", file);
+  return list.empty() ? command : ShellCommand(command.text() + " &&\n" + second.text());
+}
+
+}  // namespace
+
+Response get_config(Call& call) {
+  KZ_API_CHECK(co_await call.connect());
+  const ConfigResource resource(call);
+  KZ_API_CHECK(check_broker_is_up(call, resource));
+  resource.state_need(call, kafka::AclOperation::kDescribeConfigs);
+  admin::DescribeConfigsOptions options{resource.type, {resource.name}, std::nullopt, true};
+  admin::DescribedConfigs described = co_await admin::describe_configs(call.client(), std::move(options));
+  auto& entries = described[resource.name];
+  if (!entries) co_return std::unexpected(entries.error());
+  std::ranges::sort(*entries, {}, &admin::ConfigEntry::name);
+  json::array rows;
+  for (admin::ConfigEntry& entry : *entries) rows.push_back(config_row(resource, std::move(entry)));
+  co_return std::move(rows);
+}
+
+Response change_config(Call& call) {
+  const ConfigResource resource(call);
+  const admin::ConfigChangeOptions options{resource.type, resource.name, call.body.text_map("set"),
+                                           call.body.texts("delete")};
+  call.body.require(!options.set.empty() || !options.remove.empty(), "set or delete", "is required");
+  KZ_API_CHECK(co_await call.connect());
+  KZ_API_CHECK(check_broker_is_up(call, resource));
+  call.change.summary =
+      "Change the configuration of " +
+      (resource.name.empty() ? "all brokers" : (resource.is_topic ? "topic " : "broker ") + resource.name);
+  resource.state_need(call, kafka::AclOperation::kDescribeConfigs);
+  KZ_ADMIN_TRY(auto plan, admin::plan_config_change(call.client(), options));
+  const auto describe = [&](const std::string& key, const std::optional<std::string>& value) {
+    const auto shown = [&](const std::string& text) {
+      return std::optional(resource.is_secret(key) ? kHiddenValue : text);
+    };
+    const auto old = plan.current.find(key);
+    call.change.add(key, old == plan.current.end() ? std::nullopt : shown(old->second),
+                    value ? shown(*value) : std::nullopt);
+  };
+  for (const auto& entry : options.set) describe(entry.first, entry.second);
+  for (const std::string& key : options.remove) describe(key, std::nullopt);
+  call.change.add_command(config_command(*call.cluster, resource, options));
+  resource.state_need(call, kafka::AclOperation::kAlterConfigs);
+  const auto send = call.dry_run ? admin::validate_config_change : admin::apply_config_change;
+  KZ_API_CHECK(co_await send(call.client(), std::move(plan)));
+  co_return call.change_result();
+}
+
+}  // namespace kz::cmd::ui

@@ -1,0 +1,213 @@
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+#include <algorithm>
+#include <boost/json.hpp>
+#include <utility>
+
+#include "cmd/ui/api/data/handlers.h"
+#include "core/admin/browse/record_lag.h"
+#include "core/admin/offset_reset.h"
+#include "core/base/saturating_add.h"
+#include "core/broker/topic_name.h"
+#include "core/text/text.h"
+
+namespace kz::cmd::ui {
+namespace {
+
+constexpr int64_t kResetTimeMaxMs = 253'402'300'799'999;  // the end of the year 9999
+
+bool is_consumer_group(const admin::ListedGroup& group) {
+  return group.protocol.empty() || group.protocol == "consumer";
+}
+
+// Returns the lag columns by group, or an "error" column.
+Task<std::map<std::string, json::object>> fetch_lag_columns(Call& call, admin::GroupSet groups) {
+  std::map<std::string, json::object> columns;
+  if (groups.empty()) co_return std::move(columns);
+  admin::LagOptions options{groups};
+  const auto lags = co_await admin::measure_lag(call.client(), std::move(options));
+  if (lags) {
+    for (const admin::GroupRecordLag& lag : *lags) columns[lag.group] = json::value_from(lag).as_object();
+  } else {
+    for (const auto& group : groups) columns[group.first]["error"] = call.explain(lags.error()).to_json();
+  }
+  co_return std::move(columns);
+}
+
+json::value group_detail(const admin::GroupRecordLag& lag) {
+  json::object out = json::value_from(admin::GroupRow{lag.group, lag.description}).as_object();
+  json::object totals = json::value_from(lag).as_object();
+  for (const char* key : {"lag", "lag_estimated", "lag_ms"}) out[key] = totals[key];
+  json::array members, partitions;
+  for (const admin::GroupMember& member : lag.description.members)
+    members.push_back(json::value_from(admin::MemberRow{lag.group, member}));
+  for (const admin::PartitionRecordLag& p : lag.partitions)
+    partitions.push_back(json::value_from(admin::PartitionRecordLagRow{lag, p}));
+  out["members"] = std::move(members);
+  out["partitions"] = std::move(partitions);
+  return out;
+}
+
+std::unexpected<ApiError> no_such_group(const std::string& group) {
+  return api_failure(ApiErrc::kNotFound, "There is no group " + group);
+}
+
+admin::ResetTarget read_reset_target(Input& body) {
+  using enum admin::ResetTarget::Kind;
+  constexpr admin::ResetTarget::Kind kKinds[] = {kEarliest, kLatest, kOffset, kTimestamp, kShift};
+  admin::ResetTarget target{kKinds[body.choice("to", {"earliest", "latest", "offset", "timestamp", "shift"})]};
+  if (target.kind == kOffset) target.value = body.integer("value", 0);
+  if (target.kind == kTimestamp) target.value = body.integer("value", 0, kResetTimeMaxMs);
+  if (target.kind == kShift) target.value = body.integer("value", INT32_MIN, INT32_MAX);
+  return target;
+}
+
+void add_target_option(ShellCommand& command, const admin::ResetTarget& target) {
+  using enum admin::ResetTarget::Kind;
+  if (target.kind == kTimestamp) {
+    command.option("--to-datetime",
+                   fmt::format("{:%Y-%m-%dT%H:%M:%S}.{:03}Z",
+                               fmt::gmtime(static_cast<std::time_t>(target.value / 1000)), target.value % 1000));
+  } else if (target.kind == kOffset || target.kind == kShift) {
+    command.option(target.kind == kOffset ? "--to-offset" : "--shift-by", std::to_string(target.value));
+  } else {
+    command.word(target.kind == kEarliest ? "--to-earliest" : "--to-latest");
+  }
+}
+
+}  // namespace
+
+Response get_groups(Call& call) {
+  const Page page(call.query);
+  const bool details = call.query.flag("details");
+  const auto state = call.query.maybe_text("state");
+  KZ_API_CHECK(call.check_input());
+  KZ_ADMIN_TRY(const auto groups, call.cluster->groups.get());
+  std::vector<const admin::ListedGroup*> matching;
+  for (const admin::ListedGroup& group : *groups) {
+    if (page.matches(group.id) && (!state || equals_ignore_case(*state, group.state))) matching.push_back(&group);
+  }
+  admin::GroupSet visible;
+  for (const admin::ListedGroup* group : page.slice(matching)) {
+    if (details && is_consumer_group(*group)) visible[group->id] = group->coordinator;
+  }
+  auto columns = co_await fetch_lag_columns(call, std::move(visible));
+  json::array rows;
+  for (const admin::ListedGroup* group : page.slice(matching)) {
+    json::object row = json::value_from(*group).as_object();
+    for (const auto& column : columns[group->id]) row[column.key()] = column.value();
+    rows.push_back(std::move(row));
+  }
+  co_return Page::result(matching.size(), std::move(rows));
+}
+
+Response get_group(Call& call) {
+  const std::string group = call.query.text("group");
+  KZ_API_CHECK(co_await call.connect());
+  call.needs(kafka::AclOperation::kDescribe, kafka::ResourceType::kGroup, group);
+  admin::LagOptions options{admin::group_set({group}), true};
+  KZ_ADMIN_TRY(const auto lags, admin::measure_lag(call.client(), std::move(options)));
+  if (lags.empty() || !lags[0].description.exists()) co_return no_such_group(group);
+  co_return group_detail(lags[0]);
+}
+
+Response get_topic_groups(Call& call) {
+  KZ_API_CHECK(call.check_input());
+  KZ_ADMIN_TRY(const auto all, call.cluster->lags.get());
+  admin::LagOptions options;
+  options.with_partitions = true;
+  const auto on_topic = [&call](const auto& p) { return p.partition.topic == call.topic; };
+  all->for_each([&](const admin::GroupLag& group) {
+    if (std::ranges::any_of(group.partitions, on_topic)) options.groups[group.group] = group.description.coordinator.id;
+  });
+  KZ_ADMIN_TRY(const auto lags, admin::measure_lag(call.client(), std::move(options)));
+  json::array rows;
+  for (const admin::GroupRecordLag& group : lags) {
+    std::optional<int64_t> lag;
+    for (const admin::PartitionRecordLag& p : group.partitions) {
+      if (on_topic(p) && p.lag.records) lag = saturating_add(lag.value_or(0), *p.lag.records);
+    }
+    rows.push_back(json::object{{"group", group.group},
+                                {"state", group.description.state},
+                                {"members", group.description.members.size()},
+                                {"lag", json::value_from(lag)}});
+  }
+  co_return std::move(rows);
+}
+
+Response reset_offsets(Call& call) {
+  const std::string group = call.body.text("group");
+  admin::ResetOffsetsOptions options{admin::group_set({group}), read_reset_target(call.body)};
+  const auto topic = call.body.maybe_text("topic");
+  const std::vector<int32_t> partitions = call.body.ids("partitions");
+  call.body.require(topic ? broker::valid_topic_name(*topic) : partitions.empty(), "topic",
+                    "must be the name of a topic");
+  KZ_API_CHECK(co_await call.connect());
+  call.change.summary = "Reset the offsets of group " + group;
+  ShellCommand command = call.cluster->command("consumer-groups").word("--reset-offsets").option("--group", group);
+  options.all_topics = !topic;
+  if (!topic) {
+    command.word("--all-topics");
+  } else {
+    if (partitions.empty()) options.selection.topics.push_back(*topic);
+    for (const int32_t partition : partitions) options.selection.partitions.push_back({*topic, partition});
+    command.option("--topic", *topic + (partitions.empty() ? "" : ":" + id_list(partitions)));
+  }
+  add_target_option(command, options.target);
+  call.change.add_command(command.word("--execute"));
+
+  call.needs(kafka::AclOperation::kRead, kafka::ResourceType::kGroup, group);
+  call.needs(kafka::AclOperation::kRead, kafka::ResourceType::kTopic, topic.value_or("*"));
+  const admin::GroupSet groups = options.groups;
+  auto planned = co_await admin::plan_offset_reset(call.client(), std::move(options));
+  const auto& plan = planned[group];
+  if (!plan) co_return std::unexpected(plan.error());
+  if (plan->skip == admin::GroupReset::Skip::kActive) {
+    co_return api_failure(ApiErrc::kConflict, "Group " + group + " has members; its state is " + plan->state,
+                          "stop its consumers first");
+  }
+  if (plan->offsets.empty())
+    co_return api_failure(ApiErrc::kNotFound, "Group " + group + " has no committed offsets", "choose a topic");
+  auto fetched = co_await admin::fetch_committed_offsets(call.client(), groups);
+  std::map<TopicPartition, std::optional<std::string>> committed;
+  for (const auto& entry : fetched[group].value_or(admin::GroupOffsets()))
+    committed[entry.first] = std::to_string(entry.second);
+  for (const auto& entry : plan->offsets)
+    call.change.add(entry.first.text(), committed[entry.first], std::to_string(entry.second));
+  for (const admin::ClampedOffset& clamped : plan->clamped) {
+    if (clamped.requested == clamped.limit) continue;
+    call.change.warnings.push_back(fmt::format("Offset {} is outside of {}, so {} is used.", clamped.requested,
+                                               clamped.partition.text(), clamped.limit));
+  }
+  if (!call.dry_run) KZ_API_CHECK(co_await admin::commit_offsets(call.client(), group, plan->offsets));
+  co_return call.change_result();
+}
+
+Response delete_groups(Call& call) {
+  const std::vector<std::string> names = call.body.texts("groups");
+  call.body.require(!names.empty(), "groups", "must not be empty");
+  KZ_API_CHECK(co_await call.connect());
+  call.change.summary = "Delete " + name_or_count(names, "group");
+  ShellCommand command = call.cluster->command("consumer-groups").word("--delete");
+  for (const std::string& name : names) {
+    call.change.add(name, "the group and its committed offsets", std::nullopt);
+    command.option("--group", name);
+  }
+  call.change.add_command(command);
+  // Validating first keeps one active group from causing a partial deletion.
+  std::vector<decltype(&admin::delete_groups)> steps(1, admin::validate_delete_groups);
+  if (!call.dry_run) steps.push_back(admin::delete_groups);
+  for (const auto step : steps) {
+    const auto results = co_await step(call.client(), admin::group_set(names));
+    for (const auto& result : results) {
+      if (result.second) continue;
+      call.needs(kafka::AclOperation::kDelete, kafka::ResourceType::kGroup, result.first);
+      ApiError error = result.second.error();
+      error.message = "Group " + result.first + ": " + error.message;
+      co_return std::unexpected(std::move(error));
+    }
+  }
+  co_return call.change_result();
+}
+
+}  // namespace kz::cmd::ui

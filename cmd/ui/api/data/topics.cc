@@ -1,0 +1,290 @@
+#include <fmt/format.h>
+#include <algorithm>
+#include <boost/json.hpp>
+#include <utility>
+
+#include "cmd/ui/api/data/handlers.h"
+#include "core/admin/configs.h"
+#include "core/admin/log_dirs.h"
+#include "core/admin/records.h"
+#include "core/base/saturating_add.h"
+
+namespace kz::cmd::ui {
+namespace {
+
+using kafka::AclOperation;
+using kafka::ResourceType;
+using TopicEntry = admin::Topics::value_type;
+
+constexpr int kPropagationPolls = 40;
+
+int64_t count_under_replicated(const client::TopicInfo& topic) {
+  return std::ranges::count_if(topic.partitions,
+                               [](const auto& p) { return p.second.isr.size() < p.second.replicas.size(); });
+}
+
+json::object topic_row(const TopicEntry& topic) {
+  json::object row = json::value_from(admin::summarize_topic(topic.first, topic.second)).as_object();
+  row["internal"] = topic.second.internal;
+  row["under_replicated"] = count_under_replicated(topic.second);
+  row["offline"] = std::ranges::count_if(topic.second.partitions, [](const auto& p) { return p.second.leader < 0; });
+  return row;
+}
+
+// What a page shows about topics besides their metadata. Whatever cannot be fetched quickly is missing.
+struct TopicUsage {
+  admin::ByPartition<int64_t> start, end;
+  std::map<TopicPartition, std::map<BrokerId, int64_t>> sizes;
+  admin::DescribedConfigs configs;
+};
+
+std::optional<int64_t> known_offset(const admin::ByPartition<int64_t>& offsets, const TopicPartition& tp) {
+  const auto found = offsets.find(tp);
+  return found != offsets.end() && found->second && *found->second >= 0 ? std::optional(*found->second) : std::nullopt;
+}
+
+Task<TopicUsage> fetch_usage(admin::Client& client, admin::Topics topics) {
+  TopicUsage usage;
+  if (topics.empty()) co_return std::move(usage);
+  admin::ListOffsetsOptions lookup;
+  admin::DescribeLogDirsOptions dirs;
+  dirs.partitions.emplace();
+  for (const TopicEntry& topic : topics) {
+    for (const auto& p : topic.second.partitions) {
+      dirs.partitions->push_back({topic.first, p.first});
+      if (p.second.leader >= 0) lookup.partitions.push_back({topic.first, p.first});
+    }
+  }
+  admin::DescribeConfigsOptions policy;
+  policy.names = admin::topic_names(topics);
+  policy.keys.emplace(1, "cleanup.policy");
+  lookup.metadata = std::move(topics);
+  admin::ListOffsetsOptions earliest = lookup;
+  earliest.timestamp = admin::offset_spec::kEarliest;
+  usage.start = co_await admin::list_offsets(client, std::move(earliest));
+  usage.end = co_await admin::list_offsets(client, std::move(lookup));
+  usage.configs = co_await admin::describe_configs(client, std::move(policy));
+  for (const auto& node : client.brokers()) dirs.brokers.push_back(node.first);
+  const admin::BrokerLogDirs described = co_await admin::describe_log_dirs(client, std::move(dirs));
+  for (const auto& node : described) {
+    if (!node.second) continue;
+    for (const admin::LogDirDescription& dir : *node.second) {
+      for (const admin::TopicLogs& logs : dir.topics) {
+        for (const admin::ReplicaLog& log : logs.partitions)
+          usage.sizes[{logs.name, log.partition}][node.first] += log.size_bytes;
+      }
+    }
+  }
+  co_return std::move(usage);
+}
+
+json::object detailed_topic_row(const TopicEntry& topic, TopicUsage& usage) {
+  std::optional<int64_t> size, records = 0;
+  for (const auto& p : topic.second.partitions) {
+    const TopicPartition tp{topic.first, p.first};
+    for (const auto& replica : usage.sizes[tp])
+      size = saturating_add(size.value_or(0), std::max<int64_t>(replica.second, 0));
+    const auto start = known_offset(usage.start, tp), end = known_offset(usage.end, tp);
+    records = records && start && end ? std::optional(saturating_add(*records, std::max<int64_t>(*end - *start, 0)))
+                                      : std::nullopt;
+  }
+  json::object row = topic_row(topic);
+  row["size"] = json::value_from(size);
+  row["records"] = json::value_from(records);
+  const auto& configs = usage.configs[topic.first];
+  row["cleanup_policy"] = configs && !configs->empty() ? json::value_from(configs->front().value) : json::value();
+  return row;
+}
+
+json::object partition_row(const admin::TopicDescription& topic, int32_t partition, TopicUsage& usage) {
+  json::object row = json::value_from(admin::PartitionRow{topic, partition}).as_object();
+  row.erase("configs");
+  row.erase("topic_id");
+  const TopicPartition tp{topic.name, partition};
+  row["start_offset"] = json::value_from(known_offset(usage.start, tp));
+  row["end_offset"] = json::value_from(known_offset(usage.end, tp));
+  json::array& sizes = row["sizes"].emplace_array();
+  for (const auto& [id, size] : usage.sizes[tp]) sizes.push_back(json::object{{"broker", id}, {"size", size}});
+  return row;
+}
+
+// `kz topics` takes a regular expression to select existing topics.
+std::string topic_pattern(const std::vector<std::string>& names) {
+  std::string out;
+  for (const std::string& name : names) {
+    if (!out.empty()) out += ',';
+    for (const char c : name) out += c == '.' ? std::string("\\.") : std::string(1, c);
+  }
+  return out;
+}
+
+std::string counted_partitions(size_t count) { return fmt::format("{} partition{}", count, count == 1 ? "" : "s"); }
+
+// Waits briefly until the metadata shows a change, so that the page that follows it is not stale. A topic is expected
+// to have at least `partitions`, all with a leader, or not to exist if that is zero.
+Task<void> await_metadata(admin::Client& client, std::vector<std::string> names, size_t partitions) {
+  const std::set<std::string> wanted(names.begin(), names.end());
+  const auto is_expected = [partitions](const TopicEntry& topic) {
+    const client::Partitions& found = topic.second.partitions;
+    if (partitions == 0) return found.empty();
+    return found.size() >= partitions && std::ranges::all_of(found, [](const auto& p) { return p.second.leader >= 0; });
+  };
+  for (int i = 0; i < kPropagationPolls; ++i) {
+    const auto topics = co_await admin::find_topics(client, wanted);
+    if (!topics || std::ranges::all_of(*topics, is_expected)) break;
+    co_await client.sleep(ms(50));
+  }
+}
+
+Task<admin::AdminResult<admin::Topics>> describe_route_topic(Call& call) {
+  return admin::describe_topics(call.client(), {call.topic});
+}
+
+}  // namespace
+
+Response get_topics(Call& call) {
+  const Page page(call.query);
+  const bool internal = call.query.flag("internal"), details = call.query.flag("details");
+  const size_t sort =
+      call.query.maybe_choice("sort", {"name", "partitions", "replication_factor", "under_replicated"}).value_or(0);
+  const bool descending = call.query.flag("descending");
+  KZ_API_CHECK(call.check_input());
+  KZ_ADMIN_TRY(const auto metadata, call.cluster->metadata.get());
+  std::vector<std::pair<int64_t, const TopicEntry*>> matching;
+  for (const TopicEntry& topic : metadata->topics) {
+    if ((topic.second.internal && !internal) || !page.matches(topic.first)) continue;
+    const admin::TopicSummary summary = admin::summarize_topic(topic.first, topic.second);
+    const int64_t keys[] = {std::ssize(matching), std::ssize(topic.second.partitions),
+                            static_cast<int64_t>(summary.replication_factor), count_under_replicated(topic.second)};
+    matching.emplace_back(descending ? -keys[sort] : keys[sort], &topic);
+  }
+  std::ranges::stable_sort(matching, {}, [](const auto& entry) { return entry.first; });
+  admin::Topics visible;
+  for (const auto& entry : page.slice(matching)) {
+    if (details) visible.insert(*entry.second);
+  }
+  TopicUsage usage = co_await fetch_usage(call.cluster->quick(), std::move(visible));
+  json::array rows;
+  for (const auto& entry : page.slice(matching))
+    rows.push_back(details ? detailed_topic_row(*entry.second, usage) : topic_row(*entry.second));
+  co_return Page::result(matching.size(), std::move(rows));
+}
+
+Response get_topic(Call& call) {
+  KZ_API_CHECK(co_await call.connect());
+  KZ_ADMIN_TRY(admin::Topics topics, describe_route_topic(call));
+  const TopicEntry topic(call.topic, topics[call.topic]);
+  admin::TopicDescription description{call.topic, topic.second.id, topic.second.partitions, {}, {}, {}};
+  admin::ListReassignmentsOptions all;
+  const auto reassignments = co_await admin::list_reassignments(call.cluster->quick(), std::move(all));
+  for (const auto& entry : reassignments.value_or(admin::Reassignments())) {
+    if (entry.first.topic == call.topic) description.reassignments[entry.first.partition] = entry.second;
+  }
+  TopicUsage usage = co_await fetch_usage(call.cluster->quick(), std::move(topics));
+  json::array partitions;
+  for (const auto& p : description.partitions) partitions.push_back(partition_row(description, p.first, usage));
+  co_return json::object{{"topic", detailed_topic_row(topic, usage)}, {"partitions", std::move(partitions)}};
+}
+
+Response create_topic(Call& call) {
+  admin::NewTopic topic{read_topic(call.body, "topic")};
+  topic.partitions = static_cast<int32_t>(call.body.maybe_integer("partitions", 1, INT32_MAX).value_or(-1));
+  topic.replication_factor =
+      static_cast<int16_t>(call.body.maybe_integer("replication_factor", 1, INT16_MAX).value_or(-1));
+  for (const auto& entry : call.body.text_map("configs")) topic.configs.emplace_back(entry);
+  topic.validate_only = call.dry_run;
+  KZ_API_CHECK(co_await call.connect());
+
+  call.change.summary = "Create topic " + topic.name;
+  const auto or_default = [](int32_t value) { return value < 0 ? "the broker's default" : std::to_string(value); };
+  call.change.add("partitions", std::nullopt, or_default(topic.partitions));
+  call.change.add("replication factor", std::nullopt, or_default(topic.replication_factor));
+  ShellCommand command = call.cluster->command("topics").word("--create").option("--topic", topic.name);
+  if (topic.partitions > 0) command.option("--partitions", std::to_string(topic.partitions));
+  if (topic.replication_factor > 0) command.option("--replication-factor", std::to_string(topic.replication_factor));
+  for (const auto& entry : topic.configs) {
+    call.change.add(entry.first, std::nullopt, entry.second);
+    command.option("--config", entry.first + "=" + entry.second);
+  }
+  call.change.add_command(command);
+  call.needs(AclOperation::kCreate, ResourceType::kTopic, topic.name);
+  std::vector<std::string> names(1, topic.name);
+  KZ_API_CHECK(co_await admin::create_topic(call.client(), std::move(topic)));
+  if (!call.dry_run) co_await await_metadata(call.cluster->quick(), std::move(names), 1);
+  co_return call.change_result();
+}
+
+Response delete_topics(Call& call) {
+  const std::vector<std::string> names = read_topics(call.body, "topics");
+  KZ_API_CHECK(co_await call.connect());
+  call.change.summary = "Delete " + name_or_count(names, "topic");
+  const std::string resource = names.size() == 1 ? names[0] : "*";
+  call.needs(AclOperation::kDescribe, ResourceType::kTopic, resource);
+  KZ_ADMIN_TRY(const auto topics, admin::describe_topics(call.client(), names));
+  for (const TopicEntry& topic : topics) {
+    if (topic.second.internal)
+      co_return api_failure(ApiErrc::kInvalidRequest, topic.first + " is an internal topic and cannot be deleted here");
+    call.change.add(topic.first, counted_partitions(topic.second.partitions.size()), std::nullopt);
+  }
+  call.change.warnings.emplace_back("The records cannot be recovered.");
+  call.change.add_command(call.cluster->command("topics").word("--delete").option("--topic", topic_pattern(names)));
+  if (call.dry_run) co_return call.change_result();
+  call.needs(AclOperation::kDelete, ResourceType::kTopic, resource);
+  KZ_API_CHECK(co_await admin::delete_topics(call.client(), admin::topic_names(topics)));
+  co_await await_metadata(call.cluster->quick(), names, 0);
+  co_return call.change_result();
+}
+
+Response add_partitions(Call& call) {
+  const std::vector<std::string> names(1, call.topic);
+  admin::AddPartitionsOptions options{names, call.body.id("total")};
+  const int32_t total = options.total;
+  KZ_API_CHECK(co_await call.connect());
+  call.change.summary = "Add partitions to topic " + call.topic;
+  KZ_ADMIN_TRY(auto topics, describe_route_topic(call));
+  KZ_ADMIN_TRY(auto plan, admin::plan_add_partitions(call.client(), std::move(options)));
+  call.change.add("partitions", std::to_string(topics[call.topic].partitions.size()), std::to_string(total));
+  call.change.warnings.emplace_back("Partitions cannot be removed again, and keys will map to other partitions.");
+  call.change.add_command(call.cluster->command("topics")
+                              .word("--alter")
+                              .option("--topic", topic_pattern(names))
+                              .option("--partitions", std::to_string(total)));
+  call.needs(AclOperation::kAlter, ResourceType::kTopic, call.topic);
+  const auto send = call.dry_run ? admin::validate_add_partitions : admin::add_partitions;
+  KZ_API_CHECK(co_await send(call.client(), std::move(plan)));
+  if (!call.dry_run) co_await await_metadata(call.cluster->quick(), names, static_cast<size_t>(total));
+  co_return call.change_result();
+}
+
+Response delete_records(Call& call) {
+  admin::DeleteRecordsOffsets offsets;
+  for (Input& entry : call.body.objects("offsets"))
+    offsets[{call.topic, entry.id("partition")}] = entry.integer("offset", -1);
+  call.body.require(!offsets.empty(), "offsets", "must not be empty");
+  KZ_API_CHECK(co_await call.connect());
+  call.change.summary = "Delete records of topic " + call.topic;
+  KZ_API_CHECK(co_await admin::validate_delete_records(call.client(), offsets));
+  admin::ListOffsetsOptions lookup;
+  lookup.timestamp = admin::offset_spec::kEarliest;
+  for (const auto& entry : offsets) lookup.partitions.push_back(entry.first);
+  const auto starts = co_await admin::list_offsets(call.client(), std::move(lookup));
+  json::array listed;
+  for (const auto& entry : offsets) {
+    const int64_t start = known_offset(starts, entry.first).value_or(0);
+    call.change.add("start offset of " + entry.first.text(), std::to_string(start),
+                    entry.second < 0 ? "the end" : std::to_string(std::max(start, entry.second)));
+    listed.push_back(
+        json::object{{"topic", call.topic}, {"partition", entry.first.partition}, {"offset", entry.second}});
+  }
+  call.change.warnings.emplace_back("The records cannot be recovered.");
+  call.change.add_command(
+      call.cluster->command("delete-records")
+          .file_option("--offset-json-file", json::serialize(json::object{{"version", 1}, {"partitions", listed}})));
+  if (call.dry_run) co_return call.change_result();
+  call.needs(AclOperation::kDelete, ResourceType::kTopic, call.topic);
+  const auto results = co_await admin::delete_records(call.client(), std::move(offsets));
+  for (const auto& result : results) KZ_API_CHECK(result.second);
+  co_return call.change_result();
+}
+
+}  // namespace kz::cmd::ui

@@ -1,0 +1,247 @@
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <algorithm>
+#include <boost/json.hpp>
+#include <utility>
+
+#include <cmath>
+#include "cmd/process/random_bytes.h"
+#include "cmd/ui/api/operations/handlers.h"
+#include "core/admin/acls.h"
+#include "core/admin/credentials.h"
+#include "core/admin/quotas.h"
+#include "core/text/text.h"
+#include "net/socket.h"
+
+namespace kz::cmd::ui {
+namespace {
+
+using kafka::AclOperation;
+using kafka::ResourceType;
+
+constexpr size_t kNewSaltBytes = 20;
+constexpr const char* kDefaultEntity = "<default>";
+
+admin::Acls read_acls(Input& body) {
+  admin::Acls acls;
+  for (Input& acl : body.objects("acls")) {
+    const kafka::AclResource resource{kafka::resource_type(acl.text("resource_type")),
+                                      kafka::pattern_type(acl.text("pattern_type")), acl.text("name")};
+    const kafka::AclEntry entry{acl.text("principal"), acl.text("host"), kafka::acl_operation(acl.text("operation")),
+                                kafka::acl_permission(acl.text("permission"))};
+    // ANY and MATCH would turn a deletion into a filter.
+    acl.require(resource.type > ResourceType::kAny, "resource_type", "must be a resource type such as TOPIC");
+    acl.require(resource.pattern > kafka::PatternType::kMatch, "pattern_type", "must be LITERAL or PREFIXED");
+    acl.require(entry.operation > AclOperation::kAny, "operation", "must be an operation such as READ");
+    acl.require(entry.permission > kafka::AclPermission::kAny, "permission", "must be ALLOW or DENY");
+    acl.require(entry.principal.contains(':'), "principal", "must have a type, as in User:alice");
+    acl.require(!resource.name.empty() && !entry.host.empty(), "name and host", "must not be empty");
+    acl.require(resource.type != ResourceType::kCluster || resource.name == kafka::kClusterName, "name",
+                "must be kafka-cluster for the cluster");
+    acls[resource].insert(entry);
+  }
+  body.require(!acls.empty(), "acls", "must not be empty");
+  return acls;
+}
+
+void describe_acl_change(Call& call, const kafka::AclResource& resource, const kafka::AclEntry& entry, bool create) {
+  const std::optional<std::string> text =
+      fmt::format("{} {} for {} from {}", kafka::permission_name(entry.permission),
+                  kafka::operation_name(entry.operation), entry.principal, entry.host);
+  call.change.add(fmt::format("{} {} ({})", kafka::resource_name(resource.type), resource.name,
+                              lower(kafka::pattern_constant(resource.pattern))),
+                  create ? std::nullopt : text, create ? text : std::nullopt);
+  const std::string permission = "--" + lower(kafka::permission_name(entry.permission));
+  ShellCommand command = call.cluster->command("acls").word(create ? "--add" : "--remove");
+  if (!create) command.word("--force");
+  command.option(permission + "-principal", entry.principal)
+      .option(permission + "-host", entry.host)
+      .option("--operation", kafka::operation_name(entry.operation));
+  add_resource_option(command, resource.type, resource.name);
+  if (resource.pattern == kafka::PatternType::kPrefixed) command.option("--resource-pattern-type", "prefixed");
+  call.change.add_command(command);
+}
+
+Response change_acls(Call& call, bool create) {
+  const admin::Acls acls = read_acls(call.body);
+  KZ_API_CHECK(co_await call.connect());
+  call.change.summary = create ? "Create ACLs" : "Delete ACLs";
+  call.needs(AclOperation::kAlter, ResourceType::kCluster);  // Alter implies Describe
+  std::vector<admin::AclChange> changes;
+  for (const auto& wanted : acls) {
+    const admin::AclChange change{wanted.first, wanted.second};
+    std::vector<kafka::AclResource> filters(1, wanted.first);
+    KZ_ADMIN_TRY(const auto existing, admin::describe_acls(call.client(), std::move(filters)));
+    admin::Acls plan = create ? admin::plan_create_acls(change, existing) : admin::plan_delete_acls(change, existing);
+    const kafka::AclSet& entries = plan[wanted.first];
+    for (const kafka::AclEntry& entry : entries) describe_acl_change(call, wanted.first, entry, create);
+    if (!entries.empty()) changes.push_back({wanted.first, entries});
+  }
+  if (changes.empty())
+    call.change.warnings.emplace_back(create ? "These ACLs already exist." : "These ACLs do not exist.");
+  if (call.dry_run) co_return call.change_result();
+  const auto send = create ? admin::create_acls : admin::delete_acls;
+  for (admin::AclChange& change : changes) KZ_API_CHECK(co_await send(call.client(), std::move(change)));
+  co_return call.change_result();
+}
+
+Response change_credential(Call& call, bool remove) {
+  admin::AlterScramOptions options{call.body.text("user")};
+  const sasl::ScramMechanism mechanism =
+      sasl::kScramMechanisms[call.body.choice("mechanism", {"SCRAM-SHA-256", "SCRAM-SHA-512"})];
+  const std::string key(sasl::scram_name(mechanism));
+  call.body.require(!options.user.empty(), "user", "must not be empty");
+  ShellCommand command = call.cluster->command("configs").word("--alter").option("--user", options.user);
+  std::optional<std::string> before, after;
+  if (remove) {
+    options.remove.push_back(mechanism);
+    command.option("--delete-config", key);
+  } else {
+    const auto iterations = call.body.maybe_integer("iterations", sasl::kScramIterationsMin, sasl::kScramIterationsMax)
+                                .value_or(sasl::kScramIterationsMin);
+    options.set.push_back(
+        {mechanism, static_cast<int32_t>(iterations), call.body.text("password"), server::random_bytes(kNewSaltBytes)});
+    call.body.require(!options.set[0].password.empty(), "password", "must not be empty");
+    after = fmt::format("a new password, iterations={}", iterations);
+    command.quoted_option("--add-config", shell_quote(fmt::format("{}=[iterations={},password=", key, iterations)) +
+                                              secret_variable("password") + "']'");
+  }
+  KZ_API_CHECK(co_await call.connect());
+  call.change.summary = (remove ? "Delete the " : "Set the ") + key + " password of user " + options.user;
+  call.needs(AclOperation::kAlter, ResourceType::kCluster);
+  std::vector<std::string> names(1, options.user);
+  KZ_ADMIN_TRY(const auto users, admin::describe_scram_users(call.client(), std::move(names)));
+  for (const admin::ScramUser& user : users) {
+    for (const admin::ScramCredentialInfo& credential : user.credentials) {
+      if (credential.mechanism == key) before = fmt::format("iterations={}", credential.iterations);
+    }
+  }
+  if (remove && !before)
+    co_return api_failure(ApiErrc::kNotFound, "User " + options.user + " has no " + key + " password");
+  call.change.add(key, before, after);
+  call.change.add_command(command);
+  if (!call.dry_run) KZ_API_CHECK(co_await admin::alter_scram_credentials(call.client(), std::move(options)));
+  co_return call.change_result();
+}
+
+// Reads the entity of a quota, and adds the options that select it to the command.
+admin::QuotaEntity read_quota_entity(Input& body, ShellCommand& command) {
+  static constexpr struct {
+    const char *field, *type, *option;
+  } kParts[] = {{"user", "user", "--user"}, {"client_id", "client-id", "--client"}, {"ip", "ip", "--ip"}};
+  admin::QuotaEntity entity;
+  for (const auto& part : kParts) {
+    const auto name = body.maybe_text(part.field);
+    if (!name) continue;
+    const bool is_default = *name == kDefaultEntity;
+    body.require(!name->empty(), part.field, "must not be empty");
+    // A broker would resolve a host name.
+    body.require(is_default || std::string_view(part.field) != "ip" || !net::parse_numeric(*name, 0).empty(), "ip",
+                 "must be an IP address");
+    entity.push_back({part.type, is_default ? std::nullopt : name});
+    if (is_default) {
+      command.word(std::string(part.option) + "-defaults");
+    } else {
+      command.option(part.option, *name);
+    }
+  }
+  body.require(!entity.empty(), "user, client_id or ip", "is required");
+  return entity;
+}
+
+std::string quota_text(double value) {
+  return value == std::floor(value) ? fmt::format("{:.0f}", value) : fmt::format("{}", value);
+}
+
+}  // namespace
+
+Response get_acls(Call& call) {
+  const Page page(call.query);
+  KZ_API_CHECK(co_await call.connect());
+  std::vector<kafka::AclResource> all;
+  KZ_ADMIN_TRY(const auto acls, admin::describe_acls(call.client(), std::move(all)));
+  std::vector<json::value> rows;
+  for (const auto& resource : acls) {
+    for (const kafka::AclEntry& entry : resource.second) {
+      if (page.matches(resource.first.name) || page.matches(entry.principal))
+        rows.push_back(json::value_from(admin::AclRow{resource.first, entry}));
+    }
+  }
+  co_return page.result(rows);
+}
+
+Response create_acls(Call& call) { return change_acls(call, true); }
+
+Response delete_acls(Call& call) { return change_acls(call, false); }
+
+Response get_users(Call& call) {
+  const Page page(call.query);
+  KZ_API_CHECK(co_await call.connect());
+  std::vector<std::string> all;
+  KZ_ADMIN_TRY(auto users, admin::describe_scram_users(call.client(), std::move(all)));
+  std::ranges::sort(users, {}, &admin::ScramUser::name);
+  std::vector<json::value> rows;
+  for (const admin::ScramUser& user : users) {
+    for (const admin::ScramCredentialInfo& credential : user.credentials) {
+      if (page.matches(user.name)) rows.push_back(json::value_from(admin::ScramRow{user.name, credential}));
+    }
+  }
+  co_return page.result(rows);
+}
+
+Response set_user(Call& call) { return change_credential(call, false); }
+
+Response delete_user(Call& call) { return change_credential(call, true); }
+
+Response get_quotas(Call& call) {
+  const Page page(call.query);
+  KZ_API_CHECK(co_await call.connect());
+  call.needs(AclOperation::kDescribeConfigs, ResourceType::kCluster);
+  static constexpr const char* kEntityTypes[] = {"user", "user,client-id", "client-id", "ip"};
+  std::vector<json::value> rows;
+  for (const std::string_view types : kEntityTypes) {
+    admin::DescribeQuotasOptions options{{}, comma_list(types)};
+    const auto quotas = co_await admin::describe_client_quotas(call.client(), std::move(options));
+    // Brokers before Kafka 2.8 do not know IP quotas.
+    if (!quotas && types == "ip" && quotas.error().code == admin::AdminErrc::kUnsupportedApi) continue;
+    if (!quotas) co_return std::unexpected(quotas.error());
+    const auto part_matches = [&page](const admin::QuotaEntityPart& part) {
+      return page.matches(part.name.value_or(kDefaultEntity));
+    };
+    for (const admin::ClientQuotas& each : *quotas) {
+      if (std::ranges::none_of(each.entity, part_matches)) continue;
+      for (const admin::QuotaValue& quota : each.values)
+        rows.push_back(json::value_from(admin::QuotaRow{each.entity, quota}));
+    }
+  }
+  co_return page.result(rows);
+}
+
+Response change_quotas(Call& call) {
+  ShellCommand command = call.cluster->command("configs").word("--alter");
+  const admin::QuotaChange change{read_quota_entity(call.body, command), call.body.number_map("set"),
+                                  call.body.texts("delete")};
+  call.body.require(!change.set.empty() || !change.remove.empty(), "set or delete", "is required");
+  KZ_API_CHECK(co_await call.connect());
+  call.change.summary = "Change the quotas of";
+  for (const admin::QuotaEntityPart& part : change.entity)
+    call.change.summary += " " + part.type + " " + part.name.value_or(kDefaultEntity);
+  call.needs(AclOperation::kAlterConfigs, ResourceType::kCluster);  // AlterConfigs implies DescribeConfigs
+  KZ_ADMIN_TRY(auto plan, admin::plan_quota_change(call.client(), change));
+  std::map<std::string, std::optional<std::string>> current;
+  for (const admin::QuotaValue& quota : plan.current) current[quota.key] = quota_text(quota.value);
+  std::vector<std::string> assignments;
+  for (const auto& entry : change.set) {
+    call.change.add(entry.first, current[entry.first], quota_text(entry.second));
+    assignments.push_back(entry.first + "=" + quota_text(entry.second));
+  }
+  for (const std::string& key : change.remove) call.change.add(key, current[key], std::nullopt);
+  if (!assignments.empty()) command.option("--add-config", fmt::format("{}", fmt::join(assignments, ",")));
+  if (!change.remove.empty()) command.option("--delete-config", fmt::format("{}", fmt::join(change.remove, ",")));
+  call.change.add_command(command);
+  const auto send = call.dry_run ? admin::validate_quota_change : admin::apply_quota_change;
+  KZ_API_CHECK(co_await send(call.client(), std::move(plan)));
+  co_return call.change_result();
+}
+
+}  // namespace kz::cmd::ui

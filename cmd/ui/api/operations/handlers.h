@@ -1,0 +1,51 @@
+// The handlers for sessions and for operating a cluster. docs/reference/openapi.yaml describes each.
+#pragma once
+
+#include "cmd/ui/api/common/call.h"
+
+namespace kz::cmd::ui {
+
+Response get_session(Call& call);
+Response log_in(Call& call);
+Response log_out(Call& call);
+
+Response get_clusters(Call& call);
+Response get_cluster(Call& call);
+Response get_status(Call& call);
+Response get_findings(Call& call);
+Response get_brokers(Call& call);
+Response get_log_dirs(Call& call);
+Response watch_throughput(Call& call);
+Response watch_replicas(Call& call);
+Response get_dev_brokers(Call& call);
+Response control_dev_broker(Call& call);
+
+Response get_acls(Call& call);
+Response create_acls(Call& call);
+Response delete_acls(Call& call);
+Response get_users(Call& call);
+Response set_user(Call& call);
+Response delete_user(Call& call);
+Response get_quotas(Call& call);
+Response change_quotas(Call& call);
+
+Response get_reassignments(Call& call);
+Response propose_reassignment(Call& call);
+Response start_reassignment(Call& call);
+Response cancel_reassignments(Call& call);
+Response clear_throttles(Call& call);
+Response elect_leaders(Call& call);
+
+Response get_transactions(Call& call);
+Response get_transaction(Call& call);
+Response get_hanging_transactions(Call& call);
+Response abort_transaction(Call& call);
+
+Response get_ensemble(Call& call);
+Response get_znode_children(Call& call);
+Response get_znode(Call& call);
+Response create_znode(Call& call);
+Response set_znode(Call& call);
+Response delete_znode(Call& call);
+
+}  // namespace kz::cmd::ui

@@ -1,0 +1,248 @@
+#include <algorithm>
+#include <boost/json.hpp>
+#include <utility>
+
+#include "cmd/ui/api/operations/handlers.h"
+#include "core/admin/diagnosis.h"
+#include "core/admin/log_dirs.h"
+#include "core/base/saturating_add.h"
+#include "core/text/text.h"
+
+namespace kz::cmd::ui {
+namespace {
+
+constexpr size_t kStatusGroupsMax = 20, kBusiestTopicsMax = 10;
+constexpr Duration kReplicaPollInterval = ms(500), kFailurePause = ms(1000);
+
+json::value text_or_null(const std::string& text) { return text.empty() ? json::value() : json::value(text); }
+
+json::value broker_rows(const admin::ClusterStatus& metadata) {
+  return json::value_from(metadata).as_object()["brokers"];
+}
+
+json::object log_dir_row(BrokerId id, const admin::LogDirDescription& dir) {
+  json::object row = json::value_from(admin::LogDirRow{id, dir}).as_object();
+  for (const char* key : {"topic", "partition", "offset_lag", "is_future"}) row.erase(key);
+  int64_t size = 0, replicas = 0;
+  for (const admin::TopicLogs& topic : dir.topics) {
+    for (const admin::ReplicaLog& log : topic.partitions)
+      size = saturating_add(size, std::max<int64_t>(log.size_bytes, 0));
+    replicas += std::ssize(topic.partitions);
+  }
+  row["size"] = size;
+  row["replicas"] = replicas;
+  return row;
+}
+
+json::value throughput_event(const Throughput& sample, const std::optional<std::string>& only) {
+  admin::WriteRate total;
+  std::vector<std::pair<std::string_view, admin::WriteRate>> busy;
+  for (const auto& [name, rate] : sample.topics) {
+    if (only && name != *only) continue;
+    total.add(rate);
+    if (rate.records_per_second > 0) busy.emplace_back(name, rate);
+  }
+  if (sample.topics.empty()) total.add({0, 0, 0});
+  std::ranges::sort(busy, std::greater(), [](const auto& topic) { return topic.second.records_per_second; });
+  busy.resize(std::min(busy.size(), kBusiestTopicsMax));
+  json::array topics;
+  for (const auto& [name, rate] : busy) {
+    topics.push_back(json::object{{"topic", name},
+                                  {"records_per_second", rate.records_per_second},
+                                  {"bytes_per_second", json::value_from(rate.bytes_per_second)}});
+  }
+  return json::object{{"time_ms", sample.time_ms},
+                      {"records_per_second", total.records_per_second},
+                      {"bytes_per_second", json::value_from(total.bytes_per_second)},
+                      {"size", json::value_from(total.size_bytes)},
+                      {"topics", std::move(topics)}};
+}
+
+struct ReplicaSelection {
+  std::string filter;  // in lowercase
+  std::optional<std::string> topic;
+  bool internal;
+  size_t limit;
+};
+
+json::value replicas_event(const admin::ClusterStatus& metadata, const ReplicaSelection& selection) {
+  size_t total = 0;
+  json::array partitions;
+  for (const auto& [name, topic] : metadata.topics) {
+    if (selection.topic ? name != *selection.topic : topic.internal && !selection.internal) continue;
+    if (!lower(name).contains(selection.filter)) continue;
+    for (const auto& [index, p] : topic.partitions) {
+      if (++total > selection.limit) continue;
+      partitions.push_back(json::object{{"topic", name},
+                                        {"partition", index},
+                                        {"leader", p.leader < 0 ? json::value() : json::value(p.leader)},
+                                        {"replicas", json::array(p.replicas.begin(), p.replicas.end())},
+                                        {"isr", json::array(p.isr.begin(), p.isr.end())}});
+    }
+  }
+  return json::object{{"controller", metadata.controller},
+                      {"brokers", broker_rows(metadata)},
+                      {"total", total},
+                      {"partitions", std::move(partitions)}};
+}
+
+Task<void> report_and_pause(Call& call, ApiError error) {
+  const json::value event = call.explain(std::move(error)).to_json();
+  co_await call.send_event("failure", event);
+  co_await call.client().sleep(kFailurePause);
+}
+
+Task<ApiResult<std::vector<DevBrokers::Broker>>> list_dev_brokers(Call& call) {
+  KZ_API_CHECK(call.check_input());
+  if (!call.services.dev) co_return api_failure(ApiErrc::kUnsupported, "This console does not run inside kz dev");
+  co_return co_await call.services.workers.run(call.services.dev->list);
+}
+
+}  // namespace
+
+Response get_clusters(Call& call) {
+  KZ_API_CHECK(call.check_input());
+  json::array rows;
+  for (const auto& cluster : call.services.clusters) {
+    const ClusterSettings& s = cluster->settings;
+    rows.push_back(json::object{{"name", s.name},
+                                {"bootstrap_server", text_or_null(s.bootstrap_servers)},
+                                {"zookeeper", text_or_null(s.zookeeper.connect)},
+                                {"default", s.is_default}});
+  }
+  co_return std::move(rows);
+}
+
+Response get_cluster(Call& call) {
+  KZ_API_CHECK(call.check_input());
+  KZ_ADMIN_TRY(const auto metadata, call.cluster->metadata.get());
+  admin::ClusterDescription description{metadata->id, metadata->controller, {}};
+  for (const auto& node : metadata->brokers) description.nodes.push_back(node.second);
+  int64_t under_replicated = 0, offline = 0;
+  for (const auto& topic : metadata->topics) {
+    for (const auto& p : topic.second.partitions) {
+      if (p.second.isr.size() < p.second.replicas.size()) ++under_replicated;
+      if (p.second.leader < 0) ++offline;
+    }
+  }
+  json::object out = json::value_from(description).as_object();
+  out["topics"] = metadata->topics.size();
+  out["partitions"] = metadata->partition_count();
+  out["under_replicated"] = under_replicated;
+  out["offline"] = offline;
+  co_return std::move(out);
+}
+
+Response get_status(Call& call) {
+  KZ_API_CHECK(call.check_input());
+  KZ_ADMIN_TRY(const auto status, call.cluster->status.get());
+  json::object out = json::value_from(*status).as_object();
+  out["groups"].as_array().resize(std::min(status->groups.size(), kStatusGroupsMax));
+  out["group_count"] = status->groups.size();
+  co_return std::move(out);
+}
+
+Response get_findings(Call& call) {
+  KZ_API_CHECK(call.check_input());
+  KZ_ADMIN_TRY(const auto findings, call.cluster->findings.get());
+  json::array rows;
+  for (const Finding& f : *findings)
+    rows.push_back(
+        json::object{{"level", level_name(f.level)}, {"where", f.where}, {"finding", f.what}, {"remedy", f.remedy}});
+  co_return std::move(rows);
+}
+
+Response get_brokers(Call& call) {
+  KZ_API_CHECK(call.check_input());
+  KZ_ADMIN_TRY(const auto metadata, call.cluster->metadata.get());
+  co_return broker_rows(*metadata);
+}
+
+Response get_log_dirs(Call& call) {
+  KZ_API_CHECK(co_await call.connect());
+  admin::DescribeLogDirsOptions options;
+  for (const auto& node : call.client().brokers()) options.brokers.push_back(node.first);
+  const admin::BrokerLogDirs described = co_await admin::describe_log_dirs(call.client(), std::move(options));
+  json::array rows;
+  for (const auto& node : described) {
+    if (node.second) {
+      for (const admin::LogDirDescription& dir : *node.second) rows.push_back(log_dir_row(node.first, dir));
+      continue;
+    }
+    if (node.second.error().code == admin::AdminErrc::kAuthorization) co_return std::unexpected(node.second.error());
+    json::object row{{"broker", node.first}, {"error", node.second.error().message}};
+    for (const char* key : {"log_dir", "total_bytes", "usable_bytes", "size", "replicas"}) row[key] = nullptr;
+    rows.push_back(std::move(row));
+  }
+  co_return std::move(rows);
+}
+
+Response watch_throughput(Call& call) {
+  const auto topic = call.query.maybe_text("topic");
+  KZ_API_CHECK(call.check_input());
+  while (true) {
+    auto sample = co_await call.cluster->throughput.get();
+    if (!sample) {
+      co_await report_and_pause(call, sample.error());
+      continue;
+    }
+    const json::value event = throughput_event(*std::exchange(*sample, nullptr), topic);
+    co_await call.send_event("sample", event);
+  }
+}
+
+Response watch_replicas(Call& call) {
+  const ReplicaSelection selection{lower(call.query.maybe_text("filter").value_or("")), call.query.maybe_text("topic"),
+                                   call.query.flag("internal"),
+                                   static_cast<size_t>(call.query.maybe_integer("limit", 1, 5000).value_or(500))};
+  KZ_API_CHECK(call.check_input());
+  for (std::string sent;;) {
+    auto metadata = co_await call.cluster->metadata.get();
+    if (!metadata) {
+      sent.clear();
+      co_await report_and_pause(call, metadata.error());
+      continue;
+    }
+    // Metadata is expensive in a large cluster. A stalled client must not keep its copy alive.
+    const Duration pause = kReplicaPollInterval + ms(std::ssize((*metadata)->topics) / 4);
+    std::string event = Call::event_text("replicas", replicas_event(*std::exchange(*metadata, nullptr), selection));
+    if (event != sent) {
+      sent = event;
+      co_await call.write(std::move(event));
+    }
+    co_await call.client().sleep(pause);
+  }
+}
+
+Response get_dev_brokers(Call& call) {
+  KZ_ADMIN_TRY(const auto brokers, list_dev_brokers(call));
+  json::array rows;
+  for (const DevBrokers::Broker& b : brokers)
+    rows.push_back(json::object{{"broker", b.id}, {"port", b.port}, {"state", b.running ? "running" : "stopped"}});
+  co_return std::move(rows);
+}
+
+Response control_dev_broker(Call& call) {
+  static constexpr std::pair<const char*, const char*> kActions[] = {
+      {"stop", "Stop"}, {"kill", "Kill"}, {"start", "Start"}};
+  const auto& chosen = kActions[call.body.choice("action", {"stop", "kill", "start"})];
+  const std::string action = chosen.first;
+  KZ_ADMIN_TRY(const auto brokers, list_dev_brokers(call));
+  const auto found = std::ranges::find(brokers, call.broker, [](const auto& b) { return std::to_string(b.id); });
+  if (found == brokers.end()) co_return api_failure(ApiErrc::kNotFound, "There is no broker " + call.broker);
+  const DevBrokers& dev = *call.services.dev;
+  call.change.summary = std::string(chosen.second) + " broker " + call.broker;
+  call.change.add("broker " + call.broker, found->running ? "running" : "stopped",
+                  action == "start" ? "running" : "stopped");
+  if (action == "kill") call.change.warnings.emplace_back("This simulates a crash: there is no controlled shutdown.");
+  call.change.add_command(ShellCommand("kz dev").word(action).word(call.broker).option("--data-dir", dev.data_dir));
+  if (call.dry_run) co_return call.change_result();
+  std::function<std::expected<std::string, std::string>()> job = [run = dev.run, action, id = found->id] {
+    return run(action, id);
+  };
+  KZ_ADMIN_TRY(const auto result, call.services.workers.run(std::move(job)));
+  if (!result) co_return api_failure(ApiErrc::kRejected, result.error());
+  co_return call.change_result();
+}
+
+}  // namespace kz::cmd::ui

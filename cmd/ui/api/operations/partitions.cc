@@ -1,0 +1,260 @@
+#include <fmt/format.h>
+#include <algorithm>
+#include <boost/json.hpp>
+#include <utility>
+
+#include "cmd/kafka/common/reassignment_file.h"
+#include "cmd/ui/api/operations/handlers.h"
+#include "core/admin/reassignment_plan.h"
+#include "core/admin/transactions.h"
+
+namespace kz::cmd::ui {
+namespace {
+
+TopicPartition read_partition(Input& input) { return {read_topic(input, "topic"), input.id("partition")}; }
+
+std::set<TopicPartition> read_partitions(Input& body) {
+  std::set<TopicPartition> partitions;
+  for (Input& entry : body.objects("partitions")) partitions.insert(read_partition(entry));
+  return partitions;
+}
+
+ShellCommand reassign_command(const Call& call, std::string_view action, const admin::ReplicaMap& partitions) {
+  return call.cluster->command("reassign-partitions")
+      .word(action)
+      .file_option("--reassignment-json-file", reassignment_json(partitions));
+}
+
+ApiResult<void> first_rejection(const admin::RejectedPartitions& rejected, size_t requested) {
+  if (rejected.empty()) return {};
+  ApiError error = rejected.begin()->second;
+  error.message = fmt::format("The change failed for {} of {} partitions. {}: {}", rejected.size(), requested,
+                              rejected.begin()->first.text(), error.message);
+  return std::unexpected(std::move(error));
+}
+
+Task<admin::AdminResult<admin::Reassignments>> all_reassignments(Call& call) {
+  return admin::list_reassignments(call.client(), {});
+}
+
+void need_throttle_permissions(Call& call) {
+  call.needs(kafka::AclOperation::kAlterConfigs, kafka::ResourceType::kCluster);
+  call.needs(kafka::AclOperation::kAlterConfigs, kafka::ResourceType::kTopic);
+}
+
+}  // namespace
+
+Response get_reassignments(Call& call) {
+  KZ_API_CHECK(co_await call.connect());
+  KZ_ADMIN_TRY(const auto active, all_reassignments(call));
+  const auto copied = co_await admin::reassignment_progress(call.cluster->quick(), active);
+  json::array rows;
+  for (const auto& entry : active) {
+    const auto percent = copied.find(entry.first);
+    rows.push_back(json::value_from(admin::ReassignmentRow{
+        entry.first, entry.second, percent == copied.end() ? std::nullopt : std::optional(percent->second)}));
+  }
+  co_return std::move(rows);
+}
+
+Response propose_reassignment(Call& call) {
+  admin::PlacementOptions options{read_topics(call.query, "topics"), call.query.ids("brokers"),
+                                  call.query.flag("rack_aware", true)};
+  call.query.require(!options.brokers.empty(), "brokers", "is required");
+  KZ_API_CHECK(co_await call.connect());
+  KZ_ADMIN_TRY(auto placement, admin::describe_placement(call.client(), std::move(options)));
+  const auto proposed = admin::propose_assignment(placement, call.cluster->rng());
+  if (!proposed) co_return std::unexpected(proposed.error());
+  json::array rows;
+  for (const auto& entry : *proposed)
+    rows.push_back(json::value_from(admin::ProposalRow{entry.first, placement.current[entry.first], entry.second}));
+  co_return std::move(rows);
+}
+
+Response start_reassignment(Call& call) {
+  admin::PlanReassignmentOptions options;
+  options.additional = true;
+  for (Input& entry : call.body.objects("partitions"))
+    options.spec.partitions.emplace_back(read_partition(entry), entry.ids("replicas"));
+  const auto throttle = call.body.maybe_integer("throttle", 1024);
+  KZ_API_CHECK(co_await call.connect());
+  call.change.summary = fmt::format("Reassign {} partition(s)", options.spec.partitions.size());
+  call.needs(kafka::AclOperation::kAlter, kafka::ResourceType::kCluster);
+  KZ_ADMIN_TRY(const auto plan, admin::plan_reassignment(call.client(), std::move(options)));
+  for (const auto& entry : plan.proposed) {
+    const auto current = plan.current.find(entry.first);
+    if (current == plan.current.end()) co_return std::unexpected(admin::AdminError::no_such_partition(entry.first));
+    call.change.add("replicas of " + entry.first.text(), id_list(current->second), id_list(entry.second));
+  }
+  ShellCommand command = reassign_command(call, "--execute", plan.proposed);
+  if (!admin::factor_changes(plan.in_progress, plan.proposed, plan.current).empty())
+    call.change.warnings.emplace_back("The replication factor changes.");
+  if (!plan.in_progress.empty()) {
+    call.change.warnings.emplace_back("Other reassignments are in progress.");
+    command.word("--additional");
+  }
+  if (throttle) {
+    call.change.warnings.emplace_back("The throttle stays until you remove it.");
+    command.option("--throttle", std::to_string(*throttle));
+  }
+  call.change.add_command(command);
+  if (call.dry_run) co_return call.change_result();
+  if (throttle) {
+    need_throttle_permissions(call);
+    KZ_API_CHECK(co_await admin::throttle_replication(
+        call.client(), admin::plan_moves(plan.in_progress, plan.proposed, plan.current), *throttle));
+    call.needs(kafka::AclOperation::kAlter, kafka::ResourceType::kCluster);
+  }
+  const auto rejected = co_await admin::start_reassignment(call.client(), plan.proposed);
+  KZ_API_CHECK(first_rejection(rejected, plan.proposed.size()));
+  co_return call.change_result();
+}
+
+Response cancel_reassignments(Call& call) {
+  const std::set<TopicPartition> partitions = read_partitions(call.body);
+  call.body.require(!partitions.empty(), "partitions", "must not be empty");
+  KZ_API_CHECK(co_await call.connect());
+  call.change.summary = "Cancel reassignments";
+  call.needs(kafka::AclOperation::kAlter, kafka::ResourceType::kCluster);
+  KZ_ADMIN_TRY(const auto active, all_reassignments(call));
+  admin::ReplicaMap original;
+  for (const auto& entry : active) {
+    if (!partitions.contains(entry.first)) continue;
+    admin::Replicas& replicas = original[entry.first] = entry.second.replicas;
+    std::erase_if(replicas, [&entry](BrokerId id) { return std::ranges::count(entry.second.adding, id) > 0; });
+    call.change.add("replicas of " + entry.first.text(), id_list(entry.second.replicas), id_list(replicas));
+  }
+  if (original.empty()) co_return api_failure(ApiErrc::kConflict, "None of these partitions is being reassigned");
+  call.change.add_command(reassign_command(call, "--cancel", original).word("--preserve-throttles"));
+  if (call.dry_run) co_return call.change_result();
+  KZ_ADMIN_TRY(const auto canceled, admin::cancel_reassignments(call.client(), partitions));
+  KZ_API_CHECK(first_rejection(canceled.rejected, canceled.active.size()));
+  co_return call.change_result();
+}
+
+Response clear_throttles(Call& call) {
+  const std::vector<std::string> names = read_topics(call.body, "topics");
+  KZ_API_CHECK(co_await call.connect());
+  call.change.summary = "Remove the replication throttles of all brokers and of " + name_or_count(names, "topic");
+  KZ_ADMIN_TRY(const auto active, all_reassignments(call));
+  if (!active.empty())
+    co_return api_failure(ApiErrc::kConflict, "A reassignment is in progress and needs the throttles",
+                          "wait for it or cancel it");
+  KZ_ADMIN_TRY(const auto topics, admin::describe_topics(call.client(), names));
+  admin::ReassignmentSpec spec;
+  for (const auto& topic : topics) {
+    for (const auto& p : topic.second.partitions)
+      spec.partitions.emplace_back(TopicPartition{topic.first, p.first}, p.second.replicas);
+    call.change.add("topic " + topic.first, "any throttled replicas", std::nullopt);
+  }
+  KZ_ADMIN_TRY(const auto brokers, admin::find_throttled_brokers(call.client(), spec));
+  for (const BrokerId id : brokers) call.change.add(fmt::format("broker {}", id), "any throttled rates", std::nullopt);
+  call.change.add_command(reassign_command(call, "--verify", spec.replicas()));
+  if (call.dry_run) co_return call.change_result();
+  need_throttle_permissions(call);
+  KZ_API_CHECK(co_await admin::clear_broker_throttles(call.client(), brokers));
+  KZ_API_CHECK(co_await admin::clear_topic_throttles(call.client(), spec.topics()));
+  co_return call.change_result();
+}
+
+Response elect_leaders(Call& call) {
+  const std::set<TopicPartition> selected = read_partitions(call.body);
+  KZ_API_CHECK(co_await call.connect());
+  call.change.summary = "Move leadership to the preferred replicas";
+  std::vector<TopicPartition> named(selected.begin(), selected.end());
+  if (!named.empty()) KZ_API_CHECK(co_await admin::verify_partitions(call.client(), std::move(named)));
+  KZ_ADMIN_TRY(const auto topics, admin::list_topics(call.client()));
+  admin::ElectLeadersOptions options;
+  options.partitions.emplace();
+  json::array listed;
+  size_t out_of_sync = 0;
+  for (const auto& topic : topics) {
+    for (const auto& p : topic.second.partitions) {
+      const TopicPartition tp{topic.first, p.first};
+      const client::PartitionInfo& info = p.second;
+      if ((!selected.empty() && !selected.contains(tp)) || info.replicas.empty() ||
+          info.leader == *info.replicas.begin())
+        continue;
+      if (std::ranges::count(info.isr, *info.replicas.begin()) == 0) {
+        ++out_of_sync;
+        continue;
+      }
+      options.partitions->insert(tp);
+      listed.push_back(json::object{{"topic", tp.topic}, {"partition", tp.partition}});
+      call.change.add("leader of " + tp.text(), std::to_string(info.leader), std::to_string(*info.replicas.begin()));
+    }
+  }
+  if (out_of_sync > 0)
+    call.change.warnings.push_back(
+        fmt::format("The preferred replica of {} partition(s) is not in sync.", out_of_sync));
+  ShellCommand command = call.cluster->command("leader-election").option("--election-type", "preferred");
+  json::object file;
+  file["partitions"] = listed;
+  if (selected.empty()) {
+    call.change.add_command(command.word("--all-topic-partitions"));
+  } else if (!listed.empty()) {
+    call.change.add_command(command.file_option("--path-to-json-file", json::serialize(file)));
+  }
+  if (call.dry_run || listed.empty()) co_return call.change_result();
+  call.needs(kafka::AclOperation::kAlter, kafka::ResourceType::kCluster);
+  KZ_ADMIN_TRY(const auto elections, admin::elect_leaders(call.client(), std::move(options)));
+  admin::RejectedPartitions rejected;
+  for (const auto& entry : elections) {
+    if (admin::ElectionRow{entry.first, entry.second, ""}.failed()) rejected.emplace(entry.first, *entry.second);
+  }
+  KZ_API_CHECK(first_rejection(rejected, listed.size()));
+  co_return call.change_result();
+}
+
+Response get_transactions(Call& call) {
+  const Page page(call.query);
+  KZ_API_CHECK(co_await call.connect());
+  admin::ListTransactionsOptions options;
+  KZ_ADMIN_TRY(auto transactions, admin::list_transactions(call.client(), std::move(options)));
+  std::erase_if(transactions, [&page](const auto& transaction) { return !page.matches(transaction.transactional_id); });
+  std::ranges::sort(transactions, {}, &admin::TransactionListing::transactional_id);
+  json::array rows;
+  for (const admin::TransactionListing& transaction : page.slice(transactions))
+    rows.push_back(json::value_from(transaction));
+  co_return Page::result(transactions.size(), std::move(rows));
+}
+
+Response get_transaction(Call& call) {
+  const std::string id = call.query.text("id");
+  KZ_API_CHECK(co_await call.connect());
+  call.needs(kafka::AclOperation::kDescribe, kafka::ResourceType::kTransactionalId, id);
+  KZ_ADMIN_TRY(const auto transaction, admin::describe_transaction(call.client(), id));
+  co_return json::value_from(transaction);
+}
+
+Response get_hanging_transactions(Call& call) {
+  admin::SearchScope scope{call.query.maybe_text("topic")};
+  admin::FindHangingOptions options;
+  options.idle_minutes_min = call.query.maybe_integer("minutes", 0, INT32_MAX).value_or(options.idle_minutes_min);
+  KZ_API_CHECK(co_await call.connect());
+  call.needs(kafka::AclOperation::kRead, kafka::ResourceType::kTopic, scope.topic.value_or("*"));
+  KZ_ADMIN_TRY(options.partitions, admin::partitions_to_search(call.client(), std::move(scope)));
+  KZ_ADMIN_TRY(const auto hanging, admin::find_hanging_transactions(call.client(), std::move(options)));
+  co_return json::value_from(hanging);
+}
+
+Response abort_transaction(Call& call) {
+  const admin::PlanAbortOptions options{read_partition(call.body), call.body.integer("start_offset", 0)};
+  const TopicPartition& tp = options.partition;
+  KZ_API_CHECK(co_await call.connect());
+  call.change.summary = fmt::format("Abort the transaction at offset {} of {}", options.start_offset, tp.text());
+  call.needs(kafka::AclOperation::kRead, kafka::ResourceType::kTopic, tp.topic);
+  KZ_ADMIN_TRY(auto spec, admin::plan_abort_transaction(call.client(), options));
+  call.change.add(fmt::format("transaction of producer {}", spec.producer_id), "open", "aborted");
+  call.change.warnings.emplace_back("This bypasses the coordinator. Use it only for a hanging transaction.");
+  call.change.add_command(call.cluster->command("transactions")
+                              .word("abort")
+                              .option("--topic", tp.topic)
+                              .option("--partition", std::to_string(tp.partition))
+                              .option("--start-offset", std::to_string(options.start_offset)));
+  call.needs(kafka::AclOperation::kClusterAction, kafka::ResourceType::kCluster);
+  if (!call.dry_run) KZ_API_CHECK(co_await admin::abort_transaction(call.client(), std::move(spec)));
+  co_return call.change_result();
+}
+
+}  // namespace kz::cmd::ui

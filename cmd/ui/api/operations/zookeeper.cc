@@ -1,0 +1,211 @@
+#include <fmt/format.h>
+#include <algorithm>
+#include <boost/json.hpp>
+#include <ranges>
+#include <utility>
+
+#include "cmd/ui/api/operations/handlers.h"
+#include "cmd/zookeeper/common/zk_cli_text.h"
+#include "core/broker/zk/znode_acl.h"
+#include "core/bytes/base64.h"
+#include "core/text/utf8.h"
+#include "core/zk/protocol/path.h"
+
+namespace kz::cmd::ui {
+namespace {
+
+using Op = client::ZkClient::Op;
+
+// ZooKeeper closes the connection after a request above jute.maxbuffer, which is 1 MB by default.
+constexpr size_t kZnodeDataBytesMax = 1'000'000;
+constexpr size_t kDeletedZnodesMax = 10'000, kDeletesPerRequest = 25, kZnodesPreviewedMax = 100;
+
+std::string read_path(Input& input) {
+  std::string path = input.text("path");
+  input.require(zk::path_valid(path), "path is invalid:", zk::path_problem(path));
+  return path;
+}
+
+std::string read_znode_data(Input& body, bool required) {
+  auto data = body.maybe_data("data");
+  body.require(data || !required, "data", "is required");
+  if (body.maybe_choice("encoding", {"utf-8", "base64"}) == size_t{1} && data) {
+    data = from_base64(*data);
+    body.require(data.has_value(), "data", "must be base64");
+  }
+  body.require(!data || data->size() <= kZnodeDataBytesMax, "data", "must have at most 1,000,000 bytes");
+  return data.value_or("");
+}
+
+Task<ApiResult<std::shared_ptr<client::ZkClient>>> connect_to_zookeeper(Call& call) {
+  KZ_API_CHECK(call.check_input());
+  co_return co_await call.cluster->zookeeper();
+}
+
+ApiResult<void> check_not_secret(const client::ZkClient& zookeeper, const std::string& path) {
+  if (!admin::znode_holds_secrets(zookeeper.full(path))) return {};
+  return api_failure(ApiErrc::kForbidden, path + " holds credentials and cannot be edited here",
+                     "change users and broker configurations on their own pages");
+}
+
+std::string parent_of(const std::string& path) { return std::string(zk::shown(zk::parent_path(path))); }
+
+// Only the size, because the audit log must not contain data.
+std::string size_text(size_t bytes) { return fmt::format("{} bytes", bytes); }
+
+// Adds the data to a zk-cli command. Returns false if an argument cannot carry it.
+bool add_data_word(ShellCommand& command, const std::string& data) {
+  if (data.contains('\0')) return false;
+  if (data.starts_with('-')) command.word("--");
+  command.word(data);
+  return true;
+}
+
+json::value acl_rows(const zk::AclList& acl) {
+  json::array rows;
+  for (const zk::Acl& entry : acl) {
+    // A digest id is "user:hash of the password".
+    const std::string id =
+        entry.id.scheme == "digest" ? entry.id.id.substr(0, entry.id.id.find(':')) + ":x" : entry.id.id;
+    rows.push_back(json::object{{"scheme", entry.id.scheme}, {"id", id}, {"permissions", perm_letters(entry.perms)}});
+  }
+  return rows;
+}
+
+std::unexpected<admin::ZnodeError> znode_error(zk::KeeperCode code, const std::string& path) {
+  return std::unexpected(admin::ZnodeError{code, path});
+}
+
+Task<admin::ZnodeResult<zk::Stat>> stat_znode(client::ZkClient& zookeeper, std::string path) {
+  std::vector<std::string> paths(1, path);
+  KZ_ADMIN_TRY(const auto found, admin::stat_znodes(zookeeper, std::move(paths)));
+  if (found.empty()) co_return znode_error(zk::KeeperCode::kNoNode, path);
+  co_return found[0].stat;
+}
+
+}  // namespace
+
+Response get_ensemble(Call& call) {
+  KZ_API_CHECK(call.check_input());
+  KZ_ADMIN_TRY(const auto ensemble, call.cluster->ensemble.get());
+  json::array servers;
+  for (const ZooKeeperServer& each : ensemble->servers) {
+    servers.push_back(json::object{{"address", each.address},
+                                   {"mode", each.mode.empty() ? json::value() : json::value(each.mode)},
+                                   {"error", each.error.empty() ? json::value() : json::value(each.error)},
+                                   {"statistics", json::value_from(each.statistics)}});
+  }
+  co_return json::object{{"connect", ensemble->connect}, {"servers", std::move(servers)}};
+}
+
+Response get_znode_children(Call& call) {
+  const std::string path = read_path(call.query);
+  const Page page(call.query);
+  KZ_ADMIN_TRY(const auto zookeeper, connect_to_zookeeper(call));
+  call.needs_on_znode("READ", path);
+  KZ_ADMIN_TRY(auto names, admin::list_znode_children(*zookeeper, path));
+  std::erase_if(names, [&page](const std::string& name) { return !page.matches(name); });
+  std::vector<std::string> paths;
+  for (const std::string& name : page.slice(names)) paths.push_back(admin::child_path(path, name));
+  KZ_ADMIN_TRY(const auto stats, admin::stat_znodes(*zookeeper, std::move(paths)));
+  co_return Page::result(names.size(), json::value_from(stats).as_array());
+}
+
+Response get_znode(Call& call) {
+  const std::string path = read_path(call.query);
+  KZ_ADMIN_TRY(const auto zookeeper, connect_to_zookeeper(call));
+  call.needs_on_znode("READ", path);
+  KZ_ADMIN_TRY(auto node, admin::get_znode(*zookeeper, path));
+  const auto acl = co_await admin::get_znode_acl(*zookeeper, path);
+  const bool secret = admin::znode_holds_secrets(zookeeper->full(path));
+  if (secret) node.data.reset();
+  const bool binary = node.data && valid_utf8(*node.data) != *node.data;
+  if (binary) node.data = to_base64(*node.data);
+  json::object out{{"stat", json::value_from(admin::ZnodeStat{path, node.stat})},
+                   {"data", json::value_from(node.data)},
+                   {"encoding", binary ? "base64" : "utf-8"},
+                   {"secret", secret},
+                   {"acl", acl ? acl_rows(*acl) : json::value()}};
+  co_return std::move(out);
+}
+
+Response create_znode(Call& call) {
+  const std::string path = read_path(call.body), data = read_znode_data(call.body, false);
+  KZ_ADMIN_TRY(const auto zookeeper, connect_to_zookeeper(call));
+  call.change.summary = "Create znode " + path;
+  KZ_API_CHECK(check_not_secret(*zookeeper, path));
+  KZ_API_CHECK(co_await stat_znode(*zookeeper, parent_of(path)));
+  const auto existing = co_await stat_znode(*zookeeper, path);
+  if (existing) co_return znode_error(zk::KeeperCode::kNodeExists, path);
+  // With a login, the znode is protected as the brokers protect theirs.
+  const zk::AclList acl = broker::znode_acl(path, call.cluster->settings.zookeeper.sasl.has_value());
+  std::string acl_text;
+  for (const zk::Acl& entry : acl)
+    acl_text +=
+        fmt::format("{}{}:{}:{}", acl_text.empty() ? "" : ",", entry.id.scheme, entry.id.id, perm_letters(entry.perms));
+  call.change.add(path, std::nullopt, size_text(data.size()));
+  ShellCommand command = call.cluster->zookeeper_command().word("create").word(path);
+  if (add_data_word(command, data)) call.change.add_command(acl == zk::open_acl() ? command : command.word(acl_text));
+  call.needs_on_znode("CREATE", parent_of(path));
+  std::vector<Op> operations(1, Op::create(path, data, acl));
+  if (!call.dry_run) KZ_API_CHECK(co_await admin::change_znodes(*zookeeper, std::move(operations)));
+  co_return call.change_result();
+}
+
+Response set_znode(Call& call) {
+  const std::string path = read_path(call.body), data = read_znode_data(call.body, true);
+  const int32_t version = call.body.id("version");
+  KZ_ADMIN_TRY(const auto zookeeper, connect_to_zookeeper(call));
+  call.change.summary = "Set the data of znode " + path;
+  KZ_API_CHECK(check_not_secret(*zookeeper, path));
+  KZ_ADMIN_TRY(const zk::Stat stat, stat_znode(*zookeeper, path));
+  if (stat.version != version) co_return znode_error(zk::KeeperCode::kBadVersion, path);
+  call.change.add(path, size_text(static_cast<size_t>(stat.data_length)), size_text(data.size()));
+  ShellCommand command = call.cluster->zookeeper_command().word("set").option("-v", std::to_string(version)).word(path);
+  if (add_data_word(command, data)) call.change.add_command(command);
+  call.needs_on_znode("WRITE", path);
+  std::vector<Op> operations(1, Op::set(path, data, version));
+  if (!call.dry_run) KZ_API_CHECK(co_await admin::change_znodes(*zookeeper, std::move(operations)));
+  co_return call.change_result();
+}
+
+Response delete_znode(Call& call) {
+  const std::string path = read_path(call.body);
+  const auto version = static_cast<int32_t>(call.body.maybe_integer("version", 0, INT32_MAX).value_or(-1));
+  const bool recursive = call.body.flag("recursive");
+  KZ_ADMIN_TRY(const auto zookeeper, connect_to_zookeeper(call));
+  call.change.summary = "Delete znode " + path;
+  if (path == "/" || zk::special_path(zookeeper->full(path)))
+    co_return api_failure(ApiErrc::kInvalidRequest, path + " cannot be deleted");
+  KZ_ADMIN_TRY(const zk::Stat stat, stat_znode(*zookeeper, path));
+  if (version >= 0 && stat.version != version) co_return znode_error(zk::KeeperCode::kBadVersion, path);
+  if (!recursive && stat.num_children > 0) co_return znode_error(zk::KeeperCode::kNotEmpty, path);
+  std::vector<std::string> paths(1, path);
+  if (recursive) {
+    call.needs_on_znode("READ", path);
+    KZ_ADMIN_TRY(paths, admin::list_znode_subtree(*zookeeper, path, kDeletedZnodesMax));
+  }
+  if (paths.size() > kDeletedZnodesMax) {
+    co_return api_failure(ApiErrc::kInvalidRequest,
+                          fmt::format("{} has more than {} descendants", path, kDeletedZnodesMax),
+                          "use `kz zk-cli deleteall`");
+  }
+  if (paths.size() > 1) call.change.summary += fmt::format(" and its {} descendant(s)", paths.size() - 1);
+  for (size_t i = 0; i < std::min(paths.size(), kZnodesPreviewedMax); ++i)
+    call.change.add(paths[i], "a znode", std::nullopt);
+  ShellCommand command = call.cluster->zookeeper_command().word(recursive ? "deleteall" : "delete");
+  if (!recursive && version >= 0) command.option("-v", std::to_string(version));
+  call.change.add_command(command.word(path));
+  while (!call.dry_run && !paths.empty()) {
+    std::vector<Op> operations;
+    for (; !paths.empty() && operations.size() < kDeletesPerRequest; paths.pop_back())
+      operations.push_back(Op::remove(paths.back(), paths.size() == 1 ? version : -1));
+    const auto deleted = co_await admin::change_znodes(*zookeeper, std::move(operations));
+    if (deleted) continue;
+    call.needs_on_znode("DELETE", parent_of(deleted.error().path));
+    co_return std::unexpected(deleted.error());
+  }
+  co_return call.change_result();
+}
+
+}  // namespace kz::cmd::ui

@@ -1,0 +1,303 @@
+#include "cmd/ui/console.h"
+
+#include <fmt/format.h>
+#include <algorithm>
+#include <boost/json.hpp>
+#include <map>
+#include <utility>
+
+#include "cmd/ui/api/routes.h"
+#include "cmd/ui/security/request_checks.h"
+#include "cmd/ui/static_files.h"
+#include "core/base/log.h"
+#include "core/broker/topic_name.h"
+#include "core/text/escape.h"
+#include "net/http/http_server.h"
+
+namespace kz::cmd::ui {
+namespace {
+
+constexpr net::HttpLimits kConsoleLimits{.header_bytes = 32 << 10,
+                                         .body_bytes = 4 << 20,
+                                         .connections = 256,
+                                         .replace_idle_connections = true,
+                                         .idle_timeout = ms(60'000),
+                                         .request_timeout = ms(30'000)};
+// Streams must leave connections for other requests. Changes outlive their connections, so calls need a limit too.
+constexpr size_t kStreamsMax = 128, kCallsMax = 512;
+constexpr Duration kHousekeepingInterval = ms(15'000);  // shorter than the read timeouts of proxies
+constexpr size_t kAuditedChangesMax = 100;
+
+net::HttpHeaders security_headers(const net::HttpMessage& request) {
+  net::HttpHeaders headers{{"Content-Security-Policy",
+                            "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; font-src "
+                            "'self'; connect-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'"},
+                           {"X-Content-Type-Options", "nosniff"},
+                           {"X-Frame-Options", "DENY"},
+                           {"Referrer-Policy", "same-origin"},
+                           {"Cross-Origin-Opener-Policy", "same-origin"},
+                           {"Cross-Origin-Resource-Policy", "same-origin"}};
+  if (request.tls) headers.emplace_back("Strict-Transport-Security", "max-age=86400");
+  return headers;
+}
+
+void respond_with_json(net::HttpExchange& exchange, int status, net::HttpHeaders headers, const json::value& body) {
+  headers.emplace_back("Content-Type", "application/json");
+  exchange.respond(status, headers, json_text_of(body));
+}
+
+void respond_with_error(net::HttpExchange& exchange, net::HttpHeaders headers, const ApiError& error) {
+  json::object body;
+  body["error"] = error.to_json();
+  respond_with_json(exchange, error.status(), std::move(headers), body);
+}
+
+// One line of JSON, so that no name can forge an entry. It has the code of an error but not the message, in which a
+// broker may repeat a secret.
+void audit(const Call& call, const Route& route, std::string_view result) {
+  static const log::Logger logger("kz.ui.audit");
+  json::array changes = call.change.changes;
+  changes.resize(std::min(changes.size(), kAuditedChangesMax));
+  const json::object entry{
+      {"user", json::value_from(call.user)},
+      {"ip", call.exchange->request.peer_ip},
+      {"route", route.pattern},
+      {"cluster", call.cluster != nullptr ? json::value(call.cluster->settings.name) : json::value()},
+      {"action", call.change.summary},
+      {"result", result},
+      {"changes", std::move(changes)}};
+  logger.info("Audit: {}", escape_controls(json_text_of(entry)));
+}
+
+bool is_broker_segment(const std::string& text) {
+  return text == "default" || (text.size() <= 10 && text.find_first_not_of("0123456789") == std::string::npos);
+}
+
+}  // namespace
+
+class Console::Server {
+ public:
+  Server(net::Reactor& reactor, Settings settings)
+      : services_(reactor),
+        public_urls_(std::move(settings.public_urls)),
+        http_(reactor, kConsoleLimits, [this](const auto& exchange) { on_request(exchange); }) {
+    services_.users = std::move(settings.users);
+    services_.read_only = settings.read_only;
+    services_.dev = std::move(settings.dev);
+    for (ClusterSettings& cluster : settings.clusters)
+      services_.clusters.push_back(std::make_unique<Cluster>(std::move(cluster), reactor, services_.workers));
+    housekeeping();
+  }
+
+  ~Server() {
+    for (const auto& entry : calls_) {
+      if (entry.second->is_change() && !entry.second->done)
+        audit(entry.second->call, entry.second->route, "interrupted");
+    }
+  }
+
+  Result<uint16_t> listen(const std::string& host, uint16_t port, net::TlsConfig tls) {
+    KZ_TRY(const uint16_t bound, http_.listen(host, port, std::move(tls)));
+    // Browsers share cookies among all ports of a host.
+    services_.cookie_name = fmt::format("kz_session_{}", bound);
+    return bound;
+  }
+
+ private:
+  struct ActiveCall {
+    Call call;
+    const Route& route;
+    Task<void> task{};
+    bool done = false;
+
+    bool is_change() const { return changes_cluster(route.permission) && !call.dry_run; }
+  };
+
+  void on_request(const std::shared_ptr<net::HttpExchange>& exchange) {
+    const net::HttpMessage& request = exchange->request;
+    net::HttpHeaders headers = security_headers(request);
+    if (!is_known_host(request.header("host"), public_urls_)) {
+      return respond_with_error(*exchange, headers,
+                                {ApiErrc::kUnknownHost, "The console does not serve this host name",
+                                 "start it with --public-url URL, or use its IP address"});
+    }
+    const std::string_view path = std::string_view(request.target).substr(0, request.target.find('?'));
+    if (!path.starts_with("/api/")) return serve_static_file(*exchange, path, std::move(headers));
+    headers.emplace_back("Cache-Control", "no-store");
+    auto active = admit(exchange, path);
+    if (!active) return respond_with_error(*exchange, std::move(headers), active.error());
+    (*active)->call.headers = std::move(headers);
+
+    const uint64_t id = ++last_id_;
+    ActiveCall& started = *calls_.emplace(id, std::move(*active)).first->second;
+    // A change runs to its end, so that it is not left half done and its result is audited.
+    if (request.method != "POST") exchange->on_closed = [this, id] { calls_.erase(id); };
+    started.task = run(id, started);
+    started.task.start();
+  }
+
+  // Decides whether the request may reach its handler.
+  ApiResult<std::unique_ptr<ActiveCall>> admit(const std::shared_ptr<net::HttpExchange>& exchange,
+                                               std::string_view path) {
+    const net::HttpMessage& request = exchange->request;
+    if (!is_same_origin(request, public_urls_)) {
+      return api_failure(ApiErrc::kCrossOrigin, "The request comes from another site",
+                         "behind a proxy, start the console with --public-url URL");
+    }
+    KZ_TRY(RouteMatch match, find_route(request.method, path));
+    const Route& route = *match.route;
+    std::unique_ptr<ActiveCall> active(
+        new ActiveCall{Call(services_, exchange, Input::from_query(net::parse_target(request.target).parameters),
+                            Input::from_query({})),
+                       route});
+    Call& call = active->call;
+    call.token = cookie_value(request.header("cookie"), services_.cookie_name);
+    call.user = services_.sessions.user_of(call.token, services_.reactor.now().mono);
+    if (changes_cluster(route.permission)) call.dry_run = call.query.flag("dry_run");
+    if (const auto allowed = authorize(call, route.permission); !allowed) {
+      if (call.user && active->is_change()) audit(call, route, allowed.error().code_name());
+      return std::unexpected(allowed.error());
+    }
+    if (request.method == "POST") {
+      // A form on another site cannot send this content type.
+      if (!request.header("content-type").starts_with("application/json"))
+        return api_failure(ApiErrc::kInvalidRequest, "Content-Type must be application/json");
+      if (route.permission == Permission::kPublic && request.body.size() > kConsoleLimits.header_bytes)
+        return api_failure(ApiErrc::kInvalidRequest, "The request body is too large");
+      call.body = Input::from_body(request.body);
+    }
+    KZ_CHECK(bind_segments(match, call));
+    const auto is_stream = [](const auto& entry) { return entry.second->route.kind != Route::Kind::kJson; };
+    if (calls_.size() >= kCallsMax || (route.kind != Route::Kind::kJson &&
+                                       static_cast<size_t>(std::ranges::count_if(calls_, is_stream)) >= kStreamsMax)) {
+      return api_failure(ApiErrc::kTooManyRequests, "Too many requests are in progress", "close some live views");
+    }
+    return active;
+  }
+
+  ApiResult<void> authorize(const Call& call, Permission needed) const {
+    if (needed == Permission::kPublic || services_.permissions_of(call.user).contains(needed)) return {};
+    if (!services_.users.empty() && !call.user) return api_failure(ApiErrc::kLoginRequired, "Log in first");
+    if (services_.read_only && changes_cluster(needed))
+      return api_failure(ApiErrc::kReadOnly, "This console is read-only");
+    return api_failure(ApiErrc::kForbidden, fmt::format("This needs the role {}", permission_name(needed)));
+  }
+
+  ApiResult<void> bind_segments(RouteMatch& match, Call& call) const {
+    call.topic = match.segments["{topic}"];
+    call.broker = match.segments["{broker}"];
+    if (!call.topic.empty() && !broker::valid_topic_name(call.topic))
+      return api_failure(ApiErrc::kInvalidRequest, "The topic name is invalid");
+    if (!is_broker_segment(call.broker)) return api_failure(ApiErrc::kInvalidRequest, "The broker id is invalid");
+    const std::string& name = match.segments["{cluster}"];
+    if (name.empty()) return {};
+    const auto found =
+        std::ranges::find(services_.clusters, name, [](const auto& cluster) { return cluster->settings.name; });
+    if (found == services_.clusters.end()) return api_failure(ApiErrc::kNotFound, "There is no cluster " + name);
+    call.cluster = found->get();
+    return {};
+  }
+
+  Task<void> run(uint64_t id, ActiveCall& active) {
+    Call& call = active.call;
+    // EventSource cannot read an error response, so a stream reports its errors as events.
+    if (active.route.kind == Route::Kind::kEvents) call.begin_stream("text/event-stream");
+    ApiResult<json::value> result = co_await active.route.handler(call);
+    // A read that timed out may be the first sign that the cluster has stopped.
+    if (!result && result.error().code == ApiErrc::kTimeout && !active.is_change() && call.cluster != nullptr) {
+      const ApiResult<void> connected = co_await call.cluster->connect();
+      if (!connected) result = std::unexpected(connected.error());
+    }
+    finish(active, result);
+    services_.reactor.post([this, id] { calls_.erase(id); });  // a task must not destroy itself
+  }
+
+  void finish(ActiveCall& active, const ApiResult<json::value>& result) {
+    Call& call = active.call;
+    active.done = true;
+    if (!call.dry_run && !call.change.summary.empty()) {
+      audit(call, active.route, result ? "ok" : result.error().code_name());
+      if (active.route.permission == Permission::kPublic) end_streams_without_session();
+      for (const auto& cluster : services_.clusters) {
+        if (active.route.permission == Permission::kAdmin && (call.cluster == nullptr || call.cluster == cluster.get()))
+          cluster->invalidate();
+      }
+    }
+    if (!call.streaming()) {
+      if (result) return respond_with_json(*call.exchange, 200, call.headers, *result);
+      return respond_with_error(*call.exchange, call.headers, call.explain(result.error()));
+    }
+    if (!result && active.route.kind == Route::Kind::kDownload) return call.exchange->abort();
+    if (!result) call.exchange->write(Call::event_text("failure", call.explain(result.error()).to_json()));
+    call.exchange->end();
+  }
+
+  void end_streams_without_session() {
+    std::erase_if(calls_, [this](const auto& entry) {
+      const Call& call = entry.second->call;
+      const bool ended = entry.second->route.kind != Route::Kind::kJson && call.user &&
+                         !services_.sessions.user_of(call.token, services_.reactor.now().mono);
+      if (ended) call.exchange->abort();
+      return ended;
+    });
+  }
+
+  void housekeeping() {
+    end_streams_without_session();
+    for (const auto& entry : calls_) {
+      net::HttpExchange& exchange = *entry.second->call.exchange;
+      if (entry.second->route.kind == Route::Kind::kEvents && exchange.unsent_bytes() == 0) exchange.write(":\n\n");
+    }
+    for (const auto& cluster : services_.clusters) cluster->close_idle_session();
+    services_.reactor.after(kHousekeepingInterval, [this] { housekeeping(); });
+  }
+
+  Services services_;
+  const std::vector<net::HttpUrl> public_urls_;
+  std::map<uint64_t, std::unique_ptr<ActiveCall>> calls_;
+  uint64_t last_id_ = 0;
+  net::AsyncHttpServer http_;
+};
+
+Console::Console() : reactor_("kz-ui") { reactor_.start_thread(); }
+
+// The reactor stops in the same event, so that no posted task or timer runs after the server is gone.
+Console::~Console() {
+  reactor_.post([this] {
+    server_.reset();
+    reactor_.stop();
+  });
+  reactor_.join();
+}
+
+std::expected<std::unique_ptr<Console>, std::string> Console::start(Settings settings) {
+  std::string exposed = is_loopback_host(settings.host) ? "" : "--host '" + settings.host + "'";
+  for (const net::HttpUrl& url : settings.public_urls) {
+    if (exposed.empty() && !is_loopback_host(url.host)) exposed = "--public-url with the host " + url.host;
+  }
+  if (!exposed.empty() && settings.users.empty()) {
+    return std::unexpected(exposed +
+                           " requires a login: add a user to kz.toml (see `kz help ui`), or set KAFKA_MAP_USERNAME and "
+                           "KAFKA_MAP_PASSWORD");
+  }
+  const std::string host = settings.host;
+  const uint16_t port = settings.port;
+  const net::TlsConfig tls = settings.tls;
+  // The name that the user gave to listen on is a name of the console.
+  settings.public_urls.push_back({static_cast<bool>(tls), host, port, "/"});
+  std::unique_ptr<Console> console(new Console());
+  Result<uint16_t> bound;
+  console->reactor_.run_sync([&] {
+    console->server_ = std::make_unique<Server>(console->reactor_, std::move(settings));
+    bound = console->server_->listen(host, port, tls);
+  });
+  if (!bound)
+    return std::unexpected(fmt::format("cannot listen on {}: {}", client::HostPort{host, port}.text(),
+                                       net::listen_error_text(bound.error())));
+  const bool everywhere = host.empty() || host == "0.0.0.0" || host == "::";
+  console->url_ =
+      fmt::format("{}://{}/", tls ? "https" : "http", client::HostPort{everywhere ? "localhost" : host, *bound}.text());
+  return console;
+}
+
+}  // namespace kz::cmd::ui

@@ -1,0 +1,32 @@
+// Console is the server of the web console. It runs on a reactor thread of its own and connects to a cluster only when
+// a request needs it. Every request passes the same checks, in this order: Host, origin, route, session, permission.
+#pragma once
+#include <expected>
+#include <memory>
+#include <string>
+
+#include "cmd/ui/settings.h"
+
+namespace kz::cmd::ui {
+
+// Create and destroy it on any thread but its own. Block the stop signals first (hold_stop_signals()).
+class Console {
+ public:
+  // Fails if the port cannot be opened, or if other hosts could reach a console that has no users. The error is one
+  // line for the user.
+  static std::expected<std::unique_ptr<Console>, std::string> start(Settings settings);
+  ~Console();  // cancels the requests in progress and waits for the worker threads
+
+  // Such as "http://127.0.0.1:8080/".
+  const std::string& url() const { return url_; }
+
+ private:
+  class Server;
+  Console();
+
+  net::Reactor reactor_;
+  std::unique_ptr<Server> server_;  // used on the reactor only
+  std::string url_;
+};
+
+}  // namespace kz::cmd::ui

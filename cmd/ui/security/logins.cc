@@ -1,0 +1,80 @@
+#include "cmd/ui/security/logins.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "cmd/process/random_bytes.h"
+#include "core/sasl/scram.h"
+#include "core/text/text.h"
+
+namespace kz::cmd::ui {
+namespace {
+
+constexpr size_t kTokenBytes = 32;
+constexpr size_t kThrottleEntriesMax = 30'000;
+constexpr Duration kLoginDelayMax = ms(60'000);
+constexpr Duration kFailureLifetime = ms(15 * 60'000);
+
+std::string token_hash(std::string_view token) { return sasl::hmac(sasl::ScramMechanism::kSha256, "session", token); }
+
+// The keys that an attempt counts against, each with the number of failures that cause no delay.
+std::array<std::pair<std::string, int>, 3> throttle_keys(const std::string& ip, const std::string& user) {
+  return {{{"both " + ip + " " + user, 5}, {"ip " + ip, 20}, {"user " + user, 50}}};
+}
+
+}  // namespace
+
+std::string Sessions::open(const std::string& user, TimePoint now) {
+  size_t count = 0;
+  auto oldest = sessions_.end();
+  for (auto it = sessions_.begin(); it != sessions_.end(); ++it) {
+    if (it->second.user != user) continue;
+    if (++count == 1 || it->second.expiry < oldest->second.expiry) oldest = it;
+  }
+  if (count >= kSessionsPerUserMax) sessions_.erase(oldest);
+  std::string token = hex_text(server::random_bytes(kTokenBytes));
+  sessions_[token_hash(token)] = {user, now + kSessionLifetime};
+  return token;
+}
+
+std::optional<std::string> Sessions::user_of(std::string_view token, TimePoint now) const {
+  const auto found = sessions_.find(token_hash(token));
+  if (found == sessions_.end() || now >= found->second.expiry) return std::nullopt;
+  return found->second.user;
+}
+
+void Sessions::close(std::string_view token) { sessions_.erase(token_hash(token)); }
+
+Duration LoginThrottle::attempt(const std::string& ip, const std::string& user, TimePoint now) {
+  const auto expired = [now](const auto& entry) { return now - entry.second.last > kFailureLifetime; };
+  if (failures_.size() >= kThrottleEntriesMax) std::erase_if(failures_, expired);
+  if (failures_.size() >= kThrottleEntriesMax) return kLoginDelayMax;
+  const auto keys = throttle_keys(ip, user);
+  Duration wait{};
+  for (const auto& [key, allowance] : keys) {
+    const auto found = failures_.find(key);
+    if (found == failures_.end()) continue;
+    if (expired(*found)) found->second.count = 0;
+    if (found->second.count < allowance) continue;
+    const Duration delay = std::min(ms(1000 << std::min(found->second.count - allowance, 6)), kLoginDelayMax);
+    wait = std::max(wait, found->second.last + delay - now);
+  }
+  if (wait > Duration{}) return wait;
+  for (const auto& key : keys) {
+    Failures& entry = failures_[key.first];
+    entry = {entry.count + 1, now};
+  }
+  return {};
+}
+
+void LoginThrottle::succeeded(const std::string& ip, const std::string& user) {
+  const auto keys = throttle_keys(ip, user);
+  failures_.erase(keys[0].first);
+  for (const auto& key : keys) {
+    const auto found = failures_.find(key.first);
+    if (found != failures_.end() && --found->second.count <= 0) failures_.erase(found);
+  }
+}
+
+}  // namespace kz::cmd::ui

@@ -1,0 +1,198 @@
+#include "cmd/ui/settings.h"
+
+#include <fmt/format.h>
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include "cmd/cli/config_toml.h"
+#include "cmd/environment/system_properties.h"
+#include "cmd/environment/zk_login.h"
+#include "cmd/environment/zk_tls.h"
+#include "cmd/kafka/common/client_session.h"
+#include "cmd/kafka/common/plain_error.h"
+#include "core/base/error_text.h"
+#include "core/text/text.h"
+#include "storage/fs.h"
+
+namespace kz::cmd::ui {
+namespace {
+
+constexpr Option kUiOptions[] = {
+    {.name = "bootstrap-server",
+     .kind = ArgKind::kString,
+     .metavar = "HOSTS",
+     .help = "Brokers to connect to, as a comma-separated list of host:port. Default: all contexts of kz.toml, or "
+             "localhost:9092.",
+     .short_name = 'b'},
+    {"zookeeper", ArgKind::kString, "HOSTS",
+     "The cluster's ZooKeeper connect string. Default: the brokers' zookeeper.connect."},
+    {"command-config", ArgKind::kString, "FILE", "Properties file with client settings, such as TLS and SASL."},
+    {"host", ArgKind::kString, "ADDRESS", "The address to listen on. Any address but loopback requires a login.",
+     "127.0.0.1"},
+    {"port", ArgKind::kInt, "PORT", "The port to listen on. 0 picks a free port and prints it.", "8080"},
+    {.name = "public-url",
+     .kind = ArgKind::kString,
+     .metavar = "URL",
+     .help = "A URL at which browsers reach the console, directly or through a proxy. Requests for other host names "
+             "are rejected. IP addresses and localhost always work.",
+     .repeatable = true},
+    {"read-only", ArgKind::kFlag, "", "Reject all changes and all producing, whatever the user's roles."},
+    {"tls-certificate", ArgKind::kString, "FILE", "Serve HTTPS with this PEM certificate chain."},
+    {"tls-key", ArgKind::kString, "FILE", "The PEM private key of --tls-certificate."},
+};
+
+constexpr const char* kClusterOptions[] = {"bootstrap-server", "zookeeper", "command-config"};
+constexpr size_t kZooKeeperResponseBytesMax = 16 << 20;
+
+std::string variable(const char* name) {
+  const char* value = std::getenv(name);
+  return value != nullptr ? value : "";
+}
+
+std::expected<Users, std::string> read_users(const std::vector<ConsoleUser>& configured) {
+  Users users;
+  for (const ConsoleUser& user : configured) {
+    const auto hash = PasswordHash::parse(user.password_hash);
+    if (!hash) return std::unexpected(user.location + "password-hash must be the output of `kz ui hash-password`");
+    if (user.roles.empty()) return std::unexpected(user.location + "roles must list view, read, produce or admin");
+    Permissions permissions;
+    for (const std::string& role : user.roles) {
+      const auto granted = role_permissions(role);
+      if (!granted)
+        return std::unexpected(user.location + "unknown role '" + role + "'; expected view, read, produce or admin");
+      permissions.insert(granted->begin(), granted->end());
+    }
+    users.emplace(user.name, User{*hash, std::move(permissions)});
+  }
+  const std::string name = variable("KAFKA_MAP_USERNAME"), password = variable("KAFKA_MAP_PASSWORD");
+  if (name.empty() != password.empty())
+    return std::unexpected("KAFKA_MAP_USERNAME and KAFKA_MAP_PASSWORD: set both or neither");
+  // A slow hash would delay the start and protect nothing, because the password stays in the environment.
+  if (!name.empty())
+    users.insert_or_assign(name,
+                           User{PasswordHash::create(password, kPasswordIterationsMin), *role_permissions("admin")});
+  return users;
+}
+
+std::expected<net::TlsConfig, std::string> read_https(const std::string& certificate, const std::string& key) {
+  if (certificate.empty() != key.empty())
+    return std::unexpected("--tls-certificate and --tls-key: give both or neither");
+  if (key.empty()) return net::TlsConfig{};
+  std::map<std::string, std::string> values{{"ssl.keystore.type", "PEM"}};
+  for (const auto& [name, path] :
+       {std::pair("ssl.keystore.key", key), std::pair("ssl.keystore.certificate.chain", certificate)}) {
+    const auto text = storage::posix_fs().read_file(path);
+    if (!text) return std::unexpected(path + ": " + error_text(text.error()));
+    values[name] = *text;
+  }
+  const auto settings = tls::read_kafka_settings(
+      "", [&](const std::string& name) { return values.contains(name) ? std::optional(values[name]) : std::nullopt; });
+  const auto context =
+      settings ? net::TlsContext::make(*settings, net::TlsSide::kServer) : std::unexpected(settings.error());
+  if (!context)
+    return std::unexpected(
+        fmt::format("--tls-certificate {} with --tls-key {}: {}", certificate, key, context.error()));
+  return net::TlsConfig{*context};
+}
+
+std::expected<void, std::string> configure_kafka(const std::map<std::string, std::string>& values,
+                                                 ClusterSettings& out) {
+  const auto problem = [](const JavaException& e) {
+    return std::unexpected(e.hint.ends_with(e.message) ? e.hint : plain_error(e.exception, e.message));
+  };
+  // Unlike in the tools, names are resolved at each connection attempt, so that the console can start before the
+  // cluster.
+  const client::BootstrapList bootstrap = client::parse_bootstrap(out.bootstrap_servers);
+  if (!bootstrap.bad.empty() || bootstrap.servers.empty())
+    return std::unexpected("'" + out.bootstrap_servers + "' is not a comma-separated list of host:port");
+  // A configuration starts with the process-wide defaults, which must not carry over from one cluster to another.
+  set_client_defaults(values);
+  ClientConfig config(ClientKind::kAdmin);
+  set_client_defaults({});
+  if (!out.command_config.empty()) {
+    if (const auto loaded = config.load(out.command_config); !loaded) return problem(loaded.error());
+  }
+  config.set_default("client.id", "kz-ui");
+  if (const auto checked = config.check(); !checked) return problem(checked.error());
+  out.kafka = config.client_config(bootstrap.servers);
+  out.kafka.allow_auto_topic_creation = false;
+  out.kafka_connector = connector_options(config);
+  return {};
+}
+
+}  // namespace
+
+std::span<const Option> ui_options() { return kUiOptions; }
+
+std::expected<Settings, std::string> read_settings(const Parsed& given) {
+  KZ_TRY(const ConsoleConfig configured, configured_console(std::span(kUiOptions).subspan(std::size(kClusterOptions))));
+  Parsed options = given;
+  for (const auto& [name, value] : configured.options)
+    options.values_.try_emplace(name, name == "public-url" ? comma_list(value) : std::vector{value});
+  Settings out;
+  out.host = options.maybe("host").value_or(out.host);
+  const int64_t port = options.has("port") ? options.number("port") : kDefaultPort;
+  if (port < 0 || port > UINT16_MAX)
+    return std::unexpected(fmt::format("--port {}: the port must be between 0 and 65535", port));
+  out.port = static_cast<uint16_t>(port);
+  for (const std::string& text : options.all("public-url")) {
+    const auto url = net::HttpUrl::parse(text);
+    if (!url) return std::unexpected("--public-url '" + text + "': expected a URL such as https://example.com/kz/");
+    out.public_urls.push_back(*url);
+  }
+  out.read_only = options.has("read-only");
+  KZ_TRY(out.tls, read_https(options.get("tls-certificate"), options.get("tls-key")));
+  KZ_TRY(out.users, read_users(configured.users));
+  return out;
+}
+
+std::expected<ClusterSettings, std::string> cluster_settings(std::string name,
+                                                             const std::map<std::string, std::string>& values) {
+  const auto value = [&](const char* key) { return values.contains(key) ? values.at(key) : ""; };
+  ClusterSettings out{.name = std::move(name),
+                      .bootstrap_servers = value("bootstrap-server"),
+                      .command_config = value("command-config")};
+  out.zookeeper.connect = value("zookeeper");
+  if (!out.bootstrap_servers.empty() || out.zookeeper.connect.empty()) KZ_CHECK(configure_kafka(values, out));
+  if (!out.zookeeper.connect.empty() && !client::parse_zk_connect(out.zookeeper.connect)) {
+    return std::unexpected("'" + out.zookeeper.connect +
+                           "' is not a ZooKeeper connect string: host:port[,host:port...][/chroot]");
+  }
+  KZ_TRY(const auto system, load_system_properties(Launcher::kKafkaTool));
+  KZ_TRY(out.zookeeper.sasl, zk_client_login(system));
+  KZ_TRY(out.zookeeper_connector.tls, zk_client_tls(system));
+  out.zookeeper.frame_max = zk_frame_max(system, kZooKeeperResponseBytesMax);
+  return out;
+}
+
+std::expected<std::vector<ClusterSettings>, std::string> read_clusters(const Parsed& given) {
+  std::map<std::string, std::string> values;
+  for (const char* name : kClusterOptions) {
+    if (given.has(name)) values[name] = given.get(name);
+  }
+  const std::string from_variable = variable("KAFKA_MAP_KAFKA_SERVERS");
+  if (!given.has("bootstrap-server") && !from_variable.empty()) values["bootstrap-server"] = from_variable;
+  const bool names_servers = values.contains("bootstrap-server") || values.contains("zookeeper");
+  std::vector<ClusterSettings> clusters;
+  if (!names_servers) {
+    KZ_TRY(const std::vector<Context> contexts, configured_contexts(is_client_property));
+    if (!contexts.empty() && !values.empty())
+      return std::unexpected("--command-config needs --bootstrap-server; a context has its own command-config");
+    for (const Context& context : contexts) {
+      auto cluster = cluster_settings(context.name, context.values);
+      if (!cluster) return std::unexpected("context " + context.name + ": " + cluster.error());
+      cluster->is_context = true;
+      cluster->is_default = context.is_chosen;
+      clusters.push_back(std::move(*cluster));
+    }
+  }
+  if (clusters.empty()) {
+    if (!names_servers) values["bootstrap-server"] = "localhost:9092";
+    KZ_TRY(clusters.emplace_back(), cluster_settings("default", values));
+  }
+  if (std::ranges::none_of(clusters, &ClusterSettings::is_default)) clusters.front().is_default = true;
+  return clusters;
+}
+
+}  // namespace kz::cmd::ui

@@ -1,0 +1,42 @@
+// The settings of the web console, from the command line, kz.toml and the environment.
+#pragma once
+#include <cstdint>
+#include <expected>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cmd/cli/command.h"
+#include "cmd/ui/api/common/call.h"
+#include "net/http/http_client.h"
+
+namespace kz::cmd::ui {
+
+inline constexpr uint16_t kDefaultPort = 8080;
+
+struct Settings {
+  std::string host = "127.0.0.1";
+  uint16_t port = kDefaultPort;
+  net::TlsConfig tls{};
+  std::vector<net::HttpUrl> public_urls{};
+  Users users{};  // if empty, there is no login
+  bool read_only = false;
+  std::vector<ClusterSettings> clusters{};
+  std::optional<DevBrokers> dev{};
+};
+
+// The options of `kz ui`. The [ui] table of kz.toml has their defaults.
+std::span<const Option> ui_options();
+
+// In these functions, `given` has only the options of the command line, and the error is one line for the user.
+
+// Returns everything but the clusters.
+std::expected<Settings, std::string> read_settings(const Parsed& given);
+// Returns the cluster of the options, or else that of KAFKA_MAP_KAFKA_SERVERS, or else the contexts, or else
+// localhost:9092.
+std::expected<std::vector<ClusterSettings>, std::string> read_clusters(const Parsed& given);
+// `values` has the keys of a context.
+std::expected<ClusterSettings, std::string> cluster_settings(std::string name,
+                                                             const std::map<std::string, std::string>& values);
+
+}  // namespace kz::cmd::ui

@@ -1,0 +1,99 @@
+#include "cmd/ui/ui.h"
+
+#include <termios.h>
+#include <unistd.h>
+#include <cstdio>
+#include <iostream>
+#include <utility>
+
+#include "cmd/cli/command_line.h"
+#include "cmd/process/daemon.h"
+#include "cmd/process/logging.h"
+#include "cmd/ui/console.h"
+#include "cmd/ui/security/request_checks.h"
+
+namespace kz::cmd {
+namespace {
+
+int print_ui_error(const std::string& why) {
+  std::fprintf(stderr, "kz ui: %s\n", why.c_str());
+  return 1;
+}
+
+// Reads a line from standard input. On a terminal, it prompts and does not echo.
+std::string read_password(const char* prompt) {
+  termios saved{};
+  const bool terminal = ::tcgetattr(STDIN_FILENO, &saved) == 0;
+  if (terminal) {
+    termios quiet = saved;
+    quiet.c_lflag = (quiet.c_lflag & ~tcflag_t{ECHO}) | ECHONL;
+    ::tcsetattr(STDIN_FILENO, TCSANOW, &quiet);
+    std::fputs(prompt, stderr);
+  }
+  std::string password;
+  std::getline(std::cin, password);
+  if (terminal) ::tcsetattr(STDIN_FILENO, TCSANOW, &saved);
+  return password;
+}
+
+int hash_password() {
+  const std::string password = read_password("Password: ");
+  if (password.empty()) return print_ui_error("the password is empty; type it, or pass it on standard input");
+  if (::isatty(STDIN_FILENO) == 1 && read_password("Again: ") != password)
+    return print_ui_error("the passwords differ");
+  return std::puts(ui::PasswordHash::create(password).text().c_str()) >= 0 && std::fflush(stdout) == 0 ? 0 : 1;
+}
+
+int run_ui(const Invocation& invocation, const Parsed& parsed) {
+  if (parsed.words() == std::vector<std::string>{"hash-password"}) return hash_password();
+  if (!parsed.words().empty()) {
+    return report_usage_error(invocation, {"unexpected argument '" + parsed.words().back() + "'", "",
+                                           "the only subcommand is hash-password"});
+  }
+  hold_stop_signals();
+  start_server_logging({});
+  // `parsed` includes the values of one context, but the console shows all of them.
+  const Parsed given = parse_command_line(kUiCommand, invocation.args).parsed;
+  auto settings = ui::read_settings(given);
+  if (!settings) return print_ui_error(settings.error());
+  auto clusters = ui::read_clusters(given);
+  if (!clusters) return print_ui_error(clusters.error());
+  settings->clusters = std::move(*clusters);
+  const bool unencrypted = !settings->tls && !ui::is_loopback_host(settings->host);
+  const auto console = ui::Console::start(std::move(*settings));
+  if (!console) return print_ui_error(console.error());
+  if (unencrypted) hint("passwords and records cross the network unencrypted; use --tls-certificate or an HTTPS proxy");
+  std::printf("kz ui started: %s\nPress Ctrl-C to stop.\n", (*console)->url().c_str());
+  std::fflush(stdout);
+  wait_for_stop_signal();
+  return 0;
+}
+
+}  // namespace
+
+const Command kUiCommand{
+    .name = "ui",
+    .aliases = {},
+    .summary = "Serve the web console",
+    .synopsis = "[OPTION]... | hash-password",
+    .description =
+        "Serves a web console for Kafka and ZooKeeper, and its JSON API, until Ctrl-C. It shows all contexts of "
+        "kz.toml, or the cluster that the options name. It logs an audit line for each change to standard output.\n\n"
+        "On a loopback address, it needs no login unless there are users. Any other address requires users, and there "
+        "is no default password. A user is a table [ui.users.NAME] in kz.toml with the keys password-hash and roles. "
+        "`kz ui hash-password` reads a password from standard input and prints its hash. The roles are view "
+        "(metadata), read (the contents of records and znodes), produce and admin. Each includes view, and admin "
+        "includes all. The table [ui] sets defaults for the options from --host on.\n\n"
+        "As in kafka-map's container, KAFKA_MAP_USERNAME and KAFKA_MAP_PASSWORD add an administrator, and "
+        "KAFKA_MAP_KAFKA_SERVERS names the cluster.",
+    .options = ui::ui_options(),
+    .grammar = Grammar::kPlain,
+    .run = run_ui,
+    .examples =
+        "kz ui\n"
+        "kz ui -b kafka1:9092 --read-only\n"
+        "kz ui hash-password\n"
+        "kz ui --host 0.0.0.0 --tls-certificate cert.pem --tls-key key.pem\n"
+        "kz ui --public-url https://ops.example.com/kz/\n"};
+
+}  // namespace kz::cmd

@@ -1,0 +1,1610 @@
+openapi: 3.1.0
+info:
+  title: The API of kz ui
+  version: '1'
+  description: |
+    The JSON API behind kz's web console. Where a kz command has `-o json`, the objects have the same keys.
+
+    Integers are JSON numbers of up to 64 bits, so parse them without rounding.
+
+    `x-permission` is the permission that an operation needs: public, view, read, produce or admin.
+
+    Every change is a POST with `Content-Type: application/json`. With `?dry_run=true`, it is checked and previewed but not applied.
+
+    A stream is a GET that responds with server-sent events. `x-events` maps each event's name to the schema of its data. Close the connection to cancel the work.
+servers: [{url: 'http://localhost:8080'}]
+security: [{session: []}, {}]
+paths:
+  /api/session:
+    get:
+      summary: The caller and their permissions
+      x-permission: public
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Session'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/login:
+    post:
+      summary: Log in and receive the session cookie
+      x-permission: public
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [user, password]
+              additionalProperties: false
+              properties: {user: {type: string}, password: {type: string}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Session'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/logout:
+    post:
+      summary: End the session and its streams
+      x-permission: public
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, additionalProperties: false, properties: {}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Session'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/clusters:
+    get:
+      summary: The configured clusters; connects to none of them
+      x-permission: view
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/ClusterEntry'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/clusters/{cluster}:
+    get:
+      summary: Identity and counts; quick in a cluster of any size
+      x-permission: view
+      parameters: [{$ref: '#/components/parameters/cluster'}]
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Cluster'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/clusters/{cluster}/status:
+    get:
+      summary: Health, with problems and advice
+      x-permission: view
+      parameters: [{$ref: '#/components/parameters/cluster'}]
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Status'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/clusters/{cluster}/doctor:
+    get:
+      summary: The findings of kz doctor; takes a few seconds
+      x-permission: view
+      parameters: [{$ref: '#/components/parameters/cluster'}]
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/Finding'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/clusters/{cluster}/throughput:
+    get:
+      summary: Live throughput
+      description: A sample about every second. The stream continues after a failure event.
+      x-permission: view
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {name: topic, in: query, description: Only this topic., schema: {type: string}}
+      responses:
+        '200':
+          description: Server-sent events.
+          content:
+            text/event-stream:
+              schema: {type: string}
+              x-events: {sample: {$ref: '#/components/schemas/Throughput'}, failure: {$ref: '#/components/schemas/Error'}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/clusters/{cluster}/replicas:
+    get:
+      summary: Live replica placement, leaders and ISRs
+      description: One event at once, and one after each change or recovery. The stream continues after a failure event.
+      x-permission: view
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {$ref: '#/components/parameters/filter'}
+      - {$ref: '#/components/parameters/internal'}
+      - {name: topic, in: query, description: Only this topic., schema: {type: string}}
+      - {name: limit, in: query, description: 'Partitions; default 500, at most 5000.', schema: {type: integer}}
+      responses:
+        '200':
+          description: Server-sent events.
+          content:
+            text/event-stream:
+              schema: {type: string}
+              x-events: {replicas: {$ref: '#/components/schemas/Replicas'}, failure: {$ref: '#/components/schemas/Error'}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/clusters/{cluster}/brokers:
+    get:
+      summary: The brokers, including those that host replicas but are down
+      x-permission: view
+      parameters: [{$ref: '#/components/parameters/cluster'}]
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/Broker'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/clusters/{cluster}/log-dirs:
+    get:
+      summary: The log directories of all brokers
+      description: A broker that does not respond has one row with an error and no log_dir.
+      x-permission: view
+      parameters: [{$ref: '#/components/parameters/cluster'}]
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/LogDir'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/clusters/{cluster}/brokers/{broker}/config:
+    get:
+      summary: A broker's configuration
+      x-permission: view
+      parameters: [{$ref: '#/components/parameters/cluster'}, {$ref: '#/components/parameters/broker'}]
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/Config'}}}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      summary: Change a broker's configuration
+      x-permission: admin
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {$ref: '#/components/parameters/broker'}
+      - {$ref: '#/components/parameters/dry_run'}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/ConfigChange'}}}}
+      responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
+  /api/clusters/{cluster}/topics:
+    get:
+      summary: List topics
+      x-permission: view
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {$ref: '#/components/parameters/filter'}
+      - {$ref: '#/components/parameters/offset'}
+      - {$ref: '#/components/parameters/limit'}
+      - {$ref: '#/components/parameters/internal'}
+      - {$ref: '#/components/parameters/details'}
+      - {name: sort, in: query, schema: {enum: [name, partitions, replication_factor, under_replicated]}}
+      - {name: descending, in: query, schema: {type: boolean}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [total, items]
+                additionalProperties: false
+                properties:
+                  total: {type: integer, description: The number of items that match the filter.}
+                  items: {type: array, items: {$ref: '#/components/schemas/Topic'}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      summary: Create a topic
+      x-permission: admin
+      parameters: [{$ref: '#/components/parameters/cluster'}, {$ref: '#/components/parameters/dry_run'}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [topic]
+              additionalProperties: false
+              properties:
+                topic: {type: string}
+                partitions: {type: integer, description: 'Default: the broker''s.'}
+                replication_factor: {type: integer, description: 'Default: the broker''s.'}
+                configs: {type: object, additionalProperties: {type: string}}
+      responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
+  /api/clusters/{cluster}/delete-topics:
+    post:
+      summary: Delete topics
+      x-permission: admin
+      parameters: [{$ref: '#/components/parameters/cluster'}, {$ref: '#/components/parameters/dry_run'}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [topics]
+              additionalProperties: false
+              properties: {topics: {type: array, items: {type: string}}}
+      responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
+  /api/clusters/{cluster}/topics/{topic}:
+    get:
+      summary: A topic with its partitions, offsets and sizes
+      x-permission: view
+      parameters: [{$ref: '#/components/parameters/cluster'}, {$ref: '#/components/parameters/topic'}]
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/TopicDetail'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/clusters/{cluster}/topics/{topic}/config:
+    get:
+      summary: A topic's configuration
+      x-permission: view
+      parameters: [{$ref: '#/components/parameters/cluster'}, {$ref: '#/components/parameters/topic'}]
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/Config'}}}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      summary: Change a topic's configuration
+      x-permission: admin
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {$ref: '#/components/parameters/topic'}
+      - {$ref: '#/components/parameters/dry_run'}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/ConfigChange'}}}}
+      responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
+  /api/clusters/{cluster}/topics/{topic}/partitions:
+    post:
+      summary: Add partitions
+      x-permission: admin
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {$ref: '#/components/parameters/topic'}
+      - {$ref: '#/components/parameters/dry_run'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [total]
+              additionalProperties: false
+              properties: {total: {type: integer, description: The new number of partitions.}}
+      responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
+  /api/clusters/{cluster}/topics/{topic}/delete-records:
+    post:
+      summary: Delete the records before an offset
+      x-permission: admin
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {$ref: '#/components/parameters/topic'}
+      - {$ref: '#/components/parameters/dry_run'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [offsets]
+              additionalProperties: false
+              properties:
+                offsets:
+                  type: array
+                  items:
+                    type: object
+                    required: [partition, offset]
+                    additionalProperties: false
+                    properties: {partition: {type: integer}, offset: {type: integer, description: '-1: all records.'}}
+      responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
+  /api/clusters/{cluster}/topics/{topic}/groups:
+    get:
+      summary: The groups that read a topic, with their lag on it
+      x-permission: view
+      parameters: [{$ref: '#/components/parameters/cluster'}, {$ref: '#/components/parameters/topic'}]
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: array
+                items:
+                  type: object
+                  required: [group, state, members, lag]
+                  additionalProperties: false
+                  properties: {group: {type: string}, state: {type: string}, members: {type: integer}, lag: {type: [integer, 'null']}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/clusters/{cluster}/topics/{topic}/records:
+    get:
+      summary: A page of records
+      x-permission: read
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {$ref: '#/components/parameters/topic'}
+      - {$ref: '#/components/parameters/partitions'}
+      - {$ref: '#/components/parameters/isolation'}
+      - {$ref: '#/components/parameters/q'}
+      - {$ref: '#/components/parameters/key'}
+      - {$ref: '#/components/parameters/value'}
+      - {$ref: '#/components/parameters/header'}
+      - {$ref: '#/components/parameters/match'}
+      - {$ref: '#/components/parameters/ignore_case'}
+      - {$ref: '#/components/parameters/order'}
+      - {$ref: '#/components/parameters/from_offset'}
+      - {$ref: '#/components/parameters/from_time'}
+      - {$ref: '#/components/parameters/cursor'}
+      - {$ref: '#/components/parameters/limit'}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/RecordPage'}}}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      summary: Produce up to 100 records
+      x-permission: produce
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {$ref: '#/components/parameters/topic'}
+      - {$ref: '#/components/parameters/dry_run'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [records]
+              additionalProperties: false
+              properties: {records: {type: array, items: {$ref: '#/components/schemas/NewRecord'}}}
+      responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
+  /api/clusters/{cluster}/topics/{topic}/record:
+    get:
+      summary: One record
+      x-permission: read
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {$ref: '#/components/parameters/topic'}
+      - {name: partition, in: query, required: true, schema: {type: integer}}
+      - {name: offset, in: query, required: true, schema: {type: integer}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Record'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/clusters/{cluster}/topics/{topic}/search:
+    get:
+      summary: Search a topic
+      description: The stream ends after a done or a failure event.
+      x-permission: read
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {$ref: '#/components/parameters/topic'}
+      - {$ref: '#/components/parameters/partitions'}
+      - {$ref: '#/components/parameters/isolation'}
+      - {$ref: '#/components/parameters/q'}
+      - {$ref: '#/components/parameters/key'}
+      - {$ref: '#/components/parameters/value'}
+      - {$ref: '#/components/parameters/header'}
+      - {$ref: '#/components/parameters/match'}
+      - {$ref: '#/components/parameters/ignore_case'}
+      - {$ref: '#/components/parameters/order'}
+      - {$ref: '#/components/parameters/from_offset'}
+      - {$ref: '#/components/parameters/from_time'}
+      - {$ref: '#/components/parameters/cursor'}
+      - name: limit
+        in: query
+        description: 'Stop after this many matches. Default: 500, at most 10,000.'
+        schema: {type: integer}
+      responses:
+        '200':
+          description: Server-sent events.
+          content:
+            text/event-stream:
+              schema: {type: string}
+              x-events:
+                records: {$ref: '#/components/schemas/RecordBatch'}
+                done:
+                  type: object
+                  required: [complete, cursor, progress]
+                  additionalProperties: false
+                  properties:
+                    complete: {type: boolean, description: 'false: the limit was reached.'}
+                    cursor: {type: string}
+                    progress: {$ref: '#/components/schemas/Progress'}
+                failure: {$ref: '#/components/schemas/Error'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/clusters/{cluster}/topics/{topic}/tail:
+    get:
+      summary: Follow new records
+      description: The first event comes as soon as the start is fixed. The server reads no faster than the client. The stream ends after a failure
+        event; resume it with the last cursor.
+      x-permission: read
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {$ref: '#/components/parameters/topic'}
+      - {$ref: '#/components/parameters/partitions'}
+      - {$ref: '#/components/parameters/isolation'}
+      - {$ref: '#/components/parameters/q'}
+      - {$ref: '#/components/parameters/key'}
+      - {$ref: '#/components/parameters/value'}
+      - {$ref: '#/components/parameters/header'}
+      - {$ref: '#/components/parameters/match'}
+      - {$ref: '#/components/parameters/ignore_case'}
+      - {$ref: '#/components/parameters/cursor'}
+      responses:
+        '200':
+          description: Server-sent events.
+          content:
+            text/event-stream:
+              schema: {type: string}
+              x-events: {records: {$ref: '#/components/schemas/RecordBatch'}, failure: {$ref: '#/components/schemas/Error'}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/clusters/{cluster}/topics/{topic}/download:
+    get:
+      summary: Download records, one Record per line
+      x-permission: read
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {$ref: '#/components/parameters/topic'}
+      - {$ref: '#/components/parameters/partitions'}
+      - {$ref: '#/components/parameters/isolation'}
+      - {$ref: '#/components/parameters/q'}
+      - {$ref: '#/components/parameters/key'}
+      - {$ref: '#/components/parameters/value'}
+      - {$ref: '#/components/parameters/header'}
+      - {$ref: '#/components/parameters/match'}
+      - {$ref: '#/components/parameters/ignore_case'}
+      - {$ref: '#/components/parameters/order'}
+      - {$ref: '#/components/parameters/from_offset'}
+      - {$ref: '#/components/parameters/from_time'}
+      - {$ref: '#/components/parameters/cursor'}
+      - {name: limit, in: query, description: 'Default: all records.', schema: {type: integer}}
+      responses:
+        '200': {description: OK, content: {application/jsonl: {schema: {type: string}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/clusters/{cluster}/groups:
+    get:
+      summary: List groups
+      x-permission: view
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {$ref: '#/components/parameters/filter'}
+      - {$ref: '#/components/parameters/offset'}
+      - {$ref: '#/components/parameters/limit'}
+      - {$ref: '#/components/parameters/details'}
+      - name: state
+        in: query
+        description: Only groups in this state, such as Stable.
+        schema: {type: string}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [total, items]
+                additionalProperties: false
+                properties:
+                  total: {type: integer, description: The number of items that match the filter.}
+                  items: {type: array, items: {$ref: '#/components/schemas/Group'}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/clusters/{cluster}/group:
+    get:
+      summary: A consumer group with its members and lag
+      x-permission: view
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {name: group, in: query, required: true, schema: {type: string}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/GroupDetail'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/clusters/{cluster}/reset-offsets:
+    post:
+      summary: Reset the offsets of a group without members
+      x-permission: admin
+      parameters: [{$ref: '#/components/parameters/cluster'}, {$ref: '#/components/parameters/dry_run'}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [group, to]
+              additionalProperties: false
+              properties:
+                group: {type: string}
+                to: {enum: [earliest, latest, offset, timestamp, shift]}
+                value: {type: integer, description: 'The offset, the time in milliseconds since the epoch, or the shift.'}
+                topic: {type: string, description: 'Default: all topics with a committed offset.'}
+                partitions: {type: array, items: {type: integer}, description: 'Of topic. Default: all.'}
+      responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
+  /api/clusters/{cluster}/delete-groups:
+    post:
+      summary: Delete groups without members
+      x-permission: admin
+      parameters: [{$ref: '#/components/parameters/cluster'}, {$ref: '#/components/parameters/dry_run'}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [groups]
+              additionalProperties: false
+              properties: {groups: {type: array, items: {type: string}}}
+      responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
+  /api/clusters/{cluster}/acls:
+    get:
+      summary: List ACLs
+      description: Fails with the code unsupported if the cluster has no authorizer. The filter applies to the name and the principal.
+      x-permission: view
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {$ref: '#/components/parameters/filter'}
+      - {$ref: '#/components/parameters/offset'}
+      - {$ref: '#/components/parameters/limit'}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [total, items]
+                additionalProperties: false
+                properties:
+                  total: {type: integer, description: The number of items that match the filter.}
+                  items: {type: array, items: {$ref: '#/components/schemas/Acl'}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      summary: Create ACLs
+      x-permission: admin
+      parameters: [{$ref: '#/components/parameters/cluster'}, {$ref: '#/components/parameters/dry_run'}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [acls]
+              additionalProperties: false
+              properties: {acls: {type: array, items: {$ref: '#/components/schemas/Acl'}}}
+      responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
+  /api/clusters/{cluster}/delete-acls:
+    post:
+      summary: Delete exactly these ACLs
+      x-permission: admin
+      parameters: [{$ref: '#/components/parameters/cluster'}, {$ref: '#/components/parameters/dry_run'}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [acls]
+              additionalProperties: false
+              properties: {acls: {type: array, items: {$ref: '#/components/schemas/Acl'}}}
+      responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
+  /api/clusters/{cluster}/users:
+    get:
+      summary: List SCRAM credentials
+      x-permission: view
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {$ref: '#/components/parameters/filter'}
+      - {$ref: '#/components/parameters/offset'}
+      - {$ref: '#/components/parameters/limit'}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [total, items]
+                additionalProperties: false
+                properties:
+                  total: {type: integer, description: The number of items that match the filter.}
+                  items: {type: array, items: {$ref: '#/components/schemas/ScramCredential'}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      summary: Set a user's SCRAM password
+      x-permission: admin
+      parameters: [{$ref: '#/components/parameters/cluster'}, {$ref: '#/components/parameters/dry_run'}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [user, mechanism, password]
+              additionalProperties: false
+              properties:
+                user: {type: string}
+                mechanism: {enum: [SCRAM-SHA-256, SCRAM-SHA-512]}
+                password: {type: string}
+                iterations: {type: integer, description: 'Default: 4096.'}
+      responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
+  /api/clusters/{cluster}/delete-user:
+    post:
+      summary: Delete a user's SCRAM credential
+      x-permission: admin
+      parameters: [{$ref: '#/components/parameters/cluster'}, {$ref: '#/components/parameters/dry_run'}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [user, mechanism]
+              additionalProperties: false
+              properties: {user: {type: string}, mechanism: {enum: [SCRAM-SHA-256, SCRAM-SHA-512]}}
+      responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
+  /api/clusters/{cluster}/quotas:
+    get:
+      summary: List quotas
+      x-permission: view
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {$ref: '#/components/parameters/filter'}
+      - {$ref: '#/components/parameters/offset'}
+      - {$ref: '#/components/parameters/limit'}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [total, items]
+                additionalProperties: false
+                properties:
+                  total: {type: integer, description: The number of items that match the filter.}
+                  items: {type: array, items: {$ref: '#/components/schemas/Quota'}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      summary: Change the quotas of one entity
+      x-permission: admin
+      parameters: [{$ref: '#/components/parameters/cluster'}, {$ref: '#/components/parameters/dry_run'}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              description: Name a user, a client id, both, or an IP address. <default> is the default entity.
+              additionalProperties: false
+              properties:
+                user: {type: [string, 'null']}
+                client_id: {type: [string, 'null']}
+                ip: {type: [string, 'null']}
+                set: {type: object, additionalProperties: {type: number}}
+                delete: {type: array, items: {type: string}}
+      responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
+  /api/clusters/{cluster}/reassignments:
+    get:
+      summary: The reassignments in progress
+      x-permission: view
+      parameters: [{$ref: '#/components/parameters/cluster'}]
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/Reassignment'}}}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      summary: Start a reassignment
+      x-permission: admin
+      parameters: [{$ref: '#/components/parameters/cluster'}, {$ref: '#/components/parameters/dry_run'}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [partitions]
+              additionalProperties: false
+              properties:
+                partitions:
+                  type: array
+                  items:
+                    type: object
+                    required: [topic, partition, replicas]
+                    additionalProperties: false
+                    properties: {topic: {type: string}, partition: {type: integer}, replicas: {type: array, items: {type: integer}}}
+                throttle: {type: integer, description: Bytes per second. It stays until clear-throttles removes it.}
+      responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
+  /api/clusters/{cluster}/reassignment-plan:
+    get:
+      summary: Propose an assignment
+      x-permission: view
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {name: topics, in: query, required: true, description: Comma-separated., schema: {type: string}}
+      - {name: brokers, in: query, required: true, description: Comma-separated ids., schema: {type: string}}
+      - {name: rack_aware, in: query, description: 'Default: true.', schema: {type: boolean}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: array
+                items:
+                  type: object
+                  required: [topic, partition, replicas, proposed]
+                  additionalProperties: false
+                  properties:
+                    topic: {type: string}
+                    partition: {type: integer}
+                    replicas: {type: array, items: {type: integer}}
+                    proposed: {type: array, items: {type: integer}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/clusters/{cluster}/cancel-reassignments:
+    post:
+      summary: Cancel reassignments
+      x-permission: admin
+      parameters: [{$ref: '#/components/parameters/cluster'}, {$ref: '#/components/parameters/dry_run'}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [partitions]
+              additionalProperties: false
+              properties: {partitions: {type: array, items: {$ref: '#/components/schemas/PartitionId'}}}
+      responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
+  /api/clusters/{cluster}/clear-throttles:
+    post:
+      summary: Remove replication throttles after a reassignment has ended
+      x-permission: admin
+      parameters: [{$ref: '#/components/parameters/cluster'}, {$ref: '#/components/parameters/dry_run'}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [topics]
+              additionalProperties: false
+              properties: {topics: {type: array, items: {type: string}}}
+      responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
+  /api/clusters/{cluster}/elect-leaders:
+    post:
+      summary: Move leadership to the preferred replicas
+      x-permission: admin
+      parameters: [{$ref: '#/components/parameters/cluster'}, {$ref: '#/components/parameters/dry_run'}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                partitions: {type: array, items: {$ref: '#/components/schemas/PartitionId'}, description: 'Default: all.'}
+      responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
+  /api/clusters/{cluster}/transactions:
+    get:
+      summary: List transactional ids
+      x-permission: view
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {$ref: '#/components/parameters/filter'}
+      - {$ref: '#/components/parameters/offset'}
+      - {$ref: '#/components/parameters/limit'}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [total, items]
+                additionalProperties: false
+                properties:
+                  total: {type: integer, description: The number of items that match the filter.}
+                  items: {type: array, items: {$ref: '#/components/schemas/Transaction'}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/clusters/{cluster}/transaction:
+    get:
+      summary: Describe a transaction
+      x-permission: view
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {name: id, in: query, required: true, schema: {type: string}}
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {$ref: '#/components/schemas/TransactionDetail'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/clusters/{cluster}/hanging-transactions:
+    get:
+      summary: Find transactions that no coordinator will end
+      x-permission: view
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {name: topic, in: query, schema: {type: string}}
+      - name: minutes
+        in: query
+        description: 'Idle for at least this long. Default: 15.'
+        schema: {type: integer}
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/HangingTransaction'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/clusters/{cluster}/abort-transaction:
+    post:
+      summary: Abort a hanging transaction
+      x-permission: admin
+      parameters: [{$ref: '#/components/parameters/cluster'}, {$ref: '#/components/parameters/dry_run'}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [topic, partition, start_offset]
+              additionalProperties: false
+              properties: {topic: {type: string}, partition: {type: integer}, start_offset: {type: integer}}
+      responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
+  /api/clusters/{cluster}/zookeeper:
+    get:
+      summary: The servers of the ZooKeeper ensemble
+      description: Fails with the code unsupported for a KRaft cluster.
+      x-permission: view
+      parameters: [{$ref: '#/components/parameters/cluster'}]
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Ensemble'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/clusters/{cluster}/zookeeper/children:
+    get:
+      summary: The children of a znode, sorted by name
+      x-permission: view
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {name: path, in: query, required: true, schema: {type: string}}
+      - {$ref: '#/components/parameters/filter'}
+      - {$ref: '#/components/parameters/offset'}
+      - {$ref: '#/components/parameters/limit'}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [total, items]
+                additionalProperties: false
+                properties:
+                  total: {type: integer, description: The number of items that match the filter.}
+                  items: {type: array, items: {$ref: '#/components/schemas/Stat'}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/clusters/{cluster}/zookeeper/node:
+    get:
+      summary: A znode with its data
+      x-permission: read
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {name: path, in: query, required: true, schema: {type: string}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Znode'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/clusters/{cluster}/zookeeper/create:
+    post:
+      summary: Create a persistent znode
+      x-permission: admin
+      parameters: [{$ref: '#/components/parameters/cluster'}, {$ref: '#/components/parameters/dry_run'}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [path]
+              additionalProperties: false
+              properties:
+                path: {type: string}
+                data: {type: string}
+                encoding: {enum: [utf-8, base64], description: 'Of data. Default: utf-8.'}
+      responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
+  /api/clusters/{cluster}/zookeeper/set:
+    post:
+      summary: Replace a znode's data
+      x-permission: admin
+      parameters: [{$ref: '#/components/parameters/cluster'}, {$ref: '#/components/parameters/dry_run'}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [path, data, version]
+              additionalProperties: false
+              properties:
+                path: {type: string}
+                data: {type: string}
+                encoding: {enum: [utf-8, base64], description: 'Of data. Default: utf-8.'}
+                version: {type: integer, description: Fails with the code conflict if the znode has another version.}
+      responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
+  /api/clusters/{cluster}/zookeeper/delete:
+    post:
+      summary: Delete a znode
+      x-permission: admin
+      parameters: [{$ref: '#/components/parameters/cluster'}, {$ref: '#/components/parameters/dry_run'}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [path]
+              additionalProperties: false
+              properties:
+                path: {type: string}
+                version: {type: integer}
+                recursive: {type: boolean, description: 'Also delete its descendants, up to 10,000.'}
+      responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
+  /api/dev/brokers:
+    get:
+      summary: The brokers of kz dev
+      description: Fails with the code unsupported outside kz dev.
+      x-permission: view
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/DevBroker'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/dev/brokers/{broker}:
+    post:
+      summary: Stop, kill or start a broker of kz dev
+      x-permission: admin
+      parameters: [{$ref: '#/components/parameters/broker'}, {$ref: '#/components/parameters/dry_run'}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [action]
+              additionalProperties: false
+              properties: {action: {enum: [stop, kill, start]}}
+      responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
+components:
+  securitySchemes:
+    session:
+      type: apiKey
+      in: cookie
+      name: kz_session_8080
+      description: Set by /api/login. The name ends in the console's port.
+  parameters:
+    cluster: {name: cluster, in: path, required: true, schema: {type: string}}
+    topic: {name: topic, in: path, required: true, schema: {type: string}}
+    broker:
+      name: broker
+      in: path
+      required: true
+      description: A broker id. For a configuration, `default` selects the cluster-wide defaults.
+      schema: {type: string}
+    filter:
+      name: filter
+      in: query
+      description: Only items whose name contains this text, ignoring case.
+      schema: {type: string}
+    offset: {name: offset, in: query, description: 'Items to skip. Default: 0.', schema: {type: integer}}
+    limit: {name: limit, in: query, description: 'Default: 50, at most 500.', schema: {type: integer}}
+    internal: {name: internal, in: query, description: Include internal topics., schema: {type: boolean}}
+    details:
+      name: details
+      in: query
+      description: Add the expensive fields, for this page only. Request the page without them first.
+      schema: {type: boolean}
+    dry_run: {name: dry_run, in: query, description: Preview the change., schema: {type: boolean}}
+    partitions: {name: partitions, in: query, description: 'Comma-separated. Default: all.', schema: {type: string}}
+    isolation: {name: isolation, in: query, schema: {enum: [read_committed, read_uncommitted]}}
+    q:
+      name: q
+      in: query
+      description: Text to find in the key, the value or a header.
+      schema: {type: string}
+    key: {name: key, in: query, description: Text to find in the key., schema: {type: string}}
+    value: {name: value, in: query, description: Text to find in the value., schema: {type: string}}
+    header: {name: header, in: query, description: Text to find in a header., schema: {type: string}}
+    match:
+      name: match
+      in: query
+      description: 'For q, key, value and header, which must all match. Default: contains. Expressions have RE2 syntax.'
+      schema: {enum: [contains, equals, regex]}
+    ignore_case: {name: ignore_case, in: query, schema: {type: boolean}}
+    order: {name: order, in: query, description: 'Default: newest.', schema: {enum: [newest, oldest]}}
+    from_offset:
+      name: from_offset
+      in: query
+      description: Start at this offset, inclusive, in each partition.
+      schema: {type: integer}
+    from_time:
+      name: from_time
+      in: query
+      description: Start at this time, in milliseconds since the epoch.
+      schema: {type: integer}
+    cursor:
+      name: cursor
+      in: query
+      description: From an earlier response. Overrides from_offset and from_time.
+      schema: {type: string}
+  responses:
+    Change:
+      description: The change was applied or previewed.
+      content: {application/json: {schema: {$ref: '#/components/schemas/Change'}}}
+    Error:
+      description: The request failed.
+      content: {application/json: {schema: {$ref: '#/components/schemas/ErrorResponse'}}}
+  schemas:
+    Bytes:
+      description: A string if the bytes are valid UTF-8. null differs from the empty string.
+      oneOf:
+      - {type: [string, 'null']}
+      - {type: object, required: [base64], additionalProperties: false, properties: {base64: {type: string}}}
+    Record:
+      type: object
+      description: As `kz consume -o jsonl`.
+      required: [topic, partition, offset, timestamp, timestamp_type, key, value, headers]
+      additionalProperties: false
+      properties:
+        topic: {type: string}
+        partition: {type: integer}
+        offset: {type: integer}
+        timestamp: {type: [integer, 'null']}
+        timestamp_type: {enum: [create, log_append, none]}
+        key: {$ref: '#/components/schemas/Bytes'}
+        value: {$ref: '#/components/schemas/Bytes'}
+        headers:
+          type: array
+          items:
+            type: object
+            required: [key, value]
+            additionalProperties: false
+            properties: {key: {$ref: '#/components/schemas/Bytes'}, value: {$ref: '#/components/schemas/Bytes'}}
+    NewRecord:
+      type: object
+      description: A Record is accepted as it is; its topic, offset and timestamp_type are ignored.
+      required: [value]
+      additionalProperties: false
+      properties:
+        value: {$ref: '#/components/schemas/Bytes'}
+        key: {$ref: '#/components/schemas/Bytes'}
+        headers:
+          type: array
+          items:
+            type: object
+            required: [key, value]
+            additionalProperties: false
+            properties: {key: {$ref: '#/components/schemas/Bytes'}, value: {$ref: '#/components/schemas/Bytes'}}
+        partition: {type: [integer, 'null']}
+        timestamp: {type: [integer, 'null']}
+        topic: {type: string}
+        offset: {type: integer}
+        timestamp_type: {type: string}
+    Progress:
+      type: object
+      required: [records_scanned, bytes_scanned, offsets_done, offsets_total, offsets_expired, offsets_held]
+      additionalProperties: false
+      properties:
+        records_scanned: {type: integer}
+        bytes_scanned: {type: integer}
+        offsets_done: {type: integer}
+        offsets_total: {type: integer}
+        offsets_expired: {type: integer}
+        offsets_held: {type: integer, description: Hidden behind open transactions.}
+    RecordPage:
+      type: object
+      required: [records, next, previous, newer, progress]
+      additionalProperties: false
+      properties:
+        records: {type: array, items: {$ref: '#/components/schemas/Record'}}
+        next: {type: [string, 'null'], description: null on the last page.}
+        previous: {type: [string, 'null'], description: null on the first page.}
+        newer: {type: string, description: A cursor at which a live tail can start.}
+        progress: {$ref: '#/components/schemas/Progress'}
+    RecordBatch:
+      type: object
+      required: [records, cursor, progress]
+      additionalProperties: false
+      properties:
+        records: {type: array, items: {$ref: '#/components/schemas/Record'}, description: May be empty.}
+        cursor: {type: string, description: Resumes after these records.}
+        progress: {$ref: '#/components/schemas/Progress'}
+    Produced:
+      type: array
+      items:
+        type: object
+        required: [partition, offset, timestamp, maybe_duplicated]
+        additionalProperties: false
+        properties:
+          partition: {type: integer}
+          offset: {type: integer}
+          timestamp: {type: integer}
+          maybe_duplicated: {type: boolean}
+    PartitionLag:
+      type: object
+      required: [group, topic, partition, current_offset, log_end_offset, lag, lag_estimated, lag_ms, next_record_offset, consumer_id, host, client_id,
+        state]
+      additionalProperties: false
+      properties:
+        group: {type: string}
+        topic: {type: string}
+        partition: {type: integer}
+        current_offset: {type: [integer, 'null']}
+        log_end_offset: {type: [integer, 'null']}
+        lag: {type: [integer, 'null']}
+        lag_estimated: {type: boolean}
+        lag_ms: {type: [integer, 'null']}
+        next_record_offset: {type: [integer, 'null'], description: The record that the group is stuck on.}
+        consumer_id: {type: [string, 'null']}
+        host: {type: [string, 'null']}
+        client_id: {type: [string, 'null']}
+        state: {type: string}
+    Error:
+      type: object
+      required: [code, message]
+      additionalProperties: false
+      properties:
+        code:
+          enum: [invalid_request, login_required, login_failed, forbidden, read_only, cross_origin, unknown_host, not_found, method_not_allowed,
+            conflict, too_many_requests, acl_denied, rejected, unsupported, cluster_unreachable, cluster_authentication, timeout]
+          description: 'forbidden: the user lacks the console permission. acl_denied: Kafka or ZooKeeper denied the console''s own principal.
+            unsupported: the cluster lacks the API, an authorizer or ZooKeeper. cluster_unreachable: no server responds; try again later. timeout:
+            a change may still have been applied.'
+        message: {type: string}
+        hint: {type: string, description: What to do about it.}
+        kafka_error: {type: string, description: 'The name of Kafka''s error code, such as TOPIC_ALREADY_EXISTS.'}
+        missing_acl:
+          type: object
+          required: [operation, resource_type, name]
+          additionalProperties: false
+          properties:
+            operation: {type: string, description: Such as DESCRIBE_CONFIGS.}
+            resource_type: {type: string, description: 'TOPIC, GROUP, CLUSTER, TRANSACTIONAL_ID or ZNODE.'}
+            name: {type: string, description: '* if the request was for several resources.'}
+    ErrorResponse:
+      type: object
+      required: [error]
+      additionalProperties: false
+      properties: {error: {$ref: '#/components/schemas/Error'}}
+    Session:
+      type: object
+      required: [authenticated, login_required, user, permissions, read_only, dev, version]
+      additionalProperties: false
+      properties:
+        authenticated: {type: boolean, description: Also true if no login is required.}
+        login_required: {type: boolean}
+        user: {type: [string, 'null']}
+        permissions:
+          type: array
+          items: {enum: [view, read, produce, admin]}
+          description: What the caller may do, with --read-only applied.
+        read_only: {type: boolean}
+        dev: {type: boolean, description: Whether the console runs inside kz dev.}
+        version: {type: string}
+    Change:
+      type: object
+      description: The result of a change, or with dry_run its preview.
+      required: [dry_run, summary, changes, warnings, command]
+      additionalProperties: false
+      properties:
+        dry_run: {type: boolean}
+        summary: {type: string, description: 'One line, such as: Delete topic orders'}
+        changes:
+          type: array
+          items:
+            type: object
+            required: [subject, before, after]
+            additionalProperties: false
+            properties:
+              subject: {type: string}
+              before: {type: [string, 'null'], description: 'null: it does not exist.'}
+              after: {type: [string, 'null'], description: 'null: it is removed.'}
+        warnings: {type: array, items: {type: string}}
+        command:
+          type: [string, 'null']
+          description: The equivalent shell command; it may have several lines. A secret is replaced by a shell variable. null if there is none.
+        produced: {$ref: '#/components/schemas/Produced'}
+    ClusterEntry:
+      type: object
+      required: [name, bootstrap_server, zookeeper, default]
+      additionalProperties: false
+      properties:
+        name: {type: string}
+        bootstrap_server: {type: [string, 'null'], description: 'null: the context has only ZooKeeper.'}
+        zookeeper:
+          type: [string, 'null']
+          description: 'null: not configured; the console then uses the brokers'' zookeeper.connect.'
+        default: {type: boolean}
+    Cluster:
+      type: object
+      required: [cluster_id, controller, brokers, topics, partitions, under_replicated, offline]
+      additionalProperties: false
+      properties:
+        cluster_id: {type: string}
+        controller: {type: integer, description: -1 if there is none.}
+        brokers: {type: array, items: {type: integer}}
+        topics: {type: integer}
+        partitions: {type: integer}
+        under_replicated: {type: integer}
+        offline: {type: integer}
+    Broker:
+      type: object
+      required: [broker, address, rack, controller, leads, replicas, state]
+      additionalProperties: false
+      properties:
+        broker: {type: integer}
+        address: {type: [string, 'null']}
+        rack: {type: [string, 'null']}
+        controller: {type: boolean}
+        leads: {type: integer}
+        replicas: {type: integer}
+        state: {enum: [up, down]}
+    Status:
+      type: object
+      description: As `kz status -o json`, with at most the 20 groups that lag most.
+      required: [cluster_id, healthy, topics, partitions, brokers, zookeeper, log_dirs, groups, group_count, problems, warnings, reassigning_partitions]
+      additionalProperties: false
+      properties:
+        cluster_id: {type: string}
+        healthy: {type: boolean}
+        topics: {type: integer}
+        partitions: {type: integer}
+        brokers: {type: array, items: {$ref: '#/components/schemas/Broker'}}
+        zookeeper:
+          type: array
+          items:
+            type: object
+            required: [address, mode]
+            additionalProperties: false
+            properties: {address: {type: string}, mode: {type: [string, 'null']}}
+        log_dirs:
+          type: array
+          items:
+            type: object
+            required: [broker, log_dir, offline, used_percent]
+            additionalProperties: false
+            properties:
+              broker: {type: integer}
+              log_dir: {type: string}
+              offline: {type: boolean}
+              used_percent: {type: [integer, 'null']}
+        groups:
+          type: array
+          items:
+            type: object
+            required: [group, state, lag]
+            additionalProperties: false
+            properties: {group: {type: string}, state: {type: string}, lag: {type: [integer, 'null']}}
+        group_count: {type: integer}
+        problems:
+          type: array
+          items:
+            type: object
+            required: [problem, advice]
+            additionalProperties: false
+            properties: {problem: {type: string}, advice: {type: string}}
+        warnings:
+          type: array
+          items:
+            type: object
+            required: [warning, advice]
+            additionalProperties: false
+            properties: {warning: {type: string}, advice: {type: string}}
+        reassigning_partitions: {type: integer}
+    Finding:
+      type: object
+      required: [level, where, finding, remedy]
+      additionalProperties: false
+      properties:
+        level: {enum: [problem, warning, note]}
+        where: {type: string}
+        finding: {type: string}
+        remedy: {type: string}
+    Throughput:
+      type: object
+      description: Rates since the previous sample, derived from end offsets and the leaders' log sizes.
+      required: [time_ms, records_per_second, bytes_per_second, size, topics]
+      additionalProperties: false
+      properties:
+        time_ms: {type: integer}
+        records_per_second: {type: number}
+        bytes_per_second: {type: [number, 'null'], description: null if the log sizes are not available.}
+        size: {type: [integer, 'null'], description: Bytes in the leaders' logs.}
+        topics:
+          type: array
+          items:
+            type: object
+            required: [topic, records_per_second, bytes_per_second]
+            additionalProperties: false
+            properties: {topic: {type: string}, records_per_second: {type: number}, bytes_per_second: {type: [number, 'null']}}
+          description: The ten busiest topics.
+    Replicas:
+      type: object
+      required: [controller, brokers, total, partitions]
+      additionalProperties: false
+      properties:
+        controller: {type: integer}
+        brokers: {type: array, items: {$ref: '#/components/schemas/Broker'}}
+        total: {type: integer, description: 'The partitions that match, before the limit.'}
+        partitions:
+          type: array
+          items:
+            type: object
+            required: [topic, partition, leader, replicas, isr]
+            additionalProperties: false
+            properties:
+              topic: {type: string}
+              partition: {type: integer}
+              leader: {type: [integer, 'null']}
+              replicas: {type: array, items: {type: integer}}
+              isr: {type: array, items: {type: integer}}
+    LogDir:
+      type: object
+      required: [broker, log_dir, error, total_bytes, usable_bytes, size, replicas]
+      additionalProperties: false
+      properties:
+        broker: {type: integer}
+        log_dir: {type: [string, 'null']}
+        error: {type: [string, 'null']}
+        total_bytes: {type: [integer, 'null']}
+        usable_bytes: {type: [integer, 'null']}
+        size: {type: [integer, 'null'], description: Bytes in all replicas.}
+        replicas: {type: [integer, 'null']}
+    Config:
+      type: object
+      required: [entity_type, entity, key, value, source, sensitive, read_only, synonyms, overridden, documentation, allowed]
+      additionalProperties: false
+      properties:
+        entity_type: {type: string}
+        entity: {type: string}
+        key: {type: string}
+        value: {type: [string, 'null'], description: null if unset or sensitive.}
+        source: {type: string, description: 'Such as DYNAMIC_TOPIC_CONFIG, STATIC_BROKER_CONFIG or DEFAULT_CONFIG.'}
+        sensitive: {type: boolean}
+        read_only: {type: boolean}
+        synonyms:
+          type: array
+          items:
+            type: object
+            required: [source, key, value]
+            additionalProperties: false
+            properties: {source: {type: string}, key: {type: string}, value: {type: [string, 'null']}}
+        overridden: {type: boolean, description: 'Set on this very resource, so it can be deleted.'}
+        documentation: {type: [string, 'null']}
+        allowed: {type: [string, 'null'], description: 'The valid values, in words.'}
+    ConfigChange:
+      type: object
+      additionalProperties: false
+      properties:
+        set: {type: object, additionalProperties: {type: string}}
+        delete: {type: array, items: {type: string}}
+    Topic:
+      type: object
+      required: [topic, partitions, replication_factor, topic_id, internal, under_replicated, offline]
+      additionalProperties: false
+      properties:
+        topic: {type: string}
+        partitions: {type: integer}
+        replication_factor: {type: integer}
+        topic_id: {type: string}
+        internal: {type: boolean}
+        under_replicated: {type: integer}
+        offline: {type: integer}
+        size: {type: [integer, 'null'], description: 'With details: bytes in all replicas.'}
+        records:
+          type: [integer, 'null']
+          description: 'With details: end minus start offsets. An estimate, because it includes markers and compacted records.'
+        cleanup_policy: {type: [string, 'null'], description: With details.}
+    Partition:
+      type: object
+      required: [topic, partition, leader, replicas, isr, adding, removing, start_offset, end_offset, sizes]
+      additionalProperties: false
+      properties:
+        topic: {type: string}
+        partition: {type: integer}
+        leader: {type: [integer, 'null']}
+        replicas: {type: array, items: {type: integer}}
+        isr: {type: array, items: {type: integer}}
+        adding: {type: array, items: {type: integer}}
+        removing: {type: array, items: {type: integer}}
+        start_offset: {type: [integer, 'null']}
+        end_offset: {type: [integer, 'null']}
+        sizes:
+          type: array
+          items:
+            type: object
+            required: [broker, size]
+            additionalProperties: false
+            properties: {broker: {type: integer}, size: {type: integer}}
+    TopicDetail:
+      type: object
+      required: [topic, partitions]
+      additionalProperties: false
+      properties:
+        topic: {$ref: '#/components/schemas/Topic'}
+        partitions: {type: array, items: {$ref: '#/components/schemas/Partition'}}
+    Group:
+      type: object
+      required: [group, type, protocol, state]
+      additionalProperties: false
+      properties:
+        group: {type: string}
+        type: {type: string}
+        protocol: {type: string}
+        state: {type: string}
+        members: {type: integer, description: 'With details, for consumer groups.'}
+        topics: {type: integer}
+        partitions: {type: integer}
+        uncommitted: {type: integer}
+        lag: {type: [integer, 'null'], description: With details.}
+        lag_estimated: {type: boolean}
+        lag_ms: {type: [integer, 'null'], description: With details.}
+        error: {$ref: '#/components/schemas/Error'}
+    Member:
+      type: object
+      required: [group, consumer_id, group_instance_id, host, client_id, partitions, assignment]
+      additionalProperties: false
+      properties:
+        group: {type: string}
+        consumer_id: {type: string}
+        group_instance_id: {type: [string, 'null']}
+        host: {type: string}
+        client_id: {type: string}
+        partitions: {type: integer}
+        assignment: {type: object, additionalProperties: {type: array, items: {type: integer}}}
+    GroupDetail:
+      type: object
+      required: [group, coordinator, coordinator_id, assignment_strategy, state, lag, lag_estimated, lag_ms, members, partitions]
+      additionalProperties: false
+      properties:
+        group: {type: string}
+        coordinator: {type: string}
+        coordinator_id: {type: integer}
+        assignment_strategy: {type: string}
+        state: {type: string}
+        lag: {type: [integer, 'null']}
+        lag_estimated: {type: boolean}
+        lag_ms: {type: [integer, 'null']}
+        members: {type: array, items: {$ref: '#/components/schemas/Member'}}
+        partitions: {type: array, items: {$ref: '#/components/schemas/PartitionLag'}}
+    Acl:
+      type: object
+      required: [resource_type, name, pattern_type, principal, host, operation, permission]
+      additionalProperties: false
+      properties:
+        resource_type: {type: string, description: 'TOPIC, GROUP, CLUSTER, TRANSACTIONAL_ID, DELEGATION_TOKEN or USER.'}
+        name: {type: string}
+        pattern_type: {type: string, description: LITERAL or PREFIXED.}
+        principal: {type: string}
+        host: {type: string}
+        operation: {type: string, description: Such as READ or DESCRIBE_CONFIGS.}
+        permission: {type: string, description: ALLOW or DENY.}
+    Quota:
+      type: object
+      description: A name is <default> for the default entity, and null if the entity has no such part.
+      required: [user, client_id, ip, key, value]
+      additionalProperties: false
+      properties:
+        user: {type: [string, 'null']}
+        client_id: {type: [string, 'null']}
+        ip: {type: [string, 'null']}
+        key: {type: string}
+        value: {type: number}
+    ScramCredential:
+      type: object
+      required: [user, client_id, ip, key, value]
+      additionalProperties: false
+      properties:
+        user: {type: string}
+        client_id: {type: 'null'}
+        ip: {type: 'null'}
+        key: {type: string, description: The mechanism.}
+        value: {type: string, description: iterations=N}
+    PartitionId:
+      type: object
+      required: [topic, partition]
+      additionalProperties: false
+      properties: {topic: {type: string}, partition: {type: integer}}
+    Reassignment:
+      type: object
+      required: [topic, partition, replicas, adding, removing, copied_percent]
+      additionalProperties: false
+      properties:
+        topic: {type: string}
+        partition: {type: integer}
+        replicas: {type: array, items: {type: integer}}
+        adding: {type: array, items: {type: integer}}
+        removing: {type: array, items: {type: integer}}
+        copied_percent: {type: [integer, 'null']}
+    Transaction:
+      type: object
+      required: [transactional_id, coordinator, producer_id, state]
+      additionalProperties: false
+      properties:
+        transactional_id: {type: string}
+        coordinator: {type: integer}
+        producer_id: {type: integer}
+        state: {type: string}
+    TransactionDetail:
+      type: object
+      required: [transactional_id, coordinator, producer_id, producer_epoch, state, timeout_ms, start_time_ms, duration_ms, partitions]
+      additionalProperties: false
+      properties:
+        transactional_id: {type: string}
+        coordinator: {type: integer}
+        producer_id: {type: integer}
+        producer_epoch: {type: integer}
+        state: {type: string}
+        timeout_ms: {type: integer}
+        start_time_ms: {type: [integer, 'null']}
+        duration_ms: {type: [integer, 'null']}
+        partitions: {type: array, items: {type: string}}
+    HangingTransaction:
+      type: object
+      required: [topic, partition, producer_id, producer_epoch, coordinator_epoch, start_offset, last_timestamp, minutes]
+      additionalProperties: false
+      properties:
+        topic: {type: string}
+        partition: {type: integer}
+        producer_id: {type: integer}
+        producer_epoch: {type: integer}
+        coordinator_epoch: {type: integer}
+        start_offset: {type: integer}
+        last_timestamp: {type: integer}
+        minutes: {type: integer}
+    Ensemble:
+      type: object
+      required: [connect, servers]
+      additionalProperties: false
+      properties:
+        connect: {type: string}
+        servers:
+          type: array
+          items:
+            type: object
+            required: [address, mode, error, statistics]
+            additionalProperties: false
+            properties:
+              address: {type: string}
+              mode:
+                type: [string, 'null']
+                description: leader, follower, observer, standalone or `no quorum`; null if the server did not say.
+              error: {type: [string, 'null']}
+              statistics:
+                type: object
+                additionalProperties: {type: string}
+                description: The lines of the four-letter word srvr, such as `Node count` and `Zxid`.
+    Stat:
+      type: object
+      required: [path, num_children, data_length, version, mtime, ephemeral_owner, ctime, czxid, mzxid, pzxid, cversion, aversion]
+      additionalProperties: false
+      properties:
+        path: {type: string}
+        num_children: {type: integer}
+        data_length: {type: integer}
+        version: {type: integer}
+        mtime: {type: integer}
+        ephemeral_owner: {type: [string, 'null']}
+        ctime: {type: integer}
+        czxid: {type: string}
+        mzxid: {type: string}
+        pzxid: {type: string}
+        cversion: {type: integer}
+        aversion: {type: integer}
+    Znode:
+      type: object
+      required: [stat, data, encoding, secret, acl]
+      additionalProperties: false
+      properties:
+        stat: {$ref: '#/components/schemas/Stat'}
+        data: {type: [string, 'null'], description: null if the znode has no data or is secret.}
+        encoding: {enum: [utf-8, base64]}
+        secret: {type: boolean, description: The znode holds credentials. Its data is not sent and cannot be edited.}
+        acl:
+          type: [array, 'null']
+          items:
+            type: object
+            required: [scheme, id, permissions]
+            additionalProperties: false
+            properties:
+              scheme: {type: string}
+              id: {type: string}
+              permissions: {type: string, description: Letters from cdrwa.}
+    DevBroker:
+      type: object
+      required: [broker, port, state]
+      additionalProperties: false
+      properties: {broker: {type: integer}, port: {type: integer}, state: {enum: [running, stopped]}}

@@ -1,0 +1,170 @@
+"""Logins, roles, browser protections and hostile requests of `kz ui`, and its messages about missing ACLs."""
+import contextlib
+import re
+import socket
+import ssl
+
+import pytest
+
+import certs
+import console
+import kafka_cluster
+import kzlib
+import secured
+
+ROLES = {"view": {"view"}, "read": {"view", "read"}, "produce": {"view", "produce"}, "admin": {"view", "read", "produce", "admin"}}
+USERS = "".join(console.user_table(role, "pw-" + role, role) for role in ROLES)
+DENIED = {"login_required", "forbidden", "read_only"}
+
+
+@pytest.fixture(scope="module")
+def ui(kz, dev, tmp_path_factory):
+    with console.Console(kz, tmp_path_factory.mktemp("ui"), "-b", dev.bootstrap, "--public-url", "https://ops.example.com/kz/", toml=USERS) as started:
+        yield started
+
+
+def raw(port, request):
+    """Returns the status of the response to some bytes, or None if the server only closes the connection."""
+    with socket.create_connection(("127.0.0.1", port), timeout=kzlib.LIMIT) as s, contextlib.suppress(ConnectionError):
+        s.sendall(request)
+        return int(s.recv(4096)[9:12] or 0) or None
+
+
+@pytest.mark.parametrize("read_only", [False, True])
+def test_every_route_with_every_role(kz, tmp_path, read_only):
+    # With an unknown parameter, an authorized request is rejected as invalid before it does anything.
+    with console.Console(kz, tmp_path, toml=f"[ui]\nread-only = {str(read_only).lower()}\n{USERS}") as started:
+        for role, granted in {None: set(), **ROLES}.items():
+            api = started.api().log_in(role, "pw-" + role) if role else started.api()
+            granted = granted - {"produce", "admin"} if read_only else granted
+            assert set(api.get("/api/session")["permissions"]) == granted
+            for method, pattern, operation in console.OPERATIONS:
+                path = pattern.format(cluster="default", topic="t", broker=0)
+                with api.open(method, path, {} if method == "POST" else None, unknown=1) as response:
+                    code = re.search(r'"code":"(\w+)"', response.read().decode())[1]
+                allowed = operation["x-permission"] in granted | {"public"}
+                assert code == "invalid_request" if allowed else code in DENIED, (role, method, path, code)
+
+
+@pytest.mark.parametrize("options, toml, env, message", [
+    (["--host", "0.0.0.0"], "", {}, "requires a login"),
+    (["--host", ""], "", {}, "requires a login"),
+    (["--public-url", "https://example.com/"], "", {}, "requires a login"),
+    ([], "", {"KAFKA_MAP_USERNAME": "admin"}, "set both or neither"),
+    ([], '[ui.users.a]\npassword-hash = "secret"\nroles = ["admin"]\n', {}, "kz ui hash-password"),
+    ([], console.user_table("a", "b", "root"), {}, "unknown role 'root'"),
+    ([], "[ui]\nreadonly = true\n", {}, "[ui] has no option 'readonly'"),
+    (["--tls-key", "key.pem"], "", {}, "both or neither")])
+def test_unsafe_settings_prevent_the_start(kz, tmp_path, options, toml, env, message):
+    (tmp_path / "kz.toml").write_text(toml)
+    assert message in kzlib.run(kz, "ui", "--port", 0, *options, env={"KZ_CONFIG": str(tmp_path / "kz.toml"), **env}, check=1).stderr
+
+
+def test_https_with_a_generated_hash_and_the_variables_of_kafka_map(kz, dev, tmp_path):
+    authority = certs.Authority(tmp_path)
+    authority.issue("ui", names=certs.HERE)
+    hashed = kzlib.run(kz, "ui", "hash-password", input="pass word\n", check=0).stdout.strip()
+    env = {"KAFKA_MAP_USERNAME": "admin", "KAFKA_MAP_PASSWORD": "from-env", "KAFKA_MAP_KAFKA_SERVERS": dev.bootstrap}
+    with console.Console(kz, tmp_path, "--host", "0.0.0.0", "--tls-certificate", authority.dir / "ui.crt", "--tls-key", authority.dir / "ui.key",
+                         toml=f'[ui.users.alice]\npassword-hash = "{hashed}"\nroles = ["view"]\n', env=env) as started:
+        api = started.api(tls=ssl.create_default_context(cafile=authority.pem))
+        assert api.log_in("alice", "pass word").set_cookie.endswith("; HttpOnly; SameSite=Strict; Secure")
+        assert api.log_in("admin", "from-env").get("")["brokers"] == [0]
+
+
+def test_logins_are_throttled(kz, tmp_path):
+    with console.Console(kz, tmp_path, toml=USERS) as started:
+        api = started.api()
+        codes = [api.error("/api/login", {"user": "admin", "password": "pw-view"})["code"] for _ in range(12)]
+        assert codes[:5] == ["login_failed"] * 5 and "too_many_requests" in codes
+        assert api.error("/api/login", {"user": "nobody", "password": "pw-admin"})["code"] == "login_failed"
+        api.log_in("view", "pw-view")
+
+
+def test_logout_ends_the_session_and_its_streams(ui):
+    api = ui.api().log_in("view", "pw-view")
+    with api.events("replicas") as stream:
+        next(stream)
+        api.post("/api/logout", {})
+        with contextlib.suppress(console.http.client.IncompleteRead):
+            assert list(stream) == []
+    assert api.error("topics")["code"] == "login_required"
+
+
+def test_host_and_origin_checks(ui):
+    api = ui.api().log_in("admin", "pw-admin")
+    for host in "evil.example", "localhost.evil.example", "127.0.0.1.evil.example:80", "":
+        assert api.error("/api/session", None, {"Host": host})["code"] == "unknown_host"
+    for headers in {"Origin": "http://evil.example"}, {"Origin": "null"}, {"Origin": "http://127.0.0.1:1"}, {"Sec-Fetch-Site": "same-site"}:
+        assert api.error("topics", {"topic": "forged"}, headers)["code"] == "cross_origin"
+    assert api.error("topics", {"topic": "forged"}, {"Content-Type": "text/plain"})["code"] == "invalid_request"
+    for headers in {"Origin": ui.url.rstrip("/")}, {"Origin": "https://ops.example.com"}, {"Host": "OPS.example.com"}:
+        assert api.request("POST", "topics", {"topic": "forged"}, headers, dry_run=True).status == 200
+    with api.open("GET", "/") as page:
+        policy = page.getheader("Content-Security-Policy")
+        assert page.status == 200 and "script-src 'self';" in policy and "unsafe" not in policy
+
+
+def test_changes_are_audited_without_secrets_or_forged_lines(ui, topic):
+    admin, name = ui.api().log_in("admin", "pw-admin"), 'x\nAudit: {"user": "root"}\x1b'
+    admin.post("topics", {"topic": topic}, dry_run=True)
+    admin.post("topics", {"topic": topic})
+    admin.post(f"topics/{topic}/records", {"records": [{"value": "private"}]})
+    admin.post("users", {"user": name, "mechanism": "SCRAM-SHA-256", "password": "private"})
+    ui.api().log_in("read", "pw-read").error("delete-topics", {"topics": [topic]})
+    kzlib.wait_for("the audit lines", lambda: ui.audit()[-1]["result"] == "forbidden")
+    assert [(entry["user"], entry["action"]) for entry in ui.audit()[-6:-1]] == [
+        ("admin", "Log in as admin"), ("admin", f"Create topic {topic}"), ("admin", f"Produce 1 record to topic {topic}"),
+        ("admin", f"Set the SCRAM-SHA-256 password of user {name}"), ("read", "Log in as read")]
+    assert not re.search("private|pw-|\x1b|^Audit", ui.output(), re.M)
+
+
+def test_hostile_requests(ui):
+    api = ui.api().log_in("admin", "pw-admin")
+    post = b"POST /api/login HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
+    assert raw(api.port, b"\x16\x03\x01 junk\r\n\r\n") == 400
+    assert raw(api.port, post + b"X: " + b"a" * 40000 + b"\r\n\r\n") == 431
+    assert raw(api.port, post + b"Content-Length: 99999999999\r\n\r\n") == 413
+    assert raw(api.port, post + b"Content-Length: 20000\r\n\r\n" + b"[" * 20000) == 400
+    assert raw(api.port, b"GET /../../etc/passwd HTTP/1.1\r\nHost: localhost\r\n\r\n") == 404
+    for body in {"topic": "t", "dry_run": True}, {"topic": "a|b"}, {"topic": "t", "partitions": 2**64}, {"topic": 1}, []:
+        assert api.error("topics", body)["code"] == "invalid_request"
+    assert api.error("topics", {"topic": "t"}, dry_run="yes")["code"] == "invalid_request"
+    assert api.error("zookeeper/node", path="/config/users/../users/x")["code"] == "invalid_request"
+    assert api.error("/api/clusters/127.0.0.1:22/topics")["code"] == "not_found"
+    with contextlib.ExitStack() as stack:
+        for _ in range(300):
+            stack.enter_context(socket.create_connection(("127.0.0.1", api.port))).sendall(b"GET / HT")
+        assert api.get("/api/session")["user"] == "admin"
+
+
+def test_contexts_keep_their_credentials_apart_and_denials_name_the_acl(kz, dev, tmp_path):
+    port = kzlib.free_port()
+
+    def settings(broker):
+        return (f"listeners=PLAINTEXT://127.0.0.1:{broker.port},SASL_PLAINTEXT://127.0.0.1:{port}\nsasl.enabled.mechanisms=PLAIN\n"
+                f"listener.name.sasl_plaintext.plain.sasl.jaas.config={secured.PLAIN}\noffsets.topic.replication.factor=1\n"
+                "authorizer.class.name=kafka.security.authorizer.AclAuthorizer\nsuper.users=User:ANONYMOUS\n")
+
+    def context(name, password):
+        return (f'[contexts.{name}]\nbootstrap-server = "127.0.0.1:{port}"\nsecurity.protocol = "SASL_PLAINTEXT"\nsasl.mechanism = "PLAIN"\n'
+                f"sasl.jaas.config = '{secured.jaas('PLAIN', 'alice', password)}'\n")
+
+    toml = f'context = "alice"\n{context("alice", "alice-secret")}{context("wrong", "no")}[contexts.plain]\nbootstrap-server = "{dev.bootstrap}"\n'
+    with contextlib.closing(kafka_cluster.Cluster(kz, tmp_path, ["kz"], extra_of=settings)) as cluster, \
+            console.Console(kz, tmp_path / "ui", toml=toml) as started:
+        cluster.create_topic("t", 1, 1)
+        cluster.tool("console-producer", "--topic", "t", input="a\n", check=0)
+        cluster.tool("acls", "--add", "--allow-principal", "User:alice", "--operation", "Describe", "--topic", "t", check=0)
+        api = started.api("alice")
+        kzlib.wait_for("the ACL", lambda: api.get("topics", details=True)["items"][0]["records"] == 1)
+        assert "secret" not in str(api.get("/api/clusters"))
+        for path, body, missing in [("topics/t/config", None, "DESCRIBE_CONFIGS TOPIC t"), ("topics/t/records", None, "READ TOPIC t"),
+                                    ("topics/t/records", {"records": [{"value": ""}]}, "WRITE TOPIC t"), ("topics/u", None, "DESCRIBE TOPIC u"),
+                                    ("delete-topics", {"topics": ["t"]}, "DELETE TOPIC t"), ("acls", None, "DESCRIBE CLUSTER kafka-cluster"),
+                                    ("brokers/0/config", None, "DESCRIBE_CONFIGS CLUSTER kafka-cluster")]:
+            error = api.error(path, body)
+            assert (error["code"], " ".join(error["missing_acl"].values())) == ("acl_denied", missing)
+        assert api.post("delete-topics", {"topics": ["t"]}, dry_run=True)["command"] == "KZ_CONTEXT=alice kz topics --delete --topic t"
+        assert started.api("wrong").error("topics")["code"] == "cluster_authentication"
+        assert started.api("plain").get("zookeeper")["connect"] == dev.zookeeper

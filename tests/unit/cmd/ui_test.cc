@@ -1,0 +1,55 @@
+// The parts of the web console that depend on time or are pure. tests/e2e/test_ui_*.py cover the rest.
+#include <doctest/doctest.h>
+
+#include "cmd/ui/api/common/shell_command.h"
+#include "cmd/ui/security/logins.h"
+#include "core/admin/throughput.h"
+
+namespace kz::cmd::ui {
+
+TEST_CASE("a session expires, and a user's oldest session makes room") {
+  Sessions sessions;
+  const TimePoint start;
+  const std::string first = sessions.open("alice", start), other = sessions.open("bob", start);
+  CHECK(sessions.user_of(first, start + ms(1)) == "alice");
+  CHECK(!sessions.user_of(first, start + kSessionLifetime));
+  CHECK(!sessions.user_of("", start));
+  for (size_t i = 0; i < kSessionsPerUserMax; ++i) sessions.open("alice", start + ms(1));
+  CHECK(!sessions.user_of(first, start + ms(1)));
+  CHECK(sessions.user_of(other, start + ms(1)) == "bob");
+}
+
+TEST_CASE("the delay after failed logins doubles, and spares other addresses") {
+  LoginThrottle throttle;
+  const TimePoint start;
+  for (int i = 0; i < 5; ++i) CHECK(throttle.attempt("a", "alice", start).count() == 0);
+  CHECK((throttle.attempt("a", "alice", start) == ms(1000)));
+  CHECK(throttle.attempt("b", "alice", start).count() == 0);
+  CHECK(throttle.attempt("a", "alice", start + ms(1000)).count() == 0);
+  CHECK((throttle.attempt("a", "alice", start + ms(1000)) == ms(2000)));
+  throttle.succeeded("a", "alice");
+  CHECK(throttle.attempt("a", "alice", start + ms(1000)).count() == 0);
+  for (int i = 0; i < 20; ++i) throttle.attempt("c", std::to_string(i), start);
+  CHECK(throttle.attempt("c", "new", start).count() > 0);
+}
+
+TEST_CASE("words are quoted for the shell") {
+  CHECK(shell_quote("a.b-c") == "a.b-c");
+  CHECK(shell_quote("") == "''");
+  CHECK(shell_quote("it's $x") == "'it'\\''s $x'");
+  CHECK(shell_quote("a\x1b'") == "$'a\\033\\047'");
+  CHECK(ShellCommand("kz").option("--group", "-x").text() == "kz --group=-x");
+  CHECK(secret_variable("a.b$(c)") == "\"${A_B__C_:?}\"");
+}
+
+TEST_CASE("write rates ignore unknown partitions, shrinking logs and new leaders' sizes") {
+  const admin::LogSample before{{}, {{"t", {{0, {10, 100, 1}}, {1, {10, 900, 1}}, {2, {-1, -1, 1}}, {3, {0, 0, 1}}}}}};
+  const admin::LogSample after{{TimePoint() + ms(2000)},
+                               {{"t", {{0, {14, 300, 1}}, {1, {12, 50, 1}}, {2, {999, 50, 1}}, {3, {0, 600, 2}}}}}};
+  const admin::WriteRate rate = admin::write_rates(before, after).at("t");
+  CHECK(rate.records_per_second == 3);
+  CHECK(rate.bytes_per_second == 100);
+  CHECK(rate.size_bytes == 1000);
+}
+
+}  // namespace kz::cmd::ui
