@@ -106,8 +106,9 @@ void AdminCalls::attempt(const CallPtr& call) {
 }
 
 void AdminCalls::send_attempt(const CallPtr& call, BrokerId node, Timeouts wait) {
-  auto encode = [this, call, wait](int16_t version, int32_t correlation_id) {
-    return call->request.encode(version, correlation_id, client_.connections().config().client_id, wait.server_ms);
+  // The request may wait for a connection and outlive this object.
+  auto encode = [&connections = client_.connections(), call, wait](int16_t version, int32_t correlation_id) {
+    return call->request.encode(version, correlation_id, connections.config().client_id, wait.server_ms);
   };
   client_.connections().send_raw(node, call->request.api_key, call->request.versions, std::move(encode),
                                  client::SendOptions{.min_version = call->min_version, .timeout_ms = wait.client_ms},
@@ -292,8 +293,9 @@ void AdminCalls::lookup_metadata(const CallPtr& call, BrokerId node, client::Sen
 void AdminCalls::lookup_controllers(const CallPtr& call, BrokerId node, client::SendOptions options) {
   const AnyRequest request = controllers_request();
   options.min_version = request.versions.min;
-  auto encode = [this, encode = request.encode](int16_t version, int32_t correlation_id) {
-    return encode(version, correlation_id, client_.connections().config().client_id, 0);
+  auto encode = [&connections = client_.connections(), encode = request.encode](int16_t version,
+                                                                                int32_t correlation_id) {
+    return encode(version, correlation_id, connections.config().client_id, 0);
   };
   client_.connections().send_raw(
       node, request.api_key, request.versions, std::move(encode), options,

@@ -276,6 +276,15 @@ def test_a_failover_is_streamed(api, change, topic):
         next(view for view in views if leader in view["isr"])
 
 
+def test_records_stay_readable_while_brokers_crash_and_return(api, topic):
+    create(api, topic, 3, values=["a"])
+    for broker in range(3):
+        for action in "kill", "start":
+            api.post(f"/api/dev/brokers/{broker}", {"action": action})
+            assert [r["value"] for r in api.get(f"topics/{topic}/records")["records"]] == ["a"]
+        kzlib.wait_for("all replicas in sync", lambda: api.get("")["under_replicated"] == api.get("")["offline"] == 0)
+
+
 def test_a_stalled_tail_is_not_buffered_and_blocks_nobody(kz, api, cluster, tmp_path, topic):
     create(api, topic, replicas=1)
     with console.Console(kz, tmp_path, "-b", cluster.bootstrap) as ui, socket.socket() as stalled:

@@ -2,6 +2,8 @@
 #include <doctest/doctest.h>
 
 #include <boost/json.hpp>
+#include <cstddef>
+#include <memory>
 
 #include "core/admin/browse/record_lag.h"
 #include "core/kafka/message/describe_groups.h"
@@ -201,6 +203,20 @@ TEST_CASE("a following scan survives a leader change and a canceled call") {
   CHECK(offsets_of(*f.run(scan->next({}), ms(500))) == SeenOffsets{{1, {0, 1}}});
   f.fetch_error = kafka::ErrorCode::kTopicAuthorizationFailed;
   CHECK(f.run(scan->next({}), ms(500)).error().message == "the user lacks the Read permission on topic 't'");
+}
+
+TEST_CASE("a request that waits for its connection may outlive the admin client") {
+  BrowseFixture f(1);
+  f.connector.silent = [](const std::string&, uint16_t) { return true; };
+  alignas(AdminCalls) std::byte storage[sizeof(AdminCalls)];
+  AdminCalls* calls = new (storage) AdminCalls(*f.kafka_client, 1000);
+  calls->fetch_nodes("listNodes", [](const auto&) { FAIL("the call was canceled"); });
+  f.executor.settle();
+  std::destroy_at(calls);
+  std::ranges::fill(storage, std::byte{0xff});
+  f.connector.conn(f.connector.last()).handler->on_connected(f.connector.last());
+  f.executor.settle();
+  CHECK(f.brokers.metadata_requests == 1);
 }
 
 TEST_CASE("filters match bytes, fold case and do not backtrack") {
