@@ -11,6 +11,8 @@ info:
 
     Every change is a POST with `Content-Type: application/json`. With `?dry_run=true`, it is checked and previewed but not applied.
 
+    A request that reaches a record of more than 16 MiB fails with the code conflict and names its offset. The limit is lower with a complex regular expression.
+
     A stream is a GET that responds with server-sent events. `x-events` maps each event's name to the schema of its data. Close the connection to cancel the work.
 servers: [{url: 'http://localhost:8080'}]
 security: [{session: []}, {}]

@@ -1,9 +1,11 @@
 """Logins, roles, browser protections and hostile requests of `kz ui`, and its messages about missing ACLs."""
 import contextlib
 import re
+import select
 import socket
 import ssl
 
+import confluent_kafka
 import pytest
 
 import certs
@@ -136,6 +138,23 @@ def test_hostile_requests(ui):
         for _ in range(300):
             stack.enter_context(socket.create_connection(("127.0.0.1", api.port))).sendall(b"GET / HT")
         assert api.get("/api/session")["user"] == "admin"
+
+
+def test_records_that_would_exhaust_memory_or_time_are_rejected(ui, dev, topic):
+    dev.create_topic(topic, 3)
+    producer = confluent_kafka.Producer({"bootstrap.servers": dev.bootstrap, "compression.type": "zstd", "message.max.bytes": 10**8})
+    producer.produce(topic, b"\x01" * 17_000_000, partition=0)
+    producer.produce(topic, b"next", partition=0)
+    producer.produce(topic, b"", partition=1, headers=[("", None)] * 300_000)
+    producer.produce(topic, b"ab" * 100_000, partition=2)
+    assert producer.flush(kzlib.LIMIT) == 0
+    api, route = ui.api().log_in("read", "pw-read"), f"topics/{topic}/"
+    for path, query in [("record", dict(partition=0, offset=0)), ("records", dict(partitions=0)), ("download", dict(partitions=1)),
+                        ("records", dict(partitions=2, match="regex", q="a[ -~]{1000}!"))]:
+        assert re.match(f"the record at offset 0 of {topic}-. takes .*kz consume", api.error(route + path, **query)["message"])
+    assert api.get(route + "records", partitions=0, order="oldest", from_offset=1)["records"][0]["value"] == "next"
+    assert len(api.get(route + "records", partitions=2, match="regex", q="(ab){3}$")["records"]) == 1
+    assert len(dev.tool("consume", topic, "-p", 0, "-n", 1, check=0).stdout) == 17_000_001
 
 
 def test_contexts_keep_their_credentials_apart_and_denials_name_the_acl(kz, dev, tmp_path):

@@ -39,6 +39,10 @@ class RecordFilter::Matcher {
     return std::unexpected(std::move(error));
   }
 
+  size_t cost_per_byte() const {
+    return condition_.match == RecordCondition::Match::kRegex ? static_cast<size_t>(regex_->ProgramSize()) : 0;
+  }
+
   bool accepts(const client::ConsumedRecord& record) const {
     using enum RecordCondition::Field;
     const auto covers = [this](auto field) { return condition_.field == kAny || condition_.field == field; };
@@ -84,6 +88,12 @@ AdminResult<RecordFilter> RecordFilter::compile(std::vector<RecordCondition> con
     filter.matchers_.push_back(std::move(matcher));
   }
   return filter;
+}
+
+size_t RecordFilter::cost_per_byte() const {
+  size_t cost = 1;
+  for (const auto& matcher : matchers_) cost += matcher->cost_per_byte();
+  return cost;
 }
 
 bool RecordFilter::accepts(const client::ConsumedRecord& record) const {

@@ -1,6 +1,7 @@
 // RecordFilter selects records by conditions that are plain data. Matching takes time linear in the size of the record,
 // also for regular expressions (RE2), so the conditions may come from an untrusted user.
 #pragma once
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -41,6 +42,8 @@ class RecordFilter {
 
   bool accepts(const client::ConsumedRecord& record) const;
   bool accepts_all() const { return matchers_.empty() && !since_ms_; }
+  // The number of steps that accepts() takes for each byte in the worst case, at least 1. A step takes about 10 ns.
+  size_t cost_per_byte() const;
 
  private:
   class Matcher;

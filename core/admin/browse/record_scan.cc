@@ -1,5 +1,7 @@
 #include "core/admin/browse/record_scan.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <boost/json.hpp>
 #include <cstdlib>
@@ -21,7 +23,8 @@ constexpr Duration kIdlePollInterval = ms(200);
 constexpr Duration kNewPartitionsInterval = ms(5000);
 // A broker that is starting does not know any topic yet. After this time the topic counts as deleted.
 constexpr Duration kUnknownTopicGrace = ms(5000);
-// Decoding yields to the executor after either amount. The clock is read once per kClockCheckBytes.
+// Decoding yields to the executor after either amount. The clock is read once per kClockCheckBytes, and more often
+// with a costly filter.
 constexpr Duration kDecodeSliceTime = ms(10);
 constexpr int64_t kDecodeSliceBytes = int64_t{4} << 20;
 constexpr int64_t kClockCheckBytes = int64_t{16} << 10;
@@ -30,6 +33,19 @@ int64_t consumed_bytes(const client::ConsumedRecord& record) {
   constexpr size_t kFraming = 7;  // the smallest record of magic 2
   return static_cast<int64_t>(kFraming + record.key.size() + record.value.size() +
                               (record.view != nullptr ? record.view->headers.size() : 0));
+}
+
+// An empty header takes two bytes in the log, but far more in a Record.
+size_t copied_bytes(const client::ConsumedRecord& record) {
+  const size_t headers = record.view != nullptr ? static_cast<size_t>(record.view->header_count) : 0;
+  return static_cast<size_t>(consumed_bytes(record)) + headers * sizeof(RecordHeader);
+}
+
+AdminError oversized_record_error(const TopicPartition& tp, const client::ConsumedRecord& record, size_t limit) {
+  return AdminError::illegal_state(
+      fmt::format("the record at offset {} of {} takes {} bytes, but the limit for this query is {}; start after it, "
+                  "or read it with `kz consume`",
+                  record.offset, tp.text(), copied_bytes(record), limit));
 }
 
 }  // namespace
@@ -251,16 +267,23 @@ Task<AdminResult<void>> RecordScan::Impl::fetch_round() {
 Task<AdminResult<void>> RecordScan::Impl::decode(PartitionScan& partition, client::FetchedChunk chunk) {
   const Executor& executor = client_.calls().client().executor();
   const Offset fetch_offset = chunk.from;
+  const RecordSelection& selection = options_.selection;
+  const int64_t check_bytes = kClockCheckBytes / static_cast<int64_t>(selection.filter.cost_per_byte()) + 1;
   std::optional<Offset> resume_at;
+  std::optional<AdminError> oversized;
   const std::function<bool(const client::ConsumedRecord&)> on_record = [&](const client::ConsumedRecord& record) {
     const int64_t bytes = consumed_bytes(record);
     if (record.offset < std::max(partition.start(), partition.stop())) {
+      if (copied_bytes(record) > selection.record_bytes_max) {
+        oversized = oversized_record_error(partition.partition(), record, selection.record_bytes_max);
+        return false;
+      }
       ++progress_.records_scanned;
       progress_.bytes_scanned += bytes;
     }
-    if (!partition.add(record, options_.selection.filter)) return false;
+    if (!partition.add(record, selection.filter)) return false;
     const int64_t before = std::exchange(slice_bytes_, slice_bytes_ + bytes);
-    if (before / kClockCheckBytes == slice_bytes_ / kClockCheckBytes) return true;
+    if (before / check_bytes == slice_bytes_ / check_bytes) return true;
     if (slice_bytes_ < kDecodeSliceBytes && executor.clock() - slice_started_ < kDecodeSliceTime) return true;
     resume_at = record.offset + 1;
     return false;
@@ -268,6 +291,7 @@ Task<AdminResult<void>> RecordScan::Impl::decode(PartitionScan& partition, clien
   while (true) {
     std::string error = reader_.read(chunk, on_record);
     if (!error.empty()) co_return std::unexpected(AdminError::of(kafka::ErrorCode::kCorruptMessage, std::move(error)));
+    if (oversized) co_return std::unexpected(std::move(*oversized));
     if (!resume_at) break;
     chunk.from = *std::exchange(resume_at, std::nullopt);
     co_await client_.sleep(Duration::zero());

@@ -47,6 +47,8 @@ struct RecordSelection {
   // Omits aborted transactions, and ends before the first open transaction (the last stable offset).
   bool read_committed = true;
   RecordFilter filter{};
+  // The scan fails with kIllegalState at a record that would take more memory, before it filters or copies the record.
+  size_t record_bytes_max = SIZE_MAX;
 };
 
 struct ScanOptions {

@@ -12,6 +12,10 @@ namespace kz::cmd::ui {
 namespace {
 
 constexpr size_t kProducedRecordsMax = 100;
+// A small compressed batch can hold a huge record, whose JSON form is up to six times as large again.
+constexpr size_t kShownRecordBytesMax = 16 << 20;
+// A regular expression cannot be interrupted within a record, and blocks all other requests meanwhile.
+constexpr size_t kMatchStepsMax = 128 << 20;
 constexpr admin::RecordLimits kEventLimits{200, 256 << 10};
 constexpr size_t kTailBufferBytes = 256 << 10;  // small, because many tails may be open and stalled
 constexpr Duration kProgressInterval = ms(200);
@@ -38,6 +42,7 @@ admin::RecordSelection read_selection(Call& call) {
     query.require(false,
                   "The filter is invalid:", filter.error().message + " " + filter.error().details().pattern_problem);
   }
+  selection.record_bytes_max = std::min(kShownRecordBytesMax, kMatchStepsMax / selection.filter.cost_per_byte());
   return selection;
 }
 
@@ -109,6 +114,7 @@ Response get_record(Call& call) {
   const TopicPartition tp{call.topic, call.query.id("partition")};
   const int64_t offset = call.query.integer("offset", 0);
   admin::ScanOptions options{{call.topic, {tp.partition}, false}};
+  options.selection.record_bytes_max = kShownRecordBytesMax;
   options.start = admin::LogPosition::offset(offset);
   options.stop = admin::LogPosition::offset(saturating_add(offset, int64_t{1}));
   KZ_ADMIN_TRY(const auto scan, open_scan(call, std::move(options)));
