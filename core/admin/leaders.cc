@@ -1,6 +1,8 @@
 #include "core/admin/leaders.h"
 
 #include <algorithm>
+#include <functional>
+#include <memory>
 #include <set>
 #include <string>
 
@@ -12,10 +14,50 @@ using kafka::ErrorCode;
 // Longer than the ZooKeeper session timeout, after which the partitions of a crashed broker get new leaders.
 constexpr Duration kElectionTimeout = ms(30000);
 constexpr Duration kRoundBackoff = ms(100);
+constexpr Duration kLeaderCheckInterval = ms(500);  // while a leader has not responded
 
 // A leader can be elected only if an in-sync replica is online.
 bool can_have_leader(const client::PartitionInfo& p) {
   return std::ranges::any_of(p.isr, [&](BrokerId id) { return std::ranges::count(p.offline, id) == 0; });
+}
+
+// The requests of one round that are in flight. Each has its own AdminCalls, whose destruction ends its retries.
+struct RoundInFlight {
+  std::map<BrokerId, std::unique_ptr<AdminCalls>> calls;
+  AnyResponses responses;
+  std::function<void()> on_complete;
+
+  void end_call(BrokerId leader) {
+    calls.erase(leader);
+    if (calls.empty()) on_complete();
+  }
+};
+
+// Ends the calls to brokers that have been replaced as leaders. A dead broker loses all of its partitions, so one
+// partition of each is checked.
+Task<void> watch_leaders(Client& client, const char* name, const LeaderSearch::Round& round, RoundInFlight& flight) {
+  while (true) {
+    co_await client.sleep(kLeaderCheckInterval);
+    std::map<BrokerId, TopicPartition> samples;
+    std::set<std::string> names;
+    for (const auto& call : flight.calls) names.insert((samples[call.first] = round.at(call.first).front()).topic);
+    if (samples.empty()) break;
+    auto topics = co_await find_topics(client, std::move(names));
+    for (const auto& [leader, tp] : samples) {
+      if (!flight.calls.contains(leader)) continue;
+      if (topics) {
+        const client::Partitions& partitions = (*topics)[tp.topic].partitions;
+        const auto found = partitions.find(tp.partition);
+        if (found != partitions.end() && found->second.leader == leader) continue;
+      } else {
+        // The client's calls have been aborted, because the lookup's timeout ends after that of the round.
+        const bool timed_out = topics.error().code == AdminErrc::kTimeout;
+        flight.responses.emplace(leader,
+                                 std::unexpected(timed_out ? AdminError::no_broker_available(name) : topics.error()));
+      }
+      flight.end_call(leader);
+    }
+  }
 }
 
 }  // namespace
@@ -24,7 +66,37 @@ LeaderSearch::LeaderSearch(Client& client, std::vector<TopicPartition> partition
     : client_(client),
       pending_(std::move(partitions)),
       topics_(std::move(metadata)),
-      deadline_(client.now().mono + kElectionTimeout) {}
+      api_deadline_(client.now().mono + client.api_timeout()),
+      election_deadline_(std::min(api_deadline_, client.now().mono + kElectionTimeout)) {}
+
+Task<AnyResponses> LeaderSearch::send(const char* name, int16_t min_version, const Round& round,
+                                      std::map<BrokerId, AnyRequest> requests) {
+  client::KafkaClient& kafka_client = client_.calls().client();
+  const auto timeout_ms = static_cast<int32_t>((api_deadline_ - client_.now().mono) / ms(1));
+  Future<bool> completed;
+  RoundInFlight flight;
+  // Posted, because resuming this task destroys the watcher.
+  flight.on_complete = [&executor = kafka_client.executor(), wake = completed.callback()] {
+    executor.post([wake] { wake(true); });
+  };
+  for (auto& entry : requests) {
+    const BrokerId leader = entry.first;
+    flight.calls[leader] = std::make_unique<AdminCalls>(kafka_client, timeout_ms);
+    flight.calls[leader]->send(name, Route::to_broker(leader), min_version, std::move(entry.second),
+                               [&flight, leader](AdminResult<AnyResponse> response) {
+                                 flight.responses.emplace(leader, std::move(response));
+                                 flight.end_call(leader);
+                               });
+  }
+  Task<void> watcher = watch_leaders(client_, name, round, flight);
+  watcher.start();
+  co_await completed;
+  for (const auto& entry : round) {
+    if (!flight.responses.contains(entry.first))
+      pending_.insert(pending_.end(), entry.second.begin(), entry.second.end());
+  }
+  co_return std::move(flight.responses);
+}
 
 Task<LeaderSearch::Round> LeaderSearch::next_round() {
   Round round;
@@ -66,7 +138,7 @@ LeaderSearch::Round LeaderSearch::group_by_leader() {
     }
     const bool expect_leader =
         topic.error == ErrorCode::kLeaderNotAvailable || (exists && can_have_leader(found->second));
-    if (expect_leader && client_.now().mono < deadline_) {
+    if (expect_leader && client_.now().mono < election_deadline_) {
       electing.push_back(std::move(tp));
       continue;
     }
@@ -84,7 +156,7 @@ bool LeaderSearch::retry_if_moved(const TopicPartition& tp, ErrorCode code) {
                      code == ErrorCode::kUnknownTopicOrPartition || code == ErrorCode::kReplicaNotAvailable ||
                      code == ErrorCode::kKafkaStorageError || code == ErrorCode::kFencedLeaderEpoch ||
                      code == ErrorCode::kUnknownLeaderEpoch || code == ErrorCode::kOffsetNotAvailable;
-  if (!stale || client_.now().mono >= deadline_) return false;
+  if (!stale || client_.now().mono >= election_deadline_) return false;
   pending_.push_back(tp);
   return true;
 }

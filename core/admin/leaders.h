@@ -1,6 +1,6 @@
 // Sends a request for many partitions to their leaders: one request per broker, all concurrently. A partition whose
-// leader has moved or is being elected is retried, as in PartitionLeaderStrategy.java @ 3.4.0. Unlike in Java, a
-// partition without a live in-sync replica fails immediately.
+// leader has moved, has died or is being elected is retried, as in PartitionLeaderStrategy.java @ 3.4.0. Unlike in
+// Java, a partition without a live in-sync replica fails immediately.
 #pragma once
 #include <cstdint>
 #include <deque>
@@ -17,7 +17,8 @@ namespace kz::admin {
 template <class Value>
 using ByPartition = std::map<TopicPartition, AdminResult<Value>>;
 
-// Groups partitions by leader, in rounds, until each partition has a result or 30 seconds have passed.
+// Groups partitions by leader, in rounds, until each partition has a result. The requests of all rounds share one API
+// timeout, and the search waits at most 30 seconds of it for elections.
 class LeaderSearch {
  public:
   using Round = std::map<BrokerId, std::deque<TopicPartition>>;
@@ -27,6 +28,10 @@ class LeaderSearch {
 
   // Returns the sorted partitions of each leader for the next round, or an empty map when none remain.
   Task<Round> next_round();
+  // Sends each leader of the round its request. If a broker loses its leadership before it responds, it is missing from
+  // the result and its partitions are scheduled for the next round. `round` must outlive the task.
+  Task<AnyResponses> send(const char* name, int16_t min_version, const Round& round,
+                          std::map<BrokerId, AnyRequest> requests);
   // If the error means that the metadata is stale, schedules the partition for the next round and returns true.
   bool retry_if_moved(const TopicPartition& tp, kafka::ErrorCode code);
   // The partitions for which no leader was found.
@@ -40,7 +45,8 @@ class LeaderSearch {
   std::vector<TopicPartition> pending_;
   Topics topics_;
   std::map<TopicPartition, AdminError> failed_;
-  TimePoint deadline_;
+  TimePoint api_deadline_;
+  TimePoint election_deadline_;
   bool first_round_ = true;
 };
 
@@ -49,16 +55,20 @@ class LeaderSearch {
 // on_result(tp, result, leader) receives the final results in any order. `leader` is kNoNode if none was found.
 // Name these functions before the co_await; see core/base/task.h.
 template <class Value, class Req, class Resp, class Add, class Read, class OnResult>
-Task<void> stream_from_leaders(Client& client, const char* name, int16_t min_version, LeaderSearch search, Add add,
-                               Read read, OnResult on_result) {
+Task<void> stream_from_leaders(const char* name, int16_t min_version, LeaderSearch search, Add add, Read read,
+                               OnResult on_result) {
   while (true) {
     LeaderSearch::Round round = co_await search.next_round();
     if (round.empty()) break;
-    std::map<BrokerId, Req> requests;
+    std::map<BrokerId, AnyRequest> requests;
     for (const auto& entry : round) {
-      for (const TopicPartition& tp : entry.second) add(requests[entry.first], tp);
+      Req request;
+      for (const TopicPartition& tp : entry.second) add(request, tp);
+      auto make = [stored = std::move(request)](int16_t) { return stored; };
+      requests.emplace(entry.first, AnyRequest::of<Req, Resp>(std::move(make)));
     }
-    const auto responses = co_await client.send_each<Resp>(name, min_version, std::move(requests));
+    AnyResponses erased = co_await search.send(name, min_version, round, std::move(requests));
+    const BrokerResponses<Resp> responses = typed<Resp>(std::move(erased));
     for (const auto& entry : responses) {
       const BrokerId leader = entry.first;
       if (!entry.second) {
@@ -82,14 +92,14 @@ Task<void> stream_from_leaders(Client& client, const char* name, int16_t min_ver
 
 // Like stream_from_leaders(), but collects the results.
 template <class Value, class Req, class Resp, class Add, class Read>
-Task<ByPartition<Value>> send_to_leaders(Client& client, const char* name, int16_t min_version, LeaderSearch search,
-                                         Add add, Read read) {
+Task<ByPartition<Value>> send_to_leaders(const char* name, int16_t min_version, LeaderSearch search, Add add,
+                                         Read read) {
   ByPartition<Value> results;
   auto collect = [&results](const TopicPartition& tp, AdminResult<Value> result, BrokerId) {
     results.insert_or_assign(tp, std::move(result));
   };
-  Task<void> requests = stream_from_leaders<Value, Req, Resp>(client, name, min_version, std::move(search),
-                                                              std::move(add), std::move(read), std::move(collect));
+  Task<void> requests = stream_from_leaders<Value, Req, Resp>(name, min_version, std::move(search), std::move(add),
+                                                              std::move(read), std::move(collect));
   co_await requests;
   co_return std::move(results);
 }

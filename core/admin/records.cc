@@ -45,9 +45,8 @@ Task<void> stream_offsets(Client& client, ListOffsetsOptions options, OnOffset o
     }
   };
   LeaderSearch search(client, std::move(options.partitions), std::move(options.metadata));
-  return stream_from_leaders<int64_t, Request, Response>(client, "listOffsets",
-                                                         list_offsets_min_version(options.timestamp), std::move(search),
-                                                         add, read, std::move(on_offset));
+  return stream_from_leaders<int64_t, Request, Response>("listOffsets", list_offsets_min_version(options.timestamp),
+                                                         std::move(search), add, read, std::move(on_offset));
 }
 
 }  // namespace
@@ -113,7 +112,7 @@ Task<ByPartition<int64_t>> delete_records(Client& client, DeleteRecordsOffsets o
     }
   };
   return send_to_leaders<int64_t, kafka::DeleteRecordsRequest, kafka::DeleteRecordsResponse>(
-      client, "deleteRecords", 0, LeaderSearch(client, std::move(partitions), {}), std::move(add), read);
+      "deleteRecords", 0, LeaderSearch(client, std::move(partitions), {}), std::move(add), read);
 }
 
 void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const DeletedRecordsRow& row) {

@@ -266,7 +266,7 @@ Task<ByPartition<ActiveProducers>> describe_producers(Client& client, DescribePr
   if (options.broker) return describe_producers_on(client, *options.broker, std::move(options.partitions));
   LeaderSearch search(client, std::move(options.partitions), {});
   return send_to_leaders<ActiveProducers, kafka::DescribeProducersRequest, kafka::DescribeProducersResponse>(
-      client, "describeProducers", 0, std::move(search), add_producers_partition, kReadProducers);
+      "describeProducers", 0, std::move(search), add_producers_partition, kReadProducers);
 }
 
 Task<AdminResult<std::vector<TopicPartition>>> partitions_to_search(Client& client, SearchScope scope) {
@@ -343,7 +343,7 @@ Task<AdminResult<void>> abort_transaction(Client& client, AbortTransactionSpec s
   };
   std::vector<TopicPartition> partitions(1, spec.partition);
   LeaderSearch search(client, std::move(partitions), {});
-  auto write = send_to_leaders<bool, Request, Response>(client, "abortTransaction", 0, std::move(search), add, read);
+  auto write = send_to_leaders<bool, Request, Response>("abortTransaction", 0, std::move(search), add, read);
   const auto results = co_await write;
   const AdminResult<bool>& result = results.at(spec.partition);
   if (!result) co_return abort_marker_failed(result.error().kafka_error, spec);

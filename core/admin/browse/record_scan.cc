@@ -21,6 +21,8 @@ constexpr Duration kScanRetryBackoff = ms(100);
 constexpr Duration kBusyPollInterval = ms(20);
 constexpr Duration kIdlePollInterval = ms(200);
 constexpr Duration kNewPartitionsInterval = ms(5000);
+// Offset lookups that take this long have probably waited for a failover, which makes the scan's metadata stale.
+constexpr Duration kSlowLookupTime = ms(500);
 // A broker that is starting does not know any topic yet. After this time the topic counts as deleted.
 constexpr Duration kUnknownTopicGrace = ms(5000);
 // Decoding yields to the executor after either amount. The clock is read once per kClockCheckBytes, and more often
@@ -134,6 +136,7 @@ Task<AdminResult<void>> RecordScan::Impl::find_ranges() {
   for (const auto& entry : topic_partitions()) {
     if (selected.empty() || selected.contains(entry.first)) all.push_back({selection.topic, entry.first});
   }
+  const TimePoint began = client_.now().mono;
   // The high watermark is read first, so that records that arrive meanwhile do not count as held back.
   KZ_ADMIN_TRY(const OffsetsByPartition first, look_up(all, offset_spec::kEarliest, false));
   KZ_ADMIN_TRY(const OffsetsByPartition high_watermarks, look_up(all, offset_spec::kLatest, false));
@@ -145,6 +148,7 @@ Task<AdminResult<void>> RecordScan::Impl::find_ranges() {
   LogPosition to = options_.stop.value_or(forward() ? LogPosition::end() : LogPosition::beginning());
   KZ_ADMIN_TRY(const OffsetsByPartition start, resolve(std::move(from), all, first, end));
   KZ_ADMIN_TRY(const OffsetsByPartition stop, resolve(std::move(to), all, first, end));
+  if (client_.now().mono - began >= kSlowLookupTime) fetcher_.invalidate(selection.topic);
   for (const TopicPartition& tp : all) {
     const int32_t p = tp.partition;
     partitions_.emplace_back(tp, options_.direction, start.at(p), stop.at(p), options_.buffer_bytes / all.size());

@@ -205,6 +205,53 @@ TEST_CASE("a following scan survives a leader change and a canceled call") {
   CHECK(f.run(scan->next({}), ms(500)).error().message == "the user lacks the Read permission on topic 't'");
 }
 
+// Makes broker 1 the leader of partition 0. It never becomes ready.
+void lead_from_dead_broker(BrowseFixture& f, bool hangs) {
+  f.brokers.cluster.brokers.push_back({1, "dead", 1001, std::nullopt});
+  f.brokers.cluster.topics[0].partitions[0].leader_id = 1;
+  (hangs ? f.connector.silent : f.connector.refuse) = [](const std::string& host, uint16_t) { return host == "dead"; };
+}
+
+TEST_CASE("an offset lookup follows a failover, and then leaves the dead leader alone") {
+  for (const bool hangs : {false, true}) {
+    BrowseFixture f(2);
+    append_plain(f.logs[0], 3);
+    lead_from_dead_broker(f, hangs);
+    f.executor.after(ms(2000), [&f] { f.brokers.cluster.topics[0].partitions[0].leader_id = 0; });
+    const auto ends = f.run(list_offsets(*f.admin, {{{"t", 0}, {"t", 1}}}), ms(4000));
+    CHECK((ends.at({"t", 0}) == 3 && ends.at({"t", 1}) == 0));
+    const int lookups = f.brokers.metadata_requests;
+    f.executor.advance(ms(10'000));
+    CHECK(f.brokers.metadata_requests == lookups);
+  }
+}
+
+TEST_CASE("a scan that opens during a failover does not fetch from the hung leader") {
+  BrowseFixture f(1);
+  append_plain(f.logs[0], 3);
+  lead_from_dead_broker(f, true);
+  f.executor.after(ms(2000), [&f] { f.brokers.cluster.topics[0].partitions[0].leader_id = 0; });
+  CHECK(f.run(read_page(*f.admin, {.selection = {.topic = "t"}}), ms(5000))->records.size() == 3);
+}
+
+TEST_CASE("an offset lookup without a leader ends at the API timeout") {
+  for (const BrokerId leader : {1, -1}) {
+    BrowseFixture f(2);
+    lead_from_dead_broker(f, false);
+    f.executor.after(ms(1000), [&f, leader] { f.brokers.cluster.topics[0].partitions[0].leader_id = leader; });
+    f.admin->set_timeout(3000);
+    const auto ends = f.run(list_offsets(*f.admin, {{{"t", 0}, {"t", 1}}}), ms(3200));
+    CHECK((!ends.at({"t", 0}) && ends.at({"t", 1}) == 0));
+  }
+}
+
+TEST_CASE("an offset lookup ends when the client's calls are aborted") {
+  BrowseFixture f(1);
+  lead_from_dead_broker(f, true);
+  f.executor.after(ms(100), [&f] { f.admin->calls().abort_calls(client::Rejection{"Exception", "wrong password"}); });
+  CHECK(f.run(list_offsets(*f.admin, {{{"t", 0}}}), ms(1000)).at({"t", 0}).error().code == AdminErrc::kAuthentication);
+}
+
 TEST_CASE("a request that waits for its connection may outlive the admin client") {
   BrowseFixture f(1);
   f.connector.silent = [](const std::string&, uint16_t) { return true; };
