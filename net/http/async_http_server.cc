@@ -27,7 +27,7 @@ namespace {
 
 namespace http = boost::beast::http;
 
-constexpr size_t kUnsentMax = 4 << 20;  // limits the output queued for a client that pipelines and does not read
+constexpr size_t kPipelinedBytesMax = 64 << 10;  // the input that may wait, in addition to one request header
 constexpr Duration kTimeoutCheckInterval = ms(1000);
 
 std::string http_date(int64_t wall_ms) {
@@ -74,7 +74,8 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
         },
         [weak] {
           const auto self = weak.lock();
-          if (!self || !self->exchange_) return;
+          if (!self) return;
+          if (!self->exchange_) return self->resume_requests();
           if (const auto callback = self->exchange_->on_drained) callback();
         });
   }
@@ -108,10 +109,9 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   }
 
   size_t unsent_bytes() const { return stream_->bytes_to_send(); }
-  // When the connection last made progress; nullopt while a response is in progress.
-  std::optional<TimePoint> idle_since() const {
-    return exchange_ || unsent_bytes() > 0 ? std::nullopt : std::optional(active_);
-  }
+  // When the connection last made progress; nullopt while the handler has a request. Unsent output does not protect a
+  // connection, because a client could then hold all of them by not reading.
+  std::optional<TimePoint> idle_since() const { return exchange_ ? std::nullopt : std::optional(active_); }
 
   bool timed_out() {
     const size_t unsent = unsent_bytes();
@@ -156,14 +156,15 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
     process_requests();
     // This limits pipelined input and the line that starts a chunk, which Beast does not.
     const HttpLimits& limits = server_.limits;
-    const bool too_much = unparsed_.size() > limits.header_bytes + limits.body_bytes ||
+    const bool too_much = unparsed_.size() > limits.header_bytes + kPipelinedBytesMax ||
                           (input_bytes_ > 0 && server_.input_bytes > limits.input_bytes);
     if (too_much && !released_) close(true);
   }
 
+  // A request waits until the previous response has been sent, so that a client that does not read holds only one.
   void process_requests() {
     processing_ = true;
-    while (!released_ && !exchange_ && !unparsed_.empty() && parse_some()) {
+    while (!released_ && !exchange_ && unsent_bytes() == 0 && !unparsed_.empty() && parse_some()) {
     }
     processing_ = false;
   }
@@ -215,10 +216,14 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   void finish() {
     detach_exchange();
     active_ = now();
-    if (!keep_alive_ || unsent_bytes() > kUnsentMax) {
+    if (!keep_alive_) {
       release();
       return stream_->close_after_send();
     }
+    resume_requests();
+  }
+
+  void resume_requests() {
     if (processing_ || unparsed_.empty()) return;
     // Posted, so that the handler does not run inside the code that completed the previous response.
     server_.reactor.post([weak = weak_from_this()] {

@@ -140,6 +140,32 @@ def test_hostile_requests(ui):
         assert api.get("/api/session")["user"] == "admin"
 
 
+def request_bytes(api, method, path, body=b""):
+    return (f"{method} {api.path(path)} HTTP/1.1\r\nHost: localhost\r\nCookie: {api.cookie}\r\nContent-Type: application/json\r\n"
+            f"Content-Length: {len(body)}\r\n\r\n").encode() + body
+
+
+def test_pipelined_requests_wait_for_a_slow_reader_and_are_limited(ui, dev, topic):
+    dev.create_topic(topic)
+    dev.tool("produce", topic, input="x" * 900_000, check=0)
+    api = ui.api().log_in("read", "pw-read")
+    with socket.socket() as s:
+        s.settimeout(kzlib.LIMIT)
+        s.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65536)
+        s.connect(("127.0.0.1", api.port))
+        s.sendall(request_bytes(api, "GET", f"topics/{topic}/record?partition=0&offset=0") * 14)
+        for _ in range(14):  # takes about as long as the pipelined requests would
+            api.get(f"topics/{topic}/record", partition=0, offset=0)
+        with s.makefile("rb") as responses:
+            for _ in range(14):
+                assert responses.readline() == b"HTTP/1.1 200 OK\r\n"
+                assert len(responses.read(int(console.http.client.parse_headers(responses)["Content-Length"]))) > 900_000
+    with socket.create_connection(("127.0.0.1", api.port), timeout=10) as s, contextlib.suppress(ConnectionError):
+        s.sendall(request_bytes(api, "GET", "replicas") + request_bytes(api, "GET", "/") * 3000)
+        while s.recv(65536):
+            pass
+
+
 def test_records_that_would_exhaust_memory_or_time_are_rejected(ui, dev, topic):
     dev.create_topic(topic, 3)
     producer = confluent_kafka.Producer({"bootstrap.servers": dev.bootstrap, "compression.type": "zstd", "message.max.bytes": 10**8})
