@@ -25,6 +25,7 @@ constexpr net::HttpLimits kConsoleLimits{.header_bytes = 32 << 10,
                                          .request_timeout = ms(30'000)};
 // Streams must leave connections for other requests. Changes outlive their connections, so calls need a limit too.
 constexpr size_t kStreamsMax = 128, kCallsMax = 512;
+constexpr size_t kCallBodyBytesMax = 32 << 20;          // of all calls together
 constexpr Duration kHousekeepingInterval = ms(15'000);  // shorter than the read timeouts of proxies
 constexpr size_t kAuditedChangesMax = 100;
 
@@ -164,6 +165,11 @@ class Console::Server {
         return api_failure(ApiErrc::kInvalidRequest, "Content-Type must be application/json");
       if (route.permission == Permission::kPublic && request.body.size() > kConsoleLimits.header_bytes)
         return api_failure(ApiErrc::kInvalidRequest, "The request body is too large");
+      size_t body_bytes = request.body.size();
+      for (const auto& entry : calls_) body_bytes += entry.second->call.exchange->request.body.size();
+      if (body_bytes > kCallBodyBytesMax && route.permission != Permission::kPublic)
+        return api_failure(ApiErrc::kTooManyRequests, "Too many large changes are in progress",
+                           "try again in a moment");
       call.body = Input::from_body(request.body);
     }
     KZ_CHECK(bind_segments(match, call));

@@ -166,6 +166,16 @@ def test_pipelined_requests_wait_for_a_slow_reader_and_are_limited(ui, dev, topi
             pass
 
 
+def test_waiting_changes_hold_a_limited_amount_of_memory(kz, tmp_path):
+    with socket.create_server(("127.0.0.1", 0)) as hung, contextlib.ExitStack() as stack, \
+            console.Console(kz, tmp_path, "-b", f"127.0.0.1:{hung.getsockname()[1]}") as started:
+        request = request_bytes(started.api(), "POST", "topics", b'{"topic": "t"}'.ljust(4_000_000))
+        clients = [stack.enter_context(socket.create_connection(("127.0.0.1", started.api().port))) for _ in range(10)]
+        for client in clients:
+            client.sendall(request)
+        assert select.select(clients, [], [], kzlib.LIMIT)[0][0].recv(12) == b"HTTP/1.1 429"
+
+
 def test_records_that_would_exhaust_memory_or_time_are_rejected(ui, dev, topic):
     dev.create_topic(topic, 3)
     producer = confluent_kafka.Producer({"bootstrap.servers": dev.bootstrap, "compression.type": "zstd", "message.max.bytes": 10**8})
