@@ -77,6 +77,8 @@ std::string RecordReader::read(const FetchedChunk& chunk, const std::function<bo
         aborting.insert(chunk.aborted[next_aborted++].first);
       }
     }
+    // Skipped before decompression, because the caller cannot interrupt work that yields no records.
+    if (!batch.control() && batch.transactional() && aborting.contains(batch.producer_id())) continue;
     auto body = kafka::uncompressed_body(chunk.records.sub(at, bytes->size()), decompressor_, limit_);
     if (!body) return invalid(chunk.tp, batch.base_offset(), body.error().what);
     kafka::RecordIterator records(batch, body->bytes());
@@ -89,7 +91,6 @@ std::string RecordReader::read(const FetchedChunk& chunk, const std::function<bo
       }
       continue;
     }
-    if (chunk.read_committed && batch.transactional() && aborting.contains(batch.producer_id())) continue;
     const auto time = batch.log_append_time() ? ConsumedRecord::Time::kLogAppend : ConsumedRecord::Time::kCreate;
     while (records.next(record)) {
       if (record.offset < chunk.from) continue;

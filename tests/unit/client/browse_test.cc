@@ -191,6 +191,17 @@ TEST_CASE("a scan that yields within a fetch still recognizes the end of an abor
   CHECK(offsets_of(drain(f, *scan)) == SeenOffsets{{0, {2, 3}}});
 }
 
+TEST_CASE("aborted batches are not decompressed") {
+  FakeLog log;
+  log.append(
+      {{0, 0, std::string(1000, 'x')}},
+      {.codec = kafka::Codec::kZstd, .producer_id = 7, .producer_epoch = 0, .base_sequence = 0, .transactional = true});
+  client::RecordReader reader(true, 100);
+  const auto on_record = [](const client::ConsumedRecord&) { return true; };
+  CHECK(reader.read({{"t", 0}, log.batches[0], 0, 1, true, {}}, on_record) != "");
+  CHECK(reader.read({{"t", 0}, log.batches[0], 0, 1, true, {{7, 0}}}, on_record) == "");
+}
+
 TEST_CASE("a following scan survives a leader change and a canceled call") {
   BrowseFixture f(2);
   const auto scan = f.run(RecordScan::open(*f.admin, {.selection = {.topic = "t"}, .follow = true})).value();
