@@ -8,6 +8,7 @@
 
 #include "core/admin/records.h"
 #include "core/admin/topics.h"
+#include "core/base/saturating_add.h"
 #include "core/client/consumer/record_reader.h"
 #include "core/kafka/internal_topics.h"
 #include "core/kafka/message/fetch.h"
@@ -115,7 +116,8 @@ std::optional<int64_t> GroupLag::total() const {
   int64_t sum = 0;
   for (const PartitionLag& p : partitions) {
     if (p.committed && !p.end) return std::nullopt;
-    sum += p.lag().value_or(0);
+    // An offset beyond the end must not cancel the lag of other partitions.
+    sum = saturating_add(sum, std::max<int64_t>(p.lag().value_or(0), 0));
   }
   const auto committed = [](const PartitionLag& p) { return p.committed.has_value(); };
   const auto never_written = [](const PartitionLag& p) { return p.end == 0; };

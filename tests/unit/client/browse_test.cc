@@ -363,6 +363,14 @@ TEST_CASE("the lag counts records, not offsets") {
   CHECK((denied.records == 3 && denied.estimated && !denied.time_ms));
 }
 
+TEST_CASE("offsets beyond the end do not reduce the total lag") {
+  const std::string name;
+  const GroupDescription description;
+  const GroupLag group{
+      name, description, {{{"t", 0}, 2, 9, {}}, {{"t", 1}, INT64_MAX, 0, {}}, {{"t", 2}, INT64_MAX, 0, {}}}};
+  CHECK(group.total() == 7);
+}
+
 TEST_CASE("the requests for the lag of many groups are bounded") {
   BrowseFixture f(1);
   f.logs[0].end = 5000;
