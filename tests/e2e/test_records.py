@@ -72,6 +72,39 @@ def test_follow_shows_new_records_and_ends_quietly_with_its_pipe(dev, topic, tmp
         pipe.kill()
 
 
+def test_follow_finds_new_partitions(dev, topic, tmp_path):
+    dev.create_topic(topic)
+    dev.tool("produce", topic, input="old\n", check=0)
+    followers = [kzlib.Process([dev.kz, "consume", "-b", dev.bootstrap, topic, "-f", "-n", 2, *group], tmp_path / f"out{len(group)}")
+                 for group in ([], ["-g", topic])]
+    try:
+        kzlib.wait_for("the old record", lambda: all(f.output() == "old\n" for f in followers))
+        dev.tool("topics", "--alter", "--topic", topic, "--partitions", 2, check=0)
+        kzlib.wait_for("the new partition", lambda: dev.tool("produce", topic, "-p", 1, input="new\n").returncode == 0)
+        assert [(f.wait_for_exit(), f.output()) for f in followers] == [(0, "old\nnew\n")] * 2
+    finally:
+        for follower in followers:
+            follower.kill()
+
+
+def test_timestamps_out_of_order(dev, topic):
+    consume_produce.create(dev.kz, dev.bootstrap, topic, 1)
+    write(dev.bootstrap, topic, [dict(timestamp=NOON + ms, value=str(ms)) for ms in (-2, 1, -1, 2)])
+    assert dev.tool("consume", topic, "--since", "2024-05-01T12:00Z", check=0).stdout.split() == ["1", "2"]
+    assert dev.tool("consume", topic, "--until", "2024-05-01T12:00Z", check=0).stdout.split() == ["-2"]
+
+
+def test_a_pipe_keeps_extreme_timestamps_and_unusual_text(dev, topic):
+    values = ["\x7f\x80\u2028\ufffe\U0010ffff\r", {"base64": "7aCA"}, {"base64": "wIA="}, "\ufeff "]  # a surrogate and an overlong NUL
+    records = [{"timestamp": timestamp, "value": value} for timestamp, value in zip([2**63 - 1, 0, -1, 2**53 + 1], values)]
+    dump = "".join(json.dumps(record) + "\n" for record in records)
+    for name in topic, topic + "-copy":
+        consume_produce.create(dev.kz, dev.bootstrap, name, 1)
+        dev.tool("produce", name, "--input", "jsonl", input=dump, check=0)
+        dump = dev.tool("consume", name, "-o", "jsonl", check=0).stdout
+        assert [{key: json.loads(line)[key] for key in ("timestamp", "value")} for line in dump.split("\n")[:-1]] == records
+
+
 def test_an_open_transaction_is_pointed_out(dev, topic):
     dev.create_topic(topic)
     producer = confluent_kafka.Producer({"bootstrap.servers": dev.bootstrap, "transactional.id": topic})

@@ -144,6 +144,30 @@ def test_records(api, topic):
     assert len(lines) == 11 and lines[0] == first and lines[10] == {**first, "offset": 10}
 
 
+def test_produced_records_are_partitioned_as_in_java_and_a_rejection_counts_the_stored_ones(api, cluster, topic):
+    api.post("topics", {"topic": topic, "partitions": 5, "configs": {"max.message.bytes": "1000"}})
+    route, keys, expected = f"topics/{topic}/records", list("abcdefgh"), {}
+    produced = api.post(route, {"records": [{"key": key, "value": "", "timestamp": str(LONG_MAX)} for key in keys]})["produced"]
+    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap, "partitioner": "murmur2"})
+    for key in keys:
+        producer.produce(topic, key=key, on_delivery=lambda _, m: expected.update({m.key().decode(): m.partition()}))
+    producer.flush(kzlib.LIMIT)
+    assert [(p["partition"], p["timestamp"]) for p in produced] == [(expected[key], LONG_MAX) for key in keys]
+    error = api.error(route, {"records": [{"value": value} for value in ("stored", "x" * 2000, "never")]})
+    assert error["kafka_error"] == "MESSAGE_TOO_LARGE" and "after 1 stored" in error["message"]
+    assert [r["value"] for r in api.get(route)["records"] if r["value"]] == ["stored"]
+    assert api.error(route, {"records": [{"value": "", "partition": 5}]})["code"] == "not_found"
+
+
+def test_a_tail_finds_new_partitions(api, topic):
+    create(api, topic)
+    with api.events(f"topics/{topic}/tail") as tail:
+        next(tail)
+        api.post(f"topics/{topic}/partitions", {"total": 2})
+        api.post(f"topics/{topic}/records", {"records": [{"partition": 1, "value": "new"}]})
+        assert next(data["records"] for _, data in tail if data["records"])[0]["value"] == "new"
+
+
 def test_groups(api, change, topic):
     create(api, topic, values=["a", "b", "c"])
     group = HOSTILE + topic

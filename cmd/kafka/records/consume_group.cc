@@ -33,6 +33,7 @@ std::expected<ClientConfig, ToolError> group_client_config(const Parsed& options
   config.set("enable.auto.commit", "true");
   config.set("allow.auto.create.topics", "false");
   config.set_default("auto.offset.reset", "earliest");
+  config.set_default("metadata.max.age.ms", "5000");  // finds new partitions as soon as a scan does
   config.set_default("client.id", "kz-consume");
   if (auto valid = config.check(); !valid) return std::unexpected(ToolError(valid.error()));
   return config;
