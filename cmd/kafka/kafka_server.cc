@@ -20,6 +20,7 @@
 #include "cmd/process/daemon.h"
 #include "cmd/process/logging.h"
 #include "cmd/process/process_title.h"
+#include "cmd/process/service_notifier.h"
 #include "cmd/process/session_watchdog.h"
 #include "cmd/process/shutdown_deadline.h"
 #include "cmd/server/kafka/broker.h"
@@ -170,7 +171,6 @@ int serve(BrokerSetup setup, const std::string& log_dir, Daemon* daemon) {
     request_stop();
   };
   options.give_up = stop_requested;
-  if (daemon != nullptr) options.on_waiting = [daemon](const std::string& what) { daemon->report_waiting(what); };
   hold_stop_signals();
   const log::Logger log("kafka.server.KafkaServer");
   if (!start_broker_logging(log::Level::kInfo, log_dir)) {
@@ -189,6 +189,11 @@ int serve(BrokerSetup setup, const std::string& log_dir, Daemon* daemon) {
     log.warn(
         "KAFKA_LOG4J_OPTS has no effect: kz does not use log4j. Set LOG_DIR to choose the directory for log files");
   }
+  ServiceNotifier notifier;
+  options.on_waiting = [daemon, &notifier](const std::string& what) {
+    if (daemon != nullptr) daemon->report_waiting(what);
+    notifier.waiting_for(what);
+  };
   auto server = server::BrokerServer::start(storage::posix_fs(), std::move(options));
   if (!server && !failed && stop_requested()) {
     stop_logging();
@@ -201,7 +206,9 @@ int serve(BrokerSetup setup, const std::string& log_dir, Daemon* daemon) {
     return 1;
   }
   if (daemon != nullptr) daemon->report_serving();
+  notifier.started();
   const int signal = wait_for_stop_signal();
+  notifier.stopping(ms(setup.loaded.config.kz_shutdown_timeout_ms));
   if (!failed) {
     log::Logger("org.apache.kafka.common.utils.LoggingSignalHandler")
         .info("Terminating process due to signal {}", signal == SIGINT   ? "SIGINT"

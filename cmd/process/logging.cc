@@ -7,9 +7,12 @@
 #include <spdlog/sinks/basic_file_sink.h>
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
+#include <sys/stat.h>
 #include <sys/time.h>
+#include <unistd.h>
 
 #include <cstdio>
+#include <cstdlib>
 #include <ctime>
 #include <memory>
 #include <mutex>
@@ -73,7 +76,6 @@ std::string line_text(const log::Line& line, LogLayout layout) {
 }
 
 void sink(const log::Line& line) {
-  // core/base/log.h has already filtered by level, so spdlog does not need the exact level.
   spdlog::logger* logger = g_logger.get();
   LogLayout layout = g_layout;
   for (const DedicatedFile& dedicated : g_dedicated_files) {
@@ -83,7 +85,40 @@ void sink(const log::Line& line) {
   }
   if (!logger) return;
   const std::string text = g_is_tool ? escape_controls(line_text(line, layout)) : as_one_entry(line_text(line, layout));
-  logger->log(line.level >= log::Level::kError ? spdlog::level::err : spdlog::level::info, text);
+  // core/base/log.h has already filtered by level. Only JournalSink uses the level that is passed here.
+  logger->log(line.level >= log::Level::kError  ? spdlog::level::err
+              : line.level == log::Level::kWarn ? spdlog::level::warn
+                                                : spdlog::level::info,
+              text);
+}
+
+// Writes to standard output with a syslog priority before each line, so that `journalctl -p warning` works.
+// Source: sd-daemon(3).
+class JournalSink final : public spdlog::sinks::base_sink<std::mutex> {
+ protected:
+  void sink_it_(const spdlog::details::log_msg& msg) override {
+    const char* priority = msg.level == spdlog::level::err ? "<3>" : msg.level == spdlog::level::warn ? "<4>" : "<6>";
+    std::string text = priority;
+    for (const char c : msg.payload) {
+      text += c;
+      if (c == '\n') text += priority;
+    }
+    text += '\n';
+    std::fwrite(text.data(), 1, text.size(), stdout);
+  }
+  void flush_() override { std::fflush(stdout); }
+};
+
+// systemd sets JOURNAL_STREAM to the device and inode of the stream. The variable is inherited even if standard output
+// is redirected later.
+spdlog::sink_ptr console_sink() {
+  const char* stream = std::getenv("JOURNAL_STREAM");
+  struct stat out{};
+  if (stream != nullptr && ::fstat(STDOUT_FILENO, &out) == 0 &&
+      fmt::format("{}:{}", out.st_dev, out.st_ino) == stream) {
+    return std::make_shared<JournalSink>();
+  }
+  return std::make_shared<spdlog::sinks::stdout_sink_mt>();
 }
 
 // Equivalent to log4j's DailyRollingFileAppender with an hourly pattern.
@@ -209,7 +244,7 @@ void start_server_logging(const ServerLog& to) {
   g_myid = to.myid;
   spdlog::init_thread_pool(kQueueLinesMax, 1);
   std::vector<spdlog::sink_ptr> sinks;
-  if (to.console) sinks.push_back(std::make_shared<spdlog::sinks::stdout_sink_mt>());
+  if (to.console) sinks.push_back(console_sink());
   if (!to.file.empty() && to.rolling) {
     sinks.push_back(std::make_shared<SizedFile>(to.file, kRolledBytes, kRolledFiles));
   } else if (!to.file.empty()) {
@@ -220,7 +255,7 @@ void start_server_logging(const ServerLog& to) {
 
 bool start_broker_logging(log::Level level, const std::string& directory) {
   spdlog::init_thread_pool(kQueueLinesMax, 1);
-  std::vector<spdlog::sink_ptr> sinks{std::make_shared<spdlog::sinks::stdout_sink_mt>()};
+  std::vector<spdlog::sink_ptr> sinks{console_sink()};
   // Kafka keeps these loggers out of server.log and standard output.
   constexpr std::pair<std::string_view, const char*> kDedicatedFiles[] = {
       {"kafka.controller.", "controller.log"},

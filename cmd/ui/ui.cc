@@ -9,6 +9,7 @@
 #include "cmd/cli/command_line.h"
 #include "cmd/process/daemon.h"
 #include "cmd/process/logging.h"
+#include "cmd/process/service_notifier.h"
 #include "cmd/ui/console.h"
 #include "cmd/ui/security/request_checks.h"
 
@@ -65,6 +66,7 @@ int run_ui(const Invocation& invocation, const Parsed& parsed) {
   if (unencrypted) hint("passwords and records cross the network unencrypted; use --tls-certificate or an HTTPS proxy");
   std::printf("kz ui started: %s\nPress Ctrl-C to stop.\n", (*console)->url().c_str());
   std::fflush(stdout);
+  ServiceNotifier().started();
   wait_for_stop_signal();
   return 0;
 }

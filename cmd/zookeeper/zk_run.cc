@@ -7,6 +7,7 @@
 
 #include "cmd/process/memory_limits.h"
 #include "cmd/process/process_title.h"
+#include "cmd/process/service_notifier.h"
 #include "cmd/process/shutdown_deadline.h"
 #include "cmd/server/common/zookeeper_environment.h"
 #include "cmd/server/zookeeper/quorum_zookeeper.h"
@@ -21,23 +22,38 @@
 namespace kz::cmd {
 namespace {
 
+// How long `systemctl start` waits for a quorum. A restart should return only when the server has rejoined its
+// ensemble, but the first server of an ensemble must not block the script that goes on to start the others.
+constexpr Duration kReadyWithoutQuorumAfter = ms(5'000);
+
 // Starts `Server`, waits for a stop signal, and shuts it down. Returns the exit status.
 template <class Server>
-int serve(net::Reactor& reactor, server::ZooKeeperOptions options, const log::Logger& logger, Daemon* daemon) {
+int serve(net::Reactor& reactor, server::ZooKeeperOptions options, const log::Logger& logger, Daemon* daemon,
+          ServiceNotifier& notifier) {
   std::atomic<int> exit_status = 0;
   options.on_fatal = [&exit_status](const server::StartFailure& why) {
     exit_status = why.exit_status;
     request_stop();
   };
   constexpr bool kEnsemble = std::is_same_v<Server, server::QuorumZooKeeperServer>;
-  if (kEnsemble && daemon != nullptr) {
-    options.on_waiting = [daemon] { daemon->report_waiting("a quorum of servers"); };
-    options.on_serving = [daemon] { daemon->report_serving(); };
+  const auto report_serving = [daemon, &notifier] {
+    if (daemon != nullptr) daemon->report_serving();
+    notifier.started();
+  };
+  if (kEnsemble) {
+    options.on_waiting = [daemon, &notifier, &reactor] {
+      const std::string what = "a quorum of servers";
+      if (daemon != nullptr) daemon->report_waiting(what);
+      notifier.waiting_for(what);
+      reactor.at(reactor.clock() + kReadyWithoutQuorumAfter, [&notifier] { notifier.ready(); });
+    };
+    options.on_serving = report_serving;
   }
   const std::string audit_user = options.config.audit_enabled ? options.config.process_user : "";
   const auto audit = [&](const char* operation, const char* result) {
     if (!audit_user.empty()) zk::audit_server(audit_user, operation, result);
   };
+  notifier.waiting_for("the data to be loaded");
   auto server = Server::start(storage::posix_fs(), reactor, std::move(options));
   audit("serverStart", server ? "success" : "failure");
   if (!server) {
@@ -49,9 +65,10 @@ int serve(net::Reactor& reactor, server::ZooKeeperOptions options, const log::Lo
   }
   if (!kEnsemble) {
     logger.info("Serving clients on port {}", (*server)->port());
-    if (daemon != nullptr) daemon->report_serving();
+    report_serving();
   }
   const int signal = wait_for_stop_signal();
+  notifier.stopping(kShutdownTimeout);
   const ShutdownDeadline deadline(kShutdownTimeout, "The next start replays the transaction log");
   audit("serverStop", "invoked");
   (*server)->stop();
@@ -186,6 +203,7 @@ int run_zookeeper(const std::string& config_file, zk::ZooConfig config, ServerLo
   }
   logger.info("Starting server (kz " KZ_VERSION "), dataDir {}, tickTime {} ms", config.data_dir, config.tick_time_ms);
 
+  ServiceNotifier notifier;  // outlives the reactor, whose timer uses it
   net::Reactor reactor("kz-zk");
   reactor.start_thread();
   server::ZooKeeperOptions options;
@@ -193,8 +211,8 @@ int run_zookeeper(const std::string& config_file, zk::ZooConfig config, ServerLo
   options.config_file = config_file;
   options.config = std::move(config);
   options.config.outstanding_bytes_max = server::request_memory_limit(storage::posix_fs());
-  return ensemble ? serve<server::QuorumZooKeeperServer>(reactor, std::move(options), logger, daemon)
-                  : serve<server::ZooKeeperServer>(reactor, std::move(options), logger, daemon);
+  return ensemble ? serve<server::QuorumZooKeeperServer>(reactor, std::move(options), logger, daemon, notifier)
+                  : serve<server::ZooKeeperServer>(reactor, std::move(options), logger, daemon, notifier);
 }
 
 Daemon::State wait_for_start(Daemon& daemon) {
