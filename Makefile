@@ -8,7 +8,7 @@ export JOBS ?= $(shell nproc)
 
 .DEFAULT_GOAL := build
 .NOTPARALLEL:
-.PHONY: build install uninstall release demo run test test-all interop lint tidy sanitize test-release test-builds \
+.PHONY: build install uninstall release demo run test test-all interop lint tidy sanitize test-release test-packages test-builds \
         unit sim soak fuzz bench golden docs fmt clean help dev
 
 build: ## Build build/kz with full optimization; installs no packages
@@ -20,7 +20,7 @@ install: build ## Install [PREFIX= KAFKA_HOME= ZOOKEEPER_HOME= DESTDIR=]
 uninstall: ## Undo `make install`, given the same variables
 	@scripts/install.sh --remove "$(DESTDIR)" "$(PREFIX)" "$(KAFKA_HOME)" "$(ZOOKEEPER_HOME)"
 
-release: ## Build the static dist/kz, its debug symbols and an archive
+release: ## Build the static dist/kz, its archives, the deb, the rpm and the wheel
 	@scripts/release.sh
 
 demo: dev ## Install packages, build, and run a demonstration
@@ -32,7 +32,7 @@ run: dev ## Run `kz dev` in the foreground
 test: packages-test ## Install packages and run the unit, simulation and end-to-end tests
 	@scripts/test.sh test
 
-test-all: lint test interop tidy sanitize test-release test-builds ## Run every suite below (well over an hour)
+test-all: lint test interop tidy sanitize test-release test-packages test-builds ## Run every suite below (well over an hour)
 
 lint: packages-lint ## Check formatting, Python and shell code
 	@scripts/test.sh lint
@@ -47,8 +47,11 @@ sanitize: packages-clang ## Run tests under ASan, UBSan and TSan
 	@scripts/test.sh asan
 	@scripts/test.sh tsan
 
-test-release: packages-test release ## Test the static binary and its archive
+test-release: packages-test packages-release release ## Test the static binary and its archive
 	@scripts/test.sh release
+
+test-packages: packages-systemd release ## Test the deb, the rpm and the archives on hosts with systemd
+	@scripts/test.sh packages
 
 test-builds: packages-clang ## Build with plain CMake and clang, and with conda-forge's toolchain
 	@scripts/test.sh builds

@@ -6,8 +6,22 @@ install(DIRECTORY ../man/ DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
 install(FILES ../completions/kz.bash DESTINATION ${bash_dir} RENAME kz)
 install(FILES ../completions/kz.fish DESTINATION ${fish_dir})
 install(FILES ../completions/_kz DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions)
-install(DIRECTORY config/ DESTINATION ${CMAKE_INSTALL_DATADIR}/kz/config USE_SOURCE_PERMISSIONS)
+install(DIRECTORY config/ DESTINATION ${CMAKE_INSTALL_DATADIR}/kz/config PATTERN *.sh EXCLUDE)
+install(PROGRAMS config/zkEnv.sh DESTINATION ${CMAKE_INSTALL_DATADIR}/kz/config)
 install(FILES ../README.md ../CHANGELOG.md ../LICENSE ../NOTICE TYPE DOC)
+
+# The units read /etc/kz. Its defaults are installed as samples, so that an installation never overwrites the configuration.
+install(DIRECTORY etc DESTINATION ${CMAKE_INSTALL_DATADIR}/kz)
+install(FILES systemd/sysusers.conf DESTINATION lib/sysusers.d RENAME kz.conf)
+foreach(unit kz-kafka.service kz-ui.service kz-zookeeper.service)
+  # The path of the binary is known only at install time, because of `cmake --install --prefix`.
+  install(CODE "
+    set(KZ_BINDIR \"${CMAKE_INSTALL_BINDIR}\")
+    cmake_path(ABSOLUTE_PATH KZ_BINDIR BASE_DIRECTORY \"\${CMAKE_INSTALL_PREFIX}\")
+    file(READ \"${CMAKE_CURRENT_SOURCE_DIR}/systemd/sandbox.conf\" KZ_SANDBOX)
+    configure_file(\"${CMAKE_CURRENT_SOURCE_DIR}/systemd/${unit}.in\" \"${CMAKE_CURRENT_BINARY_DIR}/${unit}\" @ONLY)")
+  install(FILES ${CMAKE_CURRENT_BINARY_DIR}/${unit} DESTINATION lib/systemd/system)
+endforeach()
 
 function(install_link name target directory)
   set(link ${CMAKE_CURRENT_BINARY_DIR}/links/${directory}/${name})

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The test suites behind the Makefile's targets.
-# usage: test.sh test|lint|interop|asan|tsan|release|builds|unit|bench [pytest arguments, for interop]
+# usage: test.sh test|lint|interop|asan|tsan|release|packages|builds|unit|bench [pytest arguments, for interop]
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export JOBS=${JOBS:-$(nproc)}
@@ -48,6 +48,7 @@ case ${1:?which suite?} in
     git ls-files '*.h' '*.cc' | xargs clang-format-19 --dry-run -Werror
     git ls-files '*.py' | xargs pyflakes3
     shellcheck scripts/*.sh .ci/run
+    shellcheck --shell=sh packaging/cpack/*.sh packaging/cpack/*/p*
     ;;
   interop)
     step Interoperability tests
@@ -72,6 +73,10 @@ case ${1:?which suite?} in
   release)
     step The static binary
     pytest dist/kz tests/release tests/e2e/test_install.py tests/e2e/test_zk_cli_terminal.py
+    ;;
+  packages)
+    step The deb, the rpm and the archives
+    pytest dist/kz tests/packages
     ;;
   builds)
     step "Plain CMake with clang, without tests/ and without a unity build"

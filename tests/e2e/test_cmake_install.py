@@ -23,3 +23,8 @@ def test_everything_is_installed_below_destdir(kz, tmp_path):
     assert "--bootstrap-server" in kzlib.run(usr / "bin/kafka-topics.sh", "--help", check=0).stdout
     for path in "zsh/site-functions/_kz", "kz/config/server.properties", "kz/config/zoo_sample.cfg", "doc/kz/LICENSE":
         assert (usr / "share" / path).is_file()
+    for unit, configuration in ("kz-kafka", "server.properties"), ("kz-zookeeper", "zoo.cfg"), ("kz-ui", "ui.toml"):
+        text = (usr / f"lib/systemd/system/{unit}.service").read_text()
+        assert "\nExecStart=/usr/bin/kz " in text and "\nUser=_kz\n" in text and f"/etc/kz/{configuration}\n" in text
+        assert (usr / "share/kz/etc" / configuration).is_file()
+    assert "_kz" in (usr / "lib/sysusers.d/kz.conf").read_text()

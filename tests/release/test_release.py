@@ -136,7 +136,7 @@ def test_debug_symbols_are_in_a_separate_file(kz):
 
 def test_archive_contains_kafka_and_zookeeper_homes(kz, tmp_path):
     """The archive can be unpacked anywhere, and Apache's standard start scripts work from it."""
-    archive, = pathlib.Path(kz).parent.glob("kz-*.tar.gz")
+    archive, = pathlib.Path(kz).parent.glob("kz-[0-9]*.tar.gz")
     with tarfile.open(archive) as tar:
         tar.extractall(tmp_path)
     home = tmp_path / archive.name.removesuffix(".tar.gz")

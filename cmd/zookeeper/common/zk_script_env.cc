@@ -20,6 +20,7 @@ namespace kz::cmd {
 namespace {
 
 constexpr const char* kEtc = "/etc/zookeeper";
+constexpr const char* kPackageConfigDir = "/etc/kz";  // of the deb and the rpm, which install the scripts in /usr/bin
 
 using Variables = std::map<std::string, std::string, std::less<>>;
 
@@ -97,12 +98,17 @@ bool source_zk_env(ZkScriptEnv& env) {
   return true;
 }
 
-void source_env_files(ZkScriptEnv& env) {
-  const std::string prefix = env.bin_dir + "/..";
-  if (env.config_dir.empty()) {
-    const bool debian = !storage::posix_fs().exists(prefix + "/conf") && storage::posix_fs().exists(prefix + kEtc);
-    env.config_dir = prefix + (debian ? kEtc : "/conf");
+std::string default_config_directory(const std::string& bin_dir) {
+  const std::string prefix = bin_dir + "/..";
+  for (const std::string& directory : {prefix + "/conf", prefix + kEtc}) {
+    if (storage::posix_fs().exists(directory)) return directory;
   }
+  const bool packaged = (bin_dir == "/usr/bin" || bin_dir == "/bin") && storage::posix_fs().exists(kPackageConfigDir);
+  return packaged ? kPackageConfigDir : prefix + "/conf";
+}
+
+void source_env_files(ZkScriptEnv& env) {
+  if (env.config_dir.empty()) env.config_dir = default_config_directory(env.bin_dir);
   source(env.variables, env.config_dir + "/zookeeper-env.sh");
   const std::string name = env.variable("ZOOCFG");
   env.config_file = env.config_dir + "/" + (name.empty() ? "zoo.cfg" : name);
