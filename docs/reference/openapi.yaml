@@ -303,9 +303,14 @@ paths:
                 type: array
                 items:
                   type: object
-                  required: [group, state, members, lag]
+                  required: [group, state, members, lag, lag_estimated]
                   additionalProperties: false
-                  properties: {group: {type: string}, state: {type: string}, members: {type: integer}, lag: {type: [integer, 'null']}}
+                  properties:
+                    group: {type: string}
+                    state: {type: string}
+                    members: {type: integer}
+                    lag: {type: [integer, 'null']}
+                    lag_estimated: {type: boolean, description: The lag is an upper bound.}
         default: {$ref: '#/components/responses/Error'}
   /api/clusters/{cluster}/topics/{topic}/records:
     get:

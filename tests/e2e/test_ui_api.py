@@ -178,7 +178,8 @@ def test_groups(api, change, topic):
     change("reset-offsets", {"group": group, "topic": topic, "partitions": [0], "to": "offset", "value": 2}, lags, [1])
     change("reset-offsets", {"group": group, "to": "shift", "value": -1}, lags, [2])
     assert api.get("group", group=group)["partitions"][0]["next_record_offset"] == 1
-    kzlib.wait_for("the topic's group", lambda: [(g["group"], g["lag"]) for g in api.get(f"topics/{topic}/groups")] == [(group, 2)])
+    kzlib.wait_for("the topic's group", lambda: [(g["group"], g["lag"], g["lag_estimated"]) for g in api.get(f"topics/{topic}/groups")] == [
+        (group, 2, False)])
     change("reset-offsets", {"group": group, "to": "timestamp", "value": 1001}, lags, [3])
     change("delete-groups", {"groups": [group]}, lags, [])
     assert api.error("group", group=group)["code"] == "not_found"

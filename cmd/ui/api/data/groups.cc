@@ -124,13 +124,17 @@ Response get_topic_groups(Call& call) {
   json::array rows;
   for (const admin::GroupRecordLag& group : lags) {
     std::optional<int64_t> lag;
+    bool estimated = false;
     for (const admin::PartitionRecordLag& p : group.partitions) {
-      if (on_topic(p) && p.lag.records) lag = saturating_add(lag.value_or(0), *p.lag.records);
+      if (!on_topic(p) || !p.lag.records) continue;
+      lag = saturating_add(lag.value_or(0), *p.lag.records);
+      estimated = estimated || p.lag.estimated;
     }
     rows.push_back(json::object{{"group", group.group},
                                 {"state", group.description.state},
                                 {"members", group.description.members.size()},
-                                {"lag", json::value_from(lag)}});
+                                {"lag", json::value_from(lag)},
+                                {"lag_estimated", estimated}});
   }
   co_return std::move(rows);
 }
