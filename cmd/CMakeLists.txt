@@ -1,7 +1,11 @@
 kz_library(kz_process FOLDERS process environment LINKS kz_net kz_storage kz_client ${KZ_SPDLOG_AND_TOML})
 kz_library(kz_server FOLDERS server LINKS kz_process kz_broker)
-add_library(kz_web_assets STATIC ui/no_assets/no_assets.cc)
-target_link_libraries(kz_web_assets PRIVATE kz_options)
+if(KZ_UI)
+  add_subdirectory(ui/web)
+else()
+  add_library(kz_web_assets STATIC ui/no_assets/no_assets.cc)
+  target_link_libraries(kz_web_assets PRIVATE kz_options)
+endif()
 kz_library(kz_cmd FOLDERS cli terminal kafka zookeeper dev checks doctor ui/api ui/security
   LINKS kz_server kz_admin kz_web_assets CLI11::CLI11 PkgConfig::libedit)
 # Not a folder above, because that would include the assets and the front end.

@@ -1,26 +1,28 @@
 #!/bin/sh
 # Installs the Debian 12 packages that a task needs, and prints their names first. Needs root or sudo only if some are missing.
 # On other systems it installs nothing and lists what is needed.
-# usage: packages.sh build|release|test|lint|interop|clang|systemd
+# usage: packages.sh build|release|test|lint|interop|ui|clang|systemd
 set -eu
 
-build="g++ cmake ninja-build ccache pkg-config libboost1.81-dev libboost-json1.81-dev libspdlog-dev libfmt-dev libcli11-dev
+build="g++ nodejs npm cmake ninja-build ccache pkg-config libboost1.81-dev libboost-json1.81-dev libspdlog-dev libfmt-dev libcli11-dev
 libtomlplusplus-dev zlib1g-dev liblz4-dev libzstd-dev libsnappy-dev libdeflate-dev libssl-dev libedit-dev libre2-dev"
 release="$build python3 rpm dpkg-dev file"
 test="$build doctest-dev python3 python3-pytest python3-pytest-xdist python3-kafka python3-kazoo python3-pure-sasl
 python3-jsonschema python3-yaml
 python3-confluent-kafka python3-prometheus-client python3-snappy python3-lz4 python3-zstandard kafkacat zookeeper zookeeper-bin
 librdkafka-dev libzookeeper-mt-dev default-jre-headless openssl netcat-openbsd procps time zsh fish iproute2 util-linux tzdata curl"
+interop="$test python3-pip default-jdk-headless maven golang-go"
 
 case ${1:-} in
   build) wanted=$build ;;
   release) wanted=$release ;;
   test) wanted=$test ;;
-  lint) wanted="git clang-format-19 pyflakes3 shellcheck" ;;
-  interop) wanted="$test python3-pip default-jdk-headless maven nodejs npm golang-go" ;;
+  lint) wanted="git clang-format-19 pyflakes3 shellcheck nodejs npm" ;;
+  interop) wanted=$interop ;;
+  ui) wanted="$interop chromium fonts-inter fonts-jetbrains-mono fonts-noto-cjk" ;;
   clang) wanted="$test clang-19 clang-tidy-19 libclang-rt-19-dev lld-19 llvm-19" ;;
   systemd) wanted="$test $release systemd adduser lintian" ;;
-  *) echo "usage: packages.sh build|release|test|lint|interop|clang|systemd" >&2; exit 2 ;;
+  *) echo "usage: packages.sh build|release|test|lint|interop|ui|clang|systemd" >&2; exit 2 ;;
 esac
 
 if ! grep -qs '^VERSION_CODENAME=bookworm' /etc/os-release; then

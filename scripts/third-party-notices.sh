@@ -1,18 +1,28 @@
 #!/bin/sh
 # Prints the copyright notices and licenses of the libraries in the static binary, from the Debian packages that it was built with.
 set -eu
+cd "$(dirname "$0")/.."
 packages="libboost1.81-dev libbsd-dev libc6-dev libcli11-dev libdeflate-dev libedit-dev libfmt-dev liblz4-dev libmd-dev libncurses-dev
 libre2-dev libsnappy-dev libspdlog-dev libssl-dev libstdc++-12-dev libtomlplusplus-dev libzstd-dev zlib1g-dev"
 
 heading() { printf '\n%s\n%s\n\n' "$1" "$(echo "$1" | tr -c '\n' =)"; }
 
-echo "The static kz binary contains the libraries below. Their source code is in the Debian 12 source packages of these versions."
+echo "The static kz binary contains the libraries below. Their source code is in the Debian 12 source packages, or the npm packages, of these versions."
 echo "glibc is under the LGPL 2.1. To link kz with another version of it, run \`make release\` in kz's source tree."
 for package in $packages; do
   file=/usr/share/doc/$package/copyright
   [ -r "$file" ] || { echo "$file is missing. Build releases on Debian 12, after scripts/packages.sh build." >&2; exit 1; }
   heading "$package $(dpkg-query -W -f '${Version}' "$package")"
   cat "$file"
+done
+# The npm packages in the web console. Every build directory installs them from the same lock file.
+for node_modules in build/static/cmd/ui/web/node_modules build/*/cmd/ui/web/node_modules; do
+  if [ -d "$node_modules" ]; then break; fi
+done
+[ -d "$node_modules" ] || { echo "The web console's npm packages are not in any directory under build/. Build kz first." >&2; exit 1; }
+for package in lossless-json preact uplot; do
+  heading "$package $(sed -n 's/^[[:space:]]*"version": "\(.*\)",$/\1/p' "$node_modules/$package/package.json") (npm)"
+  cat "$node_modules/$package"/LICENSE*
 done
 # Debian's notices refer to these instead of repeating them.
 for license in Apache-2.0 GPL-2 GPL-3 LGPL-2.1; do

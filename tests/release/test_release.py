@@ -141,7 +141,7 @@ def test_archive_contains_kafka_and_zookeeper_homes(kz, tmp_path):
         tar.extractall(tmp_path)
     home = tmp_path / archive.name.removesuffix(".tar.gz")
     assert (home / "bin/kz").read_bytes() == pathlib.Path(kz).read_bytes()
-    assert (home / "LICENSE").is_file() and "libssl-dev" in (home / "THIRD-PARTY-NOTICES").read_text()
+    assert (home / "LICENSE").is_file() and all(name in (home / "THIRD-PARTY-NOTICES").read_text() for name in ("libssl-dev", "preact"))
     isolated = hosts.Processes("-n")
     try:
         isolated.run("ip", "link", "set", "lo", "up", check=0)

@@ -8,7 +8,8 @@ import pytest
 
 REPO = pathlib.Path(__file__).resolve().parents[2]
 SOURCES = {str(path.relative_to(REPO)): path.read_text()
-           for top in ("core", "storage", "net", "cmd") for path in sorted((REPO / top).rglob("*")) if path.suffix in (".h", ".cc")}
+           for top in ("core", "storage", "net", "cmd") for path in sorted((REPO / top).rglob("*"))
+           if path.suffix in (".h", ".cc") and "node_modules" not in path.parts}
 INCLUDES = [(path, header) for path, text in SOURCES.items() for header in re.findall(r'^#include "(.+)"', text, re.M)]
 SYSTEM_INCLUDES = [(path, header) for path, text in SOURCES.items() for header in re.findall(r"^#include <(.+)>", text, re.M)]
 

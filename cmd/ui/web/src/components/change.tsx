@@ -1,0 +1,140 @@
+// The one dialog through which every change goes: an optional form, then a preview with the equivalent command.
+import type { ComponentChildren } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { toFailure, type ChangeRequest, type Failure } from "../api/client";
+import { reloadAll } from "../api/query";
+import type { Schema } from "../api/types";
+import { t } from "../i18n";
+import { NONE } from "../lib/format";
+import { Button, IconButton } from "./button";
+import { closeDialog, Dialog, openDialog } from "./dialog";
+import { CommandLine, Notice } from "./display";
+import { FailureNotice, Panel, Skeleton } from "./panel";
+import { Table } from "./table";
+import { showToast } from "./toast";
+
+type Change = Schema<"Change">;
+
+interface Props {
+  title: string;
+  /** Builds the request from the form. If it throws, the dialog shows the message. */
+  request: () => ChangeRequest | Promise<ChangeRequest>;
+  destructive?: boolean;
+  onApplied?: (result: Change) => void;
+  /** The fields of the form. Without them, the dialog starts with the preview. */
+  children?: ComponentChildren;
+}
+
+function Preview({ change: { summary, changes, warnings, command } }: { change: Change }) {
+  return (
+    <>
+      <div class="stack tight">
+        <h3>{t("Preview")}</h3>
+        <Panel>
+          <Table
+            label={t("Preview")}
+            rows={changes}
+            rowKey={(row) => String(changes.indexOf(row))}
+            pageSize={8}
+            empty={<p class="padded">{summary}</p>}
+            columns={[
+              { title: t("Item"), class: "wrap-text", cell: (row) => row.subject },
+              {
+                title: t("Before"),
+                class: "wrap-text",
+                cell: (row) => (row.before === null ? NONE : <del>{row.before}</del>),
+              },
+              {
+                title: t("After"),
+                class: "wrap-text",
+                cell: (row) => (row.after === null ? NONE : <ins>{row.after}</ins>),
+              },
+            ]}
+          />
+        </Panel>
+      </div>
+      {warnings.map((warning) => (
+        <Notice tone="warn">{warning}</Notice>
+      ))}
+      {command && (
+        <div class="stack tight">
+          <h3>{t("Equivalent command")}</h3>
+          <CommandLine command={command} />
+        </div>
+      )}
+    </>
+  );
+}
+
+export function ChangeDialog({ title, request, destructive, onApplied, children }: Props) {
+  // Apply sends the very request that was previewed.
+  const [previewed, setPreviewed] = useState<{ send: ChangeRequest; change: Change }>();
+  const [failure, setFailure] = useState<Failure>();
+  const [busy, setBusy] = useState(false);
+  const body = useRef<HTMLDivElement>(null);
+
+  async function preview() {
+    const send = await request();
+    setPreviewed({ send, change: await send(true) });
+    // Pressing Enter twice must not apply a change that the user has not seen.
+    body.current?.focus();
+  }
+
+  async function apply(send: ChangeRequest) {
+    const result = await send(false).finally(reloadAll);
+    showToast(t("Applied: {change}", { change: title }));
+    // The user may have closed this dialog and moved on in the meantime.
+    if (!body.current) return;
+    closeDialog();
+    onApplied?.(result);
+  }
+
+  async function submit(event?: Event) {
+    event?.preventDefault();
+    setBusy(true);
+    setFailure(undefined);
+    await (previewed ? apply(previewed.send) : preview()).catch((error) => setFailure(toFailure(error)));
+    setBusy(false);
+  }
+
+  function back() {
+    setPreviewed(undefined);
+    setFailure(undefined);
+  }
+
+  useEffect(() => {
+    if (!children) submit();
+  }, []);
+
+  return (
+    <Dialog label={title}>
+      <form onSubmit={submit}>
+        <header>
+          <h2 class="grow">{title}</h2>
+          <IconButton icon="close" label={t("Close")} onClick={closeDialog} />
+        </header>
+        <div class="body stack" ref={body} tabIndex={-1}>
+          {failure && <FailureNotice failure={failure} />}
+          {previewed ? <Preview change={previewed.change} /> : (children ?? (!failure && <Skeleton />))}
+        </div>
+        <footer>
+          {previewed && children ? (
+            <Button onClick={back}>{t("Back")}</Button>
+          ) : (
+            <Button onClick={closeDialog}>{t("Cancel")}</Button>
+          )}
+          <Button submit busy={busy} kind={previewed && destructive ? "destructive" : "primary"}>
+            {previewed ? t("Apply") : t("Preview")}
+          </Button>
+        </footer>
+      </form>
+    </Dialog>
+  );
+}
+
+/** Opens the dialog for a change that needs no form. */
+export const confirmChange = (
+  title: string,
+  request: ChangeRequest,
+  options: Pick<Props, "destructive" | "onApplied"> = {},
+) => openDialog(<ChangeDialog title={title} request={() => request} {...options} />);

@@ -1,0 +1,110 @@
+import { useEffect, useRef, useState } from "preact/hooks";
+import uPlot from "uplot";
+import { t } from "../i18n";
+import { formatClock } from "../lib/format";
+import { resolveColor, theme } from "../lib/theme";
+
+interface Props {
+  label: string;
+  /** Times are in seconds since the epoch. A null value is a gap. */
+  points: { time: number; value: number | null }[];
+  /** Selects the color. */
+  series: 0 | 1;
+  format: (value: number | null | undefined) => string;
+}
+
+const SPAN_MIN_S = 30;
+
+/** An area chart over time. It shows the latest value, or the one under the pointer. */
+export function Chart({ label, points, series, format }: Props) {
+  const element = useRef<HTMLDivElement>(null);
+  const plot = useRef<uPlot>();
+  const [hovered, setHovered] = useState<number | null>();
+  const currentTheme = theme.use();
+  const data: uPlot.AlignedData = [points.map(({ time }) => time), points.map(({ value }) => value)];
+  const peak = Math.max(...points.map(({ value }) => value ?? 0));
+  const shown = points.at(hovered ?? -1);
+
+  useEffect(() => {
+    const parent = element.current!;
+    const size = () => ({ width: parent.clientWidth, height: parent.clientHeight });
+    const axis = {
+      stroke: resolveColor("--muted"),
+      font: `11px ${getComputedStyle(parent).fontFamily}`,
+      ticks: { show: false },
+    };
+    const stroke = resolveColor(`--series-${series}`);
+    function fill({ ctx }: uPlot) {
+      const gradient = ctx.createLinearGradient(0, 0, 0, ctx.canvas.height);
+      gradient.addColorStop(0, stroke.replace(")", ", 0.28)"));
+      gradient.addColorStop(0.9, stroke.replace(")", ", 0)"));
+      return gradient;
+    }
+    const options: uPlot.Options = {
+      ...size(),
+      legend: { show: false },
+      padding: [8, 6, 0, 0],
+      cursor: { y: false, drag: { x: false, y: false } },
+      scales: {
+        // With a single point, uPlot would pass a range of years.
+        x: {
+          range: ({ data: [times] }) => [
+            Math.min(times[0]!, times[times.length - 1]! - SPAN_MIN_S),
+            times[times.length - 1]!,
+          ],
+        },
+        y: { range: (_, __, max) => [0, Math.max(max * 1.15, 1)] },
+      },
+      axes: [
+        {
+          ...axis,
+          size: 26,
+          space: 90,
+          grid: { show: false },
+          values: (_, ticks) => ticks.map((s) => formatClock(s * 1000)),
+        },
+        {
+          ...axis,
+          size: series ? 72 : 50,
+          space: 28,
+          grid: { stroke: resolveColor("--border"), width: 1 },
+          values: (_, ticks) => ticks.map(format),
+        },
+      ],
+      series: [
+        {},
+        {
+          stroke,
+          fill,
+          width: 1.75,
+          points: { show: ({ data }) => data[0].length === 1, fill: stroke },
+          paths: uPlot.paths.spline?.(),
+        },
+      ],
+      hooks: { setCursor: [({ cursor }) => setHovered(cursor.idx)] },
+    };
+    const chart = (plot.current = new uPlot(options, data, parent));
+    const observer = new ResizeObserver(() => chart.setSize(size()));
+    observer.observe(parent);
+    return () => {
+      observer.disconnect();
+      chart.destroy();
+    };
+  }, [currentTheme]);
+
+  useEffect(() => plot.current?.setData(data), [points]);
+
+  return (
+    <>
+      <p class="chart-value">
+        <strong>{format(shown?.value)}</strong>
+        <span class="muted">
+          {shown && hovered != null
+            ? formatClock(shown.time * 1000)
+            : peak > 0 && t("Peak {value}", { value: format(peak) })}
+        </span>
+      </p>
+      <div ref={element} class="chart" role="img" aria-label={label} />
+    </>
+  );
+}

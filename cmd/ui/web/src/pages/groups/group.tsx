@@ -1,0 +1,118 @@
+import { useQuery } from "../../api/query";
+import { can } from "../../api/session";
+import type { Schema } from "../../api/types";
+import { Button } from "../../components/button";
+import { openDialog } from "../../components/dialog";
+import { Meter, Stat, Stats } from "../../components/display";
+import { Icon } from "../../components/icon";
+import { formatLag, formatOffset, State, TopicLink } from "../../components/kafka";
+import { PageHeader } from "../../components/page";
+import { Empty, Loaded, Panel } from "../../components/panel";
+import { Table } from "../../components/table";
+import { t } from "../../i18n";
+import { formatCount, formatDuration, NONE } from "../../lib/format";
+import { navigate, pageHref } from "../../lib/router";
+import { recordHref } from "../records/position";
+import { deleteGroups, ResetOffsets } from "./dialogs";
+
+function Offsets({ partitions }: { partitions: Schema<"PartitionLag">[] }) {
+  const max = partitions.reduce((most, row) => Math.max(most, Number(row.lag)), 0);
+  return (
+    <Table
+      label={t("Offsets")}
+      rows={partitions}
+      rowKey={(row) => `${row.topic}-${row.partition}`}
+      empty={<Empty title={t("No committed offsets")} />}
+      columns={[
+        {
+          title: t("Topic"),
+          class: "fill third",
+          sort: (row) => row.topic,
+          cell: (row) => <TopicLink name={row.topic} />,
+        },
+        { title: t("Partition"), number: (row) => row.partition, format: formatOffset },
+        { title: t("Committed offset"), number: (row) => row.current_offset, format: formatOffset },
+        { title: t("End offset"), number: (row) => row.log_end_offset, format: formatOffset },
+        { title: t("Lag"), class: "numeric", sort: (row) => row.lag, cell: formatLag },
+        {
+          title: t("Share"),
+          hideTitle: true,
+          class: "optional",
+          cell: (row) => <Meter label={t("Lag")} value={Number(row.lag)} max={max} />,
+        },
+        { title: t("Time lag"), number: (row) => row.lag_ms, format: formatDuration },
+        { title: t("Client"), text: (row) => row.client_id, class: "optional" },
+        can("read") && {
+          actions: (row) =>
+            row.next_record_offset !== null && (
+              <a class="button small" href={recordHref(row.topic, row.partition, row.next_record_offset)}>
+                {t("Next record")}
+                <Icon name="right" />
+              </a>
+            ),
+        },
+      ]}
+    />
+  );
+}
+
+const describeAssignment = ({ assignment }: Schema<"Member">) =>
+  Object.entries(assignment)
+    .map(([topic, partitions]) => `${topic} (${partitions.join(", ")})`)
+    .join(", ");
+
+export function GroupPage({ group }: { group: string }) {
+  const query = useQuery("/group", { group }, { refreshMs: 3000 });
+  const detail = query.failure ? undefined : query.data;
+  const topics = [...new Set(detail?.partitions.map((row) => row.topic))];
+  return (
+    <>
+      <PageHeader
+        parent={[t("Consumer groups"), "groups"]}
+        title={group}
+        badges={detail && <State state={detail.state} />}
+      >
+        {can("admin") && detail && (
+          <>
+            <Button
+              kind="danger"
+              icon="trash"
+              onClick={() => deleteGroups([group], () => navigate(pageHref(["groups"])))}
+            >
+              {t("Delete group")}
+            </Button>
+            <Button icon="undo" onClick={() => openDialog(<ResetOffsets group={group} topics={topics} />)}>
+              {t("Reset offsets")}
+            </Button>
+          </>
+        )}
+      </PageHeader>
+      <Stats>
+        <Stat label={t("Lag")}>{formatLag(detail ?? {})}</Stat>
+        <Stat label={t("Time lag")}>{formatDuration(detail?.lag_ms)}</Stat>
+        <Stat label={t("Members")}>{formatCount(detail?.members.length)}</Stat>
+        <Stat label={t("Coordinator")}>{detail ? t("Broker {id}", { id: detail.coordinator_id }) : NONE}</Stat>
+        <Stat label={t("Assignor")}>{detail?.assignment_strategy || NONE}</Stat>
+      </Stats>
+      <Panel title={t("Offsets")}>
+        <Loaded query={query}>{({ partitions }) => <Offsets partitions={partitions} />}</Loaded>
+      </Panel>
+      {detail && (
+        <Panel title={t("Members")}>
+          <Table
+            label={t("Members")}
+            rows={detail.members}
+            rowKey={(row) => row.consumer_id}
+            empty={<Empty icon="group" title={t("No members")} text={t("No consumer of this group is running.")} />}
+            columns={[
+              { title: t("Client"), text: (row) => row.client_id },
+              { title: t("Member ID"), text: (row) => row.group_instance_id ?? row.consumer_id, class: "fill" },
+              { title: t("Host"), text: (row) => row.host },
+              { title: t("Assignment"), text: describeAssignment, class: "wrap-text" },
+            ]}
+          />
+        </Panel>
+      )}
+    </>
+  );
+}

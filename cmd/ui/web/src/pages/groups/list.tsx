@@ -1,0 +1,92 @@
+import { useState } from "preact/hooks";
+import { useList } from "../../api/list";
+import { useQuery } from "../../api/query";
+import { can } from "../../api/session";
+import { Button } from "../../components/button";
+import { Badge } from "../../components/display";
+import { SearchBox, Segmented } from "../../components/form";
+import { formatLag, GroupLink, State } from "../../components/kafka";
+import { PageHeader } from "../../components/page";
+import { EmptyList, FailureNotice, Loaded, Panel } from "../../components/panel";
+import { Table } from "../../components/table";
+import { t } from "../../i18n";
+import { formatCount, formatDuration } from "../../lib/format";
+import { useParameter } from "../../lib/router";
+import { deleteGroups } from "./dialogs";
+
+export function GroupsPage() {
+  const [state, setState] = useParameter("state");
+  const [selected, setSelected] = useState<string[]>([]);
+  const { search, filter, paging, parameters } = useList(state);
+  // The names come first, and the lag follows.
+  const query = useQuery("/groups", { ...parameters, state }, { keepPrevious: true });
+  const details = useQuery(
+    "/groups",
+    { ...parameters, state, details: true },
+    { enabled: !query.loading, keepPrevious: true },
+  );
+  const detailed = new Map(details.data?.items.map((item) => [item.group, item]));
+  const detailsFailure = details.failure ?? details.data?.items.find((item) => item.error)?.error;
+  return (
+    <>
+      <PageHeader title={t("Consumer groups")} badges={query.data && <Badge>{formatCount(query.data.total)}</Badge>} />
+      <Panel
+        tools={
+          <>
+            <SearchBox label={t("Filter groups")} {...search} />
+            <Segmented
+              label={t("State")}
+              value={state}
+              onChange={setState}
+              options={[
+                ["", t("All")],
+                ["Stable", t("Stable")],
+                ["Empty", t("Empty")],
+              ]}
+            />
+            <span class="grow" />
+            {selected.length > 0 && (
+              <Button kind="danger" icon="trash" onClick={() => deleteGroups(selected, () => setSelected([]))}>
+                {t("Delete {count} {count|group|groups}", { count: selected.length })}
+              </Button>
+            )}
+          </>
+        }
+      >
+        {!query.failure && detailsFailure && <FailureNotice failure={detailsFailure} />}
+        <Loaded query={query}>
+          {({ total, items }) => (
+            <Table
+              label={t("Consumer groups")}
+              rows={items.map((item) => ({ ...detailed.get(item.group), ...item }))}
+              rowKey={(row) => row.group}
+              remote={{ total, paging }}
+              selection={can("admin") ? { keys: selected, onChange: setSelected } : undefined}
+              empty={
+                <EmptyList
+                  filter={filter}
+                  icon="group"
+                  title={t("No consumer groups")}
+                  text={t("A group appears when a consumer joins it or commits an offset.")}
+                />
+              }
+              columns={[
+                {
+                  title: t("Group"),
+                  class: "fill",
+                  sort: (row) => row.group,
+                  cell: (row) => <GroupLink name={row.group} />,
+                },
+                { title: t("State"), sort: (row) => row.state, cell: (row) => <State state={row.state} /> },
+                { title: t("Topics"), number: (row) => row.topics },
+                { title: t("Members"), number: (row) => row.members },
+                { title: t("Lag"), class: "numeric", sort: (row) => row.lag, cell: formatLag },
+                { title: t("Time lag"), number: (row) => row.lag_ms, format: formatDuration },
+              ]}
+            />
+          )}
+        </Loaded>
+      </Panel>
+    </>
+  );
+}

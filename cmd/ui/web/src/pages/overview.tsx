@@ -1,0 +1,144 @@
+import { useQuery } from "../api/query";
+import type { Schema } from "../api/types";
+import { Meter, Stat, Stats, Status } from "../components/display";
+import { Findings } from "../components/findings";
+import { BrokerName, BrokerState, formatLag, GroupLink, State, TopicLink } from "../components/kafka";
+import { PageHeader } from "../components/page";
+import { Empty, Loaded, Panel } from "../components/panel";
+import { Table } from "../components/table";
+import { t } from "../i18n";
+import { formatByteRate, formatBytes, formatCompact, formatCount, NONE } from "../lib/format";
+import { ThroughputCharts, useThroughput } from "./throughput";
+
+const ROWS_MAX = 5;
+
+function Health({ status: { problems, warnings } }: { status: Schema<"Status"> }) {
+  if (problems.length)
+    return <Status tone="bad">{t("{count} {count|problem|problems}", { count: problems.length })}</Status>;
+  if (warnings.length)
+    return <Status tone="warn">{t("{count} {count|warning|warnings}", { count: warnings.length })}</Status>;
+  return <Status tone="good">{t("Healthy")}</Status>;
+}
+
+function BusiestTopics({ topics }: { topics: Schema<"Throughput">["topics"] }) {
+  const busy = topics.filter((topic) => topic.records_per_second > 0).slice(0, ROWS_MAX);
+  const max = Math.max(...busy.map((topic) => topic.records_per_second));
+  return (
+    <Table
+      label={t("Busiest topics")}
+      rows={busy}
+      rowKey={(row) => row.topic}
+      empty={<Empty icon="topic" title={t("No traffic")} text={t("No records are being produced right now.")} />}
+      columns={[
+        { title: t("Topic"), class: "fill", cell: (row) => <TopicLink name={row.topic} /> },
+        {
+          title: t("Share"),
+          hideTitle: true,
+          cell: (row) => <Meter label={row.topic} value={row.records_per_second} max={max} />,
+        },
+        { title: t("Records/s"), number: (row) => row.records_per_second, format: formatCompact },
+        { title: t("Bytes/s"), number: (row) => row.bytes_per_second, format: formatByteRate },
+      ]}
+    />
+  );
+}
+
+export function OverviewPage() {
+  const summary = useQuery("", {});
+  const status = useQuery("/status", {});
+  const throughput = useThroughput();
+  const cluster = summary.failure ? undefined : summary.data;
+  const health = status.failure ? undefined : status.data;
+  const findings: Schema<"Finding">[] = [
+    ...(health?.problems ?? []).map(({ problem, advice }) => ({
+      level: "problem" as const,
+      where: "",
+      finding: problem,
+      remedy: advice,
+    })),
+    ...(health?.warnings ?? []).map(({ warning, advice }) => ({
+      level: "warning" as const,
+      where: "",
+      finding: warning,
+      remedy: advice,
+    })),
+  ];
+  const down = health?.brokers.filter((broker) => broker.state === "down").length;
+  return (
+    <>
+      <PageHeader title={t("Overview")} badges={health && <Health status={health} />}>
+        {cluster?.cluster_id && (
+          <span class="muted">
+            {t("Cluster ID")} <code>{cluster.cluster_id}</code>
+          </span>
+        )}
+      </PageHeader>
+      <Stats>
+        <Stat label={t("Brokers")} note={down ? t("{count} down", { count: down }) : undefined}>
+          {formatCount(cluster?.brokers.length)}
+        </Stat>
+        <Stat label={t("All topics")}>{formatCount(cluster?.topics)}</Stat>
+        <Stat label={t("Partitions")}>{formatCount(cluster?.partitions)}</Stat>
+        <Stat label={t("Under-replicated")} tone={cluster?.under_replicated ? "warn" : undefined}>
+          {formatCount(cluster?.under_replicated)}
+        </Stat>
+        <Stat label={t("Offline")} tone={cluster?.offline ? "bad" : undefined}>
+          {formatCount(cluster?.offline)}
+        </Stat>
+        <Stat label={t("Data")}>{throughput.failure ? NONE : formatBytes(throughput.data?.at(-1)?.size)}</Stat>
+      </Stats>
+      {findings.length > 0 && (
+        <Panel title={t("Needs attention")}>
+          <Findings findings={findings} />
+        </Panel>
+      )}
+      <ThroughputCharts query={throughput} />
+      <div class="columns">
+        <Panel title={t("Busiest topics")}>
+          <Loaded query={throughput}>{(samples) => <BusiestTopics topics={samples.at(-1)?.topics ?? []} />}</Loaded>
+        </Panel>
+        <Panel title={t("Groups with the most lag")}>
+          <Loaded query={status}>
+            {({ groups }) => (
+              <Table
+                label={t("Groups with the most lag")}
+                rows={[...groups].sort((a, b) => Number(b.lag) - Number(a.lag)).slice(0, ROWS_MAX)}
+                rowKey={(row) => row.group}
+                empty={
+                  <Empty
+                    icon="group"
+                    title={t("No consumer groups")}
+                    text={t("A group appears when a consumer joins it or commits an offset.")}
+                  />
+                }
+                columns={[
+                  { title: t("Group"), class: "fill", cell: (row) => <GroupLink name={row.group} /> },
+                  { title: t("State"), cell: (row) => <State state={row.state} /> },
+                  { title: t("Lag"), class: "numeric", cell: ({ lag }) => formatLag({ lag, lag_estimated: true }) },
+                ]}
+              />
+            )}
+          </Loaded>
+        </Panel>
+      </div>
+      <Panel title={t("Brokers")}>
+        <Loaded query={status}>
+          {({ brokers }) => (
+            <Table
+              label={t("Brokers")}
+              rows={brokers}
+              rowKey={(row) => String(row.broker)}
+              columns={[
+                { title: t("Broker"), cell: (row) => <BrokerName broker={row} /> },
+                { title: t("State"), cell: (row) => <BrokerState broker={row} /> },
+                { title: t("Address"), text: (row) => row.address },
+                { title: t("Leaders"), number: (row) => row.leads },
+                { title: t("Replicas"), number: (row) => row.replicas },
+              ]}
+            />
+          )}
+        </Loaded>
+      </Panel>
+    </>
+  );
+}

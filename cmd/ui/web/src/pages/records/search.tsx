@@ -1,0 +1,110 @@
+import { useRef, useState } from "preact/hooks";
+import { urlOf } from "../../api/client";
+import { useStream } from "../../api/stream";
+import type { Schema } from "../../api/types";
+import { Button } from "../../components/button";
+import { Meter, Status } from "../../components/display";
+import { Empty, FailureNotice, Skeleton } from "../../components/panel";
+import { t } from "../../i18n";
+import { formatBytes, formatCount } from "../../lib/format";
+import { scanParameters } from "./position";
+import { BUFFER_RECORDS_MAX, countFitting, type KafkaRecord } from "./record";
+import { RecordTable, type ReaderProps } from "./table";
+
+const NO_PROGRESS = { records: 0, bytes: 0, done: 0, total: 0 };
+
+interface Search {
+  /** "full": the buffer has no room for more matches. */
+  state: "running" | "canceled" | "full" | "complete";
+  records: KafkaRecord[];
+  progress: typeof NO_PROGRESS;
+  cursor?: string;
+}
+
+export function RecordSearch(props: ReaderProps) {
+  const [search, setSearch] = useState<Search>({ state: "running", records: [], progress: NO_PROGRESS });
+  const { state, records, progress, cursor } = search;
+  // The server counts from zero on each connection.
+  const earlier = useRef(NO_PROGRESS);
+
+  function url() {
+    earlier.current = progress;
+    return urlOf("/topics/{topic}/search", {
+      ...scanParameters(props.topic, props.position),
+      cursor,
+      limit: BUFFER_RECORDS_MAX,
+    });
+  }
+
+  function advance(old: Search, event: Omit<Schema<"RecordBatch">, "records">): Search {
+    const { records: scanned, bytes, done } = earlier.current;
+    const { records_scanned, bytes_scanned, offsets_done, offsets_total } = event.progress;
+    return {
+      ...old,
+      cursor: event.cursor,
+      progress: {
+        records: scanned + records_scanned,
+        bytes: bytes + bytes_scanned,
+        done: done + offsets_done,
+        total: done + offsets_total,
+      },
+    };
+  }
+
+  const failure = useStream(state === "running" ? "search" : undefined, url, {
+    records: (batch: Schema<"RecordBatch">) =>
+      setSearch((old) => {
+        const all = [...old.records, ...batch.records];
+        return { ...advance(old, batch), records: all, state: countFitting(all) < all.length ? "full" : old.state };
+      }),
+    done: (event: Schema<"RecordBatch"> & { complete: boolean }) =>
+      setSearch((old) => ({ ...advance(old, event), state: event.complete ? "complete" : "full" })),
+  });
+
+  const statuses = {
+    running: (
+      <Status tone="accent" live>
+        {t("Searching")}
+      </Status>
+    ),
+    canceled: <Status>{t("Canceled")}</Status>,
+    full: <Status tone="warn">{t("Limit reached")}</Status>,
+    complete: <Status tone="good">{t("Complete")}</Status>,
+  };
+  return (
+    <>
+      {failure && <FailureNotice failure={failure} />}
+      <div class="toolbar">
+        {!failure && statuses[state]}
+        <strong>{t("{count} {count|match|matches}", { count: formatCount(records.length) })}</strong>
+        <span class="muted grow">
+          {t("{count} {count|record|records} scanned ({size})", {
+            count: formatCount(progress.records),
+            size: formatBytes(progress.bytes),
+          })}
+        </span>
+        <Meter label={t("Progress")} value={state === "complete" ? 1 : progress.done / (progress.total || 1)} max={1} />
+        {state === "running" && (
+          <Button small icon="stop" onClick={() => setSearch({ ...search, state: "canceled" })}>
+            {t("Cancel")}
+          </Button>
+        )}
+        {state === "canceled" && (
+          <Button small icon="play" onClick={() => setSearch({ ...search, state: "running" })}>
+            {t("Resume")}
+          </Button>
+        )}
+        {state === "full" && (
+          <Button small icon="right" onClick={() => setSearch({ ...search, state: "running", records: [] })}>
+            {t("Next matches")}
+          </Button>
+        )}
+      </div>
+      <RecordTable
+        {...props}
+        records={records}
+        empty={state === "running" ? !failure && <Skeleton /> : <Empty icon="search" title={t("No matches")} />}
+      />
+    </>
+  );
+}

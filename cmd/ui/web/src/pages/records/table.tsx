@@ -1,0 +1,100 @@
+import type { ComponentChildren } from "preact";
+import { useMemo } from "preact/hooks";
+import { stringifyJson } from "../../api/client";
+import { can } from "../../api/session";
+import type { Schema } from "../../api/types";
+import { Button } from "../../components/button";
+import { openDialog } from "../../components/dialog";
+import { Facts } from "../../components/display";
+import { PayloadSummary, PayloadViewer } from "../../components/payload";
+import { Table } from "../../components/table";
+import { showToast } from "../../components/toast";
+import { t } from "../../i18n";
+import { copyText } from "../../lib/browser";
+import { formatTime } from "../../lib/format";
+import type { View } from "../../lib/payload";
+import { recordHref, recordKey, type Position } from "./position";
+import { Produce } from "./produce";
+import { decode, type KafkaRecord } from "./record";
+
+/** What the three ways of reading (pages, search and live tail) need. */
+export interface ReaderProps {
+  topic: string;
+  position: Position;
+  /** The view of the values. Without it, each value's view is guessed. */
+  view?: View;
+}
+
+function Summary({ data, ...props }: { data: Schema<"Bytes">; view?: View; term?: string }) {
+  return <PayloadSummary bytes={useMemo(() => decode(data), [data])} {...props} />;
+}
+
+function RecordDetail({ record }: { record: KafkaRecord }) {
+  const { topic, partition, offset, headers } = record;
+  const [key, value] = useMemo(() => [decode(record.key), decode(record.value)], [record]);
+  const name = `${topic}-${recordKey(record)}`;
+  const copy = (text: string) => copyText(text).then(() => showToast(t("Copied")));
+  return (
+    <div class="record">
+      <PayloadViewer title={t("Value")} bytes={value} fileName={`${name}.value`} />
+      <div class="stack">
+        <PayloadViewer title={t("Key")} bytes={key} fileName={`${name}.key`} />
+        <div class="stack tight" role="group" aria-label={t("Headers")}>
+          <strong>{t("Headers")}</strong>
+          {headers.length ? (
+            <Facts items={headers.map((header) => [<Summary data={header.key} />, <Summary data={header.value} />])} />
+          ) : (
+            <span class="muted">{t("None")}</span>
+          )}
+        </div>
+        <div class="row wrap">
+          <Button small icon="copy" onClick={() => copy(stringifyJson(record))}>
+            {t("Copy as JSON")}
+          </Button>
+          <Button
+            small
+            icon="link"
+            onClick={() => copy(new URL(recordHref(topic, partition, offset), location.href).href)}
+          >
+            {t("Copy link")}
+          </Button>
+          {can("produce") && (
+            <Button small icon="send" onClick={() => openDialog(<Produce topic={topic} original={record} />)}>
+              {t("Resend")}
+            </Button>
+          )}
+        </div>
+      </div>
+    </div>
+  );
+}
+
+export function RecordTable({
+  records,
+  position,
+  view,
+  empty,
+}: ReaderProps & { records: KafkaRecord[]; empty: ComponentChildren }) {
+  const term = position.match === "regex" ? "" : position.search;
+  return (
+    <Table
+      label={t("Records")}
+      rows={records}
+      rowKey={recordKey}
+      empty={empty}
+      initiallyExpanded={position.open}
+      detail={(record) => <RecordDetail record={record} />}
+      columns={[
+        { title: t("Time"), class: "narrow time", cell: (row) => formatTime(row.timestamp) },
+        { title: t("Partition"), class: "narrow numeric", cell: (row) => row.partition },
+        { title: t("Offset"), class: "narrow numeric", cell: (row) => String(row.offset) },
+        { title: t("Key"), class: "fill record-key", cell: (row) => <Summary data={row.key} term={term} /> },
+        {
+          title: t("Value"),
+          class: "fill record-value",
+          cell: (row) => <Summary data={row.value} view={view} term={term} />,
+        },
+      ]}
+    />
+  );
+}

@@ -1,0 +1,67 @@
+import { useState } from "preact/hooks";
+import { urlOf } from "../../api/client";
+import { useStream } from "../../api/stream";
+import type { Schema } from "../../api/types";
+import { Button } from "../../components/button";
+import { Status } from "../../components/display";
+import { Empty, FailureNotice, Skeleton } from "../../components/panel";
+import { t } from "../../i18n";
+import { formatCount } from "../../lib/format";
+import { filterParameters } from "./position";
+import { countFitting, type KafkaRecord } from "./record";
+import { RecordTable, type ReaderProps } from "./table";
+
+interface Tail {
+  /** Newest first. */
+  records: KafkaRecord[];
+  received: number;
+  /** After a pause or a lost connection, the tail continues here. */
+  cursor?: string;
+}
+
+export function RecordTail(props: ReaderProps) {
+  const [{ records, received, cursor }, setTail] = useState<Tail>({ records: [], received: 0 });
+  const [paused, setPaused] = useState(false);
+  const url = () => urlOf("/topics/{topic}/tail", { ...filterParameters(props.topic, props.position), cursor });
+  const failure = useStream(paused ? undefined : "tail", url, {
+    records: (batch: Schema<"RecordBatch">) =>
+      setTail((old) => {
+        const all = [...batch.records].reverse().concat(old.records);
+        return {
+          records: all.slice(0, countFitting(all)),
+          received: old.received + batch.records.length,
+          cursor: batch.cursor,
+        };
+      }),
+  });
+  return (
+    <>
+      {failure && <FailureNotice failure={failure} />}
+      <div class="toolbar">
+        {paused ? (
+          <Status>{t("Paused")}</Status>
+        ) : (
+          !failure && (
+            <Status tone="good" live>
+              {t("Live")}
+            </Status>
+          )
+        )}
+        <strong>{t("{count} received", { count: formatCount(received) })}</strong>
+        <span class="muted grow">
+          {received > records.length && t("The newest {count} are kept.", { count: records.length })}
+        </span>
+        <Button small icon={paused ? "play" : "pause"} onClick={() => setPaused(!paused)}>
+          {paused ? t("Resume") : t("Pause")}
+        </Button>
+      </div>
+      <RecordTable
+        {...props}
+        records={records}
+        empty={
+          cursor === undefined ? !failure && <Skeleton /> : <Empty icon="pulse" title={t("Waiting for new records")} />
+        }
+      />
+    </>
+  );
+}

@@ -1,0 +1,172 @@
+import type { ComponentChildren } from "preact";
+import { useLayoutEffect } from "preact/hooks";
+import { urlOf } from "../../api/client";
+import { Button } from "../../components/button";
+import { Checkbox, DIGITS, SearchBox, Segmented, Select, useForm } from "../../components/form";
+import { Icon } from "../../components/icon";
+import { t } from "../../i18n";
+import { formatTime } from "../../lib/format";
+import { setParameters } from "../../lib/router";
+import { scanParameters, type Position } from "./position";
+
+/** A cursor is valid only for the selection that produced it. */
+const select = (changes: Partial<Record<keyof Position, string>>) =>
+  setParameters({ ...changes, cursor: "", open: "" });
+
+export function SearchBar({ topic, position }: { topic: string; position: Position }) {
+  const [{ search, field, match }, bind] = useForm({
+    search: position.search,
+    field: position.field,
+    match: position.match,
+  });
+  // The Back button and Clear change the URL, and the box follows it.
+  useLayoutEffect(() => bind("search").onChange(position.search), [position.search]);
+  function submit(event: Event) {
+    event.preventDefault();
+    select(search ? { search, field, match } : { search: "", field: "", match: "" });
+  }
+  return (
+    <form class="toolbar" role="search" onSubmit={submit}>
+      <SearchBox grow label={t("Search records")} {...bind("search")} />
+      <Select
+        label={t("Search in")}
+        options={[
+          ["q", t("Anywhere")],
+          ["key", t("Key")],
+          ["value", t("Value")],
+          ["header", t("Headers")],
+        ]}
+        {...bind("field")}
+      />
+      <Select
+        label={t("Match")}
+        options={[
+          ["contains", t("Contains")],
+          ["equals", t("Equals")],
+          ["regex", t("Regex")],
+        ]}
+        {...bind("match")}
+      />
+      <Button submit>{t("Search")}</Button>
+      {position.search && (
+        <Button kind="ghost" onClick={() => select({ search: "", field: "", match: "" })}>
+          {t("Clear")}
+        </Button>
+      )}
+      <span class="divider" />
+      <Button icon={position.live ? "stop" : "play"} onClick={() => select({ live: position.live ? "" : "1" })}>
+        {position.live ? t("Stop live tail") : t("Live tail")}
+      </Button>
+      <a
+        class="button"
+        download={`${topic}.jsonl`}
+        title={t("All records that match, as JSON Lines")}
+        href={urlOf("/topics/{topic}/download", scanParameters(topic, position))}
+      >
+        <Icon name="download" />
+        {t("Download")}
+      </a>
+    </form>
+  );
+}
+
+function Seek({ position }: { position: Position }) {
+  const [form, bind] = useForm({
+    from: position.offset ? "offset" : position.time ? "time" : "edge",
+    offset: position.offset,
+    time: position.time && formatTime(Number(position.time)).slice(0, 19).replace(" ", "T"),
+  });
+  function submit(event: Event) {
+    event.preventDefault();
+    select(
+      form.from === "offset"
+        ? { offset: form.offset, time: "" }
+        : { offset: "", time: String(new Date(form.time).getTime()) },
+    );
+  }
+  function choose(from: string) {
+    bind("from").onChange(from);
+    if (from === "edge") select({ offset: "", time: "" });
+  }
+  const edge = position.order === "newest" ? t("From the end") : t("From the beginning");
+  return (
+    <form class="row" onSubmit={submit}>
+      <Select
+        label={t("Start position")}
+        value={form.from}
+        onChange={choose}
+        options={[
+          ["edge", edge],
+          ["offset", t("From an offset")],
+          ["time", t("From a time")],
+        ]}
+      />
+      {form.from === "offset" && (
+        <input
+          class="input seek"
+          aria-label={t("Offset")}
+          placeholder={t("Offset")}
+          required
+          pattern={DIGITS}
+          value={form.offset}
+          onInput={(event) => bind("offset").onChange(event.currentTarget.value)}
+        />
+      )}
+      {form.from === "time" && (
+        <input
+          class="input"
+          aria-label={t("Time")}
+          type="datetime-local"
+          step={1}
+          required
+          value={form.time}
+          onInput={(event) => bind("time").onChange(event.currentTarget.value)}
+        />
+      )}
+      {form.from !== "edge" && <Button submit>{t("Go")}</Button>}
+    </form>
+  );
+}
+
+export function PositionBar({
+  position,
+  partitions,
+  children,
+}: {
+  position: Position;
+  partitions: number;
+  children: ComponentChildren;
+}) {
+  const each = Array.from({ length: partitions }, (_, id) => [String(id), t("Partition {id}", { id })] as const);
+  return (
+    <div class="toolbar">
+      <Select
+        label={t("Partition")}
+        value={position.partition}
+        onChange={(partition) => select({ partition })}
+        options={[["", t("All partitions")], ...each]}
+      />
+      {!position.live && (
+        <>
+          <Segmented
+            label={t("Order")}
+            value={position.order}
+            onChange={(order) => select({ order })}
+            options={[
+              ["newest", t("Newest first")],
+              ["oldest", t("Oldest first")],
+            ]}
+          />
+          <Seek key={`${position.offset} ${position.time}`} position={position} />
+        </>
+      )}
+      <span class="grow" />
+      <Checkbox
+        label={t("Uncommitted")}
+        value={position.uncommitted}
+        onChange={(on) => select({ uncommitted: on ? "1" : "" })}
+      />
+      {children}
+    </div>
+  );
+}

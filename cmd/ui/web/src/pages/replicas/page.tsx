@@ -1,0 +1,127 @@
+import { useState } from "preact/hooks";
+import { change, urlOf } from "../../api/client";
+import { useDebounced } from "../../api/query";
+import { can } from "../../api/session";
+import { useStream } from "../../api/stream";
+import type { Schema } from "../../api/types";
+import { Button } from "../../components/button";
+import { confirmChange } from "../../components/change";
+import { Notice, Status } from "../../components/display";
+import { Checkbox, SearchBox } from "../../components/form";
+import { ReplicaLegend } from "../../components/kafka";
+import { PageHeader } from "../../components/page";
+import { EmptyList, Loaded, Panel } from "../../components/panel";
+import { t } from "../../i18n";
+import { formatClock, formatCount } from "../../lib/format";
+import { useParameter } from "../../lib/router";
+import { StoppedBrokers } from "./dev";
+import { compareReplicas, type ClusterEvent } from "./events";
+import { ReplicaMap } from "./map";
+
+const EVENTS_MAX = 30;
+
+interface Picture {
+  replicas?: Schema<"Replicas">;
+  elected: Set<string>;
+  /** Newest first. */
+  events: ClusterEvent[];
+}
+
+function advance(old: Picture, replicas: Schema<"Replicas">): Picture {
+  const { events, elected } = compareReplicas(old.replicas ?? replicas, replicas, Date.now());
+  return {
+    replicas,
+    elected: elected.size ? elected : old.elected,
+    events: [...events.reverse(), ...old.events].slice(0, EVENTS_MAX),
+  };
+}
+
+export function ReplicasPage() {
+  const [text, setText] = useParameter("filter");
+  const [internal, setInternal] = useParameter("internal");
+  const filter = useDebounced(text.trim());
+  const [{ replicas, elected, events }, setPicture] = useState<Picture>({ elected: new Set(), events: [] });
+  const url = urlOf("/replicas", { filter, internal: internal !== "" });
+  const failure = useStream(url, () => url, {
+    replicas: (next: Schema<"Replicas">) => setPicture((old) => advance(old, next)),
+  });
+  return (
+    <>
+      <PageHeader
+        title={t("Replicas")}
+        badges={
+          replicas &&
+          !failure && (
+            <Status tone="good" live>
+              {t("Live")}
+            </Status>
+          )
+        }
+        description={t("Where each partition is stored, and which broker leads it.")}
+      >
+        <StoppedBrokers shown={failure ? [] : (replicas?.brokers.map(({ broker }) => broker) ?? [])} />
+        {can("admin") && (
+          <Button
+            icon="replicas"
+            onClick={() => confirmChange(t("Elect preferred leaders"), change("/elect-leaders", {}, {}))}
+          >
+            {t("Elect preferred leaders")}
+          </Button>
+        )}
+      </PageHeader>
+      <Panel
+        tools={
+          <>
+            <SearchBox label={t("Filter topics")} value={text} onChange={setText} />
+            <Checkbox
+              label={t("Show internal topics")}
+              value={internal !== ""}
+              onChange={(on) => setInternal(on ? "1" : "")}
+            />
+            <span class="grow" />
+            <ReplicaLegend />
+          </>
+        }
+      >
+        <Loaded query={{ data: replicas, failure }}>
+          {(shown) => (
+            <>
+              {shown.total > shown.partitions.length && (
+                <Notice>
+                  {t("Showing {count} of {total} partitions. Use the filter to see others.", {
+                    count: formatCount(shown.partitions.length),
+                    total: formatCount(shown.total),
+                  })}
+                </Notice>
+              )}
+              <ReplicaMap replicas={shown} elected={elected} />
+              {!shown.total && (
+                <EmptyList
+                  filter={filter}
+                  icon="topic"
+                  title={t("No topics yet")}
+                  text={t("Topics that you create appear here.")}
+                />
+              )}
+            </>
+          )}
+        </Loaded>
+      </Panel>
+      <Panel title={t("Recent changes")}>
+        <div role="log">
+          <ul class="events">
+            {events.map((event) => (
+              <li key={event} class={event.tone}>
+                <time>{formatClock(event.time)}</time>
+                {event.text()}
+              </li>
+            ))}
+          </ul>
+        </div>
+        {!events.length && (
+          <p class="padded muted">{t("Leader elections and ISR changes appear here as they happen.")}</p>
+        )}
+      </Panel>
+    </>
+  );
+}

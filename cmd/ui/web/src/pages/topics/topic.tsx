@@ -1,0 +1,109 @@
+import { change } from "../../api/client";
+import { useQuery } from "../../api/query";
+import { can } from "../../api/session";
+import { Button } from "../../components/button";
+import { openDialog } from "../../components/dialog";
+import { formatLag, GroupLink, PartitionHealth, State } from "../../components/kafka";
+import { PageHeader, Tabs } from "../../components/page";
+import { Empty, Loaded, Panel } from "../../components/panel";
+import { Table } from "../../components/table";
+import { t } from "../../i18n";
+import { formatBytes, formatCount } from "../../lib/format";
+import { navigate, pageHref } from "../../lib/router";
+import { ConfigPanel } from "../config";
+import { Produce } from "../records/produce";
+import { RecordsTab } from "../records/tab";
+import { deleteTopics } from "./dialogs";
+import { PartitionsTab } from "./partitions";
+
+function GroupsTab({ topic }: { topic: string }) {
+  const query = useQuery("/topics/{topic}/groups", { topic }, { refreshMs: 10_000 });
+  return (
+    <Panel>
+      <Loaded query={query}>
+        {(rows) => (
+          <Table
+            label={t("Consumer groups")}
+            rows={rows}
+            rowKey={(row) => row.group}
+            empty={
+              <Empty
+                icon="group"
+                title={t("No group reads this topic")}
+                text={t("A group appears when a consumer joins it or commits an offset.")}
+              />
+            }
+            columns={[
+              {
+                title: t("Group"),
+                class: "fill",
+                sort: (row) => row.group,
+                cell: (row) => <GroupLink name={row.group} />,
+              },
+              { title: t("State"), sort: (row) => row.state, cell: (row) => <State state={row.state} /> },
+              { title: t("Members"), number: (row) => row.members },
+              { title: t("Lag"), class: "numeric", sort: (row) => row.lag, cell: formatLag },
+            ]}
+          />
+        )}
+      </Loaded>
+    </Panel>
+  );
+}
+
+function ConfigTab({ topic }: { topic: string }) {
+  const query = useQuery("/topics/{topic}/config", { topic }, { refreshMs: 15_000 });
+  return <ConfigPanel query={query} alter={(body) => change("/topics/{topic}/config", { topic }, body)} />;
+}
+
+export function TopicPage({ topic, tab }: { topic: string; tab?: string }) {
+  const query = useQuery("/topics/{topic}", { topic });
+  const summary = query.failure ? undefined : query.data?.topic;
+  const partitions = query.data?.partitions.length ?? 0;
+  const facts = summary && [
+    t("{count} {count|partition|partitions}", { count: summary.partitions }),
+    t("{count} {count|replica|replicas}", { count: summary.replication_factor }),
+    summary.records != null && t("about {count} {count|record|records}", { count: formatCount(summary.records) }),
+    summary.size != null && formatBytes(summary.size),
+    summary.cleanup_policy && t("cleanup policy: {policy}", { policy: summary.cleanup_policy }),
+  ];
+  return (
+    <>
+      <PageHeader
+        parent={[t("Topics"), "topics"]}
+        title={topic}
+        badges={summary && <PartitionHealth of={summary} />}
+        description={facts?.filter(Boolean).join(" · ") ?? "\u00a0"}
+      >
+        {can("admin") && (
+          <Button
+            kind="danger"
+            icon="trash"
+            onClick={() => deleteTopics([topic], () => navigate(pageHref(["topics"])))}
+          >
+            {t("Delete topic")}
+          </Button>
+        )}
+        {can("produce") && (
+          <Button kind="primary" icon="send" onClick={() => openDialog(<Produce topic={topic} />)}>
+            {t("Produce record")}
+          </Button>
+        )}
+      </PageHeader>
+      <Tabs
+        path={["topics", topic]}
+        current={tab}
+        tabs={[
+          can("read") && {
+            name: "records",
+            title: t("Records"),
+            content: <RecordsTab topic={topic} partitions={partitions} />,
+          },
+          { name: "partitions", title: t("Partitions"), content: <PartitionsTab topic={topic} query={query} /> },
+          { name: "groups", title: t("Consumer groups"), content: <GroupsTab topic={topic} /> },
+          { name: "config", title: t("Configuration"), content: <ConfigTab topic={topic} /> },
+        ]}
+      />
+    </>
+  );
+}
