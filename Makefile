@@ -8,7 +8,7 @@ export JOBS ?= $(shell nproc)
 
 .DEFAULT_GOAL := build
 .NOTPARALLEL:
-.PHONY: build install uninstall release demo run test test-all interop lint tidy sanitize test-release test-packages test-builds \
+.PHONY: build install uninstall release demo run test test-all test-ui interop lint tidy sanitize test-release test-packages test-builds \
         unit sim soak fuzz bench golden docs fmt clean help dev
 
 build: ## Build build/kz with full optimization; installs no packages
@@ -32,10 +32,13 @@ run: dev ## Run `kz dev` in the foreground
 test: packages-test ## Install packages and run the unit, simulation and end-to-end tests
 	@scripts/test.sh test
 
-test-all: lint test interop tidy sanitize test-release test-packages test-builds ## Run every suite below (well over an hour)
+test-all: lint test test-ui interop tidy sanitize test-release test-packages test-builds ## Run every suite below (well over an hour)
 
-lint: packages-lint ## Check formatting, Python and shell code
+lint: packages-lint ## Check formatting, types, Python and shell code
 	@scripts/test.sh lint
+
+test-ui: packages-ui ## Test the web console in Chromium, against kz and Apache Kafka
+	@scripts/test.sh ui
 
 interop: packages-interop ## Test against Apache's servers and tools and other clients
 	@scripts/test.sh interop
@@ -80,8 +83,9 @@ golden: packages-interop ## Record the golden test data again from Apache's prog
 docs: dev ## Generate the man pages, completions and reference pages
 	@scripts/docs.sh build/kz
 
-fmt: packages-lint ## Format the C++ sources
+fmt: packages-lint ## Format the C++ and TypeScript sources
 	@git ls-files '*.h' '*.cc' | xargs clang-format-19 -i
+	@cd cmd/ui/web && npm ci --prefer-offline --silent && npm run --silent format
 
 clean: ## Remove build/ and dist/
 	@rm -rf build dist

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The test suites behind the Makefile's targets.
-# usage: test.sh test|lint|interop|asan|tsan|release|packages|builds|unit|bench [pytest arguments, for interop]
+# usage: test.sh test|lint|ui|interop|asan|tsan|release|packages|builds|unit|bench [pytest arguments, for ui and interop]
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export JOBS=${JOBS:-$(nproc)}
@@ -29,6 +29,9 @@ pytest_parallel() {  # BINARY ARGUMENT...
   pytest "$1" "${retries[@]}"
 }
 
+# The web console's type checker, formatter and accessibility checker. The build does not use this node_modules.
+install_web_tools() { (cd cmd/ui/web && npm ci --prefer-offline --silent); }
+
 case ${1:?which suite?} in
   test)
     step Build
@@ -49,6 +52,25 @@ case ${1:?which suite?} in
     git ls-files '*.py' | xargs pyflakes3
     shellcheck scripts/*.sh .ci/run
     shellcheck --shell=sh packaging/cpack/*.sh packaging/cpack/*/p*
+    step "The web console's types and formatting"
+    install_web_tools
+    (cd cmd/ui/web && npm run --silent check)
+    ;;
+  ui)
+    step The web console in Chromium
+    build dev kz
+    install_web_tools
+    packages=$PWD/build/ui-tests/python
+    if ! cmp -s tests/ui/requirements.txt "$packages/requirements.txt"; then
+      rm -rf "$packages"
+      /usr/bin/python3 -m pip install -q --root-user-action ignore --target "$packages" -r tests/ui/requirements.txt
+      cp tests/ui/requirements.txt "$packages"
+    fi
+    if (($# == 1)); then
+      tests/tools/peers.sh
+      set -- ui tests/ui
+    fi
+    PYTHONPATH=$packages pytest build/dev/kz "${@:2}"
     ;;
   interop)
     step Interoperability tests

@@ -1,0 +1,80 @@
+"""What the console shows when the cluster denies a request, loses a broker, or is down."""
+import json
+import re
+
+from playwright.sync_api import expect
+
+import kzlib
+
+
+def test_a_denied_request_breaks_only_its_panel(ui, cluster, new_topic):
+    def allow(operation):
+        cluster.tool("acls", "--add", "--topic", new_topic, "--allow-principal", "User:ANONYMOUS", "--operation", operation, check=0)
+
+    allow("Describe")
+    kzlib.wait_for("the ACL to take effect", lambda: cluster.tool("configs", "--describe", "--topic", new_topic).returncode != 0)
+    ui.requests_may_fail = True
+    expect(ui.open(f"topics/{new_topic}/config").main).to_contain_text(f"Missing ACL: DESCRIBE_CONFIGS on TOPIC {new_topic}")
+    expect(ui.main).to_contain_text("2 partitions · 2 replicas")
+    ui.review("denied")
+    ui.follow("Partitions")
+    expect(ui.rows("Partitions")).to_have_count(2)
+    ui.follow("Configuration")
+    expect(ui.button("Try again")).to_be_visible()
+    allow("All")
+    kzlib.wait_for("the ACL to take effect", lambda: cluster.tool("configs", "--describe", "--topic", new_topic).returncode == 0)
+    ui.click("Try again")
+    expect(ui.row("Configuration", "cleanup.policy")).to_be_visible()
+
+
+def test_failover_is_shown_as_it_happens(ui, cluster):
+    def of_broker(broker, role):
+        return ui.row("Replicas", "inventory").get_by_role("cell").nth(broker).get_by_role("img", name=role)
+
+    def leaders():
+        return [p["leader"] for p in json.loads(cluster.tool("topics", "--describe", "--topic", "inventory", "-o", "json", check=0).stdout)]
+
+    column = ui.open("replicas").main.get_by_role("columnheader", name="Broker 2")
+    expect(of_broker(2, "Leader")).to_have_count(1)
+    assert "kill 2" in ui.change("Kill", within=column)
+    expect(of_broker(2, "Out of sync")).to_have_count(3)
+    expect(ui.row("Replicas", "inventory").get_by_role("img", name=re.compile("· Leader"))).to_have_count(3)
+    expect(ui.panel("Recent changes")).to_contain_text("became the leader of")
+    assert 2 not in leaders()
+    ui.review("failover")
+    expect(ui.open("overview").panel("Needs attention")).to_contain_text("broker 2 is down")
+    ui.review("unhealthy")
+    expect(ui.open("doctor").panel("Findings")).to_contain_text(re.compile("broker 2 is down.*Remedy: start broker 2"))
+    ui.review("findings")
+
+    ui.open("replicas").change("Start")
+    expect(of_broker(2, "In sync")).to_have_count(3)
+    expect(ui.main.get_by_role("img", name="Out of sync")).to_have_count(0)
+    ui.change("Elect preferred leaders")
+    expect(of_broker(2, "Leader")).to_have_count(1)
+    kzlib.wait_for("the preferred leaders", lambda: sorted(leaders()) == [0, 1, 2])
+
+
+def test_recovers_when_the_cluster_and_the_console_return(kz, tmp_path, open_tab):
+    port = kzlib.free_port()
+    dev = kzlib.Dev(kz, tmp_path, ["--ui-port", port]).start()
+    try:
+        dev.create_topic("orders")
+        ui = open_tab(f"http://127.0.0.1:{port}/")
+        ui.requests_may_fail = True
+        ui.open("replicas").change("Stop")
+        expect(ui.main.get_by_role("alert")).to_contain_text("No broker is responding")
+        expect(ui.main).to_contain_text("The cluster is unreachable")
+        ui.review("cluster-down")
+        ui.change("Start broker 0")
+        expect(ui.main.get_by_role("img", name="orders-0 · Leader")).to_be_visible()
+        expect(ui.main.get_by_role("alert")).to_have_count(0)
+
+        expect(ui.open("topics").rows("Topics")).to_have_count(1)
+        dev.stop()
+        expect(ui.main.get_by_role("alert")).to_contain_text("The connection to kz ui is lost")
+        dev.start().create_topic("payments")
+        expect(ui.rows("Topics")).to_have_count(2)
+        expect(ui.main.get_by_role("alert")).to_have_count(0)
+    finally:
+        dev.stop()
