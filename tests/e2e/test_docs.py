@@ -32,6 +32,7 @@ SESSIONS = {
     "install": (1, ["docs/install.md"]),
     "security": (1, ["docs/security.md"]),
     "monitoring": (1, ["docs/monitoring.md"]),
+    "console": (1, ["docs/console.md"]),
     "troubleshooting": (1, ["docs/troubleshooting.md"]),
     "three-hosts": (3, ["docs/three-hosts.md", "docs/backup-restore.md", "docs/migration.md"]),
 }
