@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/scram_salt.h"
 #include "cmd/kafka/configs/configs.h"
 #include "cmd/kafka/configs/stored_secrets.h"
 #include "core/admin/credentials.h"

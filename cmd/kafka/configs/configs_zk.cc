@@ -4,6 +4,7 @@
 #include <set>
 
 #include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/scram_salt.h"
 #include "cmd/kafka/common/topic_config.h"
 #include "cmd/kafka/common/znodes.h"
 #include "cmd/kafka/configs/configs.h"

@@ -9,9 +9,6 @@
 #include "core/sasl/scram.h"
 
 namespace kz::cmd {
-namespace {
-constexpr size_t kScramSaltBytes = 20;
-}  // namespace
 
 std::expected<ScramPassword, ToolError> read_scram_password(const std::string& mechanism, const std::string& text) {
   constexpr std::string_view kIterations = "iterations=", kPassword = "password=";
@@ -38,8 +35,6 @@ std::expected<ScramPassword, ToolError> read_scram_password(const std::string& m
   out.password = rest.substr(kPassword.size());
   return out;
 }
-
-std::string scram_salt() { return server::random_bytes(kScramSaltBytes); }
 
 std::expected<std::string, ToolError> encrypted_password(const std::string& password,
                                                          const std::map<std::string, std::string>& settings) {

@@ -17,8 +17,6 @@ struct ScramPassword {
 };
 std::expected<ScramPassword, ToolError> read_scram_password(const std::string& mechanism, const std::string& text);
 
-std::string scram_salt();  // returns a new random salt
-
 // Encrypts a password in the form that brokers store in ZooKeeper. `settings` has the password.encoder.* keys from the
 // command line and must include password.encoder.secret. Fails if a setting is invalid.
 std::expected<std::string, ToolError> encrypted_password(const std::string& password,
