@@ -222,6 +222,12 @@ Result<uint16_t> ZkServerConnections::listen(const ZkListenOptions& options) {
 
 void ZkServerConnections::stop_accepting() { impl_->listeners.clear(); }
 
+void ZkServerConnections::adopt(int fd, size_t frame_max) {
+  const Address peer = parse_numeric("127.0.0.1", 0).front();
+  ++impl_->per_ip[peer.ip()];
+  impl_->open_connection({fd, nullptr}, peer, frame_max);
+}
+
 void ZkServerConnections::send(ConnId conn, Slice body) {
   const auto c = impl_->find(conn);
   if (!c) return;

@@ -79,6 +79,8 @@ class ZkServerConnections {
   // kPermission, kResolve.
   Result<uint16_t> listen(const ZkListenOptions& options);
   void stop_accepting();
+  // Serves a connected, non-blocking socket of a client in this process, and takes ownership of it.
+  void adopt(int fd, size_t frame_max);
 
   // Adds the length prefix and sends the frame. Does nothing if the connection is closed.
   void send(ConnId conn, Slice body);

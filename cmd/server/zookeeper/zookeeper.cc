@@ -1,6 +1,11 @@
 #include "cmd/server/zookeeper/zookeeper.h"
 
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <array>
 #include <boost/unordered/unordered_flat_map.hpp>
+#include <cerrno>
 #include <random>
 #include <type_traits>
 #include <utility>
@@ -39,6 +44,9 @@ class ZooKeeperServer::Impl final : public net::ZkConnectionHandler {
     logger_.info("Snapshot loaded, {} transactions replayed, last zxid 0x{:x}, {} znodes", recovery->txns,
                  recovery->last_zxid, database->tree.node_count());
 
+    if (options_.expire_old_sessions) {
+      for (auto& [session, timeout_ms] : database->sessions) timeout_ms = 0;
+    }
     monitoring_.recovered(*recovery, *database);
     pipeline_ = std::make_unique<zk::Pipeline>(options_.config, options_.server_id, std::move(database), broadcast_,
                                                reactor_.now(), &monitoring_.metrics());
@@ -51,6 +59,12 @@ class ZooKeeperServer::Impl final : public net::ZkConnectionHandler {
     snapshots_->recovered(*recovery, pipeline_->database());
     link_ = std::make_unique<net::ZkServerConnections>(reactor_, *this);
     step([this](Now now, zk::Effects& out) { pipeline_->start(now, out); });
+    if (options_.expire_old_sessions) {
+      step([this](Now now, zk::Effects& out) {
+        now.mono = now.mono + ms(options_.config.tick_time_ms);  // timeouts are rounded up to the next tick
+        pipeline_->on_tick(now, out);
+      });
+    }
     if (auto opened = monitoring_.open(reactor_, source(), true); !opened) return opened;
     auto bound = open_client_ports(*link_, options_.config, plain_client_address(options_.config));
     if (!bound) return std::unexpected(std::move(bound.error()));
@@ -74,6 +88,11 @@ class ZooKeeperServer::Impl final : public net::ZkConnectionHandler {
     if (snapshots_) snapshots_->stop();
     if (commit_) commit_->stop();
     if (pipeline_) logger_.info("shutdown of server complete");
+  }
+
+  void adopt(int fd) {
+    if (link_) return link_->adopt(fd, static_cast<size_t>(options_.config.jute.max_buffer));
+    ::close(fd);
   }
 
   net::Reactor& reactor() { return reactor_; }
@@ -232,6 +251,15 @@ ZooKeeperServer::~ZooKeeperServer() { stop(); }
 
 void ZooKeeperServer::stop() {
   impl_->reactor().run_sync([this] { impl_->shut_down(); });
+}
+
+Result<int> ZooKeeperServer::connect_locally() {
+  std::array<int, 2> ends{};
+  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0) {
+    return fail(Errc::kIo, "socketpair", errno);
+  }
+  impl_->reactor().run_sync([&] { impl_->adopt(ends[0]); });
+  return ends[1];
 }
 
 uint16_t ZooKeeperServer::port() const { return impl_->port(); }

@@ -32,6 +32,8 @@ struct ZooKeeperOptions {
   uint64_t seed = 0;  // seeds the snapCount jitter; 0: a random seed
   // For `kz doctor`: start() recovers and binds as usual, then stops before it accepts a connection or sends a vote.
   bool dry_run = false;
+  // Standalone only: close the recovered sessions at startup, because their clients ran in the server's own process.
+  bool expire_old_sessions = false;
   // Called once, on the reactor, after a fatal error. The server acknowledges nothing more, and the process should
   // exit.
   std::function<void(const StartFailure& why)> on_fatal;
@@ -57,6 +59,8 @@ class ZooKeeperServer {
   void stop();
   uint16_t port() const;          // the bound client port
   uint16_t metrics_port() const;  // the Prometheus port, or 0 if disabled
+  // Returns a non-blocking socket that is connected to this server without a port. The caller owns it. Any thread.
+  Result<int> connect_locally();
 
  private:
   class Impl;
