@@ -13,7 +13,7 @@ struct JvmOnly {
 constexpr const char* kConnect =
     "Kafka Connect runs connectors, which are Java programs; use Apache's connect scripts, which work with kz brokers";
 constexpr const char* kKraft =
-    "this tool is for KRaft clusters, and kz brokers run only in ZooKeeper mode; use the script from the cluster's "
+    "this tool is for KRaft clusters, and kz keeps its metadata in ZooKeeper; use the script from the cluster's "
     "Apache Kafka release";
 constexpr const char* kTrogdor =
     "Trogdor runs its workloads as Java classes; use Apache's script, `kz producer-perf-test` or `kz "
@@ -33,7 +33,6 @@ constexpr JvmOnly kJvmOnly[] = {
      "legacy MirrorMaker"},
     {"trogdor", "org.apache.kafka.trogdor.coordinator.CoordinatorClient", kTrogdor},
     {"trogdor", "org.apache.kafka.trogdor.agent.Agent", kTrogdor},
-    {"storage", "kafka.tools.StorageTool", kKraft},
     {"metadata-shell", "org.apache.kafka.shell.MetadataShell", kKraft},
     {"share-groups", "org.apache.kafka.tools.consumer.group.ShareGroupCommand", kShare},
     {"streams-groups", "org.apache.kafka.tools.streams.StreamsGroupCommand", kShare},

@@ -21,6 +21,7 @@
 #include "cmd/kafka/groups/lag.h"
 #include "cmd/kafka/groups/streams_reset.h"
 #include "cmd/kafka/kafka_server.h"
+#include "cmd/kafka/kafka_storage.h"
 #include "cmd/kafka/partitions/delete_records.h"
 #include "cmd/kafka/partitions/leader_election.h"
 #include "cmd/kafka/partitions/reassign_partitions.h"
@@ -63,8 +64,8 @@ std::span<const CommandGroup> command_groups() {
        {&kProducerPerfTestCommand, &kConsumerPerfTestCommand, &kVerifiableProducerCommand,
         &kVerifiableConsumerCommand}},
       {"Running servers",
-       {&kKafkaServerStartCommand, &kKafkaServerStopCommand, &kZkServerCommand, &kZkServerInitializeCommand,
-        &kZooKeeperServerStartCommand, &kZooKeeperServerStopCommand, &kRunClassCommand}},
+       {&kKafkaServerStartCommand, &kKafkaServerStopCommand, &kStorageCommand, &kZkServerCommand,
+        &kZkServerInitializeCommand, &kZooKeeperServerStartCommand, &kZooKeeperServerStopCommand, &kRunClassCommand}},
       {"ZooKeeper tools",
        {&kZkCliCommand, &kZooKeeperShellCommand, &kZkCleanupCommand, &kZkSnapshotToolkitCommand,
         &kZkSnapshotComparerCommand, &kZkTxnLogToolkitCommand}},

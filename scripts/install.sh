@@ -20,6 +20,8 @@ is_kz_link() { case $(readlink "$1") in kz | */kz | kz.fish) true ;; *) false ;;
 
 # Existing or edited configuration files are never overwritten or removed.
 samples="server.properties $kafka/config
+kraft/server.properties $kafka/config
+kraft/reconfig-server.properties $kafka/config
 zookeeper.properties $kafka/config
 producer.properties $kafka/config
 consumer.properties $kafka/config
@@ -47,7 +49,7 @@ remove() {
   done
   rm -f "$dest$prefix/bin/kz" "$dest$kafka/bin/kz" "$dest$zookeeper/bin/kz" "$man/kz.1" "$man"/kz-*.1 "$bash/kz" "$zsh/_kz" "$fish/kz.fish"
   # Directories that still hold data, logs or other files remain.
-  for directory in "$kafka/bin" "$kafka/config" "$kafka" "$zookeeper/bin" "$zookeeper/conf" "$zookeeper"; do
+  for directory in "$kafka/bin" "$kafka/config/kraft" "$kafka/config" "$kafka" "$zookeeper/bin" "$zookeeper/conf" "$zookeeper"; do
     rmdir "$dest$directory" 2> /dev/null || true
   done
   echo "removed: $prefix/bin/kz and its links in $kafka/bin and $zookeeper/bin"

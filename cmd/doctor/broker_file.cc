@@ -6,6 +6,8 @@
 #include "cmd/doctor/dry_run_fs.h"
 #include "cmd/doctor/inter_broker_access.h"
 #include "cmd/kafka/kafka_server.h"
+#include "cmd/server/embedded_zookeeper.h"
+#include "cmd/server/node_storage.h"
 #include "core/broker/zk/paths.h"
 #include "core/kafka/internal_topics.h"
 #include "core/text/trailing_comment.h"
@@ -52,11 +54,13 @@ struct StoredSettings {
   std::optional<broker::AclSet> cluster_acls;
 };
 
+std::string broker_config_path(bool own, BrokerId id) {
+  return broker::zkpath::config("brokers", own ? std::to_string(id) : broker::zkpath::kDefaultEntity);
+}
+
 Done read_stored_settings(Znodes& root, const std::string& chroot, BrokerId id, StoredSettings& out) {
-  namespace paths = broker::zkpath;
   for (const bool own : {false, true}) {
-    const std::string path = chroot + paths::config("brokers", own ? std::to_string(id) : paths::kDefaultEntity);
-    KZ_TRY(const std::string json, root.content(path));
+    KZ_TRY(const std::string json, root.content(chroot + broker_config_path(own, id)));
     (own ? out.dry_run.stored_own : out.dry_run.stored_default) =
         broker::decode_config(json).value_or(config::ConfigMap());
   }
@@ -118,6 +122,22 @@ void examine_registration(BrokerFileFacts& facts) {
       probe_addresses({{registered.host, static_cast<uint16_t>(registered.port)}}, false).front().reached();
 }
 
+// Recovers the metadata of a node with KRaft configuration on `fs`, and reads what the broker's dry run needs. The
+// files of a running node keep changing, so they are not read.
+std::expected<void, std::string> read_embedded_metadata(storage::FileSystem& fs, const config::KraftNode& node,
+                                                        server::BrokerDryRun& out) {
+  KZ_CHECK(server::check_node_storage(fs, node));
+  if (out.running) return {};
+  KZ_TRY(const auto zookeeper, server::EmbeddedZooKeeper::start(fs, server::metadata_store_path(node)));
+  KZ_TRY(const auto znodes, zookeeper->run({broker::ZkRequest::get(broker::zkpath::kClusterId),
+                                            broker::ZkRequest::get(broker_config_path(false, node.id)),
+                                            broker::ZkRequest::get(broker_config_path(true, node.id))}));
+  out.cluster_id = broker::decode_cluster_id(znodes[0].data).value_or("");
+  out.stored_default = broker::decode_config(znodes[1].data).value_or(config::ConfigMap());
+  out.stored_own = broker::decode_config(znodes[2].data).value_or(config::ConfigMap());
+  return {};
+}
+
 BrokerFileFacts collect_broker_facts(const std::string& file, BrokerSetup setup) {
   BrokerFileFacts facts;
   facts.file = file;
@@ -130,17 +150,27 @@ BrokerFileFacts collect_broker_facts(const std::string& file, BrokerSetup setup)
   facts.running = facts.stored.broker_id == facts.id && std::ranges::any_of(facts.log_dirs, &LogDirFacts::in_use);
   StoredSettings stored;
   stored.dry_run.running = facts.running;
-  if (const Done read = read_registry(setup.options, facts, stored)) {
+  if (setup.kraft) {
+    facts.embedded_zookeeper = true;
+    facts.loaded.warnings.insert(facts.loaded.warnings.end(), setup.kraft->notes.begin(), setup.kraft->notes.end());
+    setup.options.embedded_zookeeper = []() -> Result<int> {
+      return fail(Errc::kRefused, "a dry run does not connect");
+    };
+  } else if (const Done read = read_registry(setup.options, facts, stored)) {
     examine_registration(facts);
   } else {
     facts.registry_error = read.error().message;
   }
   facts.start = report_start([&] {
     const auto fs = make_dry_run_fs(facts.running);
+    if (setup.kraft) {
+      const auto metadata = read_embedded_metadata(*fs, *setup.kraft, stored.dry_run);
+      if (!metadata) return std::vector<std::string>{metadata.error()};
+    }
     auto result = server::BrokerServer::dry_run(*fs, setup.options, stored.dry_run);
     if (result.configs) {
       facts.loaded.config = *result.configs->current();  // includes dynamically updated listeners
-      facts.access = inter_broker_access(*result.configs, setup.options.jaas, stored.cluster_acls);
+      if (!setup.kraft) facts.access = inter_broker_access(*result.configs, setup.options.jaas, stored.cluster_acls);
     }
     return std::move(result.errors);
   });

@@ -39,9 +39,10 @@ struct BrokerFileFacts {
   std::string file;
   config::LoadedConfig loaded;
   std::vector<LogDirFacts> log_dirs;
-  storage::MetaProperties stored;  // empty if meta.properties is missing or unreadable
-  BrokerId id = -1;                // from the configuration, or else from meta.properties
-  bool running = false;            // a broker with this id holds the log directories
+  storage::MetaProperties stored;   // empty if meta.properties is missing or unreadable
+  BrokerId id = -1;                 // from the configuration, or else from meta.properties
+  bool running = false;             // a broker with this id holds the log directories
+  bool embedded_zookeeper = false;  // the file has KRaft configuration, so there is no cluster to check
   StartReport start;
   std::vector<AddressFacts> zookeeper;
   std::optional<RegistryFacts> registry;  // nullopt if ZooKeeper could not be read

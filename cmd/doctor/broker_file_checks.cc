@@ -209,6 +209,15 @@ Findings broker_file_findings(const BrokerFileFacts& facts) {
   check_inter_broker_access(facts, out);
   if (facts.registry) {
     check_offsets_replication(facts, out);
+  } else if (facts.embedded_zookeeper) {
+    const long factor = facts.loaded.config.offsets_topic_replication_factor;
+    if (factor > 1) {
+      out.push_back({Level::kProblem, facts.file,
+                     fmt::format("offsets.topic.replication.factor is {}, but a node with KRaft configuration is the "
+                                 "only broker, so consumer groups cannot start",
+                                 factor),
+                     "set offsets.topic.replication.factor=1"});
+    }
   } else {
     out.push_back(unchecked_finding(facts.file, "the cluster id, broker.id and ACLs: " + facts.registry_error, ""));
   }

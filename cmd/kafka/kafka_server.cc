@@ -23,9 +23,11 @@
 #include "cmd/process/service_notifier.h"
 #include "cmd/process/session_watchdog.h"
 #include "cmd/process/shutdown_deadline.h"
+#include "cmd/server/embedded_zookeeper.h"
 #include "cmd/server/kafka/broker.h"
 #include "cmd/server/kafka/broker_config.h"
 #include "cmd/server/kafka/broker_zookeeper.h"
+#include "cmd/server/node_storage.h"
 #include "core/base/error_text.h"
 #include "core/broker/zk/zk_reads.h"
 #include "core/config/environment.h"
@@ -114,32 +116,12 @@ bool writes_log_files(const Invocation& invocation) {
   return name.starts_with("kafka-server-start") || set_in_environment("LOG_DIR");
 }
 
-// Merges the file, the environment and --override, in increasing order of precedence. The error is a message for
-// stderr.
-std::expected<config::ServerProperties, std::string> server_properties(const StartArguments& arguments) {
-  config::ServerProperties out;
-  if (!arguments.file.empty()) {
-    const auto text = storage::posix_fs().read_file(arguments.file);
-    if (!text) return std::unexpected("kafka-server-start: " + arguments.file + ": " + error_text(text.error()));
-    const auto properties = parse_properties(*text);
-    if (!properties) {
-      return std::unexpected(arguments.file + ":" + std::to_string(properties.error().detail) +
-                             ": malformed \\uxxxx escape");
-    }
-    out.add(arguments.file, *properties);
-  }
-  KZ_CHECK(config::ignored_variables(process_environment()));
-  out.add("environment", container_variables());
-  out.add("--override", arguments.overrides);
-  if (auto ok = resolve_variables(out.values); !ok) return std::unexpected("kafka-server-start: " + ok.error());
-  return out;
-}
-
 // Loads the JAAS file and the broker's SASL and TLS settings for ZooKeeper, from its configuration and the system
 // properties.
-std::expected<void, std::string> read_logins(server::BrokerOptions& options) {
+std::expected<void, std::string> read_logins(server::BrokerOptions& options, bool embedded_zookeeper) {
   KZ_TRY(ZkProperties zookeeper, load_system_properties(Launcher::kKafkaServer));
   KZ_TRY(options.jaas, load_jaas_file(zookeeper));
+  if (embedded_zookeeper) return {};
   KZ_TRY(options.zookeeper_login, zk_client_login(zookeeper));
   options.zookeeper_frame_max = zk_frame_max(zookeeper, broker::kZkResponseBytesMax);
   add_kafka_properties({options.properties.values.begin(), options.properties.values.end()}, zookeeper);
@@ -154,12 +136,40 @@ int cannot_start(const std::string& problem) {
   return 1;
 }
 
+// The servers of one process, in the order of their start.
+struct RunningServers {
+  std::unique_ptr<server::EmbeddedZooKeeper> zookeeper;  // null without KRaft configuration
+  std::unique_ptr<server::BrokerServer> broker;
+};
+
+std::expected<std::unique_ptr<RunningServers>, std::string> start_servers(
+    server::BrokerOptions options, const std::optional<config::KraftNode>& kraft) {
+  const log::Logger log("kafka.server.KafkaServer");
+  auto out = std::make_unique<RunningServers>();
+  if (kraft) {
+    const std::string path = server::metadata_store_path(*kraft);
+    log.info("Accepting KRaft configuration: the metadata is kept in {} by an embedded ZooKeeper without a port", path);
+    for (const std::string& note : kraft->notes) log.warn("{}", note);
+    KZ_TRY(out->zookeeper, server::EmbeddedZooKeeper::start(storage::posix_fs(), path, options.on_fatal));
+    options.embedded_zookeeper = out->zookeeper->dialer();
+  }
+  KZ_TRY(out->broker, server::BrokerServer::start(storage::posix_fs(), std::move(options)));
+  if (kraft) {
+    // Testcontainers and health checks wait for the first words of these lines.
+    log.info("Transitioning from RECOVERY to RUNNING: the logs are loaded, and the broker accepts requests");
+    log.info("Kafka Server started: kz node {} with an embedded ZooKeeper, serving the protocol of Kafka 3.4",
+             kraft->id);
+  }
+  return out;
+}
+
 // If `log_dir` is empty, logs to standard output only.
 int serve(BrokerSetup setup, const std::string& log_dir, Daemon* daemon) {
   server::BrokerOptions options = std::move(setup.options);
   std::unique_ptr<SessionWatchdog> watchdog;
+  // An embedded ZooKeeper ends with the broker, and closes the old session at its next start.
   if (const char* setting = std::getenv("KZ_SESSION_WATCHDOG");
-      setting == nullptr || std::string_view(setting) != "off") {
+      !setup.kraft && (setting == nullptr || std::string_view(setting) != "off")) {
     watchdog = SessionWatchdog::make(server::zookeeper_of(setup.loaded.config, options), options.zookeeper_tls);
   }
   if (watchdog)
@@ -194,7 +204,7 @@ int serve(BrokerSetup setup, const std::string& log_dir, Daemon* daemon) {
     if (daemon != nullptr) daemon->report_waiting(what);
     notifier.waiting_for(what);
   };
-  auto server = server::BrokerServer::start(storage::posix_fs(), std::move(options));
+  auto server = start_servers(std::move(options), setup.kraft);
   if (!server && !failed && stop_requested()) {
     stop_logging();
     return kSignalStatus + wait_for_stop_signal();
@@ -219,7 +229,7 @@ int serve(BrokerSetup setup, const std::string& log_dir, Daemon* daemon) {
     const ShutdownDeadline deadline(
         ms(setup.loaded.config.kz_shutdown_timeout_ms),
         "The next start recovers the logs. If the disks need more time, raise kz.shutdown.timeout.ms");
-    (*server)->stop();
+    (*server)->broker->stop();
     server->reset();
   }
   stop_logging();
@@ -228,7 +238,8 @@ int serve(BrokerSetup setup, const std::string& log_dir, Daemon* daemon) {
 
 int start(const Invocation& invocation, const Parsed&) {
   // In a container, the whole configuration may come from the environment.
-  const bool in_environment = container_variables().contains("zookeeper.connect");
+  const config::ConfigMap variables = container_variables();
+  const bool in_environment = variables.contains("zookeeper.connect") || config::is_kraft_config(variables);
   if (invocation.args.empty() && !in_environment) return usage(invocation);
   if (!invocation.args.empty() && invocation.args[0] == "--help") {
     std::fputs(command_help(*invocation.command).c_str(), stdout);
@@ -247,6 +258,10 @@ int start(const Invocation& invocation, const Parsed&) {
   // Report an invalid configuration as a plain message, before any file is created.
   auto setup = read_broker_setup(arguments->file, arguments->overrides);
   if (!setup) return cannot_start(server::config_problems_text(setup.error()));
+  if (setup->kraft) {
+    const auto usable = server::check_node_storage(storage::posix_fs(), *setup->kraft);
+    if (!usable) return cannot_start(usable.error());
+  }
   const std::string directory = log_directory(invocation);
   const bool files = arguments->daemon || writes_log_files(invocation);
   const auto created = files ? storage::posix_fs().create_directories(directory) : Status{};
@@ -318,17 +333,41 @@ int stop(const Invocation& invocation, const Parsed&) {
 
 }  // namespace
 
+std::expected<config::ServerProperties, std::string> read_server_properties(const std::string& file,
+                                                                            const config::ConfigMap& overrides) {
+  config::ServerProperties out;
+  if (!file.empty()) {
+    const auto text = storage::posix_fs().read_file(file);
+    if (!text) return std::unexpected(file + ": " + error_text(text.error()));
+    const auto properties = parse_properties(*text);
+    if (!properties) {
+      return std::unexpected(file + ":" + std::to_string(properties.error().detail) + ": malformed \\uxxxx escape");
+    }
+    out.add(file, *properties);
+  }
+  out.add("environment", container_variables());
+  out.add("--override", overrides);
+  KZ_CHECK(resolve_variables(out.values));
+  return out;
+}
+
 std::expected<BrokerSetup, std::vector<config::ConfigProblem>> read_broker_setup(const std::string& file,
                                                                                  const config::ConfigMap& overrides) {
   const auto reject = [](const std::string& message) {
     return std::unexpected(std::vector{config::ConfigProblem{"", 0, "", "", message}});
   };
   BrokerSetup out;
-  auto properties = server_properties({.file = file, .overrides = overrides});
-  if (!properties) return reject(properties.error());
-  out.options.properties = std::move(*properties);
+  auto properties = read_server_properties(file, overrides);
+  if (!properties) return reject("kafka-server-start: " + properties.error());
+  if (const auto ignored = config::ignored_variables(process_environment()); !ignored) return reject(ignored.error());
+  if (config::is_kraft_config(properties->values)) {
+    auto node = config::translate_kraft_config(*properties);
+    if (!node) return std::unexpected(std::vector{std::move(node.error())});
+    out.kraft = std::move(*node);
+  }
+  out.options.properties = out.kraft ? out.kraft->broker : std::move(*properties);
   KZ_TRY(out.loaded, server::validate_broker_config(out.options.properties, storage::posix_fs()));
-  if (auto ok = read_logins(out.options); !ok) return reject(ok.error());
+  if (auto ok = read_logins(out.options, out.kraft.has_value()); !ok) return reject(ok.error());
   return out;
 }
 
@@ -346,8 +385,12 @@ const Command kKafkaServerStartCommand{
         "and may be repeated. --version, after the file name, prints the version.\n\n"
         "KAFKA_* environment variables override the file, and --override overrides both. The variable name is KAFKA_ "
         "or KAFKA_CFG_ followed by the key in upper case, with _ for a dot, __ for an underscore and ___ for a dash: "
-        "for example KAFKA_BROKER_ID. If KAFKA_ZOOKEEPER_CONNECT is set, the file is optional. KAFKA_LOG4J_OPTS is "
+        "for example KAFKA_BROKER_ID. If KAFKA_ZOOKEEPER_CONNECT or KAFKA_PROCESS_ROLES is set, the file is optional. "
+        "KAFKA_LOG4J_OPTS is "
         "ignored with a warning.\n\n"
+        "kz accepts KRaft configuration for a single node with process.roles=broker,controller. Format its directories "
+        "with `kz storage` first. The node keeps its metadata in an embedded ZooKeeper that listens on no port, and "
+        "does not open the controller listener.\n\n"
         "Set kz.metrics.port to enable the metrics endpoint. It listens on loopback unless kz.metrics.host is set. It "
         "serves /metrics for Prometheus, a liveness check at /live, and a readiness check at /ready. The metric names "
         "match those of the JMX exporter and kafka_exporter, so existing dashboards work.\n\n"
@@ -360,7 +403,8 @@ const Command kKafkaServerStartCommand{
     .run = start,
     .examples =
         "kz kafka-server-start config/server.properties\n"
-        "kz kafka-server-start -daemon config/server.properties --override broker.id=1\n"};
+        "kz kafka-server-start -daemon config/server.properties --override broker.id=1\n"
+        "kz kafka-server-start config/kraft/server.properties\n"};
 
 const Command kKafkaServerStopCommand{
     .name = "kafka-server-stop",

@@ -1,18 +1,25 @@
 // kafka-server-start and kafka-server-stop, and the configuration loading that `kz doctor` shares with them.
 #pragma once
 #include <expected>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "cmd/cli/command.h"
 #include "cmd/server/kafka/broker.h"
+#include "core/config/kraft_config.h"
 
 namespace kz::cmd {
 
 struct BrokerSetup {
   server::BrokerOptions options;  // without callbacks
   config::LoadedConfig loaded;
+  std::optional<config::KraftNode> kraft;  // if process.roles is set; options.properties is then its translation
 };
+// Merges the file ("" = none), the environment and --override, in increasing order of precedence. The error is a
+// message for the user.
+std::expected<config::ServerProperties, std::string> read_server_properties(const std::string& file,
+                                                                            const config::ConfigMap& overrides);
 // Reads and validates everything that a broker needs to start: the file ("" = none), the environment, --override, and
 // the JAAS and TLS files for ZooKeeper. Creates no files. The error lists every problem found.
 std::expected<BrokerSetup, std::vector<config::ConfigProblem>> read_broker_setup(const std::string& file,

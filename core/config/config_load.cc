@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/config/dynamic_config.h"
+#include "core/config/kraft_config.h"
 
 namespace kz::config {
 
@@ -119,9 +120,8 @@ std::expected<LoadedConfig, ConfigProblem> load_config(const ServerProperties& p
     return std::unexpected(located(
         {"", 0, key, given == properties.values.end() ? "" : given->second, std::move(message), kind}, properties));
   };
-  if (const auto roles = properties.values.find("process.roles");
-      roles != properties.values.end() && !roles->second.empty()) {
-    return reject("process.roles", "KRaft mode is not supported; remove the key to run with ZooKeeper");
+  if (is_kraft_config(properties.values)) {
+    return reject("process.roles", "only kafka-server-start accepts KRaft configuration; use it, or remove the key");
   }
   auto config = KafkaConfig::from(properties.values);
   if (!config) return std::unexpected(located(std::move(config.error()), properties));

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/config/kafka_config.h"
+#include "core/config/kraft_config.h"
 #include "core/text/text.h"
 
 namespace kz::config {
@@ -62,7 +63,7 @@ std::string key_of_variable(std::string_view variable) {
   // Plug-ins read keys that the broker's table does not have.
   const bool of_plugin = name == kSuperUsersKey || name == kAllowWithoutAclsKey || name.starts_with("authorizer.") ||
                          name.starts_with("config.providers");
-  return of_plugin || is_listener_key(name) ? name : "";
+  return of_plugin || is_listener_key(name) || is_kraft_key(name) ? name : "";
 }
 
 bool is_script_variable(std::string_view name) {

@@ -509,7 +509,7 @@ Result<std::vector<LogManager::FoundLog>> LogManager::find_logs(const Directory&
   for (const auto& name : names) {
     const auto info = fs_.stat(d.path + "/" + name);
     if (!info && info.error().code != Errc::kNotFound) return std::unexpected(info.error());
-    if (!info || !info->directory) continue;
+    if (!info || !info->directory || name == kMetadataStoreName) continue;
     if (name.ends_with(kDeleteDirectorySuffix)) {
       schedule_after(config_for({}).file_delete_delay_ms, [this, path = d.path + "/" + name] {
         if (auto ok = fs_.remove_tree(path); !ok) log_.warn("Cannot remove {}: {}", path, ok.error().what);

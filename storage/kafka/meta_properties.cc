@@ -12,11 +12,14 @@ namespace kz::storage {
 
 namespace {
 
+const char* id_key(const MetaProperties& m) { return m.embedded_zookeeper ? "node.id" : "broker.id"; }
+std::string_view version_of(const MetaProperties& m) { return m.embedded_zookeeper ? kEmbeddedZooKeeperVersion : "0"; }
+
 std::string describe(const MetaProperties& m) {
   std::string out = "{";
-  if (m.broker_id) out += fmt::format("broker.id={}, ", *m.broker_id);
+  if (m.broker_id) out += fmt::format("{}={}, ", id_key(m), *m.broker_id);
   if (!m.cluster_id.empty()) out += fmt::format("cluster.id={}, ", m.cluster_id);
-  return out + "version=0}";
+  return out + fmt::format("version={}}}", version_of(m));
 }
 
 std::expected<int32_t, std::string> integer(const std::string& key, const std::string& value) {
@@ -34,15 +37,16 @@ std::expected<std::optional<MetaProperties>, std::string> parse_meta_properties(
   if (!properties) return std::unexpected(fmt::format("line {} is malformed", properties.error().detail));
   const auto map = to_map(*properties);
   MetaProperties out;
-  if (const auto it = map.find("version"); it != map.end()) {
+  if (const auto it = map.find("version"); it != map.end() && it->second == kEmbeddedZooKeeperVersion) {
+    out.embedded_zookeeper = true;
+  } else if (it != map.end()) {
     const auto version = integer("version", it->second);
     if (!version) return std::unexpected(version.error());
-    if (*version == 1)
-      return std::unexpected("the directory was formatted for KRaft (version=1), and this broker uses ZooKeeper");
+    if (*version == 1) return std::unexpected(std::string(kApacheKraftData));
     if (*version != 0) return std::unexpected(fmt::format("Expected version 0, but got version {}", *version));
   }
-  if (const auto it = map.find("broker.id"); it != map.end()) {
-    const auto id = integer("broker.id", it->second);
+  if (const auto it = map.find(id_key(out)); it != map.end()) {
+    const auto id = integer(it->first, it->second);
     if (!id) return std::unexpected(id.error());
     out.broker_id = *id;
   }
@@ -53,8 +57,8 @@ std::expected<std::optional<MetaProperties>, std::string> parse_meta_properties(
 std::string meta_properties_text(const MetaProperties& meta, std::string_view date) {
   std::string out = fmt::format("#\n#{}\n", date);
   if (!meta.cluster_id.empty()) out += fmt::format("cluster.id={}\n", meta.cluster_id);
-  if (meta.broker_id) out += fmt::format("broker.id={}\n", *meta.broker_id);
-  return out + "version=0\n";
+  if (meta.broker_id) out += fmt::format("{}={}\n", id_key(meta), *meta.broker_id);
+  return out + fmt::format("version={}\n", version_of(meta));
 }
 
 std::expected<MetaProperties, std::string> read_meta_properties(FileSystem& fs, const std::vector<std::string>& dirs) {

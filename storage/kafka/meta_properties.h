@@ -1,6 +1,8 @@
 // Reads and writes meta.properties, which records the broker and cluster that a log directory belongs to. It is a Java
 // properties file with version=0, broker.id and cluster.id; version=1 (node.id) is used by KRaft.
-// Source: BrokerMetadataCheckpoint.scala, KafkaServer.scala @ 3.4.0.
+// A kz node with KRaft configuration writes version=kz-1, node.id and cluster.id. Apache Kafka rejects that version.
+// With version 0 or 1, a KRaft broker would accept the directory and discard the partitions that its metadata does not
+// list. Source: BrokerMetadataCheckpoint.scala, KafkaServer.scala @ 3.4.0.
 #pragma once
 #include <expected>
 #include <optional>
@@ -15,11 +17,19 @@ namespace kz::storage {
 
 struct MetaProperties {
   std::optional<BrokerId> broker_id;
-  std::string cluster_id;  // empty before 0.10.1
+  std::string cluster_id;           // empty before 0.10.1
+  bool embedded_zookeeper = false;  // the version is kEmbeddedZooKeeperVersion
   friend bool operator==(const MetaProperties&, const MetaProperties&) = default;
 };
 
 inline constexpr const char* kMetaPropertiesName = "meta.properties";
+inline constexpr std::string_view kEmbeddedZooKeeperVersion = "kz-1";
+// The dataDir of the embedded ZooKeeper. It may be inside a log directory.
+inline constexpr const char* kMetadataStoreName = "kz-metadata";
+// Why kz rejects a directory of Apache Kafka in KRaft mode, and what to do.
+inline constexpr std::string_view kApacheKraftData =
+    "the directory was formatted by Apache Kafka for KRaft, and kz cannot use its metadata. Set log.dirs to an empty "
+    "directory. To keep the records, run both servers and copy the topics with `kz mirror-maker`";
 
 // Parses the content of meta.properties. The error is a message for the operator.
 std::expected<std::optional<MetaProperties>, std::string> parse_meta_properties(std::string_view text);

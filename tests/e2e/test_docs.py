@@ -28,6 +28,7 @@ FENCE = re.compile(r"^```(\w*)([^\n]*)\n(.*?)^```$", re.M | re.S)
 SESSIONS = {
     "readme": (1, ["README.md"]),
     "getting-started": (1, ["docs/getting-started.md"]),
+    "kraft-configuration": (1, ["docs/kraft-configuration.md"]),
     "records": (1, ["docs/records.md"]),
     "install": (1, ["docs/install.md"]),
     "security": (1, ["docs/security.md"]),

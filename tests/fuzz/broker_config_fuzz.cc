@@ -1,11 +1,13 @@
 // Fuzzes server.properties through the startup checks that need no disk or network. An accepted configuration must
-// satisfy the assertions of later startup steps.
+// satisfy the assertions of later startup steps. The key add-scram stands for that option of kafka-storage.
 #include "cmd/server/kafka/broker_config.h"
 #include "core/base/check.h"
 #include "core/broker/cluster_member.h"
 #include "core/broker/security/authorizer.h"
 #include "core/broker/security/listener_security.h"
 #include "core/client/zk/zk_client.h"
+#include "core/config/kraft_config.h"
+#include "core/sasl/scram_user.h"
 #include "tests/fuzz/memory_fs.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
@@ -16,6 +18,15 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (!parsed) return 0;
   config::ServerProperties properties;
   properties.add("server.properties", *parsed);
+  if (const auto user = properties.values.find("add-scram"); user != properties.values.end()) {
+    (void)sasl::parse_scram_user(user->second, "salt");
+  }
+  if (config::is_kraft_config(properties.values)) {
+    auto node = config::translate_kraft_config(properties);
+    if (!node) return 0;
+    KZ_ASSERT(node->id >= 0 && !node->metadata_dir.empty() && !config::is_kraft_config(node->broker.values));
+    properties = std::move(node->broker);
+  }
   fuzz::MemoryFs fs({});
   const auto loaded = server::validate_broker_config(properties, fs);
   if (!loaded) {

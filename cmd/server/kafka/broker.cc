@@ -136,7 +136,9 @@ Started BrokerServer::Impl::configure() {
   id_ = loaded_->config.broker_id;
   log_.info("starting");
   for (const std::string& warning : loaded_->warnings) log_.warn("{}", warning);
-  configs_ = std::make_unique<config::BrokerConfigs>(options_.properties.values);
+  config::ConfigMap values = options_.properties.values;
+  if (options_.embedded_zookeeper) values.erase("zookeeper.connect");  // tools would try to connect to it
+  configs_ = std::make_unique<config::BrokerConfigs>(std::move(values));
   if (const auto passwords = broker::ConfigPasswords::make(loaded_->config); !passwords) {
     return std::unexpected(passwords.error());
   }
@@ -189,7 +191,8 @@ Task<Started> BrokerServer::Impl::complete_listeners() {
 }
 
 Started BrokerServer::Impl::open_storage() {
-  auto opened = BrokerStorage::open(fs_, loaded_->config, seeds_(), options_.on_fatal);
+  auto opened =
+      BrokerStorage::open(fs_, loaded_->config, options_.embedded_zookeeper != nullptr, seeds_(), options_.on_fatal);
   if (!opened) return std::unexpected(opened.error());
   storage_ = std::move(*opened);
   return {};

@@ -18,6 +18,7 @@
 #include "core/broker/zk/zk_client_port.h"
 #include "core/config/dynamic_config.h"
 #include "core/zk/config/jaas.h"
+#include "net/local_connector.h"
 #include "net/tls/tls_handshake.h"
 #include "storage/fs.h"
 
@@ -39,6 +40,8 @@ struct BrokerOptions {
   std::optional<zk::SaslLogin> zookeeper_login;  // the broker's SASL login to ZooKeeper
   net::TlsConfig zookeeper_tls;                  // for the connection to ZooKeeper
   zk::JaasFile jaas;                             // users and logins for listeners without sasl.jaas.config
+  // Set for a node with KRaft configuration: connects to its embedded ZooKeeper, instead of to zookeeper.connect.
+  net::LocalDialer embedded_zookeeper;
   // For reproducible runs: the random seed, and the number of CPU cores to assume.
   std::optional<uint64_t> seed;
   std::optional<unsigned> cores;

@@ -34,7 +34,7 @@ std::string stored_listeners_remedy(broker::Broker& self, const config::KafkaCon
   return fmt::format(
       " listeners={0} comes from ZooKeeper (/config/brokers/{1}) and overrides the properties file. To remove it: "
       "kz configs --zookeeper {2} --alter --entity-type brokers --entity-name {1} --delete-config listeners{3}",
-      stored["listeners"], self.id(), config.zookeeper_connect.value_or(""),
+      stored["listeners"], self.id(), config.zookeeper_connect.value_or("HOST:PORT"),
       stored.contains("advertised.listeners") ? ",advertised.listeners" : "");
 }
 

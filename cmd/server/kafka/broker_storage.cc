@@ -137,6 +137,7 @@ class BrokerStorage::Impl {
   log::Logger log_{"kafka.server.KafkaServer"};
   storage::LogManager logs_;
   std::shared_ptr<storage::LogCleaner> cleaner_;  // null: log.cleaner.enable=false
+  bool embedded_zookeeper_ = false;
 
  private:
   static storage::LogManagerOptions options_of(const config::KafkaConfig& config, uint64_t seed) {
@@ -189,9 +190,10 @@ class BrokerStorage::Impl {
 };
 
 std::expected<std::unique_ptr<BrokerStorage>, std::string> BrokerStorage::open(
-    storage::FileSystem& fs, const config::KafkaConfig& config, uint64_t seed,
+    storage::FileSystem& fs, const config::KafkaConfig& config, bool embedded_zookeeper, uint64_t seed,
     std::function<void(const std::string&)> on_fatal) {
   auto impl = std::make_unique<Impl>(fs, config, seed, std::move(on_fatal));
+  impl->embedded_zookeeper_ = embedded_zookeeper;
   if (auto opened = impl->logs_.open(); !opened) return std::unexpected(opened.error());
   return std::unique_ptr<BrokerStorage>(new BrokerStorage(std::move(impl)));
 }
@@ -219,6 +221,12 @@ std::expected<BrokerId, std::string> BrokerStorage::check_identity(const std::st
     const std::string path = dir + "/" + storage::kMetaPropertiesName;
     if (impl_->fs_.exists(path)) files += (files.empty() ? "" : ", ") + path;
   }
+  if (stored->embedded_zookeeper && !impl_->embedded_zookeeper_) {
+    return std::unexpected(
+        fmt::format("According to {}, the data belongs to a node with KRaft configuration. Start it with that "
+                    "configuration (process.roles), or point log.dirs at an empty directory",
+                    files));
+  }
   if (auto checked = storage::check_meta_properties(*stored, configured, cluster_id, files); !checked) {
     return std::unexpected(checked.error());
   }
@@ -226,7 +234,7 @@ std::expected<BrokerId, std::string> BrokerStorage::check_identity(const std::st
 }
 
 std::expected<void, std::string> BrokerStorage::write_identity(const std::string& cluster_id, BrokerId id) {
-  const storage::MetaProperties meta{id, cluster_id};
+  const storage::MetaProperties meta{id, cluster_id, impl_->embedded_zookeeper_};
   if (auto wrote = storage::write_meta_properties(impl_->fs_, impl_->online(), meta, wall_ms()); !wrote) {
     return std::unexpected(std::string("meta.properties cannot be written: ") + error_text(wrote.error()));
   }

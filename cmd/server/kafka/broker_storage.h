@@ -20,9 +20,10 @@ namespace kz::server {
 class BrokerStorage {
  public:
   // Creates and locks the directories. `seed` is used for the names of deleted partition directories. `on_fatal` is
-  // called when the last log directory fails. Errors are one line for the user.
+  // called when the last log directory fails. `embedded_zookeeper` selects the version of meta.properties. Errors are
+  // one line for the user.
   static std::expected<std::unique_ptr<BrokerStorage>, std::string> open(
-      storage::FileSystem& fs, const config::KafkaConfig& config, uint64_t seed,
+      storage::FileSystem& fs, const config::KafkaConfig& config, bool embedded_zookeeper, uint64_t seed,
       std::function<void(const std::string&)> on_fatal);
   ~BrokerStorage();
 

@@ -1,14 +1,17 @@
 #include "cmd/server/kafka/broker_zookeeper.h"
 
 #include "core/base/error_text.h"
+#include "net/connector.h"
+#include "net/local_connector.h"
 
 namespace kz::server {
 namespace {
 
-net::ConnectorOptions connector_options(const net::TlsConfig& tls) {
-  net::ConnectorOptions out;
-  out.tls = tls;
-  return out;
+std::unique_ptr<Connector> make_zookeeper_connector(net::Reactor& reactor, const BrokerOptions& options) {
+  if (options.embedded_zookeeper) return std::make_unique<net::LocalConnector>(reactor, options.embedded_zookeeper);
+  net::ConnectorOptions tcp;
+  tcp.tls = options.zookeeper_tls;
+  return std::make_unique<net::TcpConnector>(reactor, std::move(tcp));
 }
 
 }  // namespace
@@ -34,8 +37,8 @@ BrokerZooKeeper::BrokerZooKeeper(storage::FileSystem& fs, const BrokerOptions& o
       predecessor_(read_session(fs, session_file_)),
       home_(home),
       control_(control),
-      connector_(control, connector_options(options.zookeeper_tls)),
-      port_(zookeeper_of(config, options), connector_, control, control_rng,
+      connector_(make_zookeeper_connector(control, options)),
+      port_(zookeeper_of(config, options), *connector_, control, control_rng,
             [this](const broker::ZkClientPort::SavedSession& session) { on_session(session); }) {}
 
 Task<std::expected<void, std::string>> BrokerZooKeeper::connect() {

@@ -14,7 +14,7 @@
 #include "core/base/task.h"
 #include "core/broker/zk/registration.h"
 #include "core/broker/zk/zk_client_port.h"
-#include "net/connector.h"
+#include "core/ports/net.h"
 #include "net/reactor.h"
 
 namespace kz::server {
@@ -73,7 +73,7 @@ class BrokerZooKeeper {
   Executor& home_;
   net::Reactor& control_;
   log::Logger log_{"kafka.server.KafkaServer"};
-  net::TcpConnector connector_;
+  const std::unique_ptr<Connector> connector_;
   broker::ZkClientPort port_;
 };
 

@@ -222,7 +222,7 @@ TEST_CASE("inconsistent configs are rejected") {
   CHECK(problem("listener.name.plaintext.plain.connections.max.reauth.ms=an hour\n").find("Not a number") !=
         std::string::npos);
   CHECK(problem("listener.name.plaintext.ssl.client.auth=required \n").empty());
-  CHECK(problem("process.roles=broker\n").find("KRaft mode is not supported") != std::string::npos);
+  CHECK(problem("process.roles=broker\n").find("only kafka-server-start accepts KRaft") != std::string::npos);
   const std::string two =
       "listeners=PLAINTEXT://:1,OWN://:2\nlistener.security.protocol.map=PLAINTEXT:PLAINTEXT,OWN:SSL\n";
   CHECK(problem(two + "control.plane.listener.name=own\n").empty());
