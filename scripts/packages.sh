@@ -6,7 +6,7 @@ set -eu
 
 build="g++ nodejs npm cmake ninja-build ccache pkg-config libboost1.81-dev libboost-json1.81-dev libspdlog-dev libfmt-dev libcli11-dev
 libtomlplusplus-dev zlib1g-dev liblz4-dev libzstd-dev libsnappy-dev libdeflate-dev libssl-dev libedit-dev libre2-dev"
-release="$build python3 rpm dpkg-dev file"
+release="$build python3 python3-pip python3-venv rpm dpkg-dev file"
 test="$build doctest-dev python3 python3-pytest python3-pytest-xdist python3-kafka python3-kazoo python3-pure-sasl
 python3-jsonschema python3-yaml
 python3-confluent-kafka python3-prometheus-client python3-snappy python3-lz4 python3-zstandard kafkacat zookeeper zookeeper-bin

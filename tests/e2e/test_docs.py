@@ -129,7 +129,7 @@ def test_every_guide_with_commands_has_a_session():
     tested = {page for _, pages in SESSIONS.values() for page in pages}
     for path in REPO.glob("docs/*.md"):
         page = str(path.relative_to(REPO))
-        has_commands = any(block[1] in ("sh", "console") for block in FENCE.finditer(path.read_text()))
+        has_commands = any(steps(page))
         assert page in tested or not has_commands, f"add {page} to SESSIONS"
 
 

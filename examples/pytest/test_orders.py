@@ -1,0 +1,51 @@
+"""Tests of a small application, each with its own Kafka cluster. Run them from the top of the repository, after `make release`:
+
+    pip install ./packaging/python -r examples/pytest/requirements.txt
+    pytest examples/pytest
+"""
+import pytest
+from confluent_kafka import Consumer, KafkaException, Producer
+
+import kz
+
+TIMEOUT_SECONDS = 60
+
+
+def place_order(bootstrap_servers: str, order: str) -> None:
+    """The code under test. It returns when the order is stored."""
+    errors = []
+    producer = Producer({"bootstrap.servers": bootstrap_servers, "enable.idempotence": True, "delivery.timeout.ms": TIMEOUT_SECONDS * 1000})
+    producer.produce("orders", order, on_delivery=lambda error, message: errors.append(error))
+    producer.flush()
+    if errors[0]:
+        raise KafkaException(errors[0])
+
+
+def read_orders(bootstrap_servers: str, count: int) -> list[str]:
+    consumer = Consumer({"bootstrap.servers": bootstrap_servers, "group.id": "test", "auto.offset.reset": "earliest"})
+    consumer.subscribe(["orders"])
+    try:
+        return [message.value().decode() for message in consumer.consume(count, TIMEOUT_SECONDS)]
+    finally:
+        consumer.close()
+
+
+def test_an_order_can_be_read(kz_cluster: kz.Cluster):
+    place_order(kz_cluster.bootstrap_servers, "tea")
+    assert read_orders(kz_cluster.bootstrap_servers, 1) == ["tea"]
+
+
+@pytest.mark.kz(config={"message.max.bytes": 1000})
+def test_a_large_order_is_rejected(kz_cluster: kz.Cluster):
+    with pytest.raises(KafkaException, match="too large"):
+        place_order(kz_cluster.bootstrap_servers, "tea" * 1000)
+
+
+@pytest.mark.kz(brokers=3)
+def test_orders_survive_a_crash_of_the_leader(kz_cluster: kz.Cluster):
+    kz_cluster.run("topics", "--create", "--topic", "orders", "--replica-assignment", "0:1:2")
+    place_order(kz_cluster.bootstrap_servers, "tea")
+    kz_cluster.kill_broker(0)
+    place_order(kz_cluster.bootstrap_servers, "milk")
+    kz_cluster.start_broker(0)
+    assert read_orders(kz_cluster.bootstrap_servers, 2) == ["tea", "milk"]
