@@ -1,5 +1,7 @@
 #include "cmd/run_command.h"
 
+#include <fmt/format.h>
+
 #include <cstdio>
 #include <map>
 #include <string>
@@ -91,7 +93,7 @@ int run_command(const Invocation& invocation) {
   }
   if (!outcome.errors.empty()) return report_usage_error(invocation, outcome.errors[0]);
   if (outcome.help) return print_text(command_help(command));
-  if (outcome.version) return print_text(std::string(kKafkaRelease) + " (kz " KZ_VERSION ")\n");
+  if (outcome.version) return print_text(fmt::format("{} (kz {})\n", kKafkaRelease, KZ_VERSION));
   if (invocation.by_own_name()) {
     if (const auto stray = unexpected_argument(command, outcome.parsed)) return report_usage_error(invocation, *stray);
   }

@@ -30,14 +30,15 @@ std::optional<PasswordHash> PasswordHash::parse(std::string_view encoded) {
   encoded.remove_prefix(kHashPrefix.size());
   const size_t first = encoded.find(':'), last = encoded.rfind(':');
   if (first == last) return std::nullopt;
-  PasswordHash hash;
-  const char* end = std::from_chars(encoded.data(), encoded.data() + first, hash.iterations_).ptr;
-  hash.salt_ = from_base64(encoded.substr(first + 1, last - first - 1)).value_or("");
-  hash.key_ = from_base64(encoded.substr(last + 1)).value_or("");
-  const bool valid = end == encoded.data() + first && hash.iterations_ >= kPasswordIterationsMin &&
-                     hash.iterations_ <= kPasswordIterationsMax && hash.salt_.size() >= kHashSaltBytes &&
-                     hash.key_.size() == kHashKeyBytes;
-  return valid ? std::optional(std::move(hash)) : std::nullopt;
+  std::optional<PasswordHash> hash = PasswordHash();
+  const char* end = std::from_chars(encoded.data(), encoded.data() + first, hash->iterations_).ptr;
+  hash->salt_ = from_base64(encoded.substr(first + 1, last - first - 1)).value_or("");
+  hash->key_ = from_base64(encoded.substr(last + 1)).value_or("");
+  const bool valid = end == encoded.data() + first && hash->iterations_ >= kPasswordIterationsMin &&
+                     hash->iterations_ <= kPasswordIterationsMax && hash->salt_.size() >= kHashSaltBytes &&
+                     hash->key_.size() == kHashKeyBytes;
+  if (!valid) hash.reset();
+  return hash;
 }
 
 bool PasswordHash::matches(std::string_view password) const {
