@@ -151,7 +151,7 @@ TEST_CASE("every command is in exactly one group, and the first group is for new
   CHECK(names.size() == commands().size());
   std::vector<std::string> first;
   for (const Command* c : command_groups().front().commands) first.emplace_back(c->name);
-  CHECK(first == std::vector<std::string>{"dev", "topics", "produce", "consume", "status"});
+  CHECK(first == std::vector<std::string>{"dev", "ui", "topics", "produce", "consume", "status"});
 }
 
 TEST_CASE("every command has examples, and each parses with the command's option table") {
