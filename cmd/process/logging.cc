@@ -19,6 +19,7 @@
 #include <utility>
 #include <vector>
 
+#include "cmd/process/log_level_list.h"
 #include "core/base/log_levels.h"
 #include "core/text/escape.h"
 
@@ -221,6 +222,11 @@ void install(std::shared_ptr<spdlog::logger> logger, LogLayout layout, log::Leve
   g_layout = layout;
   log::set_level(level);
   log::set_sink(&sink);
+  if (const char* list = std::getenv(kLogLevelVariable); list != nullptr && !g_is_tool) {
+    const auto levels = parse_log_levels(list);
+    if (!levels) log::Logger("kz").warn("Ignoring {}: {}", kLogLevelVariable, levels.error());
+    for (const auto& [name, given] : levels.value_or(LogLevels())) log::set_logger_level(name, given);
+  }
 }
 
 }  // namespace
