@@ -3,6 +3,7 @@
 #include "core/broker/admin/topic_rules.h"
 #include "core/broker/txn/write_markers.h"
 #include "core/broker/zk/paths.h"
+#include "core/config/internal_replication.h"
 #include "core/kafka/config_resource.h"
 #include "core/kafka/internal_topics.h"
 
@@ -317,7 +318,8 @@ void ClusterMember::check_replication_later(std::vector<std::string> logged) {
     if (w.expired()) return;
     replication_timer_ = 0;
     if (!controller_.active()) return;
-    std::vector<std::string> warnings = replication_warnings(broker_.config(), controller_.context());
+    std::vector<std::string> warnings = replication_warnings(
+        config::cap_internal_replication(broker_.config(), broker_.configs(), 1), controller_.context());
     for (const std::string& warning : warnings) {
       if (std::ranges::find(logged, warning) == logged.end()) log_.warn("{}", warning);
     }

@@ -10,6 +10,7 @@
 #include "core/broker/zk/paths.h"
 #include "core/broker/zk/zk_batch.h"
 #include "core/broker/zk/zk_reads.h"
+#include "core/config/internal_replication.h"
 #include "core/kafka/internal_topics.h"
 #include "core/kafka/replica_assignment.h"
 
@@ -241,6 +242,11 @@ Task<std::vector<ErrorCode>> AdminManager::run_auto_creation(std::vector<std::st
       continue;
     }
     NewTopic topic = auto_topic(topics[i], broker_.config());
+    const int32_t configured_factor = topic.replication_factor;
+    if (kafka::is_internal_topic(topics[i])) {
+      topic = auto_topic(topics[i], config::cap_internal_replication(broker_.config(), broker_.configs(),
+                                                                     static_cast<int32_t>(brokers)));
+    }
     if (topic.replication_factor > static_cast<int32_t>(brokers)) {
       codes[i] = ErrorCode::kInvalidReplicationFactor;
       log_.error(
@@ -251,6 +257,10 @@ Task<std::vector<ErrorCode>> AdminManager::run_auto_creation(std::vector<std::st
       continue;
     }
     if (!auto_creating_.insert(topics[i]).second) continue;
+    if (topic.replication_factor < configured_factor) {
+      log_.warn("Creating {} with replication factor {}, because only {} brokers are live. To wait for more, set {}",
+                topics[i], topic.replication_factor, brokers, auto_replication_key(topics[i]));
+    }
     creatable.push_back(std::move(topic));
     code_indexes.push_back(i);
   }

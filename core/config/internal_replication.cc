@@ -1,0 +1,21 @@
+#include "core/config/internal_replication.h"
+
+#include <algorithm>
+
+#include "core/text/text.h"
+
+namespace kz::config {
+
+KafkaConfig cap_internal_replication(KafkaConfig config, const BrokerConfigs& configs, int32_t live_brokers) {
+  if (!equals_ignore_case(configs.value(kCapInternalReplicationKey).value_or(""), "true")) return config;
+  const int32_t cap = std::max({live_brokers, config.default_replication_factor, config.min_insync_replicas});
+  if (config.offsets_topic_replication_factor > cap)
+    config.offsets_topic_replication_factor = static_cast<int16_t>(cap);
+  if (config.transaction_state_log_replication_factor > cap) {
+    config.transaction_state_log_replication_factor = static_cast<int16_t>(cap);
+    config.transaction_state_log_min_isr = std::min(config.transaction_state_log_min_isr, std::max(1, cap - 1));
+  }
+  return config;
+}
+
+}  // namespace kz::config
