@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 
 #include "cmd/cli/command.h"
 #include "cmd/cli/help.h"
@@ -105,6 +106,15 @@ std::vector<std::string> process_environment() {
   return all;
 }
 
+// The variables that apply over the file. `kz container` has already merged them into a file that it generated.
+std::vector<std::string> environment_over(const std::string& file) {
+  // A pipe, as from the shell's <(...), can be read only once.
+  std::error_code ignored;
+  if (!std::filesystem::is_regular_file(file, ignored)) return process_environment();
+  const auto text = storage::posix_fs().read_file(file);
+  return text && text->starts_with(config::kVariablesAppliedLine) ? std::vector<std::string>() : process_environment();
+}
+
 // Configuration from variables such as KAFKA_LISTENERS, following the convention of Kafka's container images.
 config::ConfigMap container_variables() { return config::config_from_environment(process_environment()); }
 
@@ -186,12 +196,12 @@ int serve(BrokerSetup setup, const std::string& log_dir, Daemon* daemon) {
   if (!start_broker_logging(log::Level::kInfo, log_dir)) {
     log.warn("Cannot write log files in {}; logging to standard output only", log_dir);
   }
-  if (const config::ConfigMap variables = container_variables(); !variables.empty()) {
+  if (const config::ConfigMap variables = config::config_from_environment(setup.environment); !variables.empty()) {
     std::string names;
     for (const auto& [name, value] : variables) names += (names.empty() ? "" : ", ") + name;
     log.info("Configuration keys set by KAFKA_* environment variables: {}", names);
   }
-  if (const auto ignored = config::ignored_variables(process_environment()); ignored && !ignored->empty()) {
+  if (const auto ignored = config::ignored_variables(setup.environment); ignored && !ignored->empty()) {
     log.warn("Ignoring environment variables that match no configuration key: {}{}", fmt::join(*ignored, ", "),
              set_in_environment("KAFKA_LOG_DIR") ? " (use KAFKA_LOG_DIRS for data, LOG_DIR for log files)" : "");
   }
@@ -345,7 +355,7 @@ std::expected<config::ServerProperties, std::string> read_server_properties(cons
     }
     out.add(file, *properties);
   }
-  out.add("environment", container_variables());
+  out.add("environment", config::config_from_environment(environment_over(file)));
   out.add("--override", overrides);
   KZ_CHECK(resolve_variables(out.values));
   return out;
@@ -359,7 +369,8 @@ std::expected<BrokerSetup, std::vector<config::ConfigProblem>> read_broker_setup
   BrokerSetup out;
   auto properties = read_server_properties(file, overrides);
   if (!properties) return reject("kafka-server-start: " + properties.error());
-  if (const auto ignored = config::ignored_variables(process_environment()); !ignored) return reject(ignored.error());
+  out.environment = environment_over(file);
+  if (const auto ignored = config::ignored_variables(out.environment); !ignored) return reject(ignored.error());
   if (config::is_kraft_config(properties->values)) {
     auto node = config::translate_kraft_config(*properties);
     if (!node) return std::unexpected(std::vector{std::move(node.error())});

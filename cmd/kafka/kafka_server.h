@@ -15,6 +15,7 @@ struct BrokerSetup {
   server::BrokerOptions options;  // without callbacks
   config::LoadedConfig loaded;
   std::optional<config::KraftNode> kraft;  // if process.roles is set; options.properties is then its translation
+  std::vector<std::string> environment;    // the variables that were applied over the file, as NAME=value
 };
 // Merges the file ("" = none), the environment and --override, in increasing order of precedence. The error is a
 // message for the user.

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/config/internal_replication.h"
 #include "core/config/kafka_config.h"
 #include "core/config/kraft_config.h"
 #include "core/text/text.h"
@@ -50,22 +51,6 @@ bool is_listener_key(std::string_view name) {
   return std::ranges::find(kMechanisms, mechanism) != std::end(kMechanisms);
 }
 
-// Returns an empty string if the variable does not map to a key.
-std::string key_of_variable(std::string_view variable) {
-  if (variable == "KAFKA_LOG_DIR") return {};
-  std::string name = dotted_name(variable);
-  for (const ConfigKey& key : broker_config_keys()) {
-    if (lower(key.name) == name) return std::string(key.name);
-  }
-  for (const RemovedConfigKey& key : removed_config_keys()) {
-    if (lower(key.name) == name) return std::string(key.name);
-  }
-  // Plug-ins read keys that the broker's table does not have.
-  const bool of_plugin = name == kSuperUsersKey || name == kAllowWithoutAclsKey || name.starts_with("authorizer.") ||
-                         name.starts_with("config.providers");
-  return of_plugin || is_listener_key(name) || is_kraft_key(name) ? name : "";
-}
-
 bool is_script_variable(std::string_view name) {
   return name.ends_with("_OPTS") || name == "KAFKA_HOME" || name == "KAFKA_VERSION" || name == "KAFKA_DEBUG";
 }
@@ -89,6 +74,27 @@ std::string_view remedy_for(const EnvironmentVariable& variable, const ConfigMap
 }
 
 }  // namespace
+
+std::string key_of_variable(std::string_view variable) {
+  if (!variable.starts_with(kVariablePrefix) || variable == "KAFKA_LOG_DIR") return {};
+  std::string name = dotted_name(variable);
+  if (name == "zookeeper.client.cnxn.socket") return "zookeeper.clientCnxnSocket";  // Confluent's spelling
+  for (const ConfigKey& key : broker_config_keys()) {
+    if (lower(key.name) == name) return std::string(key.name);
+  }
+  for (const RemovedConfigKey& key : removed_config_keys()) {
+    if (lower(key.name) == name) return std::string(key.name);
+  }
+  // Bitnami's images restore the underscore in these two listener names.
+  for (const std::string_view prefix : {"listener.name.sasl.ssl.", "listener.name.sasl.plaintext."}) {
+    if (name.starts_with(prefix) && !is_listener_key(name)) name[std::string_view("listener.name.sasl").size()] = '_';
+  }
+  if (name == kCapInternalReplicationKey) return name;
+  // Plug-ins read keys that the broker's table does not have.
+  const bool of_plugin = name == kSuperUsersKey || name == kAllowWithoutAclsKey || name.starts_with("authorizer.") ||
+                         name.starts_with("config.providers");
+  return of_plugin || is_listener_key(name) || is_kraft_key(name) ? name : "";
+}
 
 ConfigMap config_from_environment(std::span<const std::string> environment) {
   ConfigMap out;
