@@ -2,6 +2,7 @@
 #include <string>
 
 #include "cmd/cli/command.h"
+#include "cmd/container/container.h"
 #include "cmd/dev/dev.h"
 #include "cmd/doctor/doctor.h"
 #include "cmd/kafka/access/acls.h"
@@ -69,6 +70,7 @@ std::span<const CommandGroup> command_groups() {
       {"ZooKeeper tools",
        {&kZkCliCommand, &kZooKeeperShellCommand, &kZkCleanupCommand, &kZkSnapshotToolkitCommand,
         &kZkSnapshotComparerCommand, &kZkTxnLogToolkitCommand}},
+      {"Containers", {&kContainerCommand, &kCubCommand, &kDubCommand, &kUbCommand}},
   };
   return kGroups;
 }

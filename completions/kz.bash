@@ -3,7 +3,7 @@ _kz() {
   local cur=${COMP_WORDS[COMP_CWORD]} name=${COMP_WORDS[0]##*/} words kz=kz at=0
   if [[ $name == kz ]]; then
     if [[ $COMP_CWORD -eq 1 ]]; then
-      COMPREPLY=($(compgen -W 'dev ui topics produce consume status lag consumer-groups groups streams-application-reset console-producer console-consumer get-offsets delete-records reassign-partitions leader-election preferred-replica-election transactions mirror-maker configs config cluster features metadata-quorum client-metrics acls delegation-tokens zookeeper-security-migration doctor log-dirs dump-log replica-verification broker-api-versions producer-perf-test consumer-perf-test verifiable-producer verifiable-consumer kafka-server-start kafka-server-stop storage zk-server zk-server-initialize zookeeper-server-start zookeeper-server-stop run-class zk-cli zookeeper-shell zk-cleanup zk-snapshot-toolkit zk-snapshot-comparer zk-txn-log-toolkit help' -- "$cur"))
+      COMPREPLY=($(compgen -W 'dev ui topics produce consume status lag consumer-groups groups streams-application-reset console-producer console-consumer get-offsets delete-records reassign-partitions leader-election preferred-replica-election transactions mirror-maker configs config cluster features metadata-quorum client-metrics acls delegation-tokens zookeeper-security-migration doctor log-dirs dump-log replica-verification broker-api-versions producer-perf-test consumer-perf-test verifiable-producer verifiable-consumer kafka-server-start kafka-server-stop storage zk-server zk-server-initialize zookeeper-server-start zookeeper-server-stop run-class zk-cli zookeeper-shell zk-cleanup zk-snapshot-toolkit zk-snapshot-comparer zk-txn-log-toolkit container cub dub ub help' -- "$cur"))
       return
     fi
     kz=${COMP_WORDS[0]} name=${COMP_WORDS[1]} at=1
@@ -21,7 +21,7 @@ _kz() {
     IFS=$' \t\n'
   fi
   case $name in
-    help) words='dev ui topics produce consume status lag consumer-groups groups streams-application-reset console-producer console-consumer get-offsets delete-records reassign-partitions leader-election preferred-replica-election transactions mirror-maker configs config cluster features metadata-quorum client-metrics acls delegation-tokens zookeeper-security-migration doctor log-dirs dump-log replica-verification broker-api-versions producer-perf-test consumer-perf-test verifiable-producer verifiable-consumer kafka-server-start kafka-server-stop storage zk-server zk-server-initialize zookeeper-server-start zookeeper-server-stop run-class zk-cli zookeeper-shell zk-cleanup zk-snapshot-toolkit zk-snapshot-comparer zk-txn-log-toolkit' ;;
+    help) words='dev ui topics produce consume status lag consumer-groups groups streams-application-reset console-producer console-consumer get-offsets delete-records reassign-partitions leader-election preferred-replica-election transactions mirror-maker configs config cluster features metadata-quorum client-metrics acls delegation-tokens zookeeper-security-migration doctor log-dirs dump-log replica-verification broker-api-versions producer-perf-test consumer-perf-test verifiable-producer verifiable-consumer kafka-server-start kafka-server-stop storage zk-server zk-server-initialize zookeeper-server-start zookeeper-server-stop run-class zk-cli zookeeper-shell zk-cleanup zk-snapshot-toolkit zk-snapshot-comparer zk-txn-log-toolkit container cub dub ub' ;;
     dev) words='status start stop kill --brokers --port --zookeeper-port --metrics-port --ui-port --no-ui --data-dir --host --advertised-host --config --fresh --verbose --output --help' ;;
     ui) words='--bootstrap-server --zookeeper --command-config --host --port --public-url --read-only --tls-certificate --tls-key --help' ;;
     topics|kafka-topics|kafka-topics.sh) words='--alter --at-min-isr-partitions --bootstrap-server --command-config --config --create --delete --delete-config --describe --disable-rack-aware --dry-run --exclude-internal --force --if-exists --if-not-exists --list --output --partition-size-limit-per-response --partitions --replica-assignment --replication-factor --topic --topic-id --topics-with-overrides --unavailable-partitions --under-min-isr-partitions --under-replicated-partitions --watch --yes --zookeeper --help' ;;
@@ -73,6 +73,10 @@ _kz() {
     zk-snapshot-toolkit|zkSnapShotToolkit|zkSnapShotToolkit.sh) words='-d -json --help' ;;
     zk-snapshot-comparer|zkSnapshotComparer|zkSnapshotComparer.sh) words='-l -r -b -n -d -i --left --right --bytes --nodes --debug --interactive --help' ;;
     zk-txn-log-toolkit|zkTxnLogToolkit|zkTxnLogToolkit.sh) words='-dhrvyc -z --chop --dump --recover --verbose --yes --zxid --help' ;;
+    container) words='run configure launch print health --help' ;;
+    cub) words='--bootstrap_broker_list --bootstrap-servers --zookeeper_connect --zookeeper-connect --config --security-protocol --create_if_not_exists --secure --help' ;;
+    dub) words='--help' ;;
+    ub) words='--bootstrap_broker_list --bootstrap-servers --zookeeper_connect --zookeeper-connect --config --security-protocol --create_if_not_exists --secure --help' ;;
   esac
   COMPREPLY=($(compgen -W "$words" -- "$cur"))
   # A word that is not an option may be a file name.

@@ -778,3 +778,28 @@ complete -c kz -n '__fish_seen_subcommand_from zk-txn-log-toolkit' -l yes -d 'Wi
 complete -c kz -n '__fish_seen_subcommand_from zk-txn-log-toolkit' -l zxid -r -a '(__kz_values)' -d 'The last zxid to keep, in decimal or as hexadecimal with the prefix 0x'
 complete -c zkTxnLogToolkit -w 'kz zk-txn-log-toolkit'
 complete -c zkTxnLogToolkit.sh -w 'kz zk-txn-log-toolkit'
+complete -c kz -n __fish_use_subcommand -f -a container -d 'Configure and run the servers of an image'
+complete -c kz -n '__fish_seen_subcommand_from help' -f -a container -d 'Configure and run the servers of an image'
+complete -c kz -n '__fish_seen_subcommand_from container' -a 'run configure launch print health'
+complete -c kz -n '__fish_seen_subcommand_from container' -f
+complete -c kz -n __fish_use_subcommand -f -a cub -d 'Wait for ZooKeeper, brokers or other services'
+complete -c kz -n '__fish_seen_subcommand_from help' -f -a cub -d 'Wait for ZooKeeper, brokers or other services'
+complete -c kz -n '__fish_seen_subcommand_from cub' -f
+complete -c kz -n '__fish_seen_subcommand_from cub' -l bootstrap_broker_list -l bootstrap-servers -r -a '(__kz_values)' -d 'kafka-ready: the brokers to connect to'
+complete -c kz -n '__fish_seen_subcommand_from cub' -l zookeeper_connect -l zookeeper-connect -r -a '(__kz_values)' -d 'kafka-ready: find a broker in this ZooKeeper'
+complete -c kz -n '__fish_seen_subcommand_from cub' -l config -r -a '(__kz_values)' -d 'kafka-ready: client properties, such as TLS and SASL settings'
+complete -c kz -n '__fish_seen_subcommand_from cub' -l security-protocol -r -a '(__kz_values)' -d 'kafka-ready with -z: the name or the protocol of the listener'
+complete -c kz -n '__fish_seen_subcommand_from cub' -l create_if_not_exists -d 'ensure-topic: create missing topics'
+complete -c kz -n '__fish_seen_subcommand_from cub' -l secure -d 'Use HTTPS for the actions that take HOST and PORT'
+complete -c kz -n __fish_use_subcommand -f -a dub -d 'Check variables, paths and ports in a script'
+complete -c kz -n '__fish_seen_subcommand_from help' -f -a dub -d 'Check variables, paths and ports in a script'
+complete -c kz -n '__fish_seen_subcommand_from dub' -f
+complete -c kz -n __fish_use_subcommand -f -a ub -d 'The actions of cub and dub in one command'
+complete -c kz -n '__fish_seen_subcommand_from help' -f -a ub -d 'The actions of cub and dub in one command'
+complete -c kz -n '__fish_seen_subcommand_from ub' -f
+complete -c kz -n '__fish_seen_subcommand_from ub' -l bootstrap_broker_list -l bootstrap-servers -r -a '(__kz_values)' -d 'kafka-ready: the brokers to connect to'
+complete -c kz -n '__fish_seen_subcommand_from ub' -l zookeeper_connect -l zookeeper-connect -r -a '(__kz_values)' -d 'kafka-ready: find a broker in this ZooKeeper'
+complete -c kz -n '__fish_seen_subcommand_from ub' -l config -r -a '(__kz_values)' -d 'kafka-ready: client properties, such as TLS and SASL settings'
+complete -c kz -n '__fish_seen_subcommand_from ub' -l security-protocol -r -a '(__kz_values)' -d 'kafka-ready with -z: the name or the protocol of the listener'
+complete -c kz -n '__fish_seen_subcommand_from ub' -l create_if_not_exists -d 'ensure-topic: create missing topics'
+complete -c kz -n '__fish_seen_subcommand_from ub' -l secure -d 'Use HTTPS for the actions that take HOST and PORT'

@@ -1,0 +1,209 @@
+#include "cmd/container/broker_steps.h"
+
+#include <algorithm>
+
+#include "cmd/container/files.h"
+#include "cmd/container/mapping/broker_mapping.h"
+#include "cmd/container/mapping/mapper.h"
+#include "cmd/container/messages.h"
+#include "cmd/container/probes.h"
+#include "cmd/environment/config_providers.h"
+#include "cmd/kafka/common/scram_salt.h"
+#include "cmd/kafka/common/znodes.h"
+#include "cmd/run_command.h"
+#include "core/admin/topics.h"
+#include "core/broker/zk/entity_names.h"
+#include "core/kafka/uuid.h"
+#include "core/sasl/scram.h"
+#include "core/text/text.h"
+#include "storage/fs.h"
+
+namespace kz::cmd::container {
+namespace {
+
+constexpr std::chrono::minutes kStepTimeout{10};  // wurstmeister's default for KAFKA_CREATE_TOPICS
+constexpr int32_t kStepTimeoutMs = std::chrono::milliseconds(kStepTimeout).count();
+
+bool is_kraft_style(const ServerPlan& broker) { return !value_of(broker.config, "process.roles").empty(); }
+
+bool is_formatted(const std::string& directory) { return storage::posix_fs().exists(directory + "/meta.properties"); }
+
+std::expected<std::unique_ptr<Znodes>, ToolError> open_zookeeper(const std::string& connect, const Settings& settings) {
+  config::ConfigMap values;
+  for (const auto& [key, setting] : settings) values[key] = setting.value;
+  if (const auto resolved = resolve_variables(values); !resolved)
+    return std::unexpected(message_only_error(resolved.error()));
+  ZkProperties properties;
+  add_kafka_properties(values, properties);
+  constexpr int32_t kSessionMs = 18000;
+  return Znodes::open(connect, std::move(properties), lower(values["zookeeper.set.acl"]) == "true", kSessionMs,
+                      kStepTimeoutMs);
+}
+
+// Runs in this process, which keeps the passwords out of any command line.
+int format_node(const ServerPlan& broker) {
+  Rng rng(random_seed());
+  std::string id = value_of(broker.launch, kClusterId);
+  for (const std::string& directory : broker_directories(broker.config)) {
+    const std::string stored =
+        value_of(read_settings_file(directory + "/meta.properties").value_or(Settings()), "cluster.id");
+    if (stored.empty()) continue;
+    if (!id.empty() && id != stored) {
+      print_message(log::Level::kWarn,
+                    fmt::format("Ignoring the cluster id {}: {} belongs to {}", id, directory, stored));
+    }
+    id = stored;
+  }
+  const Settings users = with_prefix(broker.launch, kScramPrefix);
+  if (std::ranges::all_of(broker_directories(broker.config), is_formatted)) {
+    if (!users.empty()) {
+      print_message(log::Level::kWarn,
+                    "SCRAM users from variables are stored only at the first start; change them with kafka-configs");
+    }
+    return 0;
+  }
+  Invocation format{find_command("kafka-storage"),
+                    "kafka-storage",
+                    "kafka-storage",
+                    {"format", "--ignore-formatted", "--config", kBrokerFile,
+                     "--cluster-id=" + (id.empty() ? kafka::Uuid::random(rng).to_string() : id)}};
+  for (const auto& [name, password] : users) {
+    for (const sasl::ScramMechanism mechanism : sasl::kScramMechanisms) {
+      format.args.push_back(fmt::format(R"(--add-scram={}=[name="{}",password="{}"])", sasl::scram_name(mechanism),
+                                        name, password.value));
+    }
+  }
+  return run_command(format);
+}
+
+Done store_scram_users(const ServerPlan& broker) {
+  const std::string connect = value_of(broker.config, "zookeeper.connect");
+  if (const size_t chroot = connect.find('/'); chroot != std::string::npos) {
+    KZ_TRY(const auto root, open_zookeeper(connect.substr(0, chroot), broker.config));
+    root->create(connect.substr(chroot), "");  // if this fails, so does the next write
+  }
+  KZ_TRY(const auto znodes, open_zookeeper(connect, broker.config));
+  for (const auto& [name, password] : with_prefix(broker.launch, kScramPrefix)) {
+    const std::string entity = broker::znode_name(name);
+    KZ_TRY(const config::ConfigMap before, znodes->config("users", entity));
+    config::ConfigMap stored = before;
+    for (const sasl::ScramMechanism mechanism : sasl::kScramMechanisms) {
+      // Keeping the salt leaves the znode unchanged, and does not break a login that is in progress.
+      std::string& text = stored[std::string(sasl::scram_name(mechanism))];
+      const auto old = sasl::decode_scram_credential(text);
+      const std::string salt = old ? old->salt : scram_salt();
+      const std::string salted = sasl::salted_password(mechanism, password.value, salt, sasl::kScramIterationsMin);
+      text = sasl::encode_scram_credential(
+          sasl::make_scram_credential(mechanism, salted, salt, sasl::kScramIterationsMin));
+    }
+    if (stored != before) KZ_CHECK(znodes->change_config("users", entity, stored));
+  }
+  return {};
+}
+
+// `specification` is the value of a kTopicPrefix entry.
+admin::NewTopic new_topic(const std::string& name, const std::string& specification) {
+  std::vector<std::string> fields = split_list(specification, ":");
+  fields.resize(3);
+  admin::NewTopic topic{.name = name,
+                        .partitions = parse_count(fields[0]).value_or(1),
+                        .replication_factor = static_cast<int16_t>(parse_count(fields[1]).value_or(1))};
+  if (!fields[2].empty()) topic.configs.emplace_back("cleanup.policy", fields[2]);
+  return topic;
+}
+
+// ZooKeeper is reachable whatever the listeners advertise or require.
+Done create_in_zookeeper(Znodes& znodes, const admin::NewTopic& topic) {
+  KZ_TRY(const auto existing, znodes.topic(topic.name));
+  if (existing) return {};
+  const config::ConfigMap overrides(topic.configs.begin(), topic.configs.end());
+  if (const auto valid = config::validate_topic_config(overrides); !valid) {
+    return std::unexpected(message_only_error(valid.error().message));
+  }
+  if (const auto size = broker::check_new_partitions(topic.partitions, 0); !size.ok()) {
+    return std::unexpected(message_only_error(size.message));
+  }
+  KZ_TRY(const auto brokers, znodes.live_brokers(true));
+  const auto assigned = kafka::assign_replicas(brokers, topic.partitions, topic.replication_factor, znodes.rng());
+  if (!assigned) return std::unexpected(message_only_error(assigned.error().message));
+  broker::TopicNode node;
+  for (const auto& [index, replicas] : *assigned) node.partitions[index].replicas = replicas;
+  const zk::KeeperCode code = znodes.create_topic(topic.name, node, overrides);
+  if (code == zk::KeeperCode::kOk || code == zk::KeeperCode::kNodeExists) return {};
+  return std::unexpected(keeper_error(code, topic.name));
+}
+
+Done create_through_broker(AdminSession& session, const admin::NewTopic& topic) {
+  const auto created = session.run(admin::create_topic, topic);
+  if (created || created.error().kafka_error == kafka::ErrorCode::kTopicAlreadyExists) return {};
+  return std::unexpected(created.error());
+}
+
+// A topic that waits for more brokers does not hold up the others.
+int create_each(const Settings& topics, const std::function<Done(const admin::NewTopic&)>& create) {
+  std::map<std::string, std::string> pending;  // with the last error
+  for (const auto& entry : topics) pending[entry.first] = "";
+  const Probed created = retry_for(kStepTimeout, [&]() -> Probed {
+    for (auto it = pending.begin(); it != pending.end();) {
+      auto& [name, last_error] = *it;
+      const Done done = create(new_topic(name, topics.at(name).value));
+      if (done) {
+        print_message(log::Level::kInfo, fmt::format("KAFKA_CREATE_TOPICS: topic {} exists", name));
+      } else if (std::exchange(last_error, done.error().message) != done.error().message) {
+        print_message(log::Level::kWarn,
+                      fmt::format("KAFKA_CREATE_TOPICS: cannot create {} yet: {}", name, last_error));
+      }
+      it = done ? pending.erase(it) : std::next(it);
+    }
+    if (pending.empty()) return {};
+    return std::unexpected(pending.begin()->first);
+  });
+  return created ? 0 : print_failure("KAFKA_CREATE_TOPICS: giving up on topic " + created.error());
+}
+
+}  // namespace
+
+std::vector<std::string> broker_directories(const Settings& config) {
+  return comma_list(value_of(config, config.contains("log.dirs") ? "log.dirs" : "log.dir") + "," +
+                    value_of(config, "metadata.log.dir"));
+}
+
+Settings with_prefix(const Settings& launch, const std::string& prefix) {
+  Settings out;
+  for (const auto& [key, setting] : launch) {
+    if (key.starts_with(prefix)) out[key.substr(prefix.size())] = setting;
+  }
+  return out;
+}
+
+bool needs_preparation(const ServerPlan& broker) {
+  return is_kraft_style(broker) || !with_prefix(broker.launch, kScramPrefix).empty();
+}
+
+int prepare_broker(const ServerPlan& broker) {
+  if (is_kraft_style(broker)) return format_node(broker);
+  print_message(log::Level::kInfo,
+                "Storing the SCRAM users in ZooKeeper at " + value_of(broker.config, "zookeeper.connect"));
+  const Done stored = store_scram_users(broker);
+  return stored ? 0 : print_failure("Cannot store the SCRAM users: " + stored.error().message);
+}
+
+int create_topics(const ServerPlan& broker, const std::string& ready_url) {
+  const auto give_up = [](const std::string& why) { return print_failure("KAFKA_CREATE_TOPICS: giving up: " + why); };
+  const Probed ready = retry_for(kStepTimeout, [&]() -> Probed {
+    KZ_CHECK(probe_url(ready_url));
+    return {};
+  });
+  if (!ready) return give_up("the broker is not ready: " + ready.error());
+  const Settings topics = with_prefix(broker.launch, kTopicPrefix);
+  if (is_kraft_style(broker)) {
+    const auto session = AdminSession::open(plaintext_address(broker.config), "");
+    if (!session) return give_up(session.error().message);
+    return create_each(topics, [&](const admin::NewTopic& topic) { return create_through_broker(**session, topic); });
+  }
+  const auto znodes = open_zookeeper(value_of(broker.config, "zookeeper.connect"), broker.config);
+  if (!znodes) return give_up(znodes.error().message);
+  return create_each(topics, [&](const admin::NewTopic& topic) { return create_in_zookeeper(**znodes, topic); });
+}
+
+}  // namespace kz::cmd::container

@@ -1,0 +1,141 @@
+#include "cmd/container/container.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <csignal>
+#include <cstdio>
+
+#include "cmd/cli/command_line.h"
+#include "cmd/container/files.h"
+#include "cmd/container/health.h"
+#include "cmd/container/launch.h"
+#include "cmd/container/mapping/mapping.h"
+#include "cmd/container/messages.h"
+#include "cmd/container/supervisor.h"
+#include "cmd/container/system_host.h"
+#include "cmd/environment/system_properties.h"
+#include "cmd/process/daemon.h"
+#include "cmd/run_command.h"
+
+namespace kz::cmd {
+namespace container {
+namespace {
+
+constexpr const char* kVerbs = "run|configure|launch|print|health";
+constexpr std::pair<std::string_view, Role> kRoles[] = {
+    {"kafka", Role::kKafka}, {"zookeeper", Role::kZooKeeper}, {"ui", Role::kUi}, {"all", Role::kAll}};
+
+Plan map_this_container(Role role) {
+  std::vector<std::string> environment;
+  for (char** variable = environ; *variable != nullptr; ++variable) environment.emplace_back(*variable);
+  return map_container(role, environment, SystemHost());
+}
+
+int print_plan(const Plan& plan) {
+  std::string text;
+  const auto add = [&](const std::string& title, const std::optional<ServerPlan>& server) {
+    if (!server) return;
+    text += fmt::format("{}# {}\n{}", text.empty() ? "" : "\n", title, describe_settings(server->config));
+    if (!server->launch.empty()) text += "\n# Applied at the start\n" + describe_settings(server->launch);
+  };
+  add(kZooKeeperFile, plan.zookeeper);
+  add(kBrokerFile, plan.broker);
+  add("Options of kz ui", plan.console);
+  const int status = print_text(text);
+  for (const std::string& note : plan.notes) fmt::print(stderr, "note: {}\n", note);
+  for (const std::string& warning : plan.warnings) fmt::print(stderr, "warning: {}\n", warning);
+  for (const std::string& error : plan.errors) fmt::print(stderr, "error: {}\n", error);
+  return plan.errors.empty() ? status : 1;
+}
+
+int configure(const Plan& plan) {
+  for (const std::string& note : plan.notes) print_message(log::Level::kInfo, note);
+  for (const std::string& warning : plan.warnings) print_message(log::Level::kWarn, warning);
+  for (const std::string& error : plan.errors) print_message(log::Level::kError, error);
+  if (!plan.errors.empty()) return 1;
+  const auto written = write_plan(plan);
+  return written ? 0 : print_failure(written.error());
+}
+
+int launch_from_files(Role role) {
+  auto server = read_server_plan(role == Role::kKafka ? kBrokerFile : kZooKeeperFile);
+  if (!server) return print_failure(server.error());
+  Plan plan;
+  (role == Role::kKafka ? plan.broker : plan.zookeeper) = std::move(*server);
+  return launch(plan);
+}
+
+// The script runs in a shell that then starts over, so that the variables it exports take effect.
+int restart_after_init_script(const std::string& verb, std::string_view role) {
+  print_message(log::Level::kInfo, "Running CUSTOM_INIT_SCRIPT");
+  return exec_program({"bash", "-ec", R"(eval "$CUSTOM_INIT_SCRIPT"; unset CUSTOM_INIT_SCRIPT; exec "$@")",
+                       "CUSTOM_INIT_SCRIPT", own_program(), "container", verb, std::string(role)});
+}
+
+int run_container(const Invocation& invocation, const Parsed& parsed) {
+  const auto usage = [&](std::string message, std::string remedy) {
+    return report_usage_error(invocation, {std::move(message), "", std::move(remedy)});
+  };
+  const std::vector<std::string>& words = parsed.words();
+  const std::string verb = words.empty() ? "" : words[0];
+  if (std::ranges::count(split_list(kVerbs, "|"), verb) == 0) {
+    return usage(verb.empty() ? "a subcommand is required" : "unknown subcommand '" + verb + "'",
+                 fmt::format("use one of {}", kVerbs));
+  }
+  if (words.size() > 2)
+    return usage("unexpected argument '" + words[2] + "'", "settings come from environment variables");
+  const std::string name = words.size() == 2 ? words[1] : process_variable("KZ_ROLE");
+  const auto* known =
+      name.empty() ? kRoles : std::ranges::find(kRoles, name, &std::pair<std::string_view, Role>::first);
+  if (known == std::end(kRoles)) return usage("unknown role '" + name + "'", "use kafka, zookeeper, ui or all");
+  const Role role = known->second;
+  if (verb == "health") return check_health(role);
+  if (verb == "print") return print_plan(map_this_container(role));
+  if (verb != "run" && role != Role::kKafka && role != Role::kZooKeeper) {
+    return usage(verb + " applies only to the roles kafka and zookeeper", "use `kz container run`");
+  }
+
+  ::dup2(STDOUT_FILENO, STDERR_FILENO);
+  if (verb == "launch") return launch_from_files(role);
+  // Process 1 ignores signals that have no handler, and a command in a variable may take long.
+  for (const int signal : {SIGTERM, SIGINT}) std::signal(signal, [](int number) { ::_exit(kSignalStatus + number); });
+  if (!process_variable("CUSTOM_INIT_SCRIPT").empty()) return restart_after_init_script(verb, known->first);
+  const Plan plan = map_this_container(role);
+  const int status = configure(plan);
+  return status != 0 || verb == "configure" ? status : launch(plan);
+}
+
+}  // namespace
+}  // namespace container
+
+const Command kContainerCommand{
+    .name = "container",
+    .aliases = {},
+    .summary = "Configure and run the servers of an image",
+    .synopsis = "{run|configure|launch|print|health} [kafka|zookeeper|ui|all]",
+    .description =
+        "The command of kz's container images. It understands the environment variables and mounted files of "
+        "wurstmeister's, Confluent's, Bitnami's, Apache's and Debezium's images and of the official ZooKeeper image, "
+        "in "
+        "any mix. The role defaults to $KZ_ROLE, and then to kafka. The role all is ZooKeeper, a broker and the web "
+        "console.\n\n"
+        "print shows the resulting configuration with the source of each key, without secrets. It also names the "
+        "variables that have no effect. It changes nothing, but runs commands such as HOSTNAME_COMMAND.\n\n"
+        "configure writes /etc/kafka/kafka.properties or zookeeper.properties. launch starts the server from that "
+        "file. run does both. Started as root, it gives the data directories to user 1000 and becomes that user, "
+        "unless "
+        "KZ_KEEP_ROOT is true. All output goes to standard output. SIGTERM triggers a controlled shutdown, after which "
+        "the exit status is 143, or 0 for the console.\n\n"
+        "health exits with status 0 if the servers of this container are ready, and otherwise with 1. It needs no "
+        "credentials, even if all listeners use TLS or SASL.",
+    .options = {},
+    .grammar = Grammar::kPlain,
+    .run = container::run_container,
+    .sub_commands = container::kVerbs,
+    .examples =
+        "kz container print\n"
+        "kz container run zookeeper\n"
+        "kz container health\n"};
+
+}  // namespace kz::cmd

@@ -1,0 +1,66 @@
+#include "cmd/container/health.h"
+
+#include <fmt/format.h>
+
+#include "cmd/container/files.h"
+#include "cmd/container/probes.h"
+#include "cmd/environment/zk_tls.h"
+#include "cmd/process/four_letter_client.h"
+#include "core/base/error_text.h"
+
+namespace kz::cmd::container {
+namespace {
+
+constexpr int kSrvrTimeoutMs = 2000;
+
+// The server's own key serves as the client's.
+net::TlsConfig own_zookeeper_tls() {
+  ZkProperties properties{{"zookeeper.client.secure", "true"}, {"zookeeper.ssl.hostnameVerification", "false"}};
+  for (const auto& [key, setting] : read_settings_file(kZooKeeperFile).value_or(Settings())) {
+    properties.emplace("zookeeper." + key, setting.value);
+  }
+  return zk_client_tls(properties).value_or(net::TlsConfig{});
+}
+
+Probed probe_zookeeper(const client::HostPort& address, bool secure) {
+  const auto response = send_four_letter_word(address.host, address.port, "srvr",
+                                              secure ? own_zookeeper_tls() : net::TlsConfig{}, kSrvrTimeoutMs);
+  if (response && response->contains("Mode: ")) return {};
+  if (response && lacks_quorum(*response)) return std::unexpected("the server is not part of a quorum");
+  // A server need not trust its own certificate.
+  if (secure && (response || response.error().code != Errc::kTimeout)) return probe_port(address);
+  return std::unexpected(address.text() + ": " +
+                         (response ? "unexpected response to srvr" : error_text(response.error())));
+}
+
+Probed probe_server(const std::string& kind, const std::string& target) {
+  if (target.starts_with("http://")) {
+    if (const auto body = probe_url(target); !body) return std::unexpected(target + ": " + body.error());
+    return {};
+  }
+  const auto address = client::parse_host_port(target);
+  if (!address) return std::unexpected("'" + target + "' is not host:port");
+  if (kind == kZooKeeperProbe || kind == kSecureZooKeeperProbe)
+    return probe_zookeeper(*address, kind != kZooKeeperProbe);
+  return probe_port(*address);
+}
+
+}  // namespace
+
+int check_health(Role role) {
+  Settings probes = read_settings_file(kHealthFile).value_or(Settings());
+  if (probes.empty()) {
+    if (role == Role::kZooKeeper) probes[kZooKeeperProbe].value = "localhost:2181";
+    if (role == Role::kUi) probes[kConsoleProbe].value = "localhost:8080";
+    if (role == Role::kKafka || role == Role::kAll) probes[kBrokerProbe].value = "localhost:9092";
+  }
+  int status = 0;
+  for (const auto& [kind, target] : probes) {
+    const Probed result = probe_server(kind, target.value);
+    fmt::print("{}: {}\n", kind, result ? "ready" : "not ready: " + result.error());
+    if (!result) status = 1;
+  }
+  return status;
+}
+
+}  // namespace kz::cmd::container

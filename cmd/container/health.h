@@ -1,0 +1,17 @@
+// The health check of a container.
+#pragma once
+#include "cmd/container/mapping/plan.h"
+
+namespace kz::cmd::container {
+
+// The keys of kHealthFile.
+inline constexpr const char* kBrokerProbe = "broker";                  // the URL of /ready
+inline constexpr const char* kZooKeeperProbe = "zookeeper";            // host:port
+inline constexpr const char* kSecureZooKeeperProbe = "zookeeper.tls";  // host:port
+inline constexpr const char* kConsoleProbe = "console";                // host:port
+
+// Checks the servers that `launch` started, and prints a line for each. If it started none, checks the default port of
+// the role. Returns 0 if all are ready, and otherwise 1.
+int check_health(Role role);
+
+}  // namespace kz::cmd::container

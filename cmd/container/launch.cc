@@ -1,0 +1,171 @@
+#include "cmd/container/launch.h"
+
+#include <unistd.h>
+
+#include <cstdlib>
+
+#include "cmd/container/broker_steps.h"
+#include "cmd/container/files.h"
+#include "cmd/container/health.h"
+#include "cmd/container/mapping/mapper.h"
+#include "cmd/container/messages.h"
+#include "cmd/container/ownership.h"
+#include "cmd/container/supervisor.h"
+#include "cmd/container/system_host.h"
+#include "cmd/environment/system_properties.h"
+#include "cmd/process/log_level_list.h"
+#include "cmd/process/random_bytes.h"
+#include "core/base/error_text.h"
+#include "core/client/host_port.h"
+#include "core/text/text.h"
+#include "net/socket.h"
+#include "storage/fs.h"
+
+namespace kz::cmd::container {
+namespace {
+
+// Returns a body that runs in the environment of the server. `server` must live until the child is forked.
+Supervisor::Body in_environment_of(const ServerPlan& server, Supervisor::Body body) {
+  return [&server, inner = std::move(body)] {
+    for (const char* name : {"LOG_DIR", "KAFKA_LOG4J_OPTS"}) ::unsetenv(name);
+    ::setenv(kLogLevelVariable, value_of(server.launch, kLogLevels).c_str(), 1);
+    // Servers and tools read this variable, and KAFKA_OPTS overrides it.
+    const std::string flags = process_variable("JAVA_TOOL_OPTIONS") + " " + value_of(server.launch, kJvmFlags);
+    if (server.launch.contains(kJvmFlags)) ::setenv("JAVA_TOOL_OPTIONS", flags.c_str(), 1);
+    return inner();
+  };
+}
+
+// The readiness endpoint works whatever the listeners require of clients.
+struct ReadinessEndpoint {
+  std::string url;
+  std::vector<std::string> overrides;  // arguments of kafka-server-start
+};
+
+std::expected<ReadinessEndpoint, std::string> choose_readiness_endpoint(const Settings& config) {
+  ReadinessEndpoint endpoint;
+  client::HostPort address{value_of(config, "kz.metrics.host"),
+                           static_cast<uint16_t>(parse_count(trim(value_of(config, "kz.metrics.port"))).value_or(0))};
+  if (address.host.empty() || address.host == "0.0.0.0" || address.host == "::" ||
+      !config.contains("kz.metrics.port")) {
+    address.host = "127.0.0.1";
+  }
+  if (!config.contains("kz.metrics.port")) endpoint.overrides = {"--override", "kz.metrics.host=127.0.0.1"};
+  if (!config.contains("kz.metrics.port") || value_of(config, "kz.metrics.port") == "0") {
+    // A fixed port would conflict between containers on the host's network.
+    const auto fd = net::listen_socket(address.host, 0, 1, -1);
+    if (!fd) return std::unexpected("Cannot choose a port for the health check: " + error_text(fd.error()));
+    address.port = net::local_port(*fd).value_or(0);
+    ::close(*fd);
+    endpoint.overrides.insert(endpoint.overrides.end(),
+                              {"--override", fmt::format("kz.metrics.port={}", address.port)});
+  }
+  endpoint.url = "http://" + address.text() + "/ready";
+  return endpoint;
+}
+
+// Bitnami's scripts run once per volume.
+void run_init_scripts(Supervisor& supervisor, const std::string& data_directory) {
+  const std::string scripts = "/docker-entrypoint-initdb.d", mark = "/bitnami/kafka/.user_scripts_initialized";
+  // Bitnami's place for the mark is not writable if the volume belonged to its user.
+  const std::string own_mark = data_directory + "/.user_scripts_initialized";
+  const SystemHost host;
+  const std::vector<std::string> names = host.list(scripts);
+  if (names.empty() || host.exists(mark) || host.exists(own_mark)) return;
+  for (const std::string& name : names) {
+    const std::string path = scripts + "/" + name;
+    if (!name.ends_with(".sh")) {
+      print_message(log::Level::kWarn, "Skipping " + path + ": only *.sh files are run");
+      continue;
+    }
+    print_message(log::Level::kInfo, "Running " + path);
+    if (!supervisor.run_step([&] { return exec_program({"bash", path}); })) return;
+  }
+  if (const auto written = write_generated_file(own_mark, ""); !written)
+    print_message(log::Level::kWarn, written.error());
+}
+
+void start_broker(Supervisor& supervisor, const ServerPlan& broker, const ReadinessEndpoint& readiness) {
+  if (needs_preparation(broker)) supervisor.run_step(in_environment_of(broker, [&] { return prepare_broker(broker); }));
+  if (const auto directories = broker_directories(broker.config); !directories.empty()) {
+    run_init_scripts(supervisor, directories[0]);
+  }
+  std::vector<std::string> arguments{"kafka-server-start", kBrokerFile};
+  arguments.insert(arguments.end(), readiness.overrides.begin(), readiness.overrides.end());
+  supervisor.start_server(in_environment_of(broker, [&] { return exec_kz(arguments); }));
+  if (!with_prefix(broker.launch, kTopicPrefix).empty()) {
+    supervisor.start_helper(in_environment_of(broker, [&] { return create_topics(broker, readiness.url); }));
+  }
+}
+
+int exec_zookeeper(const ServerPlan& zookeeper) {
+  if (zookeeper.launch.contains(kMyId)) {
+    const std::string path = value_of(zookeeper.config, "dataDir") + "/myid", id = value_of(zookeeper.launch, kMyId);
+    const auto written = trim(SystemHost().read(path).value_or("")) == id
+                             ? Status()
+                             : storage::posix_fs().write_atomically(path, id + "\n");
+    if (!written) return print_failure("Cannot write " + path + ": " + error_text(written.error()));
+  }
+  const std::string mounted = value_of(zookeeper.launch, kMountedFile);
+  return exec_kz({"zookeeper-server-start", mounted.empty() ? kZooKeeperFile : mounted});
+}
+
+int exec_console(const ServerPlan& console) {
+  if (console.launch.contains(kConsoleUser)) {
+    constexpr size_t kPasswordBytes = 12;
+    const std::string user = value_of(console.launch, kConsoleUser);
+    std::string password = value_of(console.launch, kConsolePassword);
+    if (password.empty()) {
+      password = hex_text(server::random_bytes(kPasswordBytes));
+      print_message(log::Level::kInfo,
+                    fmt::format("Log in to the console as {} with the password {}. To choose one, set KZ_UI_PASSWORD",
+                                user, password));
+    }
+    ::setenv("KAFKA_MAP_USERNAME", user.c_str(), 1);
+    ::setenv("KAFKA_MAP_PASSWORD", password.c_str(), 1);
+  }
+  std::vector<std::string> arguments{"ui"};
+  for (const auto& [option, setting] : console.config) arguments.push_back("--" + option + "=" + setting.value);
+  return exec_kz(arguments);
+}
+
+}  // namespace
+
+int launch(const Plan& plan) {
+  Supervisor supervisor;
+  std::vector<std::string> directories;
+  Settings probes;
+  ReadinessEndpoint readiness;
+  if (plan.broker) {
+    directories = broker_directories(plan.broker->config);
+    auto endpoint = choose_readiness_endpoint(plan.broker->config);
+    if (!endpoint) return print_failure(endpoint.error());
+    readiness = std::move(*endpoint);
+    probes[kBrokerProbe].value = readiness.url;
+  }
+  if (plan.zookeeper) {
+    for (const char* key : {"dataDir", "dataLogDir"}) {
+      if (plan.zookeeper->config.contains(key)) directories.push_back(value_of(plan.zookeeper->config, key));
+    }
+    const Settings& settings = plan.zookeeper->launch;
+    if (settings.contains(kClientAddress)) {
+      probes[settings.contains(kClientUsesTls) ? kSecureZooKeeperProbe : kZooKeeperProbe] = settings.at(kClientAddress);
+    }
+  }
+  if (plan.console) probes[kConsoleProbe].value = "127.0.0.1:" + value_of(plan.console->config, "port");
+  if (const auto written = write_generated_file(kHealthFile, properties_text(probes)); !written) {
+    print_message(log::Level::kWarn, "The health check will use the default ports. " + written.error());
+  }
+  if (const auto claimed = claim_directories(directories, generated_files()); !claimed)
+    return print_failure(claimed.error());
+
+  if (plan.zookeeper) {
+    supervisor.start_server(in_environment_of(*plan.zookeeper, [&] { return exec_zookeeper(*plan.zookeeper); }));
+  }
+  if (plan.broker) start_broker(supervisor, *plan.broker, readiness);
+  if (plan.console)
+    supervisor.start_server(in_environment_of(*plan.console, [&] { return exec_console(*plan.console); }));
+  return supervisor.finish();
+}
+
+}  // namespace kz::cmd::container

@@ -1,0 +1,143 @@
+#include "cmd/container/mapping/data_directories.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "core/text/properties.h"
+
+namespace kz::cmd::container {
+namespace {
+
+constexpr const char* kHasData = "the directory has data";
+constexpr const char* kIsMounted = "the directory is mounted";
+
+bool has_broker_data(const Host& host, const std::string& directory) {
+  return host.exists(directory + "/meta.properties");
+}
+
+// wurstmeister's and Debezium's images use one subdirectory per host name or broker id, so several brokers can share a
+// volume. The host name changes when a container is recreated. Returns the subdirectories that may be this broker's.
+std::vector<std::string> own_subdirectories(const Host& host, const std::string& parent, const std::string& prefix,
+                                            const std::string& own_name, const std::string& id) {
+  if (has_broker_data(host, parent + "/" + own_name)) return {parent + "/" + own_name};
+  std::vector<std::string> out;
+  for (const std::string& name : host.list(parent)) {
+    const std::string directory = parent + "/" + name;
+    if (!name.starts_with(prefix) || !has_broker_data(host, directory) || host.is_locked(directory + "/.lock"))
+      continue;
+    auto meta = to_map(
+        parse_properties(host.read(directory + "/meta.properties").value_or("")).value_or(std::vector<Property>()));
+    if (id.empty() || meta["broker.id"] == id || meta["node.id"] == id) out.push_back(directory);
+  }
+  return out;
+}
+
+struct ZooKeeperLayout {
+  std::string data, log;
+};
+
+bool has_zookeeper_file(const Host& host, const std::string& directory, std::string_view prefix) {
+  return std::ranges::any_of(host.list(directory + "/version-2"),
+                             [&](const std::string& name) { return name.starts_with(prefix); });
+}
+
+bool has_zookeeper_data(const Host& host, const std::string& directory) {
+  return has_zookeeper_file(host, directory, "log.") || has_zookeeper_file(host, directory, "snapshot.");
+}
+
+// The other images declare both directories as volumes, and kz's images declare none. If the user mounts only one, it
+// must hold both the snapshots and the transaction log, or recreating the container would lose half of the data.
+ZooKeeperLayout keep_together(const Host& host, const ZooKeeperLayout& layout) {
+  const auto in_use = [&](const std::string& directory) {
+    return has_zookeeper_data(host, directory) || host.is_mounted(directory);
+  };
+  const bool data_has_log = has_zookeeper_file(host, layout.data, "log.");
+  const bool log_has_snapshot = has_zookeeper_file(host, layout.log, "snapshot.");
+  if (!in_use(layout.log) || (data_has_log && !has_zookeeper_data(host, layout.log))) return {layout.data, layout.data};
+  if (!in_use(layout.data) || (log_has_snapshot && !has_zookeeper_data(host, layout.data))) {
+    return {layout.log, layout.log};
+  }
+  return layout;
+}
+
+}  // namespace
+
+void choose_broker_directory(Mapper& mapper, Settings& config) {
+  if (config.contains("log.dirs") || config.contains("log.dir")) return;
+  const Host& host = mapper.host;
+  std::string id = value_of(config, config.contains("broker.id") ? "broker.id" : "node.id");
+  if (id == "-1") id.clear();
+  const std::string by_host = "kafka-logs-" + host.hostname(), by_id = id.empty() ? "1" : id;
+  std::vector<std::string> candidates{"/var/lib/kafka/data", "/bitnami/kafka/data", "/tmp/kraft-combined-logs",
+                                      "/tmp/kafka-logs"};
+
+  std::vector<std::string> with_data = own_subdirectories(host, "/kafka", "kafka-logs-", by_host, id);
+  std::ranges::move(own_subdirectories(host, "/kafka/data", "", by_id, id), std::back_inserter(with_data));
+  std::ranges::copy_if(candidates, std::back_inserter(with_data),
+                       [&](const std::string& directory) { return has_broker_data(host, directory); });
+  if (with_data.size() > 1) {
+    mapper.reject("Several directories have a broker's data: {}. Choose one with KAFKA_LOG_DIRS",
+                  fmt::join(with_data, ", "));
+  }
+  if (!with_data.empty()) return set_default(config, "log.dirs", with_data[0], kHasData);
+
+  candidates.insert(candidates.begin() + 2, {"/kafka/" + by_host, "/kafka/data/" + by_id});
+  const auto mounted = std::ranges::find_if(candidates, [&](const std::string& path) { return host.is_mounted(path); });
+  if (mounted != candidates.end()) set_default(config, "log.dirs", *mounted, kIsMounted);
+  set_default(config, "log.dirs", candidates[0]);
+}
+
+void choose_zookeeper_directories(Mapper& mapper, Settings& config, bool binding) {
+  const Host& host = mapper.host;
+  std::vector<ZooKeeperLayout> layouts{{"/var/lib/zookeeper/data", "/var/lib/zookeeper/log"},
+                                       {"/data", "/datalog"},
+                                       {"/bitnami/zookeeper/data", "/bitnami/zookeeper/data"},
+                                       {"/opt/zookeeper-3.4.13/data", "/opt/zookeeper-3.4.13/data"},
+                                       {"/opt/zookeeper-3.4.6/data", "/opt/zookeeper-3.4.6/data"},
+                                       {"/zookeeper/data", "/zookeeper/txns"}};
+  ZooKeeperLayout chosen = layouts[0];
+  const std::string given_data = value_of(config, "dataDir"), given_log = value_of(config, "dataLogDir");
+  if (!given_data.empty()) {
+    chosen = {given_data, given_log.empty() ? given_data : given_log};
+    const auto same = std::ranges::find(layouts, given_data, &ZooKeeperLayout::data);
+    if (same != layouts.end() && given_log.empty()) chosen.log = same->log;
+    std::erase_if(layouts, [&](const ZooKeeperLayout& layout) { return binding || layout.data == given_data; });
+    layouts.insert(layouts.begin(), chosen);
+  }
+
+  std::string source = kDefaultSource;
+  std::vector<std::string> with_data;
+  for (const ZooKeeperLayout& layout : layouts) {
+    if (has_zookeeper_data(host, layout.data) || has_zookeeper_data(host, layout.log)) {
+      with_data.push_back(layout.data);
+      chosen = layout;
+      source = kHasData;
+    } else if (source == kDefaultSource && (host.is_mounted(layout.data) || host.is_mounted(layout.log))) {
+      chosen = layout;
+      source = kIsMounted;
+    }
+  }
+  if (with_data.size() > 1) {
+    mapper.reject("Several directories have ZooKeeper's data: {}. Choose one with ZOO_DATA_DIR and ZOO_DATA_LOG_DIR",
+                  fmt::join(with_data, ", "));
+  }
+  if (binding && !given_log.empty()) {
+    chosen.log = given_log;
+  } else if (binding && !given_data.empty()) {
+    chosen.log = keep_together(host, chosen).log;
+  } else {
+    chosen = keep_together(host, chosen);
+  }
+  for (const auto& [key, directory] : {std::pair("dataDir", chosen.data), std::pair("dataLogDir", chosen.log)}) {
+    if (value_of(config, key) == directory) continue;
+    if (config.contains(key)) mapper.warn("Ignoring {} and using {}: {}", config.at(key).source, directory, source);
+    config[key] = {directory, source};
+  }
+  // ZooKeeper 3.4 writes no snapshot at first. A log that starts with the first transaction is complete without one.
+  if (host.exists(chosen.log + "/version-2/log.1") && !has_zookeeper_file(host, chosen.data, "snapshot.")) {
+    set_default(config, "snapshot.trust.empty", "true", "the transaction log is complete, but there is no snapshot");
+  }
+}
+
+}  // namespace kz::cmd::container

@@ -1,0 +1,15 @@
+// Chooses the data directories among those of the images that kz replaces: the one that has data, or else one that is
+// mounted, or else Confluent's. Data in two of them is an error.
+#pragma once
+#include "cmd/container/mapping/mapper.h"
+
+namespace kz::cmd::container {
+
+// Sets log.dirs unless it or log.dir is set.
+void choose_broker_directory(Mapper& mapper, Settings& config);
+
+// Sets dataDir and dataLogDir. Values that are set already are the first candidate. With `binding`, they are the only
+// one.
+void choose_zookeeper_directories(Mapper& mapper, Settings& config, bool binding);
+
+}  // namespace kz::cmd::container

@@ -1,0 +1,27 @@
+// Host: everything that the mapping of container variables may learn about its container.
+#pragma once
+#include <expected>
+#include <string>
+#include <vector>
+
+namespace kz::cmd::container {
+
+// Tests implement it in memory. All calls may block.
+class Host {
+ public:
+  virtual ~Host() = default;
+  virtual bool exists(const std::string& path) const = 0;
+  // The error is the reason, such as "permission denied".
+  virtual std::expected<std::string, std::string> read(const std::string& path) const = 0;
+  // Returns the sorted names in a directory, or nothing if it cannot be read.
+  virtual std::vector<std::string> list(const std::string& directory) const = 0;
+  // Whether the path, which need not exist, is on a volume or a bind mount.
+  virtual bool is_mounted(const std::string& path) const = 0;
+  // Whether another process holds a lock on the file.
+  virtual bool is_locked(const std::string& path) const = 0;
+  // Runs a shell command and returns its standard output. The error says how it ended.
+  virtual std::expected<std::string, std::string> output_of(const std::string& command) const = 0;
+  virtual std::string hostname() const = 0;
+};
+
+}  // namespace kz::cmd::container

@@ -1,0 +1,194 @@
+#include "cmd/container/mapping/mapper.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "core/text/properties.h"
+#include "core/text/text.h"
+#include "core/zk/config/jvm_flags.h"
+
+namespace kz::cmd::container {
+namespace {
+
+std::string jaas_string(std::string_view text) {
+  std::string out = "\"";
+  for (const char c : text) {
+    if (c == '"' || c == '\\' || c == '\n') out += '\\';
+    out += c == '\n' ? 'n' : c;
+  }
+  return out + '"';
+}
+
+void warn_overridden(Mapper& mapper, const Setting& winner, const Setting& loser) {
+  if (winner.value != loser.value) mapper.warn("{} overrides {}", winner.source, loser.source);
+}
+
+}  // namespace
+
+Mapper::Mapper(std::span<const std::string> environment, const Host& container) : host(container) {
+  for (const std::string& entry : environment) {
+    const size_t equals = entry.find('=');
+    if (equals == std::string::npos) continue;
+    all_.emplace(entry.substr(0, equals), entry.substr(equals + 1));
+    unread_.insert(entry.substr(0, equals));
+  }
+}
+
+std::string Mapper::peek(const std::string& name) const {
+  const auto it = all_.find(name);
+  return it == all_.end() ? "" : it->second;
+}
+
+std::vector<std::string> Mapper::unread() const { return {unread_.begin(), unread_.end()}; }
+
+std::optional<Setting> Mapper::take_even_if_empty(const std::string& name) {
+  known_.insert(name);
+  std::optional<Setting> plain;
+  if (unread_.erase(name) != 0) plain = Setting{peek(name), name};
+  const std::string file_variable = name + "_FILE";
+  if (unread_.erase(file_variable) == 0 || peek(file_variable).empty()) return plain;
+  const Setting from_file{read(peek(file_variable), file_variable).value_or(""), file_variable};
+  if (plain) warn_overridden(*this, from_file, *plain);
+  return from_file;
+}
+
+std::optional<Setting> Mapper::take(Names names) {
+  std::optional<Setting> first;
+  for (const std::string_view name : names) {
+    const auto setting = take_even_if_empty(std::string(name));
+    if (!setting) continue;
+    if (setting->value.empty()) {
+      dismiss(setting->source, "the value is empty");
+    } else if (first) {
+      warn_overridden(*this, *first, *setting);
+    } else {
+      first = setting;
+    }
+  }
+  return first;
+}
+
+std::optional<bool> Mapper::take_flag(Names names) {
+  const auto setting = take(names);
+  if (!setting) return std::nullopt;
+  const std::string value = lower(trim(setting->value));
+  if (value == "yes" || value == "true" || value == "1") return true;
+  if (value == "no" || value == "false" || value == "0") return false;
+  reject("{}={}: expected yes or no", setting->source, setting->value);
+  return std::nullopt;
+}
+
+void Mapper::dismiss(const std::string& name, std::string_view reason) {
+  unread_.erase(name);
+  dismissed_[std::string(reason)].push_back(name);
+}
+
+void Mapper::substitute(std::string_view placeholder, std::string_view value) {
+  for (const std::string& name : unread_) {
+    std::string& text = all_.at(name);
+    for (size_t at = 0; (at = text.find(placeholder, at)) != std::string::npos; at += value.size()) {
+      text.replace(at, placeholder.size(), value);
+    }
+  }
+}
+
+std::optional<std::string> Mapper::read(const std::string& path, const std::string& source) {
+  auto text = host.read(path);
+  if (!text) {
+    reject("{}: cannot read {}: {}. Mount the file and make it readable for the container's user", source, path,
+           text.error());
+    return std::nullopt;
+  }
+  text->erase(text->find_last_not_of("\r\n") + 1);
+  return std::move(*text);
+}
+
+std::string Mapper::load_first(Names paths, Settings& into) {
+  std::string loaded;
+  for (const std::string_view candidate : paths) {
+    const std::string path(candidate);
+    if (!host.exists(path)) continue;
+    if (!loaded.empty()) {
+      warn("Ignoring {}, because {} is also mounted", path, loaded);
+      continue;
+    }
+    loaded = path;
+    const auto properties = parse_properties(read(path, "configuration file").value_or(""));
+    if (!properties) reject("{}:{}: {}", path, properties.error().detail, properties.error().what);
+    for (const Property& p : properties.value_or(std::vector<Property>())) {
+      into[p.key] = {p.value, fmt::format("{}:{}", path, p.line)};
+    }
+  }
+  return loaded;
+}
+
+void Mapper::assign(Settings& settings, const std::string& key, Setting setting) {
+  if (const auto it = settings.find(key); it != settings.end() && all_.contains(it->second.source)) {
+    warn_overridden(*this, setting, it->second);
+  }
+  settings[key] = std::move(setting);
+}
+
+std::map<std::string, std::string> Mapper::system_properties(Names names) const {
+  std::string options;
+  for (const std::string_view name : names) options += peek(std::string(name)) + " ";
+  return zk::jvm_properties(zk::split_jvm_options(options, zk::OptionSyntax::kShellWords));
+}
+
+Plan Mapper::finish() && {
+  for (const auto& [reason, names] : dismissed_) {
+    plan.notes.push_back(fmt::format("No effect ({}): {}", reason, fmt::join(names, ", ")));
+  }
+  return std::move(plan);
+}
+
+std::string value_of(const Settings& settings, const std::string& key) {
+  const auto it = settings.find(key);
+  return it == settings.end() ? "" : it->second.value;
+}
+
+void set_default(Settings& settings, const std::string& key, std::string value, std::string source) {
+  settings.emplace(key, Setting{std::move(value), std::move(source)});
+}
+
+bool is_security_name(std::string_view name) {
+  constexpr std::string_view kBeginnings[] = {"ssl",   "tls",   "sasl",  "jaas",     "auth",       "acl",
+                                              "super", "passw", "secur", "keystore", "truststore", "principal"};
+  return std::ranges::any_of(split_list(lower(name), "._-"), [&](const std::string& word) {
+    return std::ranges::any_of(kBeginnings, [&](std::string_view beginning) { return word.starts_with(beginning); });
+  });
+}
+
+std::vector<Login> take_logins(Mapper& mapper, const std::string& users, const std::string& passwords) {
+  // Old releases of Bitnami's images have the names in the singular.
+  const auto take_list = [&](const std::string& name) {
+    const auto list = mapper.take({name, std::string_view(name).substr(0, name.size() - 1)});
+    return split_list(list ? list->value : "", ",;");
+  };
+  const std::vector<std::string> names = take_list(users), secrets = take_list(passwords);
+  if (names.size() != secrets.size()) {
+    mapper.reject("{} has {} entries, but {} has {}. Give one password per user; there are no default ones", users,
+                  names.size(), passwords, secrets.size());
+    return {};
+  }
+  std::vector<Login> out;
+  for (size_t i = 0; i < names.size(); ++i) out.emplace_back(names[i], secrets[i]);
+  return out;
+}
+
+std::optional<Login> take_login(Mapper& mapper, const std::string& user, const std::string& password) {
+  const auto name = mapper.take({user}), secret = mapper.take({password});
+  if (name && secret) return Login(name->value, secret->value);
+  if (name || secret) mapper.reject("{} and {}: set both or neither; there are no default ones", user, password);
+  return std::nullopt;
+}
+
+std::string jaas_module(std::string_view module, const std::optional<Login>& own, const std::vector<Login>& users) {
+  std::string out = std::string(module) + " required";
+  if (own) out += " username=" + jaas_string(own->first) + " password=" + jaas_string(own->second);
+  for (const auto& [name, password] : users) out += " user_" + name + "=" + jaas_string(password);
+  return out + ";";
+}
+
+}  // namespace kz::cmd::container

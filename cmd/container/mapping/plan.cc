@@ -1,0 +1,67 @@
+#include "cmd/container/mapping/plan.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+
+#include "core/config/config_table.h"
+#include "core/text/text.h"
+#include "core/zk/config/secrets.h"
+
+namespace kz::cmd::container {
+namespace {
+
+std::string escape_property(std::string_view text, bool is_key) {
+  constexpr std::string_view kControls = "\n\r\t\f", kLetters = "nrtf";
+  std::string out;
+  for (const char c : text) {
+    if (const size_t control = kControls.find(c); control != std::string_view::npos) {
+      out += {'\\', kLetters[control]};
+      continue;
+    }
+    if (c == '\\' || ((is_key || out.empty()) && std::string_view(" =:#!").contains(c))) out += '\\';
+    out += c;
+  }
+  return out;
+}
+
+}  // namespace
+
+std::string properties_text(const Settings& settings) {
+  std::string out;
+  for (const auto& [key, setting] : settings) {
+    out += escape_property(key, true) + "=" + escape_property(setting.value, false) + "\n";
+  }
+  return out;
+}
+
+std::string describe_settings(const Settings& settings) {
+  constexpr size_t kSourceColumn = 60;
+  std::string out;
+  for (const auto& [key, setting] : settings) {
+    const bool secret =
+        config::password_key(key) || zk::is_secret_key(key) || (key == kJvmFlags && zk::is_secret_key(setting.value));
+    const std::string value = secret ? zk::kHiddenValue : escape_property(setting.value, false);
+    out += fmt::format("{:<{}}  # {}\n", key + "=" + value, kSourceColumn, setting.source);
+  }
+  return out;
+}
+
+std::vector<std::string> split_list(std::string_view text, std::string_view separators) {
+  std::vector<std::string> out;
+  for (size_t from = 0, to = 0; from < text.size(); from = to + 1) {
+    to = std::min(text.find_first_of(separators, from), text.size());
+    if (const std::string_view item = trim(text.substr(from, to - from)); !item.empty()) out.emplace_back(item);
+  }
+  return out;
+}
+
+std::optional<int32_t> parse_count(std::string_view text) {
+  int32_t count = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), count);
+  if (error != std::errc{} || end != text.data() + text.size() || count < 0) return std::nullopt;
+  return count;
+}
+
+}  // namespace kz::cmd::container

@@ -1,0 +1,82 @@
+#include "cmd/container/ownership.h"
+
+#include <fmt/format.h>
+#include <grp.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+
+#include "cmd/environment/system_properties.h"
+#include "core/base/result.h"
+
+namespace kz::cmd::container {
+namespace {
+
+using Claimed = std::expected<void, std::string>;
+using Visit = Claimed (*)(const std::string& path, const std::string& directory);
+
+constexpr uid_t kImageUser = 1000;
+
+// Visits the directory and what is in it, down to `depth_max` levels. Does not follow symbolic links.
+Claimed visit_tree(const std::string& directory, int depth_max, Visit visit) {
+  KZ_CHECK(visit(directory, directory));
+  std::error_code error;
+  using Iterator = std::filesystem::recursive_directory_iterator;
+  for (Iterator it(directory, error); !error && it != Iterator(); it.increment(error)) {
+    // The servers only read these, if at all, and myid may be mounted read-only.
+    const std::string name = it->path().filename();
+    const bool is_foreign = name == "lost+found" || name == "myid" || it->is_symlink(error);
+    if (is_foreign || it.depth() + 1 >= depth_max) it.disable_recursion_pending();
+    if (!is_foreign) KZ_CHECK(visit(it->path(), directory));
+  }
+  return {};
+}
+
+std::unexpected<std::string> cannot_hand_over(const std::string& what) {
+  return std::unexpected(fmt::format("Cannot {}: {}. Run the container as the volume's owner, or set KZ_KEEP_ROOT=true",
+                                     what, std::strerror(errno)));
+}
+
+Claimed hand_over(const std::string& path, const std::string&) {
+  struct stat status{};
+  if (::lstat(path.c_str(), &status) != 0 || status.st_uid == kImageUser) return {};
+  if (::lchown(path.c_str(), kImageUser, static_cast<gid_t>(-1)) == 0) return {};
+  return cannot_hand_over(fmt::format("give {} to user {}", path, kImageUser));
+}
+
+Claimed check_writable(const std::string& path, const std::string& directory) {
+  std::filesystem::path existing = path;
+  while (::access(existing.c_str(), F_OK) != 0 && existing.has_relative_path()) existing = existing.parent_path();
+  if (::access(existing.c_str(), R_OK | W_OK) == 0 && existing == path) return {};
+  if (errno == EROFS) return std::unexpected(path + " is on a read-only file system. Mount a writable volume there");
+  struct stat status{};
+  ::stat(existing.c_str(), &status);
+  const std::string target = path == directory && existing.has_relative_path() ? existing.string() : directory;
+  return std::unexpected(fmt::format(
+      "{0} is not writable for user {1}: {2} belongs to user {3}. Run `chown -R {1}:{4} {5}` on the volume, or start "
+      "the container once as root (user: root)",
+      path, ::geteuid(), existing.string(), status.st_uid, ::getegid(), target));
+}
+
+}  // namespace
+
+std::expected<void, std::string> claim_directories(const std::vector<std::string>& directories,
+                                                   const std::vector<std::string>& files) {
+  std::error_code ignored;  // check_writable() reports it
+  for (const std::string& directory : directories) std::filesystem::create_directories(directory, ignored);
+  if (::geteuid() == 0 && process_variable("KZ_KEEP_ROOT") != "true") {
+    for (const std::string& directory : directories) KZ_CHECK(visit_tree(directory, INT32_MAX, hand_over));
+    for (const std::string& file : files) KZ_CHECK(hand_over(file, ""));
+    // Group 0 stays, as for the image's user.
+    if (::setgroups(0, nullptr) != 0 && errno != EPERM) return cannot_hand_over("leave root's groups");
+    if (::setuid(kImageUser) != 0) return cannot_hand_over(fmt::format("become user {}", kImageUser));
+  }
+  // The top level shows a volume of another user, without a system call for each segment.
+  for (const std::string& directory : directories) KZ_CHECK(visit_tree(directory, 1, check_writable));
+  return {};
+}
+
+}  // namespace kz::cmd::container

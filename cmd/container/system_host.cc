@@ -1,0 +1,74 @@
+#include "cmd/container/system_host.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/file.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <climits>
+#include <cstdio>
+#include <cstring>
+#include <fstream>
+
+#include "cmd/container/mapping/plan.h"
+#include "core/base/error_text.h"
+#include "storage/fs.h"
+
+namespace kz::cmd::container {
+
+bool SystemHost::exists(const std::string& path) const { return storage::posix_fs().exists(path); }
+
+std::expected<std::string, std::string> SystemHost::read(const std::string& path) const {
+  auto text = storage::posix_fs().read_file(path);
+  if (!text) return std::unexpected(error_text(text.error()));
+  return std::move(*text);
+}
+
+std::vector<std::string> SystemHost::list(const std::string& directory) const {
+  std::vector<std::string> names = storage::posix_fs().list(directory).value_or(std::vector<std::string>());
+  std::ranges::sort(names);
+  return names;
+}
+
+bool SystemHost::is_mounted(const std::string& path) const {
+  std::ifstream mounts("/proc/self/mounts");
+  for (std::string line; std::getline(mounts, line);) {
+    const std::vector<std::string> fields = split_list(line, " ");
+    // Runtimes mount /tmp on their own when the root is read-only.
+    if (fields.size() < 2 || fields[1] == "/" || fields[1] == "/tmp") continue;
+    if (path == fields[1] || path.starts_with(fields[1] + "/")) return true;
+  }
+  return false;
+}
+
+bool SystemHost::is_locked(const std::string& path) const {
+  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (fd < 0) return false;
+  // kz locks with flock, and Java with fcntl.
+  struct flock java_lock{};
+  java_lock.l_type = F_WRLCK;
+  const bool locked = (::flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK) ||
+                      (::fcntl(fd, F_GETLK, &java_lock) == 0 && java_lock.l_type != F_UNLCK);
+  ::close(fd);
+  return locked;
+}
+
+std::expected<std::string, std::string> SystemHost::output_of(const std::string& command) const {
+  FILE* pipe = ::popen(command.c_str(), "re");  // NOLINT(cert-env33-c): the variable holds a shell command
+  if (pipe == nullptr) return std::unexpected(fmt::format("could not be run: {}", std::strerror(errno)));
+  std::string output;
+  for (int c = 0; (c = std::fgetc(pipe)) != EOF;) output += static_cast<char>(c);
+  const int status = ::pclose(pipe);
+  if (status == 0) return output;
+  return std::unexpected(WIFEXITED(status) ? fmt::format("exited with status {}", WEXITSTATUS(status)) : "was killed");
+}
+
+std::string SystemHost::hostname() const {
+  char name[HOST_NAME_MAX + 1] = {};
+  return ::gethostname(name, HOST_NAME_MAX) == 0 ? name : "localhost";
+}
+
+}  // namespace kz::cmd::container

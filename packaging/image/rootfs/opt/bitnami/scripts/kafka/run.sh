@@ -1,0 +1,3 @@
+#!/bin/bash
+# The command of Bitnami's Kafka image.
+exec kz container run kafka

@@ -1,0 +1,3 @@
+#!/bin/bash
+# The set-up step of Bitnami's image.
+exec kz container configure kafka

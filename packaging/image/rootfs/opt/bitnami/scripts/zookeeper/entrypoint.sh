@@ -1,0 +1,4 @@
+#!/bin/bash
+# The entry point of Bitnami's image. run.sh does all of the set-up.
+if [ $# -eq 0 ]; then exec /opt/bitnami/scripts/zookeeper/run.sh; fi
+exec "$@"

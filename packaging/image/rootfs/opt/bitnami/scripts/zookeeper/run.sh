@@ -1,0 +1,3 @@
+#!/bin/bash
+# The command of Bitnami's ZooKeeper image.
+exec kz container run zookeeper

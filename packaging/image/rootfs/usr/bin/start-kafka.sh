@@ -1,0 +1,3 @@
+#!/bin/bash
+# The command of wurstmeister's Kafka image.
+exec kz container run kafka

@@ -1,0 +1,3 @@
+#!/bin/bash
+# The command of wurstmeister's ZooKeeper image.
+exec kz container run zookeeper

@@ -1,0 +1,290 @@
+"""The entry scripts of the container images with real servers, as process 1 of a chroot in new namespaces. No image is needed."""
+import os
+import shutil
+import signal
+
+import certs
+import kzlib
+import pytest
+
+pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="namespaces need root")
+
+PATH = "/kz-bin:/usr/sbin:/usr/bin"
+CONFLUENT = "/etc/confluent/docker"
+ENTER = """root=$1; shift
+mount --rbind /usr $root/usr; mount --rbind /dev $root/dev; mount -t proc proc $root/proc; mount --bind $KZ $root/kz-bin/kz
+for volume in $VOLUMES; do mount --bind $root$volume $root$volume; done
+exec chroot "$@"
+"""
+
+
+class Box:
+    """A root file system like the image's. It shares the network with the test."""
+
+    def __init__(self, kz, root):
+        self.kz, self.root, self.process, self.starts = kz, root, None, 0
+        shutil.copytree(kzlib.REPO / "packaging/image/rootfs", root)
+        (root / "usr/bin").rename(root / "kz-bin")
+        for name in ("bin", "sbin", "lib", "lib64"):
+            (root / name).symlink_to("usr/" + name)
+        (root / "kz-bin/kz").touch()
+        for name in ("kafka-storage", "zookeeper-server-start", "cub"):
+            (root / "kz-bin" / name).symlink_to("kz")
+        for name in ("usr", "dev", "proc", "tmp", "var/lib/kafka/data", "var/lib/zookeeper/data", "var/lib/zookeeper/log", "kafka", "data"):
+            (root / name).mkdir(parents=True, exist_ok=True)
+        self.write("/etc/hosts", f"127.0.0.1 localhost {os.uname().nodename}\n")
+        kzlib.run("chown", "-hR", "1000:0", root, check=0)
+
+    def write(self, path, text):
+        file = self.root / path.lstrip("/")
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(text)
+
+    def argv(self, command, env, user=1000, volumes=""):
+        return ["env", f"KZ={self.kz}", f"VOLUMES={volumes}", "unshare", "--mount", "--pid", "--kill-child", "sh", "-ec", ENTER, "sh", self.root,
+                f"--userspec={user}:0", self.root, "env", "-i", f"PATH={PATH}", *(f"{k}={v}" for k, v in env.items()), *command.split()]
+
+    def run(self, command, env=None, check=None, **options):
+        return kzlib.run(*self.argv(command, env or {}, **options), check=check)
+
+    def start(self, command, env, healthy=True, **options):
+        self.starts += 1
+        (self.root / "etc/kafka/kz-health.properties").unlink(missing_ok=True)
+        self.process = kzlib.Process(self.argv(command, env, **options), f"{self.root}-{self.starts}.log")
+        if healthy:
+            self.wait_for("health", lambda: (self.root / "etc/kafka/kz-health.properties").exists() and self.health().returncode == 0)
+        return self
+
+    def wait_for(self, what, condition):
+        return kzlib.wait_for(what, lambda: self.process.assert_alive() or condition())
+
+    def health(self):
+        return self.run("kz container health")
+
+    def log(self):
+        return self.process.output()
+
+    def init(self):
+        return children(self.process.pid)[0]
+
+    def stop(self):
+        os.kill(self.init(), signal.SIGTERM)
+        return self.process.wait_for_exit()
+
+
+def children(pid):
+    return [int(child) for child in kzlib.run("pgrep", "-P", pid).stdout.split()]
+
+
+@pytest.fixture(scope="module")
+def box(kz, tmp_path_factory):
+    boxes = []
+
+    def make():
+        boxes.append(Box(kz, tmp_path_factory.mktemp("box") / "root"))
+        return boxes[-1]
+
+    yield make
+    for each in boxes:
+        if each.process:
+            each.process.stop(signal.SIGKILL)
+
+
+@pytest.fixture(scope="module")
+def zookeeper(box):
+    port = kzlib.free_port()
+    box().start(f"{CONFLUENT}/run ZOOKEEPER_CLIENT_PORT={port}", {"KZ_ROLE": "zookeeper", "ZOOKEEPER_ADMIN_ENABLE_SERVER": "false"})
+    return f"localhost:{port}"
+
+
+def advertised(port):
+    return {"KAFKA_ADVERTISED_LISTENERS": f"PLAINTEXT://localhost:{port}"}
+
+
+def produce(kz, port, text, *more):
+    kzlib.run(kz, "console-producer", "-b", f"localhost:{port}", "--topic", "t", *more, input=text + "\n", check=0)
+
+
+def consume(kz, port, *more):
+    return kzlib.run(kz, "console-consumer", "-b", f"localhost:{port}", "--topic", "t", "--group", "g", "--from-beginning", "--max-messages", 1,
+                     *more, check=0).stdout
+
+
+def describe(kz, port, topic):
+    return kzlib.run(kz, "topics", "-b", f"localhost:{port}", "--describe", "--topic", topic).stdout
+
+
+def test_a_wurstmeister_broker_started_as_root(kz, box, zookeeper):
+    port, broker = kzlib.free_port(), box()
+    os.chown(broker.root / "kafka", 0, 0)
+    env = {"KAFKA_ZOOKEEPER_CONNECT": zookeeper + "/single", "HOSTNAME_COMMAND": "echo localhost", "KAFKA_PORT": port, "KAFKA_LISTNERS": "x",
+           "KAFKA_CREATE_TOPICS": "big:1:2,made:2:1:compact", "CUSTOM_INIT_SCRIPT": "export KAFKA_BROKER_ID=7",
+           "KAFKA_GROUP_INITIAL_REBALANCE_DELAY_MS": 0, "KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS": 1}
+    denied = broker.run("start-kafka.sh", env, volumes="/kafka", check=1)
+    assert "Run `chown -R 1000:0 /kafka` on the volume" in denied.stdout and denied.stderr == ""
+
+    broker.start("start-kafka.sh", env, volumes="/kafka", user=0)
+    assert [os.stat(f"/proc/{pid}/task").st_uid for pid in children(broker.init())[:1]] == [1000]
+    broker.wait_for("the topic", lambda: "cleanup.policy=compact" in describe(kz, port, "made"))
+    produce(kz, port, "one")
+    assert consume(kz, port) == "one\n"
+    assert broker.stop() == 143
+    log = broker.log()
+    assert "[KafkaServer id=7] started" in log and "cannot create big yet" in log
+    assert log.count("KAFKA_LISTNERS") == 1 and "Did you mean KAFKA_LISTENERS?" in log and "KAFKA_PORT" not in log
+
+    # A recreated container has another host name.
+    (data,) = (broker.root / "kafka").iterdir()
+    assert (data / ".kafka_cleanshutdown").exists()
+    data.rename(data.with_name("kafka-logs-old"))
+    broker.start("start-kafka.sh", {**env, "KAFKA_LOG4J_ROOT_LOGLEVEL": "WARN", "KAFKA_LOG4J_LOGGERS": "kafka.controller=INFO"}, volumes="/kafka")
+    produce(kz, port, "two")
+    assert consume(kz, port) == "two\n"
+    assert "] started" not in broker.log() and "(kafka.controller." in broker.log()
+    assert broker.stop() == 143
+
+
+def test_three_confluent_brokers(kz, box, zookeeper):
+    ports, brokers, connect = [kzlib.free_port() for _ in range(3)], [], zookeeper + "/three"
+    for n, port in enumerate(ports):
+        brokers.append(box().start(f"{CONFLUENT}/run", {
+            "KAFKA_ZOOKEEPER_CONNECT": connect, "KAFKA_BROKER_ID": n, **advertised(port), "KAFKA_CREATE_TOPICS": "t:1:3",
+            "KAFKA_ZOOKEEPER_SESSION_TIMEOUT_MS": 40000, "KAFKA_GROUP_INITIAL_REBALANCE_DELAY_MS": 0, "KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS": 1}))
+    for port in ports:
+        kzlib.run(kz, "cub", "kafka-ready", "-b", f"localhost:{port}", 3, 60, check=0)
+    kzlib.run(kz, "cub", "kafka-ready", 3, 60, "-z", connect, check=0)
+    assert "expected 4 brokers, but found only 3" in kzlib.run(kz, "cub", "kafka-ready", 4, 0, "-z", connect, check=1).stderr
+    brokers[0].wait_for("the topic", lambda: "ReplicationFactor: 3" in describe(kz, ports[0], "t"))
+    produce(kz, ports[0], "one")
+    assert consume(kz, ports[0]) == "one\n"
+    assert "ReplicationFactor: 3" in describe(kz, ports[0], "__consumer_offsets")
+
+    # The container outlives a killed broker until its watchdog has closed the session.
+    os.kill(children(brokers[2].init())[0], signal.SIGKILL)
+    assert brokers[2].process.wait_for_exit() == 137
+    assert "[0, 1]" in kzlib.run(kz, "zk-cli", "-server", connect, "ls", "/brokers/ids").stdout
+    assert brokers[2].health().returncode == 1
+    assert [broker.stop() for broker in brokers[:2]] == [143, 143]
+
+
+def test_a_bitnami_broker_with_tls_and_scram(kz, box, tmp_path):
+    zk_port, port = kzlib.free_port(), kzlib.free_port()
+    keeper = box().start("/opt/bitnami/scripts/zookeeper/entrypoint.sh", {
+        "ZOO_PORT_NUMBER": zk_port, "ZOO_ENABLE_ADMIN_SERVER": "no", "ZOO_ENABLE_AUTH": "yes", "ZOO_SERVER_USERS": "kafka",
+        "ZOO_SERVER_PASSWORDS": 'z"k', "ZOO_SESSION_REQUIRE_CLIENT_SASL_AUTH": "true"})
+    authority, broker = certs.Authority(tmp_path / "ca"), box()
+    authority.issue("broker", names=certs.HERE)
+    for name, source in (("keystore.pem", "broker.crt"), ("keystore.key", "broker.key"), ("truststore.pem", "ca.pem")):
+        broker.write(f"/bitnami/kafka/config/certs/kafka.{name}", (authority.dir / source).read_text())
+    broker.write("/docker-entrypoint-initdb.d/a.sh", "echo ran >> /tmp/init")
+    env = {"KAFKA_CFG_ZOOKEEPER_CONNECT": f"localhost:{zk_port}/a", "KAFKA_ZOOKEEPER_PROTOCOL": "SASL", "KAFKA_ZOOKEEPER_USER": "kafka",
+           "KAFKA_ZOOKEEPER_PASSWORD": 'z"k', "KAFKA_CFG_LISTENERS": f"INTERNAL://localhost:{port}", "KAFKA_TLS_TYPE": "PEM",
+           "KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP": "INTERNAL:SASL_SSL", "KAFKA_CLIENT_USERS": "alice", "KAFKA_CLIENT_PASSWORDS": "hush#1",
+           "KAFKA_INTER_BROKER_USER": "peer", "KAFKA_INTER_BROKER_PASSWORD": "hush2", "KAFKA_CREATE_TOPICS": "made:1:1"}
+    printed = broker.run("kz container print", env, check=0)
+    assert "# KAFKA_CFG_LISTENERS" in printed.stdout and "hush" not in printed.stdout + printed.stderr and "PRIVATE" not in printed.stdout
+    broker.start("/opt/bitnami/scripts/kafka/run.sh", env)
+
+    def topics(mechanism, password):
+        (tmp_path / "client").write_text(
+            f"security.protocol=SASL_SSL\nssl.truststore.type=PEM\nssl.truststore.location={authority.pem}\nsasl.mechanism={mechanism}\n"
+            f'sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="alice" password="{password}";\n')
+        return kzlib.run(kz, "topics", "-b", f"localhost:{port}", "--command-config", tmp_path / "client", "--list")
+
+    broker.wait_for("the topic", lambda: topics("SCRAM-SHA-512", "hush#1").stdout == "made\n")
+    assert topics("PLAIN", "hush#1").stdout == "made\n"
+    assert topics("SCRAM-SHA-256", "wrong").returncode == 1
+    assert broker.stop() == 143 and "hush" not in broker.log()
+    assert broker.start("/opt/bitnami/scripts/kafka/run.sh", env).stop() == 143
+    assert (broker.root / "tmp/init").read_text() == "ran\n"
+    assert keeper.stop() == 143
+
+
+def test_a_single_node_keeps_its_data(kz, box):
+    port, node = kzlib.free_port(), box()
+    env = {**advertised(port), "CLUSTER_ID": "MkU3OEVBNTcwNTJENDM2Qk", "KAFKA_CREATE_TOPICS": "made:2:1", "KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS": 1}
+    node.start("/etc/kafka/docker/run", env).wait_for("the topic", lambda: "PartitionCount: 2" in describe(kz, port, "made"))
+    assert env["CLUSTER_ID"] in kzlib.run(kz, "cluster", "cluster-id", "-b", f"localhost:{port}", check=0).stdout
+    produce(kz, port, "kept")
+    assert node.stop() == 143
+    node.start("/etc/kafka/docker/run", env)
+    assert consume(kz, port) == "kept\n"
+    assert node.stop() == 143
+
+
+def test_scripts_edited_as_testcontainers_does(box):
+    node = box()
+    node.write("/tmp/start.sh", f"""
+        . {CONFLUENT}/bash-config
+        export KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:{kzlib.free_port()}
+        sed -i /KAFKA_ZOOKEEPER_CONNECT/d {CONFLUENT}/configure
+        echo 'kafka-storage format --ignore-formatted -t "$(kafka-storage random-uuid)" -c /etc/kafka/kafka.properties' >> {CONFLUENT}/configure
+        echo 'echo node.id=1 >> /etc/kafka/kafka.properties; echo num.partitions=x >> /etc/kafka/kafka.properties' > {CONFLUENT}/ensure
+        {CONFLUENT}/run || sed -i /num.partitions=x/d /etc/kafka/kafka.properties
+        exec {CONFLUENT}/launch""")
+    node.start("sh /tmp/start.sh", {"KAFKA_PROCESS_ROLES": "broker,controller", "KAFKA_NUM_PARTITIONS": 2, "KZ_ROLE": "all"})
+    # The edited file applies, and the variable is not applied over it again.
+    assert "num.partitions=x" in node.log() and "Transitioning from RECOVERY to RUNNING" in node.log()
+    assert node.stop() == 143
+
+
+def test_an_ensemble_in_three_dialects(box):
+    clients, peers = [kzlib.free_port() for _ in range(3)], [f"localhost:{kzlib.free_port()}:{kzlib.free_port()}" for _ in range(3)]
+    first = box().start("/docker-entrypoint.sh zkServer.sh start-foreground", {
+        "ZOO_MY_ID": 1, "ZOO_ADMINSERVER_ENABLED": "false", "ZOO_PORT": clients[0],
+        "ZOO_SERVERS": " ".join(f"server.{n + 1}={peer}" for n, peer in enumerate(peers))}, healthy=False, volumes="/data")
+    first.wait_for("the server", lambda: "not part of a quorum" in first.health().stdout)
+    others = [box().start("start-zk.sh", env) for env in (
+        {"ZOOKEEPER_SERVER_ID": 2, "ZOOKEEPER_CLIENT_PORT": clients[1], "ZOOKEEPER_SERVERS": ";".join(peers), "ZOOKEEPER_ADMIN_ENABLE_SERVER": "false"},
+        {"ZOO_SERVER_ID": 3, "ZOO_PORT_NUMBER": clients[2], "ZOO_SERVERS": ",".join(peers), "ZOO_ENABLE_ADMIN_SERVER": "no"})]
+    first.wait_for("a quorum", lambda: first.health().returncode == 0)
+    assert kzlib.four_letter(clients[0], "ruok") == "imok" and (first.root / "data/myid").read_text() == "1\n"
+    assert [server.stop() for server in (first, *others)] == [143] * 3
+
+
+def test_everything_in_one(kz, box):
+    port, console = kzlib.free_port(), kzlib.free_port()
+    one = box().start("kz container run", {"KZ_ROLE": "all", "ZOO_PORT": kzlib.free_port(), "KZ_UI_PORT": console, **advertised(port)})
+    assert one.health().stdout == "broker: ready\nconsole: ready\nzookeeper: ready\n"
+    assert "Log in to the console as admin with the password " in one.log()
+    produce(kz, port, "one")
+    assert one.stop() == 143
+    assert (one.root / "var/lib/kafka/data/.kafka_cleanshutdown").exists()
+
+
+def test_a_rejected_variable_starts_nothing(box):
+    node = box()
+    result = node.run(f"{CONFLUENT}/run", {"KAFKA_TLS_CLIENT_AUTH": "required"}, check=1)
+    assert "no listener uses TLS" in result.stdout and not (node.root / "etc/kafka/kafka.properties").exists()
+
+
+def test_cub_and_dub(kz, dev, tmp_path):
+    def status(*words, **env):
+        return kzlib.run(kz, *words, env=env).returncode
+
+    closed = kzlib.free_port()
+    assert status("cub", "zk-ready", f"localhost:{dev.zk_port}/absent", 30) == 0 and status("cub", "zk-ready", f"localhost:{closed}", 1) == 1
+    assert kzlib.run(kz, "cub", "listeners", "A://a:1,B://b:2", check=0).stdout == "A://0.0.0.0:1,B://0.0.0.0:2\n"
+    assert status("cub", "zk-ready", "x") == 2 and status("dub", "template", "a", "b") == 2
+    assert status("dub", "ensure", "A", A="1") == 0 and status("dub", "ensure", "A", A="") == 1
+    assert status("dub", "ensure-atleast-one", "A", "B", A="", B="1") == 0
+    assert status("dub", "wait", "localhost", dev.port, 30) == 0 and status("ub", "wait", "localhost", closed, 0) == 1
+    assert status("dub", "path", tmp_path, "writable") == 0 and status("dub", "path-wait", tmp_path / "absent", 0.1) == 1
+
+    client, topics = tmp_path / "client", tmp_path / "topics"
+    client.write_text(f"bootstrap.servers=localhost:{dev.port}\n")
+    topics.write_text("topics:\n  - name: ensured\n    partitions: 2\n    replicationFactor: 1\n    config:\n      retention.ms: 5000\n")
+    assert status("cub", "ensure-topic", client, topics, 30) == 1
+    assert status("cub", "ensure-topic", client, topics, 30, "--create_if_not_exists") == 0
+    kzlib.wait_for("the topic", lambda: status("cub", "ensure-topic", client, topics, 30) == 0)
+    topics.write_text(topics.read_text().replace("5000", "6000"))
+    assert "retention.ms=5000, not 6000" in kzlib.run(kz, "cub", "ensure-topic", client, topics, 30, check=1).stderr
+
+    port = kzlib.free_port()
+    (tmp_path / "config").write_text('{"compatibilityLevel": "NONE"}')
+    web = kzlib.Process(["/usr/bin/python3", "-m", "http.server", "-b", "127.0.0.1", "-d", tmp_path, port], tmp_path / "web.log")
+    try:
+        assert status("cub", "sr-ready", "127.0.0.1", port, 60) == 0 and status("dub", "http-ready", f"http://127.0.0.1:{port}/", 60) == 0
+        assert status("cub", "control-center-ready", "127.0.0.1", port, 0) == 1
+    finally:
+        web.stop()

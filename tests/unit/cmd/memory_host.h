@@ -1,0 +1,54 @@
+// A container for the tests and the fuzz target of the mapping of container variables.
+#pragma once
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "cmd/container/mapping/host.h"
+
+namespace kz::cmd::container {
+
+// The only command is "echo TEXT".
+class MemoryHost final : public Host {
+ public:
+  bool exists(const std::string& path) const override { return files.contains(path) || !list(path).empty(); }
+  std::expected<std::string, std::string> read(const std::string& path) const override {
+    if (!files.contains(path)) return std::unexpected("not found");
+    return files.at(path);
+  }
+  std::vector<std::string> list(const std::string& directory) const override {
+    std::set<std::string> names;
+    for (const auto& [path, text] : files) {
+      const size_t from = directory.size() + 1;
+      if (path.starts_with(directory + "/")) names.insert(path.substr(from, path.find('/', from) - from));
+    }
+    return {names.begin(), names.end()};
+  }
+  bool is_mounted(const std::string& path) const override {
+    return std::ranges::any_of(mounts, [&](const std::string& mount) { return (path + "/").starts_with(mount + "/"); });
+  }
+  bool is_locked(const std::string& path) const override { return read(path) == "locked"; }
+  std::expected<std::string, std::string> output_of(const std::string& command) const override {
+    if (!command.starts_with("echo ")) return std::unexpected("exited with status 127");
+    return command.substr(command.find(' ') + 1) + "\n";
+  }
+  std::string hostname() const override { return "box"; }
+
+  // Reads one line of a test case: "/PATH=CONTENT" with | for a newline, or "mount /PATH". Returns false for others.
+  bool add(const std::string& line) {
+    if (line.starts_with("mount ")) {
+      mounts.insert(line.substr(line.find(' ') + 1));
+      return true;
+    }
+    if (!line.starts_with('/')) return false;
+    const size_t equals = std::min(line.find('='), line.size());
+    std::string& text = files[line.substr(0, equals)] = line.substr(std::min(equals + 1, line.size()));
+    std::ranges::replace(text, '|', '\n');
+    return true;
+  }
+
+  std::map<std::string, std::string> files;
+  std::set<std::string> mounts;
+};
+
+}  // namespace kz::cmd::container
