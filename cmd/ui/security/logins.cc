@@ -61,10 +61,15 @@ Duration LoginThrottle::attempt(const std::string& ip, const std::string& user, 
     wait = std::max(wait, found->second.last + delay - now);
   }
   if (wait > Duration{}) return wait;
-  for (const auto& key : keys) {
-    Failures& entry = failures_[key.first];
+  const auto count_failure = [&](const std::string& key) {
+    Failures& entry = failures_[key];
     entry = {entry.count + 1, now};
-  }
+    return entry.count;
+  };
+  const auto& [of_both, of_ip, of_user] = keys;
+  count_failure(of_ip.first);
+  // Otherwise one persistent address would use up the user's allowance, and then take every attempt that is left.
+  if (count_failure(of_both.first) <= of_both.second) count_failure(of_user.first);
   return {};
 }
 

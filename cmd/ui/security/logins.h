@@ -39,7 +39,7 @@ class Sessions {
 };
 
 // Counts failed logins by address, by user and by both. After some failures, each further one doubles a delay, up to a
-// minute. The allowance is smallest for the pair, so that one address cannot easily lock a user out.
+// minute. Only the first few failures of each address count against the user, so one address cannot lock a user out.
 class LoginThrottle {
  public:
   // Returns how long the client must wait. If that is zero, the attempt counts as failed until succeeded() is called,

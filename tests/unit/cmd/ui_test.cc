@@ -33,6 +33,19 @@ TEST_CASE("the delay after failed logins doubles, and spares other addresses") {
   CHECK(throttle.attempt("c", "new", start).count() > 0);
 }
 
+TEST_CASE("one address cannot lock a user out, and guesses from many addresses are delayed") {
+  LoginThrottle throttle;
+  TimePoint now;
+  for (int second = 0; second < 3 * 3600; ++second) {
+    now = now + ms(1000);
+    throttle.attempt("attacker", "alice", now);
+  }
+  CHECK(throttle.attempt("attacker", "alice", now).count() > 0);
+  CHECK(throttle.attempt("home", "alice", now).count() == 0);
+  for (int i = 0; i < 50; ++i) throttle.attempt(std::to_string(i), "alice", now);
+  CHECK(throttle.attempt("another", "alice", now).count() > 0);
+}
+
 TEST_CASE("words are quoted for the shell") {
   CHECK(shell_quote("a.b-c") == "a.b-c");
   CHECK(shell_quote("") == "''");
