@@ -212,6 +212,13 @@ int run_dev(const Invocation& invocation, const Parsed& parsed) {
     log = options.data_dir + "/kz-dev.log";
   }
   start_server_logging({.console = log.empty(), .file = log});
+  // The audit log must be open before the servers' threads log. start_dev_console() reports invalid settings.
+  if (const auto settings = ui::read_settings(Parsed()); settings && !parsed.has("no-ui")) {
+    if (const auto opened = ui::start_audit_log(*settings); !opened) {
+      stop_logging();
+      return print_dev_error(opened.error());
+    }
+  }
   auto dev = server::DevServer::start(storage::posix_fs(), options);
   if (!dev) {
     stop_logging();

@@ -56,7 +56,7 @@ void respond_with_error(net::HttpExchange& exchange, net::HttpHeaders headers, c
 // One line of JSON, so that no name can forge an entry. It has the code of an error but not the message, in which a
 // broker may repeat a secret.
 void audit(const Call& call, const Route& route, std::string_view result) {
-  static const log::Logger logger("kz.ui.audit");
+  static const log::Logger logger(kAuditLogger);
   json::array changes = call.change.changes;
   changes.resize(std::min(changes.size(), kAuditedChangesMax));
   const json::object entry{

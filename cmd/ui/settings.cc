@@ -2,7 +2,9 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include <cerrno>
 #include <cstdlib>
+#include <cstring>
 #include <utility>
 
 #include "cmd/cli/config_toml.h"
@@ -11,6 +13,7 @@
 #include "cmd/environment/zk_tls.h"
 #include "cmd/kafka/common/client_session.h"
 #include "cmd/kafka/common/plain_error.h"
+#include "cmd/process/logging.h"
 #include "core/base/error_text.h"
 #include "core/text/text.h"
 #include "storage/fs.h"
@@ -38,6 +41,9 @@ constexpr Option kUiOptions[] = {
              "are rejected. IP addresses and localhost always work.",
      .repeatable = true},
     {"read-only", ArgKind::kFlag, "", "Reject all changes and all producing, whatever the user's roles."},
+    {"audit-log", ArgKind::kString, "FILE",
+     "Append the audit lines to this file instead of standard output, which drops lines under overload. The file "
+     "rolls at 10 MB, and ten old files are kept."},
     {"tls-certificate", ArgKind::kString, "FILE", "Serve HTTPS with this PEM certificate chain."},
     {"tls-key", ArgKind::kString, "FILE", "The PEM private key of --tls-certificate."},
 };
@@ -142,9 +148,17 @@ std::expected<Settings, std::string> read_settings(const Parsed& given) {
     out.public_urls.push_back(*url);
   }
   out.read_only = options.has("read-only");
+  out.audit_log = options.maybe("audit-log");
   KZ_TRY(out.tls, read_https(options.get("tls-certificate"), options.get("tls-key")));
   KZ_TRY(out.users, read_users(configured.users));
   return out;
+}
+
+std::expected<void, std::string> start_audit_log(const Settings& settings) {
+  if (!settings.audit_log || start_audit_logging(kAuditLogger, *settings.audit_log)) return {};
+  const char* reason = std::strerror(errno);
+  return std::unexpected(
+      fmt::format("cannot open the audit log '{}': {}; set audit-log to a writable file", *settings.audit_log, reason));
 }
 
 std::expected<ClusterSettings, std::string> cluster_settings(std::string name,

@@ -13,6 +13,7 @@
 namespace kz::cmd::ui {
 
 inline constexpr uint16_t kDefaultPort = 8080;
+inline constexpr const char* kAuditLogger = "kz.ui.audit";
 
 struct Settings {
   std::string host = "127.0.0.1";
@@ -21,6 +22,7 @@ struct Settings {
   std::vector<net::HttpUrl> public_urls{};
   Users users{};  // if empty, there is no login
   bool read_only = false;
+  std::optional<std::string> audit_log{};  // without a file, audit lines go to the process's log
   std::vector<ClusterSettings> clusters{};
   std::optional<DevBrokers> dev{};
 };
@@ -32,6 +34,8 @@ std::span<const Option> ui_options();
 
 // Returns everything but the clusters.
 std::expected<Settings, std::string> read_settings(const Parsed& given);
+// Sends the audit lines to `settings.audit_log`, if it is set. Call this before other threads log.
+std::expected<void, std::string> start_audit_log(const Settings& settings);
 // Returns the cluster of the options, or else that of KAFKA_MAP_KAFKA_SERVERS, or else the contexts, or else
 // localhost:9092.
 std::expected<std::vector<ClusterSettings>, std::string> read_clusters(const Parsed& given);

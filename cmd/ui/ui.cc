@@ -57,6 +57,7 @@ int run_ui(const Invocation& invocation, const Parsed& parsed) {
   const Parsed given = parse_command_line(kUiCommand, invocation.args).parsed;
   auto settings = ui::read_settings(given);
   if (!settings) return print_ui_error(settings.error());
+  if (const auto opened = ui::start_audit_log(*settings); !opened) return print_ui_error(opened.error());
   auto clusters = ui::read_clusters(given);
   if (!clusters) return print_ui_error(clusters.error());
   settings->clusters = std::move(*clusters);
@@ -80,7 +81,8 @@ const Command kUiCommand{
     .synopsis = "[OPTION]... | hash-password",
     .description =
         "Serves a web console for Kafka and ZooKeeper, and its JSON API, until Ctrl-C. It shows all contexts of "
-        "kz.toml, or the cluster that the options name. It logs an audit line for each change to standard output.\n\n"
+        "kz.toml, or the cluster that the options name. It logs an audit line for each change to standard output or to "
+        "--audit-log.\n\n"
         "On a loopback address, it needs no login unless there are users. Any other address requires users, and there "
         "is no default password. A user is a table [ui.users.NAME] in kz.toml with the keys password-hash and roles. "
         "`kz ui hash-password` reads a password from standard input and prints its hash. The roles are view "

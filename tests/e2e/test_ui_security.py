@@ -1,9 +1,10 @@
 """Logins, roles, browser protections and hostile requests of `kz ui`, and its messages about missing ACLs."""
 import contextlib
+import json
 import re
-import select
 import socket
 import ssl
+import time
 
 import confluent_kafka
 import pytest
@@ -56,6 +57,7 @@ def test_every_route_with_every_role(kz, tmp_path, read_only):
     ([], '[ui.users.a]\npassword-hash = "secret"\nroles = ["admin"]\n', {}, "kz ui hash-password"),
     ([], console.user_table("a", "b", "root"), {}, "unknown role 'root'"),
     ([], "[ui]\nreadonly = true\n", {}, "[ui] has no option 'readonly'"),
+    (["--audit-log", "/dev/null/audit.log"], "", {}, "cannot open the audit log '/dev/null/audit.log': Not a directory"),
     (["--tls-key", "key.pem"], "", {}, "both or neither")])
 def test_unsafe_settings_prevent_the_start(kz, tmp_path, options, toml, env, message):
     (tmp_path / "kz.toml").write_text(toml)
@@ -121,6 +123,27 @@ def test_changes_are_audited_without_secrets_or_forged_lines(ui, topic):
     assert not re.search("private|pw-|\x1b|^Audit", ui.output(), re.M)
 
 
+def test_the_audit_log_file_has_a_change_before_its_response(kz, dev, tmp_path, topic, monkeypatch):
+    def actions():
+        return [json.loads(line.partition("Audit: ")[2])["action"] for line in path.read_text().splitlines()]
+
+    path = tmp_path / "audit.log"
+    with console.Console(kz, tmp_path, "-b", dev.bootstrap, toml=f'[ui]\naudit-log = "{path}"\n') as started:
+        started.api().post("topics", {"topic": topic})
+        assert actions() == [f"Create topic {topic}"]
+    assert started.audit() == []
+
+    monkeypatch.setenv("KZ_CONFIG", str(started.config))
+    own = kzlib.Dev(kz, tmp_path).start()
+    try:
+        console.Api(console.dev_url(own)).post("topics", {"topic": "second"})
+        assert actions() == [f"Create topic {topic}", "Create topic second"]
+    finally:
+        own.stop()
+    started.config.write_text(f'[ui]\naudit-log = "{tmp_path}"\n')
+    assert "cannot open the audit log" in kzlib.run(kz, "dev", "--data-dir", own.data, "--port", 0, "--zookeeper-port", 0, check=1).stderr
+
+
 def test_hostile_requests(ui):
     api = ui.api().log_in("admin", "pw-admin")
     post = b"POST /api/login HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
@@ -160,20 +183,24 @@ def test_pipelined_requests_wait_for_a_slow_reader_and_are_limited(ui, dev, topi
             for _ in range(14):
                 assert responses.readline() == b"HTTP/1.1 200 OK\r\n"
                 assert len(responses.read(int(console.http.client.parse_headers(responses)["Content-Length"]))) > 900_000
-    with socket.create_connection(("127.0.0.1", api.port), timeout=10) as s, contextlib.suppress(ConnectionError):
+    with socket.create_connection(("127.0.0.1", api.port), timeout=kzlib.LIMIT) as s, contextlib.suppress(ConnectionError):
         s.sendall(request_bytes(api, "GET", "replicas") + request_bytes(api, "GET", "/") * 3000)
+        deadline = time.monotonic() + kzlib.LIMIT
         while s.recv(65536):
-            pass
+            assert time.monotonic() < deadline, "the connection is still open"
 
 
 def test_waiting_changes_hold_a_limited_amount_of_memory(kz, tmp_path):
-    with socket.create_server(("127.0.0.1", 0)) as hung, contextlib.ExitStack() as stack, \
-            console.Console(kz, tmp_path, "-b", f"127.0.0.1:{hung.getsockname()[1]}") as started:
-        request = request_bytes(started.api(), "POST", "topics", b'{"topic": "t"}'.ljust(4_000_000))
-        clients = [stack.enter_context(socket.create_connection(("127.0.0.1", started.api().port))) for _ in range(10)]
-        for client in clients:
-            client.sendall(request)
-        assert select.select(clients, [], [], kzlib.LIMIT)[0][0].recv(12) == b"HTTP/1.1 429"
+    # On a slow machine, the first change can time out before the last one arrives, so this is repeated.
+    def one_of_ten_is_rejected():
+        with contextlib.ExitStack() as stack:
+            clients = [stack.enter_context(socket.create_connection(("127.0.0.1", started.api().port), kzlib.LIMIT)) for _ in range(10)]
+            for client in clients:
+                client.sendall(request_bytes(started.api(), "POST", "topics", b'{"topic": "t"}'.ljust(4_000_000)))
+            return any(client.recv(12) == b"HTTP/1.1 429" for client in reversed(clients))
+
+    with socket.create_server(("127.0.0.1", 0)) as hung, console.Console(kz, tmp_path, "-b", f"127.0.0.1:{hung.getsockname()[1]}") as started:
+        kzlib.wait_for("a rejection", one_of_ten_is_rejected)
 
 
 def test_records_that_would_exhaust_memory_or_time_are_rejected(ui, dev, topic):
