@@ -66,6 +66,11 @@ function Preview({ change: { summary, changes, warnings, command } }: { change: 
   );
 }
 
+/** Apply replaces Preview, so the second click of a double click would apply a change that the user has not seen. */
+function ignoreDoubleClick(event: MouseEvent) {
+  if (event.detail > 1) event.preventDefault();
+}
+
 export function ChangeDialog({ title, request, destructive, onApplied, children }: Props) {
   // Apply sends the very request that was previewed.
   const [previewed, setPreviewed] = useState<{ send: ChangeRequest; change: Change }>();
@@ -80,10 +85,15 @@ export function ChangeDialog({ title, request, destructive, onApplied, children 
     body.current?.focus();
   }
 
+  // The user may close the dialog and move on before the response arrives.
   async function apply(send: ChangeRequest) {
-    const result = await send(false).finally(reloadAll);
+    const result = await send(false)
+      .catch((error: Error) => {
+        if (!body.current) showToast(t("Failed: {change}. {reason}", { change: title, reason: error.message }), "bad");
+        throw error;
+      })
+      .finally(reloadAll);
     showToast(t("Applied: {change}", { change: title }));
-    // The user may have closed this dialog and moved on in the meantime.
     if (!body.current) return;
     closeDialog();
     onApplied?.(result);
@@ -117,11 +127,15 @@ export function ChangeDialog({ title, request, destructive, onApplied, children 
           {failure && <FailureNotice failure={failure} />}
           {previewed ? <Preview change={previewed.change} /> : (children ?? (!failure && <Skeleton />))}
         </div>
-        <footer>
+        <footer onClick={ignoreDoubleClick}>
           {previewed && children ? (
-            <Button onClick={back}>{t("Back")}</Button>
+            <Button disabled={busy} onClick={back}>
+              {t("Back")}
+            </Button>
           ) : (
-            <Button onClick={closeDialog}>{t("Cancel")}</Button>
+            <Button disabled={busy && previewed !== undefined} onClick={closeDialog}>
+              {t("Cancel")}
+            </Button>
           )}
           <Button submit busy={busy} kind={previewed && destructive ? "destructive" : "primary"}>
             {previewed ? t("Apply") : t("Preview")}

@@ -1,14 +1,17 @@
 import type { ComponentChildren, VNode } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
+import { sessionEnds } from "../api/client";
 import { route } from "../lib/router";
 import { Store } from "../lib/store";
 
 const current = new Store<VNode | undefined>(undefined);
 
-/** Shows an element that renders a Dialog, until it is closed or the page changes. */
+/** Shows an element that renders a Dialog, until it is closed, the page changes or the session ends. */
 export const openDialog = (dialog: VNode) => current.set(dialog);
 export const closeDialog = () => current.set(undefined);
 route.subscribe(closeDialog);
+// The next user to log in must not see it.
+sessionEnds.subscribe(closeDialog);
 
 export const DialogHost = () => <>{current.use()}</>;
 

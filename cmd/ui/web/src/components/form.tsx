@@ -126,11 +126,22 @@ export function SelectField<T extends string>(props: SelectProps<T>) {
   );
 }
 
-export function Segmented<T extends string>({ label, value, onChange, options }: SelectProps<T>) {
+export function Segmented<T extends string>({
+  label,
+  value,
+  onChange,
+  options,
+  disabled,
+}: SelectProps<T> & { disabled?: (option: T) => boolean }) {
   return (
     <div class="segmented" role="group" aria-label={label}>
       {options.map(labeled).map(([choice, text]) => (
-        <button type="button" aria-pressed={choice === value} onClick={() => onChange(choice)}>
+        <button
+          type="button"
+          aria-pressed={choice === value}
+          disabled={disabled?.(choice)}
+          onClick={() => onChange(choice)}
+        >
           {text}
         </button>
       ))}

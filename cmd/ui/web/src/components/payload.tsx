@@ -121,6 +121,16 @@ export function fromDraft({ format, text }: Draft): Bytes | null {
   return bytes;
 }
 
+/** The same bytes in another format, or undefined if that format cannot hold them. */
+function convert(draft: Draft, format: Draft["format"]): Draft | undefined {
+  if (format === draft.format) return draft;
+  if (format === "null" || draft.format === "null") return { format, text: "" };
+  if (format === "hex") return { format, text: toHex(fromText(draft.text)) };
+  const bytes = fromHex(draft.text);
+  const converted = bytes && toDraft(bytes);
+  return converted?.format === "text" ? converted : undefined;
+}
+
 interface FieldProps {
   label: string;
   rows: number;
@@ -135,13 +145,14 @@ export const PayloadField = ({ label, rows, nullable, value: { format, text }, o
     <TextArea
       label={label}
       rows={rows}
-      value={format === "null" ? "" : text}
+      value={text}
       onChange={(typed) => onChange({ format: format === "null" ? "text" : format, text: typed })}
     />
     <Segmented
       label={t("Format")}
       value={format}
-      onChange={(chosen) => onChange({ format: chosen, text })}
+      onChange={(chosen) => onChange(convert({ format, text }, chosen)!)}
+      disabled={(option) => option === "text" && !convert({ format, text }, option)}
       options={[["text", t("Text")], ["hex", t("Hex")], ...(nullable ? ["null" as const] : [])]}
     />
   </div>

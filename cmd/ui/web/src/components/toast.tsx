@@ -7,7 +7,7 @@ const toasts = new Store<{ text: string; tone: Tone }[]>([]);
 export function showToast(text: string, tone: Tone = "good") {
   const toast = { text, tone };
   toasts.set([...toasts.value, toast]);
-  setTimeout(() => toasts.set(toasts.value.filter((other) => other !== toast)), 4000);
+  setTimeout(() => toasts.set(toasts.value.filter((other) => other !== toast)), tone === "bad" ? 20_000 : 4000);
 }
 
 export const Toasts = () => (

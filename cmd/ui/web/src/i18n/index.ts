@@ -1,5 +1,5 @@
 // Messages are written in English where they are used, and the English text is the key of its translation. The type checker rejects a
-// message without a translation, and tests/style/test_console.py rejects a translation without a message.
+// message without a translation, and tests/style/test_console_sources.py rejects a translation without a message.
 import { preference } from "../lib/store";
 import { zh } from "./zh";
 

@@ -11,6 +11,7 @@ import { href } from "../lib/router";
 function ClusterCard({ entry }: { entry: Schema<"ClusterEntry"> }) {
   const kafka = entry.bootstrap_server !== null;
   const query = useQuery("", { cluster: entry.name }, { enabled: kafka });
+  const groups = useQuery("/groups", { cluster: entry.name, limit: 1 }, { enabled: !!query.data, refreshMs: 15_000 });
   const link = (page: string, text: string) => (
     <a class="link" href={href([entry.name, page])}>
       {text}
@@ -40,6 +41,7 @@ function ClusterCard({ entry }: { entry: Schema<"ClusterEntry"> }) {
                   [t("Brokers"), link("brokers", formatCount(cluster.brokers.length))],
                   [t("Topics"), link("topics", formatCount(cluster.topics))],
                   [t("Partitions"), formatCount(cluster.partitions)],
+                  [t("Consumer groups"), link("groups", formatCount(groups.data?.total))],
                 ]}
               />
             </div>

@@ -14,10 +14,11 @@ import { PositionBar, SearchBar } from "./toolbar";
 export function RecordsTab({ topic, partitions }: { topic: string; partitions: number }) {
   const position = readPosition(route.use().query);
   const [view, setView] = useState<View | "">("");
+  const [repeats, setRepeats] = useState(0);
   const Reader = position.live ? RecordTail : position.search ? RecordSearch : RecordPages;
   return (
     <Panel>
-      <SearchBar topic={topic} position={position} />
+      <SearchBar topic={topic} position={position} onRepeat={() => setRepeats(repeats + 1)} />
       <PositionBar position={position} partitions={partitions}>
         <Select
           label={t("Show values as")}
@@ -27,7 +28,7 @@ export function RecordsTab({ topic, partitions }: { topic: string; partitions: n
         />
       </PositionBar>
       <Reader
-        key={JSON.stringify({ ...position, cursor: "" })}
+        key={JSON.stringify({ ...position, cursor: "", repeats })}
         topic={topic}
         position={position}
         view={view || undefined}

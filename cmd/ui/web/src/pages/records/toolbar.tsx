@@ -13,16 +13,21 @@ import { scanParameters, type Position } from "./position";
 const select = (changes: Partial<Record<keyof Position, string>>) =>
   setParameters({ ...changes, cursor: "", open: "" });
 
-export function SearchBar({ topic, position }: { topic: string; position: Position }) {
+export function SearchBar({ topic, position, onRepeat }: { topic: string; position: Position; onRepeat: () => void }) {
   const [{ search, field, match }, bind] = useForm({
     search: position.search,
     field: position.field,
     match: position.match,
   });
-  // The Back button and Clear change the URL, and the box follows it.
-  useLayoutEffect(() => bind("search").onChange(position.search), [position.search]);
+  // The Back button and Clear change the URL, and the form follows it.
+  useLayoutEffect(() => {
+    bind("search").onChange(position.search);
+    bind("field").onChange(position.field);
+    bind("match").onChange(position.match);
+  }, [position.search, position.field, position.match]);
   function submit(event: Event) {
     event.preventDefault();
+    if (search === position.search && field === position.field && match === position.match) return onRepeat();
     select(search ? { search, field, match } : { search: "", field: "", match: "" });
   }
   return (

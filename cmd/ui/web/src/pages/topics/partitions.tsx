@@ -34,6 +34,40 @@ function Replicas({ partition }: { partition: Partition }) {
   );
 }
 
+export function BrokersTab({ query }: { query: Query<Schema<"TopicDetail">> }) {
+  const partitions = query.data?.partitions ?? [];
+  const brokers = [...new Set(partitions.flatMap((row) => row.replicas))].sort((a, b) => a - b);
+  const storedOn = (id: number) => partitions.filter((row) => row.replicas.includes(id));
+  const listed = (id: number, leading: boolean) =>
+    storedOn(id)
+      .filter((row) => (row.leader === id) === leading)
+      .map((row) => row.partition)
+      .join(", ");
+  function totalSize(id: number) {
+    const sizes = storedOn(id).flatMap((row) => sizeOn(row, id) ?? []);
+    return sizes.length ? sizes.reduce((sum, size) => sum + size) : undefined;
+  }
+  return (
+    <Panel>
+      <Loaded query={query}>
+        {() => (
+          <Table
+            label={t("Brokers")}
+            rows={brokers}
+            rowKey={String}
+            columns={[
+              { title: t("Broker"), sort: (id) => id, cell: (id) => <BrokerLink id={id} /> },
+              { title: t("Leader of partitions"), class: "wrap-text", text: (id) => listed(id, true) },
+              { title: t("Follower of partitions"), class: "wrap-text", text: (id) => listed(id, false) },
+              { title: t("Size"), number: totalSize, format: formatBytes },
+            ]}
+          />
+        )}
+      </Loaded>
+    </Panel>
+  );
+}
+
 export function PartitionsTab({ topic, query }: { topic: string; query: Query<Schema<"TopicDetail">> }) {
   const current = query.data?.partitions.length;
   return (

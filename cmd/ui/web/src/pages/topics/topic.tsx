@@ -14,7 +14,7 @@ import { ConfigPanel } from "../config";
 import { Produce } from "../records/produce";
 import { RecordsTab } from "../records/tab";
 import { deleteTopics } from "./dialogs";
-import { PartitionsTab } from "./partitions";
+import { BrokersTab, PartitionsTab } from "./partitions";
 
 function GroupsTab({ topic }: { topic: string }) {
   const query = useQuery("/topics/{topic}/groups", { topic }, { refreshMs: 10_000 });
@@ -100,6 +100,7 @@ export function TopicPage({ topic, tab }: { topic: string; tab?: string }) {
             content: <RecordsTab topic={topic} partitions={partitions} />,
           },
           { name: "partitions", title: t("Partitions"), content: <PartitionsTab topic={topic} query={query} /> },
+          { name: "brokers", title: t("Brokers"), content: <BrokersTab query={query} /> },
           { name: "groups", title: t("Consumer groups"), content: <GroupsTab topic={topic} /> },
           { name: "config", title: t("Configuration"), content: <ConfigTab topic={topic} /> },
         ]}
