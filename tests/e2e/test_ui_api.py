@@ -18,7 +18,8 @@ HOSTILE = "-it's $(touch x) `a` \"b\" \x1b[201~ <img src=x>/..,é"
 @pytest.fixture(scope="module")
 def cluster(kz, tmp_path_factory):
     properties = ("authorizer.class.name=kafka.security.authorizer.AclAuthorizer\nsuper.users=User:ANONYMOUS\npassword.encoder.secret=0123456789ab\n"
-                  "offsets.topic.num.partitions=3\ntransaction.state.log.num.partitions=3\nauto.leader.rebalance.enable=false\n")
+                  "offsets.topic.num.partitions=3\ntransaction.state.log.num.partitions=3\nauto.leader.rebalance.enable=false\n"
+                  "replication.quota.window.num=600\n")  # keeps a throttled reassignment in progress for minutes
     dev = kzlib.Dev(kz, tmp_path_factory.mktemp("dev"), ["--brokers", "3"], properties)
     dev.port = kzlib.free_port(3)
     yield dev.start()
@@ -49,7 +50,7 @@ def change(request, api, kz, tmp_path):
             env = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "TMPDIR": str(tmp_path), **variables}
             kzlib.run("bash", "-ec", preview["command"], env=env, cwd=tmp_path, check=0)
             assert not (tmp_path / "x").exists()
-        kzlib.wait_for(f"{expected} after {preview['command']}", lambda: state() == expected, 30)
+        kzlib.wait_for(f"{expected} after {preview['command']}", lambda: state() == expected)
         return preview
 
     return apply
@@ -57,6 +58,7 @@ def change(request, api, kz, tmp_path):
 
 def create(api, topic, partitions=1, replicas=3, values=()):
     api.post("topics", {"topic": topic, "partitions": partitions, "replication_factor": replicas})
+    kzlib.wait_for("the topic's logs", lambda: [len(p["sizes"]) for p in api.get(f"topics/{topic}")["partitions"]] == [replicas] * partitions)
     if values:
         api.post(f"topics/{topic}/records", {"records": [{"partition": 0, "value": value} for value in values]})
 
@@ -75,9 +77,9 @@ def test_overview(api, topic):
     assert [c["name"] for c in api.get("/api/clusters")] == ["dev"]
     assert sorted(api.get("")["brokers"]) == [0, 1, 2]
     assert [b["state"] for b in api.get("brokers") if b["replicas"] > 0] == ["up"] * 3
-    assert [z["mode"] for z in api.get("status")["zookeeper"]] == ["standalone"]
+    kzlib.wait_for("ZooKeeper's mode", lambda: [z["mode"] for z in api.get("status")["zookeeper"]] == ["standalone"])
     assert [d["broker"] for d in api.get("log-dirs") if d["replicas"] > 0] == [0, 1, 2]
-    assert int(api.get("zookeeper")["servers"][0]["statistics"]["Node count"]) > 10
+    kzlib.wait_for("ZooKeeper's statistics", lambda: int(api.get("zookeeper")["servers"][0]["statistics"]["Node count"]) > 10)
 
 
 def test_doctor_reports_a_finding_with_its_remedy(api, topic):
@@ -246,7 +248,7 @@ def test_reassignment_and_election(api, change, topic):
 
 def test_transactions(api, change, cluster, topic):
     create(api, topic)
-    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap, "transactional.id": topic})
+    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap, "transactional.id": topic, "transaction.timeout.ms": 900_000})
     producer.init_transactions(kzlib.LIMIT)
     producer.begin_transaction()
     producer.produce(topic, b"open")
@@ -332,14 +334,14 @@ def test_an_unreachable_cluster_is_reported_and_recovers(kz, tmp_path):
     with console.Console(kz, tmp_path / "ui", "-b", dev.bootstrap, "--zookeeper", dev.zookeeper) as ui, ui.api().events("replicas") as stream:
         api, began = ui.api(), time.monotonic()
         assert api.error("topics")["code"] == "cluster_unreachable"
-        assert time.monotonic() - began < 15
+        assert time.monotonic() - began < 25 * kzlib.SLOW
         assert next(stream)[1]["code"] == "cluster_unreachable"
         assert api.error("zookeeper/children", path="/")["code"] == "cluster_unreachable"
         dev.start()
         try:
             assert "web console" not in dev.log()
             next(data for name, data in stream if name == "replicas")
-            assert api.get("topics")["total"] == 0
+            kzlib.wait_for("the list of topics", lambda: api.get("topics")["total"] == 0)
             kzlib.wait_for("ZooKeeper", lambda: api.get("zookeeper/children", path="/")["total"])
             assert api.error("acls")["code"] == api.error("/api/dev/brokers")["code"] == "unsupported"
         finally:

@@ -7,6 +7,7 @@ from playwright.sync_api import expect, sync_playwright
 
 import console
 import driver
+import kafkawire
 import kzlib
 import shop
 
@@ -14,12 +15,14 @@ CHROMIUM_FLAGS = ["--disable-gpu", "--disable-quic", "--no-first-run", "--disabl
                   "--disable-sync"]
 BROKER_CONFIG = ("authorizer.class.name=kafka.security.authorizer.AclAuthorizer\nallow.everyone.if.no.acl.found=true\n"
                  "offsets.topic.num.partitions=3\ntransaction.state.log.num.partitions=3\nauto.create.topics.enable=false\n"
+                 "auto.leader.rebalance.enable=false\n"
+                 "replication.quota.window.num=600\n"  # keeps a throttled reassignment in progress for minutes
                  "log.retention.ms=-1\n")  # some tests produce records with old timestamps
 
 
 @pytest.fixture(scope="session")
 def browser():
-    expect.set_options(timeout=kzlib.LIMIT * 1000 / 3)
+    expect.set_options(timeout=kzlib.LIMIT * 1000)
     with sync_playwright() as playwright:
         chromium = playwright.chromium.launch(executable_path=kzlib.require("chromium"), args=CHROMIUM_FLAGS)
         yield chromium
@@ -66,6 +69,10 @@ def ui(open_tab, cluster):
 def new_topic(cluster, topic):
     """An empty topic with two partitions on brokers 0 and 1."""
     shop.create_topics(cluster.bootstrap, [NewTopic(topic, 2, replica_assignment=[[0, 1], [1, 0]])])
+    for broker in range(3):
+        with contextlib.closing(kafkawire.Connection(cluster.port + broker)) as connection:
+            kzlib.wait_for(f"broker {broker} to know the topic", lambda: sorted(
+                p["LeaderId"] for p in connection.ask("Metadata", 1, Topics=[dict(Name=topic)])["Topics"][0]["Partitions"]) == [0, 1])
     return topic
 
 

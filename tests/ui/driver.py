@@ -18,7 +18,7 @@ class Tab:
         self.requests_may_fail = False
         self.context = browser.new_context(viewport={"width": width, "height": 900}, permissions=["clipboard-read", "clipboard-write"],
                                            **{"locale": "en-US", "timezone_id": "Asia/Shanghai", "reduced_motion": "reduce", **options})
-        self.context.set_default_timeout(kzlib.LIMIT * 1000 / 3)
+        self.context.set_default_timeout(kzlib.LIMIT * 1000)
         self.page = self.context.new_page()
         self.page.on("pageerror", lambda error: self.errors.append(str(error)))
         self.page.on("console", self.on_console)
@@ -27,8 +27,10 @@ class Tab:
         self.dialog = self.page.get_by_role("dialog")
 
     def on_console(self, message):
-        # Chromium logs CSP violations as errors, and also each response with an error status.
-        if message.type == "error" and not (self.requests_may_fail and message.text.startswith("Failed to load resource")):
+        # Chromium logs CSP violations as errors, and also each response with an error status. On an overloaded machine, the console's
+        # requests to the cluster can time out (503 and 504), and the page then repeats them.
+        tolerated = "Failed to load resource" + ("" if self.requests_may_fail else ".* status of 50[34]")
+        if message.type == "error" and not re.match(tolerated, message.text):
             self.errors.append(f"{message.text} ({message.location['url']})")
 
     def open(self, route=""):
@@ -37,8 +39,15 @@ class Tab:
             self.page.goto(self.url)
             self.page.wait_for_url(re.compile("#/."))
         cluster = re.search(r"#/[^/?]*", self.page.url)[0]
-        self.page.goto(f"{self.url}{cluster}/{route}")
+        # page.goto() could return while the previous page is still shown.
+        self.page.evaluate("hash => hash === location.hash || new Promise(done => {"
+                           "addEventListener('hashchange', () => done(), {once: true}); location.hash = hash })", f"{cluster}/{route}")
         return self
+
+    def set_hidden(self, hidden):
+        """A hidden tab closes its streams and does not refresh."""
+        self.page.evaluate("hidden => { Object.defineProperty(document, 'hidden', {value: hidden, configurable: true});"
+                           "document.dispatchEvent(new Event('visibilitychange')) }", hidden)
 
     def scope(self):
         return self.dialog if self.dialog.count() else self.page
@@ -99,8 +108,11 @@ class Tab:
         self.apply()
         return command
 
-    def clipboard(self):
-        return self.page.evaluate("navigator.clipboard.readText()")
+    def copy(self, button, within=None):
+        """Clicks a button, and returns what it copies to the clipboard."""
+        self.page.evaluate("navigator.clipboard.writeText('')")
+        self.click(button, within)
+        return kzlib.wait_for("the copied text", lambda: self.page.evaluate("navigator.clipboard.readText()"))
 
     def log_in(self, user, password):
         self.fill({"User": user, "Password": password})

@@ -83,10 +83,12 @@ class Traffic(threading.Thread):
         self.start()
 
     def run(self):
+        now = time.monotonic()
         while not self.closing.wait(0.5):
-            load = 1 + 0.3 * math.sin(time.monotonic() / 3) + random.uniform(-0.1, 0.1)
+            before, now = now, time.monotonic()
+            load = 1 + 0.3 * math.sin(now / 3) + random.uniform(-0.1, 0.1)
             for name, (_, rate) in TOPICS.items():
-                for _ in range(round(rate * load / 2)):
+                for _ in range(round(rate * load * (now - before))):
                     self.producer.produce(name, **order())
             self.consumer.consume(1000, 0)
 

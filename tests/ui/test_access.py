@@ -33,7 +33,7 @@ def test_login_and_roles(cluster, start_console, open_tab):
     expect(ui.main.get_by_role("alert")).to_contain_text("Login failed")
     ui.review("login")
     ui.log_in("vera", "secret")
-    expect(ui.main.get_by_role("navigation").get_by_role("link")).to_have_text(["Partitions", "Consumer groups", "Configuration"])
+    expect(ui.main.get_by_role("navigation").get_by_role("link")).to_have_text(["Partitions", "Brokers", "Consumer groups", "Configuration"])
     expect_no_changes_offered(ui)
 
     ui.click("Log out")
@@ -42,8 +42,14 @@ def test_login_and_roles(cluster, start_console, open_tab):
     expect(ui.open("topics/orders").rows("Records")).to_have_count(50)
     expect(ui.main.get_by_role("button", name=CHANGES)).to_have_text(["Produce record"])
 
+    # A dialog ends with the session.
+    ui.click("Produce record")
+    expect(ui.dialog).to_be_visible()
     ui.context.clear_cookies()
-    expect(ui.button("Log in")).to_be_visible()
+    expect(ui.button("Log in", ui.page)).to_be_visible()
+    ui.log_in("vera", "secret")
+    expect(ui.rows("Partitions")).to_have_count(6)
+    expect(ui.dialog).to_have_count(0)
 
 
 def test_read_only_with_two_clusters(cluster, start_console, open_tab):
@@ -56,6 +62,7 @@ def test_read_only_with_two_clusters(cluster, start_console, open_tab):
     ui.requests_may_fail = True
     ui.follow("All clusters", ui.page)
     expect(ui.main.locator("section header")).to_have_text([re.compile("archive.*Down"), re.compile("shop.*In sync")])
+    expect(ui.main).to_contain_text(re.compile(r"Consumer groups\s*[1-9]"))
     ui.follow("Topics", ui.page)
     expect(ui.row("Topics", "payments")).to_be_visible()
     ui.fill({"Cluster": "archive"})

@@ -13,6 +13,7 @@ PAGES = {
     "records": ("topics/orders", "order_id"),
     "search": ("topics/customers?search=okafor", "Okafor"),
     "partitions": ("topics/orders/partitions", "B/s"),
+    "topic-brokers": ("topics/orders/brokers", "kB"),
     "topic-groups": ("topics/orders/groups", "billing"),
     "topic-config": ("topics/orders/config", "259200000"),
     "groups": ("groups", "fraud-detection"),

@@ -60,6 +60,28 @@ def test_a_rejected_change_keeps_the_form(ui):
     expect(ui.field("Topic name")).to_have_value("orders")
 
 
+def test_a_double_click_on_preview_does_not_apply(ui):
+    ui.open("topics").click("Create topic")
+    ui.preview({"Topic name": "unseen"})
+    ui.button("Apply").dispatch_event("click", {"detail": 2})
+    ui.click("Back")
+    expect(ui.field("Topic name")).to_have_value("unseen")
+
+
+def test_a_failure_is_shown_after_its_dialog_is_closed(ui, cluster, topic):
+    ui.requests_may_fail = True
+    ui.open("topics").click("Create topic")
+    ui.preview({"Topic name": topic})
+    cluster.create_topic(topic)
+    held = []
+    ui.page.route("**/topics?dry_run=false", lambda route: held.append(route))
+    ui.click("Apply")
+    expect(ui.button("Back")).to_be_disabled()
+    ui.click("Close")
+    kzlib.wait_for("the request", lambda: ui.dialog.count() == 0 and held)[0].continue_()
+    expect(ui.page.get_by_text(re.compile("Failed: Create topic.*already exists"))).to_be_visible()
+
+
 def test_long_lists_have_pages(ui, cluster):
     names = [f"many-{i:02}" for i in range(55)]
     shop.create_topics(cluster.bootstrap, [NewTopic(name, 2 if name == names[52] else 1, 1) for name in names])
@@ -70,10 +92,14 @@ def test_long_lists_have_pages(ui, cluster):
     ui.click("Partitions")
     expect(ui.rows("Topics").first).to_contain_text(names[52])
     cluster.tool("topics", "--delete", "--topic", "many-.*", check=0)
+    wait_for_output(cluster, ["topics", "--list"], "many-", present=False)
 
 
 def test_partitions_and_topic_configuration(ui, cluster, new_topic):
     shop.produce(cluster.bootstrap, new_topic, [{"value": "x", "partition": 0}] * 9)
+    ui.open(f"topics/{new_topic}/brokers")
+    expect(ui.cells("Brokers", 2)).to_have_text(["0", "1"])
+    expect(ui.cells("Brokers", 3)).to_have_text(["1", "0"])
     ui.open(f"topics/{new_topic}/partitions").change("Delete records of partition 0", {"Delete before offset": 4})
     wait_for_output(cluster, ["get-offsets", "--topic", new_topic, "--time", "earliest"], ":0:4")
     ui.change("Add partitions", {"New number of partitions": 3})
@@ -114,6 +140,7 @@ def test_group_lag_stuck_record_reset_and_deletion(ui, cluster, new_topic):
                          ({"Reset to": "A point in time", "Time": "2023-11-15T06:13"}, 0)]:
         ui.change("Reset offsets", form)
         assert listed(cluster, "consumer-groups", "--describe", "--group", group)[0]["current_offset"] == offset
+    ui.requests_may_fail = True  # a refresh can find that the group is gone
     ui.change("Delete group")
     expect(ui.page.get_by_role("heading", level=1)).to_have_text("Consumer groups")
     wait_for_output(cluster, ["consumer-groups", "--list"], group, present=False)
@@ -158,7 +185,7 @@ def test_reassignment_with_progress(ui, cluster, new_topic):
 
 
 def test_open_transaction(ui, cluster, new_topic):
-    producer = transactions.producer(cluster.bootstrap, "slow-writer")
+    producer = transactions.producer(cluster.bootstrap, "slow-writer", **{"transaction.timeout.ms": 900_000})
     producer.begin_transaction()
     producer.produce(new_topic, "not yet", partition=1)
     producer.flush(kzlib.LIMIT)
@@ -211,8 +238,8 @@ def test_znodes(ui, zk):
     ui.requests_may_fail = True
     ui.click("Edit")
     ui.preview({"Data": "01"})
-    zk.set(f"/{name}", b"theirs")
     zk.create(f"/{name}/child")
+    zk.set(f"/{name}", b"theirs")
     ui.click("Apply")
     expect(ui.dialog.get_by_role("alert")).to_be_visible()
     ui.click("Close")

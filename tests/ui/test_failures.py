@@ -21,10 +21,15 @@ def test_a_denied_request_breaks_only_its_panel(ui, cluster, new_topic):
     expect(ui.rows("Partitions")).to_have_count(2)
     ui.follow("Configuration")
     expect(ui.button("Try again")).to_be_visible()
+    ui.set_hidden(True)  # so that no refresh removes the button
     allow("All")
-    kzlib.wait_for("the ACL to take effect", lambda: cluster.tool("configs", "--describe", "--topic", new_topic).returncode == 0)
-    ui.click("Try again")
-    expect(ui.row("Configuration", "cleanup.policy")).to_be_visible()
+
+    def try_again():
+        ui.click("Try again")
+        expect(ui.row("Configuration", "cleanup.policy").or_(ui.button("Try again"))).to_be_visible()
+        return ui.row("Configuration", "cleanup.policy").count()
+
+    kzlib.wait_for("the ACL to take effect", try_again)
 
 
 def test_failover_is_shown_as_it_happens(ui, cluster):
@@ -40,7 +45,7 @@ def test_failover_is_shown_as_it_happens(ui, cluster):
     expect(of_broker(2, "Out of sync")).to_have_count(3)
     expect(ui.row("Replicas", "inventory").get_by_role("img", name=re.compile("· Leader"))).to_have_count(3)
     expect(ui.panel("Recent changes")).to_contain_text("became the leader of")
-    assert 2 not in leaders()
+    kzlib.wait_for("the new leaders", lambda: 2 not in leaders())
     ui.review("failover")
     expect(ui.open("overview").panel("Needs attention")).to_contain_text("broker 2 is down")
     ui.review("unhealthy")

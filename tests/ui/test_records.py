@@ -61,7 +61,8 @@ def test_search_and_download(ui, cluster, new_topic):
     # The request is held back, because the search would end before anyone could cancel it.
     ui.page.route("**/search?*", lambda route: None)
     ui.fill({"Search records": "N", "Match": "Contains"})
-    ui.click("Search")
+    with ui.page.expect_request("**/search?*"):
+        ui.click("Search")
     with ui.page.expect_event("requestfailed", lambda request: "/search?" in request.url):
         ui.click("Cancel")
     ui.page.unroute_all(behavior="ignoreErrors")
@@ -77,11 +78,36 @@ def test_search_and_download(ui, cluster, new_topic):
     expect(ui.main.get_by_role("alert")).to_be_visible()
 
 
-def test_live_tail(ui, cluster, new_topic):
-    def set_hidden(hidden):
-        ui.page.evaluate("hidden => { Object.defineProperty(document, 'hidden', {value: hidden, configurable: true});"
-                         "document.dispatchEvent(new Event('visibilitychange')) }", hidden)
+def test_a_search_can_be_repeated_and_its_form_follows_the_back_button(ui, cluster, new_topic):
+    numbered(cluster, new_topic, [0])
+    shows(ui.open(f"topics/{new_topic}?search=n"), [0])
+    expect(ui.main).to_contain_text("Complete")
+    numbered(cluster, new_topic, [2])
+    ui.click("Search")
+    shows(ui, [2, 0])
+    ui.fill({"Search in": "Key"})
+    ui.click("Search")
+    expect(ui.main).to_contain_text("No matches")
+    ui.page.go_back()
+    shows(ui, [2, 0])
+    expect(ui.field("Search in")).to_have_value("q")
 
+
+def test_changing_the_format_of_a_resent_record_keeps_its_bytes(ui, cluster, new_topic):
+    shop.produce(cluster.bootstrap, new_topic, [{"key": b"\xff", "value": "1234", "partition": 0}])
+    ui.open(f"topics/{new_topic}").click("Details")
+    ui.click("Resend")
+    key, value = (ui.dialog.get_by_role("group", name="Format").nth(i) for i in range(2))
+    expect(ui.button("Text", key)).to_be_disabled()
+    for name, text in ("Hex", "31 32 33 34"), ("Text", "1234"), ("Hex", "31 32 33 34"):
+        ui.click(name, value)
+        expect(ui.field("Value")).to_have_value(text)
+    ui.preview({})
+    ui.apply()
+    assert stored(cluster, new_topic) == [(b"\xff", b"1234", None)] * 2
+
+
+def test_live_tail(ui, cluster, new_topic):
     def tail_is_closed():
         return ui.page.expect_event("requestfailed", lambda request: "/tail" in request.url)
 
@@ -92,9 +118,9 @@ def test_live_tail(ui, cluster, new_topic):
     shows(ui, [4, 2])
 
     with tail_is_closed():
-        set_hidden(True)
+        ui.set_hidden(True)
     numbered(cluster, new_topic, [6])
-    set_hidden(False)
+    ui.set_hidden(False)
     shows(ui, [6, 4, 2])
 
     numbered(cluster, new_topic, range(8, 1408, 2))
@@ -117,8 +143,7 @@ def test_64_bit_numbers_survive_viewing_search_copy_and_resend(ui, cluster, new_
     ui.click("Details")
     viewer = ui.main.get_by_role("group", name="Value")
     expect(viewer).to_contain_text("Detected: JSON")
-    ui.click("Copy", viewer)
-    assert ui.clipboard() == f'{{\n  "id": {INT64_MAX},\n  "price": 1.10,\n  "e": 1E400,\n  "id": "\\u00e9"\n}}'
+    assert ui.copy("Copy", viewer) == f'{{\n  "id": {INT64_MAX},\n  "price": 1.10,\n  "e": 1E400,\n  "id": "\\u00e9"\n}}'
     ui.click("Hex", viewer)
     expect(viewer.locator("pre")).to_contain_text("7b 22 69 64")
     ui.change("Resend", {})
@@ -139,8 +164,7 @@ def test_64_bit_offsets_survive(ui, cluster, new_topic):
     ui.page.route("**/records?*", replace_offset)
     expect(ui.open(f"topics/{new_topic}?offset={INT64_MAX}").cells("Records", OFFSET)).to_have_text([INT64_MAX])
     ui.click("Details")
-    ui.click("Copy as JSON")
-    assert json.loads(ui.clipboard())["offset"] == int(INT64_MAX)
+    assert json.loads(ui.copy("Copy as JSON"))["offset"] == int(INT64_MAX)
 
 
 def test_produce_null_empty_and_markup(ui, cluster, new_topic):
