@@ -107,6 +107,24 @@ def test_changing_the_format_of_a_resent_record_keeps_its_bytes(ui, cluster, new
     assert stored(cluster, new_topic) == [(b"\xff", b"1234", None)] * 2
 
 
+def test_search_by_key_and_value(ui, cluster, new_topic):
+    shop.produce(cluster.bootstrap, new_topic, [{"key": key, "value": value, "partition": 0} for key, value in (("a", "n1"), ("b", "n2"), ("a", "x"))])
+    ui.open(f"topics/{new_topic}").fill({"Search records": "n", "Search in": "Value", "And key": "a"})
+    ui.click("Search")
+    expect(ui.main).to_contain_text("Complete")
+    shows(ui, [1])
+
+
+def test_an_edited_binary_header_is_read_as_hex(ui, cluster, new_topic):
+    shop.produce(cluster.bootstrap, new_topic, [{"value": "v", "headers": [("h", b"\xff\0")], "partition": 0}])
+    ui.open(f"topics/{new_topic}").click("Details")
+    ui.click("Resend")
+    ui.field("Value").last.fill("ff 01")
+    ui.preview({})
+    ui.apply()
+    assert [headers for _, _, headers in stored(cluster, new_topic)] == [[("h", b"\xff\0")], [("h", b"\xff\1")]]
+
+
 def test_live_tail(ui, cluster, new_topic):
     def tail_is_closed():
         return ui.page.expect_event("requestfailed", lambda request: "/tail" in request.url)

@@ -203,7 +203,7 @@ export function PairsField<T extends Pair>({
             aria-label={t("Value")}
             placeholder={t("Value")}
             value={pair.value}
-            onInput={(event) => replace(index, { name: pair.name, value: event.currentTarget.value })}
+            onInput={(event) => replace(index, { ...pair, value: event.currentTarget.value })}
           />
           <IconButton icon="close" label={t("Remove")} onClick={() => replace(index)} />
         </div>

@@ -29,6 +29,8 @@ export function readPosition(query: URLSearchParams) {
     cursor: text("cursor"),
     search: text("search"),
     field: choice("field", "q", "key", "value", "header"),
+    /** A second filter, for a search in values. */
+    key: text("key"),
     match: choice("match", "contains", "equals", "regex"),
     uncommitted: text("uncommitted") !== "",
     live: text("live") !== "",
@@ -39,10 +41,11 @@ export function readPosition(query: URLSearchParams) {
 export type Position = ReturnType<typeof readPosition>;
 
 /** The parameters that choose which records match. */
-export const filterParameters = (topic: string, { partition, uncommitted, search, field, match }: Position) => ({
+export const filterParameters = (topic: string, { partition, uncommitted, search, field, key, match }: Position) => ({
   topic,
   partitions: partition,
   isolation: uncommitted ? ("read_uncommitted" as const) : undefined,
+  ...(search && field === "value" && { key }),
   ...(search && { [field]: search, match, ignore_case: match === "contains" }),
 });
 

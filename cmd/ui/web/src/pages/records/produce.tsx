@@ -9,7 +9,7 @@ import { decode, encode, type KafkaRecord } from "./record";
 
 type Header = KafkaRecord["headers"][number];
 
-/** `original` preserves a null or binary header until the user edits it. */
+/** `original` tells whether the name and the value are shown as text or as hex, and preserves a null value. */
 type HeaderPair = Pair & { original?: Header };
 
 const editable = (data: Schema<"Bytes">) => toDraft(decode(data)).text;
@@ -18,9 +18,14 @@ const toPair = (original: Header): HeaderPair => ({
   value: editable(original.value),
   original,
 });
+/** Reads the text of an input in the format in which `original` was shown. */
+function edited(text: string, original: Schema<"Bytes"> = ""): Schema<"Bytes"> {
+  const shown = toDraft(decode(original));
+  return text === shown.text ? original : encode(fromDraft({ format: shown.format === "hex" ? "hex" : "text", text }));
+}
 const toHeader = ({ name, value, original }: HeaderPair): Header => ({
-  key: original && name === editable(original.key) ? original.key : name,
-  value: original ? original.value : value,
+  key: edited(name, original?.key),
+  value: edited(value, original?.value),
 });
 
 /** With `original`, the form starts with that record's contents. */

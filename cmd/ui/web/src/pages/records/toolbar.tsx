@@ -13,22 +13,27 @@ import { scanParameters, type Position } from "./position";
 const select = (changes: Partial<Record<keyof Position, string>>) =>
   setParameters({ ...changes, cursor: "", open: "" });
 
+const NO_SEARCH = { search: "", field: "", key: "", match: "" };
+
 export function SearchBar({ topic, position, onRepeat }: { topic: string; position: Position; onRepeat: () => void }) {
-  const [{ search, field, match }, bind] = useForm({
+  const [{ search, field, key, match }, bind] = useForm({
     search: position.search,
     field: position.field,
+    key: position.key,
     match: position.match,
   });
   // The Back button and Clear change the URL, and the form follows it.
   useLayoutEffect(() => {
     bind("search").onChange(position.search);
     bind("field").onChange(position.field);
+    bind("key").onChange(position.key);
     bind("match").onChange(position.match);
-  }, [position.search, position.field, position.match]);
+  }, [position.search, position.field, position.key, position.match]);
   function submit(event: Event) {
     event.preventDefault();
-    if (search === position.search && field === position.field && match === position.match) return onRepeat();
-    select(search ? { search, field, match } : { search: "", field: "", match: "" });
+    if (search === position.search && field === position.field && key === position.key && match === position.match)
+      return onRepeat();
+    select(search ? { search, field, key, match } : NO_SEARCH);
   }
   return (
     <form class="toolbar" role="search" onSubmit={submit}>
@@ -43,6 +48,7 @@ export function SearchBar({ topic, position, onRepeat }: { topic: string; positi
         ]}
         {...bind("field")}
       />
+      {field === "value" && <SearchBox label={t("And key")} {...bind("key")} />}
       <Select
         label={t("Match")}
         options={[
@@ -54,7 +60,7 @@ export function SearchBar({ topic, position, onRepeat }: { topic: string; positi
       />
       <Button submit>{t("Search")}</Button>
       {position.search && (
-        <Button kind="ghost" onClick={() => select({ search: "", field: "", match: "" })}>
+        <Button kind="ghost" onClick={() => select(NO_SEARCH)}>
           {t("Clear")}
         </Button>
       )}

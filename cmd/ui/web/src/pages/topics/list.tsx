@@ -97,6 +97,11 @@ export function TopicsPage() {
                 { title: t("Replicas"), number: (row) => row.replication_factor, remoteSort: "replication_factor" },
                 { title: t("Records (est.)"), number: (row) => row.records },
                 { title: t("Size"), number: (row) => row.size, format: formatBytes },
+                {
+                  title: t("Per partition"),
+                  number: (row) => row.size && Math.round(Number(row.size) / row.partitions),
+                  format: formatBytes,
+                },
               ]}
             />
           )}
