@@ -281,7 +281,7 @@ TEST_CASE("filters match bytes, fold case and do not backtrack") {
   using enum RecordCondition::Match;
   const auto accepts = [](RecordCondition::Match match, std::string text, bool ignore_case, std::string_view value) {
     const auto filter = RecordFilter::compile({{RecordCondition::Field::kValue, match, std::move(text), ignore_case}});
-    return filter.value().accepts({.has_value = true, .value = as_bytes(value)});
+    return filter.value().accepts({.has_value = true, .key = {}, .value = as_bytes(value)});
   };
   CHECK(accepts(kContains, "\xff", false, "a\xffz"));
   CHECK(accepts(kContains, "ÄR.", true, "\xff bär."));
