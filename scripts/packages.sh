@@ -1,7 +1,7 @@
 #!/bin/sh
 # Installs the Debian 12 packages that a task needs, and prints their names first. Needs root or sudo only if some are missing.
 # On other systems it installs nothing and lists what is needed.
-# usage: packages.sh build|release|test|lint|interop|ui|clang|systemd
+# usage: packages.sh build|release|test|lint|interop|ui|clang|systemd|image|containers
 set -eu
 
 build="g++ nodejs npm cmake ninja-build ccache pkg-config libboost1.81-dev libboost-json1.81-dev libspdlog-dev libfmt-dev libcli11-dev
@@ -12,6 +12,7 @@ python3-jsonschema python3-yaml
 python3-confluent-kafka python3-prometheus-client python3-snappy python3-lz4 python3-zstandard kafkacat zookeeper zookeeper-bin
 librdkafka-dev libzookeeper-mt-dev default-jre-headless openssl netcat-openbsd procps time zsh fish iproute2 util-linux tzdata curl"
 interop="$test python3-pip default-jdk-headless maven golang-go"
+image="$release busybox-static netcat-openbsd ca-certificates tzdata"
 
 case ${1:-} in
   build) wanted=$build ;;
@@ -22,7 +23,9 @@ case ${1:-} in
   ui) wanted="$interop chromium fonts-inter fonts-jetbrains-mono fonts-noto-cjk" ;;
   clang) wanted="$test clang-19 clang-tidy-19 libclang-rt-19-dev lld-19 llvm-19" ;;
   systemd) wanted="$test $release systemd adduser lintian" ;;
-  *) echo "usage: packages.sh build|release|test|lint|interop|ui|clang|systemd" >&2; exit 2 ;;
+  image) wanted=$image ;;
+  containers) wanted="$interop $image podman crun netavark aardvark-dns iptables docker-compose" ;;
+  *) echo "usage: packages.sh build|release|test|lint|interop|ui|clang|systemd|image|containers" >&2; exit 2 ;;
 esac
 
 if ! grep -qs '^VERSION_CODENAME=bookworm' /etc/os-release; then

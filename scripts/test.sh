@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The test suites behind the Makefile's targets.
-# usage: test.sh test|lint|ui|interop|asan|tsan|release|packages|builds|unit|bench [pytest arguments, for ui and interop]
+# usage: test.sh test|lint|ui|interop|asan|tsan|release|packages|images|builds|unit|bench [pytest arguments, for ui and interop]
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export JOBS=${JOBS:-$(nproc)}
@@ -50,7 +50,8 @@ case ${1:?which suite?} in
     step "clang-format, pyflakes and shellcheck"
     git ls-files '*.h' '*.cc' | xargs clang-format-19 --dry-run -Werror
     git ls-files '*.py' | xargs pyflakes3
-    shellcheck scripts/*.sh .ci/run
+    shellcheck scripts/*.sh examples/*/*.sh .ci/run
+    git ls-files packaging/image/rootfs | xargs shellcheck
     shellcheck --shell=sh packaging/cpack/*.sh packaging/cpack/*/p*
     step "The web console's types and formatting"
     install_web_tools
@@ -100,6 +101,10 @@ case ${1:?which suite?} in
     step The deb, the rpm and the archives
     pytest dist/kz tests/packages
     ;;
+  images)
+    step The container images
+    pytest dist/kz tests/containers
+    ;;
   builds)
     step "Plain CMake with clang, without tests/ and without a unity build"
     mkdir -p build/plain/source
@@ -120,9 +125,11 @@ case ${1:?which suite?} in
     tests/tools/peers.sh
     tree=build/release
     for bench in "run.py $tree" "zk_bench.py $tree" "tools.py $tree --apache" "kafka_cluster.py $tree/kz $tree" "tls.py $tree --apache" \
-      "exactly_once.py $tree/kz" "cleaning.py $tree" "idle_partitions.py $tree/kz" "metrics.py $tree/kz" "ui.py $tree/kz"; do
+      "exactly_once.py $tree/kz" "cleaning.py $tree" "idle_partitions.py $tree/kz" "metrics.py $tree/kz" "ui.py $tree/kz" \
+      "container_start.py dist/kz"; do
       [[ $bench == "${B:-}"* ]] || continue
       step "$bench"
+      if [[ $bench == *dist/kz ]]; then scripts/release.sh; fi
       # shellcheck disable=SC2086
       /usr/bin/python3 tests/bench/$bench
     done
