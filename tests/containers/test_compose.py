@@ -1,0 +1,111 @@
+"""Compose files in the styles of other Kafka and ZooKeeper images. Only the image names are kz's."""
+import re
+
+import pytest
+
+import console
+import kzlib
+
+# Health checks from public compose files and Helm charts, for a server on {port}.
+BROKER_CHECKS = [
+    "nc -z localhost {port}",
+    "nc -z -v -w 5 localhost {port}",
+    "timeout 5 nc -z localhost {port}",
+    "sh -c '< /dev/tcp/localhost/{port}'",
+    "netstat -an | grep -q ':{port} '",
+    "kafka-topics --bootstrap-server localhost:{port} --list",
+    "kafka-broker-api-versions --bootstrap-server localhost:{port}",
+    "/opt/bitnami/kafka/bin/kafka-cluster.sh cluster-id --bootstrap-server localhost:{port}",
+    "cub kafka-ready -b localhost:{port} 1 {seconds}",
+    "dub wait localhost {port} {seconds}",
+]
+ZOOKEEPER_CHECKS = [
+    "echo ruok | timeout 30 nc -w 30 localhost {port} | grep imok",
+    "echo stat | nc localhost {port} | grep Mode",
+    "cub zk-ready localhost:{port} {seconds}",
+]
+
+
+@pytest.mark.parametrize("file", ["apache.yml", "apache-variables.yml", "debezium.yml"])
+def test_produce_and_consume(compose, client, file):
+    compose(file).up().wait_until_healthy("kafka")
+    client("localhost:9092").check_round_trip()
+
+
+@pytest.mark.parametrize("file, port", [("bitnami.yml", 9092), ("bitnami-kraft.yml", 9092), ("confluent-kraft.yml", 29092)])
+def test_data_survives_down_and_up(compose, client, file, port):
+    project, kcat = compose(file), client(f"localhost:{port}")
+    project.up().wait_until_healthy("kafka")
+    kcat.check_round_trip("read before")
+    kcat.produce("read after")
+    project.run("down")
+    project.up().wait_until_healthy("kafka")
+    assert kcat.consume() == "read after"
+
+
+def test_confluent_with_health_checks(podman, compose, client):
+    project, kcat = compose("confluent.yml"), client("localhost:29092")
+    project.up(healthy_first=["zookeeper"]).wait_until_healthy("kafka")
+    kcat.check_round_trip()
+    assert podman.docker("wait", project.name("setup")).stdout.strip() == "0"
+    assert len(kcat.partitions("prepared")) == 4
+
+    for service, port, checks in (("kafka", 9092, BROKER_CHECKS), ("zookeeper", 32181, ZOOKEEPER_CHECKS)):
+        project.exec(service, "set -x\n" + "\n".join(check.format(port=port, seconds=60) for check in checks))
+    project.exec("zookeeper", "zkServer.sh status")
+    # The Kafka tools are left out, because they retry for a minute like Apache's.
+    failing = [check.format(port=9, seconds=1) for check in BROKER_CHECKS + ZOOKEEPER_CHECKS if "--bootstrap-server" not in check]
+    assert project.exec("kafka", "\n".join(f"{check} > /dev/null && echo {i} &" for i, check in enumerate(failing)) + "\nwait").stdout == ""
+
+
+def test_confluent_cluster_and_controlled_shutdown(podman, compose, client):
+    project, kcat = compose("confluent-cluster.yml").up(), client("localhost:29092")
+    project.wait_until_healthy("zk1", "zk2", "zk3", "kafka1", "kafka2", "kafka3")
+    assert kcat.brokers() == {1: "localhost:29092", 2: "localhost:29093", 3: "localhost:29094"}
+    project.exec("kafka1", "kafka-topics --bootstrap-server kafka1:9092 --create --topic greetings --replica-assignment 3:2:1")
+    kcat.check_round_trip()
+
+    podman.docker("stop", "--time", kzlib.LIMIT, project.name("kafka3"))
+    assert podman.state(project.name("kafka3"))["ExitCode"] == 143
+    assert "Controlled shutdown succeeded" in podman.docker("logs", project.name("kafka3")).stdout
+    kzlib.wait_for("the new leader", lambda: kcat.partitions("greetings")[0]["leader"] == 2)
+    kcat.check_round_trip("with two brokers")
+
+
+def test_wurstmeister(compose, client):
+    project, kcat = compose("wurstmeister.yml").up(), client("localhost:29092")
+    project.wait_until_healthy("zookeeper", "kafka")
+    assert kcat.brokers() == {1001: "192.0.2.10:29092"}
+    kcat.check_round_trip()
+    kzlib.wait_for("the topics", lambda: (len(kcat.partitions("clicks")), len(kcat.partitions("profiles"))) == (3, 1))
+    assert "cleanup.policy=compact" in project.exec("kafka", "$KAFKA_HOME/bin/kafka-topics.sh --bootstrap-server :9092 --describe").stdout
+    assert project.exec("zookeeper", "echo ruok | nc localhost 2181").stdout == "imok"
+
+
+def test_official_ensemble_and_mixed_variables(compose, client):
+    project, kcat = compose("mixed.yml").up(), client("localhost:9092")
+    project.wait_until_healthy("zoo1", "zoo2", "zoo3", "kafka")
+    kcat.check_round_trip()
+    kzlib.wait_for("the topic", lambda: len(kcat.partitions("clicks")) == 2)
+    modes = project.exec("kafka", "for i in 1 2 3; do echo srvr | nc zoo$i 2181 | grep Mode; done").stdout
+    assert sorted(re.findall(r"Mode: (\w+)", modes)) == ["follower", "follower", "leader"]
+    assert '"error":null' in project.exec("zoo1", "wget -qO- localhost:8080/commands/ruok").stdout.replace(" ", "")
+    log = project.logs("kafka")
+    assert re.search("KAFKA_NUM_PARTITONS.*KAFKA_NUM_PARTITIONS", log)
+    assert set(re.findall(r"\] INFO .*\((.*)\)", log)) <= {"kz.container"}
+
+
+def test_all_in_one(compose, client):
+    project = compose("all-in-one.yml").up()
+    project.wait_until_healthy("kafka")
+    client("localhost:9092").check_round_trip()
+    assert "Mode: standalone" in kzlib.four_letter(2181, "srvr")
+    console.Api("http://127.0.0.1:8080").log_in("admin", re.search(r"with the password (\w+)", project.logs("kafka"))[1])
+    assert "listeners=" in project.exec("kafka", "kz container print").stdout
+
+
+def test_helm_chart_commands(compose, client):
+    compose("helm.yml").up().wait_until_healthy("zookeeper", "kafka")
+    kcat = client("localhost:31097")
+    assert kcat.brokers() == {7: "localhost:31097"}
+    kcat.check_round_trip()

@@ -1,0 +1,87 @@
+"""What the images contain, and how they treat volumes."""
+import os
+import shutil
+
+import pytest
+import yaml
+
+import kzlib
+
+ROLES = {"kz-kafka": "kafka", "kz-zookeeper": "zookeeper", "kz-ui": "ui", "kz": "all"}
+
+
+def test_images_share_their_files_and_have_a_health_check(kz, podman):
+    images = {name: podman.api("GET", f"/libpod/images/{name}/json") for name in ROLES}
+    assert len({tuple(image["RootFS"]["Layers"]) for image in images.values()}) == 1
+    for name, image in images.items():
+        assert f"KZ_ROLE={ROLES[name]}" in image["Config"]["Env"]
+        assert image["Healthcheck"]["Test"] == ["CMD", "kz", "container", "health"]
+        assert image["Labels"]["org.opencontainers.image.version"] == kzlib.run(kz, "--version").stdout.split()[1]
+
+
+def test_tools_and_files(podman):
+    script = """
+        [ "$(id -un)" = appuser ]
+        [ ! -w /usr/bin/kz ]
+        [ -z "$(find -L /usr/bin -type l)" ]
+        for name in $(kz help --names | tr ' ' '\\n' | grep '\\.sh$'); do
+          command -v $name ${name%.sh}
+          ls {/opt/kafka,/opt/bitnami/kafka,/kafka,/opt/zookeeper-3.4.13}/bin/$name
+        done > /dev/null
+        for name in $(find /usr/bin -type l); do
+          [ "$(readlink $name)" != busybox ] || busybox --list | grep -Fx "${name##*/}"
+        done > /dev/null
+        [ "$(TZ=Asia/Tokyo date +%z)" = +0900 ]
+        grep -q 'BEGIN CERTIFICATE' /etc/ssl/certs/ca-certificates.crt
+        ls /usr/share/doc/{kz/LICENSE,kz/THIRD-PARTY-NOTICES,bash/copyright,busybox*/copyright,libc6/copyright,netcat-openbsd/copyright}
+        """
+    podman.docker("run", "--rm", "--network=none", "kz-kafka", "bash", "-exc", script)
+
+
+def test_broker_without_zookeeper_is_not_healthy(podman):
+    podman.docker("run", "--detach", "--name=broker", "-eKAFKA_ZOOKEEPER_CONNECT=localhost:2181", "-eKAFKA_ADVERTISED_HOST_NAME=localhost",
+                  "kz-kafka")
+    kzlib.wait_for("the broker's log", lambda: "localhost:2181" in podman.logs("broker"))
+    assert not podman.is_healthy("broker")
+
+
+@pytest.mark.parametrize("image, path", [("kz-kafka", "/var/lib/kafka/data"), ("kz-zookeeper", "/data")])
+def test_unwritable_volume_names_the_chown(podman, tmp_path, image, path):
+    tmp_path.chmod(0o755)
+    podman.docker("run", "--detach", "--name=server", f"--volume={tmp_path}:{path}", image)
+    assert podman.docker("wait", "server").stdout == "1\n"
+    assert f"chown -R 1000:0 {path}" in podman.logs("server")
+
+
+@pytest.fixture(scope="module")
+def old_data(kz, tmp_path_factory):
+    """The data directories of a ZooKeeper server and of broker 0, with one record. tests/interop checks that Apache's are the same."""
+    dev = kzlib.Dev(kz, tmp_path_factory.mktemp("old")).start()
+    try:
+        dev.create_topic("greetings")
+        kzlib.run(kz, "produce", "-b", dev.bootstrap, "greetings", input="old\n", check=0)
+    finally:
+        dev.stop()
+    return dev.data
+
+
+# For ZooKeeper and then the broker: the mount point and the data's place below it. Then the owner of the files, and `user:`.
+@pytest.mark.parametrize("zookeeper, broker, owner, user", [
+    pytest.param(("/opt/zookeeper-3.4.13/data", "."), ("/kafka", "kafka-logs-3f2a9c1d7e55"), 0, "root", id="wurstmeister"),
+    pytest.param(("/var/lib/zookeeper", "data"), ("/var/lib/kafka/data", "."), 1000, "1000", id="confluent"),
+    pytest.param(("/bitnami/zookeeper", "data"), ("/bitnami/kafka", "data"), 1001, "1001", id="bitnami"),
+    pytest.param(("/data", "."), ("/kafka/data", "0"), 1000, "1000", id="official-and-debezium"),
+])
+def test_data_of_other_images_is_used(compose, client, old_data, tmp_path, zookeeper, broker, owner, user):
+    services = {}
+    for name, (mount_point, place) in (("zookeeper", zookeeper), ("kafka", broker)):
+        volume = tmp_path / name
+        shutil.copytree(old_data / name, volume / place, dirs_exist_ok=True)
+        for path in (volume, *volume.rglob("*")):
+            os.chown(path, owner, owner)
+        services[name] = {"image": f"kz-{name}", "user": user, "volumes": [f"{volume}:{mount_point}"]}
+    services["kafka"] |= {"ports": ["9092:9092"], "environment": {
+        "KAFKA_BROKER_ID": 0, "KAFKA_ZOOKEEPER_CONNECT": "zookeeper:2181", "KAFKA_ADVERTISED_HOST_NAME": "localhost"}}
+    (tmp_path / "compose.yml").write_text(yaml.safe_dump({"services": services}))
+    compose(tmp_path / "compose.yml").up().wait_until_healthy("kafka")
+    assert client("localhost:9092").consume() == "old"
