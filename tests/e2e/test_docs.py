@@ -21,7 +21,7 @@ import hosts
 import kzlib
 
 REPO = kzlib.REPO
-PAGES = sorted([*REPO.glob("*.md"), *REPO.glob("docs/**/*.md")])
+PAGES = sorted([*REPO.glob("*.md"), *REPO.glob("docs/**/*.md"), *REPO.glob("examples/*.md")])
 FENCE = re.compile(r"^```(\w*)([^\n]*)\n(.*?)^```$", re.M | re.S)
 
 # The pages of a session run in order on the same hosts. Commands run on the first host.
