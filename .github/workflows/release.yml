@@ -41,6 +41,7 @@ jobs:
           for name in kz kz-kafka kz-zookeeper kz-ui; do
             podman save --format docker-archive --output "images/$name-${{ matrix.arch }}.tar" "$name:latest"
           done
+          podman save --format docker-archive --output "images/testcontainers-${{ matrix.arch }}.tar" kz-kafka:7.6.0
       - run: mv dist/kz.debug "dist/kz-${GITHUB_REF_NAME#v}-linux-$(uname -m).debug"
       - uses: actions/upload-artifact@v4
         with:
@@ -77,9 +78,12 @@ jobs:
         run: printenv PASSWORD | podman login --username "$LOGIN" --password-stdin "${REGISTRY%%/*}"
       - name: Push one manifest list per image
         run: |
-          for name in kz kz-kafka kz-zookeeper kz-ui; do
+          for name in kz kz-kafka kz-zookeeper kz-ui testcontainers; do
             podman manifest create "$name-list"
             for arch in amd64 arm64; do podman manifest add "$name-list" "docker-archive:$name-$arch.tar"; done
+          done
+          podman manifest push --all --format v2s2 testcontainers-list "docker://$REGISTRY/kz-kafka:7.6.0"
+          for name in kz kz-kafka kz-zookeeper kz-ui; do
             for tag in "${GITHUB_REF_NAME#v}" latest; do
               podman manifest push --all --format v2s2 "$name-list" "docker://$REGISTRY/$name:$tag"
             done
