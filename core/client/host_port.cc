@@ -37,7 +37,8 @@ BootstrapList parse_bootstrap(std::string_view text) {
     while (!item.empty() && (item.front() == ' ' || item.front() == '\t')) item.remove_prefix(1);
     while (!item.empty() && (item.back() == ' ' || item.back() == '\t')) item.remove_suffix(1);
     if (item.empty()) continue;
-    if (auto server = parse_host_port(item)) {
+    // Java resolves an empty host name to the loopback address, and scripts rely on ":9092".
+    if (auto server = parse_host_port((item.starts_with(':') ? "localhost" : "") + std::string(item))) {
       out.servers.push_back(std::move(*server));
     } else if (out.bad.empty()) {
       out.bad = item;

@@ -37,6 +37,8 @@ TEST_CASE("host lists") {
   CHECK(parse_bootstrap("a:1, b:2 ,").servers.size() == 2);
   CHECK(parse_bootstrap("[::1]:9").servers[0].host == "::1");
   CHECK(parse_bootstrap("[::1]:9").servers[0].text() == "[::1]:9");
+  CHECK(parse_bootstrap(":9092").servers.at(0).text() == "localhost:9092");
+  CHECK(parse_bootstrap(":").bad == ":");
   CHECK(parse_bootstrap("a").bad == "a");
   CHECK(parse_bootstrap("a:1,b:x").bad == "b:x");
   CHECK(parse_bootstrap("a:70000").bad == "a:70000");
