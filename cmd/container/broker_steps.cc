@@ -13,6 +13,7 @@
 #include "cmd/run_command.h"
 #include "core/admin/topics.h"
 #include "core/broker/zk/entity_names.h"
+#include "core/bytes/base64.h"
 #include "core/kafka/uuid.h"
 #include "core/sasl/scram.h"
 #include "core/text/text.h"
@@ -69,11 +70,21 @@ int format_node(const ServerPlan& broker) {
                      "--cluster-id=" + (id.empty() ? kafka::Uuid::random(rng).to_string() : id)}};
   for (const auto& [name, password] : users) {
     for (const sasl::ScramMechanism mechanism : sasl::kScramMechanisms) {
-      format.args.push_back(fmt::format(R"(--add-scram={}=[name="{}",password="{}"])", sasl::scram_name(mechanism),
-                                        name, password.value));
+      // The option's syntax has no way to escape a comma in a password.
+      const std::string salt = scram_salt();
+      const std::string salted = sasl::salted_password(mechanism, password.value, salt, sasl::kScramIterationsMin);
+      format.args.push_back(fmt::format(R"(--add-scram={}=[name="{}",salt={},saltedpassword={}])",
+                                        sasl::scram_name(mechanism), name, to_base64(salt), to_base64(salted)));
     }
   }
-  return run_command(format);
+  const int status = run_command(format);
+  if (status != 0 && !broker.config.contains("controller.quorum.voters")) {
+    print_message(
+        log::Level::kError,
+        fmt::format("If this node is the only controller, set KAFKA_CONTROLLER_QUORUM_VOTERS={}@localhost:9093",
+                    value_of(broker.config, "node.id")));
+  }
+  return status;
 }
 
 Done store_scram_users(const ServerPlan& broker) {

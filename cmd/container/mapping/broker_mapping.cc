@@ -59,7 +59,7 @@ Settings take_keys(Mapper& mapper) {
   for (std::string& name : names) {
     if (name.ends_with("_FILE") && config::key_of_variable(name).empty()) name.erase(name.rfind('_'));
     const std::string key = config::key_of_variable(name);
-    if (key.empty()) continue;
+    if (key.empty() || name.ends_with("_COMMAND")) continue;
     // An empty algorithm turns off host name verification. Other variables are empty when compose has no value for
     // them.
     const auto setting =
@@ -78,9 +78,7 @@ Settings read_broker_keys(Mapper& mapper) {
   for (auto& [key, setting] : take_keys(mapper)) {
     if (file != kBitnamiFile) {
       config[key] = std::move(setting);
-    } else if (is_security_name(key) && !config.contains(key)) {
-      mapper.reject("{} has no effect, because {} is mounted. Set {} in that file", setting.source, file, key);
-    } else {
+    } else if (mapper.check_replaceable(file, config, key, setting)) {
       mapper.dismiss(setting.source, file + " replaces the variables");
     }
   }
@@ -93,6 +91,8 @@ Settings read_broker_keys(Mapper& mapper) {
   from_command("broker.id", config.contains("broker.id") || config.contains("node.id"),
                {"KAFKA_NODE_ID_COMMAND", "KAFKA_BROKER_ID_COMMAND", "BROKER_ID_COMMAND"});
   from_command("broker.rack", config.contains("broker.rack"), {"RACK_COMMAND"});
+  from_command("controller.quorum.voters", config.contains("controller.quorum.voters"),
+               {"KAFKA_CONTROLLER_QUORUM_VOTERS_COMMAND"});
   return config;
 }
 

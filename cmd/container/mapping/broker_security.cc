@@ -27,6 +27,14 @@ std::string bitnami_file(const Host& host, const std::string& name) {
   return {};
 }
 
+// Sets a key from one of Bitnami's variables. Neither of two different values may win silently.
+void require_value(Mapper& mapper, Settings& config, const std::string& key, const Setting& wanted) {
+  const Setting& set = config.emplace(key, wanted).first->second;
+  if (equals_ignore_case(trim(set.value), trim(wanted.value))) return;
+  mapper.reject("{} sets {} to {}, but {} sets it to {}. Remove one of them", wanted.source, key, wanted.value,
+                set.source, set.value);
+}
+
 // Confluent's and Apache's variables name files in /etc/kafka/secrets.
 void map_secrets_directory(Mapper& mapper, Settings& config) {
   constexpr std::pair<const char*, const char*> kFiles[] = {
@@ -57,25 +65,30 @@ bool take_is_pem(Mapper& mapper, const std::string& variable) {
   return type && upper(type->value) == "PEM";
 }
 
-// Returns whether Bitnami's certificate directory provides the broker's key.
+// Returns whether Bitnami's certificate directory has a key. Stores that the configuration names have precedence.
 bool map_certificate_directory(Mapper& mapper, Settings& config, bool pem, const std::optional<Setting>& truststore) {
   const std::string extension = pem ? "pem" : "jks";
   const std::string keys = bitnami_file(mapper.host, "certs/kafka.keystore." + extension);
-  if (keys.empty() || config.contains("ssl.keystore.location") || config.contains("ssl.keystore.key")) return false;
+  if (keys.empty()) return false;
+  const bool has_key = config.contains("ssl.keystore.location") || config.contains("ssl.keystore.key");
+  const bool has_trust = config.contains("ssl.truststore.location") || config.contains("ssl.truststore.certificates");
+  if (has_trust && truststore) mapper.warn("Ignoring {}, because a trust store is configured", truststore->source);
   const std::string trusted =
       truststore ? truststore->value : bitnami_file(mapper.host, "certs/kafka.truststore." + extension);
   if (!pem) {
-    set_default(config, "ssl.keystore.location", keys, "the file exists");
-    if (!trusted.empty()) set_default(config, "ssl.truststore.location", trusted, "the file exists");
+    if (!has_key) set_default(config, "ssl.keystore.location", keys, "the file exists");
+    if (!has_trust && !trusted.empty()) set_default(config, "ssl.truststore.location", trusted, "the file exists");
     return true;
   }
   const auto inline_file = [&](const char* key, const std::string& path) {
     set_default(config, key, mapper.read(path, "KAFKA_TLS_TYPE=PEM").value_or(""), path);
   };
-  set_default(config, "ssl.keystore.type", "PEM", "KAFKA_TLS_TYPE");
-  inline_file("ssl.keystore.certificate.chain", keys);
-  inline_file("ssl.keystore.key", keys.substr(0, keys.size() - extension.size()) + "key");
-  if (!trusted.empty() && !config.contains("ssl.truststore.location")) {
+  if (!has_key) {
+    set_default(config, "ssl.keystore.type", "PEM", "KAFKA_TLS_TYPE");
+    inline_file("ssl.keystore.certificate.chain", keys);
+    inline_file("ssl.keystore.key", keys.substr(0, keys.size() - extension.size()) + "key");
+  }
+  if (!has_trust && !trusted.empty()) {
     set_default(config, "ssl.truststore.type", "PEM", "KAFKA_TLS_TYPE");
     inline_file("ssl.truststore.certificates", trusted);
   }
@@ -96,11 +109,11 @@ void map_bitnami_tls(Mapper& mapper, Settings& config, const Endpoints& listener
     if (config.contains("ssl.keystore.location")) mapper.warn("A key store is set, but no listener uses TLS");
     return;
   }
-  if (client_auth) config.emplace("ssl.client.auth", *client_auth);
+  if (client_auth) require_value(mapper, config, "ssl.client.auth", *client_auth);
   if (map_certificate_directory(mapper, config, pem, truststore)) {
     set_default(config, "ssl.client.auth", "required", "Bitnami's default");
   } else if (truststore) {
-    config.emplace("ssl.truststore.location", *truststore);
+    require_value(mapper, config, "ssl.truststore.location", *truststore);
   }
   if (password) config.emplace("ssl.key.password", *password);
   for (const std::string store : {"ssl.keystore.", "ssl.truststore."}) {
@@ -109,13 +122,13 @@ void map_bitnami_tls(Mapper& mapper, Settings& config, const Endpoints& listener
   for (const config::Endpoint& listener : listeners) {
     if (!uses_tls(listener)) continue;
     if (const auto own = mapper.take({"KAFKA_TLS_" + listener.listener + "_CLIENT_AUTH"})) {
-      config.emplace(listener_prefix(listener) + "ssl.client.auth", *own);
+      require_value(mapper, config, listener_prefix(listener) + "ssl.client.auth", *own);
     }
   }
 }
 
 void map_zookeeper_tls(Mapper& mapper, Settings& config, const std::string& source) {
-  set_default(config, "zookeeper.ssl.client.enable", "true", source);
+  require_value(mapper, config, "zookeeper.ssl.client.enable", {"true", source});
   const bool pem = take_is_pem(mapper, "KAFKA_ZOOKEEPER_TLS_TYPE");
   const std::string extension = pem ? "pem" : "jks";
   std::string keys = bitnami_file(mapper.host, "certs/zookeeper.keystore." + extension);

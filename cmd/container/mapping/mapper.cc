@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cctype>
 
 #include "core/text/properties.h"
 #include "core/text/text.h"
@@ -14,10 +15,16 @@ namespace {
 std::string jaas_string(std::string_view text) {
   std::string out = "\"";
   for (const char c : text) {
-    if (c == '"' || c == '\\' || c == '\n') out += '\\';
-    out += c == '\n' ? 'n' : c;
+    if (c == '"' || c == '\\' || c == '\n' || c == '\r') out += '\\';
+    out += c == '\n' ? 'n' : c == '\r' ? 'r' : c;
   }
   return out + '"';
+}
+
+// Without quotes, a name such as alice@example.com would be a syntax error, and others would add options.
+std::string jaas_option_name(const std::string& name) {
+  const auto is_plain = [](unsigned char c) { return std::isalnum(c) != 0 || c == '_' || c == '-' || c == '.'; };
+  return std::ranges::all_of(name, is_plain) ? name : jaas_string(name);
 }
 
 void warn_overridden(Mapper& mapper, const Setting& winner, const Setting& loser) {
@@ -130,6 +137,15 @@ void Mapper::assign(Settings& settings, const std::string& key, Setting setting)
   settings[key] = std::move(setting);
 }
 
+bool Mapper::check_replaceable(const std::string& file, const Settings& mounted, const std::string& key,
+                               const Setting& variable) {
+  if (!is_security_name(key) && !is_security_name(variable.source)) return true;
+  if (mounted.contains(key) && equals_ignore_case(trim(mounted.at(key).value), trim(variable.value))) return true;
+  reject("{} has no effect, because {} is mounted. Set {} in that file, and remove the variable", variable.source, file,
+         key);
+  return false;
+}
+
 std::map<std::string, std::string> Mapper::system_properties(Names names) const {
   std::string options;
   for (const std::string_view name : names) options += peek(std::string(name)) + " ";
@@ -164,7 +180,7 @@ std::vector<Login> take_logins(Mapper& mapper, const std::string& users, const s
   // Old releases of Bitnami's images have the names in the singular.
   const auto take_list = [&](const std::string& name) {
     const auto list = mapper.take({name, std::string_view(name).substr(0, name.size() - 1)});
-    return split_list(list ? list->value : "", ",;");
+    return split_list(list ? list->value : "", ",; \t\n");
   };
   const std::vector<std::string> names = take_list(users), secrets = take_list(passwords);
   if (names.size() != secrets.size()) {
@@ -187,7 +203,8 @@ std::optional<Login> take_login(Mapper& mapper, const std::string& user, const s
 std::string jaas_module(std::string_view module, const std::optional<Login>& own, const std::vector<Login>& users) {
   std::string out = std::string(module) + " required";
   if (own) out += " username=" + jaas_string(own->first) + " password=" + jaas_string(own->second);
-  for (const auto& [name, password] : users) out += " user_" + name + "=" + jaas_string(password);
+  for (const auto& [name, password] : users)
+    out += " " + jaas_option_name("user_" + name) + "=" + jaas_string(password);
   return out + ";";
 }
 

@@ -48,6 +48,10 @@ class Mapper {
   std::string load_first(Names paths, Settings& into);
   // Sets a key. Warns if that overrides a different value from another variable.
   void assign(Settings& settings, const std::string& key, Setting setting);
+  // Returns whether a mounted file may replace the variable. Records an error for a security setting that the file
+  // lacks or contradicts.
+  bool check_replaceable(const std::string& file, const Settings& mounted, const std::string& key,
+                         const Setting& variable);
   // The -D options in these variables, which are not taken.
   std::map<std::string, std::string> system_properties(Names names) const;
 
@@ -80,7 +84,7 @@ bool is_security_name(std::string_view name);
 
 // A user name and a password.
 using Login = std::pair<std::string, std::string>;
-// Takes two lists of equal length, separated by commas or semicolons.
+// Takes two lists of equal length, separated by commas, semicolons or white space.
 std::vector<Login> take_logins(Mapper& mapper, const std::string& users, const std::string& passwords);
 // Takes a user name and a password, which must both be set or both be absent.
 std::optional<Login> take_login(Mapper& mapper, const std::string& user, const std::string& password);

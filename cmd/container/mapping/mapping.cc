@@ -28,15 +28,17 @@ constexpr std::pair<const char*, const char*> kWithoutEffect[] = {
     {"CONFLUENT_* KAFKA_CONFLUENT_* KAFKA_REST_* KAFKA_SCHEMA_REGISTRY_URL", "Confluent's components are not included"},
     {"KAFKA_CUB_* START_TIMEOUT ZOOKEEPER_SASL_ENABLED KAFKA_ZOOKEEPER_SASL_ENABLED",
      "there is no separate check before the start"},
+    {"KAFKA_SKIP_KRAFT_STORAGE_INIT", "kz formats only directories that are not formatted"},
     {"ALLOW_PLAINTEXT_LISTENER KAFKA_ALLOW_PLAINTEXT_LISTENER ALLOW_ANONYMOUS_LOGIN", "kz needs no confirmation"},
     {"KAFKA_CONTROLLER_USER KAFKA_CONTROLLER_PASSWORD KAFKA_TLS_CONTROLLER_CLIENT_AUTH "
      "KAFKA_*SASL_MECHANISM_CONTROLLER_PROTOCOL",
      "the controller listener is not opened"},
-    {"KAFKA_*MAX_REQUEST_SIZE KAFKA_*MAX_PARTITION_FETCH_BYTES KAFKA_*SECURITY_PROTOCOL KAFKA_*SASL_MECHANISM "
+    {"KAFKA_*MAX_REQUEST_SIZE KAFKA_*MAX_PARTITION_FETCH_BYTES "
+     "KAFKA_SECURITY_PROTOCOL KAFKA_CFG_SECURITY_PROTOCOL KAFKA_SASL_MECHANISM KAFKA_CFG_SASL_MECHANISM "
      "KAFKA_BOOTSTRAP_SERVERS KAFKA_CLIENT_LISTENER_NAME KAFKA_CLIENT_SASL_MECHANISM KAFKA_PRODUCER_* KAFKA_CONSUMER_* "
      "ZOO_CLIENT_USER ZOO_CLIENT_PASSWORD ZOOKEEPER_CLIENT_CNXN_SOCKET",
      "it is a setting of clients"},
-    {"BITNAMI_* KAFKA_VERSION KAFKA_HOST ZOO_CONF_DIR ZOOKEEPER_TRACE_FILE ZOOKEEPER_SERVER_CNXN_SOCKET",
+    {"BITNAMI_* KAFKA_VERSION KAFKA_HOST ZOO_CONF_DIR ZOO_HC_TIMEOUT ZOOKEEPER_TRACE_FILE ZOOKEEPER_SERVER_CNXN_SOCKET",
      "it concerns only the original image"},
 };
 
@@ -166,7 +168,10 @@ void report_unknown(Mapper& mapper, const std::string& name) {
   const std::string near = nearest_variable(mapper, name), value = lower(mapper.peek(name));
   const std::string advice = near.empty() ? "" : " Did you mean " + near + "?";
   const bool is_off = value.empty() || value == "no" || value == "false" || value == "none" || value == "plaintext";
-  if (name.contains("_LISTENER_NAME_") && !value.empty()) {
+  if (name == "KAFKA_OPTS_FILE" && !value.empty()) {
+    // The options may name a JAAS file or other security settings.
+    mapper.reject("KAFKA_OPTS_FILE is not supported. Put the options of {} in KAFKA_OPTS", mapper.peek(name));
+  } else if (name.contains("_LISTENER_NAME_") && !value.empty()) {
     mapper.reject(
         "{} is not a setting of a listener. In the name of a listener or a mechanism, write _ as __ and - as ___",
         name);

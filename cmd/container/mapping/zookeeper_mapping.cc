@@ -130,7 +130,6 @@ void map_bitnami_stores(Mapper& mapper, Settings& config, const std::string& sid
   }
   take_key(mapper, config, side == "CLIENT" ? "ZOO_TLS_CLIENT_AUTH" : "ZOO_TLS_QUORUM_CLIENT_AUTH",
            prefix + "clientAuth");
-  set_default(config, prefix + "clientAuth", "none", "Bitnami's default");
 }
 
 void map_bitnami_features(Mapper& mapper, Settings& config) {
@@ -166,9 +165,11 @@ void map_bitnami_users(Mapper& mapper, Settings& config, bool has_jaas_file) {
     set_default(config, "authProvider.1", "org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
                 "ZOO_ENABLE_AUTH");
     if (!config.contains("sessionRequireClientSASLAuth") && !config.contains("enforce.auth.enabled")) {
-      mapper.warn(
-          "As in Bitnami's image, ZOO_ENABLE_AUTH still admits clients without a login. To reject them, set "
-          "ZOO_SESSION_REQUIRE_CLIENT_SASL_AUTH=true");
+      // Bitnami's image keeps these clients out with an ACL on the root, which kz does not set.
+      config["sessionRequireClientSASLAuth"] = {"true", "ZOO_ENABLE_AUTH"};
+      mapper.plan.notes.emplace_back(
+          "ZOO_ENABLE_AUTH rejects clients without a login. To admit them, set "
+          "ZOO_SESSION_REQUIRE_CLIENT_SASL_AUTH=false");
     }
   }
   if (mapper.take_flag({"ZOO_ENABLE_QUORUM_AUTH"}).value_or(false)) {
@@ -296,9 +297,7 @@ ServerPlan map_zookeeper(Mapper& mapper, bool beside_console) {
   if (!file.empty()) {
     std::set<std::string> sources;
     for (const auto& [key, setting] : variables) {
-      if (is_security_name(key) && !config.contains(key)) {
-        mapper.reject("{} has no effect, because {} is mounted. Set {} in that file", setting.source, file, key);
-      } else if (sources.insert(setting.source).second) {
+      if (mapper.check_replaceable(file, config, key, setting) && sources.insert(setting.source).second) {
         mapper.dismiss(setting.source, file + " replaces the variables");
       }
     }
