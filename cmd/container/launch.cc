@@ -3,10 +3,12 @@
 #include <unistd.h>
 
 #include <cstdlib>
+#include <set>
 
 #include "cmd/container/broker_steps.h"
 #include "cmd/container/files.h"
 #include "cmd/container/health.h"
+#include "cmd/container/mapping/data_directories.h"
 #include "cmd/container/mapping/mapper.h"
 #include "cmd/container/messages.h"
 #include "cmd/container/ownership.h"
@@ -106,6 +108,15 @@ int exec_zookeeper(const ServerPlan& zookeeper) {
                              : storage::posix_fs().write_atomically(path, id + "\n");
     if (!written) return print_failure("Cannot write " + path + ": " + error_text(written.error()));
   }
+  if (const std::string data = value_of(zookeeper.config, "dataDir"); !data.empty()) {
+    const std::string mark = data + "/" + kSingleDirectoryMark;
+    if (data != value_of(zookeeper.config, "dataLogDir")) {
+      ::unlink(mark.c_str());
+    } else if (!SystemHost().exists(mark)) {
+      const auto written = storage::posix_fs().write_atomically(mark, "");
+      if (!written) return print_failure("Cannot write " + mark + ": " + error_text(written.error()));
+    }
+  }
   const std::string mounted = value_of(zookeeper.launch, kMountedFile);
   return exec_kz({"zookeeper-server-start", mounted.empty() ? kZooKeeperFile : mounted});
 }
@@ -155,6 +166,10 @@ int launch(const Plan& plan) {
   if (plan.console) probes[kConsoleProbe].value = "127.0.0.1:" + value_of(plan.console->config, "port");
   if (const auto written = write_generated_file(kHealthFile, properties_text(probes)); !written) {
     print_message(log::Level::kWarn, "The health check will use the default ports. " + written.error());
+  }
+  for (const std::string& directory : std::set(directories.begin(), directories.end())) {
+    if (SystemHost().is_mounted(directory)) continue;
+    print_message(log::Level::kInfo, directory + " is not on a volume, so its data is removed with the container");
   }
   if (const auto claimed = claim_directories(directories, generated_files()); !claimed)
     return print_failure(claimed.error());

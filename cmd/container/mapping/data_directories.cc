@@ -26,9 +26,10 @@ std::vector<std::string> own_subdirectories(const Host& host, const std::string&
     const std::string directory = parent + "/" + name;
     if (!name.starts_with(prefix) || !has_broker_data(host, directory) || host.is_locked(directory + "/.lock"))
       continue;
-    auto meta = to_map(
-        parse_properties(host.read(directory + "/meta.properties").value_or("")).value_or(std::vector<Property>()));
-    if (id.empty() || meta["broker.id"] == id || meta["node.id"] == id) out.push_back(directory);
+    // An unreadable file may be this broker's. The start then reports the permissions.
+    const auto text = host.read(directory + "/meta.properties");
+    auto meta = to_map(parse_properties(text.value_or("")).value_or(std::vector<Property>()));
+    if (id.empty() || !text || meta["broker.id"] == id || meta["node.id"] == id) out.push_back(directory);
   }
   return out;
 }
@@ -61,16 +62,45 @@ ZooKeeperLayout keep_together(const Host& host, const ZooKeeperLayout& layout) {
   return layout;
 }
 
+// Snapshots alone would silently return the server to an earlier state.
+void check_transaction_log_is_present(Mapper& mapper, const ZooKeeperLayout& layout) {
+  const Host& host = mapper.host;
+  if (layout.data == layout.log || !has_zookeeper_file(host, layout.data, "snapshot.") ||
+      has_zookeeper_file(host, layout.data, "log.") || has_zookeeper_data(host, layout.log) ||
+      host.is_mounted(layout.log) || host.exists(layout.data + "/" + kSingleDirectoryMark)) {
+    return;
+  }
+  mapper.reject(
+      "{0} has snapshots, but no transaction log. The previous image kept the log in an anonymous volume at {1}. Mount "
+      "that volume there. To start without the changes after the last snapshot, set ZOO_DATA_LOG_DIR={0}",
+      layout.data, layout.log);
+}
+
 }  // namespace
 
 void choose_broker_directory(Mapper& mapper, Settings& config) {
-  if (config.contains("log.dirs") || config.contains("log.dir")) return;
+  // Most images set log.dirs, which overrides log.dir, so the data may be elsewhere.
+  const std::string single = value_of(config, "log.dir");
+  if (config.contains("log.dirs") || single.contains(',')) return;
   const Host& host = mapper.host;
   std::string id = value_of(config, config.contains("broker.id") ? "broker.id" : "node.id");
   if (id == "-1") id.clear();
   const std::string by_host = "kafka-logs-" + host.hostname(), by_id = id.empty() ? "1" : id;
   std::vector<std::string> candidates{"/var/lib/kafka/data", "/bitnami/kafka/data", "/tmp/kraft-combined-logs",
                                       "/tmp/kafka-logs"};
+
+  if (!single.empty() && std::ranges::count(candidates, single) == 0) candidates.push_back(single);
+  // Apache's image takes this variable for log.dir. For the others, it is the directory of the server's log.
+  const std::string ambiguous = mapper.peek("KAFKA_LOG_DIR");
+  if (!ambiguous.empty() && has_broker_data(host, ambiguous) && std::ranges::count(candidates, ambiguous) == 0) {
+    candidates.push_back(mapper.take({"KAFKA_LOG_DIR"}).value_or(Setting{}).value);
+  }
+  const auto choose = [&](const std::string& directory, const char* reason) {
+    if (directory == single) return;
+    if (!single.empty()) mapper.warn("Ignoring {} and using {}: {}", config.at("log.dir").source, directory, reason);
+    config.erase("log.dir");
+    set_default(config, "log.dirs", directory, reason);
+  };
 
   std::vector<std::string> with_data = own_subdirectories(host, "/kafka", "kafka-logs-", by_host, id);
   std::ranges::move(own_subdirectories(host, "/kafka/data", "", by_id, id), std::back_inserter(with_data));
@@ -80,12 +110,13 @@ void choose_broker_directory(Mapper& mapper, Settings& config) {
     mapper.reject("Several directories have a broker's data: {}. Choose one with KAFKA_LOG_DIRS",
                   fmt::join(with_data, ", "));
   }
-  if (!with_data.empty()) return set_default(config, "log.dirs", with_data[0], kHasData);
+  if (!with_data.empty()) return choose(with_data[0], kHasData);
 
   candidates.insert(candidates.begin() + 2, {"/kafka/" + by_host, "/kafka/data/" + by_id});
+  if (!single.empty()) candidates.insert(candidates.begin(), single);
   const auto mounted = std::ranges::find_if(candidates, [&](const std::string& path) { return host.is_mounted(path); });
-  if (mounted != candidates.end()) set_default(config, "log.dirs", *mounted, kIsMounted);
-  set_default(config, "log.dirs", candidates[0]);
+  if (mounted != candidates.end()) return choose(*mounted, kIsMounted);
+  choose(candidates[0], kDefaultSource);
 }
 
 void choose_zookeeper_directories(Mapper& mapper, Settings& config, bool binding) {
@@ -122,6 +153,7 @@ void choose_zookeeper_directories(Mapper& mapper, Settings& config, bool binding
     mapper.reject("Several directories have ZooKeeper's data: {}. Choose one with ZOO_DATA_DIR and ZOO_DATA_LOG_DIR",
                   fmt::join(with_data, ", "));
   }
+  if (!binding || given_log.empty()) check_transaction_log_is_present(mapper, chosen);
   if (binding && !given_log.empty()) {
     chosen.log = given_log;
   } else if (binding && !given_data.empty()) {

@@ -5,6 +5,9 @@
 
 namespace kz::cmd::container {
 
+// An empty file in a dataDir that also holds the transaction log, even if no transaction has been written yet.
+inline constexpr const char* kSingleDirectoryMark = ".kz_holds_transaction_log";
+
 // Sets log.dirs unless it or log.dir is set.
 void choose_broker_directory(Mapper& mapper, Settings& config);
 

@@ -113,6 +113,9 @@ TEST_CASE("container: names and precedence") {
     {"a typo", "KAFKA_LISTNERS=PLAINTEXT://:1", "warning: Ignoring the unknown variable KAFKA_LISTNERS. Did you mean KAFKA_LISTENERS?"},
     {"a typo in a special name", "KAFKA_CREATE_TOPIC=a", "warning: Ignoring the unknown variable KAFKA_CREATE_TOPIC. Did you mean KAFKA_CREATE_TOPICS?"},
     {"a typo in a security setting", "KAFKA_AUTORIZER_CLASS_NAME=x", "error: KAFKA_AUTORIZER_CLASS_NAME is a security setting"},
+    {"not a client's setting", "KAFKA_INTER_BROKER_SECURITY_PROTOCOL=SSL", "error: KAFKA_INTER_BROKER_SECURITY_PROTOCOL is a security setting"},
+    {"a client's setting", "KAFKA_CFG_SECURITY_PROTOCOL=SSL", "note: No effect (it is a setting of clients)"},
+    {"options in a file", "KAFKA_OPTS_FILE=/run/opts", "error: KAFKA_OPTS_FILE is not supported"},
     {"no meaning", "KAFKA_HEAP_OPTS=-Xmx1g\nKAFKA_JMX_PORT=1\nJMX_PORT=1\nKAFKA_CONFLUENT_BALANCER_ENABLE=x\nZOO_MY_ID=1\nKAFKA_OPTS=-javaagent:a",
      "note: No effect (kz has no JVM): the options other than -D in KAFKA_OPTS, KAFKA_HEAP_OPTS\nnote: No effect (kz has no JMX\n"
      "note: No effect (Confluent\nnote: No effect (it is for a server that does not run in this container): ZOO_MY_ID"},
@@ -126,6 +129,8 @@ TEST_CASE("container: names and precedence") {
     {"Bitnami's mounted file", "/bitnami/kafka/config/server.properties=zookeeper.connect=other\nKAFKA_CFG_BROKER_ID=2",
      "zookeeper.connect=other\n!broker.id\nnote: No effect (/bitnami/kafka/config/server.properties replaces the variables): KAFKA_CFG_BROKER_ID"},
     {"security beside that file", "/bitnami/kafka/config/server.properties=zookeeper.connect=other\nKAFKA_CFG_SSL_CLIENT_AUTH=required",
+     "error: KAFKA_CFG_SSL_CLIENT_AUTH has no effect"},
+    {"security against that file", "/bitnami/kafka/config/server.properties=zookeeper.connect=z|ssl.client.auth=none\nKAFKA_CFG_SSL_CLIENT_AUTH=required",
      "error: KAFKA_CFG_SSL_CLIENT_AUTH has no effect"},
   });
 }
@@ -173,6 +178,7 @@ TEST_CASE("container: KRaft-style configuration and Debezium") {
     {"Apache's set", "KAFKA_NODE_ID=4\nKAFKA_PROCESS_ROLES=broker,controller\nKAFKA_CONTROLLER_QUORUM_VOTERS=4@k:9093\nCLUSTER_ID=abc\n"
      "KAFKA_CONTROLLER_LISTENER_NAMES=CTRL\nKAFKA_LISTENERS=PLAINTEXT://:9092,CTRL://:9093\nKAFKA_ZOOKEEPER_CONNECT=zk",
      "launch cluster.id=abc\n!zookeeper.connect\nwarning: Ignoring KAFKA_ZOOKEEPER_CONNECT"},
+    {"voters from a command", "KAFKA_CONTROLLER_QUORUM_VOTERS_COMMAND=echo 5@k:9093", "controller.quorum.voters=5@k:9093\nnode.id=5"},
     {"Bitnami turns it off", "KAFKA_ENABLE_KRAFT=no\nKAFKA_CFG_PROCESS_ROLES=broker\nKAFKA_CFG_ZOOKEEPER_CONNECT=zk", "!process.roles"},
     {"a typo must not start a new cluster", "KAFKA_ZOOKEPER_CONNECT=zk", "error: KAFKA_ZOOKEPER_CONNECT is not a known variable"},
     {"Debezium", "ZOOKEEPER_CONNECT=zk\nBROKER_ID=2\nADVERTISED_HOST_NAME=h\nCREATE_TOPICS=t:1:1\nLOG_LEVEL=WARN",
@@ -190,6 +196,12 @@ TEST_CASE("container: a broker's security") {
      "KAFKA_TLS_SASL_SSL_CLIENT_AUTH=none",
      "ssl.keystore.location=/bitnami/kafka/config/certs/kafka.keystore.jks\nssl.truststore.password=p\nssl.client.auth=required\n"
      "listener.name.sasl_ssl.ssl.client.auth=none"},
+    {"Bitnami's stores, named again", "/bitnami/kafka/config/certs/kafka.keystore.jks\n/bitnami/kafka/config/certs/kafka.truststore.jks\n"
+     "KAFKA_CFG_SSL_KEYSTORE_LOCATION=/k.jks",
+     "ssl.keystore.location=/k.jks\nssl.client.auth=required\nssl.truststore.location=/bitnami/kafka/config/certs/kafka.truststore.jks"},
+    {"two values", "KAFKA_TLS_CLIENT_AUTH=required\nKAFKA_CFG_SSL_CLIENT_AUTH=none", "error: KAFKA_TLS_CLIENT_AUTH sets ssl.client.auth to required, but"},
+    {"TLS to ZooKeeper turned off", "KAFKA_ZOOKEEPER_PROTOCOL=SSL\nKAFKA_ZOOKEEPER_SSL_CLIENT_ENABLE=false", "error: KAFKA_ZOOKEEPER_PROTOCOL sets"},
+    {"spaces separate users", "KAFKA_CLIENT_USERS=a b\nKAFKA_CLIENT_PASSWORDS=x y", "launch scram.password.b=y\nwarning: KAFKA_INTER_BROKER_USER is not set"},
     {"Bitnami's PEM files", "KAFKA_TLS_TYPE=pem\n/opt/bitnami/kafka/config/certs/kafka.keystore.pem=C\n/opt/bitnami/kafka/config/certs/kafka.keystore.key=K\n"
      "KAFKA_TLS_CLIENT_AUTH=none", "ssl.keystore.type=PEM\nssl.keystore.certificate.chain=C\nssl.keystore.key=K\nssl.client.auth=none"},
     {"users", "KAFKA_CLIENT_USERS=a;b\nKAFKA_CLIENT_PASSWORDS=x\"y,z\nKAFKA_INTER_BROKER_USER=i\nKAFKA_INTER_BROKER_PASSWORD=s",
@@ -219,6 +231,12 @@ TEST_CASE("container: a broker's data directory") {
     {"a running neighbor", "mount /kafka\n/kafka/kafka-logs-a/meta.properties\n/kafka/kafka-logs-a/.lock=locked", "log.dirs=/kafka/kafka-logs-box"},
     {"Debezium's", "/kafka/data/1/meta.properties", "log.dirs=/kafka/data/1"},
     {"two with data", "/var/lib/kafka/data/meta.properties\n/bitnami/kafka/data/meta.properties", "error: Several directories"},
+    {"log.dir", "KAFKA_CFG_LOG_DIR=/x", "log.dir=/x\n!log.dirs"},
+    {"a mounted log.dir", "KAFKA_CFG_LOG_DIR=/x\nmount /x\nmount /bitnami", "log.dir=/x\n!log.dirs"},
+    {"log.dir had no effect", "KAFKA_CFG_LOG_DIR=/x\n/bitnami/kafka/data/meta.properties", "log.dirs=/bitnami/kafka/data\nwarning: Ignoring KAFKA_CFG_LOG_DIR"},
+    {"log.dir beside a volume", "KAFKA_CFG_LOG_DIR=/x\nmount /bitnami", "log.dirs=/bitnami/kafka/data\nwarning: Ignoring KAFKA_CFG_LOG_DIR"},
+    {"Apache's KAFKA_LOG_DIR", "KAFKA_LOG_DIR=/x\n/x/meta.properties", "log.dirs=/x\n!note"},
+    {"the others' KAFKA_LOG_DIR", "KAFKA_LOG_DIR=/x\nmount /x", "log.dirs=/var/lib/kafka/data"},
     {"explicit", "KAFKA_LOG_DIRS=/x\n/bitnami/kafka/data/meta.properties", "log.dirs=/x"},
   });
 }
@@ -242,10 +260,15 @@ TEST_CASE("container: ZooKeeper") {
     {"Bitnami", "ALLOW_ANONYMOUS_LOGIN=yes\nZOO_SERVER_ID=7\nZOO_SERVERS=a:2888:3888::5,[::1]:2888:3888::7\nZOO_RECONFIG_ENABLED=no\nZOO_PORT_NUMBER=1",
      "server.5=a:2888:3888\nserver.7=[::1]:2888:3888\nreconfigEnabled=false\nclientPort=1\nlaunch myid=7"},
     {"Bitnami's users", "ZOO_ENABLE_AUTH=yes\nZOO_SERVER_USERS=u\nZOO_SERVER_PASSWORDS=p",
-     "file /etc/kafka/kz-zookeeper.jaas: Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_u=\"p\"; };\nwarning: As in Bitnami"},
+     "file /etc/kafka/kz-zookeeper.jaas: Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_u=\"p\"; };\nsessionRequireClientSASLAuth=true"},
+    {"clients without a login", "ZOO_ENABLE_AUTH=yes\nZOO_SERVER_USERS=u@h\nZOO_SERVER_PASSWORDS=p\nZOO_SESSION_REQUIRE_CLIENT_SASL_AUTH=no",
+     "file /etc/kafka/kz-zookeeper.jaas: Server { org.apache.zookeeper.server.auth.DigestLoginModule required \"user_u@h\"=\"p\"; };\n"
+     "sessionRequireClientSASLAuth=false"},
+    {"security beside a mounted file", "/conf/zoo.cfg=dataDir=/d\nZOO_SESSION_REQUIRE_CLIENT_SASL_AUTH=true",
+     "error: ZOO_SESSION_REQUIRE_CLIENT_SASL_AUTH has no effect"},
     {"users without the switch", "ZOO_SERVER_USERS=u\nZOO_SERVER_PASSWORDS=p", "error: ZOO_SERVER_PASSWORDS is a security setting"},
     {"Bitnami's TLS", "ZOO_TLS_CLIENT_ENABLE=true\nZOO_TLS_CLIENT_KEYSTORE_FILE=/k.jks\nZOO_TLS_CLIENT_KEYSTORE_PASSWORD=p",
-     "secureClientPort=3181\nclientPort=2181\nssl.keyStore.location=/k.jks\nssl.keyStore.password=p"},
+     "secureClientPort=3181\nclientPort=2181\nssl.keyStore.location=/k.jks\nssl.keyStore.password=p\n!ssl.clientAuth"},
     {"only TLS", "ZOOKEEPER_SECURE_CLIENT_PORT=2182", "!clientPort\nlaunch client.uses.tls=true\nlaunch client.address=127.0.0.1:2182"},
     {"Debezium", "SERVER_ID=2\nSERVER_COUNT=3", "server.1=zookeeper-1:2888:3888\nserver.2=0.0.0.0:2888:3888"},
     {"a typo", "ZOOKEEPER_TICK_TIM=1", "warning: Ignoring the unknown variable ZOOKEEPER_TICK_TIM. Did you mean ZOOKEEPER_TICK_TIME?"},
@@ -264,6 +287,9 @@ TEST_CASE("container: ZooKeeper's data directories") {
     {"Confluent's data", "/var/lib/zookeeper/data/version-2/snapshot.0\n/var/lib/zookeeper/log/version-2/log.1",
      "dataLogDir=/var/lib/zookeeper/log\n!snapshot.trust.empty"},
     {"3.4's data", "/opt/zookeeper-3.4.13/data/version-2/log.1", "dataDir=/opt/zookeeper-3.4.13/data\nsnapshot.trust.empty=true"},
+    {"the log was in an anonymous volume", "mount /data\n/data/version-2/snapshot.4", "error: /data has snapshots, but no transaction log"},
+    {"that loss is accepted", "mount /data\n/data/version-2/snapshot.4\nZOO_DATA_LOG_DIR=/data", "dataDir=/data\ndataLogDir=/data"},
+    {"no transaction yet", "mount /data\n/data/version-2/snapshot.0\n/data/.kz_holds_transaction_log", "dataLogDir=/data"},
     {"lost snapshots", "/data/version-2/log.500", "!snapshot.trust.empty"},
     {"two with data", "/data/version-2/log.1\n/bitnami/zookeeper/data/version-2/log.1", "error: Several directories"},
     {"chosen", "ZOO_DATA_DIR=/x\n/data/version-2/log.1", "dataDir=/x\ndataLogDir=/x"},
