@@ -11,6 +11,8 @@
 
 #include "cmd/environment/system_properties.h"
 #include "core/base/result.h"
+#include "storage/kafka/meta_properties.h"
+#include "storage/kafka/names.h"
 
 namespace kz::cmd::container {
 namespace {
@@ -20,15 +22,31 @@ using Visit = Claimed (*)(const std::string& path, const std::string& directory)
 
 constexpr uid_t kImageUser = 1000;
 
-// Visits the directory and what is in it, down to `depth_max` levels. Does not follow symbolic links.
+// Whether a server writes to this entry of a data directory. A volume may also hold the files of other programs.
+bool is_server_entry(const std::string& name) {
+  return name == "version-2" || name == storage::kLockName || name == storage::kMetadataStoreName ||
+         name.starts_with(storage::kMetaPropertiesName) || name == storage::kCleanShutdownName ||
+         name.starts_with(".kz") || name.contains("-checkpoint") || storage::parse_partition_directory(name) ||
+         storage::parse_future_directory(name) || name.ends_with(storage::kDeleteDirectorySuffix);
+}
+
+// Whoever can write to a volume can plant a link in it that leads to any directory of the container.
+bool has_symbolic_link(const std::string& directory) {
+  std::error_code ignored;
+  std::filesystem::path path;
+  for (const std::filesystem::path& name : std::filesystem::path(directory)) {
+    if (std::filesystem::is_symlink(path /= name, ignored)) return true;
+  }
+  return false;
+}
+
+// Visits the directory and the servers' files in it, down to `depth_max` levels. Does not follow symbolic links in it.
 Claimed visit_tree(const std::string& directory, int depth_max, Visit visit) {
   KZ_CHECK(visit(directory, directory));
   std::error_code error;
   using Iterator = std::filesystem::recursive_directory_iterator;
   for (Iterator it(directory, error); !error && it != Iterator(); it.increment(error)) {
-    // The servers only read these, if at all, and myid may be mounted read-only.
-    const std::string name = it->path().filename();
-    const bool is_foreign = name == "lost+found" || name == "myid" || it->is_symlink(error);
+    const bool is_foreign = (it.depth() == 0 && !is_server_entry(it->path().filename())) || it->is_symlink(error);
     if (is_foreign || it.depth() + 1 >= depth_max) it.disable_recursion_pending();
     if (!is_foreign) KZ_CHECK(visit(it->path(), directory));
   }
@@ -54,6 +72,13 @@ Claimed check_writable(const std::string& path, const std::string& directory) {
   if (errno == EROFS) return std::unexpected(path + " is on a read-only file system. Mount a writable volume there");
   struct stat status{};
   ::stat(existing.c_str(), &status);
+  if (has_symbolic_link(directory)) {
+    return std::unexpected(
+        fmt::format("{} is not writable for user {}, and kz changes no owner behind a symbolic link. Configure the "
+                    "link's target as "
+                    "the data directory, or give it to that user",
+                    path, ::geteuid()));
+  }
   const std::string target = path == directory && existing.has_relative_path() ? existing.string() : directory;
   return std::unexpected(fmt::format(
       "{0} is not writable for user {1}: {2} belongs to user {3}. Run `chown -R {1}:{4} {5}` on the volume, or start "
@@ -68,7 +93,9 @@ std::expected<void, std::string> claim_directories(const std::vector<std::string
   std::error_code ignored;  // check_writable() reports it
   for (const std::string& directory : directories) std::filesystem::create_directories(directory, ignored);
   if (::geteuid() == 0 && process_variable("KZ_KEEP_ROOT") != "true") {
-    for (const std::string& directory : directories) KZ_CHECK(visit_tree(directory, INT32_MAX, hand_over));
+    for (const std::string& directory : directories) {
+      if (!has_symbolic_link(directory)) KZ_CHECK(visit_tree(directory, INT32_MAX, hand_over));
+    }
     for (const std::string& file : files) KZ_CHECK(hand_over(file, ""));
     // Group 0 stays, as for the image's user.
     if (::setgroups(0, nullptr) != 0 && errno != EPERM) return cannot_hand_over("leave root's groups");

@@ -6,8 +6,9 @@
 
 namespace kz::cmd::container {
 
-// Creates the data directories. As root, it hands them and the generated `files` to user 1000 and becomes that user,
-// unless KZ_KEEP_ROOT is true. The error is a message for the user that contains the remedy.
+// Creates the data directories. As root, it hands them, the servers' files in them and the generated `files` to user
+// 1000 and becomes that user, unless KZ_KEEP_ROOT is true. The error is a message for the user that contains the
+// remedy.
 std::expected<void, std::string> claim_directories(const std::vector<std::string>& directories,
                                                    const std::vector<std::string>& files);
 
