@@ -93,7 +93,7 @@ int Supervisor::finish() {
   const int status = status_.value_or(stop_signal_ != 0 ? kSignalStatus + stop_signal_ : 0);
   if (status > kSignalStatus && status != kSignalStatus + SIGTERM && ::waitpid(-1, nullptr, WNOHANG) >= 0) {
     // A killed broker leaves its watchdog, which needs a moment to close the session.
-    constexpr timespec kWatchdogTime{.tv_sec = 3, .tv_nsec = 0};
+    constexpr timespec kWatchdogTime{.tv_sec = 10, .tv_nsec = 0};
     while (handle_signal(&kWatchdogTime) && stop_signal_ == 0) continue;
   }
   return status;
