@@ -1,13 +1,12 @@
 """The entry scripts of the container images with real servers, as process 1 of a chroot in new namespaces. No image is needed."""
 import os
+import re
 import shutil
 import signal
 
 import certs
 import kzlib
 import pytest
-
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="namespaces need root")
 
 PATH = "/kz-bin:/usr/sbin:/usr/bin"
 CONFLUENT = "/etc/confluent/docker"
@@ -65,19 +64,21 @@ class Box:
         return self.process.output()
 
     def init(self):
-        return children(self.process.pid)[0]
+        return oldest_child(self.process.pid)
 
     def stop(self):
         os.kill(self.init(), signal.SIGTERM)
         return self.process.wait_for_exit()
 
 
-def children(pid):
-    return [int(child) for child in kzlib.run("pgrep", "-P", pid).stdout.split()]
+def oldest_child(pid):
+    return int(kzlib.run("pgrep", "--oldest", "--parent", pid, check=0).stdout)
 
 
 @pytest.fixture(scope="module")
 def box(kz, tmp_path_factory):
+    if os.geteuid() != 0 or kzlib.run("unshare", "--mount-proc", "--pid", "--fork", "true").returncode != 0:
+        pytest.skip("needs root for namespaces")
     boxes = []
 
     def make():
@@ -102,7 +103,8 @@ def advertised(port):
 
 
 def produce(kz, port, text, *more):
-    kzlib.run(kz, "console-producer", "-b", f"localhost:{port}", "--topic", "t", *more, input=text + "\n", check=0)
+    patient = "--request-timeout-ms", 60000, "--message-send-max-retries", 1000  # the defaults give up after a few seconds
+    kzlib.run(kz, "console-producer", "-b", f"localhost:{port}", "--topic", "t", *patient, *more, input=text + "\n", check=0)
 
 
 def consume(kz, port, *more):
@@ -112,6 +114,14 @@ def consume(kz, port, *more):
 
 def describe(kz, port, topic):
     return kzlib.run(kz, "topics", "-b", f"localhost:{port}", "--describe", "--topic", topic).stdout
+
+
+def sasl_topics(kz, port, authority, mechanism, user, password, *action):
+    file = authority.dir / "client"
+    file.write_text(
+        f"security.protocol=SASL_SSL\nssl.truststore.type=PEM\nssl.truststore.location={authority.pem}\nsasl.mechanism={mechanism}\n"
+        f'sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="{user}" password="{password}";\n')
+    return kzlib.run(kz, "topics", "-b", f"localhost:{port}", "--command-config", file, *action)
 
 
 def test_a_wurstmeister_broker_started_as_root(kz, box, zookeeper):
@@ -124,7 +134,7 @@ def test_a_wurstmeister_broker_started_as_root(kz, box, zookeeper):
     assert "Run `chown -R 1000:0 /kafka` on the volume" in denied.stdout and denied.stderr == ""
 
     broker.start("start-kafka.sh", env, volumes="/kafka", user=0)
-    assert [os.stat(f"/proc/{pid}/task").st_uid for pid in children(broker.init())[:1]] == [1000]
+    assert os.stat(f"/proc/{oldest_child(broker.init())}/task").st_uid == 1000
     broker.wait_for("the topic", lambda: "cleanup.policy=compact" in describe(kz, port, "made"))
     produce(kz, port, "one")
     assert consume(kz, port) == "one\n"
@@ -153,14 +163,15 @@ def test_three_confluent_brokers(kz, box, zookeeper):
     for port in ports:
         kzlib.run(kz, "cub", "kafka-ready", "-b", f"localhost:{port}", 3, 60, check=0)
     kzlib.run(kz, "cub", "kafka-ready", 3, 60, "-z", connect, check=0)
-    assert "expected 4 brokers, but found only 3" in kzlib.run(kz, "cub", "kafka-ready", 4, 0, "-z", connect, check=1).stderr
+    kzlib.wait_for("a timely response", lambda: "expected 4 brokers, but found only 3" in kzlib.run(
+        kz, "cub", "kafka-ready", 4, 0, "-z", connect, check=1).stderr)
     brokers[0].wait_for("the topic", lambda: "ReplicationFactor: 3" in describe(kz, ports[0], "t"))
     produce(kz, ports[0], "one")
     assert consume(kz, ports[0]) == "one\n"
     assert "ReplicationFactor: 3" in describe(kz, ports[0], "__consumer_offsets")
 
     # The container outlives a killed broker until its watchdog has closed the session.
-    os.kill(children(brokers[2].init())[0], signal.SIGKILL)
+    os.kill(oldest_child(brokers[2].init()), signal.SIGKILL)
     assert brokers[2].process.wait_for_exit() == 137
     assert "[0, 1]" in kzlib.run(kz, "zk-cli", "-server", connect, "ls", "/brokers/ids").stdout
     assert brokers[2].health().returncode == 1
@@ -171,7 +182,8 @@ def test_a_bitnami_broker_with_tls_and_scram(kz, box, tmp_path):
     zk_port, port = kzlib.free_port(), kzlib.free_port()
     keeper = box().start("/opt/bitnami/scripts/zookeeper/entrypoint.sh", {
         "ZOO_PORT_NUMBER": zk_port, "ZOO_ENABLE_ADMIN_SERVER": "no", "ZOO_ENABLE_AUTH": "yes", "ZOO_SERVER_USERS": "kafka",
-        "ZOO_SERVER_PASSWORDS": 'z"k', "ZOO_SESSION_REQUIRE_CLIENT_SASL_AUTH": "true"})
+        "ZOO_SERVER_PASSWORDS": 'z"k'})
+    assert kzlib.run(kz, "zk-cli", "-server", f"localhost:{zk_port}", "create", "/anonymous").returncode != 0
     authority, broker = certs.Authority(tmp_path / "ca"), box()
     authority.issue("broker", names=certs.HERE)
     for name, source in (("keystore.pem", "broker.crt"), ("keystore.key", "broker.key"), ("truststore.pem", "ca.pem")):
@@ -186,10 +198,7 @@ def test_a_bitnami_broker_with_tls_and_scram(kz, box, tmp_path):
     broker.start("/opt/bitnami/scripts/kafka/run.sh", env)
 
     def topics(mechanism, password):
-        (tmp_path / "client").write_text(
-            f"security.protocol=SASL_SSL\nssl.truststore.type=PEM\nssl.truststore.location={authority.pem}\nsasl.mechanism={mechanism}\n"
-            f'sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="alice" password="{password}";\n')
-        return kzlib.run(kz, "topics", "-b", f"localhost:{port}", "--command-config", tmp_path / "client", "--list")
+        return sasl_topics(kz, port, authority, mechanism, "alice", password, "--list")
 
     broker.wait_for("the topic", lambda: topics("SCRAM-SHA-512", "hush#1").stdout == "made\n")
     assert topics("PLAIN", "hush#1").stdout == "made\n"
@@ -212,6 +221,51 @@ def test_a_single_node_keeps_its_data(kz, box):
     assert node.stop() == 143
 
 
+def test_a_single_node_with_a_secrets_directory_and_scram(kz, box, tmp_path):
+    port, node, authority = kzlib.free_port(), box(), certs.Authority(tmp_path / "ca")
+    authority.issue("broker", names=certs.HERE)
+    node.write("/etc/kafka/secrets/password", certs.STORE_PASSWORD + "\n")
+    shutil.copy(authority.store("broker", "jks"), node.root / "etc/kafka/secrets")
+    shutil.copy(authority.trust("jks"), node.root / "etc/kafka/secrets")
+    kzlib.run("chown", "-R", "1000:0", node.root / "etc/kafka/secrets", check=0)
+    node.start("/etc/kafka/docker/run", {
+        "KAFKA_ADVERTISED_LISTENERS": f"SASL_SSL://localhost:{port}", "KAFKA_INTER_BROKER_LISTENER_NAME": "SASL_SSL",
+        "KAFKA_SSL_KEYSTORE_FILENAME": "broker.jks", "KAFKA_SSL_TRUSTSTORE_FILENAME": "trust.jks",
+        **{f"KAFKA_SSL_{name}_CREDENTIALS": "password" for name in ("KEY", "KEYSTORE", "TRUSTSTORE")},
+        "KAFKA_SASL_ENABLED_MECHANISMS": "SCRAM-SHA-512,PLAIN", "KAFKA_CLIENT_USERS": "a@example.com", "KAFKA_CLIENT_PASSWORDS": "hush]1",
+        "KAFKA_INTER_BROKER_USER": "peer", "KAFKA_INTER_BROKER_PASSWORD": 'hush",name="x'})
+
+    def topics(mechanism, password, *action):
+        return sasl_topics(kz, port, authority, mechanism, "a@example.com", password, *action)
+
+    assert topics("SCRAM-SHA-512", "hush]1", "--create", "--topic", "t").returncode == 0
+    node.wait_for("the topic", lambda: topics("PLAIN", "hush]1", "--list").stdout == "t\n")
+    assert topics("SCRAM-SHA-512", "wrong", "--list").returncode == 1
+    assert node.stop() == 143 and "hush" not in node.log() and certs.STORE_PASSWORD not in node.log()
+    assert [path.name for path in (node.root / "etc/kafka").glob("*.properties") if path.stat().st_mode & 0o007] == []
+
+
+def test_root_hands_over_only_the_servers_files(box):
+    node = box()
+    for path in "/data/version-2/acceptedEpoch", "/data/photos/a", "/other/version-2/acceptedEpoch":
+        node.write(path, "0")
+    (node.root / "link").symlink_to("other")
+    env = {"ZOO_PORT": kzlib.free_port(), "ZOO_ADMINSERVER_ENABLED": "false"}
+    assert "behind a symbolic link" in node.run("start-zk.sh", {**env, "ZOO_DATA_DIR": "/link"}, user=0, check=1).stdout
+    # The second start finds a snapshot without a transaction log.
+    for user in 0, 1000:
+        assert node.start("start-zk.sh", env, user=user, volumes="/data").stop() == 143
+    owners = [(node.root / path).stat().st_uid for path in ("data/version-2/acceptedEpoch", "data/photos", "data/photos/a", "other/version-2")]
+    assert owners == [1000, 0, 0, 0]
+
+
+def test_sigterm_before_the_launch_starts_no_server(box):
+    node = box()
+    node.write(f"{CONFLUENT}/ensure", "kill -TERM 1")
+    node.write(f"{CONFLUENT}/launch", "exit 0")
+    node.run(f"{CONFLUENT}/run", check=143)
+
+
 def test_scripts_edited_as_testcontainers_does(box):
     node = box()
     node.write("/tmp/start.sh", f"""
@@ -224,7 +278,8 @@ def test_scripts_edited_as_testcontainers_does(box):
         exec {CONFLUENT}/launch""")
     node.start("sh /tmp/start.sh", {"KAFKA_PROCESS_ROLES": "broker,controller", "KAFKA_NUM_PARTITIONS": 2, "KZ_ROLE": "all"})
     # The edited file applies, and the variable is not applied over it again.
-    assert "num.partitions=x" in node.log() and "Transitioning from RECOVERY to RUNNING" in node.log()
+    node.wait_for("the ready line", lambda: "Transitioning from RECOVERY to RUNNING" in node.log())
+    assert "num.partitions=x" in node.log()
     assert node.stop() == 143
 
 
@@ -242,10 +297,28 @@ def test_an_ensemble_in_three_dialects(box):
     assert [server.stop() for server in (first, *others)] == [143] * 3
 
 
+def test_quorum_sasl_keeps_out_a_server_with_a_wrong_password(box):
+    peers = ",".join(f"localhost:{kzlib.free_port()}:{kzlib.free_port()}" for _ in range(3))
+
+    def start(sid, password):
+        return box().start("/opt/bitnami/scripts/zookeeper/run.sh", {
+            "ZOO_SERVER_ID": sid, "ZOO_PORT_NUMBER": kzlib.free_port(), "ZOO_SERVERS": peers, "ZOO_ENABLE_ADMIN_SERVER": "no",
+            "ZOO_ENABLE_QUORUM_AUTH": "yes", "ZOO_QUORUM_SERVER_USERS": "peer", "ZOO_QUORUM_SERVER_PASSWORDS": "hush",
+            "ZOO_QUORUM_LEARNER_USER": "peer", "ZOO_QUORUM_LEARNER_PASSWORD": password}, healthy=False)
+
+    servers = [start(1, "hush"), start(2, "hush")]
+    check = "/opt/bitnami/scripts/zookeeper/healthcheck.sh"
+    servers[0].wait_for("a quorum", lambda: servers[0].run(check).returncode == 0)
+    outsider = start(3, "wrong")
+    outsider.wait_for("a failed login", lambda: re.search(r"(WARN|ERROR) .*(SASL|uthenticat)", outsider.log()))
+    outsider.wait_for("the health check", lambda: "not part of a quorum" in outsider.health().stdout)
+    assert [server.stop() for server in (*servers, outsider)] == [143] * 3
+
+
 def test_everything_in_one(kz, box):
     port, console = kzlib.free_port(), kzlib.free_port()
     one = box().start("kz container run", {"KZ_ROLE": "all", "ZOO_PORT": kzlib.free_port(), "KZ_UI_PORT": console, **advertised(port)})
-    assert one.health().stdout == "broker: ready\nconsole: ready\nzookeeper: ready\n"
+    one.wait_for("all three", lambda: one.health().stdout == "broker: ready\nconsole: ready\nzookeeper: ready\n")
     assert "Log in to the console as admin with the password " in one.log()
     produce(kz, port, "one")
     assert one.stop() == 143

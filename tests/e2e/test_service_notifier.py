@@ -1,7 +1,9 @@
 """What the servers report to systemd through $NOTIFY_SOCKET, and their log lines for the journal. tests/packages uses systemd itself."""
 import os
+import queue
 import re
 import socket
+import threading
 import uuid
 
 import pytest
@@ -17,13 +19,18 @@ class Manager:
         self.address = address or f"@kz-test-{uuid.uuid4()}"
         self.socket = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         self.socket.bind(re.sub("^@", "\0", self.address))
-        self.socket.settimeout(kzlib.LIMIT)
-        self.received = []
+        self.received, self.unread = [], queue.SimpleQueue()
+        threading.Thread(target=self.receive, daemon=True).start()
+
+    def receive(self):
+        """Reads at all times, like systemd. The socket may queue as few as ten messages."""
+        while True:
+            self.unread.put(self.socket.recv(4096))
 
     def expect(self, key, value=None):
         """Returns the next message that has the key, with that value if one is given."""
         while True:
-            self.received.append(dict(line.split("=", 1) for line in self.socket.recv(4096).decode().splitlines()))
+            self.received.append(dict(line.split("=", 1) for line in self.unread.get(timeout=kzlib.LIMIT).decode().splitlines()))
             if key in self.received[-1] and value in (None, self.received[-1][key]):
                 return self.received[-1]
 
