@@ -80,6 +80,15 @@ std::expected<T, ToolError> or_terse_error(std::expected<T, std::string> result)
   return std::move(*result);
 }
 
+// The quick start of Kafka 4 names config/server.properties, which is for ZooKeeper mode in kz's layout.
+std::string zookeeper_mode_hint(const std::string& file) {
+  const std::string sample = file.substr(0, file.rfind('/') + 1) + "kraft/server.properties";
+  return file + " is for ZooKeeper mode, which needs no formatting; for a node without ZooKeeper, " +
+         (storage::posix_fs().exists(sample)
+              ? "pass " + sample + " instead, here and to kafka-server-start.sh"
+              : "use a file with process.roles=broker,controller, like the sample config/kraft/server.properties");
+}
+
 std::expected<config::KraftNode, ToolError> read_storage_config(const Parsed& parsed) {
   KZ_TRY(const config::ServerProperties properties, or_terse_error(read_server_properties(parsed.get("config"), {})));
   if (!config::is_kraft_config(properties.values)) {
@@ -87,8 +96,7 @@ std::expected<config::KraftNode, ToolError> read_storage_config(const Parsed& pa
     return std::unexpected(message_only_error(
         "The kafka configuration file appears to be for a legacy cluster. Formatting is only supported for clusters in "
         "KRaft mode.",
-        "a broker with zookeeper.connect needs no formatting; for a node without ZooKeeper, use "
-        "config/kraft/server.properties"));
+        zookeeper_mode_hint(parsed.get("config"))));
   }
   auto node = config::translate_kraft_config(properties);
   if (!node) return std::unexpected(message_only_error(node.error().to_string()));

@@ -38,7 +38,8 @@ def test_the_cluster_id_is_the_formatted_one(running):
 def test_the_log_has_the_ready_lines_and_names_settings_without_effect(running):
     log = running.process.output()
     assert "Transitioning from RECOVERY to RUNNING" in log
-    assert [line.rpartition(": ")[2].split()[0] for line in log.splitlines() if " WARN " in line] == [
+    # Other warnings depend on the machine: a slow disk, a low limit of file descriptors.
+    assert [line.rpartition(": ")[2].split()[0] for line in log.splitlines() if " WARN No effect" in line] == [
         "share.coordinator.state.topic.min.isr", f"CONTROLLER://127.0.0.1:{running.controller_port}"], log
 
 
@@ -180,6 +181,12 @@ def test_a_broker_in_zookeeper_mode_rejects_the_directory(node, dev):
     node.file.write_text(f"broker.id=1\nlog.dirs={node.data}\nzookeeper.connect={dev.zookeeper}/other\n")
     assert "belongs to a node with KRaft configuration" in node.failed_start()
     assert "needs no formatting" in node.format(check=1).stderr
+
+
+def test_the_quick_start_of_kafka_4_is_told_which_file_to_use(kz):
+    result = kzlib.run(kz, "kafka-storage.sh", "format", "--standalone", "-t", CLUSTER_ID, "-c", "config/server.properties",
+                       cwd=kzlib.REPO / "packaging", check=1)
+    assert "pass config/kraft/server.properties instead, here and to kafka-server-start.sh" in result.stderr
 
 
 def test_metadata_is_never_replaced(node):
