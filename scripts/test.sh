@@ -53,7 +53,6 @@ case ${1:?which suite?} in
     shellcheck scripts/*.sh examples/*/*.sh .ci/run
     git ls-files packaging/image/rootfs | xargs shellcheck
     shellcheck --shell=sh packaging/cpack/*.sh packaging/cpack/*/p*
-    git ls-files packaging/image/rootfs | xargs shellcheck
     step "The web console's types and formatting"
     install_web_tools
     (cd cmd/ui/web && npm run --silent check)
