@@ -21,7 +21,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (const auto cursor = Cursor::parse(text)) KZ_ASSERT(Cursor::parse(cursor->text()).value() == *cursor);
 
   if (const auto filter = RecordFilter::compile({{.match = RecordCondition::Match::kRegex, .text = text}})) {
-    (void)filter->accepts({.has_value = true, .value = as_bytes(text)});
+    (void)filter->accepts({.has_value = true, .key = {}, .value = as_bytes(text)});
   }
   return 0;
 }
