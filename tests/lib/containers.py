@@ -58,6 +58,9 @@ class Podman(lab.Lab):
             self.env[variable] = str(self.dir / variable)
         # With this setting, which is per network, podman 4.3 drops a container's connections to its own published ports.
         self.run("sysctl", "--ignore", "--write", "net.bridge.bridge-nf-call-iptables=0", check=0)
+        # netavark 1.4 lets the bridge's MAC address change when a container joins. Without an announcement, the containers that are
+        # already running lose their gateway and name server until their ARP entry expires.
+        self.run("sysctl", "--write", "net.ipv4.conf.all.arp_notify=1", check=0)
         self.service = self.start("podman", "system", "service", "--time", 0, self.env["DOCKER_HOST"], log=self.dir / "podman.log",
                                   env=self.env)
         kzlib.wait_for("podman's socket", lambda: self.service.assert_alive() or self.api("GET", "/version"))
