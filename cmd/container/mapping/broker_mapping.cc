@@ -258,6 +258,19 @@ void choose_internal_replication(Settings& config, bool single_node) {
   }
 }
 
+// Containers start at the same time, so ZooKeeper may be late. Confluent's image waits 40 seconds for it.
+void choose_zookeeper_wait(Mapper& mapper, Settings& config) {
+  constexpr const char* kKey = "zookeeper.connection.timeout.ms";
+  if (const auto wait = mapper.take({"KAFKA_CUB_ZK_TIMEOUT"})) {
+    const auto seconds = parse_count(wait->value);
+    if (!seconds) return mapper.reject("{}={} is not a number of seconds", wait->source, wait->value);
+    if (config.contains(kKey)) return mapper.dismiss(wait->source, "its key is set");
+    config[kKey] = {fmt::format("{}000", *seconds), wait->source};
+  } else if (!config.contains("zookeeper.session.timeout.ms")) {
+    set_default(config, kKey, "40000");
+  }
+}
+
 void map_cluster_id(Mapper& mapper, ServerPlan& broker, bool kraft) {
   const auto id = mapper.take({"CLUSTER_ID", "KAFKA_KRAFT_CLUSTER_ID", "KAFKA_CLUSTER_ID"});
   if (!id) return;
@@ -308,6 +321,7 @@ ServerPlan map_broker(Mapper& mapper, const std::string& default_zookeeper) {
   complete_listeners(config, kraft, single_node);
   choose_internal_replication(config, single_node);
   if (single_node) set_default(config, "group.initial.rebalance.delay.ms", "0");
+  if (!single_node) choose_zookeeper_wait(mapper, config);
   choose_broker_directory(mapper, config);
   map_cluster_id(mapper, broker, kraft);
   if (const auto listeners = open_listeners(config)) {

@@ -154,6 +154,9 @@ TEST_CASE("container: listeners") {
     {"placeholders", "HOSTNAME_COMMAND=echo h\nPORT_COMMAND=echo 77\nKAFKA_ADVERTISED_LISTENERS=PLAINTEXT://_{HOSTNAME_COMMAND}:_{PORT_COMMAND}",
      "advertised.listeners=PLAINTEXT://h:77"},
     {"a command that is not needed", "BROKER_ID_COMMAND=fail\nKAFKA_BROKER_ID=1", "broker.id=1\nnote: No effect (its key is set): BROKER_ID_COMMAND"},
+    {"a late ZooKeeper", "", "zookeeper.connection.timeout.ms=40000"},
+    {"a later ZooKeeper", "KAFKA_CUB_ZK_TIMEOUT=90", "zookeeper.connection.timeout.ms=90000 <- KAFKA_CUB_ZK_TIMEOUT"},
+    {"a bad wait", "KAFKA_CUB_ZK_TIMEOUT=1m", "error: KAFKA_CUB_ZK_TIMEOUT=1m is not a number of seconds"},
     {"a command that fails", "HOSTNAME_COMMAND=fail", "error: HOSTNAME_COMMAND: `fail` exited with status 127"},
   });
 }
