@@ -87,7 +87,9 @@ def box(kz, tmp_path_factory):
 
     yield make
     for each in boxes:
-        if each.process:
+        if each.process and each.process.alive():
+            # Changing the user has cleared the signal that --kill-child sets up, so the end of unshare would not end process 1.
+            kzlib.run("pkill", "-KILL", "--parent", each.process.pid)
             each.process.stop(signal.SIGKILL)
 
 
