@@ -94,7 +94,7 @@ SASL = "listeners=PLAINTEXT://localhost:{port},SASL_PLAINTEXT://localhost:{other
     (TLS + "ssl.principal.mapping.rules=RULE:(?iu)CN=(.*)/$1/", {}, "(?iu) is not supported"),
     (TLS, {"EXTRA_ARGS": "-Djdk.tls.namedGroups=secp384r1"}, "-Djdk.tls.namedGroups=secp384r1: kz cannot apply"),
     (TLS, {"KAFKA_OPTS": "-Djavax.net.ssl.trustStore=/none"}, "-Djavax.net.ssl.trustStore=/none: No such file"),
-    (TLS, {"KAFKA_LISTENER_NAME_SASL_SSL_SSL_CLIENT_AUTH": "required"}, "write an underscore in a listener's name as __"),
+    (TLS, {"KAFKA_LISTENER_NAME_MY_TLS_SSL_CLIENT_AUTH": "required"}, "write an underscore in a listener's name as __"),
     (SASL + "sasl.enabled.mechanisms=PLAIN\nlistener.name.sasl_plaintext.plain.sasl.jaas.config=my.PlainLoginModule required user_a=b;", {},
      "the login module my.PlainLoginModule is not built in"),
     (SASL + f"sasl.enabled.mechanisms=OAUTHBEARER\nlistener.name.sasl_plaintext.oauthbearer.sasl.jaas.config={OAUTH};", {},

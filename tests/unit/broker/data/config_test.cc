@@ -374,7 +374,7 @@ TEST_CASE("environment variables set plugin and listener keys; unknown ones are 
                   {"super.users", "User:a"}});
   CHECK(ignored_variables(environment).value() == std::vector<std::string>{"KAFKA_LOG_DIR", "KAFKA_TYPO"});
   for (const std::string variable :
-       {"KAFKA_LISTENER_NAME_SASL_SSL_PLAIN_SASL_JAAS_CONFIG=x", "KAFKA_TLS_CLIENT_AUTH=required",
+       {"KAFKA_LISTENER_NAME_MY_TLS_PLAIN_SASL_JAAS_CONFIG=x", "KAFKA_TLS_CLIENT_AUTH=required",
         "KAFKA_SSL_TRUSTSTORE_FILENAME=t.jks", "KAFKA_ZOOKEEPER_PROTOCOL=SASL"}) {
     CHECK_MESSAGE(!ignored_variables({&variable, 1}), variable);
   }
