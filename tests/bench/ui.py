@@ -66,13 +66,14 @@ def tails(dev, ui, seconds):
 
 
 def lists(dev, api, count):
+    # The groups come first, because the tool is slow in a cluster with many topics.
+    dev.tool("consumer-groups", "--reset-offsets", "--execute", "--to-earliest", "--topic", "search",
+             *(f"--group=group-{i}" for i in range(count)), check=0, timeout=600)
     admin = confluent_kafka.admin.AdminClient({"bootstrap.servers": dev.bootstrap})
     for first in range(0, count, 500):
         names = [f"topic-{i}" for i in range(first, min(first + 500, count))]
         for created in admin.create_topics([confluent_kafka.admin.NewTopic(name, 1, 1) for name in names]).values():
             created.result()
-    dev.tool("consumer-groups", "--reset-offsets", "--execute", "--to-earliest", "--topic", "topic-0",
-             *(f"--group=group-{i}" for i in range(count)), check=0, timeout=600)
     for what in "topics", "groups":
         yield f"first page of {count:,} {what}", f"{timed(lambda: api.get(what)) * 1000:.0f} ms", "1,000 ms"  # noqa: B023
         yield f"its details, {what}", f"{timed(lambda: api.get(what, details=True)) * 1000:.0f} ms", ""  # noqa: B023
