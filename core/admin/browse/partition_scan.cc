@@ -122,6 +122,9 @@ void PartitionScan::advance_window(const client::FetchedChunk& chunk) {
     window_offsets_ = std::max<int64_t>(size, 1);
   } else if (window.fetched_bytes < kScanFetchBytesMax / kScanGrowth && buffered_bytes_ <= buffer_bytes_ / 2) {
     window_offsets_ = std::min(size, INT64_MAX / kScanGrowth) * kScanGrowth;
+  } else {
+    // The next window has the same size. Bytes fetched beyond its end have been scanned already.
+    fetch_bytes_ = std::min(fetch_bytes_, window.fetched_bytes + window.fetched_bytes / 8 + kScanFetchBytesMin);
   }
   position_ = window.first;
   if (window.timestamp) scanned_timestamp_ = window.timestamp;
