@@ -1,6 +1,7 @@
 """Sends every version of every request to Apache Kafka 3.4.0 and to kz. The responses must be equal, except as listed in ALLOWED.
 
 Run this file as a script to print all differences, including the allowed ones with their reasons."""
+import contextlib
 import os
 import pathlib
 import re
@@ -12,6 +13,7 @@ import uuid
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
 
 import kafka_requests  # noqa: E402
+import kafkawire  # noqa: E402
 import kzlib  # noqa: E402
 
 # Intentional differences. Each key is a pattern for "LABEL | API | PATH" as produced by differences(); the value is the reason.
@@ -95,7 +97,10 @@ def run_requests(kz, directory):
     zk = kzlib.ApacheZooKeeper(directory / "apache").wait_ready()
     apache = kzlib.ApacheBroker("3.4.0", directory / "apache", zk.address, extra=SETTINGS)
     try:
-        theirs = kafka_requests.Broker(apache.wait_ready().port, apache.data).run_requests()
+        # Apache reports that it has started before its controller has sent the first metadata.
+        with contextlib.closing(kafkawire.Connection(apache.wait_ready().port)) as connection:
+            kzlib.wait_for("Apache's metadata", lambda: connection.ask("Metadata", 1, Topics=[])["Brokers"])
+        theirs = kafka_requests.Broker(apache.port, apache.data).run_requests()
     finally:
         apache.kill()
         zk.kill()
