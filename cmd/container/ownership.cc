@@ -30,7 +30,7 @@ bool is_server_entry(const std::string& name) {
          storage::parse_future_directory(name) || name.ends_with(storage::kDeleteDirectorySuffix);
 }
 
-// Whoever can write to a volume can plant a link in it that leads to any directory of the container.
+// A user with write access to a volume can create a symbolic link to any directory of the container.
 bool has_symbolic_link(const std::string& directory) {
   std::error_code ignored;
   std::filesystem::path path;
