@@ -155,8 +155,7 @@ void add_host_handlers(Handlers& handlers, HostLock& lock, Channel& channel) {
   handlers.add<GatherFacts>(Access::kRead, gather_host_facts);
   handlers.add<Listen>(Access::kRead, [state](AgentSession&, const Listen& request) {
     state->listeners.clear();
-    state->listeners = listen_on_free_ports(request.ports);
-    return Done{};
+    return listen_on_free_ports(request.ports, state->listeners);
   });
   handlers.add<Connect>(Access::kRead,
                         [](AgentSession&, const Connect& request) { return try_connections(request.targets); });

@@ -24,9 +24,11 @@
 namespace kz::deploy {
 namespace {
 
-// Returns the listening sockets of these ports, as the targets of their links in /proc/PID/fd.
+enum class SocketState : uint8_t { kListening, kAny };
+
+// Returns the sockets with these local ports, as the targets of their links in /proc/PID/fd.
 // Source: the kernel's Documentation/networking/proc_net_tcp.rst.
-std::map<std::string, uint16_t> listening_sockets(const std::vector<uint16_t>& ports) {
+std::map<std::string, uint16_t> sockets_on(const std::vector<uint16_t>& ports, SocketState wanted) {
   std::map<std::string, uint16_t> sockets;
   for (const char* path : {"/proc/net/tcp", "/proc/net/tcp6"}) {
     std::ifstream table(path);
@@ -36,7 +38,7 @@ std::map<std::string, uint16_t> listening_sockets(const std::vector<uint16_t>& p
       std::string slot, local, remote, state, queues, timer, retransmits, uid, timeout, inode;
       std::istringstream(line) >> slot >> local >> remote >> state >> queues >> timer >> retransmits >> uid >>
           timeout >> inode;
-      if (state != "0A") break;  // the listening sockets come first
+      if (wanted == SocketState::kListening && state != "0A") break;  // the listening sockets come first
       const auto port = static_cast<uint16_t>(std::strtoul(local.c_str() + (local.find(':') + 1), nullptr, 16));
       if (std::ranges::find(ports, port) != ports.end()) sockets["socket:[" + inode + "]"] = port;
     }
@@ -57,6 +59,19 @@ std::map<uint16_t, pid_t> find_socket_owners(std::map<std::string, uint16_t> soc
     }
   }
   return owners;
+}
+
+// Only the name, because a command line may contain secrets.
+std::string process_name(pid_t pid) {
+  return std::string(trim(read_text(fmt::format("/proc/{}/comm", pid)).value_or("")));
+}
+
+// For a port without a listener. A connection in TIME_WAIT has no owner, and a socket that is only bound is not listed.
+std::string port_user_text(uint16_t port) {
+  const std::map<uint16_t, pid_t> owners = find_socket_owners(sockets_on({port}, SocketState::kAny));
+  if (owners.empty()) return "it is the local port of another socket, such as a connection that was just closed";
+  const pid_t pid = owners.at(port);
+  return fmt::format("it is the local port of a connection of {} (pid {})", process_name(pid), pid);
 }
 
 const char* connect_error_text(Errc error) {
@@ -111,7 +126,7 @@ std::vector<std::string> interface_addresses() {
 }
 
 std::vector<PortFacts> inspect_ports(const std::vector<uint16_t>& ports) {
-  const std::map<std::string, uint16_t> sockets = listening_sockets(ports);
+  const std::map<std::string, uint16_t> sockets = sockets_on(ports, SocketState::kListening);
   const std::map<uint16_t, pid_t> owners = find_socket_owners(sockets);
   std::vector<PortFacts> facts;
   for (const uint16_t port : ports) {
@@ -122,20 +137,25 @@ std::vector<PortFacts> inspect_ports(const std::vector<uint16_t>& ports) {
     } else if (owner->second != ::getpid()) {
       entry.busy = true;
       entry.pid = owner->second;
-      // Only the name, because a command line may contain secrets.
-      entry.process = trim(read_text(fmt::format("/proc/{}/comm", entry.pid)).value_or(""));
+      entry.process = process_name(entry.pid);
     }
   }
   return facts;
 }
 
 // The kernel completes the connections, so nothing needs to accept them.
-std::vector<FileDescriptor> listen_on_free_ports(const std::vector<uint16_t>& ports) {
-  std::vector<FileDescriptor> listeners;
+std::vector<ListenFailure> listen_on_free_ports(const std::vector<uint16_t>& ports,
+                                                std::vector<FileDescriptor>& listeners) {
+  std::vector<ListenFailure> failures;
   for (const uint16_t port : ports) {
-    if (const Result<int> fd = net::listen_socket("", port, -1, -1)) listeners.emplace_back(*fd);
+    if (const Result<int> fd = net::listen_socket("", port, -1, -1)) {
+      listeners.emplace_back(*fd);
+    } else if (sockets_on({port}, SocketState::kListening).empty()) {
+      const bool in_use = fd.error().code == Errc::kAddressInUse;
+      failures.push_back({port, in_use, in_use ? port_user_text(port) : net::listen_error_text(fd.error())});
+    }
   }
-  return listeners;
+  return failures;
 }
 
 std::vector<ConnectionFacts> try_connections(std::vector<ConnectionFacts> targets) {

@@ -19,8 +19,9 @@ std::vector<std::string> interface_addresses();
 // Binds nothing, so it cannot disturb a server that is starting. The agent's own listeners do not count.
 std::vector<PortFacts> inspect_ports(const std::vector<uint16_t>& ports);
 
-// See Listen and Connect.
-std::vector<FileDescriptor> listen_on_free_ports(const std::vector<uint16_t>& ports);
+// See Listen and Connect. The new sockets are appended to `listeners`.
+std::vector<ListenFailure> listen_on_free_ports(const std::vector<uint16_t>& ports,
+                                                std::vector<FileDescriptor>& listeners);
 std::vector<ConnectionFacts> try_connections(std::vector<ConnectionFacts> targets);
 
 }  // namespace kz::deploy

@@ -99,6 +99,14 @@ struct ConnectionFacts {
 };
 BOOST_DESCRIBE_STRUCT(ConnectionFacts, (), (from, to, address, port, error))
 
+// A port that has no listener, and on which the agent could not listen either.
+struct ListenFailure {
+  uint16_t port = 0;
+  bool in_use = false;  // by a socket that is not listening
+  std::string error{};
+};
+BOOST_DESCRIBE_STRUCT(ListenFailure, (), (port, in_use, error))
+
 struct ZooKeeperState {
   std::string mode{};  // "leader", "follower", "observer", "standalone", or empty if the server is not serving
   int64_t zxid = 0;
@@ -143,6 +151,7 @@ struct ClusterFacts {
   std::map<std::string, ZooKeeperState> zookeeper{};
   std::optional<KafkaState> kafka{};  // nullopt if no broker responds
   std::vector<ConnectionFacts> connections{};
+  std::map<std::string, std::vector<ListenFailure>> listen_failures{};  // during the test of the connections
 };
 
 }  // namespace kz::deploy

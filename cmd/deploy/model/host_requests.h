@@ -33,10 +33,11 @@ struct GatherFacts {
 };
 BOOST_DESCRIBE_STRUCT(GatherFacts, (), (resolve_names))
 
-// Listens on those of the ports that are free, until the next Listen. An empty list closes all listeners.
+// Listens on those of the ports that are free, until the next Listen. An empty list closes all listeners. Returns the
+// ports that remain without any listener.
 struct Listen {
   static constexpr const char* kName = "listen";
-  using Response = Done;
+  using Response = std::vector<ListenFailure>;
   std::vector<uint16_t> ports{};
 };
 BOOST_DESCRIBE_STRUCT(Listen, (), (ports))

@@ -26,14 +26,15 @@ Outcome<HostFacts> gather_host_facts(const Deployment& deployment, const std::st
   return facts;
 }
 
-Outcome<void> listen_on_all_ports(const Deployment& deployment) {
+Outcome<void> listen_on_all_ports(const Deployment& deployment, ClusterFacts& facts) {
+  for (const std::string& name : deployment.reachable()) facts.listen_failures[name];
   return deployment.for_each(deployment.reachable(), [&](const HostSpec& host) -> Outcome<void> {
     Listen request;
     for (const Role role : kRoles) {
       if (!host.has(role)) continue;
       for (const ServerPort& port : server_ports(deployment.spec(), host, role)) request.ports.push_back(port.port);
     }
-    KZ_CHECK(deployment.call(host.name, request));
+    KZ_TRY(facts.listen_failures.at(host.name), deployment.call(host.name, request));
     return {};
   });
 }
@@ -46,13 +47,11 @@ Outcome<std::vector<ConnectionFacts>> try_connections(const Deployment& deployme
     std::vector<ConnectionFacts>& targets = by_origin.at(connection.from);
     targets.push_back(std::move(connection));
   }
-  KZ_CHECK(listen_on_all_ports(deployment));
   KZ_CHECK(deployment.for_each(deployment.reachable(), [&](const HostSpec& host) -> Outcome<void> {
     std::vector<ConnectionFacts>& targets = by_origin.at(host.name);
     KZ_TRY(targets, deployment.call(host.name, Connect{targets}));
     return {};
   }));
-  KZ_CHECK(deployment.call_all(deployment.reachable(), Listen{}));
   std::vector<ConnectionFacts> connections;
   for (auto& entry : by_origin) std::ranges::move(entry.second, std::back_inserter(connections));
   return connections;
@@ -138,7 +137,9 @@ Outcome<void> select_binaries(const Deployment& deployment, ClusterFacts& facts)
 
 Outcome<cmd::Findings> run_preflight(Deployment& deployment, ClusterFacts& facts) {
   deployment.frontend().progress("checking the connections between the hosts");
+  KZ_CHECK(listen_on_all_ports(deployment, facts));
   KZ_TRY(facts.connections, try_connections(deployment));
+  KZ_CHECK(deployment.call_all(deployment.reachable(), Listen{}));
   cmd::Findings findings = check_spec(deployment.spec());
   std::ranges::move(check_hosts(deployment.spec(), facts), std::back_inserter(findings));
   return findings;

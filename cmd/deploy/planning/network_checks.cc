@@ -129,6 +129,36 @@ void check_clocks(const std::vector<ReachedHost>& hosts, cmd::Findings& out) {
                  "synchronize the clocks, for example with `timedatectl set-ntp true` on each host"});
 }
 
+// A port that no connection has needed is only a warning, because its server may bind a single address.
+void check_listen_failures(const ClusterFacts& facts, cmd::Findings& out) {
+  for (const auto& entry : facts.listen_failures) {
+    const std::string& host = entry.first;
+    for (const ListenFailure& failed : entry.second) {
+      const bool needed = std::ranges::any_of(facts.connections, [&](const ConnectionFacts& connection) {
+        return connection.to == host && connection.port == failed.port && !connection.error.empty();
+      });
+      out.push_back({needed ? cmd::Level::kProblem : cmd::Level::kWarning, host,
+                     fmt::format("cannot listen on port {}: {}", failed.port, failed.error),
+                     failed.in_use ? "try again a minute after that socket has closed; to keep outgoing connections "
+                                     "off the port, add it to the sysctl net.ipv4.ip_local_reserved_ports"
+                                   : "set another port in cluster.toml; a port below 1024 requires root"});
+    }
+  }
+}
+
+// Whether neither the agent nor the server could listen on the port. Another finding reports why.
+bool is_port_unavailable(const ClusterFacts& facts, const std::string& host, uint16_t port) {
+  const auto failures = facts.listen_failures.find(host);
+  if (failures != facts.listen_failures.end() && std::ranges::count(failures->second, port, &ListenFailure::port) > 0) {
+    return true;
+  }
+  return std::ranges::any_of(kRoles, [&](Role role) {
+    const ServerFacts& server = facts.hosts.at(host).server(role);
+    const auto found = std::ranges::find(server.ports, port, &PortFacts::port);
+    return found != server.ports.end() && found->busy && !server.running() && !server.step_running;
+  });
+}
+
 // `explained` has, for each host, the hosts whose connections to it fail for a reason that was already reported.
 void check_connections(const ClusterFacts& facts, const std::map<std::string, std::set<std::string>>& explained,
                        cmd::Findings& out) {
@@ -136,6 +166,7 @@ void check_connections(const ClusterFacts& facts, const std::map<std::string, st
   for (const ConnectionFacts& connection : facts.connections) {
     const auto target = explained.find(connection.to);
     if (connection.error.empty() || target == explained.end() || target->second.contains(connection.from)) continue;
+    if (is_port_unavailable(facts, connection.to, connection.port)) continue;
     failed[{connection.to, connection.address, connection.port, connection.error}].insert(connection.from);
   }
   for (const auto& [target, sources] : failed) {
@@ -184,6 +215,7 @@ void check_network(const ClusterSpec& spec, const ClusterFacts& facts, cmd::Find
     explained[hosts[i].spec->name] = check_address(spec, hosts[i], hosts, out);
   }
   check_clocks(hosts, out);
+  check_listen_failures(facts, out);
   check_connections(facts, explained, out);
 }
 

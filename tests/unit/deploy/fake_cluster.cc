@@ -109,10 +109,11 @@ class FakeCluster::FakeAgent final : public Agent {
     }
     const FakeServer& own = host_.servers.at(Role::kBroker);
     facts.broker.undone = staged_release(own, own.undone);
+    if (host_.reports_broker_data) facts.broker.dirs = {{.path = "/data/kafka", .has_data = true}};
     return facts;
   }
 
-  static Done handle(const Listen&) { return {}; }
+  static std::vector<ListenFailure> handle(const Listen&) { return {}; }
   static std::vector<ConnectionFacts> handle(const Connect& request) { return request.targets; }
   static LogChunk handle(const ReadLog&) { return {.text = "the last line of the log\n"}; }
   static IsrRecord handle(const RecordIsr&) { return {}; }

@@ -49,6 +49,7 @@ struct FakeHost {
   int32_t id = 0;  // of both servers
   bool reachable = true;
   bool disk_full = false;
+  bool reports_broker_data = false;
   bool zookeeper_responds = true;  // to the agent; the server works in either case
   std::string lock_owner{};
   std::vector<std::string> members{};

@@ -117,6 +117,20 @@ TEST_CASE("bare hosts are checked") {
              {"a", "c", "c", 3888, "timed out"}, {"b", "c", "c", 3888, "timed out"}, {"a", "c", "c", 2888, ""}};
        },
        "problem c: a, b cannot connect to c:3888: timed out; open the port in the firewall of c"},
+      {"",
+       [](Facts& f, HostFacts&) {
+         f.listen_failures["c"] = {{3888, true, "a connection has it"}};
+         f.connections = {{"a", "c", "c", 3888, "refused"}};
+       },
+       "problem c: cannot listen on port 3888: a connection has it; try again"},
+      {"", [](Facts& f, HostFacts&) { f.listen_failures["c"] = {{80, false, "permission denied"}}; },
+       "warning c: cannot listen on port 80: permission denied; set another port"},
+      {"",
+       [](Facts& f, HostFacts& c) {
+         c.broker.ports[0] = {9092, true, 5, "nc"};  // on the loopback address
+         f.connections = {{"a", "c", "c", 9092, "refused"}};
+       },
+       "problem c broker: port 9092 is in use by nc (pid 5)"},
       {"", [](Facts&, HostFacts& c) { c.machine_id = "machine-a"; }, "warning c: it has the same machine id as a"},
       {"", [](Facts&, HostFacts& c) { c.clock_offset_ms = 900; }, ""},
       {"", [](Facts&, HostFacts& c) { c.clock_offset_ms = 2500; }, "warning c: its clock is 2.5 s ahead"},
