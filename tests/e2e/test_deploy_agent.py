@@ -339,6 +339,27 @@ def test_groups_that_are_hidden_by_acls_are_not_taken_for_absent(kz, bare, tmp_p
         dev.stop()
 
 
+def test_overrides_are_verified_by_value(kz, bare, tmp_path_factory):
+    dev = kzlib.Dev(kz, tmp_path_factory.mktemp("dev"), properties="broker.id=1\npassword.encoder.secret=secret\n")
+    try:
+        bare.spec["broker"]["port"] = dev.start().port
+        agent = bare.connect()
+        # The broker reports the first three in another spelling, and hides the last.
+        agent.call("set-overrides", broker=1, changes={
+            "log.cleaner.min.cleanable.ratio": "0.250", "log.cleanup.policy": "compact, delete", "log.preallocate": "FALSE",
+            "listener.name.other.ssl.key.password": "hunter2"})
+
+        # After a notification with this sequence number, the broker skips all later ones.
+        for command in (["set", "/config/brokers/1", '{"version":1,"config":{"message.max.bytes":"2000000","log.retention.ms":"9000000"}}'],
+                        ["create", "/config/changes/config_change_2000000000", '{"version":2,"entity_path":"brokers/1"}']):
+            kzlib.run(kz, "zk-cli", "-server", f"127.0.0.1:{dev.zk_port}", *command, check=0)
+        kzlib.wait_for("the notification", lambda: "=2000000" in dev.tool("configs", "--describe", "--broker", 1).stdout)
+        failure = agent.fails("set-overrides", broker=1, changes={"message.max.bytes": "3000000", "log.retention.ms": "9000000"})
+        assert failure["message"].endswith("does not apply them: message.max.bytes is 2000000 instead of 3000000")
+    finally:
+        dev.stop()
+
+
 def test_listen_connect_and_busy_ports(bare):
     agent = bare.connect(lock=False)
 
@@ -347,7 +368,7 @@ def test_listen_connect_and_busy_ports(bare):
         return [target["error"] for target in agent.exchange(json.dumps({"op": "connect", "body": {"targets": targets}}).encode())["body"]]
 
     with socket.create_server(("127.0.0.1", bare.port)):
-        agent.call("listen", ports=[bare.port, bare.port + 1])
+        assert agent.call("listen", ports=[bare.port, bare.port + 1]) == []
         assert connection_errors() == ["", "", "connection refused"]
         ports = agent.call("facts", resolve_names=False)["zookeeper"]["ports"]
         assert [(port["port"], port["pid"]) for port in ports if port["busy"]] == [(bare.port, os.getpid())]

@@ -1,6 +1,7 @@
 #include "cmd/deploy/agent/cluster_handlers.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <boost/json/parse.hpp>
@@ -16,6 +17,7 @@
 #include "cmd/deploy/agent/cluster_access.h"
 #include "cmd/deploy/agent/drain.h"
 #include "cmd/deploy/model/cluster_requests.h"
+#include "cmd/deploy/planning/live_settings.h"
 #include "cmd/deploy/planning/topology.h"
 #include "cmd/process/four_letter_client.h"
 #include "core/admin/cluster.h"
@@ -59,16 +61,24 @@ Outcome<ZooKeeperState> handle_query_zookeeper(AgentSession& session, const Quer
   return ZooKeeperState{mode, std::strtoll(srvr_field(*response, "Zxid").c_str(), nullptr, 16)};
 }
 
+// Returns the dynamic settings of one broker. Without `keys`, it returns all of them.
+Outcome<std::vector<admin::ConfigEntry>> describe_overrides(cmd::AdminSession& kafka, int32_t broker,
+                                                            std::optional<std::vector<std::string>> keys) {
+  const std::string name = std::to_string(broker);
+  const admin::DescribeConfigsOptions options{
+      .resource_type = kBrokerResource, .names = {name}, .keys = std::move(keys)};
+  auto described = kafka.run(admin::describe_configs, options);
+  KZ_TRY(auto entries, to_outcome("read the settings of broker " + name, std::move(described.at(name))));
+  std::erase_if(entries, [&name](const admin::ConfigEntry& entry) {
+    return !admin::is_dynamic_config(kBrokerResource, name, entry);
+  });
+  return entries;
+}
+
 // Brokers do not reveal sensitive values, so those are empty.
 Outcome<void> read_broker_overrides(cmd::AdminSession& kafka, BrokerState& broker) {
-  const std::string name = std::to_string(broker.id);
-  auto described = kafka.run(admin::describe_configs, {.resource_type = kBrokerResource, .names = {name}});
-  KZ_TRY(const auto entries, to_outcome("read the settings of broker " + name, std::move(described.at(name))));
-  for (const admin::ConfigEntry& entry : entries) {
-    if (admin::is_dynamic_config(kBrokerResource, name, entry)) {
-      broker.broker_overrides[entry.name] = entry.value.value_or("");
-    }
-  }
+  KZ_TRY(const auto entries, describe_overrides(kafka, broker.id, std::nullopt));
+  for (const admin::ConfigEntry& entry : entries) broker.broker_overrides[entry.name] = entry.value.value_or("");
   return {};
 }
 
@@ -177,11 +187,24 @@ Outcome<Recovery> handle_check_recovery(AgentSession& session, const CheckBroker
   return Recovery{status.done(), status.remaining(), status.summary()};
 }
 
-// Only the presence of a key is compared, because brokers normalize values and hide the sensitive ones.
-bool reports_overrides(const BrokerState& broker, const SetOverrides& request) {
-  return std::ranges::all_of(request.changes, [&broker](const auto& change) {
-    return broker.broker_overrides.contains(change.first) == change.second.has_value();
-  });
+// Describes each change that the broker does not report yet. Brokers hide sensitive values, so only the presence of
+// such a key is compared.
+Outcome<std::vector<std::string>> unapplied_overrides(cmd::AdminSession& kafka, const SetOverrides& request) {
+  std::vector<std::string> keys, unapplied;
+  keys.reserve(request.changes.size());
+  for (const auto& change : request.changes) keys.push_back(change.first);
+  KZ_TRY(const auto entries, describe_overrides(kafka, request.broker, std::move(keys)));
+  for (const auto& [key, wanted] : request.changes) {
+    const auto entry = std::ranges::find(entries, key, &admin::ConfigEntry::name);
+    if (entry == entries.end()) {
+      if (wanted) unapplied.push_back(key + " is not set");
+    } else if (!wanted) {
+      unapplied.push_back(key + " is still set");
+    } else if (!entry->sensitive && !same_setting_value(key, entry->value, wanted)) {
+      unapplied.push_back(fmt::format("{} is {} instead of {}", key, entry->value.value_or("null"), *wanted));
+    }
+  }
+  return unapplied;
 }
 
 Outcome<Done> handle_set_overrides(AgentSession& session, const SetOverrides& request) {
@@ -193,14 +216,15 @@ Outcome<Done> handle_set_overrides(AgentSession& session, const SetOverrides& re
   KZ_CHECK(to_outcome("change the settings of broker " + name, kafka->run(admin::incremental_alter_configs, options)));
   // The broker applies the change when ZooKeeper notifies it.
   const auto deadline = std::chrono::steady_clock::now() + kOverridesTimeout;
-  while (std::chrono::steady_clock::now() < deadline) {
+  while (true) {
     std::this_thread::sleep_for(kOverridesPause);
-    BrokerState broker{.id = request.broker};
-    KZ_CHECK(read_broker_overrides(*kafka, broker));
-    if (reports_overrides(broker, request)) return Done{true};
+    KZ_TRY(const std::vector<std::string> unapplied, unapplied_overrides(*kafka, request));
+    if (unapplied.empty()) return Done{true};
+    if (std::chrono::steady_clock::now() < deadline) continue;
+    return failure(fmt::format("broker {} accepted the new settings, but does not apply them: {}", name,
+                               fmt::join(unapplied, "; ")),
+                   "`kz deploy logs` shows why");
   }
-  return failure(fmt::format("broker {} accepted the new settings, but does not apply them", name),
-                 "`kz deploy logs` shows why");
 }
 
 Outcome<ConsumerProtocolGroups> handle_list_groups(AgentSession& session, const ListConsumerProtocolGroups&) {

@@ -74,7 +74,8 @@ struct CheckBrokerRecovery {
 };
 BOOST_DESCRIBE_STRUCT(CheckBrokerRecovery, (), (broker, before))
 
-// Changes the dynamic settings of one running broker; nullopt deletes one. Returns when the broker reports them.
+// Changes the dynamic settings of one running broker; nullopt deletes one. Returns when the broker reports the new
+// values.
 struct SetOverrides {
   static constexpr const char* kName = "set-overrides";
   using Response = Done;

@@ -9,6 +9,7 @@
 
 #include "cmd/deploy/model/cluster_requests.h"
 #include "cmd/deploy/operations/steps.h"
+#include "cmd/deploy/planning/live_settings.h"
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/base/result.h"
@@ -82,7 +83,8 @@ class BrokerRoll {
     const Settings at_start = release_settings(*started);
     SetOverrides deletion{id(host), roll_.change(host).overrides};
     std::erase_if(deletion.changes, [&](const auto& entry) {
-      return setting_value(state->broker_overrides, entry.first) != setting_value(at_start, entry.first);
+      const std::string& key = entry.first;
+      return !same_setting_value(key, setting_value(state->broker_overrides, key), setting_value(at_start, key));
     });
     if (!deletion.changes.empty()) KZ_CHECK(request(deletion, false));
     return {};

@@ -51,6 +51,15 @@ bool can_change_live(const std::string& key, const std::optional<std::string>& f
   return (key != "num.replica.fetchers" && key != "log.cleaner.threads") || is_gradual_change(*known, from, to);
 }
 
+bool same_setting_value(const std::string& key, const std::optional<std::string>& a,
+                        const std::optional<std::string>& b) {
+  if (a == b) return true;
+  const config::ConfigKey* known = config::find_broker_or_listener_key(key);
+  if (known == nullptr || !a || !b) return false;
+  const auto first = config::parse_config(*known, *a), second = config::parse_config(*known, *b);
+  return first && second && *first == *second;
+}
+
 DynamicSettings dynamic_settings(const ServerFacts& server, const BrokerState* state, const Settings& wanted) {
   const Settings current = server.current ? release_settings(*server.current) : Settings();
   DynamicSettings out;
@@ -67,9 +76,15 @@ DynamicSettings dynamic_settings(const ServerFacts& server, const BrokerState* s
   const Settings previous = restarted ? release_settings(*server.previous) : Settings();
   out.foreign = state->cluster_overrides;
   for (const auto& [key, value] : state->broker_overrides) {
-    const bool known = setting_value(current, key) == value || setting_value(wanted, key) == value ||
-                       setting_value(previous, key) == value;
-    (known && can_change_live(key, value, value) ? out.own : out.foreign)[key] = value;
+    std::optional<std::string> released;
+    for (const Settings* release : {&wanted, &current, &previous}) {
+      if (!released && same_setting_value(key, setting_value(*release, key), value)) released = release->at(key);
+    }
+    if (released && can_change_live(key, value, value)) {
+      out.own[key] = *released;
+    } else {
+      out.foreign[key] = value;
+    }
   }
   return out;
 }
@@ -82,7 +97,7 @@ void report_hidden_settings(const std::string& where, const BrokerState& state, 
       if (dynamic.own.contains(other)) break;
       const auto hiding = setting_value(dynamic.foreign, other);
       if (!hiding) continue;
-      if (other == key ? *hiding != value : !wanted.contains(other)) {
+      if (other == key ? !same_setting_value(key, hiding, value) : !wanted.contains(other)) {
         const bool of_broker = state.broker_overrides.contains(other);
         out.push_back(
             {cmd::Level::kWarning, where,

@@ -14,9 +14,14 @@ namespace kz::deploy {
 bool can_change_live(const std::string& key, const std::optional<std::string>& from,
                      const std::optional<std::string>& to);
 
+// Whether two spellings are the same value of a broker key, such as "0.50" and "0.5". Brokers report values in a
+// normalized form. nullopt equals only itself.
+bool same_setting_value(const std::string& key, const std::optional<std::string>& a,
+                        const std::optional<std::string>& b);
+
 // The dynamic settings that apply to one broker, by their origin.
 struct DynamicSettings {
-  Settings own{};      // set by an earlier live change
+  Settings own{};      // set by an earlier live change; spelled as in the release
   Settings foreign{};  // set by someone else for this broker or for all brokers; never changed by kz deploy
 };
 

@@ -218,7 +218,8 @@ void plan_undone_overrides(const std::vector<const HostSpec*>& brokers, const Cl
     const Settings undone = release_settings(*server.undone), current = release_settings(*server.current);
     for (const auto& [key, value] : state->broker_overrides) {
       const auto wanted = setting_value(current, key);
-      if (setting_value(undone, key) != value || wanted == value || !can_change_live(key, value, value)) continue;
+      if (!same_setting_value(key, setting_value(undone, key), value) || !can_change_live(key, value, value)) continue;
+      if (same_setting_value(key, wanted, value)) continue;
       change.differences.push_back(masked_difference(key, value, wanted, true));
       change.overrides[key] = std::nullopt;
     }
