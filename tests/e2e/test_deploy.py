@@ -17,6 +17,7 @@ from terminal import Terminal
 
 RECORDS = [f"record {number}" for number in range(30)]
 PORT = r"(?m)^([a-z-]*port) = \d+"
+PATIENT_PRODUCER = "--request-timeout-ms", 60000, "--message-send-max-retries", 1000  # the defaults give up after a few seconds
 
 
 class PseudoCluster:
@@ -41,13 +42,19 @@ class PseudoCluster:
         self.tool("topics", "--create", "--topic", name, *args)
         wait_for_same_metadata([int(port) for port in re.findall(r"(?m)^port = (\d+)", self.file.read_text())])
 
+    def replicas(self, topic):
+        """Returns the brokers of the topic's first partition."""
+        return json.loads(self.tool("topics", "--describe", "--topic", topic, "-o", "json"))[0]["replicas"]
+
     def set(self, table, key, value):
         text = re.sub(rf'(?m)^"{re.escape(key)}" = .*\n', "", self.file.read_text())
         self.file.write_text(text.replace(f"[{table}]\n", f'[{table}]\n"{key}" = {json.dumps(value)}\n'))
 
-    def add_host(self, number):
+    def add_host(self, number, zookeeper=True):
         table = re.search(r"(?ms)^\[hosts\.node1\]$.*?(?=^\[|\Z)", self.file.read_text())[0]
         table = table.replace("node1", f"node{number}").replace("-id = 1", f"-id = {number}")
+        if not zookeeper:
+            table = re.sub(r"(?m)^(zookeeper|quorum|election)-.*\n", "", table)
         self.file.write_text(self.file.read_text() + "\n" + with_free_ports(table))
 
     def status(self, check=0):
@@ -102,8 +109,7 @@ def cluster(kz, tmp_path_factory):
         assert "6 to install" in made.deploy("plan", check=2).stdout
         made.first_apply = made.deploy("apply").stdout
         made.create_topic("t", "--partitions", 6)
-        patient = "--request-timeout-ms", 60000, "--message-send-max-retries", 1000  # the defaults give up after a few seconds
-        made.tool("console-producer", "--topic", "t", *patient, input="\n".join(RECORDS))
+        made.tool("console-producer", "--topic", "t", *PATIENT_PRODUCER, input="\n".join(RECORDS))
         yield made
     finally:
         made.close()
@@ -145,6 +151,15 @@ def test_busy_port_stops_apply_before_anything_is_installed(kz, tmp_path):
         assert f"port {port} is in use" in bare.deploy("apply", check=1).stdout
     assert not list(tmp_path.glob("hosts/*/kz/bin/*"))
     assert "No problems found" in bare.deploy("check").stdout
+
+
+def test_port_of_an_outgoing_connection_is_not_taken_for_a_firewall(kz, tmp_path):
+    bare = PseudoCluster(kz, tmp_path, 1)
+    port = int(re.search(r"(?m)^port = (\d+)", bare.file.read_text())[1])
+    with socket.create_server(("127.0.0.1", 0)) as peer, socket.create_connection(peer.getsockname(), source_address=("127.0.0.1", port)):
+        output = bare.deploy("apply", check=1).stdout
+    assert re.search(rf"cannot listen on port {port}: it is the local port of a connection of \S+ \(pid {os.getpid()}\)", output), output
+    assert "firewall" not in output
 
 
 def test_first_apply_records_the_id_and_leaves_no_topic(cluster):
@@ -282,6 +297,38 @@ def test_stop_and_start(cluster):
     assert cluster.status()["partitions"]["under_replicated"] == 0
 
 
+def test_election_ports_change_only_while_the_ensemble_is_stopped(cluster):
+    pids = cluster.pids()
+    cluster.file.write_text(re.sub(r"(?m)^election-port = \d+", lambda _: f"election-port = {kzlib.free_port()}", cluster.file.read_text()))
+    assert "election-port of server 3 cannot change" in cluster.deploy("plan", check=1).stdout
+    output = cluster.deploy("apply", "--yes", check=1).stdout
+    assert not cluster.restarted_since(pids)
+    cluster.deploy(*re.search(r"`kz deploy (stop [^`]+)`", output)[1].split(), "--yes")
+    cluster.deploy("apply", "--yes")
+    assert cluster.restarted_since(pids) == servers("zookeeper")
+    cluster.assert_records()
+
+
+def test_remove_gives_up_after_the_timeout_and_reverts_the_move(cluster):
+    """The throttle lets one fetch of 1 MiB through, and then none for about ten seconds."""
+    text, pids = cluster.file.read_text(), cluster.pids()
+    cluster.add_host(5, zookeeper=False)
+    cluster.deploy("apply")
+    cluster.create_topic("large", "--replica-assignment", "5:1:2")
+    cluster.tool("console-producer", "--topic", "large", *PATIENT_PRODUCER, input=("x" * 100_000 + "\n") * 80)
+
+    error = cluster.deploy("remove", "node5", "--yes", "--throttle", "1kB", "--timeout", 1, check=1).stderr
+    assert "no progress for 1 s: large-0 waits for broker 3" in error
+    assert "[hosts.node5]" in cluster.file.read_text() and cluster.pids()["node5", "broker"]
+    kzlib.wait_for("the move to be reverted", lambda: sorted(cluster.replicas("large")) == [1, 2, 5])
+    kzlib.wait_for("the throttles to be removed", lambda: "throttled" not in cluster.tool("configs", "--describe", "--entity-type", "brokers"))
+
+    cluster.deploy("remove", "node5", "--yes", "--throttle", "none")
+    assert sorted(cluster.replicas("large")) == [1, 2, 3]
+    assert cluster.file.read_text().strip() == text.strip() and not cluster.restarted_since(pids)
+    cluster.tool("topics", "--delete", "--topic", "large")
+
+
 def test_add_and_remove_a_host_with_both_servers(cluster):
     text = cluster.file.read_text()
     cluster.add_host(4)
@@ -291,7 +338,7 @@ def test_add_and_remove_a_host_with_both_servers(cluster):
     assert "Moved 1 replica" in cluster.deploy("remove", "node4", "--yes", "--throttle", "200MB").stdout
     cluster.assert_stopped(pids, "node4")
     assert cluster.file.read_text().strip() == text.strip()
-    assert sorted(json.loads(cluster.tool("topics", "--describe", "--topic", "moved", "-o", "json"))[0]["replicas"]) == [1, 2, 3]
+    assert sorted(cluster.replicas("moved")) == [1, 2, 3]
     assert (cluster.dir / "hosts/node4/kafka/meta.properties").exists()
     cluster.deploy("plan")
     assert "cannot do without" in cluster.deploy("remove", "node3", "--yes", check=1).stderr

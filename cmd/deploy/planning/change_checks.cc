@@ -12,6 +12,7 @@
 #include "cmd/deploy/planning/secure_settings.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/text/text.h"
+#include "core/zk/config/quorum_config.h"
 
 namespace kz::deploy {
 namespace {
@@ -63,6 +64,36 @@ void check_ensemble_change(const ClusterSpec& spec, const HostSpec& host, const 
                    fmt::format("the release has the voter {}, which was removed from the cluster", changed[0]),
                    "add that server to cluster.toml and run `kz deploy apply`"});
   }
+}
+
+zk::QuorumConfig ensemble_in(const Settings& zoo_cfg) {
+  zk::QuorumConfig ensemble;
+  for (const auto& [key, value] : zoo_cfg) (void)zk::add_quorum_property(ensemble, key, value);
+  return ensemble;
+}
+
+// A server connects to the ports that its own file lists. The first one to restart could therefore not rejoin the
+// others, and the second restart would end the quorum.
+void check_peer_port_change(const Settings& started, const Settings& wanted, cmd::Findings& out) {
+  const zk::QuorumConfig before = ensemble_in(started), after = ensemble_in(wanted);
+  std::vector<std::string> changes;
+  size_t common_count = 0;
+  for (const auto& [id, server] : before.servers) {
+    const auto next = after.servers.find(id);
+    if (next == after.servers.end()) continue;
+    ++common_count;
+    const zk::QuorumServer::Address &from = server.addresses.front(), &to = next->second.addresses.front();
+    if (from.quorum.port != to.quorum.port) changes.push_back(fmt::format("quorum-port of server {}", id));
+    if (from.election.port != to.election.port) changes.push_back(fmt::format("election-port of server {}", id));
+  }
+  if (changes.empty() || common_count == 1) return;
+  const std::string what = fmt::format(
+      "{} cannot change in a rolling restart, because servers with the old and the new ports may not form a quorum",
+      fmt::join(changes, ", "));
+  if (std::ranges::find(out, what, &cmd::Finding::what) != out.end()) return;
+  out.push_back({cmd::Level::kProblem, "ZooKeeper", what,
+                 "stop the whole ensemble with `kz deploy stop --role zookeeper --accept-outage`, and then run `apply` "
+                 "or `rollback` again; the brokers keep running, but cannot change leaders in between"});
 }
 
 std::string chroot_in(const Settings& settings) {
@@ -191,6 +222,7 @@ void check_target(const ClusterSpec& spec, const HostSpec& host, const ServerFac
   } else {
     check_zookeeper_identity(host, installed, wanted, out);
     check_ensemble_change(spec, host, installed, wanted, out);
+    if (server.running()) check_peer_port_change(release_settings(*server.started), wanted, out);
   }
 }
 

@@ -218,6 +218,20 @@ TEST_CASE("someone else's dynamic setting is named and left alone") {
         "a broker: change live\n  message.max.bytes: 100 -> 200\nPlan: 1 to change live.\n");
 }
 
+TEST_CASE("a live setting that the broker reports in another spelling still follows the file") {
+  const std::string key = "log.cleanup.policy";
+  ModelCluster cluster(three_hosts());
+  cluster.edit(with_kafka(key + " = 'compact, delete'"));
+  cluster.apply();
+  for (const char* host : {"a", "b", "c"}) cluster.broker(host).broker_overrides.at(key) = "compact,delete";
+  CHECK(cluster.plan().changes.empty());
+  CHECK(finding_lines(cluster.plan().findings) == "");
+  CHECK(cluster.rollback_plan().changes.at(0).overrides.contains(key));
+  cluster.edit(with_kafka(key + " = 'compact'"));
+  cluster.apply();
+  CHECK(cluster.settings_in_use("a").at(key) == "compact");
+}
+
 TEST_CASE("a hand edit is shown, and overwritten only on request") {
   ModelCluster cluster(three_hosts());
   ServerFacts& server = cluster.server({"b", Role::kBroker});
@@ -240,6 +254,30 @@ TEST_CASE("only a stopped server can change the port through which it is observe
     cluster.apply();
     CHECK_CONTAINS_TEXT(finding_lines(cluster.rollback_plan().findings), "a rollback cannot change");
   }
+}
+
+TEST_CASE("the ports between ZooKeeper servers change only while the whole ensemble is stopped") {
+  const std::pair<std::string, std::string> cases[] = {
+      {three_hosts("defaults.election-port = 3999"),
+       "election-port of server 1, election-port of server 2, election-port of server 3"},
+      {three_hosts("", "quorum-port = 2999"), "quorum-port of server 3"}};
+  for (const auto& [text, ports] : cases) {
+    ModelCluster cluster(three_hosts());
+    cluster.edit(text);
+    for (const char* host : {"c", "b", "a"}) {
+      const cmd::Findings findings = cluster.plan().findings;
+      CHECK(findings.size() == 1);
+      CHECK_CONTAINS_TEXT(finding_lines(findings), "problem ZooKeeper: " + ports + " cannot change in a rolling");
+      cluster.server({host, Role::kZooKeeper}).started.reset();
+    }
+    CHECK(finding_lines(cluster.plan().findings) == "");
+    cluster.apply();
+    CHECK_CONTAINS_TEXT(finding_lines(cluster.rollback_plan().findings), ports + " cannot change");
+  }
+  const std::string one_host = three_hosts().substr(0, three_hosts().find("[hosts.b]"));
+  ModelCluster single(one_host);
+  single.edit(one_host + "election-port = 3999");
+  CHECK(finding_lines(single.plan().findings) == "");
 }
 
 TEST_CASE("changes that would lose data or a quorum are problems") {
