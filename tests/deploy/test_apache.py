@@ -11,6 +11,8 @@ import sys
 import pytest
 
 import apache_install as apache
+import consumer_protocol
+import kafkawire
 import kzlib
 import ssh_hosts
 import transactional_load
@@ -262,10 +264,50 @@ class TestKafka34WithSystemdUnits:
 def start_newest(hosts):
     apache.install(hosts, "3.9.1", "3.6.3", lambda number: (
         f"broker.id={number}\nlisteners=PLAINTEXT://kafka{number}:9092\ncompression.zstd.level=5\nremote.log.reader.threads=4\n"
-        "transaction.state.log.num.partitions=3\n"), ("kafka", "zookeeper"))
+        "transaction.state.log.num.partitions=3\ngroup.consumer.session.timeout.ms=600000\ngroup.consumer.max.session.timeout.ms=600000\n"),
+        ("kafka", "zookeeper"))
     for host in hosts:
         host.write(f"{apache.KAFKA_HOME}/config/jaas.conf", "// The unit names this file.\n")
     start_units(hosts)
+
+
+def ask_coordinator(cluster, group, request):
+    """Returns request(connection), for a connection to the group's coordinator."""
+    def connect(name):
+        return contextlib.closing(kafkawire.Connection(9092, cluster.hosts[name].address))
+
+    with cluster.hosts.lab.network(), connect("kafka1") as bootstrap:
+        name = kzlib.wait_for("the coordinator", lambda: bootstrap.ask("FindCoordinator", 3, Key=group)["Host"])
+        with connect(name) as coordinator:
+            return request(coordinator)
+
+
+def roll_back_after_a_consumer_protocol_group_has_emptied(cluster):
+    """The rollback is rejected while the group has a member. Afterwards, Apache's brokers have the group's offset."""
+    group, topic = "modern", cluster.load.topic
+
+    def join_and_commit(connection):
+        epoch = consumer_protocol.join(connection, group, "a", topic)["MemberEpoch"]
+        return connection.ask("OffsetCommit", 9, GroupId=group, MemberId="a", GenerationIdOrMemberEpoch=epoch, Topics=[
+            dict(Name=topic, Partitions=[dict(PartitionIndex=0, CommittedOffset=7)])])["Topics"][0]["Partitions"][0]["ErrorCode"]
+
+    def committed_offset(connection):
+        response = connection.ask("OffsetFetch", 5, GroupId=group, Topics=[dict(Name=topic, PartitionIndexes=[0])])
+        return response["Topics"][0]["Partitions"][0]["CommittedOffset"]
+
+    def pids():
+        return [server["pid"] for server in json.loads(cluster.deploy("status", "-o", "json").stdout)["servers"]]
+
+    assert ask_coordinator(cluster, group, join_and_commit) == 0
+    before = pids()
+    for arguments in [], ["--apache"]:
+        output = cluster.deploy("rollback", "--yes", *arguments, check=1).output
+        assert f"the members of 1 group ({group}) would fail" in output and "--accept-outage" in output
+    assert pids() == before
+
+    ask_coordinator(cluster, group, lambda connection: consumer_protocol.heartbeat(connection, group, "a", -1))
+    assert f"the last members of 1 group ({group})" in cluster.deploy("rollback", "--yes").output
+    kzlib.wait_for("Apache's coordinator to return the offset", lambda: ask_coordinator(cluster, group, committed_offset) == 7)
 
 
 def test_kafka_39_at_its_default_protocol_is_replaced_and_brought_back_under_transactions(binary):
@@ -281,7 +323,7 @@ def test_kafka_39_at_its_default_protocol_is_replaced_and_brought_back_under_tra
         assert cluster.count_jvms("kafka.Kafka") == 0
         assert "inter.broker.protocol.version=3.9" in cluster.kz_config("kafka1")
         cluster.verify()
-        cluster.deploy("rollback", "--yes")
+        roll_back_after_a_consumer_protocol_group_has_emptied(cluster)
         assert cluster.count_jvms("kafka.Kafka") == 3
         cluster.verify()
         transactions.stdin.close()

@@ -64,6 +64,15 @@ bool brings_back_apache_broker(const ClusterFacts& facts, const Plan& plan) {
   });
 }
 
+// Only kz's brokers can have such groups. A stopped broker counts by the release that it would start with.
+bool may_have_consumer_protocol_groups(const ClusterFacts& facts) {
+  return std::ranges::any_of(facts.hosts, [](const auto& entry) {
+    const ServerFacts& broker = entry.second.broker;
+    const std::optional<Release>& release = broker.running() ? broker.started : broker.current;
+    return release && !release->apache;
+  });
+}
+
 std::string group_sample_text(const GroupSample& sample) {
   return fmt::format("{} ({}{})", count_text(sample.count, "group"), fmt::join(sample.first, ", "),
                      sample.count > std::ssize(sample.first) ? ", ..." : "");
@@ -120,7 +129,7 @@ Outcome<void> check_outages(Deployment& deployment, const ClusterFacts& facts, c
                                    partition_lines(verdict->outages, verdict->outage_count)),
                        "`kz rebalance` can raise their replication factor"});
   }
-  if (facts.kafka && brings_back_apache_broker(facts, plan)) {
+  if (brings_back_apache_broker(facts, plan) && may_have_consumer_protocol_groups(facts)) {
     KZ_TRY(const cmd::Findings groups, check_consumer_protocol_groups(deployment, level));
     outages.insert(outages.end(), groups.begin(), groups.end());
   }
