@@ -225,3 +225,20 @@ def test_file_of_another_cluster_is_rejected(cluster):
         assert "AAAAAAAAAAAAAAAAAAAAAA" in cluster.deploy(command, "--yes", check=1).output
     cluster.operator.file.write_text(text)
     assert not cluster.restarted_since(pids)
+
+
+def test_destroy_killed_at_each_step(deployed):
+    cluster = deployed
+
+    def check_zookeeper_outlives_the_brokers():
+        running = cluster.pids().keys()
+        assert not running & BROKERS or running >= SERVERS - BROKERS
+
+    killed_at = cluster.operator.deploy_killed_at_each_step("destroy", "--data", "--yes", at="begin-step|uninstall",
+                                                            after_each=check_zookeeper_outlives_the_brokers)
+    assert (count(killed_at, "kStop"), count(killed_at, "uninstall")) == (6, 6)
+    assert not cluster.pids() and "cluster-id" not in cluster.operator.file.read_text()
+    for name in HOSTS:
+        host = cluster.hosts[name]
+        assert not host.exists(INSTALL_DIR)
+        assert not host.sh("find /etc/systemd /var/lib -name 'kz-kafka-*' -o -path '/var/lib/kafka/*' -o -path '/var/lib/zookeeper/*'")

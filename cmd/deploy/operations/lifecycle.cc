@@ -162,6 +162,20 @@ std::vector<ServerName> already_restarted(const RestartMark& mark, const std::ve
   return restarted;
 }
 
+// An adopted server without a release is Apache's, unless an interrupted `destroy` has uninstalled it. That run had
+// stopped all servers first. It has then either deleted this server's data, or left other servers installed.
+bool may_be_uninstalled(const ClusterSpec& spec, const ClusterFacts& facts, const ServerFacts& found,
+                        bool delete_data) {
+  bool any_installed = false;
+  for (const ServerName& server : ServerFilter{}.servers(spec)) {
+    const ServerFacts& other = *server_facts(facts, server);
+    if (other.running()) return false;
+    any_installed |= other.current.has_value();
+  }
+  if (!delete_data) return any_installed;
+  return std::ranges::none_of(found.dirs, [](const DataDirFacts& dir) { return dir.has_data || dir.stored_id; });
+}
+
 Outcome<void> check_destroy(const ClusterSpec& spec, const ClusterFacts& facts, bool delete_data) {
   if (const std::vector<int32_t> ids = unlisted_broker_ids(spec, facts); !ids.empty()) {
     return failure(fmt::format("broker {} uses this cluster, but no host in the file has its broker-id", ids.front()),
@@ -171,7 +185,8 @@ Outcome<void> check_destroy(const ClusterSpec& spec, const ClusterFacts& facts, 
   for (const ServerName& server : ServerFilter{}.servers(spec)) {
     const ServerFacts& found = *server_facts(facts, server);
     const bool adopted = apache_install(*host_named(spec, server.host), server.role) != nullptr;
-    if (found.current ? found.current->apache.has_value() : adopted) {
+    if (found.current ? found.current->apache.has_value()
+                      : adopted && !may_be_uninstalled(spec, facts, found, delete_data)) {
       return failure(server_text(spec, server) + " is Apache's server, which kz did not install",
                      "`kz deploy stop` stops it; remove it the way it was installed");
     }

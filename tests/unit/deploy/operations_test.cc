@@ -241,6 +241,18 @@ TEST_CASE("Apache's brokers do not come back while groups use the consumer proto
     CHECK(passes(false));
     CHECK(cluster.output.contains("could not check for groups"));
   }
+  SUBCASE("a rollback of stopped brokers warns that it cannot check") {
+    REQUIRE(facts.kafka);
+    facts.kafka.reset();
+    for (auto& entry : facts.hosts) entry.second.broker.started.reset();
+    cluster.kafka_responds = false;
+    CHECK(passes(false));
+    CHECK(cluster.output.contains("could not check for groups"));
+
+    for (auto& entry : facts.hosts) entry.second.broker.current.reset();  // as before a migration
+    CHECK(passes(false));
+    CHECK(cluster.output == "");
+  }
   SUBCASE("a rollback to another release of kz is not affected") {
     plan.changes[0].target.apache.reset();
     CHECK(passes(false));
@@ -523,6 +535,51 @@ TEST_CASE("destroy asks for the name, and deletes data only on request") {
   CHECK(cluster.violated() == "");
   CHECK(cluster.destroy(true) == "");
   CHECK(cluster.take_events("delete").size() == 6);
+}
+
+TEST_CASE("destroy rejects a server of Apache") {
+  Installed cluster;
+  cluster.spec.hosts[0].broker->apache = ApacheInstall{};
+  FakeServer& broker = cluster.server("h1", Role::kBroker);
+  bool data = false;
+  SUBCASE("that is stopped while others run") { broker = {}; }
+  SUBCASE("whose data it would delete") {
+    REQUIRE(cluster.stop() == "");
+    cluster.take_events();
+    broker = {};
+    data = cluster.hosts["h1"].reports_broker_data = true;
+  }
+  SUBCASE("in a stopped cluster that was never migrated") {
+    for (auto& entry : cluster.hosts) entry.second = {};
+  }
+  SUBCASE("that a rollback has brought back") {
+    REQUIRE(cluster.stop() == "");
+    cluster.take_events();
+    broker.staged.at(broker.current).apache = ApacheInstall{};
+  }
+  CHECK(cluster.destroy(data).contains("is Apache's server"));
+  CHECK(cluster.events() == "");
+}
+
+TEST_CASE("destroy finishes after a kill at any request, also in a cluster that was migrated") {
+  for (const bool migrated : {false, true}) {
+    for (const bool data : {false, true}) {
+      CAPTURE(migrated);
+      CAPTURE(data);
+      const auto prepare = [migrated](Installed& cluster) {
+        if (!migrated) return;
+        for (HostSpec& host : cluster.spec.hosts) host.broker->apache = host.zookeeper->apache = ApacheInstall{};
+      };
+      for_each_kill_point(
+          3, 3, prepare, [data](Installed& cluster) { return cluster.destroy(data); },
+          [data](Installed& cluster) {
+            REQUIRE(cluster.take_events(data ? "uninstall" : "delete").empty());
+            for (const auto& host : cluster.hosts) {
+              for (const auto& server : host.second.servers) REQUIRE(server.second.staged.empty());
+            }
+          });
+    }
+  }
 }
 
 TEST_CASE("killed at any request, the same command finishes the job safely") {
