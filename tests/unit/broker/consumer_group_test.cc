@@ -254,6 +254,22 @@ TEST_CASE("members cannot exceed the group's size, the memory budget or the size
   CHECK(d.log.size() == 2);
 }
 
+TEST_CASE_FIXTURE(TwoConsumers, "a group subscribes to at most 100,000 topics") {
+  a.topics.clear();
+  b.topics.clear();
+  for (int i = 0; i < 99'999; ++i) (i % 2 == 0 ? a : b).topics.push_back(std::to_string(i));
+  REQUIRE((a.beat() == ErrorCode::kNone && b.beat() == ErrorCode::kNone));
+  DrivenConsumer c{d, "c", {"0", "t", "u"}};
+  CHECK(c.beat() == ErrorCode::kInvalidRequest);
+  c.topics = {"0", "t"};
+  CHECK(c.beat() == ErrorCode::kNone);
+  // A topic that the member drops makes room for another, unless other members subscribe to it too.
+  c.topics = {"0", "u"};
+  CHECK(c.beat() == ErrorCode::kNone);
+  c.topics = {"t", "u"};
+  CHECK(c.beat() == ErrorCode::kInvalidRequest);
+}
+
 TEST_CASE("with failed appends, lost responses and failovers, no partition has two owners and the group converges") {
   for (uint64_t seed = 1; seed <= 100; ++seed) {
     CAPTURE(seed);

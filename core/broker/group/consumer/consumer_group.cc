@@ -16,6 +16,9 @@ namespace {
 
 using HeartbeatMessage = kafka::ConsumerGroupHeartbeatRequest;
 
+// A heartbeat with one new topic name makes the group look all its topics up, on the reactor.
+constexpr size_t kGroupTopicsMax = 100'000;
+
 // Returns the member's metadata after the heartbeat, or nullopt if it is unchanged.
 std::optional<ConsumerMetadata> updated_metadata(const ConsumerMetadata& current, const ConsumerHeartbeat& input) {
   std::optional<ConsumerMetadata> out;
@@ -168,6 +171,15 @@ ConsumerHeartbeatResponse ConsumerGroup::join_or_update(const ConsumerHeartbeat&
   KZ_ASSERT_MSG(metadata || !is_new, "a joining member has a rebalance timeout");
   MemoryBudget::Reservation memory;
   if (metadata) {
+    // Regular expressions may have taken the group beyond the limit. Members then still can do what adds no topics.
+    const std::vector<std::string> none;
+    const size_t topics = subscriptions_.size_after(is_new ? none : member->metadata.subscribed_topic_names,
+                                                    metadata->subscribed_topic_names);
+    if (topics > std::max(kGroupTopicsMax, subscriptions_.size())) {
+      return heartbeat_error(
+          ErrorCode::kInvalidRequest,
+          fmt::format("The group would subscribe to more than {} topics. Subscribe to fewer topics.", kGroupTopicsMax));
+    }
     const size_t bytes = consumer_member_bytes(request, *metadata);
     memory = environment.memory.reserve(bytes);
     if (!memory) {

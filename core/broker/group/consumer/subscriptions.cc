@@ -63,6 +63,14 @@ bool Subscriptions::remove(const ConsumerMetadata& member) {
   return true;
 }
 
+size_t Subscriptions::size_after(const std::vector<std::string>& before, const std::vector<std::string>& after) const {
+  const auto added = std::ranges::count_if(after, [&](const std::string& name) { return !contains(name); });
+  const auto dropped = std::ranges::count_if(before, [&](const std::string& name) {
+    return topics_.at(name).references == 1 && !std::ranges::binary_search(after, name);
+  });
+  return size() + static_cast<size_t>(added) - static_cast<size_t>(dropped);
+}
+
 bool Subscriptions::member_subscribes(const ConsumerMetadata& member, const std::string& topic) const {
   return std::ranges::binary_search(member.subscribed_topic_names, topic) ||
          std::ranges::binary_search(matching_topics(*member.subscribed_topic_regex), topic);

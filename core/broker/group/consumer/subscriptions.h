@@ -25,6 +25,9 @@ class Subscriptions {
   // Returns true if the member was the last one with its regular expression.
   bool remove(const ConsumerMetadata& member);
 
+  size_t size() const { return topics_.size(); }  // the number of topics, including those that do not exist
+  // What size() would be if a member replaced its topic names `before` by `after`. Both are sorted and distinct.
+  size_t size_after(const std::vector<std::string>& before, const std::vector<std::string>& after) const;
   bool contains(const std::string& topic) const { return topics_.contains(topic); }
   bool member_subscribes(const ConsumerMetadata& member, const std::string& topic) const;
   // The subscribed topics that exist and have an id, sorted by name.
