@@ -44,7 +44,8 @@ std::shared_ptr<ClientSession> KafkaApis::on_open(ConnectionInfo connection) {
 }
 
 const ServedApi* KafkaApis::admit(const BrokerSession& session, const Result<kafka::RequestHeader>& header,
-                                  Reply& reply) {
+                                  const IncomingRequest& request) {
+  Reply& reply = *request.reply;
   const ServedApi* const api = header ? find_served_api(header->api_key) : nullptr;
   if (api == nullptr) {
     log_.warn("Closing socket for {} because of error: {} api_key={}", session.peer(),
@@ -61,7 +62,14 @@ const ServedApi* KafkaApis::admit(const BrokerSession& session, const Result<kaf
     kafka::ApiVersionsResponse response;
     response.error_code = kafka::ErrorCode::kUnsupportedVersion;
     response.api_keys.push_back({api->api_key, api->min_version, api->max_version});
+    RequestTimer timer;
+    if (RequestTimes* const times = services_.broker.request_times()) {
+      timer = {*times, kafka::ApiVersionsRequest::kApiKey, 0, request.now.mono, *request.reactor};
+    }
+    const RunningHandler running(timer);
+    timer.count_errors(response);
     reply.send(kafka::encode_response(header->correlation_id, 0, response));
+    timer.completed();
     return nullptr;
   }
   log_.warn("Closing socket for {} because of error: unsupported version api_key={} version={} client_id={}",
@@ -96,7 +104,7 @@ void KafkaApis::dispatch(std::shared_ptr<BrokerSession> session, IncomingRequest
   const Slice frame = request.frame;  // outlives the reader, which returns slices of it
   Reader reader(frame);
   auto header = kafka::decode_request_header(reader);
-  const ServedApi* const api = admit(*session, header, *request.reply);
+  const ServedApi* const api = admit(*session, header, request);
   if (api == nullptr) return;
   RequestContext context(std::move(session), std::move(*header), std::move(request));
   classify(context, reader);

@@ -30,7 +30,8 @@ class KafkaApis final : public RequestService {
   RequestTimer timer_of(const ServedApi& api, const RequestContext& context, Reader body) const;
   // Checks the API key and version of every request. Returns null if the request was rejected, in which case an error
   // response was sent or the connection was closed.
-  const ServedApi* admit(const BrokerSession& session, const Result<kafka::RequestHeader>& header, Reply& reply);
+  const ServedApi* admit(const BrokerSession& session, const Result<kafka::RequestHeader>& header,
+                         const IncomingRequest& request);
 
   const Services services_;
   const SessionHost session_host_;

@@ -166,6 +166,9 @@ def test_request_errors_are_counted_by_request_and_error(monitored, topic):
         c.ask("Fetch", 11, ReplicaId=-1, Topics=fetch)
         # Version 8 has an error code per group. The top-level field of the older versions must not count as a success.
         c.ask("OffsetFetch", 8, Groups=[])
+        # The broker responds to an unsupported version of ApiVersions with version 0.
+        name, _, correlation = c.send("ApiVersions", 99)
+        assert c.receive((name, 0, correlation))["ErrorCode"] == 35
     after = scrape(monitored.metrics)
 
     def added(**labels):
@@ -175,6 +178,7 @@ def test_request_errors_are_counted_by_request_and_error(monitored, topic):
     assert added(request="Produce", error="NONE") == 2
     assert added(request="Fetch", error="OFFSET_OUT_OF_RANGE") == 1
     assert added(request="OffsetFetch") == 0
+    assert added(request="ApiVersions", error="UNSUPPORTED_VERSION") == 1
 
 
 def test_broker_and_process_metrics(monitored):
