@@ -31,6 +31,54 @@ constexpr ClientApi kClientApis34[] = {
     {64, "UnregisterBroker", 0, true},
 };
 
+// The APIs that are new or have changed since 3.4.0. Source: ApiKeys.java and the schemas @ 3.9.1.
+constexpr ClientApi kClientApiChanges39[] = {
+    {0, "Produce", 11, false},
+    {1, "Fetch", 17, false},
+    {2, "ListOffsets", 9, false},
+    {8, "OffsetCommit", 9, false},
+    {9, "OffsetFetch", 9, false},
+    {10, "FindCoordinator", 6, false},
+    {16, "ListGroups", 5, false},
+    {18, "ApiVersions", 4, false},
+    {22, "InitProducerId", 5, false},
+    {24, "AddPartitionsToTxn", 5, false},
+    {25, "AddOffsetsToTxn", 4, false},
+    {26, "EndTxn", 4, false},
+    {28, "TxnOffsetCommit", 4, false},
+    {52, "Vote", 1, true},
+    {53, "BeginQuorumEpoch", 1, true},
+    {54, "EndQuorumEpoch", 1, true},
+    {55, "DescribeQuorum", 2, false},
+    {56, "AlterPartition", 3, false},
+    {59, "FetchSnapshot", 1, true},
+    {60, "DescribeCluster", 1, false},
+    {62, "BrokerRegistration", 4, true},
+    {63, "BrokerHeartbeat", 1, true},
+    {64, "UnregisterBroker", 0, false},
+    {66, "ListTransactions", 1, false},
+    {68, "ConsumerGroupHeartbeat", 0, false},
+    {69, "ConsumerGroupDescribe", 0, false},
+    {70, "ControllerRegistration", 0, true},
+    {71, "GetTelemetrySubscriptions", 0, false},
+    {72, "PushTelemetry", 0, false},
+    {73, "AssignReplicasToDirs", 0, true},
+    {74, "ListClientMetricsResources", 0, false},
+    {75, "DescribeTopicPartitions", 0, false},
+    {76, "ShareGroupHeartbeat", 0, false},
+    {77, "ShareGroupDescribe", 0, false},
+    {78, "ShareFetch", 0, false},
+    {79, "ShareAcknowledge", 0, false},
+    {80, "AddRaftVoter", 0, false},
+    {81, "RemoveRaftVoter", 0, false},
+    {82, "UpdateRaftVoter", 0, true},
+    {83, "InitializeShareGroupState", 0, false},
+    {84, "ReadShareGroupState", 0, false},
+    {85, "WriteShareGroupState", 0, false},
+    {86, "DeleteShareGroupState", 0, false},
+    {87, "ReadShareGroupStateSummary", 0, false},
+};
+
 // Source: ApiKeys.java and the schemas @ 4.4.0.
 constexpr ClientApi kClientApis44[] = {
     {0, "Produce", 13, false},
@@ -167,7 +215,14 @@ std::span<const ClientApi> client_apis(ClientRelease release) {
     std::erase_if(known, [](const ClientApi& api) { return api.max_version < 0; });
     return known;
   }();
-  return apis34;
+  static const std::vector<ClientApi> apis39 = [] {
+    std::vector<ClientApi> known(std::begin(kClientApiChanges39), std::end(kClientApiChanges39));
+    for (const ClientApi& api : apis34) {
+      if (std::ranges::count(kClientApiChanges39, api.key, &ClientApi::key) == 0) known.push_back(api);
+    }
+    return known;
+  }();
+  return release == ClientRelease::k39 ? apis39 : apis34;
 }
 
 const ClientApi* find_client_api(ClientRelease release, int16_t key) {

@@ -44,7 +44,7 @@ Task<AdminResult<void>> unregister_broker(Client& client, BrokerId id);
 // ---- API versions ----
 
 // A release of Apache's Java client.
-enum class ClientRelease : uint8_t { k34, k44 };
+enum class ClientRelease : uint8_t { k34, k39, k44 };
 
 // An API that a client release implements.
 struct ClientApi {

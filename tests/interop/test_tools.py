@@ -9,7 +9,7 @@ Each file in tools/ is a table of command lines. To cover a new tool, add a file
   ? TEXT <- TOOL ..  wait until the output of kz's tool contains TEXT
   & TOOL ARGS        run kz's tool in the background until the end of the table
   + FILE LINE...     write a file with one line for each word
-  release 2.7.1      use the Apache tools of this release instead of 3.4.0
+  release 2.7.1      use the Apache tools of this release instead of 3.4.0; `broker` is the release that the broker implements
 
 $B is the broker, $Z is ZooKeeper and $T is a temporary directory. $X is different for the two tools, so that each has its own topics and
 groups (`--topic t-$X`). Before the comparison, $X, ids, local addresses and times are masked. Stack frames, option lists in usage texts
@@ -29,20 +29,20 @@ HERE = pathlib.Path(__file__).parent / "tools"
 
 
 class Broker:
-    def __init__(self, bootstrap, zookeeper):
-        self.bootstrap, self.zookeeper = bootstrap, zookeeper
+    def __init__(self, bootstrap, zookeeper, release):
+        self.bootstrap, self.zookeeper, self.release = bootstrap, zookeeper, release
 
 
 @pytest.fixture(scope="module", params=["apache", "kz"])
 def broker(request, tmp_path_factory):
     if request.param == "kz":
         dev = request.getfixturevalue("dev")
-        yield Broker(dev.bootstrap, dev.zookeeper)
+        yield Broker(dev.bootstrap, dev.zookeeper, "3.9.1")
         return
     directory = tmp_path_factory.mktemp("apache")
     zk = kzlib.ApacheZooKeeper(directory).wait_ready()
     server = kzlib.ApacheBroker("3.4.0", directory, zk.address).wait_ready()
-    yield Broker(server.bootstrap, zk.address)
+    yield Broker(server.bootstrap, zk.address, "3.4.0")
     server.kill()
     zk.kill()
 
@@ -134,7 +134,7 @@ def test_same_as_apache(kz, broker, java, classes, path, tmp_path):
                     name, *lines = side.words(rest)
                     pathlib.Path(name).write_text("".join(l + "\n" for l in lines))
             elif kind == "release":
-                release = rest
+                release = broker.release if rest == "broker" else rest
             else:
                 assert kind in ("#", ""), f"{path.name}:{number}: {line}"
     finally:

@@ -310,7 +310,9 @@ class JavaTools:
 
     def __init__(self, release):
         self.p = subprocess.Popen([*Jvm.command("384M"),
-                                   "-Djava.security.manager=allow", "--add-opens", "java.base/java.lang=ALL-UNNAMED", tools_log4j(), "-cp", kafka_classpath(release), str(REPO / "tests/lib/JavaTools.java")],
+                                   "-Djava.security.manager=allow", "--add-opens", "java.base/java.lang=ALL-UNNAMED", tools_log4j(),
+                                   "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",  # the logging library in the download of 3.9.1
+                                   "-cp", kafka_classpath(release), str(REPO / "tests/lib/JavaTools.java")],
                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
     def run(self, main_class, *args):

@@ -30,8 +30,16 @@ std::string api_text(const admin::SupportedApi& api, const ClientApi* client_api
   return out + " [usable: " + std::to_string(std::min(client_api->max_version, api.max_version)) + "]";
 }
 
+bool implements_all(ClientRelease release, const std::vector<admin::SupportedApi>& apis) {
+  return std::ranges::all_of(apis, [&](const admin::SupportedApi& api) {
+    const ClientApi* known = admin::find_client_api(release, api.key);
+    return known != nullptr && api.max_version <= known->max_version;
+  });
+}
+
 // Like NodeApiVersions.toString(true): one API per line, in parentheses.
 std::string api_versions_text(const std::vector<admin::SupportedApi>& apis, ClientRelease release) {
+  if (release == ClientRelease::k34 && !implements_all(release, apis)) release = ClientRelease::k39;
   std::map<int16_t, std::string> lines;
   for (const auto& api : apis) lines[api.key] = api_text(api, admin::find_client_api(release, api.key));
   for (const ClientApi& api : admin::client_apis(release)) {
@@ -89,7 +97,7 @@ const Command kBrokerApiVersionsCommand{
     .summary = "Show the API versions that brokers support",
     .synopsis = "--bootstrap-server HOSTS",
     .description =
-        "Prints the version range of each API that each broker supports, and the highest version that a Kafka 3.4 "
+        "Prints the version range of each API that each broker supports, and the highest version that a Kafka 3.9 "
         "client can use, like Apache's kafka-broker-api-versions.sh.",
     .options = kBrokerApiVersionsOptions,
     .grammar = Grammar::kJoptUncaught,
