@@ -73,6 +73,14 @@ bool internal_key(std::string_view name) {
   return name == "producer.id.expiration.check.interval.ms" || name.starts_with("kz.");
 }
 
+// Adds the stored keys that kz does not know, because the tools can delete only keys that DescribeConfigs returns.
+ConfigMap with_unknown_keys(ConfigMap applied, const ConfigMap& stored) {
+  for (const auto& entry : stored) {
+    if (find_broker_or_listener_key(entry.first) == nullptr) applied.insert(entry);
+  }
+  return applied;
+}
+
 }  // namespace
 
 std::vector<ConfigSynonym> BrokerConfigs::synonyms_of(const State& state, std::string_view name, bool sensitive) {
@@ -81,9 +89,10 @@ std::vector<ConfigSynonym> BrokerConfigs::synonyms_of(const State& state, std::s
   const auto add = [&](const std::string& key, const std::string& value, ConfigSource source) {
     out.push_back({key, sensitive ? std::nullopt : std::optional(value), source});
   };
+  const bool known = find_broker_or_listener_key(name) != nullptr;  // an unknown key is stored, but never applied
   const std::pair<const ConfigMap*, ConfigSource> layers[] = {
-      {&state.per_broker, ConfigSource::kDynamicBrokerConfig},
-      {&state.cluster_default, ConfigSource::kDynamicDefaultBrokerConfig},
+      {known ? &state.per_broker : &state.stored_per_broker, ConfigSource::kDynamicBrokerConfig},
+      {known ? &state.cluster_default : &state.stored_default, ConfigSource::kDynamicDefaultBrokerConfig},
       {&state.static_values, ConfigSource::kStaticBrokerConfig},
   };
   for (const auto& [map, source] : layers) {
@@ -140,7 +149,7 @@ std::vector<ConfigEntry> BrokerConfigs::describe_topic(const ConfigMap& override
 
 std::vector<ConfigEntry> BrokerConfigs::describe_broker() const {
   return state_.with([&](const State& s) {
-    const ConfigMap values = merged(s);
+    const ConfigMap values = with_unknown_keys(with_unknown_keys(merged(s), s.stored_per_broker), s.stored_default);
     std::set<std::string> names;
     for (const ConfigKey& key : broker_config_keys()) {
       if (key.dynamic != ConfigDynamic::kDynamicOnly && !internal_key(key.name)) names.insert(std::string(key.name));
@@ -175,7 +184,7 @@ std::vector<ConfigEntry> BrokerConfigs::describe_broker() const {
 std::vector<ConfigEntry> BrokerConfigs::describe_cluster_default() const {
   return state_.with([&](const State& s) {
     std::vector<ConfigEntry> out;
-    for (const auto& [name, value] : s.cluster_default) {
+    for (const auto& [name, value] : with_unknown_keys(s.cluster_default, s.stored_default)) {
       const ConfigKey* key = find_broker_or_listener_key(name);
       ConfigEntry entry;
       entry.name = name;

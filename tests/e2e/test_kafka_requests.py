@@ -5,8 +5,10 @@ import time
 
 import kafkawire
 import kzlib
+import pytest
 
 TOPIC, BROKER = 2, 4
+UNKNOWN_TOPIC_ID = 100
 
 
 def alter(connection, kind, name, **settings):
@@ -28,6 +30,39 @@ def test_config_change_is_visible_immediately(dev, topic):
         assert alter(c, TOPIC, topic, retention_ms=str(i * 1000))["ErrorCode"] == 0
         assert described(c, TOPIC, topic, "retention.ms") == str(i * 1000)
     c.close()
+
+
+@pytest.mark.parametrize("entity, source", [(["--entity-name", "0"], "DYNAMIC_BROKER_CONFIG"), (["--entity-default"], "DYNAMIC_DEFAULT_BROKER_CONFIG")])
+def test_an_unknown_dynamic_broker_key_is_listed_without_its_value_and_can_be_deleted(dev, entity, source):
+    def configs(*words):
+        return dev.tool("configs", "--entity-type", "brokers", *words, check=0).stdout
+
+    line = f"my.key=null sensitive=true synonyms={{{source}:my.key=null}}"
+    configs(*entity, "--alter", "--add-config", "my.key=secret")
+    kzlib.wait_for("the key to be listed", lambda: line in configs(*entity, "--describe"))
+    assert line in configs("--entity-name", 0, "--describe", "--all")
+    configs(*entity, "--alter", "--delete-config", "my.key")
+    kzlib.wait_for("the key to be deleted", lambda: "my.key" not in configs("--entity-name", 0, "--describe", "--all"))
+
+
+def test_a_fetch_with_a_duplicate_partition_or_the_topic_id_zero(dev, topic):
+    """Both differ from Apache Kafka on purpose; see docs/reference/differences.md."""
+    dev.create_topic(topic)
+    partition = dict(Partition=0, FetchOffset=0, PartitionMaxBytes=1000)
+    with contextlib.closing(kafkawire.Connection(dev.port)) as c:
+        def errors(version, **request):
+            response = c.ask("Fetch", version, ReplicaId=-1, **request)
+            return response["ErrorCode"], [p["ErrorCode"] for t in response["Responses"] for p in t["Partitions"]]
+
+        kzlib.wait_for("two results", lambda: errors(12, Topics=[dict(Topic=topic, Partitions=[partition] * 2)]) == (0, [0, 0]))
+        assert errors(13, SessionEpoch=0, Topics=[dict(Partitions=[partition])]) == (0, [UNKNOWN_TOPIC_ID])
+
+
+def test_the_tool_names_every_api_of_the_broker(dev):
+    printed = dev.tool("broker-api-versions", check=0).stdout
+    assert "UNKNOWN" not in printed
+    for line in "Produce(0): 0 to 11 [usable: 11]", "ConsumerGroupHeartbeat(68): 0 to 1 [usable: 0]", "ConsumerGroupDescribe(69): 0 to 1 [usable: 0]":
+        assert f"\t{line},\n" in printed
 
 
 def test_api_versions_match_the_message_definitions(dev):
