@@ -170,7 +170,7 @@ class Broker:
             logging = f"-Dlog4j.configuration=file:{kzlib.log4j('server-log4j', 'INFO', 'out', '[%d] %p %m (%c)')}"
             argv = [*kzlib.Jvm.command("384M"), logging, "-cp", kzlib.kafka_classpath("3.4.0"), *files.flags, "kafka.Kafka", properties]
         self.process = kzlib.Process(argv, files.dir / f"{kind}.log", env=files.environment | {"KAFKA_OPTS": " ".join(files.flags)})
-        kzlib.wait_for("the broker to start", lambda: self.process.assert_alive() or kzlib.ApacheBroker.STARTED in self.process.output(),
+        kzlib.wait_for("the broker to start", lambda: self.process.assert_alive() or "[KafkaServer id=1] started" in self.process.output(),
                        2 * kzlib.LIMIT)
 
     @staticmethod
