@@ -188,6 +188,8 @@ class Cluster:
 
 
 FATAL = confluent_kafka.KafkaError._FATAL
+# A newly started Apache broker serves clients before it has metadata. It then tries to auto-create the topic, and finds no brokers.
+MISSING_METADATA_ERRORS = confluent_kafka.KafkaError.INVALID_REPLICATION_FACTOR, confluent_kafka.KafkaError._UNKNOWN_PARTITION
 
 
 class Writer:
@@ -219,10 +221,7 @@ class Writer:
         self.thread.start()
 
     def is_missing_metadata_error(self, error):
-        """Returns whether the error may come from a newly started Apache broker that lacks the topic's metadata and tries to auto-create
-        it."""
-        codes = confluent_kafka.KafkaError.INVALID_REPLICATION_FACTOR, confluent_kafka.KafkaError._UNKNOWN_PARTITION
-        return error.code() in codes and bool(self.tolerate_fatal_from())
+        return error.code() in MISSING_METADATA_ERRORS and bool(self.tolerate_fatal_from())
 
     def delivered(self, error, message):
         if error:

@@ -10,6 +10,7 @@ import confluent_kafka
 from confluent_kafka import KafkaError, TopicPartition
 
 import kzlib
+from kafka_cluster import MISSING_METADATA_ERRORS
 
 PARTITIONS = 3
 # The producer is correct and never fenced, so transaction verification (KIP-890) must not reject its writes.
@@ -31,7 +32,8 @@ class Transactions:
             kzlib.wait_for("the group coordinator", lambda: consumer.committed([TopicPartition(topic, 0)], 5))
             self.group = consumer.consumer_group_metadata()
         self.producer = confluent_kafka.Producer({"bootstrap.servers": bootstrap, "transactional.id": topic, "reconnect.backoff.max.ms": 300,
-                                                  "transaction.timeout.ms": 300000, "log_level": 0, "error_cb": lambda error: None})
+                                                  "transaction.timeout.ms": 300000, "topic.metadata.refresh.interval.ms": 1000,
+                                                  "log_level": 0, "error_cb": lambda error: None})
         self.thread = threading.Thread(target=self.run, daemon=True)
         self.thread.start()
 
@@ -52,16 +54,24 @@ class Transactions:
                 if not e.args[0].retriable():
                     raise
 
+    def send(self, number):
+        """Writes the number to every partition and to the group's offset. Returns False if the transaction must be aborted."""
+        try:
+            for partition in range(PARTITIONS):
+                self.producer.produce(self.topic, str(number), partition=partition, on_delivery=self.delivered)
+        except confluent_kafka.KafkaException as e:
+            if e.args[0].code() not in MISSING_METADATA_ERRORS:
+                raise
+            return False
+        self.producer.flush(kzlib.LIMIT)
+        return self.attempt(self.producer.send_offsets_to_transaction, [TopicPartition(self.topic, 0, number)], self.group)
+
     def run(self):
         try:
             assert self.attempt(self.producer.init_transactions)
             for number in itertools.count():
                 self.producer.begin_transaction()
-                for partition in range(PARTITIONS):
-                    self.producer.produce(self.topic, str(number), partition=partition, on_delivery=self.delivered)
-                self.producer.flush(kzlib.LIMIT)
-                offset_sent = self.attempt(self.producer.send_offsets_to_transaction, [TopicPartition(self.topic, 0, number)], self.group)
-                if number % 3 and offset_sent and self.attempt(self.producer.commit_transaction):
+                if self.send(number) and number % 3 and self.attempt(self.producer.commit_transaction):
                     self.committed.append(number)
                 else:
                     assert self.attempt(self.producer.abort_transaction)
@@ -73,12 +83,12 @@ class Transactions:
     def wait_for_more(self):
         before = len(self.committed)
         kzlib.wait_for("more transactions", lambda: self.failure or len(self.committed) >= before + 5, 2 * kzlib.LIMIT)
-        assert not self.failure
+        assert not self.failure, repr(self.failure)
 
     def stop(self):
         self.end.set()
         self.thread.join(2 * kzlib.LIMIT)
-        assert not self.thread.is_alive() and not self.failure
+        assert not self.thread.is_alive() and not self.failure, repr(self.failure)
         assert not [error for error in self.errors if error.code() in VERIFICATION_ERRORS]
 
 
