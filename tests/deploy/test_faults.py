@@ -234,6 +234,7 @@ def test_destroy_killed_at_each_step(deployed):
         running = cluster.pids().keys()
         assert not running & BROKERS or running >= SERVERS - BROKERS
 
+    cluster.hosts[HOSTS[0]].sh("touch /var/lib/zookeeper/version-2/cut.log.600000001.131052")  # what a truncation leaves
     killed_at = cluster.operator.deploy_killed_at_each_step("destroy", "--data", "--yes", at="begin-step|uninstall",
                                                             after_each=check_zookeeper_outlives_the_brokers)
     assert (count(killed_at, "kStop"), count(killed_at, "uninstall")) == (6, 6)

@@ -27,6 +27,7 @@
 #include "storage/kafka/names.h"
 #include "storage/zk/epoch_files.h"
 #include "storage/zk/file_names.h"
+#include "storage/zk/txn_log.h"
 
 namespace kz::deploy {
 namespace {
@@ -49,6 +50,7 @@ bool is_data_subdirectory(Role role, const std::string& name) {
 bool is_data_file(Role role, std::string_view name) {
   name = without_tmp_suffix(name);
   if (role == Role::kZooKeeper) {
+    if (name.starts_with(storage::zk::kSavedTailPrefix)) name.remove_prefix(storage::zk::kSavedTailPrefix.size());
     return storage::zk::zxid_of_name(name, storage::zk::kLogPrefix) ||
            storage::zk::zxid_of_name(name, storage::zk::kSnapshotPrefix) || name == storage::zk::kCurrentEpoch ||
            name == storage::zk::kAcceptedEpoch;
