@@ -124,7 +124,7 @@ void RequestTimer::count() {
 
 void RequestTimer::count_error(kafka::ErrorCode code, int64_t times) {
   auto& errors = times_->shard(kind_).errors;
-  const auto index = static_cast<size_t>(static_cast<int>(code) + 1);
+  const auto index = static_cast<size_t>(code) + 1;  // -1 wraps to 0
   // A code that a newer broker returned may be outside the table. It counts as UNKNOWN_SERVER_ERROR.
   errors[index < errors.size() ? index : 0].fetch_add(times, std::memory_order_relaxed);
 }
