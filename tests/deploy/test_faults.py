@@ -234,7 +234,10 @@ def test_destroy_killed_at_each_step(deployed):
         running = cluster.pids().keys()
         assert not running & BROKERS or running >= SERVERS - BROKERS
 
-    cluster.hosts[HOSTS[0]].sh("touch /var/lib/zookeeper/version-2/cut.log.600000001.131052")  # what a truncation leaves
+    # What truncations leave.
+    cluster.hosts[HOSTS[0]].sh("touch /var/lib/zookeeper/version-2/cut.log.600000001.131052 && cd /var/lib/kafka && "
+                               "mkdir -p t-0/set-aside-offsets-0-5 && touch t-0/set-aside-offsets-0-5/00000000000000000000.log && "
+                               "chown -R --reference=. t-0")
     killed_at = cluster.operator.deploy_killed_at_each_step("destroy", "--data", "--yes", at="begin-step|uninstall",
                                                             after_each=check_zookeeper_outlives_the_brokers)
     assert (count(killed_at, "kStop"), count(killed_at, "uninstall")) == (6, 6)

@@ -25,6 +25,7 @@
 #include "storage/kafka/checkpoints.h"
 #include "storage/kafka/meta_properties.h"
 #include "storage/kafka/names.h"
+#include "storage/kafka/set_aside.h"
 #include "storage/zk/epoch_files.h"
 #include "storage/zk/file_names.h"
 #include "storage/zk/txn_log.h"
@@ -213,6 +214,14 @@ Outcome<bool> delete_server_data(const std::string& path, Role role, const Accou
     changed = true;
     return {};
   };
+  const auto delete_data_files = [&](const std::string& directory) -> Outcome<void> {
+    if (!read_link(directory).empty()) return {};
+    for (const std::string& file : list_directory(directory)) {
+      if (is_data_file(role, file)) KZ_CHECK(delete_file(fmt::format("{}/{}", directory, file)));
+    }
+    changed |= ::rmdir(directory.c_str()) == 0;
+    return {};
+  };
   const std::vector<std::string> names = list_directory(path);
   {
     const ActingAs acting(account);
@@ -220,9 +229,9 @@ Outcome<bool> delete_server_data(const std::string& path, Role role, const Accou
       const std::string directory = fmt::format("{}/{}", path, name);
       if (!is_data_subdirectory(role, name) || !read_link(directory).empty()) continue;
       for (const std::string& file : list_directory(directory)) {
-        if (is_data_file(role, file)) KZ_CHECK(delete_file(fmt::format("{}/{}", directory, file)));
+        if (storage::SetAsideCounts{}.add(file)) KZ_CHECK(delete_data_files(fmt::format("{}/{}", directory, file)));
       }
-      changed |= ::rmdir(directory.c_str()) == 0;
+      KZ_CHECK(delete_data_files(directory));
     }
     // These go last, because they identify the data if the deletion is interrupted.
     for (const std::string& name : names) {
