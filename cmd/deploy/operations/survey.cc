@@ -27,6 +27,7 @@ Outcome<HostFacts> gather_host_facts(const Deployment& deployment, const std::st
 }
 
 Outcome<void> listen_on_all_ports(const Deployment& deployment, ClusterFacts& facts) {
+  // The entries are created first, because the hosts fill them concurrently.
   for (const std::string& name : deployment.reachable()) facts.listen_failures[name];
   return deployment.for_each(deployment.reachable(), [&](const HostSpec& host) -> Outcome<void> {
     Listen request;
