@@ -21,6 +21,11 @@ struct PlantedBugs {
   bool load_to_high_watermark = false;      // a new coordinator skips the records above the high watermark
   bool assign_unreleased = false;           // a consumer gets a partition before its previous owner has released it
   bool skip_restart_fence = false;          // a restarted broker keeps its leaderships and stays in its ISRs
+  bool keep_torn_batch = false;             // the part of a batch that a failed write stored stays in the segment
+  bool follower_skips_flush = false;        // a follower ignores flush.messages
+  bool judge_gaps_by_policy = false;        // recovery takes any gap in a log that is not compacted now for a lost tail
+  bool trust_is_new = false;                // a replica without a log leads if LeaderAndIsr calls it new
+  bool elect_without_comparing = false;     // after an outage, the last ISR member leads whatever its log holds
 
   // ZooKeeper
   bool order_votes_by_id = false;      // leader election compares server ids before zxids
