@@ -9,7 +9,7 @@ export JOBS ?= $(shell nproc)
 .DEFAULT_GOAL := build
 .NOTPARALLEL:
 .PHONY: build install uninstall release demo run test test-all test-ui interop test-apps lint tidy sanitize test-release test-packages test-builds \
-        test-deploy image test-images unit sim soak fuzz bench golden docs fmt clean help dev
+        test-deploy image test-images unit sim model soak fuzz bench golden docs fmt clean help dev
 
 build: ## Build build/kz with full optimization; installs no packages
 	@scripts/build.sh release kz
@@ -77,6 +77,9 @@ unit: packages-test ## Build and run one folder of tests/unit: make unit T=stora
 sim: packages-test ## Replay one simulation: make sim SEED=7 [ARGS=--cluster]
 	@scripts/build.sh dev kz_sim
 	@build/dev/tests/kz_sim --seed $(or $(SEED),1) $(ARGS)
+
+model: packages-test ## Check the election protocol with spin, with larger bounds than `make test`
+	@KZ_FULL_MODEL=1 /usr/bin/python3 -m pytest -q -s -p no:cacheprovider tests/model
 
 soak: packages-test ## Inject random faults: make soak RUNS=5000 (simulated) MINUTES=60 (real)
 	@scripts/build.sh dev kz kz_sim

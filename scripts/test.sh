@@ -44,7 +44,7 @@ case ${1:?which suite?} in
     set -m
     (renice -n 19 $BASHPID && build dev all) < /dev/null > build/dev/build-tests.log 2>&1 &
     set +m
-    pytest_parallel build/dev/kz tests/style tests/e2e tests/cli
+    pytest_parallel build/dev/kz tests/style tests/model tests/e2e tests/cli
     wait $! || { cat build/dev/build-tests.log; exit 1; }
     step Unit and simulation tests
     ctest --test-dir build/dev --output-on-failure -j "$JOBS"
