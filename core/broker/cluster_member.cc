@@ -13,13 +13,38 @@ namespace {
 // The controller's channel to the broker in the same process.
 class OwnChannel final : public BrokerChannel {
  public:
-  explicit OwnChannel(ControlRequestHandler& control_requests) : control_requests_(control_requests) {}
+  OwnChannel(ControlRequestHandler& control_requests, const ReplicaManager& replicas)
+      : control_requests_(control_requests), replicas_(replicas) {}
+
   void send(ControlRequest request, Done done) override {
-    control_requests_.submit(std::move(request), std::move(done));
+    last_ = std::make_shared<Request>();
+    control_requests_.submit(std::move(request), [sent = last_, d = std::move(done)](LeadershipResult result) mutable {
+      d(std::move(result));
+      sent->applied = true;
+      for (auto& query : std::exchange(sent->queries, {})) query();
+    });
+  }
+
+  void query_log_ends(std::set<TopicPartition> partitions, ReportsDone done) override {
+    auto query = [&replicas = replicas_, asked = std::move(partitions), d = std::move(done)]() mutable {
+      kafka::BrokerLogReports reports;
+      for (const TopicPartition& tp : asked) {
+        if (const auto end = replicas.log_end(tp.topic, tp.partition)) reports[tp] = *end;
+      }
+      d(std::move(reports));
+    };
+    if (!last_ || last_->applied) return query();
+    last_->queries.emplace_back(std::move(query));
   }
 
  private:
+  struct Request {
+    bool applied = false;
+    std::vector<std::move_only_function<void()>> queries;  // that wait for it
+  };
   ControlRequestHandler& control_requests_;
+  const ReplicaManager& replicas_;
+  std::shared_ptr<Request> last_;
 };
 
 }  // namespace
@@ -191,7 +216,7 @@ void ClusterMember::leadership_changed(const ReplicaManager::LeadershipChange& c
 Controller::Host ClusterMember::controller_host(BrokerChannelFactory channels) {
   Controller::Host out;
   out.channels = [this, others = std::move(channels)](const BrokerNode& node) -> std::unique_ptr<BrokerChannel> {
-    if (node.id == broker_.id()) return std::make_unique<OwnChannel>(control_requests_);
+    if (node.id == broker_.id()) return std::make_unique<OwnChannel>(control_requests_, broker_.replicas());
     return others ? others(node) : nullptr;
   };
   out.reregister = [this](std::move_only_function<void(bool)> done) {
@@ -415,6 +440,11 @@ void ClusterMember::on_reregistered(const Outcome<void>& registered) {
   if (!registered) log_.error("Failed to register the broker again: {}", registered.error());
   admin_.set_registration_error(registered ? std::string() : registered.error());
   broker_.set_unregistered(!registered);
+}
+
+void ClusterMember::on_log_dir_failure() {
+  restart_fence_.revoke_run();
+  notify_log_dir_failure();
 }
 
 // Source: KafkaZkClient.propagateLogDirEvent. Session expiry needs no retry: the broker registers again, and its

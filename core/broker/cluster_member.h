@@ -62,6 +62,8 @@ class ClusterMember : private ZkPort::Listener {
   // election. `endpoints` are the advertised listeners with their bound ports. `done` is called after the registration
   // and does not wait for the election.
   void join(std::vector<Endpoint> endpoints, PreviousRun previous, Done done);
+  // Identifies this run of the broker; see RestartFence. Valid after join() has succeeded, on any thread.
+  std::optional<int64_t> run_id() const { return restart_fence_.run_id(); }
   // The longest time that join() spends waiting for sessions to expire.
   Duration join_wait_max() const { return 2 * expiry_wait(); }
   // Updates the registration after the listeners changed, which informs clients and other brokers.
@@ -70,8 +72,8 @@ class ClusterMember : private ZkPort::Listener {
   // retry.
   void controlled_shutdown(std::move_only_function<void()> done);
   // Notifies the controller that a log directory failed. The controller then sends LeaderAndIsr for every replica and
-  // marks those in the failed directory as offline.
-  void notify_log_dir_failure();
+  // marks those in the failed directory as offline. The next run of this broker will not consider its logs complete.
+  void on_log_dir_failure();
   // Stops the controller and the coordinators. The ephemeral znodes disappear when the owner closes the session.
   void stop();
 
@@ -95,6 +97,7 @@ class ClusterMember : private ZkPort::Listener {
   void on_session_expired() override;
   void on_connection_changed(bool connected) override;
   void set_awaiting_roles(bool awaiting);
+  void notify_log_dir_failure();
   Controller::Host controller_host(BrokerChannelFactory channels);
   MarkerSender::Host marker_host(decltype(MarkerSender::Host::send_remote) send_remote);
   void apply_config(const std::string& type, const std::string& entity, const ConfigMap& config);

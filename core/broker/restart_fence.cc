@@ -33,6 +33,13 @@ bool lists_broker(const ZkResult& ids, BrokerId id) {
   return std::ranges::find(ids.children, std::to_string(id)) != ids.children.end();
 }
 
+std::unexpected<std::string> write_failure(const std::string& path, const ZkResult& result) {
+  return std::unexpected(
+      fmt::format("Cannot record this broker's restart in {}: ZooKeeper returned {}. Check the znode's ACL, or start "
+                  "the broker again if its session expired",
+                  path, zk_code_name(result.code)));
+}
+
 }  // namespace
 
 RestartFence::RestartFence(BrokerId self, const LogStore& logs, ZkPort& zk, Executor& executor)
@@ -52,7 +59,8 @@ void RestartFence::run(PreviousRun previous, Duration wait_max, std::move_only_f
 Task<> RestartFence::run_steps(Duration wait_max, std::move_only_function<void(Outcome)> done) {
   const TimePoint deadline = executor_.now().mono + wait_max;
   TimePoint next_report = executor_.now().mono + ms(1000);
-  Step step = co_await find_replicas();
+  Step step = co_await check_previous_run();
+  if (step) step = co_await find_replicas();
   for (Duration pause = kFencePauseMin; step && !pending_.empty(); pause = std::min(2 * pause, kFencePauseMax)) {
     step = co_await resolve_pending(executor_.now().mono < deadline);
     if (!step || pending_.empty()) break;
@@ -68,6 +76,7 @@ Task<> RestartFence::run_steps(Duration wait_max, std::move_only_function<void(O
     executor_.after(pause, [resume = paused.callback()] { resume(true); });
     co_await paused;
   }
+  if (step) step = co_await begin_run();
   if (!step) co_return done(std::unexpected(std::move(step.error())));
   report();
   done(must_not_lead_);
@@ -78,6 +87,29 @@ RestartFence::Step RestartFence::check_read(const ZkResult& result) const {
   if (session_ended(result)) return std::unexpected(read_failure(result));
   if (read_failed(result)) log_.warn("Cannot check whether this broker is still in sync: {}", read_failure(result));
   return {};
+}
+
+Task<RestartFence::Step> RestartFence::check_previous_run() {
+  ZkRequest read = ZkRequest::get(zkpath::broker_run(self_));
+  const ZkResult result = co_await zk_send(zk_, std::move(read));
+  previous_complete_ = result.ok() && previous_.complete_run_id == result.stat.mzxid;
+  co_return check_read(result);
+}
+
+// This is the last step, so that the evidence of the previous run stays valid if the startup fails earlier.
+Task<RestartFence::Step> RestartFence::begin_run() {
+  std::vector<ZkRequest> writes;
+  writes.push_back(ZkRequest::create(zkpath::broker_run(self_)));
+  writes.push_back(ZkRequest::set(zkpath::broker_run(self_), {}));
+  const std::vector<ZkResult> results = co_await zk_send(zk_, std::move(writes));
+  const ZkResult& set = results[1];
+  if (!set.ok()) co_return write_failure(zkpath::broker_run(self_), results[set.code == ZkCode::kNoNode ? 0 : 1]);
+  run_id_ = set.stat.mzxid;
+  co_return Step();
+}
+
+void RestartFence::revoke_run() {
+  zk_.set(zkpath::broker_run(self_), {}, -1, [](const ZkResult&) {});
 }
 
 // Finds this broker's partitions with more than one replica. Topics being deleted are skipped, because the controller
@@ -110,12 +142,13 @@ Task<RestartFence::Step> RestartFence::find_replicas() {
 }
 
 LogCondition RestartFence::condition_of(const TopicPartition& tp, const ZkStat& state) const {
-  const LogCondition present = previous_.writes_survived ? LogCondition::kIntact : LogCondition::kUncertain;
+  const bool incomplete = previous_.incomplete_logs.contains(tp);
+  const LogCondition present = previous_complete_ && !incomplete ? LogCondition::kComplete : LogCondition::kUncertain;
   if (const auto log = logs_.find(tp)) {
     return is_other_topic(log->topic_id(), pending_.at(tp)) ? LogCondition::kMissing : present;
   }
-  const bool never_created = previous_.crashed_session_ms && state.ctime >= *previous_.crashed_session_ms &&
-                             !previous_.missing_logs.contains(tp);
+  const bool never_created =
+      previous_.crashed_session_ms && state.ctime >= *previous_.crashed_session_ms && !incomplete;
   return never_created ? LogCondition::kUncertain : LogCondition::kMissing;
 }
 
@@ -151,8 +184,12 @@ Task<RestartFence::Step> RestartFence::resolve_pending(bool may_wait) {
     const bool others =
         std::ranges::any_of(state->isr, [&](BrokerId id) { return id != self_ && lists_broker(ids, id); });
     const RestartPlan plan = plan_restart({self_, *state, condition_of(tp, states[i].stat), others, may_wait});
+    changed_.erase(tp);  // an earlier round may have lost a race with the controller
     if (plan.must_not_lead) must_not_lead_.insert(tp);
     if (plan.state) {
+      if (plan.state->unverified && !plan.must_not_lead && plan.state->isr == std::vector{self_})
+        unverified_.insert(tp);
+      if (plan.state->leader != state->leader || plan.state->isr != state->isr) changed_.insert(tp);
       written_for.emplace_back(tp, !others && plan.state->isr != state->isr);
       writes.push_back(ZkRequest::set(zkpath::state(tp), encode_partition_state(*plan.state), state->partition_epoch));
     } else if (!plan.wait) {
@@ -164,14 +201,8 @@ Task<RestartFence::Step> RestartFence::resolve_pending(bool may_wait) {
   for (size_t i = 0; i < results.size(); ++i) {
     const auto& [tp, offline] = written_for[i];
     if (results[i].code == ZkCode::kBadVersion) continue;
-    if (!results[i].ok() && results[i].code != ZkCode::kNoNode) {
-      co_return std::unexpected(
-          fmt::format("Cannot record this broker's restart in {}: ZooKeeper returned {}. Check the znode's ACL, or "
-                      "start the broker again if its session expired",
-                      zkpath::state(tp), zk_code_name(results[i].code)));
-    }
+    if (!results[i].ok() && results[i].code != ZkCode::kNoNode) co_return write_failure(zkpath::state(tp), results[i]);
     pending_.erase(tp);
-    changed_.insert(tp);
     if (offline) left_offline_.insert(tp);
   }
   co_return Step();
@@ -188,6 +219,12 @@ void RestartFence::report() const {
         "offline until those brokers are back. To continue without them and accept the possible loss, run `kz "
         "leader-election --bootstrap-server HOST:PORT --election-type unclean --all-topic-partitions`",
         format_partitions(left_offline_));
+  }
+  if (!unverified_.empty()) {
+    log_.warn(
+        "This broker is the last in-sync replica of {}, and cannot prove that it has kept all records. kz's controller "
+        "will compare the logs of all replicas when their brokers are running, and elect the best one",
+        format_partitions(unverified_));
   }
   if (must_not_lead_.empty()) return;
   std::vector<std::string> directories;

@@ -2,23 +2,29 @@
 
 #include <algorithm>
 
+#include "core/base/planted_bugs.h"
+
 namespace kz::broker {
 
 RestartPlan plan_restart(const RestartInput& input) {
   const PartitionStateNode& now = input.state;
-  if (std::ranges::find(now.isr, input.self) == now.isr.end()) return {};
-  const bool last = now.isr.size() == 1;
-  const bool intact = input.log == LogCondition::kIntact;
+  const bool member = std::ranges::find(now.isr, input.self) != now.isr.end();
+  const bool last = member && now.isr.size() == 1;
+  const bool complete = input.log == LogCondition::kComplete;
+  const bool other_may_lead = input.other_isr_member_registered && now.leader != kNoLeader;
   // Leaving now could leave only a broker in the ISR that has lost power and still has a session. If the other member
   // is alive, a controller soon removes this broker. Otherwise that member's session expires.
-  if (!last && intact && input.other_isr_member_registered && input.may_wait) return {.wait = true, .state = {}};
+  if (member && complete && other_may_lead && input.may_wait) return {.wait = true, .state = {}};
 
-  PartitionStateNode next = now;
-  if (next.leader == input.self) next.leader = kNoLeader;
-  if (!last && (!intact || input.other_isr_member_registered)) std::erase(next.isr, input.self);
   RestartPlan plan;
   plan.must_not_lead = last && input.log == LogCondition::kMissing;
-  if (next != now) {
+  PartitionStateNode next = now;
+  if (next.leader == input.self) next.leader = kNoLeader;
+  if (!last && (!complete || other_may_lead)) std::erase(next.isr, input.self);
+  const bool planted = planted_bugs.elect_without_comparing || (planted_bugs.trust_is_new && plan.must_not_lead);
+  if (last && !complete && !planted) next.unverified = true;
+  // A new version of an unverified state invalidates what this replica reported before it restarted.
+  if (next != now || now.unverified) {
     ++next.leader_epoch;
     plan.state = std::move(next);
   }

@@ -1,5 +1,5 @@
-// Decides what a starting broker does about a partition whose state znode still lists it in the ISR. This is a pure
-// function; RestartFence does the reads and writes. Prior art: KIP-903, KIP-966.
+// Decides what a starting broker does about the state znode of one of its partitions. This is a pure function;
+// RestartFence does the reads and writes. Prior art: KIP-903, KIP-966.
 #pragma once
 #include <cstdint>
 #include <optional>
@@ -10,7 +10,7 @@ namespace kz::broker {
 
 // How much of a replica's log is known to have survived the restart.
 enum class LogCondition : uint8_t {
-  kIntact,     // the process crashed, but the page cache survived
+  kComplete,   // the broker shut down cleanly, or it crashed and the page cache survived
   kUncertain,  // the log may have lost unsynced writes, or be restored from a backup
   kMissing,    // there is no log, or it belongs to a deleted topic with the same name
 };
@@ -30,7 +30,8 @@ struct RestartPlan {
 };
 
 // Applies to partitions with more than one replica. The broker never leads again in its old leader epoch. It leaves the
-// ISR, except in two cases: it is the last member, or its log is intact and all other members are offline.
+// ISR, unless its log is complete and no other member can lead. The last member cannot leave. If its log is not
+// complete, it marks the state as unverified, which makes kz's controller compare the logs of all replicas.
 RestartPlan plan_restart(const RestartInput& input);
 
 }  // namespace kz::broker

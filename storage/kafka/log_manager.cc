@@ -13,6 +13,7 @@
 #include "core/base/saturating_add.h"
 #include "core/log_state/log_divergence.h"
 #include "storage/bounds.h"
+#include "storage/kafka/clean_shutdown.h"
 #include "storage/kafka/meta_properties.h"
 #include "storage/kafka/names.h"
 #include "storage/kafka/recovery.h"
@@ -404,8 +405,7 @@ void LogManager::shutdown() {
       log_.warn("Log directory {} was not closed cleanly; it will be recovered at the next startup", d->path);
       continue;
     }
-    auto marker = fs_.open(d->path + "/" + kCleanShutdownName, OpenMode::kCreate);
-    if (marker) (void)fs_.sync_directory(d->path);
+    (void)write_clean_shutdown(fs_, d->path, run_id_);  // without it, the next startup assumes less
     d->lock.reset();
   }
   log_.info("Shutdown complete.");
@@ -505,8 +505,21 @@ std::expected<void, std::string> LogManager::load(const LogThreads& threads, siz
   }
   if (std::all_of(directories_.begin(), directories_.end(), [](const auto& d) { return d->offline.load(); }))
     return std::unexpected(std::string("Shutdown broker because all log dirs have failed"));
-  std::erase_if(missing_logs_, [this](const TopicPartition& tp) { return logs_.contains(tp); });
-  return resolve_duplicates();
+  KZ_CHECK(resolve_duplicates());
+  check_completeness();
+  return {};
+}
+
+void LogManager::check_completeness() {
+  for (const auto& [tp, offset] : std::exchange(checkpointed_ends_, {})) {
+    const std::shared_ptr<Log> found = find_log(tp);
+    if (!found || found->log_end_offset() < offset) incomplete_logs_.insert(tp);
+  }
+  std::set<std::optional<int64_t>> runs;
+  for (const auto& d : directories_) {
+    if (d->log_count > 0) runs.insert(d->clean_run_id);
+  }
+  if (runs.size() == 1 && incomplete_logs_.empty()) run_id_ = *runs.begin();
 }
 
 void LogManager::load_failed(Directory& d, const Error& error, std::string_view doing) {
@@ -543,6 +556,7 @@ std::expected<void, std::string> LogManager::load_directory(Directory& d, const 
     load_failed(d, e, doing);
     return {};
   };
+  d.clean_run_id = read_clean_shutdown_run(fs_, d.path);
   // Remove the marker durably before anything else changes, so that a crash from here on triggers recovery.
   const Status unmarked = fs_.remove(d.path + "/" + kCleanShutdownName);
   if (!unmarked && unmarked.error().code != Errc::kNotFound)
@@ -563,7 +577,7 @@ std::expected<void, std::string> LogManager::load_directory(Directory& d, const 
   const auto found = find_logs(d, std::move(*names));
   if (!found) return failed(found.error(), "listing");
   for (const auto* checkpoint : {&*recovery_points, &*high_watermarks}) {
-    for (const auto& [tp, offset] : *checkpoint) missing_logs_.insert(tp);  // load() removes those that are found
+    for (const auto& [tp, offset] : *checkpoint) checkpointed_ends_[tp] = std::max(checkpointed_ends_[tp], offset);
   }
   const std::vector<FoundLog>& jobs = *found;
   if (jobs.empty()) {

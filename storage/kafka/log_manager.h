@@ -85,8 +85,12 @@ class LogManager final : public LogStore {
   void remove_due(int64_t wall_ms);
   // Returns true if every online directory had the clean shutdown marker.
   bool was_clean() const { return was_clean_; }
-  // Partitions that the checkpoint files listed at load() but that had no directory.
-  const std::set<TopicPartition>& missing_logs() const { return missing_logs_; }
+  // Partitions whose logs load() found missing, or shorter than the checkpoint files say.
+  const std::set<TopicPartition>& incomplete_logs() const { return incomplete_logs_; }
+  // The run that shutdown() names in the clean shutdown markers. After load(), it is the run that the markers of all
+  // directories with logs named, if no log is incomplete. A startup that fails therefore leaves them as they were.
+  std::optional<int64_t> run_id() const { return run_id_; }
+  void set_run_id(std::optional<int64_t> id) { run_id_ = id; }
   // FileLock::identity() of the first log directory; empty if it is not locked.
   std::string lock_identity() const;
   std::vector<std::shared_ptr<Log>> current_logs() const;
@@ -106,6 +110,7 @@ class LogManager final : public LogStore {
     std::atomic<bool> offline{false};
     std::atomic<size_t> log_count{0};
     bool clean = false;
+    std::optional<int64_t> clean_run_id;
     std::mutex checkpoint_mutex;                     // serializes checkpoint writes
     std::map<std::string, std::string> checkpoints;  // last text written, by file name
   };
@@ -149,6 +154,7 @@ class LogManager final : public LogStore {
   Status schedule_deletion(const Entry& entry);
   Result<std::string> promote_future(const TopicPartition& tp, const Entry& now, const Entry& future);
   void promote_orphaned_futures();
+  void check_completeness();
   std::expected<void, std::string> resolve_duplicates();
   void checkpoint(Directory& directory, CheckpointKind kind = CheckpointKind::kAll);
 
@@ -162,7 +168,9 @@ class LogManager final : public LogStore {
     bool is_future;
   };
   std::vector<DuplicateLog> duplicates_;  // additional logs that load() found for a partition; guarded by mutex_
-  std::set<TopicPartition> missing_logs_;
+  std::set<TopicPartition> incomplete_logs_;
+  log_state::OffsetCheckpoint checkpointed_ends_;  // during load(): the offset that each log had at least reached
+  std::optional<int64_t> run_id_;
   bool was_clean_ = false;
   bool stopped_ = false;
   std::mutex submit_mutex_;

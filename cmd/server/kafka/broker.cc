@@ -249,7 +249,7 @@ Task<Started> BrokerServer::Impl::load() {
   broker_host.security = {random_bytes, options_.jaas, authorizer_, unusable_store};
   broker_host.on_directory_failed = [this] {
     control_.post([this] {
-      if (member_) member_->notify_log_dir_failure();
+      if (member_) member_->on_log_dir_failure();
     });
   };
   memory_ = divide_memory(available_memory(fs_) / options_.brokers_in_process,
@@ -327,13 +327,14 @@ broker::Services BrokerServer::Impl::services() {
   return out;
 }
 
-// A clean shutdown marker is not evidence that no writes were lost, because a backup has it too.
 broker::PreviousRun BrokerServer::Impl::previous_run() const {
   broker::PreviousRun out;
-  out.writes_survived = zookeeper_->predecessor_died_here();
-  out.missing_logs = storage_->missing_logs();
+  const bool died_here = zookeeper_->predecessor_died_here();
+  out.complete_run_id = storage_->clean_run_id();
+  if (!out.complete_run_id && died_here) out.complete_run_id = zookeeper_->predecessor()->run_id;
+  out.incomplete_logs = storage_->incomplete_logs();
   // A failed startup after the crash rewrites the checkpoints and leaves a clean shutdown marker.
-  if (out.writes_survived && !storage_->was_clean() && !storage_->has_new_directory())
+  if (died_here && !storage_->was_clean() && !storage_->has_new_directory())
     out.crashed_session_ms = zookeeper_->predecessor()->opened_ms;
   return out;
 }
@@ -348,7 +349,8 @@ Task<Started> BrokerServer::Impl::join() {
   auto joining = zookeeper_->call<void>("registration", begin, member_->join_wait_max());
   Started joined = co_await joining;
   if (!joined) co_return joined;
-  zookeeper_->claim_session_file();
+  storage_->set_run_id(member_->run_id());
+  zookeeper_->claim_session_file(member_->run_id().value_or(0));
   co_return storage_->write_identity(cluster_id_, id_);
 }
 

@@ -217,7 +217,9 @@ bool BrokerStorage::has_new_directory() const {
   });
 }
 bool BrokerStorage::was_clean() const { return impl_->logs_.was_clean(); }
-const std::set<TopicPartition>& BrokerStorage::missing_logs() const { return impl_->logs_.missing_logs(); }
+std::optional<int64_t> BrokerStorage::clean_run_id() const { return impl_->logs_.run_id(); }
+const std::set<TopicPartition>& BrokerStorage::incomplete_logs() const { return impl_->logs_.incomplete_logs(); }
+void BrokerStorage::set_run_id(std::optional<int64_t> run_id) { impl_->logs_.set_run_id(run_id); }
 
 std::expected<BrokerId, std::string> BrokerStorage::check_identity(const std::string& cluster_id, BrokerId configured) {
   const auto stored = storage::read_meta_properties(impl_->fs_, impl_->online());

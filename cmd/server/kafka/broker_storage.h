@@ -5,6 +5,7 @@
 #include <expected>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -33,9 +34,12 @@ class BrokerStorage {
   std::string lock_identity() const;
   // Whether a directory has no meta.properties, like a new or unmounted disk. Valid before write_identity().
   bool has_new_directory() const;
-  // Valid after load(): whether every directory was shut down cleanly, and which checkpointed logs are missing.
+  // How the previous process left the directories. Valid after load(); see storage::LogManager.
   bool was_clean() const;
-  const std::set<TopicPartition>& missing_logs() const;
+  std::optional<int64_t> clean_run_id() const;
+  const std::set<TopicPartition>& incomplete_logs() const;
+  // Sets the run that stop() names in the clean shutdown markers.
+  void set_run_id(std::optional<int64_t> run_id);
   // The disk threads that appends depend on. Valid between load() and stop().
   std::vector<const storage::DiskPool*> pools() const;
 

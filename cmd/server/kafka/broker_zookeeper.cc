@@ -61,8 +61,9 @@ Task<std::expected<void, std::string>> BrokerZooKeeper::take_over() {
   co_return closed;
 }
 
-void BrokerZooKeeper::claim_session_file() {
-  control_.run_sync([this] {
+void BrokerZooKeeper::claim_session_file(int64_t run_id) {
+  control_.run_sync([this, run_id] {
+    current_.run_id = run_id;
     owns_session_file_ = true;
     save_session();
   });
@@ -82,7 +83,7 @@ std::string BrokerZooKeeper::timeout_message(const char* what) const {
 
 void BrokerZooKeeper::on_session(const broker::ZkClientPort::SavedSession& session) {
   if (options_.on_session) options_.on_session(session);
-  current_ = {session, lock_, control_.now().wall_ms};
+  current_ = {session, lock_, control_.now().wall_ms, current_.run_id};
   if (owns_session_file_) save_session();
 }
 

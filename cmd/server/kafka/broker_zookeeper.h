@@ -41,7 +41,7 @@ class BrokerZooKeeper {
   Task<std::expected<void, std::string>> take_over();
   // Saves this process's session from now on. Call it after the broker has registered. Until the restart is recorded in
   // ZooKeeper, the old file is the evidence of how the previous process ended.
-  void claim_session_file();
+  void claim_session_file(int64_t run_id);
 
   // Runs begin(done) on the control reactor and waits for the result. Fails with a message for the user after a minute
   // plus `extra_wait`. `what` names the operation in that message.

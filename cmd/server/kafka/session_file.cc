@@ -36,6 +36,7 @@ std::optional<SessionRecord> read_session(storage::FileSystem& fs, const std::st
     session.password += static_cast<char>(byte);
   }
   record.lock = values["lock"];
+  if (!from_hex(values["run.id"], record.run_id)) record.run_id = 0;
   const std::string& opened = values["opened.ms"];
   // Older versions did not write this key. With the maximum, no missing log is assumed to have never been created.
   if (std::from_chars(opened.data(), opened.data() + opened.size(), record.opened_ms).ec != std::errc{})
@@ -44,9 +45,9 @@ std::optional<SessionRecord> read_session(storage::FileSystem& fs, const std::st
 }
 
 Status write_session(storage::FileSystem& fs, const std::string& file, const SessionRecord& record) {
-  return fs.write_private(
-      file, fmt::format("id={:x}\npassword={}\nlock={}\nopened.ms={}\n", static_cast<uint64_t>(record.session.id),
-                        hex_text(record.session.password), record.lock, record.opened_ms));
+  return fs.write_private(file, fmt::format("id={:x}\npassword={}\nlock={}\nopened.ms={}\nrun.id={:x}\n",
+                                            static_cast<uint64_t>(record.session.id), hex_text(record.session.password),
+                                            record.lock, record.opened_ms, record.run_id));
 }
 
 void remove_session(storage::FileSystem& fs, const std::string& file) {

@@ -5,8 +5,22 @@
 #include <utility>
 
 #include "core/broker/api/handlers.h"
+#include "core/kafka/log_end.h"
 
 namespace kz::broker {
+namespace {
+
+KafkaResult<EpochEnd> find_epoch_end(const ReplicaManager& replicas, const std::string& topic,
+                                     const kafka::OffsetForLeaderEpochRequest::OffsetForLeaderPartition& requested) {
+  if (requested.leader_epoch == kafka::kLogEndQuery) {
+    KZ_TRY(const kafka::LogEnd end, replicas.log_end(topic, requested.partition));
+    return EpochEnd{end.epoch, end.offset};
+  }
+  KZ_TRY(const auto partition, replicas.find_or_error(topic, requested.partition));
+  return partition->end_offset_for_epoch(requested.current_leader_epoch, requested.leader_epoch);
+}
+
+}  // namespace
 
 void handle(const Services& services, RequestContext& context, kafka::OffsetForLeaderEpochRequest&& request) {
   kafka::OffsetForLeaderEpochResponse response;
@@ -15,12 +29,7 @@ void handle(const Services& services, RequestContext& context, kafka::OffsetForL
     for (const auto& requested : topic.partitions) {
       auto& p = out.partitions.emplace_back();
       p.partition = requested.partition;
-      const auto partition = services.broker.replicas().find_or_error(topic.topic, requested.partition);
-      if (!partition) {
-        p.error_code = partition.error();
-        continue;
-      }
-      const auto end = (*partition)->end_offset_for_epoch(requested.current_leader_epoch, requested.leader_epoch);
+      const auto end = find_epoch_end(services.broker.replicas(), topic.topic, requested);
       if (!end) {
         p.error_code = end.error();
         continue;

@@ -61,6 +61,7 @@ class ControllerContext {
   // These znodes exist, but reading them failed. The read is retried later.
   std::set<std::string> unreadable_topics;
   std::set<TopicPartition> unreadable_states;
+  std::set<TopicPartition> comparing;  // offline partitions whose replicas are being asked where their logs end
 
   void reset();
   Partition* partition(const TopicPartition& tp);

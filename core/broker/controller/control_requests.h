@@ -5,11 +5,13 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <variant>
 
 #include "core/broker/metadata_image.h"
 #include "core/broker/replica/leadership.h"
 #include "core/broker/zk/payloads.h"
+#include "core/kafka/log_end.h"
 
 namespace kz::broker {
 
@@ -26,6 +28,10 @@ class BrokerChannel {
   using Done = std::move_only_function<void(LeadershipResult)>;
   virtual ~BrokerChannel() = default;
   virtual void send(ControlRequest request, Done done) = 0;
+  // Asks where the broker's logs of these partitions end, after it has applied the requests that were sent before.
+  // `done` is called at most once, on the controller's executor.
+  using ReportsDone = std::move_only_function<void(kafka::BrokerLogReports)>;
+  virtual void query_log_ends(std::set<TopicPartition> partitions, ReportsDone done) = 0;
 };
 
 // Creates the channel to a newly registered broker. Returns null if the broker is unreachable from this process.

@@ -181,10 +181,9 @@ class Controller final : private ZkPort::Listener {
   Task<> initialize_partitions(std::vector<TopicPartition> partitions);
   // Adopts the leader and ISR of new partitions whose state znodes already exist.
   Task<> adopt_states(std::vector<TopicPartition> partitions);
-  Task<PartitionErrors> elect_partitions(std::vector<TopicPartition> partitions, ElectionKind kind, bool unclean);
+  Task<PartitionErrors> elect_partitions(std::vector<TopicPartition> partitions, ElectionKind kind, bool unclean,
+                                         const LogReports* reports = nullptr);
   Task<std::set<std::string>> read_unclean_topics(std::set<std::string> topics);
-  void count_unclean(const std::vector<StateChange>& changes);
-  Task<> elect_offline_partitions(std::vector<TopicPartition> partitions);
   Task<> trigger_online_state_change(std::vector<TopicPartition> candidates);
   void replicas_online(const std::vector<PartitionReplica>& replicas);
   Task<> replicas_offline(std::vector<PartitionReplica> replicas);
@@ -194,6 +193,24 @@ class Controller final : private ZkPort::Listener {
   // Reloads the partition states from ZooKeeper.
   Task<> reload_states(std::vector<TopicPartition> partitions);
   Task<> do_alter_partitions(kafka::AlterPartitionRequest request, int16_t version, AlterDone done);
+
+  // -- elections that may compare the replicas' logs (log_comparison.cc)
+  struct RequestedElection {
+    bool unclean = false;
+    bool all = false;
+    std::vector<TopicPartition> partitions;  // that have no result yet
+    PartitionErrors results;
+    ElectDone done;
+  };
+  Task<> do_elect_leaders(RequestedElection request, LogReports reports);
+  Task<> elect_offline_partitions(std::vector<TopicPartition> partitions);
+  Task<> elect_offline_partitions(std::vector<TopicPartition> partitions, LogReports reports);
+  // After `delay`, asks the online replicas where their logs end. `next` runs as a new event when all have responded or
+  // failed, or after a timeout. It is dropped if the controller resigns.
+  using WithReports = std::move_only_function<Task<>(LogReports)>;
+  void collect_log_reports(const std::vector<TopicPartition>& partitions, Duration delay, WithReports next);
+  void request_log_reports(const std::vector<TopicPartition>& partitions, WithReports next);
+  void log_unverified(const PartitionErrors& results) const;
 
   // -- producer ids (allocate_producer_ids.cc)
   Task<> do_allocate_producer_ids(BrokerId id, int64_t broker_epoch, ProducerIdsDone done);
@@ -222,7 +239,6 @@ class Controller final : private ZkPort::Listener {
   Task<> add_topics(std::vector<std::string> names, Results nodes);
   Task<> process_topic_deletion();
   Task<> process_preferred_election();
-  Task<> do_elect_leaders(bool unclean, std::vector<TopicPartition> partitions, bool all, ElectDone done);
   Task<> resume_deletions();
   Task<> resume_deletion_of(std::vector<std::string> topics);
   Task<> start_deletion(std::vector<std::string> topics);

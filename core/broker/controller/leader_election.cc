@@ -5,6 +5,24 @@
 #include "core/base/check.h"
 
 namespace kz::broker {
+namespace {
+
+bool may_compare_logs(const ElectionInput& input, const std::vector<BrokerId>& online) {
+  if (online.empty()) return false;
+  return input.unclean_allowed || (input.current.unverified && online.size() == input.replicas.size());
+}
+
+// Returns nullopt if reports are missing. Among equal logs, this chooses the replica that Apache's controller would.
+std::optional<BrokerId> compare_logs(const ElectionInput& input, std::vector<BrokerId> online) {
+  if (online.size() == 1) return online.front();
+  if (input.reports == nullptr) return std::nullopt;
+  const auto reported = [&](BrokerId id) { return input.reports->contains(id); };
+  if (!input.unclean_allowed && !std::ranges::all_of(online, reported)) return std::nullopt;
+  std::ranges::stable_partition(online, [&](BrokerId id) { return std::ranges::count(input.current.isr, id) > 0; });
+  return kafka::best_log(online, *input.reports);
+}
+
+}  // namespace
 
 ElectionResult elect_leader(ElectionKind kind, const ElectionInput& input, bool recovery_supported,
                             const std::function<bool(BrokerId)>& online,
@@ -24,15 +42,20 @@ ElectionResult elect_leader(ElectionKind kind, const ElectionInput& input, bool 
   std::optional<BrokerId> leader;
   std::vector<BrokerId> new_isr = isr;
   bool recovering = input.current.recovering;
+  const bool unverified = input.current.unverified;
+  if (unverified && kind != ElectionKind::kOffline) return out;
   switch (kind) {
     case ElectionKind::kOffline:
       out.recipients = keep(input.replicas, online);
-      leader = first(input.replicas, [&](BrokerId id) { return online(id) && in_isr(id); });
+      if (!unverified) leader = first(input.replicas, [&](BrokerId id) { return online(id) && in_isr(id); });
       if (leader) {
         new_isr = keep(isr, online);
-      } else if (input.unclean_allowed && (leader = first(input.replicas, online))) {
+      } else if (may_compare_logs(input, out.recipients)) {
+        leader = compare_logs(input, out.recipients);
+        out.needs_reports = !leader;
+        if (!leader) break;
         new_isr = {*leader};
-        recovering = recovering || recovery_supported;
+        recovering = recovering || (recovery_supported && !in_isr(*leader));
       }
       break;
     case ElectionKind::kReassign:
@@ -51,12 +74,13 @@ ElectionResult elect_leader(ElectionKind kind, const ElectionInput& input, bool 
   }
   if (!leader) return out;
   KZ_ASSERT_MSG(std::ranges::find(new_isr, *leader) != new_isr.end(), "the leader is in the ISR");
-  KZ_ASSERT_MSG(in_isr(*leader) || input.unclean_allowed, "only an unclean election chooses a leader outside the ISR");
+  KZ_ASSERT_MSG(in_isr(*leader) || input.unclean_allowed || unverified, "a verified ISR decides a clean election");
   out.state = input.current;
   out.state->leader = *leader;
   out.state->leader_epoch = input.current.leader_epoch + 1;
   out.state->isr = std::move(new_isr);
   out.state->recovering = recovering;
+  out.state->unverified = false;
   return out;
 }
 

@@ -27,6 +27,11 @@ std::optional<ElectionInput> election_input(const ControllerContext& context, co
   input.replicas = p->assignment.replicas;
   input.target_replicas = p->assignment.target();
   input.unclean_allowed = rules.unclean || rules.unclean_topics.contains(tp.topic);
+  if (rules.reports != nullptr) {
+    const auto reported = rules.reports->find(tp);
+    if (reported != rules.reports->end() && reported->second.partition_epoch == input.current.partition_epoch)
+      input.reports = &reported->second.replicas;
+  }
   return input;
 }
 
@@ -127,6 +132,10 @@ StatePlan plan_elections(const ControllerContext& context, const std::vector<Top
     ElectionResult result = elect_leader(
         rules.kind, *input, rules.recovery_supported, [&](BrokerId id) { return context.replica_online(id, tp); },
         [&](BrokerId id) { return context.shutting_down.contains(id); });
+    if (result.needs_reports) {
+      plan.rejected[tp] = kNeedsLogReports;
+      continue;
+    }
     if (!result.state) {
       plan.rejected[tp] = rules.kind == ElectionKind::kPreferred ? ErrorCode::kPreferredLeaderNotAvailable
                                                                  : ErrorCode::kEligibleLeadersNotAvailable;
@@ -146,7 +155,7 @@ std::set<std::string> topics_without_isr(const ControllerContext& context,
     const ControllerContext::Partition* p = context.partition(tp);
     if (!p || !p->leadership) continue;
     const auto online = [&](BrokerId id) { return context.replica_online(id, tp); };
-    if (std::ranges::none_of(p->leadership->isr, online)) out.insert(tp.topic);
+    if (p->leadership->unverified || std::ranges::none_of(p->leadership->isr, online)) out.insert(tp.topic);
   }
   return out;
 }
@@ -159,11 +168,13 @@ StatePlan plan_isr_removal(const ControllerContext& context, const std::vector<P
     const ControllerContext::Partition* p = context.partition(tp);
     if (!p || !p->leadership || p->leadership->controller_epoch > context.epoch) continue;
     StateChange change{tp, *p->leadership, p->assignment.replicas};
+    if (contains(brokers, change.state.leader)) change.state.leader = kNoLeader;
+    const auto online = [&](BrokerId id) { return context.replica_online(id, change.tp); };
+    const bool keep_isr = change.state.leader == kNoLeader && std::ranges::none_of(change.state.isr, online);
     for (const BrokerId id : brokers) {
       std::erase(change.recipients, id);
-      if (!contains(change.state.isr, id)) continue;
-      if (change.state.leader == id) change.state.leader = kNoLeader;
-      if (change.state.isr.size() > 1) std::erase(change.state.isr, id);
+      const bool stays = change.state.isr.size() == 1 || (keep_isr && contains(p->assignment.replicas, id));
+      if (!stays) std::erase(change.state.isr, id);
     }
     if (change.state.leader == p->leadership->leader && change.state.isr == p->leadership->isr) continue;
     ++change.state.leader_epoch;

@@ -32,20 +32,33 @@ StatePlan plan_new_partitions(const ControllerContext& context, const std::vecto
 // Returns the ops that create the plan's znodes, parents first. The last plan.changes.size() ops create the states.
 std::vector<ZkOp> create_ops(const StatePlan& plan);
 
+// Where the replicas' logs end. The reports are valid only for one version of the partition's state znode. A replica
+// that restarts, and so may have less than it reported, writes a new version if the state is unverified.
+struct PartitionLogReports {
+  int32_t partition_epoch = -1;
+  kafka::ReplicaLogReports replicas;
+};
+using LogReports = std::map<TopicPartition, PartitionLogReports>;
+// Rejects a partition whose election must be planned again with reports. No response contains this code.
+inline constexpr kafka::ErrorCode kNeedsLogReports = kafka::ErrorCode::kLeaderNotAvailable;
+
 // Election parameters that are not part of the ControllerContext.
 struct ElectionRules {
   ElectionKind kind = ElectionKind::kOffline;
   bool recovery_supported = true;          // inter.broker.protocol.version 3.2 or later (KIP-704)
   bool unclean = false;                    // allow unclean election for every partition
   std::set<std::string> unclean_topics{};  // topics whose configuration allows unclean election
+  const LogReports* reports = nullptr;
 };
 StatePlan plan_elections(const ControllerContext& context, const std::vector<TopicPartition>& partitions,
                          const ElectionRules& rules);
-// Returns the topics that have a partition with no online ISR member. Only an unclean election can give it a leader.
+// Returns the topics that have a partition with no verified online ISR member. Whether it gets a leader depends on
+// unclean.leader.election.enable.
 std::set<std::string> topics_without_isr(const ControllerContext& context,
                                          const std::vector<TopicPartition>& partitions);
 
-// Removes replicas from their ISRs. The last member stays in the ISR, but the partition loses its leader.
+// Removes replicas from their ISRs. If no member could lead, the partition loses its leader and keeps its ISR, so that
+// the first member to return with a complete log can lead. Apache's controller keeps only one of them.
 StatePlan plan_isr_removal(const ControllerContext& context, const std::vector<PartitionReplica>& offline);
 
 // Returns the conditional updates of the existing state znodes.

@@ -46,7 +46,9 @@ ApiError check_next(const ControllerContext& context, const TopicPartition& tp, 
     return {ErrorCode::kUnknownTopicOrPartition, "The partition does not exist."};
   if (!p->leadership) return {};
   const std::vector<BrokerId>& isr = p->leadership->isr;
-  if (std::ranges::any_of(isr, [&](BrokerId id) { return among(next.replicas, id); })) return {};
+  // Until the logs are compared, any replica may be the only one that has the newest records.
+  const bool may_lose = p->leadership->unverified && !without(p->assignment.replicas, next.replicas).empty();
+  if (!may_lose && std::ranges::any_of(isr, [&](BrokerId id) { return among(next.replicas, id); })) return {};
   return invalid_replicas(
       fmt::format("Unable to revert partition assignment for {}:{} because it would require an unclean leader "
                   "election.",
@@ -104,7 +106,7 @@ bool reassignment_complete(const ControllerContext& context, const TopicPartitio
   const ControllerContext::Partition* p = context.partition(tp);
   if (!p) return false;
   if (!p->assignment.being_reassigned()) return true;
-  if (!p->leadership) return false;
+  if (!p->leadership || p->leadership->unverified) return false;
   const std::vector<BrokerId> target = p->assignment.target();
   return std::ranges::all_of(target, [&](BrokerId id) { return among(p->leadership->isr, id); }) &&
          std::ranges::any_of(target, [&](BrokerId id) { return context.replica_online(id, tp); });

@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/base/error_text.h"
+#include "core/kafka/message/offset_for_leader_epoch.h"
 
 namespace kz::broker {
 
@@ -37,64 +38,66 @@ RemoteChannel::~RemoteChannel() {
   connections_.close();
 }
 
-void RemoteChannel::send(ControlRequest request, Done done) {
-  queue_.push_back({std::move(request), std::move(done)});
-  if (queue_.size() == 1) next();
-}
-
 template <class Req, class Resp>
-void RemoteChannel::transmit(int16_t version_max, std::function<Req(int16_t)> make,
-                             std::function<LeadershipResult(const Resp&)> read) {
-  client::SendOptions options;
-  options.max_version = version_max;
-  connections_.send_versioned<Req, Resp>(broker_, std::move(make), options,
-                                         [this, read = std::move(read)](Result<Resp> response, int16_t) {
-                                           if (!response) return handle_response(std::unexpected(response.error()));
-                                           handle_response(read(*response));
-                                         });
+void RemoteChannel::enqueue(int16_t version_max, std::function<Req(int16_t)> make,
+                            std::move_only_function<void(const Resp&)> done) {
+  const auto on_response = [this, finish = std::make_shared<decltype(done)>(std::move(done))](Result<Resp> response,
+                                                                                              int16_t) {
+    if (!response) return retry_later(response.error());
+    failures_ = 0;
+    KZ_ASSERT(!queue_.empty());
+    (*finish)(*response);
+    queue_.pop_front();
+    if (!queue_.empty()) queue_.front()();
+  };
+  queue_.emplace_back([this, version_max, build = std::move(make), on_response] {
+    client::SendOptions options;
+    options.max_version = version_max;
+    connections_.send_versioned<Req, Resp>(broker_, build, options, on_response);
+  });
+  if (queue_.size() == 1) queue_.front()();
 }
 
-void RemoteChannel::next() {
-  const ControlRequest& queued = queue_.front().request;
-  const int64_t epoch = queued.broker_epoch;
+void RemoteChannel::send(ControlRequest request, Done done) {
+  const int64_t epoch = request.broker_epoch;
   const ControlVersions versions = control_versions(config_.protocol_version);
-  if (const auto* leadership = std::get_if<LeaderAndIsrUpdate>(&queued.body)) {
-    transmit<kafka::LeaderAndIsrRequest, kafka::LeaderAndIsrResponse>(
-        versions.leader_and_isr, [epoch, leadership](int16_t version) { return to_wire(epoch, *leadership, version); },
-        [leadership](const kafka::LeaderAndIsrResponse& r) { return from_response(r, *leadership); });
-  } else if (const auto* stop = std::get_if<StopReplicaUpdate>(&queued.body)) {
-    transmit<kafka::StopReplicaRequest, kafka::StopReplicaResponse>(
-        versions.stop_replica, [epoch, stop](int16_t) { return to_wire(epoch, *stop); },
-        [](const kafka::StopReplicaResponse& r) { return from_response(r); });
+  if (auto* leadership = std::get_if<LeaderAndIsrUpdate>(&request.body)) {
+    const auto update = std::make_shared<const LeaderAndIsrUpdate>(std::move(*leadership));
+    enqueue<kafka::LeaderAndIsrRequest, kafka::LeaderAndIsrResponse>(
+        versions.leader_and_isr, [epoch, update](int16_t version) { return to_wire(epoch, *update, version); },
+        [update, d = std::move(done)](const kafka::LeaderAndIsrResponse& r) mutable { d(from_response(r, *update)); });
+  } else if (auto* stop = std::get_if<StopReplicaUpdate>(&request.body)) {
+    const auto update = std::make_shared<const StopReplicaUpdate>(std::move(*stop));
+    enqueue<kafka::StopReplicaRequest, kafka::StopReplicaResponse>(
+        versions.stop_replica, [epoch, update](int16_t) { return to_wire(epoch, *update); },
+        [d = std::move(done)](const kafka::StopReplicaResponse& r) mutable { d(from_response(r)); });
   } else {
-    const auto* metadata = &std::get<MetadataUpdate>(queued.body);
-    transmit<kafka::UpdateMetadataRequest, kafka::UpdateMetadataResponse>(
-        versions.update_metadata, [epoch, metadata](int16_t) { return to_wire(epoch, *metadata); },
-        [](const kafka::UpdateMetadataResponse& r) { return LeadershipResult{r.error_code, {}}; });
+    const auto update = std::make_shared<const MetadataUpdate>(std::move(std::get<MetadataUpdate>(request.body)));
+    enqueue<kafka::UpdateMetadataRequest, kafka::UpdateMetadataResponse>(
+        versions.update_metadata, [epoch, update](int16_t) { return to_wire(epoch, *update); },
+        [d = std::move(done)](const kafka::UpdateMetadataResponse& r) mutable { d({r.error_code, {}}); });
   }
 }
 
-void RemoteChannel::handle_response(Result<LeadershipResult> result) {
-  if (!result) {
-    if (failures_ == 0) {
-      const Errc reason = result.error().code;
-      const bool unreachable = reason == Errc::kUnreachable || reason == Errc::kRefused || reason == Errc::kResolve;
-      log_.warn("Failed to send a control request to broker {} at {}: {}; retrying while the broker is registered{}",
-                broker_, address_.text(), error_text(result.error()),
-                unreachable ? ". If it is running, its advertised.listeners must be reachable from this host" : "");
-    }
-    retry_ = executor_.after(ms(std::min<int64_t>(1000, int64_t{20} << std::min(failures_++, 6))), [this] {
-      retry_ = 0;
-      next();
-    });
-    return;
+void RemoteChannel::query_log_ends(std::set<TopicPartition> partitions, ReportsDone done) {
+  enqueue<kafka::OffsetForLeaderEpochRequest, kafka::OffsetForLeaderEpochResponse>(
+      kafka::OffsetForLeaderEpochRequest::kMaxVersion,
+      [asked = std::move(partitions)](int16_t) { return kafka::log_end_request(asked); },
+      [d = std::move(done)](const kafka::OffsetForLeaderEpochResponse& r) mutable { d(kafka::read_log_reports(r)); });
+}
+
+void RemoteChannel::retry_later(const Error& error) {
+  if (failures_ == 0) {
+    const Errc reason = error.code;
+    const bool unreachable = reason == Errc::kUnreachable || reason == Errc::kRefused || reason == Errc::kResolve;
+    log_.warn("Failed to send a control request to broker {} at {}: {}; retrying while the broker is registered{}",
+              broker_, address_.text(), error_text(error),
+              unreachable ? ". If it is running, its advertised.listeners must be reachable from this host" : "");
   }
-  failures_ = 0;
-  KZ_ASSERT(!queue_.empty());
-  Done done = std::move(queue_.front().done);
-  queue_.pop_front();
-  done(std::move(*result));
-  if (!queue_.empty()) next();
+  retry_ = executor_.after(ms(std::min<int64_t>(1000, int64_t{20} << std::min(failures_++, 6))), [this] {
+    retry_ = 0;
+    queue_.front()();
+  });
 }
 
 }  // namespace kz::broker

@@ -29,17 +29,12 @@ class RemoteChannel final : public BrokerChannel {
   ~RemoteChannel() override;
 
   void send(ControlRequest request, Done done) override;
+  void query_log_ends(std::set<TopicPartition> partitions, ReportsDone done) override;
 
  private:
-  struct QueuedRequest {
-    ControlRequest request;
-    Done done;
-  };
-  void next();
   template <class Req, class Resp>
-  void transmit(int16_t version_max, std::function<Req(int16_t)> make,
-                std::function<LeadershipResult(const Resp&)> read);
-  void handle_response(Result<LeadershipResult> result);
+  void enqueue(int16_t version_max, std::function<Req(int16_t)> make, std::move_only_function<void(const Resp&)> done);
+  void retry_later(const Error& error);
 
   const Config config_;
   const BrokerId broker_;
@@ -47,7 +42,7 @@ class RemoteChannel final : public BrokerChannel {
   Executor& executor_;
   log::Logger log_;
   client::BrokerConnections connections_;
-  std::deque<QueuedRequest> queue_;  // the first one is in flight
+  std::deque<std::function<void()>> queue_;  // each transmits one request; the first is in flight
   int failures_ = 0;
   TimerId retry_ = 0;
 };

@@ -20,6 +20,15 @@ std::string show(const PartitionStateNode& s) {
                      fmt::join(s.isr, ","), s.partition_epoch);
 }
 
+std::string show(const kafka::ReplicaLogReports& reports) {
+  std::vector<std::string> parts;
+  for (const auto& [id, end] : reports) {
+    parts.push_back(end ? fmt::format("broker {} has {}", id, kafka::log_end_text(*end))
+                        : fmt::format("broker {} cannot report", id));
+  }
+  return fmt::to_string(fmt::join(parts, "; "));
+}
+
 }  // namespace
 
 Task<> Controller::initialize_partitions(std::vector<TopicPartition> partitions) {
@@ -120,6 +129,8 @@ Task<std::vector<TopicPartition>> Controller::write_states(std::vector<StateChan
       continue;
     }
     KZ_ASSERT_MSG(!p->leadership || state.leader_epoch >= p->leadership->leader_epoch, "leader epochs never decrease");
+    if (p->leadership && state.leader >= 0 && std::ranges::count(p->leadership->isr, state.leader) == 0)
+      ++unclean_elections_;
     state.partition_epoch = written[i].stat.version;
     p->leadership = std::move(state);
     p->leadership_zxid = written[i].stat.mzxid;
@@ -152,21 +163,14 @@ Task<std::set<std::string>> Controller::read_unclean_topics(std::set<std::string
   co_return out;
 }
 
-void Controller::count_unclean(const std::vector<StateChange>& changes) {
-  for (const StateChange& change : changes) {
-    const ControllerContext::Partition* p = context_.partition(change.tp);
-    if (!p || !p->leadership || change.state.leader < 0) continue;
-    if (std::ranges::find(p->leadership->isr, change.state.leader) == p->leadership->isr.end()) ++unclean_elections_;
-  }
-}
-
 Task<PartitionErrors> Controller::elect_partitions(std::vector<TopicPartition> partitions, ElectionKind kind,
-                                                   bool unclean) {
+                                                   bool unclean, const LogReports* reports) {
   PartitionErrors results;
   ElectionRules rules;
   rules.kind = kind;
   rules.recovery_supported = config_.supports_recovery;
   rules.unclean = unclean;
+  rules.reports = reports;
   for (int tries = 0; !partitions.empty(); ++tries) {
     if (tries > 0) {
       co_await back_off(tries);
@@ -180,8 +184,12 @@ Task<PartitionErrors> Controller::elect_partitions(std::vector<TopicPartition> p
       state_log_.debug("Failed to elect leader for partition {}: {}", show(tp), kafka::error_name(code));
     }
     results.merge(plan.rejected);
-    count_unclean(plan.changes);
     partitions = co_await write_states(std::move(plan.changes), results);
+  }
+  for (const auto& [tp, code] : results) {
+    if (code != kafka::ErrorCode::kNone || reports == nullptr || !reports->contains(tp)) continue;
+    state_log_.info("Elected broker {} as the leader of {} after comparing the logs: {}",
+                    context_.partition(tp)->leadership->leader, show(tp), show(reports->at(tp).replicas));
   }
   batch_.flush();
   co_return results;
@@ -201,14 +209,6 @@ Task<> Controller::trigger_online_state_change(std::vector<TopicPartition> candi
   }
   if (!fresh.empty()) co_await initialize_partitions(std::move(fresh));
   co_await elect_offline_partitions(std::move(offline));
-}
-
-Task<> Controller::elect_offline_partitions(std::vector<TopicPartition> partitions) {
-  std::erase_if(partitions, [this](const TopicPartition& tp) {
-    const ControllerContext::Partition* p = context_.partition(tp);
-    return !p || p->state != PartitionState::kOffline;
-  });
-  co_await elect_partitions(std::move(partitions), ElectionKind::kOffline, false);
 }
 
 void Controller::replicas_online(const std::vector<PartitionReplica>& replicas) {

@@ -139,24 +139,10 @@ void Controller::elect_leaders(bool unclean, std::vector<TopicPartition> partiti
   PartitionErrors aborted;
   for (const TopicPartition& tp : partitions) aborted[tp] = kafka::ErrorCode::kNotController;
   done = guard_completion(executor_, alive_, std::move(done), std::move(aborted));
-  post([this, unclean, partitions = std::move(partitions), all, d = std::move(done)]() mutable {
-    enqueue({{}, [this, unclean, p = std::move(partitions), all, e = std::move(d)]() mutable {
-               return do_elect_leaders(unclean, std::move(p), all, std::move(e));
-             }});
+  RequestedElection request{unclean, all, std::move(partitions), {}, std::move(done)};
+  post([this, posted = std::move(request)]() mutable {
+    enqueue({{}, [this, queued = std::move(posted)]() mutable { return do_elect_leaders(std::move(queued), {}); }});
   });
-}
-
-Task<> Controller::do_elect_leaders(bool unclean, std::vector<TopicPartition> partitions, bool all, ElectDone done) {
-  PartitionErrors results;
-  if (active()) {
-    RequestedElections requested = plan_requested_elections(context_, partitions, all, unclean);
-    results = co_await elect_partitions(std::move(requested.partitions),
-                                        unclean ? ElectionKind::kOffline : ElectionKind::kPreferred, unclean);
-    results.merge(requested.rejected);
-  } else {
-    for (const TopicPartition& tp : partitions) results[tp] = kafka::ErrorCode::kNotController;
-  }
-  post([d = std::move(done), r = std::move(results)]() mutable { d(std::move(r)); });
 }
 
 void Controller::unclean_election_enabled(std::string topic) {

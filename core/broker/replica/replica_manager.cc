@@ -8,6 +8,7 @@
 
 #include "core/base/check.h"
 #include "core/base/error_text.h"
+#include "core/base/planted_bugs.h"
 #include "core/broker/replica/append_operation.h"
 #include "core/broker/topic_name.h"
 #include "core/kafka/internal_topics.h"
@@ -64,6 +65,16 @@ std::vector<std::shared_ptr<Partition>> ReplicaManager::all() const {
   }
   std::ranges::sort(out, {}, [](const auto& p) -> const TopicPartition& { return p->topic_partition(); });
   return out;
+}
+
+KafkaResult<kafka::LogEnd> ReplicaManager::log_end(std::string_view topic, int32_t partition) const {
+  const std::shared_ptr<Partition> found = find(topic, partition);
+  if (!found) return std::unexpected(ErrorCode::kReplicaNotAvailable);
+  const PartitionLog& replica = found->log();
+  if (replica.offline()) return std::unexpected(ErrorCode::kKafkaStorageError);
+  // Not latest_epoch(): an epoch in which this replica led but wrote nothing says nothing about its records.
+  const Offset end = replica.log_end_offset();
+  return kafka::LogEnd{end > replica.log_start_offset() ? replica.epoch_for_offset(end - 1) : -1, end};
 }
 
 void ReplicaManager::host(std::shared_ptr<Partition> partition) {
@@ -184,7 +195,10 @@ bool ReplicaManager::missing_log_has_leader() const {
 // Opens or creates the log of a partition that is not hosted yet.
 KafkaResult<std::shared_ptr<PartitionLog>> ReplicaManager::open_log(const LeaderAndIsrPartition& requested) {
   const TopicPartition& tp = requested.tp;
-  const bool safe_to_start_empty = requested.is_new || (requested.leader >= 0 && requested.leader != self_);
+  // The controller sets is_new whenever it resumes a reassignment, also for an added replica that is already in sync.
+  const bool may_have_records = requested.leader_epoch > 0 && std::ranges::count(requested.isr, self_) > 0;
+  const bool is_new = requested.is_new && (!may_have_records || planted_bugs.trust_is_new);
+  const bool safe_to_start_empty = is_new || (requested.leader >= 0 && requested.leader != self_);
   const bool blocked = missing_logs_.with([&](auto& missing) {
     if (safe_to_start_empty) missing.erase(tp);
     return missing.contains(tp);
@@ -206,7 +220,7 @@ KafkaResult<std::shared_ptr<PartitionLog>> ReplicaManager::open_log(const Leader
   }
   const LogConfig config = store_.config_of ? store_.config_of(tp.topic) : LogConfig{};
   auto log = stale ? store_.replace_stale(tp, requested.topic_id)
-                   : store_.get_or_create(tp, config, requested.topic_id, requested.is_new);
+                   : store_.get_or_create(tp, config, requested.topic_id, is_new);
   if (log) return std::move(*log);
   log_.error("Cannot open the log of {}-{}: {} {}", tp.topic, tp.partition, log.error().what, error_text(log.error()));
   return std::unexpected(ErrorCode::kKafkaStorageError);

@@ -21,6 +21,7 @@
 #include "core/broker/replica/partition.h"
 #include "core/broker/replica/replication_quota.h"
 #include "core/broker/replica/suspected_leaders.h"
+#include "core/kafka/log_end.h"
 #include "core/ports/log.h"
 
 namespace kz::broker {
@@ -98,6 +99,9 @@ class ReplicaManager {
   // other brokers, otherwise kUnknownTopicOrPartition.
   KafkaResult<std::shared_ptr<Partition>> find_or_error(std::string_view topic, int32_t partition) const;
   std::vector<std::shared_ptr<Partition>> all() const;
+  // Where the local replica's log ends, whatever its role. Errors: kKafkaStorageError, or kReplicaNotAvailable if the
+  // partition is not hosted here.
+  KafkaResult<kafka::LogEnd> log_end(std::string_view topic, int32_t partition) const;
 
   // Appends to partitions that this broker leads. `done` gets the outcomes in entry order. It is called once, on any
   // thread, possibly before append() returns. The wait for acks=all runs on `executor`, where the returned operation

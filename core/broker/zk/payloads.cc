@@ -189,6 +189,7 @@ std::string encode_partition_state(const PartitionStateNode& node) {
   out["leader_epoch"] = node.leader_epoch;
   out["isr"] = broker_array(node.isr);
   if (node.recovering) out["leader_recovery_state"] = 1;
+  if (node.unverified) out["kz_unverified"] = 1;
   return dump(out);
 }
 
@@ -211,6 +212,7 @@ Result<PartitionStateNode> decode_partition_state(std::string_view data, int32_t
   out.isr = std::move(*brokers);
   out.recovering = json_number(object, "leader_recovery_state").value_or(0) == 1;
   out.partition_epoch = zk_version;
+  out.unverified = out.leader == kNoLeader && json_number(object, "kz_unverified").value_or(0) == 1;
   return out;
 }
 

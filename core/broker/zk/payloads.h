@@ -65,6 +65,9 @@ struct PartitionStateNode {
   int32_t controller_epoch = 0;
   bool recovering = false;       // leader_recovery_state 1 (KIP-704)
   int32_t partition_epoch = -1;  // stat.version
+  // kz_unverified 1: the only ISR member may have lost records, so the replicas' logs must be compared before one of
+  // them leads. There is no leader while this is set. Apache's controller ignores and removes the key.
+  bool unverified = false;
   friend bool operator==(const PartitionStateNode&, const PartitionStateNode&) = default;
 };
 std::string encode_partition_state(const PartitionStateNode& node);

@@ -18,6 +18,9 @@ using kz::test::ManualExecutor;
 struct ReceivedRequests {
   std::vector<ControlRequest> requests;
   kafka::ErrorCode stop_error = kafka::ErrorCode::kNone;
+  kafka::BrokerLogReports log_reports;  // the response to each query, unless it is held for the test
+  bool hold_reports = false;
+  std::vector<BrokerChannel::ReportsDone> held_reports;
   template <class T>
   std::vector<T> all() const {
     std::vector<T> out;
@@ -40,6 +43,10 @@ class RecordingChannel final : public BrokerChannel {
     }
     received_.requests.push_back(std::move(request));
     done(std::move(result));
+  }
+  void query_log_ends(std::set<TopicPartition>, ReportsDone done) override {
+    if (received_.hold_reports) return received_.held_reports.push_back(std::move(done));
+    done(received_.log_reports);
   }
 
  private:

@@ -20,6 +20,7 @@ TEST_CASE("a restarted broker gives up its old leadership, and leaves the ISR un
     Outcome outcome;
     BrokerId new_leader = kNoLeader;
     Isr new_isr{};
+    bool unverified = false;
     bool must_not_lead = false;
   };
   const Row rows[] = {
@@ -27,13 +28,15 @@ TEST_CASE("a restarted broker gives up its old leadership, and leaves the ISR un
       {"leader after a power loss", 1, {1, 2, 3}, kUncertain, true, true, kWrite, kNoLeader, {2, 3}},
       {"follower with an empty disk", 2, {1, 2, 3}, kMissing, true, true, kWrite, 2, {2, 3}},
       {"power loss, the others are down", 1, {1, 2}, kUncertain, false, true, kWrite, kNoLeader, {2}},
-      {"killed, a controller may still act", 1, {1, 2, 3}, kIntact, true, true, kWait},
-      {"killed, no controller has acted", 1, {1, 2, 3}, kIntact, true, false, kWrite, kNoLeader, {2, 3}},
-      {"all were killed, this was the leader", 1, {1, 2, 3}, kIntact, false, true, kWrite, kNoLeader, {1, 2, 3}},
-      {"all were killed, this was a follower", 2, {1, 2, 3}, kIntact, false, true, kUnchanged},
-      {"last in sync after a power loss", 1, {1}, kUncertain, false, true, kWrite, kNoLeader, {1}},
-      {"last in sync with an empty disk", 1, {1}, kMissing, false, true, kWrite, kNoLeader, {1}, true},
-      {"the same, seen by a controller", kNoLeader, {1}, kMissing, false, true, kUnchanged, kNoLeader, {}, true},
+      {"killed, a controller may still act", 1, {1, 2, 3}, kComplete, true, true, kWait},
+      {"killed, no controller has acted", 1, {1, 2, 3}, kComplete, true, false, kWrite, kNoLeader, {2, 3}},
+      {"all were killed, this was the leader", 1, {1, 2, 3}, kComplete, false, true, kWrite, kNoLeader, {1, 2, 3}},
+      {"all were killed, this was a follower", 2, {1, 2, 3}, kComplete, false, true, kUnchanged},
+      {"last in sync after a power loss", 1, {1}, kUncertain, false, true, kWrite, kNoLeader, {1}, true},
+      {"last in sync after a clean shutdown", kNoLeader, {1}, kComplete, false, true, kUnchanged},
+      {"complete, and the registered member cannot lead", kNoLeader, {1, 2}, kComplete, true, true, kUnchanged},
+      {"last in sync with an empty disk", 1, {1}, kMissing, false, true, kWrite, kNoLeader, {1}, true, true},
+      {"the same, seen by a controller", kNoLeader, {1}, kMissing, false, true, kWrite, kNoLeader, {1}, true, true},
   };
   for (const Row& row : rows) {
     CAPTURE(row.what);
@@ -42,6 +45,15 @@ TEST_CASE("a restarted broker gives up its old leadership, and leaves the ISR un
     CHECK(plan.wait == (row.outcome == kWait));
     CHECK(plan.must_not_lead == row.must_not_lead);
     REQUIRE(plan.state.has_value() == (row.outcome == kWrite));
-    if (plan.state) CHECK(*plan.state == PartitionStateNode{row.new_leader, 8, row.new_isr, 4, false, 3});
+    if (plan.state)
+      CHECK(*plan.state == PartitionStateNode{row.new_leader, 8, row.new_isr, 4, false, 3, row.unverified});
+  }
+}
+
+TEST_CASE("every replica that restarts writes a new version of an unverified state, and leaves it unverified") {
+  for (const BrokerId self : {1, 2}) {
+    const PartitionStateNode state{kNoLeader, 7, {1}, 4, false, 3, true};
+    const RestartPlan plan = plan_restart({self, state, LogCondition::kComplete, false, true});
+    CHECK(plan.state == PartitionStateNode{kNoLeader, 8, {1}, 4, false, 3, true});
   }
 }

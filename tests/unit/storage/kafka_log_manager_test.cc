@@ -46,6 +46,26 @@ TEST_CASE("logs are spread across directories and reloaded after a clean shutdow
   CHECK(m->find({"t", 2})->log_end_offset() == 3);
 }
 
+TEST_CASE("the clean shutdown markers name a run only if all logs are as that run left them") {
+  ManagerFixture f;
+  {
+    auto m = f.started();
+    for (int i = 0; i < 2; ++i) REQUIRE(append(*make(*m, {"t", i}), batch_of(3)));
+    m->set_run_id(42);
+    m->shutdown();
+  }
+  CHECK(f.disk.contents("/a/.kafka_cleanshutdown") == R"({"version":0,"brokerEpoch":-1,"kzRunId":42})");
+  f.started()->shutdown();  // a startup that fails
+  std::optional<int64_t> expected;
+  SUBCASE("unchanged") { expected = 42; }
+  SUBCASE("one directory is from another run") {
+    REQUIRE(f.disk.replace_file("/b/.kafka_cleanshutdown", R"({"kzRunId":41})"));
+  }
+  SUBCASE("Apache's marker") { REQUIRE(f.disk.replace_file("/b/.kafka_cleanshutdown", "")); }
+  SUBCASE("a log is shorter") { REQUIRE(f.disk.replace_file("/b/t-1/00000000000000000000.log", "")); }
+  CHECK(f.started()->run_id() == expected);
+}
+
 TEST_CASE("locked, duplicate or unusable log directories are rejected") {
   ManagerFixture f;
   auto m = f.started();

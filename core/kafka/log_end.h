@@ -1,0 +1,47 @@
+// Where the log of a replica ends, how two logs compare, and the request that asks a replica. The controller uses these
+// to elect the best log after an outage, and the tools to explain an offline partition. Prior art: KIP-966.
+//
+// The request is an OffsetForLeaderEpoch request with the leader epoch kLogEndQuery, which is an extension of kz. Every
+// replica on a kz broker responds to it. Apache's broker responds with NOT_LEADER_OR_FOLLOWER.
+#pragma once
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/base/ids.h"
+#include "core/base/topic_partition.h"
+
+namespace kz::kafka {
+
+struct OffsetForLeaderEpochRequest;
+struct OffsetForLeaderEpochResponse;
+
+inline constexpr LeaderEpoch kLogEndQuery = -100;
+
+struct LogEnd {
+  LeaderEpoch epoch = -1;  // of the last record; -1 if there is none, or its format has no epochs
+  Offset offset = 0;       // the log end offset
+  friend bool operator==(const LogEnd&, const LogEnd&) = default;
+};
+// Returns a text such as "end offset 100, leader epoch 3".
+std::string log_end_text(const LogEnd& end);
+
+// What a replica responded. nullopt if its broker cannot report the end of a log that it does not lead.
+using LogReport = std::optional<LogEnd>;
+// One broker's reports. A replica that responded with an error, such as a failed disk, is absent.
+using BrokerLogReports = std::map<TopicPartition, LogReport>;
+// One partition's reports.
+using ReplicaLogReports = std::map<BrokerId, LogReport>;
+
+// Returns the replica with the best log: the highest leader epoch, and then the highest end offset. `candidates` (not
+// empty) is in order of preference. A later one wins only if the reports prove that it has more, or if it is the first
+// that responded at all.
+BrokerId best_log(const std::vector<BrokerId>& candidates, const ReplicaLogReports& reports);
+
+OffsetForLeaderEpochRequest log_end_request(const std::set<TopicPartition>& partitions);
+// `response` must have version 1 or later.
+BrokerLogReports read_log_reports(const OffsetForLeaderEpochResponse& response);
+
+}  // namespace kz::kafka
