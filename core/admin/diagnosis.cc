@@ -35,10 +35,10 @@ std::string restore_isr_advice(const std::set<BrokerId>& down) {
                      down.size() == 1 ? "its" : "their");
 }
 
-// Adds the unregistered brokers that could lead an offline partition without data loss.
-void add_leader_candidates(const ClusterStatus& s, const client::PartitionInfo& p, std::set<BrokerId>& out) {
-  for (const BrokerId id : p.isr.empty() ? p.replicas : p.isr) {
-    if (!s.brokers.contains(id)) out.insert(id);
+// Adds the unregistered brokers that an offline partition waits for.
+void add_awaited_brokers(const ClusterStatus& s, const client::PartitionInfo& p, std::set<BrokerId>& out) {
+  for (const OfflineReplica& replica : offline_partition({}, p, s.brokers)) {
+    if (replica.awaited && !replica.running) out.insert(replica.broker);
   }
 }
 
@@ -99,25 +99,25 @@ void diagnose_brokers(const ClusterStatus& s, std::vector<Diagnosis>& out) {
 
 std::string offline_partitions_advice(const std::set<BrokerId>& candidates) {
   const std::string fix = candidates.empty()
-                              ? "the last in-sync replica's broker is running, but its disk has failed or its data is "
-                                "missing: restore it (the broker's log has details)"
+                              ? "the broker that may have the newest records is running, but its disk has failed or "
+                                "its data is missing: restore it (the broker's log has details)"
                               : "start " + broker_list_text(candidates);
   return fix +
          ", or accept data loss: `kz leader-election --bootstrap-server HOST:PORT --election-type unclean "
-         "--all-topic-partitions`";
+         "--all-topic-partitions` (--dry-run previews the loss)";
 }
 
 // Reports each partition once, under its most severe condition.
 void diagnose_partitions(const ClusterStatus& s, std::vector<Diagnosis>& out) {
   std::vector<TopicPartition> offline, too_few_replicas, under_min_isr, under_replicated;
-  std::set<BrokerId> leader_candidates;
+  std::set<BrokerId> awaited;
   for (const auto& [name, topic] : s.topics) {
     const size_t min_isr = s.min_isr.contains(name) ? s.min_isr.at(name) : 0;
     for (const auto& [index, p] : topic.partitions) {
       const TopicPartition tp{name, index};
       if (p.leader < 0) {
         offline.push_back(tp);
-        add_leader_candidates(s, p, leader_candidates);
+        add_awaited_brokers(s, p, awaited);
       } else if (p.replicas.size() < min_isr) {
         too_few_replicas.push_back(tp);
       } else if (p.isr.size() < min_isr) {
@@ -128,7 +128,7 @@ void diagnose_partitions(const ClusterStatus& s, std::vector<Diagnosis>& out) {
     }
   }
   if (!offline.empty()) {
-    out.push_back({partitions_message(offline, "offline (no leader)"), offline_partitions_advice(leader_candidates)});
+    out.push_back({partitions_message(offline, "offline (no leader)"), offline_partitions_advice(awaited)});
   }
   if (auto coordinators = diagnose_coordinators(s)) out.push_back(std::move(*coordinators));
   if (!too_few_replicas.empty()) {
@@ -233,7 +233,7 @@ std::optional<Diagnosis> diagnose_coordinators(const ClusterStatus& status) {
   for (const auto& [index, p] : topic->second.partitions) {
     if (p.leader >= 0) continue;
     ++offline;
-    add_leader_candidates(status, p, down);
+    add_awaited_brokers(status, p, down);
   }
   if (offline == 0) return std::nullopt;
   return Diagnosis{
@@ -256,7 +256,7 @@ std::map<BrokerId, BrokerLoad> broker_loads(const ClusterStatus& status) {
 
 void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const ClusterStatus& status) {
   using boost::json::object, boost::json::value, boost::json::value_from;
-  boost::json::array zookeeper, groups, log_dirs, problems, warnings;
+  boost::json::array zookeeper, groups, log_dirs, offline_replicas, problems, warnings;
   for (const ZooKeeperHealth& server : status.zookeeper) {
     zookeeper.push_back(
         object{{"address", server.address}, {"mode", server.mode.empty() ? value() : value(server.mode)}});
@@ -269,6 +269,9 @@ void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const Clu
                               {"log_dir", dir.path},
                               {"offline", dir.offline},
                               {"used_percent", value_from(dir.used_percent)}});
+  }
+  for (const OfflinePartition& partition : status.offline_partitions) {
+    for (const OfflineReplica& replica : partition) offline_replicas.push_back(value_from(replica));
   }
   for (const Diagnosis& d : find_problems(status)) {
     problems.push_back(object{{"problem", d.message}, {"advice", d.advice}});
@@ -283,6 +286,7 @@ void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const Clu
                 {"brokers", broker_health_json(status)},
                 {"zookeeper", zookeeper},
                 {"log_dirs", log_dirs},
+                {"offline_replicas", offline_replicas},
                 {"groups", groups},
                 {"problems", problems},
                 {"warnings", warnings},

@@ -46,8 +46,8 @@ struct BrokerLoad {
 // Brokers without replicas are omitted.
 std::map<BrokerId, BrokerLoad> broker_loads(const ClusterStatus& status);
 
-// {"cluster_id", "healthy", "topics", "partitions", "brokers", "zookeeper", "log_dirs", "groups", "problems",
-// "warnings", "reassigning_partitions"}
+// {"cluster_id", "healthy", "topics", "partitions", "brokers", "zookeeper", "log_dirs", "offline_replicas", "groups",
+// "problems", "warnings", "reassigning_partitions"}
 void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const ClusterStatus& status);
 
 }  // namespace kz::admin

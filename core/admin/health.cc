@@ -183,6 +183,7 @@ Task<AdminResult<ClusterStatus>> fetch_cluster_status(Client& client, ClusterSta
   KZ_ADMIN_TRY(status.topics, list_topics(client));
   status.brokers = client.brokers();
   if (controller_responds) co_await check_controller(client, status);
+  status.offline_partitions = co_await describe_offline_partitions(client, status.topics);
   co_await check_min_isr(client, status);
   std::set<BrokerId> responsive = co_await check_log_dirs(client, status);
   co_await check_broker_metadata(client, responsive, status);

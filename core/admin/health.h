@@ -11,6 +11,7 @@
 
 #include "core/admin/cluster.h"
 #include "core/admin/group_lag.h"
+#include "core/admin/offline_partitions.h"
 #include "core/admin/topics.h"
 #include "core/base/topic_partition.h"
 
@@ -56,6 +57,7 @@ struct ClusterStatus {
   // min.insync.replicas of the under-replicated topics. In a small cluster, of all topics.
   std::map<std::string, size_t> min_isr;
   std::map<TopicPartition, std::vector<BrokerId>> reassigning;  // the adding replicas of each reassignment
+  std::vector<OfflinePartition> offline_partitions;
 
   std::string zookeeper_connect;           // empty in KRaft mode, or if the brokers do not reveal it
   std::vector<ZooKeeperHealth> zookeeper;  // filled in by the caller

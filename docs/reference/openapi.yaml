@@ -1338,7 +1338,7 @@ components:
     Status:
       type: object
       description: As `kz status -o json`, with at most the 20 groups that lag most.
-      required: [cluster_id, healthy, topics, partitions, brokers, zookeeper, log_dirs, groups, group_count, problems, warnings, reassigning_partitions]
+      required: [cluster_id, healthy, topics, partitions, brokers, zookeeper, log_dirs, offline_replicas, groups, group_count, problems, warnings, reassigning_partitions]
       additionalProperties: false
       properties:
         cluster_id: {type: string}
@@ -1387,6 +1387,21 @@ components:
             additionalProperties: false
             properties: {warning: {type: string}, advice: {type: string}}
         reassigning_partitions: {type: integer}
+        offline_replicas:
+          type: array
+          description: The replicas of the partitions that have no leader.
+          items:
+            type: object
+            required: [partition, broker, in_sync, state, leader_epoch, end_offset, awaited]
+            additionalProperties: false
+            properties:
+              partition: {type: string}
+              broker: {type: integer}
+              in_sync: {type: boolean}
+              state: {enum: [up, down, no log]}
+              leader_epoch: {type: [integer, 'null']}
+              end_offset: {type: [integer, 'null']}
+              awaited: {type: boolean}
     Finding:
       type: object
       required: [level, where, finding, remedy]

@@ -1,4 +1,5 @@
 """Brokers that come back with less data than they had, and copies of a running broker's directory."""
+import json
 import os
 import shutil
 import signal
@@ -149,12 +150,43 @@ def test_a_backup_from_a_clean_shutdown_does_not_lead_after_all_brokers_were_kil
     assert wait_equal_logs(cluster) == full_log
 
 
-def test_followers_save_the_committed_records_that_the_last_isr_member_lost(cluster):
+def shorten_log(broker, log, fraction):
+    """Leaves the broker's clean shutdown marker in place, as a careless restore would."""
+    os.truncate(broker.data / "t-0" / f"{0:020}.log", int(len(log) * fraction))
+
+
+def test_the_best_log_leads_when_the_last_isr_member_lost_records(cluster):
+    full_log = stop_leader_last(cluster)
+    last, second, third = cluster.brokers
+    shorten_log(last, full_log, 0.3)
+    shorten_log(second, full_log, 0.6)
+    last.start()
+    second.start()
+
+    def replicas():
+        found = json.loads(cluster.tool("status", "-o", "json", check=1).stdout)["offline_replicas"]
+        return [(r["state"], r["end_offset"], r["awaited"]) for r in found if r["partition"] == "t-0"]
+
+    kzlib.wait_for("both replicas to report", lambda: [end is not None for _, end, _ in replicas()] == [True, True, False])
+    (_, short, _), (_, longer, _), absent = replicas()
+    assert 0 < short < longer <= lossy_restart.RECORDS and absent == ("down", None, True)
+    status = cluster.tool("status", check=1).stdout
+    assert "replicas of offline partitions" in status and "start broker 2, or accept data loss" in status
+    preview = cluster.tool("leader-election", "--election-type", "unclean", "--all-topic-partitions", "--dry-run", check=0).stdout
+    assert f"t-0: broker 1 would lead (end offset {longer}, leader epoch 0); any records at offset {longer} and later on broker 2" in preview
+
+    third.start()
+    assert wait_equal_logs(cluster) == full_log
+
+
+def test_followers_save_the_committed_records_that_an_unclean_election_gives_up(cluster):
     full_log = stop_leader_last(cluster)
     last = cluster.brokers[0]
-    os.truncate(last.data / "t-0" / f"{0:020}.log", len(full_log) // 2)
-    (last.data / ".kafka_cleanshutdown").unlink()
-    for b in cluster.brokers:
+    shorten_log(last, full_log, 0.5)
+    last.start()
+    cluster.wait_everywhere("no leader", "t", lambda found: found[0][0] == -1)
+    cluster.tool("leader-election", "--election-type", "unclean", "--all-topic-partitions", check=0)
+    for b in cluster.brokers[1:]:
         b.start()
     assert len(wait_equal_logs(cluster)) < len(full_log)
     for follower in cluster.brokers[1:]:

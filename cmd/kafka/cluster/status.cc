@@ -56,6 +56,25 @@ void count_small_lags(Tool& tool, std::vector<admin::LagSummary>& groups) {
   std::ranges::stable_sort(groups, std::greater{}, [](const auto& g) { return g.lag.value_or(INT64_MAX); });
 }
 
+// Shows what each replica of an offline partition has. With one replica there is nothing to compare.
+void print_offline_replicas(Tool& tool, const admin::ClusterStatus& s) {
+  constexpr size_t kPartitionsShown = 10;
+  static constexpr Column kReplicas[] = {
+      {"partition"},    {"broker"},     {"in_sync"}, {"state", false, broker_state_tone},
+      {"leader_epoch"}, {"end_offset"}, {"awaited"}};
+  Rows replicas(tool.format, kReplicas);
+  size_t replicated = 0;
+  for (const admin::OfflinePartition& partition : s.offline_partitions) {
+    if (partition.size() == 1 || ++replicated > kPartitionsShown) continue;
+    for (const admin::OfflineReplica& replica : partition) replicas.add_object(replica);
+  }
+  if (replicated == 0) return;
+  tool.out.line("\nreplicas of offline partitions:");
+  replicas.print(tool.out);
+  if (replicated > kPartitionsShown)
+    tool.out.line(std::to_string(replicated - kPartitionsShown) + " more partitions; `kz status -o json` lists all");
+}
+
 void print_status(Tool& tool, const admin::ClusterStatus& s, const std::vector<admin::Diagnosis>& problems) {
   static constexpr Column kBrokers[] = {{"broker"},
                                         {"address"},
@@ -93,6 +112,7 @@ void print_status(Tool& tool, const admin::ClusterStatus& s, const std::vector<a
     }
     servers.print(tool.out);
   }
+  print_offline_replicas(tool, s);
   Rows groups(tool.format, kGroups);
   size_t shown = 0;
   for (const auto& g : s.groups) {

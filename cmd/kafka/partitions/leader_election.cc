@@ -1,10 +1,13 @@
 #include "cmd/kafka/partitions/leader_election.h"
 
+#include <unistd.h>
+
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
 #include "cmd/kafka/common/znodes.h"
 #include "cmd/process/logging.h"
+#include "core/admin/offline_partitions.h"
 #include "core/admin/reassignments.h"
 #include "core/admin/topics.h"
 #include "core/broker/zk/paths.h"
@@ -153,6 +156,23 @@ std::unexpected<ToolError> request_failure(Tool& tool, const admin::AdminError& 
   return std::unexpected(caused_by(admin_command_failed(message), error));
 }
 
+Task<admin::AdminResult<std::vector<admin::OfflinePartition>>> find_offline_partitions(admin::Client& client) {
+  KZ_ADMIN_TRY(const admin::Topics topics, admin::list_topics(client));
+  co_return co_await admin::describe_offline_partitions(client, topics);
+}
+
+// Prints who would lead each offline partition, and what would be lost. Scripts get only Apache's output.
+void preview_unclean_election(Tool& tool, const std::optional<std::set<TopicPartition>>& partitions) {
+  const bool on_terminal = tool.invocation.by_own_name() && isatty(STDOUT_FILENO) != 0;
+  if (!on_terminal && !tool.options.has("dry-run")) return;
+  const auto offline = tool.session.run(find_offline_partitions);
+  if (!offline) return tool.print_notice("The loss cannot be previewed: " + offline.error().message);
+  for (const admin::OfflinePartition& partition : *offline) {
+    if (!partitions || partitions->contains(partition.front().tp))
+      tool.print_notice(admin::unclean_election_preview(partition));
+  }
+}
+
 std::expected<int, ToolError> elect(Tool& tool, ElectionType type) {
   std::optional<std::set<TopicPartition>> partitions;
   if (tool.options.has("path-to-json-file")) {
@@ -169,6 +189,7 @@ std::expected<int, ToolError> elect(Tool& tool, ElectionType type) {
   if (partitions && tool.options.has("dry-run"))
     KZ_CHECK(tool.session.run(admin::verify_partitions, {partitions->begin(), partitions->end()}));
   const std::string which = partitions ? joined(*partitions, ", ") : "all partitions that need it";
+  if (type == ElectionType::kUnclean) preview_unclean_election(tool, partitions);
   if (type == ElectionType::kUnclean || tool.options.has("dry-run")) {
     const std::string warning = type == ElectionType::kUnclean ? " from out-of-sync replicas, which can lose data" : "";
     if (const auto status = tool.confirm("elect leaders of " + which + warning)) return *status;
@@ -332,7 +353,8 @@ const Command kLeaderElectionCommand{
         "--all-topic-partitions | --path-to-json-file FILE)",
     .description =
         "Moves leadership back to the preferred replicas, or elects an out-of-sync replica for partitions without a "
-        "live in-sync replica. Compatible with kafka-leader-election.sh.",
+        "live in-sync replica. kz's controller then chooses the live replica with the most records; --dry-run shows "
+        "which one, and what would be lost. Compatible with kafka-leader-election.sh.",
     .options = kLeaderElectionOptions,
     .grammar = Grammar::kJoptUncaught,
     .run = run_leader_election,

@@ -1,0 +1,42 @@
+// Explains why a partition has no leader: what each replica has, whom the controller waits for, and what an unclean
+// election would lose. docs/reference/restarts.md has the rules that this follows.
+#pragma once
+#include <boost/json/value_from.hpp>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/admin/client.h"
+#include "core/admin/topics.h"
+#include "core/kafka/log_end.h"
+
+namespace kz::admin {
+
+struct OfflineReplica {
+  TopicPartition tp;
+  BrokerId broker = -1;
+  bool in_sync = false;
+  bool running = false;    // its broker is registered
+  bool available = false;  // and its log is not missing or on a failed disk
+  bool awaited = false;    // the partition stays offline until this replica is available
+  std::optional<kafka::LogEnd> end{};
+};
+// {"partition", "broker", "in_sync", "state", "leader_epoch", "end_offset", "awaited"}
+void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const OfflineReplica& replica);
+
+// The replicas of one partition without a leader, in the order of the assignment.
+using OfflinePartition = std::vector<OfflineReplica>;
+
+// Derives everything except the ends of the logs from the metadata.
+OfflinePartition offline_partition(const TopicPartition& tp, const client::PartitionInfo& partition,
+                                   const std::map<BrokerId, client::ClusterNode>& brokers);
+
+// Returns the partitions of `topics` that have no leader. A replica has no end if its broker does not respond or is not
+// a kz broker. `topics` must outlive the task.
+Task<std::vector<OfflinePartition>> describe_offline_partitions(Client& client, const Topics& topics);
+
+// Returns a sentence that names the replica that an unclean election by kz's controller would choose, and the loss.
+std::string unclean_election_preview(const OfflinePartition& partition);
+
+}  // namespace kz::admin
