@@ -189,9 +189,11 @@ Result<Offset> Segment::read_next_offset() {
   Offset next = base_;
   for (;;) {
     KZ_TRY(const auto batch, scan.next());
-    if (!batch) return next;
+    if (!batch) break;
     next = batch->last_offset + 1;
   }
+  if (scan.position() < size()) return fail(Errc::kCorrupt, "partial batch", scan.position());
+  return next;
 }
 
 namespace {

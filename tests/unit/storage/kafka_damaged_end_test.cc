@@ -27,3 +27,21 @@ TEST_CASE("a corrupt last batch header is truncated even after a clean shutdown"
     CHECK(append(*log, batch_of(1), 102)->first_offset == 1004);
   }
 }
+
+TEST_CASE("a partial last batch is truncated even after a clean shutdown") {
+  const size_t size = batch_of(2).size();
+  for (const size_t kept : {size_t{1}, size_t{40}, size - 1}) {
+    CAPTURE(kept);
+    LogFixture f;
+    {
+      const auto log = f.create();
+      for (int i = 0; i < 3; ++i) REQUIRE(append(*log, batch_of(2), 101));
+      REQUIRE(log->close());
+    }
+    const auto file = f.disk.open("/data/t-0/00000000000000000000.log", storage::OpenMode::kCreate);
+    REQUIRE((*file)->truncate(static_cast<int64_t>(2 * size + kept)));
+    const auto log = f.load(true, 6);
+    CHECK(append(*log, batch_of(1), 102)->first_offset == 4);
+    CHECK(read_bases(*log, 0) == std::vector<Offset>{0, 2, 4});
+  }
+}
