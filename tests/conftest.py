@@ -9,7 +9,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).parent / "lib"))
 
 import kzlib  # noqa: E402
 
-pytest_plugins = ["retry"]
+pytest_plugins = ["client_cleanup", "retry"]
 
 
 @pytest.hookimpl(tryfirst=True)  # must run before xdist reads the group marks

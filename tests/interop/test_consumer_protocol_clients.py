@@ -11,6 +11,7 @@ import sys
 
 import pytest
 
+import client_cleanup
 import consumer_protocol
 import kzlib
 from kafka_cluster import Cluster, Writer
@@ -195,7 +196,8 @@ def new_group(kz, java_program, topic, tmp_path):
         return java_program("Member") if client == "java" else ["env", f"PYTHONPATH={wheel}", sys.executable, PROGRAMS / "member.py"]
 
     with contextlib.ExitStack() as stack:
-        yield lambda bootstrap, client: stack.enter_context(contextlib.closing(Group(kz, bootstrap, topic, program, client, tmp_path)))
+        yield client_cleanup.factory(
+            lambda bootstrap, client: stack.enter_context(contextlib.closing(Group(kz, bootstrap, topic, program, client, tmp_path))))
 
 
 def explanation(kz, *arguments):

@@ -5,6 +5,7 @@ import pytest
 from confluent_kafka.admin import NewTopic
 from playwright.sync_api import expect, sync_playwright
 
+import client_cleanup
 import console
 import driver
 import kafkawire
@@ -80,4 +81,5 @@ def new_topic(cluster, topic):
 def start_console(kz, tmp_path):
     """Starts `kz ui` with the arguments of console.Console, and returns its URL."""
     with contextlib.ExitStack() as stack:
-        yield lambda *options, **more: stack.enter_context(console.Console(kz, tmp_path / "console", *options, **more)).url
+        yield client_cleanup.factory(
+            lambda *options, **more: stack.enter_context(console.Console(kz, tmp_path / "console", *options, **more)).url)
