@@ -66,6 +66,14 @@ Status CachedFile::pwritev(std::span<const Bytes> pieces, int64_t position) {
   return file->pwritev(pieces, position);
 }
 
+Status CachedFile::append(Bytes bytes, int64_t end) {
+  KZ_TRY(const auto file, pin());
+  const Status written = file->pwrite(bytes, end);
+  if (written) return {};
+  const Status undone = file->truncate(end);
+  return undone ? written : fail(Errc::kIo, "removing a partial write", undone.error().detail);
+}
+
 Status CachedFile::sync() {
   KZ_TRY(const auto file, pin());
   return file->sync();

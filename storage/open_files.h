@@ -32,6 +32,10 @@ class CachedFile final : public File {
   // is then created under the new name.
   Status rename(std::string to);
 
+  // Writes `bytes` at `end`, where the file's valid data ends. After a failed write, truncates the file to `end` again.
+  // If that fails too, the error is kIo: the file must not be used before it has been recovered.
+  Status append(Bytes bytes, int64_t end);
+
   Result<size_t> pread(MutableBytes into, int64_t position) override;
   bool is_cached(int64_t position, int64_t size) override;  // false if the file would have to be opened
   Status pwritev(std::span<const Bytes> pieces, int64_t position) override;

@@ -243,7 +243,7 @@ class PosixFs final : public FileSystem {
     const Descriptor fd(retry_open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (fd.get() < 0) return fail_errno("open directory");
     while (::fsync(fd.get()) != 0) {
-      if (errno != EINTR) return fail_errno("fsync directory");
+      if (errno != EINTR) return fail(Errc::kIo, "fsync directory", errno);
     }
     return {};
   }
@@ -251,7 +251,7 @@ class PosixFs final : public FileSystem {
   Status sync_file_system(const std::string& path) override {
     const Descriptor fd(retry_open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (fd.get() < 0) return fail_errno("open directory");
-    return ::syncfs(fd.get()) == 0 ? Status{} : fail_errno("syncfs");
+    return ::syncfs(fd.get()) == 0 ? Status{} : fail(Errc::kIo, "syncfs", errno);
   }
 
   Result<FileInfo> stat(const std::string& path) override {

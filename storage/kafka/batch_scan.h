@@ -22,6 +22,7 @@ struct BatchInfo {
   int64_t max_timestamp = -1;
   LeaderEpoch leader_epoch = -1;
   int8_t magic = 2;
+  Offset offset_of_max_timestamp = -1;  // not in the header: -1 unless the records have been read
 };
 
 // Parses the first bytes of a batch (at least 61 for v2, 26 for older formats). Fails with kTruncated if there are

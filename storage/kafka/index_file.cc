@@ -152,7 +152,7 @@ Status IndexFile::flush(bool sync) {
 Status IndexFile::flush_locked(bool sync) {
   KZ_ASSERT(tail_.size() % entry_size_ == 0);  // only whole entries reach the file
   if (!tail_.empty()) {
-    KZ_CHECK(file_.pwrite(tail_, static_cast<int64_t>(in_file_ * entry_size_)));
+    KZ_CHECK(file_.append(tail_, static_cast<int64_t>(in_file_ * entry_size_)));
     in_file_ += tail_.size() / entry_size_;
     tail_.clear();
     unsynced_ = true;

@@ -13,6 +13,7 @@
 #include "core/base/corruption.h"
 #include "core/base/error_text.h"
 #include "core/base/file_descriptors.h"
+#include "core/base/planted_bugs.h"
 #include "core/kafka/record/legacy.h"
 #include "core/log_state/log_divergence.h"
 #include "storage/kafka/names.h"
@@ -41,7 +42,7 @@ Log::Log(LogState state, std::shared_ptr<const LogEnvironment> environment, cons
       epochs_dirty_(state.epochs_changed),
       producers_(std::move(state.producers)),
       recovery_point_(state.recovery_point),
-      checkpointed_(state.checkpointed),
+      roll_markers_(std::move(state.roll_markers)),
       last_snapshot_offset_(state.last_snapshot_offset),
       directory_dirty_(!state.directory_synced),
       parent_dirty_(state.created),
@@ -249,22 +250,27 @@ Status Log::flush_if_due(Now now) {
 Status Log::flush() { return flush_to(log_end_offset(), false); }
 
 // The recovery point advances last, after the batches, indexes, epochs and directory entries below it are durable.
+// Segments with a roll marker are flushed whatever `offset` is, because sealing a segment changes its files.
 Status Log::flush_to(Offset offset, bool with_active) {
   std::lock_guard one_at_a_time(flush_mutex_);
   std::vector<std::shared_ptr<Segment>> segments;
   bool names = false;
   bool parent = false;
+  Offset active_base = 0;
   std::string directory;
   {
     std::lock_guard lock(mutex_);
     if (offline()) return fail(Errc::kIo, "log directory is offline");
     if (renamed_for_deletion_) return {};  // the log is about to be deleted
     offset = std::min(offset, log_end_.load());
-    if (offset <= recovery_point_ && !with_active) return {};
+    if (offset <= recovery_point_ && !with_active && !directory_dirty_) return {};
+    active_base = active()->base();
+    const Offset first_marked = roll_markers_.empty() ? INT64_MAX : roll_markers_.front().base;
     for (auto it = segments_.begin(); it != segments_.end(); ++it) {
       const auto next = std::next(it);
-      if (next != segments_.end() && next->first <= recovery_point_) continue;
-      if (it->first < offset || (with_active && next == segments_.end())) segments.push_back(it->second);
+      const bool needed = next == segments_.end() ? with_active || it->first < offset
+                                                  : next->first > recovery_point_ || it->first >= first_marked;
+      if (needed) segments.push_back(it->second);
     }
     directory = dir_;
     names = directory_dirty_ || epochs_dirty_;
@@ -282,6 +288,7 @@ Status Log::flush_to(Offset offset, bool with_active) {
   if (ok) ok = write_epochs(false);
   if (ok && names && !together) ok = fs_.sync_directory(directory);
   if (ok && parent && !together) ok = fs_.sync_directory(parent_directory(directory));
+  if (ok && !together) ok = remove_roll_markers(0, active_base);
   if (!ok) {
     {
       std::lock_guard lock(mutex_);
@@ -294,6 +301,42 @@ Status Log::flush_to(Offset offset, bool with_active) {
   if (parent) parent_dirty_ = false;
   recovery_point_ = std::max(recovery_point_, std::min(offset, log_end_.load()));
   return {};
+}
+
+Status Log::remove_roll_markers(Offset from, Offset to) {
+  const auto in_range = [&](const RollMarker& marker) { return from <= marker.base && marker.base < to; };
+  std::unique_lock lock(mutex_);
+  if (roll_markers_.empty()) return {};
+  const std::vector<RollMarker> markers = roll_markers_;
+  const std::string directory = dir_;
+  lock.unlock();
+  for (const RollMarker& marker : markers)
+    if (in_range(marker)) KZ_CHECK(marker.remove(fs_, directory));
+  lock.lock();
+  std::erase_if(roll_markers_, in_range);
+  return {};
+}
+
+template <class Done>
+void Log::after_required_flush(Offset end, Done done) {
+  std::unique_lock lock(mutex_);
+  const bool required = end - recovery_point_ >= config_->flush_messages;
+  lock.unlock();
+  if (!required) return done(Status{});
+  run_in_background(
+      [self = shared_from_this(), end, done = std::move(done)]() mutable { done(self->flush_to(end, false)); });
+}
+
+// A follower cannot withhold its acknowledgment of records that are in its log. Any failure of the flush therefore
+// takes the directory offline.
+template <class Done>
+void Log::before_next_fetch(Done done) {
+  if (planted_bugs.follower_skips_flush) return done(Status{});
+  after_required_flush(log_end_, [this, done = std::move(done)](Status flushed) mutable {
+    if (!flushed && !offline() && !dir().ends_with(kFutureDirectorySuffix))
+      storage_failed({Errc::kIo, flushed.error().what, flushed.error().detail}, "flushing a follower's log");
+    done(flushed);
+  });
 }
 
 // The job looks up the directory when it runs and blocks renames meanwhile, because the old path might belong to a
@@ -317,8 +360,12 @@ void Log::snapshot_producers_async(Offset offset) {
       if (self->renamed_for_deletion_ || self->truncation_count_ != truncation_count) return;
       directory = self->dir_;
     }
-    if (auto ok = write_snapshot(self->fs_, directory, offset, bytes, true); !ok && !self->offline())
-      self->logger().warn("Cannot write the producer snapshot at offset {}: {}", offset, error_text(ok.error()));
+    const Status written = write_snapshot(self->fs_, directory, offset, bytes, true);
+    if (written || self->offline()) return;
+    self->logger().warn("Cannot write the producer snapshot at offset {}: {}", offset, error_text(written.error()));
+    // A clean shutdown must write one, because the next startup takes a log without snapshots to have no producers.
+    std::lock_guard lock(self->mutex_);
+    self->last_snapshot_offset_ = 0;
   });
 }
 
@@ -455,12 +502,11 @@ void Log::drain_queue(bool on_disk_thread) {
       continue;
     }
     if (auto* append = std::get_if<LeaderAppend>(&job.front())) {
-      AppendFollowUp follow_up;
-      AppendResult result = [&] {
+      std::optional<AppendResult> result = [&] {
         std::lock_guard running(job_mutex_);
-        return write_batch(*append, follow_up, on_disk_thread);
+        return write_batch(*append, on_disk_thread);
       }();
-      if (follow_up.disk_thread) {
+      if (!result) {
         {
           std::lock_guard lock(mutex_);
           jobs_.splice(jobs_.begin(), job);
@@ -470,16 +516,15 @@ void Log::drain_queue(bool on_disk_thread) {
         continue;
       }
       more = has_more_jobs();
-      if (!follow_up.sync || !result) {
-        append->done(std::move(result));
+      if (!*result) {
+        append->done(std::move(*result));
         continue;
       }
-      run_in_background([self = shared_from_this(), result = *result, done = std::move(append->done)]() mutable {
-        if (auto ok = self->flush_to(result.last_offset + 1, false); !ok)
-          done(std::unexpected(AppendFailure{kafka::ErrorCode::kKafkaStorageError, "flush failed", {}}));
-        else
-          done(result);
-      });
+      // A duplicate waits too: the flush of the original may be in progress, or may have run out of resources.
+      auto respond = [info = **result, done = std::move(append->done)](Status flushed) mutable {
+        done(flushed ? AppendResult(info) : reject(kafka::ErrorCode::kKafkaStorageError, "flush failed"));
+      };
+      after_required_flush((*result)->last_offset + 1, std::move(respond));
     } else {
       Finish finish = [&] {
         std::lock_guard running(job_mutex_);
@@ -526,12 +571,16 @@ void Log::fence(LeaderEpoch epoch, OffsetDone done) {
       is_leader_ = false;
     }
   }
-  enqueue(change([this] { return log_end_.load(); }, std::move(done)));
+  // The log may end with records that this broker wrote as leader, or before it was killed, and has not flushed.
+  auto report = [this, done = std::move(done)](Offset end) mutable {
+    if (done) before_next_fetch([end, done = std::move(done)](Status) mutable { done(end); });
+  };
+  enqueue(change([this] { return log_end_.load(); }, OffsetDone(std::move(report))));
 }
 
 // ---- Leader appends and segment rolls ----
-// Source: UnifiedLog.append @ 3.4.0. An append validates the records (before it is queued), checks segment.bytes, rolls
-// if necessary, validates the producer state, and then writes.
+// Source: UnifiedLog.append @ 3.4.0. An append validates the records (before it is queued), checks segment.bytes and
+// the producer state, rolls if necessary, and then writes. Followers share the last two steps (write_run).
 
 using kafka::ErrorCode;
 
@@ -670,7 +719,7 @@ std::optional<AppendResult> Log::validate_producer_state(const log_state::Produc
   return std::nullopt;
 }
 
-AppendResult Log::write_batch(LeaderAppend& p, AppendFollowUp& follow_up, bool on_disk_thread) {
+std::optional<AppendResult> Log::write_batch(LeaderAppend& p, bool on_disk_thread) {
   Slice& bytes = p.batch.batch;
   std::shared_ptr<const LogConfig> config;
   const Offset first = log_end_;
@@ -682,24 +731,12 @@ AppendResult Log::write_batch(LeaderAppend& p, AppendFollowUp& follow_up, bool o
     std::lock_guard lock(mutex_);
     if (auto why = check_writable(p.epoch, true)) return std::unexpected(std::move(*why));
     config = config_;
-    if (p.epoch >= 0 && (epochs_.assign(p.epoch, first) || epoch_begun_)) {
-      epochs_dirty_ = true;
-      epoch_begun_ = false;
-    }
   }
   if (static_cast<int64_t>(bytes.size()) > config->segment_bytes)
     return reject(ErrorCode::kRecordListTooLarge,
                   fmt::format("Message batch size is {} bytes in append to partition {}, which exceeds the maximum "
                               "configured segment size of {}.",
                               bytes.size(), tp_name_, config->segment_bytes));
-  if (config->compact && !on_disk_thread && env().background &&
-      should_roll(bytes.size(), p.batch.max_timestamp, last, p.now.wall_ms)) {
-    follow_up.disk_thread = true;  // the roll syncs the old segment
-    return LogAppendInfo{};
-  }
-  auto segment = roll_if_needed(bytes.size(), p.batch.max_timestamp, first, last, p.now.wall_ms);
-  if (!segment) return handle_storage_error(segment.error(), "rolling log segment");
-
   std::optional<log_state::ProducerBatchInfo> producer;
   if (batch.has_producer_id()) {
     auto info = log_state::producer_batch_info(bytes);
@@ -710,8 +747,7 @@ AppendResult Log::write_batch(LeaderAppend& p, AppendFollowUp& follow_up, bool o
     const auto kept = result && !*result ? producers_.oldest_batch_after(*producer) : std::nullopt;
     lock.unlock();
     if (kept && history_budget_.available(p.now.mono)) {
-      follow_up.disk_thread = !on_disk_thread && env().background;
-      if (follow_up.disk_thread) return *result;
+      if (!on_disk_thread && env().background) return std::nullopt;
       const auto known = find_batch(segment_list(), *producer, kept->first_offset(), history_budget_);
       if (!known) return handle_storage_error(known.error(), "looking for a producer's batch");
       if (*known) result = duplicate_of(**known);
@@ -719,36 +755,15 @@ AppendResult Log::write_batch(LeaderAppend& p, AppendFollowUp& follow_up, bool o
     if (result) return *result;
   }
 
-  const auto started = std::chrono::steady_clock::now();
-  if (auto ok = (*segment)->append(bytes, first, last, p.batch.max_timestamp, first + p.batch.max_timestamp_delta,
-                                   config->index_interval_bytes);
-      !ok)
-    return handle_storage_error(ok.error(), "appending records");
-  record_write_latency(std::chrono::steady_clock::now() - started);
-  if (env().full.load(std::memory_order_relaxed) && env().full.exchange(false))
-    logger().info("Disk space is available again; accepting appends");
+  NewBatch run{{0, std::ssize(bytes.bytes()), first, last, p.batch.max_timestamp, p.epoch, 2,
+                first + p.batch.max_timestamp_delta},
+               producer};
+  const Result<bool> ended_txn = write_run({&run, 1}, bytes, p.now);
+  if (!ended_txn) return handle_storage_error(ended_txn.error(), "appending records");
 
   LogAppendInfo out;
-  std::optional<log_state::CompletedTxn> ended;
-  {
-    std::lock_guard lock(mutex_);
-    KZ_ASSERT(*segment == active());
-    active_size_ = (*segment)->size();
-    hints_.add({first, (*segment)->base(), active_size_ - static_cast<int64_t>(bytes.size())});
-    if (producer) ended = producers_.apply(*producer);
-    if (ended && !ended->aborted) producers_.complete(*ended);
-    producers_.set_end_offset(last + 1);
-    KZ_ASSERT(log_end_ == first);  // there is only one writer
-    log_end_.store(last + 1, std::memory_order_release);
-    publish_stable_offset();
-    out.log_start_offset = log_start_;
-    follow_up.sync = last + 1 - recovery_point_ >= config->flush_messages;
-  }
-  if (ended && ended->aborted) {
-    if (auto ok = index_aborted_txn(**segment, *ended); !ok)
-      return handle_storage_error(ok.error(), "writing the transaction index");
-  }
-  out.ended_txn = ended.has_value();
+  out.log_start_offset = log_start_;
+  out.ended_txn = *ended_txn;
   out.first_offset = first;
   out.last_offset = last;
   out.log_end_offset = last + 1;
@@ -757,54 +772,71 @@ AppendResult Log::write_batch(LeaderAppend& p, AppendFollowUp& follow_up, bool o
   return out;
 }
 
-Status Log::index_aborted_txn(Segment& segment, const log_state::CompletedTxn& txn) {
-  AbortedEntry entry{txn.producer_id, txn.first_offset, txn.last_offset, 0};
-  {
-    std::lock_guard lock(mutex_);
-    entry.last_stable_offset = producers_.last_stable_offset(txn);
+Result<bool> Log::write_run(std::span<NewBatch> run, Bytes bytes, Now now) {
+  // The first offset of a magic 0 or 1 batch is unknown, so a segment rolled for it starts at the log end offset.
+  const Offset first = run.front().info.magic == 2 ? run.front().info.base_offset : log_end_.load();
+  const Offset end = run.back().info.last_offset + 1;
+  int64_t max_timestamp = -1;
+  for (const auto& batch : run) max_timestamp = std::max(max_timestamp, batch.info.max_timestamp);
+  std::unique_lock lock(mutex_);
+  const std::shared_ptr<const LogConfig> config = config_;
+  const int64_t jitter_ms = roll_jitter_ms_;
+  lock.unlock();
+  if (active()->should_roll(*config, jitter_ms, bytes.size(), max_timestamp, end - 1, now.wall_ms))
+    KZ_CHECK(roll(first, now.wall_ms));
+
+  Segment& segment = *active();
+  const int64_t position = segment.size();
+  const int64_t shift = position - run.front().info.position;
+  std::vector<BatchInfo> several;  // a single batch needs no allocation
+  for (auto& batch : run) {
+    batch.info.position += shift;
+    if (run.size() > 1) several.push_back(batch.info);
   }
-  KZ_CHECK(segment.txn_index().append(entry));
-  std::lock_guard lock(mutex_);
-  producers_.complete(txn);
-  producers_.on_high_watermark(high_watermark_);  // it may have passed the marker while the index was written
+  const auto started = std::chrono::steady_clock::now();
+  KZ_CHECK(segment.append(bytes, several.empty() ? std::span(&run.front().info, 1) : std::span(several),
+                          config->index_interval_bytes));
+  record_write_latency(std::chrono::steady_clock::now() - started);
+  if (env().full.load(std::memory_order_relaxed) && env().full.exchange(false))
+    logger().info("Disk space is available again; accepting appends");
+
+  // None of this is visible until the log end offset advances. Completed transactions stay unstable until the high
+  // watermark passes their markers.
+  std::vector<AbortedEntry> aborted;
+  bool ended_txn = false;
+  lock.lock();
+  for (const auto& [info, producer] : run) {
+    if (info.leader_epoch >= 0 && (epochs_.assign(info.leader_epoch, info.base_offset) || epoch_begun_)) {
+      epochs_dirty_ = true;
+      epoch_begun_ = false;
+    }
+    if (!producer) continue;
+    const auto ended = producers_.apply(*producer);
+    if (!ended) continue;
+    ended_txn = true;
+    if (const auto entry = complete_txn(*ended, producers_)) aborted.push_back(*entry);
+  }
+  producers_.set_end_offset(end);
+  if (!aborted.empty()) {
+    lock.unlock();
+    for (const AbortedEntry& entry : aborted) KZ_CHECK(segment.txn_index().append(entry));  // never lacks resources
+    lock.lock();
+  }
+  active_size_ = segment.size();
+  hints_.add({first, segment.base(), position});
+  KZ_ASSERT(log_end_ <= first && first < end);  // there is only one writer
+  log_end_.store(end, std::memory_order_release);
   publish_stable_offset();
-  return {};
+  return ended_txn;
 }
 
-bool Log::should_roll(size_t bytes, int64_t max_timestamp, Offset last, int64_t now_ms) const {
-  std::shared_ptr<const LogConfig> config;
-  std::shared_ptr<Segment> segment;
-  int64_t jitter = 0;
-  {
-    std::lock_guard lock(mutex_);
-    config = config_;
-    segment = active();
-    jitter = roll_jitter_ms_;
-  }
-  return segment->should_roll(*config, jitter, bytes, max_timestamp, last, now_ms);
-}
-
-std::expected<std::shared_ptr<Segment>, Error> Log::roll_if_needed(size_t bytes, int64_t max_timestamp, Offset first,
-                                                                   Offset last, int64_t now_ms) {
-  if (should_roll(bytes, max_timestamp, last, now_ms)) {
-    // A power failure can lose the end of an unsynced segment and keep the next one. Recovery truncates at the
-    // resulting offset gap. In a compacted log, gaps are normal and recovery cannot detect the loss, so sync before
-    // rolling.
-    KZ_CHECK(roll(std::max(first, log_end_.load()), now_ms, compacted()));
-  }
-  std::lock_guard lock(mutex_);
-  return active();
-}
-
-Status Log::roll(Offset base, int64_t now_ms, bool sync_first) {
+Status Log::roll(Offset base, int64_t now_ms) {
   std::shared_ptr<Segment> old;
   std::string directory;
   int64_t preallocate_bytes = 0;
-  bool below_checkpoint = false;
   {
     std::lock_guard lock(mutex_);
     old = active();
-    below_checkpoint = base <= checkpointed_;
     directory = dir_;
     preallocate_bytes = preallocation_of(*config_);
   }
@@ -814,19 +846,24 @@ Status Log::roll(Offset base, int64_t now_ms, bool sync_first) {
     return old->size() == 0 ? Status{} : fail(Errc::kInternal, "segment with this base offset exists", base);
   }
   KZ_CHECK(old->seal());
-  if (sync_first) KZ_CHECK(flush_to(base, false));
-  KZ_TRY(auto segment, Segment::create(fs_, directory, base, now_ms, preallocate_bytes));
+  const RollMarker marker{old->base(), old->size()};
+  KZ_CHECK(marker.create(fs_, directory));
+  auto segment = Segment::create(fs_, directory, base, now_ms, preallocate_bytes);
+  if (!segment) {
+    const Status removed = marker.remove(fs_, directory);
+    return removed ? std::unexpected(segment.error())
+                   : fail(Errc::kIo, "removing a roll marker", removed.error().detail);
+  }
   {
     std::lock_guard lock(mutex_);
-    segments_.emplace(base, std::move(segment));
+    segments_.emplace(base, std::move(*segment));
+    roll_markers_.push_back(marker);
     active_size_ = 0;
     directory_dirty_ = true;
     producers_.set_end_offset(base);
   }
   logger().info("Rolled new log segment at offset {}", base);
   snapshot_producers_async(base);
-  // The next startup skips recovery below the checkpointed recovery point, so flush such a segment now.
-  if (below_checkpoint) return flush_to(base, false);
   run_in_background([self = shared_from_this(), base] { (void)self->flush_to(base, false); });
   return {};
 }
@@ -837,17 +874,19 @@ Status Log::roll(Offset base, int64_t now_ms, bool sync_first) {
 // fetch returns the same records again.
 
 void Log::append_as_follower(Slice records, LeaderEpoch epoch, Now now, AppendDone done) {
-  // A compacted log syncs its active segment before a roll. This misses a roll by age, whose segment is not busy.
-  const bool syncs = [&] {
-    std::lock_guard lock(mutex_);
-    return config_->compact && active_size_ + std::ssize(records.bytes()) > config_->segment_bytes;
-  }();
   auto work = [this, records = std::move(records), epoch, now] { return write_fetched(records, epoch, now); };
-  enqueue(change(std::move(work), std::move(done), syncs));
+  // A failed append may have stored some of the batches, so it needs the flush too.
+  auto report = [this, done = std::move(done)](AppendResult appended) mutable {
+    before_next_fetch([result = std::move(appended), done = std::move(done)](Status flushed) mutable {
+      if (result && !flushed) result = reject(ErrorCode::kKafkaStorageError, "flush failed");
+      if (done) done(std::move(result));
+    });
+  };
+  enqueue(change(std::move(work), AppendDone(std::move(report))));
 }
 
-std::expected<std::vector<Log::FetchedBatch>, AppendFailure> Log::check_fetched(Bytes records) const {
-  std::vector<FetchedBatch> batches;
+std::expected<std::vector<Log::NewBatch>, AppendFailure> Log::check_fetched(Bytes records) const {
+  std::vector<NewBatch> batches;
   kafka::BatchIterator it(records);
   Offset previous_last = -1;
   int64_t position = 0;
@@ -862,7 +901,7 @@ std::expected<std::vector<Log::FetchedBatch>, AppendFailure> Log::check_fetched(
         info->last_offset < info->base_offset || info->last_offset == INT64_MAX)
       return reject(ErrorCode::kOffsetOutOfRange, fmt::format("Out of order offsets found in append to {}: {} after {}",
                                                               tp_name_, info->base_offset, previous_last));
-    FetchedBatch batch{*info, std::nullopt};
+    NewBatch batch{*info, std::nullopt};
     if (info->magic == 2 && kafka::BatchView(*bytes).has_producer_id()) {
       auto producer = log_state::producer_batch_info(*bytes);
       if (!producer) return reject(ErrorCode::kCorruptMessage, producer.error().what);
@@ -884,7 +923,7 @@ AppendResult Log::write_fetched(const Slice& records, LeaderEpoch epoch, Now now
   }
   auto checked = check_fetched(records);
   if (!checked) return std::unexpected(std::move(checked.error()));
-  std::span<FetchedBatch> batches = *checked;
+  std::span<NewBatch> batches = *checked;
   // The leader sends a fetch response straight from its file, which may have been truncated and rewritten since the
   // read (KAFKA-18723). Appends to a future replica have no epoch.
   const auto newer = std::ranges::find_if(batches, [&](const auto& batch) { return batch.info.leader_epoch > epoch; });
@@ -933,51 +972,6 @@ AppendResult Log::write_fetched(const Slice& records, LeaderEpoch epoch, Now now
   out.log_start_offset = log_start_;
   out.log_end_offset = log_end_;
   return out;
-}
-
-Status Log::write_run(std::span<FetchedBatch> run, Bytes bytes, Now now) {
-  // The first offset of a magic 0 or 1 batch is unknown, so a segment rolled for it starts at the log end offset.
-  const Offset first = run.front().info.magic == 2 ? run.front().info.base_offset : log_end_.load();
-  const Offset end = run.back().info.last_offset + 1;
-  int64_t max_timestamp = -1;
-  for (const auto& batch : run) max_timestamp = std::max(max_timestamp, batch.info.max_timestamp);
-  KZ_TRY(const auto segment, roll_if_needed(bytes.size(), max_timestamp, first, end - 1, now.wall_ms));
-  const int64_t position = segment->size();
-  std::vector<BatchInfo> infos;
-  infos.reserve(run.size());
-  for (const auto& batch : run) {
-    infos.push_back(batch.info);
-    infos.back().position += position - run.front().info.position;
-  }
-  const int64_t index_interval_bytes = [this] {
-    std::lock_guard lock(mutex_);
-    return config_->index_interval_bytes;
-  }();
-  const auto started = std::chrono::steady_clock::now();
-  KZ_CHECK(segment->append(bytes, infos, index_interval_bytes));
-  record_write_latency(std::chrono::steady_clock::now() - started);
-
-  // None of this is visible until the log end offset advances. Completed transactions stay unstable until the high
-  // watermark passes their markers.
-  std::vector<AbortedEntry> aborted;
-  {
-    std::lock_guard lock(mutex_);
-    for (const auto& batch : run) {
-      if (batch.info.leader_epoch >= 0 && epochs_.assign(batch.info.leader_epoch, batch.info.base_offset))
-        epochs_dirty_ = true;
-      if (!batch.producer) continue;
-      if (const auto entry = replay_producer(*batch.producer, producers_)) aborted.push_back(*entry);
-    }
-    producers_.set_end_offset(end);
-  }
-  for (const AbortedEntry& entry : aborted) KZ_CHECK(segment->txn_index().append(entry));
-  std::lock_guard lock(mutex_);
-  KZ_ASSERT(segment == active());
-  active_size_ = segment->size();
-  KZ_ASSERT(log_end_ <= first && first < end);
-  log_end_.store(end, std::memory_order_release);
-  publish_stable_offset();
-  return {};
 }
 
 // ---- Reads and timestamp lookups ----
@@ -1317,7 +1311,6 @@ Status Log::raise_log_start(Offset offset) {
   if (offset <= log_start_) return {};
   KZ_ASSERT(offset <= log_end_);  // the high watermark never exceeds the log end offset
   log_start_.store(offset, std::memory_order_release);
-  if (recovery_point_ < offset) recovery_point_ = offset;
   if (epochs_.truncate_from_start(offset)) epochs_dirty_ = true;
   producers_.on_log_start(offset);
   publish_stable_offset();
@@ -1363,7 +1356,7 @@ Result<int> Log::delete_by_retention(Now now) {
     while (deleted < items.size() && high >= items[deleted].next &&
            !(items[deleted].active && items[deleted].segment->size() == 0) && expired(items[deleted])) {
       // The log must always have a segment, so roll before deleting the active one.
-      if (items[deleted].active) KZ_CHECK(roll(log_end_offset(), now.wall_ms, false));
+      if (items[deleted].active) KZ_CHECK(roll(log_end_offset(), now.wall_ms));
       bases.push_back(items[deleted].base);
       total -= items[deleted].segment->size();
       ++deleted;
@@ -1467,10 +1460,13 @@ Status Log::check_truncation(Offset offset, LeaderEpoch epoch) const {
   return check_writable(epoch, false) ? fail(Errc::kCancelled, "truncation for an old leader epoch", epoch) : Status{};
 }
 
-// If this fails for lack of resources, the next flush syncs the directory, because it is marked dirty.
+// A truncation cannot pin the directory's file descriptor, so it frees one if necessary. This does not repeat a failed
+// sync, because the directory could not be opened.
 Status Log::sync_directory_entries() {
-  auto ok = fs_.sync_directory(dir());
-  return ok || is_resource_exhausted(ok.error()) ? Status{} : ok;
+  const Status synced = fs_.sync_directory(dir());
+  if (synced || synced.error().code != Errc::kTooManyOpenFiles) return synced;
+  fs_.open_files().close_idle(SIZE_MAX);
+  return fs_.sync_directory(dir());
 }
 
 // Runs the destructive part of a truncation. A partly truncated log can be neither served nor retried, so any error
@@ -1503,7 +1499,8 @@ Status Log::truncate(Offset offset) {
   const auto truncate_files = [&]() -> Status {
     // Delete from the end, so that a crash cannot leave a gap.
     for (const auto& segment : std::views::reverse(later)) KZ_CHECK(delete_segment(segment, "truncation"));
-    if (!later.empty()) KZ_CHECK(sync_directory_entries());
+    KZ_CHECK(remove_roll_markers(target.base(), INT64_MAX));
+    KZ_CHECK(sync_directory_entries());  // also for the snapshots that producers_before() has removed
     return target.truncate_to(offset, 0);
   };
   const auto work = [&]() -> Status {
@@ -1533,23 +1530,20 @@ Status Log::truncate_fully(Offset offset) {
   logger().info("Truncating the whole log and restarting at offset {}", offset);
   const std::string directory = dir();
   const auto segments = segment_list();
-  const auto same = std::ranges::find(segments, offset, &Segment::base);
-  std::shared_ptr<Segment> remaining = same == segments.end() ? nullptr : *same;
+  std::shared_ptr<Segment> remaining;
+  // The new segment gets its name last, so that a crash leaves a prefix of the old log and no gap.
   const auto truncate_files = [&](const std::vector<Offset>& snapshots) -> Status {
-    KZ_CHECK(remaining->truncate_to(offset, 0));
-    for (const auto& segment : segments)
-      if (segment != remaining) KZ_CHECK(delete_segment(segment, "truncation of the whole log"));
     for (const Offset s : snapshots) KZ_CHECK(remove_snapshot(fs_, directory, s));
-    KZ_CHECK(remaining->sync());
+    for (const auto& segment : std::views::reverse(segments))
+      KZ_CHECK(delete_segment(segment, "truncation of the whole log"));
+    KZ_CHECK(remove_roll_markers(0, INT64_MAX));
+    KZ_CHECK(remaining->change_suffix({}));
     return sync_directory_entries();
   };
   const auto work = [&]() -> Status {
     KZ_CHECK(before_truncation(0));
     KZ_TRY(const auto snapshots, list_snapshots(fs_, directory));
-    KZ_TRY(const Segment::PinnedFiles pinned, remaining ? remaining->pin_files() : Segment::PinnedFiles());
-    if (!remaining) {
-      KZ_TRY(remaining, Segment::create(fs_, directory, offset, 0, preallocation_of(config())));
-    }
+    KZ_TRY(remaining, Segment::create(fs_, directory, offset, 0, preallocation_of(config()), ".tmp"));
     KZ_CHECK(run_irreversibly([&] { return truncate_files(snapshots); }));
     std::lock_guard lock(mutex_);
     segments_ = {{offset, remaining}};
@@ -1576,7 +1570,6 @@ void Log::finish_truncation(Offset offset) {
   log_end_.store(offset, std::memory_order_release);
   log_start_.store(std::min<Offset>(log_start_, offset), std::memory_order_release);
   high_watermark_.store(std::min<Offset>(high_watermark_, offset), std::memory_order_release);
-  checkpointed_ = std::max(checkpointed_, recovery_point_);
   recovery_point_ = std::min(recovery_point_, offset);
   KZ_ASSERT(epochs_.empty() || epochs_.latest()->start_offset < offset);
   // Replay marks every completed transaction as unreplicated, and the high watermark may not advance again to fix that.
@@ -1701,9 +1694,10 @@ Status Log::swap_in(const std::vector<std::shared_ptr<Segment>>& old, const std:
     }
     return it != segments_.end();  // the active segment is never replaced
   }();
+  // The records that supersede the removed ones must be durable, and no roll marker may describe the old segments.
+  Status ready = unchanged ? flush_to(active()->base(), false) : fail(Errc::kCancelled, "segments to clean");
   // The .swap name must be durable before other renames, because a file system may persist renames out of order.
-  Status ready =
-      unchanged ? cleaned->change_suffix(std::string(kSwapSuffix)) : fail(Errc::kCancelled, "segments to clean");
+  if (ready) ready = cleaned->change_suffix(std::string(kSwapSuffix));
   if (ready) ready = fs_.sync_directory(directory);
   if (!ready) {
     // A leftover .swap file would overwrite later changes to the log at the next startup.
@@ -1778,7 +1772,7 @@ Result<bool> Log::swap_files_with(Log& copy, int64_t rest_max_bytes, Now now, co
     set_log_dir(*copy.log_dir_.load());
     copy.set_log_dir(from);
     std::swap(recovery_point_, copy.recovery_point_);
-    std::swap(checkpointed_, copy.checkpointed_);
+    roll_markers_.swap(copy.roll_markers_);
     last_snapshot_offset_ = copy.last_snapshot_offset_;
     active_size_ = active()->size();
     ++truncation_count_;  // a cleaning pass may have begun since before_truncation()

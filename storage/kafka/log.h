@@ -26,6 +26,7 @@
 #include "storage/kafka/prefetches.h"
 #include "storage/kafka/producer_history.h"
 #include "storage/kafka/read_position_hints.h"
+#include "storage/kafka/roll_marker.h"
 #include "storage/kafka/segment.h"
 #include "storage/kafka/set_aside.h"
 
@@ -76,7 +77,7 @@ struct LogState {
   std::map<Offset, std::shared_ptr<Segment>> segments;  // at least one
   Offset log_start_offset = 0;
   Offset recovery_point = 0;
-  Offset checkpointed = 0;  // the recovery point in the checkpoint file
+  std::vector<RollMarker> roll_markers;  // oldest first
   Offset log_end_offset = 0;
   log_state::EpochCache epochs;
   bool epochs_changed = false;  // `epochs` differs from leader-epoch-checkpoint
@@ -228,8 +229,8 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
     bool may_block = false;                 // must not run on a reactor
   };
   using Job = std::variant<LeaderAppend, Change>;
-  struct FetchedBatch {
-    BatchInfo info;  // info.position is relative to the fetched bytes
+  struct NewBatch {
+    BatchInfo info;  // info.position is relative to the bytes that are being appended
     std::optional<log_state::ProducerBatchInfo> producer;
   };
   struct LogDir {  // the log directory that contains this log
@@ -271,27 +272,27 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
     return std::unexpected(AppendFailure{code, std::move(message), {}});
   }
   void record_write_latency(std::chrono::steady_clock::duration took) const;
-  struct AppendFollowUp {
-    bool sync = false;
-    bool disk_thread = false;  // nothing was written: retry on a disk thread, because the append may block
-  };
-  AppendResult write_batch(LeaderAppend& p, AppendFollowUp& follow_up, bool on_disk_thread);
-  // adds the entry that read_committed fetches use
-  Status index_aborted_txn(Segment& segment, const log_state::CompletedTxn& txn);
+  // Returns nullopt if nothing was written because the append may block. It must be repeated on a disk thread.
+  std::optional<AppendResult> write_batch(LeaderAppend& p, bool on_disk_thread);
+  // Calls done(Status) when the records below `end` are as durable as flush.messages requires.
+  template <class Done>
+  void after_required_flush(Offset end, Done done);
+  // The same for all records of a follower, whose next fetch acknowledges them.
+  template <class Done>
+  void before_next_fetch(Done done);
   // Returns the result for a duplicate or rejected batch, or nullopt if it may be appended. Requires mutex_.
   std::optional<AppendResult> validate_producer_state(const log_state::ProducerBatchInfo& batch,
                                                       const LeaderAppend& append) const;
   LogAppendInfo duplicate_of(const log_state::ProducerBatch& known) const;
   AppendResult write_fetched(const Slice& records, LeaderEpoch epoch, Now now);
-  std::expected<std::vector<FetchedBatch>, AppendFailure> check_fetched(Bytes records) const;
-  Status write_run(std::span<FetchedBatch> run, Bytes bytes, Now now);
+  std::expected<std::vector<NewBatch>, AppendFailure> check_fetched(Bytes records) const;
+  // Appends `run`, whose batches are `bytes`, for a leader or a follower. Returns whether a transaction has ended. If
+  // the error is a lack of resources, none of the batches has left a trace.
+  Result<bool> write_run(std::span<NewBatch> run, Bytes bytes, Now now);
   bool stays_online_when_full() const;
   AppendResult handle_storage_error(const Error& error, const char* doing);
-  std::expected<std::shared_ptr<Segment>, Error> roll_if_needed(size_t bytes, int64_t max_timestamp, Offset first,
-                                                                Offset last, int64_t now_ms);
-  bool should_roll(size_t bytes, int64_t max_timestamp, Offset last, int64_t now_ms) const;
-  // sync_first: makes the old segment durable before the new one is created.
-  Status roll(Offset base, int64_t now_ms, bool sync_first);
+  Status roll(Offset base, int64_t now_ms);
+  Status remove_roll_markers(Offset from, Offset to);  // of the segments in [from, to); requires flush_mutex_
   void snapshot_producers_async(Offset offset);
   Status delete_segments(const std::vector<Offset>& bases, const char* reason);
   Status delete_segment(std::shared_ptr<Segment> segment, const char* reason);
@@ -345,7 +346,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   bool epoch_begun_ = false;  // the latest epoch has no records yet, so it need not be checkpointed
   log_state::ProducerStateTable producers_;
   Offset recovery_point_;
-  Offset checkpointed_;  // the checkpoint file may still hold this recovery point after a truncation below it
+  std::vector<RollMarker> roll_markers_;  // oldest first; a marker may outlast its segment
   Offset last_snapshot_offset_;
   int64_t last_flush_ms_ = 0;
   uint64_t truncation_count_ = 0;  // changes on every truncation

@@ -52,15 +52,11 @@ Status remove_snapshot(FileSystem& fs, const std::string& dir, Offset offset) {
   return !ok && ok.error().code == Errc::kNotFound ? Status{} : ok;
 }
 
-std::optional<AbortedEntry> replay_producer(const log_state::ProducerBatchInfo& batch,
-                                            log_state::ProducerStateTable& table) {
-  const auto ended = table.apply(batch);
-  if (!ended) return std::nullopt;
+std::optional<AbortedEntry> complete_txn(const log_state::CompletedTxn& txn, log_state::ProducerStateTable& table) {
   std::optional<AbortedEntry> aborted;
-  if (ended->aborted)
-    aborted =
-        AbortedEntry{ended->producer_id, ended->first_offset, ended->last_offset, table.last_stable_offset(*ended)};
-  table.complete(*ended);
+  if (txn.aborted)
+    aborted = AbortedEntry{txn.producer_id, txn.first_offset, txn.last_offset, table.last_stable_offset(txn)};
+  table.complete(txn);
   return aborted;
 }
 
@@ -69,7 +65,7 @@ Result<std::optional<AbortedEntry>> replay_batch(const BatchInfo& info, Bytes ba
   std::optional<AbortedEntry> aborted;
   if (info.magic == 2 && kafka::BatchView(batch).has_producer_id()) {
     KZ_TRY(const auto producer, log_state::producer_batch_info(batch));
-    aborted = replay_producer(producer, table);
+    if (const auto ended = table.apply(producer)) aborted = complete_txn(*ended, table);
   }
   table.set_end_offset(info.last_offset + 1);
   return aborted;

@@ -25,11 +25,9 @@ Status remove_snapshot(FileSystem& fs, const std::string& dir, Offset offset);
 Result<Offset> rebuild_producers(FileSystem& fs, const std::string& dir, const SegmentMap& segments, Offset log_start,
                                  Offset end, int64_t now_ms, log_state::ProducerStateTable& table);
 
-// Applies a batch to the table without validation. If the batch is a marker, completes its transaction; for an abort,
-// returns the entry for the transaction index.
-std::optional<AbortedEntry> replay_producer(const log_state::ProducerBatchInfo& batch,
-                                            log_state::ProducerStateTable& table);
-// Like replay_producer(), but takes the bytes of a whole batch and also advances the table's end offset.
+// Completes a transaction whose marker has been applied. For an abort, returns the entry for the transaction index.
+std::optional<AbortedEntry> complete_txn(const log_state::CompletedTxn& txn, log_state::ProducerStateTable& table);
+// Applies a whole batch to the table without validation, and advances the table's end offset. Returns the same.
 Result<std::optional<AbortedEntry>> replay_batch(const BatchInfo& info, Bytes batch,
                                                  log_state::ProducerStateTable& table);
 

@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/corruption.h"
 #include "core/base/error_text.h"
+#include "core/base/planted_bugs.h"
 #include "storage/kafka/names.h"
 #include "storage/kafka/partition_metadata.h"
 #include "storage/kafka/producer_snapshot.h"
@@ -33,8 +34,7 @@ const log::Logger& loader_log() {
 }
 
 Result<int64_t> recover_segment(Segment& segment, const LoadOptions& options, log_state::EpochCache& epochs,
-                                log_state::ProducerStateTable& producers,
-                                const std::function<Status()>& before_truncation) {
+                                log_state::ProducerStateTable& producers, const BeforeTruncation& before_truncation) {
   KZ_CHECK(segment.reset_indexes());
   const int64_t size = segment.size();
   BatchScan scan(segment.file(), 0, size);
@@ -81,7 +81,7 @@ Result<int64_t> recover_segment(Segment& segment, const LoadOptions& options, lo
     if (const Offset last = last_valid_offset_after(segment.file(), good, size); last >= next)
       loader_log().error("Truncating {} bytes from {}, including valid batches up to offset {}", size - good,
                          segment.file().path(), last);
-    if (before_truncation) KZ_CHECK(before_truncation());
+    if (before_truncation) KZ_CHECK(before_truncation(good, next));
   }
   KZ_CHECK(segment.truncate_file(good));
   // The truncation must be durable before new records are appended. Otherwise another power failure could bring the old
@@ -141,6 +141,7 @@ Result<std::set<std::string>> remove_temporary_files(FileSystem& fs, const std::
     if (name.ends_with(kCleanedSuffix)) min_cleaned = std::min(min_cleaned, offset_of_file(name).value_or(INT64_MAX));
   for (const auto& name : listed) {
     const bool incomplete_swap = name.ends_with(kSwapSuffix) && offset_of_file(name).value_or(0) >= min_cleaned;
+    if (RollMarker::parse(name)) continue;
     if (name.ends_with(kDeletedSuffix) || name.ends_with(".tmp") || incomplete_swap) KZ_CHECK(drop(name));
   }
   // Remove .cleaned files last: after another crash, they show that the .swap files are incomplete.
@@ -208,9 +209,10 @@ class LogLoader {
     KZ_CHECK(read_topic_id());
     KZ_CHECK(read_epochs());
     KZ_CHECK(open_segments());
+    read_roll_markers();
     KZ_CHECK(recover_segments());
-    KZ_CHECK(drop_gap_at_end());
     KZ_CHECK(find_end());
+    KZ_CHECK(remove_obsolete_roll_markers());
     derive_offsets();
     KZ_CHECK(load_producers());
     return std::move(out_);
@@ -274,7 +276,41 @@ class LogLoader {
     return {};
   }
 
-  // Recovers unflushed segments and those with a corrupt index. If an unflushed segment is truncated, all later
+  // A marker overrides the checkpointed recovery point, which may predate a truncation or the topic's creation.
+  void read_roll_markers() {
+    for (const auto& name : names_)
+      if (const auto marker = RollMarker::parse(name)) out_.roll_markers.push_back(*marker);
+    if (!clean_ && !out_.roll_markers.empty())
+      recovery_point_ = std::min(recovery_point_, out_.roll_markers.front().base);
+  }
+
+  // The markers of inactive segments stay until the next flush, because a killed process has not synced them.
+  Status remove_obsolete_roll_markers() {
+    for (const RollMarker& marker : std::exchange(out_.roll_markers, {})) {
+      const auto it = out_.segments.find(marker.base);
+      const bool inactive = it != out_.segments.end() && std::next(it) != out_.segments.end();
+      if (inactive && !options_.clean_shutdown && it->second->size() == marker.bytes)
+        out_.roll_markers.push_back(marker);
+      else
+        KZ_CHECK(marker.remove(fs_, dir_));
+    }
+    return {};
+  }
+
+  // Returns whether records are missing after a segment whose valid batches end at `position` and offset `end`. `torn`
+  // means that invalid bytes follow them.
+  bool lost_tail(Offset base, int64_t position, Offset end, bool torn) const {
+    const auto next = out_.segments.upper_bound(base);
+    if (next == out_.segments.end()) return false;
+    if (planted_bugs.keep_torn_batch && torn) return true;
+    if (end >= next->first) return false;
+    if (planted_bugs.judge_gaps_by_policy && !options_.config.compact && next->first > options_.recovery_point)
+      return true;
+    const auto marker = std::ranges::find(out_.roll_markers, base, &RollMarker::base);
+    return marker == out_.roll_markers.end() ? torn : position < marker->bytes;
+  }
+
+  // Recovers unflushed segments and those with a corrupt index. If an unflushed segment has lost records, all later
   // segments are deleted.
   Status recover_segments() {
     bool producers_ready = false;  // the producer state is at the end of the previous segment
@@ -289,19 +325,18 @@ class LogLoader {
       if (unflushed)
         loader_log().info("Recovering unflushed segment {} of {}", it->first, partition_directory(out_.tp));
       if (!producers_ready) KZ_CHECK(replay_until(it->first));
-      const auto drop_rest = [&] { return remove_segments_after(it->first); };
+      const auto before_truncation = [&](int64_t position, Offset end) {
+        return lost_tail(it->first, position, end, true) ? remove_segments_after(it->first) : Status{};
+      };
       KZ_TRY(const int64_t truncated_bytes,
-             unflushed ? recover_segment(*it->second, options_, out_.epochs, out_.producers, drop_rest)
+             unflushed ? recover_segment(*it->second, options_, out_.epochs, out_.producers, before_truncation)
                        : rebuild_flushed_segment(*it->second));
       producers_ready = true;
-      // A power failure can lose whole batches at the end of a segment and still keep the next segment. Below the
-      // checkpointed recovery point that cannot happen, so a gap there comes from earlier compaction.
-      const bool gap = unflushed && !last && next_base > options_.recovery_point && !options_.config.compact &&
-                       out_.producers.end_offset() < next_base;
-      if (gap) KZ_CHECK(drop_rest());
-      if (gap && truncated_bytes == 0)
-        loader_log().warn("Segment {} of {} ends at offset {}, before the next one begins", it->first,
+      if (unflushed && lost_tail(it->first, it->second->size(), out_.producers.end_offset(), false)) {
+        loader_log().warn("Segment {} of {} has lost its records from offset {} on", it->first,
                           partition_directory(out_.tp), out_.producers.end_offset());
+        KZ_CHECK(remove_segments_after(it->first));
+      }
       if (truncated_bytes > 0)
         loader_log().warn("Corruption found in segment {} of {}, truncated to offset {}", it->first,
                           partition_directory(out_.tp), out_.producers.end_offset());
@@ -312,33 +347,20 @@ class LogLoader {
   // Deletes all segments after `base`. This must be durable before the corrupt segment is truncated; otherwise the next
   // startup would mistake the gap for a result of compaction.
   Status remove_segments_after(Offset base) {
-    auto it = out_.segments.upper_bound(base);
-    if (it == out_.segments.end()) return {};
-    for (; it != out_.segments.end(); it = out_.segments.erase(it)) {
-      loader_log().warn("Deleting segment {} because an earlier segment was truncated", it->second->file().path());
-      KZ_CHECK(remove_segment(fs_, dir_, *it->second));
+    while (out_.segments.rbegin()->first > base) {  // from the end, so that a crash cannot leave a gap
+      Segment& last = *out_.segments.rbegin()->second;
+      loader_log().warn("Deleting segment {} because an earlier segment was truncated", last.file().path());
+      KZ_CHECK(remove_segment(fs_, dir_, last));
+      out_.segments.erase(std::prev(out_.segments.end()));
     }
     return sync_if_possible(fs_, dir_);
-  }
-
-  // Compaction never removes the last record, so a gap followed only by an empty segment means that data was lost.
-  Status drop_gap_at_end() {
-    while (!clean_ && options_.config.compact && out_.segments.size() > 1) {
-      const Segment& last = *out_.segments.rbegin()->second;
-      if (last.size() > 0 || last.base() <= std::max(options_.recovery_point, start_)) break;
-      Segment& before = *std::next(out_.segments.rbegin())->second;
-      KZ_TRY(const Offset end, before.read_next_offset());
-      if (end >= last.base()) break;
-      KZ_CHECK(remove_segments_after(before.base()));
-    }
-    return {};
   }
 
   // Rebuilds the indexes of a flushed segment. The next startup would trust half-written indexes and miss aborted
   // transactions, so the offset index has a temporary name until all indexes are complete.
   Result<int64_t> rebuild_flushed_segment(Segment& segment) {
     KZ_CHECK(segment.begin_index_rebuild());
-    KZ_TRY(const int64_t truncated_bytes, recover_segment(segment, options_, out_.epochs, out_.producers));
+    KZ_TRY(const int64_t truncated_bytes, recover_segment(segment, options_, out_.epochs, out_.producers, {}));
     const Status done = segment.finish_index_rebuild();
     if (!done && !is_resource_exhausted(done.error())) return std::unexpected(done.error());
     return truncated_bytes;
@@ -377,15 +399,16 @@ class LogLoader {
     loader_log().warn("The end of {} is corrupt; recovering the segment", last.file().path());
     clean_ = false;
     KZ_CHECK(replay_until(last.base()));
-    KZ_CHECK(recover_segment(last, options_, out_.epochs, out_.producers));
+    KZ_CHECK(recover_segment(last, options_, out_.epochs, out_.producers, {}));
     return last.read_next_offset();
   }
 
   // Derives the recovery point and the log start offset, and trims the leader epoch cache to the log's range.
   void derive_offsets() {
     KZ_ASSERT(!out_.segments.empty());
-    out_.checkpointed = options_.recovery_point;
-    out_.recovery_point = clean_ ? out_.log_end_offset : std::min(recovery_point_, out_.log_end_offset);
+    // A recovery point beyond the end predates a truncation, and says nothing about the records written since.
+    if (recovery_point_ > out_.log_end_offset) recovery_point_ = out_.segments.rbegin()->first;
+    out_.recovery_point = clean_ ? out_.log_end_offset : recovery_point_;
     out_.log_start_offset = std::max(start_, out_.segments.begin()->first);
     out_.epochs.truncate_from_end(out_.log_end_offset);
     out_.epochs.truncate_from_start(out_.log_start_offset);

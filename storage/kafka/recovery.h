@@ -1,6 +1,6 @@
 // Loads and recovers the log in a partition directory. After a clean shutdown the files are trusted. Otherwise every
-// segment from the recovery point on is scanned, the log is truncated at the first invalid batch, and the indexes,
-// leader epochs and producer state are rebuilt.
+// segment from the recovery point on is scanned, the log is truncated where records are missing, and the indexes,
+// leader epochs and producer state are rebuilt. The topic's configuration has no say in which records are kept.
 // Source: LogLoader.scala, LogSegment.recover @ 3.4.0.
 #pragma once
 #include <functional>
@@ -29,9 +29,10 @@ Result<LogState> create_log(FileSystem& fs, const std::string& dir, const TopicP
 
 // Scans a segment, truncates it at the first incomplete or invalid batch, and rebuilds its indexes. Advances
 // `producers` from the segment's base offset to its end. Returns the number of bytes truncated.
+// `before_truncation` receives the position and the offset at which the valid batches end.
+using BeforeTruncation = std::function<Status(int64_t position, Offset end)>;
 Result<int64_t> recover_segment(Segment& segment, const LoadOptions& options, log_state::EpochCache& epochs,
-                                log_state::ProducerStateTable& producers,
-                                const std::function<Status()>& before_truncation = {});
+                                log_state::ProducerStateTable& producers, const BeforeTruncation& before_truncation);
 
 // Returns the logger for loading and recovery.
 const log::Logger& loader_log();

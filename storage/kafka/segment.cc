@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/base/corruption.h"
+#include "core/base/planted_bugs.h"
 #include "core/kafka/record/batch.h"
 #include "core/kafka/record/compress.h"
 #include "core/kafka/record/legacy.h"
@@ -36,8 +37,9 @@ Result<std::shared_ptr<Segment>> Segment::create(FileSystem& fs, const std::stri
   const Status created_files = s->create_files(preallocate_bytes);
   if (created_files) return s;
   // Remove the partial files. The previous segment may now grow past `base`, and at the next startup a leftover file
-  // would hide those records.
-  KZ_CHECK(s->remove_files());
+  // would hide those records. Startup removes files with a suffix.
+  if (const Status removed = s->remove_files(); !removed && suffix.empty())
+    return fail(Errc::kIo, "removing an incomplete segment", removed.error().detail);
   return std::unexpected(created_files.error());
 }
 
@@ -86,39 +88,14 @@ void Segment::add_recent_batch(const BatchInfo& batch) {
   recent_[recent_count_++ % kRecent] = batch;
 }
 
-Status Segment::append(Bytes records, Offset first, Offset last, int64_t max_timestamp, Offset offset_of_max,
-                       int64_t index_interval_bytes) {
-  const int64_t position = size();
-  if (!fits(last)) return fail(Errc::kOutOfRange, "offset in segment", last);
-  KZ_CHECK(file_.pwrite(records, position));
-  unsynced_ = true;
-  if (position == 0) first_timestamp_ = max_timestamp;
-  TimeEntry largest;
-  {
-    std::lock_guard lock(mutex_);
-    if (max_timestamp > max_timestamp_.timestamp) max_timestamp_ = {max_timestamp, offset_of_max};
-    largest = max_timestamp_;
-  }
-  if (bytes_since_index_entry_ > index_interval_bytes) {
-    KZ_CHECK(offset_index_.append(last, position));
-    KZ_CHECK(time_index_.maybe_append(largest.timestamp, largest.offset));
-    bytes_since_index_entry_ = 0;
-  }
-  bytes_since_index_entry_ += static_cast<int64_t>(records.size());
-  // The ring buffer holds single batches. An append of several batches is found by scanning headers instead.
-  if (kafka::batch_size_at(records) == static_cast<int64_t>(records.size()))
-    add_recent_batch({position, static_cast<int64_t>(records.size()), first, last, max_timestamp, -1, 2});
-  size_.store(position + static_cast<int64_t>(records.size()), std::memory_order_release);
-  return {};
-}
-
 Status Segment::append(Bytes records, std::span<const BatchInfo> batches, int64_t index_interval_bytes) {
   KZ_ASSERT(!batches.empty() && batches.front().position == size());
   KZ_ASSERT(batches.back().position + batches.back().size == size() + std::ssize(records));
   if (!fits(batches.back().last_offset))
     return fail(Errc::kOutOfRange, "offset in segment", batches.back().last_offset);
-  KZ_CHECK(file_.pwrite(records, size()));
-  unsynced_ = true;
+  const Status written = planted_bugs.keep_torn_batch ? file_.pwrite(records, size()) : file_.append(records, size());
+  unsynced_ = true;  // the removal of a partial write must become durable too
+  KZ_CHECK(written);
   if (size() == 0) first_timestamp_ = batches.front().max_timestamp;
   for (const BatchInfo& batch : batches) {
     KZ_CHECK(index_batch(batch, index_interval_bytes));
@@ -192,7 +169,8 @@ Result<Offset> Segment::read_next_offset() {
     if (!batch) break;
     next = batch->last_offset + 1;
   }
-  if (scan.position() < size()) return fail(Errc::kCorrupt, "partial batch", scan.position());
+  if (scan.position() < size() && !planted_bugs.keep_torn_batch)
+    return fail(Errc::kCorrupt, "partial batch", scan.position());
   return next;
 }
 
@@ -284,7 +262,11 @@ bool Segment::should_roll(const LogConfig& config, int64_t jitter_ms, size_t inc
 Status Segment::seal() {
   const TimeEntry t = max_timestamp();
   KZ_CHECK(time_index_.maybe_append(t.timestamp, t.offset));
-  if (std::exchange(preallocated_, false)) KZ_CHECK(file_.truncate(size()));
+  if (preallocated_) {
+    KZ_CHECK(file_.truncate(size()));
+    preallocated_ = false;
+    unsynced_ = true;
+  }
   KZ_CHECK(offset_index_.file().flush(false));
   KZ_CHECK(time_index_.file().flush(false));
   offset_index_.file().release_memory();
@@ -422,7 +404,8 @@ Status Segment::index_batch(const BatchInfo& batch, int64_t index_interval_bytes
   TimeEntry largest;
   {
     std::lock_guard lock(mutex_);
-    if (batch.max_timestamp > max_timestamp_.timestamp) max_timestamp_ = {batch.max_timestamp, batch.last_offset};
+    const Offset offset = batch.offset_of_max_timestamp >= 0 ? batch.offset_of_max_timestamp : batch.last_offset;
+    if (batch.max_timestamp > max_timestamp_.timestamp) max_timestamp_ = {batch.max_timestamp, offset};
     largest = max_timestamp_;
   }
   if (bytes_since_index_entry_ > index_interval_bytes) {

@@ -40,10 +40,8 @@ class Segment {
   int64_t size() const { return size_.load(std::memory_order_acquire); }
   CachedFile& file() { return file_; }
 
-  // Appends records with assigned offsets [first, last]. `offset_of_max` is the offset that has `max_timestamp`.
-  Status append(Bytes records, Offset first, Offset last, int64_t max_timestamp, Offset offset_of_max,
-                int64_t index_interval_bytes);
-  // Appends several batches in one write. `batches` gives the file position that each one will have.
+  // Appends batches in one write. `batches` gives the file position that each one will have. If the error is a lack of
+  // resources, the segment is unchanged. After any other error it needs recovery.
   Status append(Bytes records, std::span<const BatchInfo> batches, int64_t index_interval_bytes);
 
   // Returns the first batch before position `limit` whose last offset is >= target. If there is none, returns nullopt

@@ -54,7 +54,7 @@ Status TxnIndex::write_rest() {
     w.i64(e.first_offset);
     w.i64(e.last_offset);
     w.i64(e.last_stable_offset);
-    KZ_CHECK(file_.pwrite(bytes, static_cast<int64_t>(written_ * kEntrySize)));
+    KZ_CHECK(file_.append(bytes, static_cast<int64_t>(written_ * kEntrySize)));
   }
   return {};
 }

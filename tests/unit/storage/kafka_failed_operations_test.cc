@@ -179,6 +179,22 @@ TEST_CASE("failed operations: a segment roll followed by a batch that fits the o
   });
 }
 
+TEST_CASE("failed operations: an append that a full disk interrupts leaves no trace") {
+  for (uint64_t seed = 1; seed <= 5; ++seed) {
+    LogFixture f(seed);
+    f.environment->is_only_in_sync_replica = [](const TopicPartition&) { return true; };
+    const auto log = f.create();
+    REQUIRE(append(*log, batch_of(1)));
+    const std::string path = f.dir + "/" + segment_file_name(0, kLogSuffix);
+    const std::string before = visible_state(*log) + f.disk.contents(path);
+    f.disk.set_capacity(f.disk.used_bytes());
+    REQUIRE(!append(*log, batch_of(1, kTime, {.producer_id = 1, .producer_epoch = 0, .base_sequence = 0}, 9000), 1));
+    CHECK(!log->offline());
+    CHECK(log->latest_epoch() == 0);
+    CHECK(visible_state(*log) + f.disk.contents(path) == before);
+  }
+}
+
 TEST_CASE("failed operations: completing a log directory move") {
   sweep_failures([](DiskFault& fault) {
     SweepFixture f;

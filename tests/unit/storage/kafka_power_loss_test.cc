@@ -41,15 +41,13 @@ TEST_CASE("power loss at any operation loses only what was not flushed") {
     if (finished) f.disk.power_loss();
     auto log = f.load(false, recovery_point);
     REQUIRE(log->log_end_offset() >= durable);
-    // Above the flushed offset, a segment may lose its tail while the next one survives. Kafka has the same gap.
     for (Offset o = log->log_start_offset(); o < log->log_end_offset(); o += 2) {
       auto r = log->read(o, 1, INT64_MAX, true);
       REQUIRE(r);
       const std::string bytes = bytes_of(r->records);
-      if (o >= durable && bytes.empty()) break;
       const BatchView batch(as_bytes(bytes));
       REQUIRE(batch.crc_ok());
-      REQUIRE((o < durable ? batch.base_offset() == o : batch.base_offset() >= o));
+      REQUIRE(batch.base_offset() == o);
       REQUIRE(batch.base_timestamp() == kTime + batch.base_offset() / 2);
       REQUIRE(log->epoch_for_offset(batch.base_offset()) == batch.base_offset() / 6);
     }
@@ -73,19 +71,23 @@ TEST_CASE("a flush after recovery makes the writes of a killed process durable")
   }
 }
 
-TEST_CASE("the end offset of a compacted log excludes records lost in a power failure") {
-  LogFixture f;
-  f.config.segment_bytes = static_cast<int64_t>(batch_of(1).size()) * 2;
-  {
-    const auto log = f.create();
-    for (int i = 0; i < 5; ++i) REQUIRE(append(*log, batch_of(1)));
+TEST_CASE("a follower flushes as flush.messages requires before it fetches again") {
+  for (uint64_t seed = 1; seed <= 10; ++seed) {
+    LogFixture f(seed);
+    f.disk.sync_all();
+    {
+      const auto log = f.create();
+      REQUIRE(append(*log, batch_of(2)));
+      f.config.flush_messages = 2;
+      log->set_config(f.config);
+      log->fence(1, [&](Offset) { CHECK(log->recovery_point() == 2); });
+      REQUIRE(follow(*log, batch_of(1, kTime, {.base_offset = 2, .leader_epoch = 1})));
+      CHECK(log->recovery_point() == 2);
+      REQUIRE(follow(*log, batch_of(1, kTime, {.base_offset = 3, .leader_epoch = 1})));
+    }
+    f.disk.power_loss();
+    REQUIRE(f.load(false)->log_end_offset() == 4);
   }
-  f.config.compact = true;
-  f.disk.put(f.dir + "/00000000000000000002.log", "");
-  CHECK(f.load(false)->log_end_offset() == 5);  // compaction can leave an empty segment
-  f.disk.put(f.dir + "/00000000000000000004.log", "");
-  CHECK(f.load(false, 4)->log_end_offset() == 4);
-  CHECK(f.load(false)->log_end_offset() == 2);
 }
 
 TEST_CASE("truncated records do not reappear after a power failure") {
@@ -169,36 +171,21 @@ TEST_CASE("truncated records do not replace newer ones after a power loss") {
   }
 }
 
-// Recovery takes a gap between the segments of a compacted log for the result of compaction. A replica with such a gap
-// would rejoin the ISR without the lost records.
+// A replica with such a gap would rejoin the ISR without the lost records.
 TEST_CASE("a power failure leaves no gap between the segments of a compacted log") {
   for (uint64_t seed = 1; seed <= 40; ++seed) {
     LogFixture f(seed);
     f.config.compact = true;
     f.config.segment_bytes = static_cast<int64_t>(batch_of(1).size()) * 2;
-    std::vector<std::move_only_function<void()>> disk_jobs;
-    f.environment->background = [&](std::move_only_function<void()> job) {
-      disk_jobs.push_back(std::move(job));
-      return true;
-    };
+    f.environment->background = [](auto) { return true; };  // the flush that follows a roll comes too late
     {
       const auto log = f.create();
       f.disk.sync_all();
-      for (int i = 0; i < 8; ++i) {
-        bool done = false;
-        log->append_as_leader(batch_of(1), 0, AppendOrigin::kClient, 9, at(kTime),
-                              [&](const AppendResult& result) { done = result.has_value(); });
-        const bool rolls = i > 0 && i % 2 == 0;
-        REQUIRE(done == !rolls);  // the caller is a reactor and must not wait for the sync
-        if (rolls) std::exchange(disk_jobs, {}).back()();
-        REQUIRE(done);
-        disk_jobs.clear();  // the flush that follows a roll comes too late
-      }
+      for (int i = 0; i < 8; ++i) REQUIRE(append(*log, batch_of(1)));
     }
     f.environment->background = nullptr;
     f.disk.power_loss();
     const auto log = f.load(false);
-    CHECK(log->log_end_offset() >= 6);
     for (Offset offset = 0; offset < log->log_end_offset(); ++offset)
       REQUIRE(read_bases(*log, offset, 1) == std::vector{offset});
   }

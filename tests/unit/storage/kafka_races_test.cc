@@ -90,7 +90,10 @@ TEST_CASE("races: retention deletes segments during a flush") {
   f.crash();
   f.start();  // recovery leaves the rebuilt indexes unsynced
   // Make a segment file sync first, because an index is locked during its own sync.
-  REQUIRE(f.log->view().segments.front()->append(batch_of(1).bytes(), 0, 0, kTime, 0, INT64_MAX));
+  const Slice batch = batch_of(1);
+  const auto segment = f.log->view().segments.front();
+  const storage::BatchInfo info{.position = segment->size(), .size = std::ssize(batch.bytes()), .max_timestamp = kTime};
+  REQUIRE(segment->append(batch.bytes(), {&info, 1}, INT64_MAX));
   once(f.watched.before_sync, [&] { f.delete_sealed(); });
   CHECK(f.log->flush());
   CHECK(f.failures.empty());

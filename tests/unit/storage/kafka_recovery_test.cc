@@ -154,24 +154,47 @@ TEST_CASE("recovery logs an error when it truncates valid batches after a corrup
                       ", including valid batches up to offset 9");
 }
 
-TEST_CASE("recovery leaves no offset gap after a segment that lost whole batches") {
-  LogFixture f;
-  f.config.segment_bytes = static_cast<int64_t>(batch_of(2).size()) * 2;
-  {
-    auto log = f.create();
-    for (int i = 0; i < 6; ++i) REQUIRE(append(*log, batch_of(2, kTime + i)));
-  }
-  const std::string whole = f.disk.contents(segment(4));
-  f.disk.put(segment(4), std::string_view(whole).substr(0, whole.size() / 2));
-  SUBCASE("later segments are deleted") {
-    auto log = f.load(false);
-    CHECK(log->log_end_offset() == 6);
+TEST_CASE("recovery leaves no offset gap after an unsynced segment that lost whole batches") {
+  for (const bool compact : {false, true}) {
+    LogFixture f;
+    f.config.compact = compact;
+    f.config.segment_bytes = static_cast<int64_t>(batch_of(2).size()) * 2;
+    f.environment->background = [](auto) { return true; };  // a busy disk: background flushes never run
+    {
+      auto log = f.create();
+      for (int i = 0; i < 6; ++i) REQUIRE(append(*log, batch_of(2, kTime + i)));
+    }
+    REQUIRE(f.load(false)->log_end_offset() == 12);  // a restart alone syncs nothing
+    const std::string whole = f.disk.contents(segment(4));
+    f.disk.put(segment(4), std::string_view(whole).substr(0, whole.size() / 2));
+    CHECK(f.load(false, 10)->log_end_offset() == 6);  // the checkpoint may predate a truncation
     CHECK(!f.disk.present(segment(8)));
   }
-  SUBCASE("a compacted log may have gaps") {
-    f.config.compact = true;
-    CHECK(f.load(false)->log_end_offset() == 12);
+}
+
+TEST_CASE("recovery keeps the gaps that a follower has copied, whatever the cleanup policy is now") {
+  for (const bool flushed : {false, true}) {
+    LogFixture f;
+    f.config.segment_bytes = static_cast<int64_t>(batch_of(2).size());
+    if (!flushed) f.environment->background = [](auto) { return true; };
+    {
+      const auto log = f.create();
+      for (const Offset base : {0, 10, 20})
+        REQUIRE(follow(*log, batch_of(2, kTime, {.base_offset = base, .leader_epoch = 1})));
+    }
+    CHECK(f.load(false)->log_end_offset() == 22);
   }
+}
+
+TEST_CASE("a partial batch after the last record of a segment does not cost the later segments") {
+  LogFixture f;
+  f.config.segment_bytes = static_cast<int64_t>(batch_of(2).size());
+  {
+    const auto log = f.create();
+    for (int i = 0; i < 3; ++i) REQUIRE(append(*log, batch_of(2)));
+  }
+  f.disk.put(segment(0), f.disk.contents(segment(0)) + f.disk.contents(segment(2)).substr(0, 70));
+  CHECK(f.load(false)->log_end_offset() == 6);
 }
 
 TEST_CASE("a corrupt epoch checkpoint does not truncate a formerly compacted log") {
