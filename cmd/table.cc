@@ -18,6 +18,7 @@
 #include "cmd/kafka/configs/config_explain.h"
 #include "cmd/kafka/configs/configs.h"
 #include "cmd/kafka/dump/dump_log.h"
+#include "cmd/kafka/dump/set_aside.h"
 #include "cmd/kafka/groups/consumer_groups.h"
 #include "cmd/kafka/groups/groups.h"
 #include "cmd/kafka/groups/lag.h"
@@ -63,7 +64,8 @@ std::span<const CommandGroup> command_groups() {
         &kClusterCommand, &kFeaturesCommand, &kMetadataQuorumCommand, &kClientMetricsCommand}},
       {"Security", {&kAclsCommand, &kDelegationTokensCommand, &kZkSecurityMigrationCommand}},
       {"Troubleshooting",
-       {&kDoctorCommand, &kLogDirsCommand, &kDumpLogCommand, &kReplicaVerificationCommand, &kBrokerApiVersionsCommand}},
+       {&kDoctorCommand, &kLogDirsCommand, &kDumpLogCommand, &kSetAsideCommand, &kReplicaVerificationCommand,
+        &kBrokerApiVersionsCommand}},
       {"Testing and benchmarks",
        {&kProducerPerfTestCommand, &kConsumerPerfTestCommand, &kVerifiableProducerCommand,
         &kVerifiableConsumerCommand}},

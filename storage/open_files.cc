@@ -76,7 +76,8 @@ Status CachedFile::append(Bytes bytes, int64_t end) {
 
 Status CachedFile::sync() {
   KZ_TRY(const auto file, pin());
-  return file->sync();
+  const Status synced = file->sync();
+  return synced ? synced : fail(Errc::kIo, synced.error().what, synced.error().detail);  // never worth a retry
 }
 
 Status CachedFile::truncate(int64_t size) {

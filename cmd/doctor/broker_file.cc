@@ -31,7 +31,8 @@ LogDirFacts inspect_log_dir(const std::string& path) {
     facts.has_logs = true;
     const std::string partition = path + "/" + name + "/";
     for (const std::string& entry : fs.list(partition).value_or(std::vector<std::string>())) {
-      if (entry.starts_with(storage::kSetAsideOffsetsPrefix)) facts.set_aside.push_back(partition + entry);
+      if (entry.starts_with(storage::kSetAsideOffsetsPrefix) || entry.starts_with(storage::kSetAsideTailPrefix))
+        facts.set_aside.push_back(partition + entry);
     }
   }
   facts.clean = fs.exists(path + "/" + storage::kCleanShutdownName);

@@ -9,6 +9,7 @@
 #include "cmd/checks/cluster_checks.h"
 #include "cmd/doctor/broker_file.h"
 #include "core/broker/zk/registration.h"
+#include "storage/kafka/set_aside.h"
 
 namespace kz::cmd {
 namespace {
@@ -23,10 +24,12 @@ void check_dirs(const BrokerFileFacts& facts, Findings& out) {
                      "let recovery finish; it starts over if a liveness probe restarts the broker"});
     }
     for (const std::string& path : dir.set_aside) {
-      out.push_back(
-          {Level::kWarning, path, "contains committed records that the partition's leader lost",
-           "read them with `kz dump-log --print-data-log --files`, produce the ones you need again, then delete "
-           "the directory"});
+      const bool committed = path.contains(storage::kSetAsideOffsetsPrefix);
+      out.push_back({committed ? Level::kWarning : Level::kNote, path,
+                     committed ? "contains committed records that the partition's leader lost"
+                               : "contains records that recovery or a truncation removed from the log",
+                     "see them with `kz set-aside " + path +
+                         " --missing`, produce them again with --replay, then delete the directory"});
     }
   }
 }

@@ -24,6 +24,11 @@
 
 namespace kz::storage {
 
+namespace {
+// Returns an error that takes the directory offline even if it is a lack of resources, because it cannot be undone.
+Error as_fatal(const Error& error) { return {Errc::kIo, error.what, error.detail}; }
+}  // namespace
+
 Log::Log(LogState state, std::shared_ptr<const LogEnvironment> environment, const LogConfig& config)
     : tp_(std::move(state.tp)),
       tp_name_(partition_directory(tp_)),
@@ -334,7 +339,7 @@ void Log::before_next_fetch(Done done) {
   if (planted_bugs.follower_skips_flush) return done(Status{});
   after_required_flush(log_end_, [this, done = std::move(done)](Status flushed) mutable {
     if (!flushed && !offline() && !dir().ends_with(kFutureDirectorySuffix))
-      storage_failed({Errc::kIo, flushed.error().what, flushed.error().detail}, "flushing a follower's log");
+      storage_failed(as_fatal(flushed.error()), "flushing a follower's log");
     done(flushed);
   });
 }
@@ -1274,7 +1279,8 @@ Status Log::delete_segments(const std::vector<Offset>& bases, const char* reason
       segment = std::move(segments_.extract(base).mapped());
       layout_changed();
     }
-    KZ_CHECK(delete_segment(std::move(segment), reason));
+    KZ_CHECK(raise_log_start(first_segment_base()));
+    if (auto ok = delete_segment(std::move(segment), reason); !ok) return std::unexpected(as_fatal(ok.error()));
   }
   return {};
 }
@@ -1288,7 +1294,14 @@ Status Log::delete_segment(std::shared_ptr<Segment> segment, const char* reason)
     directory_dirty_ = true;
   }
   logger().info("Deleting segment at base offset {} ({} bytes) due to {}", segment->base(), segment->size(), reason);
-  KZ_CHECK(segment->change_suffix(std::string(kDeletedSuffix)));
+  if (const Status renamed = segment->change_suffix(std::string(kDeletedSuffix)); !renamed) {
+    if (renamed.error().code != Errc::kDiskFull) return renamed;
+    // A rename may need space, and retention is what frees it.
+    for (const auto suffix : {kLogSuffix, kIndexSuffix, kTimeIndexSuffix, kTxnIndexSuffix}) {
+      const Status removed = fs_.remove(dir() + "/" + segment_file_name(segment->base(), suffix));
+      if (!removed && removed.error().code != Errc::kNotFound) return removed;
+    }
+  }
   KZ_CHECK(remove_snapshot(fs_, dir(), segment->base()));
   remove_later(std::move(segment), delay_ms);
   return {};
@@ -1361,9 +1374,7 @@ Result<int> Log::delete_by_retention(Now now) {
       total -= items[deleted].segment->size();
       ++deleted;
     }
-    if (bases.empty()) return {};
-    KZ_CHECK(delete_segments(bases, reason));
-    return raise_log_start(first_segment_base());
+    return delete_segments(bases, reason);
   };
   Status ok =
       delete_while("log start offset breach", [&](const Item& i) { return !i.active && i.next <= log_start_offset(); });
@@ -1390,25 +1401,43 @@ void Log::truncate_to(Offset offset, LeaderEpoch epoch, ChangeDone done) {
   const auto work = [this, offset, epoch]() -> Status {
     KZ_CHECK(check_truncation(offset, epoch));
     // A future replica (no epoch) needs no backup, because the current replica still has the records.
-    const bool committed = std::max(offset, log_start_offset()) < high_watermark();
-    if (committed && epoch >= 0 && !config().unclean_leader_election) KZ_CHECK(set_aside_from(offset));
-    return offset < first_segment_base() ? truncate_fully(offset) : truncate(offset);
+    const Offset start = log_start_offset();
+    if (epoch >= 0 && offset < log_end_offset()) {
+      const bool alarming = std::max(offset, start) < high_watermark() && !config().unclean_leader_election;
+      const Status saved = set_aside_from(offset, alarming ? SetAsideKind::kCommitted : SetAsideKind::kTail);
+      if (!saved && !is_resource_exhausted(saved.error())) storage_failed(saved.error(), "setting records aside");
+      KZ_CHECK(saved);
+    }
+    const Status truncated = offset < first_segment_base() ? truncate_fully(offset) : truncate(offset);
+    if (log_start_offset() >= start || !env().checkpoint_log_starts) return truncated;
+    // After a crash, the old checkpoint would hide the records that are appended from now on.
+    const Status written = env().checkpoint_log_starts();
+    if (!written)
+      storage_failed(as_fatal(written.error()), "lowering the log start offset");
+    return truncated ? written : truncated;
   };
   enqueue(change(work, std::move(done), true));
 }
 
-Status Log::set_aside_from(Offset offset) {
+Status Log::set_aside_from(Offset offset, SetAsideKind kind) {
   const auto segments = segment_list();
   auto first = std::ranges::upper_bound(segments, offset, {}, &Segment::base);
   if (first != segments.begin()) --first;
-  KZ_TRY(const std::string path, set_aside_segments(fs_, dir(), {first, segments.end()}, offset, log_end_offset()));
-  logger().error(
-      "Possible data loss: the leader does not have offsets {} to {}, which were committed (the leader lost part of "
-      "its log, or was elected uncleanly). This replica's copy is saved in {}. Read it with `kz dump-log "
-      "--print-data-log --files`, produce what you need again, then delete that directory",
-      offset, high_watermark() - 1, path);
+  KZ_TRY(const auto batch, (*first)->find(offset, (*first)->size()));
+  const int64_t position = batch ? batch->position : (*first)->size();
+  KZ_TRY(const std::string path, set_aside_segments(fs_, dir(), kind, {first, segments.end()}, position));
+  if (path.empty()) return {};
+  if (kind == SetAsideKind::kTail) {
+    logger().info("Saved the records from offset {} on in {} before truncating them", offset, path);
+  } else {
+    logger().error(
+        "Possible data loss: the leader does not have offsets {} to {}, which were committed (the leader lost part of "
+        "its log, or was elected uncleanly). Run `kz set-aside {}` to see this replica's copy, add --replay to produce "
+        "it again, then delete that directory",
+        offset, high_watermark() - 1, path);
+  }
   std::lock_guard lock(mutex_);
-  ++set_aside_.truncations;
+  ++(kind == SetAsideKind::kTail ? set_aside_.tails : set_aside_.truncations);
   return {};
 }
 
@@ -1430,12 +1459,12 @@ bool Log::has_set_aside_records() const {
 void Log::review_set_aside(Now now) {
   {
     std::lock_guard lock(mutex_);
-    if (set_aside_.truncations + set_aside_.topics == 0) return;
+    if (set_aside_.truncations + set_aside_.tails + set_aside_.topics == 0) return;
   }
   const LogConfig config = this->config();
-  std::optional<int64_t> expire_before_ms;
-  if (config.del && config.retention_ms >= 0) expire_before_ms = now.wall_ms - config.retention_ms;
-  const auto left = expire_set_aside(fs_, dir(), expire_before_ms);
+  const bool expires = config.del && config.retention_ms >= 0;
+  const auto left =
+      expire_set_aside(fs_, dir(), now.wall_ms, expires ? std::optional(config.retention_ms) : std::nullopt);
   if (!left) return logger().warn("Cannot check the set-aside data in {}: {}", dir(), error_text(left.error()));
   if (left->truncations > 0) {
     logger().warn("Committed records that the leader lost are saved in {}/{}*: recover what you need, then delete them",
@@ -1477,7 +1506,7 @@ Status Log::run_irreversibly(const std::function<Status()>& truncate_files) {
     truncating_ = true;
   }
   const Status done = truncate_files();
-  return done ? done : fail(Errc::kIo, done.error().what, done.error().detail);
+  return done ? done : std::unexpected(as_fatal(done.error()));
 }
 
 // The truncation must be durable before new records are appended. Otherwise a power failure could restore the old
@@ -1517,7 +1546,8 @@ Status Log::truncate(Offset offset) {
       if (epochs_.truncate_from_end(offset)) epochs_dirty_ = true;
       finish_truncation(offset);  // as in Kafka, even if `offset` is in a gap between batches
     }
-    return target.sync();
+    const Status synced = target.sync();
+    return synced ? synced : std::unexpected(as_fatal(synced.error()));
   };
   auto ok = work();
   if (!ok) std::ignore = handle_storage_error(ok.error(), "truncating log");
@@ -1705,7 +1735,7 @@ Status Log::swap_in(const std::vector<std::shared_ptr<Segment>>& old, const std:
     if (ready.error().code != Errc::kCancelled)
       std::ignore = handle_storage_error(ready.error(), "replacing cleaned segments");
     if (!removed && !is_closed_or_offline())
-      std::ignore = handle_storage_error(removed.error(), "removing a cleaned segment");
+      std::ignore = handle_storage_error(as_fatal(removed.error()), "removing a cleaned segment");
     return ready;
   }
   {
@@ -1724,7 +1754,7 @@ Status Log::swap_in(const std::vector<std::shared_ptr<Segment>>& old, const std:
     return cleaned->change_suffix({});
   };
   if (auto ok = rename(); !ok) {
-    std::ignore = handle_storage_error(ok.error(), "replacing cleaned segments");
+    std::ignore = handle_storage_error(as_fatal(ok.error()), "replacing cleaned segments");
     return ok;
   }
   for (const auto& segment : old) remove_later(segment, delay_ms);

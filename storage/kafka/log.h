@@ -67,6 +67,8 @@ struct LogEnvironment {
   // Called before a log is truncated to `offset` or deleted (offset 0), so that the cleaner can lower its checkpoint.
   // An error cancels the operation. Optional.
   std::function<Status(const std::string& log_dir, const TopicPartition&, Offset offset)> before_truncation;
+  // Rewrites log-start-offset-checkpoint, after a truncation has lowered a log start offset. Optional.
+  std::function<Status()> checkpoint_log_starts;
 };
 
 // The initial state of a Log, as returned by load_log() or create_log() (recovery.h).
@@ -260,7 +262,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   bool hand_off_to_disk_thread();
   std::optional<AppendFailure> check_writable(LeaderEpoch epoch, bool as_leader) const;  // requires mutex_
   Status check_truncation(Offset offset, LeaderEpoch epoch) const;
-  Status set_aside_from(Offset offset);
+  Status set_aside_from(Offset offset, SetAsideKind kind);
   void review_set_aside(Now now);
   Status truncate(Offset offset);
   Status run_irreversibly(const std::function<Status()>& truncate_files);

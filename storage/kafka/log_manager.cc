@@ -81,6 +81,9 @@ void LogManager::make_environment(Directory& directory, int sync_threads) {
   environment->before_truncation = [this](const std::string& log_dir, const TopicPartition& tp, Offset offset) {
     return before_truncation ? before_truncation(log_dir, tp, offset) : Status{};
   };
+  environment->checkpoint_log_starts = [this, &directory] {
+    return write_checkpoints(directory, CheckpointKind::kLogStarts);
+  };
   directory.environment = std::move(environment);
 }
 

@@ -13,21 +13,6 @@
 
 namespace kz::storage {
 
-namespace {
-
-// Returns the last offset of the valid batches that follow the corrupt batch at `bad`, or -1 if there are none.
-Offset last_valid_offset_after(File& file, int64_t bad, int64_t size) {
-  HeaderScan headers(file, bad, size);
-  const auto skipped = headers.next();
-  if (!skipped || !*skipped) return -1;
-  BatchScan scan(file, (*skipped)->position + (*skipped)->size, size);
-  Offset last = -1;
-  for (auto batch = scan.next(true); batch && *batch; batch = scan.next(true)) last = (*batch)->info.last_offset;
-  return last;
-}
-
-}  // namespace
-
 const log::Logger& loader_log() {
   static const log::Logger instance("kafka.log.LogLoader");
   return instance;
@@ -76,12 +61,7 @@ Result<int64_t> recover_segment(Segment& segment, const LoadOptions& options, lo
   if (good < size) {
     loader_log().warn("Found invalid messages in log segment {} at byte offset {}: {}.", segment.file().path(), good,
                       why);
-    // Valid batches after the corrupt one are also truncated, as in Kafka. Log an error, because this is not just a
-    // torn write and the operator may want to restore them from another replica.
-    if (const Offset last = last_valid_offset_after(segment.file(), good, size); last >= next)
-      loader_log().error("Truncating {} bytes from {}, including valid batches up to offset {}", size - good,
-                         segment.file().path(), last);
-    if (before_truncation) KZ_CHECK(before_truncation(good, next));
+    KZ_CHECK(before_truncation(good, next));
   }
   KZ_CHECK(segment.truncate_file(good));
   // The truncation must be durable before new records are appended. Otherwise another power failure could bring the old
@@ -326,7 +306,7 @@ class LogLoader {
         loader_log().info("Recovering unflushed segment {} of {}", it->first, partition_directory(out_.tp));
       if (!producers_ready) KZ_CHECK(replay_until(it->first));
       const auto before_truncation = [&](int64_t position, Offset end) {
-        return lost_tail(it->first, position, end, true) ? remove_segments_after(it->first) : Status{};
+        return remove_tail(it->first, position, lost_tail(it->first, position, end, true));
       };
       KZ_TRY(const int64_t truncated_bytes,
              unflushed ? recover_segment(*it->second, options_, out_.epochs, out_.producers, before_truncation)
@@ -335,7 +315,7 @@ class LogLoader {
       if (unflushed && lost_tail(it->first, it->second->size(), out_.producers.end_offset(), false)) {
         loader_log().warn("Segment {} of {} has lost its records from offset {} on", it->first,
                           partition_directory(out_.tp), out_.producers.end_offset());
-        KZ_CHECK(remove_segments_after(it->first));
+        KZ_CHECK(remove_tail(it->first, it->second->size(), true));
       }
       if (truncated_bytes > 0)
         loader_log().warn("Corruption found in segment {} of {}, truncated to offset {}", it->first,
@@ -344,9 +324,22 @@ class LogLoader {
     return {};
   }
 
-  // Deletes all segments after `base`. This must be durable before the corrupt segment is truncated; otherwise the next
-  // startup would mistake the gap for a result of compaction.
-  Status remove_segments_after(Offset base) {
+  // Sets aside the valid batches after `position` in the segment at `base`, which the caller truncates. With
+  // `later_segments`, also sets aside and deletes the segments after it. That must be durable before the segment is
+  // truncated; otherwise the next startup could mistake the gap for a result of compaction.
+  Status remove_tail(Offset base, int64_t position, bool later_segments) {
+    std::vector<std::shared_ptr<Segment>> segments;
+    for (const auto& [offset, segment] : out_.segments)
+      if (offset == base || (offset > base && later_segments)) segments.push_back(segment);
+    KZ_TRY(const std::string saved, set_aside_segments(fs_, dir_, SetAsideKind::kTail, segments, position));
+    if (!saved.empty()) {
+      ++out_.set_aside.tails;
+      loader_log().error(
+          "Recovery removes valid batches that follow missing or corrupt data. Unless another replica has them, "
+          "restore them with `kz set-aside {} --replay`",
+          saved);
+    }
+    if (!later_segments) return {};
     while (out_.segments.rbegin()->first > base) {  // from the end, so that a crash cannot leave a gap
       Segment& last = *out_.segments.rbegin()->second;
       loader_log().warn("Deleting segment {} because an earlier segment was truncated", last.file().path());
@@ -356,11 +349,16 @@ class LogLoader {
     return sync_if_possible(fs_, dir_);
   }
 
+  Result<int64_t> recover_keeping_later_segments(Segment& segment) {
+    const auto save = [&](int64_t position, Offset) { return remove_tail(segment.base(), position, false); };
+    return recover_segment(segment, options_, out_.epochs, out_.producers, save);
+  }
+
   // Rebuilds the indexes of a flushed segment. The next startup would trust half-written indexes and miss aborted
   // transactions, so the offset index has a temporary name until all indexes are complete.
   Result<int64_t> rebuild_flushed_segment(Segment& segment) {
     KZ_CHECK(segment.begin_index_rebuild());
-    KZ_TRY(const int64_t truncated_bytes, recover_segment(segment, options_, out_.epochs, out_.producers, {}));
+    KZ_TRY(const int64_t truncated_bytes, recover_keeping_later_segments(segment));
     const Status done = segment.finish_index_rebuild();
     if (!done && !is_resource_exhausted(done.error())) return std::unexpected(done.error());
     return truncated_bytes;
@@ -399,7 +397,7 @@ class LogLoader {
     loader_log().warn("The end of {} is corrupt; recovering the segment", last.file().path());
     clean_ = false;
     KZ_CHECK(replay_until(last.base()));
-    KZ_CHECK(recover_segment(last, options_, out_.epochs, out_.producers, {}));
+    KZ_CHECK(recover_keeping_later_segments(last));
     return last.read_next_offset();
   }
 

@@ -2,34 +2,113 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <ranges>
+#include <utility>
+#include <vector>
+
 #include "core/base/check.h"
+#include "core/base/corruption.h"
 #include "core/base/log.h"
+#include "core/base/saturating_add.h"
+#include "core/kafka/record/batch.h"
 #include "storage/kafka/names.h"
 
 namespace kz::storage {
 
+namespace {
+
+constexpr int64_t kTailRetentionMs = int64_t{7} * 24 * 3600 * 1000;
+
+// Returns the first header of a v2 batch at or after `position` that fits the segment and ends within the file.
+Result<std::optional<BatchInfo>> find_batch_header(File& file, Offset base, int64_t position, int64_t size) {
+  std::vector<std::byte> chunk(64 << 10);
+  for (;;) {
+    KZ_TRY(const size_t got, file.pread(chunk, position));
+    if (got < kafka::kBatchHeaderSize) return std::nullopt;
+    const size_t candidates = got - kafka::kBatchHeaderSize + 1;
+    const std::string_view magics = as_text(Bytes(chunk).subspan(kafka::kMagicPosition, candidates));
+    for (size_t at = 0; (at = magics.find('\2', at)) != std::string_view::npos; ++at) {
+      const auto info = parse_batch_info(Bytes(chunk).subspan(at), position + static_cast<int64_t>(at));
+      if (info && info->base_offset >= base && info->base_offset - base <= INT32_MAX &&
+          info->size <= size - info->position)
+        return *info;
+    }
+    position += static_cast<int64_t>(candidates);
+  }
+}
+
+}  // namespace
+
+Status for_each_valid_batch(File& file, Offset base, int64_t position,
+                            const std::function<Status(const BatchScan::Batch&)>& each) {
+  KZ_TRY(const int64_t size, file.size());
+  // Record values can imitate headers. The budget keeps the cost of checking their CRCs linear.
+  for (int64_t budget_bytes = 16 * size; position < size && budget_bytes > 0;) {
+    constexpr size_t kReadAheadBytes = 4096;
+    BatchScan scan(file, position, size, kReadAheadBytes);
+    auto batch = scan.next(true);
+    for (; batch && *batch; batch = scan.next(true)) KZ_CHECK(each(**batch));
+    if (!batch && !is_corruption(batch.error())) return std::unexpected(batch.error());
+    KZ_TRY(const auto header, find_batch_header(file, base, scan.position() + 1, size));
+    if (!header) break;
+    position = header->position;
+    budget_bytes -= header->size;
+  }
+  return {};
+}
+
 bool SetAsideCounts::add(std::string_view name) {
   const bool truncation = name.starts_with(kSetAsideOffsetsPrefix);
   const bool topic = name.starts_with(kSetAsideTopicPrefix);
+  const bool tail = name.starts_with(kSetAsideTailPrefix);
+  tails += tail ? 1 : 0;
   truncations += truncation ? 1 : 0;
   topics += topic ? 1 : 0;
-  return truncation || topic;
+  return truncation || tail || topic;
 }
 
-Result<std::string> set_aside_segments(FileSystem& fs, const std::string& dir,
-                                       std::span<const std::shared_ptr<Segment>> segments, Offset first, Offset end) {
+Result<std::string> set_aside_segments(FileSystem& fs, const std::string& dir, SetAsideKind kind,
+                                       std::span<const std::shared_ptr<Segment>> segments, int64_t position) {
   KZ_ASSERT(!segments.empty() && segments.front() != nullptr);
+  Segment& partial = *segments.front();
+  Offset first = INT64_MAX;
+  Offset end = 0;
+  const auto extend = [&](const BatchScan::Batch& batch) {
+    first = std::min(first, batch.info.base_offset);
+    end = std::max(end, saturating_add(batch.info.last_offset, 1));
+    return Status{};
+  };
+  KZ_CHECK(for_each_valid_batch(partial.file(), partial.base(), position, extend));
+  const bool copies = end > 0;
+  const auto whole = segments.subspan(1);
+  for (const auto& segment : std::views::reverse(whole)) {
+    if (end > segment->base()) first = std::min(first, segment->base());
+    if (end <= segment->base()) KZ_CHECK(for_each_valid_batch(segment->file(), segment->base(), 0, extend));
+  }
+  if (end == 0) return std::string();
+
   // An earlier truncation of the same offsets may have saved other records.
-  const std::string stem = fmt::format("{}/{}{}-{}", dir, kSetAsideOffsetsPrefix, first, end);
+  const std::string_view prefix = kind == SetAsideKind::kCommitted ? kSetAsideOffsetsPrefix : kSetAsideTailPrefix;
+  const std::string stem = fmt::format("{}/{}{}-{}", dir, prefix, first, end);
   std::string target = stem;
   for (int n = 2; fs.exists(target); ++n) target = fmt::format("{}-{}", stem, n);
 
   const auto save = [&]() -> Status {
     KZ_CHECK(fs.create_directories(target));
-    for (const auto& segment : segments) {
+    if (copies) {
+      KZ_TRY(const auto copy,
+             fs.open(target + "/" + segment_file_name(partial.base(), kLogSuffix), OpenMode::kTruncate));
+      int64_t size = 0;
+      const auto write = [&](const BatchScan::Batch& batch) {
+        return copy->pwrite(batch.bytes, std::exchange(size, size + batch.info.size));
+      };
+      KZ_CHECK(for_each_valid_batch(partial.file(), partial.base(), position, write));
+      KZ_CHECK(copy->sync());
+    }
+    for (const auto& segment : whole) {
       const std::string name = "/" + segment_file_name(segment->base(), kLogSuffix);
-      KZ_CHECK(segment == segments.front() ? fs.copy_file(dir + name, target + name)
-                                           : fs.link_or_copy(dir + name, target + name));
+      KZ_CHECK(fs.link_or_copy(dir + name, target + name));
     }
     KZ_CHECK(fs.sync_directory(target));
     return fs.sync_directory(dir);
@@ -41,17 +120,19 @@ Result<std::string> set_aside_segments(FileSystem& fs, const std::string& dir,
   return target;
 }
 
-Result<SetAsideCounts> expire_set_aside(FileSystem& fs, const std::string& dir,
-                                        std::optional<int64_t> expire_before_ms) {
+Result<SetAsideCounts> expire_set_aside(FileSystem& fs, const std::string& dir, int64_t now_ms,
+                                        std::optional<int64_t> retention_ms) {
   KZ_TRY(const auto names, fs.list(dir));
   SetAsideCounts left;
   for (const std::string& name : names) {
     if (!SetAsideCounts().add(name)) continue;
     const std::string path = dir + "/" + name;
     KZ_TRY(const FileInfo info, fs.stat(path));
-    if (expire_before_ms && info.mtime_ms < *expire_before_ms) {
+    const int64_t age_ms_max =
+        retention_ms.value_or(name.starts_with(kSetAsideTailPrefix) ? kTailRetentionMs : INT64_MAX);
+    if (info.mtime_ms < now_ms - age_ms_max) {
       KZ_CHECK(fs.remove_tree(path));
-      log::Logger("kafka.log.LogManager").info("Deleted {}: it is older than retention.ms", path);
+      log::Logger("kafka.log.LogManager").info("Deleted {}: it is older than {} ms", path, age_ms_max);
     } else {
       left.add(name);
     }

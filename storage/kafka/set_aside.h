@@ -1,10 +1,14 @@
 // Set-aside data: records that a replica had to remove from its log but that an operator may still want. They are kept
 // in subdirectories of the partition's directory, which Apache Kafka ignores:
-//   set-aside-offsets-<first>-<end>/  segments that held the committed offsets [first, end) before a truncation
+//   set-aside-offsets-<first>-<end>/  the offsets [first, end), truncated although some of them were committed
+//   set-aside-tail-<first>-<end>/     valid batches that any other truncation, or recovery, has removed
 //   set-aside-topic-<topic id>/       the whole log of a deleted topic that had the same name
+// A replica cannot tell whether a tail was acknowledged: its high watermark lags behind the leader's, and acks=1 does
+// not wait for it. Most tails were not, or are replicated again, so only the first kind raises an alert.
 // A subdirectory is deleted retention.ms after it was created, with the replica, or by the operator.
 #pragma once
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -16,25 +20,35 @@
 namespace kz::storage {
 
 inline constexpr std::string_view kSetAsideOffsetsPrefix = "set-aside-offsets-";
+inline constexpr std::string_view kSetAsideTailPrefix = "set-aside-tail-";
 inline constexpr std::string_view kSetAsideTopicPrefix = "set-aside-topic-";
+
+enum class SetAsideKind : uint8_t { kCommitted, kTail };
 
 // The number of set-aside subdirectories of one partition, by kind.
 struct SetAsideCounts {
   int32_t truncations = 0;
+  int32_t tails = 0;
   int32_t topics = 0;
   // Counts `name` if it names a set-aside subdirectory, and returns whether it does.
   bool add(std::string_view name);
 };
 
-// Saves `segments` (not empty) of the log in `dir` before it is truncated from `end` to `first`, and returns the new
-// subdirectory, which is durable. The first segment is copied because it is truncated in place; the others are
-// hard-linked where possible. On an error nothing is left behind.
-Result<std::string> set_aside_segments(FileSystem& fs, const std::string& dir,
-                                       std::span<const std::shared_ptr<Segment>> segments, Offset first, Offset end);
+// Calls `each` for every batch with a valid CRC in a segment file from `position` on. After invalid bytes, it searches
+// for the next v2 batch. `base` is the segment's base offset. Stops at the first error of `each` or of a read.
+Status for_each_valid_batch(File& file, Offset base, int64_t position,
+                            const std::function<Status(const BatchScan::Batch&)>& each);
 
-// Deletes the set-aside subdirectories of `dir` that were created before `expire_before_ms` (wall clock; nullopt: none)
-// and counts the rest.
-Result<SetAsideCounts> expire_set_aside(FileSystem& fs, const std::string& dir,
-                                        std::optional<int64_t> expire_before_ms);
+// Saves the valid batches of `segments` (not empty), from `position` in the first one on, before they are removed from
+// the log in `dir`. Returns the new subdirectory, which is durable, or "" if there is no such batch. The first
+// segment's batches are copied because it is truncated in place; the other segments are hard-linked where possible. On
+// an error nothing is left behind.
+Result<std::string> set_aside_segments(FileSystem& fs, const std::string& dir, SetAsideKind kind,
+                                       std::span<const std::shared_ptr<Segment>> segments, int64_t position);
+
+// Deletes the set-aside subdirectories of `dir` that are older than `retention_ms`, and counts the rest. Without a
+// retention time, tails are deleted after a week and the others never.
+Result<SetAsideCounts> expire_set_aside(FileSystem& fs, const std::string& dir, int64_t now_ms,
+                                        std::optional<int64_t> retention_ms);
 
 }  // namespace kz::storage

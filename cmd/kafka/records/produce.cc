@@ -332,6 +332,14 @@ std::expected<ClientConfig, ToolError> produce_client_config(const Parsed& optio
   return config;
 }
 
+std::expected<std::unique_ptr<RecordSink>, ToolError> open_sink(const Parsed& options, const std::string& topic) {
+  KZ_TRY(const ClientConfig config, produce_client_config(options));
+  auto setup = producer_setup(config);
+  if (!setup) return std::unexpected(ToolError(setup.error()));
+  setup->kafka.allow_auto_topic_creation = false;
+  return std::make_unique<RecordSink>(config, std::move(*setup), topic);
+}
+
 Done produce_input(Tool& tool, const InputRules& rules) {
   const std::string& topic = tool.options.words()[0];
   std::vector<int32_t> named;
@@ -344,13 +352,8 @@ Done produce_input(Tool& tool, const InputRules& rules) {
     }
     return std::unexpected(std::move(error));
   }
-  KZ_TRY(const ClientConfig config, produce_client_config(tool.options));
-  auto setup = producer_setup(config);
-  if (!setup) return std::unexpected(ToolError(setup.error()));
-  setup->kafka.allow_auto_topic_creation = false;
-  RecordSink sink(config, std::move(*setup), topic);
-
-  InputFeeder feeder(rules, metadata->at(topic).partitions.size(), sink);
+  KZ_TRY(const auto sink, open_sink(tool.options, topic));
+  InputFeeder feeder(rules, metadata->at(topic).partitions.size(), *sink);
   std::vector<std::string> files(tool.options.words().begin() + 1, tool.options.words().end());
   const bool interactive = isatty(STDERR_FILENO) == 1;
   if (rules.tombstone && rules.key) {
@@ -362,7 +365,7 @@ Done produce_input(Tool& tool, const InputRules& rules) {
   for (const std::string& file : files) feeder.feed_file(file);
   KZ_CHECK(feeder.finish());
   if (interactive)
-    fmt::print(stderr, "Produced {} record{} to {}.\n", sink.stored(), sink.stored() == 1 ? "" : "s", topic);
+    fmt::print(stderr, "Produced {} record{} to {}.\n", sink->stored(), sink->stored() == 1 ? "" : "s", topic);
   return {};
 }
 
@@ -375,6 +378,24 @@ int run_produce(const Invocation& invocation, const Parsed& parsed) {
 }
 
 }  // namespace
+
+std::expected<size_t, ToolError> produce_records(Tool& tool, const std::string& topic,
+                                                 const std::function<Done(const SendRecord&)>& source) {
+  KZ_TRY(const auto sink, open_sink(tool.options, topic));
+  const auto delivered = [&]() -> Done {
+    auto failure = sink->failure();
+    return failure ? std::unexpected(std::move(failure->error)) : Done{};
+  };
+  Done done = source([&](admin::NewRecord record) {
+    sink->send({{1, std::move(record)}});
+    return delivered();
+  });
+  sink->flush();
+  if (done) done = delivered();
+  if (done) return sink->stored();
+  done.error().message += fmt::format(" (records stored: {})", sink->stored());
+  return std::unexpected(std::move(done.error()));
+}
 
 const Command kProduceCommand{
     .name = "produce",

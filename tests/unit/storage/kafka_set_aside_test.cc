@@ -50,13 +50,43 @@ TEST_CASE("a truncation below the high watermark saves the records until retenti
   CHECK_FALSE(f.disk.present(f.saved));
 }
 
-TEST_CASE("nothing is saved above the high watermark, or where the topic allows unclean elections") {
+TEST_CASE("a tail is saved without an alert above the high watermark, or where the topic allows unclean elections") {
   CommittedLogFixture f;
+  const std::string tail = f.segments_in(f.dir, 8);
   REQUIRE(truncate(*f.log, 8));
+  CHECK(f.segments_in(f.dir + "/set-aside-tail-8-10", 8) == tail);
   f.config.unclean_leader_election = true;
+  f.config.del = false;
   f.log->set_config(f.config);
   REQUIRE(truncate(*f.log, 3));
   CHECK_FALSE(f.log->has_set_aside_records());
+  REQUIRE(f.disk.set_modified(f.dir + "/set-aside-tail-3-8", kTime));
+  delete_old_segments(*f.log, kTime + 1000);
+  CHECK_FALSE(f.disk.present(f.dir + "/set-aside-tail-8-10"));
+  CHECK(f.disk.present(f.dir + "/set-aside-tail-3-8"));
+}
+
+TEST_CASE("recovery saves the valid batches after a corrupt one, wherever the corruption is") {
+  const size_t size = batch_of(1).size();
+  for (const size_t corrupt_byte : {9, 16, 70}) {  // in the length, the magic and a record
+    for (const bool flushed : {false, true}) {
+      LogFixture f;
+      f.config.segment_bytes = static_cast<int64_t>(4 * size);
+      const auto log = f.create();
+      for (int i = 0; i < 6; ++i) REQUIRE(append(*log, batch_of(1)));
+      const std::string first = "/00000000000000000000.log";
+      const std::string second = "/00000000000000000004.log";
+      const std::string rest = f.disk.contents(f.dir + first).substr(2 * size);
+      const std::string later = f.disk.contents(f.dir + second);
+      f.disk.flip_bit(f.dir + first, static_cast<int64_t>(size + corrupt_byte), 3);
+      REQUIRE(f.disk.remove(f.dir + "/00000000000000000000.index"));
+      CHECK(f.load(false, flushed ? 6 : 0)->log_end_offset() == (flushed ? 6 : 1));
+      f.disk.power_loss();
+      const std::string saved = f.dir + (flushed ? "/set-aside-tail-2-4" : "/set-aside-tail-2-6");
+      CHECK(f.disk.contents(saved + first) == rest);
+      if (!flushed) CHECK(f.disk.contents(saved + second) == later);
+    }
+  }
 }
 
 TEST_CASE("a log is not truncated while its committed records cannot be saved") {
