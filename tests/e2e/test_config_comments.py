@@ -40,11 +40,12 @@ def test_values_that_may_contain_a_hash(dev, tmp_path):
 
 @pytest.mark.parametrize("command, status", [("zk-server start", 1), ("zk-server start-foreground", 2), ("zookeeper-server-start", 2), ("doctor", 1)])
 def test_zoo_cfg(kz, tmp_path, command, status):
+    """Line 7 does not stop Apache ZooKeeper, so it causes only a warning once the server starts."""
     lines = ["tickTime=2000 #通信心跳时间", "initLimit=10#Leader和Follower", f"dataDir={tmp_path}/data#修改", f"dataLogDir={tmp_path}/logs #添加",
              "clientPort=2181 #客户端连接端口", "server.1=127.0.0.1:3188:3288#添加", "4lw.commands.whitelist=* # all", "syncLimit=five"]
     (tmp_path / "zoo.cfg").write_text("\n".join(lines))
     p = kzlib.run(kz, *command.split(), tmp_path / "zoo.cfg", env={"ZOO_LOG_DIR": str(tmp_path / "out")}, check=status)
-    assert bad_lines(p.stdout + p.stderr, "zoo.cfg") == [1, 2, 3, 4, 5, 6, 7] and "8: syncLimit=five" in p.stdout + p.stderr
+    assert bad_lines(p.stdout + p.stderr, "zoo.cfg") == [1, 2, 3, 4, 5, 6] and "8: syncLimit=five" in p.stdout + p.stderr
     assert [p.name for p in tmp_path.iterdir()] == ["zoo.cfg"]
 
 

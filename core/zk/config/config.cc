@@ -48,6 +48,25 @@ const KeyRow* row_of(std::string_view key) {
   return nullptr;
 }
 
+// Whether an invalid value stops the start. Apache reads most keys as system properties and runs without a value that
+// it cannot parse, so kz only warns about those.
+bool needs_valid_value(const KeyRow& row) {
+  // Apache rejects these too. Source: QuorumPeerConfig.parseProperties @ 3.9.
+  constexpr std::string_view kParsedByApache =
+      " tickTime clientPort secureClientPort observerMasterPort clientPortListenBacklog initLimit syncLimit "
+      "connectToLearnerMasterLimit electionAlg quorumCnxnTimeoutMs peerType maxClientCnxns minSessionTimeout "
+      "maxSessionTimeout localSessionsEnabled localSessionsUpgradingEnabled syncEnabled quorumListenOnAllIPs "
+      "standaloneEnabled reconfigEnabled autopurge.snapRetainCount autopurge.purgeInterval metricsProvider.httpPort ";
+  // Running with the default could drop a protection that the operator asked for.
+  constexpr std::string_view kSecurity =
+      " sslQuorum portUnification client.portUnification admin.portUnification admin.forceHttps admin.needClientAuth "
+      "admin.snapshot.enabled admin.restore.enabled audit.enable DigestAuthenticationProvider.enabled "
+      "sessionRequireClientSASLAuth enforce.auth.enabled enforce.auth.schemes ensembleAuthName quorum.auth.enableSasl "
+      "quorum.auth.serverRequireSasl quorum.auth.learnerRequireSasl ";
+  const std::string word = fmt::format(" {} ", row.name);
+  return row.kind == ValueKind::kText || kParsedByApache.contains(word) || kSecurity.contains(word);
+}
+
 std::string invalid_value(const Assignment& a, std::string_view why, const KeyRow& row) {
   return fmt::format("{}: {}={}: {} (allowed: {})", a.where, a.key, a.value, why, allowed_text(row));
 }
@@ -106,6 +125,12 @@ std::string apply(ZooConfig& config, const KeyRow& row, const Assignment& a) {
     case ValueKind::kNumber: {
       const auto number = parse_number(value);
       if (!number) return invalid_value(a, "not a number", row);
+      // Apache accepts any int for a size, such as jute.maxbuffer.
+      if (row.max > UINT16_MAX && *number > row.max && *number <= INT32_MAX) {
+        config.notices.push_back(fmt::format("{}; using {}", invalid_value(a, "out of range", row), row.max));
+        store(config, row, row.max);
+        return {};
+      }
       if (*number < row.min || *number > row.max) return invalid_value(a, "out of range", row);
       store(config, row, *number);
       return {};
@@ -210,20 +235,29 @@ std::string store_assignment(ZooConfig& config, const Assignment& a) {
   const std::string key = canonical(a.key);
   const auto member = add_quorum_property(config.quorum, key, a.value);
   if (!member) return fmt::format("{}: {}={}: {}", a.where, a.key, a.value, member.error());
-  config.values[key] = a.value;
   const KeyRow* row = row_of(key);
-  if (*member || !row || row->use == KeyUse::kJava) return {};  // ignored keys are not validated
-  return apply(config, *row, a);
+  const bool validated = !*member && row && row->use != KeyUse::kJava;
+  const std::string problem = validated ? apply(config, *row, a) : std::string();
+  if (problem.empty()) {
+    config.values[key] = a.value;
+  } else if (needs_valid_value(*row)) {
+    return problem;
+  } else {
+    config.notices.push_back(problem + "; ignored");
+  }
+  return {};
 }
 
-// Stores one assignment. A trailing comment is stripped and reported in `problems`. In a free-text value, it is kept
-// and causes at most a notice.
+// Stores one assignment. A trailing comment is stripped and reported in `problems` if the key needs a valid value.
+// Otherwise, and in a free-text value, it is kept as in Apache and causes at most a notice.
 void store_checking_comment(ZooConfig& config, Assignment a, std::vector<std::string>& problems) {
   const KeyRow* row = row_of(canonical(a.key));
   const auto comment = find_trailing_comment(a.value);
   if (comment && row && row->use != KeyUse::kJava) {
     const std::string_view allowed = row->choices;
-    if (row->kind != ValueKind::kText || quorum_key(a.key) || allowed == kAllowedHost || allowed == kAllowedClassName) {
+    const bool free_text =
+        row->kind == ValueKind::kText && !quorum_key(a.key) && allowed != kAllowedHost && allowed != kAllowedClassName;
+    if (!free_text && needs_valid_value(*row)) {
       problems.push_back(fmt::format("{}: {}={}: {}", a.where, a.key, a.value, kTrailingCommentMessage));
       a.value = std::string(comment->value);
     } else if (comment->after_space) {  // omit the value, which may be a password

@@ -42,19 +42,32 @@ TEST_CASE("errors name file, line, key, value and what is allowed") {
   CHECK(error(kBase + "clientPort=70000\n") == "zoo.cfg:3: clientPort=70000: out of range (allowed: 0 to 65535)");
   CHECK(error(kBase + "standaloneEnabled=maybe\n") ==
         "zoo.cfg:3: standaloneEnabled=maybe: not a boolean (allowed: true or false)");
-  CHECK(error(kBase + "forceSync=perhaps\n") == "zoo.cfg:3: forceSync=perhaps: not yes or no (allowed: yes or no)");
+  CHECK(error(kBase + "sessionRequireClientSASLAuth=yes\n") ==
+        "zoo.cfg:3: sessionRequireClientSASLAuth=yes: not a boolean (allowed: true or false)");
   CHECK(error(kBase + "peerType=boss\n") ==
         "zoo.cfg:3: peerType=boss: not one of the choices (allowed: participant or observer)");
-  CHECK(error(kBase + "snapshot.compression.method=zip\n") ==
-        "zoo.cfg:3: snapshot.compression.method=zip: not one of the choices (allowed: empty, gz or snappy)");
   CHECK(error(kBase + "electionAlg=1\n") == "zoo.cfg:3: electionAlg=1: out of range (allowed: 3)");
   CHECK(error("clientPort=2181\n") == "zoo.cfg: dataDir is not set");
   CHECK(error("dataDir=/d\nclientPortAddress=::1\n") == "zoo.cfg: clientPortAddress is set but clientPort is not set");
   CHECK(error(kBase + "minSessionTimeout=9\nmaxSessionTimeout=8\n") ==
         "zoo.cfg: minSessionTimeout (9) must not be larger than maxSessionTimeout (8)");
   CHECK(error(kBase + "bad=\\u12") == "zoo.cfg:3: bad \\u escape");
-  CHECK(error(kBase, "-Dzookeeper.snapCount=x") ==
-        "JVM flag -Dzookeeper.snapCount: zookeeper.snapCount=x: not a number (allowed: 1 to 2147483647)");
+}
+
+TEST_CASE("an invalid value that Apache runs with causes a warning") {
+  const auto c =
+      parse(kBase + "preAllocSize=64M\nforceSync=perhaps\nsnapshot.compression.method=zip\nmaxCnxns=5 # few\n",
+            "-Djute.maxbuffer=1073741824 -Dzookeeper.snapCount=x");
+  REQUIRE(c.has_value());
+  const auto defaults = parse(kBase);
+  CHECK(c->pre_alloc_size_kb == defaults->pre_alloc_size_kb);
+  CHECK(c->snap_count == defaults->snap_count);
+  CHECK(c->max_cnxns == defaults->max_cnxns);
+  CHECK(c->force_sync);
+  CHECK(c->jute.max_buffer == 1073741823);
+  REQUIRE(c->notices.size() == 7);
+  CHECK(c->notices[0].ends_with("out of range (allowed: 1024 to 1073741823); using 1073741823"));
+  CHECK(c->notices[2] == "zoo.cfg:3: preAllocSize=64M: not a number (allowed: 0 to 2147483647); ignored");
 }
 
 TEST_CASE("a spelling that Apache ignores grants no access, and an unknown ssl key is reported") {
