@@ -2,9 +2,12 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
+#include <cstdlib>
 
 #include "cmd/cli/command_line.h"
+#include "cmd/environment/system_properties.h"
 #include "cmd/run_command.h"
 
 namespace kz::cmd {
@@ -22,6 +25,22 @@ void exec_apache_script(const Invocation& invocation) {
   execv(script.c_str(), argv.data());
 }
 
+// Removes the JVM options before the class name, which Apache's script passes on to java. Returns them in the syntax of
+// _JAVA_OPTIONS.
+std::string take_jvm_options(std::vector<std::string>& words) {
+  constexpr std::string_view kWithValue[] = {"-cp",           "-classpath",    "--class-path", "-p",
+                                             "--module-path", "--add-modules", "--add-opens",  "--add-exports"};
+  std::string out;
+  while (!words.empty() && (words[0].starts_with('-') || words[0].starts_with('@'))) {
+    out += '"';
+    for (const char c : words[0]) out += c == '"' ? std::string(R"("'"'")") : std::string(1, c);
+    out += "\" ";
+    const bool two = words.size() > 1 && std::ranges::count(kWithValue, std::string_view(words[0])) > 0;
+    words.erase(words.begin(), words.begin() + (two ? 2 : 1));
+  }
+  return out;
+}
+
 int run_class(const Invocation& invocation, const Parsed& parsed) {
   std::vector<std::string> words = parsed.words();
   bool background = false;
@@ -31,6 +50,7 @@ int run_class(const Invocation& invocation, const Parsed& parsed) {
     const bool two = words[0] == "-name" && words.size() > 1;
     words.erase(words.begin(), words.begin() + (two ? 2 : 1));
   }
+  const std::string jvm_options = take_jvm_options(words);
   if (words.empty()) {
     std::printf("USAGE: %s [-daemon] [-name servicename] [-loggc] classname [opts]\n",
                 invocation.script_name().c_str());
@@ -43,6 +63,8 @@ int run_class(const Invocation& invocation, const Parsed& parsed) {
   const bool server = tool.command != nullptr && tool.command->grammar == Grammar::kRaw;
   if (tool.command != nullptr && (!background || server)) {
     if (background) tool.args.insert(tool.args.begin(), "-daemon");
+    // As on java's command line, the options override KAFKA_OPTS, and _JAVA_OPTIONS overrides them.
+    if (!jvm_options.empty()) ::setenv("_JAVA_OPTIONS", (jvm_options + process_variable("_JAVA_OPTIONS")).c_str(), 1);
     return run_command(tool);
   }
   if (tool.command != nullptr) {
@@ -64,10 +86,11 @@ const Command kRunClassCommand{
     .name = "run-class",
     .aliases = {"kafka-run-class", "kafka-run-class.sh"},
     .summary = "Run a tool by the name of its Java class",
-    .synopsis = "[-daemon] [-name NAME] [-loggc] CLASS [OPTION]...",
+    .synopsis = "[-daemon] [-name NAME] [-loggc] [JVM-OPTION]... CLASS [OPTION]...",
     .description =
         "Runs the kz command that corresponds to an Apache main class. For example, kafka.admin.TopicCommand runs `kz "
-        "topics`. The JVM options -name and -loggc are ignored. -daemon runs a server in the background.",
+        "topics`. -D options before CLASS set system properties. -name, -loggc and other JVM options are ignored. "
+        "-daemon runs a server in the background.",
     .options = {},
     .grammar = Grammar::kRaw,
     .run = run_class,

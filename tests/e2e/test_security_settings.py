@@ -110,6 +110,23 @@ def test_a_broker_does_not_start_with_a_setting_that_it_cannot_honor(kz, tmp_pat
     assert message in p.stderr, p.stderr
 
 
+def test_a_broker_starts_with_leftovers_that_let_nobody_in(kz, tmp_path, zookeeper):
+    """PLAIN has no users, the JAAS section has a custom module, and another mechanism's module has the broker's password."""
+    port, other = kzlib.free_port(), kzlib.free_port()
+    scram = "org.apache.kafka.common.security.scram.ScramLoginModule required"
+    option = jaas(tmp_path, f'KafkaServer {{ my.AuditModule optional; {scram} username="a" password="b"; {PLAIN}; }};', 'the "jaas" file')
+    file = broker_file(tmp_path, zookeeper, port, SASL.format(port=port, other=other) + "sasl.enabled.mechanisms=SCRAM-SHA-512,PLAIN\n"
+                       "security.inter.broker.protocol=SASL_PLAINTEXT\nsasl.mechanism.inter.broker.protocol=PLAIN\n")
+    broker = kzlib.Process([kz, "kafka-run-class.sh", "-name", "x", "-Xmx1G", "-cp", "libs", option, "kafka.Kafka", file], tmp_path / "broker.log")
+    try:
+        kzlib.wait_for("the broker to start", lambda: broker.assert_alive() or "started (kafka.server.KafkaServer)" in broker.output())
+        assert "has no users for PLAIN" in broker.output() and "ignores the login module my.AuditModule" in broker.output()
+        config = secured.client_file(tmp_path / "client.properties", "SASL_PLAINTEXT", None, "PLAIN", "a", "b")
+        assert "Authentication failed" in run(kz, "topics", "-b", f"localhost:{other}", "--command-config", config, "--list", check=1).stderr
+    finally:
+        broker.stop()
+
+
 def test_obsolete_cryptography_is_reported_with_a_fix(kz, tmp_path, authority):
     def problem(key):
         config = secured.client_file(tmp_path / "client.properties", "SSL", authority, key=key)

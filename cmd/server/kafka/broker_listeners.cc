@@ -11,6 +11,7 @@
 #include "cmd/environment/issuer_keys.h"
 #include "core/base/error_text.h"
 #include "core/broker/security/listener_security.h"
+#include "core/text/text.h"
 #include "net/socket.h"
 #include "net/tls/tls_self_check.h"
 #include "storage/fs.h"
@@ -90,6 +91,27 @@ std::string bind_failure(const config::Endpoint& endpoint, const Error& error) {
                      remedy);
 }
 
+// Names the SASL settings that Apache Kafka starts with, but that let no client in.
+void warn_of_unused_logins(const log::Logger& log, const std::string& listener, const broker::ListenerSecurity& clients,
+                           const zk::JaasFile& jaas) {
+  const auto is_user = [](const auto& option) { return option.first.starts_with("user_"); };
+  const auto* plain = clients.mechanism(broker::kPlain);
+  if (plain != nullptr && std::ranges::none_of(plain->login.options, is_user)) {
+    log.warn(
+        "Listener {} has no users for PLAIN, so every PLAIN login fails. To add users, set "
+        "listener.name.{}.plain.sasl.jaas.config={} required user_alice=\"secret\";",
+        listener, lower(listener), zk::kPlainLoginModule);
+  }
+  auto section = jaas.find(lower(listener) + ".KafkaServer");
+  if (section == jaas.end()) section = jaas.find("KafkaServer");
+  if (!clients.sasl || section == jaas.end()) return;
+  for (const zk::JaasEntry& entry : section->second) {
+    if (entry.is_password_module() || entry.module == zk::kOauthLoginModule) continue;
+    log.warn("Listener {} ignores the login module {} in JAAS section {}: kz cannot load Java classes", listener,
+             entry.module, section->first);
+  }
+}
+
 struct LoadedListener {
   broker::ListenerSecurity clients;
   net::TlsConfig tls;
@@ -163,6 +185,7 @@ std::expected<net::TlsConfig, std::string> BrokerListeners::configure_security(c
         "sasl.oauthbearer.jwks.endpoint.url",
         endpoint.listener);
   }
+  warn_of_unused_logins(log_, endpoint.listener, loaded.clients, security.jaas);
   store_times_[endpoint.listener] = loaded.store_times;
   security.set_listener(endpoint.listener, std::move(loaded.clients));
   return std::move(loaded.tls);

@@ -84,6 +84,10 @@ std::string unknown_module(const std::string& place, const zk::JaasEntry& entry)
   return place + ": the login module " + entry.module + " is not built in, and Java classes cannot be loaded by kz";
 }
 
+bool has_own_login(const zk::JaasEntry& entry) {
+  return entry.options.contains("username") && entry.options.contains("password");
+}
+
 // Finds a mechanism's login module in sasl.jaas.config, or else in the JAAS file's <listener>.KafkaServer or
 // KafkaServer section.
 std::expected<zk::JaasEntry, std::string> login_module(const BrokerConfigs& configs, const zk::JaasFile& jaas,
@@ -108,20 +112,26 @@ std::expected<zk::JaasEntry, std::string> login_module(const BrokerConfigs& conf
     if (mechanism != kPlain || entry->module == wanted) found = std::move(*entry);
   } else if (section != jaas.end()) {
     // A section may hold modules for each mechanism. Of two options with one name, the first applies.
+    const zk::JaasEntry* custom = nullptr;
     for (const zk::JaasEntry& entry : section->second) {
       // Kerberos is for GSSAPI, which is rejected where it is enabled.
-      if (!built_in(entry) && !entry.module.ends_with(".Krb5LoginModule")) {
-        return std::unexpected(unknown_module("JAAS section " + section->first, entry));
-      }
+      if (!built_in(entry) && !entry.module.ends_with(".Krb5LoginModule")) custom = &entry;
       if (entry.module != wanted) continue;
       if (!found) found = entry;
       found->options.insert(entry.options.begin(), entry.options.end());
     }
+    // Without a built-in module, the custom one may be what authenticates this mechanism's clients.
+    if (!found && custom) return std::unexpected(unknown_module("JAAS section " + section->first, *custom));
+    // In Apache, all modules of a section log in to one subject, so any of them can supply the broker's own password.
+    for (const zk::JaasEntry& entry : section->second) {
+      if (mechanism == kOauthBearer || !entry.is_password_module() || !has_own_login(entry)) continue;
+      if (!found) found.emplace();
+      if (has_own_login(*found)) break;
+      for (const char* option : {"username", "password"}) found->options[option] = entry.options.at(option);
+    }
   }
-  // SCRAM users are stored in ZooKeeper, so a login module is needed only to authenticate to other brokers.
-  if (found || mechanism != kPlain) return found.value_or(zk::JaasEntry{});
-  return std::unexpected("listener " + endpoint.listener + " has no users for " + mechanism + ": set " + name + "=" +
-                         std::string(zk::kPlainLoginModule) + " required user_alice=\"secret\";");
+  // SCRAM users are stored in ZooKeeper. Without a module, PLAIN has no users and rejects every client.
+  return found.value_or(zk::JaasEntry{});
 }
 
 // Apache Kafka accepts unsecured tokens unless a validator class is configured. kz requires an opt-in: either the
@@ -245,7 +255,7 @@ std::expected<PeerLogin, std::string> peer_login(const BrokerConfigs& configs, c
     return std::unexpected(key + ": set " + url +
                            " to a file with this broker's token (file:///...) or to the provider's address");
   }
-  if (!out.login.options.contains("username") || !out.login.options.contains("password")) {
+  if (!has_own_login(out.login)) {
     return std::unexpected(key + ": the login module of listener " + endpoint->listener +
                            " has no username and password for inter-broker authentication");
   }
