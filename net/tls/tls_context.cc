@@ -6,10 +6,12 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <cstring>
 
 #include "core/base/guarded.h"
+#include "core/base/log.h"
 #include "core/text/text.h"
 #include "core/tls/certificate_rules.h"
 #include "core/tls/key_store.h"
@@ -99,31 +101,47 @@ bool is_disabled_suite(std::string_view name) {
 
 using KeyEntries = std::vector<tls::KeyEntry>;
 
+struct ClientKeys {
+  KeyEntries entries;
+  std::atomic<bool> warned = false;  // that none of them suits a server
+};
+
+log::Logger key_store_logger() { return log::Logger("org.apache.kafka.common.security.ssl.SslFactory"); }
+
 // The ex_data index of a client's candidate keys. The SSL_CTX owns them because connections may outlive the TlsContext.
 int client_keys_slot() {
   static const int slot = SSL_CTX_get_ex_new_index(
       0, nullptr, nullptr, nullptr,
-      [](void*, void* keys, CRYPTO_EX_DATA*, int, long, void*) { delete static_cast<KeyEntries*>(keys); });
+      [](void*, void* keys, CRYPTO_EX_DATA*, int, long, void*) { delete static_cast<ClientKeys*>(keys); });
   return slot;
 }
 
+// A server that names no authority accepts any. It may also trust a certificate directly.
 bool issued_by_one_of(const tls::KeyEntry& entry, const STACK_OF(X509_NAME) * authorities) {
   for (const tls::Certificate& certificate : entry.chain) {
     for (int i = 0; i < sk_X509_NAME_num(authorities); ++i) {
-      if (X509_NAME_cmp(X509_get_issuer_name(certificate.get()), sk_X509_NAME_value(authorities, i)) == 0) return true;
+      const X509_NAME* const name = sk_X509_NAME_value(authorities, i);
+      if (X509_NAME_cmp(X509_get_issuer_name(certificate.get()), name) == 0) return true;
+      if (X509_NAME_cmp(X509_get_subject_name(certificate.get()), name) == 0) return true;
     }
   }
-  return false;
+  return sk_X509_NAME_num(authorities) <= 0;
 }
 
-// Presents the first certificate issued by a CA that the server accepts. If there is none, presents the first
-// certificate, so that the server logs why it is rejected.
+// Presents the first certificate issued by a CA that the server accepts. Like Java, presents none otherwise: a server
+// whose client authentication is optional accepts that, but rejects an untrusted certificate.
 int choose_client_key(SSL* ssl, void* argument) {
-  const KeyEntries& keys = *static_cast<const KeyEntries*>(argument);
-  auto chosen =
-      std::ranges::find_if(keys, [ssl](const auto& key) { return issued_by_one_of(key, SSL_get0_peer_CA_list(ssl)); });
-  if (chosen == keys.end()) chosen = keys.begin();
+  ClientKeys& keys = *static_cast<ClientKeys*>(argument);
+  const auto chosen = std::ranges::find_if(
+      keys.entries, [ssl](const auto& key) { return issued_by_one_of(key, SSL_get0_peer_CA_list(ssl)); });
   SSL_certs_clear(ssl);
+  if (chosen == keys.entries.end()) {
+    if (!keys.warned.exchange(true)) {
+      key_store_logger().warn(
+          "No certificate in the key store is from an authority that the server trusts; connecting without one");
+    }
+    return 1;
+  }
   if (SSL_use_cert_and_key(ssl, chosen->chain[0].get(), chosen->key.get(), nullptr, 1) != 1) return 0;
   for (size_t i = 1; i < chosen->chain.size(); ++i) SSL_add1_chain_cert(ssl, chosen->chain[i].get());
   return 1;
@@ -267,13 +285,18 @@ std::expected<void, std::string> TlsContext::set_key() {
     if (!settings_.key_store.pem.empty()) return std::unexpected(fmt::format("the PEM text of {}: {}", name, why));
     return std::unexpected(fmt::format("{}.location={}: {}", name, settings_.key_store.location, why));
   };
-  if (keys.empty()) return failed("it contains no private key with a certificate");
+  if (keys.empty()) {
+    const auto problem = failed("it contains no private key with a certificate");
+    if (side_ == TlsSide::kServer) return problem;
+    key_store_logger().warn("{}; connecting without a client certificate", problem.error());
+    return {};
+  }
   // Iterate in reverse so that the first key of each type wins. A server picks the type from the client's algorithms.
   for (auto entry = keys.rbegin(); entry != keys.rend(); ++entry) {
     if (const auto used = use_key(context_, *entry); !used) return failed(used.error());
   }
-  if (side_ == TlsSide::kClient && keys.size() > 1) {
-    auto* const held = new KeyEntries(std::move(keys));
+  if (side_ == TlsSide::kClient) {
+    auto* const held = new ClientKeys{std::move(keys)};
     SSL_CTX_set_ex_data(context_, client_keys_slot(), held);
     SSL_CTX_set_cert_cb(context_, &choose_client_key, held);
   }

@@ -155,8 +155,11 @@ TEST_CASE("a listener accepts trusted clients and reports why it rejects others"
   Authority ca, other("other authority");
   Port port(use_tls(ca.issue("server", kHere), ca.trust(), TlsSide::kServer));
   const auto client = [&](const tls::StoreSettings& key) { return use_tls(key, ca.trust(), TlsSide::kClient); };
+  // The client presents only a certificate whose issuer the server names. That name proves nothing.
   CHECK(port.rejection_reason(client(other.issue("untrusted", ""))) ==
-        std::string("self-signed certificate in certificate chain"));
+        std::string("peer did not return a certificate"));
+  CHECK(port.rejection_reason(client(Authority().issue("forged", ""))).contains("certificate"));
+  CHECK(port.rejection_reason(client(ca.trust())) == std::string("peer did not return a certificate"));
   CHECK(port.rejection_reason(client(ca.issue("late", "", -60))) == std::string("certificate has expired"));
   CHECK(port.rejection_reason(client(ca.issue("early", "", 3600, 600))) == std::string("certificate is not yet valid"));
   CHECK(port.rejection_reason(client({})) == std::string("peer did not return a certificate"));
