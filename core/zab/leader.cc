@@ -70,7 +70,7 @@ void Leader::on_voter_looking(ServerId voter, bool again, TimePoint now, Effects
       if (!looking_again_.contains(id)) left.insert(id);
     }
   }
-  if (!is_quorum(left, true)) step_down("too many voters started a new election", out);
+  if (!is_quorum(left, true)) step_down("too many voters started a new election or chose another leader", out);
 }
 
 void Leader::on_packet(LinkId link, const QuorumPacket& packet, TimePoint now, Effects& out) {

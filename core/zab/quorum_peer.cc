@@ -142,12 +142,21 @@ bool QuorumPeer::commit_config(CommitConfig effect, Effects& out) {
 
 void QuorumPeer::on_notification(ServerId from, const election::Notification& notification, TimePoint now,
                                  Effects& out) {
+  const bool decided = state_ != election::ServerState::kLooking;
   election::ElectionEffects effects;
   fle_.on_notification(from, notification, now, effects);
   run_election(effects, now, out);
-  if (!leader_ || notification.state != election::ServerState::kLooking) return;
+  if (!decided || notification.state != election::ServerState::kLooking) return;
+  // This server may have ended the round before a better candidate appeared, for example one that started a moment
+  // later. A voter that has adopted that candidate does not return to our choice in this round.
+  const election::Vote& vote = notification.vote;
+  const ServerId elected = fle_.current_vote().leader;
+  const bool moved_on =
+      vote.election_epoch == fle_.round() && vote.leader != elected && election::supersedes(vote, fle_.current_vote());
+  if (moved_on && from == elected && !learner_) return leave("the elected leader votes for a better candidate", out);
+  if (!leader_) return;
   Effects role;
-  leader_->on_voter_looking(from, notification.vote.election_epoch > fle_.round(), now, role);
+  leader_->on_voter_looking(from, moved_on || vote.election_epoch > fle_.round(), now, role);
   forward_effects(role, now, out);
 }
 

@@ -278,6 +278,32 @@ TEST_CASE("a learner waits while snapshot data arrives and ignores PING until it
   CHECK(find<CollectTouches>(out) != nullptr);
 }
 
+TEST_CASE("a server that ended its election just before a better candidate started does not wait for initLimit") {
+  for (const ServerId self : {1, 2}) {
+    CAPTURE(self);
+    CommittedLog committed;
+    PeerOptions o;
+    o.self = self;
+    QuorumPeer peer(o, three(), {0, 0, 0}, committed);
+    Effects out;
+    const auto vote = [&](ServerId from, ServerId candidate) {
+      election::Notification n;
+      n.vote = {candidate, 0, 1, 0};
+      n.state = election::ServerState::kLooking;
+      peer.on_notification(from, n, kNow, out);
+    };
+    const ServerId other = 3 - self;
+    peer.start(kNow, out);
+    peer.on_voter_unreachable(3, kNow, out);
+    vote(other, 2);
+    REQUIRE(peer.election().current_vote().leader == 2);
+    vote(3, 3);
+    CHECK(find<LeaveRole>(out) == nullptr);  // servers 1 and 2 are still a quorum
+    vote(other, 3);
+    CHECK(find<LeaveRole>(out) != nullptr);
+  }
+}
+
 TEST_CASE("after a failed TRUNC the learner reports an empty log to the leader but keeps its last zxid") {
   CommittedLog committed;
   committed.add(0x400000001, Slice::copy_of("txn"));
