@@ -112,8 +112,8 @@ void RestartFence::revoke_run() {
   zk_.set(zkpath::broker_run(self_), {}, -1, [](const ZkResult&) {});
 }
 
-// Finds this broker's partitions with more than one replica. Topics being deleted are skipped, because the controller
-// does not maintain their ISRs.
+// Finds this broker's partitions whose state may need a change. Topics being deleted are skipped, because the
+// controller does not maintain their ISRs.
 Task<RestartFence::Step> RestartFence::find_replicas() {
   std::vector<ZkRequest> listings;
   listings.push_back(ZkRequest::children(zkpath::kTopics));
@@ -134,8 +134,10 @@ Task<RestartFence::Step> RestartFence::find_replicas() {
     if (!topic) continue;
     for (const auto& [partition, assignment] : topic->partitions) {
       const std::vector<BrokerId>& replicas = assignment.replicas;
-      if (replicas.size() < 2 || std::ranges::find(replicas, self_) == replicas.end()) continue;
-      pending_[{std::string(zkpath::base_name(result.path)), partition}] = topic->topic_id;
+      if (std::ranges::find(replicas, self_) == replicas.end()) continue;
+      const TopicPartition tp{std::string(zkpath::base_name(result.path)), partition};
+      const bool replicated = replicas.size() > 1;
+      if (replicated || log_epoch_of(tp, topic->topic_id) > 0) pending_[tp] = {topic->topic_id, replicated};
     }
   }
   co_return Step();
@@ -145,11 +147,17 @@ LogCondition RestartFence::condition_of(const TopicPartition& tp, const ZkStat& 
   const bool incomplete = previous_.incomplete_logs.contains(tp);
   const LogCondition present = previous_complete_ && !incomplete ? LogCondition::kComplete : LogCondition::kUncertain;
   if (const auto log = logs_.find(tp)) {
-    return is_other_topic(log->topic_id(), pending_.at(tp)) ? LogCondition::kMissing : present;
+    return is_other_topic(log->topic_id(), pending_.at(tp).topic_id) ? LogCondition::kMissing : present;
   }
   const bool never_created =
       previous_.crashed_session_ms && state.ctime >= *previous_.crashed_session_ms && !incomplete;
   return never_created ? LogCondition::kUncertain : LogCondition::kMissing;
+}
+
+// Without topic ids, a higher epoch may belong to a deleted topic of the same name, whose log must not win an election.
+LeaderEpoch RestartFence::log_epoch_of(const TopicPartition& tp, kafka::Uuid topic_id) const {
+  const auto log = logs_.find(tp);
+  return log && topic_id != kafka::Uuid{} && log->topic_id() == topic_id ? log->latest_epoch() : -1;
 }
 
 // Runs one round of reading, planning and writing. Partitions that must wait, or that were changed concurrently, stay
@@ -183,14 +191,22 @@ Task<RestartFence::Step> RestartFence::resolve_pending(bool may_wait) {
     }
     const bool others =
         std::ranges::any_of(state->isr, [&](BrokerId id) { return id != self_ && lists_broker(ids, id); });
-    const RestartPlan plan = plan_restart({self_, *state, condition_of(tp, states[i].stat), others, may_wait});
+    const Replica& replica = pending_.at(tp);
+    const LeaderEpoch log_epoch = log_epoch_of(tp, replica.topic_id);
+    const RestartPlan plan = plan_restart(
+        {self_, *state, condition_of(tp, states[i].stat), others, may_wait, log_epoch, replica.replicated});
     changed_.erase(tp);  // an earlier round may have lost a race with the controller
     if (plan.must_not_lead) must_not_lead_.insert(tp);
-    if (plan.state) {
+    if (log_epoch > state->leader_epoch) {
+      epoch_raised_.insert(tp);
+      written_for.emplace_back(tp, false);
+    } else if (plan.state) {
       if (plan.state->unverified && !plan.must_not_lead && plan.state->isr == std::vector{self_})
         unverified_.insert(tp);
       if (plan.state->leader != state->leader || plan.state->isr != state->isr) changed_.insert(tp);
       written_for.emplace_back(tp, !others && plan.state->isr != state->isr);
+    }
+    if (plan.state) {
       writes.push_back(ZkRequest::set(zkpath::state(tp), encode_partition_state(*plan.state), state->partition_epoch));
     } else if (!plan.wait) {
       pending_.erase(tp);
@@ -209,6 +225,12 @@ Task<RestartFence::Step> RestartFence::resolve_pending(bool may_wait) {
 }
 
 void RestartFence::report() const {
+  if (!epoch_raised_.empty()) {
+    log_.warn(
+        "ZooKeeper is older than this broker's logs, as after a restore from a backup: raised the leader epochs of {}. "
+        "Those without a leader stay offline until all of their replicas are running, and the best log then leads",
+        format_partitions(epoch_raised_));
+  }
   if (!changed_.empty()) {
     log_.info("No controller has handled this broker's restart: it gave up its old leadership or ISR membership of {}",
               format_partitions(changed_));

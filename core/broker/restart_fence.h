@@ -55,7 +55,11 @@ class RestartFence {
   void revoke_run();
 
  private:
-  using Replicas = std::map<TopicPartition, kafka::Uuid>;  // with their topic ids
+  struct Replica {
+    kafka::Uuid topic_id;
+    bool replicated = true;
+  };
+  using Replicas = std::map<TopicPartition, Replica>;
   using Step = std::expected<void, std::string>;
 
   Task<> run_steps(Duration wait_max, std::move_only_function<void(Outcome)> done);
@@ -64,6 +68,7 @@ class RestartFence {
   Task<Step> find_replicas();
   Task<Step> resolve_pending(bool may_wait);
   LogCondition condition_of(const TopicPartition& tp, const ZkStat& state) const;
+  LeaderEpoch log_epoch_of(const TopicPartition& tp, kafka::Uuid topic_id) const;
   Step check_read(const ZkResult& result) const;
   void report() const;
 
@@ -80,6 +85,7 @@ class RestartFence {
   std::set<TopicPartition> left_offline_;  // this broker left an ISR whose other members are offline
   std::set<TopicPartition> unverified_;
   std::set<TopicPartition> must_not_lead_;
+  std::set<TopicPartition> epoch_raised_;
   Task<> task_;
 };
 

@@ -12,6 +12,19 @@ RestartPlan plan_restart(const RestartInput& input) {
   const bool last = member && now.isr.size() == 1;
   const bool complete = input.log == LogCondition::kComplete;
   const bool other_may_lead = input.other_isr_member_registered && now.leader != kNoLeader;
+  if (input.log_epoch > now.leader_epoch) {
+    PartitionStateNode next = now;
+    next.leader_epoch = input.log_epoch + 1;
+    if (input.replicated && other_may_lead && now.leader != input.self) {
+      std::erase(next.isr, input.self);
+    } else if (input.replicated) {
+      next.leader = kNoLeader;
+      next.isr = {input.self};
+      next.unverified = true;
+    }
+    return {.state = std::move(next)};
+  }
+  if (!input.replicated) return {};
   // Leaving now could leave only a broker in the ISR that has lost power and still has a session. If the other member
   // is alive, a controller soon removes this broker. Otherwise that member's session expires.
   if (member && complete && other_may_lead && input.may_wait) return {.wait = true, .state = {}};

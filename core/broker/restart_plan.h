@@ -21,6 +21,8 @@ struct RestartInput {
   LogCondition log = LogCondition::kUncertain;
   bool other_isr_member_registered = false;  // that broker may still be dead: its session outlives a crash
   bool may_wait = false;                     // there is time to wait for a controller to handle the failure
+  LeaderEpoch log_epoch = -1;                // the latest leader epoch in this broker's log
+  bool replicated = true;                    // the partition has more than one replica
 };
 
 struct RestartPlan {
@@ -29,9 +31,13 @@ struct RestartPlan {
   bool must_not_lead = false;               // this broker is the last ISR member, but its log is missing
 };
 
-// Applies to partitions with more than one replica. The broker never leads again in its old leader epoch. It leaves the
-// ISR, unless its log is complete and no other member can lead. The last member cannot leave. If its log is not
-// complete, it marks the state as unverified, which makes kz's controller compare the logs of all replicas.
+// If the log has a higher leader epoch than the state, ZooKeeper was restored from a backup. The plan then raises the
+// epoch above the log's. The ISR is as stale as the epoch, so unless another broker leads, the state becomes
+// unverified.
+//
+// Otherwise only replicated partitions change. The broker never leads again in its old leader epoch. It leaves the ISR,
+// unless its log is complete and no other member can lead. The last member cannot leave. If its log is not complete, it
+// marks the state as unverified, which makes kz's controller compare the logs of all replicas.
 RestartPlan plan_restart(const RestartInput& input);
 
 }  // namespace kz::broker

@@ -68,6 +68,25 @@ def wait_equal_logs(cluster):
     return cluster.logs("t", 0)[0]
 
 
+def test_the_best_log_leads_after_zookeeper_returns_to_an_older_state(cluster):
+    state = "/brokers/topics/t/partitions/0/state"
+    zk_cli = [cluster.kz, "zk-cli", "-server", cluster.zookeeper]
+    create(cluster, cluster.brokers)
+    produce(cluster, 10)
+    backup = next(line for line in kzlib.run(*zk_cli, "get", state, check=0).stdout.splitlines() if "leader_epoch" in line)
+    first, second, third = cluster.brokers
+    first.stop()  # the leader in the backup misses the later records
+    produce(cluster, 10, "later")
+    third.stop()
+    second.stop()
+    best = cluster.logs("t", 0)[second.id]
+    kzlib.run(*zk_cli, "set", state, backup, check=0)
+    for b in third, first, second:
+        b.start()
+    assert wait_equal_logs(cluster) == best
+    assert "ZooKeeper is older than this broker's logs" in third.process.output()
+
+
 @pytest.mark.parametrize("loss", ["tail", "disk", "old copy"])
 def test_controller_that_restarts_undetected_loses_no_acknowledged_record(cluster, loss):
     lossy_restart.restart_undetected(cluster, loss)

@@ -51,6 +51,13 @@ void ReplicaFetcher::follow(const std::shared_ptr<Partition>& partition, LeaderE
   f.tail_checked = false;
   f.throttled = false;
   f.transient_errors = 0;
+  if (const LeaderEpoch own = partition->log().latest_epoch(); own > epoch) {
+    log_.warn(
+        "Cannot follow broker {} for {}-{}: its leader epoch is {}, but this log already has epoch {}. If ZooKeeper "
+        "was "
+        "restored from a backup, stop all brokers and start them again",
+        leader_, tp.topic, tp.partition, epoch, own);
+  }
   if (planted_bugs.truncate_to_high_watermark) return truncate(tp, f, partition->log().high_watermark());
   // A truncation or append from the previous role may still be running. Wait for it, because the leader treats the
   // fetch offset as this replica's log end offset.
@@ -278,6 +285,11 @@ void ReplicaFetcher::handle_failure(const TopicPartition& tp, PartitionFetchStat
                         code == ErrorCode::kFencedLeaderEpoch || code == ErrorCode::kUnknownTopicOrPartition ||
                         code == ErrorCode::kUnknownTopicId || code == ErrorCode::kInconsistentTopicId;
   if (expected) {
+    constexpr int kAttemptsBeforeWarning = 40;  // about 30 s with the default replica.fetch.backoff.ms
+    if (f.transient_errors == kAttemptsBeforeWarning) {
+      log_.warn("Broker {} still rejects fetches of {}-{} in leader epoch {} after {} attempts: {}", leader_, tp.topic,
+                tp.partition, f.epoch, kAttemptsBeforeWarning, kafka::error_name(code));
+    }
     log_.debug("{}-{} cannot be fetched now: {}", tp.topic, tp.partition, kafka::error_name(code));
     return delay_briefly(tp, f);
   }

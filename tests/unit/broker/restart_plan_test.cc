@@ -57,3 +57,16 @@ TEST_CASE("every replica that restarts writes a new version of an unverified sta
     CHECK(plan.state == PartitionStateNode{kNoLeader, 8, {1}, 4, false, 3, true});
   }
 }
+
+TEST_CASE("a log with a higher epoch than ZooKeeper's state raises that epoch, and discredits the ISR") {
+  RestartInput input{1, {2, 3, {2, 3}, 4, false, 5}, LogCondition::kComplete, false, true, 7};
+  CHECK(plan_restart(input).state == PartitionStateNode{kNoLeader, 8, {1}, 4, false, 5, true});
+  input.other_isr_member_registered = true;
+  input.state.isr = {1, 2};
+  CHECK(plan_restart(input).state == PartitionStateNode{2, 8, {2}, 4, false, 5});
+
+  RestartInput alone{1, {1, 3, {1}, 4, false, 5}, LogCondition::kUncertain, false, true, 7, false};
+  CHECK(plan_restart(alone).state == PartitionStateNode{1, 8, {1}, 4, false, 5});
+  alone.log_epoch = 3;
+  CHECK_FALSE(plan_restart(alone).state);
+}
