@@ -28,20 +28,16 @@ std::unexpected<DataDirFailure> directory_failure(const Error& error, std::strin
 bool begins_epoch(Zxid zxid) { return (zxid & 0xffffffff) == 0; }
 
 // A killed process may have left the end of its log only in the page cache. After a failed sync the kernel marks such
-// pages clean, so they must be rewritten to reach the disk. A file that ends with an entry was closed cleanly.
-Status make_durable(FileSystem& fs, const std::string& path) {
+// pages clean, so they must be rewritten to reach the disk. Nothing in the file shows that its last sync succeeded.
+// `end` is the position after the last transaction.
+Status make_durable(FileSystem& fs, const std::string& path, int64_t end) {
   KZ_TRY(auto file, fs.open(path, OpenMode::kReadWrite));
-  KZ_TRY(const int64_t size, file->size());
-  std::vector<std::byte> piece(kRewriteBytes);
-  KZ_TRY(const size_t last, file->pread(std::span(piece).first(1), size - 1));
-  const bool clean = last == 1 && piece[0] == std::byte{'B'};
-  for (int64_t at = 0; !clean && at < size;) {
+  std::vector<std::byte> buffer(kRewriteBytes);
+  for (int64_t at = 0; at < end; at += std::ssize(buffer)) {
+    const auto piece = std::span(buffer).first(std::min(buffer.size(), static_cast<size_t>(end - at)));
     KZ_TRY(const size_t n, file->pread(piece, at));
-    const Bytes bytes = Bytes(piece).first(n);
-    // Only preallocated space follows the entries.
-    if (std::ranges::all_of(bytes, [](std::byte b) { return b == std::byte{0}; })) break;
-    KZ_CHECK(file->pwrite(bytes, at));
-    at += static_cast<int64_t>(n);
+    if (n < piece.size()) return fail(Errc::kTruncated, "transaction log shrank", at);
+    KZ_CHECK(file->pwrite(piece, at));
   }
   KZ_CHECK(file->sync());
   return fs.sync_directory(parent_directory(path));
@@ -239,6 +235,7 @@ DataDirResult<bool> DataDir::read_newest_snapshot(kz::zk::Database& database, Re
 DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recovery) {
   Zxid last = database.last_zxid();
   std::string last_path;
+  int64_t last_end = 0;  // position in last_path
   auto reader = TxnLogReader::open(fs_, log_dir_, last + 1);
   if (!reader)
     return failure(reader.error(), "Cannot read the transaction logs in {}: {}", log_dir_, error_text(reader.error()));
@@ -265,6 +262,7 @@ DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recove
     }
     last = std::max(last, txn.zxid);
     last_path = reader->path();
+    last_end = txn.position + kEntryOverhead + std::ssize(txn.payload.bytes());
     unreadable_.erase(txn.zxid);
     if (const Status applied = database.replay(txn.payload); !applied)
       return failure(applied.error(), "Transaction log {}: cannot apply the transaction 0x{} at byte {}: {} ({})",
@@ -286,7 +284,7 @@ DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recove
     logger_.warn("Digests of {} transactions do not match the tree", database.digest_mismatches);
   if (!last_path.empty() && options_.log.force_sync) {
     // The server is about to rely on these transactions, so they must be durable.
-    if (const Status done = make_durable(fs_, last_path); !done)
+    if (const Status done = make_durable(fs_, last_path, last_end); !done)
       return failure(done.error(), "Cannot sync {}: {}", last_path, error_text(done.error()));
   }
   const TxnLogReader::Tail& tail = reader->tail();

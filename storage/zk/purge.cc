@@ -33,7 +33,9 @@ Result<int> purge(FileSystem& fs, const std::string& log_dir, const std::string&
     const auto zxid = zxid_of_name(std::string_view(name).substr(kSavedTailPrefix.size()), kLogPrefix);
     if (zxid && !needed.empty() && *zxid < needed.front().zxid) to_remove.push_back(log_dir + "/" + name);
   }
-  for (const auto& snapshot : snapshots) {
+  KZ_TRY(auto aged, list_by_zxid(fs, snapshot_dir, std::string(kSavedTailPrefix) + std::string(kSnapshotPrefix)));
+  aged.insert(aged.end(), snapshots.begin(), snapshots.end());
+  for (const auto& snapshot : aged) {
     if (snapshot.zxid < oldest) to_remove.push_back(snapshot_dir + "/" + snapshot.name);
   }
   int removed = 0;

@@ -117,6 +117,11 @@ SnapshotFile::~SnapshotFile() {
 }
 
 Status SnapshotFile::append(Bytes bytes) {
+  if (status_) status_ = write(bytes);
+  return status_;
+}
+
+Status SnapshotFile::write(Bytes bytes) {
   if (codec_) {
     out_.clear();
     KZ_CHECK(codec_->feed(bytes, out_));
@@ -135,6 +140,11 @@ Status SnapshotFile::finish() {
 }
 
 Status SnapshotFile::sync() {
+  if (status_) status_ = write_end();
+  return status_;
+}
+
+Status SnapshotFile::write_end() {
   if (codec_) {
     out_.clear();
     KZ_CHECK(codec_->finish(out_));

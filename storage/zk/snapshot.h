@@ -43,6 +43,7 @@ std::unique_ptr<StreamCodec> compressor(Compression compression);
 std::unique_ptr<StreamCodec> decompressor(Compression compression);
 
 // A snapshot file being written, used by one thread at a time. Destroying it before finish() removes the .tmp file.
+// After a failed append() or sync() the content is unknown, so all later ones fail too.
 class SnapshotFile {
  public:
   static Result<std::unique_ptr<SnapshotFile>> create(FileSystem& fs, const std::string& dir, Zxid zxid,
@@ -65,6 +66,8 @@ class SnapshotFile {
   SnapshotFile(FileSystem& fs, std::string dir, Zxid zxid, Compression compression)
       : fs_(fs), dir_(std::move(dir)), zxid_(zxid), compression_(compression), codec_(compressor(compression)) {}
   Status open(const std::string& name);
+  Status write(Bytes bytes);
+  Status write_end();
 
   FileSystem& fs_;
   std::string dir_;
@@ -76,6 +79,7 @@ class SnapshotFile {
   int64_t position_ = 0;
   int64_t synced_ = 0;
   std::string out_;
+  Status status_;  // the first failure
 };
 
 // Reads a snapshot into `tree` and `sessions`. The caller then calls Database::on_snapshot_loaded() with the zxid in

@@ -146,6 +146,18 @@ Result<std::optional<std::string>> truncate_log_file(FileSystem& fs, const std::
   return kept;
 }
 
+Status set_aside_snapshots(FileSystem& fs, const std::string& dir, Zxid zxid) {
+  KZ_TRY(const auto snapshots, list_by_zxid(fs, dir, kSnapshotPrefix));
+  for (const auto& snapshot : snapshots) {
+    if (snapshot.zxid <= zxid) continue;
+    const std::string path = dir + "/" + snapshot.name;
+    const std::string kept = saved_tail_name(fs, path, "");
+    KZ_CHECK(fs.rename(path, kept));
+    log::Logger("FileTxnSnapLog").warn("{} is newer than the leader's data; renamed to {}", path, kept);
+  }
+  return fs.sync_directory(dir);
+}
+
 Status truncate_logs(FileSystem& fs, const std::string& dir, Zxid zxid) {
   static const log::Logger kLog("FileTxnLog");
   KZ_TRY(const auto all, list_by_zxid(fs, dir, kLogPrefix));

@@ -74,5 +74,8 @@ Result<std::optional<std::string>> truncate_log_file(FileSystem& fs, const std::
 
 // Removes all transactions after `zxid`, for TRUNC. Fails with kNotFound if there is no log file.
 Status truncate_logs(FileSystem& fs, const std::string& dir, Zxid zxid);
+// Renames the snapshots after `zxid` to cut.<snapshot name>. They may be the only copy of their data, because the older
+// logs may have been purged.
+Status set_aside_snapshots(FileSystem& fs, const std::string& dir, Zxid zxid);
 
 }  // namespace kz::storage::zk

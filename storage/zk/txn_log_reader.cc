@@ -152,7 +152,11 @@ Result<LogFileReader::TrailingData> LogFileReader::trailing_data() {
   }
   KZ_TRY(const Slice rest, bytes(from, end - from));
   const auto next = find_txn(rest);
-  if (!next) return TrailingData::kNothing;
+  if (!next) {
+    // A closed file has no preallocated space, so zeros of any length before its last transaction are corruption.
+    KZ_TRY(const bool beyond_zeros, end < size_ ? closed() : Result<bool>(false));
+    return beyond_zeros ? TrailingData::kTxns : TrailingData::kNothing;
+  }
   // The sector in which that transaction starts was written, so only earlier sectors can be lost.
   const int64_t unsure = std::max<int64_t>(*next - (from + *next) % kSector, 0);
   if (!has_zeroed_sectors(rest.bytes().first(static_cast<size_t>(unsure)), from)) return TrailingData::kTxns;

@@ -99,12 +99,7 @@ Status QuorumZooKeeperServer::Impl::remove_after(Zxid zxid) {
   KZ_CHECK(data_dir_->log().close());
   const auto truncated = storage::zk::truncate_logs(fs_, data_dir_->log_dir(), zxid);
   if (!truncated && truncated.error().code != Errc::kNotFound) return truncated;
-  const std::string& dir = data_dir_->snapshot_dir();
-  KZ_TRY(const auto snapshots, storage::zk::list_by_zxid(fs_, dir, storage::zk::kSnapshotPrefix));
-  for (const auto& s : snapshots) {
-    if (s.zxid > zxid) KZ_CHECK(fs_.remove(dir + "/" + s.name));
-  }
-  return fs_.sync_directory(dir);
+  return storage::zk::set_aside_snapshots(fs_, data_dir_->snapshot_dir(), zxid);
 }
 
 // Truncates only if the remaining data ends exactly at `zxid`. This server may have acknowledged the earlier

@@ -28,6 +28,7 @@ struct Snapshots::Running {
   Buffer piece;
   int pieces_in_flight = 0;
   bool slice_scheduled = false;
+  bool begun = false;  // the first piece has been submitted
   bool complete = false;
   bool in_one_step = false;
   Status status;  // the first failure
@@ -120,11 +121,14 @@ void Snapshots::run_time_slice() {
     r.complete = !r.writer.step(r.piece, kSnapshotStepBytes);
   if (r.complete || r.piece.size() >= kPieceBytes) {
     ++r.pieces_in_flight;
-    auto job = [this, file = r.file, zxid = r.zxid, bytes = std::move(r.piece), last = r.complete]() -> Status {
-      if (!*file) {
+    auto job = [this, file = r.file, zxid = r.zxid, bytes = std::move(r.piece), first = !std::exchange(r.begun, true),
+                last = r.complete]() -> Status {
+      if (first) {
         KZ_TRY(*file, storage::zk::SnapshotFile::create(data_dir_.fs(), data_dir_.snapshot_dir(), zxid,
                                                         data_dir_.options().compression));
       }
+      // Pieces that were queued behind a failed one must not complete the snapshot.
+      if (!*file) return fail(Errc::kCancelled, "snapshot");
       KZ_CHECK((*file)->append(bytes.bytes()));
       return last ? (*file)->finish() : Status{};
     };

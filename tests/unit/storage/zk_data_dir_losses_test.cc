@@ -139,7 +139,9 @@ TEST_CASE("data dir: recovery rewrites data that a failed sync left in the page 
     SimDisk disk(seed);
     test::ZkWorkload work(6);
     {
-      auto opened = open(disk);
+      DataDirOptions writer = options();
+      if (seed % 2 == 0) writer.log.preallocate_bytes = 0;  // the file then looks as if it was closed
+      auto opened = open(disk, writer);
       REQUIRE(opened.has_value());
       for (int i = 0; i < 5; ++i) REQUIRE(commit(*(*opened)->dir, work.next()).has_value());
       const LogRecord record = work.next();

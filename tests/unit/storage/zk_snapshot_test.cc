@@ -5,6 +5,7 @@
 
 #include "storage/zk/epoch_files.h"
 #include "storage/zk/purge.h"
+#include "storage/zk/txn_log.h"
 #include "tests/sim/lib/sim_disk.h"
 #include "tests/unit/storage/zk_workload.h"
 
@@ -151,6 +152,34 @@ TEST_CASE("snapshot: an abandoned or failed write leaves no partial file") {
       REQUIRE(disk.remove(kZkSnapshotDir + "/" + name).has_value());
     }
   }
+}
+
+TEST_CASE("snapshot: the pieces after a failed write do not complete the file") {
+  SimDisk disk(1);
+  prepare(disk);
+  auto file = SnapshotFile::create(disk, kZkSnapshotDir, 5, Compression::kNone).value();
+  disk.fail_nth_operation(1);
+  REQUIRE_FALSE(file->append(as_bytes("abc")).has_value());
+  disk.fail_nth_operation(0);
+  CHECK_FALSE(file->append(as_bytes("def")).has_value());
+  CHECK_FALSE(file->finish().has_value());
+  CHECK_FALSE(disk.present(kZkSnapshotDir + "/snapshot.5"));
+}
+
+TEST_CASE("snapshot: those after the leader's zxid are set aside until the purge passes them") {
+  SimDisk disk(1);
+  const std::string whole("0123456789\0\0\0\1/", 15);
+  for (const char* name : {"snapshot.0", "snapshot.10"}) disk.put(kZkSnapshotDir + "/" + name, whole);
+  REQUIRE(set_aside_snapshots(disk, kZkSnapshotDir, 5).has_value());
+  disk.power_loss();
+  const auto purge_all = [&] { REQUIRE(purge(disk, kZkSnapshotDir, kZkSnapshotDir, 3, [](auto&&...) {})); };
+  purge_all();
+  CHECK(disk.present(kZkSnapshotDir + "/snapshot.0"));
+  CHECK_FALSE(disk.present(kZkSnapshotDir + "/snapshot.10"));
+  CHECK(disk.contents(kZkSnapshotDir + "/cut.snapshot.10") == whole);
+  for (const char* name : {"snapshot.20", "snapshot.30", "snapshot.40"}) disk.put(kZkSnapshotDir + "/" + name, whole);
+  purge_all();
+  CHECK_FALSE(disk.present(kZkSnapshotDir + "/cut.snapshot.10"));
 }
 
 TEST_CASE("purge keeps the newest whole snapshots and the logs that they need") {

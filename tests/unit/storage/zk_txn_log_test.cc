@@ -299,6 +299,17 @@ TEST_CASE("txn log: a zeroed first sector is corruption unless it was lost whole
   CHECK(got.tail.unwritten == std::vector<std::string>{kZkTxnLogDir + "/log.1"});
 }
 
+TEST_CASE("txn log: a long run of zeros in a closed log is corruption") {
+  SimDisk disk(1);
+  prepare_log(disk);
+  write_log(disk, 1, 8, {.preallocate_bytes = 0}, 100'000);
+  std::string bytes = disk.contents(kZkTxnLogDir + "/log.1");
+  disk.put(kZkTxnLogDir + "/log.1", bytes.replace(4096, 600'000, 600'000, '\0'));
+  const auto got = read(disk);
+  REQUIRE(got.error.has_value());
+  CHECK(got.error->code == Errc::kChecksum);
+}
+
 TEST_CASE("txn log: truncation to a zxid") {
   for (Zxid cut = 0; cut <= 12; ++cut) {
     CAPTURE(cut);
