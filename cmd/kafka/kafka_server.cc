@@ -15,6 +15,7 @@
 #include "cmd/cli/command.h"
 #include "cmd/cli/help.h"
 #include "cmd/environment/config_providers.h"
+#include "cmd/environment/log4j.h"
 #include "cmd/environment/system_properties.h"
 #include "cmd/environment/zk_login.h"
 #include "cmd/environment/zk_tls.h"
@@ -173,8 +174,7 @@ std::expected<std::unique_ptr<RunningServers>, std::string> start_servers(
   return out;
 }
 
-// If `log_dir` is empty, logs to standard output only.
-int serve(BrokerSetup setup, const std::string& log_dir, Daemon* daemon) {
+int serve(BrokerSetup setup, ServerLog logging, Daemon* daemon) {
   server::BrokerOptions options = std::move(setup.options);
   std::unique_ptr<SessionWatchdog> watchdog;
   // An embedded ZooKeeper ends with the broker, and closes the old session at its next start.
@@ -193,9 +193,8 @@ int serve(BrokerSetup setup, const std::string& log_dir, Daemon* daemon) {
   options.give_up = stop_requested;
   hold_stop_signals();
   const log::Logger log("kafka.server.KafkaServer");
-  if (!start_broker_logging(log::Level::kInfo, log_dir)) {
-    log.warn("Cannot write log files in {}; logging to standard output only", log_dir);
-  }
+  if (daemon != nullptr) logging.out_file = daemon->out_file();
+  start_server_logging(logging);
   if (const config::ConfigMap variables = config::config_from_environment(setup.environment); !variables.empty()) {
     std::string names;
     for (const auto& [name, value] : variables) names += (names.empty() ? "" : ", ") + name;
@@ -204,10 +203,6 @@ int serve(BrokerSetup setup, const std::string& log_dir, Daemon* daemon) {
   if (const auto ignored = config::ignored_variables(setup.environment); ignored && !ignored->empty()) {
     log.warn("Ignoring environment variables that match no configuration key: {}{}", fmt::join(*ignored, ", "),
              set_in_environment("KAFKA_LOG_DIR") ? " (use KAFKA_LOG_DIRS for data, LOG_DIR for log files)" : "");
-  }
-  if (set_in_environment("KAFKA_LOG4J_OPTS")) {
-    log.warn(
-        "KAFKA_LOG4J_OPTS has no effect: kz does not use log4j. Set LOG_DIR to choose the directory for log files");
   }
   ServiceNotifier notifier;
   options.on_waiting = [daemon, &notifier](const std::string& what) {
@@ -275,7 +270,9 @@ int start(const Invocation& invocation, const Parsed&) {
   const std::string directory = log_directory(invocation);
   const bool files = arguments->daemon || writes_log_files(invocation);
   const auto created = files ? storage::posix_fs().create_directories(directory) : Status{};
-  if (!arguments->daemon) return serve(std::move(*setup), files ? directory : "", nullptr);
+  ServerLog logging{.broker_directory = files ? directory : ""};
+  load_kafka_log4j(invocation.called_path, logging.broker_directory, LoggingServer::kBroker, logging);
+  if (!arguments->daemon) return serve(std::move(*setup), std::move(logging), nullptr);
   const std::string out = directory + "/kafkaServer.out";
   if (!created) {
     std::fprintf(stderr, "kafka-server-start: %s: %s\n", directory.c_str(), error_text(created.error()).c_str());
@@ -286,7 +283,7 @@ int start(const Invocation& invocation, const Parsed&) {
     std::fprintf(stderr, "kafka-server-start: %s: %s\n", out.c_str(), error_text(daemon.error()).c_str());
     return 1;
   }
-  if (daemon->is_daemon()) return serve(std::move(*setup), directory, &*daemon);
+  if (daemon->is_daemon()) return serve(std::move(*setup), std::move(logging), &*daemon);
   // Apache's script always returns 0 immediately. kz waits, so that it can report a failed start.
   switch (daemon->wait(kDaemonStartMs, kDaemonWaitMs)) {
     case Daemon::State::kServing:
@@ -390,15 +387,15 @@ const Command kKafkaServerStartCommand{
     .description =
         "Starts a broker in the foreground and logs to standard output. If LOG_DIR is set or the command is run as "
         "kafka-server-start.sh, the broker also writes server.log, controller.log and state-change.log to $LOG_DIR and "
-        "rolls them hourly. SIGTERM or SIGINT triggers a clean shutdown.\n\n"
+        "rolls them by size. ../config/log4j.properties, or the file that -Dlog4j.configuration in KAFKA_LOG4J_OPTS "
+        "names, sets other levels, files and sizes. SIGTERM or SIGINT triggers a clean shutdown.\n\n"
         "-daemon must be the first argument. It runs the broker in the background and redirects its output to "
         "$LOG_DIR/kafkaServer.out. LOG_DIR defaults to ../logs, relative to the command. --override sets a property "
         "and may be repeated. --version, after the file name, prints the version.\n\n"
         "KAFKA_* environment variables override the file, and --override overrides both. The variable name is KAFKA_ "
         "or KAFKA_CFG_ followed by the key in upper case, with _ for a dot, __ for an underscore and ___ for a dash: "
-        "for example KAFKA_BROKER_ID. If KAFKA_ZOOKEEPER_CONNECT or KAFKA_PROCESS_ROLES is set, the file is optional. "
-        "KAFKA_LOG4J_OPTS is "
-        "ignored with a warning.\n\n"
+        "for example KAFKA_BROKER_ID. If KAFKA_ZOOKEEPER_CONNECT or KAFKA_PROCESS_ROLES is set, the file is "
+        "optional.\n\n"
         "kz accepts KRaft configuration for a single node with process.roles=broker,controller. Format its directories "
         "with `kz storage` first. The node keeps its metadata in an embedded ZooKeeper that listens on no port, and "
         "does not open the controller listener.\n\n"

@@ -74,6 +74,7 @@ Result<Daemon> Daemon::fork_off(const std::string& out_file) {
     ::close(pipe[0]);
     const pid_t pid = ::getpid();
     if (!become_daemon(out) || !write_whole(pipe[1], &pid, sizeof pid)) ::_exit(1);
+    if (out > STDERR_FILENO) ::close(out);  // it would keep the file's space after the file has rolled out
     return Daemon(true, pid, pipe[1], out_file, out_start);
   }
   ::close(pipe[1]);

@@ -26,6 +26,7 @@ class Daemon {
 
   bool is_daemon() const { return is_daemon_; }
   pid_t pid() const { return pid_; }  // the daemon's process id
+  const std::string& out_file() const { return out_file_; }
 
   // In the daemon: reports a dependency that may block startup for a long time, e.g. "ZooKeeper at localhost:2181".
   void report_waiting(const std::string& what);

@@ -4,16 +4,17 @@
 
 #include <spdlog/async.h>
 #include <spdlog/sinks/base_sink.h>
-#include <spdlog/sinks/basic_file_sink.h>
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 #include <sys/stat.h>
 #include <sys/time.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <ctime>
+#include <filesystem>
 #include <memory>
 #include <mutex>
 #include <utility>
@@ -28,17 +29,13 @@ namespace kz::cmd {
 namespace {
 
 constexpr size_t kQueueLinesMax = 1024;
-constexpr RollingPolicy kServerRollingPolicy{.bytes_max = 256 << 20, .backups = 20};
 
-std::shared_ptr<spdlog::logger> g_logger;
-// Routes the loggers with a name prefix to a dedicated file. Set up before any thread logs.
-struct DedicatedFile {
-  std::string prefix;
+struct LogRoute {
   std::shared_ptr<spdlog::logger> logger;
   LogLayout layout;
 };
-std::vector<DedicatedFile> g_dedicated_files;
-LogLayout g_layout = LogLayout::kKafka;
+// By logger name; see find_route(). Set up before any thread logs.
+std::map<std::string, LogRoute, std::less<>> g_routes;
 std::string g_myid;
 bool g_is_tool = false;  // tools print Apache's multi-line stack traces without indenting them
 
@@ -76,21 +73,17 @@ std::string line_text(const log::Line& line, LogLayout layout) {
                      line.logger);
 }
 
+spdlog::level::level_enum spdlog_level(log::Level level) {
+  static_assert(static_cast<int>(log::Level::kOff) == spdlog::level::off);
+  return static_cast<spdlog::level::level_enum>(level);
+}
+
 void sink(const log::Line& line) {
-  spdlog::logger* logger = g_logger.get();
-  LogLayout layout = g_layout;
-  for (const DedicatedFile& dedicated : g_dedicated_files) {
-    if (!line.logger.starts_with(dedicated.prefix)) continue;
-    logger = dedicated.logger.get();
-    layout = dedicated.layout;
-  }
-  if (!logger) return;
-  const std::string text = g_is_tool ? escape_controls(line_text(line, layout)) : as_one_entry(line_text(line, layout));
-  // core/base/log.h has already filtered by level. Only JournalSink uses the level that is passed here.
-  logger->log(line.level >= log::Level::kError  ? spdlog::level::err
-              : line.level == log::Level::kWarn ? spdlog::level::warn
-                                                : spdlog::level::info,
-              text);
+  if (g_routes.empty()) return;
+  const LogRoute& route = find_route(g_routes, line.logger);
+  const std::string text = line_text(line, route.layout);
+  // core/base/log.h has already applied the logger's level. This one is for the thresholds and for JournalSink.
+  route.logger->log(spdlog_level(line.level), g_is_tool ? escape_controls(text) : as_one_entry(text));
 }
 
 // Writes to standard output with a syslog priority before each line, so that `journalctl -p warning` works.
@@ -98,7 +91,7 @@ void sink(const log::Line& line) {
 class JournalSink final : public spdlog::sinks::base_sink<std::mutex> {
  protected:
   void sink_it_(const spdlog::details::log_msg& msg) override {
-    const char* priority = msg.level == spdlog::level::err ? "<3>" : msg.level == spdlog::level::warn ? "<4>" : "<6>";
+    const char* priority = msg.level >= spdlog::level::err ? "<3>" : msg.level == spdlog::level::warn ? "<4>" : "<6>";
     std::string text = priority;
     for (const char c : msg.payload) {
       text += c;
@@ -122,51 +115,11 @@ spdlog::sink_ptr console_sink() {
   return std::make_shared<spdlog::sinks::stdout_sink_mt>();
 }
 
-// Equivalent to log4j's DailyRollingFileAppender with an hourly pattern.
-class HourlyFile final : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
- public:
-  explicit HourlyFile(std::string path) : path_(std::move(path)), hour_(hour_of(std::time(nullptr))) { open(); }
-  ~HourlyFile() override {
-    if (file_ != nullptr) std::fclose(file_);
-  }
-  bool usable() const { return file_ != nullptr; }
-
- protected:
-  void sink_it_(const spdlog::details::log_msg& msg) override {
-    if (std::string hour = hour_of(std::time(nullptr)); hour != hour_) {
-      if (file_ != nullptr) std::fclose(std::exchange(file_, nullptr));
-      (void)std::rename(path_.c_str(), (path_ + "." + hour_).c_str());
-      hour_ = std::move(hour);
-      open();
-    }
-    if (file_ == nullptr) return;
-    std::fwrite(msg.payload.data(), 1, msg.payload.size(), file_);
-    std::fputc('\n', file_);
-  }
-  void flush_() override {
-    if (file_ != nullptr) std::fflush(file_);
-  }
-
- private:
-  static std::string hour_of(time_t now) {
-    tm local{};
-    localtime_r(&now, &local);
-    char text[32];
-    std::strftime(text, sizeof text, "%Y-%m-%d-%H", &local);
-    return text;
-  }
-  void open() { file_ = std::fopen(path_.c_str(), "ae"); }
-
-  const std::string path_;
-  std::string hour_;
-  FILE* file_ = nullptr;
-};
-
 // Drops the lines that it cannot write.
 class SizedFile final : public spdlog::sinks::base_sink<std::mutex> {
  public:
-  SizedFile(std::string path, RollingPolicy policy) : file_(std::move(path), policy), usable_(!file_.open()) {}
-  bool usable() const { return usable_; }
+  SizedFile(std::string path, RollingPolicy policy) : file_(std::move(path), policy) {}
+  RollingFile& file() { return file_; }  // only until the first line is logged
 
  protected:
   void sink_it_(const spdlog::details::log_msg& msg) override {
@@ -176,7 +129,6 @@ class SizedFile final : public spdlog::sinks::base_sink<std::mutex> {
 
  private:
   RollingFile file_;
-  const bool usable_;
 };
 
 std::shared_ptr<spdlog::logger> asynchronous(std::vector<spdlog::sink_ptr> sinks) {
@@ -188,12 +140,73 @@ std::shared_ptr<spdlog::logger> asynchronous(std::vector<spdlog::sink_ptr> sinks
   return logger;
 }
 
-void install(std::shared_ptr<spdlog::logger> logger, LogLayout layout, log::Level level) {
-  logger->set_pattern("%v");
-  logger->set_level(spdlog::level::trace);
-  g_logger = std::move(logger);
-  g_layout = layout;
-  log::set_level(level);
+// The routing without a log4j configuration.
+LogRouting default_routing(const ServerLog& to) {
+  LogRouting out;
+  out.levels.emplace_back(log::kRootLogger, to.level);
+  std::vector<LogAppender>& root = out.appenders[std::string(log::kRootLogger)];
+  if (to.console) root.emplace_back();
+  if (!to.file.empty()) root.push_back({.file = to.file});
+  if (to.broker_directory.empty()) return out;
+  root.push_back({.file = to.broker_directory + "/server.log"});
+  // Kafka keeps these loggers out of server.log and standard output.
+  for (const auto& [logger, name] : {std::pair{"kafka.controller", "/controller.log"},
+                                     {"state.change.logger", "/state-change.log"},
+                                     {"kafka.log.LogCleaner", "/log-cleaner.log"},
+                                     {"kafka.authorizer.logger", "/kafka-authorizer.log"}}) {
+    out.appenders[logger].push_back({.file = to.broker_directory + name});
+  }
+  return out;
+}
+
+// Opens each destination once, however many loggers write to it.
+class LogSinks {
+ public:
+  explicit LogSinks(const ServerLog& to) : out_file_(to.out_file), warnings_(to.warnings) {}
+
+  std::vector<spdlog::sink_ptr> of(const std::vector<LogAppender>& appenders) {
+    std::vector<spdlog::sink_ptr> out;
+    for (const LogAppender& appender : appenders) {
+      if (appender.threshold == log::Level::kOff) continue;
+      spdlog::sink_ptr opened = open(appender);
+      if (std::ranges::find(out, opened) == out.end()) out.push_back(std::move(opened));
+    }
+    return out;
+  }
+  const std::vector<std::string>& warnings() const { return warnings_; }
+
+ private:
+  spdlog::sink_ptr open(const LogAppender& appender) {
+    spdlog::sink_ptr& known = by_file_[appender.file];
+    if (known) return known;
+    if (appender.file.empty() && out_file_.empty()) {
+      known = console_sink();
+    } else if (appender.file.empty()) {
+      auto output = std::make_shared<SizedFile>(out_file_, kServerRollingPolicy);
+      output->file().hold_standard_streams();
+      known = std::move(output);
+    } else {
+      std::error_code ignored;
+      std::filesystem::create_directories(std::filesystem::path(appender.file).parent_path(), ignored);
+      auto sized = std::make_shared<SizedFile>(appender.file, appender.policy);
+      if (const std::error_code error = sized->file().open()) {
+        warnings_.push_back(
+            fmt::format("Cannot write {}: {}; logging to standard output instead", appender.file, error.message()));
+        return known = open({});
+      }
+      known = std::move(sized);
+    }
+    known->set_level(spdlog_level(appender.threshold));
+    return known;
+  }
+
+  const std::string out_file_;
+  std::vector<std::string> warnings_;
+  std::map<std::string, spdlog::sink_ptr> by_file_;
+};
+
+void install(const LogLevels& configured) {
+  for (const auto& [name, level] : configured) log::set_logger_level(name, level);
   log::set_sink(&sink);
   if (const char* list = std::getenv(kLogLevelVariable); list != nullptr && !g_is_tool) {
     const auto levels = parse_log_levels(list);
@@ -222,68 +235,49 @@ std::string log_timestamp() {
 void start_server_logging(const ServerLog& to) {
   g_myid = to.myid;
   spdlog::init_thread_pool(kQueueLinesMax, 1);
-  std::vector<spdlog::sink_ptr> sinks;
-  if (to.console) sinks.push_back(console_sink());
-  if (!to.file.empty() && to.rolling) {
-    sinks.push_back(std::make_shared<SizedFile>(to.file, kServerRollingPolicy));
-  } else if (!to.file.empty()) {
-    sinks.push_back(std::make_shared<spdlog::sinks::basic_file_sink_mt>(to.file));
+  const LogRouting routing = to.log4j ? *to.log4j : default_routing(to);
+  LogSinks sinks(to);
+  for (const auto& [name, appenders] : routing.appenders) {
+    g_routes[name] = {asynchronous(sinks.of(appenders)), to.layout};
   }
-  install(asynchronous(std::move(sinks)), to.layout, to.level);
+  install(routing.levels);
+  const log::Logger logger("kz");
+  if (to.log4j) {
+    logger.info("Using the log4j configuration {}. A file without a size limit there rolls at {} MiB, with {} backups",
+                routing.source, kServerRollingPolicy.bytes_max >> 20, kServerRollingPolicy.backups);
+  }
+  for (const std::string& warning : sinks.warnings()) logger.warn("{}", warning);
 }
 
-bool start_broker_logging(log::Level level, const std::string& directory) {
-  spdlog::init_thread_pool(kQueueLinesMax, 1);
-  std::vector<spdlog::sink_ptr> sinks{console_sink()};
-  // Kafka keeps these loggers out of server.log and standard output.
-  constexpr std::pair<std::string_view, const char*> kDedicatedFiles[] = {
-      {"kafka.controller.", "controller.log"},
-      {"state.change.logger", "state-change.log"},
-      {"kafka.log.LogCleaner", "log-cleaner.log"},
-      {"kafka.authorizer.logger", "kafka-authorizer.log"},
-  };
-  bool usable = true;
-  if (!directory.empty()) {
-    auto server = std::make_shared<HourlyFile>(directory + "/server.log");
-    usable = server->usable();
-    if (usable) sinks.push_back(std::move(server));
-    for (const auto& [prefix, name] : kDedicatedFiles) {
-      auto file = std::make_shared<HourlyFile>(directory + "/" + name);
-      if (usable && file->usable()) {
-        g_dedicated_files.push_back({std::string(prefix), asynchronous({std::move(file)}), LogLayout::kKafka});
-      }
-    }
-  }
-  install(asynchronous(std::move(sinks)), LogLayout::kKafka, level);
-  return usable;
-}
-
-bool start_audit_logging(const std::string& logger, const std::string& file) {
-  auto sink = std::make_shared<SizedFile>(file, kAuditRollingPolicy);
-  if (!sink->usable()) return false;
+bool start_audit_logging(const std::string& logger, const std::string& file, RollingPolicy policy) {
+  auto sink = std::make_shared<SizedFile>(file, policy);
+  if (sink->file().open()) return false;
   auto dedicated = std::make_shared<spdlog::logger>("audit", std::move(sink));
   dedicated->flush_on(spdlog::level::trace);
-  g_dedicated_files.push_back({logger, std::move(dedicated), LogLayout::kAudit});
+  g_routes[logger] = {std::move(dedicated), LogLayout::kAudit};
   return true;
 }
 
 void start_tool_logging(LogLayout layout, log::Level level) {
   auto logger = std::make_shared<spdlog::logger>("kz", std::make_shared<spdlog::sinks::stderr_sink_mt>());
+  logger->set_pattern("%v");
+  logger->set_level(spdlog::level::trace);
   g_is_tool = true;
-  install(std::move(logger), layout, level);
+  g_routes[std::string(log::kRootLogger)] = {std::move(logger), layout};
+  install({{std::string(log::kRootLogger), level}});
 }
 
 void stop_logging() {
   log::set_sink(nullptr);
-  if (g_logger) {
+  if (!g_routes.empty()) {
     if (auto pool = spdlog::thread_pool(); pool && pool->overrun_counter() > 0) {
-      g_logger->log(spdlog::level::info,
-                    fmt::format("{} log lines were dropped because they came faster than they could be written",
-                                pool->overrun_counter()));
+      find_route(g_routes, log::kRootLogger)
+          .logger->log(spdlog::level::warn,
+                       fmt::format("{} log lines were dropped because they came faster than they could be written",
+                                   pool->overrun_counter()));
     }
   }
-  g_dedicated_files.clear();
-  g_logger.reset();
+  g_routes.clear();
   spdlog::shutdown();
 }
 

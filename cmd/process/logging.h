@@ -1,9 +1,16 @@
 // Log destinations and layouts. Servers log through an asynchronous sink, so that a reactor never blocks on a disk or
 // terminal. The sink counts the lines that it drops. Tools write to stderr synchronously.
 #pragma once
+#include <map>
+#include <optional>
 #include <string>
+#include <string_view>
+#include <vector>
 
+#include "cmd/process/log_level_list.h"
+#include "cmd/process/rolling_file.h"
 #include "core/base/log.h"
+#include "core/base/log_levels.h"
 
 namespace kz::cmd {
 
@@ -14,27 +21,50 @@ enum class LogLayout : uint8_t {
   kAudit,      // 2023-02-07 12:00:00,000 INFO package.Class: message
 };
 
+// A destination of log lines. Every file rolls by size.
+struct LogAppender {
+  std::string file = {};  // "" = standard output
+  RollingPolicy policy = kServerRollingPolicy;
+  log::Level threshold = log::Level::kTrace;  // lines below it are dropped
+};
+
+// What a log4j configuration says.
+struct LogRouting {
+  std::string source;  // the configuration file
+  LogLevels levels;
+  // By logger name, with the inherited appenders. The root logger has an entry.
+  std::map<std::string, std::vector<LogAppender>, std::less<>> appenders;
+};
+
+// Returns the entry of `logger` or of its nearest ancestor. `routes` has an entry for the root logger.
+template <class Route>
+const Route& find_route(const std::map<std::string, Route, std::less<>>& routes, std::string_view logger) {
+  for (size_t end = logger.size(); end != std::string_view::npos; end = logger.rfind('.')) {
+    logger = logger.substr(0, end);
+    if (const auto found = routes.find(logger); found != routes.end()) return found->second;
+  }
+  return routes.find(log::kRootLogger)->second;
+}
+
 struct ServerLog {
   LogLayout layout = LogLayout::kKafka;
   log::Level level = log::Level::kInfo;
-  bool console = true;          // standard output
-  std::string file = {};        // file to append to; "" = none
-  bool rolling = false;         // roll at 256 MB and keep 20 files, like ROLLINGFILE in ZooKeeper's log4j.properties
-  std::string myid = {};        // shown by the ZooKeeper layout
-  std::string audit_file = {};  // for start_audit_logging; "" = audit entries go to the main log
+  bool console = true;                   // standard output
+  std::string file = {};                 // file to append to; "" = none
+  std::string broker_directory = {};     // for the files of Kafka's config/log4j.properties; "" = none
+  std::optional<LogRouting> log4j = {};  // overrides the four fields above
+  std::string out_file = {};             // Daemon::out_file(), which standard output is; it rolls too
+  std::string myid = {};                 // shown by the ZooKeeper layout
+  std::string audit_file = {};           // for start_audit_logging; "" = audit entries go to the main log
+  RollingPolicy audit_policy = kAuditRollingPolicy;
+  std::vector<std::string> warnings = {};  // about these settings; they are the first lines of the log
 };
-// Starts logging for a server. This starts a thread, so call it after any fork.
+// Starts logging for a server. Standard output replaces a file that cannot be opened. This starts a thread, so call it
+// after any fork.
 void start_server_logging(const ServerLog& to);
-// Starts logging for a broker, like Kafka's config/log4j.properties. Lines go to standard output and to server.log in
-// `directory`. The controller, state change, log cleaner and authorizer loggers have their own files there. Files roll
-// hourly (server.log.2023-02-07-12).
-// If `directory` is empty, all lines go to standard output only. The same happens if server.log cannot be opened, in
-// which case this returns false.
-bool start_broker_logging(log::Level level, const std::string& directory);
-// Sends the lines of `logger` only to `file`, like the audit log in ZooKeeper's conf/log4j.properties. The file rolls
-// at 10 MB, and ten old files are kept (file.1, ...). Writes are synchronous, so no line is dropped. Call this before
-// other threads log. Returns false if the file cannot be opened.
-bool start_audit_logging(const std::string& logger, const std::string& file);
+// Sends the lines of `logger` only to `file`, like the audit log in ZooKeeper's conf/log4j.properties. Writes are
+// synchronous, so no line is dropped. Call this before other threads log. Returns false if the file cannot be opened.
+bool start_audit_logging(const std::string& logger, const std::string& file, RollingPolicy policy);
 // Starts logging for a tool: WARN and above on stderr.
 void start_tool_logging(LogLayout layout = LogLayout::kKafkaTool, log::Level level = log::Level::kWarn);
 // Flushes the queued lines. Call this before exiting.

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -11,8 +12,14 @@
 namespace kz::cmd {
 
 std::error_code RollingFile::open() {
-  if (fd_ < 0) fd_ = ::open(path_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
-  return fd_ < 0 ? std::error_code(errno, std::generic_category()) : std::error_code();
+  if (fd_ >= 0) return {};
+  fd_ = ::open(path_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
+  if (fd_ < 0) return std::error_code(errno, std::generic_category());
+  if (holds_standard_streams_) {
+    ::flock(fd_, LOCK_SH | LOCK_NB);  // see Daemon::fork_off
+    for (const int stream : {STDOUT_FILENO, STDERR_FILENO}) ::dup2(fd_, stream);
+  }
+  return {};
 }
 
 void RollingFile::close() {
@@ -21,6 +28,7 @@ void RollingFile::close() {
 
 void RollingFile::roll() {
   close();
+  if (policy_.backups == 0) (void)std::remove(path_.c_str());
   for (int i = policy_.backups; i > 0; --i) {
     const std::string from = i == 1 ? path_ : fmt::format("{}.{}", path_, i - 1);
     (void)std::rename(from.c_str(), fmt::format("{}.{}", path_, i).c_str());
@@ -32,7 +40,10 @@ std::error_code RollingFile::append(std::string_view line) {
     if (file.st_nlink == 0) {
       close();
     } else if (file.st_size >= policy_.bytes_max) {
-      roll();
+      // Another process may have rolled the file already. A name such as /dev/stderr must stay.
+      struct stat named{};
+      const bool current = ::stat(path_.c_str(), &named) == 0 && named.st_ino == file.st_ino;
+      current && !path_.starts_with("/dev/std") ? roll() : close();
     }
   }
   if (const std::error_code error = open()) return error;

@@ -13,10 +13,12 @@ struct RollingPolicy {
   int64_t bytes_max = 0;
   int backups = 0;
 };
+inline constexpr RollingPolicy kServerRollingPolicy{.bytes_max = 50 << 20, .backups = 9};
 // Source: conf/log4j.properties of ZooKeeper @ 3.6.
 inline constexpr RollingPolicy kAuditRollingPolicy{.bytes_max = 10 << 20, .backups = 10};
 
-// Not thread-safe. The methods block on the disk, and return an empty error code on success.
+// Several processes may share a file. Not thread-safe. The methods block on the disk, and return an empty error code on
+// success.
 class RollingFile {
  public:
   RollingFile(std::string file, RollingPolicy policy) : path_(std::move(file)), policy_(policy) {}
@@ -30,6 +32,9 @@ class RollingFile {
   // file was deleted.
   [[nodiscard]] std::error_code append(std::string_view line);
 
+  // For the output file of a Daemon: standard output and error follow the file when it is opened again.
+  void hold_standard_streams() { holds_standard_streams_ = true; }
+
   const std::string& path() const { return path_; }
 
  private:
@@ -40,6 +45,7 @@ class RollingFile {
   const RollingPolicy policy_;
   int fd_ = -1;
   bool ends_in_partial_line_ = false;
+  bool holds_standard_streams_ = false;
 };
 
 }  // namespace kz::cmd

@@ -193,12 +193,14 @@ int run_zookeeper(const std::string& config_file, zk::ZooConfig config, ServerLo
   // A standalone server also shows its id in log lines if it has a myid file.
   const auto myid = server::read_myid(storage::posix_fs(), config.data_dir);
   if (myid) log.myid = std::to_string(*myid);
+  if (daemon != nullptr) log.out_file = daemon->out_file();
   start_server_logging(log);
   const log::Logger logger("org.apache.zookeeper.server.ZooKeeperServerMain");
   logger.info("Reading configuration from: {}", config_file);
   for (const auto& notice : config.notices) logger.warn("{}", notice);
   config.process_user = server::process_user();
-  if (config.audit_enabled && !log.audit_file.empty() && !start_audit_logging(zk::kAuditLogger, log.audit_file)) {
+  if (config.audit_enabled && !log.audit_file.empty() &&
+      !start_audit_logging(zk::kAuditLogger, log.audit_file, log.audit_policy)) {
     logger.warn("Cannot write {}: {}; writing audit entries to this log instead", log.audit_file, std::strerror(errno));
   }
   logger.info("Starting server (kz " KZ_VERSION "), dataDir {}, tickTime {} ms", config.data_dir, config.tick_time_ms);

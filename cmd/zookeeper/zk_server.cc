@@ -1,6 +1,7 @@
 // kz zk-server (zkServer.sh): start, start-foreground, stop, restart, status, version and print-cmd.
 // Source: bin/zkServer.sh @ 3.8.0. The messages, output streams and exit statuses match the script.
 #include "cmd/zookeeper/zk_server.h"
+#include "cmd/environment/log4j.h"
 #include "cmd/environment/system_properties.h"
 
 #include <fmt/format.h>
@@ -31,6 +32,20 @@ std::expected<zk::ZooConfig, ZkConfigFailure> load_script_config(const ZkScriptE
       load_system_properties(Launcher::kZooKeeperServer, [&env](const char* name) { return env.variable(name); });
   if (!properties) return std::unexpected(ZkConfigFailure{properties.error(), kExitBadConfig});
   return load_zoo_config(env.config_file, *properties);
+}
+
+// conf/log4j.properties sees the variables of the script as system properties.
+ServerLog script_logging(const ZkScriptEnv& env) {
+  auto properties = load_system_properties(Launcher::kZooKeeperServer, [&env](const char* name) {
+                      return env.variable(name);
+                    }).value_or(zk::SystemProperties());
+  const std::string root_logger = env.variable("ZOO_LOG4J_PROP");
+  properties.emplace("zookeeper.root.logger", root_logger.empty() ? "INFO,CONSOLE" : root_logger);
+  properties.emplace("zookeeper.log.dir", env.log_dir);
+  properties.emplace("zookeeper.log.file", env.log_name);
+  ServerLog log = env.log;
+  load_log4j(env.config_dir, properties, LoggingServer::kZooKeeper, log);
+  return log;
 }
 
 // The script sleeps for a second after kill. kz waits for the process to exit, for at most this long.
@@ -165,7 +180,7 @@ int start(const Script& script) {
     return 1;
   }
   if (daemon->is_daemon()) {
-    return run_zookeeper(script.env.config_file, std::move(*config), script.env.log, &*daemon);
+    return run_zookeeper(script.env.config_file, std::move(*config), script_logging(script.env), &*daemon);
   }
   if (const Status written = write_pid_file(script.pid_file, daemon->pid()); !written) {
     out("FAILED TO WRITE PID\n");
@@ -189,7 +204,7 @@ int start_foreground(const Script& script) {
     return config.error().exit_status;
   }
   create_pid_and_log_directories(script);
-  return run_zookeeper(script.env.config_file, std::move(*config), script.env.log);
+  return run_zookeeper(script.env.config_file, std::move(*config), script_logging(script.env));
 }
 
 int stop(const Script& script) {

@@ -9,6 +9,7 @@
 #include <cstring>
 
 #include "cmd/cli/help.h"
+#include "cmd/environment/log4j.h"
 #include "cmd/environment/system_properties.h"
 #include "cmd/process/daemon.h"
 #include "cmd/zookeeper/zk_run.h"
@@ -19,9 +20,13 @@ namespace kz::cmd {
 namespace {
 
 // Like kafka-run-class.sh, uses $LOG_DIR, or ../logs relative to the script.
+std::string kafka_log_dir(const Invocation& invocation) {
+  const std::string dir = process_variable("LOG_DIR");
+  return dir.empty() ? storage::parent_directory(invocation.called_path) + "/../logs" : dir;
+}
+
 std::string out_file(const Invocation& invocation) {
-  std::string dir = process_variable("LOG_DIR");
-  if (dir.empty()) dir = storage::parent_directory(invocation.called_path) + "/../logs";
+  const std::string dir = kafka_log_dir(invocation);
   if (!storage::posix_fs().exists(dir)) (void)storage::posix_fs().create_directories(dir);  // errors surface on open
   return dir + "/zookeeper.out";
 }
@@ -49,14 +54,17 @@ int start_script(const Invocation& invocation, const Parsed&) {
     std::fprintf(stderr, "%s\nInvalid config, exiting abnormally\n", config.error().message.c_str());
     return config.error().exit_status;
   }
-  if (!background) return run_zookeeper(args[0], std::move(*config), {});
+  ServerLog log;
+  const bool as_script = background || !invocation.by_own_name();
+  load_kafka_log4j(invocation.called_path, as_script ? kafka_log_dir(invocation) : "", LoggingServer::kZooKeeper, log);
+  if (!background) return run_zookeeper(args[0], std::move(*config), std::move(log));
   const std::string out = out_file(invocation);
   auto daemon = Daemon::fork_off(out);
   if (!daemon) {
     std::fprintf(stderr, "%s: %s\n", out.c_str(), std::strerror(static_cast<int>(daemon.error().detail)));
     return 1;
   }
-  if (daemon->is_daemon()) return run_zookeeper(args[0], std::move(*config), {}, &*daemon);
+  if (daemon->is_daemon()) return run_zookeeper(args[0], std::move(*config), std::move(log), &*daemon);
   // Apache's script does not wait. kz waits, so that it can report a failed start.
   if (wait_for_start(*daemon) != Daemon::State::kExited) return 0;
   std::fprintf(stderr, "The ZooKeeper server did not start: %s\n", daemon->last_line().c_str());

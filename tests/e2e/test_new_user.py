@@ -315,7 +315,7 @@ def test_log_files_match_those_of_apaches_start_script(dev, tmp_path):
     kzlib.wait_for("the broker", lambda: "started (kafka.server.KafkaServer)" in p.output() and "kafka.controller" in (tmp_path / "logs/controller.log").read_text())
     p.stop()
     server = (tmp_path / "logs/server.log").read_text()
-    assert server == p.output() and "KAFKA_LOG4J_OPTS has no effect" in server
+    assert server == p.output() and "WARN Ignoring the log4j configuration /x: " in server
     assert "kafka.controller" not in server
     assert "replication.factor" not in server
     # Log lines that users' scripts search for.

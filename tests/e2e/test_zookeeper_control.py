@@ -261,6 +261,26 @@ def test_log_level_and_rolling_file(home):
     assert "ZOO_LOG4J_PROP: unknown appender 'SYSLOG' (allowed: CONSOLE, ROLLINGFILE)\n" in p.stderr and p.stdout.endswith("STARTED\n")
 
 
+def test_log4j_properties_sets_the_file_and_its_size(home):
+    (home.dir / "conf/log4j.properties").write_text(
+        "log4j.rootLogger=INFO, file, mail\nlog4j.appender.mail=org.apache.log4j.net.SMTPAppender\n"
+        "log4j.appender.file=org.apache.log4j.RollingFileAppender\nlog4j.appender.file.File=${zookeeper.log.dir}/own/zk.log\n"
+        "log4j.appender.file.MaxFileSize=1\nlog4j.appender.file.MaxBackupIndex=2\n")
+    home("start")
+    home("stop")
+    assert {f.name: f.read_text().count("\n") for f in (home.dir / "logs/own").iterdir()} == {"zk.log": 1, "zk.log.1": 1, "zk.log.2": 1}
+    assert home.out_file.read_text() == ""
+
+
+def test_the_output_file_of_a_daemon_rolls(home):
+    home("start")
+    os.truncate(home.out_file, 50 << 20)
+    with socket.create_connection(("127.0.0.1", home.port)) as connection:
+        connection.sendall(b"\xff" * 8)  # the server logs an invalid frame
+        wait_for("the file to roll", lambda: pathlib.Path(f"{home.out_file}.1").exists() and home.out_file.exists())
+    wait_for("standard error to follow", lambda: os.path.samefile(f"/proc/{home.pid_file.read_text()}/fd/2", home.out_file))
+
+
 def test_several_servers_of_one_home(home, tmp_path):
     """As in scenarios/b-pseudo-cluster, the servers share one .out file, with myid in each line. Only the first start truncates it."""
     ports = [free_port() for _ in range(6)]

@@ -165,7 +165,7 @@ cmd::Findings check_migration(const ClusterSpec& spec, const ClusterFacts& facts
     replaces_server = true;
   }
   if (replaces_server) {
-    findings.push_back({cmd::Level::kNote, "", "kz does not read log4j's settings, and writes its log elsewhere",
+    findings.push_back({cmd::Level::kNote, "", "log4j's settings are not carried over, and kz writes its log elsewhere",
                         "`kz deploy logs` shows it"});
   }
 

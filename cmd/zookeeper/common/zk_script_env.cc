@@ -146,9 +146,9 @@ ZkScriptEnv zk_script_env(const Invocation& invocation) {
   env.out_file = env.log_dir + "/zookeeper-" + env.variable("USER") + "-server-" + host.data() + ".out";
   env.log.layout = LogLayout::kZooKeeper;
   env.log.audit_file = env.log_dir + "/zookeeper_audit.log";
-  std::string name_of_log = env.variable("ZOO_LOG_FILE");
-  if (name_of_log.empty()) name_of_log = "zookeeper-" + env.variable("USER") + "-server-" + host.data() + ".log";
-  env.log_problem = parse_log4j_prop(env.variable("ZOO_LOG4J_PROP"), env.log_dir + "/" + name_of_log, env.log);
+  env.log_name = env.variable("ZOO_LOG_FILE");
+  if (env.log_name.empty()) env.log_name = "zookeeper-" + env.variable("USER") + "-server-" + host.data() + ".log";
+  env.log_problem = parse_log4j_prop(env.variable("ZOO_LOG4J_PROP"), env.log_dir + "/" + env.log_name, env.log);
   return env;
 }
 
@@ -178,7 +178,6 @@ std::string parse_log4j_prop(std::string_view text, const std::string& file, Ser
       log.console = true;
     } else if (!first && word == "ROLLINGFILE") {
       log.file = file;
-      log.rolling = true;
     } else {
       problem = "ZOO_LOG4J_PROP: unknown " + std::string(first ? "level" : "appender") + " '" + word +
                 "' (allowed: " + (first ? "TRACE, DEBUG, INFO, WARN, ERROR, OFF" : "CONSOLE, ROLLINGFILE") + ")";

@@ -17,6 +17,7 @@ struct ZkScriptEnv {
   std::string config_dir;                                     // ZOOCFGDIR
   std::string config_file;                                    // ZOOCFG, as the script prints it
   std::string log_dir;                                        // ZOO_LOG_DIR
+  std::string log_name;                                       // ZOO_LOG_FILE
   std::string out_file;                                       // zookeeper-$USER-server-$HOSTNAME.out in log_dir
   ServerLog log;                                              // ZOO_LOG4J_PROP
   std::string log_problem;                                    // warning about an unsupported ZOO_LOG4J_PROP, or empty
