@@ -235,6 +235,23 @@ TEST_CASE("the assignment interval delays a new target, but not the loss of an u
   CHECK(b.assigned.size() == 4);
 }
 
+TEST_CASE_FIXTURE(TwoConsumers, "a member that drops a topic during a revocation loses its partitions at once") {
+  d.set_topic("u", 2, 4);
+  a.topics = b.topics = {"t", "u"};
+  settle_consumers({&a});
+  REQUIRE((b.beat() == ErrorCode::kNone && a.beat() == ErrorCode::kNone));
+  REQUIRE(a.assigned.size() == 4);
+  const kafka::Uuid dropped = a.assigned[0].topic;
+  a.topics = {dropped.low == 1 ? "u" : "t"};
+  REQUIRE(a.beat() == ErrorCode::kNone);
+  CHECK(std::ranges::count(a.assigned, dropped, &PartitionId::topic) == 0);
+  d.fail_over();
+  REQUIRE(b.beat() == ErrorCode::kNone);
+  CHECK(b.assigned.empty());  // nothing has been released yet
+  settle_consumers({&a, &b});
+  CHECK(a.assigned.size() + b.assigned.size() == 8);
+}
+
 TEST_CASE("members cannot exceed the group's size, the memory budget or the size of a record") {
   ConsumerGroupDriver d({.assignment_interval_ms = 0, .max_size = 2}, 100'000);
   d.set_topic("t", 1, 4);

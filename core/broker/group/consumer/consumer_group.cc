@@ -281,10 +281,13 @@ bool ConsumerGroup::update_topics(const ConsumerHeartbeat& input, const Heartbea
 
 ConsumerMember::Reconciled ConsumerGroup::reconcile(ConsumerMember& member, const ConsumerHeartbeat& input,
                                                     const HeartbeatEnvironment& environment) {
-  // An outdated target may have topics that the member no longer subscribes to.
+  // A revoking member follows a new target only after it has released its partitions. Its assignment, like an outdated
+  // target, may have topics that it no longer subscribes to. It loses those at once (KAFKA-19431).
+  const bool was_revoking = member.is_revoking(input.owned);
   std::optional<PartitionIds> subscribed;
-  if (epoch_ != target_epoch_) {
-    subscribed = member.target;
+  if (was_revoking || epoch_ != target_epoch_) {
+    const auto assigned = std::views::keys(member.assigned);
+    subscribed = was_revoking ? PartitionIds(assigned.begin(), assigned.end()) : member.target;
     std::erase_if(*subscribed, [&](const PartitionId& partition) {
       const TopicInfo* topic = environment.image.topic(partition.topic);
       return topic != nullptr && !subscriptions_.member_subscribes(member.metadata, topic->name);
@@ -294,7 +297,7 @@ ConsumerMember::Reconciled ConsumerGroup::reconcile(ConsumerMember& member, cons
       member.reconcile(target_epoch_, subscribed ? *subscribed : member.target, input.owned, owned_);
   if (member.revoking.empty()) {
     member.revocation_deadline = TimePoint::max();
-  } else if (reconciled.record_changed) {
+  } else if (reconciled.record_changed && !was_revoking) {
     set_deadline(member.revocation_deadline, environment.now, member.metadata.rebalance_timeout_ms);
   }
   return reconciled;

@@ -29,22 +29,26 @@ void ConsumerMember::release(Partitions& partitions, std::set<PartitionId>& owne
   partitions.clear();
 }
 
+bool ConsumerMember::is_revoking(const std::optional<PartitionIds>& reported) const {
+  return std::ranges::any_of(revoking, [&](const auto& entry) {
+    return !reported || std::binary_search(reported->begin(), reported->end(), entry.first);
+  });
+}
+
 ConsumerMember::Reconciled ConsumerMember::reconcile(int32_t target_epoch, const PartitionIds& wanted,
                                                      const std::optional<PartitionIds>& reported,
                                                      std::set<PartitionId>& owned) {
-  const auto still_used = [&](const auto& entry) {
-    return !reported || std::binary_search(reported->begin(), reported->end(), entry.first);
-  };
-  if (std::ranges::any_of(revoking, still_used)) return {};
-  const bool released = !revoking.empty();
-  release(revoking, owned);
+  const bool released = !revoking.empty() && !is_revoking(reported);
+  if (released) release(revoking, owned);
 
+  const size_t assigned_before = assigned.size();
   for (auto it = assigned.begin(); it != assigned.end();) {
     const auto entry = it++;
     if (!std::binary_search(wanted.begin(), wanted.end(), entry->first)) revoking.insert(assigned.extract(entry));
   }
-  bool assignment_changed = !revoking.empty();
-  if (std::ranges::any_of(revoking, still_used)) {
+  bool assignment_changed = assigned.size() != assigned_before;
+  if (is_revoking(reported)) {
+    if (!assignment_changed) return {};
     previous_epoch = epoch;
     return {true, true};
   }

@@ -42,9 +42,12 @@ struct ConsumerMember {
   };
   // Takes the next step toward `wanted`. The member first releases what it loses. Then it gets the target epoch, and
   // each new partition that has no owner. `reported` is what the client says that it owns, if it says so. `owned` has
-  // the assigned and revoking partitions of all members, and is kept up to date.
+  // the assigned and revoking partitions of all members, and is kept up to date. While is_revoking(), it only revokes
+  // what `wanted` lacks.
   Reconciled reconcile(int32_t target_epoch, const PartitionIds& wanted, const std::optional<PartitionIds>& reported,
                        std::set<PartitionId>& owned);
+  // Whether the member still has to confirm that it has released a partition of `revoking`.
+  bool is_revoking(const std::optional<PartitionIds>& reported) const;
   // Clears `partitions` and removes them from `owned`.
   static void release(Partitions& partitions, std::set<PartitionId>& owned);
 
