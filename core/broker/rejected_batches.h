@@ -3,9 +3,8 @@
 //
 // A producer has up to five batches in flight per partition. If the first arrives just before this broker becomes
 // leader and the second just after, the second has an unexpected sequence number. OUT_OF_ORDER_SEQUENCE_NUMBER would
-// force the producer to reset (it is fatal in librdkafka), and a log without state for the producer would accept the
-// batch as its first. The second batch therefore gets the same error as the first, and the client retries both in
-// order.
+// force the producer to reset (it is fatal in librdkafka). The second batch therefore gets the same error as the first,
+// and the client retries both in order. FirstBatches covers a producer that the log does not know.
 //
 // Thread rule: the connection's reactor.
 #pragma once

@@ -232,6 +232,8 @@ def produce(b):
     send("no time", batch((b"k", b"v", -1)))
     send("producer without sequence", batch(record, producer=9, epoch=0))
     send("sequence without producer", batch(record, sequence=5))
+    b.until(lambda response: response["Responses"][0]["PartitionResponses"][0]["ErrorCode"] == 0, "Produce", 9, Acks=-1, TimeoutMs=5000,
+            TopicData=one("p", PartitionData=[dict(Index=2, Records=batch(record, producer=777, epoch=0, sequence=5))]))  # kz wants one retry
     send("begins at 5", batch(record, producer=777, epoch=0, sequence=5), partition=2)
     for label, epoch, sequence, count in (("first", 0, 0, 2), ("again", 0, 0, 2), ("next", 0, 2, 1), ("gap", 0, 9, 1), ("old", 0, 1, 1),
                                           ("new epoch not at 0", 1, 5, 1), ("new epoch", 1, 0, 1), ("old epoch", 0, 3, 1)):

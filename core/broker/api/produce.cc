@@ -99,13 +99,17 @@ void finish(const std::shared_ptr<Pending>& pending, std::vector<AppendOutcome> 
   });
 }
 
-// A log accepts any sequence number from an unknown producer. After a rejected batch, a nonzero one is a gap.
-ErrorCode check_sequence_gap(Broker& broker, const TopicPartition& tp, const Slice& records) {
-  if (records.size() < kafka::kBatchHeaderSize) return ErrorCode::kNone;
-  const kafka::BatchView batch(records.bytes());
-  const auto partition = broker.replicas().find(tp.topic, tp.partition);
-  if (!partition || batch.base_sequence() <= 0) return ErrorCode::kNone;
-  return partition->log().has_producer(batch.producer_id()) ? ErrorCode::kNone : ErrorCode::kOutOfOrderSequenceNumber;
+// See FirstBatches.
+ErrorCode check_first_batch(Broker& broker, const AppendEntry& entry, bool after_rejection, TimePoint now) {
+  if (entry.records.size() < kafka::kBatchHeaderSize) return ErrorCode::kNone;
+  const kafka::BatchView batch(entry.records.bytes());
+  if (batch.magic() != 2 || !batch.has_producer_id() || batch.base_sequence() <= 0) return ErrorCode::kNone;
+  const auto partition = broker.replicas().find(entry.topic, entry.partition);
+  if (!partition) return ErrorCode::kNone;
+  const FirstBatches::Sequence sequence{batch.producer_epoch(), batch.base_sequence()};
+  if (!partition->may_have_overtaken(batch.producer_id(), sequence, after_rejection, now)) return ErrorCode::kNone;
+  // RejectedBatches turns a gap into the error of the rejected batch.
+  return after_rejection ? ErrorCode::kOutOfOrderSequenceNumber : ErrorCode::kNotLeaderOrFollower;
 }
 
 template <class F>
@@ -334,9 +338,9 @@ void handle(const Services& services, RequestContext& context, ProduceRequest&& 
       auto& partition = topic.partition_data[i];
       out.partition_responses[i].index = partition.index;
       AppendEntry entry{out.name, partition.index, partition.records ? std::move(*partition.records) : Slice{}};
-      if (has_sequences && rejections.any()) {
-        const TopicPartition tp{out.name, partition.index};
-        if (rejections.note_batch(tp)) entry.error = check_sequence_gap(services.broker, tp, entry.records);
+      if (has_sequences) {
+        const bool after_rejection = rejections.any() && rejections.note_batch({out.name, partition.index});
+        entry.error = check_first_batch(services.broker, entry, after_rejection, pending->context.now().mono);
       }
       entries.push_back(std::move(entry));
     }

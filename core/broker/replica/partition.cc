@@ -55,6 +55,7 @@ KafkaResult<bool> Partition::make_leader(const LeaderAndIsrPartition& requested)
       s.becoming_leader = true;
       s.first_leader_epoch = requested.leader_epoch;
       s.uncommitted = {};
+      s.first_batches = {};
     }
     return true;
   });
@@ -81,6 +82,14 @@ KafkaResult<bool> Partition::make_leader(const LeaderAndIsrPartition& requested)
   });
   wake_all();
   return leader_changed;
+}
+
+bool Partition::may_have_overtaken(int64_t producer_id, FirstBatches::Sequence sequence, bool after_rejection,
+                                   TimePoint now) {
+  // A follower may become the leader before the batch is appended.
+  const bool at_risk = guarded_.with([&](Inner& s) { return !s.is_leader || s.first_batches.is_new_leader(now); });
+  if ((!at_risk && !after_rejection) || log_->has_producer(producer_id)) return false;
+  return guarded_.with([&](Inner& s) { return !s.is_leader || !s.first_batches.admit(producer_id, sequence); });
 }
 
 void Partition::on_epoch_started(LeaderEpoch epoch, Offset start) {

@@ -15,6 +15,7 @@
 #include "core/broker/metrics/broker_topic_stats.h"
 #include "core/broker/metrics/partition_metrics.h"
 #include "core/broker/replica/delayed_operation.h"
+#include "core/broker/replica/first_batches.h"
 #include "core/broker/replica/isr.h"
 #include "core/broker/replica/leadership.h"
 #include "core/broker/replica/partition_listener.h"
@@ -115,6 +116,9 @@ class Partition : public std::enable_shared_from_this<Partition> {
 
   // Returns the leader epoch to append with, or the reason to reject the append. acks=-1 enforces min.insync.replicas.
   KafkaResult<LeaderEpoch> check_append(int16_t acks) const;
+  // For a batch whose sequence number is not 0: returns true if it must be retried, because it may have overtaken the
+  // producer's first batch. `after_rejection`: its connection has just had a batch rejected for this partition.
+  bool may_have_overtaken(int64_t producer_id, FirstBatches::Sequence sequence, bool after_rejection, TimePoint now);
   // Call after an append in `epoch`; end_offset is the offset after its last record. Advances the high watermark if the
   // leader is the only in-sync replica, and wakes the waiters that can read more. appended_bytes is 0 for a duplicate.
   AppendProgress after_append(LeaderEpoch epoch, Offset end_offset, int64_t appended_bytes);
@@ -200,6 +204,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
     std::multimap<Offset, std::shared_ptr<DelayedOperation>> waiters;
     PartitionListeners consumer_listeners, follower_listeners;
     UncommittedBytes uncommitted;
+    FirstBatches first_batches;
     size_t adding = 0;  // number of replicas that a reassignment is adding
     bool reassigning = false;
     Offset behind = 0;  // on a follower: distance to the leader's high watermark

@@ -333,9 +333,29 @@ TEST_CASE("a batch that follows one rejected with NOT_LEADER_OR_FOLLOWER gets th
   CHECK(s.send(next + 1) == ErrorCode::kNone);
 }
 
+TEST_CASE("a batch does not overtake the producer's earlier ones, which went to the previous leader") {
+  Sequences s;
+  CHECK(s.send(1) == ErrorCode::kNotLeaderOrFollower);
+  CHECK(s.send(2) == ErrorCode::kNotLeaderOrFollower);
+  CHECK(s.send(2) == ErrorCode::kNotLeaderOrFollower);
+  for (const int32_t sequence : {0, 1, 2}) CHECK(s.send(sequence) == ErrorCode::kNone);
+}
+
+TEST_CASE("a producer whose state is gone continues after one retry, and at once if the leader is not new") {
+  Sequences s;
+  CHECK(s.send(8) == ErrorCode::kNotLeaderOrFollower);
+  CHECK(s.send(7) == ErrorCode::kNotLeaderOrFollower);
+  CHECK(s.send(8) == ErrorCode::kNotLeaderOrFollower);
+  for (int32_t sequence = 7; sequence < 20; ++sequence) CHECK(s.send(sequence) == ErrorCode::kNone);
+  s.f.reactor.advance(std::chrono::minutes(6));
+  s.f.store.log("t", 0).sequences.emplace();
+  CHECK(s.send(20) == ErrorCode::kNone);
+}
+
 TEST_CASE("requests for other partitions between two batches do not turn the second into a gap") {
   Sequences s;
   s.f.make_topic("other", 1, {3, 4});
+  s.f.store.log("other", 0).sequences.emplace();
   CHECK(s.send(0) == ErrorCode::kNone);
   s.lead(false);
   CHECK(s.send(1) == ErrorCode::kNotLeaderOrFollower);
