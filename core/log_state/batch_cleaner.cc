@@ -138,7 +138,9 @@ Status BatchCleaner::clean_current(const BatchView& batch, Buffer& out) {
     out.raw(batch.bytes().first(static_cast<size_t>(batch.size())));
     return {};
   }
-  if (kept.count == 0 && !last_of_producer(batch)) return {};
+  // If no batch follows, a follower learns the log end offset only from this one (KAFKA-17076).
+  const bool ends_log = batch.last_offset() == rules_.high_watermark - 1;
+  if (kept.count == 0 && !ends_log && !last_of_producer(batch)) return {};
   return rewrite(batch, kept, out);
 }
 

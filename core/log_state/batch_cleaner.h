@@ -70,6 +70,7 @@ struct CleaningRules {
   int64_t now_ms = 0;
   int64_t delete_retention_ms = 0;
   size_t body_bytes_max = kCleanedBodyMax;
+  Offset high_watermark = -1;
 };
 
 // Phase two: writes the retained records. Must be given every batch up to the end of the range, in offset order.

@@ -92,7 +92,8 @@ Status CleaningPass::build_offset_map() {
   }
   groups_ = log_state::group_segments(summaries, config_.segment_bytes, config_.segment_index_bytes,
                                       range_.first_uncleanable);
-  const log_state::CleaningRules rules{&map_, end_, now_ms_, config_.delete_retention_ms};
+  log_state::CleaningRules rules{&map_, end_, now_ms_, config_.delete_retention_ms};
+  rules.high_watermark = log_->high_watermark();
   batches_.emplace(rules, log_->aborted_entries(0, range_.first_uncleanable));
   return {};
 }

@@ -44,6 +44,7 @@ struct Cleaning {
   int64_t now_ms = kNow;
   int64_t map_bytes = 1 << 20;
   Offset from = 0;
+  Offset high_watermark = -1;
   // Results of the last run.
   Offset end = 0;
   std::vector<AbortedEntry> kept_aborted{};
@@ -58,7 +59,7 @@ struct Cleaning {
       if (!*room) break;
     }
     end = keys.end();
-    BatchCleaner cleaner({&map, end, now_ms, kRetention}, aborted);
+    BatchCleaner cleaner({&map, end, now_ms, kRetention, kCleanedBodyMax, high_watermark}, aborted);
     cleaner.set_producers(producers);
     Buffer out;
     for (const Slice& batch : batches) REQUIRE(cleaner.clean(batch, out));
@@ -116,6 +117,18 @@ TEST_CASE("the last record of each key is retained with its offset and timestamp
     CHECK(BatchView(left[0].bytes()).max_timestamp() == kNow - 498);
     CHECK(clean.end == 7);
   }
+}
+
+TEST_CASE("the last batch of a log is retained without its records, until another follows") {
+  Cleaning clean;
+  clean.high_watermark = 3;
+  std::vector<Slice> log = clean({records({}, "a=1 b=1"), records({.base_offset = 2}, "a")});
+  clean.now_ms += kRetention;
+  log = clean(log);
+  CHECK(show(log) == Lines{"0-1: b=1@-499", "2-2:"});
+  log.push_back(records({.base_offset = 3}, "c=1"));
+  clean.high_watermark = 4;
+  CHECK(show(clean(log)) == Lines{"0-1: b=1@-499", "3-3: c=1@-500"});
 }
 
 TEST_CASE("records with the same offset are not confused") {
