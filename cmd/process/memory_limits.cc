@@ -103,6 +103,10 @@ BrokerMemory divide_memory(int64_t available, size_t network_threads) {
   out.requests.client_requests = bytes / 16;
   out.requests.inter_broker_requests = bytes / 8;
   out.requests.group_members = bytes / 16;
+  out.requests.offsets = bytes / 8;
+  out.requests.transactions = bytes / 16;
+  out.requests.quota_accounts = bytes / 128;
+  out.producers = bytes / 16;
   out.requests.fetch_sessions = std::min(out.requests.fetch_sessions, bytes / 16);
   out.workers = std::clamp<size_t>(bytes >> 30, 1, network_threads);  // one zstd window may take 128 MiB
   out.requests.rewritten_batch = std::min(out.requests.rewritten_batch, bytes / (32 * out.workers));

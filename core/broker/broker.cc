@@ -48,7 +48,7 @@ Broker::Broker(BrokerConfigs& configs, LogStore& store, BrokerId id, std::string
       fetch_sessions_(static_config_.max_incremental_fetch_session_cache_slots, host.seed, host.limits.fetch_sessions),
       resources_(host.limits, std::move(host.submit_to_workers)),
       security_(std::move(host.security)),
-      quotas_(static_config_),
+      quotas_(static_config_, host.limits.quota_accounts),
       passwords_(ConfigPasswords::make(static_config_).value_or(ConfigPasswords())),
       log_("kafka.server.KafkaApis", "KafkaApi-" + std::to_string(id)) {
   store.config_of = [this](const std::string& topic) { return configs_.log_config(topic); };

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "core/base/client_network.h"
 #include "core/kafka/message/produce.h"
 
 namespace kz::broker {
@@ -50,6 +51,14 @@ bool BrokerSession::awaiting_authentication() const { return authenticator_ && !
 
 std::string BrokerSession::peer() const {
   return fmt::format("{}:{}", connection_.client_address, connection_.client_port);
+}
+
+const ClientName& BrokerSession::client_name() {
+  if (!client_name_) {
+    client_name_ = std::make_shared<const std::string>(
+        principal_ == kAnonymous ? "/" + client_network(connection_.client_address) : sanitize_for_log(principal_));
+  }
+  return client_name_;
 }
 
 void BrokerSession::note_client_id(const std::optional<std::string>& id) {

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/base/log.h"
+#include "core/broker/coordinator/client_budget.h"
 #include "core/broker/quota/client_quotas.h"
 #include "core/broker/rejected_batches.h"
 #include "core/broker/replica/delayed_operation.h"
@@ -55,6 +56,8 @@ class BrokerSession final : public ClientSession, public std::enable_shared_from
   const std::string& principal() const { return principal_; }
   // The principal without its type, as used by quotas.
   std::string_view user() const { return std::string_view(principal_).substr(principal_.find(':') + 1); }
+  // Whom the state that this connection creates is charged to. Call it after authentication.
+  const ClientName& client_name();
   ClientQuotas& quotas() const { return host_.quotas; }
   RequestResources& resources() const { return host_.resources; }
   // Whether the client authenticated with a delegation token. Such a client may not request further tokens.
@@ -113,6 +116,7 @@ class BrokerSession final : public ClientSession, public std::enable_shared_from
   const std::string address_;
   std::string principal_ = kAnonymous;
   std::string first_client_id_;
+  ClientName client_name_;
   TrafficClass traffic_class_ = TrafficClass::kClient;
   std::atomic<bool> closed_{false};
   bool by_token_ = false;

@@ -66,8 +66,10 @@ ControllerConfig controller_config(const KafkaConfig& config, BrokerId id) {
   return out;
 }
 
-CoordinatorConfig coordinator_config(const KafkaConfig& config) {
+CoordinatorConfig coordinator_config(const KafkaConfig& config, const RequestLimits& limits) {
   CoordinatorConfig out;
+  out.member_bytes_max = limits.group_members;
+  out.offset_bytes_max = limits.offsets;
   out.group.min_session_timeout_ms = config.group_min_session_timeout_ms;
   out.group.max_session_timeout_ms = config.group_max_session_timeout_ms;
   out.group.max_size = config.group_max_size;
@@ -122,8 +124,9 @@ std::vector<std::string> replication_warnings(const KafkaConfig& config, const C
   return out;
 }
 
-TxnConfig txn_config(const KafkaConfig& config) {
+TxnConfig txn_config(const KafkaConfig& config, const RequestLimits& limits) {
   TxnConfig out;
+  out.bytes_max = limits.transactions;
   out.timeout_max_ms = config.transaction_max_timeout_ms;
   out.abort_interval_ms = config.transaction_abort_timed_out_transaction_cleanup_interval_ms;
   out.expiry_interval_ms = config.transaction_remove_expired_transaction_cleanup_interval_ms;
@@ -146,13 +149,13 @@ ClusterMember::ClusterMember(Broker& broker, ZkPort& zk, Executor& executor, Rng
       registration_(zk, executor, rng),
       restart_fence_(broker.id(), broker.replicas().store(), zk, executor),
       producer_ids_(broker.id(), zk, executor),
-      groups_(coordinator_config(broker.config()), broker.replicas(), executor, rng()),
+      groups_(coordinator_config(broker.config(), broker.resources().limits()), broker.replicas(), executor, rng()),
       consumer_protocol_(broker.config(), broker.replicas(), zk, executor),
       zk_offsets_(zk, executor),
       markers_(marker_host(std::move(host.send_txn_markers)), broker.replicas(), executor),
       transactions_(
-          txn_config(broker.config()), broker.replicas(), [this](auto done) { producer_ids_.next(std::move(done)); },
-          markers_, executor),
+          txn_config(broker.config(), broker.resources().limits()), broker.replicas(),
+          [this](auto done) { producer_ids_.next(std::move(done)); }, markers_, executor),
       verifier_(broker, transactions_, std::move(host.send_txn_verification)),
       control_requests_(broker.id(), broker.replicas(), changes_, executor,
                         {std::move(host.run), [this](const auto& change) { leadership_changed(change); },

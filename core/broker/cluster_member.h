@@ -149,8 +149,8 @@ class ClusterMember : private ZkPort::Listener {
 };
 
 ControllerConfig controller_config(const KafkaConfig& config, BrokerId id);
-CoordinatorConfig coordinator_config(const KafkaConfig& config);
-TxnConfig txn_config(const KafkaConfig& config);
+CoordinatorConfig coordinator_config(const KafkaConfig& config, const RequestLimits& limits = {});
+TxnConfig txn_config(const KafkaConfig& config, const RequestLimits& limits);
 // Returns warnings about replication factors that do not suit the size of the cluster. The size includes offline
 // brokers that have replicas assigned. A pure function.
 std::vector<std::string> replication_warnings(const KafkaConfig& config, const ControllerContext& context);

@@ -6,20 +6,19 @@
 namespace kz::broker {
 
 RequestResources::RequestResources(const RequestLimits& limits, Submit submit)
-    : client_requests_(limits.client_requests),
+    : limits_(limits),
+      client_requests_(limits.client_requests),
       inter_broker_requests_(limits.inter_broker_requests),
-      group_members_(limits.group_members),
-      rewritten_batch_max_(limits.rewritten_batch),
       submit_(std::move(submit)) {}
 
 CodecBudget RequestResources::reactor_budget(size_t bytes) const {
   constexpr size_t kBytesMin = size_t{2} << 20, kBytesMax = size_t{8} << 20, kRatio = 16;
-  return {std::min(kBytesMax, kBytesMin + kRatio * bytes), rewritten_batch_max_};
+  return {std::min(kBytesMax, kBytesMin + kRatio * bytes), limits_.rewritten_batch};
 }
 
 CodecBudget RequestResources::worker_budget(size_t bytes) const {
   constexpr size_t kBytesMin = size_t{2} << 30, kRatio = 64;
-  return {kBytesMin + kRatio * bytes, rewritten_batch_max_};
+  return {kBytesMin + kRatio * bytes, limits_.rewritten_batch};
 }
 
 void RequestResources::offload(Step step) {

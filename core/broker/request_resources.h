@@ -16,6 +16,9 @@ struct RequestLimits {
   size_t client_requests = MemoryBudget::kUnlimited;        // decoded client requests that are in flight
   size_t inter_broker_requests = MemoryBudget::kUnlimited;  // the same for brokers and the controller
   size_t group_members = MemoryBudget::kUnlimited;          // member metadata held by the group coordinator
+  size_t offsets = MemoryBudget::kUnlimited;                // groups and their committed offsets
+  size_t transactions = MemoryBudget::kUnlimited;           // transactional ids; the same again for their partitions
+  size_t quota_accounts = MemoryBudget::kUnlimited;         // the recorded usage, for each kind of quota
   size_t fetch_sessions = size_t{256} << 20;                // enough for 700,000 partitions
   size_t rewritten_batch = CodecBudget{}.rewrite_bytes_max;
 };
@@ -32,7 +35,7 @@ class RequestResources {
   MemoryBudget& requests(TrafficClass traffic) {
     return traffic == TrafficClass::kInterBroker ? inter_broker_requests_ : client_requests_;
   }
-  MemoryBudget& group_members() { return group_members_; }
+  const RequestLimits& limits() const { return limits_; }
 
   // Return the decompression budget of a request with `bytes` of records. The reactor budget allows milliseconds of CPU
   // time, and the worker budget allows seconds. Both grow with the request, so that a small request cannot cause much
@@ -47,8 +50,8 @@ class RequestResources {
   void stop() { stopped_ = true; }
 
  private:
-  MemoryBudget client_requests_, inter_broker_requests_, group_members_;
-  const size_t rewritten_batch_max_;
+  const RequestLimits limits_;
+  MemoryBudget client_requests_, inter_broker_requests_;
   const Submit submit_;
   std::atomic<bool> stopped_{false};
 };

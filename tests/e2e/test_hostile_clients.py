@@ -42,6 +42,9 @@ kz.metrics.port={self.metrics_port}
 num.network.threads=1
 offsets.topic.num.partitions=1
 offsets.topic.replication.factor=1
+transaction.state.log.num.partitions=1
+transaction.state.log.replication.factor=1
+transaction.state.log.min.isr=1
 group.initial.rebalance.delay.ms=0
 {properties}""")
         limit = "" if os.environ.get("KZ_SANITIZER") else "ulimit -d 614400; "
@@ -227,13 +230,37 @@ def test_group_members_have_a_budget(broker):
     kzlib.wait_for("the coordinator", lambda: join("first", 1)["ErrorCode"] == 0)
     joined = [join(f"g{i}", 10 * MIB) for i in range(4)]
     assert [j["ErrorCode"] for j in joined] == [0, 0, 0, 15]  # COORDINATOR_NOT_AVAILABLE
-    broker.logged("Rejected a JoinGroup request from /127.0.0.1:")
+    broker.logged("Rejecting requests from /127.0.0.1 that need more memory for group members")
     for _ in range(3):  # MEMBER_ID_REQUIRED: the metadata is not kept, so it is not charged
         assert broker.client.ask("JoinGroup", 4, GroupId="pending", SessionTimeoutMs=600_000, RebalanceTimeoutMs=600_000, ProtocolType="p",
                                  Protocols=[{"Name": "n", "Metadata": bytes(10 * MIB)}])["ErrorCode"] == 79
     assert join("small", 100)["ErrorCode"] == 0
     assert broker.client.ask("LeaveGroup", 0, GroupId="g0", MemberId=joined[0]["MemberId"])["ErrorCode"] == 0
     assert join("g3", 10 * MIB)["ErrorCode"] == 0
+    assert broker.client.ask("SyncGroup", 0, GroupId="g1", GenerationId=1, MemberId=joined[1]["MemberId"], Assignments=[
+        {"MemberId": joined[1]["MemberId"], "Assignment": bytes(10 * MIB)}])["ErrorCode"] == 15
+
+
+def commit_offset(client, name):
+    topics = [{"Name": "t", "Partitions": [{"PartitionIndex": 0, "CommittedOffset": 1}]}]
+    return client.ask("OffsetCommit", 5, GroupId=name, Topics=topics)["Topics"][0]["Partitions"][0]["ErrorCode"]
+
+
+def init_producer(client, name):
+    return client.ask("InitProducerId", 0, TransactionalId=name, TransactionTimeoutMs=60_000)["ErrorCode"]
+
+
+@needs_memory_limit
+@pytest.mark.parametrize("create, key_type, use", [(commit_offset, 0, "groups and committed offsets"), (init_producer, 1, "transactional ids")])
+def test_a_client_that_exhausts_a_budget_does_not_shut_out_others(broker, create, key_type, use):
+    broker.client.ask("FindCoordinator", 1, Key="first", KeyType=key_type)
+    kzlib.wait_for("the coordinator", lambda: create(broker.client, "first") == 0)
+    assert next(filter(None, (create(broker.client, f"{n:08}" * 4000) for n in range(1000)))) == 15  # COORDINATOR_NOT_AVAILABLE
+    broker.logged(f"Rejecting requests from /127.0.0.1 that need more memory for {use}")
+    assert create(broker.client, f"{0:08}" * 4000) == 0
+    with contextlib.closing(kafkawire.Connection(broker.port)) as other:
+        other.socket = socket.create_connection(other.address, kzlib.LIMIT, ("127.0.0.2", 0))
+        assert [create(other, f"other{n:03}" * 4000) for n in range(10)] == [0] * 10
 
 
 @needs_memory_limit

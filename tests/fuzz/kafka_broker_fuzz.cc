@@ -86,6 +86,9 @@ class FuzzedBroker {
     host.limits = {.client_requests = 1 << 20,
                    .inter_broker_requests = 1 << 20,
                    .group_members = 1 << 18,
+                   .offsets = 1 << 16,
+                   .transactions = 1 << 14,
+                   .quota_accounts = 1 << 12,
                    .fetch_sessions = 1 << 16,
                    .rewritten_batch = 4 << 20};
     host.submit_to_workers = [this](std::move_only_function<void()> job) {

@@ -35,7 +35,7 @@ void submit_heartbeat(const std::shared_ptr<PendingHeartbeat>& pending, Caller c
   const Authorizer* authorizer = broker.security().authorizer();
   const uint64_t acls_version = authorizer != nullptr ? authorizer->version() : 0;
   std::optional<std::string> regex = pending->groups.consumer_heartbeat(
-      pending->input, broker.resources().group_members(), acls_version, caller,
+      pending->input, acls_version, caller,
       [context = pending->context](const ConsumerHeartbeatResponse& response) { context->respond(response); });
   if (!regex) return;
   // The job outlives its connection. This bounds the number of compiled expressions.
@@ -52,7 +52,7 @@ void submit_heartbeat(const std::shared_ptr<PendingHeartbeat>& pending, Caller c
       }
       pending->input.resolved = std::move(*resolved);
       Executor& reactor = pending->context->reactor();
-      submit_heartbeat(pending, {reactor.now(), &reactor});
+      submit_heartbeat(pending, {reactor.now(), &reactor, pending->context->session().client_name()});
     });
     return false;
   });

@@ -25,8 +25,10 @@ KZ_KAFKA_API_TABLE(X)
 // Whether the request has transactional batches, which require a transactional id and WRITE permission on it.
 bool has_transactional_records(const kafka::ProduceRequest& request);
 
-// The request's time and reactor, as the coordinators need them.
-inline Caller caller_of(const RequestContext& context) { return {context.now(), &context.reactor()}; }
+// The request's time, reactor and client, as the coordinators need them. Call it on the reactor.
+inline Caller caller_of(const RequestContext& context) {
+  return {context.now(), &context.reactor(), context.session().client_name()};
+}
 
 // Replaces PRODUCER_FENCED with INVALID_PRODUCER_EPOCH for clients that predate KIP-588.
 inline kafka::ErrorCode fenced_error_for_client(kafka::ErrorCode code, bool supports_fenced) {

@@ -10,26 +10,11 @@ void handle(const Services& services, RequestContext& context, kafka::JoinGroupR
   const int16_t version = context.version();
   JoinInput input;
   // A member stays until its session times out, even if its connection closes. Its ids are stored several times.
-  constexpr size_t kMemberBytes = 1024;
-  MemoryBudget& budget = services.broker.resources().group_members();
   const size_t ids =
       request.group_id.size() + context.client_id().size() + request.group_instance_id.value_or("").size();
   // A request that only obtains a member id (KIP-394) stores no metadata.
   const bool id_only = version >= 4 && !request.group_instance_id && request.member_id.empty();
-  const size_t bytes = kMemberBytes + (id_only ? 0 : context.reserved_bytes()) + 4 * ids;
-  input.memory = budget.reserve(bytes);
-  if (!input.memory) {
-    log::Logger("kafka.server.KafkaApis")
-        .warn(
-            "Rejected a JoinGroup request from {}: the member needs {} bytes, and {} of the {} bytes for group members "
-            "are in use. Look for clients that create many members, or give the broker more memory",
-            context.describe_client(), bytes, budget.used(), budget.limit());
-    kafka::JoinGroupResponse response;
-    response.error_code = kafka::ErrorCode::kCoordinatorNotAvailable;
-    response.member_id = request.member_id;
-    if (version < 7) response.protocol_name = "";
-    return context.respond(response);
-  }
+  const size_t bytes = classic_member_bytes(ids) + (id_only ? 0 : context.reserved_bytes());
   input.member_id = std::move(request.member_id);
   input.instance_id = std::move(request.group_instance_id);
   input.require_known_member_id = version >= 4 && !input.instance_id;
@@ -43,7 +28,7 @@ void handle(const Services& services, RequestContext& context, kafka::JoinGroupR
   for (auto& p : request.protocols) input.protocols.emplace_back(std::move(p.name), std::move(p.metadata));
   const Caller from = caller_of(context);
   auto later = std::make_shared<RequestContext>(context.respond_later());
-  services.groups->join(request.group_id, std::move(input), from, [later, version](JoinResult result) {
+  services.groups->join(request.group_id, std::move(input), bytes, from, [later, version](JoinResult result) {
     kafka::JoinGroupResponse response;
     response.error_code = result.error;
     response.generation_id = result.generation;

@@ -51,7 +51,7 @@ void store_txn_commit(GroupCoordinator& groups, const std::shared_ptr<PendingTxn
   Executor& reactor = pending->context.reactor();
   groups.commit_in_txn(request.group_id, request.member_id, request.group_instance_id, request.generation_id,
                        {request.producer_id, request.producer_epoch, guard}, std::move(pending->offsets),
-                       {reactor.now(), &reactor},
+                       {reactor.now(), &reactor, pending->context.session().client_name()},
                        [pending](const OffsetCodes& codes) { respond_to_txn_commit(*pending, codes); });
 }
 

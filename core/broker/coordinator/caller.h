@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/executor.h"
+#include "core/broker/coordinator/client_budget.h"
 
 namespace kz::broker {
 
@@ -12,6 +13,7 @@ namespace kz::broker {
 struct Caller {
   Now now;
   Executor* executor = nullptr;
+  ClientName client{};  // null for the coordinator's own work
 };
 
 // Calls begin(done), which must call done(Result) once, from any thread. If that happens synchronously, then(Result,
@@ -23,14 +25,14 @@ void begin_then(Caller caller, std::weak_ptr<int> alive, Begin begin, Then then)
   static thread_local char here;
   const char* const caller_thread = &here;
   const auto inside = std::make_shared<std::atomic<bool>>(true);
-  begin(
-      [caller, &later, alive = std::move(alive), caller_thread, inside, then = std::move(then)](Result result) mutable {
-        if (alive.expired()) return;
-        if (inside->load() && caller_thread == &here) return then(std::move(result), caller);
-        later.post([&later, alive, result = std::move(result), then = std::move(then)]() mutable {
-          if (!alive.expired()) then(std::move(result), Caller{later.now(), &later});
-        });
-      });
+  begin([caller, &later, alive = std::move(alive), caller_thread, inside,
+         then = std::move(then)](Result result) mutable {
+    if (alive.expired()) return;
+    if (inside->load() && caller_thread == &here) return then(std::move(result), caller);
+    later.post([&later, alive, client = caller.client, result = std::move(result), then = std::move(then)]() mutable {
+      if (!alive.expired()) then(std::move(result), Caller{later.now(), &later, client});
+    });
+  });
   inside->store(false);
 }
 

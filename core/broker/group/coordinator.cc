@@ -93,8 +93,8 @@ KafkaResult<GroupCoordinator::SlotPtr> GroupCoordinator::find(const std::string&
   return groups_.find(group, *coordinator_epoch);
 }
 
-GroupCoordinator::SlotPtr GroupCoordinator::find_or_create(const std::string& group, EmptyId empty, Now now,
-                                                           ErrorCode& status) {
+GroupCoordinator::SlotPtr GroupCoordinator::find_or_create(const std::string& group, EmptyId empty,
+                                                           const Caller& caller, ErrorCode& status) {
   for (;;) {
     const auto coordinator_epoch = check_coordinator(group, empty);
     if (!coordinator_epoch) {
@@ -102,9 +102,39 @@ GroupCoordinator::SlotPtr GroupCoordinator::find_or_create(const std::string& gr
       return nullptr;
     }
     status = ErrorCode::kNone;
-    const auto make = [&] { return Slot(Group(group, config_.group, now)); };
+    if (SlotPtr found = groups_.find(group)) return found;
+    const ClientBudget::Reservation memory = offset_memory_.reserve(caller.client, group_bytes(group));
+    if (!memory) {
+      status = ErrorCode::kCoordinatorNotAvailable;
+      return nullptr;
+    }
+    const auto make = [&] { return Slot(Group(group, config_.group, caller.now), memory); };
     if (SlotPtr found = groups_.find_or_create(group, *coordinator_epoch, make)) return found;
   }
+}
+
+// ---- memory ----
+
+size_t GroupCoordinator::group_bytes(const std::string& group, const std::string& protocol_type) {
+  constexpr size_t kGroupBytes = 2048, kUsualProtocolTypeBytes = 64;
+  return kGroupBytes + 3 * group.size() + std::max(protocol_type.size(), kUsualProtocolTypeBytes);
+}
+
+bool GroupCoordinator::reserve_offset(const Group& group, const TopicPartition& tp, CommittedOffset& value,
+                                      bool transactional, const ClientName& client) {
+  const auto stored = group.offsets().find(tp);
+  // Each open transaction keeps a copy of its own, so only one of them shares the stored offset's reservation.
+  const bool replaces = stored != group.offsets().end() && (!transactional || stored->second.memory.use_count() == 1);
+  const size_t bytes = committed_offset_bytes(tp, value) + (transactional && !replaces ? group.id().size() : 0);
+  value.memory = offset_memory_.reserve(client, bytes, replaces ? stored->second.memory : nullptr);
+  return value.memory != nullptr;
+}
+
+void GroupCoordinator::charge_restored(const SlotPtr& slot) {
+  slot->with([&](Slot& s) {
+    s.memory = offset_memory_.restore(group_bytes(s.group.id(), s.group.protocol_type()));
+    s.group.charge_restored(member_memory_, offset_memory_);
+  });
 }
 
 // ---- steps, appends, timers ----
@@ -193,10 +223,18 @@ void GroupCoordinator::append(const SlotPtr& slot, const std::string& group, Gro
   const int16_t acks = of_consumers ? int16_t{-1} : config_.commit_required_acks;
   // Register the group before the transaction's marker can be written.
   if (item.producer) in_txn_.with([&](auto& all) { all[item.producer->id].insert(group); });
-  auto finish = [this, slot, client_error, done = std::move(item.done)](const AppendOutcome& outcome,
-                                                                        Caller at) mutable {
+  auto finish = [this, slot, client_error, producer = item.producer, done = std::move(item.done)](
+                    const AppendOutcome& outcome, Caller at) mutable {
     const ErrorCode error = client_error(outcome.code);
-    step(slot, at, [&](Group& g, GroupEffects& out) { done(&g, error, outcome.base_offset, at.now, out); });
+    step(slot, at, [&](Group& g, GroupEffects& out) {
+      done(&g, error, outcome.base_offset, at.now, out);
+      // No reservation covers the registration of a failed commit. That of a dead group may be its successor's.
+      if (!producer || g.has_txn_offsets(producer->id) || g.is(GroupState::kDead)) return;
+      in_txn_.with([&](auto& all) {
+        const auto it = all.find(producer->id);
+        if (it != all.end() && it->second.erase(g.id()) > 0 && it->second.empty()) all.erase(it);
+      });
+    });
   };
   coordinator_log_.append(slot->coordinator_epoch, std::move(records), acks, ms(config_.commit_timeout_ms), caller,
                           std::move(finish), item.producer ? item.producer->guard : std::nullopt);

@@ -19,6 +19,7 @@
 #include "core/broker/coordinator/coordinator_log.h"
 #include "core/broker/coordinator/state_cache.h"
 #include "core/broker/group/group.h"
+#include "core/broker/memory_budget.h"
 #include "core/broker/replica/replica_manager.h"
 #include "core/kafka/record/batch.h"
 
@@ -37,6 +38,8 @@ struct CoordinatorConfig {
   int16_t offset_value_version = 3;  // depends on inter.broker.protocol.version
   int16_t group_value_version = 3;
   kafka::Codec codec = kafka::Codec::kNone;
+  size_t member_bytes_max = MemoryBudget::kUnlimited;  // members and their assignments
+  size_t offset_bytes_max = MemoryBudget::kUnlimited;  // groups and their offsets
 };
 
 class GroupCoordinator {
@@ -55,7 +58,9 @@ class GroupCoordinator {
   void on_topics_deleted(const std::vector<std::string>& topics);
 
   // ---- requests ----
-  void join(const std::string& group, JoinInput input, Caller caller, JoinDone done);
+  // A request that exceeds its client's share of a memory budget fails with kCoordinatorNotAvailable.
+  // `member_bytes` is the memory that the member would need.
+  void join(const std::string& group, JoinInput input, size_t member_bytes, Caller caller, JoinDone done);
   void sync(const std::string& group, SyncInput input, Caller caller, SyncDone done);
   kafka::ErrorCode heartbeat(const std::string& group, const std::string& member,
                              const std::optional<std::string>& instance, int32_t generation, Caller caller);
@@ -63,8 +68,8 @@ class GroupCoordinator {
                          std::vector<kafka::ErrorCode>& codes);
   // ConsumerGroupHeartbeat, after validate_heartbeat(). If it returns a regular expression, `done` is not called. The
   // caller then stores the resolution in `input` and calls again.
-  std::optional<std::string> consumer_heartbeat(ConsumerHeartbeat& input, MemoryBudget& memory, uint64_t acls_version,
-                                                Caller caller, ConsumerHeartbeatDone done);
+  std::optional<std::string> consumer_heartbeat(ConsumerHeartbeat& input, uint64_t acls_version, Caller caller,
+                                                ConsumerHeartbeatDone done);
   ConsumerGroup::Description describe_consumer_group(const std::string& group);
   const ConsumerGroupConfig& consumer_config() const { return config_.consumer; }
   // Whether the group has such a member, and it uses the consumer protocol.
@@ -120,6 +125,10 @@ class GroupCoordinator {
 
   // Number of cached groups, for tests.
   size_t size() const { return groups_.size(); }
+  // Number of producers whose transactions have offsets here, for tests.
+  size_t txn_producers() const {
+    return in_txn_.with([](const auto& all) { return all.size(); });
+  }
   // Per-group values for the metrics endpoint.
   struct GroupMetrics {
     std::string id;
@@ -139,8 +148,10 @@ class GroupCoordinator {
 
  private:
   struct Slot {
-    explicit Slot(Group g) : group(std::move(g)) {}
+    explicit Slot(Group g, ClientBudget::Reservation reserved = nullptr)
+        : group(std::move(g)), memory(std::move(reserved)) {}
     Group group;
+    ClientBudget::Reservation memory;  // covers the group without its members and offsets
     bool draining = false;
     TimePoint armed = TimePoint::max();
   };
@@ -159,7 +170,12 @@ class GroupCoordinator {
     return slot->coordinator_epoch->resigned ? kafka::ErrorCode::kNotCoordinator : code;
   }
   // Returns the group, creating it if necessary. Returns null and sets `status` if this broker cannot serve it.
-  SlotPtr find_or_create(const std::string& group, EmptyId empty, Now now, kafka::ErrorCode& status);
+  SlotPtr find_or_create(const std::string& group, EmptyId empty, const Caller& caller, kafka::ErrorCode& status);
+  static size_t group_bytes(const std::string& group, const std::string& protocol_type = {});
+  // Returns false if the client may not store the offset.
+  bool reserve_offset(const Group& group, const TopicPartition& tp, CommittedOffset& value, bool transactional,
+                      const ClientName& client);
+  void charge_restored(const SlotPtr& slot);
   // Runs fn(Group&, GroupEffects&) under the group's lock. Then sends the responses, starts the appends and sets the
   // timer.
   template <class F>
@@ -188,6 +204,8 @@ class GroupCoordinator {
   log::Logger log_;
   std::atomic<bool> active_{false};
   CoordinatorLog coordinator_log_;
+  ClientBudget member_memory_{"group members", config_.member_bytes_max};
+  ClientBudget offset_memory_{"groups and committed offsets", config_.offset_bytes_max};
   Groups groups_;
   // The groups that have pending transactional offsets, by producer id.
   Guarded<std::map<int64_t, std::set<std::string>>> in_txn_;

@@ -10,9 +10,8 @@ namespace kz::broker {
 
 using kafka::ErrorCode;
 
-std::optional<std::string> GroupCoordinator::consumer_heartbeat(ConsumerHeartbeat& input, MemoryBudget& memory,
-                                                                uint64_t acls_version, Caller caller,
-                                                                ConsumerHeartbeatDone done) {
+std::optional<std::string> GroupCoordinator::consumer_heartbeat(ConsumerHeartbeat& input, uint64_t acls_version,
+                                                                Caller caller, ConsumerHeartbeatDone done) {
   const auto reject = [&](ErrorCode code, std::string message = {}) {
     done(heartbeat_error(code, std::move(message)));
     return std::nullopt;
@@ -32,7 +31,7 @@ std::optional<std::string> GroupCoordinator::consumer_heartbeat(ConsumerHeartbea
       request.member_id = rng_.with([](Rng& rng) { return kafka::Uuid::random(rng); }).to_string();
     }
     ErrorCode status = ErrorCode::kNone;
-    if (!slot) slot = find_or_create(request.group_id, EmptyId::kRejected, caller.now, status);
+    if (!slot) slot = find_or_create(request.group_id, EmptyId::kRejected, caller, status);
     if (!slot) return reject(status);
   } else if (!slot) {
     return reject(
@@ -41,7 +40,7 @@ std::optional<std::string> GroupCoordinator::consumer_heartbeat(ConsumerHeartbea
   }
   std::optional<std::string> to_resolve;
   step(slot, caller, [&](Group& group, GroupEffects& out) {
-    const HeartbeatEnvironment environment{caller.now, *image, memory, acls_version};
+    const HeartbeatEnvironment environment{caller.now, *image, member_memory_, acls_version, caller.client};
     to_resolve = group.consumer_heartbeat(input, config_.consumer, environment, done, out);
   });
   return to_resolve;

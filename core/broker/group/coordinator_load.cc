@@ -73,6 +73,7 @@ void GroupCoordinator::load(const CoordinatorLog::ElectedPartition& elected) {
   for (auto& [id, group] : groups) {
     group.initialize_offsets(std::move(loaded.offsets[id]), std::move(pending[id]));
     auto slot = std::make_shared<Groups::Entry>(coordinator_epoch, std::move(group));
+    charge_restored(slot);
     // The state from the log replaces any cached group with this id.
     if (const SlotPtr stale = groups_.replace(id, slot)) unload_group(stale);
     // Start the session timers, and any rebalance of an oversized group, on the executor.

@@ -22,7 +22,8 @@ std::vector<PartitionId> committed_partition_ids(const OffsetMap& offsets, const
 
 }  // namespace
 
-void GroupCoordinator::join(const std::string& group, JoinInput input, Caller caller, JoinDone done) {
+void GroupCoordinator::join(const std::string& group, JoinInput input, size_t member_bytes, Caller caller,
+                            JoinDone done) {
   JoinResult rejected;
   rejected.member_id = input.member_id;
   if (const auto coordinator_epoch = check_coordinator(group, EmptyId::kRejected); !coordinator_epoch) {
@@ -34,14 +35,24 @@ void GroupCoordinator::join(const std::string& group, JoinInput input, Caller ca
   SlotPtr slot;
   if (rejected.error == ErrorCode::kNone) {
     if (input.member_id.empty()) {
-      slot = find_or_create(group, EmptyId::kRejected, caller.now, rejected.error);
+      slot = find_or_create(group, EmptyId::kRejected, caller, rejected.error);
     } else {
       const auto found = find(group, EmptyId::kRejected);
       slot = found.value_or(nullptr);
       rejected.error = found ? ErrorCode::kUnknownMemberId : found.error();  // used only if there is no group
     }
   }
-  if (!slot) {
+  const auto reserve = [&](Slot& s) {
+    auto memory = offset_memory_.reserve(caller.client, group_bytes(group, input.protocol_type), s.memory);
+    if (!memory) return false;
+    s.memory = std::move(memory);
+    const auto known = s.group.members().find(input.member_id);
+    const bool rejoins = known != s.group.members().end();
+    input.memory = member_memory_.reserve(caller.client, member_bytes, rejoins ? known->second.memory : nullptr);
+    return input.memory != nullptr;
+  };
+  if (!slot || !slot->with(reserve)) {
+    if (slot) rejected.error = ErrorCode::kCoordinatorNotAvailable;
     done(std::move(rejected));
     return;
   }
@@ -61,6 +72,17 @@ void GroupCoordinator::sync(const std::string& group, SyncInput input, Caller ca
     if (rejected.error == ErrorCode::kCoordinatorLoadInProgress) rejected.error = ErrorCode::kRebalanceInProgress;
     done(std::move(rejected));
     return;
+  }
+  size_t bytes = 0;
+  for (const auto& [member, assignment] : input.assignment) bytes += assignment.size();
+  if (bytes > 0) {
+    const auto replaced = slot->with([](const Slot& s) { return s.group.assignment_memory(); });
+    input.memory = member_memory_.reserve(caller.client, bytes, replaced);
+    if (!input.memory) {
+      SyncResult rejected;
+      rejected.error = ErrorCode::kCoordinatorNotAvailable;
+      return done(std::move(rejected));
+    }
   }
   step(slot, caller, [&](Group& g, GroupEffects& out) { g.sync(std::move(input), caller.now, std::move(done), out); });
 }
@@ -102,7 +124,7 @@ void GroupCoordinator::commit(const std::string& group, const std::string& membe
     // generation.
     if (generation >= 0) return reject_all(ErrorCode::kIllegalGeneration);
     ErrorCode status = ErrorCode::kNone;
-    slot = find_or_create(group, EmptyId::kAllowed, caller.now, status);
+    slot = find_or_create(group, EmptyId::kAllowed, caller, status);
     if (!slot) return reject_all(status);
   }
   store(slot, member, instance, generation, std::nullopt, std::move(offsets), caller, std::move(done));
@@ -123,7 +145,12 @@ void GroupCoordinator::store(const SlotPtr& slot, const std::string& member, con
     for (auto& [tp, value] : offsets) {
       const bool fits = value.metadata.size() <= static_cast<size_t>(config_.offset_metadata_max_size);
       codes[tp] = code != ErrorCode::kNone ? code : fits ? ErrorCode::kNone : ErrorCode::kOffsetMetadataTooLarge;
-      if (code == ErrorCode::kNone && fits) accepted.emplace(tp, std::move(value));
+      if (code != ErrorCode::kNone || !fits) continue;
+      if (reserve_offset(g, tp, value, producer.has_value(), caller.client)) {
+        accepted.emplace(tp, std::move(value));
+      } else {
+        codes[tp] = ErrorCode::kCoordinatorNotAvailable;
+      }
     }
     if (accepted.empty()) {
       out.calls.push_back([d = std::move(done), c = std::move(codes)]() mutable { d(std::move(c)); });

@@ -18,7 +18,7 @@ void GroupCoordinator::commit_in_txn(const std::string& group, const std::string
                                      VerifiedProducer producer, OffsetMap offsets, Caller caller,
                                      Group::CommitDone done) {
   ErrorCode status = ErrorCode::kNone;
-  const SlotPtr slot = find_or_create(group, EmptyId::kRejected, caller.now, status);
+  const SlotPtr slot = find_or_create(group, EmptyId::kRejected, caller, status);
   if (!slot) {
     OffsetCodes codes;
     for (const auto& [tp, value] : offsets) codes[tp] = status;

@@ -202,6 +202,7 @@ void Group::sync(SyncInput input, Now now, SyncDone done, GroupEffects& out) {
           "Assignment received from leader {} for group {} for generation {}. The group has {} members, {} of "
           "which are static.",
           member.id, id_, generation_, members_.size(), static_members_.size());
+      assignment_memory_ = std::move(input.memory);
       std::map<std::string, Slice> assignment;
       for (const auto& [id, m] : members_) {
         const auto given = input.assignment.find(id);
@@ -328,6 +329,23 @@ void Group::unload(GroupEffects& out) {
   pending_sync_.clear();
   sync_deadline_ = TimePoint::max();
   state_ = GroupState::kDead;
+}
+
+void Group::charge_restored(ClientBudget& member_memory, ClientBudget& offset_memory) {
+  if (consumer_protocol_) consumer_protocol_->charge_restored(member_memory);
+  size_t assignment_bytes = 0;
+  for (auto& [id, member] : members_) {
+    const auto& [protocol, metadata] = member.protocols.front();
+    const size_t ids = id_.size() + id.size() + member.client_id.size();
+    member.memory = member_memory.restore(classic_member_bytes(ids) + protocol.size() + metadata.size());
+    assignment_bytes += member.assignment.size();
+  }
+  if (assignment_bytes > 0) assignment_memory_ = member_memory.restore(assignment_bytes);
+  const auto charge = [&](OffsetMap& offsets) {
+    for (auto& [tp, value] : offsets) value.memory = offset_memory.restore(committed_offset_bytes(tp, value));
+  };
+  charge(offsets_);
+  for (auto& [producer, pending] : pending_txn_) charge(pending);
 }
 
 void Group::loaded(Now now, GroupEffects& out) {

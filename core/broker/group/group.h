@@ -19,9 +19,9 @@
 #include "core/base/log.h"
 #include "core/base/rng.h"
 #include "core/base/time.h"
+#include "core/broker/coordinator/client_budget.h"
 #include "core/broker/coordinator/txn_producer.h"
 #include "core/broker/group/consumer/consumer_group.h"
-#include "core/broker/memory_budget.h"
 #include "core/bytes/slab.h"
 #include "core/kafka/error.h"
 #include "core/kafka/storage_format/group_records.h"
@@ -50,7 +50,7 @@ struct JoinInput {
   int32_t session_timeout_ms = 0;
   std::string protocol_type;
   std::vector<std::pair<std::string, Slice>> protocols;  // in order of preference
-  MemoryBudget::Reservation memory;                      // covers all fields above; held while the member exists
+  ClientBudget::Reservation memory;                      // covers all fields above; held while the member exists
 };
 
 struct JoinResult {
@@ -77,6 +77,7 @@ struct SyncInput {
   std::optional<std::string> protocol_type;
   std::optional<std::string> protocol_name;
   std::map<std::string, Slice> assignment;  // from the leader, by member id
+  ClientBudget::Reservation memory{};       // covers `assignment`
 };
 struct SyncResult {
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
@@ -91,14 +92,19 @@ struct CommittedOffset {
   LeaderEpoch leader_epoch = -1;
   std::string metadata;
   int64_t commit_ms = 0;
-  int64_t expire_ms = -1;  // -1: use offsets.retention.minutes
-  Offset batch = -1;       // base offset of its batch in __consumer_offsets; the highest one wins
+  int64_t expire_ms = -1;              // -1: use offsets.retention.minutes
+  Offset batch = -1;                   // base offset of its batch in __consumer_offsets; the highest one wins
+  ClientBudget::Reservation memory{};  // shared with the commits that replace it
   bool same_value(const CommittedOffset& o) const {
     return offset == o.offset && leader_epoch == o.leader_epoch && metadata == o.metadata && commit_ms == o.commit_ms &&
            expire_ms == o.expire_ms;
   }
 };
 using OffsetMap = std::map<TopicPartition, CommittedOffset>;
+// The memory of one committed offset. It is rounded up, so that the length of the metadata can vary a little.
+size_t committed_offset_bytes(const TopicPartition& tp, const CommittedOffset& value);
+// The memory of a classic member without its metadata. `id_bytes` is the length of its group, client and instance ids.
+inline size_t classic_member_bytes(size_t id_bytes) { return 1024 + 4 * id_bytes; }
 using OffsetCodes = std::map<TopicPartition, kafka::ErrorCode>;
 
 class Group;
@@ -128,7 +134,7 @@ class Group {
     int32_t rebalance_timeout_ms = 0;
     int32_t session_timeout_ms = 0;
     std::vector<std::pair<std::string, Slice>> protocols;
-    MemoryBudget::Reservation memory;
+    ClientBudget::Reservation memory;
     Slice assignment;
     JoinDone join;
     SyncDone sync;
@@ -155,6 +161,10 @@ class Group {
   void unload(GroupEffects& out);
   // Call after from_record(). Starts the session timers, and rebalances a group that exceeds group.max.size.
   void loaded(Now now, GroupEffects& out);
+
+  // Call before loaded(). Charges the members and offsets that came from the log.
+  void charge_restored(ClientBudget& member_memory, ClientBudget& offset_memory);
+  const ClientBudget::Reservation& assignment_memory() const { return assignment_memory_; }
 
   // ---- the consumer protocol ----
   // Handles ConsumerGroupHeartbeat. A member that joins an empty classic group converts it. If a regular expression
@@ -187,6 +197,7 @@ class Group {
   void end_txn(int64_t producer_id, bool committed);
   const OffsetMap& offsets() const { return offsets_; }
   bool has_pending_offset(const TopicPartition& tp) const;
+  bool has_txn_offsets(int64_t producer_id) const;  // written or in flight
   bool has_offsets() const {
     return !offsets_.empty() || !pending_.empty() || !pending_txn_.empty() || !staged_txn_.empty();
   }
@@ -290,10 +301,11 @@ class Group {
   std::optional<std::string> leader_;
   int32_t generation_ = 0;
   std::map<std::string, Member> members_;
+  ClientBudget::Reservation assignment_memory_;        // covers the assignments of all members
   std::map<std::string, std::string> static_members_;  // instance id -> member id
   struct PendingMember {
     TimePoint expires;
-    MemoryBudget::Reservation memory;
+    ClientBudget::Reservation memory;
   };
   std::map<std::string, PendingMember> pending_members_;  // got a member id but have not rejoined with it
   std::set<std::string> pending_sync_;

@@ -305,6 +305,7 @@ void Group::next_generation(Now now) {
   sync_deadline_ = TimePoint::max();
   if (members_.empty()) {
     protocol_name_.reset();
+    assignment_memory_.reset();
     leader_.reset();
     transition(GroupState::kEmpty, now);
   } else {

@@ -8,6 +8,11 @@ namespace kz::broker {
 
 using kafka::ErrorCode;
 
+size_t committed_offset_bytes(const TopicPartition& tp, const CommittedOffset& value) {
+  constexpr size_t kEntryBytes = 256, kMetadataStepBytes = 64;
+  return kEntryBytes + tp.topic.size() + (value.metadata.size() / kMetadataStepBytes + 1) * kMetadataStepBytes;
+}
+
 ErrorCode Group::check_commit(const std::string& member_id, const std::optional<std::string>& instance_id,
                               int32_t generation, Now now) {
   if (is(GroupState::kDead)) return ErrorCode::kCoordinatorNotAvailable;
@@ -105,6 +110,11 @@ void Group::end_txn(int64_t producer_id, bool committed) {
 bool Group::has_pending_offset(const TopicPartition& tp) const {
   const auto holds = [&](const auto& p) { return p.second.contains(tp); };
   return pending_.contains(tp) || std::ranges::any_of(pending_txn_, holds) || std::ranges::any_of(staged_txn_, holds);
+}
+
+bool Group::has_txn_offsets(int64_t producer_id) const {
+  const auto staged = staged_txn_.lower_bound({producer_id, 0});
+  return pending_txn_.contains(producer_id) || (staged != staged_txn_.end() && staged->first.first == producer_id);
 }
 
 void Group::initialize_offsets(OffsetMap offsets, std::map<int64_t, OffsetMap> pending_txn) {

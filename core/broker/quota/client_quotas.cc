@@ -33,11 +33,12 @@ std::string owner_name(std::string_view znode) {
 
 }  // namespace
 
-ClientQuotas::ClientQuotas(const KafkaConfig& config)
-    : rates_{Rates(quota_window(config.quota_window_num, config.quota_window_size_seconds)),
-             Rates(quota_window(config.quota_window_num, config.quota_window_size_seconds)),
-             Rates(quota_window(config.quota_window_num, config.quota_window_size_seconds))},
-      mutations_(quota_window(config.controller_quota_window_num, config.controller_quota_window_size_seconds)) {}
+ClientQuotas::ClientQuotas(const KafkaConfig& config, size_t account_bytes_max)
+    : rates_{Rates(quota_window(config.quota_window_num, config.quota_window_size_seconds), account_bytes_max),
+             Rates(quota_window(config.quota_window_num, config.quota_window_size_seconds), account_bytes_max),
+             Rates(quota_window(config.quota_window_num, config.quota_window_size_seconds), account_bytes_max)},
+      mutations_(quota_window(config.controller_quota_window_num, config.controller_quota_window_size_seconds),
+                 account_bytes_max) {}
 
 void ClientQuotas::set(const std::string& type, const std::string& entity, const ConfigMap& config) {
   if (type == "ips") {

@@ -22,7 +22,8 @@ enum class QuotaKind : uint8_t { kProduce, kFetch, kRequest, kMutation };
 
 class ClientQuotas {
  public:
-  explicit ClientQuotas(const KafkaConfig& config);
+  // `account_bytes_max` limits the recorded usage of each kind of quota; see QuotaManager.
+  explicit ClientQuotas(const KafkaConfig& config, size_t account_bytes_max = SIZE_MAX);
 
   // Whether any quota of this kind is configured. Lock-free. `kind` must not be kMutation.
   bool any(QuotaKind kind) const { return manager(kind).any(); }

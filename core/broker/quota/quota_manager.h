@@ -1,11 +1,14 @@
 // QuotaManager: the limits of one quota type and each client's usage. Meter is SampledRate or TokenBucket.
-// Thread-safe.
+// Clients choose their client ids, so the accounts have a memory limit. Beyond it, the least recently used ones are
+// forgotten. That rejects nobody, but resets their usage. Thread-safe.
 #pragma once
+#include <algorithm>
 #include <atomic>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <vector>
 
 #include "core/base/guarded.h"
 #include "core/base/sampled_rate.h"
@@ -20,7 +23,7 @@ struct QuotaClient {
 template <class Meter>
 class QuotaManager {
  public:
-  explicit QuotaManager(SampleWindow window) : window_(window) {}
+  QuotaManager(SampleWindow window, size_t bytes_max) : bytes_max_(bytes_max), window_(window) {}
 
   const SampleWindow& window() const { return window_; }
   // Whether any limit is configured. Lock-free.
@@ -45,7 +48,7 @@ class QuotaManager {
   R with(const QuotaClient& client, TimePoint now, R fallback, F step) {
     return state_.with([&](State& s) {
       const auto share = s.limits.find(client.user, client.client_id);
-      return share ? step(s.account(*share, now).used, share->limit) : fallback;
+      return share ? step(account_of(s, *share, now).used, share->limit) : fallback;
     });
   }
 
@@ -54,7 +57,7 @@ class QuotaManager {
     state_.with([&](State& s) {
       const auto share = s.limits.find(client.user, client.client_id);
       if (!share) return;
-      Account& account = s.account(*share, now);
+      Account& account = account_of(s, *share, now);
       account.waits_ms.record(window_, wait_ms, now);
       account.waits.record(window_, 1, now);
     });
@@ -85,25 +88,45 @@ class QuotaManager {
   struct State {
     QuotaTable limits;
     std::unordered_map<std::string, Account> accounts;
+    size_t bytes = 0;  // of `accounts`
     TimePoint last_purge;
-
-    Account& account(const QuotaShare& share, TimePoint now) {
-      std::string key = share.user;
-      key += '\0';
-      key += share.client_id;
-      auto known = accounts.find(key);
-      if (known == accounts.end()) {
-        if (now - last_purge > kPurgeInterval) {
-          last_purge = now;
-          std::erase_if(accounts, [&](const auto& a) { return now - a.second.last > kIdle; });
-        }
-        known = accounts.emplace(std::move(key), Account{share, {}, {}, {}, now}).first;
-      }
-      known->second.share.limit = share.limit;
-      known->second.last = now;
-      return known->second;
-    }
   };
+
+  // The key is held twice, and each of the three rates has its samples.
+  size_t account_bytes(const std::string& key) const {
+    return 320 + 2 * key.size() + 3 * 16 * static_cast<size_t>(window_.samples);
+  }
+
+  Account& account_of(State& s, const QuotaShare& share, TimePoint now) const {
+    std::string key = share.user;
+    key += '\0';
+    key += share.client_id;
+    auto known = s.accounts.find(key);
+    if (known == s.accounts.end()) {
+      if (s.bytes > bytes_max_ || now - s.last_purge > kPurgeInterval) purge(s, now);
+      s.bytes += account_bytes(key);
+      known = s.accounts.emplace(std::move(key), Account{share, {}, {}, {}, now}).first;
+    }
+    known->second.share.limit = share.limit;
+    known->second.last = now;
+    return known->second;
+  }
+
+  // Removes the idle accounts. Above the limit, it also frees a quarter of it, starting with the least recently used.
+  void purge(State& s, TimePoint now) const {
+    s.last_purge = now;
+    const size_t target = s.bytes > bytes_max_ ? bytes_max_ / 4 * 3 : bytes_max_;
+    std::vector<typename decltype(s.accounts)::iterator> by_age;
+    for (auto it = s.accounts.begin(); it != s.accounts.end(); ++it) by_age.push_back(it);
+    std::ranges::sort(by_age, [](const auto& a, const auto& b) { return a->second.last < b->second.last; });
+    for (const auto& it : by_age) {
+      if (s.bytes <= target && now - it->second.last <= kIdle) break;
+      s.bytes -= account_bytes(it->first);
+      s.accounts.erase(it);
+    }
+  }
+
+  const size_t bytes_max_;
   const SampleWindow window_;
   std::atomic<bool> any_{false};
   Guarded<State> state_;

@@ -145,7 +145,11 @@ void TransactionCoordinator::init_with(const std::string& id, TxnInit input, Cal
   while (!entry) {
     const auto coordinator_epoch = check_coordinator(id);
     if (!coordinator_epoch) return done(coordinator_epoch.error(), {});
-    entry = ids_.find_or_create(id, *coordinator_epoch, [&] { return Transaction(id, caller.now); });
+    entry = ids_.find(id);
+    if (entry) break;
+    const ClientBudget::Reservation memory = id_memory_.reserve(caller.client, Transaction::id_bytes(id));
+    if (!memory) return done(ErrorCode::kCoordinatorNotAvailable, {});
+    entry = ids_.find_or_create(id, *coordinator_epoch, [&] { return Transaction(id, caller.now, memory); });
   }
   bool needs_id = false;
   step(entry, caller, [&](Transaction& t, TxnEffects& out) {
@@ -177,6 +181,9 @@ void TransactionCoordinator::add(const std::string& id, TxnProducer producer, st
   const TimePoint deadline = caller.now.mono + kHeldAddWaitMax;
   bool held = false;
   step(*entry, caller, [&](Transaction& t, TxnEffects& out) {
+    if (producer == t.producer() && !t.reserve_partitions(partitions, partition_memory_, caller.client)) {
+      return out.calls.push_back([d = std::move(done)]() mutable { d(ErrorCode::kCoordinatorNotAvailable); });
+    }
     held = t.hold_add(producer, partitions, deadline, done);
     if (!held) t.add(producer, partitions, caller.now, std::move(done), out);
   });
@@ -353,6 +360,7 @@ void TransactionCoordinator::load(const CoordinatorLog::ElectedPartition& electe
   std::vector<IdPtr> prepared;
   for (auto& [id, transaction] : found) {
     const TxnState state = transaction.state();
+    transaction.charge_restored(id_memory_, partition_memory_);
     auto entry = std::make_shared<Ids::Entry>(coordinator_epoch, std::move(transaction));
     ids_.replace(id, entry);
     if (state == TxnState::kPrepareCommit || state == TxnState::kPrepareAbort) prepared.push_back(std::move(entry));

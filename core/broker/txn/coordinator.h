@@ -15,6 +15,7 @@
 #include "core/base/log.h"
 #include "core/broker/coordinator/coordinator_log.h"
 #include "core/broker/coordinator/state_cache.h"
+#include "core/broker/memory_budget.h"
 #include "core/broker/producer_ids.h"
 #include "core/broker/txn/marker_sender.h"
 #include "core/broker/txn/transaction.h"
@@ -29,6 +30,7 @@ struct TxnConfig {
   int32_t load_buffer_bytes = 5 * 1024 * 1024;
   int32_t partitions = 50;  // assumed until the topic exists
   int32_t request_timeout_ms = 30'000;
+  size_t bytes_max = MemoryBudget::kUnlimited;  // for transactional ids; the same again for their partitions
 };
 
 class TransactionCoordinator {
@@ -48,6 +50,7 @@ class TransactionCoordinator {
   void on_leadership_change(const ReplicaManager::LeadershipChange& change);
 
   // ---- requests; see Transaction ----
+  // A request that exceeds its client's share of a memory budget fails with kCoordinatorNotAvailable.
   void init(const std::string& id, TxnInit input, Caller caller, Transaction::InitDone done);
   void add(const std::string& id, TxnProducer producer, std::vector<TopicPartition> partitions, Caller caller,
            Transaction::Done done);
@@ -110,6 +113,9 @@ class TransactionCoordinator {
   log::Logger log_;
   std::atomic<bool> active_{false};
   CoordinatorLog coordinator_log_;
+  // They are separate, so that idle ids do not keep the existing producers from starting transactions.
+  ClientBudget id_memory_{"transactional ids", config_.bytes_max};
+  ClientBudget partition_memory_{"partitions of open transactions", config_.bytes_max};
   Ids ids_;
   std::atomic<int64_t> append_retries_{0};
   Guarded<LoadTimes> load_times_;

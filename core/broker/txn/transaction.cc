@@ -39,6 +39,9 @@ bool valid_transition(TxnState from, TxnState to) {
 bool ongoing_or_prepared(TxnState state) {
   return state == TxnState::kOngoing || state == TxnState::kPrepareCommit || state == TxnState::kPrepareAbort;
 }
+
+// A partition is held in the committed state, and in the next state or among the pending markers.
+size_t txn_partition_bytes(const TopicPartition& tp) { return 2 * (96 + tp.topic.size()); }
 }  // namespace
 
 std::string_view txn_state_name(TxnState state) {
@@ -100,6 +103,32 @@ void Transaction::begin_transition(Metadata next, Done done, TxnEffects& out) {
 
 void Transaction::loaded(Now now, TxnEffects& out) {
   if (!dead_ && is_prepared()) send_markers(now, out);
+}
+
+// ---- memory ----
+
+void Transaction::charge_restored(ClientBudget& id_memory, ClientBudget& partition_memory) {
+  memory_ = id_memory.restore(id_bytes(id_));
+  for (const TopicPartition& tp : metadata_.partitions) partition_bytes_ += txn_partition_bytes(tp);
+  if (partition_bytes_ > 0) partition_memory_.push_back(partition_memory.restore(partition_bytes_));
+}
+
+bool Transaction::reserve_partitions(const std::vector<TopicPartition>& added, ClientBudget& budget,
+                                     const ClientName& client) {
+  const bool ongoing = metadata_.state == TxnState::kOngoing;
+  size_t bytes = 0;
+  if (ongoing) {
+    for (const TopicPartition& tp : metadata_.partitions) bytes += txn_partition_bytes(tp);
+  }
+  for (const TopicPartition& tp : added) {
+    if (!ongoing || !metadata_.partitions.contains(tp)) bytes += txn_partition_bytes(tp);
+  }
+  if (bytes <= partition_bytes_) return true;
+  ClientBudget::Reservation more = budget.reserve(client, bytes - partition_bytes_);
+  if (!more) return false;
+  partition_memory_.push_back(std::move(more));
+  partition_bytes_ = bytes;
+  return true;
 }
 
 // ---- producer id and epoch ----
@@ -269,6 +298,9 @@ void Transaction::on_appended(ErrorCode error, Now now, TxnEffects& out) {
     if (is_prepared()) {
       fence_failed_ = false;
       send_markers(now, out);
+    } else if (metadata_.state != TxnState::kOngoing && !held_add_) {
+      partition_memory_ = std::vector<ClientBudget::Reservation>();  // also frees the capacity
+      partition_bytes_ = 0;
     }
   }
   if (done_) out.calls.push_back([d = std::exchange(done_, nullptr), error]() mutable { d(error); });

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "core/base/time.h"
+#include "core/broker/coordinator/client_budget.h"
 #include "core/broker/coordinator/txn_producer.h"
 #include "core/kafka/error.h"
 #include "core/kafka/storage_format/transaction_records.h"
@@ -62,7 +63,17 @@ class Transaction {
   using InitDone = std::move_only_function<void(kafka::ErrorCode, TxnProducer)>;
   using Done = std::move_only_function<void(kafka::ErrorCode)>;
 
-  explicit Transaction(std::string id, Now now) : id_(std::move(id)) { metadata_.updated_ms = now.wall_ms; }
+  // `memory` covers id_bytes(id).
+  explicit Transaction(std::string id, Now now, ClientBudget::Reservation memory = nullptr)
+      : id_(std::move(id)), memory_(std::move(memory)) {
+    metadata_.updated_ms = now.wall_ms;
+  }
+  static size_t id_bytes(const std::string& id) { return 768 + 2 * id.size(); }
+  // Call after from_record().
+  void charge_restored(ClientBudget& id_memory, ClientBudget& partition_memory);
+  // Call before add(). Returns false if the client may not add the partitions. The memory is released when the
+  // transaction completes.
+  bool reserve_partitions(const std::vector<TopicPartition>& added, ClientBudget& budget, const ClientName& client);
   // Restores the state from its record. Returns kMalformed for an invalid transaction state.
   static Result<Transaction> from_record(std::string id, const kafka::TransactionLogValue& value);
   // Call after from_record(). Resumes sending the markers of a prepared commit or abort.
@@ -134,6 +145,9 @@ class Transaction {
   static kafka::TransactionLogValue record(const Metadata& metadata);
 
   std::string id_;
+  ClientBudget::Reservation memory_;
+  std::vector<ClientBudget::Reservation> partition_memory_;
+  size_t partition_bytes_ = 0;    // the sum of partition_memory_
   Metadata metadata_;             // the committed state
   std::optional<Metadata> next_;  // the state whose append is in flight
   Done done_;                     // called when that append completes

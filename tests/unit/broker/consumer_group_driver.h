@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/broker/group/consumer/consumer_group.h"
+#include "core/broker/memory_budget.h"
 
 namespace kz::broker::test {
 
@@ -16,7 +17,9 @@ struct ConsumerGroupDriver {
 
   explicit ConsumerGroupDriver(ConsumerGroupConfig settings = {.assignment_interval_ms = 0},
                                size_t memory_limit = MemoryBudget::kUnlimited)
-      : config(std::move(settings)), memory(memory_limit), group(std::make_unique<ConsumerGroup>("g", config)) {}
+      : config(std::move(settings)),
+        memory("group members", memory_limit),
+        group(std::make_unique<ConsumerGroup>("g", config)) {}
 
   // Creates or grows a topic, or deletes it if `partitions` is 0.
   void set_topic(const std::string& name, uint64_t id, int32_t partitions) {
@@ -99,6 +102,7 @@ struct ConsumerGroupDriver {
     for (auto& call : calls) call();
     group = std::make_unique<ConsumerGroup>("g", config);
     if (!log.empty()) group->restore(log);
+    group->charge_restored(memory);
     group->loaded(now);
   }
   std::string described() const {
@@ -117,7 +121,7 @@ struct ConsumerGroupDriver {
   }
 
   ConsumerGroupConfig config;
-  MemoryBudget memory;
+  ClientBudget memory;
   std::unique_ptr<ConsumerGroup> group;
   MetadataImagePtr image = std::make_shared<MetadataImage>();
   StoredRecords log;  // compacted

@@ -264,6 +264,9 @@ TEST_CASE("members cannot exceed the group's size, the memory budget or the size
   CHECK(b.beat() == ErrorCode::kUnknownServerError);
   CHECK(d.group->members().size() == 1);
   settle_consumers({&a, &c});
+  const size_t used = d.memory.used();
+  d.fail_over();
+  CHECK(d.memory.used() == used);  // restored members are charged too
   b.topics = {"t"};
   CHECK(b.beat() == ErrorCode::kGroupMaxSizeReached);
   CHECK((a.leave() == ErrorCode::kNone && c.leave() == ErrorCode::kNone));

@@ -48,7 +48,7 @@ TEST_CASE("no group remains after resignation, even if it was created concurrent
       input.require_known_member_id = true;
       input.protocol_type = "consumer";
       input.protocols = {{"range", {}}};
-      groups.join("g" + std::to_string(i), std::move(input), {other.now(), &other}, [&](const JoinResult& result) {
+      groups.join("g" + std::to_string(i), std::move(input), 0, {other.now(), &other}, [&](const JoinResult& result) {
         if (result.error == kafka::ErrorCode::kMemberIdRequired) ++created;
       });
     }

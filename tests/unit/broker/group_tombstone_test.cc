@@ -27,13 +27,14 @@ struct CoordinatorFixture {
     groups->on_leadership_change(change);
     f.reactor.run();
   }
-  kafka::ErrorCode commit(Offset offset, int64_t commit_ms) {
+  kafka::ErrorCode commit(Offset offset, int64_t commit_ms, const std::string& group = "g", const char* client = "") {
     OffsetMap offsets;
     CommittedOffset& value = offsets[kTp];
     value.offset = offset;
     value.commit_ms = commit_ms;
     kafka::ErrorCode code = kafka::ErrorCode::kUnknownServerError;
-    groups->commit("g", "", std::nullopt, -1, std::move(offsets), {f.reactor.now(), &f.reactor},
+    groups->commit(group, "", std::nullopt, -1, std::move(offsets),
+                   {f.reactor.now(), &f.reactor, std::make_shared<std::string>(client)},
                    [&](OffsetCodes codes) { code = codes.at(kTp); });
     f.reactor.run();
     return code;
@@ -72,6 +73,48 @@ TEST_CASE("a commit that races with group expiration is rejected or survives the
   CHECK(c.commit(11, c.f.reactor.now().wall_ms) == kafka::ErrorCode::kNone);
   c.boot();
   CHECK(c.committed() == 11);
+}
+
+TEST_CASE("offsets have a budget that leaves room for other clients, and stored ones always load") {
+  CoordinatorFixture c;
+  c.config.offset_bytes_max = 100'000;
+  c.boot();
+  const int64_t now = c.f.reactor.now().wall_ms;
+  int next = 0;
+  const auto flood = [&] {
+    const int first = next;
+    while (next < first + 1000 && c.commit(1, now, std::to_string(next), "mallory") == kafka::ErrorCode::kNone) ++next;
+    return next - first;
+  };
+  const int accepted = flood();
+  CHECK((accepted > 30 && accepted < 50));
+  CHECK(c.commit(2, now, "0", "mallory") == kafka::ErrorCode::kNone);  // an update needs no memory
+  CHECK(c.commit(7, now, "g", "alice") == kafka::ErrorCode::kNone);
+
+  c.config.offset_bytes_max = 50'000;
+  c.boot();
+  CHECK(c.committed() == 7);
+  CHECK(flood() < accepted / 4);
+  CHECK(c.commit(8, now, "g", "mallory") == kafka::ErrorCode::kNone);
+  CHECK(c.commit(1, now, "new", "alice") == kafka::ErrorCode::kNone);
+
+  c.f.reactor.advance(ms(5000));
+  c.groups->expire_offsets({c.f.reactor.now(), &c.f.reactor});
+  CHECK(flood() >= accepted / 2 - 1);
+}
+
+TEST_CASE("a transactional commit that fails leaves nothing behind") {
+  CoordinatorFixture c;
+  const auto commit = [&](int64_t producer_id) {
+    c.groups->commit_in_txn("g", "", std::nullopt, -1, {producer_id, 0, std::nullopt}, {{kTp, {}}},
+                            {c.f.reactor.now(), &c.f.reactor}, [](const OffsetCodes&) {});
+    c.f.reactor.run();
+  };
+  commit(1);
+  c.f.broker->replicas().find(kTopic, 0)->stop();
+  commit(1);
+  commit(2);
+  CHECK(c.groups->txn_producers() == 1);
 }
 
 TEST_CASE("a new coordinator loads only after its last follower append has completed") {

@@ -40,9 +40,10 @@ std::optional<ConsumerMetadata> updated_metadata(const ConsumerMetadata& current
 }
 
 // Each string is held several times, in indexes and in queued records.
-size_t consumer_member_bytes(const HeartbeatMessage& request, const ConsumerMetadata& metadata) {
+size_t consumer_member_bytes(const std::string& group_id, const std::string& member_id,
+                             const ConsumerMetadata& metadata) {
   constexpr size_t kMemberBytes = 1024;
-  size_t text = request.group_id.size() + request.member_id.size() + metadata.client_id.size();
+  size_t text = group_id.size() + member_id.size() + metadata.client_id.size();
   for (const auto* field : {&metadata.instance_id, &metadata.rack_id, &metadata.subscribed_topic_regex}) {
     if (*field) text += (*field)->size();
   }
@@ -169,7 +170,7 @@ ConsumerHeartbeatResponse ConsumerGroup::join_or_update(const ConsumerHeartbeat&
       is_new ? updated_metadata(ConsumerMember().metadata, input) : updated_metadata(member->metadata, input);
   if (replaces && !metadata) metadata = member->metadata;
   KZ_ASSERT_MSG(metadata || !is_new, "a joining member has a rebalance timeout");
-  MemoryBudget::Reservation memory;
+  ClientBudget::Reservation memory;
   if (metadata) {
     // Regular expressions may have taken the group beyond the limit. Members then still can do what adds no topics.
     const std::vector<std::string> none;
@@ -180,16 +181,9 @@ ConsumerHeartbeatResponse ConsumerGroup::join_or_update(const ConsumerHeartbeat&
           ErrorCode::kInvalidRequest,
           fmt::format("The group would subscribe to more than {} topics. Subscribe to fewer topics.", kGroupTopicsMax));
     }
-    const size_t bytes = consumer_member_bytes(request, *metadata);
-    memory = environment.memory.reserve(bytes);
-    if (!memory) {
-      log_.warn(
-          "Rejected a ConsumerGroupHeartbeat request from {} for group {}: the member needs {} bytes, and {} of the {} "
-          "bytes for group members are in use. Look for clients that create many members, or give the broker more "
-          "memory",
-          input.client_host, id_, bytes, environment.memory.used(), environment.memory.limit());
-      return heartbeat_error(ErrorCode::kCoordinatorNotAvailable);
-    }
+    memory = environment.memory.reserve(environment.client, consumer_member_bytes(id_, request.member_id, *metadata),
+                                        is_new ? nullptr : member->memory);
+    if (!memory) return heartbeat_error(ErrorCode::kCoordinatorNotAvailable);
   }
 
   // The request is accepted. Nothing below fails.
@@ -269,7 +263,8 @@ void ConsumerGroup::unsubscribe(const ConsumerMetadata& metadata) {
 
 // Notices created and deleted topics, and added partitions.
 bool ConsumerGroup::update_topics(const ConsumerHeartbeat& input, const HeartbeatEnvironment& environment) {
-  if (input.resolved && subscriptions_.set_resolution(*input.resolved, environment.now.mono, &environment.memory)) {
+  if (input.resolved &&
+      subscriptions_.set_resolution(*input.resolved, environment.now.mono, &environment.memory, environment.client)) {
     step_records_.push_back(GroupRecord::of(kafka::ConsumerGroupRegularExpressionKey{id_, input.resolved->regex},
                                             {input.resolved->topics, 0, environment.now.wall_ms}));
     bump_epoch();
@@ -358,7 +353,6 @@ void ConsumerGroup::remove_member(std::string member_id, std::string_view reason
   if (!members_.empty()) return;
   target_epoch_ = epoch_;
   target_memory_.reset();
-  target_bytes_ = 0;
   next_target_time_ = {INT64_MIN};
   store_target_epoch(0);
 }
@@ -372,6 +366,16 @@ void ConsumerGroup::unload(DeferredCalls& out) {
 void ConsumerGroup::set_deadline(TimePoint& deadline, Now now, int32_t timeout_ms) {
   deadline = now.mono + ms(timeout_ms);
   member_deadline_ = std::min(member_deadline_, deadline);
+}
+
+void ConsumerGroup::charge_restored(ClientBudget& memory) {
+  size_t partitions = 0;
+  for (auto& [member_id, member] : members_) {
+    member.memory = memory.restore(consumer_member_bytes(id_, member_id, member.metadata));
+    partitions += std::max(member.target.size(), member.assigned.size() + member.revoking.size());
+  }
+  if (partitions > 0) target_memory_ = memory.restore(kAssignedPartitionBytes * partitions);
+  subscriptions_.charge_restored(memory);
 }
 
 void ConsumerGroup::loaded(Now now) {

@@ -24,6 +24,9 @@
 
 namespace kz::broker {
 
+// The memory for a partition in the target, in a member's assignment and in the set of owned partitions.
+inline constexpr size_t kAssignedPartitionBytes = 192;
+
 enum class ConsumerGroupState : uint8_t { kEmpty, kAssigning, kReconciling, kStable };
 std::string_view consumer_group_state_name(ConsumerGroupState state);  // "Reconciling", as on the wire
 
@@ -38,8 +41,9 @@ struct MemberIdentity {
 struct HeartbeatEnvironment {
   Now now;
   const MetadataImage& image;
-  MemoryBudget& memory;  // for members and assignments
+  ClientBudget& memory;  // for members and assignments
   uint64_t acls_version = 0;
+  ClientName client{};  // the sender
 };
 
 // The latest values of a group's records, by encoded key.
@@ -54,6 +58,8 @@ class ConsumerGroup {
   // Restores a new object from the log. It accepts any records, because a client with the id __admin_client can write
   // them.
   void restore(const StoredRecords& records);
+  // Call after restore(). Charges the restored members, their partitions and the matches of their expressions.
+  void charge_restored(ClientBudget& memory);
   // Call after restore(). Starts the members' timeouts.
   void loaded(Now now);
 
@@ -137,8 +143,7 @@ class ConsumerGroup {
   std::map<std::string, std::string> static_members_;  // instance id -> member id
   std::set<PartitionId> owned_;                        // assigned to a member, or being revoked from it
   Subscriptions subscriptions_;
-  MemoryBudget::Reservation target_memory_;  // covers the assignments of all members
-  size_t target_bytes_ = 0;
+  ClientBudget::Reservation target_memory_;  // covers the assignments of all members
   TimePoint next_target_time_{INT64_MIN};
   TimePoint member_deadline_ = TimePoint::max();  // no member's deadline is earlier
   bool stored_ = false;                           // whether the group epoch has a record

@@ -10,8 +10,6 @@ namespace {
 
 // The limit on the topics of all distinct subscriptions together, which bounds the assignor's time.
 constexpr size_t kDistinctSubscriptionTopicsMax = 1'000'000;
-// The memory for a partition in the target, in a member's assignment and in the set of owned partitions.
-constexpr size_t kAssignedPartitionBytes = 192;
 constexpr Duration kTargetRetryBackoff = ms(10'000);
 
 // Returns nullopt if the subscriptions exceed the limit.
@@ -73,17 +71,14 @@ void ConsumerGroup::compute_target(const HeartbeatEnvironment& environment) {
   }
   size_t bytes = 0;
   for (const auto& topic : input->topics) bytes += kAssignedPartitionBytes * static_cast<size_t>(topic.partitions);
-  if (bytes > target_bytes_) {
-    MemoryBudget::Reservation memory = environment.memory.reserve(bytes);
-    if (!memory) {
-      return log_.error(
-          "Cannot assign the partitions of group {}: they need {} bytes, and {} of the {} bytes for group members are "
-          "in use. Look for clients that create many groups, or give the broker more memory",
-          id_, bytes, environment.memory.used(), environment.memory.limit());
-    }
-    target_memory_ = std::move(memory);
-    target_bytes_ = bytes;
+  ClientBudget::Reservation memory = environment.memory.reserve(environment.client, bytes, target_memory_);
+  if (!memory) {
+    return log_.error(
+        "Cannot assign the partitions of group {}: they need {} bytes, and the budget for group members is exhausted. "
+        "Look for clients that create many groups, or give the broker more memory",
+        id_, bytes);
   }
+  target_memory_ = std::move(memory);
 
   const Assignor assignor = preferred_assignor();
   std::vector<PartitionIds> targets = assign_partitions(assignor, *input);

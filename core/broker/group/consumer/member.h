@@ -8,8 +8,8 @@
 #include <string>
 
 #include "core/base/time.h"
+#include "core/broker/coordinator/client_budget.h"
 #include "core/broker/group/consumer/partition_id.h"
-#include "core/broker/memory_budget.h"
 #include "core/kafka/storage_format/consumer_group_records.h"
 
 namespace kz::broker {
@@ -22,7 +22,7 @@ struct ConsumerMember {
 
   std::string id;
   ConsumerMetadata metadata{.subscribed_topic_regex = ""};
-  MemoryBudget::Reservation memory;  // covers the metadata
+  ClientBudget::Reservation memory;  // covers the metadata
   int32_t epoch = 0;
   int32_t previous_epoch = 0;
   PartitionIds target;

@@ -118,7 +118,12 @@ bool Subscriptions::begin_resolution(const std::string& regex, RegexInputVersion
   return true;
 }
 
-bool Subscriptions::set_resolution(const ResolvedRegex& resolved, TimePoint now, MemoryBudget* budget) {
+void Subscriptions::charge_restored(ClientBudget& budget) {
+  for (auto& [regex, known] : regexes_) known.memory = budget.restore(subscribed_topics_bytes(known.topics));
+}
+
+bool Subscriptions::set_resolution(const ResolvedRegex& resolved, TimePoint now, ClientBudget* budget,
+                                   const ClientName& client) {
   const auto found = regexes_.find(resolved.regex);
   if (found == regexes_.end()) return false;
   Regex& known = found->second;
@@ -127,7 +132,7 @@ bool Subscriptions::set_resolution(const ResolvedRegex& resolved, TimePoint now,
   const bool changed = resolved.topics != known.topics;
   known.attempted = now;
   if (changed && budget != nullptr) {
-    MemoryBudget::Reservation memory = budget->reserve(subscribed_topics_bytes(resolved.topics));
+    ClientBudget::Reservation memory = budget->reserve(client, subscribed_topics_bytes(resolved.topics), known.memory);
     if (!memory) {
       known.version = before;  // the next attempt waits for the minimum interval
       return false;

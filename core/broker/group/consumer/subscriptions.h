@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "core/base/time.h"
+#include "core/broker/coordinator/client_budget.h"
 #include "core/broker/group/consumer/member.h"
 #include "core/broker/group/consumer/regex_resolver.h"
-#include "core/broker/memory_budget.h"
 #include "core/broker/metadata_image.h"
 
 namespace kz::broker {
@@ -45,7 +45,10 @@ class Subscriptions {
   bool begin_resolution(const std::string& regex, RegexInputVersion version, TimePoint now, Duration age_max);
   // Stores the result unless the expression is unused, a newer result is known, or `budget` is exhausted. Returns true
   // if the expression's topics changed. `budget` is null for a result from the log.
-  bool set_resolution(const ResolvedRegex& resolved, TimePoint now, MemoryBudget* budget);
+  bool set_resolution(const ResolvedRegex& resolved, TimePoint now, ClientBudget* budget,
+                      const ClientName& client = nullptr);
+  // Charges the results from the log.
+  void charge_restored(ClientBudget& budget);
 
  private:
   struct Topic {
@@ -55,7 +58,7 @@ class Subscriptions {
   struct Regex {
     size_t members = 0;
     std::vector<std::string> topics;
-    MemoryBudget::Reservation memory;
+    ClientBudget::Reservation memory;
     std::optional<RegexInputVersion> version;  // nullopt if never resolved
     TimePoint attempted;                       // when a resolution last began or ended
   };

@@ -182,3 +182,17 @@ TEST_CASE("connection creation rates are tracked per IP address") {
   CHECK(f.quotas.address_rates() == std::map<std::string, int32_t>{{"::1", 7}});
   CHECK_FALSE(f.quotas.any(QuotaKind::kProduce));
 }
+
+TEST_CASE("new client ids displace the least recently used accounts, and a throttled client stays throttled") {
+  ClientQuotas quotas(quota_config(), 100'000);
+  quotas.set("clients", "<default>", {{"producer_byte_rate", "500"}});
+  TimePoint now{5'000'000'000'000};
+  CHECK(quotas.use(QuotaKind::kProduce, {"alice", "app"}, 1e6, now) > 0);
+  for (int i = 0; i < 1000; ++i) {
+    now = now + ms(1);
+    const std::string id = std::to_string(i) + std::string(1000, 'x');
+    REQUIRE(quotas.use(QuotaKind::kProduce, {"mallory", id}, 1, now) == 0);
+    if (i % 10 == 0) REQUIRE(quotas.use(QuotaKind::kProduce, {"alice", "app"}, 0, now) > 0);
+  }
+  CHECK(quotas.usage(now).size() < 50);
+}

@@ -271,3 +271,20 @@ TEST_CASE("a transaction record with an invalid state is rejected") {
     CHECK(!Transaction::from_record("id", value));
   }
 }
+
+TEST_CASE("the partitions of a transaction are charged until it completes, also after a failover") {
+  TxnTrace s;
+  ClientBudget ids("transactional ids", 10'000), partitions("partitions", 500);
+  const TxnProducer p = s.producer();
+  const auto add = [&](int32_t index) {
+    return s.t.reserve_partitions({{"t", index}}, partitions, nullptr) && *s.add(p, {{"t", index}}) == ErrorCode::kNone;
+  };
+  CHECK((add(0) && add(1) && add(1)));
+  CHECK_FALSE(add(2));
+  const size_t used = partitions.used();
+  s.fail_over();
+  s.t.charge_restored(ids, partitions);
+  CHECK((partitions.used() == used && ids.used() > 0));
+  CHECK(*s.end(p, true) == ErrorCode::kNone);
+  CHECK(partitions.used() == 0);
+}
