@@ -185,6 +185,8 @@ class Pipeline : private TreeEvents {
   size_t estimate_response_bytes(Connection& c, OpCode op, Reader& r, Effects& out);
   size_t estimate_node_bytes(const Connection& c, OpCode op, std::string_view path) const;
   bool drop_if_responses_too_large(Connection& c, Effects& out);
+  // Closes connections until the watches fit their memory budget. Returns true if `c` was among them.
+  bool drop_if_too_many_watches(const Connection& c, Effects& out);
   bool must_throttle() const;
   void release_throttled(Now now, Effects& out);
   void orphan_throttled(const Connection& c);

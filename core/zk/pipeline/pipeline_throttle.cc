@@ -8,6 +8,7 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "core/base/client_network.h"
 #include "core/zk/pipeline/connection.h"
 #include "core/zk/pipeline/pipeline.h"
 #include "core/zk/protocol/multi.h"
@@ -116,6 +117,35 @@ void Pipeline::finished(const Entry& entry) {
 bool Pipeline::too_many_outstanding() const {
   return in_process_ > config_.global_outstanding_limit ||
          (config_.outstanding_bytes_max > 0 && in_process_bytes_ > config_.outstanding_bytes_max);
+}
+
+// Connections are compared by address first, so that a client gains nothing by spreading its watches over many.
+bool Pipeline::drop_if_too_many_watches(const Connection& c, Effects& out) {
+  const size_t bytes_max = 2 * static_cast<size_t>(config_.outstanding_bytes_max);
+  if (bytes_max == 0 || watches_.bytes() <= bytes_max) return false;
+  struct Holder {
+    size_t bytes = 0;
+    std::pair<size_t, ConnId> largest{};
+  };
+  const ConnId current = c.id;
+  while (watches_.bytes() > bytes_max) {
+    std::map<std::string, Holder> holders;
+    for (const auto& [conn, one] : connections_) {
+      const size_t bytes = watches_.bytes(conn);
+      if (bytes == 0) continue;
+      Holder& holder = holders[client_network(one->stats.ip)];
+      holder.bytes += bytes;
+      holder.largest = std::max(holder.largest, std::pair(bytes, conn));
+    }
+    const Holder& most = std::ranges::max_element(holders, {}, [](const auto& h) { return h.second.bytes; })->second;
+    Connection& evicted = *find(most.largest.second);
+    log_.warn(
+        "Closing a connection from /{} (session 0x{:x}): the watches of its address use {} bytes, and the budget for "
+        "all watches is {}. Make that client set fewer watches, or give the server more memory",
+        evicted.stats.ip, static_cast<uint64_t>(evicted.session), most.bytes, bytes_max);
+    drop(evicted, out);
+  }
+  return find(current) == nullptr;
 }
 
 bool Pipeline::must_throttle() const {

@@ -175,7 +175,7 @@ void Pipeline::reply_to_read(Connection& c, const Entry& entry, Now now, Effects
   if (static_cast<OpCode>(entry.header.type) == OpCode::kCloseSession) {
     return close_local(c, entry.header, entry.received, now, out);
   }
-  if (drop_if_responses_too_large(c, out)) return;
+  if (drop_if_responses_too_large(c, out) || drop_if_too_many_watches(c, out)) return;
   Reader r(entry.frame);
   r.skip(8);
   scratch_.clear();

@@ -10,6 +10,9 @@ namespace {
 
 bool includes_mode(uint8_t modes, WatchMode mode) { return (modes & std::to_underlying(mode)) != 0; }
 
+// A watched path has a hash table of its own, and is stored for the connection too.
+size_t watch_bytes(std::string_view path) { return 640 + 2 * path.size(); }
+
 // The watches that a checkWatches or removeWatches request refers to.
 struct WatchSelection {
   bool data, child;
@@ -39,7 +42,12 @@ void WatchManager::add(std::string_view path, ConnId conn, WatchMode mode) {
   if (it == by_path_.end()) it = by_path_.try_emplace(std::string(path)).first;
   uint8_t& modes = it->second[conn];
   if (includes_mode(modes, mode)) return;
-  if (modes == 0) by_conn_[conn].emplace(path);
+  if (modes == 0) {
+    Watched& watched = by_conn_[conn];
+    watched.paths.emplace(path);
+    watched.bytes += watch_bytes(path);
+    bytes_ += watch_bytes(path);
+  }
   modes |= std::to_underlying(mode);
   if (mode == WatchMode::kPersistentRecursive) ++recursive_;
 }
@@ -62,9 +70,16 @@ bool WatchManager::clear_modes(Watchers& watchers, ConnId conn, WatchMode mode) 
 }
 
 void WatchManager::forget_path(ConnId conn, std::string_view path) {
-  const auto paths = by_conn_.find(conn);
-  paths->second.erase(paths->second.find(path));
-  if (paths->second.empty()) by_conn_.erase(paths);
+  Watched& watched = by_conn_.at(conn);
+  watched.bytes -= watch_bytes(path);
+  bytes_ -= watch_bytes(path);
+  watched.paths.erase(watched.paths.find(path));
+  if (watched.paths.empty()) by_conn_.erase(conn);
+}
+
+size_t WatchManager::bytes(ConnId conn) const {
+  const auto watched = by_conn_.find(conn);
+  return watched == by_conn_.end() ? 0 : watched->second.bytes;
 }
 
 bool WatchManager::remove(std::string_view path, ConnId conn, WatchMode mode) {
@@ -76,14 +91,15 @@ bool WatchManager::remove(std::string_view path, ConnId conn, WatchMode mode) {
 }
 
 void WatchManager::remove_all(ConnId conn) {
-  const auto paths = by_conn_.find(conn);
-  if (paths == by_conn_.end()) return;
-  for (const std::string& path : paths->second) {
+  const auto watched = by_conn_.find(conn);
+  if (watched == by_conn_.end()) return;
+  bytes_ -= watched->second.bytes;
+  for (const std::string& path : watched->second.paths) {
     const auto it = by_path_.find(path);
     clear_modes(it->second, conn, WatchMode::kAny);
     if (it->second.empty()) by_path_.erase(it);
   }
-  by_conn_.erase(paths);
+  by_conn_.erase(watched);
 }
 
 std::vector<ConnId> WatchManager::trigger(std::string_view path, EventType type, const WatchSink& sink,
@@ -128,7 +144,7 @@ size_t WatchManager::watch_count() const {
 
 std::map<ConnId, std::set<std::string>> WatchManager::by_connection() const {
   std::map<ConnId, std::set<std::string>> out;
-  for (const auto& [conn, paths] : by_conn_) out[conn].insert(paths.begin(), paths.end());
+  for (const auto& [conn, watched] : by_conn_) out[conn].insert(watched.paths.begin(), watched.paths.end());
   return out;
 }
 

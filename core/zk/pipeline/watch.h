@@ -42,6 +42,9 @@ class WatchManager {
   std::vector<ConnId> trigger(std::string_view path, EventType type, const WatchSink& sink,
                               const std::vector<ConnId>* suppress = nullptr);
   size_t watch_count() const;  // pairs of connection and path
+  // Estimates of the memory for all watches, and for those of one connection.
+  size_t bytes() const { return bytes_; }
+  size_t bytes(ConnId conn) const;
   size_t path_count() const { return by_path_.size(); }
   size_t connection_count() const { return by_conn_.size(); }
   std::map<ConnId, std::set<std::string>> by_connection() const;
@@ -61,7 +64,12 @@ class WatchManager {
     bool operator()(std::string_view a, std::string_view b) const { return a == b; }
   };
   boost::unordered_flat_map<std::string, Watchers, Hash, Equal> by_path_;
-  boost::unordered_flat_map<ConnId, std::set<std::string, std::less<>>> by_conn_;
+  struct Watched {
+    std::set<std::string, std::less<>> paths;
+    size_t bytes = 0;
+  };
+  boost::unordered_flat_map<ConnId, Watched> by_conn_;
+  size_t bytes_ = 0;
   size_t recursive_ = 0;
 };
 
@@ -77,6 +85,8 @@ class Watches {
   void created(std::string_view path, const WatchSink& sink);
   void deleted(std::string_view path, const WatchSink& sink);
   void data_changed(std::string_view path, const WatchSink& sink);
+  size_t bytes() const { return data.bytes() + child.bytes(); }
+  size_t bytes(ConnId conn) const { return data.bytes(conn) + child.bytes(conn); }
   bool empty() const { return data.path_count() == 0 && child.path_count() == 0; }
 };
 

@@ -212,3 +212,21 @@ TEST_CASE("the total size of in-flight requests is limited") {
   s.request(b, 2, OpCode::kCreate, create("/c", std::string(600, 'x')));  // completed requests no longer count
   CHECK_FALSE(s.inbox[b].paused);
 }
+
+TEST_CASE("if watches exceed their budget, the network that has the most loses a connection") {
+  Server s;
+  s.config.outstanding_bytes_max = 50'000;
+  const auto watch = [&](ConnId conn, int count) {
+    for (int i = 0; i < count && !s.inbox[conn].closed; ++i) {
+      s.request(conn, i + 1, OpCode::kExists, PathRequest{"/" + std::to_string(i), true});
+    }
+  };
+  const ConnId innocent = s.client(10000, "10.0.0.1");
+  watch(innocent, 50);
+  for (int i = 1; i <= 20; ++i) watch(s.client(10000, "2001:db8::" + std::to_string(i)), 20);
+  watch(innocent, 60);
+  CHECK_FALSE(s.inbox[innocent].closed);
+  CHECK(s.pipeline->watches().bytes() <= 100'000);
+  s.run([&](Effects& out) { s.pipeline->close_all(out); });
+  CHECK(s.pipeline->watches().bytes() == 0);
+}
