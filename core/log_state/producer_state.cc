@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/check.h"
+#include "core/base/log.h"
 #include "core/bytes/checksum.h"
 #include "core/bytes/reader.h"
 #include "core/bytes/writer.h"
@@ -50,6 +52,65 @@ Result<ProducerBatchInfo> producer_batch_info(Bytes batch) {
   KZ_TRY(info.marker, kafka::parse_end_txn_marker(record));
   info.timestamp = record.timestamp;
   return info;
+}
+
+struct ProducerStateTable::Share {
+  Share(std::shared_ptr<ProducerBudget> whole, std::string name)
+      : budget(std::move(whole)), topic_partition(std::move(name)) {
+    ++budget->tables;
+  }
+  Share(const Share&) = delete;
+  ~Share() {
+    count(0);
+    --budget->tables;
+  }
+  void count(size_t now) { budget->producers += now - std::exchange(producers, now); }
+
+  const std::shared_ptr<ProducerBudget> budget;
+  const std::string topic_partition;
+  size_t producers = 0;
+  size_t next_eviction_size = 0;  // avoids a scan for each new producer if most have open transactions
+  bool warned = false;
+};
+
+void ProducerStateTable::set_budget(std::shared_ptr<ProducerBudget> budget, std::string topic_partition) {
+  if (!budget) return;
+  share_ = std::make_shared<Share>(std::move(budget), std::move(topic_partition));
+  share_->count(size());
+}
+
+void ProducerStateTable::evict_if_over_budget() {
+  const ProducerBudget& budget = *share_->budget;
+  if (budget.producers < budget.producers_max || size() < share_->next_eviction_size) return;
+  if (size() < std::max(budget.producers_max / budget.tables, ProducerBudget::kShareMin)) return;
+  // Offsets give the order, because clients choose the timestamps.
+  std::vector<std::pair<Offset, int64_t>> idle;
+  for (const auto& [id, s] : producers_) {
+    const Offset data_offset = s.batch_count == 0 ? -1 : s.batches[s.batch_count - 1u].last_offset;
+    if (s.current_txn_first_offset < 0) idle.emplace_back(std::max(data_offset, s.last_marker_offset), id);
+  }
+  if (!std::exchange(share_->warned, true)) {
+    log::Logger("kafka.log.ProducerStateManager")
+        .warn(
+            "Forgetting the least recently active of the {} producers of {}: the memory budget allows {} in all "
+            "partitions. Look for clients that create many producers, or give the broker more memory",
+            size(), share_->topic_partition, budget.producers_max);
+  }
+  const auto kept = idle.begin() + std::ssize(idle) / 4;
+  std::ranges::nth_element(idle, kept);
+  for (auto it = idle.begin(); it != kept; ++it) {
+    expired_marker_offset_ = std::max(expired_marker_offset_, producers_.at(it->second).last_marker_offset);
+    producers_.erase(it->second);
+  }
+  share_->next_eviction_size = size() + size() / 8;
+}
+
+void ProducerStateTable::release_memory() {
+  if (size() < producers_.bucket_count() / 4) producers_.rehash(0);
+  if (!share_) return;
+  if (size() < share_->producers) share_->warned = false;
+  share_->count(size());
+  share_->next_eviction_size = 0;
 }
 
 std::optional<ProducerBatch> ProducerStateTable::find_duplicate(const ProducerBatchInfo& batch) const {
@@ -132,6 +193,10 @@ bool ProducerStateTable::has_marker_since(int64_t producer_id, Offset offset) co
 }
 
 std::optional<CompletedTxn> ProducerStateTable::apply(const ProducerBatchInfo& batch) {
+  if (share_ && !producers_.contains(batch.producer_id)) {
+    evict_if_over_budget();
+    share_->count(size() + 1);
+  }
   ProducerState& s = producers_[batch.producer_id];
   if (batch.empty_control) return std::nullopt;
   if (batch.marker) {
@@ -190,6 +255,7 @@ void ProducerStateTable::remove_expired(int64_t now_ms) {
     expired_marker_offset_ = std::max(expired_marker_offset_, e.second.last_marker_offset);
     return true;
   });
+  release_memory();
 }
 
 void ProducerStateTable::clear(Offset end_offset) {
@@ -198,6 +264,7 @@ void ProducerStateTable::clear(Offset end_offset) {
   unreplicated_.clear();
   end_offset_ = end_offset;
   expired_marker_offset_ = -1;
+  release_memory();
 }
 
 const ProducerState* ProducerStateTable::find(int64_t producer_id) const {
@@ -301,6 +368,7 @@ Status ProducerStateTable::load_snapshot(std::string_view bytes, Offset end_offs
     if (s.current_txn_first_offset >= 0) ongoing_[s.current_txn_first_offset] = {id, -1};
     producers_[id] = s;
   }
+  if (share_) share_->count(size());
   return {};
 }
 

@@ -7,9 +7,11 @@
 // coordinatorEpoch, int64 currentTxnFirstOffset (-1 for none). Only the last batch of each producer is stored.
 #pragma once
 #include <array>
+#include <atomic>
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <expected>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -97,11 +99,26 @@ class SnapshotReader {
   int32_t left_;
 };
 
+// Limits the producers in the tables of all logs. Beyond the limit, a table that has more than an equal share forgets
+// its least recently active producers when it gets a new one, as if they had expired. A client therefore affects only
+// partitions that it can write to, and followers and recovery need not know who wrote a batch. Thread-safe.
+struct ProducerBudget {
+  static constexpr size_t kProducerBytes = 512;  // includes the unused capacity of the hash table
+  static constexpr size_t kShareMin = 64;        // producers
+  explicit ProducerBudget(size_t bytes) : producers_max(bytes / kProducerBytes) {}
+  const size_t producers_max;
+  std::atomic<size_t> producers{0};
+  std::atomic<size_t> tables{0};
+};
+
 // Call check() before writing a batch and apply() afterwards, so that a failed write leaves the state unchanged. Not
 // thread-safe: guarded by the log's mutex.
 class ProducerStateTable {
  public:
   explicit ProducerStateTable(int64_t expiration_ms = 86'400'000) : expiration_ms_(expiration_ms) {}
+
+  // Makes the table count against `budget`, unless that is null. The name is for log messages.
+  void set_budget(std::shared_ptr<ProducerBudget> budget, std::string topic_partition);
 
   // Returns the cached batch with the same epoch and sequence range, if there is one.
   std::optional<ProducerBatch> find_duplicate(const ProducerBatchInfo& batch) const;
@@ -150,6 +167,11 @@ class ProducerStateTable {
     int64_t producer_id;
     Offset last_offset;  // -1 while open
   };
+  struct Share;
+  // Call before adding a producer.
+  void evict_if_over_budget();
+  // Call after removing producers.
+  void release_memory();
   bool expired(const ProducerState& state, int64_t now_ms) const {
     // Timestamps come from clients and may have any value, so the subtraction must not overflow.
     int64_t age_ms = 0;
@@ -161,6 +183,7 @@ class ProducerStateTable {
   boost::unordered_flat_map<int64_t, ProducerState> producers_;
   std::map<Offset, Txn> ongoing_;       // by first offset
   std::map<Offset, Txn> unreplicated_;  // ended, but the marker is not below the high watermark yet
+  std::shared_ptr<Share> share_;        // null without a budget
   Offset end_offset_ = 0;
   Offset expired_marker_offset_ = -1;  // the latest marker of any producer that has expired
 };

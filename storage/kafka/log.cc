@@ -56,6 +56,7 @@ Log::Log(LogState state, std::shared_ptr<const LogEnvironment> environment, cons
   KZ_ASSERT(segments_.begin()->first <= log_start_ && log_start_ <= log_end_ && recovery_point_ <= log_end_);
   active_size_ = active()->size();
   KZ_ASSERT(segments_.rbegin()->first <= log_end_);
+  producers_.set_budget(env().producer_budget, tp_name_);
   set_config(config);
   publish_stable_offset();
 }
@@ -1611,6 +1612,7 @@ Result<log_state::ProducerStateTable> Log::producers_before(Offset end) {
   std::unique_lock lock(mutex_);
   const Offset start = std::min<Offset>(log_start_, end);
   log_state::ProducerStateTable table(producers_.expiration_ms());
+  table.set_budget(env().producer_budget, tp_name_);
   last_snapshot_offset_ = 0;  // later snapshots are deleted even if the rebuild fails
   lock.unlock();              // only the holder of job_mutex_ changes dir_ and segments_
   KZ_TRY(const Offset used, rebuild_producers(fs_, dir_, segments_, start, end, INT64_MIN, table));

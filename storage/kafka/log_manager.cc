@@ -52,6 +52,7 @@ bool LogManager::submit(DiskPool& pool, DiskPool::Job job) {
 void LogManager::make_environment(Directory& directory, int sync_threads) {
   auto environment = std::make_shared<LogEnvironment>();
   environment->fs = &fs_;
+  environment->producer_budget = producer_budget_;
   environment->defer_write = options_.defer_write;
   if (options_.background) {
     const auto start = [this](std::unique_ptr<DiskPool>& pool, const char* name, int threads) {
@@ -639,6 +640,7 @@ Result<std::shared_ptr<Log>> LogManager::load_one(Directory& d, const std::strin
   options.config = config_for(tp.topic);
   options.now_ms = wall_ms();
   options.producer_expiration_ms = producer_expiration_ms_;
+  options.producer_budget = producer_budget_;
   KZ_TRY(LogState state, load_log(fs_, d.path + "/" + name, tp, options));
   auto log = std::make_shared<Log>(std::move(state), d.environment, options.config);
   log->set_high_watermark(value(high_watermarks));

@@ -81,6 +81,8 @@ class LogManager final : public LogStore {
   void write_checkpoints(CheckpointKind kind);
   void remove_expired_producers(Now now);
   void set_producer_expiration(int64_t expiration_ms);
+  // Limits the memory for the producer state of all logs; see ProducerBudget. Call it before load().
+  void limit_producers(size_t bytes) { producer_budget_ = std::make_shared<log_state::ProducerBudget>(bytes); }
   // Removes files that were renamed for deletion and whose delay has elapsed. The periodic tasks also call this.
   void remove_due(int64_t wall_ms);
   // Returns true if every online directory had the clean shutdown marker.
@@ -163,6 +165,7 @@ class LogManager final : public LogStore {
   log::Logger log_;
   std::vector<std::unique_ptr<Directory>> directories_;  // fixed after open()
   std::atomic<int64_t> producer_expiration_ms_;
+  std::shared_ptr<log_state::ProducerBudget> producer_budget_;
   struct DuplicateLog {
     Entry entry;
     bool is_future;

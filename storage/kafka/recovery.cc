@@ -179,6 +179,7 @@ class LogLoader {
     out_.dir = dir;
     out_.tp = tp;
     out_.producers = log_state::ProducerStateTable(options.producer_expiration_ms);
+    out_.producers.set_budget(options.producer_budget, partition_directory(tp));
   }
 
   Result<LogState> run() {

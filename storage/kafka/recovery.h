@@ -17,6 +17,7 @@ struct LoadOptions {
   LogConfig config;
   int64_t now_ms = 0;
   int64_t producer_expiration_ms = 86'400'000;
+  std::shared_ptr<log_state::ProducerBudget> producer_budget{};  // optional
 };
 
 // Loads the log in an existing directory, which may be empty. Corrupt data is repaired and is not an error. The caller

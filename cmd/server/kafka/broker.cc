@@ -287,6 +287,7 @@ Task<Started> BrokerServer::Impl::load() {
   auto loading = zookeeper_->call<void>("configurations", [&](auto done) { member_->load_configs(std::move(done)); });
   Started configs = co_await loading;
   if (!configs) co_return configs;
+  if (memory_.producers > 0) storage_->limit_producers(memory_.producers);
   report_waiting("the logs to be loaded");
   Started read = storage_->load(*configs_, cores(), memory_.frames);
   logs_loaded_ = read.has_value();

@@ -208,6 +208,7 @@ BrokerStorage::BrokerStorage(std::unique_ptr<Impl> impl) : impl_(std::move(impl)
 BrokerStorage::~BrokerStorage() = default;
 
 LogStore& BrokerStorage::logs() { return impl_->logs_; }
+void BrokerStorage::limit_producers(size_t bytes) { impl_->logs_.limit_producers(bytes); }
 std::vector<const storage::DiskPool*> BrokerStorage::pools() const { return impl_->logs_.pools(); }
 std::string BrokerStorage::session_file() const { return impl_->config_.data_dirs.front() + "/" + kSessionFile; }
 std::string BrokerStorage::lock_identity() const { return impl_->logs_.lock_identity(); }

@@ -29,6 +29,8 @@ class BrokerStorage {
   ~BrokerStorage();
 
   LogStore& logs();
+  // Limits the memory for the producer state of all logs. Call it before load().
+  void limit_producers(size_t bytes);
   std::string session_file() const;
   // FileLock::identity() of the directory that holds the session file.
   std::string lock_identity() const;

@@ -203,3 +203,28 @@ TEST_CASE("sequence arithmetic and expiration do not overflow") {
   forever.remove_expired(kNowMs);
   CHECK(forever.size() == 1);
 }
+
+TEST_CASE("a partition with too many producers forgets its least recently active ones, and no other partition does") {
+  const auto budget = std::make_shared<ProducerBudget>(1000 * ProducerBudget::kProducerBytes);
+  ProducerStateTable flooded, other;
+  flooded.set_budget(budget, "flooded-0");
+  other.set_budget(budget, "other-0");
+  Offset end = 0;
+  flooded.apply(batch(1, 0, 0, 1, end++, true));
+  flooded.apply(marker(2, 0, end++, kafka::ControlType::kAbort));
+  for (int32_t i = 0; i < 10'000; ++i) {
+    flooded.apply(batch(100 + i, 0, 0, 1, end++, false, INT64_MAX));
+    if (i % 100 != 0) continue;
+    flooded.apply(batch(3, 0, i / 100, 1, end++));
+    other.apply(batch(i, 0, 0, 1, i));
+  }
+  CHECK(flooded.size() <= 1000);
+  CHECK(other.size() == 100);
+  CHECK(flooded.txn_state(1, 0).open);
+  CHECK((flooded.find(2) == nullptr && flooded.has_marker_since(2, 1)));
+  CHECK(flooded.find_duplicate(batch(3, 0, 95, 1, end)));
+  CHECK(budget->producers == flooded.size() + 100);
+  flooded = ProducerStateTable();
+  other.remove_expired(INT64_MAX);
+  CHECK(budget->producers == 0);
+}
