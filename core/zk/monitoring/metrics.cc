@@ -111,7 +111,8 @@ Value* KeyedMetric<Value>::at(std::string_view key) {
   if (last_ < entries_.size() && entries_[last_]->first == key) return &entries_[last_]->second;
   const auto it = index_.find(key);
   if (it == index_.end()) {
-    if (entries_.size() >= kKeysMax) return nullptr;
+    constexpr size_t kKeyBytesMax = 1024;  // a key stays after its znode is deleted
+    if (entries_.size() >= kKeysMax || key.size() > kKeyBytesMax) return nullptr;
     entries_.push_back(std::make_unique<std::pair<std::string, Value>>(std::string(key), Value{}));
     last_ = entries_.size() - 1;
     index_.emplace(entries_.back()->first, last_);

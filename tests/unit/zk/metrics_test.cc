@@ -69,6 +69,8 @@ TEST_CASE("keyed metrics use Java's hash order and a bounded number of keys") {
   CHECK(t["sum_app_write_per_namespace"] == "16");
   CHECK(t["avg_app_write_per_namespace"] == "8.0");
   CHECK(t["app_quota_exceeded_error_per_namespace"] == "1");
+  m.add(BasicSet::kWritePerNamespace, std::string(2000, 'x'), 1);
+  CHECK(texts(m).size() == t.size());
   for (int i = 0; i < 3000; ++i) m.add(BasicSet::kWritePerNamespace, "n" + std::to_string(i), 1);
   CHECK(texts(m).size() == t.size() + 5 * (KeyedMetric<SampledSummary>::kKeysMax - 1));
   m.reset();
