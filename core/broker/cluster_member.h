@@ -30,9 +30,11 @@ namespace kz::broker {
 class ClusterMember : private ZkPort::Listener {
  public:
   struct Host {
-    // Runs jobs that apply control requests, one at a time, on a thread that may block on disk I/O. The owner drains it
-    // before destroying the member. If empty, jobs run on the executor.
+    // Runs jobs that apply control requests, one at a time, on a thread that may wait for the log store. The owner
+    // drains it before destroying the member. If empty, jobs run on the executor.
     std::function<void(std::move_only_function<void()> job)> run;
+    // Runs the coordinators' loads and unloads. The owner drains it after stop().
+    CoordinatorLog::Run run_load;
     // Creates the controller's channels to brokers in other processes. If empty, those brokers are unreachable.
     BrokerChannelFactory channels;
     // Reports partitions for which this broker became leader or follower, or stopped being a replica. May be called
@@ -74,6 +76,8 @@ class ClusterMember : private ZkPort::Listener {
   // Notifies the controller that a log directory failed. The controller then sends LeaderAndIsr for every replica and
   // marks those in the failed directory as offline. The next run of this broker will not consider its logs complete.
   void on_log_dir_failure();
+  // Makes the controller send LeaderAndIsr for every replica again. The responses tell it which ones are offline.
+  void notify_log_dir_failure();
   // Stops the controller and the coordinators. The ephemeral znodes disappear when the owner closes the session.
   void stop();
 
@@ -97,7 +101,6 @@ class ClusterMember : private ZkPort::Listener {
   void on_session_expired() override;
   void on_connection_changed(bool connected) override;
   void set_awaiting_roles(bool awaiting);
-  void notify_log_dir_failure();
   Controller::Host controller_host(BrokerChannelFactory channels);
   MarkerSender::Host marker_host(decltype(MarkerSender::Host::send_remote) send_remote);
   void apply_config(const std::string& type, const std::string& entity, const ConfigMap& config);

@@ -29,8 +29,8 @@ ErrorCode coordinator_error(kafka::ErrorCode code) {
   }
 }
 
-CoordinatorLog::CoordinatorLog(std::string_view topic, int32_t partitions, ReplicaManager& replicas)
-    : topic_(topic), partitions_(partitions), replicas_(replicas) {}
+CoordinatorLog::CoordinatorLog(std::string_view topic, int32_t partitions, ReplicaManager& replicas, Run run)
+    : topic_(topic), partitions_(partitions), replicas_(replicas), run_(std::move(run)) {}
 
 int32_t CoordinatorLog::partition_of(std::string_view key) const {
   const MetadataImagePtr image = replicas_.image();
@@ -76,11 +76,16 @@ std::vector<CoordinatorLog::ElectedPartition> CoordinatorLog::on_election(
   return out;
 }
 
-void CoordinatorLog::loaded(const CoordinatorEpoch& coordinator_epoch) {
+template <class Update>
+void CoordinatorLog::update_owned(const CoordinatorEpoch& coordinator_epoch, Update update) {
   owned_.with([&](auto& all) {
     Owned& owned = all[coordinator_epoch.partition];
-    if (owned.coordinator_epoch.get() == &coordinator_epoch) owned = {owned.coordinator_epoch, false};
+    if (owned.coordinator_epoch.get() == &coordinator_epoch) update(owned);
   });
+}
+
+void CoordinatorLog::loaded(const CoordinatorEpoch& coordinator_epoch) {
+  update_owned(coordinator_epoch, [](Owned& owned) { owned = {owned.coordinator_epoch, false}; });
 }
 
 void CoordinatorLog::record_deleted_topics(const std::vector<std::string>& topics) {
@@ -110,7 +115,38 @@ std::vector<CoordinatorEpochPtr> CoordinatorLog::on_resignation(const ReplicaMan
 }
 
 void CoordinatorLog::defer_load(const ElectedPartition& elected) {
-  owned_.with([&](auto& all) { all[elected.coordinator_epoch->partition].deferred = elected.partition; });
+  update_owned(*elected.coordinator_epoch, [&](Owned& owned) { owned.deferred = elected.partition; });
+}
+
+void CoordinatorLog::schedule_load(const ElectedPartition& elected, Job job) {
+  const TopicPartition& tp = elected.partition->topic_partition();
+  schedule(tp.partition, {replicas_.store().directory_of(tp), std::move(job)});
+}
+
+void CoordinatorLog::schedule_unload(const CoordinatorEpoch& ended, Job job) {
+  schedule(ended.partition, {{}, std::move(job)});
+}
+
+void CoordinatorLog::schedule(int32_t partition, QueuedJob queued) {
+  if (!run_) return queued.job();
+  const bool idle = jobs_.with([&](auto& all) {
+    all[partition].push_back(std::move(queued));
+    return all[partition].size() == 1;
+  });
+  if (idle) start_next_job(partition);
+}
+
+void CoordinatorLog::start_next_job(int32_t partition) {
+  QueuedJob next = jobs_.with([&](auto& all) { return std::move(all.at(partition).front()); });
+  run_(next.directory, [this, partition, job = std::move(next.job)]() mutable {
+    if (stopped_) return;
+    job();
+    const bool more = jobs_.with([&](auto& all) {
+      all.at(partition).pop_front();
+      return !all.at(partition).empty();
+    });
+    if (more) start_next_job(partition);
+  });
 }
 
 bool CoordinatorLog::load_records(const ElectedPartition& elected, int32_t buffer_bytes, size_t& skipped,
@@ -123,7 +159,8 @@ bool CoordinatorLog::load_records(const ElectedPartition& elected, int32_t buffe
     defer_load(elected);
     return false;
   }
-  const Status read = replay(log, buffer_bytes, skipped, each);
+  const Status read = replay(elected, buffer_bytes, skipped, each);
+  if (abandoned(elected)) return false;  // a follower's log may have been truncated during the replay
   if (read) return true;
   const int32_t number = elected.coordinator_epoch->partition;
   const std::string reason = fmt::format("Error loading {}-{}: {}", topic_, number, error_text(read.error()));
@@ -135,16 +172,19 @@ bool CoordinatorLog::load_records(const ElectedPartition& elected, int32_t buffe
   if (!start_moved && !log.offline()) log.storage_failed(read.error(), "loading coordinator state");
   if (log.offline()) {
     // No control request removes an offline partition. Resign here, so that clients look for another coordinator.
-    owned_.with([&](auto& all) { all.erase(number); });
+    update_owned(*elected.coordinator_epoch, [](Owned& owned) { owned = {}; });
     return false;
   }
   defer_load(elected);
-  const bool first = owned_.with([&](auto& all) { return !std::exchange(all[number].warned, true); });
+  bool first = false;
+  update_owned(*elected.coordinator_epoch, [&](Owned& owned) { first = !std::exchange(owned.warned, true); });
   if (first) log_.warn("{}; retrying", reason);
   return false;
 }
 
-Status CoordinatorLog::replay(PartitionLog& log, int32_t buffer_bytes, size_t& skipped, const Replay& each) const {
+Status CoordinatorLog::replay(const ElectedPartition& elected, int32_t buffer_bytes, size_t& skipped,
+                              const Replay& each) const {
+  PartitionLog& log = elected.partition->log();
   kafka::Decompressor decompressor;
   const auto replay_batch = [&](const Slice& batch) {
     const kafka::BatchView view(batch.bytes());
@@ -171,7 +211,7 @@ Status CoordinatorLog::replay(PartitionLog& log, int32_t buffer_bytes, size_t& s
   };
   Offset at = log.log_start_offset();
   const Offset end = planted_bugs.load_to_high_watermark ? log.high_watermark() : log.log_end_offset();
-  while (at < end) {
+  while (at < end && !abandoned(elected)) {
     KZ_TRY(const LogReadInfo read, log.read(at, buffer_bytes, end, true));
     if (read.records.empty()) break;
     const Result<Slice> bytes = replicas_.store().load(read.records);

@@ -3,6 +3,7 @@
 // and appends new ones. Source: GroupMetadataManager.scala, TransactionStateManager.scala @ 3.4.0.
 #pragma once
 #include <atomic>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -36,8 +37,13 @@ using CoordinatorEpochPtr = std::shared_ptr<CoordinatorEpoch>;
 // Thread-safe. Leadership changes come from one thread at a time.
 class CoordinatorLog {
  public:
+  using Job = std::move_only_function<void()>;
+  // Runs a job on a thread that may wait for the disk of the log directory `directory`, which is empty if the job reads
+  // no files. If there is no such function, jobs run inline.
+  using Run = std::function<void(const std::string& directory, Job job)>;
+
   // `partitions` is the partition count to assume until the topic exists. `replicas` must outlive the object.
-  CoordinatorLog(std::string_view topic, int32_t partitions, ReplicaManager& replicas);
+  CoordinatorLog(std::string_view topic, int32_t partitions, ReplicaManager& replicas, Run run = {});
 
   int32_t partition_of(std::string_view key) const;
   // Returns the partition's current coordinator epoch, or kCoordinatorLoadInProgress or kNotCoordinator.
@@ -61,12 +67,18 @@ class CoordinatorLog {
   std::vector<std::string> deleted_while_loading(const CoordinatorEpoch& coordinator_epoch) const;
   // Returns the coordinator epochs that `change` ends, and marks them as resigned. Later appends in them fail.
   std::vector<CoordinatorEpochPtr> on_resignation(const ReplicaManager::LeadershipChange& change);
+  // Run the job that loads or unloads a partition. The jobs of one partition run one at a time and in order, so an
+  // unload also removes what a load has cached after the resignation.
+  void schedule_load(const ElectedPartition& elected, Job job);
+  void schedule_unload(const CoordinatorEpoch& ended, Job job);
+  // Aborts the loads in progress, and drops the jobs that have not started.
+  void stop() { stopped_ = true; }
 
   // ---- records ----
   using Replay = std::function<void(const kafka::BatchView&, const kafka::RecordView&)>;
   // Replays every record of the log in order, including control records. `skipped` counts undecodable batches. Returns
   // false if the replayed state may be incomplete and must not be served. The load is then deferred, or abandoned if
-  // the log directory is offline.
+  // the coordinator has resigned or the log directory is offline.
   bool load_records(const ElectedPartition& elected, int32_t buffer_bytes, size_t& skipped, const Replay& each);
   // Appends a batch. `done` is called once: either inline, or later on the caller's executor. It is not
   // called if this object has been destroyed. The error is kNotLeaderOrFollower if the coordinator has resigned.
@@ -82,7 +94,17 @@ class CoordinatorLog {
     bool warned = false;
     std::vector<std::string> deleted_topics{};
   };
-  Status replay(PartitionLog& log, int32_t buffer_bytes, size_t& skipped, const Replay& each) const;
+  struct QueuedJob {
+    std::string directory;
+    Job job;
+  };
+  void schedule(int32_t partition, QueuedJob queued);
+  void start_next_job(int32_t partition);
+  bool abandoned(const ElectedPartition& elected) const { return stopped_ || elected.coordinator_epoch->resigned; }
+  Status replay(const ElectedPartition& elected, int32_t buffer_bytes, size_t& skipped, const Replay& each) const;
+  // Calls update(Owned&), unless the coordinator epoch has ended.
+  template <class Update>
+  void update_owned(const CoordinatorEpoch& coordinator_epoch, Update update);
   void defer_load(const ElectedPartition& elected);
 
   const std::string_view topic_;
@@ -90,6 +112,9 @@ class CoordinatorLog {
   ReplicaManager& replicas_;
   log::Logger log_{"state.change.logger"};
   Guarded<std::map<int32_t, Owned>> owned_;
+  const Run run_;
+  Guarded<std::map<int32_t, std::deque<QueuedJob>>> jobs_;  // by partition; the first one is running
+  std::atomic<bool> stopped_{false};
   std::shared_ptr<int> alive_ = std::make_shared<int>(0);
 };
 

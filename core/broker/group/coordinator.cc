@@ -48,13 +48,13 @@ void add_group_records(kafka::BatchBuilder& builder, const std::vector<GroupReco
 }  // namespace
 
 GroupCoordinator::GroupCoordinator(CoordinatorConfig config, ReplicaManager& replicas, Executor& executor,
-                                   uint64_t seed)
+                                   uint64_t seed, CoordinatorLog::Run run_load)
     : config_(std::move(config)),
       replicas_(replicas),
       executor_(executor),
       rng_(seed),
       log_("kafka.coordinator.group.GroupCoordinator", fmt::format("GroupCoordinator {}", replicas.self())),
-      coordinator_log_(kafka::kOffsetsTopic, config_.partitions, replicas) {}
+      coordinator_log_(kafka::kOffsetsTopic, config_.partitions, replicas, std::move(run_load)) {}
 
 GroupCoordinator::~GroupCoordinator() { executor_.cancel(expiry_timer_); }
 
@@ -66,6 +66,7 @@ void GroupCoordinator::startup() {
 }
 
 void GroupCoordinator::shutdown() {
+  coordinator_log_.stop();
   active_ = false;
   executor_.cancel(expiry_timer_);
   expiry_timer_ = 0;

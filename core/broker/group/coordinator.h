@@ -44,15 +44,17 @@ struct CoordinatorConfig {
 
 class GroupCoordinator {
  public:
-  // Timers run on `executor`. Both references must outlive the coordinator.
-  GroupCoordinator(CoordinatorConfig config, ReplicaManager& replicas, Executor& executor, uint64_t seed);
+  // Timers run on `executor`. Both references must outlive the coordinator, and it must outlive the jobs
+  // that it passes to `run_load`.
+  GroupCoordinator(CoordinatorConfig config, ReplicaManager& replicas, Executor& executor, uint64_t seed,
+                   CoordinatorLog::Run run_load = {});
   ~GroupCoordinator();
 
   // Call on the executor.
   void startup();
   void shutdown();
-  // Loads and unloads partitions of __consumer_offsets, and ignores other topics. If loading() is still true afterward,
-  // a load was deferred. The next call retries it, even with an empty change.
+  // Starts to load and unload partitions of __consumer_offsets, and ignores other topics. While loading() is true, a
+  // load may have been deferred. The next call retries it, even with an empty change.
   void on_leadership_change(const ReplicaManager::LeadershipChange& change);
   // Removes the committed offsets of deleted topics. Call on the executor.
   void on_topics_deleted(const std::vector<std::string>& topics);

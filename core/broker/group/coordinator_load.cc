@@ -25,8 +25,10 @@ struct GroupCoordinator::Loaded {
 };
 
 void GroupCoordinator::on_leadership_change(const ReplicaManager::LeadershipChange& change) {
-  for (const CoordinatorEpochPtr& ended : coordinator_log_.on_resignation(change)) unload(ended);
-  for (const auto& elected : coordinator_log_.on_election(change)) load(elected);
+  for (const CoordinatorEpochPtr& ended : coordinator_log_.on_resignation(change))
+    coordinator_log_.schedule_unload(*ended, [this, ended] { unload(ended); });
+  for (const auto& elected : coordinator_log_.on_election(change))
+    coordinator_log_.schedule_load(elected, [this, elected] { load(elected); });
 }
 
 void GroupCoordinator::load(const CoordinatorLog::ElectedPartition& elected) {

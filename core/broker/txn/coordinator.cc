@@ -35,14 +35,14 @@ constexpr size_t kTombstoneBatchBytes = 16384;
 }  // namespace
 
 TransactionCoordinator::TransactionCoordinator(TxnConfig config, ReplicaManager& replicas, NewId new_id,
-                                               MarkerSender& markers, Executor& executor)
+                                               MarkerSender& markers, Executor& executor, CoordinatorLog::Run run_load)
     : config_(config),
       new_id_(std::move(new_id)),
       markers_(markers),
       executor_(executor),
       log_("kafka.coordinator.transaction.TransactionCoordinator",
            fmt::format("TransactionCoordinator id={}", replicas.self())),
-      coordinator_log_(kafka::kTransactionsTopic, config.partitions, replicas) {}
+      coordinator_log_(kafka::kTransactionsTopic, config.partitions, replicas, std::move(run_load)) {}
 
 TransactionCoordinator::~TransactionCoordinator() { shutdown(); }
 
@@ -55,6 +55,7 @@ void TransactionCoordinator::startup() {
 }
 
 void TransactionCoordinator::shutdown() {
+  coordinator_log_.stop();
   active_ = false;
   executor_.cancel(std::exchange(abort_timer_, 0));
   executor_.cancel(std::exchange(expiry_timer_, 0));
@@ -313,17 +314,21 @@ void TransactionCoordinator::write_tombstones(const CoordinatorEpochPtr& coordin
 // ---- leadership ----
 
 void TransactionCoordinator::on_leadership_change(const ReplicaManager::LeadershipChange& change) {
-  for (const CoordinatorEpochPtr& ended : coordinator_log_.on_resignation(change)) {
-    const std::vector<IdPtr> gone = ids_.take(ended);
-    for (const IdPtr& entry : gone) {
-      TxnEffects out;
-      entry->with([&](Transaction& t) { t.unload(out); });
-      for (auto& call : out.calls) call();
-    }
-    log_.info("Resigned as the coordinator of {}-{}; {} transactional ids are unloaded", kafka::kTransactionsTopic,
-              ended->partition, gone.size());
+  for (const CoordinatorEpochPtr& ended : coordinator_log_.on_resignation(change))
+    coordinator_log_.schedule_unload(*ended, [this, ended] { unload(ended); });
+  for (const auto& elected : coordinator_log_.on_election(change))
+    coordinator_log_.schedule_load(elected, [this, elected] { load(elected); });
+}
+
+void TransactionCoordinator::unload(const CoordinatorEpochPtr& ended) {
+  const std::vector<IdPtr> gone = ids_.take(ended);
+  for (const IdPtr& entry : gone) {
+    TxnEffects out;
+    entry->with([&](Transaction& t) { t.unload(out); });
+    for (auto& call : out.calls) call();
   }
-  for (const auto& elected : coordinator_log_.on_election(change)) load(elected);
+  log_.info("Resigned as the coordinator of {}-{}; {} transactional ids are unloaded", kafka::kTransactionsTopic,
+            ended->partition, gone.size());
 }
 
 void TransactionCoordinator::load(const CoordinatorLog::ElectedPartition& elected) {

@@ -37,16 +37,17 @@ class TransactionCoordinator {
  public:
   // Allocates an unused producer id.
   using NewId = std::function<void(ProducerIds::Done)>;
-  // Timers run on `executor`. All references outlive the coordinator.
+  // Timers run on `executor`. All references outlive the coordinator, and it outlives the jobs that it
+  // passes to `run_load`.
   TransactionCoordinator(TxnConfig config, ReplicaManager& replicas, NewId new_id, MarkerSender& markers,
-                         Executor& executor);
+                         Executor& executor, CoordinatorLog::Run run_load = {});
   ~TransactionCoordinator();
 
   // Call on the executor.
   void startup();
   void shutdown();
-  // Loads and unloads partitions of __transaction_state, and ignores other topics. If loading() is still true
-  // afterward, a load was deferred. The next call retries it, even with an empty change.
+  // Starts to load and unload partitions of __transaction_state, and ignores other topics. While loading() is true, a
+  // load may have been deferred. The next call retries it, even with an empty change.
   void on_leadership_change(const ReplicaManager::LeadershipChange& change);
 
   // ---- requests; see Transaction ----
@@ -103,6 +104,7 @@ class TransactionCoordinator {
   void append_later(const IdPtr& id);
   void init_with(const std::string& id, TxnInit input, Caller caller, Transaction::InitDone done);
   void load(const CoordinatorLog::ElectedPartition& elected);
+  void unload(const CoordinatorEpochPtr& ended);
   void write_tombstones(const CoordinatorEpochPtr& coordinator_epoch, std::vector<IdPtr> idle, Caller caller);
   void repeat(TimerId& timer, int32_t interval_ms, void (TransactionCoordinator::*work)(Caller));
 

@@ -18,8 +18,8 @@ struct CoordinatorFixture {
     f.make_topic(kTopic, 1);
     boot();
   }
-  void boot() {
-    groups = std::make_unique<GroupCoordinator>(config, f.broker->replicas(), f.reactor, 1);
+  void boot(CoordinatorLog::Run run_load = {}) {
+    groups = std::make_unique<GroupCoordinator>(config, f.broker->replicas(), f.reactor, 1, std::move(run_load));
     groups->startup();
     ReplicaManager::LeadershipChange change;
     change.leaders.push_back(f.broker->replicas().find(kTopic, 0));
@@ -131,6 +131,27 @@ TEST_CASE("a new coordinator loads only after its last follower append has compl
   log.append_as_follower(last, 1, c.f.reactor.now(), [](const AppendResult&) {});
   log.drain_queue();
   c.groups->on_leadership_change({});
+  CHECK(c.committed() == 7);
+}
+
+TEST_CASE("a load runs after the leadership change and serves nothing if the coordinator has resigned") {
+  CoordinatorFixture c;
+  REQUIRE(c.commit(7, c.f.reactor.now().wall_ms) == kafka::ErrorCode::kNone);
+  std::deque<CoordinatorLog::Job> jobs;
+  const auto run_next = [&] {
+    REQUIRE(jobs.size() == 1);  // the jobs of a partition never run concurrently
+    jobs.front()();
+    jobs.pop_front();
+  };
+  c.boot([&](const std::string&, CoordinatorLog::Job job) { jobs.push_back(std::move(job)); });
+  c.groups->on_leadership_change({.leaders = {}, .resigned = {{kTopic, 0}}});
+  CHECK(c.groups->coordinator_epoch(0).error() == kafka::ErrorCode::kNotCoordinator);
+  c.groups->on_leadership_change({.leaders = {c.f.broker->replicas().find(kTopic, 0)}, .resigned = {}});
+  for (const char* job : {"the first load", "the unload", "the second load"}) {
+    CAPTURE(job);
+    CHECK(c.groups->coordinator_epoch(0).error() == kafka::ErrorCode::kCoordinatorLoadInProgress);
+    run_next();
+  }
   CHECK(c.committed() == 7);
 }
 
