@@ -46,9 +46,10 @@ Task<> Controller::on_leader_and_isr_response(BrokerId broker, LeadershipResult 
   if (result.code != kafka::ErrorCode::kNone) co_return;
   std::set<TopicPartition> offline = std::move(context_.offline_dirs[broker]);
   std::vector<PartitionReplica> fresh;
+  std::vector<TopicPartition> returned;
   for (PartitionError& p : result.partitions) {
     if (p.code == kafka::ErrorCode::kNone) {
-      offline.erase(p.tp);
+      if (offline.erase(p.tp) > 0) returned.push_back(std::move(p.tp));
     } else if (p.code == kafka::ErrorCode::kKafkaStorageError && offline.insert(p.tp).second) {
       fresh.push_back({std::move(p.tp), broker});
     }
@@ -58,6 +59,13 @@ Task<> Controller::on_leader_and_isr_response(BrokerId broker, LeadershipResult 
   } else {
     context_.offline_dirs[broker] = std::move(offline);
   }
+  // A replica returns when a stalled disk has created its log. It may be the only one that can lead.
+  std::vector<std::string> deleting;
+  for (const TopicPartition& tp : returned) {
+    if (context_.queued_for_deletion(tp.topic)) deleting.push_back(tp.topic);
+  }
+  if (!returned.empty()) co_await trigger_online_state_change(std::move(returned));
+  co_await resume_deletion_of(std::move(deleting));
   if (fresh.empty()) co_return;
   state_log_.info("Mark {} replicas on broker {} as offline", fresh.size(), broker);
   co_await on_replicas_offline(std::move(fresh));
