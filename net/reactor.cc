@@ -6,6 +6,7 @@
 #include <chrono>
 #include <utility>
 
+#include "core/base/blocking.h"
 #include "net/reactor_impl.h"
 
 namespace kz::net {
@@ -31,6 +32,7 @@ void Reactor::Impl::assert_owner() const {
 void Reactor::Impl::set_owned(bool by_this_thread) {
   owner.store(by_this_thread ? std::this_thread::get_id() : std::thread::id{}, std::memory_order_relaxed);
   owned_reactor = by_this_thread ? this : nullptr;
+  if (blocking_forbidden) must_not_block = by_this_thread;
 }
 
 bool Reactor::Impl::loop() {
@@ -163,12 +165,15 @@ void Reactor::run() {
   owned_reactor = outer;
 }
 
+void Reactor::forbid_blocking() { impl_->blocking_forbidden = true; }
+
 bool Reactor::defer_blocking(Work work, Work on_stall) {
   if (owned_reactor == nullptr) return false;
   Impl& r = *owned_reactor;
   ++r.unfinished;  // before the check, so that finish_blocking() cannot miss it
   if (!r.accepts_blocking) {
     r.count_finished();
+    must_not_block = false;  // the server is shutting down, and the caller does the work itself
     return false;
   }
   r.deferred.push_back({std::move(work), std::move(on_stall)});

@@ -45,6 +45,8 @@ class Reactor final : public Executor {
   // startup and shutdown.
   void run_sync(Work fn);
 
+  // Forbids file access in this reactor's events (core/base/blocking.h). Call it before run().
+  void forbid_blocking();
   // For work that is normally quick but may block, such as a write to a file. If called on the owner thread of a
   // reactor, runs `work` after the current event and returns true. Otherwise returns false. `work` counts as running on
   // another thread. If it stalls, a standby thread calls `on_stall` and becomes the owner thread.

@@ -56,6 +56,7 @@ struct Reactor::Impl {
     Work work, on_stall;
   };
   std::deque<BlockingWork> deferred;
+  bool blocking_forbidden = false;
   bool started = false;            // a thread has entered loop()
   std::atomic<int> unfinished{0};  // deferred work that is queued or running
   std::atomic<bool> accepts_blocking{true};

@@ -51,6 +51,8 @@ class DiskPool {
   // Blocks until the queue is empty and no job is running.
   void drain();
   size_t queued() const;
+  // False in the simulator, where jobs make no progress while their submitter waits.
+  bool has_threads() const { return !threads_.empty(); }
   const std::string& name() const { return name_; }
   // Returns how long the oldest job in progress has been running, or zero if the pool is idle.
   Duration longest_running() const {

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/blocking.h"
 #include "core/base/result.h"
 #include "core/bytes/slab.h"
 
@@ -29,7 +30,9 @@ class File {
   // Whether the bytes [position, position + size) can be read without waiting for the disk. Never waits itself.
   virtual bool is_cached(int64_t /*position*/, int64_t /*size*/) { return true; }
   Result<size_t> read_at(MutableBytes into, int64_t position, DiskWait wait) {
-    if (wait == DiskWait::kNever && !is_cached(position, std::ssize(into))) return fail(Errc::kWouldBlock, "pread");
+    if (wait == DiskWait::kAllowed) return pread(into, position);
+    if (!is_cached(position, std::ssize(into))) return fail(Errc::kWouldBlock, "pread");
+    const BlockingScope from_page_cache(Blocking::kAllowed);
     return pread(into, position);
   }
   // Writes all pieces or fails. After an error the content at the end of the file is undefined. ENOSPC and EDQUOT

@@ -16,11 +16,14 @@
 #include <climits>
 #include <cstddef>
 #include <cstdio>
+#include <cstdlib>
 #include <cstring>
 #include <fstream>
 #include <mutex>
 #include <utility>
 
+#include "core/base/blocking.h"
+#include "core/base/check.h"
 #include "core/base/log.h"
 #include "storage/file_descriptor_reserve.h"
 #include "storage/open_files.h"
@@ -64,6 +67,12 @@ Errc code_of(int error) {
   return fail(code_of(error), what, error);
 }
 
+void assert_may_block(const std::string& path) {
+  if (!must_not_block) return;
+  static const bool enabled = std::getenv("KZ_ASSERT_NONBLOCKING") != nullptr;
+  KZ_ASSERT_MSG(!enabled, ("a reactor or control thread accesses " + path).c_str());
+}
+
 // Owns a file descriptor (-1 for none) and closes it on destruction.
 class Descriptor {
  public:
@@ -84,6 +93,7 @@ class PosixFile final : public File {
   PosixFile(Descriptor fd, std::string path) : fd_(std::move(fd)), path_(std::move(path)) {}
 
   Result<size_t> pread(MutableBytes into, int64_t position) override {
+    assert_may_block(path_);
     size_t done = 0;
     while (done < into.size()) {
       const ssize_t n =
@@ -103,6 +113,7 @@ class PosixFile final : public File {
   }
 
   Status pwritev(std::span<const Bytes> pieces, int64_t position) override {
+    assert_may_block(path_);
     recent_writes_.on_write(position);
     std::array<iovec, 64> vectors;
     size_t piece = 0;
@@ -134,6 +145,7 @@ class PosixFile final : public File {
   }
 
   Status sync() override {
+    assert_may_block(path_);
     while (::fdatasync(fd_.get()) != 0) {
       if (errno != EINTR) return fail(Errc::kIo, "fdatasync", errno);
     }
@@ -141,6 +153,7 @@ class PosixFile final : public File {
   }
 
   Status truncate(int64_t size) override {
+    assert_may_block(path_);
     while (::ftruncate(fd_.get(), size) != 0) {
       if (errno != EINTR) return fail_errno("ftruncate");
     }
@@ -207,17 +220,20 @@ class PosixFs final : public FileSystem {
   }
 
   Status rename(const std::string& from, const std::string& to) override {
+    assert_may_block(from);
     if (::rename(from.c_str(), to.c_str()) != 0) return fail_errno("rename");
     return {};
   }
 
   Status link_or_copy(const std::string& from, const std::string& to) override {
+    assert_may_block(from);
     if (::link(from.c_str(), to.c_str()) != 0) return copy_file(from, to);
     KZ_TRY(auto file, open(to, OpenMode::kReadWrite));
     return file->sync();
   }
 
   Status remove(const std::string& path) override {
+    assert_may_block(path);
     if (::remove(path.c_str()) != 0) return fail_errno("remove");
     return {};
   }
@@ -233,6 +249,7 @@ class PosixFs final : public FileSystem {
   }
 
   Status create_directories(const std::string& path) override {
+    assert_may_block(path);
     for (size_t slash = path.find('/', 1); slash != std::string::npos; slash = path.find('/', slash + 1)) {
       KZ_CHECK(make_directory(path.substr(0, slash)));
     }
@@ -255,12 +272,14 @@ class PosixFs final : public FileSystem {
   }
 
   Result<FileInfo> stat(const std::string& path) override {
+    assert_may_block(path);
     struct stat st{};
     if (::stat(path.c_str(), &st) != 0) return fail_errno("stat");
     return FileInfo{st.st_size, st.st_mtim.tv_sec * 1000 + st.st_mtim.tv_nsec / 1'000'000, S_ISDIR(st.st_mode)};
   }
 
   Status set_modified(const std::string& path, int64_t mtime_ms) override {
+    assert_may_block(path);
     const timespec modified{mtime_ms / 1000, mtime_ms % 1000 * 1'000'000};
     const std::array<timespec, 2> times{timespec{0, UTIME_OMIT}, modified};
     if (::utimensat(AT_FDCWD, path.c_str(), times.data(), 0) != 0) return fail_errno("utimensat");
@@ -302,6 +321,7 @@ class PosixFs final : public FileSystem {
   }
 
   Result<std::pair<int64_t, int64_t>> space(const std::string& path) override {
+    assert_may_block(path);
     struct statvfs st{};
     if (::statvfs(path.c_str(), &st) != 0) return fail_errno("statvfs");
     const auto unit = static_cast<int64_t>(st.f_frsize);
@@ -328,6 +348,7 @@ class PosixFs final : public FileSystem {
   // backs off for up to 127 ms in total. If that fails, calls do not wait for the next second, because one request may
   // open thousands of files on a thread that also serves other clients.
   int retry_open(const std::string& path, int flags, mode_t permissions = 0666) {
+    assert_may_block(path);
     constexpr useconds_t kWaitMax = 64'000;
     for (useconds_t wait = 1000;;) {
       const int fd = ::open(path.c_str(), flags, permissions);

@@ -26,8 +26,8 @@ namespace kz::broker {
 class ControlRequestHandler {
  public:
   struct Host {
-    // Runs jobs that create and delete logs, one at a time, on a thread that may block on disk I/O. If empty, jobs run
-    // inline.
+    // Runs jobs that create and delete logs, one at a time, on a thread that may wait for the log store. If empty, jobs
+    // run inline.
     std::function<void(std::move_only_function<void()> job)> run;
     // Reports partitions that this broker now leads or no longer leads. Called on the job's thread.
     std::function<void(const ReplicaManager::LeadershipChange& change)> on_leadership_change;

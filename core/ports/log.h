@@ -268,7 +268,23 @@ class PartitionLog {
   virtual void storage_failed(const Error& error, const char* doing) = 0;
 };
 
+// Background work that makes no progress, and usually needs an operator.
+struct StalledWork {
+  enum class Kind : uint8_t { kDisk, kRetention, kCompaction };
+  Kind kind = Kind::kDisk;
+  TopicPartition tp;  // empty for kDisk
+  std::string problem;
+  std::string advice;
+};
+// The name in metrics and responses.
+constexpr const char* stalled_work_name(StalledWork::Kind kind) {
+  return kind == StalledWork::Kind::kDisk ? "disk" : kind == StalledWork::Kind::kRetention ? "retention" : "compaction";
+}
+
 // All partition logs of a broker, across its log.dirs. Thread-safe.
+// Logs are created and removed on a thread of their directory. If another directory is online, the caller waits only
+// for a few seconds and then gets kTimeout. The change still happens when the disk responds. Until then, other changes
+// of that partition fail.
 class LogStore {
  public:
   virtual ~LogStore() = default;
@@ -277,7 +293,8 @@ class LogStore {
   // is offline, because the log may exist there.
   virtual Result<std::shared_ptr<PartitionLog>> get_or_create(const TopicPartition& tp, const LogConfig& config,
                                                               kafka::Uuid topic_id, bool is_new) = 0;
-  // Renames the log's directory to *-delete and removes it after file.delete.delay.ms.
+  // Renames the log's directory to *-delete and removes it after file.delete.delay.ms. For a log with a topic id, a
+  // timeout counts as success.
   virtual Status remove(const TopicPartition& tp) = 0;
   // Replaces the log of a deleted topic with an empty log for the recreated topic `topic_id`. The old log must not be
   // in use, and its files are set aside. Fails with kNotFound if there is no such log.
@@ -310,13 +327,15 @@ class LogStore {
     bool offline;
     int64_t total_bytes;
     int64_t usable_bytes;
+    std::vector<StalledWork> stalled{};
   };
+  // Does not wait for a disk. The sizes may be a few seconds old, and are -1 if they are unknown.
   virtual std::vector<DirInfo> directories() const = 0;
-  // Periodic maintenance, called by the server's timers on a disk thread.
+  // Periodic maintenance of all directories, on the calling thread.
   virtual void enforce_retention(Now now) = 0;
   virtual void flush_dirty(Now now) = 0;  // log.flush.interval.ms
   virtual void write_checkpoints() = 0;   // recovery points, log start offsets, high watermarks
-  // The broker sets the next three callbacks before logs are loaded. They cannot be constructor arguments, because the
+  // The broker sets these callbacks before logs are loaded. They cannot be constructor arguments, because the
   // store is constructed before the broker.
 
   // Returns the effective configuration of a topic.
@@ -325,6 +344,8 @@ class LogStore {
   std::function<bool(const TopicPartition&)> is_only_in_sync_replica;
   // A directory failed; called once per directory, from any thread.
   std::function<void(const std::string& directory, const std::string& why)> on_directory_failed;
+  // A directory has completed the changes for which callers got kTimeout. Called from any thread.
+  std::function<void()> on_directory_resumed;
 };
 
 }  // namespace kz

@@ -63,16 +63,20 @@ void LogCleaner::set_options(const CleanerOptions& options) {
 }
 
 void LogCleaner::wake_workers() {
-  size_t wanted = 0;
-  {
-    std::lock_guard lock(mutex_);
-    wanted = static_cast<size_t>(std::max(options_.threads, 0));
-  }
   std::vector<std::unique_ptr<Worker>> stopped;
   std::vector<Worker*> idle;
   {
-    std::lock_guard lock(workers_mutex_);
+    std::scoped_lock lock(workers_mutex_, mutex_);
     if (stopping_) return;
+    auto wanted = static_cast<size_t>(std::max(options_.threads, 0));
+    stalled_.clear();
+    for (const auto& worker : workers_) {
+      const Directory* const directory = worker->directory;
+      if (!worker->busy || !directory || steady_clock::now() - worker->progress_at.load() < options_.io_wait_max)
+        continue;
+      stalled_.insert(directory);
+      ++wanted;
+    }
     for (size_t i = workers_.size(); i > wanted; --i) {
       if (workers_[i - 1]->busy) continue;
       stopped.push_back(std::move(workers_[i - 1]));
@@ -91,6 +95,7 @@ void LogCleaner::wake_workers() {
 
 // A worker runs one step at a time, so its queue is never full.
 void LogCleaner::run(Worker& worker, std::move_only_function<void()> step) {
+  worker.progress_at = steady_clock::now();
   if (!background_) return step();
   std::lock_guard lock(workers_mutex_);
   if (stopping_) return;  // the worker may already be destroyed
@@ -110,41 +115,72 @@ void LogCleaner::look_for_work(Worker& worker) {
   resume(job);
 }
 
+LogCleaner::Directory& LogCleaner::directory_at(const std::string& path) {
+  std::lock_guard lock(mutex_);
+  return directories_[path];
+}
+
+std::optional<log_state::CleaningRange> LogCleaner::dirty_range(Directory& directory, const std::shared_ptr<Log>& log,
+                                                                int64_t now_ms) {
+  std::optional<Offset> cleaned_to;
+  const auto checkpoint = directory.checkpoints.find(log->topic_partition());
+  if (checkpoint != directory.checkpoints.end() && checkpoint->second.log.lock() == log)
+    cleaned_to = checkpoint->second.cleaned_to;
+  const auto summary = log->cleanable(cleaned_to.value_or(0));
+  if (!summary) return std::nullopt;
+  const auto range = log_state::cleaning_range(*summary, cleaned_to, now_ms);
+  // Drop an invalid checkpoint now, because it would look valid again after the log has grown past it.
+  if (range.checkpoint_invalid) directory.checkpoints.erase(log->topic_partition());
+  return log_state::needs_cleaning(*summary, range) ? std::optional(range) : std::nullopt;
+}
+
 std::shared_ptr<LogCleaner::Job> LogCleaner::choose_dirtiest_log(Worker& worker) {
   const int64_t now_ms = logs_.wall_ms();
-  std::lock_guard lock(mutex_);
-  std::erase_if(uncleanable_, [](const auto& log) { return log.expired(); });
-  std::shared_ptr<Log> dirtiest;
-  log_state::CleaningRange range;
+  std::vector<std::pair<double, std::shared_ptr<Log>>> dirty;  // with their dirty ratios
   for (auto& log : logs_.current_logs()) {
-    const TopicPartition& tp = log->topic_partition();
     if (!log->compacted()) continue;
-    if (in_progress_.contains(tp) || uncleanable_.contains(log)) continue;
-    std::optional<Offset> cleaned_to;
-    Checkpoints& checkpoints = checkpoints_[parent_directory(log->dir())];
-    const auto checkpoint = checkpoints.find(tp);
-    if (checkpoint != checkpoints.end() && checkpoint->second.log.lock() == log)
-      cleaned_to = checkpoint->second.cleaned_to;
-    const auto summary = log->cleanable(cleaned_to.value_or(0));
-    if (!summary) continue;
-    const auto found = log_state::cleaning_range(*summary, cleaned_to, now_ms);
-    // Drop an invalid checkpoint now, because it would look valid again after the log has grown past it.
-    if (found.checkpoint_invalid) checkpoints.erase(tp);
-    if (!log_state::needs_cleaning(*summary, found) || (dirtiest && found.dirty_ratio() <= range.dirty_ratio()))
-      continue;
-    dirtiest = std::move(log);
-    range = found;
+    Directory& directory = directory_at(parent_directory(log->dir()));
+    {
+      std::lock_guard lock(mutex_);
+      if (stalled_.contains(&directory) || in_progress_.contains(log->topic_partition()) || uncleanable_.contains(log))
+        continue;
+    }
+    worker.progress_at = steady_clock::now();
+    worker.directory = &directory;
+    std::lock_guard lock(directory.mutex);
+    if (const auto range = dirty_range(directory, log, now_ms))
+      dirty.emplace_back(range->dirty_ratio(), std::move(log));
   }
-  if (!dirtiest) return nullptr;
-  in_progress_.insert(dirtiest->topic_partition());
+  std::ranges::stable_sort(dirty, std::greater(), [](const auto& candidate) { return candidate.first; });
+  for (const auto& [ratio, log] : dirty) {
+    if (auto job = begin_job(worker, log, now_ms)) return job;
+  }
+  return nullptr;
+}
+
+// Reads the checkpoint and the segments under one lock, so that a truncation between them invalidates the pass. Returns
+// null if another worker was faster, or the log has changed.
+std::shared_ptr<LogCleaner::Job> LogCleaner::begin_job(Worker& worker, const std::shared_ptr<Log>& log,
+                                                       int64_t now_ms) {
+  const std::string path = parent_directory(log->dir());
+  Directory& directory = directory_at(path);
+  worker.directory = &directory;
+  std::lock_guard checkpoints(directory.mutex);
+  const auto range = dirty_range(directory, log, now_ms);
+  if (!range) return nullptr;
+  std::unique_lock lock(mutex_);
   const int threads = std::max(options_.threads, 1);
   constexpr int64_t kIoBytesMin = 4096;
   const CleaningLimits limits{options_.dedupe_buffer_bytes / threads, options_.io_buffer_load_factor,
                               static_cast<size_t>(std::max(options_.io_buffer_bytes / threads / 2, kIoBytesMin))};
   const std::array secret{rng_(), rng_()};
-  return std::shared_ptr<Job>(new Job{
-      worker, dirtiest, parent_directory(dirtiest->dir()), range,
-      CleaningPass(fs_, dirtiest, range, limits, secret, now_ms, [this](int64_t bytes) { return throttle(bytes); })});
+  lock.unlock();
+  const auto on_io = [this, &worker](int64_t bytes) { return throttle(worker, bytes); };
+  std::shared_ptr<Job> job(
+      new Job{worker, log, path, *range, CleaningPass(fs_, log, *range, limits, secret, now_ms, on_io)});
+  if (parent_directory(log->dir()) != path) return nullptr;  // a move has completed
+  lock.lock();
+  return in_progress_.insert(log->topic_partition()).second ? job : nullptr;
 }
 
 void LogCleaner::resume(const std::shared_ptr<Job>& job) {
@@ -167,13 +203,15 @@ void LogCleaner::resume(const std::shared_ptr<Job>& job) {
 void LogCleaner::finish(const std::shared_ptr<Job>& job, Status result) {
   job->worker.job.reset();
   {
-    std::lock_guard lock(mutex_);
-    in_progress_.erase(job->log->topic_partition());
+    Directory& directory = directory_at(job->directory);
+    std::lock_guard checkpoints(directory.mutex);
     if (!job->pass.still_valid()) result = fail(Errc::kCancelled);
     if (result) {
-      checkpoints_[job->directory][job->log->topic_partition()] = {job->pass.end(), job->log};
-      result = write(job->directory);
+      directory.checkpoints[job->log->topic_partition()] = {job->pass.end(), job->log};
+      result = write(job->directory, directory);
     }
+    std::lock_guard lock(mutex_);
+    in_progress_.erase(job->log->topic_partition());
   }
   if (!result) {
     failed(job->log, result.error());
@@ -216,12 +254,14 @@ void LogCleaner::failed(const std::shared_ptr<Log>& log, const Error& error) {
   log_.warn("Marking log {} in {} as uncleanable until the broker restarts: {} ({}, {})", name,
             parent_directory(log->dir()), error_text(error), error.what, error.detail);
   std::lock_guard lock(mutex_);
-  uncleanable_.insert(log);
+  std::erase_if(uncleanable_, [](const auto& entry) { return entry.first.expired(); });
+  uncleanable_[log] = fmt::format("{} ({})", error_text(error), error.what);
 }
 
 // Each call reserves a time slot that starts where the previous one ends, and sleeps until its slot starts. A rate
 // change discards the backlog, which could be hours long.
-bool LogCleaner::throttle(int64_t bytes) {
+bool LogCleaner::throttle(Worker& worker, int64_t bytes) {
+  worker.progress_at = steady_clock::now();
   constexpr double kNoLimit = 1e15;
   const auto rate_now = [this] { return std::max(1.0, rate_max_.load()); };
   const double rate = rate_now();
@@ -235,25 +275,26 @@ bool LogCleaner::throttle(int64_t bytes) {
       throttled_until_ = begin + std::chrono::duration_cast<steady_clock::duration>(cost);
     }
     constexpr std::chrono::milliseconds kSleepMax(100);  // bounds how long stop() waits
-    for (auto now = steady_clock::now(); now < begin && !stopping_ && rate_now() == rate; now = steady_clock::now())
+    for (auto now = steady_clock::now(); now < begin && !stopping_ && rate_now() == rate; now = steady_clock::now()) {
+      worker.progress_at = now;
       std::this_thread::sleep_for(std::min<steady_clock::duration>(begin - now, kSleepMax));
+    }
   }
   return !stopping_;
 }
 
 void LogCleaner::load() {
-  std::lock_guard lock(mutex_);
   for (const auto& directory : logs_.directories()) {
     if (directory.offline) continue;
     const auto stored = read_checkpoint(fs_, directory.path, kCleanerCheckpoint);
     if (!stored) {  // treat all logs as fully dirty
-      unwritten_.insert(directory.path);
+      directory_at(directory.path).unwritten = true;
       continue;
     }
     for (const auto& [tp, offset] : *stored) {
       auto log = logs_.find_log(tp);
       if (log && parent_directory(log->dir()) == directory.path && offset <= log->log_end_offset())
-        checkpoints_[directory.path][tp] = {offset, log};
+        directory_at(directory.path).checkpoints[tp] = {offset, log};
     }
   }
   logs_.before_truncation = [weak = weak_from_this()](const std::string& log_dir, const TopicPartition& tp,
@@ -261,37 +302,43 @@ void LogCleaner::load() {
     const auto self = weak.lock();
     return self ? self->lower_checkpoint(log_dir, tp, offset) : Status{};
   };
+  logs_.cleaning_error = [weak = weak_from_this()](const std::shared_ptr<Log>& log) -> std::optional<std::string> {
+    const auto self = weak.lock();
+    if (!self) return std::nullopt;
+    std::lock_guard lock(self->mutex_);
+    const auto found = self->uncleanable_.find(log);
+    return found == self->uncleanable_.end() ? std::nullopt : std::optional(found->second);
+  };
 }
 
 Status LogCleaner::lower_checkpoint(const std::string& log_dir, const TopicPartition& tp, Offset offset) {
-  const std::string directory = parent_directory(log_dir);
-  std::lock_guard lock(mutex_);
-  Checkpoints& checkpoints = checkpoints_[directory];
-  const auto checkpoint = checkpoints.find(tp);
-  if (checkpoint != checkpoints.end() && checkpoint->second.cleaned_to > offset) {
-    unwritten_.insert(directory);
+  const std::string path = parent_directory(log_dir);
+  Directory& directory = directory_at(path);
+  std::lock_guard lock(directory.mutex);
+  const auto checkpoint = directory.checkpoints.find(tp);
+  if (checkpoint != directory.checkpoints.end() && checkpoint->second.cleaned_to > offset) {
+    directory.unwritten = true;
     if (offset > 0)
       checkpoint->second.cleaned_to = offset;
     else
-      checkpoints.erase(checkpoint);
+      directory.checkpoints.erase(checkpoint);
   }
-  if (!unwritten_.contains(directory)) return {};
+  if (!directory.unwritten) return {};
   // Operators delete logs to free space, so this must work on a full disk. Removing the checkpoint file is safe: it
   // makes all logs fully dirty.
-  Status written = write(directory);
-  if (!written && written.error().code == Errc::kDiskFull) written = fs_.remove(directory + "/" + kCleanerCheckpoint);
+  Status written = write(path, directory);
+  if (!written && written.error().code == Errc::kDiskFull) written = fs_.remove(path + "/" + kCleanerCheckpoint);
   if (!written && written.error().code != Errc::kNotFound) return written;
-  KZ_CHECK(fs_.sync_directory(directory));
-  unwritten_.erase(directory);
+  KZ_CHECK(fs_.sync_directory(path));
+  directory.unwritten = false;
   return {};
 }
 
-Status LogCleaner::write(const std::string& directory) {
+Status LogCleaner::write(const std::string& path, Directory& directory) {
   log_state::OffsetCheckpoint entries;
-  Checkpoints& checkpoints = checkpoints_[directory];
-  std::erase_if(checkpoints, [](const auto& checkpoint) { return checkpoint.second.log.expired(); });
-  for (const auto& [tp, checkpoint] : checkpoints) entries[tp] = checkpoint.cleaned_to;
-  return write_checkpoint(fs_, directory, kCleanerCheckpoint, entries);
+  std::erase_if(directory.checkpoints, [](const auto& checkpoint) { return checkpoint.second.log.expired(); });
+  for (const auto& [tp, checkpoint] : directory.checkpoints) entries[tp] = checkpoint.cleaned_to;
+  return write_checkpoint(fs_, path, kCleanerCheckpoint, entries);
 }
 
 }  // namespace kz::storage

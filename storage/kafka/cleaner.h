@@ -4,12 +4,16 @@
 // Each log's first dirty offset is stored in cleaner-offset-checkpoint after all cleaned segments are in place. The
 // checkpoint is lowered before a log is truncated or deleted. It may be too low but never too high: otherwise a
 // tombstone could be removed while the record that it deletes remains.
+//
+// A worker that waits for a hung disk does not count against log.cleaner.threads. Another one takes its place, and
+// leaves that log directory alone.
 #pragma once
 #include <atomic>
 #include <chrono>
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -28,6 +32,7 @@ struct CleanerOptions {
   int64_t io_buffer_bytes = 524288;
   double io_buffer_load_factor = 0.9;
   double io_bytes_per_second_max = 1.7976931348623157E308;  // reads plus writes, total for all threads
+  Duration io_wait_max = ms(3000);                          // a worker without progress for this long counts as stalled
   friend bool operator==(const CleanerOptions&, const CleanerOptions&) = default;
 };
 
@@ -40,7 +45,8 @@ class LogCleaner : public std::enable_shared_from_this<LogCleaner> {
   ~LogCleaner();
   // Reads the checkpoints. Call it after the logs are loaded and before they are modified.
   void load();
-  // Makes every idle worker look for a log to clean. Call it every log.cleaner.backoff.ms, always from one thread.
+  // Makes every idle worker look for a log to clean, and does not wait for a disk.
+  // Call it every log.cleaner.backoff.ms, always from one thread.
   void wake_workers();
   // The I/O rate limit applies immediately. Other options apply from the next wake_workers() or cleaning pass.
   void set_options(const CleanerOptions& options);
@@ -53,23 +59,35 @@ class LogCleaner : public std::enable_shared_from_this<LogCleaner> {
     std::weak_ptr<Log> log;  // a recreated log with the same name must not inherit the checkpoint
   };
   using Checkpoints = std::map<TopicPartition, Checkpoint>;
+  struct Directory {
+    std::mutex mutex;  // held while the file is written; log jobs lock it, so never wait for a log job while holding it
+    Checkpoints checkpoints;
+    bool unwritten = false;  // the file may be ahead of `checkpoints`
+  };
   struct Job;
   struct Worker {
     std::shared_ptr<Job> job;  // owned here during a segment swap; a reference in the log's queue would form a cycle
     std::unique_ptr<DiskPool> pool;  // one thread; null if background_ is false
     std::atomic<bool> busy{false};
+    std::atomic<const Directory*> directory{nullptr};  // the one that it accessed last
+    std::atomic<std::chrono::steady_clock::time_point> progress_at{};
   };
 
   void run(Worker& worker, std::move_only_function<void()> step);
   void look_for_work(Worker& worker);
   std::shared_ptr<Job> choose_dirtiest_log(Worker& worker);
+  Directory& directory_at(const std::string& path);
+  // Returns nullopt if the log needs no cleaning. Requires the directory's mutex.
+  static std::optional<log_state::CleaningRange> dirty_range(Directory& directory, const std::shared_ptr<Log>& log,
+                                                             int64_t now_ms);
+  std::shared_ptr<Job> begin_job(Worker& worker, const std::shared_ptr<Log>& log, int64_t now_ms);
   void resume(const std::shared_ptr<Job>& job);
   void finish(const std::shared_ptr<Job>& job, Status result);
   void report(const Job& job) const;
   void failed(const std::shared_ptr<Log>& log, const Error& error);
-  bool throttle(int64_t bytes);
+  bool throttle(Worker& worker, int64_t bytes);
   Status lower_checkpoint(const std::string& log_dir, const TopicPartition& tp, Offset offset);
-  Status write(const std::string& directory);  // requires mutex_
+  Status write(const std::string& path, Directory& directory);  // requires the directory's mutex
 
   FileSystem& fs_;
   LogManager& logs_;
@@ -80,14 +98,14 @@ class LogCleaner : public std::enable_shared_from_this<LogCleaner> {
   std::mutex workers_mutex_;
   std::vector<std::unique_ptr<Worker>> workers_;
 
-  std::mutex mutex_;  // guards the members below; log jobs lock it, so never wait for a log job while holding it
+  std::mutex mutex_;  // guards the members below; never held during I/O; lock order: after Directory::mutex
   CleanerOptions configured_;
   CleanerOptions options_;  // configured_, clamped to the limits
   Rng rng_;
-  std::map<std::string, Checkpoints> checkpoints_;  // by log directory
-  std::set<std::string> unwritten_;                 // directories whose checkpoint file may be ahead of checkpoints_
+  std::map<std::string, Directory> directories_;  // by path; entries are never removed
+  std::set<const Directory*> stalled_;            // where a worker was stalled at the last wake_workers()
   std::set<TopicPartition> in_progress_;
-  std::set<std::weak_ptr<Log>, std::owner_less<>> uncleanable_;
+  std::map<std::weak_ptr<Log>, std::string, std::owner_less<>> uncleanable_;  // with the error
 
   std::atomic<bool> exhaustion_logged_{false};
   std::atomic<double> rate_max_;

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <optional>
 
+#include "core/base/blocking.h"
 #include "core/base/check.h"
 
 namespace kz::storage {
@@ -79,8 +81,11 @@ Result<int64_t> IndexFile::floor(Key key, int64_t target, MutableBytes entry, Di
   // Binary search with single-entry reads until the range fits in one block, then search that block in memory.
   const size_t per_block = kBlockBytes / entry_size_;
   // One check of the whole file is cheaper than one per step.
-  if (wait == DiskWait::kNever && file_.is_cached(0, static_cast<int64_t>(high * entry_size_)))
+  std::optional<BlockingScope> from_page_cache;
+  if (wait == DiskWait::kNever && file_.is_cached(0, static_cast<int64_t>(high * entry_size_))) {
     wait = DiskWait::kAllowed;
+    from_page_cache.emplace(Blocking::kAllowed);
+  }
   size_t low = 0;
   std::array<std::byte, kBlockBytes> block;
   while (high - low > per_block) {

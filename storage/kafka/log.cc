@@ -9,6 +9,7 @@
 #include <tuple>
 #include <utility>
 
+#include "core/base/blocking.h"
 #include "core/base/check.h"
 #include "core/base/corruption.h"
 #include "core/base/error_text.h"
@@ -484,9 +485,11 @@ bool Log::hand_off_to_disk_thread() {
 // Requires the writer role. The last job's callback runs after the role is released, so that a thread that it wakes
 // finds the log idle.
 void Log::drain_queue(bool on_disk_thread) {
+  // The control-request thread runs only its own job, a role change, which accesses no files.
+  const int caller_jobs_max = must_not_block ? 1 : kReactorJobsMax;
   int jobs = 0;
   for (bool more = true; more;) {
-    if (!on_disk_thread && ++jobs > kReactorJobsMax && env().background) {
+    if (!on_disk_thread && ++jobs > caller_jobs_max && env().background) {
       if (hand_off_to_disk_thread()) return;
       jobs = 0;
     }
@@ -1078,6 +1081,7 @@ Result<LogReadInfo> Log::read_cached(const LogReadRequest& request) {
     return std::unexpected(loaded.error());
   }
   lock.unlock();
+  const BlockingScope just_prefetched(Blocking::kAllowed);
   return read_records(loaded->request, loaded->assume_cached ? DiskWait::kAllowed : DiskWait::kNever);
 }
 

@@ -7,7 +7,10 @@
 #include <cstdlib>
 #include <map>
 #include <set>
+#include <tuple>
+#include <utility>
 
+#include "core/base/blocking.h"
 #include "core/base/check.h"
 #include "core/base/error_text.h"
 #include "core/base/saturating_add.h"
@@ -17,6 +20,7 @@
 #include "storage/kafka/meta_properties.h"
 #include "storage/kafka/names.h"
 #include "storage/kafka/recovery.h"
+#include "storage/kafka/stalled_work.h"
 #include "storage/read_chain.h"
 
 namespace kz::storage {
@@ -38,11 +42,13 @@ int64_t LogManager::wall_ms() const {
       .count();
 }
 
-void LogManager::schedule_after(int64_t delay_ms, std::move_only_function<void()> job) {
-  delayed_deletions_.add(saturating_add(wall_ms(), delay_ms), std::move(job));
+void LogManager::schedule_after(Directory& directory, int64_t delay_ms, std::move_only_function<void()> job) {
+  directory.delayed_deletions.add(saturating_add(wall_ms(), delay_ms), std::move(job));
 }
 
-void LogManager::remove_due(int64_t wall_ms) { delayed_deletions_.run_due(wall_ms); }
+void LogManager::remove_due(int64_t wall_ms) {
+  for (auto& d : directories_) d->delayed_deletions.run_due(wall_ms);
+}
 
 bool LogManager::submit(DiskPool& pool, DiskPool::Job job) {
   std::lock_guard lock(submit_mutex_);
@@ -71,13 +77,15 @@ void LogManager::make_environment(Directory& directory, int sync_threads) {
     environment->slow_append_pool = start(directory.slow_append_pool, "kafka-log-write", 1);
     environment->read_pool = until_shutdown(start(directory.read_pool, "kafka-log-read", sync_threads));
     environment->search_pool = until_shutdown(start(directory.search_pool, "kafka-log-find", 1));
+    directory.change_pool = std::make_unique<DiskPool>("kafka-log-dir", 1, SIZE_MAX);  // one job per partition at most
+    directory.maintenance_pool = std::make_unique<DiskPool>("kafka-log-maint", 1);
   }
   environment->on_failure = [this, &directory](const std::string& why) { directory_failed(directory, why); };
   environment->is_only_in_sync_replica = [this](const TopicPartition& tp) {
     return is_only_in_sync_replica && is_only_in_sync_replica(tp);
   };
-  environment->schedule_after = [this](int64_t delay_ms, std::move_only_function<void()> job) {
-    schedule_after(delay_ms, std::move(job));
+  environment->schedule_after = [this, &directory](int64_t delay_ms, std::move_only_function<void()> job) {
+    schedule_after(directory, delay_ms, std::move(job));
   };
   environment->before_truncation = [this](const std::string& log_dir, const TopicPartition& tp, Offset offset) {
     return before_truncation ? before_truncation(log_dir, tp, offset) : Status{};
@@ -96,38 +104,95 @@ std::shared_ptr<Log> LogManager::find_log(const TopicPartition& tp) const {
 
 std::shared_ptr<PartitionLog> LogManager::find(const TopicPartition& tp) const { return find_log(tp); }
 
+LogManager::Entry LogManager::entry_of(const Entries& entries, const TopicPartition& tp) const {
+  std::lock_guard lock(mutex_);
+  const auto it = entries.find(tp);
+  return it == entries.end() ? Entry{} : it->second;
+}
+
+// Only the first caller waits for a hung disk. If no other directory is online, giving up would help no partition.
+bool LogManager::await_change(std::unique_lock<std::mutex>& lock, Directory& directory,
+                              const std::function<bool()>& finished) {
+  if (std::ranges::none_of(directories_, [&](const auto& d) { return d.get() != &directory && !d->offline; })) {
+    change_finished_.wait(lock, finished);
+    return true;
+  }
+  if (directory.overdue ? finished() : change_finished_.wait_for(lock, options_.change_wait_max, finished)) return true;
+  directory.overdue = true;
+  return false;
+}
+
+Status LogManager::change_log(Directory& directory, const TopicPartition& tp,
+                              std::move_only_function<Status()> change) {
+  std::unique_lock lock(mutex_);
+  // An unfinished change may be about to create this log, and it must not get a second one in another directory.
+  while (changing_.contains(tp)) {
+    Directory* const busy = changing_.at(tp);
+    if (!await_change(lock, *busy, [&] { return !changing_.contains(tp) || changing_.at(tp) != busy; }))
+      return fail(Errc::kWouldBlock, "an earlier change of this log has not finished");
+  }
+  changing_.emplace(tp, &directory);
+  ++directory.changes;
+  lock.unlock();
+
+  const auto result = std::make_shared<std::optional<Status>>();  // guarded by mutex_
+  const auto job = [this, &directory, tp, result, work = std::make_shared<decltype(change)>(std::move(change))] {
+    const Status changed = (*work)();
+    std::unique_lock finishing(mutex_);
+    *result = changed;
+    changing_.erase(tp);
+    const bool resumed = --directory.changes == 0 && std::exchange(directory.overdue, false);
+    finishing.unlock();
+    change_finished_.notify_all();
+    if (resumed && on_directory_resumed) on_directory_resumed();
+  };
+  if (!directory.change_pool || !directory.change_pool->has_threads() || !submit(*directory.change_pool, job)) {
+    const BlockingScope no_disk_thread(Blocking::kAllowed);
+    job();
+  }
+  lock.lock();
+  if (!await_change(lock, directory, [&] { return result->has_value(); }))
+    return fail(Errc::kTimeout, "waiting for the disk of the log directory");
+  return **result;
+}
+
+// Chooses the directory with the fewest logs among those whose disk responds.
+Result<LogManager::Directory*> LogManager::choose_directory(const TopicPartition& tp, bool is_new) const {
+  std::lock_guard lock(mutex_);
+  if (const auto existing = logs_.find(tp); existing != logs_.end()) return existing->second.directory;
+  // The partition's log may be in an offline directory. Creating an empty log in its place would lose the data.
+  if (!is_new && !all_online()) return fail(Errc::kIo, "cannot create a log while a log directory is offline");
+  if (const auto preferred = preferred_dirs_.find(tp); preferred != preferred_dirs_.end())
+    if (Directory* const wanted = online(preferred->second)) return wanted;
+  const auto& best = *std::ranges::min_element(directories_, {}, [this](const auto& d) {
+    const bool slow = d->overdue || longest_disk_wait(*d) > options_.change_wait_max;
+    return std::tuple(d->offline.load(), slow, d->log_count.load());
+  });
+  if (best->offline) return fail(Errc::kIo, "no log directory is online");
+  return best.get();
+}
+
 Result<std::shared_ptr<PartitionLog>> LogManager::get_or_create(const TopicPartition& tp, const LogConfig& config,
                                                                 kafka::Uuid topic_id, bool is_new) {
-  std::lock_guard one_at_a_time(create_mutex_);
-  if (auto log = find_log(tp)) {
-    if (!topic_id.is_zero() && log->topic_id().is_zero()) KZ_CHECK(log->set_topic_id(topic_id));
-    return log;
-  }
-  // The partition's log may be in an offline directory. Creating an empty log in its place would lose the data.
-  Directory* best = nullptr;
-  size_t fewest = SIZE_MAX;
-  for (auto& d : directories_) {
-    if (d->offline) {
-      if (!is_new) return fail(Errc::kIo, "cannot create a log while a log directory is offline");
-      continue;
-    }
-    if (const size_t n = d->log_count; n < fewest) {
-      fewest = n;
-      best = d.get();
-    }
-  }
-  if (best == nullptr) return fail(Errc::kIo, "no log directory is online");
+  const auto lacks_id = [topic_id](const Log& log) { return !topic_id.is_zero() && log.topic_id().is_zero(); };
+  std::shared_ptr<Log> found;
   {
     std::lock_guard lock(mutex_);
-    if (const auto preferred = preferred_dirs_.find(tp); preferred != preferred_dirs_.end())
-      if (Directory* const wanted = online(preferred->second)) best = wanted;
+    if (const auto it = logs_.find(tp); it != logs_.end() && !changing_.contains(tp)) found = it->second.log;
   }
-  KZ_TRY(Entry created, create(*best, partition_directory(tp), tp, config, topic_id));
-  std::lock_guard lock(mutex_);
-  KZ_ASSERT(!logs_.contains(tp));  // create_mutex_ is held
-  preferred_dirs_.erase(tp);
-  logs_.emplace(tp, created);
-  return created.log;
+  if (found && !lacks_id(*found)) return found;
+  KZ_TRY(Directory* const directory, choose_directory(tp, is_new));
+  KZ_CHECK(change_log(*directory, tp, [this, directory, tp, config, topic_id, lacks_id]() -> Status {
+    if (const auto log = find_log(tp)) return lacks_id(*log) ? log->set_topic_id(topic_id) : Status{};
+    if (directory->offline) return fail(Errc::kIo, "the log directory is offline");
+    KZ_TRY(Entry created, create(*directory, partition_directory(tp), tp, config, topic_id));
+    std::lock_guard lock(mutex_);
+    preferred_dirs_.erase(tp);
+    logs_.emplace(tp, std::move(created));
+    return {};
+  }));
+  if (auto log = find(tp)) return log;
+  return fail(Errc::kCancelled, "the log was removed");
 }
 
 // Creates a log and adds it to the directory's log count. The caller inserts it into logs_ or futures_.
@@ -183,15 +248,48 @@ LogManager::Entry LogManager::remove_from_maps(const TopicPartition& tp) {
   return entry;
 }
 
+// Deletes the future replica on the thread of its own directory, whose disk may be the one that hangs.
+Status LogManager::cancel_move(const TopicPartition& tp, const Directory* unless_to) {
+  Directory* const directory = entry_of(futures_, tp).directory;
+  if (directory == nullptr || directory == unless_to) return {};
+  return change_log(*directory, tp, [this, tp] {
+    std::unique_lock lock(mutex_);
+    const Entry future = take(futures_, tp);
+    lock.unlock();
+    if (!future.log) return Status{};
+    log_.info("Canceled the move of partition {} to {}", partition_directory(tp), future.directory->path);
+    (void)schedule_deletion(future);  // errors are handled as failures of its directory
+    return Status{};
+  });
+}
+
 Status LogManager::remove(const TopicPartition& tp) {
-  std::lock_guard one_at_a_time(create_mutex_);
-  const Entry entry = remove_from_maps(tp);
-  return entry.log ? schedule_deletion(entry) : fail(Errc::kNotFound, "log");
+  KZ_CHECK(cancel_move(tp, nullptr));
+  const Entry found = entry_of(logs_, tp);
+  if (!found.log) return fail(Errc::kNotFound, "log");
+  const Status removed = change_log(*found.directory, tp, [this, tp] {
+    const Entry entry = remove_from_maps(tp);
+    return entry.log ? schedule_deletion(entry) : fail(Errc::kNotFound, "log");
+  });
+  // An error would halt the topic's deletion until this broker restarts. If the broker stops before the disk responds,
+  // the topic id shows that the log is stale.
+  const bool queued = !removed && removed.error().code == Errc::kTimeout;
+  return queued && !found.log->topic_id().is_zero() ? Status{} : removed;
+}
+
+Result<std::shared_ptr<PartitionLog>> LogManager::replace_stale(const TopicPartition& tp, kafka::Uuid topic_id) {
+  KZ_CHECK(cancel_move(tp, nullptr));
+  Directory* const directory = entry_of(logs_, tp).directory;
+  if (directory == nullptr) return fail(Errc::kNotFound, "log");
+  KZ_CHECK(change_log(*directory, tp, [this, tp, topic_id] { return replace_stale_log(tp, topic_id); }));
+  if (auto log = find(tp)) return log;
+  return fail(Errc::kCancelled, "the log was removed");
 }
 
 // A crash between the two renames deletes the old log instead of keeping it; its topic was deleted anyway.
-Result<std::shared_ptr<PartitionLog>> LogManager::replace_stale(const TopicPartition& tp, kafka::Uuid topic_id) {
-  std::lock_guard one_at_a_time(create_mutex_);
+Status LogManager::replace_stale_log(const TopicPartition& tp, kafka::Uuid topic_id) {
+  // An earlier call may have timed out and finished since.
+  if (const auto log = find_log(tp); log && log->topic_id() == topic_id) return {};
   const Entry stale = remove_from_maps(tp);
   if (!stale.log) return fail(Errc::kNotFound, "log");
   KZ_TRY(const std::string renamed, rename_for_deletion(stale));
@@ -205,7 +303,7 @@ Result<std::shared_ptr<PartitionLog>> LogManager::replace_stale(const TopicParti
   const auto saved = created.log->set_aside_stale_log(renamed, stale.log->topic_id());
   log_.warn("The log of {} belonged to a deleted topic of the same name (topic id {}, now {}). It was moved to {}",
             partition_directory(tp), stale.log->topic_id().to_string(), topic_id.to_string(), saved.value_or(renamed));
-  return created.log;
+  return {};
 }
 
 Result<std::string> LogManager::rename_for_deletion(const Entry& entry) {
@@ -222,7 +320,7 @@ Status LogManager::schedule_deletion(const Entry& entry) {
   const TopicPartition& tp = entry.log->topic_partition();
   KZ_TRY(const std::string to, rename_for_deletion(entry));
   log_.info("Log for partition {} is renamed to {} and is scheduled for deletion", partition_directory(tp), to);
-  schedule_after(entry.log->config().file_delete_delay_ms, [this, to] {
+  schedule_after(*entry.directory, entry.log->config().file_delete_delay_ms, [this, to] {
     if (auto ok = fs_.remove_tree(to); !ok) log_.warn("Cannot remove {}: {}", to, ok.error().what);
   });
   return {};
@@ -271,15 +369,65 @@ Result<Slice> LogManager::load(const Chain& records) const { return read_chain(r
 std::vector<LogStore::DirInfo> LogManager::directories() const {
   std::vector<DirInfo> out;
   for (const auto& d : directories_) {
-    DirInfo info{d->path, d->offline, -1, -1};
-    if (!info.offline)
-      if (const auto space = fs_.space(d->path)) {
-        info.total_bytes = space->first;
-        info.usable_bytes = space->second;
-      }
-    out.push_back(std::move(info));
+    DirInfo& info = out.emplace_back(DirInfo{d->path, d->offline, -1, -1});
+    if (info.offline) continue;
+    if (auto disk = stalled_disk(*d)) info.stalled.push_back(std::move(*disk));
+    std::lock_guard lock(mutex_);
+    std::tie(info.total_bytes, info.usable_bytes) = d->space;
+    info.stalled.insert(info.stalled.end(), d->stalled_logs.begin(), d->stalled_logs.end());
   }
   return out;
+}
+
+// Searches by time are left out, because they can take long without waiting for the disk.
+Duration LogManager::longest_disk_wait(const Directory& d) {
+  Duration longest{};
+  for (const auto* pool : {&d.pool, &d.slow_append_pool, &d.read_pool, &d.change_pool, &d.maintenance_pool}) {
+    if (*pool) longest = std::max(longest, (*pool)->longest_running());
+  }
+  return longest;
+}
+
+std::optional<StalledWork> LogManager::stalled_disk(const Directory& d) const {
+  constexpr Duration kDiskWaitMax = ms(30'000);  // syncing a whole segment can take many seconds
+  const Duration waited = longest_disk_wait(d);
+  std::lock_guard lock(mutex_);
+  return d.overdue || waited > kDiskWaitMax ? std::optional(disk_stall(d.path, waited)) : std::nullopt;
+}
+
+void LogManager::watch_disks() {
+  for (auto& d : directories_) {
+    const std::optional<StalledWork> stalled = stalled_disk(*d);
+    if (std::exchange(d->stall_logged, stalled.has_value()) == stalled.has_value()) continue;
+    if (stalled)
+      log_.error("Stalled background work: {}; {}", stalled->problem, stalled->advice);
+    else
+      log_.info("Log directory {} is no longer stalled", d->path);
+  }
+}
+
+void LogManager::check_stalled_logs(Directory& d) {
+  const int64_t now_ms = wall_ms();  // not the retention time, which lags behind the records after a clock jump
+  std::vector<StalledWork> stalled;
+  for (const auto& log : logs_of(d)) {
+    if (find_log(log->topic_partition()) != log) continue;  // a future replica
+    find_timestamp_stalls(*log, now_ms, stalled);
+    if (const auto error = cleaning_error ? cleaning_error(log) : std::nullopt)
+      stalled.push_back(uncleanable_stall(log->topic_partition(), *error));
+  }
+  const auto key = [](const StalledWork& work) { return std::tie(work.tp, work.kind); };
+  std::ranges::stable_sort(stalled, {}, key);
+  std::unique_lock lock(mutex_);
+  const std::vector<StalledWork> before = std::exchange(d.stalled_logs, stalled);
+  lock.unlock();
+  for (const StalledWork& work : stalled) {
+    if (!std::ranges::binary_search(before, key(work), {}, key))
+      log_.warn("Stalled background work: {}; {}", work.problem, work.advice);
+  }
+  for (const StalledWork& work : before) {
+    if (!std::ranges::binary_search(stalled, key(work), {}, key))
+      log_.info("The {} of {} is no longer stalled", stalled_work_name(work.kind), partition_directory(work.tp));
+  }
 }
 
 void LogManager::directory_failed(Directory& directory, const std::string& why) {
@@ -300,23 +448,60 @@ void LogManager::failed(Directory& directory, const Error& error, const std::str
   log_.warn("{}; will retry", why);
 }
 
-void LogManager::enforce_retention(Now now) {
-  remove_due(now.wall_ms);
-  for (const auto& [log, directory] : logs()) {
-    if (directory->offline) continue;
-    // Errors can be ignored here, because the log has already reported them.
-    (void)log->delete_old_segments(now);
+// Errors of a log can be ignored here, because the log has already reported them.
+void LogManager::maintain(Directory& d, Maintenance task, Now now) {
+  if (d.offline) return;
+  switch (task) {
+    case Maintenance::kRetention:
+      d.delayed_deletions.run_due(now.wall_ms);
+      for (const auto& log : logs_of(d)) log->delete_old_segments(now);
+      return;
+    case Maintenance::kFlush:
+      for (const auto& log : logs_of(d)) (void)log->flush_if_due(now);
+      return;
+    case Maintenance::kRecoveryPoints:
+      return checkpoint(d, CheckpointKind::kRecoveryPoints);
+    case Maintenance::kLogStarts:
+      return checkpoint(d, CheckpointKind::kLogStarts);
+    case Maintenance::kHighWatermarks:
+      return checkpoint(d, CheckpointKind::kHighWatermarks);
+    case Maintenance::kProducerExpiry:
+      for (const auto& log : logs_of(d)) log->remove_expired_producers(now.wall_ms);
+      return;
+    case Maintenance::kDelayedDeletions:
+      return d.delayed_deletions.run_due(now.wall_ms);
+    case Maintenance::kDiskSpace: {
+      const auto space = fs_.space(d.path);
+      std::lock_guard lock(mutex_);
+      d.space = space.value_or(std::pair<int64_t, int64_t>(-1, -1));
+      return;
+    }
+    case Maintenance::kStallCheck:
+      return check_stalled_logs(d);
   }
 }
 
-void LogManager::flush_dirty(Now now) {
-  remove_due(now.wall_ms);
-  for (const auto& [log, directory] : logs())
-    if (!directory->offline) (void)log->flush_if_due(now);
+void LogManager::schedule(Maintenance task, Now now) {
+  const unsigned bit = 1u << std::to_underlying(task);
+  for (auto& d : directories_) {
+    if ((d->queued_maintenance.fetch_or(bit) & bit) != 0) continue;
+    auto job = [this, &directory = *d, task, now, bit] {
+      directory.queued_maintenance &= ~bit;
+      if (!draining_) maintain(directory, task, now);
+    };
+    if (d->maintenance_pool)
+      submit(*d->maintenance_pool, job);  // fails only during the shutdown
+    else
+      job();
+  }
 }
 
-void LogManager::remove_expired_producers(Now now) {
-  for (const auto& [log, directory] : logs()) log->remove_expired_producers(now.wall_ms);
+void LogManager::enforce_retention(Now now) {
+  for (auto& d : directories_) maintain(*d, Maintenance::kRetention, now);
+}
+
+void LogManager::flush_dirty(Now now) {
+  for (auto& d : directories_) maintain(*d, Maintenance::kFlush, now);
 }
 
 void LogManager::set_producer_expiration(int64_t expiration_ms) {
@@ -361,8 +546,8 @@ void LogManager::checkpoint(Directory& d, CheckpointKind kind) {
     failed(d, ok.error(), fmt::format("Error while writing checkpoints in dir {}: {}", d.path, error_text(ok.error())));
 }
 
-void LogManager::write_checkpoints(CheckpointKind kind) {
-  for (auto& d : directories_) checkpoint(*d, kind);
+void LogManager::write_checkpoints() {
+  for (auto& d : directories_) checkpoint(*d);
   remove_due(wall_ms());
 }
 
@@ -370,7 +555,8 @@ std::vector<const DiskPool*> LogManager::pools() const {
   std::vector<const DiskPool*> out;
   for (const auto& d : directories_) {
     if (d->pool)
-      out.insert(out.end(), {d->pool.get(), d->slow_append_pool.get(), d->read_pool.get(), d->search_pool.get()});
+      out.insert(out.end(), {d->pool.get(), d->slow_append_pool.get(), d->read_pool.get(), d->search_pool.get(),
+                             d->change_pool.get()});
   }
   return out;
 }
@@ -382,7 +568,9 @@ void LogManager::drain() {
   }
   for (auto& d : directories_) {
     if (!d->pool) continue;
-    for (const auto* pool : {&d->search_pool, &d->read_pool, &d->slow_append_pool, &d->pool}) (*pool)->drain();
+    for (const auto* pool :
+         {&d->change_pool, &d->maintenance_pool, &d->search_pool, &d->read_pool, &d->slow_append_pool, &d->pool})
+      (*pool)->drain();
   }
 }
 
@@ -506,6 +694,7 @@ std::expected<void, std::string> LogManager::load(const LogThreads& threads, siz
     if (d->offline) continue;
     if (auto ok = load_directory(*d, threads); !ok) return ok;
     was_clean_ = was_clean_ && d->clean;
+    maintain(*d, Maintenance::kDiskSpace, {});
   }
   if (std::all_of(directories_.begin(), directories_.end(), [](const auto& d) { return d->offline.load(); }))
     return std::unexpected(std::string("Shutdown broker because all log dirs have failed"));
@@ -519,6 +708,10 @@ void LogManager::check_completeness() {
     const std::shared_ptr<Log> found = find_log(tp);
     if (!found || found->log_end_offset() < offset) incomplete_logs_.insert(tp);
   }
+  // An offline directory may have another log of any of these partitions, and that one may have the records.
+  if (!all_online()) {
+    for (const auto& log : current_logs()) incomplete_logs_.insert(log->topic_partition());
+  }
   std::set<std::optional<int64_t>> runs;
   for (const auto& d : directories_) {
     if (d->log_count > 0) runs.insert(d->clean_run_id);
@@ -531,7 +724,7 @@ void LogManager::load_failed(Directory& d, const Error& error, std::string_view 
                                   error.detail));
 }
 
-Result<std::vector<LogManager::FoundLog>> LogManager::find_logs(const Directory& d, std::vector<std::string> names) {
+Result<std::vector<LogManager::FoundLog>> LogManager::find_logs(Directory& d, std::vector<std::string> names) {
   std::vector<FoundLog> out;
   std::sort(names.begin(), names.end());
   for (const auto& name : names) {
@@ -539,7 +732,7 @@ Result<std::vector<LogManager::FoundLog>> LogManager::find_logs(const Directory&
     if (!info && info.error().code != Errc::kNotFound) return std::unexpected(info.error());
     if (!info || !info->directory || name == kMetadataStoreName) continue;
     if (name.ends_with(kDeleteDirectorySuffix)) {
-      schedule_after(config_for({}).file_delete_delay_ms, [this, path = d.path + "/" + name] {
+      schedule_after(d, config_for({}).file_delete_delay_ms, [this, path = d.path + "/" + name] {
         if (auto ok = fs_.remove_tree(path); !ok) log_.warn("Cannot remove {}: {}", path, ok.error().what);
       });
       continue;
@@ -683,40 +876,33 @@ LogStore::FutureLog LogManager::future_of(const TopicPartition& tp) const {
 }
 
 Status LogManager::move_to(const TopicPartition& tp, const std::string& directory) {
-  std::lock_guard one_at_a_time(create_mutex_);
   Directory* const to = online(directory);
   if (to == nullptr) return fail(Errc::kIo, "the log directory is offline");
-  Entry current;
-  Entry other;  // an earlier move to a different directory
-  bool moves = false;
-  std::string name;
-  {
-    std::lock_guard lock(mutex_);
-    name = future_directory_name(tp, rng_);
-    if (name.size() > kNameBytesMax) return fail(Errc::kOutOfRange, "the topic's name is too long to move its logs");
-    if (const auto it = futures_.find(tp); it != futures_.end()) {
-      moves = it->second.directory == to;
-      if (!moves) other = take(futures_, tp);
-    }
-    if (const auto it = logs_.find(tp); it != logs_.end())
-      current = it->second;
-    else
-      preferred_dirs_[tp] = directory;
-  }
-  if (other.log) {
-    log_.info("Canceled the move of partition {} to {}", partition_directory(tp), other.directory->path);
-    (void)schedule_deletion(other);  // errors are handled as failures of its directory
-  }
+  std::unique_lock lock(mutex_);
+  const std::string name = future_directory_name(tp, rng_);
+  if (name.size() > kNameBytesMax) return fail(Errc::kOutOfRange, "the topic's name is too long to move its logs");
+  const bool exists = logs_.contains(tp) || changing_.contains(tp);
+  if (!exists) preferred_dirs_[tp] = directory;
+  lock.unlock();
+  KZ_CHECK(cancel_move(tp, to));
+  if (!exists) return fail(Errc::kNotFound, "log");
+  return change_log(*to, tp, [this, tp, to, name] { return create_future(tp, *to, name); });
+}
+
+Status LogManager::create_future(const TopicPartition& tp, Directory& to, const std::string& name) {
+  const Entry current = entry_of(logs_, tp);
   if (!current.log) return fail(Errc::kNotFound, "log");
-  if (current.directory == to || moves) return {};
+  if (const Directory* const moving_to = entry_of(futures_, tp).directory)
+    return moving_to == &to ? Status{} : fail(Errc::kIo, "another request has started a move of this log");
+  if (current.directory == &to) return {};
   // An offline directory may also contain a future replica of this partition.
   if (!all_online()) return fail(Errc::kIo, "cannot move a log while a log directory is offline");
-  if (const std::string path = to->path + "/" + partition_directory(tp); fs_.exists(path)) {
+  if (const std::string path = to.path + "/" + partition_directory(tp); fs_.exists(path)) {
     log_.error("Cannot move partition {}: {} already exists. Remove it if it is not needed", partition_directory(tp),
                path);
     return fail(Errc::kIo, "the destination directory already exists");
   }
-  KZ_TRY(Entry future, create(*to, name, tp, current.log->config(), current.log->topic_id()));
+  KZ_TRY(Entry future, create(to, name, tp, current.log->config(), current.log->topic_id()));
   std::lock_guard lock(mutex_);
   futures_.emplace(tp, std::move(future));
   return {};
@@ -724,13 +910,8 @@ Status LogManager::move_to(const TopicPartition& tp, const std::string& director
 
 void LogManager::complete_move(const TopicPartition& tp, int64_t rest_max_bytes,
                                std::move_only_function<void(Result<bool>)> done) {
-  Entry current;
-  Entry future;
-  {
-    std::lock_guard lock(mutex_);
-    if (const auto it = logs_.find(tp); it != logs_.end()) current = it->second;
-    if (const auto it = futures_.find(tp); it != futures_.end()) future = it->second;
-  }
+  const Entry current = entry_of(logs_, tp);
+  const Entry future = entry_of(futures_, tp);
   if (!current.log || !future.log) return done(fail(Errc::kNotFound, "current or future replica"));
   // Do the slow flush now, before the final step blocks appends.
   if (auto ok = future.log->flush(); !ok) return done(std::unexpected(ok.error()));

@@ -26,9 +26,10 @@ struct LogManagerOptions {
   int64_t producer_expiration_ms = 86'400'000;
   // The clock for creation times and delayed deletion. Defaults to the system clock.
   std::function<int64_t()> wall_ms;
-  uint64_t seed = 0;         // for the names of deleted directories
-  bool background = true;    // if false, all work runs in the caller's thread (simulator)
-  DeferWrite defer_write{};  // optional; its writes must have finished before drain() or shutdown()
+  uint64_t seed = 0;                    // for the names of deleted directories
+  bool background = true;               // if false, all work runs in the caller's thread (simulator)
+  Duration change_wait_max = ms(3000);  // for the creation or removal of one log; see LogStore
+  DeferWrite defer_write{};             // optional; its writes must have finished before drain() or shutdown()
 };
 
 // Thread counts per log directory. They are not part of LogManagerOptions because they may come from dynamic
@@ -40,6 +41,19 @@ struct LogThreads {
 };
 
 enum class CheckpointKind : uint8_t { kAll, kRecoveryPoints, kLogStarts, kHighWatermarks };
+
+// The periodic tasks of a log directory.
+enum class Maintenance : uint8_t {
+  kRetention,
+  kFlush,  // log.flush.interval.ms
+  kRecoveryPoints,
+  kLogStarts,
+  kHighWatermarks,
+  kProducerExpiry,
+  kDelayedDeletions,
+  kDiskSpace,   // updates the sizes in directories()
+  kStallCheck,  // updates the stalled retention and compaction in directories(), and logs the changes
+};
 
 // Thread-safe after load().
 class LogManager final : public LogStore {
@@ -77,9 +91,11 @@ class LogManager final : public LogStore {
   std::vector<DirInfo> directories() const override;
   void enforce_retention(Now now) override;
   void flush_dirty(Now now) override;
-  void write_checkpoints() override { write_checkpoints(CheckpointKind::kAll); }
-  void write_checkpoints(CheckpointKind kind);
-  void remove_expired_producers(Now now);
+  void write_checkpoints() override;
+  // Runs the task on the maintenance thread of each directory, except where it is still queued. Does not wait.
+  void schedule(Maintenance task, Now now);
+  // Logs when a disk stalls or resumes. Does not wait. Call it periodically, always from one thread.
+  void watch_disks();
   void set_producer_expiration(int64_t expiration_ms);
   // Limits the memory for the producer state of all logs; see ProducerBudget. Call it before load().
   void limit_producers(size_t bytes) { producer_budget_ = std::make_shared<log_state::ProducerBudget>(bytes); }
@@ -87,7 +103,8 @@ class LogManager final : public LogStore {
   void remove_due(int64_t wall_ms);
   // Returns true if every online directory had the clean shutdown marker.
   bool was_clean() const { return was_clean_; }
-  // Partitions whose logs load() found missing, or shorter than the checkpoint files say.
+  // Partitions whose logs load() found missing, or shorter than the checkpoint files say. If a directory is
+  // offline, all logs that it found are included.
   const std::set<TopicPartition>& incomplete_logs() const { return incomplete_logs_; }
   // The run that shutdown() names in the clean shutdown markers. After load(), it is the run that the markers of all
   // directories with logs named, if no log is incomplete. A startup that fails therefore leaves them as they were.
@@ -99,6 +116,8 @@ class LogManager final : public LogStore {
   int64_t wall_ms() const;
   // Called before any log is truncated; see LogEnvironment. The cleaner sets it before the logs are used.
   std::function<Status(const std::string& log_dir, const TopicPartition&, Offset)> before_truncation;
+  // Returns the error with which the cleaner has given up a log, if any. The cleaner sets it before the logs are used.
+  std::function<std::optional<std::string>(const std::shared_ptr<Log>&)> cleaning_error;
 
  private:
   struct Directory {
@@ -109,12 +128,23 @@ class LogManager final : public LogStore {
     std::unique_ptr<DiskPool> slow_append_pool;  // appends while the disk is slow
     std::unique_ptr<DiskPool> read_pool;         // prefetches
     std::unique_ptr<DiskPool> search_pool;       // searches by time
+    std::unique_ptr<DiskPool> change_pool;       // creates and removes logs
+    std::unique_ptr<DiskPool> maintenance_pool;
+    std::atomic<unsigned> queued_maintenance{0};  // one bit for each task
+    DelayedJobs delayed_deletions;
+    bool stall_logged = false;  // for watch_disks()
     std::atomic<bool> offline{false};
     std::atomic<size_t> log_count{0};
     bool clean = false;
     std::optional<int64_t> clean_run_id;
     std::mutex checkpoint_mutex;                     // serializes checkpoint writes
     std::map<std::string, std::string> checkpoints;  // last text written, by file name
+
+    // Guarded by LogManager::mutex_.
+    size_t changes = 0;                         // queued or running in change_pool
+    bool overdue = false;                       // a caller has stopped waiting for one of them
+    std::pair<int64_t, int64_t> space{-1, -1};  // total and usable bytes
+    std::vector<StalledWork> stalled_logs;
   };
   struct Entry {
     std::shared_ptr<Log> log;
@@ -122,14 +152,27 @@ class LogManager final : public LogStore {
   };
   using Entries = std::unordered_map<TopicPartition, Entry, TopicPartitionHash>;
 
-  void schedule_after(int64_t delay_ms, std::move_only_function<void()> job);
+  void schedule_after(Directory& directory, int64_t delay_ms, std::move_only_function<void()> job);
+  // Runs `change` on the thread of `directory`, while no other change of `tp` runs, and waits as LogStore describes.
+  // The change may outlive the call.
+  Status change_log(Directory& directory, const TopicPartition& tp, std::move_only_function<Status()> change);
+  bool await_change(std::unique_lock<std::mutex>& lock, Directory& directory, const std::function<bool()>& finished);
+  Result<Directory*> choose_directory(const TopicPartition& tp, bool is_new) const;
+  Entry entry_of(const Entries& entries, const TopicPartition& tp) const;  // log is null if not found
+  Status cancel_move(const TopicPartition& tp, const Directory* unless_to);
+  Status replace_stale_log(const TopicPartition& tp, kafka::Uuid topic_id);
+  Status create_future(const TopicPartition& tp, Directory& to, const std::string& name);
+  void maintain(Directory& directory, Maintenance task, Now now);
+  void check_stalled_logs(Directory& directory);
+  static Duration longest_disk_wait(const Directory& directory);
+  std::optional<StalledWork> stalled_disk(const Directory& directory) const;
   struct FoundLog {
     std::string name;  // directory name
     TopicPartition tp;
     bool is_future = false;
   };
   // Returns the logs among the entries `names` of a log directory, and schedules "-delete" directories for removal.
-  Result<std::vector<FoundLog>> find_logs(const Directory& directory, std::vector<std::string> names);
+  Result<std::vector<FoundLog>> find_logs(Directory& directory, std::vector<std::string> names);
   std::expected<void, std::string> load_directory(Directory& directory, const LogThreads& threads);
   Result<std::shared_ptr<Log>> load_one(Directory& directory, const std::string& name, const TopicPartition& tp,
                                         const log_state::OffsetCheckpoint& recovery_points,
@@ -150,7 +193,7 @@ class LogManager final : public LogStore {
                        kafka::Uuid topic_id);
   Directory* online(const std::string& path) const;
   bool all_online() const;
-  Entry remove_from_maps(const TopicPartition& tp);  // requires create_mutex_; log is null if not found
+  Entry remove_from_maps(const TopicPartition& tp);  // only in change_log(); log is null if not found
   Result<std::string> rename_for_deletion(const Entry& entry);
   // Renames a log that is no longer in the maps, and removes its files after file.delete.delay.ms.
   Status schedule_deletion(const Entry& entry);
@@ -184,8 +227,8 @@ class LogManager final : public LogStore {
   Entries futures_;  // future replicas of logs being moved
   std::unordered_map<TopicPartition, std::string, TopicPartitionHash> preferred_dirs_;  // for logs not created yet
   Rng rng_;
-  DelayedJobs delayed_deletions_;
-  std::mutex create_mutex_;  // serializes creation and removal; lock order: before mutex_
+  std::map<TopicPartition, Directory*> changing_;  // the calls of change_log() whose change has not finished
+  std::condition_variable change_finished_;
 };
 
 }  // namespace kz::storage

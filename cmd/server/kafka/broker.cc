@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <map>
 #include <random>
 #include <thread>
 
@@ -18,6 +19,7 @@
 #include "cmd/server/kafka/host_lookups.h"
 #include "cmd/server/kafka/metrics_server.h"
 #include "cmd/server/kafka/provider_token.h"
+#include "core/base/blocking.h"
 #include "core/base/check.h"
 #include "core/broker/cluster_member.h"
 #include "core/broker/kafka_apis.h"
@@ -115,6 +117,7 @@ class BrokerServer::Impl {
   std::vector<std::unique_ptr<net::Reactor>> network_;
   std::optional<storage::DiskPool> control_request_pool_;  // applies control requests, one at a time
   std::optional<storage::DiskPool> workers_;               // the parts of requests that are too expensive for a reactor
+  std::map<std::string, storage::DiskPool> load_pools_;    // for the coordinators; see CoordinatorLog::Run
   std::unique_ptr<BrokerStorage> storage_;
   std::unique_ptr<BrokerZooKeeper> zookeeper_;
   std::unique_ptr<config::BrokerConfigs> configs_;
@@ -200,11 +203,13 @@ Started BrokerServer::Impl::open_storage() {
 
 Task<Started> BrokerServer::Impl::connect_zookeeper() {
   const config::KafkaConfig& config = loaded_->config;
+  control_.forbid_blocking();
   control_.start_thread();
   log_.info("Connecting to zookeeper on {}", config.zookeeper_connect.value_or(""));
   report_waiting("ZooKeeper at " + config.zookeeper_connect.value_or(""));
+  const std::optional<SessionRecord> predecessor = read_session(fs_, storage_->session_file());
   control_.run_sync([&] {
-    zookeeper_ = std::make_unique<BrokerZooKeeper>(fs_, options_, config, storage_->session_file(),
+    zookeeper_ = std::make_unique<BrokerZooKeeper>(fs_, options_, config, storage_->session_file(), predecessor,
                                                    storage_->lock_identity(), *home_, control_, rng_);
   });
   auto connecting = zookeeper_->connect();
@@ -252,6 +257,11 @@ Task<Started> BrokerServer::Impl::load() {
       if (member_) member_->on_log_dir_failure();
     });
   };
+  storage_->logs().on_directory_resumed = [this] {
+    control_.post([this] {
+      if (member_) member_->notify_log_dir_failure();
+    });
+  };
   memory_ = divide_memory(available_memory(fs_) / options_.brokers_in_process,
                           config::network_threads(wanted_network_threads(*configs_, cores()), cores()));
   if (const int64_t bytes = configs_->current()->queued_max_request_bytes; bytes > 0)
@@ -267,13 +277,23 @@ Task<Started> BrokerServer::Impl::load() {
   if (!access) co_return std::unexpected(std::move(access.error()));
   if (!control_access) co_return std::unexpected(std::move(control_access.error()));
   control_request_pool_.emplace("control-request", 1);
+  load_pools_.try_emplace("", "coordinator", 1, SIZE_MAX);
+  for (const auto& directory : storage_->logs().directories())
+    load_pools_.try_emplace(directory.path, "coordinator", 1, SIZE_MAX);
   control_.run_sync([&] {
     peers_ = std::make_unique<BrokerPeers>(*broker_, zookeeper_->port(), control_, rng_, seeds_(), std::move(*access),
                                            std::move(*control_access));
     broker::ClusterMember::Host host = peers_->host();
     host.run = [this](std::move_only_function<void()> job) {
-      const bool accepted = control_request_pool_->submit(std::move(job));
+      const bool accepted = control_request_pool_->submit([job = std::move(job)]() mutable {
+        const BlockingScope scope(Blocking::kForbidden);
+        job();
+      });
       KZ_ASSERT_MSG(accepted, "one control request and the coordinators' load retries cannot fill the queue");
+    };
+    host.run_load = [this](const std::string& directory, std::move_only_function<void()> job) {
+      const bool accepted = load_pools_.at(directory).submit(std::move(job));
+      KZ_ASSERT_MSG(accepted, "the queue has no limit, because each partition submits one job at a time");
     };
     host.on_config = [this] {
       if (config_listener_) config_listener_->reconfigure();
@@ -301,6 +321,7 @@ Started BrokerServer::Impl::bind() {
   std::vector<net::Reactor*> pointers;
   for (size_t i = 0; i < reactors; ++i) {
     network_.push_back(std::make_unique<net::Reactor>(fmt::format("network-{}", i)));
+    network_.back()->forbid_blocking();
     network_.back()->start_thread();
     pointers.push_back(network_.back().get());
   }
@@ -414,6 +435,10 @@ void BrokerServer::Impl::stop_service(bool clean) {
     });
   }
   if (control_request_pool_) control_request_pool_->drain();
+  // A job that was running may have submitted another one to a pool that was already drained.
+  for (int round = 0; round < 2; ++round) {
+    for (auto& [directory, pool] : load_pools_) pool.drain();
+  }
   if (peers_) peers_->stop();
   for (const auto& reactor : network_) reactor->finish_blocking();
   control_.finish_blocking();
@@ -438,6 +463,7 @@ void BrokerServer::Impl::release_resources() {
     });
   }
   control_request_pool_.reset();
+  load_pools_.clear();
   workers_.reset();
   control_.stop();
   control_.join();

@@ -9,6 +9,7 @@
 
 #include "cmd/environment/allowed_urls.h"
 #include "cmd/environment/issuer_keys.h"
+#include "core/base/blocking.h"
 #include "core/base/error_text.h"
 #include "core/broker/security/listener_security.h"
 #include "core/text/text.h"
@@ -139,6 +140,7 @@ std::expected<LoadedListener, std::string> load_listener(const config::BrokerCon
     }
   }
   if (const auto file = issuer ? file_of_url(issuer->keys_url) : std::nullopt) {
+    const BlockingScope key_file(Blocking::kAllowed);  // like the key stores; see docs/reference/limits.md
     const auto text = storage::posix_fs().read_file(*file);
     auto keys = text ? sasl::KeySet::parse(*text) : std::unexpected(error_text(text.error()));
     if (!keys) {

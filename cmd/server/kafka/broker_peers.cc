@@ -142,6 +142,7 @@ broker::ClusterMember::Host BrokerPeers::host() {
 void BrokerPeers::start(broker::ClusterMember& member, size_t fetcher_threads) {
   member_ = &member;
   const config::KafkaConfig& config = broker_.config();
+  reactor_.forbid_blocking();
   reactor_.start_thread();
   running_ = true;
   reactor_.run_sync([&] {

@@ -15,6 +15,7 @@ namespace kz::server {
 namespace {
 
 constexpr Duration kFirstRetention = ms(30000);  // LogManager.InitialTaskDelayMs
+constexpr int64_t kDiskCheckMs = 2000;
 
 storage::CleanerOptions cleaner_options(const config::KafkaConfig& config) {
   storage::CleanerOptions options;
@@ -75,16 +76,15 @@ class BrokerStorage::Impl {
     return dirs;
   }
 
-  // Schedules a periodic task. The timer runs on the executor, and tasks run one at a time on the disk thread.
+  // Schedules a periodic task. It runs on the executor, and must leave all file access to the disk threads.
   void schedule_periodic(int64_t first_ms, int64_t period_ms, std::function<void(Now)> task) {
     if (period_ms <= 0 || ms(period_ms) == ms(INT64_MAX)) return;  // disabled
-    executor_->after(
-        ms(first_ms), [this, period_ms, task = std::move(task), alive = std::weak_ptr<int>(alive_)]() mutable {
-          if (alive.expired()) return;
-          // A full queue means that the disk is far behind, so this run is skipped.
-          [[maybe_unused]] const bool accepted = housekeeping_->submit([task, now = executor_->now()] { task(now); });
-          schedule_periodic(period_ms, period_ms, std::move(task));
-        });
+    executor_->after(ms(first_ms),
+                     [this, period_ms, task = std::move(task), alive = std::weak_ptr<int>(alive_)]() mutable {
+                       if (alive.expired()) return;
+                       task(executor_->now());
+                       schedule_periodic(period_ms, period_ms, std::move(task));
+                     });
   }
 
   // Like schedule_periodic(), but reads log.cleaner.backoff.ms again for each run.
@@ -93,7 +93,7 @@ class BrokerStorage::Impl {
     const int64_t pause_ms = std::max(cleaner_backoff_ms_.load(), kPauseMin);
     cleaner_timer_ = executor_->after(ms(pause_ms), [this, alive = std::weak_ptr<int>(alive_)] {
       if (alive.expired()) return;
-      [[maybe_unused]] const bool accepted = housekeeping_->submit([this] { cleaner_->wake_workers(); });
+      cleaner_->wake_workers();
       schedule_cleaner();
     });
   }
@@ -101,34 +101,34 @@ class BrokerStorage::Impl {
   void start(Executor& executor) {
     executor_ = &executor;
     ages_.read(executor.now());
-    housekeeping_.emplace("housekeeping", 1, 64);
     alive_ = std::make_shared<int>(0);
-    const auto retention = [this](Now now) { logs_.enforce_retention(retention_time(now)); };
-    schedule_periodic(kFirstRetention / ms(1), config_.log_retention_check_interval_ms, retention);
-    const auto flush = [this](Now now) { logs_.flush_dirty(now); };
-    schedule_periodic(kFirstRetention / ms(1), config_.log_flush_scheduler_interval_ms, flush);
-    const auto checkpoint = [this](int64_t period_ms, storage::CheckpointKind kind) {
-      schedule_periodic(period_ms, period_ms, [this, kind](Now) { logs_.write_checkpoints(kind); });
+    using storage::Maintenance;
+    const auto repeat = [this](Maintenance task, int64_t period_ms, std::optional<int64_t> first_ms = {}) {
+      const bool by_age = task == Maintenance::kRetention || task == Maintenance::kProducerExpiry;
+      schedule_periodic(first_ms.value_or(period_ms), period_ms,
+                        [this, task, by_age](Now now) { logs_.schedule(task, by_age ? retention_time(now) : now); });
     };
-    checkpoint(config_.replica_high_watermark_checkpoint_interval_ms, storage::CheckpointKind::kHighWatermarks);
-    checkpoint(config_.log_flush_offset_checkpoint_interval_ms, storage::CheckpointKind::kRecoveryPoints);
-    checkpoint(config_.log_flush_start_offset_checkpoint_interval_ms, storage::CheckpointKind::kLogStarts);
-    const auto expiry = [this](Now now) { logs_.remove_expired_producers(retention_time(now)); };
-    schedule_periodic(config_.producer_id_expiration_check_interval_ms,
-                      config_.producer_id_expiration_check_interval_ms, expiry);
-    // Between retention checks, detects clock jumps and removes files whose deletion delay has passed.
-    const auto removal = [this](Now now) {
-      retention_time(now);
-      logs_.remove_due(now.wall_ms);
-    };
-    schedule_periodic(kFirstRetention / ms(1), kFirstRetention / ms(1), removal);
+    const int64_t first_ms = kFirstRetention / ms(1);
+    const int64_t retention_ms = config_.log_retention_check_interval_ms;
+    repeat(Maintenance::kRetention, retention_ms, first_ms);
+    repeat(Maintenance::kStallCheck, retention_ms, std::min(retention_ms, first_ms));
+    repeat(Maintenance::kFlush, config_.log_flush_scheduler_interval_ms, first_ms);
+    repeat(Maintenance::kHighWatermarks, config_.replica_high_watermark_checkpoint_interval_ms);
+    repeat(Maintenance::kRecoveryPoints, config_.log_flush_offset_checkpoint_interval_ms);
+    repeat(Maintenance::kLogStarts, config_.log_flush_start_offset_checkpoint_interval_ms);
+    repeat(Maintenance::kProducerExpiry, config_.producer_id_expiration_check_interval_ms);
+    schedule_periodic(kDiskCheckMs, kDiskCheckMs, [this](Now now) {
+      retention_time(now);  // detects clock jumps between retention checks
+      logs_.watch_disks();
+      logs_.schedule(Maintenance::kDelayedDeletions, now);
+      logs_.schedule(Maintenance::kDiskSpace, now);
+    });
     if (cleaner_) schedule_cleaner();
   }
 
   void stop_timers() { alive_.reset(); }
 
   void stop(bool clean) {
-    housekeeping_.reset();
     if (cleaner_) cleaner_->stop();
     if (clean)
       logs_.shutdown();
@@ -168,7 +168,7 @@ class BrokerStorage::Impl {
     on_fatal_(end);
   }
 
-  // Returns the time to use for age comparisons, which discounts a recent clock jump. Call it on the disk thread.
+  // Returns the time to use for age comparisons, which discounts a recent clock jump. Call it on the executor.
   Now retention_time(Now now) {
     const AgeClock::Reading read = ages_.read(now);
     const int64_t seconds = read.jumped_ms / 1000;
@@ -189,8 +189,7 @@ class BrokerStorage::Impl {
 
   Executor* executor_ = nullptr;
   TimerId cleaner_timer_ = 0;
-  AgeClock ages_;  // disk thread
-  std::optional<storage::DiskPool> housekeeping_;
+  AgeClock ages_;  // executor
   std::shared_ptr<int> alive_;
   std::atomic<int64_t> cleaner_backoff_ms_{config_.log_cleaner_backoff_ms};
 };

@@ -54,7 +54,8 @@ class BrokerStorage {
   std::expected<void, std::string> load(const config::BrokerConfigs& configs, unsigned cores, size_t request_bytes_max);
   // Applies producer.id.expiration.ms and log.cleaner.*. After start_housekeeping(), call it only on the executor.
   void reconfigure(const config::KafkaConfig& config);
-  // Starts the periodic tasks. Their timers run on the executor and the work on a disk thread. Call it on the executor.
+  // Starts the periodic tasks. Their timers run on the executor and the work on the threads of each log directory.
+  // Call it on the executor.
   void start_housekeeping(Executor& executor);
   // Call it on the executor, before stop().
   void stop_housekeeping();

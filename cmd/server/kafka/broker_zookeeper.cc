@@ -28,13 +28,14 @@ broker::ZkClientPort::Config zookeeper_of(const config::KafkaConfig& config, con
 }
 
 BrokerZooKeeper::BrokerZooKeeper(storage::FileSystem& fs, const BrokerOptions& options,
-                                 const config::KafkaConfig& config, std::string session_file, std::string lock,
-                                 Executor& home, net::Reactor& control, Rng& control_rng)
+                                 const config::KafkaConfig& config, std::string session_file,
+                                 std::optional<SessionRecord> predecessor, std::string lock, Executor& home,
+                                 net::Reactor& control, Rng& control_rng)
     : fs_(fs),
       options_(options),
       session_file_(std::move(session_file)),
       lock_(std::move(lock)),
-      predecessor_(read_session(fs, session_file_)),
+      predecessor_(std::move(predecessor)),
       home_(home),
       control_(control),
       connector_(make_zookeeper_connector(control, options)),
@@ -67,12 +68,14 @@ void BrokerZooKeeper::claim_session_file(int64_t run_id) {
     owns_session_file_ = true;
     save_session();
   });
+  file_writer_.drain();
 }
 
 Task<> BrokerZooKeeper::close(Executor& home, bool forget) {
   auto closing = await<bool>(home, control_, ms(5000),
                              [this](auto closed) { port_.close([d = std::move(closed)]() mutable { d(true); }); });
   const std::optional<bool> closed = co_await closing;
+  file_writer_.drain();
   if (closed && forget && owns_session_file_) remove_session(fs_, session_file_);
 }
 
@@ -87,11 +90,14 @@ void BrokerZooKeeper::on_session(const broker::ZkClientPort::SavedSession& sessi
   if (owns_session_file_) save_session();
 }
 
-void BrokerZooKeeper::save_session() const {
-  if (auto kept = write_session(fs_, session_file_, current_); !kept) {
-    log_.warn("{} cannot be written: {}; after a crash this broker will wait for its session to expire", session_file_,
-              error_text(kept.error()));
-  }
+void BrokerZooKeeper::save_session() {
+  // A skipped write is like a failed one: the file names an earlier session of this run.
+  [[maybe_unused]] const bool accepted = file_writer_.submit([this, record = current_] {
+    if (auto kept = write_session(fs_, session_file_, record); !kept) {
+      log_.warn("{} cannot be written: {}; after a crash this broker will wait for its session to expire",
+                session_file_, error_text(kept.error()));
+    }
+  });
 }
 
 }  // namespace kz::server

@@ -16,6 +16,7 @@
 #include "core/broker/zk/zk_client_port.h"
 #include "core/ports/net.h"
 #include "net/reactor.h"
+#include "storage/disk_pool.h"
 
 namespace kz::server {
 
@@ -24,11 +25,13 @@ broker::ZkClientPort::Config zookeeper_of(const config::KafkaConfig& config, con
 
 class BrokerZooKeeper {
  public:
-  // `home` runs the startup steps. `session_file` is where the session is saved for the next process, and `lock` is the
-  // FileLock::identity() of that file's log directory. All references outlive the object.
+  // `home` runs the startup steps. `session_file` is where the session is saved for the next process, `predecessor` is
+  // what it contained at startup, and `lock` is the FileLock::identity() of its log directory. All references outlive
+  // the object.
   // Construct and destroy it on the control reactor. Call the other methods from the startup and shutdown steps.
   BrokerZooKeeper(storage::FileSystem& fs, const BrokerOptions& options, const config::KafkaConfig& config,
-                  std::string session_file, std::string lock, Executor& home, net::Reactor& control, Rng& control_rng);
+                  std::string session_file, std::optional<SessionRecord> predecessor, std::string lock, Executor& home,
+                  net::Reactor& control, Rng& control_rng);
 
   Task<std::expected<void, std::string>> connect();
   broker::ZkClientPort& port() { return port_; }
@@ -61,7 +64,7 @@ class BrokerZooKeeper {
   static constexpr Duration kCallTimeout = ms(60000);  // the session keeps retrying until this timeout
   std::string timeout_message(const char* what) const;
   void on_session(const broker::ZkClientPort::SavedSession& session);
-  void save_session() const;
+  void save_session();
 
   storage::FileSystem& fs_;
   const BrokerOptions& options_;
@@ -73,6 +76,7 @@ class BrokerZooKeeper {
   Executor& home_;
   net::Reactor& control_;
   log::Logger log_{"kafka.server.KafkaServer"};
+  storage::DiskPool file_writer_{"session-file", 1};  // a hung disk must not delay the registration
   const std::unique_ptr<Connector> connector_;
   broker::ZkClientPort port_;
 };

@@ -9,6 +9,7 @@ FetcherThreads::FetcherThreads(broker::ReplicationConfig config, const net::Conn
   for (config.shard = 0; config.shard < config.shards; ++config.shard) {
     if (config.shard > 0) {
       own_reactors_.push_back(std::make_unique<net::Reactor>(fmt::format("{}-{}", first.name(), config.shard)));
+      own_reactors_.back()->forbid_blocking();
       own_reactors_.back()->start_thread();
     }
     net::Reactor& reactor = config.shard == 0 ? first : *own_reactors_.back();

@@ -58,6 +58,7 @@ Reactor::~Reactor() {
 void Reactor::run() {}
 void Reactor::start_thread() {}
 void Reactor::join() {}
+void Reactor::forbid_blocking() {}
 void Reactor::stop() {}
 
 // Work that is still queued when the reactor is destroyed is dropped.

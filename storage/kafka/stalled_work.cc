@@ -1,0 +1,71 @@
+#include "storage/kafka/stalled_work.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/base/saturating_add.h"
+#include "storage/kafka/names.h"
+
+namespace kz::storage {
+namespace {
+
+// Clocks of producers may be this far ahead without a report. It is the default limit of Kafka 4.0 (KIP-1030).
+constexpr int64_t kClockSkewMaxMs = 3'600'000;
+constexpr const char* kRejectFutureTimestamps = "message.timestamp.after.max.ms rejects such records";
+
+}  // namespace
+
+void find_timestamp_stalls(const Log& log, int64_t now_ms, std::vector<StalledWork>& out) {
+  const LogConfig config = log.config();
+  const std::vector<std::shared_ptr<Segment>> segments = log.view().segments;
+  const auto ahead_by = [now_ms](int64_t margin_ms) {
+    return [limit = saturating_add(now_ms, std::max(margin_ms, kClockSkewMaxMs))](const auto& segment) {
+      return segment->max_timestamp().timestamp > limit;
+    };
+  };
+  const auto report = [&](StalledWork::Kind kind, const Segment& segment, const std::string& remedy) {
+    const TopicPartition& tp = log.topic_partition();
+    out.push_back(
+        {kind, tp,
+         fmt::format("{} of {} is stalled: the segment at offset {} has a record with the future timestamp {}",
+                     stalled_work_name(kind), partition_directory(tp), segment.base(),
+                     segment.max_timestamp().timestamp),
+         fmt::format("{}; {}", remedy, kRejectFutureTimestamps)});
+  };
+  const auto active = segments.end() - 1;
+
+  // Retention deletes from the start, and stops at the first segment that has not expired.
+  const auto oldest = std::find_if(segments.begin(), active, [](const auto& segment) { return segment->size() > 0; });
+  if (config.del && config.retention_ms >= 0 && ahead_by(0)(*oldest)) {
+    report(StalledWork::Kind::kRetention, **oldest,
+           oldest == active
+               ? "lower the topic's segment.bytes until the segment rolls, then remove it with `kz delete-records`"
+               : fmt::format("remove the records before offset {} with `kz delete-records`, or set retention.bytes",
+                             oldest[1]->base()));
+  }
+  if (!config.compact) return;
+  if (const auto young = std::find_if(segments.begin(), active, ahead_by(0));
+      young != active && config.min_compaction_lag_ms > 0) {
+    report(StalledWork::Kind::kCompaction, **young, "set the topic's min.compaction.lag.ms to 0");
+  } else if (ahead_by(config.roll_ms())(*active)) {
+    // Such a record starts a segment, whose age is measured from it. The active segment is never compacted.
+    report(StalledWork::Kind::kCompaction, **active, "lower the topic's segment.bytes until the segment rolls");
+  }
+}
+
+StalledWork uncleanable_stall(const TopicPartition& tp, const std::string& error) {
+  return {StalledWork::Kind::kCompaction, tp,
+          fmt::format("compaction of {} is stalled: {}", partition_directory(tp), error),
+          "look for the cause in the broker's log; the cleaner tries again after a restart"};
+}
+
+StalledWork disk_stall(const std::string& directory, Duration waited) {
+  return {StalledWork::Kind::kDisk,
+          {},
+          fmt::format("log directory {} is stalled: a file operation has been running for {} s", directory,
+                      waited / ms(1000)),
+          "check the disk and the kernel log (dmesg); the partitions in this directory wait until the disk responds"};
+}
+
+}  // namespace kz::storage

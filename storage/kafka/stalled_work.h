@@ -1,0 +1,18 @@
+// Explains why retention or compaction makes no progress in a log. Apache Kafka 3.9 reports none of these conditions.
+#pragma once
+#include <string>
+#include <vector>
+
+#include "core/ports/log.h"
+#include "storage/kafka/log.h"
+
+namespace kz::storage {
+
+// Appends the work that a record with a future timestamp holds back in `log`. Performs no I/O.
+void find_timestamp_stalls(const Log& log, int64_t now_ms, std::vector<StalledWork>& out);
+// Describes a log that the cleaner has given up because of `error`.
+StalledWork uncleanable_stall(const TopicPartition& tp, const std::string& error);
+// Describes a log directory in which a file operation has been running for `waited`.
+StalledWork disk_stall(const std::string& directory, Duration waited);
+
+}  // namespace kz::storage
