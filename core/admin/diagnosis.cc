@@ -13,6 +13,16 @@
 namespace kz::admin {
 namespace {
 
+// A stalled disk is a problem. Stalled retention or compaction is a warning, because clients are still served.
+void add_stalled_work(const ClusterStatus& status, bool disks, std::vector<Diagnosis>& out) {
+  for (const LogDirHealth& dir : status.log_dirs) {
+    for (const StallReport& stall : dir.stalled) {
+      if (stall.is_disk == disks)
+        out.push_back({fmt::format("broker {}: {}", dir.broker, stall.problem), stall.advice});
+    }
+  }
+}
+
 constexpr size_t kPartitionsNamedMax = 5;
 
 // Returns a text such as "2 partitions are under-replicated: a-0, a-1".
@@ -91,6 +101,7 @@ void diagnose_brokers(const ClusterStatus& s, std::vector<Diagnosis>& out) {
                      "lower retention.ms or retention.bytes of the largest topics; `kz log-dirs` shows their sizes"});
     }
   }
+  add_stalled_work(s, true, out);
   for (const std::string& query : s.failed_queries) {
     out.push_back({"could not query " + query,
                    "a broker may be unresponsive or unreachable from this host; `kz doctor` tests each one"});
@@ -191,6 +202,7 @@ std::vector<Diagnosis> find_warnings(const ClusterStatus& status) {
                    "add replicas with `kz rebalance`; offsets.topic.replication.factor applies only when the "
                    "topic is created"});
   }
+  add_stalled_work(status, false, out);
   for (const std::string& group : status.stalled_groups) {
     out.push_back(
         {fmt::format("group {} has members and lag, but has not committed for more than {} s", group,

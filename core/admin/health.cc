@@ -94,7 +94,7 @@ Task<std::set<BrokerId>> check_log_dirs(Client& client, ClusterStatus& status) {
       continue;
     }
     for (const LogDirDescription& dir : *entry.second) {
-      LogDirHealth health{broker, dir.path, dir.error != ErrorCode::kNone, std::nullopt};
+      LogDirHealth health{broker, dir.path, dir.error != ErrorCode::kNone, std::nullopt, dir.stalled};
       if (dir.total_bytes > 0) health.used_percent = static_cast<int>(100 - 100 * dir.usable_bytes / dir.total_bytes);
       status.log_dirs.push_back(std::move(health));
     }

@@ -11,6 +11,7 @@
 
 #include "core/admin/cluster.h"
 #include "core/admin/group_lag.h"
+#include "core/admin/log_dirs.h"
 #include "core/admin/offline_partitions.h"
 #include "core/admin/topics.h"
 #include "core/base/topic_partition.h"
@@ -29,6 +30,7 @@ struct LogDirHealth {
   std::string path;
   bool offline = false;
   std::optional<int> used_percent;  // of the file system; nullopt before Kafka 3.3
+  std::vector<StallReport> stalled{};
 };
 
 inline constexpr std::string_view kNoQuorumMode = "no quorum";

@@ -25,6 +25,13 @@ struct TopicLogs {
   std::vector<ReplicaLog> partitions;  // sorted by partition
 };
 
+// Background work in a log directory that makes no progress. Only kz's brokers report it.
+struct StallReport {
+  bool is_disk = false;  // the whole directory waits for its disk
+  std::string problem;
+  std::string advice;
+};
+
 struct LogDirDescription {
   std::string path;
   kafka::ErrorCode error = kafka::ErrorCode::kNone;  // kKafkaStorageError if the directory is offline
@@ -32,6 +39,7 @@ struct LogDirDescription {
   // The size and free space of the volume (KIP-827). Brokers before Kafka 3.3 report -1.
   int64_t total_bytes = -1;
   int64_t usable_bytes = -1;
+  std::vector<StallReport> stalled{};
 };
 
 struct DescribeLogDirsOptions {

@@ -50,6 +50,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has an offline log directory."
 
+      - alert: KafkaStalledWork
+        expr: kz_stalled_work > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has stalled {{ $labels.work }} work in {{ $labels.logDirectory }}."
+
       - alert: KafkaRecordsSetAside
         expr: kz_replicas_with_set_aside_records > 0
         for: 1m

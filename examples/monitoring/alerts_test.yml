@@ -90,6 +90,20 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: 'kz_stalled_work{job="kafka",instance="kafka1:9404",logDirectory="/data",work="retention"}'
+        values: 0+0x19 1+0x20
+    alert_rule_test:
+      - alertname: KafkaStalledWork
+        eval_time: 20m
+      - alertname: KafkaStalledWork
+        eval_time: 21m
+        exp_alerts:
+          - exp_labels: {severity: "warning", job: "kafka", instance: "kafka1:9404", logDirectory: "/data", work: "retention"}
+            exp_annotations:
+              summary: "kafka1:9404 has stalled retention work in /data."
+
+  - interval: 1m
+    input_series:
       - series: 'kz_replicas_with_set_aside_records{job="kafka",instance="kafka1:9404"}'
         values: 0+0x19 1+0x20
     alert_rule_test:

@@ -277,6 +277,20 @@ def test_blocked_append_on_a_follower(cluster, background, topic):
     check_replicas(cluster, healthy)
 
 
+def test_creating_a_partition_on_a_blocked_disk_does_not_delay_later_control_requests(cluster, topic):
+    broker = cluster.brokers[0]
+    log_dirs.move(broker, topic, 0, broker.dirs[1])
+    with blocked_writes(cluster):
+        for name in topic, f"{topic}-later":
+            cluster.tool("topics", "--create", "--topic", name, "--replica-assignment", "0", check=0)
+        cluster.wait_everywhere("the first partition to be offline", topic, lambda found: found[0][0] != 0)
+        cluster.wait_in_sync(f"{topic}-later")
+        assert log_dirs.replica_dirs(broker, f"{topic}-later", 0) == (str(broker.dirs[0]), None)
+        assert f"broker 0: log directory {broker.dirs[1]} is stalled" in cluster.tool("status", check=1).stdout
+    cluster.wait_everywhere("the first partition to be online", topic, lambda found: found[0][0] == 0)
+    assert log_dirs.replica_dirs(broker, topic, 0) == (str(broker.dirs[1]), None)
+
+
 def test_follower_catches_up_from_cold_data(cluster, topic):
     """One replica fetcher serves both partitions."""
     cold = Partition(cluster, topic, on_loop_device=True, replicas=(0, 1))

@@ -2,6 +2,8 @@
 // Source: ReplicaManager.describeLogDirs @ 3.4.0; KIP-113, KIP-827.
 #include "core/kafka/message/describe_log_dirs.h"
 
+#include <fmt/format.h>
+
 #include <map>
 #include <set>
 #include <utility>
@@ -12,6 +14,26 @@ namespace kz::broker {
 
 using kafka::DescribeLogDirsResponse;
 using kafka::ErrorCode;
+
+namespace {
+
+// One bad producer can stall thousands of partitions, so only the first ones are described.
+std::vector<DescribeLogDirsResponse::KzStalledWork> describe_stalled_work(const LogStore::DirInfo& dir) {
+  constexpr size_t kDescribedMax = 5;
+  std::vector<DescribeLogDirsResponse::KzStalledWork> out;
+  for (const StalledWork& work : dir.stalled) {
+    if (out.size() == kDescribedMax) {
+      out.push_back({stalled_work_name(work.kind),
+                     fmt::format("{} more tasks in {} are stalled", dir.stalled.size() - kDescribedMax, dir.path),
+                     "search the broker's log for \"Stalled background work\""});
+      break;
+    }
+    out.push_back({stalled_work_name(work.kind), work.problem, work.advice});
+  }
+  return out;
+}
+
+}  // namespace
 
 void handle(const Services& services, RequestContext& context, kafka::DescribeLogDirsRequest&& request) {
   std::set<TopicPartition> requested;
@@ -50,6 +72,7 @@ void handle(const Services& services, RequestContext& context, kafka::DescribeLo
     }
     out.total_bytes = dir.total_bytes;
     out.usable_bytes = dir.usable_bytes;
+    out.stalled = describe_stalled_work(dir);
     for (auto& [topic, partitions] : found[dir.path]) out.topics.push_back({topic, std::move(partitions)});
   }
   context.respond(response);

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <set>
 
 #include "core/broker/zk/entity_names.h"
@@ -35,6 +36,18 @@ void gather_replicas(ReplicaManager& replicas, BrokerMetrics& out) {
   }
   if (const BrokerTopicStats* traffic = replicas.traffic()) {
     for (size_t i = 0; i < kTopicMetricCount; ++i) out.traffic[i] = traffic->sum(static_cast<TopicMetric>(i));
+  }
+}
+
+void gather_directories(const LogStore& store, BrokerMetrics& out) {
+  using enum StalledWork::Kind;
+  for (const LogStore::DirInfo& dir : store.directories()) {
+    out.directories.push_back({dir.path, dir.offline});
+    for (const StalledWork::Kind kind : {kDisk, kRetention, kCompaction}) {
+      out.stalled.push_back(
+          {prometheus::label("logDirectory", dir.path) + "," + prometheus::label("work", stalled_work_name(kind)),
+           std::ranges::count(dir.stalled, kind, &StalledWork::kind)});
+    }
   }
 }
 
@@ -78,7 +91,7 @@ BrokerMetrics collect_metrics(Broker& broker, ClusterMember& member, TimePoint n
   out.id = broker.id();
   gather_replicas(broker.replicas(), out);
   if (broker.request_times()) out.requests = broker.request_times()->metrics();
-  for (const auto& dir : broker.replicas().store().directories()) out.directories.push_back({dir.path, dir.offline});
+  gather_directories(broker.replicas().store(), out);
   out.fetch_sessions = broker.fetch_sessions().size();
   for (ClientQuotas::Usage& used : broker.quotas().usage(now)) {
     std::string labels = quota_labels(used);

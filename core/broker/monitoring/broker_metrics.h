@@ -38,6 +38,10 @@ struct BrokerMetrics {
     std::string path;
     bool offline = false;
   };
+  struct Stalled {
+    std::string labels;  // logDirectory="...",work="..."
+    int64_t count = 0;
+  };
   struct Quota {
     std::string labels;  // resource="Produce",user="...",clientId="..."
     ClientQuotas::Usage used;
@@ -71,6 +75,7 @@ struct BrokerMetrics {
   std::array<int64_t, kTopicMetricCount> traffic{};
   std::vector<RequestMetrics> requests;
   std::vector<Directory> directories;
+  std::vector<Stalled> stalled;
   std::vector<GroupCoordinator::GroupMetrics> groups;  // the groups that this broker coordinates
   std::map<TopicPartition, Offset> ends;               // high watermarks of their partitions that are led here
   TransactionCoordinator::Metrics transactions;

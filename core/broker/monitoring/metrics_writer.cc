@@ -202,6 +202,8 @@ void MetricsWriter::add_broker() {
       count_of(f.directories, [](const auto& d) { return d.offline; }));
   add_each("kafka_log_logmanager_logdirectoryoffline", kGauge, "1 if the log directory is offline.", f.directories,
            [this](const auto& d) { line(prometheus::label("logDirectory", d.path), int64_t{d.offline}); });
+  add_each("kz_stalled_work", kGauge, "Partitions whose retention or compaction is stalled, or 1 for a stalled disk.",
+           f.stalled, [this](const auto& s) { line(s.labels, s.count); });
 }
 
 void MetricsWriter::add_zookeeper_session() {

@@ -2,6 +2,7 @@
 // Source: DescribeLogDirsRequest.json, DescribeLogDirsResponse.json @ 3.4.0.
 //   v1: responds before throttling (KIP-219).  v2: flexible.  v3: top-level error code (KIP-784).
 //   v4: size and free space of the volume (KIP-827).
+// The tagged field KzStalledWork is an extension of kz. Other clients skip it.
 #pragma once
 #include "core/kafka/codec.h"
 
@@ -54,12 +55,25 @@ struct DescribeLogDirsResponse {
     }
   };
 
+  struct KzStalledWork {
+    std::string work{};  // "disk", "retention" or "compaction"
+    std::string problem{};
+    std::string advice{};
+
+    static constexpr void fields(auto&& visit, auto& m) {
+      visit(m.work, "KzWork");
+      visit(m.problem, "KzProblem");
+      visit(m.advice, "KzAdvice");
+    }
+  };
+
   struct DescribeLogDirsResult {
     ErrorCode error_code = ErrorCode::kNone;
     std::string log_dir{};
     std::vector<DescribeLogDirsTopic> topics{};
     int64_t total_bytes = -1;
     int64_t usable_bytes = -1;
+    std::vector<KzStalledWork> stalled{};
 
     static constexpr void fields(auto&& visit, auto& m) {
       visit(m.error_code, "ErrorCode");
@@ -67,6 +81,9 @@ struct DescribeLogDirsResponse {
       visit(m.topics, "Topics");
       visit(m.total_bytes, "TotalBytes", since(4).ignorable());
       visit(m.usable_bytes, "UsableBytes", since(4).ignorable());
+    }
+    static constexpr void tagged_fields(auto&& visit, auto& m) {
+      visit(10000, m.stalled, "KzStalledWork", since(2).ignorable());  // far above the tags that Apache assigns
     }
   };
 

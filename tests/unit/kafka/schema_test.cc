@@ -13,7 +13,7 @@ using namespace kz::kafka;
 
 namespace {
 
-// Dumps a schema without the versions and fields that were added after Kafka 3.9.1.
+// Dumps a schema without the versions and fields that were added after Kafka 3.9.1, or by kz.
 std::string dump_golden_versions(schema::Message message) {
   message.last = kafka::test::last_golden_version(message);
   std::istringstream lines(dump(message));
@@ -22,7 +22,7 @@ std::string dump_golden_versions(schema::Message message) {
     std::string name, type;
     int first_version = 0;
     if (line.starts_with(' ')) std::istringstream(line) >> name >> type >> first_version;
-    if (first_version <= message.last) out += line + '\n';
+    if (first_version <= message.last && !name.starts_with("Kz")) out += line + '\n';
   }
   return out;
 }
