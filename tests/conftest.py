@@ -10,6 +10,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).parent / "lib"))
 import kzlib  # noqa: E402
 
 pytest_plugins = ["client_cleanup", "retry"]
+os.environ.setdefault("KZ_ASSERT_NONBLOCKING", "1")  # a broker aborts if a reactor or control thread accesses a file
 
 
 @pytest.hookimpl(tryfirst=True)  # must run before xdist reads the group marks
