@@ -12,6 +12,7 @@ import time
 import pytest
 from kafka.record import MemoryRecords
 
+import ext4
 import kafkawire
 import kzlib
 import log_dirs
@@ -142,7 +143,7 @@ def cluster(kz, tmp_path_factory):
     directory = tmp_path_factory.mktemp("cluster")
     extra = "num.network.threads=1\nlog.index.interval.bytes=1\nzookeeper.session.timeout.ms=20000\n"
     extra += "queued.max.request.bytes=8000000\nsocket.request.max.bytes=2000000\n"
-    with skip_if_unsupported(), slow_disk.loop_mount(directory / "broker-0-1"), \
+    with skip_if_unsupported(), ext4.mounted(directory / "broker-0-1"), \
             contextlib.closing(Cluster(kz, directory, ("kz", "kz"), extra, log_dirs=2)) as started:
         yield started
 

@@ -22,6 +22,7 @@ class Broker:
         self.data = cluster.dir / f"broker-{broker_id}"
         self.extra = cluster.extra_of(self) if cluster.extra_of else ""
         self.dirs = [self.data, *(cluster.dir / f"broker-{broker_id}-{i}" for i in range(1, cluster.log_dirs))]
+        self.launcher = []  # a prefix for the command line of a kz broker
         self.process = None
         self.starts = 0
 
@@ -36,7 +37,7 @@ class Broker:
             properties = directory / "server.properties"
             properties.write_text(f"broker.id={self.id}\nlisteners=PLAINTEXT://127.0.0.1:{self.port}\nlog.dirs={log_dirs}\n"
                                   f"zookeeper.connect={self.cluster.zookeeper}\n{extra}")
-            self.process = kzlib.Process([self.cluster.kz, "kafka-server-start", properties], directory / "broker.log")
+            self.process = kzlib.Process([*self.launcher, self.cluster.kz, "kafka-server-start", properties], directory / "broker.log")
         else:
             self.process = kzlib.ApacheBroker(self.implementation, directory, self.cluster.zookeeper, data=log_dirs, extra=extra, port=self.port,
                                               broker_id=self.id)

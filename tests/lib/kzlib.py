@@ -48,7 +48,7 @@ class ProcessExited(AssertionError):
     """A server exited unexpectedly. wait_for() fails immediately on this exception instead of retrying."""
 
 
-def wait_for(what, condition, seconds=LIMIT):
+def wait_for(what, condition, seconds=LIMIT, pause=0.02):
     """Polls condition() until it returns a true value, and returns that value. Fails with the description `what` on timeout.
 
     Exceptions from condition() count as false, because clients raise many different errors while a server is not ready."""
@@ -63,7 +63,7 @@ def wait_for(what, condition, seconds=LIMIT):
             raise
         except Exception as e:
             last = e
-        time.sleep(0.02)
+        time.sleep(pause)
     raise AssertionError(f"timed out after {seconds} s waiting for: {what}" + (f" (last error: {last!r})" if last else ""))
 
 

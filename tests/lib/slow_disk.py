@@ -1,4 +1,4 @@
-"""Real disks that are slow or blocked, built from cgroup I/O limits, loop devices and fsfreeze. They need root."""
+"""Real disks that are slow or blocked, built from cgroup I/O limits and fsfreeze. They need root."""
 import contextlib
 import os
 import pathlib
@@ -82,24 +82,8 @@ def blocked_reads(path, pids):
 
 @contextlib.contextmanager
 def blocked_writes(mount_point):
-    """Freezes a file system from loop_mount(). Writes block, and reads continue."""
+    """Freezes a file system from ext4.mounted(). Writes block, and reads continue."""
     assert os.path.ismount(mount_point), f"{mount_point} is not a mount point"
     with finally_run('fsfreeze --unfreeze "$1"', mount_point):
         kzlib.run("fsfreeze", "--freeze", mount_point, check=0)
-        yield
-
-
-@contextlib.contextmanager
-def loop_mount(mount_point):
-    """Creates the directory and mounts an empty ext4 file system of 128 MB on it. Raises Unsupported."""
-    if os.geteuid() != 0:
-        raise Unsupported("needs root to mount a loop device")
-    mount_point.mkdir()
-    with tempfile.NamedTemporaryFile(dir=mount_point.parent) as image:
-        kzlib.run(kzlib.require("mkfs.ext4"), "-q", "-b", 4096, image.name, "128M", check=0)
-        mounted = kzlib.run("mount", "-o", "loop,noatime", image.name, mount_point)
-    if mounted.returncode:
-        raise Unsupported(f"cannot mount a loop device: {mounted.stderr.strip()}")
-    with finally_run('umount --lazy "$1"', mount_point):
-        (mount_point / "lost+found").rmdir()
         yield

@@ -1,12 +1,16 @@
 #!/usr/bin/env python3
 """Soak test (`make soak`): injects random faults into three brokers while an idempotent acks=all producer and a consumer group run.
 
-Faults: killed and paused processes, network partitions, full disks, lost data, and loss of the ZooKeeper leader.
-Checks: every acknowledged record is stored exactly once and in order. Whenever the cluster has recovered, replicas agree below the high
-watermark, and leader epochs and committed offsets have not decreased. At the end, all replica logs are identical.
+Faults: killed and paused processes, network partitions, lost data, loss of the ZooKeeper leader, and full disks and power cuts on ext4.
+In an outage all brokers go down, each in its own way, and return in any order.
 
-Usage: kafka.py KZ [--minutes N] [--seed N]
-Requires root for network namespaces. Faults are printed as they occur. A seed reproduces the sequence of faults, but not their timing."""
+Checks: topic t has flush.messages=1, so every acknowledged record is stored exactly once and in order. Whenever the cluster has recovered,
+its replicas agree below the high watermark, and leader epochs and committed offsets have not decreased. The topics of ledger.py may lose
+a record only when a fault destroys its last copy. At the end, all replica logs are identical. No server may abort.
+
+Usage: kafka.py KZ [--minutes N] [--seed N] [--fault NAME]...
+Requires root for namespaces and loop devices. Faults are printed as they occur. A seed reproduces the sequence of faults, but not their
+timing. A failed run keeps the servers' logs and a copy of their disks."""
 import argparse
 import collections
 import contextlib
@@ -28,18 +32,31 @@ sys.path.insert(0, str(HERE.parent.parent / "lib"))
 
 import confluent_kafka  # noqa: E402
 
+import ext4  # noqa: E402
 import kafkawire  # noqa: E402
 import kzlib  # noqa: E402
 import lossy_restart  # noqa: E402
 from kafka_cluster import Writer  # noqa: E402
+from ledger import LARGE, SMALL, Ledger  # noqa: E402
 
 PARTITIONS = 6
-DISK = "600M"
+DISK_MEGABYTES = 1000
+WRITER_PAUSE, LEDGER_PAUSE = 0.2, 0.25  # about 25 records per second each
 ZOOKEEPER = ",".join(f"10.77.0.254:{2181 + i}" for i in range(3))
 
 
 def ip(*argv):
     kzlib.run("ip", *argv, check=0)
+
+
+def wait_for(what, condition):
+    """Polls slowly, because a soak spends most of its time waiting."""
+    return kzlib.wait_for(what, condition, 120, pause=0.25)
+
+
+def assert_not_aborted(process):
+    if -(process.p.poll() or 0) in (signal.SIGABRT, signal.SIGSEGV, signal.SIGBUS, signal.SIGILL, signal.SIGFPE, signal.SIGTRAP):
+        process.assert_alive()
 
 
 class Host:
@@ -54,15 +71,16 @@ class Host:
         ip("link", "set", self.link, "master", "soak", "up")
         for argv in (["link", "set", "lo", "up"], ["addr", "add", f"{self.address}/24", "dev", "eth0"], ["link", "set", "eth0", "up"]):
             kzlib.run(*self.inside("ip", *argv), check=0)
-        self.disk = soak.dir / f"disk-{number}"
-        self.disk.mkdir()
+        self.disk = soak.mount(f"disk-{number}")
+        self.data = self.disk.path / "kafka"
         self.backup = soak.dir / f"backup-{number}"
-        kzlib.run("mount", "-t", "tmpfs", "-o", f"size={DISK}", "none", self.disk, check=0)
+        self.boot = []
         self.properties = soak.dir / f"broker-{number}.properties"
         self.properties.write_text(
-            f"broker.id={number}\nlisteners=PLAINTEXT://{self.address}:9092\nlog.dirs={self.disk}/kafka\nzookeeper.connect={ZOOKEEPER}\n"
+            f"broker.id={number}\nlisteners=PLAINTEXT://{self.address}:9092\nlog.dirs={self.data}\nzookeeper.connect={ZOOKEEPER}\n"
             "offsets.topic.num.partitions=5\noffsets.topic.replication.factor=3\ngroup.initial.rebalance.delay.ms=0\n"
-            "zookeeper.session.timeout.ms=4000\nreplica.lag.time.max.ms=4000\nmin.insync.replicas=2\ndefault.replication.factor=3\n")
+            "zookeeper.session.timeout.ms=4000\nreplica.lag.time.max.ms=4000\nmin.insync.replicas=2\ndefault.replication.factor=3\n"
+            "controlled.shutdown.retry.backoff.ms=500\n")
         self.process = None
         self.start()
 
@@ -78,19 +96,51 @@ class Host:
         kzlib.run(*self.inside("ip", "neigh", "del", other.address, "dev", "eth0"), check=0)
 
     def start(self):
-        self.process = kzlib.Process(self.inside(self.soak.kz, "kafka-server-start", self.properties), self.soak.dir / f"broker-{self.id}.log")
+        if self.process:
+            assert_not_aborted(self.process)
+            self.process.stop()
+        self.process = kzlib.Process([*self.boot, *self.inside(self.soak.kz, "kafka-server-start", self.properties)],
+                                     self.soak.dir / f"broker-{self.id}.log")
+
+    def connect(self):
+        return kafkawire.Connection(9092, self.address, timeout=10)
 
     def ask(self, api, version, **values):
-        with contextlib.closing(kafkawire.Connection(9092, self.address, timeout=10)) as c:
+        with contextlib.closing(self.connect()) as c:
             return c.ask(api, version, **values)
 
     def log(self, partition):
-        return b"".join(f.read_bytes() for f in sorted((self.disk / "kafka" / f"t-{partition}").glob("*.log")))
+        """Returns the concatenated segments of a partition such as "t-0"."""
+        while True:
+            with contextlib.suppress(FileNotFoundError):  # a truncation has just deleted a segment
+                return b"".join(f.read_bytes() for f in sorted((self.data / partition).glob("*.log")))
+
+    def assert_healthy(self):
+        """Asserts that this broker reports a leader and a full ISR for every partition."""
+        topics = self.ask("Metadata", 1, Topics=None)["Topics"]
+        unhealthy = [f"{t['Name']}-{p['PartitionIndex']} has leader {p['LeaderId']} and ISR {p['IsrNodes']}"
+                     for t in topics for p in t["Partitions"] if p["LeaderId"] < 0 or len(p["IsrNodes"]) < len(p["ReplicaNodes"])]
+        assert topics and not unhealthy, f"broker {self.id}: {unhealthy[:5] or 'no metadata'}"
+
+    def reboot(self):
+        self.boot = ext4.after_reboot(self.soak.dir)
+
+    def cut_power(self):
+        self.crash(watchdog=False)
+        with self.soak.ledger.destroying_data():
+            self.disk.cut_power()
+        self.reboot()
+        self.soak.counts["disks that lost power"] += 1
+
+    def stop(self):
+        self.process.p.send_signal(signal.SIGTERM)
+        self.process.p.send_signal(signal.SIGCONT)
+        self.process.p.wait(120)
 
     def crash(self, watchdog):
         """Sends SIGKILL to the broker. `watchdog` selects whether its session watchdog survives."""
-        if not watchdog:
-            with contextlib.suppress(IndexError):  # a broker that has just started has no watchdog yet
+        if not watchdog and self.process.alive():
+            with contextlib.suppress(IndexError, ProcessLookupError):  # a broker that has just started has no watchdog yet
                 os.kill(lossy_restart.watchdog(self), signal.SIGKILL)
         self.process.kill()
         self.process.p.wait()
@@ -99,7 +149,7 @@ class Host:
         """Takes a crash-consistent copy of the log directory."""
         self.process.p.send_signal(signal.SIGSTOP)
         shutil.rmtree(self.backup, ignore_errors=True)
-        subprocess.run(["cp", "-a", self.disk / "kafka", self.backup], capture_output=True, check=False)
+        subprocess.run(["cp", "-a", self.data, self.backup], capture_output=True, check=False)
         self.process.p.send_signal(signal.SIGCONT)
 
     def ensure_running(self):
@@ -110,21 +160,29 @@ class Host:
 
 
 class Soak:
-    def __init__(self, kz, rng):
-        self.kz, self.rng = kz, rng
-        self.dir = pathlib.Path(tempfile.mkdtemp(prefix="kz-soak-"))
+    def __init__(self, kz, rng, directory, stack):
+        self.kz, self.rng, self.dir, self.stack = kz, rng, directory, stack
+        self.counts = collections.Counter()
+        self.ledger = None
+        kzlib.run("mount", "--make-rshared", "/", check=0)  # an unmount must reach the mount namespaces of rebooted brokers
         ip("link", "set", "lo", "up")
         ip("link", "add", "soak", "type", "bridge")
         ip("addr", "add", "10.77.0.254/24", "dev", "soak")
         ip("link", "set", "soak", "up")
+        self.zookeeper_disk = self.mount("disk-zookeeper")
         self.zookeepers = [self.start_zookeeper(i) for i in range(3)]
         self.hosts = [Host(self, i) for i in range(3)]
         self.bootstrap = ",".join(f"{h.address}:9092" for h in self.hosts)
 
+    def mount(self, name):
+        return self.stack.enter_context(ext4.mounted(self.dir / name, DISK_MEGABYTES))
+
     def start_zookeeper(self, i):
-        data, config = self.dir / f"zookeeper-{i}", self.dir / f"zoo-{i}.cfg"
-        data.mkdir(exist_ok=True)
-        (data / "myid").write_text(str(i + 1))
+        data, config = self.zookeeper_disk.path / str(i), self.dir / f"zoo-{i}.cfg"
+        if not data.exists():
+            data.mkdir()
+            (data / "myid").write_text(str(i + 1))
+            self.zookeeper_disk.sync()
         config.write_text(f"tickTime=500\ninitLimit=10\nsyncLimit=5\ndataDir={data}\nclientPort={2181 + i}\nadmin.enableServer=false\n"
                           + "".join(f"server.{j + 1}=127.0.0.1:{2888 + j}:{3888 + j}\n" for j in range(3)))
         return kzlib.Process([self.kz, "zk-server", "start-foreground", config], self.dir / f"zookeeper-{i}.log")
@@ -135,22 +193,29 @@ class Soak:
                 s.sendall(b"srvr")
                 return "Mode: leader" in s.makefile().read()
 
-        return kzlib.wait_for("a ZooKeeper leader", lambda: [i for i in range(3) if leads(i)])[0]
+        return wait_for("a ZooKeeper leader", lambda: [i for i in range(3) if leads(i)])[0]
 
-    def topics(self, *args, server=None):
-        return kzlib.run(self.kz, "topics", "--bootstrap-server", server or self.bootstrap, *args)
+    def create_topic(self, name, *options):
+        wait_for(f"topic {name}", lambda: kzlib.run(self.kz, "topics", "--bootstrap-server", self.bootstrap, "--create", "--if-not-exists",
+                                                    "--topic", name, *options, check=0))
 
-    def restart_and_check_health(self):
-        """A broker that started while its link was down exits a few seconds later, as Apache's does, possibly after the fault is over."""
-        for h in self.hosts:
-            h.ensure_running()
-        return self.healthy()
+    def settle(self):
+        """Waits until every broker has rejoined and reports a healthy cluster.
 
-    def healthy(self, server=None):
-        """Returns whether every partition has a leader and a full ISR."""
-        lines = [line.split("\t") for line in self.topics("--describe", server=server).stdout.splitlines() if "Partition: " in line]
-        fields = [dict(f.strip().partition(": ")[::2] for f in line if ": " in f) for line in lines]
-        return len(fields) >= PARTITIONS and all(f["Leader"] not in ("none", "-1") and len(f["Isr"].split(",")) == 3 for f in fields)
+        A broker that started while its link was down exits a few seconds later, as Apache's does, possibly after the fault is over."""
+        def settled():
+            for zookeeper in self.zookeepers:
+                assert_not_aborted(zookeeper)
+            for h in self.hosts:
+                h.ensure_running()
+            for h in self.hosts:
+                h.assert_healthy()
+            return True
+
+        wait_for("the cluster to be healthy on every broker", settled)
+
+    def shuffled(self):
+        return self.rng.sample(self.hosts, len(self.hosts))
 
     # ---- Faults. Each method injects a fault, waits, and then repairs it.
 
@@ -177,19 +242,22 @@ class Soak:
 
     def fault_lost_tail(self, host):
         def truncate(victim):
-            for segment in (victim.disk / "kafka").glob("*/*.log"):
-                os.truncate(segment, int(segment.stat().st_size * self.rng.uniform(0.9, 1)))
+            for partition in victim.data.glob("*-[0-9]"):
+                for segment in sorted(partition.glob("*.log"))[-1:]:
+                    os.truncate(segment, int(segment.stat().st_size * fraction))
+            victim.reboot()
 
+        fraction = self.rng.uniform(0.9, 1)
         self.lose_data(host, truncate)
 
     def fault_empty_disk(self, host):
-        self.lose_data(host, lambda victim: shutil.rmtree(victim.disk / "kafka"))
+        self.lose_data(host, lambda victim: shutil.rmtree(victim.data))
 
     def fault_old_disk(self, host):
         def restore(victim):
-            shutil.rmtree(victim.disk / "kafka")
+            shutil.rmtree(victim.data)
             if victim.backup.exists():
-                shutil.move(victim.backup, victim.disk / "kafka")
+                shutil.move(victim.backup, victim.data)
 
         self.lose_data(host, restore)
 
@@ -197,16 +265,18 @@ class Soak:
         """Restarts a broker (usually the controller) immediately with less data, possibly while the other brokers are frozen or ZooKeeper
         is electing a leader.
 
-        Replication gives no guarantee if the broker is the last ISR member, so the cluster must be healthy before and after."""
+        The last ISR member would need an operator, so the cluster must be healthy before and after."""
         self.settle()
         if self.rng.random() < 0.7:
-            host = self.hosts[kzlib.wait_for("a controller", lambda: host.ask("Metadata", 1, Topics=[])["ControllerId"] + 1) - 1]
+            host = self.hosts[wait_for("a controller", lambda: host.ask("Metadata", 1, Topics=[])["ControllerId"] + 1) - 1]
         frozen = [h for h in self.hosts if h is not host] if self.rng.random() < 0.5 else []
         election = self.kill_zookeeper_leader() if self.rng.random() < 0.4 else None
         for h in frozen:
             h.process.p.send_signal(signal.SIGSTOP)
         host.crash(watchdog=self.rng.random() < 0.7)
-        remove_data(host)
+        with self.ledger.destroying_data():
+            remove_data(host)
+        host.disk.sync()
         host.start()
         self.pause(0.1, 1)
         for h in frozen:
@@ -216,19 +286,8 @@ class Soak:
         self.settle()
         self.rng.choice(self.hosts).back_up()
 
-    def settle(self):
-        """Waits until every broker has rejoined and reports a healthy cluster."""
-        def settled():
-            for h in self.hosts:
-                h.ensure_running()
-                h.ask("ApiVersions", 0)
-            return all(self.healthy(f"{h.address}:9092") for h in self.hosts)
-
-        kzlib.wait_for("the cluster to be healthy on every broker", settled, 90)
-
     def fault_stop(self, host):
-        host.process.p.send_signal(signal.SIGTERM)
-        host.process.p.wait(90)
+        host.stop()
         self.pause(0, 2)
         host.start()
 
@@ -252,30 +311,105 @@ class Soak:
         for a, b in blocked:
             a.unblock(b)
 
-    def fault_disk(self, host):
-        filler = host.disk / "filler"
-        subprocess.run(["dd", "if=/dev/zero", f"of={filler}", "bs=1M"], capture_output=True, check=False)
-        self.pause(0.5, 3)
-        filler.unlink()
-        if host.process.alive():  # restart it in case the log directory went offline
-            host.process.p.terminate()
-            host.process.p.wait(90)
+    def fault_full_disk(self, host):
+        self.fill_disks(self.rng.choice([[host], self.hosts]))
+
+    def fault_full_disk_alone(self, host):
+        """Fills the disk of the only running broker, which then stays online and rejects writes."""
+        self.settle()
+        others = [h for h in self.shuffled() if h is not host]
+        for h in others:
+            h.stop()
+        with self.ledger.batch_sizes(self.rng.choice([SMALL, LARGE, LARGE])):  # small batches overwrite what a failed write has left
+            self.fill_disks([host])
+        for h in others:
+            h.start()
+
+    def fill_disks(self, hosts):
+        for h in hosts:
+            h.disk.fill()
+        self.counts["full disks"] += len(hosts)
+        self.pause(2, 6)
+        free_first = self.rng.random() < 0.75
+        if free_first:
+            for h in hosts:
+                h.disk.free()
+            self.pause(0, self.rng.choice([0, 0, 3]))  # a broker that stayed online may append after the failed write
+        for h in hosts:  # restart them in case the log directory went offline
+            self.take_down(h, self.rng.choice(["stop", "stop", "kill", "power cut"]))
+            if not free_first:
+                h.disk.free()
+            h.start()
+
+    def take_down(self, host, how):
+        print(f"    broker {host.id}: {how}", flush=True)
+        if how.startswith("stop"):
+            host.stop()
+        if how == "kill":
+            host.crash(watchdog=self.rng.random() < 0.5)
+        if how.endswith("power cut"):
+            host.cut_power()
+
+    def fault_power_cut(self, host):
+        host.cut_power()
+        self.pause(0, 3)
         host.start()
 
     def fault_all(self, _):
         for h in self.hosts:
-            h.process.kill()
-            h.process.p.wait()
+            h.crash(watchdog=True)
         for h in self.hosts:
             h.start()
 
-    def close(self):
-        for h in self.hosts:
-            h.process.kill(signal.SIGKILL)
-            h.holder.kill()
-            subprocess.run(["umount", "-l", h.disk], check=False)
+    def fault_outage(self, _):
+        self.outage(["stop", "kill", "power cut", "power cut", "stop, then power cut"])
+
+    def fault_blackout(self, _):
+        self.outage(["power cut"])
+
+    def outage(self, ways):
+        """Takes all brokers down, at once or one after the other, possibly with ZooKeeper. They return in another order."""
+        for h in self.shuffled():  # the kernels write back at different times, so the disks keep different parts of the logs
+            if self.rng.random() < 0.5:
+                h.disk.sync()
+            self.pause(0, 1.5)
+        at_once, with_zookeeper = self.rng.random() < 0.5, self.rng.random() < 0.4
+        if at_once:
+            for h in self.hosts:
+                h.process.p.send_signal(signal.SIGSTOP)
+        if at_once and with_zookeeper:
+            self.cut_zookeeper_power()
+        for h in self.shuffled():
+            self.take_down(h, self.rng.choice(ways))
+            self.pause(0, 0 if at_once else self.rng.choice([1, 7]))
+        if with_zookeeper and not at_once:
+            self.cut_zookeeper_power()
+        self.counts["outages of all brokers"] += 1
+        self.ledger.check_synced()
+        for h in self.shuffled():
+            print(f"    broker {h.id}: start", flush=True)
+            h.start()
+            self.pause(0, self.rng.choice([0, 2, 8]))
+            if self.rng.random() < 0.15:  # it fails again during recovery or the election
+                self.take_down(h, self.rng.choice(ways))
+                h.start()
+
+    def cut_zookeeper_power(self):
+        print("    ZooKeeper: power cut", flush=True)
         for zookeeper in self.zookeepers:
             zookeeper.kill()
+        for zookeeper in self.zookeepers:
+            zookeeper.stop(signal.SIGKILL)
+        self.zookeeper_disk.cut_power()
+        self.zookeepers = [self.start_zookeeper(i) for i in range(3)]
+        self.counts["power cuts of ZooKeeper"] += 1
+
+    def save_disks(self):
+        for process in *self.zookeepers, *(h.process for h in self.hosts):
+            process.stop(signal.SIGKILL)
+        for disk in self.zookeeper_disk, *(h.disk for h in self.hosts):
+            disk.filler.unlink(missing_ok=True)
+            kzlib.run("cp", "-a", disk.path, f"{disk.path}-saved")
 
 
 class Group:
@@ -288,7 +422,7 @@ class Group:
         self.end = threading.Event()
         self.consumer = confluent_kafka.Consumer({
             "bootstrap.servers": bootstrap, "group.id": "soak", "auto.offset.reset": "earliest", "enable.auto.commit": False,
-            "session.timeout.ms": 6000, "reconnect.backoff.max.ms": 500})
+            "session.timeout.ms": 6000, "reconnect.backoff.max.ms": 500, "log_level": 0})
         self.consumer.subscribe(["t"], on_assign=self.assigned)
         self.thread = threading.Thread(target=self.run, daemon=True)
         self.thread.start()
@@ -335,11 +469,12 @@ class History:
         self.check_offsets()
         for partition in range(PARTITIONS):
             self.check_log(partition)
+        self.soak.ledger.check()
         self.checks += 1
 
     def check_epochs(self):
         for h in self.soak.hosts:
-            for p in kzlib.wait_for(f"metadata of broker {h.id}", lambda: h.ask(  # noqa: B023
+            for p in wait_for(f"metadata of broker {h.id}", lambda: h.ask(  # noqa: B023
                     "Metadata", 12, Topics=[dict(Name="t")], AllowAutoTopicCreation=False)["Topics"][0]["Partitions"]):
                 index, epoch, leader = p["PartitionIndex"], p["LeaderEpoch"], p["LeaderId"]
                 assert epoch >= self.epochs.get((h.id, index), 0), f"broker {h.id}: {p} after epoch {self.epochs.get((h.id, index))}"
@@ -354,7 +489,7 @@ class History:
             return response["ErrorCode"] == 0 and {p["PartitionIndex"]: p["CommittedOffset"] for p in response["Topics"][0]["Partitions"]}
 
         before = [*self.offsets.items(), *dict(self.group.committed).items()]
-        self.offsets = kzlib.wait_for("the group's offsets", fetch)
+        self.offsets = wait_for("the group's offsets", fetch)
         for partition, offset in before:
             assert self.offsets[partition] >= offset, f"partition {partition}: committed {offset}, read back {self.offsets[partition]}"
 
@@ -365,10 +500,10 @@ class History:
         last = self.writer.acknowledged[partition][-1][0]
         known, epoch, offset = self.logs[partition]
         for h in self.soak.hosts:
-            assert h.log(partition).startswith(known), f"partition {partition}: broker {h.id} changed data that all replicas had agreed on"
+            assert h.log(f"t-{partition}").startswith(known), f"partition {partition}: broker {h.id} changed data that all replicas had agreed on"
 
         def agreed():
-            first, *others = (h.log(partition) for h in self.soak.hosts)
+            first, *others = (h.log(f"t-{partition}") for h in self.soak.hosts)
             end, epochs, reached = len(known), [epoch], offset
             while reached < last:
                 base, size, written_in, delta = struct.unpack_from(">qii7xi", first, end)
@@ -376,54 +511,79 @@ class History:
                 epochs.append(written_in)
             return end <= len(first) and all(log.startswith(first[:end]) for log in others) and (first[:end], epochs, reached)
 
-        log, epochs, reached = kzlib.wait_for(f"the replicas of partition {partition} to agree up to offset {last}", agreed)
+        log, epochs, reached = wait_for(f"the replicas of partition {partition} to agree up to offset {last}", agreed)
         assert epochs == sorted(epochs), f"partition {partition}: leader epochs decrease within the log"
         self.logs[partition] = log, epochs[-1], reached
 
 
-def run(args):
-    rng = random.Random(args.seed)
-    soak = Soak(args.kz, rng)
-    print(f"seed {args.seed}, directory {soak.dir}", flush=True)
-    failed = True
+FAULTS = sorted(name.removeprefix("fault_") for name in dir(Soak) if name.startswith("fault_"))
+
+
+def start_load(soak):
+    soak.create_topic("t", "--partitions", PARTITIONS, "--replication-factor", 3, "--config", "flush.messages=1")
+    soak.create_topic("__consumer_offsets", "--partitions", 5, "--replication-factor", 3, "--config", "flush.messages=1",
+                      "--config", "cleanup.policy=compact")
+    soak.ledger = Ledger(soak.hosts, soak.create_topic, LEDGER_PAUSE)
+    soak.settle()
+    writer = Writer(soak.bootstrap, "t", PARTITIONS, pause=WRITER_PAUSE, **{"delivery.timeout.ms": 900000, "log_level": 0})
+    return History(soak, writer, Group(soak.bootstrap))
+
+
+def check_at_end(soak, history):
+    writer, group = history.writer, history.group
+    soak.settle()
+    soak.ledger.stop()
+    writer.stop()
+    writer.check(soak.bootstrap)
+    wait_for("the group to have read everything", lambda: all(group.seen[p] >= {o for o, _ in writer.acknowledged[p]} for p in range(PARTITIONS)))
+    group.stop()
+    assert not group.wrong, group.wrong[:3]
+    history.check()
+    for name in *(f"t-{p}" for p in range(PARTITIONS)), *(p.name for p in soak.ledger.partitions):
+        wait_for(f"equal logs of {name}", lambda: len({h.log(name) for h in soak.hosts if (h.data / name).exists()}) <= 1)  # noqa: B023
+    assert not list(soak.dir.glob("disk-*/kafka/t-*/set-aside-offsets-*")), "a follower had to truncate committed records"
+
+
+def inject_faults(soak, args):
+    history = start_load(soak)
+    faults = collections.Counter()
+
+    def acknowledged():
+        return history.writer.count() + soak.ledger.count()
+
     try:
-        kzlib.wait_for("the topic", lambda: soak.topics("--create", "--if-not-exists", "--topic", "t", "--partitions", PARTITIONS,
-                                                        "--replication-factor", 3).returncode == 0, 60)
-        kzlib.wait_for("all replicas", soak.healthy, 60)
-        writer, group = Writer(soak.bootstrap, "t", PARTITIONS, pause=0.01, **{"delivery.timeout.ms": 300000}), Group(soak.bootstrap)
-        history = History(soak, writer, group)
-        faults = {name[6:]: getattr(soak, name) for name in dir(soak) if name.startswith("fault_")}
         end = time.monotonic() + args.minutes * 60
-        counts = collections.Counter()
         while time.monotonic() < end:
-            name, host = rng.choice(sorted(faults)), rng.choice(soak.hosts)
-            print(f"{time.strftime('%T')} {name} {host.id}, {writer.count()} acknowledged", flush=True)
-            faults[name](host)
-            counts[name] += 1
+            name, host = soak.rng.choice(args.fault or FAULTS), soak.rng.choice(soak.hosts)
+            print(f"{time.strftime('%T')} {name} {host.id}, {acknowledged()} acknowledged", flush=True)
+            faults[name] += 1
+            getattr(soak, f"fault_{name}")(host)
             for h in soak.hosts:
                 h.ensure_running()
-            if rng.random() < 0.7:  # otherwise the next fault hits a cluster that is still recovering
-                kzlib.wait_for(f"the cluster to be healthy after {name}", soak.restart_and_check_health, 90)
+            if soak.rng.random() < 0.7:  # otherwise the next fault hits a cluster that is still recovering
+                soak.settle()
                 history.check()
-            assert not writer.failures, writer.failures[:3]
-        kzlib.wait_for("the cluster to be healthy", soak.restart_and_check_health, 90)
-        writer.stop()
-        writer.check(soak.bootstrap)
-        kzlib.wait_for("the group to have read everything",
-                       lambda: all(group.seen[p] >= {o for o, _ in writer.acknowledged[p]} for p in range(PARTITIONS)), 120)
-        group.stop()
-        assert not group.wrong, group.wrong[:3]
-        history.check()
-        kzlib.wait_for("equal logs", lambda: all(len({h.log(p) for h in soak.hosts}) == 1 for p in range(PARTITIONS)))
-        print(f"{history.checks} checks of replicas, committed offsets and leader epochs (up to {max(history.epochs.values())}): no regressions")
-        assert not list(soak.dir.glob("disk-*/kafka/*/set-aside-*")), "a follower had to truncate committed records"
-        print(", ".join(f"{n} {name}" for name, n in sorted(counts.items())))
-        print(f"{counts.total()} faults, {writer.count()} records acknowledged: none lost, duplicated or out of order")
-        failed = False
+            assert not history.writer.failures, history.writer.failures[:3]
+        check_at_end(soak, history)
     finally:
-        soak.close()
-        if not failed:
-            shutil.rmtree(soak.dir, ignore_errors=True)
+        for counts in faults, soak.counts:
+            print(", ".join(f"{n} {name}" for name, n in sorted(counts.items())))
+        print(soak.ledger.summary())
+        print(f"{faults.total()} faults, {acknowledged()} records acknowledged, {history.checks} checks, "
+              f"leader epochs up to {max(history.epochs.values(), default=0)}", flush=True)
+    print("No record that a replica still had was lost, duplicated or out of order.")
+
+
+def run(args):
+    directory = pathlib.Path(tempfile.mkdtemp(prefix="kz-soak-"))
+    print(f"seed {args.seed}, directory {directory}", flush=True)
+    with contextlib.ExitStack() as stack:
+        soak = Soak(args.kz, random.Random(args.seed), directory, stack)
+        try:
+            inject_faults(soak, args)
+        finally:
+            soak.save_disks()
+    shutil.rmtree(directory, ignore_errors=True)
 
 
 def main():
@@ -431,13 +591,15 @@ def main():
     parser.add_argument("kz", type=pathlib.Path)
     parser.add_argument("--minutes", type=float, default=10)
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 30))
+    parser.add_argument("--fault", action="append", choices=FAULTS, help="inject only these faults")
     args = parser.parse_args()
     args.kz = args.kz.resolve()
-    if os.environ.get("KZ_SOAK_INSIDE") != "1":
-        os.environ["KZ_SOAK_INSIDE"] = "1"
-        os.execvp("unshare", ["unshare", "-n", "-m", "--propagation", "private", sys.executable, str(HERE), str(args.kz), "--minutes",
-                              str(args.minutes), "--seed", str(args.seed)])
-    run(args)
+    if os.environ.get("KZ_SOAK_INSIDE") == "1":
+        return run(args)
+    # However this process ends, the kernel then ends the namespaces with their processes, mounts and loop devices.
+    # The shell is process 1, and reaps the watchdogs of killed brokers.
+    sys.exit(subprocess.call(["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc",
+                              "sh", "-c", '"$@"; exit $?', "sh", sys.executable, HERE, *sys.argv[1:]], env={**os.environ, "KZ_SOAK_INSIDE": "1"}))
 
 
 if __name__ == "__main__":
