@@ -9,7 +9,7 @@ export JOBS ?= $(shell nproc)
 .DEFAULT_GOAL := build
 .NOTPARALLEL:
 .PHONY: build install uninstall release demo run test test-all test-ui interop test-apps lint tidy sanitize test-release test-packages test-builds \
-        test-deploy image test-images unit sim model soak fuzz bench golden docs fmt clean help dev
+        test-deploy image test-images unit sim sim-coverage model soak fuzz bench golden docs fmt clean help dev
 
 build: ## Build build/kz with full optimization; installs no packages
 	@scripts/build.sh release kz
@@ -77,6 +77,10 @@ unit: packages-test ## Build and run one folder of tests/unit: make unit T=stora
 sim: packages-test ## Replay one simulation: make sim SEED=7 [ARGS=--cluster]
 	@scripts/build.sh dev kz_sim
 	@build/dev/tests/kz_sim --seed $(or $(SEED),1) $(ARGS)
+
+sim-coverage: packages-clang ## Measure what the Kafka simulator reaches of storage, replication and the controller [RUNS=200]
+	@scripts/build.sh coverage kz_sim
+	@scripts/sim-coverage.py build/coverage/tests/kz_sim $(RUNS)
 
 model: packages-test ## Check the election protocol with spin, with larger bounds than `make test`
 	@KZ_FULL_MODEL=1 /usr/bin/python3 -m pytest -q -s -p no:cacheprovider tests/model

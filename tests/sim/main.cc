@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <functional>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -25,8 +26,7 @@ using Trace = std::function<void(const std::string&)>;
 struct Outcome {
   std::optional<std::string> violation;
   std::string summary;
-  bool beyond_guarantee = false;  // the cluster run ended early and is skipped
-  size_t lossy_restarts = 0;
+  std::map<std::string, size_t> counts{};  // added up over all runs
 };
 
 // Runs only the ZAB state machines, with in-memory logs.
@@ -58,18 +58,25 @@ struct ClusterKind {
   bool consumer_groups = false;
   bool cut_links = false;
   bool lossy_restarts = false;
-  bool moves = false;  // move replicas between two log directories
+  bool undirected = false;  // plant only the bug, without the scenario that provokes it
+  bool moves = false;       // move replicas between two log directories
 };
 Outcome run_cluster(uint64_t seed, const Trace& trace, bool logs, ClusterKind kind, const kz::sim::ClusterBug* bug) {
   using Scenario = kz::sim::ClusterScenario;
   Scenario scenario = kind.transactions ? Scenario::random_with_transactions(seed) : Scenario::from_seed(seed);
+  if (bug != nullptr && !kind.undirected) scenario = Scenario::basic(seed);
   if (kind.isr_races) scenario.disturb_isr();
   if (kind.overwrites) scenario.overwrite();
   if (kind.groups) scenario.groups = 2;
   if (kind.consumer_groups) scenario.add_consumer_groups();
   scenario.cut_links = kind.cut_links;
   scenario.lossy_restarts = kind.lossy_restarts;
-  if (bug != nullptr) bug->plant(scenario);
+  if (bug != nullptr) {
+    Scenario directed = scenario;
+    bug->plant(directed);
+    scenario.bugs = directed.bugs;
+    if (!kind.undirected) scenario = directed;
+  }
   if (kind.moves) scenario.log_dirs = 2;
   kz::sim::ClusterSim sim(seed, scenario);
   sim.on_trace(trace, logs);
@@ -77,7 +84,13 @@ Outcome run_cluster(uint64_t seed, const Trace& trace, bool logs, ClusterKind ki
   return {std::move(violation),
           fmt::format("{} committed, {} acknowledged, {} elections, {} transactions, {} offsets", sim.committed(),
                       sim.acknowledged(), sim.elections(), sim.transactions(), sim.committed_offsets()),
-          sim.beyond_guarantee(), sim.lossy_restarts()};
+          {{"acknowledged records", sim.acknowledged()},
+           {"administrative operations", sim.operations()},
+           {"disk faults", sim.disk_faults()},
+           {"elections", sim.elections()},
+           {"elections that gave up records", sim.losses()},
+           {"outages", sim.outages()},
+           {"single restarts with lost data", sim.lossy_restarts()}}};
 }
 
 // Returns null if `name` is empty. Exits if no bug has that name.
@@ -130,6 +143,8 @@ int main(int argc, char** argv) {
       cluster = kind.lossy_restarts = true;
     } else if (arg == "--moves") {
       cluster = kind.moves = true;
+    } else if (arg == "--undirected") {
+      cluster = kind.undirected = true;
     } else if (arg == "--plant" && i + 1 < argc) {
       bug = argv[++i];
     } else if (arg == "--seed" && i + 1 < argc) {
@@ -140,7 +155,7 @@ int main(int argc, char** argv) {
       std::fprintf(stderr,
                    "kz_sim: unknown argument '%s' (--seed N, --runs M, --quiet, --zab, --cluster, --transactions, "
                    "--groups, --consumer-groups, --isr-races, --overwrites, --cut-links, --lossy-restarts, --moves, "
-                   "--logs, --plant BUG)\n",
+                   "--logs, --plant BUG, --undirected)\n",
                    arg.c_str());
       return 2;
     }
@@ -148,27 +163,23 @@ int main(int argc, char** argv) {
   const auto* cluster_bug = find_bug(kz::sim::cluster_bugs(), cluster ? bug : "");
   const auto* ensemble_bug = find_bug(kz::sim::ensemble_bugs(), cluster ? "" : bug);
   uint64_t failed = 0;
-  uint64_t skipped = 0;
-  size_t lossy_restarts = 0;
+  std::map<std::string, size_t> counts;
   for (uint64_t s = seed; s < seed + runs; ++s) {
     Trace trace;
     if (!quiet && runs == 1) trace = [](const std::string& line) { std::puts(line.c_str()); };
     const Outcome outcome = zab       ? run_zab(s, trace)
                             : cluster ? run_cluster(s, trace, logs, kind, cluster_bug)
                                       : run_ensemble(s, trace, logs, ensemble_bug);
-    lossy_restarts += outcome.lossy_restarts;
+    for (const auto& [name, count] : outcome.counts) counts[name] += count;
     if (outcome.violation) {
       ++failed;
       fmt::print("seed {}: {}\n", s, *outcome.violation);
       std::fflush(stdout);
-    } else if (outcome.beyond_guarantee) {
-      ++skipped;
-      if (!quiet) fmt::print("seed {}: skipped, the last in-sync replica lost data\n", s);
     } else if (!quiet) {
       fmt::print("seed {}: passed, {}\n", s, outcome.summary);
     }
   }
-  if (cluster) fmt::print("{} restarts with lost data\n", lossy_restarts);
-  fmt::print("{} passed, {} failed, {} skipped\n", runs - failed - skipped, failed, skipped);
+  for (const auto& [name, count] : counts) fmt::print("{} {}\n", count, name);
+  fmt::print("{} passed, {} failed\n", runs - failed, failed);
   return failed == 0 ? 0 : 1;
 }

@@ -18,7 +18,7 @@ SimBroker::~SimBroker() {
 void SimBroker::boot() {
   note("BOOT");
   disk_.begin();
-  if (next_disk_) swap_disk(*std::exchange(next_disk_, std::nullopt));
+  prepare_disk();
   network_.power_on(party());
   process_ = std::make_shared<Process>(world_, network_, party());
   process_->after_step = [this] { after_step(); };
@@ -47,11 +47,11 @@ void SimBroker::start() {
 }
 
 void SimBroker::after_step() {
-  if (broker_ && broker_->broker() && !disk_.powered_off() && !committed_.violation()) {
+  if (broker_ && broker_->broker() && !committed_.violation()) {
+    const SimDisk::Inspection inspection(disk_);
+    check_recovery();
     for (const auto& partition : broker_->broker()->replicas().all()) {
-      const std::string& topic = partition->topic_partition().topic;
-      const bool offsets = scenario_.groups > 0 && topic == kafka::kOffsetsTopic;
-      if (topic == kTopic || topic == kTxnTopic || offsets) check(*partition);
+      if (partition->topic_partition().topic != kafka::kTransactionsTopic) check(*partition);
     }
   }
   if (disk_.powered_off()) {
@@ -63,72 +63,103 @@ void SimBroker::after_step() {
   }
 }
 
-void SimBroker::check(broker::Partition& partition) {
+void SimBroker::check_role(broker::Partition& partition, const broker::Partition::State& state, Seen& seen) {
   const TopicPartition& tp = partition.topic_partition();
-  const broker::Partition::State state = partition.state();
-  PartitionLog& log = partition.log();
-  Seen& seen = seen_[tp];
-  if (scenario_.log_dirs > 1) {
-    std::string directory = broker_->broker()->replicas().store().directory_of(tp);
-    if (!seen.directory.empty() && directory != seen.directory) ++moved_;
-    seen.directory = std::move(directory);
-  }
-  const Offset end = log.log_end_offset();
-  const Offset high_watermark = log.high_watermark();
+  const PartitionLog& log = partition.log();
   const broker::MetadataImagePtr image = broker_->broker()->image();
-  if (const broker::PartitionInfo* advertised = image->partition(tp.topic, tp.partition)) {
+  const broker::PartitionInfo* advertised = image->partition(tp.topic, tp.partition);
+  if (advertised != nullptr && committed_.topic_deletions() == 0) {
     if (advertised->leader_epoch < seen.advertised) {
-      return committed_.fail(fmt::format("{}-{}: broker {} reports leader epoch {} to clients after epoch {}", tp.topic,
-                                         tp.partition, id_, advertised->leader_epoch, seen.advertised));
+      return committed_.fail(fmt::format("{}: broker {} reports leader epoch {} to clients after epoch {}", tp.text(),
+                                         id_, advertised->leader_epoch, seen.advertised));
     }
     seen.advertised = advertised->leader_epoch;
   }
   if (state.leader_epoch != seen.epoch) {
-    LeaderEpoch& known = epochs_[tp];
+    LeaderEpoch& known = epochs_[{tp, seen.topic_id.to_string()}];
     if (state.leader_epoch < known) {
-      return committed_.fail(fmt::format("{}-{}: broker {} goes back from leader epoch {} to {}", tp.topic,
-                                         tp.partition, id_, known, state.leader_epoch));
+      return committed_.fail(
+          fmt::format("{}: broker {} goes back from leader epoch {} to {}", tp.text(), id_, known, state.leader_epoch));
     }
     known = seen.epoch = state.leader_epoch;
-    seen.checked = log.log_start_offset();  // verify the whole log again
+    seen.checked = 0;  // verify the whole log again
   }
   if (state.is_leader && seen.led != state.leader_epoch) {
     seen.led = state.leader_epoch;
-    note(fmt::format("LEADS {}-{} epoch {} from {}", tp.topic, tp.partition, state.leader_epoch, end));
-    committed_.leads(id_, tp, state.leader_epoch, end);
+    const Offset end = log.log_end_offset();
+    note(fmt::format("LEADS {} epoch {} from {}", tp.text(), state.leader_epoch, end));
+    const StoredLog batches = stored(tp);
+    const Offset has = std::min(end, std::max(committed_.held(tp, batches), log.log_start_offset()));
+    const LeaderEpoch last = batches.empty() ? -1 : kafka::BatchView(as_bytes(batches.rbegin()->second)).leader_epoch();
+    committed_.leads(id_, tp, state.leader_epoch, {has, last});
   }
   const auto isr_proposal = partition.pending_isr_change({tp, {}, state.leader_epoch, state.partition_epoch, {}});
   if (std::exchange(seen.isr_change_pending, isr_proposal.has_value()) != isr_proposal.has_value() && isr_proposal &&
       on_isr_proposal)
     on_isr_proposal(*this, *isr_proposal);
-  // The cleaner removes aborted records even if all keys are unique. It also compacts __consumer_offsets.
-  const bool cleaned =
-      scenario_.overwrites || (scenario_.compact && tp.topic == kTxnTopic) || tp.topic == kafka::kOffsetsTopic;
+}
+
+void SimBroker::check(broker::Partition& partition) {
+  const TopicPartition& tp = partition.topic_partition();
+  const broker::Partition::State state = partition.state();
+  PartitionLog& log = partition.log();
+  Seen& seen = seen_[tp];
+  if (seen.partition.lock().get() != &partition) seen = {partition.weak_from_this(), log.topic_id()};
+  const Offset start = log.log_start_offset(), end = log.log_end_offset();
+  const Offset upper = std::min(log.high_watermark(), end);
+  if (!committed_.is_current(tp.topic, seen.topic_id)) {
+    if (!state.is_leader) return;
+    seen.checked =
+        read_batches(log, std::max(seen.checked, start), upper, [&](Bytes batch) { committed_.exposes(tp, batch); });
+    return;
+  }
+  if (scenario_.log_dirs > 1) {
+    std::string directory = store().directory_of(tp);
+    if (!seen.directory.empty() && directory != seen.directory) ++moved_;
+    seen.directory = std::move(directory);
+  }
+  if (scenario_.has_retention() && start <= committed_.end(tp)) committed_.allow_deletion(tp, start);
+  if (start > committed_.deletable_below(tp) && !scenario_.cleaner_removes_records(tp.topic))
+    return committed_.fail(fmt::format("{}: broker {} deleted the records below {}", tp.text(), id_, start));
+  check_role(partition, state, seen);
   // If an epoch was compacted away before the leader copied its log, a follower that lags in that epoch truncates to
   // the start of the epoch.
-  if (cleaned && !state.is_leader && end < seen.high_watermark && seen.high_watermark < committed_.end(tp))
-    seen.high_watermark = seen.checked = end;
-  if (end < seen.high_watermark) {
-    return committed_.fail(fmt::format("{}-{}: broker {} truncated its log to {}, below its high watermark {}",
-                                       tp.topic, tp.partition, id_, end, seen.high_watermark));
+  const bool lags_in_cleaned_log =
+      scenario_.cleaner_removes_records(tp.topic) && !state.is_leader && seen.high_watermark < committed_.end(tp);
+  if (end < std::min(seen.high_watermark, committed_.first_loss(tp)) && !lags_in_cleaned_log) {
+    return committed_.fail(fmt::format("{}: broker {} truncated its log to {}, below its high watermark {}", tp.text(),
+                                       id_, end, seen.high_watermark));
   }
-  seen.high_watermark = std::max(seen.high_watermark, high_watermark);
-  const Offset upper = std::min(high_watermark, end);
-  while (seen.checked < upper) {  // a read does not cross segments
-    const Offset from = seen.checked;
-    const auto read = log.read(from, INT32_MAX, upper, true);
-    if (!read) return;  // an injected disk error; retry after the next step
-    const auto bytes = broker_->broker()->replicas().store().load(read->records);
-    if (!bytes) return;
-    kafka::BatchIterator batches(bytes->bytes());
-    while (const auto batch = batches.next()) {
-      const kafka::BatchView view(*batch);
-      if (view.last_offset() >= upper) break;
-      committed_.holds(id_, state.is_leader, tp, *batch, cleaned);
-      seen.checked = view.last_offset() + 1;
+  seen.high_watermark = std::clamp(seen.high_watermark, upper, end);
+  const LeaderEpoch leads_in = state.is_leader ? state.leader_epoch : -1;
+  seen.checked = read_batches(log, std::max(std::min(seen.checked, end), start), upper,
+                              [&](Bytes batch) { committed_.holds(id_, leads_in, tp, batch); });
+}
+
+Offset SimBroker::read_batches(PartitionLog& log, Offset from, Offset upper, const std::function<void(Bytes)>& visit) {
+  const auto offer = [&](Bytes batch) {
+    const Offset last = kafka::BatchView(batch).last_offset();
+    if (last < from || last >= upper) return;
+    visit(batch);
+    from = last + 1;
+  };
+  for (Offset before = -1; before < from && from < upper;) {  // a read does not cross segments
+    before = from;
+    if (log.offline()) {
+      for (const auto& [offset, batch] : stored(log.topic_partition())) offer(as_bytes(batch));
+      break;
     }
-    if (seen.checked == from) return;
+    const auto read = log.read(from, INT32_MAX, upper, true);
+    const auto bytes = read ? store().load(read->records) : std::unexpected(read.error());
+    if (!bytes) {
+      committed_.fail(fmt::format("{}: broker {} cannot read offset {}: {}", log.topic_partition().text(), id_, from,
+                                  bytes.error().what));
+      break;
+    }
+    kafka::BatchIterator batches(bytes->bytes());
+    while (const auto batch = batches.next()) offer(*batch);
   }
+  return from;
 }
 
 std::shared_ptr<broker::Partition> SimBroker::partition(int32_t number, std::string_view topic) const {
@@ -139,21 +170,11 @@ BrokerId SimBroker::controller() const {
   return broker_ && broker_->broker() ? broker_->broker()->image()->controller_id() : -1;
 }
 
-std::string SimBroker::contents(int32_t number) const {
-  const auto hosted = partition(number);
-  if (!hosted) return {};
-  std::string out;
-  for (Offset at = hosted->log().log_start_offset(); at < hosted->log().log_end_offset();) {
-    const auto read = hosted->log().read(at, INT32_MAX, INT64_MAX, true);
-    if (!read) return {};
-    const auto bytes = broker_->broker()->replicas().store().load(read->records);
-    if (!bytes || bytes->empty()) return {};
-    kafka::BatchIterator batches(bytes->bytes());
-    while (const auto batch = batches.next()) {
-      out += as_text(*batch);
-      at = kafka::BatchView(*batch).last_offset() + 1;
-    }
-  }
+StoredLog SimBroker::contents(int32_t number) {
+  PartitionLog& log = partition(number)->log();
+  StoredLog out;
+  read_batches(log, log.log_start_offset(), log.log_end_offset(),
+               [&](Bytes batch) { out[kafka::BatchView(batch).base_offset()] = as_text(batch); });
   return out;
 }
 
@@ -174,34 +195,6 @@ void SimBroker::kill_with_watchdog() {
   note("KILL with watchdog");
   stopping_ = true;
   process_->step([this] { broker_->stop(*home_, server::BrokerServer::End::kKilled, [this] { ended_ = "DEAD"; }); });
-}
-
-void SimBroker::back_up_disk() {
-  note("BACKUP");
-  backup_.clear();
-  copy_tree("");
-}
-
-void SimBroker::copy_tree(const std::string& path) {
-  const auto names = disk_.list(path.empty() ? "/" : path);
-  for (const std::string& name : names.value()) {
-    const std::string child = path + "/" + name;
-    if (disk_.stat(child)->directory) {
-      copy_tree(child);
-    } else {
-      backup_[child] = disk_.contents(child);
-    }
-  }
-}
-
-void SimBroker::swap_disk(Disk disk) {
-  note(disk == Disk::kEmpty ? "NEW DISK" : "OLD DISK");
-  const auto names = disk_.list("/");
-  for (const std::string& name : names.value()) KZ_ASSERT(disk_.remove_tree("/" + name).has_value());
-  if (disk == Disk::kBackup) {
-    for (const auto& [path, contents] : backup_) disk_.put(path, contents);
-  }
-  disk_.sync_all();
 }
 
 void SimBroker::repeat(int32_t partition, const std::string& batch) {
@@ -230,7 +223,7 @@ void SimBroker::end(bool power) {
     broker_.reset();
     home_.reset();
   });
-  if (power) disk_.power_loss();
+  if (power) lose_unsynced_data();
   ended_.reset();
   serving_ = stopping_ = false;
   seen_.clear();

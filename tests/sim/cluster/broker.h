@@ -31,9 +31,12 @@ class SimBroker {
   void power_off();           // peers get no FIN or RST
   void pause();
   void resume();
-  void back_up_disk();                            // copies the log directories of the running broker
-  enum class Disk : uint8_t { kEmpty, kBackup };  // kBackup equals kEmpty if no backup exists
+  void back_up_disk();  // copies the log directories of the running broker
+  enum class Disk : uint8_t { kEmpty, kOneEmptyDirectory, kBackup };  // kBackup equals kEmpty if no backup exists
   void swap_disk_at_boot(Disk disk) { next_disk_ = disk; }
+  // The operator gives up on this broker, which is down. Its disk does not count until readmit().
+  void abandon();
+  void readmit() { abandoned_ = false; }
   // Appends `batch` again, like a producer retry. This broker must be the leader.
   void repeat(int32_t partition, const std::string& batch);
   // Moves the replica to the next log directory.
@@ -44,6 +47,10 @@ class SimBroker {
   bool up() const { return process_ != nullptr; }
   bool paused() const { return up() && process_->paused(); }
   bool serving() const { return serving_ && !stopping_; }
+  bool abandoned() const { return abandoned_; }
+  bool has_failed_directory() const;  // requires serving()
+  // Returns the offset up to which the disk has the committed records. The broker may be down.
+  Offset held(const TopicPartition& tp) { return committed_.held(tp, stored(tp)); }
   SimDisk& disk() { return disk_; }
   // The controller id in this broker's metadata, or -1.
   BrokerId controller() const;
@@ -53,24 +60,34 @@ class SimBroker {
   std::shared_ptr<broker::Partition> partition(int32_t number, std::string_view topic = kTopic) const;
   const LogStore& store() const { return broker_->broker()->replicas().store(); }  // requires up()
   size_t moved() const { return moved_; }  // completed moves between log directories
-  // Returns all batches of the log, or an empty string if it cannot be read.
-  std::string contents(int32_t number) const;
+  // Returns the batches from the log start offset on, as far as the broker can read them. It must host the partition.
+  StoredLog contents(int32_t number);
 
  private:
-  struct Seen {  // a partition's state as observed since the last boot
+  struct Seen {                                  // a partition's state as observed since the last boot
+    std::weak_ptr<broker::Partition> partition;  // a replica may be deleted and created again
+    kafka::Uuid topic_id;
     LeaderEpoch epoch = -1;
     LeaderEpoch led = -1;
     Offset high_watermark = 0;
     Offset checked = 0;               // records below this offset have been verified
     LeaderEpoch advertised = -1;      // the leader epoch in Metadata responses
     bool isr_change_pending = false;  // an ISR change is in flight
-    std::string directory;
+    std::string directory{};
   };
-  void copy_tree(const std::string& path);
+  StoredLog stored(const TopicPartition& tp);
+  // Runs a fault that removes data from the disk, and reports the batches that it destroyed.
+  void lose_data(const std::function<void()>& fault);
+  void lose_unsynced_data();  // also checks flush.messages
+  void prepare_disk();        // for a boot
+  void check_recovery();
   void swap_disk(Disk disk);
   void start();
   void after_step();
   void check(broker::Partition& partition);
+  void check_role(broker::Partition& partition, const broker::Partition::State& state, Seen& seen);
+  // Calls `visit` for the batches that end in [from, upper). Returns the offset after the last one.
+  Offset read_batches(PartitionLog& log, Offset from, Offset upper, const std::function<void(Bytes)>& visit);
   void end(bool power);
   void note(const std::string& what) const { world_.note(party(), what); }
 
@@ -82,6 +99,11 @@ class SimBroker {
   SimDisk disk_;
   std::map<std::string, std::string> backup_;  // file contents by path
   std::optional<Disk> next_disk_;
+  // The first batch that a fault has destroyed since the log was loaded. Recovery may drop everything after it.
+  std::map<TopicPartition, Offset> holes_;
+  std::map<TopicPartition, Offset> unrecovered_;  // held() at the boot, until the log is loaded
+  int64_t failed_syncs_ = 0;                      // at the last repair
+  bool abandoned_ = false;
 
   std::shared_ptr<Process> process_;
   std::unique_ptr<net::Reactor> home_;
@@ -90,7 +112,8 @@ class SimBroker {
   bool serving_ = false, stopping_ = false;
   size_t moved_ = 0;
   std::map<TopicPartition, Seen> seen_;
-  std::map<TopicPartition, LeaderEpoch> epochs_;  // the highest leader epochs, across restarts
+  // The highest leader epochs, across restarts.
+  std::map<std::pair<TopicPartition, std::string>, LeaderEpoch> epochs_;  // by partition and topic id
 };
 
 }  // namespace kz::sim

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "tests/sim/cluster/final_logs.h"
 #include "tests/sim/os/log_trace.h"
 
 namespace kz::sim {
@@ -18,18 +19,6 @@ EnsembleScenario ensemble_of(int voters) {
   return s;
 }
 
-std::string first_difference(std::string_view one, std::string_view other) {
-  const auto shown = [](const std::optional<Bytes>& batch) {
-    return batch ? fmt::format("offset {} of epoch {}", kafka::BatchView(*batch).base_offset(),
-                               kafka::BatchView(*batch).leader_epoch())
-                 : "the end";
-  };
-  for (kafka::BatchIterator ones(as_bytes(one)), others(as_bytes(other));;) {
-    const auto a = ones.next(), b = others.next();
-    if (!a || !b || as_text(*a) != as_text(*b)) return shown(a) + " versus " + shown(b);
-  }
-}
-
 }  // namespace
 
 ClusterSim::ClusterSim(uint64_t seed, ClusterScenario scenario)
@@ -37,7 +26,7 @@ ClusterSim::ClusterSim(uint64_t seed, ClusterScenario scenario)
       ensemble_(ensemble_of(scenario.zookeepers)),
       world_(seed),
       network_(world_),
-      faults_(world_, network_, brokers_, zookeepers_, order_, scenario_) {
+      faults_(world_, network_, brokers_, zookeepers_, zk_, scenario_) {
   kz::planted_bugs = scenario_.bugs;
   for (ServerId id = 1; id <= scenario_.zookeepers; ++id)
     zookeepers_.push_back(std::make_unique<SimServer>(world_, network_, order_, ensemble_, id));
@@ -67,9 +56,17 @@ ClusterSim::ClusterSim(uint64_t seed, ClusterScenario scenario)
                                                        first_consumer + i, fmt::format("consumers-{}", i / kConsumers),
                                                        i % kConsumers));
   }
-  if (scenario_.overwrites) {
-    committed_.on_committed = [this](const TopicPartition& tp, Bytes batch) { overwritten_.committed(tp, batch); };
-  }
+  admin_ = std::make_unique<SimAdmin>(world_, network_, committed_, scenario_,
+                                      first_consumer + scenario_.consumer_groups * kConsumers);
+  admin_->on_operation = [this] { faults_.accompany_operation(); };
+  committed_.best_replica = [this](const TopicPartition& tp) {
+    std::pair<BrokerId, Offset> best{-1, 0};
+    for (const BrokerId id : zk_.replicas(tp)) {
+      const Offset held = brokers_[id]->abandoned() ? 0 : brokers_[id]->held(tp);
+      if (held > best.second) best = {id, held};
+    }
+    return best;
+  };
   if (transactors_.empty()) return;
   reader_ = std::make_unique<SimReader>(world_, network_, scenario_, kFirstClient + scenario_.clients() - 1);
 }
@@ -111,12 +108,22 @@ size_t ClusterSim::late_writes() const {
 }
 
 bool ClusterSim::run_until(TimePoint end, const std::function<bool()>& done) {
-  while (!committed_.violation() && !order_.violation() && !faults_.beyond_guarantee() && !done()) {
+  for (TimePoint next_test = world_.now; !violated();) {
+    if (world_.now >= next_test) {
+      if (done()) break;
+      next_test = world_.now + ms(50);
+    }
     if (world_.next() >= end) return false;
     world_.turn();
-    faults_.follow_isrs();
+    if (std::exchange(followed_, order_.last()) == order_.last()) continue;
+    const auto topic = zk_.topic(kTopic);
+    committed_.set_topic_id(topic && !zk_.being_deleted(kTopic) ? std::optional(topic->topic_id) : std::nullopt);
   }
   return true;
+}
+
+void ClusterSim::run_for(Duration time) {
+  run_until(world_.now + time, [] { return false; });
 }
 
 void ClusterSim::supervise() {
@@ -132,8 +139,10 @@ void ClusterSim::supervise() {
 std::optional<std::string> ClusterSim::unsettled_log(const char* topic) const {
   for (int32_t p = 0; p < scenario_.partitions; ++p) {
     Offset end = -1;
-    for (const auto& [id, broker] : brokers_) {
-      const auto partition = broker->partition(p, topic);
+    const std::vector<BrokerId> replicas = zk_.replicas({topic, p});
+    if (replicas.empty()) return fmt::format("{}-{} does not exist", topic, p);
+    for (const BrokerId id : replicas) {
+      const auto partition = brokers_.at(id)->partition(p, topic);
       if (!partition) return fmt::format("broker {} does not host {}-{}", id, topic, p);
       const PartitionLog& log = partition->log();
       if (end < 0) end = log.log_end_offset();
@@ -187,39 +196,24 @@ void ClusterSim::check_transactions() {
   for (const auto& one : transactors_) {
     if (scenario_.copies) positions[one->id()] = std::max(positions[one->id()], one->position());
   }
-  for (const auto& [id, broker] : brokers_) {
+  for (size_t id = 0; id < static_cast<size_t>(scenario_.replication_factor); ++id) {
     std::vector<TxnValues> partitions;
     for (int32_t p = 0; p < scenario_.partitions; ++p) {
-      auto values = committed_values(broker->partition(p, kTxnTopic)->log(), broker->store());
-      if (!values) return committed_.fail(fmt::format("broker {}: {}", id, values.error()));
+      const SimBroker& broker = *brokers_[zk_.replicas({kTxnTopic, p}).at(id)];
+      auto values = committed_values(broker.partition(p, kTxnTopic)->log(), broker.store());
+      if (!values) return committed_.fail(fmt::format("broker {}: {}", broker.id(), values.error()));
       partitions.push_back(std::move(*values));
     }
     for (const auto& one : transactors_) {
       if (const auto violation = check_atomicity(partitions, one->committed(), one->aborted()))
-        return committed_.fail(fmt::format("broker {}: {}", id, *violation));
+        return committed_.fail(fmt::format("replica {}: {}", id, *violation));
     }
     for (const auto& [copier, position] : positions) {
       if (const auto violation = check_copies(partitions, copier, position))
-        return committed_.fail(fmt::format("broker {}: {}", id, *violation));
+        return committed_.fail(fmt::format("replica {}: {}", id, *violation));
     }
     if (id == 0) check_reader(partitions);
   }
-}
-
-void ClusterSim::check_overwritten() {
-  size_t left = 0;
-  for (int32_t p = 0; p < scenario_.partitions; ++p) {
-    for (const auto& [id, broker] : brokers_) {
-      const std::string log = broker->contents(p);
-      if (const auto wrong = overwritten_.check({kTopic, p}, log)) {
-        return committed_.fail(fmt::format("broker {}: {}", id, *wrong));
-      }
-      if (id != 0) continue;
-      kafka::BatchIterator batches(as_bytes(log));
-      while (const auto batch = batches.next()) left += static_cast<size_t>(kafka::BatchView(*batch).count());
-    }
-  }
-  compacted_ = overwritten_.records() - left;
 }
 
 // Replaces every disk, so that leaders must rebuild producer state from compacted logs. Then retries each producer's
@@ -234,9 +228,9 @@ void ClusterSim::check_repeats() {
     const auto leader = std::ranges::find_if(
         brokers_, [&](const auto& entry) { return entry.second->partition(p)->state().is_leader; });
     const Offset end = leader->second->partition(p)->log().log_end_offset();
-    for (const auto& [producer, batch] : overwritten_.last_batches({kTopic, p})) {
+    for (const auto& [producer, batch] : last_batches(committed_.log({kTopic, p}))) {
       leader->second->repeat(p, batch);
-      run_until(world_.now + ms(100), [] { return false; });
+      run_for(ms(100));
       if (leader->second->partition(p)->log().log_end_offset() != end) {
         return committed_.fail(fmt::format(
             "{}-{}: a retry of the last batch of producer {} was appended as a duplicate", kTopic, p, producer));
@@ -245,100 +239,130 @@ void ClusterSim::check_repeats() {
   }
 }
 
-void ClusterSim::check_end() {
-  if (scenario_.overwrites) {
-    check_overwritten();
-    if (!committed_.violation()) check_repeats();
-    return;
+void ClusterSim::check_logs(const TopicPartition& tp) {
+  const StoredLog expected = committed_.log(tp);
+  // A value that was given up may have caused the cleaner to remove an earlier one.
+  const Offset from = std::max(committed_.deletable_below(tp), scenario_.shared_keys ? committed_.last_loss(tp) : 0);
+  const std::vector<BrokerId> replicas = zk_.replicas(tp);
+  for (const BrokerId id : replicas) {
+    const StoredLog log = brokers_[id]->contents(tp.partition);
+    if (const auto wrong = check_retained(expected, log, from))
+      return committed_.fail(fmt::format("{} on broker {}: {}", tp.text(), id, *wrong));
+    if (id == replicas[0] && from == 0) compacted_ += expected.size() - log.size();
   }
-  for (int32_t p = 0; p < scenario_.partitions; ++p) {
-    const std::string log = brokers_.at(0)->contents(p);
-    for (const auto& [id, broker] : brokers_) {
-      if (const std::string other = broker->contents(p); other != log) {
-        return committed_.fail(
-            fmt::format("{}-{}: the logs of brokers 0 and {} differ: {}", kTopic, p, id, first_difference(log, other)));
-      }
-    }
-    std::map<std::string, int64_t> next;  // the next expected number, by producer
-    kafka::BatchIterator batches(as_bytes(log));
-    while (const auto batch = batches.next()) {
-      const kafka::BatchView view(*batch);
-      kafka::RecordIterator records(view, view.body());
-      kafka::RecordView record;
-      while (records.next(record)) {
-        const std::string value(as_text(record.value));
-        const size_t at = value.find('-') + 1;
-        int64_t& expected = next[value.substr(0, at)];
-        if (value.substr(at) != std::to_string(expected)) {
-          return committed_.fail(
-              fmt::format("{}-{}: offset {} has {}, expected number {}", kTopic, p, record.offset, value, expected));
-        }
-        ++expected;
-      }
-    }
-    for (const auto& producer : producers_) {
-      if (next[producer->mark()] != producer->sent_to(p)) {
-        return committed_.fail(fmt::format("{}-{}: found {} records of producer {}, expected {}", kTopic, p,
-                                           next[producer->mark()], producer->party(), producer->sent_to(p)));
-      }
+  if (const auto wrong = check_order(expected)) return committed_.fail(fmt::format("{}: {}", tp.text(), *wrong));
+  if (committed_.intact(tp) && !scenario_.shared_keys) check_exactly_once(tp);
+}
+
+void ClusterSim::check_exactly_once(const TopicPartition& tp) {
+  std::map<std::string, int64_t> next;  // the next expected number, by producer
+  for (const auto& [base, batch] : committed_.log(tp)) {
+    each_record(as_bytes(batch), [&](const std::string&, Offset offset, const std::string& value) {
+      const size_t at = value.find('-') + 1;
+      const int64_t expected = next[value.substr(0, at)]++;
+      if (value.substr(at) != std::to_string(expected))
+        committed_.fail(fmt::format("{}: offset {} has {}, expected number {}", tp.text(), offset, value, expected));
+    });
+  }
+  for (const auto& producer : producers_) {
+    if (next[producer->mark()] != producer->sent_to(tp.partition)) {
+      return committed_.fail(fmt::format("{}: found {} records of producer {}, expected {}", tp.text(),
+                                         next[producer->mark()], producer->party(), producer->sent_to(tp.partition)));
     }
   }
+}
+
+// The election happens in a calm cluster, so every replica that is not abandoned can report its log.
+void ClusterSim::continue_without_abandoned() {
+  const auto others_serve = [this] {
+    return std::ranges::all_of(brokers_, [](const auto& b) { return b.second->serving() || b.second->abandoned(); });
+  };
+  if (!run_until(world_.now + kProgressBound, others_serve)) committed_.fail("a broker does not start after healing");
+  run_for(ms(5000));
+  for (const TopicPartition& tp : faults_.leaderless_partitions()) admin_->elect_uncleanly(tp);
+  run_until(world_.now + kProgressBound, [this] { return !admin_->busy(); });
+  run_for(ms(2000));
+  for (const auto& [id, broker] : brokers_) broker->readmit();
+}
+
+void ClusterSim::keep_repairing() {
+  world_.after(ms(4000), [this] {
+    for (const TopicPartition& tp : faults_.repair()) admin_->elect_uncleanly(tp);
+    keep_repairing();
+  });
+}
+
+void ClusterSim::recover() {
+  admin_->set_active(false);
+  const bool abandons = scenario_.abandons && scenario_.may_lose_records();
+  if (abandons) faults_.abandon_brokers();
+  faults_.heal();
+  if (abandons) continue_without_abandoned();
+  keep_repairing();
+  const size_t before = acknowledged();
+  // The producers must run until they have created a deleted topic again.
+  const auto progressed = [&] { return acknowledged() > before + 10 && !admin_->busy() && faults_.topic_exists(); };
+  if (!run_until(world_.now + kProgressBound, progressed))
+    committed_.fail("no acknowledged record within 120 s of healing");
+  for (auto& producer : producers_) producer->stop();
+  for (auto& transactor : transactors_) transactor->stop();
+  for (auto& member : members_) member->stop();
+  for (auto& consumer : consumers_) consumer->stop();
+  const bool quiet = run_until(world_.now + kProgressBound, [&] {
+    return std::ranges::all_of(producers_, [](const auto& p) { return p->outstanding() == 0; }) &&
+           std::ranges::all_of(transactors_, [](const auto& t) { return t->idle(); }) &&
+           std::ranges::all_of(members_, [](const auto& m) { return m->idle(); }) && !admin_->busy() &&
+           faults_.all_caught_up() && equal_logs(kTopic) && (transactors_.empty() || equal_logs(kTxnTopic)) &&
+           !unsettled_group();
+  });
+  if (!quiet) report_unsettled();
+}
+
+void ClusterSim::report_unsettled() {
+  for (const TopicPartition& tp : faults_.leaderless_partitions())
+    committed_.fail(fmt::format("{} has no leader 120 s after healing", tp.text()));
+  for (const auto& transactor : transactors_) {
+    if (!transactor->idle())
+      committed_.fail(
+          fmt::format("a transaction of client {} did not complete within 120 s of healing", transactor->party()));
+  }
+  for (const auto& member : members_) {
+    if (!member->idle())
+      committed_.fail(
+          fmt::format("client {} did not fetch its group's offsets within 120 s of healing", member->party()));
+  }
+  if (const auto group = unsettled_group()) committed_.fail(*group);
+  for (const auto& producer : producers_) {
+    if (producer->outstanding() > 0)
+      committed_.fail(fmt::format("{} records of producer {} are unacknowledged 120 s after healing",
+                                  producer->outstanding(), producer->party()));
+  }
+  if (!faults_.all_caught_up()) committed_.fail("not every replica is in sync 120 s after healing");
+  const char* topic = equal_logs(kTopic) ? kTxnTopic : kTopic;
+  committed_.fail("120 s after healing: " + unsettled_log(topic).value_or("the replicas did not converge"));
 }
 
 std::optional<std::string> ClusterSim::run() {
   faults_.boot_zookeepers();
   for (auto& [id, broker] : brokers_) faults_.boot_later(id, ms(world_.rng.between(0, 1000)));
+  supervise();
+  run_for(scenario_.idle);
   for (auto& producer : producers_) producer->start();
   for (auto& transactor : transactors_) transactor->start();
   for (auto& member : members_) member->start();
   for (auto& consumer : consumers_) consumer->start();
   if (reader_) reader_->start();
-  supervise();
+  admin_->start();
   if (scenario_.overwrites) world_.after(ms(5000) + scenario_.duration / 3, [this] { producers_[0]->stop(); });
   faults_.start(ms(5000));
   if (scenario_.log_dirs > 1) faults_.move_replicas();
-  run_until(world_.now + ms(5000) + scenario_.duration, [] { return false; });
-  if (!committed_.violation() && !order_.violation() && !faults_.beyond_guarantee()) {
-    faults_.heal();
-    const size_t before = acknowledged();
-    if (!run_until(world_.now + kProgressBound, [&] { return acknowledged() > before + 10; }))
-      committed_.fail("no acknowledged record within 120 s of healing");
-    for (auto& producer : producers_) producer->stop();
-    for (auto& transactor : transactors_) transactor->stop();
-    for (auto& member : members_) member->stop();
-    for (auto& consumer : consumers_) consumer->stop();
-    const bool quiet = run_until(world_.now + kProgressBound, [&] {
-      return std::ranges::all_of(producers_, [](const auto& p) { return p->outstanding() == 0; }) &&
-             std::ranges::all_of(transactors_, [](const auto& t) { return t->idle(); }) &&
-             std::ranges::all_of(members_, [](const auto& m) { return m->idle(); }) && faults_.all_caught_up() &&
-             equal_logs(kTopic) && (transactors_.empty() || equal_logs(kTxnTopic)) && !unsettled_group();
-    });
-    if (!quiet) {
-      for (const auto& transactor : transactors_) {
-        if (!transactor->idle())
-          committed_.fail(
-              fmt::format("a transaction of client {} did not complete within 120 s of healing", transactor->party()));
-      }
-      for (const auto& member : members_) {
-        if (!member->idle())
-          committed_.fail(
-              fmt::format("client {} did not fetch its group's offsets within 120 s of healing", member->party()));
-      }
-      if (const auto group = unsettled_group()) committed_.fail(*group);
-      for (const auto& producer : producers_) {
-        if (producer->outstanding() > 0)
-          committed_.fail(fmt::format("{} records of producer {} are unacknowledged 120 s after healing",
-                                      producer->outstanding(), producer->party()));
-      }
-      if (!faults_.all_caught_up()) committed_.fail("not every replica is in sync 120 s after healing");
-      const char* topic = equal_logs(kTopic) ? kTxnTopic : kTopic;
-      committed_.fail("120 s after healing: " + unsettled_log(topic).value_or("the replicas did not converge"));
-    }
-    if (faults_.beyond_guarantee() && !order_.violation()) return std::nullopt;
-    if (!committed_.violation() && !order_.violation()) check_end();
-    if (!committed_.violation() && !order_.violation() && !transactors_.empty()) check_transactions();
-  }
-  if (faults_.beyond_guarantee() && !order_.violation()) return std::nullopt;
+  run_for(ms(4000));
+  admin_->set_active(true);
+  run_for(ms(1000) + scenario_.duration);
+  if (!violated()) recover();
+  for (int32_t p = 0; p < scenario_.partitions && !violated(); ++p) check_logs({kTopic, p});
+  if (!violated() && !transactors_.empty()) check_transactions();
+  if (!violated() && scenario_.overwrites) check_repeats();
   const auto& violation = committed_.violation() ? committed_.violation() : order_.violation();
   if (violation) world_.note(0, "VIOLATION " + *violation);
   return violation;

@@ -1,7 +1,7 @@
 // Simulates a Kafka cluster from one seed: three brokers, one or three ZooKeeper servers, clients and faults. After the
 // faults are healed, the run checks that:
 // - all records are acknowledged within a time limit, and all replicas have the same log;
-// - each producer's records appear exactly once and in order;
+// - each producer's records appear in order, and exactly once unless records were lost or deleted;
 // - transactions are atomic, and a read_committed consumer received exactly the committed records;
 // - groups can fetch their committed offsets;
 // - each group of the consumer protocol converges on a balanced assignment.
@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
+#include "tests/sim/cluster/admin.h"
 #include "tests/sim/cluster/atomicity.h"
-#include "tests/sim/cluster/compaction_model.h"
 #include "tests/sim/cluster/consumer.h"
 #include "tests/sim/cluster/faults.h"
 #include "tests/sim/cluster/group_member.h"
@@ -40,14 +40,23 @@ class ClusterSim {
   size_t committed_offsets() const { return group_offsets_.acknowledged(); }  // by group members
   size_t ownership_periods() const { return owners_.periods(); }              // in groups of the consumer protocol
   size_t lossy_restarts() const { return faults_.lossy_restarts(); }
-  // True if the run ended early; see ClusterFaults::beyond_guarantee().
-  bool beyond_guarantee() const { return faults_.beyond_guarantee(); }
+  size_t outages() const { return faults_.outages(); }
+  size_t disk_faults() const { return faults_.disk_faults(); }
+  size_t operations() const { return admin_->operations(); }
+  size_t losses() const { return committed_.losses(); }  // elections after which no replica had some committed records
   size_t links_cut() const { return faults_.links_cut(); }
   size_t moved() const;                            // replica moves between log directories
-  size_t compacted() const { return compacted_; }  // records that compaction removed on broker 0
+  size_t compacted() const { return compacted_; }  // batches that compaction removed on the first replicas
 
  private:
   bool run_until(TimePoint end, const std::function<bool()>& done);  // returns false on timeout
+  void run_for(Duration time);
+  bool violated() const { return committed_.violation() || order_.violation(); }
+  // Ends the faults and waits until the cluster is healthy and idle.
+  void recover();
+  void continue_without_abandoned();
+  void keep_repairing();
+  void report_unsettled();
   // Restarts brokers that have exited, as a process supervisor would.
   void supervise();
   // Describes the first replica of the topic that lags, differs or has an open transaction.
@@ -55,10 +64,10 @@ class ClusterSim {
   bool equal_logs(const char* topic) const { return !unsettled_log(topic); }
   // Describes the first group of the consumer protocol whose members differ in epoch, or lack a balanced assignment.
   std::optional<std::string> unsettled_group() const;
-  void check_end();
+  void check_logs(const TopicPartition& tp);
+  void check_exactly_once(const TopicPartition& tp);
   void check_transactions();
-  // These check that compaction retained the last value of each key and the state of each producer.
-  void check_overwritten();
+  // Checks that compaction retained the state of each producer.
   void check_repeats();
   // Checks that the consumer received exactly the committed values in the logs.
   void check_reader(const std::vector<TxnValues>& partitions);
@@ -68,8 +77,9 @@ class ClusterSim {
   World world_;
   Network network_;
   CommittedHistory order_;  // of the ZooKeeper ensemble
-  Committed committed_;
-  CompactionModel overwritten_;
+  ZkView zk_{order_};
+  Zxid followed_ = 0;  // the id of kTopic is known as of this transaction
+  Committed committed_{scenario_};
   size_t compacted_ = 0;
   SimZooKeepers zookeepers_;
   SimBrokers brokers_;
@@ -80,6 +90,7 @@ class ClusterSim {
   PartitionOwners owners_;
   std::vector<std::unique_ptr<SimConsumer>> consumers_;
   std::unique_ptr<SimReader> reader_;  // null without transactional producers
+  std::unique_ptr<SimAdmin> admin_;
   ClusterFaults faults_;
 };
 

@@ -2,52 +2,151 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 namespace kz::sim {
 
+const Committed::History& Committed::history(const TopicPartition& tp) const {
+  static const History kNone;
+  const auto it = histories_.find(tp);
+  return it == histories_.end() ? kNone : it->second;
+}
+
 Offset Committed::end(const TopicPartition& tp) const {
-  const auto it = batches_.find(tp);
-  return it == batches_.end() || it->second.empty() ? 0 : it->second.rbegin()->second.last + 1;
+  const auto& batches = history(tp).batches;
+  return batches.empty() ? 0 : batches.rbegin()->first + 1;
 }
 
-void Committed::leads(BrokerId broker, const TopicPartition& tp, LeaderEpoch epoch, Offset log_end) {
-  const auto [it, first] = leaders_.try_emplace({tp, epoch}, broker);
-  if (!first && it->second != broker) {
-    return fail(
-        fmt::format("{}-{}: brokers {} and {} lead in epoch {}", tp.topic, tp.partition, it->second, broker, epoch));
-  }
-  // A paused broker may process a stale LeaderAndIsr request. It then leads an old epoch without followers.
-  const auto newer = leaders_.upper_bound({tp, epoch});
-  if (newer != leaders_.end() && newer->first.first == tp) return;
-  if (log_end < end(tp)) {
-    fail(fmt::format("{}-{}: broker {} leads epoch {} with log end offset {}, but records are committed up to {}",
-                     tp.topic, tp.partition, broker, epoch, log_end, end(tp)));
-  }
+Offset Committed::deletable_below(const TopicPartition& tp) const {
+  const auto it = deletable_below_.find(tp);
+  return it == deletable_below_.end() ? 0 : it->second;
 }
 
-void Committed::holds(BrokerId broker, bool leader, const TopicPartition& tp, Bytes bytes, bool cleaned) {
-  const kafka::BatchView view(bytes);
-  const Batch batch{view.last_offset(), view.leader_epoch(), cleaned ? 0 : view.crc()};
-  auto& known = batches_[tp];
-  const Offset first = view.base_offset();
-  if (first < end(tp)) {
-    const auto it = known.find(first);
-    if (it == known.end() || it->second != batch) {
-      fail(fmt::format("{}-{}: on broker {}, offset {} differs from the committed record (epoch {}, expected {})",
-                       tp.topic, tp.partition, broker, first, batch.epoch, it == known.end() ? -1 : it->second.epoch));
+bool Committed::intact(const TopicPartition& tp) const {
+  return topic_deletions_ == 0 && first_loss(tp) == INT64_MAX && deletable_below(tp) == 0;
+}
+
+StoredLog Committed::log(const TopicPartition& tp) const {
+  StoredLog out;
+  for (const auto& [last, batch] : history(tp).batches) out[batch.view().base_offset()] = batch.bytes;
+  return out;
+}
+
+std::vector<TopicPartition> Committed::partitions() const {
+  std::vector<TopicPartition> out;
+  for (const auto& [tp, known] : histories_) out.push_back(tp);
+  return out;
+}
+
+bool Committed::matches(const TopicPartition& tp, const Batch& batch, std::string_view bytes) const {
+  return scenario_.cleaner_removes_records(tp.topic) ? same_origin(batch.bytes, bytes) : batch.bytes == bytes;
+}
+
+Offset Committed::held(const TopicPartition& tp, const StoredLog& log) const {
+  const Offset deletable = scenario_.cleaner_removes_records(tp.topic) ? INT64_MAX : deletable_below(tp);
+  Offset out = 0;
+  for (const auto& [last, batch] : history(tp).batches) {
+    const auto stored = log.find(batch.view().base_offset());
+    if (stored != log.end() && matches(tp, batch, stored->second)) {
+      out = last + 1;
+    } else if (last >= deletable) {
+      break;
     }
-    return;
+  }
+  return out;
+}
+
+std::optional<std::string> Committed::objection_to_loss(const TopicPartition& tp, LeaderLog log) const {
+  const History& known = history(tp);
+  const auto [holder, best] = best_replica(tp);
+  for (auto it = known.batches.lower_bound(std::max(log.held, deletable_below(tp))); it != known.batches.end(); ++it) {
+    const LeaderEpoch written_in = it->second.view().leader_epoch();
+    // The documented limit: a record that only a later leader committed loses against a leader in between.
+    if (written_in < log.last_epoch && log.last_epoch < it->second.committed_in) continue;
+    if (it->first < best) return fmt::format("the disk of broker {} has them up to {}", holder, best);
+    if (known.destroyed.contains({it->first, written_in})) return std::nullopt;
+    if (!scenario_.cleaner_removes_records(tp.topic) || it->first + 1 == end(tp))
+      return fmt::format("no fault destroyed offset {}", it->first);
+  }
+  return std::nullopt;
+}
+
+void Committed::leads(BrokerId broker, const TopicPartition& tp, LeaderEpoch epoch, LeaderLog log) {
+  History& known = histories_[tp];
+  const auto [it, first] = known.leaders.try_emplace(epoch, broker);
+  if (it->second != broker)
+    return fail(fmt::format("{}: brokers {} and {} lead in epoch {}", tp.text(), it->second, broker, epoch));
+  if (first) ++elections_;
+  // A paused broker may process a stale LeaderAndIsr request. It then leads an old epoch without followers.
+  if (std::next(it) != known.leaders.end() || log.held >= end(tp)) return;
+  if (const auto objection = objection_to_loss(tp, log)) {
+    return fail(fmt::format("{}: broker {} leads epoch {} with the committed records up to {} of {}, but {}", tp.text(),
+                            broker, epoch, log.held, end(tp), *objection));
+  }
+  known.batches.erase(known.batches.lower_bound(log.held), known.batches.end());
+  known.acknowledged_end = std::min(known.acknowledged_end, end(tp));
+  known.first_loss = std::min(known.first_loss, end(tp));
+  known.last_loss = std::max(known.last_loss, end(tp));
+  known.loss_epoch = epoch;
+  ++losses_;
+}
+
+void Committed::holds(BrokerId broker, LeaderEpoch leads_in, const TopicPartition& tp, Bytes bytes) {
+  const kafka::BatchView view(bytes);
+  History& known = histories_[tp];
+  const Offset first = view.base_offset();
+  const bool leader = leads_in >= 0 && leads_in >= known.loss_epoch;
+  if (!leader && view.last_offset() >= known.first_loss) return;
+  if (first < end(tp)) {
+    const auto it = known.batches.find(view.last_offset());
+    if (it != known.batches.end() && matches(tp, it->second, as_text(bytes))) return;
+    if (view.last_offset() >= known.first_loss && view.last_offset() < deletable_below(tp)) return;
+    return fail(fmt::format("{}: on broker {}, offset {} differs from the committed record (epoch {}, expected {})",
+                            tp.text(), broker, first, view.leader_epoch(),
+                            it == known.batches.end() ? -1 : it->second.view().leader_epoch()));
   }
   if (!leader) {
-    return fail(fmt::format("{}-{}: the high watermark of follower {} passes offset {}, which no leader committed",
-                            tp.topic, tp.partition, broker, first));
+    return fail(fmt::format("{}: the high watermark of follower {} passes offset {}, which no leader committed",
+                            tp.text(), broker, first));
   }
-  if (first != end(tp) && !cleaned) {
-    return fail(fmt::format("{}-{}: broker {} commits offset {}, leaving a gap after {}", tp.topic, tp.partition,
-                            broker, first, end(tp)));
+  if (first > std::max(end(tp), deletable_below(tp)) && !scenario_.cleaner_removes_records(tp.topic)) {
+    return fail(
+        fmt::format("{}: broker {} commits offset {}, leaving a gap after {}", tp.text(), broker, first, end(tp)));
   }
-  known[first] = batch;
+  known.batches[view.last_offset()] = {std::string(as_text(bytes)), leads_in};
   size_ += static_cast<size_t>(view.count());
-  if (on_committed) on_committed(tp, bytes);
+  exposes(tp, bytes);
+}
+
+void Committed::exposes(const TopicPartition& tp, Bytes batch) {
+  if (tp.topic != kTopic) return;
+  each_record(batch,
+              [&](const std::string&, Offset at, std::string value) { exposed_[tp].emplace(at, std::move(value)); });
+}
+
+void Committed::acknowledged(const TopicPartition& tp, Offset offset, const std::string& value) {
+  if (!exposed_[tp].contains({offset, value}))
+    return fail(
+        fmt::format("{}: {} is acknowledged at offset {}, where no leader committed it", tp.text(), value, offset));
+  History& known = histories_[tp];
+  const auto batch = known.batches.lower_bound(offset);
+  if (batch != known.batches.end() && batch->second.bytes.contains(value))
+    known.acknowledged_end = std::max(known.acknowledged_end, offset + 1);
+}
+
+void Committed::destroyed(const TopicPartition& tp, std::string_view batch) {
+  const kafka::BatchView view(as_bytes(batch));
+  histories_[tp].destroyed.emplace(view.last_offset(), view.leader_epoch());
+}
+
+void Committed::allow_deletion(const TopicPartition& tp, Offset offset) {
+  deletable_below_[tp] = std::max(deletable_below(tp), offset);
+}
+
+void Committed::set_topic_id(std::optional<kafka::Uuid> id) {
+  if (id == topic_id_ || !std::exchange(topic_id_, id)) return;
+  ++topic_deletions_;
+  std::erase_if(histories_, [](const auto& entry) { return entry.first.topic == kTopic; });
 }
 
 }  // namespace kz::sim

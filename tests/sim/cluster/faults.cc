@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "core/broker/zk/paths.h"
 #include "core/kafka/internal_topics.h"
 
 namespace kz::sim {
@@ -27,7 +26,8 @@ void ClusterFaults::start(Duration begin) {
   if (scenario_.fault_per_second <= 0) return;
   world_.after(begin, [this] {
     if (over_) return;
-    if (loss_ && all_caught_up()) loss_.reset();
+    started_ = true;
+    if (loss_ && all_caught_up()) loss_ = false;
     if (scenario_.lossy_restarts && !race_ && world_.rng.chance(0.7)) {
       if (world_.rng.chance(0.3)) back_up(any_broker());
       if (!loss_ && all_caught_up()) lossy_restart(any_broker());
@@ -59,6 +59,8 @@ SimBroker* ClusterFaults::controller() {
 
 void ClusterFaults::inject() {
   SimBroker& broker = any_broker();
+  if (world_.rng.chance(scenario_.outage_share)) return outage();
+  if (world_.rng.chance(scenario_.disk_fault_share)) return disk_fault(broker);
   if (scenario_.cut_links && world_.rng.chance(0.4)) return cut_link(broker);
   int all = 0;
   for (const Fault& fault : kFaults) all += fault.weight;
@@ -68,13 +70,13 @@ void ClusterFaults::inject() {
   }
 }
 
-std::vector<TopicPartition> ClusterFaults::possible_partitions() const {
+std::vector<TopicPartition> ClusterFaults::partitions() const {
   std::vector<TopicPartition> out;
-  for (int32_t p = 0; p < scenario_.partitions; ++p) {
-    for (const char* topic : {kTopic, kTxnTopic}) out.push_back({topic, p});
-  }
-  for (int32_t p = 0; p < kCoordinatorPartitions; ++p) {
-    for (const auto topic : {kafka::kOffsetsTopic, kafka::kTransactionsTopic}) out.push_back({std::string(topic), p});
+  for (const std::string_view name :
+       std::initializer_list<std::string_view>{kTopic, kTxnTopic, kafka::kOffsetsTopic, kafka::kTransactionsTopic}) {
+    const auto topic = zk_.topic(name);
+    if (!topic) continue;
+    for (const auto& [number, assignment] : topic->partitions) out.push_back({std::string(name), number});
   }
   return out;
 }
@@ -82,6 +84,7 @@ std::vector<TopicPartition> ClusterFaults::possible_partitions() const {
 bool ClusterFaults::all_caught_up() const {
   if (!std::ranges::all_of(zookeepers_, &SimServer::up)) return false;
   for (const auto& [id, broker] : brokers_) {
+    if (!broker->serving() || broker->paused() || broker->has_failed_directory()) return false;
     for (const auto& [other, peer] : brokers_) {
       if (!network_.reachable(broker->party(), peer->party())) return false;
     }
@@ -91,24 +94,16 @@ bool ClusterFaults::all_caught_up() const {
         return false;
     }
   }
-  for (const TopicPartition& tp : possible_partitions()) {
-    const auto hosts = [&](const auto& entry) { return entry.second->partition(tp.partition, tp.topic) != nullptr; };
-    if (tp.topic != kTopic && std::ranges::none_of(brokers_, hosts)) continue;
-    // An isolated former leader has stale state, so use the leader with the highest epoch.
-    LeaderEpoch latest = -1;
-    size_t in_sync = 0;
-    for (const auto& [id, broker] : brokers_) {
-      if (!broker->serving() || broker->paused()) return false;
-      const auto partition = broker->partition(tp.partition, tp.topic);
-      if (!partition) return false;
-      const broker::Partition::State state = partition->state();
-      if (!state.is_leader || state.leader_epoch < latest) continue;
-      latest = state.leader_epoch;
-      in_sync = state.isr.size();
-    }
-    if (in_sync != brokers_.size()) return false;
-  }
-  return true;
+  if (!topic_exists()) return false;
+  return std::ranges::all_of(partitions(), [this](const TopicPartition& tp) {
+    const auto state = zk_.state(tp);
+    const std::vector<BrokerId> replicas = zk_.replicas(tp);
+    if (!state || state->leader < 0 || state->isr.size() != replicas.size()) return false;
+    return std::ranges::all_of(replicas, [&](BrokerId id) {
+      const auto partition = brokers_[id]->partition(tp.partition, tp.topic);
+      return partition && partition->state().leader_epoch == state->leader_epoch;
+    });
+  });
 }
 
 void ClusterFaults::boot_later(BrokerId id, Duration delay) {
@@ -116,7 +111,10 @@ void ClusterFaults::boot_later(BrokerId id, Duration delay) {
 }
 
 void ClusterFaults::boot(BrokerId id) {
-  if (!brokers_[id]->up()) brokers_[id]->boot();
+  SimBroker& broker = *brokers_[id];
+  if (broker.up() || broker.abandoned() || (!over_ && world_.now < down_until_[id])) return;
+  if (started_ && !over_ && world_.rng.chance(scenario_.disk_fault_share / 2)) disk_fault(broker);  // hits the recovery
+  broker.boot();
 }
 
 void ClusterFaults::boot_when_down(BrokerId id, Duration delay) {
@@ -231,44 +229,22 @@ void ClusterFaults::back_up(SimBroker& broker) {
 // The victim, often the controller, loses its unsynced writes, its disk, or everything since a backup. Up to three more
 // faults follow at once, so that they overlap with its restart.
 void ClusterFaults::lossy_restart(SimBroker& broker) {
-  if (loss_ || brokers_.size() == 1 || !all_caught_up()) return kill(broker);
+  if (loss_ || (scenario_.replication_factor == 1 && !scenario_.may_lose_records()) || !all_caught_up())
+    return kill(broker);
   SimBroker& victim = world_.rng.chance(0.5) && controller() != nullptr ? *controller() : broker;
-  begin_loss(victim.id());
+  loss_ = true;
+  ++lossy_restarts_;
   const uint64_t kind = world_.rng.below(3);
   if (kind > 0) victim.swap_disk_at_boot(kind == 1 ? SimBroker::Disk::kEmpty : SimBroker::Disk::kBackup);
   kind == 0 || world_.rng.chance(0.2) ? victim.power_off() : victim.kill_with_watchdog();
   boot_when_down(victim.id(), ms(world_.rng.between(1, world_.rng.chance(0.7) ? 30 : 6000)));
   if (world_.rng.chance(0.3)) pause_others(victim);
   for (uint64_t more = world_.rng.below(3); more > 0; --more) {
-    world_.after(ms(world_.rng.between(0, world_.rng.chance(0.5) ? 20 : 2500)), [this] {
-      if (!over_) inject();
-    });
+    during_faults(ms(world_.rng.between(0, world_.rng.chance(0.5) ? 20 : 2500)), [this] { inject(); });
   }
 }
 
-void ClusterFaults::begin_loss(BrokerId id) {
-  ++lossy_restarts_;
-  const std::vector<TopicPartition> partitions = possible_partitions();
-  loss_ = {id, {partitions.begin(), partitions.end()}};
-}
-
-void ClusterFaults::follow_isrs() {
-  if (!loss_ || std::exchange(loss_->checked, order_.last()) == order_.last()) return;
-  std::erase_if(loss_->exposed, [this](const TopicPartition& tp) {
-    const zk::Node* node = order_.model().tree.find(broker::zkpath::state(tp));
-    if (node == nullptr) return false;
-    const std::vector<BrokerId> isr = broker::decode_partition_state(as_text(node->data()), 0)->isr;
-    if (isr == std::vector{loss_->broker}) {
-      world_.note(0, fmt::format("BEYOND GUARANTEE: only broker {} is in sync for {}-{}", loss_->broker, tp.topic,
-                                 tp.partition));
-      beyond_guarantee_ = true;
-    }
-    return std::ranges::find(isr, loss_->broker) == isr.end();
-  });
-}
-
 void ClusterFaults::replace_disk(BrokerId id) {
-  begin_loss(id);
   brokers_[id]->swap_disk_at_boot(SimBroker::Disk::kEmpty);
   brokers_[id]->kill();
 }
@@ -279,6 +255,12 @@ void ClusterFaults::heal() {
   network_.restore_links();
   boot_zookeepers();
   for (auto& [id, broker] : brokers_) {
+    SimDisk& disk = broker->disk();
+    disk.set_capacity(INT64_MAX);
+    disk.fail_paths("");
+    disk.fail_nth_operation(0);
+    disk.fail_next_sync(false);
+    disk.cut_power_at(0);
     broker->resume();
     boot(id);
   }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "tests/sim/cluster/broker.h"
+#include "tests/sim/cluster/zk_view.h"
 #include "tests/sim/ensemble/server.h"
 
 namespace kz::sim {
@@ -17,19 +18,22 @@ using SimZooKeepers = std::vector<std::unique_ptr<SimServer>>;
 
 class ClusterFaults {
  public:
-  ClusterFaults(World& world, Network& network, SimBrokers& brokers, SimZooKeepers& zookeepers,
-                const CommittedHistory& order, const ClusterScenario& scenario)
-      : world_(world),
-        network_(network),
-        brokers_(brokers),
-        zookeepers_(zookeepers),
-        order_(order),
-        scenario_(scenario) {}
+  ClusterFaults(World& world, Network& network, SimBrokers& brokers, SimZooKeepers& zookeepers, const ZkView& zk,
+                const ClusterScenario& scenario)
+      : world_(world), network_(network), brokers_(brokers), zookeepers_(zookeepers), zk_(zk), scenario_(scenario) {}
   // Injects faults at the scenario's rate, from `begin` until heal().
   void start(Duration begin);
   // Keeps moving replicas between log directories until heal(), so that faults overlap with moves.
   void move_replicas();
+  // May inject a fault that overlaps with an administrative operation that is about to begin.
+  void accompany_operation();
+  // Takes all brokers down, and abandons some of them. heal() starts the others.
+  void abandon_brokers();
   void heal();
+  // Call every few seconds after heal(). Restarts the brokers that need it, and returns the partitions that need an
+  // unclean election, because their last ISR member has no log.
+  std::vector<TopicPartition> repair();
+  std::vector<TopicPartition> leaderless_partitions() const;
   void boot_zookeepers();  // boots the servers that are down
   void boot(BrokerId id);
   void boot_later(BrokerId id, Duration delay);
@@ -37,11 +41,9 @@ class ClusterFaults {
   void replace_disk(BrokerId id);
   // True if all servers are up and reachable and every ISR is complete.
   bool all_caught_up() const;
-  // Tracks the ISRs in ZooKeeper while a broker has lost data. Call after each step.
-  void follow_isrs();
-  // True if the broker that lost data became the last member of an ISR. Replication guarantees nothing in that case, so
-  // the run is skipped.
-  bool beyond_guarantee() const { return beyond_guarantee_; }
+  bool topic_exists() const { return zk_.topic(kTopic) && !zk_.being_deleted(kTopic); }
+  size_t outages() const { return outages_; }
+  size_t disk_faults() const { return disk_faults_; }
   size_t lossy_restarts() const { return lossy_restarts_; }
   size_t links_cut() const { return links_cut_; }
   // Called when a leader proposes an ISR change. May start a race; see isr_faults.cc.
@@ -54,7 +56,7 @@ class ClusterFaults {
   };
   static const std::vector<Fault> kFaults;
 
-  std::vector<TopicPartition> possible_partitions() const;  // internal topics are created on demand
+  std::vector<TopicPartition> partitions() const;  // of all topics that exist
   void inject();
   SimBroker& any_broker();
   SimBroker* controller();  // according to any serving broker; may be null
@@ -72,7 +74,12 @@ class ClusterFaults {
   void zookeeper_restarts(SimBroker&);
   void back_up(SimBroker& broker);
   void lossy_restart(SimBroker& broker);
-  void begin_loss(BrokerId id);
+
+  void during_faults(Duration delay, std::move_only_function<void()> step);  // schedules a step unless healed by then
+  void outage();
+  void take_down(SimBroker& broker, Duration time);
+  void disk_fault(SimBroker& broker);
+  std::set<BrokerId> blocked_brokers() const;
 
   void in_race(Duration delay, std::move_only_function<void()> step);  // schedules a step unless the race has ended
   void lose_isr_response();
@@ -84,20 +91,19 @@ class ClusterFaults {
   Network& network_;
   SimBrokers& brokers_;
   SimZooKeepers& zookeepers_;
-  const CommittedHistory& order_;
+  const ZkView& zk_;
   const ClusterScenario& scenario_;
-  bool over_ = false;
+  bool started_ = false, over_ = false;
   size_t links_cut_ = 0;
   size_t lossy_restarts_ = 0;
-  // A broker that lost acknowledged records. No other broker loses data until the cluster is healthy again. All other
-  // faults remain possible, and the broker may restart immediately.
-  struct Loss {
-    BrokerId broker = -1;
-    std::set<TopicPartition> exposed;  // partitions whose ISR it has not left yet
-    Zxid checked = -1;
-  };
-  std::optional<Loss> loss_;
-  bool beyond_guarantee_ = false;
+  size_t outages_ = 0;
+  size_t disk_faults_ = 0;
+  // A lossy restart is in progress. No other begins until the cluster is healthy again.
+  bool loss_ = false;
+  std::map<BrokerId, TimePoint> down_until_;
+  std::set<BrokerId> faulty_disks_;  // these have had a disk fault, and no repair since
+  std::set<BrokerId> blocked_;       // at the last repair()
+  bool calm_ = false;                // all brokers served at the last repair()
   // The hosts of the ISR race in progress. No other faults are injected meanwhile.
   struct Race {
     Party leader, controller, follower;

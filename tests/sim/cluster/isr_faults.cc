@@ -12,8 +12,8 @@
 namespace kz::sim {
 
 void ClusterFaults::in_race(Duration delay, std::move_only_function<void()> step) {
-  world_.after(delay, [this, step = std::move(step)]() mutable {
-    if (!over_ && race_) step();
+  during_faults(delay, [this, step = std::move(step)]() mutable {
+    if (race_) step();
   });
 }
 

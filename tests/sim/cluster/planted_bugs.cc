@@ -67,6 +67,40 @@ constexpr ClusterBug kClusterBugs[] = {
        s.lossy_restarts = true;
        s.bugs.skip_restart_fence = true;
      }},
+    {"keep-torn-batch", 30,
+     [](ClusterScenario& s) {
+       s.replication_factor = s.min_insync = 1;
+       s.disk_fault_share = 0.7;
+       s.outage_share = 0.2;
+       s.settings["log.roll.ms"] = "100";  // before the retry overwrites the partial batch
+       s.bugs.keep_torn_batch = true;
+     }},
+    {"follower-skips-flush", 10,
+     [](ClusterScenario& s) {
+       s.flush_messages = 1;
+       s.outage_share = s.power_cut_chance = 1;
+       s.bugs.follower_skips_flush = true;
+     }},
+    {"judge-gaps-by-policy", 30,
+     [](ClusterScenario& s) {
+       s.compact = s.shared_keys = true;
+       s.segment_bytes = 1000;
+       s.replication_factor = 2;
+       s.operations = {AdminOperation::kChangePolicy, AdminOperation::kReassign};
+       s.bugs.judge_gaps_by_policy = true;
+     }},
+    {"trust-is-new", 100,
+     [](ClusterScenario& s) {
+       s.replication_factor = s.min_insync = 1;
+       s.operations = {AdminOperation::kReassign};
+       s.outage_share = s.disk_swap_chance = 0.6;
+       s.bugs.trust_is_new = true;
+     }},
+    {"elect-without-comparing", 20,
+     [](ClusterScenario& s) {
+       s.outage_share = s.power_cut_chance = 0.7;
+       s.bugs.elect_without_comparing = true;
+     }},
 };
 
 }  // namespace

@@ -50,13 +50,14 @@ void SimProducer::send() {
   if (stopping_) return;
   if (outstanding() < kOutstandingMax) {
     const auto partition = static_cast<int32_t>(rng_.below(static_cast<uint64_t>(scenario_.partitions)));
-    const std::string value = mark() + std::to_string(next_[partition]++);
     client::ProducerRecord record{};
+    record.token = static_cast<uint64_t>(next_[partition]++);
+    const std::string value = mark() + std::to_string(record.token);
     record.topic = kTopic;
     record.partition = partition;
     record.value = as_bytes(value);
-    const std::string shared = scenario_.overwrites ? std::to_string(rng_.below(3)) : std::string();
-    if (scenario_.compact) record.key = scenario_.overwrites ? as_bytes(shared) : record.value;
+    const std::string key = scenario_.shared_keys ? std::to_string(rng_.below(3)) : value;
+    record.key = as_bytes(key);
     record.timestamp_ms = reactor_->now().wall_ms;
     ++sent_;
     producer_->send(record);
@@ -67,17 +68,17 @@ void SimProducer::send() {
 void SimProducer::delivered(const client::Delivery& delivery) {
   const TopicPartition tp{delivery.topic, delivery.partition};
   if (!delivery.ok()) {
+    failed_ += delivery.records.size();
+    if (!committed_.intact(tp)) return;  // the leader may have seen a gap in the sequence numbers
     return committed_.fail(fmt::format("{}-{}: producer {} failed to deliver {} records: {}: {}", tp.topic,
                                        tp.partition, party_, delivery.records.size(), delivery.exception,
                                        delivery.message));
   }
   acknowledged_ += delivery.records.size();
-  const Offset end = delivery.base_offset + std::ssize(delivery.records);
-  if (delivery.base_offset >= 0 && end > committed_.end(tp)) {
-    committed_.fail(
-        fmt::format("{}-{}: producer {} got an acknowledgment up to offset {}, but records are committed only up to {}",
-                    tp.topic, tp.partition, party_, end, committed_.end(tp)));
-  }
+  if (delivery.base_offset < 0) return;
+  Offset offset = delivery.base_offset;
+  for (const auto& record : delivery.records)
+    committed_.acknowledged(tp, offset++, mark() + std::to_string(record.token));
 }
 
 int64_t SimProducer::sent_to(int32_t partition) const {

@@ -23,7 +23,7 @@ class SimProducer {
   void stop() { stopping_ = true; }  // in-flight records still complete
 
   Party party() const { return party_; }
-  size_t outstanding() const { return sent_ - acknowledged_; }
+  size_t outstanding() const { return sent_ - acknowledged_ - failed_; }
   size_t acknowledged() const { return acknowledged_; }
   // The number of records sent to a partition.
   int64_t sent_to(int32_t partition) const;
@@ -47,6 +47,7 @@ class SimProducer {
   std::map<int32_t, int64_t> next_;  // the next record number, by partition
   size_t sent_ = 0;
   size_t acknowledged_ = 0;
+  size_t failed_ = 0;
 };
 
 }  // namespace kz::sim

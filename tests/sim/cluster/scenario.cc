@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/rng.h"
+#include "core/kafka/internal_topics.h"
 #include "tests/sim/os/addresses.h"
 
 namespace kz::sim {
@@ -15,7 +16,9 @@ void ClusterScenario::disturb_isr() {
 }
 
 void ClusterScenario::overwrite() {
-  overwrites = compact = true;
+  overwrites = shared_keys = compact = true;
+  replication_factor = brokers;
+  operations.clear();
   producers = std::max(producers, 2);
   segment_bytes = std::min<int64_t>(segment_bytes, 2000);
   think = std::min(think, ms(20));
@@ -27,7 +30,12 @@ void ClusterScenario::add_consumer_groups() {
   partitions += 3;
 }
 
-ClusterScenario ClusterScenario::from_seed(uint64_t seed) {
+// The cleaner removes aborted records even if all keys are unique.
+bool ClusterScenario::cleaner_removes_records(std::string_view topic) const {
+  return topic == kTopic ? shared_keys : compact || topic == kafka::kOffsetsTopic;
+}
+
+ClusterScenario ClusterScenario::basic(uint64_t seed) {
   Rng rng(seed ^ 0xc1a57e12);
   ClusterScenario s;
   s.producers = static_cast<int>(rng.between(1, 3));
@@ -40,6 +48,53 @@ ClusterScenario ClusterScenario::from_seed(uint64_t seed) {
   if (rng.chance(0.5)) s.checkpoint_ms = rng.between(50, 5000);
   s.compact = rng.chance(0.3);
   if (rng.chance(0.3)) s.zookeepers = 3;
+  return s;
+}
+
+// Each seed leaves out many kinds of faults, so that the others meet more often (swarm testing).
+ClusterScenario ClusterScenario::from_seed(uint64_t seed) {
+  Rng rng(seed ^ 0xd15cfa17);
+  ClusterScenario s = basic(seed);
+  s.think = std::max(s.think, ms(15) * s.producers);
+  s.replication_factor = pick(rng, {1, 2, 2, 2, 3, 3, 3});
+  s.min_insync = std::min(s.min_insync, s.replication_factor);
+  s.flush_messages = pick(rng, {0, 0, 0, 1, 1, 7});
+  if (rng.chance(0.4)) s.segment_bytes = rng.between(500, 3000);
+  s.shared_keys = rng.chance(s.compact ? 0.7 : 0.1);
+  if (rng.chance(0.2)) s.log_dirs = 2;
+  if (rng.chance(0.1)) {
+    s.retention_bytes = rng.between(0, 10'000);
+    s.idle = ms(22000);  // a broker first enforces retention 30 s after it starts
+  }
+  const auto maybe_set = [&](double chance, const char* name, auto value) {
+    if (rng.chance(chance)) s.settings[name] = fmt::to_string(value);
+  };
+  maybe_set(0.5, "log.index.interval.bytes", rng.between(0, 1000));
+  maybe_set(0.1, "log.index.size.max.bytes", rng.between(48, 400));
+  maybe_set(0.2, "log.roll.ms", rng.between(500, 5000));
+  maybe_set(s.segment_bytes < 100'000 ? 0.15 : 0, "log.preallocate", true);
+  maybe_set(0.15, "log.message.timestamp.type", "LogAppendTime");
+  maybe_set(0.5, "log.segment.delete.delay.ms", rng.between(0, 2000));
+  maybe_set(0.5, "log.flush.offset.checkpoint.interval.ms", rng.between(100, 5000));
+  maybe_set(0.5, "log.flush.start.offset.checkpoint.interval.ms", rng.between(100, 5000));
+  maybe_set(0.2, "log.flush.interval.ms", rng.between(100, 2000));
+  maybe_set(0.2, "replica.fetch.max.bytes", rng.between(100, 2000));
+  maybe_set(0.2, "num.replica.fetchers", 2);
+  maybe_set(0.1, "max.incremental.fetch.session.cache.slots", rng.between(0, 1));
+  maybe_set(0.1, "controlled.shutdown.enable", false);
+  maybe_set(0.3, "auto.leader.rebalance.enable", false);
+  s.outage_share = pick(rng, {0.0, 0.15, 0.3, 0.6});
+  s.disk_fault_share = pick(rng, {0.0, 0.0, 0.3, 0.7});
+  s.power_cut_chance = pick(rng, {0.0, 0.3, 0.6, 1.0});
+  s.disk_swap_chance = pick(rng, {0.0, 0.0, 0.15, 0.4});
+  s.abandons = rng.chance(0.15);
+  using enum AdminOperation;
+  for (const auto operation : {kReassign, kReassign, kChangePolicy, kChangeSetting, kDeleteRecords}) {
+    if (rng.chance(0.35)) s.operations.push_back(operation);
+  }
+  for (const auto operation : {kDeleteTopic, kAddPartition, kElectPreferred}) {
+    if (rng.chance(0.15)) s.operations.push_back(operation);
+  }
   return s;
 }
 
@@ -67,7 +122,7 @@ config::ConfigMap ClusterScenario::properties(BrokerId id) const {
       {"log.dirs", directories},
       {"num.network.threads", "2"},
       {"num.partitions", std::to_string(partitions)},
-      {"default.replication.factor", std::to_string(brokers)},
+      {"default.replication.factor", std::to_string(replication_factor)},
       {"offsets.topic.replication.factor", std::to_string(brokers)},
       {"min.insync.replicas", std::to_string(min_insync)},
       {"log.segment.bytes", std::to_string(segment_bytes)},
@@ -98,11 +153,17 @@ config::ConfigMap ClusterScenario::properties(BrokerId id) const {
     out["group.initial.rebalance.delay.ms"] = "0";
   }
   if (log_dirs > 1) out["replica.fetch.max.bytes"] = "300";  // a move takes many rounds
-  if (compact) {
-    out["log.cleanup.policy"] = "compact";
-    out["log.cleaner.backoff.ms"] = "300";
-    out["log.cleaner.min.cleanable.ratio"] = "0";
+  if (compact) out["log.cleanup.policy"] = "compact";
+  out["log.cleaner.backoff.ms"] = "300";
+  out["log.cleaner.min.cleanable.ratio"] = "0";
+  if (flush_messages > 0) out["log.flush.interval.messages"] = std::to_string(flush_messages);
+  if (has_retention()) out["log.retention.bytes"] = std::to_string(retention_bytes);
+  out["log.retention.check.interval.ms"] = out["log.flush.scheduler.interval.ms"] = "1000";
+  if (settings.contains("log.preallocate")) {  // the simulated disk is in memory
+    for (const char* name : {"offsets.topic.segment.bytes", "transaction.state.log.segment.bytes"})
+      out.try_emplace(name, "20000");
   }
+  for (const auto& [name, value] : settings) out[name] = value;
   return out;
 }
 

@@ -1,6 +1,9 @@
 // The parameters of a simulated Kafka cluster run, derived from the seed or set by a test.
 #pragma once
 #include <cstdint>
+#include <initializer_list>
+#include <string_view>
+#include <vector>
 
 #include "core/base/planted_bugs.h"
 #include "core/config/config_table.h"
@@ -16,12 +19,34 @@ constexpr int32_t kCoordinatorPartitions = 3;  // of __consumer_offsets and __tr
 constexpr int kGroupMembers = 2;
 constexpr int kConsumers = 3;  // in each group that uses the consumer protocol
 
+// Returns a random element.
+template <class T>
+T pick(Rng& rng, std::initializer_list<T> choices) {
+  return choices.begin()[rng.below(choices.size())];
+}
+template <class T>
+T pick(Rng& rng, const std::vector<T>& choices) {
+  return choices[rng.below(choices.size())];
+}
+
+enum class AdminOperation : uint8_t {
+  kReassign,
+  kChangePolicy,
+  kChangeSetting,
+  kDeleteRecords,
+  kDeleteTopic,
+  kAddPartition,
+  kElectPreferred,
+};
+
 struct ClusterScenario {
   int brokers = 3;
   int zookeepers = 1;
   int producers = 2;
   int partitions = 2;
+  int replication_factor = 3;  // of kTopic and kTxnTopic
   int min_insync = 1;
+  Duration idle{};  // before the clients start
   Duration duration = ms(15000);
   double fault_per_second = 0.5;
   Duration think = ms(15);  // a producer's average pause between records
@@ -33,24 +58,42 @@ struct ClusterScenario {
   bool copies = false;                   // they commit input offsets in their transactions
   int log_dirs = 1;                      // per broker; with several, replicas keep moving between them
   bool compact = false;                  // the log cleaner runs constantly; keys are unique by default
-  bool overwrites = false;               // with `compact`: producers share a few keys, and one stops early
+  bool shared_keys = false;              // producers share a few keys, so compaction leaves gaps
+  bool overwrites = false;               // with both: one producer stops early, and its last batch is retried
   int groups = 0;                        // consumer groups that commit offsets
   int consumer_groups = 0;               // groups that use the consumer protocol
   bool cut_links = false;                // also cut single links between brokers
   bool lossy_restarts = false;           // most faults are restarts with a lost tail, an empty disk or an old one
+  int64_t flush_messages = 0;            // 0: not set
+  int64_t retention_bytes = -1;
+  config::ConfigMap settings;              // more broker settings, on which no check depends
+  double outage_share = 0;                 // of the faults
+  double disk_fault_share = 0;             // of the other faults, and of the boots
+  double power_cut_chance = 0;             // for each broker in an outage
+  double disk_swap_chance = 0;             // likewise; it returns with an empty disk or a backup
+  bool abandons = false;                   // after a last outage, the operator gives up on some brokers for a while
+  std::vector<AdminOperation> operations;  // drawn about once per second
   PlantedBugs bugs;
 
-  // The number of client hosts, numbered from kFirstClient: producers, transactional producers, group members and, with
-  // transactions, one consumer.
+  // The number of client hosts, numbered from kFirstClient: producers, transactional producers, group members, the
+  // administrator and, with transactions, one consumer.
   int clients() const {
-    return producers + transactors + groups * kGroupMembers + consumer_groups * kConsumers + (transactors > 0 ? 1 : 0);
+    return producers + transactors + groups * kGroupMembers + consumer_groups * kConsumers + (transactors > 0 ? 2 : 1);
   }
+  // Whether faults may destroy every copy of a record. The checks of transactions, groups and retries need all records,
+  // so in their runs one broker at a time loses data, and nothing is deleted.
+  bool may_lose_records() const { return transactors + groups + consumer_groups == 0 && !overwrites; }
+  bool has_retention() const { return retention_bytes >= 0 && may_lose_records(); }
+  bool cleaner_removes_records(std::string_view topic) const;
   // Sets isr_races and extends the run by the duration of a race.
   void disturb_isr();
   // Sets overwrites and tunes the scenario so that the cleaner removes most records during the run.
   void overwrite();
   // Adds two groups that use the consumer protocol, and enough partitions to move between their members.
   void add_consumer_groups();
+  // Three replicas with default settings, and faults of the network and of single processes.
+  static ClusterScenario basic(uint64_t seed);
+  // Also draws settings, the replication factor, disk faults, outages and administrative operations.
   static ClusterScenario from_seed(uint64_t seed);
   // A random scenario with transactional producers.
   static ClusterScenario random_with_transactions(uint64_t seed);

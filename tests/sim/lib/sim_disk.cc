@@ -58,6 +58,7 @@ SimDisk::~SimDisk() = default;
 
 Status SimDisk::charge(const std::string& path, bool opens) {
   interrupted_ = false;
+  if (inspected_) return {};
   if (powered_off_) return fail(Errc::kIo, "power is off", EIO);
   ++operations_;
   if (slow_chance_ > 0 && rng_.chance(slow_chance_)) {

@@ -8,6 +8,7 @@
 #include <mutex>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/base/rng.h"
@@ -58,6 +59,7 @@ class SimDisk final : public storage::FileSystem {
   // clears the fault.
   void fail_paths(std::string part, Errc code = Errc::kIo, int error = 0);
   void fail_file_system_sync(bool fail) { file_system_sync_fails_ = fail; }  // sync_file_system()
+  void fail_next_sync(bool fail) { next_sync_fails_ = fail; }                // File::sync()
   void set_capacity(int64_t bytes);
   // Adds the delay `each` to operations with probability `chance`. take_delay() returns and resets the accumulated
   // delay.
@@ -69,11 +71,30 @@ class SimDisk final : public storage::FileSystem {
 
   // ---- inspection ----
 
+  // While this exists, operations are not counted and no fault applies.
+  class Inspection {
+   public:
+    explicit Inspection(SimDisk& disk)
+        : disk_(disk),
+          nested_(std::exchange(disk.inspected_, true)),
+          powered_off_(std::exchange(disk.powered_off_, false)) {}
+    Inspection(const Inspection&) = delete;
+    ~Inspection() {
+      disk_.inspected_ = nested_;
+      disk_.powered_off_ = powered_off_;
+    }
+
+   private:
+    SimDisk& disk_;
+    const bool nested_, powered_off_;
+  };
+
   bool powered_off() const { return powered_off_; }  // power was cut, or end() was called
   // Counts calls of open, pread, pwritev, sync, truncate, rename, remove, mkdir, list, sync_directory and lock.
   int64_t operations() const;
   int64_t slow_operations() const;
   int64_t syncs() const;  // File::sync calls that succeeded
+  int64_t failed_syncs() const { return failed_syncs_; }
   int64_t used_bytes() const;
   // Returns the file's contents, including unsynced writes. The file must exist.
   std::string contents(const std::string& path) const;
@@ -109,11 +130,14 @@ class SimDisk final : public storage::FileSystem {
   int64_t operations_ = 0;
   int64_t slow_operations_ = 0;
   int64_t syncs_ = 0;
+  int64_t failed_syncs_ = 0;
   int64_t fail_at_ = 0;
   Errc fail_at_code_ = Errc::kIo;
   bool stats_count_ = false;
   int64_t cut_at_ = 0;
   bool file_system_sync_fails_ = false;
+  bool next_sync_fails_ = false;
+  bool inspected_ = false;
   bool powered_off_ = false;  // power is off
   bool interrupted_ = false;  // the current operation failed by injection and may take partial effect
   uint64_t boot_ = 0;         // handles from an earlier boot are invalid

@@ -49,7 +49,8 @@ class SimFile final : public File {
   Status sync() override {
     const std::lock_guard lock(disk_.mutex_);
     KZ_CHECK(alive());
-    const Status status = disk_.charge(path_);
+    Status status = disk_.charge(path_);
+    if (std::exchange(disk_.next_sync_fails_, false)) status = fail(Errc::kIo, "injected", EIO);
     for (auto& edit : inode_->edits) {
       // After a failed fdatasync, Linux marks the pages clean, so a later sync does not write them.
       if (!status && disk_.rng_.chance(0.5)) continue;
@@ -59,7 +60,7 @@ class SimFile final : public File {
         overlay(inode_->durable_data, edit.position, edit.bytes);
     }
     inode_->edits.clear();
-    if (status) ++disk_.syncs_;
+    ++(status ? disk_.syncs_ : disk_.failed_syncs_);
     return status;
   }
 

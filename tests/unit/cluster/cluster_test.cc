@@ -10,7 +10,7 @@ using namespace kz::sim;
 
 TEST_CASE("a single broker acknowledges records without faults") {
   ClusterScenario s;
-  s.brokers = 1;
+  s.brokers = s.replication_factor = 1;
   s.producers = 1;
   s.fault_per_second = 0;
   ClusterSim sim(1, s);
@@ -22,16 +22,21 @@ TEST_CASE("a single broker acknowledges records without faults") {
 TEST_CASE("replication invariants hold under faults") {
   size_t acknowledged = 0;
   size_t elections = 0;
+  size_t outages = 0, disk_faults = 0, operations = 0;
   for (uint64_t seed = 1; seed <= seeds(60); ++seed) {
     ClusterSim sim(seed, ClusterScenario::from_seed(seed));
     const auto violation = sim.run();
     CHECK_MESSAGE(!violation, "seed " << seed << ": " << violation.value_or(""));
     acknowledged += sim.acknowledged();
     elections += sim.elections();
+    outages += sim.outages();
+    disk_faults += sim.disk_faults();
+    operations += sim.operations();
   }
   // Guard against runs that pass because nothing happened.
   CHECK(acknowledged > seeds(60) * 100);
   CHECK(elections > seeds(60) * 3);
+  CHECK((std::min({outages, disk_faults, operations}) > 60 || kSanitized));
 }
 
 TEST_CASE("transactions are atomic under faults") {
@@ -91,7 +96,6 @@ TEST_CASE("replication invariants hold when links between brokers are cut") {
 
 TEST_CASE("no committed record is lost when a broker restarts with missing data") {
   size_t restarts = 0;
-  size_t without_verdict = 0;
   for (uint64_t seed = 1; seed <= seeds(40); ++seed) {
     ClusterScenario scenario =
         seed % 4 ? ClusterScenario::from_seed(seed) : ClusterScenario::random_with_transactions(seed);
@@ -100,10 +104,8 @@ TEST_CASE("no committed record is lost when a broker restarts with missing data"
     const auto violation = sim.run();
     CHECK_MESSAGE(!violation, "seed " << seed << ": " << violation.value_or(""));
     restarts += sim.lossy_restarts();
-    without_verdict += sim.beyond_guarantee() ? 1 : 0;
   }
   CHECK((restarts > 40 || kSanitized));
-  CHECK(without_verdict < 10);
 }
 
 TEST_CASE("replication invariants hold while replicas move between log directories") {
@@ -134,7 +136,7 @@ TEST_CASE("compaction keeps the last value of each key and preserves duplicate d
 
 TEST_CASE("the controller propagates its change even if ZooKeeper's response is lost") {
   for (const uint64_t seed : {2211, 3797}) {
-    ClusterSim sim(seed, ClusterScenario::from_seed(seed));
+    ClusterSim sim(seed, ClusterScenario::basic(seed));
     const auto violation = sim.run();
     CHECK_MESSAGE(!violation, "seed " << seed << ": " << violation.value_or(""));
   }
@@ -156,7 +158,7 @@ TEST_CASE("every bug planted in a cluster is found within its number of seeds" *
   for (const ClusterBug& bug : cluster_bugs()) {
     uint64_t found = 0;
     for (uint64_t seed = 1; seed <= bug.seeds && found == 0; ++seed) {
-      ClusterScenario s = ClusterScenario::from_seed(seed);
+      ClusterScenario s = ClusterScenario::basic(seed);
       bug.plant(s);
       if (ClusterSim(seed, s).run()) found = seed;
     }

@@ -158,7 +158,7 @@ TEST_CASE("a listener accepts trusted clients and reports why it rejects others"
   // The client presents only a certificate whose issuer the server names. That name proves nothing.
   CHECK(port.rejection_reason(client(other.issue("untrusted", ""))) ==
         std::string("peer did not return a certificate"));
-  CHECK(port.rejection_reason(client(Authority().issue("forged", ""))).contains("certificate"));
+  CHECK(port.rejection_reason(client(Authority().issue("forged", ""))) == std::string("certificate signature failure"));
   CHECK(port.rejection_reason(client(ca.trust())) == std::string("peer did not return a certificate"));
   CHECK(port.rejection_reason(client(ca.issue("late", "", -60))) == std::string("certificate has expired"));
   CHECK(port.rejection_reason(client(ca.issue("early", "", 3600, 600))) == std::string("certificate is not yet valid"));

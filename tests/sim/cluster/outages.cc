@@ -1,0 +1,152 @@
+// Outages of several hosts, disk faults, and what an operator does about them afterward.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "tests/sim/cluster/faults.h"
+
+namespace kz::sim {
+
+void ClusterFaults::during_faults(Duration delay, std::move_only_function<void()> step) {
+  world_.after(delay, [this, step = std::move(step)]() mutable {
+    if (!over_) step();
+  });
+}
+
+// The hosts fail together or one after another, so that the ISR shrinks in between. They return in any order.
+void ClusterFaults::outage() {
+  Rng& rng = world_.rng;
+  world_.note(0, "OUTAGE");
+  ++outages_;
+  const bool all = rng.chance(0.6);
+  const int64_t spread_ms = pick(rng, {0, 0, 50, 1000, 3000});
+  for (const auto& [id, broker] : brokers_) {
+    if (!all && rng.chance(0.4)) continue;
+    const int64_t at_ms = rng.between(0, spread_ms);
+    const Duration down = ms(spread_ms - at_ms + rng.between(1, pick(rng, {30, 1000, 5000})));
+    during_faults(ms(at_ms), [this, victim = broker.get(), down] { take_down(*victim, down); });
+  }
+  if (!rng.chance(0.25)) return;
+  for (const auto& zookeeper : zookeepers_) {
+    if (zookeeper->up() && (all || rng.chance(0.5))) rng.chance(0.5) ? zookeeper->power_off() : zookeeper->kill();
+  }
+}
+
+void ClusterFaults::take_down(SimBroker& broker, Duration time) {
+  Rng& rng = world_.rng;
+  const bool may_lose = scenario_.may_lose_records();
+  if (may_lose && rng.chance(scenario_.disk_swap_chance)) {
+    using Disk = SimBroker::Disk;
+    broker.swap_disk_at_boot(pick(rng, {Disk::kEmpty, Disk::kEmpty, Disk::kOneEmptyDirectory, Disk::kBackup}));
+  }
+  down_until_[broker.id()] = world_.now + time;
+  boot_later(broker.id(), time);
+  if (!broker.up()) return;
+  if (may_lose && rng.chance(scenario_.power_cut_chance)) return broker.power_off();
+  if (broker.paused() || rng.chance(0.3)) return broker.kill();
+  rng.chance(0.5) ? broker.stop() : broker.kill_with_watchdog();
+}
+
+void ClusterFaults::disk_fault(SimBroker& broker) {
+  Rng& rng = world_.rng;
+  SimDisk& disk = broker.disk();
+  const auto note = [&](const std::string& what) { world_.note(broker.party(), "DISK " + what); };
+  ++disk_faults_;
+  faulty_disks_.insert(broker.id());
+  const int64_t nth = rng.between(1, pick(rng, {5, 40, 200}));
+  const Duration time = ms(rng.between(50, 3000));
+  switch (rng.below(scenario_.may_lose_records() ? 8 : 7)) {
+    case 0:
+    case 1:
+      note("FULL");
+      disk.set_capacity(disk.used_bytes() + (rng.chance(0.7) ? 0 : rng.between(0, 20'000)));
+      world_.after(time, [&disk] { disk.set_capacity(INT64_MAX); });
+      break;
+    case 2:
+      note(fmt::format("FULL for operation {}", nth));
+      return disk.fail_nth_operation(nth, Errc::kDiskFull);
+    case 3:
+      note(fmt::format("FAILS operation {}", nth));
+      return disk.fail_nth_operation(nth, rng.chance(0.7) ? Errc::kIo : Errc::kTooManyOpenFiles);
+    case 4:
+      note("FAILS the next sync");
+      return disk.fail_next_sync(true);
+    case 5:
+    case 6: {
+      const std::string part = pick(rng, {".log", ".log", "index", ".snapshot", "checkpoint", ".cleaned", ".swap",
+                                          "partition.metadata", "-future", "/kafka/", "/kafka-1/"});
+      const bool full = rng.chance(0.5);
+      note(fmt::format("{} for *{}*", full ? "FULL" : "FAILS", part));
+      disk.fail_paths(part, full ? Errc::kDiskFull : Errc::kIo);
+      world_.after(time, [&disk] { disk.fail_paths(""); });
+      break;
+    }
+    default:
+      note(fmt::format("LOSES POWER in operation {}", nth));
+      return disk.cut_power_at(nth);
+  }
+}
+
+void ClusterFaults::accompany_operation() {
+  if (scenario_.fault_per_second <= 0 || !world_.rng.chance(0.4)) return;
+  during_faults(ms(world_.rng.between(0, pick(world_.rng, {10, 100, 1000}))), [this] {
+    if (!race_) inject();
+  });
+}
+
+void ClusterFaults::abandon_brokers() {
+  const BrokerId survivor = any_broker().id();
+  for (const auto& [id, broker] : brokers_) {
+    take_down(*broker, ms(1));
+    if (id == survivor || world_.rng.chance(0.4)) continue;
+    if (broker->up()) broker->kill();
+    broker->abandon();
+  }
+}
+
+std::vector<TopicPartition> ClusterFaults::leaderless_partitions() const {
+  std::vector<TopicPartition> out = partitions();
+  std::erase_if(out, [this](const TopicPartition& tp) {
+    const auto state = zk_.state(tp);
+    return !state || state->leader >= 0;
+  });
+  return out;
+}
+
+// The brokers that have no log for one of their replicas, and that get it only from a restart.
+std::set<BrokerId> ClusterFaults::blocked_brokers() const {
+  std::set<BrokerId> out;
+  for (const TopicPartition& tp : partitions()) {
+    const std::vector<BrokerId> replicas = zk_.replicas(tp);
+    const bool deleting = zk_.being_deleted(tp.topic);
+    for (const BrokerId id : replicas) {
+      // A broker does not retry the creation of a log. A last ISR member without its log needs another leader.
+      const bool needs_restart = faulty_disks_.contains(id) || replicas.size() == 1 || deleting;
+      if (needs_restart && !brokers_[id]->partition(tp.partition, tp.topic)) out.insert(id);
+    }
+  }
+  return out;
+}
+
+// Only the steps of docs/reference/restarts.md. Anything more would hide a partition that stays offline without cause.
+std::vector<TopicPartition> ClusterFaults::repair() {
+  const std::set<BrokerId> blocked_before = std::exchange(blocked_, blocked_brokers());
+  bool calm = true;
+  for (const auto& [id, broker] : brokers_) {
+    const bool blocked = blocked_.contains(id) && blocked_before.contains(id);
+    if (broker->serving() && (broker->has_failed_directory() || blocked)) {
+      faulty_disks_.erase(id);
+      blocked_.erase(id);
+      broker->stop();
+    }
+    calm = calm && broker->serving();
+  }
+  std::vector<TopicPartition> lost = leaderless_partitions();
+  std::erase_if(lost, [this](const TopicPartition& tp) {
+    const std::vector<BrokerId> isr = zk_.state(tp)->isr;
+    return isr.size() > 1 || brokers_[isr[0]]->partition(tp.partition, tp.topic) != nullptr;
+  });
+  return std::exchange(calm_, calm) && calm ? lost : std::vector<TopicPartition>();
+}
+
+}  // namespace kz::sim

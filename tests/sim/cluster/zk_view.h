@@ -1,0 +1,25 @@
+// The cluster's metadata as ZooKeeper has committed it. The simulator reads it directly, so it is never stale.
+// Owned by ClusterSim; single-threaded.
+#pragma once
+#include <optional>
+#include <string_view>
+
+#include "core/broker/zk/payloads.h"
+#include "tests/sim/ensemble/committed_history.h"
+
+namespace kz::sim {
+
+class ZkView {
+ public:
+  explicit ZkView(const CommittedHistory& order) : order_(order) {}
+  // These return nullopt, or nothing, if the znode does not exist.
+  std::optional<broker::TopicNode> topic(std::string_view name) const;
+  std::optional<broker::PartitionStateNode> state(const TopicPartition& tp) const;
+  std::vector<BrokerId> replicas(const TopicPartition& tp) const;
+  bool being_deleted(std::string_view topic) const;
+
+ private:
+  const CommittedHistory& order_;
+};
+
+}  // namespace kz::sim
