@@ -202,6 +202,15 @@ Result<LogManager::Entry> LogManager::create(Directory& directory, const std::st
     return fail(Errc::kTooLarge, "partition directory name (limit 255 bytes; use a shorter topic name) is",
                 std::ssize(name));
   const std::string path = directory.path + "/" + name;
+  // After a crash, the checkpointed offsets of an earlier log with this name would be applied to the new one.
+  if (directory.stale_checkpoints.exchange(false)) {
+    if (auto ok = write_checkpoints(directory, CheckpointKind::kAll); !ok) {
+      directory.stale_checkpoints = true;
+      failed(directory, ok.error(),
+             fmt::format("Error while writing checkpoints in dir {}: {}", directory.path, error_text(ok.error())));
+      return std::unexpected(ok.error());
+    }
+  }
   auto state = create_log(fs_, path, tp, wall_ms(), producer_expiration_ms_, preallocation_of(config));
   if (!state) {
     failed(directory, state.error(),
@@ -227,6 +236,7 @@ LogManager::Entry LogManager::take(Entries& from, const TopicPartition& tp) {
   auto node = from.extract(tp);
   if (node.empty()) return {};
   --node.mapped().directory->log_count;
+  node.mapped().directory->stale_checkpoints = true;
   return std::move(node.mapped());
 }
 
@@ -776,6 +786,7 @@ std::expected<void, std::string> LogManager::load_directory(Directory& d, const 
   for (const auto* checkpoint : {&*recovery_points, &*high_watermarks}) {
     for (const auto& [tp, offset] : *checkpoint) checkpointed_ends_[tp] = std::max(checkpointed_ends_[tp], offset);
   }
+  d.stale_checkpoints = !recovery_points->empty() || !log_starts->empty() || !high_watermarks->empty();
   const std::vector<FoundLog>& jobs = *found;
   if (jobs.empty()) {
     log_.info("Loading logs from log dir {}: none found", d.path);
@@ -947,6 +958,7 @@ Result<std::string> LogManager::promote_future(const TopicPartition& tp, const E
     futures_.erase(copy);
     log->second.directory = future.directory;
     --current.directory->log_count;
+    current.directory->stale_checkpoints = true;
   }
   const std::string from = future.log->dir();
   const std::string to = future.directory->path + "/" + partition_directory(tp);

@@ -135,6 +135,7 @@ class LogManager final : public LogStore {
     bool stall_logged = false;  // for watch_disks()
     std::atomic<bool> offline{false};
     std::atomic<size_t> log_count{0};
+    std::atomic<bool> stale_checkpoints{false};  // they may name a log that is no longer here
     bool clean = false;
     std::optional<int64_t> clean_run_id;
     std::mutex checkpoint_mutex;                     // serializes checkpoint writes

@@ -82,6 +82,34 @@ TEST_CASE("locked, duplicate or unusable log directories are rejected") {
         "error). Set log.dirs to directories that the broker's user can write to");
 }
 
+TEST_CASE("a new log does not inherit the checkpoints of an earlier log with its name") {
+  for (const bool removed_by_hand : {false, true}) {
+    ManagerFixture f;
+    const TopicPartition tp{"t", 0};
+    auto m = f.started({"/a"});
+    const auto crash = [&] {
+      f.disk.end();
+      m.reset();
+      f.disk.begin();
+    };
+    REQUIRE(append(*make(*m, tp), batch_of(10)));
+    m->find(tp)->set_high_watermark(10);
+    m->write_checkpoints();
+    if (removed_by_hand) {
+      crash();
+      REQUIRE(f.disk.remove_tree("/a/t-0"));
+      m = f.started({"/a"});
+    } else {
+      REQUIRE(m->remove(tp));
+    }
+    REQUIRE(append(*make(*m, tp), batch_of(3)));
+    crash();
+    m = f.started({"/a"});
+    CHECK(m->find(tp)->log_end_offset() == 3);
+    CHECK(m->find(tp)->high_watermark() == 0);
+  }
+}
+
 TEST_CASE("deletion renames the log immediately and removes it after the delay even across a restart") {
   ManagerFixture f;
   std::string renamed;
