@@ -61,6 +61,7 @@ bool ReplicaLayout::has_room(const Partition& p, BrokerId to) {
 
 bool ReplicaLayout::may_move(const Partition& p, BrokerId from, BrokerId to) {
   if (has_broker(p.replicas, to) || has_broker(p.state->offline, to)) return false;
+  if (free_moves_only_ && p.bytes_to_copy(to) > p.bytes_to_copy(from)) return false;
   const int from_rack = brokers_.at(from).rack, to_rack = brokers_.at(to).rack;
   if (from_rack != to_rack && replicas_in_rack(p, to_rack) >= replicas_in_rack(p, from_rack)) return false;
   return has_room(p, to);
@@ -117,9 +118,14 @@ void ReplicaLayout::spread_over_racks(size_t partition) {
 }
 
 void ReplicaLayout::balance() {
-  // The second step moves only small partitions, which the first ignores, so it cannot undo the first.
-  balance(kBytes);
-  balance(kCount);
+  // The second measure moves only small partitions, which the first ignores, so it cannot undo the first.
+  for (const Measure measure : {kBytes, kCount}) {
+    // A replica that the plan adds can go to another broker without an extra copy.
+    for (const bool free_moves_only : {true, false}) {
+      free_moves_only_ = free_moves_only;
+      balance(measure);
+    }
+  }
 }
 
 // Shifts load from the fullest broker to the emptiest one that can take some, until all are in range. Each move lowers

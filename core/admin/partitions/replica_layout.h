@@ -69,6 +69,7 @@ class ReplicaLayout {
 
   std::map<BrokerId, Broker> brokers_;
   std::vector<Partition> partitions_;
+  bool free_moves_only_ = false;  // while set, no move may add to the bytes that the plan copies
 };
 
 }  // namespace kz::admin

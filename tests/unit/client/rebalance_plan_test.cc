@@ -147,6 +147,15 @@ TEST_CASE("a lower replication factor copies nothing, and drops a replica that i
   CHECK(plan_of(snapshot, {.replication_factor = 2}).moves.at(0).target == Replicas{0, 2});
 }
 
+TEST_CASE("a higher replication factor is balanced with its new replicas before an existing one moves") {
+  const std::vector<Replicas> assignment{{3, 0}, {1, 2}, {2, 3}, {0, 2}, {1, 0}, {2, 3}, {0, 1}, {3, 1}};
+  constexpr int64_t kRankBySize[] = {0, 1, 2, 6, 3, 5, 4, 7};
+  ClusterSnapshot snapshot = with_brokers("----");
+  for (size_t i = 0; i < assignment.size(); ++i) add(snapshot, assignment[i], kGB - kRankBySize[i]);
+  const RebalancePlan plan = plan_of(snapshot, {.replication_factor = 3});
+  for (const PlannedMove& move : plan.moves) CHECK(move.adding().size() == 1);
+}
+
 TEST_CASE("a partition with an offline replica moves only if it must, and then loses that replica") {
   ClusterSnapshot snapshot = with_brokers("---.");
   add(snapshot, {0, 3}, kGB);
