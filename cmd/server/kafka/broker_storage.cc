@@ -54,7 +54,8 @@ class BrokerStorage::Impl {
     // A hung disk must not fill the pool that the clients of the other disks need. With one directory, the full pool
     // pauses the producers first, and the limit only bounds the batches of connections that have closed.
     const size_t directories = config->data_dirs.size();
-    auto loaded = logs_.load(threads, directories > 1 ? request_bytes_max / (2 * directories) : 2 * request_bytes_max);
+    const size_t queued_bytes_max = directories > 1 ? request_bytes_max / (2 * directories) : 2 * request_bytes_max;
+    auto loaded = logs_.load(threads, request_bytes_max == 0 ? SIZE_MAX : queued_bytes_max);
     if (loaded && cleaner_) cleaner_->load();
     return loaded;
   }

@@ -50,7 +50,7 @@ class BrokerStorage {
   std::expected<BrokerId, std::string> check_identity(const std::string& cluster_id, BrokerId configured);
   std::expected<void, std::string> write_identity(const std::string& cluster_id, BrokerId id);
   // Opens every log. Call it after the dynamic topic and broker configurations are loaded.
-  // `request_bytes_max` is the size of the memory pool for requests that are being processed.
+  // `request_bytes_max` is the size of the memory pool for requests that are being processed; 0 means no limit.
   std::expected<void, std::string> load(const config::BrokerConfigs& configs, unsigned cores, size_t request_bytes_max);
   // Applies producer.id.expiration.ms and log.cleaner.*. After start_housekeeping(), call it only on the executor.
   void reconfigure(const config::KafkaConfig& config);

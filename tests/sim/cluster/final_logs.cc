@@ -34,11 +34,13 @@ std::optional<std::string> check_retained(const StoredLog& committed, const Stor
 }
 
 // If a batch is compacted away or deleted before it is acknowledged, a leader that has since restarted or re-replicated
-// does not recognize the retry. The producer then resends it in a new epoch, as with Apache Kafka.
-std::optional<std::string> check_order(const StoredLog& committed) {
+// does not recognize the retry. As with Apache Kafka, it appends the batch again if it has forgotten the producer.
+// Otherwise the producer resends it in a new epoch.
+std::optional<std::string> check_order(const StoredLog& committed, Offset from) {
   std::map<std::pair<int64_t, int16_t>, int64_t> numbers;  // the last one, by producer id and epoch
   std::optional<std::string> wrong;
   for (const auto& [base, batch] : committed) {
+    if (base < from) continue;
     const kafka::BatchView view(as_bytes(batch));
     int64_t& last = numbers.try_emplace({view.producer_id(), view.producer_epoch()}, -1).first->second;
     each_record(view.bytes(), [&](const std::string&, Offset offset, const std::string& value) {

@@ -83,6 +83,8 @@ ClusterScenario ClusterScenario::from_seed(uint64_t seed) {
   maybe_set(0.1, "max.incremental.fetch.session.cache.slots", rng.between(0, 1));
   maybe_set(0.1, "controlled.shutdown.enable", false);
   maybe_set(0.3, "auto.leader.rebalance.enable", false);
+  maybe_set(0.1, "queued.max.request.bytes", rng.between(20'000, 100'000));
+  if (s.settings.contains("queued.max.request.bytes")) s.settings["socket.request.max.bytes"] = "20000";
   s.outage_share = pick(rng, {0.0, 0.15, 0.3, 0.6});
   s.disk_fault_share = pick(rng, {0.0, 0.0, 0.3, 0.7});
   s.power_cut_chance = pick(rng, {0.0, 0.3, 0.6, 1.0});
