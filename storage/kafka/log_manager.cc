@@ -1003,6 +1003,7 @@ void LogManager::promote_orphaned_futures() {
       load_failed(*location.first, ok.error(), "renaming " + location.second);
       continue;
     }
+    incomplete_logs_.insert(tp);
     log_.warn("Partition {} was being moved and its current replica is missing: promoted the future replica in {}",
               partition_directory(tp), to);
   }

@@ -120,6 +120,17 @@ TEST_CASE("segments that the future log deleted do not outlive the move (KAFKA-1
   CHECK(deleted_files("/b/t-0") == 0);
 }
 
+TEST_CASE("a future log that replaces a lost current log does not count as complete") {
+  Moving f;
+  REQUIRE(f.m->move_to(kTp, "/b"));
+  f.log.reset();
+  f.m.reset();
+  REQUIRE(f.disk.remove_tree("/a"));
+  f.m = f.started();
+  CHECK(f.m->directory_of(kTp) == "/b");
+  CHECK(f.m->incomplete_logs().contains(kTp));
+}
+
 TEST_CASE("a move can be redirected or canceled by requesting another directory") {
   ManagerFixture f;
   auto m = f.started({"/a", "/b", "/c"});
