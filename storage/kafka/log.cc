@@ -52,6 +52,7 @@ Log::Log(LogState state, std::shared_ptr<const LogEnvironment> environment, cons
       last_snapshot_offset_(state.last_snapshot_offset),
       directory_dirty_(!state.directory_synced),
       parent_dirty_(state.created),
+      topic_id_dirty_(!state.directory_synced && !state.topic_id.is_zero()),
       set_aside_(state.set_aside) {
   KZ_ASSERT(!segments_.empty());
   KZ_ASSERT(segments_.begin()->first <= log_start_ && log_start_ <= log_end_ && recovery_point_ <= log_end_);
@@ -80,7 +81,7 @@ Status Log::set_topic_id(kafka::Uuid id) {
   KZ_CHECK(write_partition_metadata(fs_, dir(), id));
   std::lock_guard lock(mutex_);
   topic_id_ = id;
-  directory_dirty_ = true;
+  directory_dirty_ = topic_id_dirty_ = true;
   return {};
 }
 
@@ -263,6 +264,7 @@ Status Log::flush_to(Offset offset, bool with_active) {
   std::vector<std::shared_ptr<Segment>> segments;
   bool names = false;
   bool parent = false;
+  bool metadata = false;
   Offset active_base = 0;
   std::string directory;
   {
@@ -282,6 +284,7 @@ Status Log::flush_to(Offset offset, bool with_active) {
     directory = dir_;
     names = directory_dirty_ || epochs_dirty_;
     parent = parent_dirty_;
+    metadata = topic_id_dirty_;
     directory_dirty_ = false;  // a roll during the syncs sets it again
   }
   Status ok;
@@ -293,6 +296,7 @@ Status Log::flush_to(Offset offset, bool with_active) {
     if (!ok) break;
   }
   if (ok) ok = write_epochs(false);
+  if (ok && metadata && !together) ok = sync_partition_metadata(fs_, directory);
   if (ok && names && !together) ok = fs_.sync_directory(directory);
   if (ok && parent && !together) ok = fs_.sync_directory(parent_directory(directory));
   if (ok && !together) ok = remove_roll_markers(0, active_base);
@@ -306,6 +310,7 @@ Status Log::flush_to(Offset offset, bool with_active) {
   }
   std::lock_guard lock(mutex_);
   if (parent) parent_dirty_ = false;
+  if (metadata) topic_id_dirty_ = false;
   recovery_point_ = std::max(recovery_point_, std::min(offset, log_end_.load()));
   return {};
 }
@@ -1417,8 +1422,7 @@ void Log::truncate_to(Offset offset, LeaderEpoch epoch, ChangeDone done) {
     if (log_start_offset() >= start || !env().checkpoint_log_starts) return truncated;
     // After a crash, the old checkpoint would hide the records that are appended from now on.
     const Status written = env().checkpoint_log_starts();
-    if (!written)
-      storage_failed(as_fatal(written.error()), "lowering the log start offset");
+    if (!written) storage_failed(as_fatal(written.error()), "lowering the log start offset");
     return truncated ? written : truncated;
   };
   enqueue(change(work, std::move(done), true));

@@ -356,6 +356,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   int64_t active_size_ = 0;        // bytes of the active segment below the log end offset
   bool directory_dirty_;           // the partition directory needs a sync
   bool parent_dirty_ = false;      // the parent directory needs a sync
+  bool topic_id_dirty_ = false;    // partition.metadata needs a sync
   LeaderEpoch role_epoch_ = -1;    // epoch of the latest role change; jobs of older epochs are fenced
   bool is_leader_ = false;
   bool truncating_ = false;  // the files are being truncated; segments_ and the offsets are stale

@@ -329,6 +329,14 @@ Status LogManager::schedule_deletion(const Entry& entry) {
   if (entry.directory->offline) return {};
   const TopicPartition& tp = entry.log->topic_partition();
   KZ_TRY(const std::string to, rename_for_deletion(entry));
+  // If a power failure undid the rename, a new topic with this name could inherit the records.
+  if (const Status synced = entry.log->log_end_offset() > 0 ? fs_.sync_directory(entry.directory->path) : Status{};
+      !synced) {
+    failed(*entry.directory, synced.error(),
+           fmt::format("Error while deleting {} in dir {}: {}", partition_directory(tp), entry.directory->path,
+                       error_text(synced.error())));
+    if (entry.directory->offline) return synced;
+  }
   log_.info("Log for partition {} is renamed to {} and is scheduled for deletion", partition_directory(tp), to);
   schedule_after(*entry.directory, entry.log->config().file_delete_delay_ms, [this, to] {
     if (auto ok = fs_.remove_tree(to); !ok) log_.warn("Cannot remove {}: {}", to, ok.error().what);

@@ -45,8 +45,8 @@ Result<kafka::Uuid> read_partition_metadata(FileSystem& fs, const std::string& d
   return parse_partition_metadata(*text);
 }
 
-// The file is not synced here, because 50 syncs add at least 25 ms to startup. If a power failure empties it, it is
-// rewritten with the topic id from the controller.
+// The file is not synced here, because 50 syncs add at least 25 ms to startup. The log's first flush syncs it. If
+// a power failure empties it before that, it is rewritten with the topic id from the controller.
 Status write_partition_metadata(FileSystem& fs, const std::string& dir, kafka::Uuid id) {
   const std::string path = dir + "/" + kPartitionMetadataName;
   {
@@ -54,6 +54,12 @@ Status write_partition_metadata(FileSystem& fs, const std::string& dir, kafka::U
     KZ_CHECK(file->pwrite(as_bytes(partition_metadata_text(id)), 0));
   }
   return fs.rename(path + ".tmp", path);
+}
+
+Status sync_partition_metadata(FileSystem& fs, const std::string& dir) {
+  KZ_TRY(const auto file, fs.open(dir + "/" + kPartitionMetadataName, OpenMode::kReadWrite));
+  const Status synced = file->sync();
+  return synced ? synced : fail(Errc::kIo, synced.error().what, synced.error().detail);  // never worth a retry
 }
 
 }  // namespace kz::storage

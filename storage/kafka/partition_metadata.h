@@ -14,5 +14,6 @@ Result<kafka::Uuid> parse_partition_metadata(std::string_view text);
 // Returns the zero id if the file does not exist.
 Result<kafka::Uuid> read_partition_metadata(FileSystem& fs, const std::string& dir);
 Status write_partition_metadata(FileSystem& fs, const std::string& dir, kafka::Uuid id);
+Status sync_partition_metadata(FileSystem& fs, const std::string& dir);
 
 }  // namespace kz::storage

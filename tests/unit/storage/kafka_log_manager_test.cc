@@ -110,6 +110,25 @@ TEST_CASE("a new log does not inherit the checkpoints of an earlier log with its
   }
 }
 
+TEST_CASE("a power failure neither empties the topic id of a flushed log nor brings back a deleted log") {
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    ManagerFixture f{.disk = sim::SimDisk(seed), .failed = {}};
+    auto m = f.started({"/a"});
+    for (int i = 0; i < 2; ++i) {
+      const auto log = make(*m, {"t", i});
+      REQUIRE(append(*log, batch_of(3)));
+      REQUIRE(log->flush());
+    }
+    REQUIRE(m->remove({"t", 1}));
+    f.disk.end();
+    m.reset();
+    f.disk.power_loss();
+    m = f.started({"/a"});
+    CHECK(m->find({"t", 0})->topic_id() == kId);
+    CHECK_FALSE(m->find({"t", 1}));
+  }
+}
+
 TEST_CASE("deletion renames the log immediately and removes it after the delay even across a restart") {
   ManagerFixture f;
   std::string renamed;
