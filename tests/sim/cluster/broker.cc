@@ -42,6 +42,7 @@ void SimBroker::start() {
       note("SERVING");
     } else {
       ended_ = "FAILED " + started.error();
+      has_duplicates_ = started.error().starts_with("Duplicate log directories");
     }
   });
 }
@@ -49,7 +50,7 @@ void SimBroker::start() {
 void SimBroker::after_step() {
   if (broker_ && broker_->broker() && !committed_.violation()) {
     const SimDisk::Inspection inspection(disk_);
-    check_recovery();
+    if (serving_ || !broker_->broker()->replicas().all().empty()) check_recovery();
     for (const auto& partition : broker_->broker()->replicas().all()) {
       if (partition->topic_partition().topic != kafka::kTransactionsTopic) check(*partition);
     }

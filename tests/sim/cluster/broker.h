@@ -34,6 +34,8 @@ class SimBroker {
   void back_up_disk();  // copies the log directories of the running broker
   enum class Disk : uint8_t { kEmpty, kOneEmptyDirectory, kBackup };  // kBackup equals kEmpty if no backup exists
   void swap_disk_at_boot(Disk disk) { next_disk_ = disk; }
+  // Corrupts or removes one file that recovery can do without, or shortens a log that was closed cleanly.
+  void corrupt_file_at_boot() { corrupts_file_ = true; }
   // The operator gives up on this broker, which is down. Its disk does not count until readmit().
   void abandon();
   void readmit() { abandoned_ = false; }
@@ -82,6 +84,8 @@ class SimBroker {
   void prepare_disk();        // for a boot
   void check_recovery();
   void swap_disk(Disk disk);
+  void corrupt_file();
+  void remove_duplicates();
   void start();
   void after_step();
   void check(broker::Partition& partition);
@@ -99,6 +103,8 @@ class SimBroker {
   SimDisk disk_;
   std::map<std::string, std::string> backup_;  // file contents by path
   std::optional<Disk> next_disk_;
+  bool corrupts_file_ = false;
+  bool has_duplicates_ = false;  // the last start failed because two logs of a partition have diverged
   // The first batch that a fault has destroyed since the log was loaded. Recovery may drop everything after it.
   std::map<TopicPartition, Offset> holes_;
   std::map<TopicPartition, Offset> unrecovered_;  // held() at the boot, until the log is loaded

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "tests/sim/cluster/broker.h"
 
@@ -53,7 +54,9 @@ void SimBroker::prepare_disk() {
     note(reboots ? "REBOOT" : "DISK REPAIRED");
     reboots ? lose_unsynced_data() : disk_.sync_all();
   }
+  if (std::exchange(has_duplicates_, false)) lose_data([this] { remove_duplicates(); });
   if (next_disk_) lose_data([this] { swap_disk(*std::exchange(next_disk_, std::nullopt)); });
+  if (std::exchange(corrupts_file_, false)) lose_data([this] { corrupt_file(); });
   unrecovered_.clear();
   for (const auto& [tp, offset] : holes_) unrecovered_[tp] = 0;  // its topic may have been deleted since
   for (const TopicPartition& tp : committed_.partitions()) unrecovered_[tp] = held(tp);
@@ -100,6 +103,45 @@ void SimBroker::swap_disk(Disk disk) {
     for (const auto& [path, contents] : backup_) disk_.put(path, contents);
   }
   disk_.sync_all();
+}
+
+// What the error message asks the operator to do.
+void SimBroker::remove_duplicates() {
+  const SimDisk::Inspection inspection(disk_);
+  for (const TopicPartition& tp : committed_.partitions()) {
+    for (const std::string& directory : log_directories(disk_, tp) | std::views::drop(1)) {
+      note("REMOVED " + directory);
+      KZ_ASSERT(disk_.remove_tree(directory).has_value());
+    }
+  }
+  disk_.sync_all();
+}
+
+void SimBroker::corrupt_file() {
+  Rng& rng = world_.rng;
+  const std::string_view suffix = pick(rng, {".index", ".timeindex", ".snapshot", "-checkpoint", ".log"});
+  std::vector<std::string> files = files_below(disk_, "");
+  std::erase_if(files, [&](const std::string& path) { return !path.ends_with(suffix) || path.contains("set-aside"); });
+  if (files.empty()) return;
+  std::string path = pick(rng, files);
+  const std::string directory = storage::parent_directory(path);
+  if (suffix == ".log") {
+    if (!scenario_.may_lose_records() || !disk_.present(storage::parent_directory(directory) + "/.kafka_cleanshutdown"))
+      return;
+    path = *std::ranges::find(files | std::views::reverse, directory, storage::parent_directory);
+  }
+  note("CORRUPTED " + path);
+  const SimDisk::Inspection inspection(disk_);
+  std::string contents = disk_.contents(path);
+  if (suffix == ".log") {
+    contents.resize(rng.below(contents.size() + 1));
+  } else if (suffix.ends_with("index") && rng.chance(0.5)) {
+    KZ_ASSERT(disk_.remove(path).has_value());
+    return;
+  } else {
+    contents.insert(0, "???");
+  }
+  disk_.put(path, contents);
 }
 
 bool SimBroker::has_failed_directory() const {

@@ -344,6 +344,7 @@ void ClusterSim::report_unsettled() {
 }
 
 std::optional<std::string> ClusterSim::run() {
+  for (const auto& [name, value] : scenario_.properties(0)) world_.note(0, fmt::format("SETTING {}={}", name, value));
   faults_.boot_zookeepers();
   for (auto& [id, broker] : brokers_) faults_.boot_later(id, ms(world_.rng.between(0, 1000)));
   supervise();

@@ -57,6 +57,7 @@ Offset Committed::held(const TopicPartition& tp, const StoredLog& log) const {
 }
 
 std::optional<std::string> Committed::objection_to_loss(const TopicPartition& tp, LeaderLog log) const {
+  if (scenario_.elects_uncleanly()) return std::nullopt;
   const History& known = history(tp);
   const auto [holder, best] = best_replica(tp);
   for (auto it = known.batches.lower_bound(std::max(log.held, deletable_below(tp))); it != known.batches.end(); ++it) {
@@ -78,7 +79,10 @@ void Committed::leads(BrokerId broker, const TopicPartition& tp, LeaderEpoch epo
     return fail(fmt::format("{}: brokers {} and {} lead in epoch {}", tp.text(), it->second, broker, epoch));
   if (first) ++elections_;
   // A paused broker may process a stale LeaderAndIsr request. It then leads an old epoch without followers.
-  if (std::next(it) != known.leaders.end() || log.held >= end(tp)) return;
+  if (std::next(it) != known.leaders.end()) return;
+  // An unclean election may replace a leader that still runs, and that commits more records before it notices.
+  const bool lacks_records = log.held < end(tp);
+  if (!lacks_records && !(scenario_.elects_uncleanly() && first && epoch > 0)) return;
   if (const auto objection = objection_to_loss(tp, log)) {
     return fail(fmt::format("{}: broker {} leads epoch {} with the committed records up to {} of {}, but {}", tp.text(),
                             broker, epoch, log.held, end(tp), *objection));
@@ -88,7 +92,7 @@ void Committed::leads(BrokerId broker, const TopicPartition& tp, LeaderEpoch epo
   known.first_loss = std::min(known.first_loss, end(tp));
   known.last_loss = std::max(known.last_loss, end(tp));
   known.loss_epoch = epoch;
-  ++losses_;
+  losses_ += lacks_records ? 1 : 0;
 }
 
 void Committed::holds(BrokerId broker, LeaderEpoch leads_in, const TopicPartition& tp, Bytes bytes) {
@@ -96,6 +100,7 @@ void Committed::holds(BrokerId broker, LeaderEpoch leads_in, const TopicPartitio
   History& known = histories_[tp];
   const Offset first = view.base_offset();
   const bool leader = leads_in >= 0 && leads_in >= known.loss_epoch;
+  if (leads_in >= 0 && !leader && scenario_.elects_uncleanly()) exposes(tp, bytes);
   if (!leader && view.last_offset() >= known.first_loss) return;
   if (first < end(tp)) {
     const auto it = known.batches.find(view.last_offset());

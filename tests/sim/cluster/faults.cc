@@ -113,7 +113,9 @@ void ClusterFaults::boot_later(BrokerId id, Duration delay) {
 void ClusterFaults::boot(BrokerId id) {
   SimBroker& broker = *brokers_[id];
   if (broker.up() || broker.abandoned() || (!over_ && world_.now < down_until_[id])) return;
-  if (started_ && !over_ && world_.rng.chance(scenario_.disk_fault_share / 2)) disk_fault(broker);  // hits the recovery
+  const double chance = started_ && !over_ ? scenario_.disk_fault_share / 2 : 0;
+  if (world_.rng.chance(chance)) disk_fault(broker);  // hits the recovery
+  if (world_.rng.chance(chance)) broker.corrupt_file_at_boot();
   broker.boot();
 }
 

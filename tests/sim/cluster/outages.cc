@@ -73,8 +73,9 @@ void ClusterFaults::disk_fault(SimBroker& broker) {
       return disk.fail_next_sync(true);
     case 5:
     case 6: {
-      const std::string part = pick(rng, {".log", ".log", "index", ".snapshot", "checkpoint", ".cleaned", ".swap",
-                                          "partition.metadata", "-future", "/kafka/", "/kafka-1/"});
+      const std::string part =
+          pick(rng, {".log", ".log", "index", ".snapshot", "checkpoint", ".cleaned", ".swap", "partition.metadata",
+                     "-future", "-delete", "set-aside", "/kafka/", "/kafka-1/"});
       const bool full = rng.chance(0.5);
       note(fmt::format("{} for *{}*", full ? "FULL" : "FAILS", part));
       disk.fail_paths(part, full ? Errc::kDiskFull : Errc::kIo);

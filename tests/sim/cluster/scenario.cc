@@ -83,13 +83,14 @@ ClusterScenario ClusterScenario::from_seed(uint64_t seed) {
   maybe_set(0.1, "max.incremental.fetch.session.cache.slots", rng.between(0, 1));
   maybe_set(0.1, "controlled.shutdown.enable", false);
   maybe_set(0.3, "auto.leader.rebalance.enable", false);
-  maybe_set(0.1, "queued.max.request.bytes", rng.between(20'000, 100'000));
+  maybe_set(0.1, "queued.max.request.bytes", rng.between(20'000, 40'000));
   if (s.settings.contains("queued.max.request.bytes")) s.settings["socket.request.max.bytes"] = "20000";
   s.outage_share = pick(rng, {0.0, 0.15, 0.3, 0.6});
   s.disk_fault_share = pick(rng, {0.0, 0.0, 0.3, 0.7});
   s.power_cut_chance = pick(rng, {0.0, 0.3, 0.6, 1.0});
   s.disk_swap_chance = pick(rng, {0.0, 0.0, 0.15, 0.4});
   s.abandons = rng.chance(0.15);
+  s.unclean = rng.chance(0.08);
   using enum AdminOperation;
   for (const auto operation : {kReassign, kReassign, kChangePolicy, kChangeSetting, kDeleteRecords}) {
     if (rng.chance(0.35)) s.operations.push_back(operation);
@@ -159,6 +160,7 @@ config::ConfigMap ClusterScenario::properties(BrokerId id) const {
   out["log.cleaner.backoff.ms"] = "300";
   out["log.cleaner.min.cleanable.ratio"] = "0";
   if (flush_messages > 0) out["log.flush.interval.messages"] = std::to_string(flush_messages);
+  if (elects_uncleanly()) out["unclean.leader.election.enable"] = "true";
   if (has_retention()) out["log.retention.bytes"] = std::to_string(retention_bytes);
   out["log.retention.check.interval.ms"] = out["log.flush.scheduler.interval.ms"] = "1000";
   if (settings.contains("log.preallocate")) {  // the simulated disk is in memory

@@ -72,6 +72,7 @@ struct ClusterScenario {
   double power_cut_chance = 0;             // for each broker in an outage
   double disk_swap_chance = 0;             // likewise; it returns with an empty disk or a backup
   bool abandons = false;                   // after a last outage, the operator gives up on some brokers for a while
+  bool unclean = false;                    // unclean.leader.election.enable, if records may be lost
   std::vector<AdminOperation> operations;  // drawn about once per second
   PlantedBugs bugs;
 
@@ -84,6 +85,7 @@ struct ClusterScenario {
   // so in their runs one broker at a time loses data, and nothing is deleted.
   bool may_lose_records() const { return transactors + groups + consumer_groups == 0 && !overwrites; }
   bool has_retention() const { return retention_bytes >= 0 && may_lose_records(); }
+  bool elects_uncleanly() const { return unclean && may_lose_records(); }
   bool cleaner_removes_records(std::string_view topic) const;
   // Sets isr_races and extends the run by the duration of a race.
   void disturb_isr();

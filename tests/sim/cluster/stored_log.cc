@@ -20,24 +20,40 @@ std::vector<std::string> files_below(SimDisk& disk, const std::string& directory
   return out;
 }
 
-StoredLog read_stored_log(SimDisk& disk, const TopicPartition& tp) {
-  const SimDisk::Inspection inspection(disk);
+StoredLog read_stored_log(SimDisk& disk, const std::string& directory) {
   StoredLog out;
-  const auto log_dirs = disk.list("/");
-  for (const std::string& log_dir : log_dirs.value()) {
-    const std::string directory = "/" + log_dir + "/" + tp.text();
-    for (const std::string& path : files_below(disk, directory)) {
-      const bool set_aside = path.rfind('/') != directory.size();
-      if (set_aside || !(path.ends_with(".log") || path.ends_with(".log.swap"))) continue;
-      const std::string contents = disk.contents(path);
-      for (std::string_view rest = contents; rest.size() >= kafka::kBatchHeaderSize;) {
-        const kafka::BatchView batch(as_bytes(rest));
-        if (batch.magic() != 2 || !batch.whole() || !batch.crc_ok()) break;
-        out.try_emplace(batch.base_offset(), rest.substr(0, static_cast<size_t>(batch.size())));
-        rest.remove_prefix(static_cast<size_t>(batch.size()));
-      }
+  for (const std::string& path : files_below(disk, directory)) {
+    const bool set_aside = path.rfind('/') != directory.size();
+    if (set_aside || !(path.ends_with(".log") || path.ends_with(".log.swap"))) continue;
+    const std::string contents = disk.contents(path);
+    for (std::string_view rest = contents; rest.size() >= kafka::kBatchHeaderSize;) {
+      const kafka::BatchView batch(as_bytes(rest));
+      if (batch.magic() != 2 || !batch.whole() || !batch.crc_ok()) break;
+      out.try_emplace(batch.base_offset(), rest.substr(0, static_cast<size_t>(batch.size())));
+      rest.remove_prefix(static_cast<size_t>(batch.size()));
     }
   }
+  return out;
+}
+
+std::vector<std::string> log_directories(SimDisk& disk, const TopicPartition& tp) {
+  const SimDisk::Inspection inspection(disk);
+  std::vector<std::string> out = disk.list("/").value();
+  for (std::string& name : out) name = "/" + name + "/" + tp.text();
+  std::erase_if(out, [&](const std::string& directory) { return !disk.present(directory); });
+  std::ranges::sort(out);
+  if (out.size() < 2) return out;
+  std::ranges::stable_sort(out, std::greater(), [&](const std::string& directory) {
+    const StoredLog log = read_stored_log(disk, directory);
+    if (log.empty()) return std::pair<LeaderEpoch, Offset>(-1, -1);
+    return std::pair(kafka::BatchView(as_bytes(log.rbegin()->second)).leader_epoch(), log.rbegin()->first);
+  });
+  return out;
+}
+
+StoredLog read_stored_log(SimDisk& disk, const TopicPartition& tp) {
+  StoredLog out;
+  for (const std::string& directory : log_directories(disk, tp)) out.merge(read_stored_log(disk, directory));
   return out;
 }
 
