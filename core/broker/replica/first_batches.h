@@ -29,7 +29,8 @@ class FirstBatches {
   bool admit(int64_t producer_id, Sequence sequence) {
     const auto known = lowest_.find(producer_id);
     if (known == lowest_.end()) {
-      if (lowest_.size() == kProducersMax) lowest_.erase(lowest_.begin());  // costs that producer one more retry
+      // Evicting an entry instead would let producers reject each other's retries forever.
+      if (lowest_.size() == kProducersMax) return true;
       lowest_.emplace(producer_id, sequence);
     } else if (known->second == sequence) {
       lowest_.erase(known);
@@ -39,10 +40,12 @@ class FirstBatches {
     }
     return false;
   }
+  // Call it when the log knows the producer. Its entry would block all later batches if the log forgot it again.
+  void forget(int64_t producer_id) { lowest_.erase(producer_id); }
 
  private:
   static constexpr Duration kMetadataAgeMax = std::chrono::minutes(5);  // the default of metadata.max.age.ms
-  static constexpr size_t kProducersMax = 64;
+  static constexpr size_t kProducersMax = 256;  // further ones are admitted at once, as in Apache Kafka
   std::optional<TimePoint> since_;
   std::map<int64_t, Sequence> lowest_;  // the earliest rejected batch, by producer id
 };

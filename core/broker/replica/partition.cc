@@ -88,8 +88,12 @@ bool Partition::may_have_overtaken(int64_t producer_id, FirstBatches::Sequence s
                                    TimePoint now) {
   // A follower may become the leader before the batch is appended.
   const bool at_risk = guarded_.with([&](Inner& s) { return !s.is_leader || s.first_batches.is_new_leader(now); });
-  if ((!at_risk && !after_rejection) || log_->has_producer(producer_id)) return false;
-  return guarded_.with([&](Inner& s) { return !s.is_leader || !s.first_batches.admit(producer_id, sequence); });
+  if (!at_risk && !after_rejection) return false;
+  const bool known = log_->has_producer(producer_id);
+  return guarded_.with([&](Inner& s) {
+    if (known) s.first_batches.forget(producer_id);
+    return !known && (!s.is_leader || !s.first_batches.admit(producer_id, sequence));
+  });
 }
 
 void Partition::on_epoch_started(LeaderEpoch epoch, Offset start) {

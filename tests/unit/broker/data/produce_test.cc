@@ -301,7 +301,7 @@ struct Sequences {
     f.store.log("t", 0).sequences.emplace();
   }
   ErrorCode send(int32_t sequence, const char* topic = "t") {
-    kafka::BatchBuilder batch({.producer_id = 5, .producer_epoch = 0, .base_sequence = sequence});
+    kafka::BatchBuilder batch({.producer_id = producer_id, .producer_epoch = 0, .base_sequence = sequence});
     batch.append(1700000000000, std::nullopt, as_bytes("x"));
     const auto outcome = f.send(produce(topic, 0, batch.finish()), 9);
     f.reactor.run();
@@ -316,6 +316,7 @@ struct Sequences {
   }
   DataFixture f;
   LeaderEpoch epoch = 1;
+  int64_t producer_id = 5;
 };
 
 TEST_CASE("a batch that follows one rejected with NOT_LEADER_OR_FOLLOWER gets the same error") {
@@ -350,6 +351,24 @@ TEST_CASE("a producer whose state is gone continues after one retry, and at once
   s.f.reactor.advance(std::chrono::minutes(6));
   s.f.store.log("t", 0).sequences.emplace();
   CHECK(s.send(20) == ErrorCode::kNone);
+}
+
+TEST_CASE("a producer whose batches were reordered once continues after its state has expired") {
+  Sequences s;
+  CHECK(s.send(1) == ErrorCode::kNotLeaderOrFollower);
+  for (const int32_t sequence : {0, 1}) CHECK(s.send(sequence) == ErrorCode::kNone);
+  s.f.store.log("t", 0).sequences.emplace();
+  CHECK(s.send(2) == ErrorCode::kNotLeaderOrFollower);
+  CHECK(s.send(2) == ErrorCode::kNone);
+}
+
+TEST_CASE("producers that never retry do not block the retries of others") {
+  FirstBatches batches;
+  for (int64_t id = 1000; id < 2000; ++id) batches.admit(id, {0, 1});
+  std::set<int64_t> waiting{1, 2};
+  for (int attempt = 0; attempt < 2; ++attempt)
+    std::erase_if(waiting, [&](int64_t id) { return batches.admit(id, {0, 7}); });
+  CHECK(waiting.empty());
 }
 
 TEST_CASE("requests for other partitions between two batches do not turn the second into a gap") {
