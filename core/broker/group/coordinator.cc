@@ -140,23 +140,23 @@ void GroupCoordinator::charge_restored(const SlotPtr& slot) {
 
 // ---- steps, appends, timers ----
 
-void GroupCoordinator::arm(const SlotPtr& slot, TimePoint when) {
-  executor_.post([this, weak = std::weak_ptr(slot), when, w = std::weak_ptr<int>(alive_)] {
+// No budget covers a timer, and its weak pointer keeps the slot's memory. So a group has at most one.
+void GroupCoordinator::update_timer(const SlotPtr& slot) {
+  executor_.post([this, slot, w = std::weak_ptr<int>(alive_)] {
     if (w.expired()) return;
-    executor_.at(when, [this, weak, when, w] {
+    const auto [replaced, when] = slot->with([](Slot& s) {
+      return std::pair(std::exchange(s.timer, 0), s.group.is(GroupState::kDead) ? TimePoint::max() : s.armed);
+    });
+    executor_.cancel(replaced);
+    if (when == TimePoint::max()) return;
+    const TimerId timer = executor_.at(when, [this, weak = std::weak_ptr(slot), w] {
       const SlotPtr live = weak.lock();
       if (w.expired() || !live) return;
       const Now now = executor_.now();
-      // An earlier timer may have replaced this one. Only the current timer ticks the group.
-      const bool mine = live->with([&](Slot& s) {
-        if (s.armed != when) return false;
-        s.armed = TimePoint::max();
-        return true;
-      });
-      if (mine) {
-        step(live, {now, &executor_}, [&](Group& group, GroupEffects& out) { group.on_tick(now, out); });
-      }
+      live->with([](Slot& s) { s.armed = TimePoint::max(); });
+      step(live, {now, &executor_}, [&](Group& group, GroupEffects& out) { group.on_tick(now, out); });
     });
+    slot->with([&](Slot& s) { s.timer = timer; });
   });
 }
 
@@ -274,6 +274,7 @@ void GroupCoordinator::write_tombstones(const SlotPtr& slot, const std::vector<T
                             [](const AppendOutcome&, Caller) {});
   }
   if (!dead) return;
+  update_timer(slot);
   // Erase last, so that the records of a new group with this id follow the tombstones in the log.
   groups_.erase(id, slot);
 }

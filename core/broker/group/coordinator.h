@@ -155,7 +155,8 @@ class GroupCoordinator {
     Group group;
     ClientBudget::Reservation memory;  // covers the group without its members and offsets
     bool draining = false;
-    TimePoint armed = TimePoint::max();
+    TimePoint armed = TimePoint::max();  // when the group needs its next tick
+    TimerId timer = 0;
   };
   using Groups = CoordinatorStateCache<Slot>;
   using SlotPtr = Groups::Ptr;
@@ -184,7 +185,8 @@ class GroupCoordinator {
   void step(const SlotPtr& slot, Caller caller, F&& fn);
   void drain(const SlotPtr& slot, Caller caller);
   void append(const SlotPtr& slot, const std::string& group, GroupAppend item, Caller caller);
-  void arm(const SlotPtr& slot, TimePoint when);
+  // Replaces the group's timer with one for Slot::armed, or with none if the group is dead.
+  void update_timer(const SlotPtr& slot);
   Slice encode(const std::string& group, const GroupAppend& item, int64_t timestamp) const;
   // Validates and commits offsets. `producer` is set for a transactional commit.
   void store(const SlotPtr& slot, const std::string& member, const std::optional<std::string>& instance,

@@ -194,7 +194,11 @@ void GroupCoordinator::unload(const CoordinatorEpochPtr& coordinator_epoch) {
 
 void GroupCoordinator::unload_group(const SlotPtr& slot) {
   GroupEffects out;
-  slot->with([&](Slot& s) { s.group.unload(out); });
+  const TimerId timer = slot->with([&](Slot& s) {
+    s.group.unload(out);
+    return s.timer;
+  });
+  if (timer != 0) update_timer(slot);
   for (auto& call : out.calls) call();
 }
 

@@ -8,18 +8,19 @@ template <class F>
 void GroupCoordinator::step(const SlotPtr& slot, Caller caller, F&& fn) {
   GroupEffects out;
   bool drains = false;
-  TimePoint alarm = TimePoint::max();
+  bool earlier = false;
   slot->with([&](Slot& s) {
     fn(s.group, out);
     // A rebalance delay of zero expires immediately.
     while (s.group.deadline() <= caller.now.mono && !s.group.is(GroupState::kDead)) s.group.on_tick(caller.now, out);
     if (!s.group.outbox().empty() && !s.draining) drains = s.draining = true;
     const TimePoint due = s.group.deadline();
-    if (due < s.armed) alarm = s.armed = due;
+    earlier = due < s.armed;
+    if (earlier) s.armed = due;
   });
   for (auto& call : out.calls) call();
   if (drains) drain(slot, caller);
-  if (alarm < TimePoint::max()) arm(slot, alarm);
+  if (earlier) update_timer(slot);
 }
 
 }  // namespace kz::broker

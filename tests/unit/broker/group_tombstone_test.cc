@@ -103,6 +103,25 @@ TEST_CASE("offsets have a budget that leaves room for other clients, and stored 
   CHECK(flood() >= accepted / 2 - 1);
 }
 
+TEST_CASE("a group has one timer, and a deleted group has none") {
+  CoordinatorFixture c;
+  const size_t timers = c.f.reactor.timers();
+  const Caller caller{c.f.reactor.now(), &c.f.reactor};
+  for (int32_t i = 0; i < 10; ++i) {
+    JoinInput input;
+    input.require_known_member_id = true;
+    input.session_timeout_ms = 60'000 - i;
+    input.protocol_type = "consumer";
+    input.protocols.emplace_back("range", Slice{});
+    c.groups->join("g", std::move(input), 0, caller, [](const JoinResult&) {});
+    c.f.reactor.run();
+  }
+  CHECK(c.f.reactor.timers() == timers + 1);
+  CHECK(c.groups->remove("g", caller) == kafka::ErrorCode::kNone);
+  c.f.reactor.run();
+  CHECK(c.f.reactor.timers() == timers);
+}
+
 TEST_CASE("a transactional commit that fails leaves nothing behind") {
   CoordinatorFixture c;
   const auto commit = [&](int64_t producer_id) {
