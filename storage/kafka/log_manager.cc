@@ -122,15 +122,17 @@ bool LogManager::await_change(std::unique_lock<std::mutex>& lock, Directory& dir
   return false;
 }
 
-Status LogManager::change_log(Directory& directory, const TopicPartition& tp,
-                              std::move_only_function<Status()> change) {
+Status LogManager::change_log(Directory& preferred, const TopicPartition& tp, std::move_only_function<Status()> change,
+                              bool may_queue) {
   std::unique_lock lock(mutex_);
+  const auto busy_directory = [&] { return changing_.contains(tp) ? changing_.find(tp)->second : nullptr; };
   // An unfinished change may be about to create this log, and it must not get a second one in another directory.
-  while (changing_.contains(tp)) {
-    Directory* const busy = changing_.at(tp);
-    if (!await_change(lock, *busy, [&] { return !changing_.contains(tp) || changing_.at(tp) != busy; }))
-      return fail(Errc::kWouldBlock, "an earlier change of this log has not finished");
+  while (!may_queue && changing_.contains(tp)) {
+    Directory* const busy = busy_directory();
+    if (!await_change(lock, *busy, [&] { return busy_directory() != busy; }))
+      return fail(Errc::kWouldBlock, "an earlier change of this log has not finished, so this one");
   }
+  Directory& directory = changing_.contains(tp) ? *busy_directory() : preferred;
   changing_.emplace(tp, &directory);
   ++directory.changes;
   lock.unlock();
@@ -140,7 +142,7 @@ Status LogManager::change_log(Directory& directory, const TopicPartition& tp,
     const Status changed = (*work)();
     std::unique_lock finishing(mutex_);
     *result = changed;
-    changing_.erase(tp);
+    changing_.erase(changing_.find(tp));
     const bool resumed = --directory.changes == 0 && std::exchange(directory.overdue, false);
     finishing.unlock();
     change_finished_.notify_all();
@@ -262,29 +264,38 @@ LogManager::Entry LogManager::remove_from_maps(const TopicPartition& tp) {
 Status LogManager::cancel_move(const TopicPartition& tp, const Directory* unless_to) {
   Directory* const directory = entry_of(futures_, tp).directory;
   if (directory == nullptr || directory == unless_to) return {};
-  return change_log(*directory, tp, [this, tp] {
-    std::unique_lock lock(mutex_);
-    const Entry future = take(futures_, tp);
-    lock.unlock();
-    if (!future.log) return Status{};
-    log_.info("Canceled the move of partition {} to {}", partition_directory(tp), future.directory->path);
-    (void)schedule_deletion(future);  // errors are handled as failures of its directory
-    return Status{};
-  });
+  return change_log(*directory, tp, [this, tp] { return remove_future(tp); });
 }
 
+Status LogManager::remove_future(const TopicPartition& tp) {
+  std::unique_lock lock(mutex_);
+  const Entry future = take(futures_, tp);
+  lock.unlock();
+  if (!future.log) return {};
+  log_.info("Canceled the move of partition {} to {}", partition_directory(tp), future.directory->path);
+  (void)schedule_deletion(future);  // errors are handled as failures of its directory
+  return {};
+}
+
+// The controller does not repeat a removal, so it is queued behind changes that have timed out. One of them may be
+// about to create the log.
 Status LogManager::remove(const TopicPartition& tp) {
-  KZ_CHECK(cancel_move(tp, nullptr));
-  const Entry found = entry_of(logs_, tp);
-  if (!found.log) return fail(Errc::kNotFound, "log");
-  const Status removed = change_log(*found.directory, tp, [this, tp] {
+  (void)cancel_move(tp, nullptr);  // can only time out, and the removal includes the future replica
+  std::unique_lock lock(mutex_);
+  Entry found;
+  if (const auto pending = changing_.find(tp); pending != changing_.end()) found.directory = pending->second;
+  if (const auto existing = logs_.find(tp); existing != logs_.end()) found = existing->second;
+  lock.unlock();
+  if (found.directory == nullptr) return fail(Errc::kNotFound, "log");
+  const auto change = [this, tp]() -> Status {
     const Entry entry = remove_from_maps(tp);
     return entry.log ? schedule_deletion(entry) : fail(Errc::kNotFound, "log");
-  });
+  };
+  const Status removed = change_log(*found.directory, tp, change, true);
   // An error would halt the topic's deletion until this broker restarts. If the broker stops before the disk responds,
   // the topic id shows that the log is stale.
   const bool queued = !removed && removed.error().code == Errc::kTimeout;
-  return queued && !found.log->topic_id().is_zero() ? Status{} : removed;
+  return queued && !(found.log && found.log->topic_id().is_zero()) ? Status{} : removed;
 }
 
 Result<std::shared_ptr<PartitionLog>> LogManager::replace_stale(const TopicPartition& tp, kafka::Uuid topic_id) {
@@ -905,7 +916,11 @@ Status LogManager::move_to(const TopicPartition& tp, const std::string& director
   lock.unlock();
   KZ_CHECK(cancel_move(tp, to));
   if (!exists) return fail(Errc::kNotFound, "log");
-  return change_log(*to, tp, [this, tp, to, name] { return create_future(tp, *to, name); });
+  const Status started = change_log(*to, tp, [this, tp, to, name] { return create_future(tp, *to, name); });
+  // The caller reports a failure and copies nothing, so the future replica must not appear later.
+  if (!started && started.error().code == Errc::kTimeout)
+    (void)change_log(*to, tp, [this, tp] { return remove_future(tp); }, true);
+  return started;
 }
 
 Status LogManager::create_future(const TopicPartition& tp, Directory& to, const std::string& name) {

@@ -155,12 +155,14 @@ class LogManager final : public LogStore {
 
   void schedule_after(Directory& directory, int64_t delay_ms, std::move_only_function<void()> job);
   // Runs `change` on the thread of `directory`, while no other change of `tp` runs, and waits as LogStore describes.
-  // The change may outlive the call.
-  Status change_log(Directory& directory, const TopicPartition& tp, std::move_only_function<Status()> change);
+  // The change may outlive the call. If `may_queue`, it follows unfinished changes of `tp` on their thread instead.
+  Status change_log(Directory& directory, const TopicPartition& tp, std::move_only_function<Status()> change,
+                    bool may_queue = false);
   bool await_change(std::unique_lock<std::mutex>& lock, Directory& directory, const std::function<bool()>& finished);
   Result<Directory*> choose_directory(const TopicPartition& tp, bool is_new) const;
   Entry entry_of(const Entries& entries, const TopicPartition& tp) const;  // log is null if not found
   Status cancel_move(const TopicPartition& tp, const Directory* unless_to);
+  Status remove_future(const TopicPartition& tp);  // only in change_log()
   Status replace_stale_log(const TopicPartition& tp, kafka::Uuid topic_id);
   Status create_future(const TopicPartition& tp, Directory& to, const std::string& name);
   void maintain(Directory& directory, Maintenance task, Now now);
@@ -228,7 +230,8 @@ class LogManager final : public LogStore {
   Entries futures_;  // future replicas of logs being moved
   std::unordered_map<TopicPartition, std::string, TopicPartitionHash> preferred_dirs_;  // for logs not created yet
   Rng rng_;
-  std::map<TopicPartition, Directory*> changing_;  // the calls of change_log() whose change has not finished
+  // The calls of change_log() whose change has not finished. Those of one partition have the same directory.
+  std::multimap<TopicPartition, Directory*> changing_;
   std::condition_variable change_finished_;
 };
 

@@ -288,7 +288,8 @@ LeadershipResult ReplicaManager::stop_replicas(const StopReplicaUpdate& update, 
     auto& [tp, code] = result.partitions[i];
     if (code != ErrorCode::kNone || !update.partitions[i].delete_partition) continue;
     missing_logs_.with([&](auto& missing) { missing.erase(tp); });
-    if (store_.find(tp) && !store_.remove(tp)) code = ErrorCode::kKafkaStorageError;
+    const Status removed = store_.remove(tp);
+    if (!removed && removed.error().code != Errc::kNotFound) code = ErrorCode::kKafkaStorageError;
   }
   if (change_out != nullptr) *change_out = std::move(change);
   return result;

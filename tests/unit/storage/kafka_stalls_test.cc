@@ -36,6 +36,10 @@ struct HangingDisk {
   }
   ~HangingDisk() { release(); }
   void hang_next_sync() { armed = true; }
+  void hang_next_rename() {
+    watched.after_rename = watched.before_sync;
+    armed = true;
+  }
   void release() {
     armed = hung = false;
     hung.notify_all();
@@ -93,6 +97,29 @@ TEST_CASE("stalls: a hung disk delays neither the caller nor the maintenance of 
   f.release();
   CHECK(eventually_true([&] { return f.resumed > resumed_before && f.logs->directories()[0].stalled.empty(); }));
   CHECK(f.create({"sick", 0})->log_end_offset() == 0);
+}
+
+TEST_CASE("stalls: a log that is removed while its creation hangs does not appear later") {
+  HangingDisk f;
+  f.hang_next_rename();
+  REQUIRE(!f.logs->get_or_create({"t", 0}, {}, kId, true));
+  REQUIRE(eventually_true([&] { return f.hung.load(); }));
+  CHECK(f.logs->remove({"t", 0}));
+  f.release();
+  f.logs->drain();
+  CHECK(f.logs->find({"t", 0}) == nullptr);
+}
+
+TEST_CASE("stalls: a move that has timed out leaves no future replica") {
+  HangingDisk f;
+  f.prefer({"t", 0}, "/a");
+  f.create({"t", 0});
+  f.hang_next_rename();
+  REQUIRE(!f.logs->move_to({"t", 0}, f.root.path + "/b"));
+  REQUIRE(eventually_true([&] { return f.hung.load(); }));
+  f.release();
+  f.logs->drain();
+  CHECK(f.logs->future_of({"t", 0}).log == nullptr);
 }
 
 TEST_CASE("stalls: the cleaner replaces a worker that waits for a hung disk") {
