@@ -59,7 +59,8 @@ bool needs_valid_value(const KeyRow& row) {
       "standaloneEnabled reconfigEnabled autopurge.snapRetainCount autopurge.purgeInterval metricsProvider.httpPort ";
   // Running with the default could drop a protection that the operator asked for.
   constexpr std::string_view kSecurity =
-      " sslQuorum portUnification client.portUnification admin.portUnification admin.forceHttps admin.needClientAuth "
+      " admin.enableServer sslQuorum portUnification client.portUnification admin.portUnification admin.forceHttps "
+      "admin.needClientAuth "
       "admin.snapshot.enabled admin.restore.enabled audit.enable DigestAuthenticationProvider.enabled "
       "sessionRequireClientSASLAuth enforce.auth.enabled enforce.auth.schemes ensembleAuthName quorum.auth.enableSasl "
       "quorum.auth.serverRequireSasl quorum.auth.learnerRequireSasl ";
@@ -102,7 +103,11 @@ std::string apply(ZooConfig& config, const KeyRow& row, const Assignment& a) {
   switch (row.kind) {
     case ValueKind::kBool: {
       const std::string text = lower(value);
-      if (text != "true" && text != "false") return invalid_value(a, "not a boolean", row);
+      if (text != "true" && text != "false") {
+        if (needs_valid_value(row)) return invalid_value(a, "not a boolean", row);
+        // Like Java's Boolean.parseBoolean. The default may be true: db.autocreate=no must not create a database.
+        config.notices.push_back(invalid_value(a, "not a boolean", row) + "; using false");
+      }
       store(config, row, text == "true");
       return {};
     }

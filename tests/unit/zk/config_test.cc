@@ -70,6 +70,15 @@ TEST_CASE("an invalid value that Apache runs with causes a warning") {
   CHECK(c->notices[2] == "zoo.cfg:3: preAllocSize=64M: not a number (allowed: 0 to 2147483647); ignored");
 }
 
+TEST_CASE("an invalid boolean does not turn on what the operator wanted off") {
+  const auto c = parse(kBase + "db.autocreate=no\ndatadir.autocreate=false # on a mounted disk\n");
+  REQUIRE(c.has_value());
+  CHECK_FALSE(c->db_autocreate);
+  CHECK_FALSE(c->datadir_autocreate);
+  CHECK(c->notices.at(0) == "zoo.cfg:3: db.autocreate=no: not a boolean (allowed: true or false); using false");
+  CHECK(error(kBase + "admin.enableServer=no\n").contains("not a boolean"));
+}
+
 TEST_CASE("a spelling that Apache ignores grants no access, and an unknown ssl key is reported") {
   const auto c =
       parse(kBase + "zookeeper.skipACL=yes\nssl.clientauth=need\n", "-DsuperUser=eve -Dzookeeper.superUser.1=bob");
