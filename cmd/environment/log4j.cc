@@ -67,8 +67,9 @@ class Log4jReader {
       if (!key.starts_with(kLog4jLoggerPrefix)) continue;
       const std::string name = key.substr(kLog4jLoggerPrefix.size());
       std::vector<LogAppender> inherited = find_route(out.appenders, name);
-      read_logger(key, name, out);
-      if (equals_ignore_case(value("log4j.additivity." + name), "false")) continue;
+      // The lines for an appender that kz lacks go to the parent's. They may be an audit trail.
+      const bool usable = read_logger(key, name, out);
+      if (usable && equals_ignore_case(value("log4j.additivity." + name), "false")) continue;
       std::ranges::move(inherited, std::back_inserter(out.appenders[name]));
     }
     return out;
@@ -97,8 +98,8 @@ class Log4jReader {
   void ignore(const std::string& key) { ignored_.insert(key); }
   void ignore_value(const std::string& key) { ignored_.insert(key + "=" + value(key)); }
 
-  // The value is "[LEVEL] {, APPENDER}".
-  void read_logger(const std::string& key, const std::string& name, LogRouting& out) {
+  // The value is "[LEVEL] {, APPENDER}". Returns false if it names appenders, and kz has none of them.
+  bool read_logger(const std::string& key, const std::string& name, LogRouting& out) {
     const std::string text = value(key);
     const size_t comma = std::min(text.find(','), text.size());
     const std::string word = upper(trim(std::string_view(text).substr(0, comma)));
@@ -111,9 +112,11 @@ class Log4jReader {
       ignore_value(key);
     }
     std::vector<LogAppender>& appenders = out.appenders[name];
-    for (const std::string& appender : comma_list(std::string_view(text).substr(comma))) {
+    const auto named = comma_list(std::string_view(text).substr(comma));
+    for (const std::string& appender : named) {
       if (auto usable = read_appender("log4j.appender." + appender)) appenders.push_back(std::move(*usable));
     }
+    return named.empty() || !appenders.empty();
   }
 
   std::optional<LogAppender> read_appender(const std::string& key) {

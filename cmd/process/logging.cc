@@ -4,6 +4,7 @@
 
 #include <spdlog/async.h>
 #include <spdlog/sinks/base_sink.h>
+#include <spdlog/sinks/dist_sink.h>
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 #include <sys/stat.h>
@@ -165,11 +166,17 @@ class LogSinks {
   explicit LogSinks(const ServerLog& to) : out_file_(to.out_file), warnings_(to.warnings) {}
 
   std::vector<spdlog::sink_ptr> of(const std::vector<LogAppender>& appenders) {
-    std::vector<spdlog::sink_ptr> out;
+    // Appenders with different thresholds can share a destination. It gets each line once.
+    std::map<spdlog::sink_ptr, log::Level> thresholds;
     for (const LogAppender& appender : appenders) {
       if (appender.threshold == log::Level::kOff) continue;
-      spdlog::sink_ptr opened = open(appender);
-      if (std::ranges::find(out, opened) == out.end()) out.push_back(std::move(opened));
+      log::Level& lowest = thresholds.try_emplace(open(appender), appender.threshold).first->second;
+      lowest = std::min(lowest, appender.threshold);
+    }
+    std::vector<spdlog::sink_ptr> out;
+    for (const auto& [destination, threshold] : thresholds) {
+      out.push_back(std::make_shared<spdlog::sinks::dist_sink_mt>(std::vector{destination}));
+      out.back()->set_level(spdlog_level(threshold));
     }
     return out;
   }
@@ -196,7 +203,6 @@ class LogSinks {
       }
       known = std::move(sized);
     }
-    known->set_level(spdlog_level(appender.threshold));
     return known;
   }
 

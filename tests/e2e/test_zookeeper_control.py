@@ -272,6 +272,15 @@ def test_log4j_properties_sets_the_file_and_its_size(home):
     assert home.out_file.read_text() == ""
 
 
+def test_the_threshold_of_an_appender_does_not_apply_to_another(home):
+    (home.dir / "conf/log4j.properties").write_text(
+        "log4j.rootLogger=INFO, errors, all\nlog4j.appender.all=org.apache.log4j.ConsoleAppender\n"
+        "log4j.appender.errors=org.apache.log4j.ConsoleAppender\nlog4j.appender.errors.Threshold=ERROR\n")
+    home("start")
+    home("stop")
+    assert home.out_file.read_text().count("Serving clients") == 1
+
+
 def test_the_output_file_of_a_daemon_rolls(home):
     home("start")
     os.truncate(home.out_file, 50 << 20)

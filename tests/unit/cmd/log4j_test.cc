@@ -47,6 +47,8 @@ TEST_CASE("log4j: a setting without effect is named, and the server still has a 
 log4j.rootLogger=LOUD, syslog
 log4j.appender.syslog=org.apache.log4j.net.SyslogAppender
 log4j.logger.a=INFO, file
+log4j.logger.audit=INFO, syslog
+log4j.additivity.audit=false
 log4j.appender.file=org.apache.log4j.RollingFileAppender
 log4j.appender.file.File=${loop}
 log4j.appender.file.MaxBackupIndex=4294967296
@@ -59,6 +61,7 @@ log4j.threshold=WARN
     CHECK_MESSAGE(got.warnings[0].contains(name), name);
   }
   CHECK(find_route(got.log4j->appenders, "b").at(0).file.empty());
+  CHECK(find_route(got.log4j->appenders, "audit").size() == 1);
   const ServerLog xml = log4j_of("<configuration/>");
   CHECK_FALSE(xml.log4j);
   CHECK(xml.warnings.size() == 1);
