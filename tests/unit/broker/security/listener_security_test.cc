@@ -33,8 +33,10 @@ TEST_CASE("a listener with its own JAAS section does not inherit users from Kafk
       "KafkaServer { org.apache.kafka.common.security.plain.PlainLoginModule required user_a=\"b\"; }; "
       "out.KafkaServer { org.apache.kafka.common.security.scram.ScramLoginModule required; };");
   REQUIRE(jaas);
-  CHECK(listener_security(configs, *jaas, {"IN", "SASL_PLAINTEXT", "", 1}));
-  CHECK_FALSE(listener_security(configs, *jaas, {"OUT", "SASL_PLAINTEXT", "", 2}));
+  const ListenerSecurity in = listener_security(configs, *jaas, {"IN", "SASL_PLAINTEXT", "", 1}).value();
+  CHECK(in.mechanisms.at(0).login.options.contains("user_a"));
+  const ListenerSecurity out = listener_security(configs, *jaas, {"OUT", "SASL_PLAINTEXT", "", 2}).value();
+  CHECK(out.mechanisms.at(0).login.options.empty());
 }
 
 }  // namespace kz::broker::test
