@@ -217,11 +217,11 @@ def test_followers_save_the_committed_records_that_an_unclean_election_gives_up(
     assert str(saved.parent) in kzlib.run(cluster.kz, "doctor", follower.process.p.args[-1]).stdout
     assert "payload: r99" in kzlib.run(cluster.kz, "dump-log", "--print-data-log", "--files", saved, check=0).stdout
 
-    assert kzlib.run(cluster.kz, "set-aside", saved.parent, "-b", "127.0.0.1:1", check=0).stdout.endswith("  r99\n")
+    assert kzlib.run(cluster.kz, "set-aside", saved.parent, "-b", "127.0.0.1:1", check=0).stdout.endswith("  last0\n")
     saved.write_bytes(full_log)  # the partition still has the first records, which must not be produced again
     assert cluster.tool("set-aside", saved.parent, "--missing", check=0).stdout.count("\n") < lossy_restart.RECORDS
     cluster.tool("set-aside", saved.parent, "--replay", check=0)
-    assert cluster.tool("consume", "t", check=0).stdout.split() == [f"r{i}" for i in range(lossy_restart.RECORDS)]
+    assert cluster.tool("consume", "t", check=0).stdout.split() == [*(f"r{i}" for i in range(lossy_restart.RECORDS)), "last0"]
 
 
 def test_brokers_that_were_all_killed_serve_again_without_the_one_that_stays_down(cluster):

@@ -377,9 +377,10 @@ class LogModel {
   }
 
   void delete_head() {
-    start_max_ = rng_.between(log_->log_start_offset(), log_->high_watermark());
-    note("delete records before {}", start_max_);
-    expect(log_->set_log_start_offset(start_max_).has_value(), "DeleteRecords fails", start_max_);
+    const Offset offset = rng_.between(log_->log_start_offset(), log_->high_watermark());
+    note("delete records before {}", offset);
+    start_max_ = std::max(start_max_, offset);  // a crash may have lowered the log start offset
+    expect(log_->set_log_start_offset(offset).has_value(), "DeleteRecords fails", offset);
   }
 
   void apply_retention() {
@@ -423,12 +424,12 @@ class LogModel {
     const auto aborted = log_->aborted_transactions(start, INT64_MAX);
     for (auto it = batches_.lower_bound(start); it != batches_.end(); ++it) {
       const auto& [offset, batch] = *it;
+      if (offset < start_max_) continue;  // deleted, and perhaps back after a crash
       if (!seen_.contains(offset)) {
         expect(batch.obsolete_by >= 0, "a record is missing", offset);
         if (batch.kind == Kind::kPlain) durable_ = std::max(durable_, batch.obsolete_by + 1);
         continue;
       }
-      if (offset < start_max_) continue;  // deleted, and back after a crash
       expect(log_->epoch_for_offset(offset) == batch.epoch, "wrong leader epoch", offset);
       if (batch.kind != Kind::kTransactional) continue;
       const Offset marker = marker_of(offset);
