@@ -40,6 +40,38 @@ std::unexpected<std::string> write_failure(const std::string& path, const ZkResu
                   path, zk_code_name(result.code)));
 }
 
+// Moves /latest_producer_id_block past the producer ids in `logs`. It is behind them after ZooKeeper was restored from
+// a backup. A new producer would then get the id of an old one, and its batches would be acknowledged as duplicates.
+Task<> skip_used_producer_ids(BrokerId self, const LogStore& logs, ZkPort& zk, const log::Logger& logger) {
+  constexpr int64_t kMarginIds = 1'000'000;  // for the ids that only other brokers have seen
+  // A client can put any id into a batch, and must not be able to use up the ids that way.
+  constexpr int64_t kSkippedIdsMax = int64_t{1} << 36;
+  std::vector<int64_t> used;
+  for (const auto& replica : logs.all()) {
+    for (const ProducerEntry& producer : replica->producers()) used.push_back(producer.producer_id);
+  }
+  while (!used.empty()) {
+    ZkRequest read = ZkRequest::get(zkpath::kProducerIdBlock);
+    const ZkResult node = co_await zk_send(zk, std::move(read));
+    if (read_failed(node)) co_return logger.warn("Cannot check the producer ids: {}", read_failure(node));
+    const auto next = next_producer_id_block(node.data, self);
+    if (!next || next->start > INT64_MAX / 2) co_return;  // ProducerIds reports a corrupt znode
+    std::erase_if(used, [&](int64_t id) { return id < next->start || id - next->start > kSkippedIdsMax; });
+    if (used.empty()) break;
+    const int64_t highest = std::ranges::max(used);
+    const std::string block = encode_producer_id_block({self, next->start, highest + kMarginIds});
+    ZkRequest write = node.ok() ? ZkRequest::set(zkpath::kProducerIdBlock, block, node.stat.version)
+                                : ZkRequest::create(zkpath::kProducerIdBlock, block);
+    const ZkResult written = co_await zk_send(zk, std::move(write));
+    if (written.code == ZkCode::kBadVersion || written.code == ZkCode::kNodeExists) continue;
+    co_return logger.warn(
+        "This broker's logs have producer id {}, which ZooKeeper has not issued, as after a restore from a backup. {}",
+        highest,
+        written.ok() ? fmt::format("New producers get ids above {}", highest + kMarginIds)
+                     : fmt::format("Cannot update {}: {}", zkpath::kProducerIdBlock, zk_code_name(written.code)));
+  }
+}
+
 }  // namespace
 
 RestartFence::RestartFence(BrokerId self, const LogStore& logs, ZkPort& zk, Executor& executor)
@@ -60,6 +92,7 @@ Task<> RestartFence::run_steps(Duration wait_max, std::move_only_function<void(O
   const TimePoint deadline = executor_.now().mono + wait_max;
   TimePoint next_report = executor_.now().mono + ms(1000);
   Step step = co_await check_previous_run();
+  if (step) co_await skip_used_producer_ids(self_, logs_, zk_, log_);
   if (step) step = co_await find_replicas();
   for (Duration pause = kFencePauseMin; step && !pending_.empty(); pause = std::min(2 * pause, kFencePauseMax)) {
     step = co_await resolve_pending(executor_.now().mono < deadline);

@@ -68,7 +68,8 @@ def wait_equal_logs(cluster):
     return cluster.logs("t", 0)[0]
 
 
-def test_the_best_log_leads_after_zookeeper_returns_to_an_older_state(cluster):
+@pytest.mark.parametrize("starts_first", ["a newer log", "the old log"])
+def test_the_best_log_leads_after_zookeeper_returns_to_an_older_state(cluster, starts_first):
     state = "/brokers/topics/t/partitions/0/state"
     zk_cli = [cluster.kz, "zk-cli", "-server", cluster.zookeeper]
     create(cluster, cluster.brokers)
@@ -81,10 +82,28 @@ def test_the_best_log_leads_after_zookeeper_returns_to_an_older_state(cluster):
     second.stop()
     best = cluster.logs("t", 0)[second.id]
     kzlib.run(*zk_cli, "set", state, backup, check=0)
-    for b in third, first, second:
+    if starts_first == "the old log":  # it has no evidence that ZooKeeper is old, so docs/backup-restore.md deletes the run ids
+        for b in cluster.brokers:
+            kzlib.run(*zk_cli, "delete", f"/brokers/seqid/kz-run-{b.id}", check=0)
+    for b in (first, third, second) if starts_first == "the old log" else (third, first, second):
         b.start()
     assert wait_equal_logs(cluster) == best
-    assert "ZooKeeper is older than this broker's logs" in third.process.output()
+    assert starts_first == "the old log" or "ZooKeeper is older than this broker's logs" in third.process.output()
+
+
+@pytest.mark.parametrize("restore", [["delete"], ["set", '{"version":1,"broker":0,"block_start":"0","block_end":"0"}']], ids=lambda r: r[0])
+def test_producer_ids_are_not_issued_again_after_zookeeper_returns_to_an_older_state(single, restore):
+    broker, = single.brokers
+    single.create_topic("t", 1, 1)
+    produce(single, 5)
+    produce(single, 5)
+    broker.stop()
+    kzlib.run(single.kz, "zk-cli", "-server", single.zookeeper, restore[0], "/latest_producer_id_block", *restore[1:], check=0)
+    broker.start()
+    produce(single, 5)
+    assert single.tool("get-offsets", "--topic", "t", check=0).stdout == "t:0:15\n"
+    broker.stop()
+    assert "which ZooKeeper has not issued" not in broker.start().process.output()
 
 
 @pytest.mark.parametrize("loss", ["tail", "disk", "old copy"])
