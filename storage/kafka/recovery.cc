@@ -337,7 +337,7 @@ class LogLoader {
       ++out_.set_aside.tails;
       loader_log().error(
           "Recovery removes valid batches that follow missing or corrupt data. Unless another replica has them, "
-          "restore them with `kz set-aside {} --replay`",
+          "restore them with `kz set-aside {} --replay -b HOST:PORT`",
           saved);
     }
     if (!later_segments) return {};

@@ -13,9 +13,13 @@
 #include "cmd/kafka/records/record_printer.h"
 #include "cmd/process/logging.h"
 #include "core/admin/browse/record_scan.h"
+#include "core/admin/browse/topic_offsets.h"
+#include "core/admin/configs.h"
 #include "core/base/error_text.h"
+#include "core/bytes/siphash.h"
 #include "core/log_state/producer_state.h"
 #include "storage/kafka/names.h"
+#include "storage/kafka/partition_metadata.h"
 #include "storage/kafka/set_aside.h"
 
 namespace kz::cmd {
@@ -24,7 +28,7 @@ namespace {
 constexpr Option kSetAsideOptions[] = {
     kLocalServerOption,
     kCommandConfigOption,
-    {.name = "missing", .help = "Show only the records that the partition does not have at the same offset."},
+    {.name = "missing", .help = "Show only the records that the partition does not have."},
     {.name = "replay", .help = "Produce the missing records to the partition. They get new offsets."},
     {.name = "isolation-level",
      .kind = ArgKind::kString,
@@ -44,7 +48,7 @@ constexpr Option kSetAsideOptions[] = {
 struct SavedRecords {
   std::string dir;
   TopicPartition tp;
-  bool read_committed = true;
+  std::set<Offset> skipped{};  // the base offsets of the batches that for_each_record() leaves out
 
   // Calls `each` for the valid batches, in offset order.
   Done for_each_batch(const std::function<Done(const storage::BatchScan::Batch&)>& each) const {
@@ -90,12 +94,8 @@ struct SavedRecords {
   }
 
   Done for_each_record(const std::function<Done(admin::Record)>& each) const {
-    std::set<Offset> skipped;
-    if (read_committed) {
-      KZ_TRY(skipped, uncommitted_batches());
-    }
     client::RecordReader reader(false);
-    KZ_CHECK(for_each_batch([&](const storage::BatchScan::Batch& batch) {
+    return for_each_batch([&](const storage::BatchScan::Batch& batch) {
       Done done;
       if (skipped.contains(batch.info.base_offset)) return done;
       const client::FetchedChunk chunk{tp, Slice::copy_of(batch.bytes), 0, batch.info.last_offset + 1, false, {}};
@@ -104,46 +104,129 @@ struct SavedRecords {
         return done.has_value();
       });
       return error.empty() ? done : std::unexpected(message_only_error(error));
-    }));
-    if (!skipped.empty()) {
-      hint(
-          fmt::format("left out {} transactional batches without a commit marker; --isolation-level "
-                      "read_uncommitted includes them",
-                      skipped.size()));
-    }
-    return {};
-  }
-
-  // Reads the partition alongside the saved records. A follower has usually replicated its tail again.
-  Done for_each_missing_record(Tool& tool, const std::function<Done(admin::Record)>& each) const {
-    std::unique_ptr<admin::RecordScan> scan;
-    std::vector<admin::Record> stored;
-    return for_each_record([&](admin::Record saved) -> Done {
-      if (!scan) {
-        admin::ScanOptions options{.selection = {tp.topic, {tp.partition}, false},
-                                   .start = admin::LogPosition::offset(saved.offset)};
-        KZ_TRY(scan, tool.session.run(admin::RecordScan::open, std::move(options)));
-      }
-      while ((stored.empty() || stored.back().offset < saved.offset) && !scan->done()) {
-        KZ_TRY(stored, tool.session.run([&](admin::Client&) { return scan->next({}); }));
-      }
-      const auto same = std::ranges::lower_bound(stored, saved.offset, {}, &admin::Record::offset);
-      const auto fields = [](const admin::Record& r) { return std::tie(r.offset, r.timestamp_ms, r.key, r.value); };
-      return same != stored.end() && fields(*same) == fields(saved) ? Done{} : each(std::move(saved));
     });
   }
 };
 
+// Clusters often have topics of the same name, and the default address may belong to another one.
+Done check_same_topic(Tool& tool, const SavedRecords& saved) {
+  KZ_TRY(const auto topics, tool.session.run(admin::require_topic, saved.tp.topic, std::vector{saved.tp.partition}));
+  const kafka::Uuid remote = topics.at(saved.tp.topic).id;
+  const kafka::Uuid local =
+      storage::read_partition_metadata(storage::posix_fs(), storage::parent_directory(saved.dir)).value_or(remote);
+  if (local.is_zero() || remote.is_zero() || local == remote) return {};
+  return std::unexpected(message_only_error(
+      fmt::format("{} belongs to a deleted topic or another cluster: its topic id is {}, but the cluster's is {}",
+                  saved.dir, local.to_string(), remote.to_string()),
+      fmt::format("check --bootstrap-server; to use this topic anyway, copy the directory into an empty directory {}",
+                  storage::partition_directory(saved.tp))));
+}
+
+// Finds the saved records that a partition lacks. Offsets do not identify a record, because a producer's retry or an
+// earlier replay stores it at another one. Its timestamp, key, value and headers do.
+class MissingRecords {
+ public:
+  explicit MissingRecords(bool compacted) : compacted_(compacted) {}
+
+  // Call add_saved() for all saved records, add_stored() for the partition's, and then take_missing() for the saved
+  // records again.
+  void add_saved(const admin::Record& record) {
+    if (compacted_ && record.key) last_of_key_[digest(*record.key)] = {record.offset, record.timestamp_ms};
+    ++unmatched_[digest(record)];
+    first_timestamp_ms_ = std::min(first_timestamp_ms_, record.timestamp_ms);
+  }
+
+  void add_stored(const admin::Record& record) {
+    take_unmatched(record);
+    const auto last = record.key ? last_of_key_.find(digest(*record.key)) : last_of_key_.end();
+    if (last != last_of_key_.end() && last->second.timestamp_ms < record.timestamp_ms) last_of_key_.erase(last);
+  }
+
+  // In a compacted topic, a record that a later one has superseded is not missing: it would become the key's value.
+  bool take_missing(const admin::Record& record) {
+    if (compacted_ && record.key) {
+      const auto last = last_of_key_.find(digest(*record.key));
+      if (last == last_of_key_.end() || last->second.offset != record.offset) return false;
+    }
+    return take_unmatched(record);
+  }
+
+  bool has_unmatched() const { return !unmatched_.empty(); }
+  // No stored record before this position has an effect.
+  admin::LogPosition start() const {
+    return first_timestamp_ms_ < 0 ? admin::LogPosition::beginning() : admin::LogPosition::time(first_timestamp_ms_);
+  }
+
+ private:
+  using Digest = std::pair<uint64_t, uint64_t>;
+  struct Last {
+    Offset offset;
+    int64_t timestamp_ms;
+  };
+
+  static Digest digest(std::string_view bytes) {
+    const Hash128 hash = siphash({}, as_bytes(bytes));
+    return {hash.first, hash.second};
+  }
+
+  static Digest digest(const admin::Record& record) {
+    std::string fields = std::to_string(record.timestamp_ms);
+    const auto add = [&](const std::optional<std::string>& field) {
+      fields += field ? fmt::format(" {}:{}", field->size(), *field) : " null";
+    };
+    add(record.key);
+    add(record.value);
+    for (const admin::RecordHeader& header : record.headers) {
+      add(header.key);
+      add(header.value);
+    }
+    return digest(fields);
+  }
+
+  bool take_unmatched(const admin::Record& record) {
+    const auto it = unmatched_.find(digest(record));
+    if (it == unmatched_.end()) return false;
+    if (--it->second == 0) unmatched_.erase(it);
+    return true;
+  }
+
+  const bool compacted_;
+  std::map<Digest, size_t> unmatched_;
+  std::map<Digest, Last> last_of_key_;  // the last saved record of each key, unless the partition has a later one
+  int64_t first_timestamp_ms_ = INT64_MAX;
+};
+
+Done for_each_missing_record(Tool& tool, const SavedRecords& saved, const std::function<Done(admin::Record)>& each) {
+  KZ_CHECK(check_same_topic(tool, saved));
+  KZ_TRY(const auto configs, tool.session.run(admin::describe_topic_configs, {saved.tp.topic}));
+  MissingRecords missing(std::ranges::any_of(configs.at(saved.tp.topic), [](const admin::ConfigEntry& entry) {
+    return entry.name == "cleanup.policy" && entry.value.value_or("").contains("compact");
+  }));
+  KZ_CHECK(saved.for_each_record([&](const admin::Record& record) {
+    missing.add_saved(record);
+    return Done{};
+  }));
+  if (!missing.has_unmatched()) return {};
+  admin::ScanOptions options{.selection = {saved.tp.topic, {saved.tp.partition}, false}, .start = missing.start()};
+  KZ_TRY(const auto scan, tool.session.run(admin::RecordScan::open, std::move(options)));
+  while (missing.has_unmatched() && !scan->done()) {
+    KZ_TRY(const auto stored, tool.session.run([&](admin::Client&) { return scan->next({}); }));
+    for (const admin::Record& record : stored) missing.add_stored(record);
+  }
+  return saved.for_each_record(
+      [&](admin::Record record) { return missing.take_missing(record) ? each(std::move(record)) : Done{}; });
+}
+
 Done replay_set_aside(Tool& tool, const SavedRecords& saved) {
   const auto source = [&](const SendRecord& send) {
-    return saved.for_each_missing_record(tool, [&](admin::Record r) {
+    return for_each_missing_record(tool, saved, [&](admin::Record r) {
       const auto timestamp_ms = r.timestamp_ms < 0 ? std::nullopt : std::optional(r.timestamp_ms);
       return send({r.partition, timestamp_ms, std::move(r.key), std::move(r.value), std::move(r.headers)});
     });
   };
   KZ_TRY(const size_t count, produce_records(tool, saved.tp.topic, source));
-  tool.out.line(fmt::format("Produced {} record{} to {}. Delete {}, so that it is not replayed twice.", count,
-                            count == 1 ? "" : "s", storage::partition_directory(saved.tp), saved.dir));
+  tool.out.line(fmt::format("Produced {} record{} to {}. You can now delete {}.", count, count == 1 ? "" : "s",
+                            storage::partition_directory(saved.tp), saved.dir));
   return {};
 }
 
@@ -158,16 +241,25 @@ int run_set_aside(const Invocation& invocation, const Parsed& parsed) {
                                            "`kz doctor server.properties` lists them"});
   }
   start_tool_logging(LogLayout::kKafkaTool, log::Level::kError);
-  const SavedRecords saved{path.string(), *tp, parsed.get("isolation-level") == "read_committed"};
+  SavedRecords saved{path.string(), *tp};
   // The client connects on its first request, so showing all records needs no cluster.
   const auto steps = [&](Tool& tool) -> std::expected<int, ToolError> {
+    if (parsed.get("isolation-level") == "read_committed") {
+      KZ_TRY(saved.skipped, saved.uncommitted_batches());
+    }
+    if (!saved.skipped.empty()) {
+      hint(
+          fmt::format("leaving out {} transactional batches without a commit marker; --isolation-level "
+                      "read_uncommitted includes them",
+                      saved.skipped.size()));
+    }
     if (parsed.has("replay")) return status_of(replay_set_aside(tool, saved));
     RecordPrinter printer(tool.out, parsed.get("output"));
     const auto print = [&](const admin::Record& record) {
       printer.print(record);
       return Done{};
     };
-    KZ_CHECK(parsed.has("missing") ? saved.for_each_missing_record(tool, print) : saved.for_each_record(print));
+    KZ_CHECK(parsed.has("missing") ? for_each_missing_record(tool, saved, print) : saved.for_each_record(print));
     printer.finish();
     return 0;
   };
@@ -184,8 +276,9 @@ const Command kSetAsideCommand{
     .description =
         "Before recovery or a truncation removes valid records from a log, the broker saves them in a directory "
         "TOPIC-PARTITION/set-aside-*. This command prints the records in such a directory. With --replay, it produces "
-        "those that the partition lacks, with their timestamps, keys and headers. They follow any newer records with "
-        "the same keys, so check them with --missing first.",
+        "those that the partition lacks, with their timestamps, keys and headers. In a compacted topic, it leaves out "
+        "those whose key has a later record. Records that were never acknowledged, or that the partition has deleted "
+        "since, also count as missing, so check them with --missing first.",
     .options = kSetAsideOptions,
     .grammar = Grammar::kPlain,
     .run = run_set_aside,

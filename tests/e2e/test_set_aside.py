@@ -1,0 +1,70 @@
+"""`kz set-aside --replay` restores the records that a partition lacks, and no others."""
+import contextlib
+import itertools
+import shutil
+import struct
+import time
+
+import pytest
+
+import kafkawire
+import kzlib
+from kafka_cluster import Cluster
+
+START_MS = int(time.time() * 1000)
+NUMBERS = itertools.count()
+
+
+@pytest.fixture(scope="module")
+def cluster(kz, tmp_path_factory):
+    with contextlib.closing(Cluster(kz, tmp_path_factory.mktemp("cluster"), ["kz"])) as created:
+        yield created
+
+
+def batch(text):
+    """Encodes "key=value@ms" as a batch of one record."""
+    key, value, ms = text.replace("@", "=").split("=")
+    return kafkawire.batch((key.encode(), value.encode(), START_MS + int(ms)))
+
+
+def prepare(cluster, stored, saved, *configs, first_saved=0):
+    """Creates a topic with the `stored` records and a set-aside tail with the `saved` ones. Returns the topic and the directory."""
+    topic = f"t{next(NUMBERS)}"
+    cluster.create_topic(topic, 1, 1, *(f"--config={c}" for c in configs))
+    broker, = cluster.brokers
+    with contextlib.closing(kafkawire.Connection(broker.port)) as connection:
+        for text in stored.split():
+            connection.ask("Produce", 7, Acks=-1, TimeoutMs=kzlib.LIMIT * 1000,
+                           TopicData=[dict(Name=topic, PartitionData=[dict(Index=0, Records=batch(text))])])
+    directory = broker.data / f"{topic}-0" / f"set-aside-tail-{first_saved}-{first_saved + len(saved.split())}"
+    directory.mkdir()
+    (directory / f"{0:020}.log").write_bytes(
+        b"".join(struct.pack(">q", offset) + batch(text)[8:] for offset, text in enumerate(saved.split(), first_saved)))
+    return topic, directory
+
+
+@pytest.mark.parametrize("stored, saved, policy, first_saved, missing", [
+    ("a=1@0 x=0@5 b=2@1", "a=1@0 b=2@1 c=3@2", "delete", 0, "3"),
+    ("a=1@0", "a=1@0 a=1@0 a=1@1", "delete", 0, "1 1"),
+    ("a=1@0", "b=2@1 c=3@2", "delete", 50, "2 3"),
+    ("x=0@0 a=new@9 b=2@1", "a=old@0 b=1@1 b=2@1 c=3@2", "compact", 0, "3"),
+    ("a=older@0", "a=old@1", "compact", 1, "old"),
+], ids=["retried at another offset", "equal records", "beyond the end", "superseded keys", "older key"])
+def test_replay_produces_each_missing_record_once(cluster, stored, saved, policy, first_saved, missing):
+    topic, directory = prepare(cluster, stored, saved, f"cleanup.policy={policy}", first_saved=first_saved)
+    before = cluster.tool("consume", topic, check=0).stdout.split()
+    assert cluster.tool("set-aside", directory, "--missing", "-o", "value", check=0).stdout.split() == missing.split()
+    for _ in range(2):
+        cluster.tool("set-aside", directory, "--replay", check=0)
+        assert cluster.tool("consume", topic, check=0).stdout.split() == before + missing.split()
+
+
+def test_replay_rejects_a_topic_of_the_same_name_in_another_cluster(cluster, kz, tmp_path):
+    topic, directory = prepare(cluster, "", "a=1@0")
+    with contextlib.closing(Cluster(kz, tmp_path, ["kz"])) as other:
+        other.create_topic(topic, 1, 1)
+        assert "another cluster" in other.tool("set-aside", directory, "--replay", check=1).stderr
+        assert other.tool("consume", topic, check=0).stdout == ""
+        copy = shutil.copytree(directory, tmp_path / f"{topic}-0" / directory.name)  # as the hint says
+        other.tool("set-aside", copy, "--replay", check=0)
+        assert other.tool("consume", topic, check=0).stdout == "1\n"
