@@ -1471,9 +1471,9 @@ void Log::review_set_aside(Now now) {
     if (set_aside_.truncations + set_aside_.tails + set_aside_.topics == 0) return;
   }
   const LogConfig config = this->config();
-  const bool expires = config.del && config.retention_ms >= 0;
+  const auto limit = [&](int64_t value) { return config.del && value >= 0 ? std::optional(value) : std::nullopt; };
   const auto left =
-      expire_set_aside(fs_, dir(), now.wall_ms, expires ? std::optional(config.retention_ms) : std::nullopt);
+      expire_set_aside(fs_, dir(), now.wall_ms, limit(config.retention_ms), limit(config.retention_bytes));
   if (!left) return logger().warn("Cannot check the set-aside data in {}: {}", dir(), error_text(left.error()));
   if (left->truncations > 0) {
     logger().warn("Committed records that the leader lost are saved in {}/{}*: recover what you need, then delete them",

@@ -74,13 +74,18 @@ Result<std::string> set_aside_segments(FileSystem& fs, const std::string& dir, S
   Segment& partial = *segments.front();
   Offset first = INT64_MAX;
   Offset end = 0;
+  int64_t valid_bytes = 0;
   const auto extend = [&](const BatchScan::Batch& batch) {
+    valid_bytes += batch.info.size;
     first = std::min(first, batch.info.base_offset);
     end = std::max(end, saturating_add(batch.info.last_offset, 1));
     return Status{};
   };
   KZ_CHECK(for_each_valid_batch(partial.file(), partial.base(), position, extend));
   const bool copies = end > 0;
+  // A copy that fills the disk, even briefly, would fail the appends to other logs and take the directory offline.
+  if (const auto space = fs.space(dir); copies && space && space->second / 2 < valid_bytes)
+    return fail(Errc::kDiskFull, "free bytes needed to set records aside", 2 * valid_bytes);
   const auto whole = segments.subspan(1);
   for (const auto& segment : std::views::reverse(whole)) {
     if (end > segment->base()) first = std::min(first, segment->base());
@@ -121,9 +126,11 @@ Result<std::string> set_aside_segments(FileSystem& fs, const std::string& dir, S
 }
 
 Result<SetAsideCounts> expire_set_aside(FileSystem& fs, const std::string& dir, int64_t now_ms,
-                                        std::optional<int64_t> retention_ms) {
+                                        std::optional<int64_t> retention_ms, std::optional<int64_t> retention_bytes) {
   KZ_TRY(const auto names, fs.list(dir));
+  const log::Logger logger("kafka.log.LogManager");
   SetAsideCounts left;
+  std::vector<std::pair<int64_t, std::string>> tails;  // with their modification times
   for (const std::string& name : names) {
     if (!SetAsideCounts().add(name)) continue;
     const std::string path = dir + "/" + name;
@@ -132,10 +139,24 @@ Result<SetAsideCounts> expire_set_aside(FileSystem& fs, const std::string& dir, 
         retention_ms.value_or(name.starts_with(kSetAsideTailPrefix) ? kTailRetentionMs : INT64_MAX);
     if (info.mtime_ms < now_ms - age_ms_max) {
       KZ_CHECK(fs.remove_tree(path));
-      log::Logger("kafka.log.LogManager").info("Deleted {}: it is older than {} ms", path, age_ms_max);
+      logger.info("Deleted {}: it is older than {} ms", path, age_ms_max);
     } else {
       left.add(name);
+      if (retention_bytes && name.starts_with(kSetAsideTailPrefix)) tails.emplace_back(info.mtime_ms, path);
     }
+  }
+  std::ranges::sort(tails, std::greater{});
+  int64_t total_bytes = 0;
+  for (const std::string& path : std::views::values(tails)) {
+    KZ_TRY(const auto files, fs.list(path));
+    for (const std::string& file : files) {
+      KZ_TRY(const FileInfo info, fs.stat(path + "/" + file));
+      total_bytes += info.size;
+    }
+    if (total_bytes <= *retention_bytes || path == tails.front().second) continue;
+    KZ_CHECK(fs.remove_tree(path));
+    logger.info("Deleted {}: the set-aside tails exceed {} bytes", path, *retention_bytes);
+    --left.tails;
   }
   return left;
 }

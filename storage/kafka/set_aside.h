@@ -42,13 +42,14 @@ Status for_each_valid_batch(File& file, Offset base, int64_t position,
 // Saves the valid batches of `segments` (not empty), from `position` in the first one on, before they are removed from
 // the log in `dir`. Returns the new subdirectory, which is durable, or "" if there is no such batch. The first
 // segment's batches are copied because it is truncated in place; the other segments are hard-linked where possible. On
-// an error nothing is left behind.
+// an error nothing is left behind. Fails with kDiskFull if the copy would take more than half of the free space.
 Result<std::string> set_aside_segments(FileSystem& fs, const std::string& dir, SetAsideKind kind,
                                        std::span<const std::shared_ptr<Segment>> segments, int64_t position);
 
 // Deletes the set-aside subdirectories of `dir` that are older than `retention_ms`, and counts the rest. Without a
-// retention time, tails are deleted after a week and the others never.
+// retention time, tails are deleted after a week and the others never. Also deletes the oldest tails while all tails
+// together exceed `retention_bytes`, but not the newest.
 Result<SetAsideCounts> expire_set_aside(FileSystem& fs, const std::string& dir, int64_t now_ms,
-                                        std::optional<int64_t> retention_ms);
+                                        std::optional<int64_t> retention_ms, std::optional<int64_t> retention_bytes);
 
 }  // namespace kz::storage

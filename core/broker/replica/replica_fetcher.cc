@@ -354,7 +354,10 @@ void ReplicaFetcher::resume(const TopicPartition& tp, uint64_t generation, Statu
   f->busy = false;
   if (!status) {
     if (status.error().code != Errc::kCancelled) {
-      log_.error("Cannot truncate {}-{}: {}", tp.topic, tp.partition, error_text(status.error()));
+      log_.error("Cannot truncate {}-{}: {}{}", tp.topic, tp.partition, error_text(status.error()),
+                 status.error().code == Errc::kDiskFull
+                     ? ". The records are set aside first, which needs up to twice segment.bytes: free up disk space"
+                     : "");
     }
     return delay(tp, *f);
   }

@@ -100,6 +100,37 @@ TEST_CASE("a log is not truncated while its committed records cannot be saved") 
   CHECK(f.disk.present(f.saved));
 }
 
+TEST_CASE("setting records aside does not take the last free space of the disk") {
+  LogFixture f;
+  const auto log = f.create();
+  const Slice batch = batch_of(1, kTime, {}, 100'000);
+  REQUIRE(append(*log, batch));
+  const auto copy_bytes = static_cast<int64_t>(batch.size());
+  f.disk.set_capacity(f.disk.used_bytes() + copy_bytes * 3 / 2);
+  CHECK_FALSE(truncate(*log, 0));
+  CHECK(log->log_end_offset() == 1);
+  f.disk.set_capacity(f.disk.used_bytes() + copy_bytes * 2);
+  CHECK(truncate(*log, 0));
+}
+
+TEST_CASE("retention.bytes deletes the oldest tails, but not the newest one or committed records") {
+  CommittedLogFixture f;
+  for (const Offset offset : {9, 8, 3}) REQUIRE(truncate(*f.log, offset));
+  const std::string older = f.dir + "/set-aside-tail-9-10";
+  const std::string newer = f.dir + "/set-aside-tail-8-9";
+  REQUIRE(f.disk.set_modified(older, kTime));
+  REQUIRE(f.disk.set_modified(newer, kTime + 1));
+  f.config.retention_ms = -1;
+  for (const int batches : {2, 0}) {
+    f.config.retention_bytes = batches * static_cast<int64_t>(batch_of(1).size());
+    f.log->set_config(f.config);
+    delete_old_segments(*f.log, kTime + 2);
+    CHECK(f.disk.present(older) == (batches == 2));
+    CHECK(f.disk.present(newer));
+    CHECK(f.log->has_set_aside_records());
+  }
+}
+
 TEST_CASE("the log of a deleted topic is moved into the directory of the new topic's log") {
   ManagerFixture f;
   const TopicPartition tp{"t", 0};
