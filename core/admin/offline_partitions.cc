@@ -11,6 +11,16 @@
 #include "core/kafka/message/offset_for_leader_epoch.h"
 
 namespace kz::admin {
+namespace {
+
+// An available ISR member would lead, unless it may have lost records. Then the controller needs every replica.
+void mark_awaited(OfflinePartition& partition) {
+  const bool needs_all = std::ranges::none_of(partition, &OfflineReplica::in_sync) ||
+                         std::ranges::any_of(partition, [](const auto& r) { return r.in_sync && r.available; });
+  for (OfflineReplica& r : partition) r.awaited = !r.available && (r.in_sync || needs_all);
+}
+
+}  // namespace
 
 void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const OfflineReplica& replica) {
   using boost::json::value;
@@ -36,10 +46,7 @@ OfflinePartition offline_partition(const TopicPartition& tp, const client::Parti
                    .running = running,
                    .available = running && std::ranges::count(partition.offline, id) == 0});
   }
-  // An available ISR member would lead, unless it may have lost records. Then the controller needs every replica.
-  const bool needs_all =
-      partition.isr.empty() || std::ranges::any_of(out, [](const auto& r) { return r.in_sync && r.available; });
-  for (OfflineReplica& r : out) r.awaited = !r.available && (r.in_sync || needs_all);
+  mark_awaited(out);
   return out;
 }
 
@@ -61,36 +68,62 @@ Task<std::vector<OfflinePartition>> describe_offline_partitions(Client& client, 
   const auto responses =
       co_await client.send_each<kafka::OffsetForLeaderEpochResponse>("describeLogEnds", 1, std::move(requests));
   std::map<BrokerId, kafka::BrokerLogReports> reports;
+  std::set<std::pair<TopicPartition, BrokerId>> unavailable;
   for (const auto& response : responses) {
-    if (response.second) reports[response.first] = kafka::read_log_reports(response.second->body);
+    if (!response.second) continue;
+    reports[response.first] = kafka::read_log_reports(response.second->body);
+    for (const auto& topic : response.second->body.topics) {
+      for (const auto& p : topic.partitions) {
+        if (p.error_code == kafka::ErrorCode::kReplicaNotAvailable ||
+            p.error_code == kafka::ErrorCode::kKafkaStorageError)
+          unavailable.emplace(TopicPartition{topic.topic, p.partition}, response.first);
+      }
+    }
   }
   for (OfflinePartition& partition : out) {
-    for (OfflineReplica& r : partition) r.end = reports[r.broker][r.tp];
+    // The metadata does not list every replica without a log, for example one that has a log of a deleted topic.
+    for (OfflineReplica& r : partition) {
+      r.available = r.available && !unavailable.contains({r.tp, r.broker});
+      r.end = reports[r.broker][r.tp];
+    }
+    mark_awaited(partition);
   }
   co_return std::move(out);
 }
 
-std::string unclean_election_preview(const OfflinePartition& partition) {
+Task<AdminResult<bool>> controller_compares_logs(Client& client, TopicPartition tp) {
+  kafka::OffsetForLeaderEpochRequest request = kafka::log_end_request({tp});
+  Route route = Route::controller();
+  KZ_ADMIN_TRY(const auto response, client.send<kafka::OffsetForLeaderEpochResponse>(
+                                        "describeLogEnds", std::move(route), 1, std::move(request)));
+  // Only Apache's brokers respond that they cannot report.
+  const kafka::BrokerLogReports reports = kafka::read_log_reports(response.body);
+  co_return !reports.contains(tp) || reports.at(tp).has_value();
+}
+
+std::string unclean_election_preview(const OfflinePartition& partition, bool compares_logs) {
   const std::string name = partition.front().tp.text();
-  std::vector<BrokerId> candidates, absent;
+  std::vector<BrokerId> candidates;
   kafka::ReplicaLogReports reports;
   for (const OfflineReplica& r : partition) {
-    if (r.available) {
-      candidates.insert(r.in_sync ? candidates.begin() : candidates.end(), r.broker);
-      reports[r.broker] = r.end;
-    } else {
-      absent.push_back(r.broker);
-    }
+    if (!r.available) continue;
+    candidates.insert(r.in_sync ? candidates.begin() : candidates.end(), r.broker);
+    reports[r.broker] = r.end;
   }
   if (candidates.empty()) return name + ": no replica is available, so it stays offline";
-  const BrokerId leader = kafka::best_log(candidates, reports);
+  const BrokerId leader = compares_logs ? kafka::best_log(candidates, reports) : candidates.front();
   const kafka::LogReport& end = reports[leader];
   std::string text = fmt::format("{}: broker {} would lead", name, leader);
   if (end) text += fmt::format(" ({})", kafka::log_end_text(*end));
-  if (absent.empty()) return text;
-  return text + fmt::format("; {} on broker{} {} would be lost",
-                            end ? fmt::format("any records at offset {} and later", end->offset) : "any newer records",
-                            absent.size() == 1 ? "" : "s", fmt::join(absent, ", "));
+  // The loss can start below the leader's end offset, because another replica may have a later epoch.
+  std::vector<BrokerId> ahead;
+  for (const OfflineReplica& r : partition) {
+    if (r.broker != leader && (!end || !r.end || kafka::best_log({leader, r.broker}, reports) != leader))
+      ahead.push_back(r.broker);
+  }
+  if (ahead.empty()) return text;
+  return text + fmt::format("; any newer records on broker{} {} would be lost", ahead.size() == 1 ? "" : "s",
+                            fmt::join(ahead, ", "));
 }
 
 }  // namespace kz::admin

@@ -36,7 +36,10 @@ OfflinePartition offline_partition(const TopicPartition& tp, const client::Parti
 // a kz broker. `topics` must outlive the task.
 Task<std::vector<OfflinePartition>> describe_offline_partitions(Client& client, const Topics& topics);
 
-// Returns a sentence that names the replica that an unclean election by kz's controller would choose, and the loss.
-std::string unclean_election_preview(const OfflinePartition& partition);
+// Returns whether the controller is a kz broker, which elects the best log. `tp` is any partition that exists.
+Task<AdminResult<bool>> controller_compares_logs(Client& client, TopicPartition tp);
+
+// Returns a sentence that names the replica that an unclean election would choose, and those that may have more.
+std::string unclean_election_preview(const OfflinePartition& partition, bool compares_logs);
 
 }  // namespace kz::admin

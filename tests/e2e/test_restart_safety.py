@@ -1,4 +1,5 @@
 """Brokers that come back with less data than they had, and copies of a running broker's directory."""
+import contextlib
 import json
 import os
 import shutil
@@ -8,12 +9,14 @@ import urllib.request
 import pytest
 
 import kafka_cluster
+import kafkawire
 import kzlib
 import lossy_restart
 from lossy_restart import create, produce
 
 # Frozen brokers must keep their sessions, also on a slow machine.
 CONFIG = "zookeeper.session.timeout.ms=20000\ncontrolled.shutdown.max.retries=0\n"
+UNCLEAN_ELECTION = "leader-election", "--election-type", "unclean", "--all-topic-partitions"
 
 
 @pytest.fixture
@@ -60,6 +63,16 @@ def fail_to_start(cluster, broker):
     broker.start(wait=False)
     assert broker.process.p.wait(kzlib.LIMIT) == 1
     broker.extra = extra
+
+
+def offline_in_metadata(broker):
+    with contextlib.closing(kafkawire.Connection(broker.port)) as connection:
+        return connection.ask("Metadata", 5, Topics=[dict(Name="t")])["Topics"][0]["Partitions"][0]["OfflineReplicas"]
+
+
+def offline_replicas(cluster):
+    found = json.loads(cluster.tool("status", "-o", "json", check=1).stdout)["offline_replicas"]
+    return [(r["state"], r["end_offset"], r["awaited"]) for r in found if r["partition"] == "t-0"]
 
 
 def wait_equal_logs(cluster):
@@ -125,11 +138,13 @@ def test_the_last_isr_member_does_not_lead_with_an_empty_disk(cluster, remedy):
                    lambda: any("replicas on broker 0 as offline" in b.process.output() for b in cluster.brokers))
     cluster.wait_everywhere("no leader", "t", lambda found: found[0][0] == -1)
     assert cluster.logs("t", 0) == {1: full_log, 2: full_log}
-    status = cluster.tool("status", check=1)
-    assert "its data is missing" in status.stdout + status.stderr
+    kzlib.wait_for("the metadata to list the replica as offline", lambda: offline_in_metadata(last) == [0])
+    assert "its data is missing" in cluster.tool("status", check=1).stdout
+    assert offline_replicas(cluster)[0] == ("no log", None, True)
+    assert "t-0: broker 1 would lead" in cluster.tool(*UNCLEAN_ELECTION, "--dry-run", check=0).stdout
 
     if remedy == "unclean election":
-        cluster.tool("leader-election", "--election-type", "unclean", "--all-topic-partitions", check=0)
+        cluster.tool(*UNCLEAN_ELECTION, check=0)
     else:
         last.stop()
         shutil.rmtree(last.data)
@@ -200,21 +215,24 @@ def test_the_best_log_leads_when_the_last_isr_member_lost_records(cluster):
     shorten_log(second, full_log, 0.6)
     last.start()
     second.start()
-
-    def replicas():
-        found = json.loads(cluster.tool("status", "-o", "json", check=1).stdout)["offline_replicas"]
-        return [(r["state"], r["end_offset"], r["awaited"]) for r in found if r["partition"] == "t-0"]
-
-    kzlib.wait_for("both replicas to report", lambda: [end is not None for _, end, _ in replicas()] == [True, True, False])
-    (_, short, _), (_, longer, _), absent = replicas()
+    kzlib.wait_for("both replicas to report", lambda: [end is not None for _, end, _ in offline_replicas(cluster)] == [True, True, False])
+    (_, short, _), (_, longer, _), absent = offline_replicas(cluster)
     assert 0 < short < longer <= lossy_restart.RECORDS and absent == ("down", None, True)
     status = cluster.tool("status", check=1).stdout
     assert "replicas of offline partitions" in status and "start broker 2, or accept data loss" in status
-    preview = cluster.tool("leader-election", "--election-type", "unclean", "--all-topic-partitions", "--dry-run", check=0).stdout
-    assert f"t-0: broker 1 would lead (end offset {longer}, leader epoch 0); any records at offset {longer} and later on broker 2" in preview
+    preview = cluster.tool(*UNCLEAN_ELECTION, "--dry-run", check=0).stdout
+    assert f"t-0: broker 1 would lead (end offset {longer}, leader epoch 0); any newer records on broker 2 would be lost" in preview
 
     third.start()
     assert wait_equal_logs(cluster) == full_log
+
+
+def test_status_shows_that_a_partition_waits_for_a_replica_with_the_log_of_another_topic(cluster):
+    shorten_log(cluster.brokers[0], stop_leader_last(cluster), 0.5)
+    (cluster.brokers[2].data / "t-0" / "partition.metadata").write_text("version: 0\ntopic_id: AAAAAAAAAAcAAAAAAAAABw")
+    for b in cluster.brokers:
+        b.start()
+    kzlib.wait_for("broker 2 alone to be awaited", lambda: [awaited for _, _, awaited in offline_replicas(cluster)] == [False, False, True])
 
 
 def test_followers_save_the_committed_records_that_an_unclean_election_gives_up(cluster):
@@ -223,7 +241,7 @@ def test_followers_save_the_committed_records_that_an_unclean_election_gives_up(
     shorten_log(last, full_log, 0.5)
     last.start()
     cluster.wait_everywhere("no leader", "t", lambda found: found[0][0] == -1)
-    cluster.tool("leader-election", "--election-type", "unclean", "--all-topic-partitions", check=0)
+    cluster.tool(*UNCLEAN_ELECTION, check=0)
     for b in cluster.brokers[1:]:
         b.start()
     kept = wait_equal_logs(cluster)

@@ -1,4 +1,6 @@
 """A kz broker restarts with less data, and an Apache broker becomes the next controller."""
+import contextlib
+
 import pytest
 
 import kafka_cluster
@@ -20,3 +22,19 @@ def test_no_acknowledged_record_is_lost_under_an_apache_controller(kz, tmp_path,
         assert lossy_restart.controller(cluster).implementation == release
     finally:
         cluster.close()
+
+
+def test_the_preview_of_an_unclean_election_names_the_leader_that_an_apache_controller_elects(kz, tmp_path):
+    with contextlib.closing(kafka_cluster.Cluster(kz, tmp_path, ["kz", "kz", "kz", "3.4.0"], "zookeeper.session.timeout.ms=20000\n")) as cluster:
+        cluster.tool("topics", "--create", "--topic", "t", "--replica-assignment", "0:1:2", check=0)
+        cluster.wait_in_sync("t")
+        for b in cluster.brokers[:3]:
+            lossy_restart.produce(cluster, 10)
+            b.stop()
+        for b in cluster.brokers[:2]:
+            b.start()
+        elect = "leader-election", "--election-type", "unclean", "--all-topic-partitions"
+        preview = cluster.tool(*elect, "--dry-run", check=0).stdout
+        assert "broker 0 would lead" in preview and "any newer records on brokers 1, 2 would be lost" in preview
+        cluster.tool(*elect, check=0)
+        cluster.wait_everywhere("the previewed leader", "t", lambda found: found[0][0] == 0)

@@ -167,9 +167,12 @@ void preview_unclean_election(Tool& tool, const std::optional<std::set<TopicPart
   if (!on_terminal && !tool.options.has("dry-run")) return;
   const auto offline = tool.session.run(find_offline_partitions);
   if (!offline) return tool.print_notice("The loss cannot be previewed: " + offline.error().message);
+  if (offline->empty()) return;
+  const auto compares = tool.session.run(admin::controller_compares_logs, offline->front().front().tp);
+  if (!compares) return tool.print_notice("The loss cannot be previewed: " + compares.error().message);
   for (const admin::OfflinePartition& partition : *offline) {
     if (!partitions || partitions->contains(partition.front().tp))
-      tool.print_notice(admin::unclean_election_preview(partition));
+      tool.print_notice(admin::unclean_election_preview(partition, *compares));
   }
 }
 

@@ -68,6 +68,13 @@ Task<> Controller::on_leader_and_isr_response(BrokerId broker, LeadershipResult 
   co_await resume_deletion_of(std::move(deleting));
   if (fresh.empty()) co_return;
   state_log_.info("Mark {} replicas on broker {} as offline", fresh.size(), broker);
+  // The state of a partition without a leader may not change, but its metadata must list the offline replica.
+  std::vector<TopicPartition> leaderless;
+  for (const auto& [tp, id] : fresh) {
+    const ControllerContext::Partition* p = context_.partition(tp);
+    if (p && p->leadership && p->leadership->leader == kNoLeader) leaderless.push_back(tp);
+  }
+  if (!leaderless.empty()) batch_.add_update_metadata(context_.live_brokers(), leaderless);
   co_await on_replicas_offline(std::move(fresh));
 }
 
