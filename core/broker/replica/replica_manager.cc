@@ -196,7 +196,9 @@ bool ReplicaManager::missing_log_has_leader() const {
 KafkaResult<std::shared_ptr<PartitionLog>> ReplicaManager::open_log(const LeaderAndIsrPartition& requested) {
   const TopicPartition& tp = requested.tp;
   // The controller sets is_new whenever it resumes a reassignment, also for an added replica that is already in sync.
-  const bool may_have_records = requested.leader_epoch > 0 && std::ranges::count(requested.isr, self_) > 0;
+  // Without a leader, any replica may have the best log, perhaps in a directory that is offline.
+  const bool may_have_records =
+      requested.leader_epoch > 0 && (requested.leader < 0 || std::ranges::count(requested.isr, self_) > 0);
   const bool is_new = requested.is_new && (!may_have_records || planted_bugs.trust_is_new);
   const bool safe_to_start_empty = is_new || (requested.leader >= 0 && requested.leader != self_);
   const bool blocked = missing_logs_.with([&](auto& missing) {

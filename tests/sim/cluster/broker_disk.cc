@@ -68,6 +68,7 @@ void SimBroker::check_recovery() {
     const auto log = store().find(tp);
     if (!log) return serving_ && !has_failed_directory() && (holes_.erase(tp), true);
     holes_.erase(tp);
+    if (has_failed_directory() && log_directories(disk_, tp).size() > 1) return true;  // the other one has the records
     if (log->log_end_offset() < offset && offset > committed_.deletable_below(tp)) {
       committed_.fail(
           fmt::format("{}: broker {} recovered its log up to {}, but its disk had committed records up to {}",

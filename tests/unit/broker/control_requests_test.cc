@@ -62,6 +62,20 @@ TEST_CASE("LeaderAndIsr reads the topic's config before it creates the log") {
   CHECK(n.data.store.logs.empty());
 }
 
+TEST_CASE("while a directory is offline, an added replica gets an empty log only if its partition has a leader") {
+  for (const BrokerId leader : {-1, 9}) {
+    Node n;
+    n.data.store.has_offline_directory = true;
+    auto request = lead("w", 0, 3);
+    auto& state = request.topic_states[0].partition_states[0];
+    state.leader = leader;
+    state.isr = {9};
+    state.replicas = {9, kSelf};
+    n.call<kafka::LeaderAndIsrResponse>(request);
+    CHECK(n.data.store.logs.empty() == (leader < 0));
+  }
+}
+
 TEST_CASE("control requests with a stale controller epoch are rejected") {
   Node n;
   CHECK(n.call<kafka::UpdateMetadataResponse>(metadata("seen", kSelf)).error_code == ErrorCode::kNone);

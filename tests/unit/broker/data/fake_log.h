@@ -246,8 +246,8 @@ class FakeStore final : public LogStore {
     return it == logs.end() ? nullptr : it->second;
   }
   Result<std::shared_ptr<PartitionLog>> get_or_create(const TopicPartition& tp, const LogConfig& config, kafka::Uuid id,
-                                                      bool) override {
-    if (fail_creation) return fail(Errc::kIo, "disk");
+                                                      bool is_new) override {
+    if (fail_creation || (has_offline_directory && !is_new)) return fail(Errc::kIo, "disk");
     auto& log = logs[tp];
     if (!log) log = std::make_shared<FakeLog>(tp, id, config);
     return std::shared_ptr<PartitionLog>(log);
@@ -290,6 +290,7 @@ class FakeStore final : public LogStore {
 
   FakeLog& log(const std::string& topic, int32_t partition) { return *logs.at({topic, partition}); }
   std::map<TopicPartition, std::shared_ptr<FakeLog>> logs;
+  bool has_offline_directory = false;
   bool fail_creation = false;
 };
 
