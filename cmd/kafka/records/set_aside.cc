@@ -1,4 +1,4 @@
-#include "cmd/kafka/dump/set_aside.h"
+#include "cmd/kafka/records/set_aside.h"
 
 #include <fmt/format.h>
 
@@ -271,7 +271,7 @@ int run_set_aside(const Invocation& invocation, const Parsed& parsed) {
 const Command kSetAsideCommand{
     .name = "set-aside",
     .aliases = {},
-    .summary = "Show or replay records that a broker has set aside",
+    .summary = "Show or replay records that a broker set aside",
     .synopsis = "DIR [--missing | --replay] [-b HOSTS]",
     .description =
         "Before recovery or a truncation removes valid records from a log, the broker saves them in a directory "
