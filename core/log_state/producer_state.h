@@ -100,8 +100,8 @@ class SnapshotReader {
 };
 
 // Limits the producers in the tables of all logs. Beyond the limit, a table that has more than an equal share forgets
-// its least recently active producers when it gets a new one, as if they had expired. A client therefore affects only
-// partitions that it can write to, and followers and recovery need not know who wrote a batch. Thread-safe.
+// its least recently active producers when it gets a new one, as if they had expired. A table within its share
+// keeps all of them, and followers and recovery need not know who wrote a batch. Thread-safe.
 struct ProducerBudget {
   static constexpr size_t kProducerBytes = 512;  // includes the unused capacity of the hash table
   static constexpr size_t kShareMin = 64;        // producers
