@@ -615,6 +615,16 @@ complete -c kz -n '__fish_seen_subcommand_from dump-log' -l verify-index-only -d
 complete -c kz -n '__fish_seen_subcommand_from dump-log' -l output -x -a '(__kz_values)' -d 'Output format for listings and descriptions'
 complete -c kafka-dump-log -w 'kz dump-log'
 complete -c kafka-dump-log.sh -w 'kz dump-log'
+complete -c kz -n __fish_use_subcommand -f -a set-aside -d 'Show or replay records that a broker set aside'
+complete -c kz -n '__fish_seen_subcommand_from help' -f -a set-aside -d 'Show or replay records that a broker set aside'
+complete -c kz -n '__fish_seen_subcommand_from set-aside' -a '-b'
+complete -c kz -n '__fish_seen_subcommand_from set-aside' -f
+complete -c kz -n '__fish_seen_subcommand_from set-aside' -l bootstrap-server -x -a '(__kz_values)' -d 'Brokers to connect to, as a comma-separated list of host:port'
+complete -c kz -n '__fish_seen_subcommand_from set-aside' -l command-config -r -a '(__kz_values)' -d 'Properties file with admin client settings, such as TLS and SASL'
+complete -c kz -n '__fish_seen_subcommand_from set-aside' -l missing -d 'Show only the records that the partition does not have'
+complete -c kz -n '__fish_seen_subcommand_from set-aside' -l replay -d 'Produce the missing records to the partition'
+complete -c kz -n '__fish_seen_subcommand_from set-aside' -l isolation-level -x -a '(__kz_values)' -d 'read_uncommitted also includes transactional records whose commit marker is not in DIR'
+complete -c kz -n '__fish_seen_subcommand_from set-aside' -l output -x -a '(__kz_values)' -d 'text, value, json or jsonl, as in `kz consume`'
 complete -c kz -n __fish_use_subcommand -f -a replica-verification -d 'Check that replicas hold the same records'
 complete -c kz -n '__fish_seen_subcommand_from help' -f -a replica-verification -d 'Check that replicas hold the same records'
 complete -c kz -n '__fish_seen_subcommand_from replica-verification' -f
