@@ -153,7 +153,8 @@ class LogModel {
         // A new process cannot know which pages a failed sync has dropped. That takes a reboot.
         if (failed) f_.disk.sync_all();
       }
-      if (!f_.disk.present(f_.dir)) expect(stored_ == 0 && f_.disk.create_directories(f_.dir), "no directory", stored_);
+      const bool promised = batches_.lower_bound(stored_) != batches_.begin();
+      if (!f_.disk.present(f_.dir)) expect(!promised && f_.disk.create_directories(f_.dir), "no directory", stored_);
       expect(f_.disk.sync_directory("/data").has_value(), "sync", 0);  // as LogManager does
       const bool faulty = rng_.chance(0.3);
       if (faulty) arm_fault(40);

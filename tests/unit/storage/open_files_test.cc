@@ -170,6 +170,7 @@ TEST_CASE("an append without a free file descriptor is rejected and can be retri
   f.config.segment_bytes = static_cast<int64_t>(batch_of(1).size());
   auto log = f.create();
   REQUIRE(append(*log, batch_of(1)));
+  f.disk.open_files().close_idle(SIZE_MAX);  // only opening a file can fail this way, and a failed sync is fatal
   f.disk.fail_paths("/data", Errc::kTooManyOpenFiles, EMFILE);
   CHECK(append(*log, batch_of(1)).error().code == kafka::ErrorCode::kKafkaStorageError);  // would roll
   CHECK(!log->flush());
