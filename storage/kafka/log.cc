@@ -864,9 +864,13 @@ Status Log::roll(Offset base, int64_t now_ms) {
   KZ_CHECK(marker.create(fs_, directory));
   auto segment = Segment::create(fs_, directory, base, now_ms, preallocate_bytes);
   if (!segment) {
-    const Status removed = marker.remove(fs_, directory);
-    return removed ? std::unexpected(segment.error())
-                   : fail(Errc::kIo, "removing a roll marker", removed.error().detail);
+    if (auto ok = marker.remove(fs_, directory); !ok) return std::unexpected(as_fatal(ok.error()));
+    // The old segment may now grow past `base`, so a power failure must not bring the removed files back.
+    const Status synced = sync_directory_entries();
+    if (!synced && !is_resource_exhausted(synced.error())) return synced;
+    std::lock_guard lock(mutex_);
+    directory_dirty_ = directory_dirty_ || !synced;
+    return std::unexpected(segment.error());
   }
   {
     std::lock_guard lock(mutex_);

@@ -379,6 +379,7 @@ class LogLoader {
       loader_log().warn("Deleting all segments of {} because its end {} is smaller than its start {}",
                         partition_directory(out_.tp), out_.log_end_offset, start_);
       for (const auto& [base, segment] : out_.segments) KZ_CHECK(remove_segment(fs_, dir_, *segment));
+      KZ_CHECK(sync_if_possible(fs_, dir_));  // the next checkpoint omits the log start offset that hides them
       out_.segments.clear();
       out_.epochs.clear();
     }

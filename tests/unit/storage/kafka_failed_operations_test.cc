@@ -179,6 +179,26 @@ TEST_CASE("failed operations: a segment roll followed by a batch that fits the o
   });
 }
 
+TEST_CASE("failed operations: the segment of a failed roll does not return after a power failure") {
+  for (uint64_t seed = 0; seed < 200; ++seed) {
+    LogFixture f(seed);
+    f.environment->is_only_in_sync_replica = [](const TopicPartition&) { return true; };
+    f.config.segment_bytes = 400;
+    f.disk.sync_all();
+    auto log = f.create();
+    REQUIRE(append(*log, batch_of(10)));
+    for (int i = 0; i < 2; ++i) REQUIRE(log->flush());  // the first flush leaves the directory marked as changed
+    f.disk.fail_nth_operation(static_cast<int64_t>(1 + seed % 10), Errc::kDiskFull);
+    std::ignore = append(*log, batch_of(10));
+    f.disk.fail_nth_operation(0);
+    if (!append(*log, batch_of(1)) || !log->flush()) continue;
+    const Offset end = log->log_end_offset();
+    log.reset();
+    f.disk.power_loss();
+    REQUIRE(f.load(false)->log_end_offset() == end);
+  }
+}
+
 TEST_CASE("failed operations: an append that a full disk interrupts leaves no trace") {
   for (uint64_t seed = 1; seed <= 5; ++seed) {
     LogFixture f(seed);

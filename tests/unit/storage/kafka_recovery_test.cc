@@ -300,6 +300,17 @@ TEST_CASE("a log that ends below its checkpointed start offset restarts at that 
   CHECK(append(*log, batch_of(1))->first_offset == 500);
 }
 
+TEST_CASE("segments that recovery deleted below the log start offset do not return after a power failure") {
+  for (uint64_t seed = 1; seed <= 10; ++seed) {
+    LogFixture f(seed);
+    REQUIRE(append(*f.create(), batch_of(3)));
+    f.disk.sync_all();
+    REQUIRE(f.load(false, 0, 6)->log_start_offset() == 6);
+    f.disk.power_loss();
+    CHECK_FALSE(f.disk.present(f.dir + "/00000000000000000000.log"));
+  }
+}
+
 TEST_CASE("the checkpointed log start offset applies to reads and leader epochs") {
   LogFixture f;
   REQUIRE(write_five(f)->close());
