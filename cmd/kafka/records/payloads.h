@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "cmd/kafka/common/client_config.h"
-#include "cmd/kafka/records/java_random.h"
+#include "cmd/kafka/common/java_random.h"
 #include "core/bytes/slab.h"
 
 namespace kz::cmd {
