@@ -61,9 +61,16 @@ Task<> Controller::on_leader_and_isr_response(BrokerId broker, LeadershipResult 
   }
   // A replica returns when a stalled disk has created its log. It may be the only one that can lead.
   std::vector<std::string> deleting;
+  std::vector<PartitionReplica> stopped;  // by a StopReplica that has followed this request
   for (const TopicPartition& tp : returned) {
-    if (context_.queued_for_deletion(tp.topic)) deleting.push_back(tp.topic);
+    if (context_.queued_for_deletion(tp.topic)) {
+      deleting.push_back(tp.topic);
+    } else if (context_.replica_state({tp, broker}) == ReplicaState::kOffline) {
+      stopped.push_back({tp, broker});
+    }
   }
+  replicas_online(stopped);
+  batch_.flush();
   if (!returned.empty()) co_await trigger_online_state_change(std::move(returned));
   co_await resume_deletion_of(std::move(deleting));
   if (fresh.empty()) co_return;

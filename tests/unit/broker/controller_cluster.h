@@ -21,6 +21,8 @@ struct ReceivedRequests {
   kafka::BrokerLogReports log_reports;  // the response to each query, unless it is held for the test
   bool hold_reports = false;
   std::vector<BrokerChannel::ReportsDone> held_reports;
+  bool hold_leadership = false;  // holds the responses to LeaderAndIsr for the test
+  std::vector<BrokerChannel::Done> held_leadership;
   template <class T>
   std::vector<T> all() const {
     std::vector<T> out;
@@ -41,7 +43,9 @@ class RecordingChannel final : public BrokerChannel {
     } else if (auto* s = std::get_if<StopReplicaUpdate>(&request.body)) {
       for (const auto& p : s->partitions) result.partitions.push_back({p.tp, received_.stop_error});
     }
+    const bool hold = received_.hold_leadership && std::holds_alternative<LeaderAndIsrUpdate>(request.body);
     received_.requests.push_back(std::move(request));
+    if (hold) return received_.held_leadership.push_back(std::move(done));
     done(std::move(result));
   }
   void query_log_ends(std::set<TopicPartition>, ReportsDone done) override {

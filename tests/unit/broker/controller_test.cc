@@ -88,6 +88,29 @@ TEST_CASE("the controller adopts an existing state znode of a new partition") {
   CHECK(updates.back().partitions.at(0).leader_epoch == 4);
 }
 
+TEST_CASE("a replica that accepts a role just after it has rejected one is started again") {
+  Cluster c;
+  c.start(1);
+  c.start(2);
+  ReceivedRequests& second = c.received[2];
+  second.hold_leadership = true;
+  c.create_topic("t", {{1, 2}});
+  c.put("/log_dir_event_notification/log_dir_event_0000000000", encode_log_dir_event(2));
+  REQUIRE(second.held_leadership.size() == 2);
+  second.hold_leadership = false;
+  const auto respond = [&](size_t index, kafka::ErrorCode code) {
+    second.requests.clear();
+    LeadershipResult result;
+    result.partitions.push_back({{"t", 0}, code});
+    second.held_leadership[index](std::move(result));
+    c.executor.run();
+  };
+  respond(0, kafka::ErrorCode::kKafkaStorageError);
+  CHECK(second.all<StopReplicaUpdate>().size() == 1);
+  respond(1, kafka::ErrorCode::kNone);
+  CHECK(second.all<LeaderAndIsrUpdate>().size() == 1);
+}
+
 TEST_CASE("partitions can be added to a topic unless it is being deleted") {
   Cluster c;
   c.start(1);
