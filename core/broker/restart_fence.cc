@@ -59,7 +59,9 @@ Task<> skip_used_producer_ids(BrokerId self, const LogStore& logs, ZkPort& zk, c
     std::erase_if(used, [&](int64_t id) { return id < next->start || id - next->start > kSkippedIdsMax; });
     if (used.empty()) break;
     const int64_t highest = std::ranges::max(used);
-    const std::string block = encode_producer_id_block({self, next->start, highest + kMarginIds});
+    // Only the end is used. The block has the usual size, because Apache Kafka cannot read one of 2^31 ids or more.
+    const int64_t end = highest + kMarginIds;
+    const std::string block = encode_producer_id_block({self, end - kProducerIdBlockSize + 1, end});
     ZkRequest write = node.ok() ? ZkRequest::set(zkpath::kProducerIdBlock, block, node.stat.version)
                                 : ZkRequest::create(zkpath::kProducerIdBlock, block);
     const ZkResult written = co_await zk_send(zk, std::move(write));
@@ -67,7 +69,7 @@ Task<> skip_used_producer_ids(BrokerId self, const LogStore& logs, ZkPort& zk, c
     co_return logger.warn(
         "This broker's logs have producer id {}, which ZooKeeper has not issued, as after a restore from a backup. {}",
         highest,
-        written.ok() ? fmt::format("New producers get ids above {}", highest + kMarginIds)
+        written.ok() ? fmt::format("New producers get ids above {}", end)
                      : fmt::format("Cannot update {}: {}", zkpath::kProducerIdBlock, zk_code_name(written.code)));
   }
 }

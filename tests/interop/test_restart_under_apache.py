@@ -1,9 +1,12 @@
 """A kz broker restarts with less data, and an Apache broker becomes the next controller."""
 import contextlib
+import time
 
 import pytest
 
 import kafka_cluster
+import kafkawire
+import kzlib
 import lossy_restart
 
 
@@ -38,3 +41,21 @@ def test_the_preview_of_an_unclean_election_names_the_leader_that_an_apache_cont
         assert "broker 0 would lead" in preview and "any newer records on brokers 1, 2 would be lost" in preview
         cluster.tool(*elect, check=0)
         cluster.wait_everywhere("the previewed leader", "t", lambda found: found[0][0] == 0)
+
+
+def test_apache_issues_producer_ids_after_kz_has_skipped_many(kz, tmp_path):
+    forged_id = 1 << 33
+    with contextlib.closing(kafka_cluster.Cluster(kz, tmp_path, ["kz"])) as cluster:
+        broker, = cluster.brokers
+
+        def ask(name, version, **fields):
+            with contextlib.closing(kafkawire.Connection(broker.port)) as connection:
+                return connection.ask(name, version, **fields)
+
+        cluster.create_topic("t", 1, 1)
+        records = kafkawire.batch((None, b"x", int(time.time() * 1000)), producer=forged_id, epoch=0, sequence=0)
+        ask("Produce", 7, Acks=-1, TimeoutMs=kzlib.LIMIT * 1000, TopicData=[dict(Name="t", PartitionData=[dict(Index=0, Records=records)])])
+        for broker.implementation in "kz", "3.4.0":
+            broker.stop()
+            broker.start()
+        kzlib.wait_for("a producer id", lambda: ask("InitProducerId", 1, TransactionalId=None, TransactionTimeoutMs=1000)["ProducerId"] > forged_id)
