@@ -1,5 +1,6 @@
 """`kz set-aside --replay` restores the records that a partition lacks, and no others."""
 import contextlib
+import gzip
 import itertools
 import shutil
 import struct
@@ -13,6 +14,8 @@ from kafka_cluster import Cluster
 
 START_MS = int(time.time() * 1000)
 NUMBERS = itertools.count()
+BATCH_HEADER_BYTES = 61
+GZIP, TRANSACTIONAL = 1, 16  # batch attributes
 
 
 @pytest.fixture(scope="module")
@@ -57,6 +60,22 @@ def test_replay_produces_each_missing_record_once(cluster, stored, saved, policy
     for _ in range(2):
         cluster.tool("set-aside", directory, "--replay", check=0)
         assert cluster.tool("consume", topic, check=0).stdout.split() == before + missing.split()
+
+
+def test_replay_compresses_a_record_that_fits_the_topic_only_then(cluster):
+    topic, directory = prepare(cluster, "", "", "max.message.bytes=1000")
+    record = None, b"x" * 5000, START_MS
+    body = gzip.compress(kafkawire.batch(record)[BATCH_HEADER_BYTES:])
+    (directory / f"{0:020}.log").write_bytes(kafkawire.batch(record, attributes=GZIP, body=body))
+    assert "You can now delete" in cluster.tool("set-aside", directory, "--replay", check=0).stdout
+    assert cluster.tool("consume", topic, check=0).stdout == "x" * 5000 + "\n"
+
+
+def test_replay_does_not_advise_deleting_records_that_it_left_out(cluster):
+    _, directory = prepare(cluster, "", "")
+    (directory / f"{0:020}.log").write_bytes(kafkawire.batch((None, b"x", START_MS), producer=1, epoch=0, sequence=0, attributes=TRANSACTIONAL))
+    assert "You can now delete" not in cluster.tool("set-aside", directory, "--replay", check=0).stdout
+    assert "Produced 1 record" in cluster.tool("set-aside", directory, "--replay", "--isolation-level", "read_uncommitted", check=0).stdout
 
 
 def test_replay_rejects_a_topic_of_the_same_name_in_another_cluster(cluster, kz, tmp_path):

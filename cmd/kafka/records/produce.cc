@@ -332,8 +332,10 @@ std::expected<ClientConfig, ToolError> produce_client_config(const Parsed& optio
   return config;
 }
 
-std::expected<std::unique_ptr<RecordSink>, ToolError> open_sink(const Parsed& options, const std::string& topic) {
-  KZ_TRY(const ClientConfig config, produce_client_config(options));
+std::expected<std::unique_ptr<RecordSink>, ToolError> open_sink(const Parsed& options, const std::string& topic,
+                                                                const std::string& compression = "none") {
+  KZ_TRY(ClientConfig config, produce_client_config(options));
+  config.set_default("compression.type", compression);
   auto setup = producer_setup(config);
   if (!setup) return std::unexpected(ToolError(setup.error()));
   setup->kafka.allow_auto_topic_creation = false;
@@ -379,9 +381,9 @@ int run_produce(const Invocation& invocation, const Parsed& parsed) {
 
 }  // namespace
 
-std::expected<size_t, ToolError> produce_records(Tool& tool, const std::string& topic,
+std::expected<size_t, ToolError> produce_records(Tool& tool, const std::string& topic, const std::string& compression,
                                                  const std::function<Done(const SendRecord&)>& source) {
-  KZ_TRY(const auto sink, open_sink(tool.options, topic));
+  KZ_TRY(const auto sink, open_sink(tool.options, topic, compression));
   const auto delivered = [&]() -> Done {
     auto failure = sink->failure();
     return failure ? std::unexpected(std::move(failure->error)) : Done{};

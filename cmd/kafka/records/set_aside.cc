@@ -218,15 +218,23 @@ Done for_each_missing_record(Tool& tool, const SavedRecords& saved, const std::f
 }
 
 Done replay_set_aside(Tool& tool, const SavedRecords& saved) {
+  // A record may fit the topic's max.message.bytes only if it is compressed again.
+  kafka::Codec codec = kafka::Codec::kNone;
+  KZ_CHECK(saved.for_each_batch([&](const storage::BatchScan::Batch& batch) {
+    if (batch.info.magic == 2) codec = std::max(codec, kafka::BatchView(batch.bytes).codec());
+    return Done{};
+  }));
   const auto source = [&](const SendRecord& send) {
     return for_each_missing_record(tool, saved, [&](admin::Record r) {
       const auto timestamp_ms = r.timestamp_ms < 0 ? std::nullopt : std::optional(r.timestamp_ms);
       return send({r.partition, timestamp_ms, std::move(r.key), std::move(r.value), std::move(r.headers)});
     });
   };
-  KZ_TRY(const size_t count, produce_records(tool, saved.tp.topic, source));
-  tool.out.line(fmt::format("Produced {} record{} to {}. You can now delete {}.", count, count == 1 ? "" : "s",
-                            storage::partition_directory(saved.tp), saved.dir));
+  KZ_TRY(const size_t count, produce_records(tool, saved.tp.topic, std::string(kafka::codec_name(codec)), source));
+  // The transactions that were left out may have been committed, and this may be their only copy.
+  tool.out.line(fmt::format(
+      "Produced {} record{} to {}. {} {}.", count, count == 1 ? "" : "s", storage::partition_directory(saved.tp),
+      saved.skipped.empty() ? "You can now delete" : "Transactional records were left out and remain in", saved.dir));
   return {};
 }
 
