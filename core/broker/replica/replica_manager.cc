@@ -192,15 +192,26 @@ bool ReplicaManager::missing_log_has_leader() const {
   });
 }
 
+namespace {
+
+// The controller sets is_new whenever it resumes a reassignment, also for an added replica that is already in sync.
+// Without a leader, any replica may have the best log, perhaps in a directory that is offline.
+bool is_new_replica(const LeaderAndIsrPartition& requested, BrokerId self) {
+  const bool may_have_records =
+      requested.leader_epoch > 0 && (requested.leader < 0 || std::ranges::count(requested.isr, self) > 0);
+  return requested.is_new && (!may_have_records || planted_bugs.trust_is_new);
+}
+
+bool may_start_empty(const LeaderAndIsrPartition& requested, BrokerId self) {
+  return is_new_replica(requested, self) || (requested.leader >= 0 && requested.leader != self);
+}
+
+}  // namespace
+
 // Opens or creates the log of a partition that is not hosted yet.
 KafkaResult<std::shared_ptr<PartitionLog>> ReplicaManager::open_log(const LeaderAndIsrPartition& requested) {
   const TopicPartition& tp = requested.tp;
-  // The controller sets is_new whenever it resumes a reassignment, also for an added replica that is already in sync.
-  // Without a leader, any replica may have the best log, perhaps in a directory that is offline.
-  const bool may_have_records =
-      requested.leader_epoch > 0 && (requested.leader < 0 || std::ranges::count(requested.isr, self_) > 0);
-  const bool is_new = requested.is_new && (!may_have_records || planted_bugs.trust_is_new);
-  const bool safe_to_start_empty = is_new || (requested.leader >= 0 && requested.leader != self_);
+  const bool safe_to_start_empty = may_start_empty(requested, self_);
   const bool blocked = missing_logs_.with([&](auto& missing) {
     if (safe_to_start_empty) missing.erase(tp);
     return missing.contains(tp);
@@ -222,7 +233,7 @@ KafkaResult<std::shared_ptr<PartitionLog>> ReplicaManager::open_log(const Leader
   }
   const LogConfig config = store_.config_of ? store_.config_of(tp.topic) : LogConfig{};
   auto log = stale ? store_.replace_stale(tp, requested.topic_id)
-                   : store_.get_or_create(tp, config, requested.topic_id, is_new);
+                   : store_.get_or_create(tp, config, requested.topic_id, is_new_replica(requested, self_));
   if (log) return std::move(*log);
   log_.error("Cannot open the log of {}-{}: {} {}", tp.topic, tp.partition, log.error().what, error_text(log.error()));
   return std::unexpected(ErrorCode::kKafkaStorageError);
@@ -237,8 +248,14 @@ ErrorCode ReplicaManager::apply_one(const LeaderAndIsrPartition& requested, Lead
       (requested.leader == self_ && std::ranges::count(requested.isr, self_) != 1))
     return ErrorCode::kInvalidRequest;
   std::shared_ptr<Partition> partition = find(requested.tp.topic, requested.tp.partition);
+  if (partition && partition->log().offline()) return ErrorCode::kKafkaStorageError;
+  // A replica outlives its topic if it has missed the StopReplica of a reassignment.
+  if (partition && is_other_topic(partition->topic_id(), requested.topic_id) && may_start_empty(requested, self_)) {
+    stop_hosting(requested.tp.topic, {requested.tp.partition});
+    change.resigned.push_back(requested.tp);
+    partition = nullptr;
+  }
   if (partition) {
-    if (partition->log().offline()) return ErrorCode::kKafkaStorageError;
     if (requested.leader_epoch <= partition->state().leader_epoch) return ErrorCode::kStaleControllerEpoch;
   } else {
     // The name becomes a directory name: "../x" would escape log.dirs, and a failed mkdir takes the directory offline.

@@ -96,6 +96,17 @@ TEST_CASE("a RequestContext destroyed without a response closes its connection")
   CHECK(outcome->closed);
 }
 
+TEST_CASE("a replica of a new topic replaces a running replica of a deleted topic with its name") {
+  DataFixture f;
+  LeaderAndIsrUpdate update;
+  update.partitions.push_back({{"t", 0}, {1, 1}, 5, 8, 3, {8}, 0, {7, 8}, false});
+  REQUIRE(f.broker->become_leader_or_follower(update).partitions.at(0).code == ErrorCode::kNone);
+  update.partitions[0] = {{"t", 0}, {2, 2}, 5, 7, 0, {7, 8}, 0, {7, 8}, true};
+  CHECK(f.broker->become_leader_or_follower(update).partitions.at(0).code == ErrorCode::kNone);
+  CHECK(f.broker->replicas().find("t", 0)->topic_id() == kafka::Uuid{2, 2});
+  CHECK(f.broker->replicas().find("t", 0)->state().is_leader);
+}
+
 TEST_CASE("LeaderAndIsr validates leader epochs, topic ids and the assignment") {
   DataFixture f;
   LeaderAndIsrUpdate update;
