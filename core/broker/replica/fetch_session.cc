@@ -96,8 +96,13 @@ void FetchSession::update(const kafka::FetchRequest& request) {
       key.partition = params.partition;
       const auto [cached, inserted] = by_key_.try_emplace(key);
       if (inserted) cached->second = add(key, params);
-      cached->second->params = params;
-      activate(*cached->second);
+      Entry& entry = *cached->second;
+      // The fetcher may have ignored the last response, if it has truncated its log or changed its role since.
+      if (params.fetch_offset < entry.params.fetch_offset ||
+          params.current_leader_epoch != entry.params.current_leader_epoch)
+        entry.high_watermark_ = -1;
+      entry.params = params;
+      activate(entry);
     }
   }
   std::vector<Entries::iterator> forgotten;

@@ -47,6 +47,20 @@ struct SessionFixture : DataFixture {
   }
 };
 
+TEST_CASE("a fetcher that has truncated or learned a leader epoch gets the high watermark again") {
+  SessionFixture f;
+  f.append(0);
+  auto diverged = fetch_at(0, 2);
+  diverged.last_fetched_epoch = 0;
+  const auto first = f.fetch(request(0, 0, {diverged}));
+  REQUIRE(first.responses.at(0).partitions.at(0).diverging_epoch.end_offset == 1);
+  auto at_end = fetch_at(0, 1);
+  CHECK(partitions_of(f.fetch(request(first.session_id, 1, {at_end}))) == Ints{0});
+  CHECK(partitions_of(f.fetch(request(first.session_id, 2, {at_end}))) == Ints{});
+  at_end.current_leader_epoch = 0;
+  CHECK(partitions_of(f.fetch(request(first.session_id, 3, {at_end}))) == Ints{0});
+}
+
 TEST_CASE("an incremental fetch returns only changed partitions and rotates their order") {
   for (const int16_t version : std::initializer_list<int16_t>{7, 12, 13}) {
     SessionFixture f;
