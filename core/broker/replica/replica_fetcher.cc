@@ -211,6 +211,10 @@ void ReplicaFetcher::process_partition(const TopicPartition& tp, PartitionFetchS
     if (f.reported_log_start < std::max(data.log_start_offset, log.log_start_offset())) add_to_session(tp, f);
     return;
   }
+  // The leader's log starts inside a batch that overlaps the end of this log, which has nothing else to keep.
+  if (const Offset end = log.log_end_offset();
+      data.log_start_offset >= end && log.log_start_offset() < end && Reader(data.records.slice().bytes()).i64() < end)
+    return truncate_fully(tp, f, data.log_start_offset);
   appends_.emplace(++last_append_, Append{tp, f.generation, data.high_watermark, data.log_start_offset});
   if (const auto& traffic = f.partition->traffic()) {
     traffic->all().add(TopicMetric::kReplicationBytesIn, static_cast<int64_t>(data.records.size()));
@@ -338,8 +342,10 @@ void ReplicaFetcher::truncate(const TopicPartition& tp, PartitionFetchState& f, 
 }
 
 void ReplicaFetcher::truncate_fully(const TopicPartition& tp, PartitionFetchState& f, Offset start) {
-  log_.info("Truncating {}-{} fully: the leader's log start offset {} is above the local log end offset", tp.topic,
+  log_.info("Truncating {}-{} fully: the leader's log start offset {} is beyond the local records", tp.topic,
             tp.partition, start);
+  f.busy = true;
+  session_.remove_partition(tp);
   f.partition->log().truncate_fully_and_start_at(
       start, f.epoch, [tp, generation = f.generation, alive = alive_, &executor = executor_](Status done) {
         executor.post([=] {

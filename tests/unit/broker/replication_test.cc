@@ -217,6 +217,36 @@ TEST_CASE("a follower reports a log start offset that its own retention has adva
   CHECK(reported == 3);
 }
 
+TEST_CASE("a follower starts over if the leader's log starts inside a batch that overlaps its own") {
+  for (const Offset base_offset : {0, 1}) {
+    ReplicationFixture f;
+    client::test::FakeCluster leaders(f.connector);
+    leaders.on<kafka::FetchRequest, kafka::FetchResponse>(
+        [](const kafka::FetchRequest&, int16_t) { return std::optional<kafka::FetchResponse>{}; });
+    const auto batch_at = [](Offset offset, int records) {
+      kafka::BatchBuilder builder({.base_offset = offset});
+      for (int i = 0; i < records; ++i) builder.append(1, std::nullopt, as_bytes(std::string_view("record")));
+      return builder.finish();
+    };
+    f.set_leader(0, -1, 6);
+    FakeLog& copy = f.store.log("t", 0);
+    copy.append_as_follower(batch_at(0, 1), 6, {}, [](const AppendResult&) {});
+    copy.set_high_watermark(1);
+    f.set_leader(0, 1, 7);
+
+    kafka::FetchResponse response;
+    response.responses.emplace_back().topic = "t";
+    auto& partition = response.responses[0].partitions.emplace_back();
+    partition.high_watermark = base_offset + 2;
+    partition.log_start_offset = 1;
+    partition.records = Chain(batch_at(base_offset, 2));
+    const auto poll = leaders.last_request;
+    leaders.reply(poll.conn, poll.id, poll.version, response);
+    f.executor.advance(ms(10));
+    CHECK(copy.restarted_at.has_value() == (base_offset == 0));
+  }
+}
+
 TEST_CASE("a follower fetches only after the previous epoch's truncation has completed") {
   ReplicationFixture f;
   client::test::FakeCluster leaders(f.connector);

@@ -158,7 +158,11 @@ class FakeLog final : public PartitionLog {
     end_ = std::min(end_.load(), offset);
     done({});
   }
-  void truncate_fully_and_start_at(Offset, LeaderEpoch, ChangeDone done) override { done({}); }
+  std::optional<Offset> restarted_at;
+  void truncate_fully_and_start_at(Offset start, LeaderEpoch, ChangeDone done) override {
+    restarted_at = start;
+    done({});
+  }
   Status set_log_start_offset(Offset offset) override {
     start_ = offset;
     return {};
