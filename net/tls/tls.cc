@@ -60,7 +60,9 @@ Error TlsTransport::error_of(int why) {
     const int reason = ERR_GET_REASON(code);
     const long verdict = SSL_get_verify_result(ssl_);
     const char* text = ERR_reason_error_string(code);
-    if (reason == SSL_R_CERTIFICATE_VERIFY_FAILED && verdict != X509_V_OK) text = tls::verify_error_text(verdict);
+    // After a bad signature, the first error is that of the crypto library, which only says "EVP lib".
+    const bool failed_verification = reason == SSL_R_CERTIFICATE_VERIFY_FAILED || ERR_GET_LIB(code) != ERR_LIB_SSL;
+    if (failed_verification && verdict != X509_V_OK) text = tls::verify_error_text(verdict);
     if (reason == SSL_R_WRONG_VERSION_NUMBER || reason == SSL_R_HTTP_REQUEST || reason == SSL_R_HTTPS_PROXY_REQUEST) {
       text = kNoTls;
     }
