@@ -51,6 +51,7 @@ void SimBroker::after_step() {
   if (broker_ && broker_->broker() && !committed_.violation()) {
     const SimDisk::Inspection inspection(disk_);
     if (serving_ || !broker_->broker()->replicas().all().empty()) check_recovery();
+    check_failed_writes();
     for (const auto& partition : broker_->broker()->replicas().all()) {
       if (partition->topic_partition().topic != kafka::kTransactionsTopic) check(*partition);
     }

@@ -84,6 +84,7 @@ class SimBroker {
   void prepare_disk();        // for a boot
   void check_recovery();
   void swap_disk(Disk disk);
+  void check_failed_writes();
   void corrupt_file();
   void remove_duplicates();
   void start();
@@ -103,6 +104,7 @@ class SimBroker {
   SimDisk disk_;
   std::map<std::string, std::string> backup_;  // file contents by path
   std::optional<Disk> next_disk_;
+  int64_t partial_writes_ = 0;  // at the last check
   bool corrupts_file_ = false;
   bool has_duplicates_ = false;  // the last start failed because two logs of a partition have diverged
   // The first batch that a fault has destroyed since the log was loaded. Recovery may drop everything after it.

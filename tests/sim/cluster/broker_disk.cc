@@ -78,6 +78,16 @@ void SimBroker::check_recovery() {
   });
 }
 
+void SimBroker::check_failed_writes() {
+  if (std::exchange(partial_writes_, disk_.partial_writes()) == disk_.partial_writes()) return;
+  for (const auto& partition : broker_->broker()->replicas().all()) {
+    if (partition->log().offline()) continue;
+    const TopicPartition& tp = partition->topic_partition();
+    const std::string segment = find_invalid_segment(disk_, store().directory_of(tp) + "/" + tp.text());
+    if (!segment.empty()) committed_.fail(fmt::format("a failed write of broker {} left bytes in {}", id_, segment));
+  }
+}
+
 void SimBroker::abandon() {
   note("ABANDONED");
   abandoned_ = true;

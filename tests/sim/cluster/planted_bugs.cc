@@ -71,8 +71,6 @@ constexpr ClusterBug kClusterBugs[] = {
      [](ClusterScenario& s) {
        s.replication_factor = s.min_insync = 1;
        s.disk_fault_share = 0.7;
-       s.outage_share = 0.2;
-       s.settings["log.roll.ms"] = "100";  // before the retry overwrites the partial batch
        s.bugs.keep_torn_batch = true;
      }},
     {"follower-skips-flush", 10,
@@ -89,7 +87,7 @@ constexpr ClusterBug kClusterBugs[] = {
        s.operations = {AdminOperation::kChangePolicy, AdminOperation::kReassign};
        s.bugs.judge_gaps_by_policy = true;
      }},
-    {"trust-is-new", 100,
+    {"trust-is-new", 700,
      [](ClusterScenario& s) {
        s.replication_factor = s.min_insync = 1;
        s.operations = {AdminOperation::kReassign};

@@ -20,20 +20,38 @@ std::vector<std::string> files_below(SimDisk& disk, const std::string& directory
   return out;
 }
 
-StoredLog read_stored_log(SimDisk& disk, const std::string& directory) {
-  StoredLog out;
+namespace {
+
+// Adds the valid batches of each segment to `out`. Returns a segment that has more than zeros after them, or "".
+std::string read_segments(SimDisk& disk, const std::string& directory, StoredLog& out) {
+  std::string invalid;
   for (const std::string& path : files_below(disk, directory)) {
     const bool set_aside = path.rfind('/') != directory.size();
     if (set_aside || !(path.ends_with(".log") || path.ends_with(".log.swap"))) continue;
     const std::string contents = disk.contents(path);
-    for (std::string_view rest = contents; rest.size() >= kafka::kBatchHeaderSize;) {
+    std::string_view rest = contents;
+    while (rest.size() >= kafka::kBatchHeaderSize) {
       const kafka::BatchView batch(as_bytes(rest));
       if (batch.magic() != 2 || !batch.whole() || !batch.crc_ok()) break;
       out.try_emplace(batch.base_offset(), rest.substr(0, static_cast<size_t>(batch.size())));
       rest.remove_prefix(static_cast<size_t>(batch.size()));
     }
+    if (rest.find_first_not_of('\0') != std::string_view::npos) invalid = path;
   }
+  return invalid;
+}
+
+}  // namespace
+
+StoredLog read_stored_log(SimDisk& disk, const std::string& directory) {
+  StoredLog out;
+  read_segments(disk, directory, out);
   return out;
+}
+
+std::string find_invalid_segment(SimDisk& disk, const std::string& directory) {
+  StoredLog ignored;
+  return read_segments(disk, directory, ignored);
 }
 
 std::vector<std::string> log_directories(SimDisk& disk, const TopicPartition& tp) {

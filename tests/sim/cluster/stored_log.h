@@ -15,6 +15,8 @@ using StoredLog = std::map<Offset, std::string>;  // whole batches, by base offs
 // Returns the batches of each segment file up to its first invalid one. Causes no disk faults.
 StoredLog read_stored_log(SimDisk& disk, const TopicPartition& tp);
 StoredLog read_stored_log(SimDisk& disk, const std::string& directory);
+// Returns the path of a segment that has more than zeros after its valid batches, or "".
+std::string find_invalid_segment(SimDisk& disk, const std::string& directory);
 // Returns the partition's directories, the most recent log first. An interrupted move can leave two.
 std::vector<std::string> log_directories(SimDisk& disk, const TopicPartition& tp);
 // Returns the paths of all files below `directory`, sorted. The root is "". Causes no disk faults.

@@ -95,6 +95,7 @@ class SimDisk final : public storage::FileSystem {
   int64_t slow_operations() const;
   int64_t syncs() const;  // File::sync calls that succeeded
   int64_t failed_syncs() const { return failed_syncs_; }
+  int64_t partial_writes() const { return partial_writes_; }
   int64_t used_bytes() const;
   // Returns the file's contents, including unsynced writes. The file must exist.
   std::string contents(const std::string& path) const;
@@ -131,6 +132,7 @@ class SimDisk final : public storage::FileSystem {
   int64_t slow_operations_ = 0;
   int64_t syncs_ = 0;
   int64_t failed_syncs_ = 0;
+  int64_t partial_writes_ = 0;
   int64_t fail_at_ = 0;
   Errc fail_at_code_ = Errc::kIo;
   bool stats_count_ = false;

@@ -40,6 +40,7 @@ class SimFile final : public File {
     // A failed write may still write a prefix of its data.
     if (!status && !disk_.interrupted_ && status.error().code != Errc::kDiskFull) return status;
     if (!status) bytes.resize(disk_.rng_.below(bytes.size() + 1));
+    if (!status) ++disk_.partial_writes_;
     overlay(inode_->data, position, bytes);
     inode_->edits.push_back({position, std::move(bytes), std::nullopt});
     ++inode_->mtime_ms;
