@@ -79,19 +79,18 @@ class Log4jReader {
   const std::set<std::string>& ignored() const { return ignored_; }
 
  private:
-  std::string expand(std::string_view text, int depth) const {
-    constexpr int kDepthMax = 5;  // a variable may refer to itself
-    const size_t open = text.find("${"), close = text.find('}', open);
-    if (close == std::string_view::npos || depth > kDepthMax) return std::string(text);
-    const std::string name(text.substr(open + 2, close - open - 2));
-    const std::string found = properties_.contains(name) ? properties_.at(name)
-                              : keys_.contains(name)     ? keys_.at(name)
-                                                         : "";
-    return std::string(text.substr(0, open)) + expand(found, depth + 1) + expand(text.substr(close + 1), depth);
-  }
-
+  // Returns the key's value with its variables replaced.
   std::string value(const std::string& key) const {
-    return keys_.contains(key) ? std::string(trim(expand(keys_.at(key), 0))) : "";
+    constexpr int kReplacementsMax = 32;  // a variable may refer to itself
+    std::string text = keys_.contains(key) ? keys_.at(key) : "";
+    for (int i = 0; i < kReplacementsMax; ++i) {
+      const size_t open = text.find("${"), close = text.find('}', open);
+      if (close == std::string::npos) break;
+      const std::string name = text.substr(open + 2, close - open - 2);
+      const auto& source = properties_.contains(name) ? properties_ : keys_;
+      text.replace(open, close + 1 - open, source.contains(name) ? source.at(name) : "");
+    }
+    return std::string(trim(text));
   }
 
   // The value of an unknown key may be a password.

@@ -4,7 +4,9 @@
 // snapshot; the contents of those files; then the segment.
 #include "core/base/check.h"
 #include "core/kafka/record/builder.h"
+#include "storage/kafka/clean_shutdown.h"
 #include "storage/kafka/log.h"
+#include "storage/kafka/names.h"
 #include "storage/kafka/recovery.h"
 #include "tests/sim/lib/sim_disk.h"
 
@@ -46,6 +48,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (size < kHead) return 0;
   std::string rest(reinterpret_cast<const char*>(data) + kHead, size - kHead);
   sim::SimDisk disk(1);
+  disk.put(std::string("/d/") + storage::kCleanShutdownName, rest);
   const std::string stem = "/d/t-0/00000000000000000000";
   const char* const suffixes[] = {".index", ".timeindex", ".txnindex", ".snapshot"};
   for (size_t i = 0; i < std::size(suffixes); ++i) {
@@ -54,6 +57,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     rest.erase(0, length);
   }
   disk.put(stem + ".log", rest);
+  (void)storage::RollMarker::parse(rest);
+  (void)storage::read_clean_shutdown_run(disk, "/d");
   const bool clean = (data[0] & 1) != 0;
   const auto log = open_log(disk, clean);
   search(*log);
