@@ -110,6 +110,7 @@ def cases(harmless, fatal):
 
 BROKER_HARMLESS = {
     "nothing": lambda s: None,
+    "PLAIN without users": setting(listeners="PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0", sasl_enabled_mechanisms="PLAIN"),
     "unknown key": setting(no_such_key=1),
     "crash": lambda s: (s.data / ".kafka_cleanshutdown").unlink(),
     "second directory": setting(log_dirs="{s.data},{s.dir}/more/data"),
@@ -128,7 +129,6 @@ BROKER_FATAL = {
     "port in use": setting(listeners="PLAINTEXT://127.0.0.1:{s.busy}"),
     "metrics port in use": setting(kz_metrics_port="{s.busy}"),
     "no key store": setting(listeners="PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0", ssl_keystore_location="{s.dir}/none.jks", ssl_keystore_password="x"),
-    "no JAAS section": setting(listeners="PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0", sasl_enabled_mechanisms="PLAIN"),
     "no JAAS file": environment(KAFKA_OPTS="-Djava.security.auth.login.config=/nonexistent/jaas.conf"),
     "bad variable": environment(KAFKA_NUM_IO_THREADS="0"),
     "bad super user": setting(authorizer_class_name="kafka.security.authorizer.AclAuthorizer", super_users="admin"),

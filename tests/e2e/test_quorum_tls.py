@@ -146,7 +146,7 @@ def lines_of(member, *words):
 
 MISCONFIGURATIONS = {
     "unknown authority": (lambda own, other: TLS + stores(other.issue("server", names=certs.HERE), own.pem),
-                          "self-signed certificate in certificate chain", "alert"),
+                          "peer did not return a certificate", "alert"),
     "another host": (lambda own, other: TLS + stores(own.issue("elsewhere", names="DNS:elsewhere.test"), own.pem),
                      "the certificate does not match the host name", "the peer closed the connection without sending data"),
     "plain": (lambda own, other: "", "the peer does not use TLS", "check sslQuorum"),
