@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "core/broker/replica/truncation.h"
+#include "core/bytes/reader.h"
 #include "core/log_state/log_divergence.h"
 
 namespace kz::broker {
@@ -15,6 +17,13 @@ void propagate_offsets(const PartitionLog& log, PartitionLog& copy) {
   const Offset start = log.log_start_offset();
   if (start > copy.log_start_offset() && start <= copy.high_watermark()) (void)copy.set_log_start_offset(start);
 }
+
+// Whether a batch of `log` contains the offset before `end`.
+bool has_batch_before(PartitionLog& log, const LogStore& store, Offset end) {
+  const Result<LogReadInfo> read = log.read(end - 1, 1, INT64_MAX, true);
+  const Result<Slice> batch = read ? store.load(read->records) : std::unexpected(read.error());
+  return batch && batch->size() >= sizeof(Offset) && Reader(batch->bytes()).i64() < end;
+}
 }  // namespace
 
 void copy_round(const std::shared_ptr<Partition>& partition, const std::shared_ptr<PartitionLog>& copy,
@@ -27,13 +36,13 @@ void copy_round(const std::shared_ptr<Partition>& partition, const std::shared_p
   const Offset copy_end = copy->log_end_offset();
   const Offset common = log_state::find_divergence(log, *copy);
   const Offset start = log.log_start_offset();
-  if (common < start || common < copy_end) {
-    auto on_truncated = [done = std::move(done)](Status ok) mutable {
-      done(ok ? CopyRound{} : CopyRound{Next::kFailed, 0, "failed to truncate the future log"});
+  const auto on_truncated = [&done] {
+    return [then = std::move(done)](Status ok) mutable {
+      then(ok ? CopyRound{} : CopyRound{Next::kFailed, 0, "failed to truncate the future log"});
     };
-    if (common < start) return copy->truncate_fully_and_start_at(start, kNoRole, std::move(on_truncated));
-    return copy->truncate_to(common, kNoRole, std::move(on_truncated));
-  }
+  };
+  if (common < start) return copy->truncate_fully_and_start_at(start, kNoRole, on_truncated());
+  if (common < copy_end) return copy->truncate_to(common, kNoRole, on_truncated());
   const Result<LogReadInfo> read = log.read(copy_end, max_bytes, end, true);
   if (!read) {
     // The records were deleted or truncated in the meantime.
@@ -49,6 +58,10 @@ void copy_round(const std::shared_ptr<Partition>& partition, const std::shared_p
   // appended after them, find_divergence() could not detect them.
   if (log.log_end_offset() < end || log.epoch_for_offset(end - 1) != last_epoch) return done({});
   if (!records) return done({Next::kFailed, 0, "failed to read the current log"});
+  // The last condition is false once the tail has been copied again.
+  if (copy_end > start && tail_may_be_stale(*copy, records->bytes(), log.high_watermark()) &&
+      !has_batch_before(log, store, copy_end))
+    return copy->truncate_to(copy->high_watermark(), kNoRole, on_truncated());
   const auto bytes = static_cast<int64_t>(records->size());
   auto appended = [partition, copy, bytes, end, done = std::move(done)](AppendResult result) mutable {
     if (!result) return done({Next::kFailed, 0, "failed to append to the future log"});

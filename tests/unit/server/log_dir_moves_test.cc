@@ -116,6 +116,24 @@ TEST_CASE("the future log drops records that are truncated and replaced during a
   CHECK(BatchView(as_bytes(second)).leader_epoch() == 5);
 }
 
+TEST_CASE("the future log drops a stale tail that a compaction gap hides") {
+  Moves f({.threads = 1, .round_bytes = 1});
+  const auto log = f.host(kTp, 1, 4);
+  const auto add = [&](Offset offset, LeaderEpoch epoch) {
+    REQUIRE(follow(*log, batch_of(1, kTime, {.base_offset = offset, .leader_epoch = epoch}), epoch));
+  };
+  for (Offset o = 0; o < 3; ++o) add(o, 4);
+  f.alter({{kTp, "/b"}});
+  f.disk();
+  f.disk();
+  REQUIRE(f.m->future_of(kTp).log->log_end_offset() == 2);
+  REQUIRE(truncate(*log, 1, 4));
+  add(5, 5);  // the leader has compacted the start of its epoch away
+  f.run();
+  REQUIRE(f.m->directory_of(kTp) == "/b");
+  CHECK(base_offsets(log->read(0, INT64_MAX, INT64_MAX, true)->records) == std::vector<Offset>{0, 5});
+}
+
 TEST_CASE("the future log follows truncation, DeleteRecords and a full reset of the current log") {
   Moves f({.threads = 1, .round_bytes = 1});  // a batch a round
   const auto log = f.host(kTp, 1, 4);
