@@ -25,6 +25,7 @@ void Isr::become_leader(BrokerId self, const std::vector<BrokerId>& replicas, st
                         bool led_before) {
   KZ_ASSERT_MSG(std::ranges::find(isr, self) != isr.end(), "the leader is in the ISR");
   std::vector<Follower> before = std::exchange(followers_, {});
+  self_ = self;
   committed_ = std::move(isr);
   pending_.reset();
   for (const BrokerId id : replicas) {
@@ -132,7 +133,7 @@ std::optional<std::vector<BrokerId>> Isr::shrink(Offset leader_end, TimePoint no
   std::vector<BrokerId> remaining = committed_;
   std::erase_if(remaining, [&](BrokerId id) {
     const auto f = std::ranges::find(followers_, id, &Follower::id);
-    return f != followers_.end() && !is_caught_up(*f, leader_end, now, lag_max);
+    return f == followers_.end() ? id != self_ : !is_caught_up(*f, leader_end, now, lag_max);
   });
   if (remaining.size() == committed_.size()) return std::nullopt;
   pending_ = std::move(remaining);

@@ -58,7 +58,7 @@ class Isr {
 
   // Each of these returns the ISR to propose to the controller, or nullopt. A proposal stays pending until commit() or
   // abort_pending(). expand() adds `follower` if it has reached both the high watermark and the start offset of the
-  // leader epoch. shrink() removes the followers that have not caught up within lag_max.
+  // leader epoch. shrink() removes the followers that have not caught up within lag_max, and former replicas.
   std::optional<std::vector<BrokerId>> expand(BrokerId follower, Offset high_watermark, Offset epoch_start);
   std::optional<std::vector<BrokerId>> shrink(Offset leader_end, TimePoint now, Duration lag_max);
   // The pending ISR, if any.
@@ -79,6 +79,7 @@ class Isr {
   bool is_caught_up(const Follower& f, Offset leader_end, TimePoint now, Duration lag_max) const;
   bool in_maximal_isr(BrokerId id) const;
 
+  BrokerId self_ = -1;
   std::vector<Follower> followers_;
   std::vector<BrokerId> committed_;
   std::optional<std::vector<BrokerId>> pending_;

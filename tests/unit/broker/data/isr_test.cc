@@ -69,6 +69,11 @@ TEST_CASE("isr: a lagging follower is removed, but holds back the high watermark
   CHECK(isr.replicated_offset(20, second(12), kLag) == 20);
 }
 
+TEST_CASE("isr: a member that is no longer a replica is removed") {
+  Isr isr = three({0, 1, 7});
+  CHECK(isr.shrink(0, second(0), kLag) == Ids{0, 1});
+}
+
 TEST_CASE("isr: a follower that always reaches the previous fetch's log end offset stays in sync") {
   Isr isr = three({0, 1});
   CHECK_FALSE(isr.shrink(0, second(0), kLag));
