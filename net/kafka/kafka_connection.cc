@@ -52,6 +52,7 @@ class ReplyOnce final : public Reply {
  private:
   void claim() { KZ_ASSERT_MSG(!completed_.exchange(true), "a request was completed twice"); }
   void complete(std::optional<Chain> body, bool close = false) {
+    if (connection_->server_closed()) return;  // a pending request may outlive the reactor
     KafkaConnection::Response response{request_, std::move(body), close, throttle_time_};
     Reactor& reactor = connection_->reactor();
     if (reactor.on_thread()) {
@@ -151,6 +152,8 @@ void KafkaConnection::on_closed(Error why, std::string) {
 }
 
 // Responses are sent in request order.
+bool KafkaConnection::server_closed() const { return server_->connections_closed; }
+
 void KafkaConnection::complete(Response response) {
   if (closed()) return;
   if (response.request != first_waiting_) {

@@ -22,6 +22,8 @@ class KafkaConnection final : public Connection {
   KafkaConnection(Reactor& reactor, SecuredSocket socket, ConnectionOptions options, ConnectionInfo info,
                   std::shared_ptr<SocketServer::Impl> server, KafkaWorker& worker);
   ~KafkaConnection() override { close(); }  // close while server_ still keeps the memory pool alive
+  // Whether the server has closed all connections. Thread-safe.
+  bool server_closed() const;
   // Joins the memory budget of its traffic class and starts reading.
   void open();
 

@@ -246,6 +246,7 @@ void SocketServer::close() {
   impl_->closed = true;
   stop_accepting();
   impl_->close_all("");
+  impl_->connections_closed = true;
 }
 
 size_t SocketServer::connections() const { return impl_->count.load(); }

@@ -75,7 +75,8 @@ struct SocketServer::Impl : std::enable_shared_from_this<SocketServer::Impl> {
   std::vector<Bound> listeners;  // first reactor's thread only
   bool accepting = false;        // first reactor's thread only
   size_t next_worker = 0;
-  bool closed = false;  // accessed only by the thread that stops the server
+  bool closed = false;                          // accessed only by the thread that stops the server
+  std::atomic<bool> connections_closed{false};  // by close(); the reactors may be gone after that
   std::atomic<size_t> count{0};
   std::atomic<size_t> in_use{1};  // the number of workers that get new connections
   ConnectionQuota quota;
