@@ -128,7 +128,9 @@ void SimBroker::check(broker::Partition& partition) {
   // the start of the epoch.
   const bool lags_in_cleaned_log =
       scenario_.cleaner_removes_records(tp.topic) && !state.is_leader && seen.high_watermark < committed_.end(tp);
-  if (end < std::min(seen.high_watermark, committed_.first_loss(tp)) && !lags_in_cleaned_log) {
+  // A log restarts at the base offset of the batch that contains the leader's log start offset.
+  const bool was_deleted = seen.high_watermark <= committed_.deletable_below(tp);
+  if (end < std::min(seen.high_watermark, committed_.first_loss(tp)) && !lags_in_cleaned_log && !was_deleted) {
     return committed_.fail(fmt::format("{}: broker {} truncated its log to {}, below its high watermark {}", tp.text(),
                                        id_, end, seen.high_watermark));
   }

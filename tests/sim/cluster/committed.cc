@@ -102,10 +102,14 @@ void Committed::holds(BrokerId broker, LeaderEpoch leads_in, const TopicPartitio
   const bool leader = leads_in >= 0 && leads_in >= known.loss_epoch;
   if (leads_in >= 0 && !leader && scenario_.elects_uncleanly()) exposes(tp, bytes);
   if (!leader && view.last_offset() >= known.first_loss) return;
+  // After a loss, a leader's first batch may start among deleted records that another leader wrote.
+  if (leader && first >= known.first_loss && first < deletable_below(tp) && view.last_offset() + 1 >= end(tp))
+    known.batches.erase(known.batches.lower_bound(first), known.batches.end());
   if (first < end(tp)) {
     const auto it = known.batches.find(view.last_offset());
     if (it != known.batches.end() && matches(tp, it->second, as_text(bytes))) return;
     if (view.last_offset() >= known.first_loss && view.last_offset() < deletable_below(tp)) return;
+    if (!leader && first < deletable_below(tp)) return;  // a stale tail that the leader's log start offset has passed
     return fail(fmt::format("{}: on broker {}, offset {} differs from the committed record (epoch {}, expected {})",
                             tp.text(), broker, first, view.leader_epoch(),
                             it == known.batches.end() ? -1 : it->second.view().leader_epoch()));
