@@ -53,6 +53,8 @@ class SimBroker {
   bool has_failed_directory() const;  // requires serving()
   // Returns the offset up to which the disk has the committed records. The broker may be down.
   Offset held(const TopicPartition& tp) { return committed_.held(tp, stored(tp)); }
+  // If its log of `tp` belongs to a deleted topic, stops the broker and removes that log, as its error message asks.
+  void remove_stale_log(const TopicPartition& tp);
   SimDisk& disk() { return disk_; }
   // The controller id in this broker's metadata, or -1.
   BrokerId controller() const;
@@ -105,6 +107,7 @@ class SimBroker {
   std::map<std::string, std::string> backup_;  // file contents by path
   std::optional<Disk> next_disk_;
   int64_t partial_writes_ = 0;  // at the last check
+  std::string stale_log_;       // the directory to remove before the next boot
   bool corrupts_file_ = false;
   bool has_duplicates_ = false;  // the last start failed because two logs of a partition have diverged
   // The first batch that a fault has destroyed since the log was loaded. Recovery may drop everything after it.

@@ -55,6 +55,11 @@ void SimBroker::prepare_disk() {
     note(reboots ? "REBOOT" : "DISK REPAIRED");
     reboots ? lose_unsynced_data() : disk_.sync_all();
   }
+  if (const std::string stale = std::exchange(stale_log_, {}); !stale.empty()) {
+    note("REMOVED " + stale);
+    const SimDisk::Inspection inspection(disk_);
+    (void)disk_.remove_tree(stale);
+  }
   if (std::exchange(has_duplicates_, false)) lose_data([this] { remove_duplicates(); });
   if (next_disk_) lose_data([this] { swap_disk(*std::exchange(next_disk_, std::nullopt)); });
   if (std::exchange(corrupts_file_, false)) lose_data([this] { corrupt_file(); });
@@ -115,6 +120,13 @@ void SimBroker::swap_disk(Disk disk) {
     for (const auto& [path, contents] : backup_) disk_.put(path, contents);
   }
   disk_.sync_all();
+}
+
+void SimBroker::remove_stale_log(const TopicPartition& tp) {
+  const auto log = serving() ? store().find(tp) : nullptr;
+  if (!log || committed_.is_current(tp.topic, log->topic_id())) return;
+  stale_log_ = store().directory_of(tp) + "/" + tp.text();
+  stop();
 }
 
 // What the error message asks the operator to do.

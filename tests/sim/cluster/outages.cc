@@ -131,6 +131,11 @@ std::set<BrokerId> ClusterFaults::blocked_brokers() const {
 
 // Only the steps of docs/reference/restarts.md. Anything more would hide a partition that stays offline without cause.
 std::vector<TopicPartition> ClusterFaults::repair() {
+  for (const TopicPartition& tp : topic_exists() ? partitions() : std::vector<TopicPartition>()) {
+    const auto state = zk_.state(tp);
+    if (state && state->leader >= 0 && !brokers_[state->leader]->partition(tp.partition, tp.topic))
+      brokers_[state->leader]->remove_stale_log(tp);
+  }
   const std::set<BrokerId> blocked_before = std::exchange(blocked_, blocked_brokers());
   bool calm = true;
   for (const auto& [id, broker] : brokers_) {
