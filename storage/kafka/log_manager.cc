@@ -947,6 +947,8 @@ void LogManager::complete_move(const TopicPartition& tp, int64_t rest_max_bytes,
   const Entry current = entry_of(logs_, tp);
   const Entry future = entry_of(futures_, tp);
   if (!current.log || !future.log) return done(fail(Errc::kNotFound, "current or future replica"));
+  // A power failure during the move may have lost the copy's partition.metadata.
+  if (auto ok = future.log->set_topic_id(current.log->topic_id()); !ok) return done(std::unexpected(ok.error()));
   // Do the slow flush now, before the final step blocks appends.
   if (auto ok = future.log->flush(); !ok) return done(std::unexpected(ok.error()));
   const std::string old = current.log->dir();

@@ -131,6 +131,18 @@ TEST_CASE("a future log that replaces a lost current log does not count as compl
   CHECK(f.m->incomplete_logs().contains(kTp));
 }
 
+TEST_CASE("a move restores the topic id of a future log that has lost it") {
+  Moving f;
+  REQUIRE(f.m->move_to(kTp, "/b"));
+  f.log.reset();
+  f.m.reset();
+  REQUIRE(f.disk.remove("/b/" + directories(f.disk, "/b").at(0) + "/partition.metadata"));
+  f.m = f.started();
+  REQUIRE(complete_move(*f.m) == true);
+  CHECK(f.disk.present("/b/t-0/partition.metadata"));
+  CHECK(f.m->find_log(kTp)->flush());
+}
+
 TEST_CASE("a move can be redirected or canceled by requesting another directory") {
   ManagerFixture f;
   auto m = f.started({"/a", "/b", "/c"});
