@@ -3,7 +3,7 @@
 A client that outlives its test disturbs later tests. For example, a producer auto-creates its topic again after the topic was deleted.
 
 The clients of a test are closed before its fixtures are torn down. The clients of a fixture are closed right after that fixture's own
-teardown. A background thread creates clients on behalf of whoever started it, and ends when it uses a closed client.
+teardown. A background thread's clients belong to the test or fixture that started it. The thread ends when it uses a closed client.
 
 Clients are the objects of confluent_kafka, kafka-python and kazoo, and the child processes that were given a server's address."""
 import contextlib
