@@ -68,8 +68,7 @@ FetchTarget PartitionScan::next_fetch() {
   return {tp_, window_ ? window_->next : position_, static_cast<int32_t>(fetch_bytes_)};
 }
 
-bool PartitionScan::add(const client::ConsumedRecord& record, const RecordFilter* filter) {
-  if (record.offset >= (forward() ? stop_ : position_)) return false;
+bool PartitionScan::add(const client::ConsumedRecord& record, bool matches) {
   if (forward()) {
     position_ = record.offset + 1;
     scanned_timestamp_ = record.timestamp;
@@ -78,7 +77,7 @@ bool PartitionScan::add(const client::ConsumedRecord& record, const RecordFilter
     window_->next = record.offset + 1;
     if (!window_->timestamp) window_->timestamp = record.timestamp;
   }
-  if (filter == nullptr || !filter->accepts(record)) return true;
+  if (!matches) return true;
   buffered_bytes_ += records_.emplace_back(Record::copy_of(tp_, record)).bytes();
   if (buffered_bytes_ <= buffer_bytes_) return true;
   overflowed_ = true;

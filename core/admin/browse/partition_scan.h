@@ -12,7 +12,6 @@
 #include "core/admin/browse/cursor.h"
 #include "core/admin/browse/partition_fetcher.h"
 #include "core/admin/browse/record.h"
-#include "core/admin/browse/record_filter.h"
 
 namespace kz::admin {
 
@@ -34,10 +33,11 @@ class PartitionScan {
   // The timestamp of the next record. If that is not known, the timestamp up to which the partition has been scanned.
   std::optional<int64_t> timestamp() const;
 
-  // A fetch consists of next_fetch(), add() for each record until it returns false, and finish_fetch().
-  // Requires !has_record().
+  // A fetch consists of next_fetch(), add() for each record that it wants() until that returns false, and
+  // finish_fetch(). Requires !has_record().
   FetchTarget next_fetch();
-  bool add(const client::ConsumedRecord& record, const RecordFilter* filter);  // null: the record is left out
+  bool wants(Offset offset) const { return offset < (forward() ? stop_ : position_); }
+  bool add(const client::ConsumedRecord& record, bool matches);
   void finish_fetch(const client::FetchedChunk& chunk);
 
   // Frees an oversized record. It will be fetched again, and timestamp() still accounts for it.

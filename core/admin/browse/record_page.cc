@@ -20,7 +20,7 @@ Direction opposite(Direction direction) {
 Task<AdminResult<RecordPage>> read_page(Client& client, PageOptions options) {
   // A previous page is read against the order and then reversed.
   const Direction direction = options.cursor ? options.cursor->direction : options.order;
-  const bool filtered = !options.selection.filter.accepts_all();
+  const bool filtered = !options.selection.filter.accepts_all() || options.selection.predicate;
   ScanOptions scan_options{.selection = std::move(options.selection),
                            .direction = direction,
                            .start = options.start,

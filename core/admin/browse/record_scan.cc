@@ -1,21 +1,19 @@
 #include "core/admin/browse/record_scan.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <boost/json.hpp>
 #include <cstdlib>
 #include <deque>
 #include <functional>
+#include <ranges>
 #include <set>
 
-#include <ranges>
+#include "core/admin/browse/chunk_scan.h"
 #include "core/admin/browse/partition_fetcher.h"
 #include "core/admin/browse/partition_scan.h"
 #include "core/admin/browse/topic_offsets.h"
 #include "core/admin/retries.h"
 #include "core/base/saturating_add.h"
-#include "core/text/byte_size.h"
 
 namespace kz::admin {
 namespace {
@@ -29,32 +27,6 @@ constexpr Duration kLeftOutInterval = ms(1000);
 constexpr Duration kSlowLookupTime = ms(500);
 // A broker that is starting does not know any topic yet. After this time the topic counts as deleted.
 constexpr Duration kUnknownTopicGrace = ms(5000);
-// Decoding yields to the executor after either amount. The clock is read once per kClockCheckBytes, and more often
-// with a costly filter.
-constexpr Duration kDecodeSliceTime = ms(10);
-constexpr int64_t kDecodeSliceBytes = int64_t{4} << 20;
-constexpr int64_t kClockCheckBytes = int64_t{16} << 10;
-
-int64_t consumed_bytes(const client::ConsumedRecord& record) {
-  constexpr size_t kFraming = 7;  // the smallest record of magic 2
-  return static_cast<int64_t>(kFraming + record.key.size() + record.value.size() +
-                              (record.view != nullptr ? record.view->headers.size() : 0));
-}
-
-// An empty header takes two bytes in the log, but far more in a Record.
-constexpr size_t kLeftOutNamedMax = 10;
-
-size_t copied_bytes(const client::ConsumedRecord& record) {
-  const size_t headers = record.view != nullptr ? static_cast<size_t>(record.view->header_count) : 0;
-  return static_cast<size_t>(consumed_bytes(record)) + headers * sizeof(RecordHeader);
-}
-
-AdminError oversized_record_error(const TopicPartition& tp, const client::ConsumedRecord& record, size_t limit) {
-  return AdminError::illegal_state(
-      fmt::format("the record at offset {} of {} takes {} bytes, but the limit for this query is {}; start after it, "
-                  "or read it with `kz consume`",
-                  record.offset, tp.text(), copied_bytes(record), limit));
-}
 
 }  // namespace
 
@@ -85,7 +57,6 @@ class RecordScan::Impl {
                                                 const OffsetsByPartition& first, const OffsetsByPartition& end);
   std::vector<Record> take(RecordLimits limits);
   void add_new_partitions();
-  void note_oversized(const PartitionScan& partition, Offset offset, const std::string& what);
   Task<void> resume_left_out();
   Task<AdminResult<void>> fetch_round();
   Task<AdminResult<void>> decode(PartitionScan& partition, client::FetchedChunk chunk);
@@ -95,7 +66,8 @@ class RecordScan::Impl {
   Client& client_;
   ScanOptions options_;
   PartitionFetcher fetcher_;
-  client::RecordReader reader_{true, kUncompressedBatchBytesMax};
+  const std::shared_ptr<const RecordSelection> selection_ = std::make_shared<RecordSelection>(options_.selection);
+  std::unique_ptr<client::RecordReader> reader_;  // of the previous chunk
   std::deque<PartitionScan> partitions_;
   std::map<int32_t, AdminError> left_out_;
   std::set<std::string> oversized_;  // see ScanProgress::left_out
@@ -108,8 +80,6 @@ class RecordScan::Impl {
   int64_t opened_ms_;               // since the Unix epoch
   std::optional<Retries> retries_;  // from the first failed round until one succeeds
   TimePoint failing_since_;
-  TimePoint slice_started_;
-  int64_t slice_bytes_ = 0;
 };
 
 // The merge order. A partition about which nothing is known comes first, because it could have the next record.
@@ -282,8 +252,6 @@ Task<AdminResult<void>> RecordScan::Impl::fetch_round() {
   for (PartitionScan* partition : wanted) targets.push_back(partition->next_fetch());
   KZ_ADMIN_TRY(std::vector<FetchOutcome> outcomes, fetcher_.fetch(std::move(targets), options_.buffer_bytes));
 
-  slice_started_ = client_.calls().client().executor().clock();
-  slice_bytes_ = 0;
   size_t buffered = 0;
   for (const PartitionScan& partition : partitions_) buffered += partition.buffered_bytes();
   std::optional<std::pair<TopicPartition, kafka::ErrorCode>> failure;
@@ -332,63 +300,30 @@ Task<AdminResult<void>> RecordScan::Impl::fetch_round() {
   co_return AdminResult<void>();
 }
 
-void RecordScan::Impl::note_oversized(const PartitionScan& partition, Offset offset, const std::string& what) {
-  if (oversized_.size() >= kLeftOutNamedMax) return;
-  const TopicPartition& tp = partition.partition();
-  oversized_.insert(
-      fmt::format("{}: {} is too large for this query; `kz console-consumer --topic {} --partition {} --offset {} "
-                  "--max-messages 1` reads it",
-                  tp.text(), what, tp.topic, tp.partition, offset));
-}
-
+// Works on a copy of the partition, so that the task may be destroyed while a slice runs.
 Task<AdminResult<void>> RecordScan::Impl::decode(PartitionScan& partition, client::FetchedChunk chunk) {
-  const Executor& executor = client_.calls().client().executor();
-  const Offset fetch_offset = chunk.from;
-  const RecordSelection& selection = options_.selection;
-  const int64_t check_bytes = kClockCheckBytes / static_cast<int64_t>(selection.filter.cost_per_byte()) + 1;
-  std::optional<Offset> resume_at;
-  std::optional<AdminError> oversized;
-  const std::function<bool(const client::ConsumedRecord&)> on_record = [&](const client::ConsumedRecord& record) {
-    const int64_t bytes = consumed_bytes(record);
-    const RecordFilter* filter = &selection.filter;
-    if (record.offset < std::max(partition.start(), partition.stop())) {
-      if (copied_bytes(record) > selection.record_bytes_max && selection.skip_oversized) {
-        note_oversized(partition, record.offset,
-                       fmt::format("the record at offset {} ({})", record.offset, format_byte_size(bytes)));
-        filter = nullptr;
-      } else if (copied_bytes(record) > selection.record_bytes_max) {
-        oversized = oversized_record_error(partition.partition(), record, selection.record_bytes_max);
-        return false;
-      }
-      ++progress_.records_scanned;
-      progress_.bytes_scanned += bytes;
-    }
-    if (!partition.add(record, filter)) return false;
-    const int64_t before = std::exchange(slice_bytes_, slice_bytes_ + bytes);
-    if (before / check_bytes == slice_bytes_ / check_bytes) return true;
-    if (slice_bytes_ < kDecodeSliceBytes && executor.clock() - slice_started_ < kDecodeSliceTime) return true;
-    resume_at = record.offset + 1;
-    return false;
-  };
-  while (true) {
-    if (selection.skip_oversized) {
-      reader_.on_oversized_batch = [&](Offset first, Offset last) {
-        note_oversized(partition, first, fmt::format("the compressed batch at offsets {} to {}", first, last));
-      };
-    }
-    std::string error = reader_.read(chunk, on_record);
-    reader_.on_oversized_batch = nullptr;
-    if (!error.empty()) co_return std::unexpected(AdminError::of(kafka::ErrorCode::kCorruptMessage, std::move(error)));
-    if (oversized) co_return std::unexpected(std::move(*oversized));
-    if (!resume_at) break;
-    chunk.from = *std::exchange(resume_at, std::nullopt);
-    co_await client_.sleep(Duration::zero());
-    slice_started_ = executor.clock();
-    slice_bytes_ = 0;
+  if (chunk.records.empty()) {
+    partition.finish_fetch(chunk);
+    co_return AdminResult<void>();
   }
-  chunk.from = fetch_offset;
-  partition.finish_fetch(chunk);
-  co_return AdminResult<void>();
+  const auto scan = std::make_shared<ChunkScan>(selection_, partition, std::move(chunk), std::move(reader_));
+  const std::function<void()> slice = [scan, &clock = client_.calls().client().executor()] { scan->run_slice(clock); };
+  while (!scan->result) {
+    if (selection_->run_slice) {
+      co_await selection_->run_slice(slice);
+    } else {
+      co_await client_.sleep(Duration::zero());
+      slice();
+    }
+  }
+  partition = std::move(scan->partition);
+  reader_ = std::move(scan->reader);
+  progress_.records_scanned += scan->records_scanned;
+  progress_.bytes_scanned += scan->bytes_scanned;
+  for (const std::string& note : scan->oversized) {
+    if (oversized_.size() < kLeftOutNamedMax) oversized_.insert(note);
+  }
+  co_return *scan->result;
 }
 
 // Returns whether retention explains why the partitions were out of range.

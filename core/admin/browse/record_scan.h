@@ -19,8 +19,7 @@
 #include <vector>
 
 #include "core/admin/browse/cursor.h"
-#include "core/admin/browse/record.h"
-#include "core/admin/browse/record_filter.h"
+#include "core/admin/browse/record_selection.h"
 #include "core/admin/client.h"
 
 namespace kz::admin {
@@ -39,19 +38,6 @@ struct LogPosition {
   // Before this offset in each partition. To include the record at N when reading backward, start at N + 1.
   static LogPosition offset(Offset before) { return {.kind = Kind::kOffset, .value = before}; }
   static LogPosition at(OffsetsByPartition before) { return {.kind = Kind::kOffsets, .offsets = std::move(before)}; }
-};
-
-// Which records of a topic to read.
-struct RecordSelection {
-  std::string topic{};
-  std::vector<int32_t> partitions{};  // empty: all
-  // Omits aborted transactions, and ends before the first open transaction (the last stable offset).
-  bool read_committed = true;
-  RecordFilter filter{};
-  // The scan fails with kIllegalState at a record that would take more memory, before it filters or copies the record.
-  size_t record_bytes_max = SIZE_MAX;
-  // Leaves out such a record, or a batch that is too large to decompress, instead; see ScanProgress::left_out.
-  bool skip_oversized = false;
 };
 
 struct ScanOptions {
@@ -77,8 +63,8 @@ struct ScanProgress {
   int64_t offsets_total = 0;    // grows while following
   int64_t offsets_expired = 0;  // skipped because retention deleted them during the scan
   int64_t offsets_held = 0;     // with read_committed: hidden behind open transactions when the scan was opened
-  std::vector<std::string>
-      left_out{};  // one sentence for each of the first few partitions and records that were skipped
+  // One sentence for each of the first few partitions and records that were skipped.
+  std::vector<std::string> left_out{};
 };
 // {"records_scanned", "bytes_scanned", "offsets_done", "offsets_total", "offsets_expired", "offsets_held", "left_out"}
 void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const ScanProgress& progress);

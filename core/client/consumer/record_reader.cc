@@ -81,7 +81,7 @@ std::string RecordReader::read(const FetchedChunk& chunk, const std::function<bo
     if (!batch.control() && batch.transactional() && aborting.contains(batch.producer_id())) continue;
     auto body = kafka::uncompressed_body(chunk.records.sub(at, bytes->size()), decompressor_, limit_);
     if (!body && body.error().code == Errc::kTooLarge && on_oversized_batch) {
-      on_oversized_batch(batch.base_offset(), batch.last_offset());
+      if (!on_oversized_batch(batch.base_offset(), batch.last_offset())) return {};
       continue;
     }
     if (!body) return invalid(chunk.tp, batch.base_offset(), body.error().what);

@@ -43,7 +43,8 @@ class RecordReader {
   explicit RecordReader(bool check_crcs, size_t uncompressed_max = size_t{1} << 30)
       : check_crcs_(check_crcs), limit_(uncompressed_max) {}
   // If set, receives the offsets of each batch that exceeds `uncompressed_max`, which is skipped instead of an error.
-  std::function<void(Offset first, Offset last)> on_oversized_batch;
+  // Reading ends if it returns false.
+  std::function<bool(Offset first, Offset last)> on_oversized_batch;
 
   // Calls `each` for the records in order, until it returns false. Returns "" on success, and otherwise the message of
   // Java's KafkaException.
