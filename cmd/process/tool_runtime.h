@@ -23,6 +23,7 @@ class ToolRuntime {
   ToolRuntime& operator=(const ToolRuntime&) = delete;
 
   Executor& executor() { return reactor_; }
+  net::Reactor& reactor() { return reactor_; }
   Connector& connector() { return *connector_; }
   Rng& rng() { return rng_; }
   // Runs `fn` on the reactor and blocks until it returns.
@@ -42,9 +43,10 @@ class ToolRuntime {
     block_on([&] { return store_result(make_task(), result); });
     return std::move(*result);
   }
+  // The same for a task without a result.
+  void block_on(const std::function<Task<void>()>& make_task);
 
  private:
-  void block_on(const std::function<Task<void>()>& make_task);
   template <class T>
   static Task<void> store_result(Task<T> task, std::optional<T>& result) {
     T value = co_await task;

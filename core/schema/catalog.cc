@@ -25,11 +25,11 @@ int32_t int32_member(const Json& json, std::string_view name) {
 SchemaResult<RegisteredSchema> read_registered_schema(const Json& json) {
   RegisteredSchema schema{.id = int32_member(json, "id"), .text = std::string(json.text_of("schema"))};
   if (schema.text.empty()) return std::unexpected("there is no \"schema\"");
-  if (const std::string_view type = json.text_of("schemaType"); type == "PROTOBUF") {
+  if (const std::string_view type = json.text_of("schemaType"); type == schema_type_name(SchemaType::kProtobuf)) {
     schema.type = SchemaType::kProtobuf;
-  } else if (type == "JSON") {
+  } else if (type == schema_type_name(SchemaType::kJson)) {
     schema.type = SchemaType::kJson;
-  } else if (!type.empty() && type != "AVRO") {
+  } else if (!type.empty() && type != schema_type_name(SchemaType::kAvro)) {
     return std::unexpected(fmt::format("the schemaType {} is not supported", type));
   }
   for (const Json& reference : json.items_of("references")) {
@@ -97,12 +97,16 @@ std::expected<SchemaCatalog::Compiled, LookupError> SchemaCatalog::lookup(const 
   return Compiled{found->schema.id, found->codec->value()};
 }
 
-void SchemaCatalog::add_response(const SchemaKey& key, std::string_view body) {
+SchemaResult<RegisteredSchema> RegisteredSchema::from_response(const SchemaKey& key, std::string_view body) {
   const auto json = Json::parse(body);
   auto schema = json ? read_registered_schema(*json) : std::unexpected(json.error());
-  if (!schema) return add_failure(key, "invalid response of the registry: " + schema.error());
+  if (!schema) return std::unexpected("invalid response of the registry: " + schema.error());
   if (key.kind == SchemaKey::Kind::kId) schema->id = key.number;
-  entries_[key] = std::make_shared<Entry>(Entry{std::move(*schema)});
+  return schema;
+}
+
+void SchemaCatalog::add(const SchemaKey& key, RegisteredSchema schema) {
+  entries_[key] = std::make_shared<Entry>(Entry{std::move(schema)});
 }
 
 void SchemaCatalog::delete_versions(const std::string& subject, int32_t first, int32_t last) {

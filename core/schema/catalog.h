@@ -24,6 +24,9 @@ struct RegisteredSchema {
   SchemaType type = SchemaType::kAvro;
   std::string text{};
   std::vector<Reference> references{};
+
+  // Parses the body of the response to GET key.registry_path().
+  static SchemaResult<RegisteredSchema> from_response(const SchemaKey& key, std::string_view body);
 };
 
 struct LookupError {
@@ -40,8 +43,7 @@ class SchemaCatalog {
   };
   std::expected<Compiled, LookupError> lookup(const SchemaKey& key);
 
-  // Adds the body of the response to GET key.registry_path(). An invalid body counts as a failure.
-  void add_response(const SchemaKey& key, std::string_view body);
+  void add(const SchemaKey& key, RegisteredSchema schema);
   // Makes lookups that need the schema fail with this reason, until forget_failures().
   void add_failure(const SchemaKey& key, std::string reason) { failures_[key] = std::move(reason); }
   void forget_failures() { failures_.clear(); }

@@ -14,6 +14,10 @@ template <class T>
 using SchemaResult = std::expected<T, std::string>;
 
 enum class SchemaType : uint8_t { kAvro, kProtobuf, kJson };
+// The registry's name for the type.
+constexpr std::string_view schema_type_name(SchemaType type) {
+  return type == SchemaType::kAvro ? "AVRO" : type == SchemaType::kProtobuf ? "PROTOBUF" : "JSON";
+}
 
 // The limits for one key or value.
 inline constexpr int kDepthMax = 100;                      // nested records, arrays and maps
@@ -29,7 +33,7 @@ struct NamedSchema {
   std::string text{};
 };
 
-// Not thread-safe. Only Protobuf uses the `message` parameters.
+// Thread-safe. Only Protobuf uses the `message` parameters.
 class Codec {
  public:
   virtual ~Codec() = default;
@@ -42,6 +46,8 @@ class Codec {
   virtual SchemaResult<MessageIndexes> find_message(std::string_view) const {
     return std::unexpected("only a Protobuf schema has messages");
   }
+  // The inverse of find_message(). Returns "" if there is no such message.
+  virtual std::string message_name(const MessageIndexes&) const { return ""; }
 };
 
 }  // namespace kz::schema

@@ -361,6 +361,11 @@ class ProtobufCodec final : public Codec {
                                        join(messages_in(nullptr, false), ", ", full_name)));
   }
 
+  std::string message_name(const MessageIndexes& message) const override {
+    const auto descriptor = message_at(message);
+    return descriptor ? std::string((*descriptor)->full_name()) : "";
+  }
+
  private:
   SchemaResult<const pb::FileDescriptor*> build(pb::FileDescriptorProto file, const std::string& name,
                                                 const ImportReader& read_import, int depth) {

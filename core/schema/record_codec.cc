@@ -28,25 +28,24 @@ struct FramedPart {
   }
 };
 
-SchemaResult<std::string> decode_framed(const Codec& codec, FramedPart framed) {
-  if (codec.type() != SchemaType::kProtobuf) return codec.decode(framed.data, {});
-  KZ_TRY(const MessageIndexes message, framed.take_indexes());
-  return codec.decode(framed.data, message);
-}
-
 MessageIndexes message_or_first(const ChosenSchema& chosen) {
   return chosen.message.empty() && chosen.codec->type() == SchemaType::kProtobuf ? MessageIndexes{0} : chosen.message;
 }
 
-// Avro data without a prefix can look as if it had one. Data must be used up, so a wrong guess rarely decodes.
-SchemaResult<std::string> decode_as_chosen(const ChosenSchema& chosen, FramedPart framed, std::string_view whole) {
-  if (!framed.schema) return chosen.codec->decode(whole, message_or_first(chosen));
-  if (chosen.codec->type() == SchemaType::kProtobuf) {
-    KZ_TRY(const MessageIndexes named, framed.take_indexes());
-    return chosen.codec->decode(framed.data, chosen.message.empty() ? named : chosen.message);
+// Sets the schema's message to the one that the part names, unless it has one.
+SchemaResult<std::string> decode_framed(ChosenSchema& schema, FramedPart framed) {
+  if (framed.schema && schema.codec->type() == SchemaType::kProtobuf) {
+    KZ_TRY(MessageIndexes named, framed.take_indexes());
+    if (schema.message.empty()) schema.message = std::move(named);
   }
-  auto json = chosen.codec->decode(framed.data, {});
-  if (json) return json;
+  schema.message = message_or_first(schema);
+  return schema.codec->decode(framed.data, schema.message);
+}
+
+// Avro data without a prefix can look as if it had one. Data must be used up, so a wrong guess rarely decodes.
+SchemaResult<std::string> decode_as_chosen(ChosenSchema& chosen, const FramedPart& framed, std::string_view whole) {
+  auto json = decode_framed(chosen, framed);
+  if (json || !framed.schema || chosen.codec->type() == SchemaType::kProtobuf) return json;
   auto unprefixed = chosen.codec->decode(whole, {});
   return unprefixed ? unprefixed : json;
 }
@@ -59,14 +58,18 @@ SchemaResult<std::string> decode_framed_by_number(FramedPart framed) {
 DecodedPart decode_part(SchemaCatalog& catalog, const RecordPart& part, const ChosenSchema& chosen, bool by_number) {
   if (!part.data) return {};
   const FramedPart framed = FramedPart::of(part);
+  ChosenSchema used = chosen;
   const auto result = [&](SchemaResult<std::string> json, bool name_schema) -> DecodedPart {
-    if (json) return {std::move(*json), framed.schema};
+    if (json) return {std::move(*json), framed.schema, {}, std::move(used)};
     return {{}, framed.schema, LookupError{(name_schema ? framed.schema->text() + ": " : "") + json.error()}};
   };
-  if (chosen.codec != nullptr) return result(decode_as_chosen(chosen, framed, *part.data), false);
+  if (chosen.codec != nullptr) return result(decode_as_chosen(used, framed, *part.data), false);
   if (framed.schema) {
     const auto found = catalog.lookup(*framed.schema);
-    if (found) return result(decode_framed(*found->codec, framed), true);
+    if (found) {
+      used = {.codec = found->codec, .id = found->id};
+      return result(decode_framed(used, framed), true);
+    }
     if (found.error().missing || !by_number) return {{}, framed.schema, found.error()};
   }
   return by_number ? result(decode_framed_by_number(framed), false) : DecodedPart{};

@@ -26,7 +26,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       KZ_ASSERT(fetches < 2000);
       const auto error = decode_record(catalog, {.protobuf_by_number = true}, topic, {key}, {value, key}).value.error;
       if (!error || !error->missing) break;
-      catalog.add_response(*error->missing, schema);
+      auto response = RegisteredSchema::from_response(*error->missing, schema);
+      if (!response) break;
+      catalog.add(*error->missing, std::move(*response));
     }
   }
 

@@ -61,6 +61,10 @@ class AdminSession {
     return session_.runtime().run([&] { return operation(*admin_, std::move(options)...); });
   }
 
+  // For objects that keep the client between operations. They may use it only on the runtime's reactor.
+  admin::Client& client() { return *admin_; }
+  ToolRuntime& runtime() { return session_.runtime(); }
+
   // The brokers listed in the most recent metadata.
   std::map<BrokerId, client::ClusterNode> brokers();
   // Overrides default.api.timeout.ms, which limits each request including its retries. Does nothing after --timeout.

@@ -64,9 +64,9 @@ std::expected<std::vector<SchemaRegistry>, std::string> SchemaRegistry::configur
   return registries;
 }
 
-net::HttpClient::Request SchemaRegistry::request(const schema::SchemaKey& key) const {
+net::HttpClient::Request SchemaRegistry::request(const std::string& path) const {
   net::HttpClient::Request request = base_;
-  request.url.path += key.registry_path();
+  request.url.path += path;
   return request;
 }
 

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "cmd/kafka/common/client_config.h"
-#include "core/schema/wire_format.h"
 #include "net/http/http_client.h"
 
 namespace kz::cmd {
@@ -18,9 +17,9 @@ class SchemaRegistry {
   // unless it is empty. Reads the key stores. Errors do not contain passwords.
   static std::expected<std::vector<SchemaRegistry>, std::string> configure(ClientConfig config, std::string urls = {});
 
-  // Pass the response to SchemaCatalog::add_response().
-  net::HttpClient::Request request(const schema::SchemaKey& key) const;
-  // Turns HttpClient's error into a reason for SchemaCatalog::add_failure().
+  // A GET request for a path such as "/subjects".
+  net::HttpClient::Request request(const std::string& path) const;
+  // Turns HttpClient's error into a reason for the user.
   std::string failure_text(const std::string& error) const;
   // Whether the error concerns only the schema that was requested, and not the registry as a whole.
   static bool is_not_found(const std::string& error);

@@ -235,14 +235,12 @@ admin::RecordFilter filter_before_decoding(const Parsed& parsed, const std::vect
 std::optional<UsageError> plan_content(const Parsed& parsed, std::vector<admin::RecordCondition> conditions,
                                        ConsumePlan& plan) {
   for (admin::RecordCondition& condition : conditions) {
-    const bool is_key = condition.field == admin::RecordCondition::Field::kKey;
-    (is_key ? plan.content.key.emplace() : plan.content.patterns.emplace_back()) =
-        admin::RecordFilter::compile({std::move(condition)}).value();
+    if (const auto added = plan.content.add(std::move(condition)); !added) return UsageError{added.error().message};
   }
   for (const std::string& text : parsed.all("where")) {
     auto condition = schema::FieldCondition::parse(text);
     if (!condition) return UsageError{"invalid value '" + text + "' for --where", "", condition.error()};
-    plan.content.fields.push_back(std::move(*condition));
+    plan.content.add(std::move(*condition));
   }
   if (!parsed.has("fields")) return std::nullopt;
   const std::vector<std::string> names = comma_list(parsed.get("fields"));

@@ -5,33 +5,10 @@
 #include <string>
 #include <vector>
 
+#include "cmd/kafka/common/content_filter.h"
 #include "cmd/kafka/records/schema_source.h"
-#include "core/admin/browse/record.h"
-#include "core/admin/browse/record_filter.h"
-#include "core/schema/fields.h"
 
 namespace kz::cmd {
-
-// A record and its decoded form.
-struct SelectedRecord {
-  admin::Record stored{};
-  schema::DecodedRecord decoded{};
-
-  // The JSON if there is one, and otherwise the stored bytes.
-  const std::optional<std::string>& key() const { return decoded.key.json ? decoded.key.json : stored.key; }
-  const std::optional<std::string>& value() const { return decoded.value.json ? decoded.value.json : stored.value; }
-  schema::RecordFields fields() const { return {key(), value()}; }
-};
-
-// The conditions of --key, --grep and --where. A record must satisfy all of them.
-struct ContentFilter {
-  std::optional<admin::RecordFilter> key{};
-  std::vector<admin::RecordFilter> patterns{};  // each with one condition on any field
-  std::vector<schema::FieldCondition> fields{};
-
-  bool empty() const { return !key && patterns.empty() && fields.empty(); }
-  bool accepts(const SelectedRecord& record) const;
-};
 
 // Widens a condition to all records that name a schema. A scan can apply the result to the stored bytes, and then does
 // not copy the plain records that ContentFilter would reject.
@@ -51,10 +28,7 @@ class ContentDecoder {
   void report_problem(const SelectedRecord& record);
 
  private:
-  schema::DecodedRecord decode(const admin::Record& record);
-
   std::optional<SchemaSource> source_;  // absent if nothing is decoded
-  schema::DecodeOptions options_;
   ContentFilter filter_;
   std::vector<std::string> reported_;
 };

@@ -85,17 +85,6 @@ constexpr Option kProduceOptions[] = {
     kSchemaRegistryOption,
 };
 
-// Replaces the JSON with its encoding, unless there is no schema or `data` is null.
-std::expected<void, std::string> encode_in_place(const schema::ChosenSchema& schema, const char* part,
-                                                 std::optional<std::string>& data) {
-  if (schema.codec == nullptr || !data) return {};
-  auto encoded = schema::encode_part(schema, *data);
-  if (!encoded)
-    return std::unexpected(fmt::format("cannot encode the {}: {}", part, escape_to_one_line(encoded.error())));
-  data = std::move(*encoded);
-  return {};
-}
-
 // Turns the input into records, according to the options.
 struct InputRules {
   std::string format{};
@@ -126,8 +115,8 @@ struct InputRules {
     if (key) record.key = key;
     if (partition || repartition) record.partition = partition;
     record.headers.insert(record.headers.end(), headers.begin(), headers.end());
-    KZ_RETURN_IF_ERROR(encode_in_place(key_schema, "key", record.key));
-    KZ_RETURN_IF_ERROR(encode_in_place(value_schema, "value", record.value));
+    if (const auto encoded = encode_record(key_schema, value_schema, record); !encoded)
+      return std::unexpected(escape_to_one_line(encoded.error()));
     return record;
   }
 };

@@ -16,19 +16,23 @@ std::string shown_value(SchemaCatalog& catalog, const std::string& hex, const De
   return part.error ? "error: " + part.error->message : part.json.value_or("plain");
 }
 
+void add_response(SchemaCatalog& catalog, const SchemaKey& key, std::string_view body) {
+  catalog.add(key, required(RegisteredSchema::from_response(key, body)));
+}
+
 TEST_CASE("A lookup asks for a schema and then for its references") {
   SchemaCatalog catalog;
   CHECK(shown_value(catalog, "6869") == "plain");
   CHECK(shown_value(catalog, "0000000000 00") == "plain");
   CHECK(shown_value(catalog, "0000000007 02") == "fetch /schemas/ids/7");
-  catalog.add_response(SchemaKey::id(7),
-                       R"({"schema":"\"E\"","references":[{"name":"E","subject":"a/b","version":2}]})");
+  add_response(catalog, SchemaKey::id(7),
+               R"({"schema":"\"E\"","references":[{"name":"E","subject":"a/b","version":2}]})");
   CHECK(shown_value(catalog, "0000000007 02") == "fetch /subjects/a%2Fb/versions/2?deleted=true");
-  catalog.add_response(SchemaKey::version("a/b", 2), "<html>");
+  catalog.add_failure(SchemaKey::version("a/b", 2), RegisteredSchema::from_response({}, "<html>").error());
   CHECK(shown_value(catalog, "0000000007 02").starts_with("error: version 2 of subject a/b: invalid response"));
   catalog.forget_failures();
-  catalog.add_response(SchemaKey::version("a/b", 2),
-                       R"({"schema":"{\"type\":\"enum\",\"name\":\"E\",\"symbols\":[\"A\",\"B\"]}"})");
+  add_response(catalog, SchemaKey::version("a/b", 2),
+               R"({"schema":"{\"type\":\"enum\",\"name\":\"E\",\"symbols\":[\"A\",\"B\"]}"})");
   CHECK(shown_value(catalog, "0000000007 02") == R"("B")");
   CHECK(shown_value(catalog, "0000000007 04") == "error: schema 7: E has no index 2");
 }
@@ -36,13 +40,13 @@ TEST_CASE("A lookup asks for a schema and then for its references") {
 TEST_CASE("Protobuf has message indexes after the id, which may be in a header") {
   SchemaCatalog catalog;
   const char* body = R"({"schemaType":"PROTOBUF","schema":"message A {} message B { optional int32 n = 1; }"})";
-  catalog.add_response(SchemaKey::id(1), body);
+  add_response(catalog, SchemaKey::id(1), body);
   CHECK(shown_value(catalog, "0000000001 00") == "{}");
   CHECK(shown_value(catalog, "0000000001 0202 0807") == R"({"n":7})");
   CHECK(shown_value(catalog, "0000000001 01") == "error: schema 1: the message indexes are invalid");
   CHECK(hex_text(required(encode_part({catalog.lookup(SchemaKey::id(1))->codec, {1}, 1}, R"({"n":7})"))) ==
         "000000000102020807");
-  catalog.add_response(SchemaKey::guid("00010203-0405-0607-0809-0a0b0c0d0e0f"), body);
+  add_response(catalog, SchemaKey::guid("00010203-0405-0607-0809-0a0b0c0d0e0f"), body);
   CHECK(shown_value(catalog, "0807", {}, from_hex("01 000102030405060708090a0b0c0d0e0f 0202")) == R"({"n":7})");
   catalog.add_failure(SchemaKey::id(2), "not found");
   CHECK(shown_value(catalog, "0000000002 00 0807", {.protobuf_by_number = true}) == R"({"1":7})");

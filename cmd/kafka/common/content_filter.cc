@@ -1,0 +1,58 @@
+#include "cmd/kafka/common/content_filter.h"
+
+#include <algorithm>
+
+namespace kz::cmd {
+namespace {
+
+constexpr size_t kJsonCostPerByte = 32;
+
+bool text_matches(const admin::RecordFilter& filter, const std::optional<std::string>& text) {
+  return text && filter.accepts({.has_value = true, .value = as_bytes(*text)});
+}
+
+// A decoded string also matches without its quotes.
+bool part_matches(const admin::RecordFilter& filter, const std::optional<std::string>& stored,
+                  const std::optional<std::string>& json) {
+  if (!json) return text_matches(filter, stored);
+  if (text_matches(filter, json)) return true;
+  return json->starts_with('"') && text_matches(filter, schema::Json::parse(*json).value_or(schema::Json()).text);
+}
+
+}  // namespace
+
+admin::AdminResult<void> ContentFilter::add(admin::RecordCondition condition) {
+  const auto field = std::exchange(condition.field, admin::RecordCondition::Field::kValue);
+  KZ_TRY(admin::RecordFilter filter, admin::RecordFilter::compile({std::move(condition)}));
+  texts_.emplace_back(field, std::move(filter));
+  return {};
+}
+
+bool ContentFilter::accepts(const SelectedRecord& record) const {
+  using enum admin::RecordCondition::Field;
+  const admin::Record& stored = record.stored;
+  for (const auto& text : texts_) {
+    const admin::RecordFilter& filter = text.second;
+    const auto covers = [&](auto field) { return text.first == kAny || text.first == field; };
+    const auto in_header = [&](const admin::RecordHeader& header) {
+      return text_matches(filter, header.key) || text_matches(filter, header.value);
+    };
+    // A condition on the key alone may also name its stored bytes, which are what identifies a record.
+    if (!(covers(kKey) && part_matches(filter, stored.key, record.decoded.key.json)) &&
+        !(text.first == kKey && text_matches(filter, stored.key)) &&
+        !(covers(kValue) && part_matches(filter, stored.value, record.decoded.value.json)) &&
+        !(covers(kHeader) && std::ranges::any_of(stored.headers, in_header))) {
+      return false;
+    }
+  }
+  schema::RecordFields json = record.fields();
+  return std::ranges::all_of(fields_, [&](const schema::FieldCondition& field) { return field.accepts(json); });
+}
+
+size_t ContentFilter::cost_per_byte() const {
+  size_t cost = fields_.empty() ? 1 : kJsonCostPerByte;
+  for (const auto& text : texts_) cost += text.second.cost_per_byte() - 1;
+  return cost;
+}
+
+}  // namespace kz::cmd

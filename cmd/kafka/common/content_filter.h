@@ -1,0 +1,43 @@
+// ContentFilter selects records by their decoded content. It is immutable, so any thread may use it.
+#pragma once
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/admin/browse/record.h"
+#include "core/admin/browse/record_filter.h"
+#include "core/schema/fields.h"
+#include "core/schema/record_codec.h"
+
+namespace kz::cmd {
+
+// A record and its decoded form.
+struct SelectedRecord {
+  admin::Record stored{};
+  schema::DecodedRecord decoded{};
+
+  // The JSON if there is one, and otherwise the stored bytes.
+  const std::optional<std::string>& key() const { return decoded.key.json ? decoded.key.json : stored.key; }
+  const std::optional<std::string>& value() const { return decoded.value.json ? decoded.value.json : stored.value; }
+  schema::RecordFields fields() const { return {key(), value()}; }
+};
+
+// A record must satisfy all conditions.
+class ContentFilter {
+ public:
+  // Fails like RecordFilter::compile().
+  admin::AdminResult<void> add(admin::RecordCondition condition);
+  void add(schema::FieldCondition condition) { fields_.push_back(std::move(condition)); }
+
+  bool empty() const { return texts_.empty() && fields_.empty(); }
+  bool accepts(const SelectedRecord& record) const;
+  // As in RecordFilter. It also accounts for the memory that parsing JSON takes.
+  size_t cost_per_byte() const;
+
+ private:
+  std::vector<std::pair<admin::RecordCondition::Field, admin::RecordFilter>> texts_;
+  std::vector<schema::FieldCondition> fields_;
+};
+
+}  // namespace kz::cmd

@@ -1,0 +1,155 @@
+#include "cmd/kafka/common/schema_store.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/admin/browse/record_scan.h"
+#include "core/admin/browse/topic_offsets.h"
+#include "core/schema/exact_json.h"
+#include "core/text/byte_size.h"
+#include "core/text/number.h"
+#include "core/text/url_encoding.h"
+
+namespace kz::cmd {
+namespace {
+
+constexpr size_t kKnownBytesMax = size_t{256} << 20;
+constexpr size_t kSchemaRecordBytesMax = size_t{4} << 20;
+// An id may come to mean another schema, because a registry can be reset.
+constexpr Duration kKnownLifetime = ms(10'000);
+
+std::unexpected<SchemaFailure> schema_failure(std::string reason, SchemaFailure::Kind kind = {}) {
+  return std::unexpected(SchemaFailure{kind, std::move(reason)});
+}
+
+std::unexpected<SchemaFailure> not_in_topic() { return schema_failure("not found in the topic _schemas"); }
+
+Fetched<std::vector<schema::Json>> parse_list(std::string_view body) {
+  auto json = schema::Json::parse(body);
+  if (json && json->is(schema::Json::Kind::kArray)) return std::move(json->items);
+  return schema_failure("invalid response of the registry: expected a JSON array", SchemaFailure::Kind::kOutage);
+}
+
+}  // namespace
+
+Task<Fetched<std::string>> SchemaStore::request(std::string path) {
+  const std::vector<SchemaRegistry>& registries = options_.registries;
+  std::string reasons;
+  for (size_t tried = 0, first = preferred_; tried < registries.size(); ++tried) {
+    const size_t index = (first + tried) % registries.size();
+    Future<std::expected<std::string, std::string>> response;
+    const net::HttpClient http(reactor_, registries[index].request(path), response.callback());
+    auto body = co_await response;
+    if (body || SchemaRegistry::is_not_found(body.error())) {
+      preferred_ = index;
+      if (body) co_return std::move(*body);
+      co_return schema_failure(registries[index].failure_text(body.error()));
+    }
+    reasons += (reasons.empty() ? "" : "; ") + registries[index].failure_text(body.error());
+  }
+  co_return schema_failure(std::move(reasons), SchemaFailure::Kind::kOutage);
+}
+
+Task<admin::AdminResult<std::shared_ptr<SchemaStore::Known>>> SchemaStore::apply_new_records() {
+  const std::string topic(schema::kSchemasTopic);
+  KZ_ADMIN_TRY(const admin::Topics metadata, admin::require_topic(client_, topic, {}));
+  if (known_->topic_id != metadata.at(topic).id)
+    known_ = std::make_shared<Known>(Known{.topic_id = metadata.at(topic).id});
+  const std::shared_ptr<Known> known = known_;
+  admin::ScanOptions options{.selection = {.topic = topic,
+                                           .partitions = {0},
+                                           .record_bytes_max = kSchemaRecordBytesMax,
+                                           .skip_oversized = true,
+                                           .run_slice = options_.run_slice},
+                             .start = admin::LogPosition::offset(known->next_offset)};
+  KZ_ADMIN_TRY(const auto scan, admin::RecordScan::open(client_, std::move(options)));
+  const admin::RecordLimits limits;
+  while (!scan->done()) {
+    if (known->bytes > kKnownBytesMax)
+      co_return std::unexpected(
+          admin::AdminError::illegal_state("it has more than " + format_byte_size(kKnownBytesMax)));
+    KZ_ADMIN_TRY(const auto records, scan->next(limits));
+    for (const admin::Record& record : records) {
+      if (record.offset < known->next_offset) continue;  // another task has applied it
+      known->catalog.apply_topic_record(record.offset, record.key.value_or(""), record.value);
+      known->next_offset = record.offset + 1;
+      known->bytes += record.bytes();
+    }
+  }
+  co_return known;
+}
+
+Task<Fetched<std::shared_ptr<SchemaStore::Known>>> SchemaStore::read_topic() {
+  const auto known = co_await apply_new_records();
+  if (known) co_return *known;
+  if (known.error().code == admin::AdminErrc::kNotFound)
+    co_return schema_failure("there is no topic _schemas; " + options_.remedy, SchemaFailure::Kind::kNoSource);
+  co_return schema_failure("cannot read the topic _schemas: " + known.error().message + "; " + options_.remedy,
+                           SchemaFailure::Kind::kOutage);
+}
+
+Task<Fetched<schema::RegisteredSchema>> SchemaStore::get(schema::SchemaKey key) {
+  const bool is_latest = key == schema::SchemaKey::version(key.name, schema::SchemaKey::kLatest);
+  const auto kept = [&] { return is_latest ? nullptr : known_->catalog.find(key); };
+  if (kept() != nullptr && reactor_.now().mono < known_->expiry) co_return *kept();
+  auto fetched = co_await fetch(key);
+  if (fetched || fetched.error().kind != SchemaFailure::Kind::kOutage || kept() == nullptr)
+    co_return std::move(fetched);
+  known_->expiry = reactor_.now().mono + kKnownLifetime;  // records stay readable during an outage
+  co_return *kept();
+}
+
+Task<Fetched<schema::RegisteredSchema>> SchemaStore::fetch(schema::SchemaKey key) {
+  if (options_.registries.empty()) {
+    KZ_ADMIN_TRY(const auto known, read_topic());
+    known->expiry = reactor_.now().mono + kKnownLifetime;
+    const schema::RegisteredSchema* found = known->catalog.find(key);
+    if (found == nullptr) co_return not_in_topic();
+    co_return *found;
+  }
+  KZ_ADMIN_TRY(const std::string body, request(key.registry_path()));
+  auto parsed = schema::RegisteredSchema::from_response(key, body);
+  if (!parsed) co_return schema_failure(std::move(parsed.error()));
+  if (reactor_.now().mono >= known_->expiry || known_->bytes > kKnownBytesMax)
+    known_ = std::make_shared<Known>(Known{.expiry = reactor_.now().mono + kKnownLifetime});
+  known_->catalog.add(key, *parsed);
+  known_->bytes += body.size();
+  co_return std::move(*parsed);
+}
+
+Task<Fetched<std::vector<std::string>>> SchemaStore::subjects() {
+  std::vector<std::string> names;
+  if (options_.registries.empty()) {
+    KZ_ADMIN_TRY(const auto known, read_topic());
+    for (const auto& subject : known->catalog.subjects()) names.push_back(subject.first);
+    co_return std::move(names);
+  }
+  KZ_ADMIN_TRY(const std::string body, request("/subjects"));
+  const auto items = parse_list(body);
+  if (!items) co_return std::unexpected(items.error());
+  for (const schema::Json& item : *items) names.push_back(item.text);
+  std::ranges::sort(names);
+  co_return std::move(names);
+}
+
+Task<Fetched<std::vector<int32_t>>> SchemaStore::versions(std::string subject) {
+  std::vector<int32_t> numbers;
+  if (options_.registries.empty()) {
+    KZ_ADMIN_TRY(const auto known, read_topic());
+    const auto found = known->catalog.subjects().find(subject);
+    if (found == known->catalog.subjects().end()) co_return not_in_topic();
+    for (const auto& version : found->second) numbers.push_back(version.first);
+    co_return std::move(numbers);
+  }
+  KZ_ADMIN_TRY(const std::string body, request("/subjects/" + url_encode(subject) + "/versions"));
+  const auto items = parse_list(body);
+  if (!items) co_return std::unexpected(items.error());
+  for (const schema::Json& item : *items) {
+    if (const auto number = parse_integer_in<int32_t>(item.text, 1)) numbers.push_back(*number);
+  }
+  if (numbers.empty()) co_return schema_failure("the registry lists no version");
+  std::ranges::sort(numbers);
+  co_return std::move(numbers);
+}
+
+}  // namespace kz::cmd

@@ -1,0 +1,67 @@
+// SchemaStore fetches registered schemas: from the Schema Registry if a URL is configured, and otherwise from the topic
+// _schemas. It keeps their text for later calls, and compiles nothing.
+//
+// Use it only on the reactor's thread. Any number of tasks may use it at once. Destroy them first.
+#pragma once
+#include <expected>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "cmd/kafka/common/schema_registry.h"
+#include "core/admin/browse/record_selection.h"
+#include "core/admin/client.h"
+#include "core/schema/catalog.h"
+
+namespace kz::cmd {
+
+struct SchemaFailure {
+  enum class Kind : uint8_t {
+    kSchema,    // this schema or subject is unknown or invalid
+    kNoSource,  // there is neither a URL nor the topic
+    kOutage,    // the registry or the topic cannot be read
+  };
+  Kind kind = Kind::kSchema;
+  std::string reason{};
+};
+
+template <class T>
+using Fetched = std::expected<T, SchemaFailure>;
+
+class SchemaStore {
+ public:
+  struct Options {
+    std::vector<SchemaRegistry> registries{};
+    std::string remedy{};  // is added to the reason if the topic cannot be used
+    admin::SliceRunner run_slice{};
+  };
+  SchemaStore(net::Reactor& reactor, admin::Client& client, Options options)
+      : reactor_(reactor), client_(client), options_(std::move(options)) {}
+
+  Task<Fetched<schema::RegisteredSchema>> get(schema::SchemaKey key);
+  // These are sorted, and leave out what has been deleted.
+  Task<Fetched<std::vector<std::string>>> subjects();
+  Task<Fetched<std::vector<int32_t>>> versions(std::string subject);
+
+ private:
+  struct Known {
+    schema::SchemaCatalog catalog{};
+    size_t bytes = 0;
+    TimePoint expiry{};  // after which the source is asked again
+    kafka::Uuid topic_id{};
+    Offset next_offset = 0;
+  };
+  Task<Fetched<schema::RegisteredSchema>> fetch(schema::SchemaKey key);
+  Task<Fetched<std::string>> request(std::string path);
+  // Reads the records that were added to the topic since the last call.
+  Task<Fetched<std::shared_ptr<Known>>> read_topic();
+  Task<admin::AdminResult<std::shared_ptr<Known>>> apply_new_records();
+
+  net::Reactor& reactor_;
+  admin::Client& client_;
+  const Options options_;
+  size_t preferred_ = 0;  // the registry that responded last
+  std::shared_ptr<Known> known_ = std::make_shared<Known>();
+};
+
+}  // namespace kz::cmd
