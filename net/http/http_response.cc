@@ -15,6 +15,10 @@ namespace kz::net {
 
 std::string http_status_error(unsigned status) { return fmt::format("it responds with HTTP status {}", status); }
 
+bool is_response_error(std::string_view error) {
+  return error.starts_with("it responds ") || error.starts_with("its response ");
+}
+
 struct HttpResponseParser::State {
   static constexpr uint32_t kHeaderMax = 64 << 10;  // bytes
   State() { restart(); }

@@ -29,5 +29,7 @@ class HttpResponseParser {
 
 // The error for a response whose status is not 200.
 std::string http_status_error(unsigned status);
+// Whether an error is about a response, which means that the server was reached.
+bool is_response_error(std::string_view error);
 
 }  // namespace kz::net

@@ -8,12 +8,9 @@ import subprocess
 import pytest
 
 import kzlib
-from kzlib.kafka.schema_registry import Registry
+from kzlib.kafka.schema_registry import COUNTER, EXAMPLE, Registry, load_example, register_in_topic
 from kzlib.scenarios import consume_produce
 from kzlib.security import certs
-
-EXAMPLE = kzlib.REPO / "examples/schemas"
-COUNTER = json.dumps({"type": "record", "name": "Counter", "fields": [{"name": "n", "type": "long"}]})
 
 
 def create(dev, topic, records="", partitions=1):
@@ -44,8 +41,7 @@ def stored(records):
 
 @pytest.fixture(scope="module")
 def shop(dev):
-    for topic in "_schemas", "orders", "payments", "reviews":
-        create(dev, topic, (EXAMPLE / f"{topic.strip('_')}.jsonl").read_text())
+    load_example(dev)
     return dev
 
 
@@ -105,8 +101,7 @@ def test_following_finds_a_schema_that_is_registered_later(shop, topic):
     command = ["timeout", str(kzlib.LIMIT), shop.kz, "consume", topic, "-b", shop.bootstrap, "--follow", "-n", "2"]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as follower:
         assert "stars" in follower.stdout.readline()
-        key = json.dumps({"keytype": "SCHEMA", "subject": f"{topic}-value", "version": 1})
-        shop.tool("produce", "_schemas", "--key", key, input=json.dumps({"id": 50, "schema": COUNTER}), check=0)
+        register_in_topic(shop, f"{topic}-value", 1, 50, COUNTER)
         shop.tool("produce", topic, "--value-schema", "latest", input='{"n": 1}', check=0)
         assert follower.stdout.readline() == '{"n":1}\n'
 
@@ -149,12 +144,27 @@ def test_a_registry_with_tls_and_a_password(dev, topic, tmp_path):
         assert "certificate" in untrusted and "s3cret" not in untrusted
 
 
+def test_a_rejected_schema_does_not_block_the_others(dev, topic, tmp_path):
+    create(dev, topic, binary_records(b"\0\0\0\0\2\2", b"\0\0\0\0\1\2"))
+    with Registry() as registry:
+        registry.authorization = "Bearer t0ken"
+        registry.statuses["/schemas/ids/2"] = 403
+        registry.register("counter", {"schema": COUNTER})
+        (tmp_path / "token").write_text(f"schema.registry.url={registry.url}\nbearer.auth.token=t0ken\n")
+        result = dev.tool("consume", topic, "--command-config", tmp_path / "token", check=0)
+    assert result.stdout.endswith('{"n":1}\n') and "HTTP status 403; check the client property bearer" in result.stderr
+
+
 def test_arbitrary_data_causes_few_requests(dev, topic):
     create(dev, topic, binary_records(*(b"\0" + (100 + i).to_bytes(4, "big") for i in range(1000))))
     with Registry() as registry:
         result = dev.tool("consume", topic, "--schema-registry", registry.url, "--format", r"%o\n", check=0)
+        requests = len(registry.requests)
+        assert (
+            "other schemas were not found" in consume(dev, topic, "--schema-registry", registry.url, "-o", "text")[-1]
+        )
     assert (len(result.stdout.splitlines()), len(result.stderr.splitlines())) == (1000, 11)
-    assert len(registry.requests) < 1000
+    assert requests < 1000
 
 
 def test_long_keys_do_not_keep_values_from_being_decoded(dev, topic):
@@ -205,6 +215,11 @@ def test_committed_offsets_are_decoded(shop, topic):
         ("consume --value-schema a.avsc --decode none", "cannot be combined with --decode none"),
         ("consume --value-schema absent.avsc", "--value-schema absent.avsc: "),
         ("consume --schema-registry registry:8081", "invalid Schema Registry URL"),
+        ("consume payments --value-schema latest", "latest needs a single topic"),
+        (
+            "consume --schema-registry https://ann:s3,cret@host",
+            "kz consume: invalid list of Schema Registry URLs; write",
+        ),
         ("produce --value-message M", "--value-message needs --value-schema"),
         ("produce --value-schema subject:absent", "subject absent: not found in the topic _schemas"),
     ],

@@ -60,7 +60,8 @@ std::map<std::string, std::string>& client_defaults() {
 bool is_schema_registry_property(std::string_view key) {
   if (key == "schema.registry.url" || key.starts_with("schema.registry.ssl.")) return true;
   if (key.starts_with("schema.registry.")) key.remove_prefix(std::string_view("schema.registry.").size());
-  return key == "basic.auth.user.info" || key == "basic.auth.credentials.source";
+  return key == "basic.auth.user.info" || key == "basic.auth.credentials.source" || key == "bearer.auth.token" ||
+         key == "bearer.auth.credentials.source";
 }
 
 bool resolves(const HostPort& server) {

@@ -106,13 +106,22 @@ std::optional<schema::DecodedRecord> RecordSchemas::decode(const admin::Record& 
   if (catalog_.failure_count() > 0 && wall_ms() >= failures_expire_ms_) {
     catalog_.forget_failures();
     outage_.reset();
+    unavailable_.clear();
   }
   schema::DecodedRecord decoded =
       schema::decode_record(catalog_, options, record.topic, record_part(record, record.key, schema::kKeySchemaHeader),
                             record_part(record, record.value, schema::kValueSchemaHeader));
-  const auto lacks = [&](const schema::DecodedPart& part, size_t failures_max) {
-    missing_ = part.error && catalog_.failure_count() < failures_max ? part.error->missing : std::nullopt;
-    return missing_.has_value();
+  const auto lacks = [&](schema::DecodedPart& part, size_t failures_max) {
+    if (!part.error || !part.error->missing) return false;
+    if (catalog_.failure_count() < failures_max) {
+      missing_ = part.error->missing;
+      return true;
+    }
+    part.error->message =
+        part.error->missing->text() + ": " +
+        (outage_ ? outage_->reason
+                 : fmt::format("not requested, because {} other schemas were not found", catalog_.failure_count()));
+    return false;
   };
   // Binary keys are common, and must not use up the fetches that the values need.
   if (lacks(decoded.value, kSchemaFailuresMax) || lacks(decoded.key, kSchemaFailuresMax / 2)) return std::nullopt;
@@ -134,7 +143,9 @@ Task<void> RecordSchemas::fetch(SchemaStore& store) {
   if (outage_) co_return catalog_.add_failure(key, outage_->reason);
   auto fetched = co_await store.get(key);
   if (fetched) co_return catalog_.add(key, std::move(*fetched));
-  if (fetched.error().kind != SchemaFailure::Kind::kSchema) outage_ = fetched.error();
+  using enum SchemaFailure::Kind;
+  if (fetched.error().kind == kNoSource || fetched.error().kind == kOutage) outage_ = fetched.error();
+  if (fetched.error().may_exist()) unavailable_ = fetched.error().reason;
   catalog_.add_failure(key, fetched.error().reason);
   failures_expire_ms_ = wall_ms() + kSchemaFailureLifetimeMs;
 }

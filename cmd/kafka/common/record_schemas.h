@@ -32,15 +32,16 @@ class RecordSchemas {
   std::optional<schema::SchemaResult<schema::ChosenSchema>> choose(const schema::SchemaKey& key);
   // Fetches the schema that the last call lacked, if any. A failure shows in the result of the repeated call.
   Task<void> fetch(SchemaStore& store);
-  // Set while the source as a whole fails.
-  const std::optional<SchemaFailure>& outage() const { return outage_; }
+  // Why a schema that may exist was not fetched, or "".
+  const std::string& unavailable() const { return unavailable_; }
 
   schema::DecodeOptions options;
 
  private:
   schema::SchemaCatalog catalog_;
   std::optional<schema::SchemaKey> missing_;
-  std::optional<SchemaFailure> outage_;
+  std::optional<SchemaFailure> outage_;  // while it is set, no request is sent
+  std::string unavailable_;
   int64_t failures_expire_ms_ = 0;
 };
 

@@ -19,9 +19,9 @@ std::expected<net::TlsConfig, std::string> registry_tls(const ClientConfig& conf
 }
 
 // Confluent's clients accept these keys with and without the prefix.
-std::string take_basic_auth(ClientConfig& config, const std::string& name) {
-  const std::string prefixed = config.take("schema.registry.basic.auth." + name);
-  return prefixed.empty() ? config.take("basic.auth." + name) : prefixed;
+std::string take_auth_key(ClientConfig& config, const std::string& name) {
+  const std::string prefixed = config.take("schema.registry." + name);
+  return prefixed.empty() ? config.take(name) : prefixed;
 }
 
 // Removes USER:PASSWORD@ from the URL and returns it decoded.
@@ -39,17 +39,27 @@ std::string take_user_info(std::string& url) {
 std::expected<std::vector<SchemaRegistry>, std::string> SchemaRegistry::configure(ClientConfig config,
                                                                                   std::string urls) {
   if (urls.empty()) urls = config.take("schema.registry.url");
-  const std::string source = take_basic_auth(config, "credentials.source");
-  const std::string configured_user = take_basic_auth(config, "user.info");
+  const std::string source = take_auth_key(config, "basic.auth.credentials.source");
+  const std::string configured_user = take_auth_key(config, "basic.auth.user.info");
   if (!urls.empty() && !source.empty() && source != "USER_INFO" && source != "URL") {
     return std::unexpected("basic.auth.credentials.source=" + source + " is not supported; use USER_INFO or URL");
   }
+  const std::string bearer = take_auth_key(config, "bearer.auth.credentials.source");
+  const std::string token = take_auth_key(config, "bearer.auth.token");
+  if (!urls.empty() && !bearer.empty() && (bearer != "STATIC_TOKEN" || token.empty())) {
+    return std::unexpected("bearer.auth.credentials.source=" + bearer +
+                           " is not supported; use STATIC_TOKEN with bearer.auth.token");
+  }
+  if (token.find_first_of("\r\n") != std::string::npos) return std::unexpected("bearer.auth.token must be one line");
   std::vector<SchemaRegistry> registries;
   for (std::string url : comma_list(urls)) {
     std::string user = take_user_info(url);
     if (source == "USER_INFO" || (source.empty() && user.empty())) user = configured_user;
     while (url.ends_with('/')) url.pop_back();
     const auto parsed = net::HttpUrl::parse(url);
+    // A comma in a password has split it, so this may be a part of the password.
+    if (!parsed && urls.contains('@') && urls.contains(','))
+      return std::unexpected("invalid list of Schema Registry URLs; write a comma in a password as %2C");
     if (!parsed)
       return std::unexpected("invalid Schema Registry URL '" + url +
                              "': expected http://HOST:PORT or https://HOST:PORT");
@@ -58,6 +68,7 @@ std::expected<std::vector<SchemaRegistry>, std::string> SchemaRegistry::configur
     registry.base_.url = *parsed;
     if (parsed->path == "/") registry.base_.url.path.clear();
     if (!user.empty()) registry.base_.authorization = "Basic " + to_base64(user);
+    if (!token.empty()) registry.base_.authorization = "Bearer " + token;
     if (!parsed->tls) continue;
     KZ_TRY(registry.base_.tls, registry_tls(config));
   }
@@ -72,10 +83,16 @@ net::HttpClient::Request SchemaRegistry::request(const std::string& path) const 
 
 bool SchemaRegistry::is_not_found(const std::string& error) { return error == net::http_status_error(404); }
 
+bool SchemaRegistry::is_outage(const std::string& error) {
+  return !net::is_response_error(error) || error == net::http_status_error(401);
+}
+
 std::string SchemaRegistry::failure_text(const std::string& error) const {
   if (is_not_found(error)) return "not found at " + name_;
   const bool denied = error == net::http_status_error(401) || error == net::http_status_error(403);
-  return name_ + ": " + error + (denied ? "; check the client property basic.auth.user.info=USER:PASSWORD" : "");
+  const char* key =
+      base_.authorization.starts_with("Bearer") ? "bearer.auth.token" : "basic.auth.user.info=USER:PASSWORD";
+  return name_ + ": " + error + (denied ? std::string("; check the client property ") + key : "");
 }
 
 }  // namespace kz::cmd

@@ -1,5 +1,5 @@
 // How to reach a Schema Registry, from the client properties of Confluent's serializers: schema.registry.url,
-// basic.auth.credentials.source, basic.auth.user.info and schema.registry.ssl.*.
+// basic.auth.credentials.source, basic.auth.user.info, bearer.auth.token and schema.registry.ssl.*.
 #pragma once
 #include <expected>
 #include <string>
@@ -21,8 +21,9 @@ class SchemaRegistry {
   net::HttpClient::Request request(const std::string& path) const;
   // Turns HttpClient's error into a reason for the user.
   std::string failure_text(const std::string& error) const;
-  // Whether the error concerns only the schema that was requested, and not the registry as a whole.
   static bool is_not_found(const std::string& error);
+  // Whether other requests would fail in the same way.
+  static bool is_outage(const std::string& error);
 
  private:
   std::string name_;  // the URL without credentials

@@ -7,6 +7,7 @@
 #include "core/admin/browse/topic_offsets.h"
 #include "core/schema/exact_json.h"
 #include "core/text/byte_size.h"
+#include "core/text/join.h"
 #include "core/text/number.h"
 #include "core/text/url_encoding.h"
 
@@ -27,7 +28,7 @@ std::unexpected<SchemaFailure> not_in_topic() { return schema_failure("not found
 Fetched<std::vector<schema::Json>> parse_list(std::string_view body) {
   auto json = schema::Json::parse(body);
   if (json && json->is(schema::Json::Kind::kArray)) return std::move(json->items);
-  return schema_failure("invalid response of the registry: expected a JSON array", SchemaFailure::Kind::kOutage);
+  return schema_failure("invalid response of the registry: expected a JSON array", SchemaFailure::Kind::kRejected);
 }
 
 }  // namespace
@@ -35,6 +36,7 @@ Fetched<std::vector<schema::Json>> parse_list(std::string_view body) {
 Task<Fetched<std::string>> SchemaStore::request(std::string path) {
   const std::vector<SchemaRegistry>& registries = options_.registries;
   std::string reasons;
+  auto kind = SchemaFailure::Kind::kOutage;
   for (size_t tried = 0, first = preferred_; tried < registries.size(); ++tried) {
     const size_t index = (first + tried) % registries.size();
     Future<std::expected<std::string, std::string>> response;
@@ -45,9 +47,10 @@ Task<Fetched<std::string>> SchemaStore::request(std::string path) {
       if (body) co_return std::move(*body);
       co_return schema_failure(registries[index].failure_text(body.error()));
     }
-    reasons += (reasons.empty() ? "" : "; ") + registries[index].failure_text(body.error());
+    if (!SchemaRegistry::is_outage(body.error())) kind = SchemaFailure::Kind::kRejected;
+    append_separated(reasons, "; ", registries[index].failure_text(body.error()));
   }
-  co_return schema_failure(std::move(reasons), SchemaFailure::Kind::kOutage);
+  co_return schema_failure(std::move(reasons), kind);
 }
 
 Task<admin::AdminResult<std::shared_ptr<SchemaStore::Known>>> SchemaStore::apply_new_records() {
@@ -93,8 +96,7 @@ Task<Fetched<schema::RegisteredSchema>> SchemaStore::get(schema::SchemaKey key) 
   const auto kept = [&] { return is_latest ? nullptr : known_->catalog.find(key); };
   if (kept() != nullptr && reactor_.now().mono < known_->expiry) co_return *kept();
   auto fetched = co_await fetch(key);
-  if (fetched || fetched.error().kind != SchemaFailure::Kind::kOutage || kept() == nullptr)
-    co_return std::move(fetched);
+  if (fetched || !fetched.error().may_exist() || kept() == nullptr) co_return std::move(fetched);
   known_->expiry = reactor_.now().mono + kKnownLifetime;  // records stay readable during an outage
   co_return *kept();
 }

@@ -19,10 +19,13 @@ struct SchemaFailure {
   enum class Kind : uint8_t {
     kSchema,    // this schema or subject is unknown or invalid
     kNoSource,  // there is neither a URL nor the topic
-    kOutage,    // the registry or the topic cannot be read
+    kRejected,  // the registry responded to this request with an error
+    kOutage,    // the registry or the topic cannot be read at all
   };
   Kind kind = Kind::kSchema;
   std::string reason{};
+
+  bool may_exist() const { return kind == Kind::kRejected || kind == Kind::kOutage; }
 };
 
 template <class T>

@@ -167,6 +167,8 @@ std::optional<UsageError> check_decoding_options(const Parsed& parsed) {
   if (exact && !filtered && parsed.get("decode") == "protobuf") return not_decoded("decode");
   for (const std::string name : {"schema-registry", "key-schema", "value-schema"}) {
     if (!parsed.has(name)) continue;
+    if (parsed.get(name) == "latest" && parsed.words().size() + parsed.all("topic").size() > 1)
+      return UsageError{"--" + name + " latest needs a single topic", "", "use subject:NAME for one schema for all"};
     if (parsed.get("decode") == "none") return UsageError{"--" + name + " cannot be combined with --decode none"};
     if (exact && !filtered) return not_decoded(name);
   }

@@ -9,6 +9,23 @@ import threading
 import urllib.parse
 import uuid
 
+import kzlib
+
+EXAMPLE = kzlib.REPO / "examples/schemas"
+COUNTER = json.dumps({"type": "record", "name": "Counter", "fields": [{"name": "n", "type": "long"}]})
+
+
+def load_example(dev, topics=("orders", "payments", "reviews"), prefix=""):
+    """Creates _schemas and the example's topics in a running kzlib.Dev."""
+    for topic, name in ("_schemas", "schemas"), *((prefix + name, name) for name in topics):
+        dev.create_topic(topic)
+        dev.tool("produce", topic, "--input", "jsonl", EXAMPLE / f"{name}.jsonl", check=0)
+
+
+def register_in_topic(dev, subject, version, schema_id, schema):
+    key = json.dumps({"keytype": "SCHEMA", "subject": subject, "version": version})
+    dev.tool("produce", "_schemas", "--key", key, input=json.dumps({"id": schema_id, "schema": schema}), check=0)
+
 
 class Registry(http.server.ThreadingHTTPServer):
     """Serves on loopback inside a `with` block. `user` is USER:PASSWORD, and `certificate` a PEM file with its key."""
@@ -18,6 +35,7 @@ class Registry(http.server.ThreadingHTTPServer):
         self.authorization = user and "Basic " + base64.b64encode(user.encode()).decode()
         self.schemas = []  # as the values of the topic _schemas
         self.requests = []
+        self.statuses = {}  # by path, for errors
         self.url = f"{'https' if certificate else 'http'}://127.0.0.1:{self.server_port}"
         if certificate:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -49,6 +67,10 @@ class Registry(http.server.ThreadingHTTPServer):
             return [entry for entry in self.schemas if str(entry[path[1][:-1]]) == path[2]]
         if len(path) == 4 and path[::2] == ["subjects", "versions"]:
             return [entry for entry in self.versions(path[1]) if path[3] in ("latest", str(entry["version"]))]
+        if path == ["subjects"]:
+            return [sorted({entry["subject"] for entry in self.schemas})]
+        if len(path) == 3 and path[::2] == ["subjects", "versions"] and self.versions(path[1]):
+            return [[entry["version"] for entry in self.versions(path[1])]]
         return []
 
     def topic_records(self):
@@ -64,6 +86,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def respond(self, entries):
         self.server.requests.append(self.path)
         status = 401 if self.headers["Authorization"] != self.server.authorization else 200 if entries else 404
+        status = self.server.statuses.get(self.path, status)
         body = json.dumps(entries[-1] if status == 200 else {"error_code": status * 100 + 1, "message": ""}).encode()
         self.send_response(status)
         self.send_header("Content-Type", "application/vnd.schemaregistry.v1+json")
