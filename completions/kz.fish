@@ -36,6 +36,8 @@ complete -c kz -n '__fish_seen_subcommand_from ui' -l audit-log -r -a '(__kz_val
 complete -c kz -n '__fish_seen_subcommand_from ui' -l sign-on-proxy -r -a '(__kz_values)' -d 'Trust the reverse proxy at this address to name the user and the groups of each request'
 complete -c kz -n '__fish_seen_subcommand_from ui' -l user-header -r -a '(__kz_values)' -d 'The header in which --sign-on-proxy names the user'
 complete -c kz -n '__fish_seen_subcommand_from ui' -l groups-header -r -a '(__kz_values)' -d 'The header in which it lists the groups, separated by commas'
+complete -c kz -n '__fish_seen_subcommand_from ui' -l value-schema -r -a '(__kz_values)' -d 'Decode this topic\'s values with a .avsc, .proto or .json file'
+complete -c kz -n '__fish_seen_subcommand_from ui' -l key-schema -r -a '(__kz_values)' -d 'Like --value-schema, for the keys'
 complete -c kz -n '__fish_seen_subcommand_from ui' -l tls-certificate -r -a '(__kz_values)' -d 'Serve HTTPS with this PEM certificate chain'
 complete -c kz -n '__fish_seen_subcommand_from ui' -l tls-key -r -a '(__kz_values)' -d 'The PEM private key of --tls-certificate'
 complete -c kz -n __fish_use_subcommand -f -a topics -d 'Create, list, describe, alter and delete topics'

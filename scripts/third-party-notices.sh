@@ -20,7 +20,7 @@ for node_modules in build/static/cmd/ui/web/node_modules build/*/cmd/ui/web/node
   if [ -d "$node_modules" ]; then break; fi
 done
 [ -d "$node_modules" ] || { echo "The web console's npm packages are not in any directory under build/. Build kz first." >&2; exit 1; }
-for package in lossless-json preact uplot; do
+for package in diff lossless-json preact uplot; do
   heading "$package $(sed -n 's/^[[:space:]]*"version": "\(.*\)",$/\1/p' "$node_modules/$package/package.json") (npm)"
   cat "$node_modules/$package"/LICENSE*
 done

@@ -10,7 +10,6 @@
 #include "cmd/ui/api/routes.h"
 #include "cmd/ui/security/request_checks.h"
 #include "cmd/ui/static_files.h"
-#include "core/base/client_network.h"
 #include "core/base/largest_holder.h"
 #include "core/base/log.h"
 #include "core/broker/topic_name.h"
@@ -69,11 +68,6 @@ const log::Logger& console_logger() {
   return logger;
 }
 
-// Who holds a share of the limits.
-std::string holder_of(const Call& call) {
-  return call.user ? "user " + *call.user : client_network(call.exchange->request.peer_ip);
-}
-
 bool is_broker_segment(const std::string& text) {
   return text == "default" || (text.size() <= 10 && text.find_first_not_of("0123456789") == std::string::npos);
 }
@@ -89,10 +83,12 @@ class Console::Server {
     services_.audit_log = std::move(audit_log);
     services_.users = std::move(settings.users);
     services_.proxy = std::move(settings.proxy);
+    services_.schema_files = std::move(settings.schema_files);
     services_.read_only = settings.read_only;
     services_.dev = std::move(settings.dev);
     for (ClusterSettings& cluster : settings.clusters)
-      services_.clusters.push_back(std::make_unique<Cluster>(std::move(cluster), reactor, services_.workers));
+      services_.clusters.push_back(
+          std::make_unique<Cluster>(std::move(cluster), reactor, services_.workers, services_.decoders));
     housekeeping();
   }
 
@@ -187,7 +183,7 @@ class Console::Server {
         return api_failure(ApiErrc::kInvalidRequest, "The request body is too large");
       size_t body_bytes = request.body.size();
       for (const auto& entry : calls_) {
-        if (holder_of(entry.second->call) == holder_of(call))
+        if (entry.second->call.holder() == call.holder())
           body_bytes += entry.second->call.exchange->request.body.size();
       }
       if (body_bytes > kCallBodyBytesMax && route.permission != Permission::kPublic)
@@ -206,15 +202,15 @@ class Console::Server {
   // At the limit of streams, the holder of the most loses the oldest. A change cannot be ended, so each holder has a
   // limit of calls of its own, and the limit of connections bounds the others.
   bool make_room(const ActiveCall& arriving) {
-    const std::string holder = holder_of(arriving.call);
+    const std::string holder = arriving.call.holder();
     Holdings streams{{holder, 1}};
     size_t stream_count = 0, own_calls = 0;
     for (const auto& entry : calls_) {
       if (!entry.second->is_stream()) {
-        own_calls += holder_of(entry.second->call) == holder ? 1 : 0;
+        own_calls += entry.second->call.holder() == holder ? 1 : 0;
         continue;
       }
-      ++streams[holder_of(entry.second->call)];
+      ++streams[entry.second->call.holder()];
       ++stream_count;
     }
     if (own_calls >= kCallsMax) return false;
@@ -222,7 +218,7 @@ class Console::Server {
     const auto& [largest, count] = largest_holder(streams);
     if (count == streams.at(holder)) return false;
     const auto victim = std::ranges::find_if(calls_, [&name = largest](const auto& entry) {
-      return entry.second->is_stream() && holder_of(entry.second->call) == name;
+      return entry.second->is_stream() && entry.second->call.holder() == name;
     });
     victim->second->call.exchange->abort();
     calls_.erase(victim);

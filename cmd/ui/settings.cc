@@ -11,7 +11,9 @@
 #include "cmd/environment/zk_tls.h"
 #include "cmd/kafka/common/client_session.h"
 #include "cmd/kafka/common/plain_error.h"
+#include "cmd/kafka/common/record_schemas.h"
 #include "core/base/error_text.h"
+#include "core/broker/topic_name.h"
 #include "core/text/host_port.h"
 #include "core/text/text.h"
 #include "storage/fs.h"
@@ -52,6 +54,17 @@ constexpr Option kUiOptions[] = {
      "X-Forwarded-User"},
     {"groups-header", ArgKind::kString, "NAME", "The header in which it lists the groups, separated by commas.",
      "X-Forwarded-Groups"},
+    {.name = "value-schema",
+     .kind = ArgKind::kString,
+     .metavar = "TOPIC=FILE",
+     .help = "Decode this topic's values with a .avsc, .proto or .json file. FILE#MESSAGE chooses a Protobuf message "
+             "other than the first.",
+     .repeatable = true},
+    {.name = "key-schema",
+     .kind = ArgKind::kString,
+     .metavar = "TOPIC=FILE",
+     .help = "Like --value-schema, for the keys.",
+     .repeatable = true},
     {"tls-certificate", ArgKind::kString, "FILE", "Serve HTTPS with this PEM certificate chain."},
     {"tls-key", ArgKind::kString, "FILE", "The PEM private key of --tls-certificate."},
 };
@@ -116,6 +129,32 @@ std::expected<Users, std::string> read_users(const std::vector<ConsoleUser>& con
   return users;
 }
 
+std::expected<SchemaFiles, std::string> read_schema_files(const Parsed& options) {
+  SchemaFiles files;
+  for (const std::string part : {"key", "value"}) {
+    for (const std::string& text : options.all(part + "-schema")) {
+      const auto invalid = [&](const std::string& reason) {
+        return std::unexpected(fmt::format("--{}-schema {}: {}", part, text, reason));
+      };
+      const size_t equals = text.find('=');
+      const std::string topic = text.substr(0, equals);
+      if (equals == std::string::npos || !broker::valid_topic_name(topic)) return invalid("expected TOPIC=FILE");
+      SchemaFile file{text.substr(equals + 1)};
+      if (const size_t mark = file.path.rfind(".proto#"); mark != std::string::npos) {
+        file.message = file.path.substr(file.path.find('#', mark) + 1);
+        file.path.resize(file.path.find('#', mark));
+      }
+      auto loaded = load_schema_file(file.path);
+      if (loaded) loaded = with_message(std::move(*loaded), file.message);
+      if (!loaded) return invalid(loaded.error());
+      file.schema = std::move(*loaded);
+      if (!files.emplace(std::pair(topic, part), std::move(file)).second)
+        return invalid("the topic has a file already");
+    }
+  }
+  return files;
+}
+
 std::expected<net::TlsConfig, std::string> read_https(const std::string& certificate, const std::string& key) {
   if (certificate.empty() != key.empty())
     return std::unexpected("--tls-certificate and --tls-key: give both or neither");
@@ -159,6 +198,7 @@ std::expected<void, std::string> configure_kafka(const std::map<std::string, std
   out.kafka = config.client_config(bootstrap.servers);
   out.kafka.allow_auto_topic_creation = false;
   out.kafka_connector = connector_options(config);
+  KZ_TRY(out.schema_registries, SchemaRegistry::configure(std::move(config)));
   return {};
 }
 
@@ -169,9 +209,10 @@ std::span<const Option> ui_options() { return kUiOptions; }
 std::expected<Settings, std::string> read_settings(const Parsed& given) {
   KZ_TRY(const ConsoleConfig configured, configured_console(std::span(kUiOptions).subspan(std::size(kClusterOptions))));
   Parsed options = given;
-  for (const auto& [name, value] : configured.options)
-    options.values_.try_emplace(
-        name, name == "public-url" || name == "sign-on-proxy" ? comma_list(value) : std::vector{value});
+  for (const auto& [name, value] : configured.options) {
+    const bool is_list = std::ranges::find(kUiOptions, name, &Option::name)->repeatable;
+    options.values_.try_emplace(name, is_list ? comma_list(value) : std::vector{value});
+  }
   Settings out;
   out.host = options.maybe("host").value_or(out.host);
   const int64_t port = options.has("port") ? options.number("port") : kDefaultPort;
@@ -186,6 +227,7 @@ std::expected<Settings, std::string> read_settings(const Parsed& given) {
   out.read_only = options.has("read-only");
   out.audit_log = options.maybe("audit-log");
   KZ_TRY(out.tls, read_https(options.get("tls-certificate"), options.get("tls-key")));
+  KZ_TRY(out.schema_files, read_schema_files(options));
   KZ_TRY(out.users, read_users(configured.users));
   KZ_TRY(out.proxy, read_proxy(options, configured.groups));
   return out;

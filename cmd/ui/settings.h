@@ -21,6 +21,7 @@ struct Settings {
   std::vector<net::HttpUrl> public_urls{};
   Users users{};  // without users and without a proxy, there is no login
   ProxyLogin proxy{};
+  SchemaFiles schema_files{};
   bool read_only = false;
   std::optional<std::string> audit_log{};  // without a file, audit lines go to the process's log
   std::vector<ClusterSettings> clusters{};

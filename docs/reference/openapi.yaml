@@ -327,6 +327,9 @@ paths:
       - {$ref: '#/components/parameters/header'}
       - {$ref: '#/components/parameters/match'}
       - {$ref: '#/components/parameters/ignore_case'}
+      - {$ref: '#/components/parameters/where'}
+      - {$ref: '#/components/parameters/decode'}
+      - {$ref: '#/components/parameters/fields'}
       - {$ref: '#/components/parameters/order'}
       - {$ref: '#/components/parameters/from_offset'}
       - {$ref: '#/components/parameters/from_time'}
@@ -350,7 +353,15 @@ paths:
               type: object
               required: [records]
               additionalProperties: false
-              properties: {records: {type: array, items: {$ref: '#/components/schemas/NewRecord'}}}
+              properties:
+                records: {type: array, items: {$ref: '#/components/schemas/NewRecord'}}
+                value_schema:
+                  type: string
+                  description: Reads each value as JSON and encodes it. One of latest (of the subject TOPIC-value), id:ID,
+                    subject:NAME[@VERSION], and file (that of --value-schema, without a schema id).
+                value_message: {type: string, description: 'The Protobuf message. Default: the first.'}
+                key_schema: {type: string}
+                key_message: {type: string}
       responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
   /api/clusters/{cluster}/topics/{topic}/record:
     get:
@@ -361,6 +372,8 @@ paths:
       - {$ref: '#/components/parameters/topic'}
       - {name: partition, in: query, required: true, schema: {type: integer}}
       - {name: offset, in: query, required: true, schema: {type: integer}}
+      - {$ref: '#/components/parameters/decode'}
+      - {$ref: '#/components/parameters/fields'}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Record'}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -380,6 +393,9 @@ paths:
       - {$ref: '#/components/parameters/header'}
       - {$ref: '#/components/parameters/match'}
       - {$ref: '#/components/parameters/ignore_case'}
+      - {$ref: '#/components/parameters/where'}
+      - {$ref: '#/components/parameters/decode'}
+      - {$ref: '#/components/parameters/fields'}
       - {$ref: '#/components/parameters/order'}
       - {$ref: '#/components/parameters/from_offset'}
       - {$ref: '#/components/parameters/from_time'}
@@ -423,6 +439,9 @@ paths:
       - {$ref: '#/components/parameters/header'}
       - {$ref: '#/components/parameters/match'}
       - {$ref: '#/components/parameters/ignore_case'}
+      - {$ref: '#/components/parameters/where'}
+      - {$ref: '#/components/parameters/decode'}
+      - {$ref: '#/components/parameters/fields'}
       - {$ref: '#/components/parameters/cursor'}
       responses:
         '200':
@@ -434,7 +453,7 @@ paths:
         default: {$ref: '#/components/responses/Error'}
   /api/clusters/{cluster}/topics/{topic}/download:
     get:
-      summary: Download records, one Record per line
+      summary: Download the stored records, one Record per line
       x-permission: read
       parameters:
       - {$ref: '#/components/parameters/cluster'}
@@ -447,6 +466,8 @@ paths:
       - {$ref: '#/components/parameters/header'}
       - {$ref: '#/components/parameters/match'}
       - {$ref: '#/components/parameters/ignore_case'}
+      - {$ref: '#/components/parameters/where'}
+      - {$ref: '#/components/parameters/decode'}
       - {$ref: '#/components/parameters/order'}
       - {$ref: '#/components/parameters/from_offset'}
       - {$ref: '#/components/parameters/from_time'}
@@ -454,6 +475,39 @@ paths:
       - {name: limit, in: query, description: 'Default: all records.', schema: {type: integer}}
       responses:
         '200': {description: OK, content: {application/jsonl: {schema: {type: string}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/clusters/{cluster}/subjects:
+    get:
+      summary: List the subjects of the Schema Registry or of the topic _schemas
+      x-permission: view
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {$ref: '#/components/parameters/filter'}
+      - {$ref: '#/components/parameters/offset'}
+      - {$ref: '#/components/parameters/limit'}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [total, items]
+                additionalProperties: false
+                properties:
+                  total: {type: integer, description: The number of items that match the filter.}
+                  items: {type: array, items: {type: string}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/clusters/{cluster}/subject:
+    get:
+      summary: One version of a subject
+      x-permission: view
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {name: name, in: query, required: true, schema: {type: string}}
+      - {name: version, in: query, description: 'Default: the latest.', schema: {type: integer}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Subject'}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/clusters/{cluster}/groups:
     get:
@@ -1126,6 +1180,21 @@ components:
       description: 'For q, key, value and header, which must all match. Default: contains. Expressions have RE2 syntax.'
       schema: {enum: [contains, equals, regex]}
     ignore_case: {name: ignore_case, in: query, schema: {type: boolean}}
+    where:
+      name: where
+      in: query
+      description: A condition on a field of the decoded or JSON record, such as `customer.id = 7`.
+      schema: {type: string}
+    decode:
+      name: decode
+      in: query
+      description: 'As for `kz consume`. Filters see the decoded text. Default: auto.'
+      schema: {enum: [auto, protobuf, none]}
+    fields:
+      name: fields
+      in: query
+      description: Up to 16 comma-separated fields, such as `id,customer.name`, for decoded.fields of each record.
+      schema: {type: string}
     order: {name: order, in: query, description: 'Default: newest.', schema: {enum: [newest, oldest]}}
     from_offset:
       name: from_offset
@@ -1157,7 +1226,7 @@ components:
       - {type: object, required: [base64], additionalProperties: false, properties: {base64: {type: string}}}
     Record:
       type: object
-      description: As `kz consume -o jsonl`.
+      description: As `kz consume -o jsonl`, except for `decoded`.
       required: [topic, partition, offset, timestamp, timestamp_type, key, value, headers]
       additionalProperties: false
       properties:
@@ -1175,9 +1244,46 @@ components:
             required: [key, value]
             additionalProperties: false
             properties: {key: {$ref: '#/components/schemas/Bytes'}, value: {$ref: '#/components/schemas/Bytes'}}
+        decoded:
+          type: object
+          description: Absent for plain data, unless fields were requested.
+          additionalProperties: false
+          properties:
+            key: {$ref: '#/components/schemas/Decoded'}
+            value: {$ref: '#/components/schemas/Decoded'}
+            fields: {type: array, items: {type: string}, description: The first 400 bytes of each requested field.}
+    Decoded:
+      type: object
+      description: Has either json or error.
+      additionalProperties: false
+      properties:
+        json: {type: string}
+        error: {type: string, description: Why the bytes were not decoded.}
+        type: {$ref: '#/components/schemas/SchemaType'}
+        schema: {type: string, description: 'id:ID or file, which encodes the JSON again.'}
+        message: {type: string, description: The name of the Protobuf message.}
+    SchemaType: {enum: [AVRO, PROTOBUF, JSON]}
+    Subject:
+      type: object
+      required: [subject, versions, version, id, type, schema, references]
+      additionalProperties: false
+      properties:
+        subject: {type: string}
+        versions: {type: array, items: {type: integer}, description: 'Those that are not deleted, in order.'}
+        version: {type: integer}
+        id: {type: integer}
+        type: {$ref: '#/components/schemas/SchemaType'}
+        schema: {type: string}
+        references:
+          type: array
+          items:
+            type: object
+            required: [name, subject, version]
+            additionalProperties: false
+            properties: {name: {type: string}, subject: {type: string}, version: {type: integer}}
     NewRecord:
       type: object
-      description: A Record is accepted as it is; its topic, offset and timestamp_type are ignored.
+      description: A Record is accepted as it is; its topic, offset, timestamp_type and decoded are ignored.
       required: [value]
       additionalProperties: false
       properties:
@@ -1195,6 +1301,7 @@ components:
         topic: {type: string}
         offset: {type: integer}
         timestamp_type: {type: string}
+        decoded: {type: object}
     Progress:
       type: object
       required: [records_scanned, bytes_scanned, offsets_done, offsets_total, offsets_expired, offsets_held, left_out]

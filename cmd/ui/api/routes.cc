@@ -42,6 +42,8 @@ constexpr Route kRoutes[] = {
     {"GET", "/api/clusters/{cluster}/topics/{topic}/search", kRead, search_records, kEvents},
     {"GET", "/api/clusters/{cluster}/topics/{topic}/tail", kRead, tail_records, kEvents},
     {"GET", "/api/clusters/{cluster}/topics/{topic}/download", kRead, download_records, kDownload},
+    {"GET", "/api/clusters/{cluster}/subjects", kView, get_subjects},
+    {"GET", "/api/clusters/{cluster}/subject", kView, get_subject},
     {"GET", "/api/clusters/{cluster}/groups", kView, get_groups},
     {"GET", "/api/clusters/{cluster}/group", kView, get_group},
     {"POST", "/api/clusters/{cluster}/reset-offsets", kAdmin, reset_offsets},

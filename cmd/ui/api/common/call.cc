@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 #include <utility>
 
+#include "core/base/client_network.h"
 #include "core/broker/topic_name.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
@@ -40,6 +41,8 @@ void Call::identify() {
 bool Call::covers(Permission needed, std::string_view cluster_name) const {
   return std::ranges::any_of(grants, [&](const Grant& grant) { return grant.covers(needed, cluster_name); });
 }
+
+std::string Call::holder() const { return user ? "user " + *user : client_network(exchange->request.peer_ip); }
 
 ApiResult<void> Call::require(Permission needed, const std::string& topic_name) const {
   const auto allows = [&](const Grant& grant) {

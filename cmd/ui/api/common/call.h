@@ -17,6 +17,7 @@
 #include "cmd/ui/security/logins.h"
 #include "cmd/ui/security/proxy_login.h"
 #include "core/kafka/acl.h"
+#include "core/schema/record_codec.h"
 #include "core/text/join.h"
 #include "net/http/async_http_server.h"
 
@@ -35,16 +36,28 @@ struct DevBrokers {
   std::string data_dir;
 };
 
+// A schema from --key-schema or --value-schema.
+struct SchemaFile {
+  std::string path{}, message{};
+  schema::ChosenSchema schema{};
+};
+// By topic, and then by "key" or "value".
+using SchemaFiles = std::map<std::pair<std::string, std::string>, SchemaFile>;
+
 // Use it only on the reactor's thread.
 struct Services {
   explicit Services(net::Reactor& owner)
-      : reactor(owner), workers(owner, "kz-ui-work", 3), hashers(owner, "kz-ui-login", 1) {}
+      : reactor(owner),
+        workers(owner, "kz-ui-work", 3),
+        hashers(owner, "kz-ui-login", 1),
+        decoders(owner, "kz-ui-decode", 4) {}
 
   // If not, everyone is an administrator.
   bool requires_login() const { return !users.empty() || !proxy.peers.empty(); }
 
   net::Reactor& reactor;
   Workers workers, hashers;
+  FairWorkers decoders;
   AuditLog audit_log;
   std::vector<std::unique_ptr<Cluster>> clusters;
   Users users;
@@ -52,6 +65,7 @@ struct Services {
   Sessions sessions;
   LoginThrottle throttle;
   std::string cookie_name;
+  SchemaFiles schema_files;
   bool read_only = false;
   std::optional<DevBrokers> dev;
 };
@@ -106,6 +120,9 @@ class Call {
   ApiResult<void> require(Permission needed, const std::string& topic_name) const;
   // Whether the user has the permission for at least some topics of that cluster.
   bool covers(Permission needed, std::string_view cluster_name) const;
+
+  // Who holds this request's share of the limits: the user, or else the client's network.
+  std::string holder() const;
 
   // The client with the timeout that suits this request.
   admin::Client& client() const { return exchange->request.method == "POST" ? cluster->writer() : cluster->reader(); }

@@ -53,7 +53,7 @@ Findings unreachable_findings(const ApiError& error, const std::vector<AddressFa
 
 }  // namespace
 
-Cluster::Cluster(ClusterSettings cluster_settings, net::Reactor& reactor, Workers& workers)
+Cluster::Cluster(ClusterSettings cluster_settings, net::Reactor& reactor, Workers& workers, FairWorkers& decoders)
     : settings(std::move(cluster_settings)),
       reactor_(reactor),
       workers_(workers),
@@ -66,6 +66,9 @@ Cluster::Cluster(ClusterSettings cluster_settings, net::Reactor& reactor, Worker
       quick_(read_kafka_, kQuickTimeoutMs),
       reader_(read_kafka_, kReadTimeoutMs),
       writer_(write_kafka_, kWriteTimeoutMs),
+      schemas_(reactor, quick_,
+               {settings.schema_registries, "set the client property schema.registry.url for this cluster",
+                [&decoders](std::function<void()> slice) { return decoders.run("_schemas", std::move(slice)); }}),
       reachable_(reactor, ms(500), [this] { return probe(); }),
       zookeeper_connect_(reactor, ms(600'000), [this] { return fetch_zookeeper_connect(); }),
       metadata(reactor, ms(400), [this] { return fetch_metadata(); }),

@@ -8,7 +8,9 @@
 #include <vector>
 
 #include "cmd/checks/finding.h"
+#include "cmd/kafka/common/schema_store.h"
 #include "cmd/ui/api/common/cached.h"
+#include "cmd/ui/api/common/fair_workers.h"
 #include "cmd/ui/api/common/rebalancer.h"
 #include "cmd/ui/api/common/shell_command.h"
 #include "cmd/ui/api/common/workers.h"
@@ -28,6 +30,7 @@ struct ClusterSettings {
   net::ConnectorOptions kafka_connector{};
   client::ZkClientConfig zookeeper{};  // if `connect` is empty, the brokers' zookeeper.connect is used
   net::ConnectorOptions zookeeper_connector{};
+  std::vector<SchemaRegistry> schema_registries{};  // if empty, the topic _schemas is used
 };
 
 struct Throughput {
@@ -50,7 +53,7 @@ struct Ensemble {
 // Use it only on the reactor's thread. Destroy the tasks that use it first.
 class Cluster {
  public:
-  Cluster(ClusterSettings cluster_settings, net::Reactor& reactor, Workers& workers);
+  Cluster(ClusterSettings cluster_settings, net::Reactor& reactor, Workers& workers, FairWorkers& decoders);
 
   // Succeeds if a broker has just responded. Otherwise it fails within a few seconds, with kClusterUnreachable or
   // kClusterAuthentication. Call it before using the clients.
@@ -71,6 +74,7 @@ class Cluster {
   admin::Client& reader() { return reader_; }
   admin::Client& writer() { return writer_; }
   Rebalancer& rebalancer() { return rebalancer_; }
+  SchemaStore& schemas() { return schemas_; }
   Rng& rng() { return rng_; }
 
   const ClusterSettings settings;
@@ -96,6 +100,7 @@ class Cluster {
   std::unique_ptr<admin::Client> prober_;
   admin::Client quick_, reader_, writer_;
   Rebalancer rebalancer_{writer_};
+  SchemaStore schemas_;
   std::shared_ptr<client::ZkClient> zookeeper_;
   std::string session_connect_;  // the connect string of zookeeper_
   bool session_used_ = false;

@@ -25,6 +25,9 @@ Response tail_records(Call& call);
 Response download_records(Call& call);
 Response produce_records(Call& call);
 
+Response get_subjects(Call& call);
+Response get_subject(Call& call);
+
 Response get_groups(Call& call);
 Response get_group(Call& call);
 Response get_topic_groups(Call& call);

@@ -3,6 +3,7 @@
 #include <boost/json.hpp>
 #include <utility>
 
+#include "cmd/ui/api/common/record_work.h"
 #include "cmd/ui/api/handlers/handlers.h"
 #include "core/admin/browse/produce_records.h"
 #include "core/admin/browse/record_page.h"
@@ -13,37 +14,40 @@ namespace kz::cmd::ui {
 namespace {
 
 constexpr size_t kProducedRecordsMax = 100;
-// A small compressed batch can hold a huge record, whose JSON form is up to six times as large again.
-constexpr size_t kShownRecordBytesMax = 16 << 20;
-// A regular expression cannot be interrupted within a record, and blocks all other requests meanwhile.
-constexpr size_t kMatchStepsMax = 128 << 20;
 constexpr admin::RecordLimits kEventLimits{200, 256 << 10};
 constexpr size_t kTailBufferBytes = 256 << 10;  // small, because many tails may be open and stalled
 constexpr Duration kProgressInterval = ms(200);
 constexpr Duration kTailPause = ms(100);  // limits the rate of a tail to what a page can show
 
-admin::RecordSelection read_selection(Call& call) {
+ContentFilter read_filter(Input& query) {
   using Condition = admin::RecordCondition;
-  Input& query = call.query;
-  admin::RecordSelection selection{call.topic, query.ids("partitions")};
-  selection.read_committed = query.maybe_choice("isolation", {"read_committed", "read_uncommitted"}).value_or(0) == 0;
   const auto match =
       static_cast<Condition::Match>(query.maybe_choice("match", {"contains", "equals", "regex"}).value_or(0));
   const bool ignore_case = query.flag("ignore_case");
-  std::vector<Condition> conditions;
+  ContentFilter filter;
   for (const auto& [name, field] :
        {std::pair("q", Condition::Field::kAny), std::pair("key", Condition::Field::kKey),
         std::pair("value", Condition::Field::kValue), std::pair("header", Condition::Field::kHeader)}) {
-    if (auto text = query.maybe_data(name)) conditions.push_back({field, match, std::move(*text), ignore_case});
+    auto text = query.maybe_data(name);
+    if (!text) continue;
+    if (const auto added = filter.add({field, match, std::move(*text), ignore_case}); !added)
+      query.require(false,
+                    "The filter is invalid:", added.error().message + " " + added.error().details().pattern_problem);
   }
-  auto filter = admin::RecordFilter::compile(std::move(conditions));
-  if (filter) {
-    selection.filter = std::move(*filter);
-  } else {
-    query.require(false,
-                  "The filter is invalid:", filter.error().message + " " + filter.error().details().pattern_problem);
+  if (const auto text = query.maybe_text("where")) {
+    auto condition = schema::FieldCondition::parse(*text);
+    query.require(condition.has_value(), "The condition is invalid:", condition ? "" : condition.error());
+    if (condition) filter.add(std::move(*condition));
   }
-  selection.record_bytes_max = std::min(kShownRecordBytesMax, kMatchStepsMax / selection.filter.cost_per_byte());
+  return filter;
+}
+
+admin::RecordSelection read_selection(Call& call, RecordWork& work) {
+  work.read_decoding();
+  admin::RecordSelection selection = work.select(read_filter(call.query));
+  selection.partitions = call.query.ids("partitions");
+  selection.read_committed =
+      call.query.maybe_choice("isolation", {"read_committed", "read_uncommitted"}).value_or(0) == 0;
   return selection;
 }
 
@@ -55,8 +59,8 @@ std::optional<admin::Cursor> read_cursor(Input& query) {
   return cursor.value_or(admin::Cursor());
 }
 
-admin::PageOptions read_position(Call& call) {
-  admin::PageOptions options{read_selection(call)};
+admin::PageOptions read_position(Call& call, RecordWork& work) {
+  admin::PageOptions options{read_selection(call, work)};
   const bool newest_first = call.query.maybe_choice("order", {"newest", "oldest"}).value_or(0) == 0;
   options.order = newest_first ? admin::Direction::kBackward : admin::Direction::kForward;
   const int64_t inclusive = newest_first ? 1 : 0;
@@ -68,8 +72,8 @@ admin::PageOptions read_position(Call& call) {
   return options;
 }
 
-admin::ScanOptions read_scan(Call& call) {
-  admin::PageOptions page = read_position(call);
+admin::ScanOptions read_scan(Call& call, RecordWork& work) {
+  admin::PageOptions page = read_position(call, work);
   if (page.cursor)
     return {std::move(page.selection), page.cursor->direction, admin::LogPosition::at(page.cursor->offsets)};
   return {std::move(page.selection), page.order, std::move(page.start)};
@@ -87,48 +91,78 @@ admin::RecordLimits next_limits(int64_t remaining) {
   return {std::min(kEventLimits.records, static_cast<size_t>(remaining)), kEventLimits.bytes};
 }
 
-json::value scan_event(const admin::RecordScan& scan, const char* key, json::value value) {
+json::value scan_event(const admin::RecordScan& scan, const RecordWork& work, const char* key, json::value value) {
   json::object event;
   event[key] = std::move(value);
   event["cursor"] = scan.cursor().text();
-  event["progress"] = json::value_from(scan.progress());
+  event["progress"] = json::value_from(work.with_notes(scan.progress()));
   return event;
 }
 
 // Returns the text of the event and frees the records, so that a stalled client holds only one copy.
-std::string records_event(const admin::RecordScan& scan, std::vector<admin::Record> records) {
-  return Call::event_text("records", scan_event(scan, "records", json::value_from(records)));
+Task<std::string> records_event(const admin::RecordScan& scan, RecordWork& work, std::vector<admin::Record> records) {
+  json::array shown = co_await work.to_json(std::move(records));
+  co_return Call::event_text("records", scan_event(scan, work, "records", std::move(shown)));
+}
+
+// Reads the fields PART_schema and PART_message, and adds the options of `kz produce` for them.
+PartEncoding read_encoding(Call& call, const std::string& part, ShellCommand& command) {
+  const PartEncoding encoding{call.body.maybe_text(part + "_schema").value_or(""),
+                              call.body.maybe_text(part + "_message").value_or("")};
+  call.body.require(encoding.message.empty() || !encoding.schema.empty(), part + "_message",
+                    "needs " + part + "_schema");
+  PartEncoding options = encoding;
+  const auto file = call.services.schema_files.find({call.topic, part});
+  if (encoding.schema == "file" && file != call.services.schema_files.end())
+    options = {file->second.path, encoding.message.empty() ? file->second.message : encoding.message};
+  if (!options.schema.empty()) command.option("--" + part + "-schema", options.schema);
+  if (!options.message.empty()) command.option("--" + part + "-message", options.message);
+  return encoding;
 }
 
 }  // namespace
 
 Response get_records(Call& call) {
-  admin::PageOptions options = read_position(call);
+  RecordWork work(call);
+  work.read_columns();
+  admin::PageOptions options = read_position(call, work);
   options.limits.records = static_cast<size_t>(call.query.maybe_integer("limit", 1, 500).value_or(50));
   options.skip_unavailable = options.selection.skip_oversized = true;
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
   need_read(call);
-  KZ_ADMIN_TRY(const auto page, admin::read_page(call.client(), std::move(options)));
-  co_return json::value_from(page);
+  KZ_ADMIN_TRY(auto page, admin::read_page(call.client(), std::move(options)));
+  json::array shown = co_await work.to_json(std::exchange(page.records, {}));
+  page.progress = work.with_notes(std::move(page.progress));
+  json::value result = json::value_from(page);
+  result.get_object()["records"] = std::move(shown);
+  co_return std::move(result);
 }
 
 Response get_record(Call& call) {
   const TopicPartition tp{call.topic, call.query.id("partition")};
   const int64_t offset = call.query.integer("offset", 0);
-  admin::ScanOptions options{{call.topic, {tp.partition}, false}};
-  options.selection.record_bytes_max = kShownRecordBytesMax;
+  RecordWork work(call);
+  work.read_columns();
+  work.read_decoding();
+  admin::ScanOptions options{work.select({})};
+  options.selection.partitions = {tp.partition};
+  options.selection.read_committed = false;
   options.start = admin::LogPosition::offset(offset);
   options.stop = admin::LogPosition::offset(saturating_add(offset, int64_t{1}));
   KZ_ADMIN_TRY(const auto scan, open_scan(call, std::move(options)));
   while (!scan->done()) {
-    KZ_ADMIN_TRY(const auto records, scan->next(kEventLimits));
-    if (!records.empty() && records[0].offset == offset) co_return json::value_from(records[0]);
+    KZ_ADMIN_TRY(auto records, scan->next(kEventLimits));
+    if (records.empty() || records[0].offset != offset) continue;
+    json::array shown = co_await work.to_json(std::move(records));
+    co_return std::move(shown[0]);
   }
   co_return api_failure(ApiErrc::kNotFound, fmt::format("{} has no record at offset {}", tp.text(), offset));
 }
 
 Response search_records(Call& call) {
-  admin::ScanOptions options = read_scan(call);
+  RecordWork work(call);
+  work.read_columns();
+  admin::ScanOptions options = read_scan(call, work);
   options.skip_unavailable = options.selection.skip_oversized = true;
   int64_t remaining = call.query.maybe_integer("limit", 1, 10'000).value_or(500);
   KZ_ADMIN_TRY(const auto scan, open_scan(call, std::move(options)));
@@ -140,16 +174,18 @@ Response search_records(Call& call) {
     const TimePoint now = call.client().now().mono;
     if (records.empty() && now < next_report) continue;
     next_report = now + kProgressInterval;
-    std::string event = records_event(*scan, std::move(records));
+    std::string event = co_await records_event(*scan, work, std::move(records));
     co_await call.write(std::move(event));
   }
-  const json::value done = scan_event(*scan, "complete", scan->done());
+  const json::value done = scan_event(*scan, work, "complete", scan->done());
   co_await call.send_event("done", done);
   co_return json::value();
 }
 
 Response tail_records(Call& call) {
-  admin::ScanOptions options{read_selection(call)};
+  RecordWork work(call);
+  work.read_columns();
+  admin::ScanOptions options{read_selection(call, work)};
   const auto cursor = read_cursor(call.query);
   options.start = cursor ? admin::LogPosition::at(cursor->offsets) : admin::LogPosition::end();
   options.follow = options.skip_unavailable = options.selection.skip_oversized = true;
@@ -157,7 +193,7 @@ Response tail_records(Call& call) {
   KZ_ADMIN_TRY(const auto scan, open_scan(call, std::move(options)));
   for (std::vector<admin::Record> records;;) {
     const int64_t reported = scan->progress().offsets_done;
-    std::string event = records_event(*scan, std::exchange(records, {}));
+    std::string event = co_await records_event(*scan, work, std::exchange(records, {}));
     co_await call.write(std::move(event));
     co_await call.client().sleep(kTailPause);
     while (records.empty() && scan->progress().offsets_done == reported) {
@@ -168,7 +204,8 @@ Response tail_records(Call& call) {
 
 // A file must be complete, so a partition or a record that cannot be read fails the download.
 Response download_records(Call& call) {
-  admin::ScanOptions options = read_scan(call);
+  RecordWork work(call);
+  admin::ScanOptions options = read_scan(call, work);
   int64_t remaining = call.query.maybe_integer("limit", 1).value_or(INT64_MAX);
   KZ_ADMIN_TRY(const auto scan, open_scan(call, std::move(options)));
   // The end is not audited if the client disconnects.
@@ -177,6 +214,7 @@ Response download_records(Call& call) {
   do {
     const admin::RecordLimits limits = next_limits(remaining);
     KZ_ADMIN_TRY(const auto records, scan->next(limits));
+    KZ_CO_RETURN_IF_ERROR(work.check_complete());
     remaining -= std::ssize(records);
     // The response starts after the first fetch, so that a missing ACL is an error and not a broken file.
     if (!call.streaming()) {
@@ -191,27 +229,33 @@ Response download_records(Call& call) {
 }
 
 Response produce_records(Call& call) {
-  const json::array given = call.body.values("records");
+  json::array given = call.body.values("records");
   call.body.require(!given.empty() && given.size() <= kProducedRecordsMax, "records",
                     fmt::format("must list 1 to {} records", kProducedRecordsMax));
+  ShellCommand command = call.cluster->command("produce").option("--input", "jsonl");
+  const PartEncoding key = read_encoding(call, "key", command), value = read_encoding(call, "value", command);
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
   call.change.summary =
       fmt::format("Produce {} record{} to topic {}", given.size(), given.size() == 1 ? "" : "s", call.topic);
   admin::ProduceOptions options{call.topic};
   std::vector<TopicPartition> partitions;
   std::string lines;
-  for (const json::value& each : given) {
+  for (json::value& each : given) {
+    if (each.is_object()) each.get_object().erase("decoded");
     auto record = admin::record_from_json(each);
     if (!record) co_return std::unexpected(record.error());
     partitions.push_back({call.topic, record->partition.value_or(0)});
-    // Only sizes, because the audit log must not contain records.
-    call.change.add(record->partition ? partitions.back().text() : call.topic, std::nullopt,
-                    record->value ? fmt::format("a value of {} bytes", record->value->size()) : "a tombstone");
     append_separated(lines, "\n", json::serialize(each));
     options.records.push_back(std::move(*record));
   }
-  call.change.add_command(
-      call.cluster->command("produce").option("--input", "jsonl").word("--").word(call.topic).standard_input(lines));
+  RecordWork work(call);
+  KZ_ADMIN_TRY(options.records, work.encode(std::move(options.records), key, value));
+  for (const admin::NewRecord& record : options.records) {
+    // Only sizes, because the audit log must not contain records.
+    call.change.add(record.partition ? TopicPartition{call.topic, *record.partition}.text() : call.topic, std::nullopt,
+                    record.value ? fmt::format("a value of {} bytes", record.value->size()) : "a tombstone");
+  }
+  call.change.add_command(command.word("--").word(call.topic).standard_input(lines));
   call.needs(kafka::AclOperation::kWrite, kafka::ResourceType::kTopic, call.topic);
   KZ_CO_RETURN_IF_ERROR(co_await admin::verify_partitions(call.client(), std::move(partitions)));
   if (call.dry_run) co_return call.change_result();

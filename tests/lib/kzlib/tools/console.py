@@ -167,6 +167,13 @@ class Console(kzlib.Process):
     def resident_mb(self):
         return int(re.search(r"VmRSS:\s+(\d+)", pathlib.Path(f"/proc/{self.pid}/status").read_text())[1]) / 1024
 
+    def cpu_ns(self, thread):
+        """The processor time of the threads with this name."""
+        tasks = pathlib.Path(f"/proc/{self.pid}/task").iterdir()
+        return sum(
+            int((t / "schedstat").read_text().split()[0]) for t in tasks if (t / "comm").read_text() == thread + "\n"
+        )
+
     def __enter__(self):
         return self
 

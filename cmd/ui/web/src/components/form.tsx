@@ -156,14 +156,20 @@ export const Checkbox = ({ label, value, onChange }: Labeled<boolean>) => (
   </label>
 );
 
-export const SearchBox = ({ label, value, onChange, grow }: Labeled<string> & { grow?: boolean }) => (
+export const SearchBox = ({
+  label,
+  value,
+  onChange,
+  grow,
+  placeholder = label,
+}: Labeled<string> & { grow?: boolean; placeholder?: string }) => (
   <span class={`adorned search ${grow ? "grow" : ""}`}>
     <Icon name="search" />
     <input
       type="search"
       class="input"
       aria-label={label}
-      placeholder={label}
+      placeholder={placeholder}
       spellcheck={false}
       value={value}
       onInput={(event) => onChange(event.currentTarget.value)}

@@ -12,6 +12,7 @@ const PATHS = {
   replicas: circle(12, 5.5, 2.5) + circle(5, 18, 2.5) + circle(19, 18, 2.5) + "M10.7 8l-4.4 7.6M13.3 8l4.4 7.6M8 18h8",
   move: "M4 8h16m-4-4 4 4-4 4M20 16H4m4-4-4 4 4 4",
   transaction: circle(12, 12, 4) + "M2 12h6M16 12h6",
+  schema: "M9 4q-3 0-3 3v2q0 3-3 3 3 0 3 3v2q0 3 3 3M15 4q3 0 3 3v2q0 3 3 3-3 0-3 3v2q0 3-3 3",
   shield: "M12 3l8 3v6q0 6.5-8 9-8-2.5-8-9V6zM9 12l2 2 4-4",
   user: circle(12, 8, 4) + "M4.5 21q.5-6 7.5-6t7.5 6",
   gauge: "M5 19a9.5 9.5 0 1 1 14 0M12 14l4-5",

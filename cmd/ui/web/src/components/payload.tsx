@@ -1,5 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
+import type { Schema } from "../api/types";
 import { t } from "../i18n";
 import { download } from "../lib/browser";
 import { formatBytes } from "../lib/format";
@@ -7,10 +8,12 @@ import {
   fromHex,
   fromText,
   guessView,
+  indentJson,
   JSON_TOKEN,
   printableText,
   renderView,
   summarize,
+  SUMMARY_LENGTH,
   toHex,
   type Bytes,
   type View,
@@ -26,6 +29,10 @@ export const viewNames = (): Record<View, string> => ({
   hex: t("Hex"),
 });
 export const viewOptions = () => Object.entries(viewNames()) as [View, string][];
+
+export const SCHEMA_TYPE_NAMES = { AVRO: "Avro", PROTOBUF: "Protobuf", JSON: "JSON Schema" };
+type Decoded = Schema<"Decoded">;
+const decodedName = ({ type }: Decoded) => (type ? SCHEMA_TYPE_NAMES[type] : t("Decoded"));
 
 // Longer JSON is shown without colors, which need one element per token.
 const COLORED_LENGTH_MAX = 50_000;
@@ -53,24 +60,64 @@ function highlight(text: string, term: string): ComponentChildren {
 const Absent = ({ bytes }: { bytes: Bytes | null }) => <Badge>{bytes ? t("empty") : "null"}</Badge>;
 
 /** One line for a table cell. Without `view` it guesses, and names the guess unless the bytes are text. */
-export function PayloadSummary({ bytes, view, term = "" }: { bytes: Bytes | null; view?: View; term?: string }) {
+export function PayloadSummary({
+  bytes,
+  decoded,
+  view,
+  term = "",
+}: {
+  bytes: Bytes | null;
+  decoded?: Decoded;
+  view?: View;
+  term?: string;
+}) {
   const shown = useMemo(() => view ?? (bytes ? guessView(bytes) : "text"), [bytes, view]);
+  if (decoded?.json !== undefined && (!view || view === "json")) {
+    return (
+      <span class="row">
+        {decoded.type && <Badge tone="accent">{decodedName(decoded)}</Badge>}
+        <span class="mono truncate">{highlight(decoded.json.slice(0, SUMMARY_LENGTH), term)}</span>
+      </span>
+    );
+  }
   if (!bytes?.length) return <Absent bytes={bytes} />;
   return (
-    <span class="row">
-      {!view && (shown === "integer" || shown === "hex") && <Badge>{viewNames()[shown]}</Badge>}
+    <span class="row" title={decoded?.error}>
+      {decoded?.error ? (
+        <Badge tone="warn">{t("Not decoded")}</Badge>
+      ) : (
+        !view && (shown === "integer" || shown === "hex") && <Badge>{viewNames()[shown]}</Badge>
+      )}
       <span class="mono truncate">{highlight(summarize(bytes, shown), term)}</span>
     </span>
   );
 }
 
 /** All of the bytes, with a choice of views. */
-export function PayloadViewer({ title, bytes, fileName }: { title: string; bytes: Bytes | null; fileName: string }) {
+export function PayloadViewer({
+  title,
+  bytes,
+  decoded,
+  fileName,
+}: {
+  title: string;
+  bytes: Bytes | null;
+  decoded?: Decoded;
+  fileName: string;
+}) {
   const guess = useMemo(() => (bytes ? guessView(bytes) : "text"), [bytes]);
-  const [chosen, setView] = useState<View>();
-  const view = chosen ?? guess;
-  const text = useMemo(() => (bytes ? renderView(bytes, view) : undefined), [bytes, view]);
-  if (!bytes?.length) {
+  const [chosen, setView] = useState<View | "decoded">();
+  const json = decoded?.json;
+  const view = chosen ?? (json === undefined ? guess : "decoded");
+  const text = useMemo(
+    () => (view === "decoded" ? indentJson(json!) : bytes ? renderView(bytes, view) : undefined),
+    [bytes, view],
+  );
+  const detected =
+    json === undefined
+      ? viewNames()[guess]
+      : [decodedName(decoded!), decoded!.schema, decoded!.message].filter(Boolean).join(" ");
+  if (!bytes || (!bytes.length && json === undefined)) {
     return (
       <div class="row" role="group" aria-label={title}>
         <strong>{title}</strong>
@@ -83,18 +130,32 @@ export function PayloadViewer({ title, bytes, fileName }: { title: string; bytes
       <div class="row">
         <strong>{title}</strong>
         <span class="muted grow truncate">
-          {formatBytes(bytes.length)} · {t("Detected: {format}", { format: viewNames()[guess] })}
+          {formatBytes(bytes.length)} · {t("Detected: {format}", { format: detected })}
         </span>
-        <Segmented label={t("View")} value={view} onChange={setView} options={viewOptions()} />
+        <Segmented
+          label={t("View")}
+          value={view}
+          onChange={setView}
+          options={
+            json === undefined
+              ? viewOptions()
+              : [
+                  ["decoded", t("Decoded")],
+                  ["text", t("Text")],
+                  ["hex", t("Hex")],
+                ]
+          }
+        />
         <CopyButton text={view === "hex" ? toHex(bytes) : (text ?? "")} />
         <IconButton icon="download" label={t("Download")} onClick={() => download(fileName, bytes)} />
       </div>
+      {decoded?.error && <Notice tone="warn">{t("Not decoded: {reason}", { reason: decoded.error })}</Notice>}
       {text === undefined ? (
         <Notice tone="neutral">
           {view === "json" ? t("This is not valid JSON.") : t("An integer has 1, 2, 4 or 8 bytes.")}
         </Notice>
       ) : (
-        <Code>{view === "json" ? colorJson(text) : text}</Code>
+        <Code>{view === "json" || view === "decoded" ? colorJson(text) : text}</Code>
       )}
     </div>
   );

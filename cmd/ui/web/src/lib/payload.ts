@@ -49,7 +49,8 @@ export const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^
 // Without a limit, deeply nested input would grow quadratically.
 const INDENT_MAX = 32;
 
-function indentJson(text: string): string {
+/** The text must be valid JSON. */
+export function indentJson(text: string): string {
   let depth = 0;
   const newline = () => "\n" + "  ".repeat(Math.min(depth, INDENT_MAX));
   const indent = (token: string) => {
@@ -94,8 +95,10 @@ export function renderView(bytes: Bytes, view: View): string | undefined {
   return isJson(text) ? indentJson(text) : undefined;
 }
 
+export const SUMMARY_LENGTH = 400;
+
 /** The start of the bytes, for a table cell. */
 export function summarize(bytes: Bytes, view: View): string {
-  if (view === "text" || view === "json") return lenientUtf8.decode(bytes.subarray(0, 400));
+  if (view === "text" || view === "json") return lenientUtf8.decode(bytes.subarray(0, SUMMARY_LENGTH));
   return (view === "integer" && integer(bytes)) || toHex(bytes.subarray(0, 64));
 }

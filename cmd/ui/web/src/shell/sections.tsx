@@ -11,6 +11,7 @@ import { OverviewPage } from "../pages/overview";
 import { QuotasPage } from "../pages/quotas";
 import { ReassignmentsPage } from "../pages/reassignments";
 import { ReplicasPage } from "../pages/replicas/page";
+import { SchemasPage, SubjectPage } from "../pages/schemas";
 import { TopicsPage } from "../pages/topics/list";
 import { TopicPage } from "../pages/topics/topic";
 import { TransactionsPage } from "../pages/transactions";
@@ -40,6 +41,12 @@ export const sections = (): Section[] => [
     title: t("Consumer groups"),
     icon: "group",
     render: (name) => (name ? <GroupPage key={name} group={name} /> : <GroupsPage />),
+  },
+  {
+    path: "schemas",
+    title: t("Schemas"),
+    icon: "schema",
+    render: (name) => (name ? <SubjectPage key={name} subject={name} /> : <SchemasPage />),
   },
   { path: "transactions", title: t("Transactions"), icon: "transaction", render: () => <TransactionsPage /> },
   {

@@ -6,14 +6,14 @@ import { Empty, Loaded } from "../../components/panel";
 import { t } from "../../i18n";
 import { formatCount } from "../../lib/format";
 import { setParameters } from "../../lib/router";
-import { scanParameters } from "./position";
+import { columnParameters, scanParameters } from "./position";
 import { LeftOut, RecordTable, type ReaderProps } from "./table";
 
 export function RecordPages(props: ReaderProps) {
   const { topic, position } = props;
   const query = useQuery(
     "/topics/{topic}/records",
-    { ...scanParameters(topic, position), cursor: position.cursor, limit: PAGE_SIZE },
+    { ...scanParameters(topic, position), ...columnParameters(position), cursor: position.cursor, limit: PAGE_SIZE },
     { refreshMs: 0, keepPrevious: true },
   );
   const [before, after] = position.order === "newest" ? [t("Newer"), t("Older")] : [t("Older"), t("Newer")];

@@ -3,7 +3,7 @@ import type { GetParameters } from "../../api/types";
 import type { Integer } from "../../lib/format";
 import { pageHref } from "../../lib/router";
 
-export type Selection = Omit<GetParameters<"/topics/{topic}/records">, "cursor" | "limit">;
+export type Selection = Omit<GetParameters<"/topics/{topic}/records">, "cursor" | "limit" | "fields">;
 
 export const recordKey = ({ partition, offset }: { partition: number; offset: Integer }) => `${partition}-${offset}`;
 
@@ -28,10 +28,13 @@ export function readPosition(query: URLSearchParams) {
     order: choice("order", "newest", "oldest"),
     cursor: text("cursor"),
     search: text("search"),
-    field: choice("field", "q", "key", "value", "header"),
+    field: choice("field", "q", "key", "value", "header", "where"),
     /** A second filter, for a search in values. */
     key: text("key"),
     match: choice("match", "contains", "equals", "regex"),
+    decode: choice("decode", "auto", "protobuf"),
+    /** The fields that replace the column of the value. */
+    columns: text("columns"),
     uncommitted: text("uncommitted") !== "",
     live: text("live") !== "",
     open: text("open"),
@@ -40,13 +43,25 @@ export function readPosition(query: URLSearchParams) {
 
 export type Position = ReturnType<typeof readPosition>;
 
+export const columnNames = ({ columns }: Position) =>
+  columns
+    .split(",")
+    .map((name) => name.trim())
+    .filter(Boolean);
+export const columnParameters = (position: Position) => ({ fields: columnNames(position).join(",") });
+
 /** The parameters that choose which records match. */
-export const filterParameters = (topic: string, { partition, uncommitted, search, field, key, match }: Position) => ({
+export const filterParameters = (
+  topic: string,
+  { partition, uncommitted, search, field, key, match, decode }: Position,
+) => ({
   topic,
   partitions: partition,
   isolation: uncommitted ? ("read_uncommitted" as const) : undefined,
+  decode: decode === "auto" ? undefined : decode,
   ...(search && field === "value" && { key }),
-  ...(search && { [field]: search, match, ignore_case: match === "contains" }),
+  ...(search && { [field]: search }),
+  ...(search && field !== "where" && { match, ignore_case: match === "contains" }),
 });
 
 /** The same, with the order and the start. */

@@ -1,10 +1,19 @@
 import { change } from "../../api/client";
 import type { Schema } from "../../api/types";
 import { ChangeDialog } from "../../components/change";
-import { DIGITS, optionalNumber, PairsField, TextField, useForm, type Pair } from "../../components/form";
-import { fromDraft, PayloadField, toDraft } from "../../components/payload";
+import {
+  Checkbox,
+  DIGITS,
+  optionalNumber,
+  PairsField,
+  TextField,
+  useForm,
+  type Bound,
+  type Pair,
+} from "../../components/form";
+import { fromDraft, PayloadField, toDraft, type Draft } from "../../components/payload";
 import { t } from "../../i18n";
-import { fromText } from "../../lib/payload";
+import { fromText, indentJson } from "../../lib/payload";
 import { decode, encode, type KafkaRecord } from "./record";
 
 type Header = KafkaRecord["headers"][number];
@@ -57,13 +66,58 @@ export function SendBack({ records, onApplied }: { records: KafkaRecord[]; onApp
   );
 }
 
+/** A key or a value. If `encoding` is set, the draft is JSON that the server encodes. */
+interface Part {
+  draft: Draft;
+  encoding?: { schema: string; message: string };
+}
+
+interface PartProps extends Bound<Part> {
+  labels: Record<"part" | "encode" | "schema" | "message", string>;
+  rows: number;
+  /** Of the record that is being resent. The checkbox switches between its two forms. */
+  stored?: Schema<"Bytes">;
+  decoded?: Schema<"Decoded">;
+}
+
+function PartField({ labels, rows, stored, decoded, value: { draft, encoding }, onChange }: PartProps) {
+  function toggle(on: boolean) {
+    const encoding = on ? { schema: decoded?.schema ?? "latest", message: decoded?.message ?? "" } : undefined;
+    if (!decoded?.schema) return onChange({ draft, encoding });
+    onChange({ draft: on ? { format: "text", text: indentJson(decoded.json!) } : toDraft(decode(stored!)), encoding });
+  }
+  const bind = (name: "schema" | "message") => ({
+    label: labels[name],
+    value: encoding![name],
+    onChange: (text: string) => onChange({ draft, encoding: { ...encoding!, [name]: text } }),
+  });
+  return (
+    <div class="stack tight">
+      <PayloadField
+        label={labels.part}
+        rows={rows}
+        nullable
+        value={draft}
+        onChange={(draft) => onChange({ draft, encoding })}
+      />
+      <Checkbox label={labels.encode} value={encoding !== undefined} onChange={toggle} />
+      {encoding && (
+        <div class="columns">
+          <TextField required hint="latest, id:ID, subject:NAME[@VERSION], file" {...bind("schema")} />
+          <TextField placeholder={t("The first")} {...bind("message")} />
+        </div>
+      )}
+    </div>
+  );
+}
+
 /** With `original`, the form starts with that record's contents. */
 export function Produce({ original, ...props }: { topic: string; original?: KafkaRecord }) {
   const [form, bind] = useForm({
     topic: props.topic,
     partition: undefined as string | undefined,
-    key: toDraft(original ? decode(original.key) : null),
-    value: toDraft(original ? decode(original.value) : fromText("")),
+    key: { draft: toDraft(original ? decode(original.key) : null) } as Part,
+    value: { draft: toDraft(original ? decode(original.value) : fromText("")) } as Part,
     headers: original?.headers.map(toPair) ?? [],
   });
   // In another topic, the same number would separate the record from the others of its key.
@@ -71,11 +125,21 @@ export function Produce({ original, ...props }: { topic: string; original?: Kafk
   function request() {
     const record = {
       partition: optionalNumber(partition),
-      key: encode(fromDraft(form.key)),
-      value: encode(fromDraft(form.value)),
+      key: encode(fromDraft(form.key.draft)),
+      value: encode(fromDraft(form.value.draft)),
       headers: form.headers.map(toHeader),
     };
-    return change("/topics/{topic}/records", { topic: form.topic.trim() }, { records: [record] });
+    return change(
+      "/topics/{topic}/records",
+      { topic: form.topic.trim() },
+      {
+        records: [record],
+        key_schema: form.key.encoding?.schema.trim(),
+        key_message: form.key.encoding?.message.trim(),
+        value_schema: form.value.encoding?.schema.trim(),
+        value_message: form.value.encoding?.message.trim(),
+      },
+    );
   }
   return (
     <ChangeDialog title={original ? t("Resend record") : t("Produce record")} request={request}>
@@ -89,8 +153,30 @@ export function Produce({ original, ...props }: { topic: string; original?: Kafk
           value={partition}
         />
       </div>
-      <PayloadField label={t("Key")} rows={1} nullable {...bind("key")} />
-      <PayloadField label={t("Value")} rows={7} nullable {...bind("value")} />
+      <PartField
+        labels={{
+          part: t("Key"),
+          encode: t("Encode the key with a schema"),
+          schema: t("Key schema"),
+          message: t("Protobuf message of the key"),
+        }}
+        rows={1}
+        stored={original?.key}
+        decoded={original?.decoded?.key}
+        {...bind("key")}
+      />
+      <PartField
+        labels={{
+          part: t("Value"),
+          encode: t("Encode the value with a schema"),
+          schema: t("Value schema"),
+          message: t("Protobuf message of the value"),
+        }}
+        rows={7}
+        stored={original?.value}
+        decoded={original?.decoded?.value}
+        {...bind("value")}
+      />
       <PairsField label={t("Headers")} addLabel={t("Add header")} {...bind("headers")} />
     </ChangeDialog>
   );

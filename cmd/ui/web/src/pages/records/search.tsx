@@ -7,7 +7,7 @@ import { Meter, Status } from "../../components/display";
 import { Empty, FailureNotice, Skeleton } from "../../components/panel";
 import { t } from "../../i18n";
 import { formatBytes, formatCount } from "../../lib/format";
-import { scanParameters } from "./position";
+import { columnParameters, scanParameters } from "./position";
 import { BUFFER_RECORDS_MAX, countFitting, type KafkaRecord } from "./record";
 import { LeftOut, RecordTable, type ReaderProps } from "./table";
 
@@ -32,6 +32,7 @@ export function RecordSearch(props: ReaderProps) {
     earlier.current = progress;
     return urlOf("/topics/{topic}/search", {
       ...scanParameters(props.topic, props.position),
+      ...columnParameters(props.position),
       cursor,
       limit: BUFFER_RECORDS_MAX,
     });

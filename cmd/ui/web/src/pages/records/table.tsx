@@ -11,9 +11,9 @@ import { Table } from "../../components/table";
 import { showToast } from "../../components/toast";
 import { t } from "../../i18n";
 import { copyText } from "../../lib/browser";
-import { formatTime } from "../../lib/format";
+import { formatTime, NONE } from "../../lib/format";
 import type { View } from "../../lib/payload";
-import { recordHref, recordKey, type Position } from "./position";
+import { columnNames, recordHref, recordKey, type Position } from "./position";
 import { Produce, RESENT_RECORDS_MAX, SendBack } from "./produce";
 import { decode, type KafkaRecord } from "./record";
 
@@ -25,7 +25,15 @@ export interface ReaderProps {
   view?: View;
 }
 
-function Summary({ data, ...props }: { data: Schema<"Bytes">; view?: View; term?: string }) {
+function Summary({
+  data,
+  ...props
+}: {
+  data: Schema<"Bytes">;
+  decoded?: Schema<"Decoded">;
+  view?: View;
+  term?: string;
+}) {
   return <PayloadSummary bytes={useMemo(() => decode(data), [data])} {...props} />;
 }
 
@@ -55,15 +63,16 @@ export const LeftOut = ({ reasons }: { reasons: string[] }) => (
 );
 
 function RecordDetail({ record }: { record: KafkaRecord }) {
-  const { topic, partition, offset, headers } = record;
+  const { decoded, ...stored } = record;
+  const { topic, partition, offset, headers } = stored;
   const [key, value] = useMemo(() => [decode(record.key), decode(record.value)], [record]);
   const name = `${topic}-${recordKey(record)}`;
   const copy = (text: string) => copyText(text).then(() => showToast(t("Copied")));
   return (
     <div class="record">
-      <PayloadViewer title={t("Value")} bytes={value} fileName={`${name}.value`} />
+      <PayloadViewer title={t("Value")} bytes={value} decoded={decoded?.value} fileName={`${name}.value`} />
       <div class="stack">
-        <PayloadViewer title={t("Key")} bytes={key} fileName={`${name}.key`} />
+        <PayloadViewer title={t("Key")} bytes={key} decoded={decoded?.key} fileName={`${name}.key`} />
         <div class="stack tight" role="group" aria-label={t("Headers")}>
           <strong>{t("Headers")}</strong>
           {headers.length ? (
@@ -78,7 +87,7 @@ function RecordDetail({ record }: { record: KafkaRecord }) {
           )}
         </div>
         <div class="row wrap">
-          <Button small icon="copy" onClick={() => copy(stringifyJson(record))}>
+          <Button small icon="copy" onClick={() => copy(stringifyJson(stored))}>
             {t("Copy as JSON")}
           </Button>
           <Button
@@ -105,7 +114,8 @@ export function RecordTable({
   view,
   empty,
 }: ReaderProps & { records: KafkaRecord[]; empty: ComponentChildren }) {
-  const term = position.match === "regex" ? "" : position.search;
+  const term = position.match === "regex" || position.field === "where" ? "" : position.search;
+  const fields = columnNames(position);
   const [selecting, setSelecting] = useState(false);
   const [keys, setKeys] = useState<string[]>([]);
   const selected = records.filter((record) => keys.includes(recordKey(record)));
@@ -145,11 +155,20 @@ export function RecordTable({
           { title: t("Time"), class: "narrow time", cell: (row) => formatTime(row.timestamp) },
           { title: t("Partition"), class: "narrow numeric", cell: (row) => row.partition },
           { title: t("Offset"), class: "narrow numeric", cell: (row) => String(row.offset) },
-          { title: t("Key"), class: "fill record-key", cell: (row) => <Summary data={row.key} term={term} /> },
           {
+            title: t("Key"),
+            class: "fill record-key",
+            cell: (row) => <Summary data={row.key} decoded={row.decoded?.key} term={term} />,
+          },
+          ...fields.map((title, index) => ({
+            title,
+            class: "fill record-field mono",
+            cell: (row: KafkaRecord) => row.decoded?.fields?.[index] || NONE,
+          })),
+          !fields.length && {
             title: t("Value"),
             class: "fill record-value",
-            cell: (row) => <Summary data={row.value} view={view} term={term} />,
+            cell: (row) => <Summary data={row.value} decoded={row.decoded?.value} view={view} term={term} />,
           },
         ]}
       />

@@ -7,7 +7,7 @@ import { Status } from "../../components/display";
 import { Empty, FailureNotice, Skeleton } from "../../components/panel";
 import { t } from "../../i18n";
 import { formatCount } from "../../lib/format";
-import { filterParameters } from "./position";
+import { columnParameters, filterParameters } from "./position";
 import { countFitting, type KafkaRecord } from "./record";
 import { LeftOut, RecordTable, type ReaderProps } from "./table";
 
@@ -23,7 +23,12 @@ interface Tail {
 export function RecordTail(props: ReaderProps) {
   const [{ records, received, cursor, leftOut = [] }, setTail] = useState<Tail>({ records: [], received: 0 });
   const [paused, setPaused] = useState(false);
-  const url = () => urlOf("/topics/{topic}/tail", { ...filterParameters(props.topic, props.position), cursor });
+  const url = () =>
+    urlOf("/topics/{topic}/tail", {
+      ...filterParameters(props.topic, props.position),
+      ...columnParameters(props.position),
+      cursor,
+    });
   const failure = useStream(paused ? undefined : "tail", url, {
     records: (batch: Schema<"RecordBatch">) =>
       setTail((old) => {

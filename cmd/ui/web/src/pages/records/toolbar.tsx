@@ -37,7 +37,12 @@ export function SearchBar({ topic, position, onRepeat }: { topic: string; positi
   }
   return (
     <form class="toolbar" role="search" onSubmit={submit}>
-      <SearchBox grow label={t("Search records")} {...bind("search")} />
+      <SearchBox
+        grow
+        label={t("Search records")}
+        placeholder={field === "where" ? "customer.id = 7" : undefined}
+        {...bind("search")}
+      />
       <Select
         label={t("Search in")}
         options={[
@@ -45,19 +50,22 @@ export function SearchBar({ topic, position, onRepeat }: { topic: string; positi
           ["key", t("Key")],
           ["value", t("Value")],
           ["header", t("Headers")],
+          ["where", t("Field")],
         ]}
         {...bind("field")}
       />
       {field === "value" && <SearchBox label={t("And key")} {...bind("key")} />}
-      <Select
-        label={t("Match")}
-        options={[
-          ["contains", t("Contains")],
-          ["equals", t("Equals")],
-          ["regex", t("Regex")],
-        ]}
-        {...bind("match")}
-      />
+      {field !== "where" && (
+        <Select
+          label={t("Match")}
+          options={[
+            ["contains", t("Contains")],
+            ["equals", t("Equals")],
+            ["regex", t("Regex")],
+          ]}
+          {...bind("match")}
+        />
+      )}
       <Button submit>{t("Search")}</Button>
       {position.search && (
         <Button kind="ghost" onClick={() => select(NO_SEARCH)}>
@@ -80,6 +88,19 @@ export function SearchBar({ topic, position, onRepeat }: { topic: string; positi
     </form>
   );
 }
+
+/** Applies when the user presses Enter or leaves the box. */
+export const ColumnsBox = ({ columns }: { columns: string }) => (
+  <input
+    class="input columns-box"
+    aria-label={t("Fields as columns")}
+    placeholder={t("Fields as columns")}
+    title="id, customer.name"
+    spellcheck={false}
+    defaultValue={columns}
+    onChange={(event) => setParameters({ columns: event.currentTarget.value })}
+  />
+);
 
 function Seek({ position }: { position: Position }) {
   const [form, bind] = useForm({
