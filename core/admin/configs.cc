@@ -31,7 +31,7 @@ constexpr const char* kSourceNames[] = {"UNKNOWN",
 constexpr int8_t kSourceTopic = 1, kSourceBroker = 2, kSourceBrokerDefault = 3, kSourceDefault = 5;
 constexpr int8_t kSourceClientMetrics = 7, kSourceGroup = 8;
 
-constexpr int8_t kOpSet = 0, kOpDelete = 1;  // AlterConfigOp.OpType @ 3.4.0
+constexpr int8_t kOpDelete = 1;  // AlterConfigOp.OpType @ 3.4.0
 constexpr const char* kIncrementalAlterCall = "incrementalAlterConfigs";
 
 const char* entity_type_name(int8_t resource_type) {
@@ -67,11 +67,12 @@ AdminResult<std::vector<ConfigEntry>> config_entries(kafka::DescribeConfigsRespo
 }
 
 void add_config_changes(kafka::IncrementalAlterConfigsRequest& request, int8_t resource_type, std::string name,
-                        const ConfigChanges& changes) {
+                        const ConfigChanges& changes, ConfigOperation operation = ConfigOperation::kSet) {
   auto& resource = request.resources.emplace_back();
   resource.resource_type = resource_type;
   resource.resource_name = std::move(name);
-  for (const auto& [key, value] : changes) resource.configs.push_back({key, value ? kOpSet : kOpDelete, value});
+  for (const auto& [key, value] : changes)
+    resource.configs.push_back({key, value ? std::to_underlying(operation) : kOpDelete, value});
 }
 
 AdminResult<ConfigChangePlan> config_change_plan(const ConfigChangeOptions& options, std::vector<ConfigEntry> current) {
@@ -222,7 +223,7 @@ Task<AdminResult<void>> incremental_alter_configs(Client& client, AlterConfigsOp
   kafka::IncrementalAlterConfigsRequest request;
   request.validate_only = options.validate_only;
   for (const auto& [name, changes] : options.resources)
-    add_config_changes(request, options.resource_type, name, changes);
+    add_config_changes(request, options.resource_type, name, changes, options.operation);
   Route route = config_route(options.resource_type, options.resources.begin()->first);
   KZ_ADMIN_TRY(const auto response, client.send<kafka::IncrementalAlterConfigsResponse>(
                                         kIncrementalAlterCall, std::move(route), 0, std::move(request)));

@@ -89,10 +89,15 @@ void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const Cli
 // Pairs of key and new value. nullopt deletes the key, which restores its default.
 using ConfigChanges = std::vector<std::pair<std::string, std::optional<std::string>>>;
 
+// What a change does with its value. kAppend and kSubtract add items to a list and remove them. The numbers are those
+// of AlterConfigOp.OpType @ 3.4.0.
+enum class ConfigOperation : int8_t { kSet = 0, kAppend = 2, kSubtract = 3 };
+
 struct AlterConfigsOptions {
   int8_t resource_type = kafka::config_resource::kTopic;
   std::map<std::string, ConfigChanges> resources{};  // by name; at most one for brokers and broker loggers
   bool validate_only = false;
+  ConfigOperation operation = ConfigOperation::kSet;
 };
 // Sends one IncrementalAlterConfigs request (KIP-339). Fails with the error of the first rejected resource.
 Task<AdminResult<void>> incremental_alter_configs(Client& client, AlterConfigsOptions options);

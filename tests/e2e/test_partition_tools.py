@@ -1,5 +1,6 @@
 """The partition tools on a cluster of three brokers: the requests they send and the state they leave."""
 
+import concurrent.futures
 import contextlib
 import json
 
@@ -9,6 +10,7 @@ import kzlib
 from kzlib.kafka import kafkawire
 from kzlib.kafka.cluster import Cluster
 from kzlib.kafka.relay import Relay
+from kzlib.scenarios import rebalancing
 from kzlib.tools.terminal import Terminal
 
 LIST_OFFSETS = 2
@@ -56,6 +58,22 @@ def test_reassignment_sets_and_removes_throttles(cluster, topic, tmp_path):
     kzlib.wait_for("the throttle", throttled)
     kzlib.wait_for("the move", lambda: f"Reassignment of partition {topic}-0 is completed." in tool("--verify"))
     kzlib.wait_for("the throttle to be removed", lambda: not throttled())
+
+
+def test_simultaneous_throttles_are_all_added_to_the_throttled_replicas(cluster, topic, tmp_path):
+    def run(partition, *args):
+        plan = tmp_path / f"{partition}.json"
+        plan.write_text(json.dumps({"partitions": [{"topic": topic, "partition": partition, "replicas": [2]}]}))
+        return cluster.tool("reassign-partitions", "--reassignment-json-file", plan, *args, check=0).stdout
+
+    leaders, followers = rebalancing.LEADER_REPLICAS, rebalancing.FOLLOWER_REPLICAS
+    rebalancing.create(cluster, topic, ",".join("0" * 8), "--config", f"{leaders}=9:0", "--config", f"{followers}=*")
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        list(pool.map(lambda partition: run(partition, "--execute", "--additional", "--throttle", 10**6), range(8)))
+    found = rebalancing.throttles(cluster, topic)
+    assert sorted(found[topic, leaders].split(",")) == [f"{partition}:0" for partition in (*range(8), 9)]
+    assert found[topic, followers] == "*"
+    kzlib.wait_for("the throttles to be cleared", lambda: "Clearing" in run(0, "--verify"))
 
 
 def test_a_move_has_a_progress_bar_on_a_terminal(kz, cluster, tmp_path):

@@ -167,6 +167,15 @@ def test_earlier_throttles_are_restored_after_ctrl_c_and_after_a_kill(cluster, t
     rebalancing.check_earlier_throttles_are_restored(cluster, topic, tmp_path)
 
 
+def test_replicas_that_someone_throttles_during_a_run_stay_throttled(cluster, topic, tmp_path):
+    key = rebalancing.LEADER_REPLICAS
+    create(cluster, topic, "0", megabytes=8)
+    process = start_slow_move(cluster, topic, tmp_path / "run.log")
+    rebalancing.set_config(cluster, "topics", topic, "--add-config", f"{key}=[2147483647:0,0:0,7:0]")
+    assert process.stop(signal.SIGINT) == 130
+    wait_for_throttles(cluster, topic, {(topic, key): "7:0"})
+
+
 def test_at_most_five_moves_per_broker_and_a_later_run_takes_over(cluster, topic, tmp_path):
     create(cluster, topic, ",".join("0" * 7), megabytes=3)
     first = start_slow_move(cluster, topic, tmp_path / "first.log")

@@ -4,6 +4,7 @@
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/value_errors.h"
 #include "cmd/process/logging.h"
+#include "cmd/process/wait_policy.h"
 #include "core/admin/partitions/reassignment_plan.h"
 #include "core/admin/reassignments.h"
 #include "core/text/join.h"
@@ -150,7 +151,8 @@ class ReassignActions {
     if (rate >= 0 || dir_rate >= 0) out_.line(kVerifyForThrottle);
     if (rate >= 0) {
       KZ_RETURN_IF_ERROR(checked(session_.run(admin::throttle_replication,
-                                              admin::plan_moves(plan.in_progress, plan.proposed, plan.current), rate)));
+                                              admin::plan_moves(plan.in_progress, plan.proposed, plan.current), rate,
+                                              wait_policy().apache_messages)));
       put_throttle(out_, rate);
     }
     if (dir_rate >= 0) {

@@ -7,8 +7,9 @@
 #include <boost/json.hpp>
 
 #include "core/admin/cluster.h"
-#include "core/admin/configs.h"
+#include "core/kafka/message/describe_log_dirs.h"
 #include "core/text/join.h"
+#include "core/text/text.h"
 
 namespace kz::admin {
 namespace {
@@ -68,6 +69,18 @@ AdminResult<void> check_target_brokers(const ReplicaMap& proposed, std::vector<B
 
 std::unexpected<AdminError> reassignment_conflict(ErrorCode error, std::string message) {
   return std::unexpected(AdminError{AdminErrc::kIllegalState, error, std::move(message)});
+}
+
+// Before Apache Kafka 3.3, APPEND to an empty list leaves an empty first item, and repeats items that the list has.
+// DescribeLogDirs v4 is from that release. Only the connected brokers have reported their versions.
+bool brokers_can_append(Client& client) {
+  std::optional<int16_t> oldest;
+  for (const auto& node : client.brokers()) {
+    const auto range =
+        client.calls().client().connections().versions(node.first, kafka::DescribeLogDirsRequest::kApiKey);
+    if (range) oldest = std::min(oldest.value_or(range->max), range->max);
+  }
+  return oldest >= 4;
 }
 
 }  // namespace
@@ -219,13 +232,42 @@ std::set<BrokerId> moving_brokers(const PartitionMoves& moves) {
   return out;
 }
 
-Task<AdminResult<void>> throttle_replication(Client& client, PartitionMoves moves, int64_t bytes_per_second) {
+Task<AdminResult<AlterConfigsOptions>> plan_throttled_replicas(Client& client,
+                                                               std::map<std::string, ConfigChanges> topics) {
+  DescribeConfigsOptions describe;
+  for (const auto& topic : topics) describe.names.push_back(topic.first);
+  describe.keys.emplace().push_back(kLeaderThrottledReplicas);
+  describe.keys->push_back(kFollowerThrottledReplicas);
+  const DescribedConfigs described = co_await describe_configs(client, std::move(describe));
+  const bool append = brokers_can_append(client);
+  AlterConfigsOptions out{.operation = append ? ConfigOperation::kAppend : ConfigOperation::kSet};
+  for (const auto& [topic, entries] : described) {
+    if (!entries && entries.error().code == AdminErrc::kNotFound) continue;
+    if (!entries) co_return std::unexpected(entries.error());
+    for (const auto& [key, added] : topics[topic]) {
+      const auto entry = std::ranges::find(*entries, key, &ConfigEntry::name);
+      std::vector<std::string> items = comma_list(entry == entries->end() ? "" : entry->value.value_or(""));
+      if (added.value_or("").empty() || std::ranges::count(items, "*") > 0) continue;
+      for (const std::string& item : comma_list(*added)) {
+        if (std::ranges::count(items, item) == 0) items.push_back(item);
+      }
+      out.resources[topic].emplace_back(key, append ? *added : join(items, ","));
+    }
+  }
+  co_return std::move(out);
+}
+
+Task<AdminResult<void>> throttle_replication(Client& client, PartitionMoves moves, int64_t bytes_per_second,
+                                             bool replace_lists) {
   KZ_ADMIN_TRY(const auto cluster, describe_cluster(client));
   AlterConfigsOptions topics;
   for (const auto& [topic, list] : leader_throttles(moves))
     topics.resources[topic].emplace_back(kLeaderThrottledReplicas, list);
   for (const auto& [topic, list] : follower_throttles(moves))
     topics.resources[topic].emplace_back(kFollowerThrottledReplicas, list);
+  if (!replace_lists) {
+    KZ_ADMIN_TRY(topics, plan_throttled_replicas(client, std::move(topics.resources)));
+  }
   auto altered = co_await incremental_alter_configs(client, std::move(topics));
   if (!altered) co_return std::move(altered);
   std::map<BrokerId, ConfigChanges> brokers;

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/admin/client.h"
+#include "core/admin/configs.h"
 #include "core/admin/reassignments.h"
 #include "core/admin/topics.h"
 #include "core/base/rng.h"
@@ -103,8 +104,16 @@ std::map<std::string, std::string> leader_throttles(const PartitionMoves& moves)
 std::map<std::string, std::string> follower_throttles(const PartitionMoves& moves);
 std::set<BrokerId> moving_brokers(const PartitionMoves& moves);
 
-// Throttles replication between the live brokers that are involved in the moves.
-Task<AdminResult<void>> throttle_replication(Client& client, PartitionMoves moves, int64_t bytes_per_second);
+// Returns the request that adds these items to the topics' lists of throttled replicas, and keeps their other items.
+// Skips a list that is "*". With Apache Kafka before 3.3, the request sets the merged lists, so it can undo a
+// simultaneous change.
+Task<AdminResult<AlterConfigsOptions>> plan_throttled_replicas(Client& client,
+                                                               std::map<std::string, ConfigChanges> topics);
+
+// Throttles replication between the live brokers that are involved in the moves. With replace_lists, it overwrites the
+// topics' lists of throttled replicas as Apache's tool does, instead of adding to them.
+Task<AdminResult<void>> throttle_replication(Client& client, PartitionMoves moves, int64_t bytes_per_second,
+                                             bool replace_lists);
 // Throttles moves between log directories on the brokers that have a target.
 Task<AdminResult<void>> throttle_log_dir_moves(Client& client, LogDirTargets targets, int64_t bytes_per_second);
 

@@ -10,6 +10,7 @@
 #include "core/admin/partitions/cluster_snapshot.h"
 #include "core/admin/quotas.h"
 #include "core/admin/topics.h"
+#include "core/text/join.h"
 #include "core/text/text.h"
 
 namespace kz::admin {
@@ -56,26 +57,32 @@ Task<AdminResult<ThrottlesByName>> read_throttles(Client& client, ThrottleKeys k
   co_return std::move(out);
 }
 
-Task<AdminResult<void>> write_throttles(Client& client, const ThrottleKeys& keys, const ThrottlesByName& throttles) {
-  AlterConfigsOptions options{.resource_type = keys.resource_type};
-  for (const auto& [name, values] : throttles) {
-    options.resources[name] = {{keys.leader, values.leader}, {keys.follower, values.follower}};
-  }
-  return incremental_alter_configs(client, std::move(options));
-}
-
 // Ignores topics that have been deleted.
-Task<AdminResult<void>> write_topic_throttles(Client& client, ThrottlesByName topics) {
-  auto written = co_await write_throttles(client, kTopicThrottleKeys, topics);
+Task<AdminResult<void>> alter_existing_topics(Client& client, AlterConfigsOptions options) {
+  auto written = co_await incremental_alter_configs(client, options);
   if (written || written.error().code != AdminErrc::kNotFound) co_return std::move(written);
   // Only the first error is reported, and it may hide another.
-  for (const auto& topic : topics) {
-    ThrottlesByName single;
-    single.insert(topic);
-    written = co_await write_throttles(client, kTopicThrottleKeys, single);
+  for (const auto& topic : options.resources) {
+    AlterConfigsOptions single{.operation = options.operation};
+    single.resources.insert(topic);
+    written = co_await incremental_alter_configs(client, std::move(single));
     if (!written && written.error().code != AdminErrc::kNotFound) co_return std::move(written);
   }
   co_return AdminResult<void>();
+}
+
+// The items of a comma-separated list that `others` lacks, in their order.
+std::vector<std::string> items_not_in(const std::optional<std::string>& list, const std::set<std::string>& others) {
+  std::vector<std::string> items = comma_list(list.value_or(""));
+  std::erase_if(items, [&others](const std::string& item) { return others.contains(item); });
+  return items;
+}
+
+// The items that a rebalance has added to `earlier` to get `list`, including the marker.
+std::vector<std::string> added_items(const std::optional<std::string>& earlier,
+                                     const std::optional<std::string>& list) {
+  const std::vector<std::string> before = comma_list(earlier.value_or(""));
+  return items_not_in(list, {before.begin(), before.end()});
 }
 
 Task<AdminResult<ThrottleValues>> read_broker_rates(Client& client, BrokerId id) {
@@ -87,9 +94,10 @@ Task<AdminResult<ThrottleValues>> read_broker_rates(Client& client, BrokerId id)
 // Completes when the broker reports the new rates. It applies them only after it has responded, and until then the next
 // run would back up the wrong ones.
 Task<AdminResult<void>> write_broker_rates(Client& client, BrokerId id, ThrottleValues rates) {
-  ThrottlesByName broker;
-  broker.emplace(std::to_string(id), rates);
-  auto written = co_await write_throttles(client, kBrokerThrottleKeys, broker);
+  AlterConfigsOptions options{.resource_type = kafka::config_resource::kBroker};
+  options.resources[std::to_string(id)] = {{kLeaderThrottledRate, rates.leader},
+                                           {kFollowerThrottledRate, rates.follower}};
+  auto written = co_await incremental_alter_configs(client, std::move(options));
   if (!written) co_return std::move(written);
   const TimePoint deadline = client.now().mono + client.api_timeout();
   while (client.now().mono < deadline) {
@@ -162,10 +170,13 @@ Task<AdminResult<bool>> RebalanceThrottles::is_superseded() {
 Task<AdminResult<void>> RebalanceThrottles::load_topics(std::vector<std::string> names) {
   KZ_ADMIN_TRY(const ThrottlesByName found, read_throttles(client_, kTopicThrottleKeys, std::move(names)));
   for (const auto& [name, current] : found) {
-    TopicThrottle& topic = topics_[name];
-    topic.current = current;
-    topic.earlier.leader = earlier_throttled_replicas(current.leader);
-    topic.earlier.follower = earlier_throttled_replicas(current.follower);
+    for (const auto& [key, value] : {std::pair(kLeaderThrottledReplicas, current.leader),
+                                     std::pair(kFollowerThrottledReplicas, current.follower)}) {
+      ThrottledList& list = topics_[name][key];
+      list.earlier = earlier_throttled_replicas(value);
+      const std::vector<std::string> added = added_items(list.earlier, value);
+      list.added = list.ever_added = {added.begin(), added.end()};
+    }
   }
   co_return AdminResult<void>();
 }
@@ -180,21 +191,46 @@ Task<AdminResult<void>> RebalanceThrottles::throttle_topics(PartitionMoves moves
   auto loaded = co_await load_topics(std::move(unknown));
   if (!loaded) co_return std::move(loaded);
 
-  ThrottlesByName changes;
-  for (auto& [name, topic] : topics_) {
-    ThrottleValues wanted = topic.earlier;
-    if (leaders.contains(name)) {
-      wanted.leader = extend_throttled_replicas(topic.earlier.leader, leaders.at(name));
-      wanted.follower = extend_throttled_replicas(topic.earlier.follower, followers.at(name));
+  std::map<std::string, ConfigChanges> additions;
+  AlterConfigsOptions removals{.operation = ConfigOperation::kSubtract};
+  std::vector<std::pair<ThrottledList*, std::set<std::string>>> results;
+  for (auto& [name, lists] : topics_) {
+    for (auto& [key, list] : lists) {
+      const auto& moving = key == kLeaderThrottledReplicas ? leaders : followers;
+      std::vector<std::string> wanted;
+      if (moving.contains(name))
+        wanted = added_items(list.earlier, extend_throttled_replicas(list.earlier, moving.at(name)));
+      const std::set<std::string>& result = results.emplace_back(&list, std::set(wanted.begin(), wanted.end())).second;
+      if (!std::ranges::includes(list.added, result)) additions[name].emplace_back(key, join(wanted, ","));
+      const std::vector<std::string> obsolete = items_not_in(join(list.added, ","), result);
+      if (!obsolete.empty()) removals.resources[name].emplace_back(key, join(obsolete, ","));
+      // A request that fails may still have been applied, so the items count as added until they are surely removed.
+      list.added.insert(wanted.begin(), wanted.end());
+      list.ever_added.insert(wanted.begin(), wanted.end());
     }
-    if (wanted == topic.current) continue;
-    // A request that fails may still have been applied, so the topic counts as throttled until it is surely restored.
-    if (leaders.contains(name)) topic.current = wanted;
-    changes.emplace(name, std::move(wanted));
   }
-  auto written = co_await write_topic_throttles(client_, std::move(changes));
-  if (written) std::erase_if(topics_, [&](const auto& topic) { return !leaders.contains(topic.first); });
-  co_return std::move(written);
+  KZ_ADMIN_TRY(AlterConfigsOptions appending, plan_throttled_replicas(client_, std::move(additions)));
+  auto written = co_await alter_existing_topics(client_, std::move(appending));
+  if (!written) co_return std::move(written);
+
+  // A key that was not set is deleted again, unless someone else has added to it.
+  std::vector<std::string> finished;
+  for (const auto& entry : removals.resources) {
+    if (!leaders.contains(entry.first)) finished.push_back(entry.first);
+  }
+  KZ_ADMIN_TRY(const ThrottlesByName found, read_throttles(client_, kTopicThrottleKeys, std::move(finished)));
+  for (const auto& [name, current] : found) {
+    for (auto& [key, items] : removals.resources[name]) {
+      const ThrottledList& list = topics_[name][key];
+      const auto& value = key == kLeaderThrottledReplicas ? current.leader : current.follower;
+      if (!list.earlier && items_not_in(value, list.ever_added).empty()) items.reset();
+    }
+  }
+  written = co_await alter_existing_topics(client_, std::move(removals));
+  if (!written) co_return std::move(written);
+  for (auto& [list, added] : results) list->added = std::move(added);
+  std::erase_if(topics_, [&](const auto& topic) { return !leaders.contains(topic.first); });
+  co_return AdminResult<void>();
 }
 
 Task<AdminResult<void>> RebalanceThrottles::back_up_broker(BrokerId id) {

@@ -40,9 +40,11 @@ class RebalanceThrottles {
   Task<AdminResult<std::vector<BrokerId>>> finish();
 
  private:
-  struct TopicThrottle {
-    ThrottleValues earlier{};
-    ThrottleValues current{};
+  // A list of throttled replicas. The run appends and subtracts only its own items, so others may change the rest.
+  struct ThrottledList {
+    std::optional<std::string> earlier{};
+    std::set<std::string> added{};       // by this run or an earlier one, with the marker
+    std::set<std::string> ever_added{};  // a broker may still report items that have been removed
   };
 
   Task<AdminResult<void>> load_topics(std::vector<std::string> names);
@@ -53,7 +55,7 @@ class RebalanceThrottles {
   int64_t run_id_ = 0;
   bool saw_own_record_ = false;
   bool superseded_ = false;
-  std::map<std::string, TopicThrottle> topics_;
+  std::map<std::string, std::map<std::string, ThrottledList>> topics_;  // by topic and key
   std::map<BrokerId, ThrottleValues> earlier_rates_;
   std::map<BrokerId, int64_t> throttled_brokers_;  // with the rate that this run has set
 };

@@ -103,7 +103,7 @@ Response start_reassignment(Call& call) {
   if (throttle) {
     need_throttle_permissions(call);
     KZ_CO_RETURN_IF_ERROR(co_await admin::throttle_replication(
-        call.client(), admin::plan_moves(plan.in_progress, plan.proposed, plan.current), *throttle));
+        call.client(), admin::plan_moves(plan.in_progress, plan.proposed, plan.current), *throttle, false));
     call.needs(kafka::AclOperation::kAlter, kafka::ResourceType::kCluster);
   }
   const auto rejected = co_await admin::start_reassignment(call.client(), plan.proposed);
