@@ -344,6 +344,7 @@ std::expected<std::unique_ptr<Console>, std::string> Console::start(Settings set
                            " requires a login: add a user to kz.toml (see `kz help ui`), or set KAFKA_MAP_USERNAME and "
                            "KAFKA_MAP_PASSWORD");
   }
+  KZ_RETURN_IF_ERROR(check_role_clusters(settings));
   KZ_TRY(AuditLog audit_log, AuditLog::open(settings.audit_log));
   const std::string host = settings.host;
   const uint16_t port = settings.port;

@@ -15,6 +15,7 @@
 #include "core/base/error_text.h"
 #include "core/broker/topic_name.h"
 #include "core/text/host_port.h"
+#include "core/text/join.h"
 #include "core/text/text.h"
 #include "storage/fs.h"
 
@@ -231,6 +232,27 @@ std::expected<Settings, std::string> read_settings(const Parsed& given) {
   KZ_TRY(out.users, read_users(configured.users));
   KZ_TRY(out.proxy, read_proxy(options, configured.groups));
   return out;
+}
+
+std::expected<void, std::string> check_role_clusters(const Settings& settings) {
+  std::map<std::string, std::string> unknown;  // a holder for each cluster
+  const auto collect = [&unknown](const std::string& holder, const Grants& grants) {
+    for (const Grant& grant : grants) unknown.emplace(grant.cluster, holder);
+  };
+  for (const auto& [name, user] : settings.users) collect("user " + name, user.grants);
+  for (const auto& [name, grants] : settings.proxy.groups) collect("group " + name, grants);
+  unknown.erase("");
+  if (unknown.empty()) return {};
+  KZ_TRY(const std::vector<Context> contexts, configured_contexts(is_client_property));
+  std::set<std::string> known;
+  for (const Context& context : contexts) known.insert(context.name);
+  for (const ClusterSettings& cluster : settings.clusters) known.insert(cluster.name);
+  for (const auto& [cluster, holder] : unknown) {
+    if (known.contains(cluster)) continue;
+    return std::unexpected(fmt::format("a role of {} in kz.toml names the unknown cluster '{}'; the clusters are {}",
+                                       holder, cluster, join(known, ", ")));
+  }
+  return {};
 }
 
 std::expected<ClusterSettings, std::string> cluster_settings(std::string name,

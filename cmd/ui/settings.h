@@ -38,6 +38,9 @@ std::expected<Settings, std::string> read_settings(const Parsed& given);
 // Returns the cluster of the options, or else that of KAFKA_MAP_KAFKA_SERVERS, or else the contexts, or else
 // localhost:9092.
 std::expected<std::vector<ClusterSettings>, std::string> read_clusters(const Parsed& given);
+// Fails if a role names a cluster that is neither one of settings.clusters nor a context. `kz dev` and
+// --bootstrap-server show no contexts, but read the same users.
+std::expected<void, std::string> check_role_clusters(const Settings& settings);
 // `values` has the keys of a context.
 std::expected<ClusterSettings, std::string> cluster_settings(std::string name,
                                                              const std::map<std::string, std::string>& values);

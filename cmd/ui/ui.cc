@@ -88,7 +88,7 @@ const Command kUiCommand{
         "is no default password. A user is a table [ui.users.NAME] in kz.toml with the keys password-hash and roles. "
         "`kz ui hash-password` reads a password from standard input and prints its hash. The roles are view "
         "(metadata), read (the contents of records and znodes), produce and admin. Each includes view, and admin "
-        "includes all. ROLE@CLUSTER and ROLE@CLUSTER/PREFIX limit a role to one cluster, and to the topics and groups "
+        "includes all. ROLE@CLUSTER and ROLE@CLUSTER/PREFIX limit a role to one cluster, and to the topics "
         "whose names start with the prefix. The table [ui] sets defaults for the options from --host on.\n\n"
         "As in kafka-map's container, KAFKA_MAP_USERNAME and KAFKA_MAP_PASSWORD add an administrator, and "
         "KAFKA_MAP_KAFKA_SERVERS names the cluster.",

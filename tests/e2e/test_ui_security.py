@@ -81,6 +81,13 @@ def test_every_route_with_every_role(kz, tmp_path, read_only):
             "cannot open the audit log '/dev/null/audit.log': Not a directory",
         ),
         ([], console.user_table("a", "b", "admin@prod/"), {}, "unknown role 'admin@prod/'"),
+        (
+            [],
+            console.user_table("a", "b", "admin@prdo") + '[contexts.prod]\nbootstrap-server = "localhost:1"\n',
+            {},
+            "a role of user a in kz.toml names the unknown cluster 'prdo'; the clusters are prod",
+        ),
+        (["--sign-on-proxy", "127.0.0.1"], '[ui.groups]\nops = ["read@x/y"]\n', {}, "role of group ops"),
         (["--sign-on-proxy", "127.0.0.1"], "", {}, "both or neither"),
         (["--sign-on-proxy", "proxy"], "", {}, "expected the IP address"),
         (["--tls-key", "key.pem"], "", {}, "both or neither"),
