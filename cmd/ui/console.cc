@@ -54,14 +54,30 @@ void respond_with_error(net::HttpExchange& exchange, net::HttpHeaders headers, c
   respond_with_json(exchange, error.status(), std::move(headers), body);
 }
 
-void audit(const Call& call, std::string_view result) { call.services.audit_log.record(call.audit_entry(), result); }
-
-// The handler has not yet described the change, so the action is the request. The body may contain secrets.
-ApiResult<void> audit_start(const Call& call, std::string_view path) {
-  AuditEntry entry = call.audit_entry();
-  entry.action = fmt::format("{} {}", call.exchange->request.method, path);
-  return call.services.audit_log.record_start(entry);
+// The request, and the names in its body. The rest of the body may contain secrets.
+std::string request_text(const net::HttpMessage& request) {
+  std::string text = request.method + " " + request.target.substr(0, request.target.find('?'));
+  if (request.body.size() > kConsoleLimits.header_bytes) return text;
+  Input body = Input::from_body(request.body);
+  for (const char* key : {"topic", "group", "user", "path"}) {
+    if (const auto name = body.maybe_text(key)) text += fmt::format(" {}={}", key, *name);
+  }
+  for (const char* key : {"topics", "groups"}) {
+    if (const auto names = body.texts(key); !names.empty()) text += fmt::format(" {}={}", key, join(names, ","));
+  }
+  return text;
 }
+
+// Until a handler has described the change, its action is the request.
+AuditEntry described_entry(const Call& call) {
+  AuditEntry entry = call.audit_entry();
+  if (!entry.action.empty()) return entry;
+  entry.action = request_text(call.exchange->request);
+  if (!call.scope.empty()) entry.cluster = call.scope;
+  return entry;
+}
+
+void audit(const Call& call, std::string_view result) { call.services.audit_log.record(described_entry(call), result); }
 
 const log::Logger& console_logger() {
   static const log::Logger logger("kz.ui");
@@ -195,7 +211,7 @@ class Console::Server {
     if (!make_room(*active)) {
       return api_failure(ApiErrc::kTooManyRequests, "Too many requests are in progress", "close some live views");
     }
-    if (active->is_change()) KZ_RETURN_IF_ERROR(audit_start(call, path));
+    if (active->is_change()) KZ_RETURN_IF_ERROR(services_.audit_log.record_start(described_entry(call)));
     return active;
   }
 

@@ -194,7 +194,7 @@ def test_the_audit_log_file_has_a_change_before_its_response(kz, dev, tmp_path, 
     path = tmp_path / "audit.log"
     with console.Console(kz, tmp_path, "-b", dev.bootstrap, toml=f'[ui]\naudit-log = "{path}"\n') as started:
         started.api().post("topics", {"topic": topic})
-        first = [("POST /api/clusters/default/topics", "started"), (f"Create topic {topic}", "ok")]
+        first = [(f"POST /api/clusters/default/topics topic={topic}", "started"), (f"Create topic {topic}", "ok")]
         assert actions() == first
     assert started.audit() == []
 
@@ -202,7 +202,11 @@ def test_the_audit_log_file_has_a_change_before_its_response(kz, dev, tmp_path, 
     own = kzlib.Dev(kz, tmp_path).start()
     try:
         console.Api(console.dev_url(own)).post("topics", {"topic": "second"})
-        assert actions() == [*first, ("POST /api/clusters/dev/topics", "started"), ("Create topic second", "ok")]
+        assert actions() == [
+            *first,
+            ("POST /api/clusters/dev/topics topic=second", "started"),
+            ("Create topic second", "ok"),
+        ]
     finally:
         own.stop()
     started.config.write_text(f'[ui]\naudit-log = "{tmp_path}"\n')

@@ -3,6 +3,10 @@ for the others."""
 
 import contextlib
 import http.client
+import json
+import os
+import select
+import signal
 import socket
 import ssl
 
@@ -46,6 +50,17 @@ def test_roles_apply_per_cluster_and_per_topic_prefix(team, topic):
         ("zookeeper/delete", {"path": "/brokers"}),
     ]:
         assert ann.error(path, body)["code"] == "forbidden", path
+    entries = [json.loads(line.partition("Audit: ")[2]) for line in team.audit_log.read_text().splitlines()]
+    denied = {(entry["cluster"], entry["action"]) for entry in entries if entry["result"] == "forbidden"}
+    assert denied >= {
+        ("prod", f"POST /api/clusters/prod/{target}")
+        for target in (
+            f"topics/{topic}/config",
+            "delete-groups groups=g",
+            "zookeeper/delete path=/brokers",
+            "topics topic=other",
+        )
+    }
     ann.post("delete-topics", {"topics": ["ann." + topic]})
 
     bob = team.api("prod").log_in("bob", "pw")
