@@ -20,6 +20,24 @@ def connect(port, source):
     return socket.create_connection(("127.0.0.1", port), kzlib.LIMIT, source_address=(source, 0))
 
 
+def proxied(request, user):
+    """The text of a request without a body, as the sign-on proxy sends it."""
+    headers = f"Host: localhost\r\nX-Forwarded-User: {user}\r\nX-Forwarded-Groups: readers\r\n"
+    return f"{request} HTTP/1.1\r\n{headers}\r\n".encode()
+
+
+def read_status(connection):
+    with http.client.HTTPResponse(connection) as response:
+        response.begin()
+        response.read()
+        return response.status
+
+
+def session_status(connection, user):
+    connection.sendall(proxied("GET /api/session", user))
+    return read_status(connection)
+
+
 @pytest.fixture(scope="module")
 def team(kz, dev, tmp_path_factory):
     toml = (
@@ -115,6 +133,48 @@ def test_the_user_with_the_most_streams_gives_way(team):
         statuses = [stack.enter_context(bob.open("GET", "replicas")).status for _ in range(129)]
         assert statuses == [200] * 128 + [429]
         assert stack.enter_context(ann.open("GET", "replicas")).status == 200
+
+
+def test_pipelined_requests_take_turns_with_those_of_others(team):
+    """The audit log shows the order of the denied changes."""
+    request, port = "POST /api/clusters/prod/elect-leaders", team.api().port
+    with connect(port, "127.0.0.1") as hog, connect(port, "127.0.0.1") as other:
+        assert session_status(other, "other") == session_status(hog, "hog") == 200
+        os.kill(team.pid, signal.SIGSTOP)
+        try:
+            os.waitid(os.P_PID, team.pid, os.WSTOPPED)
+            hog.sendall(proxied(request, "hog") * 200)
+            other.sendall(proxied(request, "other"))
+        finally:
+            os.kill(team.pid, signal.SIGCONT)
+        assert read_status(other) == 403
+    assert team.audit_log.read_text().partition('"user":"other"')[0].count('"user":"hog"') < 20
+
+
+def test_silent_sockets_from_many_addresses_do_not_displace_the_proxy(team):
+    port = team.api().port
+    with contextlib.ExitStack() as stack:
+        users = [stack.enter_context(connect(port, "127.0.0.1")) for _ in range(40)]
+        assert {session_status(connection, "carol") for connection in users} == {200}
+        for i in range(300):
+            last = stack.enter_context(connect(port, f"127.0.1.{i % 64 + 1}"))
+        assert session_status(last, "eve") == 200  # all have been accepted
+        assert {session_status(connection, "carol") for connection in users} == {200}
+
+
+def test_one_user_behind_the_proxy_cannot_use_up_the_calls(kz, tmp_path):
+    toml = '[ui]\nsign-on-proxy = ["127.0.0.1"]\n[ui.groups]\nreaders = ["view"]\n'
+    with (
+        socket.create_server(("127.0.0.1", 0)) as silent_broker,
+        console.Console(kz, tmp_path, "-b", f"127.0.0.1:{silent_broker.getsockname()[1]}", toml=toml) as started,
+        contextlib.ExitStack() as stack,
+    ):
+        other, *calls = [stack.enter_context(connect(started.api().port, "127.0.0.1")) for _ in range(66)]
+        for connection in calls:
+            connection.sendall(proxied("GET /api/clusters/default/topics", "eve"))
+        answered, _, _ = select.select(calls, [], [], kzlib.LIMIT)
+        assert [read_status(connection) for connection in answered] == [429]
+        assert session_status(other, "carol") == 200
 
 
 def test_silent_sockets_do_not_shut_https(kz, tmp_path):
