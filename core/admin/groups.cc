@@ -270,6 +270,28 @@ Task<ByGroup<GroupDescription>> describe_kip848_groups(Client& client, GroupSet&
       });
 }
 
+// Neither describe request knows share groups (KIP-932) and streams groups (KIP-1071), but their coordinator lists
+// them. Replaces their descriptions with an error. A group stays unknown if the listing fails.
+Task<void> reject_other_group_types(Client& client, const GroupSet& groups, ByGroup<GroupDescription>& described) {
+  constexpr int16_t kTypesFilterVersion = 5;
+  std::map<BrokerId, kafka::ListGroupsRequest> requests;
+  for (const auto& [id, description] : described) {
+    if (description && !description->exists()) requests[groups.at(id)].types_filter = {"share", "streams"};
+  }
+  const auto responses =
+      co_await client.send_each<kafka::ListGroupsResponse>("listGroups", kTypesFilterVersion, std::move(requests));
+  for (const auto& entry : responses) {
+    if (!entry.second) continue;
+    for (const auto& group : entry.second->body.groups) {
+      const std::string type = lower(group.group_type);
+      if (!described.contains(group.group_id) || (type != "share" && type != "streams")) continue;
+      described.at(group.group_id) = std::unexpected(
+          AdminError::invalid_argument(fmt::format("Group '{}' is a {} group, not a consumer group. Its state is {}.",
+                                                   group.group_id, type, group.group_state)));
+    }
+  }
+}
+
 AdminResult<void> require_group(const std::string& id, const AdminResult<GroupDescription>& description) {
   if (!description) return std::unexpected(description.error());
   if (description->exists()) return {};
@@ -447,6 +469,7 @@ Task<ByGroup<GroupDescription>> describe_groups(Client& client, GroupSet groups)
     groups[entry.first] = dead[entry.first];
     described.insert_or_assign(entry.first, std::move(entry.second));
   }
+  if (!client.calls().client().config().apache_messages) co_await reject_other_group_types(client, groups, described);
   for (auto& entry : described) {
     if (!entry.second) continue;
     client::ClusterNode& coordinator = entry.second->coordinator;
