@@ -101,6 +101,20 @@ paths:
               schema: {type: string}
               x-events: {sample: {$ref: '#/components/schemas/Throughput'}, failure: {$ref: '#/components/schemas/Error'}}
         default: {$ref: '#/components/responses/Error'}
+  /api/clusters/{cluster}/throughput-history:
+    get:
+      summary: The throughput of about the last hour
+      description: >-
+        Oldest first. The first request for either history starts the sampling of both. A rate is null where it was not measured.
+      x-permission: view
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {name: topic, in: query, description: Only this topic., schema: {type: string}}
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/Rates'}}}}
+        default: {$ref: '#/components/responses/Error'}
   /api/clusters/{cluster}/replicas:
     get:
       summary: Live replica placement, leaders and ISRs
@@ -540,13 +554,34 @@ paths:
         default: {$ref: '#/components/responses/Error'}
   /api/clusters/{cluster}/group:
     get:
-      summary: A consumer group with its members and lag
+      summary: A group with its members and lag
       x-permission: view
       parameters:
       - {$ref: '#/components/parameters/cluster'}
       - {name: group, in: query, required: true, schema: {type: string}}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/GroupDetail'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/clusters/{cluster}/lag-history:
+    get:
+      summary: The lag of a consumer group in about the last hour
+      description: Oldest first. The lag is counted in offsets, and is null where it was not measured.
+      x-permission: view
+      parameters:
+      - {$ref: '#/components/parameters/cluster'}
+      - {name: group, in: query, required: true, schema: {type: string}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: array
+                items:
+                  type: object
+                  required: [time_ms, lag]
+                  additionalProperties: false
+                  properties: {time_ms: {type: integer}, lag: {type: [number, 'null']}}
         default: {$ref: '#/components/responses/Error'}
   /api/clusters/{cluster}/reset-offsets:
     post:
@@ -1561,6 +1596,14 @@ components:
             additionalProperties: false
             properties: {topic: {type: string}, records_per_second: {type: number}, bytes_per_second: {type: [number, 'null']}}
           description: The ten busiest topics.
+    Rates:
+      type: object
+      required: [time_ms, records_per_second, bytes_per_second]
+      additionalProperties: false
+      properties:
+        time_ms: {type: integer}
+        records_per_second: {type: [number, 'null']}
+        bytes_per_second: {type: [number, 'null']}
     Replicas:
       type: object
       required: [controller, brokers, total, partitions]
@@ -1702,11 +1745,16 @@ components:
           additionalProperties: {type: array, items: {type: integer}}
     GroupDetail:
       type: object
-      required: [group, type, coordinator, coordinator_id, assignment_strategy, state, lag, lag_estimated, lag_ms, members, partitions]
+      required:
+        [group, type, consumer_group, coordinator, coordinator_id, assignment_strategy, state, lag, lag_estimated, lag_ms, members,
+         partitions]
       additionalProperties: false
       properties:
         group: {type: string}
-        type: {type: string, description: 'Classic, or Consumer for the protocol of KIP-848.'}
+        type: {type: string, description: 'Classic, Consumer (KIP-848), Share, Streams, or a protocol such as connect.'}
+        consumer_group:
+          type: boolean
+          description: If false, the members are not listed, and only a streams group has partitions and lag.
         coordinator: {type: string}
         coordinator_id: {type: integer}
         assignment_strategy: {type: string}

@@ -1,6 +1,8 @@
 """The console when a change can do harm, or a part of the cluster is down."""
 
 import concurrent.futures
+import select
+import socket
 
 import pytest
 
@@ -39,6 +41,29 @@ def test_simultaneous_changes_of_a_broker_with_a_password_all_apply(api):
         list(pool.map(lambda key: api.post("brokers/0/config", {"set": {key: wanted[key]}}), wanted))
     kzlib.wait_for("all changes", lambda: values() == {**wanted, password: None})
     api.post("brokers/0/config", {"delete": list(wanted)})
+
+
+def test_history_is_kept_with_gaps_and_only_for_opened_clusters(kz, cluster, topic, tmp_path):
+    def lags():
+        return [sample["lag"] for sample in api.get("lag-history", group=topic)]
+
+    fill(cluster, topic, 5)
+    with socket.create_server(("127.0.0.1", 0)) as unopened:
+        addresses = {"opened": cluster.bootstrap, "unopened": f"127.0.0.1:{unopened.getsockname()[1]}"}
+        toml = "".join(f'[contexts.{name}]\nbootstrap-server = "{address}"\n' for name, address in addresses.items())
+        with console.Console(kz, tmp_path, toml=toml) as started:
+            api = started.api("opened")
+            api.post("reset-offsets", {"group": topic, "topic": topic, "to": "offset", "value": 2})
+            assert kzlib.wait_for("the first sample", lags)[0] == 3
+            api.post(f"topics/{topic}/records", {"records": [{"value": "x"}]})
+            api.post("delete-groups", {"groups": [topic]})
+            kzlib.wait_for("a gap", lambda: lags()[-1] is None)
+            assert lags()[0] == 3
+            for query in {"topic": topic}, {}:
+                assert api.get("throughput-history", **query)[0]["records_per_second"] is None
+                for rate in "records_per_second", "bytes_per_second":
+                    kzlib.wait_for(rate, lambda: any(sample[rate] for sample in api.get("throughput-history", **query)))
+            assert select.select([unopened], [], [], 0)[0] == []
 
 
 def test_previews_show_the_effect(api, cluster, topic):

@@ -1,6 +1,7 @@
 // The parts of the web console that depend on time or are pure. tests/e2e/test_ui_*.py cover the rest.
 #include <doctest/doctest.h>
 
+#include "cmd/ui/api/common/history.h"
 #include "cmd/ui/api/common/shell_command.h"
 #include "cmd/ui/security/logins.h"
 #include "core/admin/throughput.h"
@@ -55,6 +56,28 @@ TEST_CASE("failed logins from other addresses neither lock a user out nor evict 
   CHECK(throttle.attempt("new", "bob", now).count() == 0);
   CHECK(throttle.attempt("new", "alice", now).count() > 0);
   CHECK(throttle.attempt("2001:db8::2", "alice", now).count() == 0);
+}
+
+TEST_CASE("a history is bounded in samples and in series, and has gaps") {
+  using Values = std::vector<double>;
+  History history(3, 2);
+  const auto values = [&history](const std::string& name) {
+    Values out;
+    for (const History::Point& point : history.points(name)) out.push_back(point.value.value_or(-1));
+    return out;
+  };
+  history.add(10, {{"b", 5}, {"c", 1}});
+  history.add(20, {{"a", 1}, {"c", 1}});
+  CHECK(values("a") == Values{-1, -1});
+  history.add(30, {{"a", 2}, {"b", 0}, {"c", 1}});
+  CHECK(values("a") == Values{-1, -1, 2});
+  CHECK(values("b") == Values{5, -1, 0});
+  CHECK(values("c") == Values{-1, -1, -1});
+  history.add(40, {{"b", 7}});
+  CHECK(values("b") == Values{-1, 0, 7});
+  history.add(25, {{"b", 8}});  // the clock has been set back
+  CHECK(values("b") == Values{-1, 8});
+  CHECK(history.points("b").back().time_ms == 25);
 }
 
 TEST_CASE("words are quoted for the shell") {

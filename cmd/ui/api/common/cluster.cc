@@ -7,6 +7,7 @@
 #include "cmd/checks/cluster_checks.h"
 #include "cmd/process/four_letter_client.h"
 #include "cmd/process/tool_runtime.h"
+#include "core/base/backoff.h"
 #include "core/text/escape.h"
 #include "core/text/host_port.h"
 #include "core/text/text.h"
@@ -20,6 +21,29 @@ constexpr int kServerStatisticsTimeoutMs = 1500;
 constexpr size_t kEnsembleServersMax = 16;
 constexpr Duration kSampleInterval = ms(1000);
 constexpr Duration kSampleAgeMax = ms(15'000);  // an older sample is from before a pause in which nobody watched
+// The pause between samples of the history. It doubles from kSampleInterval, so that a new chart soon has a line.
+constexpr Duration kHistoryPause = ms(15'000), kHistoryPauseMax = ms(120'000);
+constexpr int kHistoryPauseFactor = 10;  // a pause is at least this many times as long as the sample before it
+
+// A topic's rate is unknown if a leader has not reported its end offset, and then so is the sum.
+void add_rates(const admin::LogSample& before, const admin::LogSample& after, History::Values& records,
+               History::Values& bytes) {
+  const auto lacks_offsets = [](const admin::LogSample& sample, const std::string& topic) {
+    const auto unanswered = [](const auto& p) { return p.second.leader >= 0 && p.second.end_offset < 0; };
+    return sample.topics.contains(topic) && std::ranges::any_of(sample.topics.at(topic), unanswered);
+  };
+  const auto add = [&](const std::string& name, const admin::WriteRate& rate) {
+    records[name] = rate.records_per_second;
+    if (rate.bytes_per_second) bytes[name] = *rate.bytes_per_second;
+  };
+  admin::WriteRate total;
+  for (const auto& [topic, rate] : admin::write_rates(before, after)) {
+    if (lacks_offsets(before, topic) || lacks_offsets(after, topic)) continue;
+    add(topic, rate);
+    total.add(rate);
+  }
+  if (records.size() == after.topics.size()) add("", total);
+}
 
 // Blocks.
 ZooKeeperServer query_server(const client::ZkConnectString::Host& host, const net::TlsConfig& tls) {
@@ -201,6 +225,36 @@ Task<ApiResult<Throughput>> Cluster::fetch_throughput() {
     admin::LogSample sample = co_await admin::sample_logs(quick_, current->topics);
     const std::optional<admin::LogSample> before = std::exchange(last_sample_, std::move(sample));
     if (before) co_return Throughput{last_sample_->time.wall_ms, admin::write_rates(*before, *last_sample_)};
+  }
+}
+
+const ClusterHistory& Cluster::history() {
+  if (!recording_) recording_.emplace(record_history()).start();
+  return history_;
+}
+
+// Whatever cannot be fetched is a gap. The pauses grow while the cluster is unreachable or slow.
+Task<void> Cluster::record_history() {
+  std::optional<admin::LogSample> before;
+  for (Duration pause{};;) {
+    const TimePoint start = reactor_.now().mono;
+    History::Values records, bytes, lag;
+    std::optional<admin::LogSample> sample;
+    if (const auto current = co_await metadata.get()) {
+      sample = co_await admin::sample_logs(quick_, (*current)->topics);
+      if (before) add_rates(*before, *sample, records, bytes);
+      const auto all = co_await lags.get();
+      for (const admin::LagSummary& group : all ? (*all)->summaries() : std::vector<admin::LagSummary>()) {
+        if (group.lag) lag[group.group] = static_cast<double>(*group.lag);
+      }
+    }
+    const Now now = reactor_.now();
+    history_.records.add(now.wall_ms, std::exchange(records, {}));
+    history_.bytes.add(now.wall_ms, std::exchange(bytes, {}));
+    history_.lag.add(now.wall_ms, std::exchange(lag, {}));
+    before = std::move(sample);
+    pause = ExponentialBackoff{kSampleInterval, before ? kHistoryPause : kHistoryPauseMax}.next(pause);
+    co_await quick_.sleep(std::clamp<Duration>(kHistoryPauseFactor * (now.mono - start), pause, kHistoryPauseMax));
   }
 }
 

@@ -11,6 +11,7 @@
 #include "cmd/kafka/common/schema_store.h"
 #include "cmd/ui/api/common/cached.h"
 #include "cmd/ui/api/common/fair_workers.h"
+#include "cmd/ui/api/common/history.h"
 #include "cmd/ui/api/common/rebalancer.h"
 #include "cmd/ui/api/common/shell_command.h"
 #include "cmd/ui/api/common/workers.h"
@@ -36,6 +37,13 @@ struct ClusterSettings {
 struct Throughput {
   int64_t time_ms = 0;
   std::map<std::string, admin::WriteRate> topics{};
+};
+
+// About an hour. The rates are per second and by topic, with the sum of all topics under the name "". The lag is by
+// consumer group, in offsets.
+struct ClusterHistory {
+  static constexpr size_t kSamplesMax = 240, kSeriesMax = 500;
+  History records{kSamplesMax, kSeriesMax}, bytes{kSamplesMax, kSeriesMax}, lag{kSamplesMax, kSeriesMax};
 };
 
 struct ZooKeeperServer {
@@ -68,6 +76,8 @@ class Cluster {
   void invalidate();
   // Ends the ZooKeeper session if no request has used it since the previous call.
   void close_idle_session();
+  // The first call starts the sampling, which continues until the console stops.
+  const ClusterHistory& history();
 
   // The three clients differ in their timeouts. quick() is for information that a response can do without.
   admin::Client& quick() { return quick_; }
@@ -89,6 +99,7 @@ class Cluster {
   Task<ApiResult<Throughput>> fetch_throughput();
   Task<ApiResult<std::string>> fetch_zookeeper_connect();
   Task<ApiResult<Ensemble>> fetch_ensemble();
+  Task<void> record_history();
 
   net::Reactor& reactor_;
   Workers& workers_;
@@ -117,6 +128,10 @@ class Cluster {
   Cached<admin::GroupLags> lags;  // of all consumer groups
   Cached<Throughput> throughput;
   Cached<Ensemble> ensemble;
+
+ private:
+  ClusterHistory history_;
+  std::optional<Task<void>> recording_;  // last, because it uses the other members
 };
 
 }  // namespace kz::cmd::ui

@@ -7,6 +7,7 @@
 #include "cmd/ui/api/handlers/handlers.h"
 #include "core/admin/browse/record_lag.h"
 #include "core/admin/offset_reset.h"
+#include "core/admin/records.h"
 #include "core/base/saturating_add.h"
 #include "core/broker/topic_name.h"
 #include "core/text/text.h"
@@ -43,9 +44,41 @@ json::value group_detail(const admin::GroupRecordLag& lag) {
     members.push_back(json::value_from(admin::MemberRow{lag.group, member}));
   for (const admin::PartitionRecordLag& p : lag.partitions)
     partitions.push_back(json::value_from(admin::PartitionRecordLagRow{lag, p}));
+  out["consumer_group"] = true;
   out["members"] = std::move(members);
   out["partitions"] = std::move(partitions);
   return out;
+}
+
+// A group of another type or protocol has what the listing says. A streams group also commits offsets.
+Response other_group_detail(Call& call, admin::ListedGroup listed) {
+  admin::GroupRecordLag group{listed.id, {listed.state, "", {}, {}}};
+  const auto node = call.client().brokers().find(listed.coordinator);
+  if (node != call.client().brokers().end()) group.description.coordinator = node->second;
+  group.description.coordinator.id = listed.coordinator;
+  if (listed.type_name() == "Streams") {
+    admin::GroupSet groups;
+    groups[listed.id] = listed.coordinator;
+    auto committed = co_await admin::fetch_committed_offsets(call.client(), std::move(groups));
+    if (!committed[listed.id]) co_return std::unexpected(committed[listed.id].error());
+    admin::ListOffsetsOptions lookup;
+    for (const auto& entry : *committed[listed.id]) lookup.partitions.push_back(entry.first);
+    const auto ends = co_await admin::list_offsets(call.client(), std::move(lookup));
+    admin::GroupLag offsets{group.group, group.description, {}};
+    for (const auto& [tp, offset] : *committed[listed.id]) {
+      admin::PartitionLag p{tp, offset, std::nullopt, std::nullopt};
+      if (const auto end = ends.find(tp); end != ends.end() && end->second) p.end = *end->second;
+      offsets.partitions.push_back(p);
+      group.partitions.push_back(
+          {tp, p.committed, p.end, {p.lag().transform([](int64_t lag) { return std::max<int64_t>(lag, 0); }), true}});
+    }
+    if (!group.partitions.empty()) group.lag = {offsets.total(), true};
+  }
+  json::value out = group_detail(group);
+  out.as_object()["consumer_group"] = false;
+  out.as_object()["type"] =
+      listed.type.empty() || listed.type_name() == "Classic" ? listed.protocol : listed.type_name();
+  co_return std::move(out);
 }
 
 std::unexpected<ApiError> no_such_group(const std::string& group) {
@@ -115,9 +148,24 @@ Response get_group(Call& call) {
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
   call.needs(kafka::AclOperation::kDescribe, kafka::ResourceType::kGroup, group);
   admin::LagOptions options{admin::group_set({group}), true};
-  KZ_ADMIN_TRY(const auto lags, admin::measure_lag(call.client(), std::move(options)));
-  if (lags.empty() || !lags[0].description.exists()) co_return no_such_group(group);
-  co_return group_detail(lags[0]);
+  const auto lags = co_await admin::measure_lag(call.client(), std::move(options));
+  if (!lags && lags.error().code == admin::AdminErrc::kInvalidArgument) {
+    KZ_ADMIN_TRY(const auto all, call.cluster->groups.get());
+    const auto listed = std::ranges::find(*all, group, &admin::ListedGroup::id);
+    if (listed != all->end()) co_return co_await other_group_detail(call, *listed);
+  }
+  if (!lags) co_return std::unexpected(lags.error());
+  if (lags->empty() || !lags->front().description.exists()) co_return no_such_group(group);
+  co_return group_detail(lags->front());
+}
+
+Response get_lag_history(Call& call) {
+  const std::string group = call.query.text("group");
+  KZ_CO_RETURN_IF_ERROR(call.check_input());
+  json::array rows;
+  for (const History::Point& point : call.cluster->history().lag.points(group))
+    rows.push_back(json::object{{"time_ms", point.time_ms}, {"lag", json::value_from(point.value)}});
+  co_return std::move(rows);
 }
 
 Response get_topic_groups(Call& call) {

@@ -30,6 +30,7 @@ Response get_subject(Call& call);
 
 Response get_groups(Call& call);
 Response get_group(Call& call);
+Response get_lag_history(Call& call);
 Response get_topic_groups(Call& call);
 Response reset_offsets(Call& call);
 Response delete_offsets(Call& call);
@@ -46,6 +47,7 @@ Response get_findings(Call& call);
 Response get_brokers(Call& call);
 Response get_log_dirs(Call& call);
 Response watch_throughput(Call& call);
+Response get_throughput_history(Call& call);
 Response watch_replicas(Call& call);
 Response get_dev_brokers(Call& call);
 Response control_dev_broker(Call& call);

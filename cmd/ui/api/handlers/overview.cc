@@ -192,6 +192,20 @@ Response watch_throughput(Call& call) {
   }
 }
 
+Response get_throughput_history(Call& call) {
+  const std::string topic = call.query.maybe_text("topic").value_or("");
+  KZ_CO_RETURN_IF_ERROR(call.check_input());
+  const ClusterHistory& history = call.cluster->history();
+  const std::vector<History::Point> records = history.records.points(topic), bytes = history.bytes.points(topic);
+  json::array rows;
+  for (size_t i = 0; i < records.size(); ++i) {
+    rows.push_back(json::object{{"time_ms", records[i].time_ms},
+                                {"records_per_second", json::value_from(records[i].value)},
+                                {"bytes_per_second", json::value_from(bytes[i].value)}});
+  }
+  co_return std::move(rows);
+}
+
 Response watch_replicas(Call& call) {
   const ReplicaSelection selection{lower(call.query.maybe_text("filter").value_or("")), call.query.maybe_text("topic"),
                                    call.query.flag("internal"),
