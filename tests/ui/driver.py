@@ -135,10 +135,10 @@ class Tab:
         self.fill({"User": user, "Password": password})
         self.click("Log in")
 
-    def review(self, name):
+    def review(self, name, full_page=False):
         """Waits until the page has loaded, saves a screenshot, and checks the accessibility and the width."""
         expect(self.page.locator("[aria-busy=true]")).to_have_count(0)
-        self.page.screenshot(path=SCREENSHOTS / f"{name}.png")
+        self.page.screenshot(path=SCREENSHOTS / f"{name}.png", full_page=full_page)
         if not self.page.evaluate("'axe' in window"):
             self.page.evaluate(AXE.read_text())
         violations = self.page.evaluate(

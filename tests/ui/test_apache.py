@@ -4,6 +4,7 @@ import contextlib
 import re
 
 import pytest
+from confluent_kafka.admin import NewTopic
 from playwright.sync_api import expect
 
 import kzlib
@@ -62,3 +63,24 @@ def test_main_paths(kz, apache, start_console, open_tab):
             "orders" not in kzlib.run(kz, "topics", "--bootstrap-server", apache.bootstrap, "--list", check=0).stdout
         ),
     )
+
+
+@pytest.mark.parametrize("apache", ["4.4.0"], indirect=True)
+def test_share_and_streams_groups(kz, apache, start_console, open_tab, tmp_path):
+    shop.create_topics(apache.bootstrap, [NewTopic("orders", 1, 1)])
+    shop.produce(apache.bootstrap, "orders", [{"value": "x"}] * 3)
+    java = [*kzlib.Jvm.command("128M"), "-cp", f"{kzlib.peers()}/kafka-4.4.0/libs/*"]
+    program = kzlib.REPO / "tests/ui/JoinOtherGroups.java"
+    kzlib.run(*java, program, apache.bootstrap, "orders", tmp_path / "state", check=0)
+    shop.produce(apache.bootstrap, "orders", [{"value": "x"}] * 1500)
+    ui = open_tab(start_console("-b", apache.bootstrap))
+    for group, kind in ("shared", "Share"), ("streamed", "Streams"):
+        ui.open("groups").follow(group)
+        expect(ui.main).to_contain_text(re.compile(f"Type{kind}.*This is not a consumer group"))
+        expect(ui.main.get_by_role("button", name=re.compile("Delete|Reset"))).to_have_count(0)
+        ui.review(group)
+        for command in ["lag"], ["group", "describe"]:
+            error = kzlib.run(kz, *command, group, "-b", apache.bootstrap, check=1).stderr
+            assert f"is a {kind.lower()} group, not a consumer group" in error
+    expect(ui.cells("Offsets", 5)).to_have_text(["1,500"])
+    assert "does not exist" in kzlib.run(kz, "lag", "missing", "-b", apache.bootstrap, check=1).stderr

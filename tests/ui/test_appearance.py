@@ -61,6 +61,27 @@ def test_every_page(cluster, traffic, open_tab, scheme, locale, width):
     ui.review(f"clusters-{scheme}")
 
 
+def test_the_overview_and_a_group_fit_a_phone(cluster, traffic, open_tab):
+    ui = open_tab(cluster.url, width=375)
+    expect(ui.open().rows("Busiest topics").first).to_contain_text("page-views")
+    expect(ui.main).to_contain_text("Without internal topics and replicas")
+    ui.review("overview-phone", full_page=True)
+    assert ui.main.bounding_box()["width"] == 375
+    ui.click("Menu")
+    ui.follow("Consumer groups", within=ui.page.get_by_role("navigation"))
+    expect(ui.button("Menu")).to_have_attribute("aria-expanded", "false")
+    for group in "billing", "fulfillment":
+        expect(ui.open(f"groups/{group}").panel("Lag history").locator("canvas")).to_be_visible()
+        ui.review(f"{group}-phone", full_page=True)
+
+
+def test_charts_start_with_the_history(ui):
+    ui.page.route("**/throughput?*", lambda route: None)  # no live sample arrives
+    ui.page.route("**/throughput", lambda route: None)
+    expect(ui.open().main.locator("canvas")).to_have_count(2)
+    expect(ui.main.get_by_text("Live", exact=True)).to_have_count(0)
+
+
 def test_charts_follow_the_traffic(ui, traffic):
     ui.open()
     expect(ui.panel("Records per second").locator("strong")).to_have_text(re.compile(r"^[1-9]\d\d$"))

@@ -52,24 +52,26 @@ def test_failover_is_shown_as_it_happens(ui, cluster):
             )
         ]
 
-    column = ui.open("replicas").main.get_by_role("columnheader", name="Broker 2")
-    expect(of_broker(2, "Leader")).to_have_count(1)
-    assert "kill 2" in ui.change("Kill", within=column)
-    expect(of_broker(2, "Out of sync")).to_have_count(3)
+    column = ui.open("replicas").main.get_by_role("columnheader", name="Broker 1")
+    expect(of_broker(1, "Leader")).to_have_count(1)
+    place = column.bounding_box()["x"]
+    assert "kill 1" in ui.change("Kill", within=column)
+    expect(of_broker(1, "Out of sync")).to_have_count(3)
     expect(ui.row("Replicas", "inventory").get_by_role("img", name=re.compile("· Leader"))).to_have_count(3)
     expect(ui.panel("Recent changes")).to_contain_text("became the leader of")
-    kzlib.wait_for("the new leaders", lambda: 2 not in leaders())
+    kzlib.wait_for("the new leaders", lambda: 1 not in leaders())
+    assert column.bounding_box()["x"] == place
     ui.review("failover")
-    expect(ui.open("overview").panel("Needs attention")).to_contain_text("broker 2 is down")
+    expect(ui.open("overview").panel("Needs attention")).to_contain_text("broker 1 is down")
     ui.review("unhealthy")
-    expect(ui.open("doctor").panel("Findings")).to_contain_text(re.compile("broker 2 is down.*Remedy: start broker 2"))
+    expect(ui.open("doctor").panel("Findings")).to_contain_text(re.compile("broker 1 is down.*Remedy: start broker 1"))
     ui.review("findings")
 
     ui.open("replicas").change("Start")
-    expect(of_broker(2, "In sync")).to_have_count(3)
+    expect(of_broker(1, "In sync")).to_have_count(3)
     expect(ui.main.get_by_role("img", name="Out of sync")).to_have_count(0)
     ui.change("Elect preferred leaders")
-    expect(of_broker(2, "Leader")).to_have_count(1)
+    expect(of_broker(1, "Leader")).to_have_count(1)
     kzlib.wait_for("the preferred leaders", lambda: sorted(leaders()) == [0, 1, 2])
 
 

@@ -14,6 +14,16 @@ interface Props {
 }
 
 const SPAN_MIN_S = 30;
+/** Longer than the server's longest pause between samples. */
+const GAP_MS = 180_000;
+
+/** The points of a chart. No line is drawn across a time without samples, as when the console's host was suspended. */
+export const toPoints = <T extends { time_ms: number }>(samples: T[], value: (sample: T) => number | null) =>
+  samples.flatMap((sample, i) => {
+    const point = { time: sample.time_ms / 1000, value: value(sample) };
+    const afterGap = sample.time_ms - (samples[i - 1] ?? sample).time_ms > GAP_MS;
+    return afterGap ? [{ time: point.time - 1, value: null }, point] : [point];
+  });
 
 /** An area chart over time. It shows the latest value, or the one under the pointer. */
 export function Chart({ label, points, series, format }: Props) {
@@ -77,7 +87,13 @@ export function Chart({ label, points, series, format }: Props) {
           stroke,
           fill,
           width: 1.75,
-          points: { show: ({ data }) => data[0].length === 1, fill: stroke },
+          // A value between two gaps has no line.
+          points: {
+            show: true,
+            fill: stroke,
+            filter: ({ data: [, values = []] }) =>
+              [...values].flatMap((value, i) => (value != null && (values[i - 1] ?? values[i + 1]) == null ? [i] : [])),
+          },
           paths: uPlot.paths.spline?.(),
         },
       ],

@@ -49,13 +49,21 @@ export const Meter = ({
 /** A row of key figures. Its children are Stat elements. */
 export const Stats = ({ children }: { children: ComponentChildren }) => <dl class="panel stats">{children}</dl>;
 
-export const Stat = ({ label, note, tone, children }: Toned & { label: string; note?: string }) => (
+/** `scope` says what the figure includes. */
+export const Stat = ({
+  label,
+  note,
+  scope,
+  tone,
+  children,
+}: Toned & { label: string; note?: string; scope?: string }) => (
   <div>
     <dt class="truncate">{label}</dt>
     <dd class="truncate">
       <TonedText tone={tone}>{children}</TonedText>
       {note && <small>{note}</small>}
     </dd>
+    {scope && <dd class="scope">{scope}</dd>}
   </div>
 );
 

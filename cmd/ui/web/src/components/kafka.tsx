@@ -64,9 +64,18 @@ export function State({ state }: { state: string }) {
   );
 }
 
-/** An estimate is an upper bound, because it also counts transaction markers and compacted records. */
-export const formatLag = ({ lag, lag_estimated }: { lag?: Integer | null; lag_estimated?: boolean | null }) =>
-  (lag && lag_estimated ? "≤ " : "") + formatCount(lag);
+/** An estimate differs from the number of records only in some topics, so it is explained just in the tooltip. */
+export const formatLag = ({ lag, lag_estimated }: { lag?: Integer | null; lag_estimated?: boolean | null }) => (
+  <span
+    title={
+      lag && lag_estimated
+        ? t("Counted in offsets, which include transaction markers and compacted records.")
+        : undefined
+    }
+  >
+    {formatCount(lag)}
+  </span>
+);
 
 /** Offsets have no digit grouping, so that they can be copied into a command. */
 export const formatOffset = (offset: Integer | null | undefined) => String(offset ?? NONE);

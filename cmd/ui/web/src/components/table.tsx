@@ -18,9 +18,11 @@ interface Column<T> {
   /** Classes of table.css. */
   class?: string;
   hideTitle?: boolean;
+  /** Hides the column on a phone. */
+  secondary?: boolean;
 }
 
-type Options = Pick<Column<never>, "title" | "remoteSort" | "class">;
+type Options = Pick<Column<never>, "title" | "remoteSort" | "class" | "secondary">;
 
 /** A column, or a short form for sortable text, sortable numbers or the buttons of a row. */
 type ColumnDefinition<T> =
@@ -63,6 +65,7 @@ interface Props<T> {
 }
 
 const orderName = <T,>(column: Column<T>) => column.remoteSort ?? column.title;
+const classOf = <T,>(column: Column<T>) => `${column.class ?? ""} ${column.secondary ? "secondary" : ""}`;
 const collator = new Intl.Collator("en", { numeric: true });
 
 function compare(a: SortKey, b: SortKey): number {
@@ -113,7 +116,7 @@ export function Table<T>({
   function heading(column: Column<T>) {
     const sign = order?.column === orderName(column) ? (order.descending ? -1 : 1) : 0;
     return (
-      <th scope="col" class={column.class} aria-sort={sign ? (sign > 0 ? "ascending" : "descending") : undefined}>
+      <th scope="col" class={classOf(column)} aria-sort={sign ? (sign > 0 ? "ascending" : "descending") : undefined}>
         {column.sort && (complete || column.remoteSort) ? (
           <button type="button" onClick={() => sortBy(column)}>
             {column.title}
@@ -159,7 +162,7 @@ export function Table<T>({
             </td>
           )}
           {columns.map((column) => (
-            <td class={column.class}>{column.cell(row)}</td>
+            <td class={classOf(column)}>{column.cell(row)}</td>
           ))}
         </tr>
         {open && detail && (

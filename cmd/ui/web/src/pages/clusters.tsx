@@ -39,8 +39,8 @@ function ClusterCard({ entry }: { entry: Schema<"ClusterEntry"> }) {
                   ],
                   [t("Cluster ID"), <code>{cluster.cluster_id || NONE}</code>],
                   [t("Brokers"), link("brokers", formatCount(cluster.brokers.length))],
-                  [t("Topics"), link("topics", formatCount(cluster.topics))],
-                  [t("Partitions"), formatCount(cluster.partitions)],
+                  [t("Topics (with internal)"), link("topics", formatCount(cluster.topics))],
+                  [t("Partitions (with internal)"), formatCount(cluster.partitions)],
                   [t("Consumer groups"), link("groups", formatCount(groups.data?.total))],
                 ]}
               />

@@ -35,6 +35,7 @@ function BusiestTopics({ topics }: { topics: Schema<"Throughput">["topics"] }) {
         {
           title: t("Share"),
           hideTitle: true,
+          secondary: true,
           cell: (row) => <Meter label={row.topic} value={row.records_per_second} max={max} />,
         },
         { title: t("Records/s"), number: (row) => row.records_per_second, format: formatCompact },
@@ -78,15 +79,21 @@ export function OverviewPage() {
         <Stat label={t("Brokers")} note={down ? t("{count} down", { count: down }) : undefined}>
           {formatCount(cluster?.brokers.length)}
         </Stat>
-        <Stat label={t("All topics")}>{formatCount(cluster?.topics)}</Stat>
-        <Stat label={t("Partitions")}>{formatCount(cluster?.partitions)}</Stat>
+        <Stat label={t("Topics")} scope={t("With internal topics")}>
+          {formatCount(cluster?.topics)}
+        </Stat>
+        <Stat label={t("Partitions")} scope={t("With internal topics, without replicas")}>
+          {formatCount(cluster?.partitions)}
+        </Stat>
         <Stat label={t("Under-replicated")} tone={cluster?.under_replicated ? "warn" : undefined}>
           {formatCount(cluster?.under_replicated)}
         </Stat>
         <Stat label={t("Offline")} tone={cluster?.offline ? "bad" : undefined}>
           {formatCount(cluster?.offline)}
         </Stat>
-        <Stat label={t("Data")}>{throughput.failure ? NONE : formatBytes(throughput.data?.at(-1)?.size_bytes)}</Stat>
+        <Stat label={t("Data")} scope={t("Without internal topics and replicas")}>
+          {throughput.failure ? NONE : formatBytes(throughput.data?.at(-1)?.size_bytes)}
+        </Stat>
       </Stats>
       {findings.length > 0 && (
         <Panel title={t("Needs attention")}>
@@ -132,9 +139,9 @@ export function OverviewPage() {
               columns={[
                 { title: t("Broker"), cell: (row) => <BrokerName broker={row} /> },
                 { title: t("State"), cell: (row) => <BrokerState broker={row} /> },
-                { title: t("Address"), text: (row) => row.address },
+                { title: t("Address"), text: (row) => row.address, secondary: true },
                 { title: t("Leaders"), number: (row) => row.leaders },
-                { title: t("Replicas"), number: (row) => row.replicas },
+                { title: t("Replicas"), number: (row) => row.replicas, secondary: true },
               ]}
             />
           )}

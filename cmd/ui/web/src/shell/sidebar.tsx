@@ -1,3 +1,4 @@
+import { useEffect, useState } from "preact/hooks";
 import { logOut, session } from "../api/session";
 import type { Schema } from "../api/types";
 import { IconButton } from "../components/button";
@@ -6,7 +7,7 @@ import { Select } from "../components/form";
 import { Icon, Logo } from "../components/icon";
 import { showToast } from "../components/toast";
 import { t } from "../i18n";
-import { href, navigate } from "../lib/router";
+import { href, navigate, route } from "../lib/router";
 import { openPalette } from "./palette";
 import { Preferences } from "./preferences";
 import { sections } from "./sections";
@@ -22,8 +23,11 @@ interface Props {
 
 export function Sidebar({ clusters, cluster, active, onSkip }: Props) {
   const { user, read_only, dev, version, login_required } = session.value!;
+  // On a phone, only the first row is shown until the menu is opened.
+  const [open, setOpen] = useState(false);
+  useEffect(() => setOpen(false), [route.use()]);
   return (
-    <aside class="sidebar">
+    <aside class={`sidebar ${open ? "open" : ""}`}>
       <button type="button" class="button skip" onClick={onSkip}>
         {t("Skip to content")}
       </button>
@@ -33,6 +37,9 @@ export function Sidebar({ clusters, cluster, active, onSkip }: Props) {
           {t("Console")}
         </span>
         {read_only ? <Badge tone="warn">{t("Read-only")}</Badge> : dev && <Badge tone="accent">dev</Badge>}
+        <button type="button" class="button menu" aria-expanded={open} onClick={() => setOpen(!open)}>
+          {t("Menu")}
+        </button>
       </div>
       <Select
         label={t("Cluster")}

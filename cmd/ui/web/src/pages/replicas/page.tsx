@@ -27,7 +27,16 @@ interface Picture {
   events: ClusterEvent[];
 }
 
-function advance(old: Picture, replicas: Schema<"Replicas">): Picture {
+/** Keeps each broker in its column. The server lists those that are down last, and only if they have replicas. */
+function withStableBrokers(old: Schema<"Broker">[], next: Schema<"Replicas">): Schema<"Replicas"> {
+  const gone = old
+    .filter(({ broker }) => !next.brokers.some((other) => other.broker === broker))
+    .map((broker) => ({ ...broker, state: "down" as const, controller: false, leaders: 0, replicas: 0 }));
+  return { ...next, brokers: [...next.brokers, ...gone].sort((a, b) => a.broker - b.broker) };
+}
+
+function advance(old: Picture, next: Schema<"Replicas">): Picture {
+  const replicas = withStableBrokers(old.replicas?.brokers ?? [], next);
   const { events, elected } = compareReplicas(old.replicas ?? replicas, replicas, Date.now());
   return {
     replicas,

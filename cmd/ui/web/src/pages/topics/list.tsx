@@ -103,8 +103,9 @@ export function TopicsPage() {
                   remoteSort: "size",
                 },
                 {
-                  title: t("Per partition"),
-                  number: (row) => row.size_bytes && Math.round(Number(row.size_bytes) / row.partitions),
+                  title: t("Per replica"),
+                  number: (row) =>
+                    row.size_bytes && Math.round(Number(row.size_bytes) / row.partitions / row.replication_factor),
                   format: formatBytes,
                 },
               ]}

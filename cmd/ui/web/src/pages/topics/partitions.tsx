@@ -103,7 +103,7 @@ export function PartitionsTab({ topic, query }: { topic: string; query: Query<Sc
                 { title: t("Replicas"), cell: (row) => <Replicas partition={row} /> },
                 { title: t("Start offset"), number: (row) => row.start_offset, format: formatOffset },
                 { title: t("End offset"), number: (row) => row.end_offset, format: formatOffset },
-                { title: t("Size"), number: (row) => sizeOn(row, row.leader), format: formatBytes },
+                { title: t("Size (leader)"), number: (row) => sizeOn(row, row.leader), format: formatBytes },
                 can("admin") && {
                   actions: (row) => (
                     <>

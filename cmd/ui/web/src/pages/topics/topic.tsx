@@ -56,7 +56,7 @@ export function TopicPage({ topic, tab }: { topic: string; tab?: string }) {
     t("{count} {count|partition|partitions}", { count: summary.partitions }),
     t("{count} {count|replica|replicas}", { count: summary.replication_factor }),
     summary.records != null && t("about {count} {count|record|records}", { count: formatCount(summary.records) }),
-    summary.size_bytes != null && formatBytes(summary.size_bytes),
+    summary.size_bytes != null && t("{size} in all replicas", { size: formatBytes(summary.size_bytes) }),
     summary.cleanup_policy && t("cleanup policy: {policy}", { policy: summary.cleanup_policy }),
   ];
   return (
