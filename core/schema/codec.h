@@ -21,8 +21,11 @@ constexpr std::string_view schema_type_name(SchemaType type) {
 
 // The limits for one key or value.
 inline constexpr int kDepthMax = 100;                      // nested records, arrays and maps
-inline constexpr size_t kItemsMax = size_t{4} << 20;       // values, which in Avro may take no bytes at all
-inline constexpr size_t kJsonBytesMax = size_t{32} << 20;  // of the decoded text
+inline constexpr size_t kItemsMax = 1'000'000;             // values, which in Avro may take no bytes at all
+inline constexpr size_t kJsonBytesMax = size_t{32} << 20;  // of the decoded text, and of the data
+
+inline constexpr size_t kSchemaBytesMax = size_t{2} << 20;  // of a schema together with its references
+inline constexpr size_t kErrorBytesMax = 1000;              // a longer error is cut off
 
 // The position of a message in a .proto file: the index of a top-level message, then those of nested ones.
 using MessageIndexes = std::vector<int32_t>;

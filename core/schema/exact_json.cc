@@ -97,6 +97,17 @@ void append_shortest(std::string& out, Float value) {
   out.append(text, std::to_chars(text, text + sizeof text, value).ptr);
 }
 
+bool prepend_step(FieldError& error, const std::string& step) {
+  constexpr size_t kPathBytesMax = 600;
+  ++error.depth;
+  if (error.path.size() <= kPathBytesMax) {
+    error.path.insert(0, step);
+  } else if (!error.path.starts_with("....")) {
+    error.path.insert(0, "....");  // text() removes one dot
+  }
+  return false;
+}
+
 }  // namespace
 
 SchemaResult<Json> Json::parse(std::string_view text) {
@@ -137,25 +148,36 @@ std::string Json::describe() const {
   constexpr size_t kShownBytesMax = 60;
   if (kind == Kind::kArray) return "an array";
   if (kind == Kind::kObject) return "an object";
-  return Json{kind, {}, text.substr(0, kShownBytesMax) + (text.size() > kShownBytesMax ? "..." : "")}.serialize();
+  return Json{kind, {}, shortened(text, kShownBytesMax)}.serialize();
 }
 
 void append_json_float(std::string& out, float value) { append_shortest(out, value); }
 void append_json_float(std::string& out, double value) { append_shortest(out, value); }
 
+bool append_json_string(std::string& out, std::string_view text) {
+  // Each of these characters takes six bytes.
+  const auto controls = std::ranges::count_if(text, [](uint8_t c) { return c < '\b' || (c > '\r' && c < ' '); });
+  if (out.size() + text.size() + 5 * static_cast<size_t>(controls) > kJsonBytesMax) return false;
+  kafka::json_string(out, text);
+  return out.size() <= kJsonBytesMax;
+}
+
 void append_json_comma(std::string& out) {
   if (out.back() != '{' && out.back() != '[') out += ',';
 }
 
-bool FieldError::in_member(std::string_view name) {
-  path = fmt::format(".{}{}", name, path);
-  return false;
+std::string shortened(std::string_view text, size_t bytes_max) {
+  if (text.size() <= bytes_max) return std::string(text);
+  while (bytes_max > 0 && (text[bytes_max] & 0xC0) == 0x80) --bytes_max;
+  return std::string(text.substr(0, bytes_max)) + "...";
 }
 
-bool FieldError::in_element(size_t index) {
-  path = fmt::format("[{}]{}", index, path);
-  return false;
+bool FieldError::in_member(std::string_view name) {
+  constexpr size_t kNameBytesMax = 100;
+  return prepend_step(*this, "." + shortened(name, kNameBytesMax));
 }
+
+bool FieldError::in_element(size_t index) { return prepend_step(*this, "[" + std::to_string(index) + "]"); }
 
 std::string FieldError::text() const {
   if (path.empty()) return message;

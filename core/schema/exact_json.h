@@ -34,13 +34,20 @@ struct Json {
 // Appends the shortest text that reads back exactly, or the string "NaN", "Infinity" or "-Infinity".
 void append_json_float(std::string& out, float value);
 void append_json_float(std::string& out, double value);
+// Appends a quoted string. Returns false if `out` is then longer than kJsonBytesMax, or would be.
+bool append_json_string(std::string& out, std::string_view text);
 // Appends a comma, unless `out` ends with the opening bracket of an array or object.
 void append_json_comma(std::string& out);
 
-// An error in a nested value. The path grows while the error is returned through the enclosing values.
+// Cuts a text that has more than `bytes_max` bytes at the start of a character, and appends "...".
+std::string shortened(std::string_view text, size_t bytes_max);
+
+// An error in a nested value. The path grows while the error is returned through the enclosing values. Long names and
+// the start of a long path are left out.
 struct FieldError {
   std::string message{};
   std::string path{};
+  int depth = 0;  // the steps of the path
 
   // These prepend to the path. They return false, which is what their callers return.
   bool in_member(std::string_view name);

@@ -16,6 +16,12 @@ inline std::string from_hex(std::string hex) {
   return bytes;
 }
 
+inline std::string repeated(std::string_view text, size_t count) {
+  std::string out;
+  while (count-- > 0) out += text;
+  return out;
+}
+
 inline std::string or_error(const SchemaResult<std::string>& result) {
   return result ? *result : "error: " + result.error();
 }
