@@ -5,6 +5,7 @@
 #include "core/bytes/writer.h"
 #include "core/schema/avro_decoder.h"
 #include "core/schema/avro_encoder.h"
+#include "core/schema/guarded_codec.h"
 
 namespace kz::schema {
 namespace {
@@ -39,8 +40,10 @@ class AvroCodec final : public Codec {
 }  // namespace
 
 SchemaResult<std::unique_ptr<Codec>> compile_avro(std::string_view text, std::span<const NamedSchema> references) {
-  KZ_TRY(auto schema, AvroSchema::parse(text, references));
-  return std::make_unique<AvroCodec>(std::move(schema));
+  return compile_guarded(text, references, [&]() -> SchemaResult<std::unique_ptr<Codec>> {
+    KZ_TRY(auto schema, AvroSchema::parse(text, references));
+    return std::make_unique<AvroCodec>(std::move(schema));
+  });
 }
 
 }  // namespace kz::schema

@@ -6,6 +6,7 @@
 
 #include "core/bytes/reader.h"
 #include "core/kafka/json_text.h"
+#include "core/schema/work_budget.h"
 
 namespace kz::schema {
 namespace {
@@ -30,13 +31,15 @@ class AvroDecoder {
     error_.message = std::move(message);
     return false;
   }
+  bool reject_size() { return reject(fmt::format("more than {} bytes of JSON", kJsonBytesMax)); }
   bool check_input() { return in_.ok() || reject("the data is truncated or corrupt"); }
 
   bool value(const AvroType& type, int depth) {
     if (depth > kDepthMax) return reject(fmt::format("nested more than {} levels deep", kDepthMax));
     if (++items_ > kItemsMax) return reject(fmt::format("more than {} values", kItemsMax));
+    if (out_.size() > kJsonBytesMax) return reject_size();  // the names on the way here may be long
     if (!content(type, depth) || !check_input()) return false;
-    return out_.size() <= kJsonBytesMax || reject(fmt::format("more than {} bytes of JSON", kJsonBytesMax));
+    return out_.size() <= kJsonBytesMax || reject_size();
   }
 
   bool content(const AvroType& type, int depth) {
@@ -61,8 +64,7 @@ class AvroDecoder {
         append_json_float(out_, std::bit_cast<double>(std::byteswap(in_.u64())));
         return true;
       case kString:
-        kafka::json_string(out_, as_text(sized_bytes()));
-        return true;
+        return append_json_string(out_, as_text(sized_bytes())) || reject_size();
       case kBytes:
         return bytes(type, sized_bytes());
       case kFixed:
@@ -93,6 +95,7 @@ class AvroDecoder {
     if (type.decimal) {
       const auto text = decimal_text(as_text(data), type.decimal->scale);
       if (!text) return reject(fmt::format("a decimal cannot have {} bytes", data.size()));
+      if (!budget_.spend(2 * data.size() * data.size())) return reject(WorkBudget::kError);
       kafka::json_string(out_, *text);
     } else if (type.fixed_uuid) {
       kafka::json_string(out_, uuid_text(as_text(data)));
@@ -137,7 +140,7 @@ class AvroDecoder {
         append_json_comma(out_);
         const std::string_view key = is_map ? as_text(sized_bytes()) : "";
         if (is_map) {
-          kafka::json_string(out_, key);
+          if (!append_json_string(out_, key)) return reject_size();
           out_ += ':';
         }
         if (!value(*type.children[0], depth + 1)) return is_map ? error_.in_member(key) : error_.in_element(index);
@@ -150,6 +153,7 @@ class AvroDecoder {
   Reader in_;
   std::string out_;
   size_t items_ = 0;
+  WorkBudget budget_;
   FieldError error_;
 };
 

@@ -106,7 +106,7 @@ AvroSchema::Parsed AvroSchema::parse_type(const Json& json, const std::string& s
 AvroSchema::Parsed AvroSchema::parse_named(AvroType& type, const Json& json, std::string space) {
   constexpr size_t kNameBytesMax = 1024;  // each nested type copies the namespace
   if (json.text_of("name").empty()) return std::unexpected("the " + type.name + " has no name");
-  if (json.find("namespace") != nullptr) space = json.text_of("namespace");
+  if (const Json* own = json.find("namespace"); own != nullptr && own->is(Json::Kind::kString)) space = own->text;
   type.name = avro_full_name(std::string(json.text_of("name")), space);
   if (type.name.size() > kNameBytesMax) return std::unexpected("the name of a type is too long");
   space = type.name.substr(0, type.name.contains('.') ? type.name.rfind('.') : 0);
@@ -124,6 +124,7 @@ AvroSchema::Parsed AvroSchema::parse_named(AvroType& type, const Json& json, std
   std::set<std::string_view> field_names;
   for (const Json& item : list->items) {
     if (type.kind == AvroType::Kind::kEnum) {
+      type.symbol_indexes.emplace(item.text, std::ssize(type.symbols));
       type.symbols.push_back(item.text);
       continue;
     }

@@ -45,6 +45,7 @@ struct AvroType {
   std::string name{};  // the full name of a record, enum or fixed; otherwise such as "long" or "array"
   std::vector<Field> fields{};
   std::vector<std::string> symbols{};
+  std::map<std::string, int64_t> symbol_indexes{};
   std::vector<const AvroType*> children{};  // the branches of a union, or the one type in an array or map
   size_t fixed_bytes = 0;
   // The logical type. As the specification demands, an unknown or invalid one is ignored.

@@ -2,6 +2,7 @@
 // tests/interop/test_schema_serializers.py compares it with other implementations.
 #include "core/schema/avro.h"
 
+#include "core/schema/guarded_codec.h"
 #include "tests/unit/schema/schema_test_helpers.h"
 
 namespace kz::schema {
@@ -67,7 +68,7 @@ TEST_CASE("Avro names resolve through namespaces and references") {
 
 TEST_CASE("Hostile Avro data ends at a limit") {
   const auto nulls = avro(R"({"type":"array","items":"null"})");
-  CHECK(decoded(*nulls, "feffffff0f 00") == "error: more than 4194304 values");
+  CHECK(decoded(*nulls, "feffffff0f 00") == "error: more than 1000000 values");
   std::string deep;
   for (int i = 0; i < 200; ++i) deep += "02";
   CHECK(decoded(*avro(kAvroList), deep + "00").ends_with("nested more than 100 levels deep"));
@@ -95,6 +96,44 @@ TEST_CASE("Avro encoding applies defaults and names the field that does not fit"
   CHECK(encoded(*time, R"("1970-01-01T02:00:00+02:00")") == "00");
   CHECK(encoded(*time, R"("1970-01-01T00:00:00.0001Z")").starts_with("error"));
   CHECK(encoded(*time, R"("1970-02-30T00:00:00Z")").starts_with("error"));
+}
+
+TEST_CASE("An Avro number takes the branch that rounds it least") {
+  const auto branch = [](const char* schema, const char* json) { return encoded(*avro(schema), json).substr(0, 2); };
+  CHECK(branch(R"(["null","double","long"])", "9007199254740993") == "04");
+  CHECK(branch(R"(["null","double","long"])", R"("9007199254740993")") == "04");
+  CHECK(branch(R"(["null","double","long"])", "7") == "02");
+  CHECK(branch(R"(["float","double"])", "0.1234567890123") == "02");
+  CHECK(branch(R"(["float","double"])", "0.12345678901234567890123") == "02");
+  CHECK(branch(R"(["float","double"])", "0.5") == "00");
+  CHECK(branch(R"(["null","float"])", "0.1") == "02");
+}
+
+TEST_CASE("A null Avro namespace is the enclosing one") {
+  required(compile_avro(R"({"type":"record","name":"n.R","fields":[
+      {"name":"a","type":{"type":"enum","name":"E","namespace":null,"symbols":["A"]}},{"name":"b","type":"n.E"}]})"));
+}
+
+TEST_CASE("Errors are short and keep their reason") {
+  const std::string name(5000, 'x');
+  const std::string deep =
+      decoded(*avro(R"({"type":"record","name":"R","fields":[{"type":"R","name":")" + name + R"("}]})"), "");
+  CHECK(deep.size() < kErrorBytesMax);
+  CHECK(deep.ends_with("nested more than 100 levels deep"));
+  CHECK(encoded(*avro(R"({"type":"enum","name":"E","symbols":[")" + name + R"("]})"), "7").ends_with("..., not 7"));
+  CHECK(compile_avro('"' + name + '"').error().size() == kErrorBytesMax + 3);
+  const auto thrown = compile_guarded("", {}, []() -> SchemaResult<std::unique_ptr<Codec>> { throw std::bad_alloc(); });
+  CHECK(thrown.error().starts_with("internal error"));
+}
+
+TEST_CASE("Avro limits the work, and not only the number of values") {
+  const auto records = avro(R"({"type":"record","name":"A","fields":[{"name":"s","type":"string"},{"name":"n","type":[
+      "A",{"type":"record","name":"B","fields":[{"name":"s","type":"string"},{"name":"n","type":["A","B"]}]}]}]})");
+  const std::string level = R"({"s":")" + std::string(100'000, 'x') + R"(","n":)";
+  CHECK(encoded(*records, repeated(level, 14) + "1" + repeated("}", 14)).ends_with("too complex"));
+  const auto decimals = avro(R"({"type":"array","items":{"type":"bytes","logicalType":"decimal","precision":1000}})");
+  const std::string zero = from_hex("c806") + std::string(420, '\0');
+  CHECK(or_error(decimals->decode(from_hex("d00f") + repeated(zero, 1000) + '\0', {})).ends_with("too complex"));
 }
 
 }  // namespace
