@@ -56,5 +56,28 @@ TEST_CASE("A path gives the text of a column") {
   CHECK(column("@key.id") == "");
 }
 
+std::string checked(const std::string& schema, std::string_view json) {
+  return or_error(required(compile_json_schema(schema))->encode(json, {}));
+}
+
+TEST_CASE("A $ref does not reject a valid value") {
+  CHECK(checked(R"({"$ref":"#a","$defs":{"x":{"$anchor":"a"}}})", "1") == "1");
+  CHECK(checked(R"({"items":{"$ref":"b.json"},"$defs":{"b":{"$id":"b.json"}}})", "[1]") == "[1]");
+  CHECK(checked(R"({"x":false,"items":{"$id":"b.json","x":true,"items":{"$ref":"#/x"}}})", "[[1]]") == "[[1]]");
+  const std::string beside = R"("items":{"$ref":"#/x","type":"string"},"x":{}})";
+  CHECK(checked("{" + beside, "[1]") == "[1]");
+  CHECK(checked(R"({"$schema":"https://json-schema.org/draft/2020-12/schema",)" + beside, "[1]").contains("violates"));
+}
+
+TEST_CASE("The error of oneOf names the deepest field") {
+  CHECK(checked(R"({"oneOf":[{"properties":{"a":{"type":"integer"}}},{"type":"null"}]})", R"({"a":"x"})") ==
+        R"(error: field a: "x" violates "type": "integer")");
+}
+
+TEST_CASE("JSON Schema limits the work of comparisons") {
+  const std::string texts = R"({"enum":[)" + repeated(R"("",)", 20'000) + R"(""]})";
+  CHECK(checked(texts, '"' + std::string(300'000, 'x') + '"').ends_with("too complex"));
+}
+
 }  // namespace
 }  // namespace kz::schema
