@@ -1,4 +1,4 @@
-// The only file that includes libprotobuf's headers, which are slow to compile.
+// libprotobuf only parses and checks the schema. Its headers for that are slow to compile.
 #include "core/schema/protobuf.h"
 
 #include <fmt/format.h>
@@ -8,25 +8,25 @@
 #include <google/protobuf/compiler/parser.h>
 #include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/duration.pb.h>
-#include <google/protobuf/dynamic_message.h>
 #include <google/protobuf/empty.pb.h>
 #include <google/protobuf/field_mask.pb.h>
 #include <google/protobuf/io/tokenizer.h>
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <google/protobuf/struct.pb.h>
 #include <google/protobuf/timestamp.pb.h>
-#include <google/protobuf/util/json_util.h>
 #include <google/protobuf/wrappers.pb.h>
 
 #include <algorithm>
+#include <map>
+#include <set>
 
 #include "core/base/result.h"
 #include "core/bytes/base64.h"
-#include "core/kafka/json_text.h"
 #include "core/schema/exact_json.h"
-#include "core/schema/logical_types.h"
+#include "core/schema/guarded_codec.h"
+#include "core/schema/protobuf_decoder.h"
+#include "core/schema/protobuf_encoder.h"
 #include "core/schema/protobuf_imports.h"
-#include "core/schema/protobuf_wire.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
 
@@ -60,39 +60,162 @@ class FirstProtoError final : public pb::io::ErrorCollector, public pb::Descript
   }
 };
 
-// libprotobuf's parser recurses without a limit.
-bool is_nested_too_deeply(std::string_view text) {
-  pb::io::ArrayInputStream input(text.data(), static_cast<int>(text.size()));
-  FirstProtoError ignored;
-  pb::io::Tokenizer tokens(&input, &ignored);
-  for (std::string closers; tokens.Next();) {
-    const std::string& token = tokens.current().text;
-    if (token == "{" || token == "<") closers += token == "{" ? '}' : '>';
-    if (token.size() == 1 && closers.ends_with(token)) closers.pop_back();
-    if (closers.size() > kDepthMax) return true;
+// Ends the text soon after the first error. The parser would go on, with work that the limits do not foresee.
+class TextUntilError final : public pb::io::CopyingInputStream {
+ public:
+  TextUntilError(std::string_view text, const FirstProtoError& error) : rest_(text), error_(error) {}
+  int Read(void* buffer, int size) override {
+    const size_t count = error_.text.empty() ? rest_.copy(static_cast<char*>(buffer), static_cast<size_t>(size)) : 0;
+    rest_.remove_prefix(count);
+    return static_cast<int>(count);
   }
-  return false;
-}
 
-std::optional<pb::FileDescriptorProto> serialized_proto_file(std::string_view text) {
-  pb::FileDescriptorProto file;
-  const auto bytes = from_base64(text);
-  if (!bytes || !file.ParseFromString(*bytes)) return std::nullopt;
-  return file;
-}
+ private:
+  std::string_view rest_;
+  const FirstProtoError& error_;
+};
 
-SchemaResult<pb::FileDescriptorProto> parse_proto_file(std::string_view text) {
-  if (auto file = serialized_proto_file(text)) return std::move(*file);
-  if (is_nested_too_deeply(text)) return std::unexpected(fmt::format("nested more than {} levels deep", kDepthMax));
-  pb::io::ArrayInputStream input(text.data(), static_cast<int>(text.size()));
-  FirstProtoError error;
-  pb::io::Tokenizer tokens(&input, &error);
-  pb::compiler::Parser parser;
-  parser.RecordErrorsTo(&error);
-  pb::FileDescriptorProto file;
-  if (!parser.Parse(&tokens, &file) || !error.text.empty()) return std::unexpected(error.text);
-  return file;
-}
+// Parses the files of one schema, and limits what reaches libprotobuf. Its parser and its descriptor pool recurse
+// without a limit, and take quadratic time or worse for some input.
+class ProtoFileParser {
+ public:
+  // With `is_text`, a message has the option map_entry set only if the parser generated it for a map<> field.
+  struct File {
+    pb::FileDescriptorProto proto{};
+    bool is_text = false;
+  };
+
+  SchemaResult<File> parse(std::string_view text) {
+    KZ_RETURN_IF_ERROR(check_schema_bytes(bytes_ += text.size()));
+    File file;
+    const auto serialized = from_base64(text);
+    if (serialized) KZ_RETURN_IF_ERROR(count_tokens(serialized->size() / 4));
+    file.is_text = !serialized || !file.proto.ParseFromString(*serialized);
+    if (file.is_text) {
+      KZ_TRY(const std::string checked, check_tokens(text));
+      KZ_TRY(file.proto, parse_text(checked));
+    }
+    file.proto.clear_source_code_info();
+    if (std::ranges::count(file.proto.package(), '.') > kNestingMax) return std::unexpected("a name is too long");
+    KZ_RETURN_IF_ERROR(apply_limits(file.proto, file.proto.package().size()));
+    return file;
+  }
+
+ private:
+  static constexpr int kNestingMax = 32;
+  static constexpr size_t kTokensMax = 150'000;
+  static constexpr size_t kNameBytesMax = 512;  // of a full name, which each field stores
+  static constexpr size_t kRangeComparisonsMax = 1'000'000;
+  // Newer parsers reject the option map_entry, which registries have written. It has this name while they run.
+  static constexpr const char* kMapEntryAlias = "explicit_map_entry";
+
+  SchemaResult<void> count_tokens(size_t count) {
+    if ((tokens_ += count) <= kTokensMax) return {};
+    return std::unexpected("the schema has too many definitions");
+  }
+
+  // Returns the text for the parser: the tokens on their original lines.
+  SchemaResult<std::string> check_tokens(std::string_view text) {
+    FirstProtoError error;
+    pb::io::ArrayInputStream input(text.data(), static_cast<int>(text.size()));
+    pb::io::Tokenizer tokens(&input, &error);
+    std::string out;
+    // For each open block, how often an optional field has each name. The parser takes cubic time for duplicates.
+    std::vector<std::map<std::string, int>> blocks(1);
+    bool in_optional = false;
+    for (int line = 0; tokens.Next() && error.text.empty();) {
+      KZ_RETURN_IF_ERROR(count_tokens(1));
+      const std::string &token = tokens.current().text, &previous = tokens.previous().text;
+      if (token == "{") blocks.emplace_back();
+      if (token == "}" && previous != "=" && blocks.size() > 1) blocks.pop_back();  // "default = }" is a value
+      if (std::ssize(blocks) > kNestingMax) {
+        return std::unexpected(fmt::format("nested more than {} levels deep", kNestingMax));
+      }
+      if (previous == ";" || previous == "{" || previous == "}") in_optional = token == "optional";
+      if (token == "=" && std::exchange(in_optional, false) && ++blocks.back()[lower(previous)] > 4) {
+        return std::unexpected(fmt::format("line {}: {} is already defined", line + 1, previous));
+      }
+      for (; line < tokens.current().line; ++line) out += '\n';
+      out.append(previous == "option" && token == "map_entry" ? kMapEntryAlias : token).append(1, ' ');
+    }
+    if (!error.text.empty()) return std::unexpected(error.text);
+    return out;
+  }
+
+  static SchemaResult<pb::FileDescriptorProto> parse_text(std::string_view text) {
+    constexpr int kBlockBytes = 256;
+    FirstProtoError error;
+    TextUntilError source(text, error);
+    pb::io::CopyingInputStreamAdaptor input(&source, kBlockBytes);
+    pb::io::Tokenizer tokens(&input, &error);
+    pb::compiler::Parser parser;
+    parser.RecordErrorsTo(&error);
+    pb::FileDescriptorProto file;
+    if (!parser.Parse(&tokens, &file) || !error.text.empty()) return std::unexpected(error.text);
+    return file;
+  }
+
+  // The options that affect the data, or whether the schema is valid.
+  static bool is_needed_option(std::string_view name) {
+    constexpr std::string_view kNeeded[] = {
+        "allow_alias", "deprecated_legacy_json_field_conflicts", "features", "map_entry", "message_set_wire_format",
+        "packed"};
+    return std::ranges::find(kNeeded, name) != std::end(kNeeded);
+  }
+
+  static void drop_other_options(pb::Message& options) {
+    const pb::Reflection& reflection = *options.GetReflection();
+    reflection.MutableUnknownFields(&options)->Clear();
+    std::vector<const pb::FieldDescriptor*> fields;
+    reflection.ListFields(options, &fields);
+    for (const pb::FieldDescriptor* f : fields) {
+      if (f->name() != "uninterpreted_option") {
+        if (!is_needed_option(f->name())) reflection.ClearField(&options, f);
+        continue;
+      }
+      for (int i = reflection.FieldSize(options, f); i-- > 0;) {
+        auto& name =
+            *static_cast<pb::UninterpretedOption*>(reflection.MutableRepeatedMessage(&options, f, i))->mutable_name();
+        const bool is_plain = (name.size() == 1 || name.size() == 2) &&
+                              std::ranges::none_of(name, [](const auto& part) { return part.is_extension(); });
+        if (is_plain && name[0].name_part() == kMapEntryAlias) name[0].set_name_part("map_entry");
+        if (is_plain && is_needed_option(name[0].name_part())) continue;
+        reflection.SwapElements(&options, f, i, reflection.FieldSize(options, f) - 1);
+        reflection.RemoveLast(&options, f);
+      }
+    }
+  }
+
+  // Applies the limits to any part of a FileDescriptorProto. `scope_bytes` is the length of the enclosing names.
+  SchemaResult<void> apply_limits(pb::Message& part, size_t scope_bytes) {
+    const pb::Reflection& reflection = *part.GetReflection();
+    std::vector<const pb::FieldDescriptor*> fields;
+    reflection.ListFields(part, &fields);  // "name" is the first
+    size_t ranges = 0, members = 0;
+    for (const pb::FieldDescriptor* f : fields) {
+      const std::string_view name = f->name();
+      const int count = f->is_repeated() ? reflection.FieldSize(part, f) : 1;
+      (name.ends_with("_range") ? ranges : members) += static_cast<size_t>(count);
+      for (int i = 0; i < count; ++i) {
+        if (f->message_type() != nullptr) {
+          pb::Message& inner =
+              f->is_repeated() ? *reflection.MutableRepeatedMessage(&part, f, i) : *reflection.MutableMessage(&part, f);
+          if (name == "options") drop_other_options(inner);
+          KZ_RETURN_IF_ERROR(apply_limits(inner, scope_bytes));
+        } else if (f->cpp_type() == pb::FieldDescriptor::CPPTYPE_STRING && name != "default_value") {
+          const size_t bytes =
+              (f->is_repeated() ? reflection.GetRepeatedString(part, f, i) : reflection.GetString(part, f)).size();
+          if (name == "name") scope_bytes += bytes + 1;
+          if (std::max(bytes, scope_bytes) > kNameBytesMax) return std::unexpected("a name is too long");
+        }
+      }
+    }
+    if ((range_comparisons_ += ranges * (ranges + members)) <= kRangeComparisonsMax) return {};
+    return std::unexpected("the schema has too many reserved or extension ranges");
+  }
+
+  size_t bytes_ = 0, tokens_ = 0, range_comparisons_ = 0;
+};
 
 // Naming the types also makes a static link include their files.
 const pb::FileDescriptor* well_known_file(std::string_view name) {
@@ -113,220 +236,14 @@ bool uses_well_known_package(const pb::FileDescriptorProto& file) {
          });
 }
 
-// Writes a message as JSON. libprotobuf's own printer has no limits, drops unknown fields and is several times slower.
-// The methods return false after they have set error_.
-class ProtobufPrinter {
- public:
-  explicit ProtobufPrinter(pb::DynamicMessageFactory& factory) : factory_(factory) {}
-
-  SchemaResult<std::string> run(const pb::Descriptor& type, std::string_view data) {
-    if (!parse_and_print(type, data, 0)) return std::unexpected(error_.text());
-    return std::move(out_);
-  }
-
- private:
-  using Field = pb::FieldDescriptor;
-
-  bool reject(std::string message) {
-    error_.message = std::move(message);
-    return false;
-  }
-
-  bool parse_and_print(const pb::Descriptor& type, std::string_view data, int depth) {
-    pb::Message* parsed = factory_.GetPrototype(&type)->New(&arena_);
-    if (parsed->ParseFromArray(data.data(), static_cast<int>(data.size()))) return message(*parsed, depth);
-    return reject("the data is not a valid " + std::string(type.full_name()));
-  }
-
-  bool message(const pb::Message& m, int depth) {
-    if (depth > kDepthMax) return reject(fmt::format("nested more than {} levels deep", kDepthMax));
-    const pb::Descriptor& type = *m.GetDescriptor();
-    const pb::Reflection& reflection = *m.GetReflection();
-    if (has_special_form(type)) return special_form(m, depth);
-    out_ += '{';
-    for (int i = 0; i < type.field_count(); ++i) {
-      const Field& f = *type.field(i);
-      if (f.has_presence() && !reflection.HasField(m, &f)) continue;
-      if (!member(m, f, f.name(), depth)) return false;
-    }
-    std::vector<const Field*> present;
-    if (type.extension_range_count() > 0) reflection.ListFields(m, &present);
-    for (const Field* f : present) {
-      if (f->is_extension() && !member(m, *f, "[" + std::string(f->full_name()) + "]", depth)) return false;
-    }
-    if (!unknown_fields(reflection.GetUnknownFields(m))) return false;
-    out_ += '}';
-    return true;
-  }
-
-  bool member(const pb::Message& m, const Field& f, std::string_view name, int depth) {
-    append_json_comma(out_);
-    out_.append(1, '"').append(name).append("\":");
-    return field(m, f, depth) || error_.in_member(name);
-  }
-
-  bool unknown_fields(const pb::UnknownFieldSet& fields) {
-    std::string data;
-    if (fields.empty() || !fields.SerializeToString(&data)) return true;
-    const auto object = decode_protobuf_by_number(data);
-    if (!object) return reject("the fields that the schema lacks cannot be shown");
-    append_json_comma(out_);
-    out_.append(*object, 1, object->size() - 2);
-    return true;
-  }
-
-  bool field(const pb::Message& m, const Field& f, int depth) {
-    if (!f.is_repeated()) return value(m, f, -1, depth);
-    out_ += f.is_map() ? '{' : '[';
-    for (int i = 0, count = m.GetReflection()->FieldSize(m, &f); i < count; ++i) {
-      append_json_comma(out_);
-      if (f.is_map() ? map_entry(m.GetReflection()->GetRepeatedMessage(m, &f, i), depth) : value(m, f, i, depth))
-        continue;
-      return error_.in_element(static_cast<size_t>(i));
-    }
-    out_ += f.is_map() ? '}' : ']';
-    return true;
-  }
-
-  bool map_entry(const pb::Message& entry, int depth) {
-    const size_t start = out_.size();
-    if (!value(entry, *entry.GetDescriptor()->map_key(), -1, depth)) return false;
-    if (out_[start] != '"') out_.insert(start, 1, '"') += '"';
-    out_ += ':';
-    return value(entry, *entry.GetDescriptor()->map_value(), -1, depth);
-  }
-
-  // `index` is -1 unless the field is repeated.
-  bool value(const pb::Message& m, const Field& f, int index, int depth) {
-    const pb::Reflection& r = *m.GetReflection();
-#define KZ_GET(Type) (index < 0 ? r.Get##Type(m, &f) : r.GetRepeated##Type(m, &f, index))
-    switch (f.cpp_type()) {
-      case Field::CPPTYPE_INT32:
-        kafka::json_number(out_, int64_t{KZ_GET(Int32)});
-        break;
-      case Field::CPPTYPE_UINT32:
-        kafka::json_number(out_, int64_t{KZ_GET(UInt32)});
-        break;
-      case Field::CPPTYPE_INT64:
-        kafka::json_string(out_, std::to_string(KZ_GET(Int64)));
-        break;
-      case Field::CPPTYPE_UINT64:
-        kafka::json_string(out_, std::to_string(KZ_GET(UInt64)));
-        break;
-      case Field::CPPTYPE_FLOAT:
-        append_json_float(out_, KZ_GET(Float));
-        break;
-      case Field::CPPTYPE_DOUBLE:
-        append_json_float(out_, KZ_GET(Double));
-        break;
-      case Field::CPPTYPE_BOOL:
-        out_ += KZ_GET(Bool) ? "true" : "false";
-        break;
-      case Field::CPPTYPE_ENUM:
-        enum_value(*f.enum_type(), KZ_GET(EnumValue));
-        break;
-      case Field::CPPTYPE_STRING:
-        kafka::json_string(out_, f.type() == Field::TYPE_BYTES ? to_base64(KZ_GET(String)) : KZ_GET(String));
-        break;
-      case Field::CPPTYPE_MESSAGE:
-        if (!message(KZ_GET(Message), depth + 1)) return false;
-        break;
-    }
-#undef KZ_GET
-    return out_.size() <= kJsonBytesMax || reject(fmt::format("more than {} bytes of JSON", kJsonBytesMax));
-  }
-
-  void enum_value(const pb::EnumDescriptor& type, int number) {
-    if (type.full_name() == "google.protobuf.NullValue") {
-      out_ += "null";
-    } else if (const pb::EnumValueDescriptor* known = type.FindValueByNumber(number)) {
-      kafka::json_string(out_, known->name());
-    } else {
-      kafka::json_number(out_, int64_t{number});
-    }
-  }
-
-  static bool has_special_form(const pb::Descriptor& type) {
-    return type.well_known_type() != pb::Descriptor::WELLKNOWNTYPE_UNSPECIFIED;
-  }
-
-  bool special_form(const pb::Message& m, int depth) {
-    const pb::Descriptor& type = *m.GetDescriptor();
-    switch (type.well_known_type()) {
-      case pb::Descriptor::WELLKNOWNTYPE_ANY:
-        return any(m, depth);
-      case pb::Descriptor::WELLKNOWNTYPE_TIMESTAMP:
-        return timestamp(m);
-      case pb::Descriptor::WELLKNOWNTYPE_DURATION:
-      case pb::Descriptor::WELLKNOWNTYPE_FIELDMASK: {
-        std::string text;
-        const auto status = pb::util::MessageToJsonString(m, &text);
-        out_ += text;
-        return status.ok() || reject(std::string(status.message()));
-      }
-      case pb::Descriptor::WELLKNOWNTYPE_VALUE: {
-        const Field* kind = m.GetReflection()->GetOneofFieldDescriptor(m, type.oneof_decl(0));
-        return field(m, kind != nullptr ? *kind : *type.field(0), depth);
-      }
-      default:  // Struct, ListValue and the wrappers are their only field
-        return field(m, *type.field(0), depth);
-    }
-  }
-
-  bool timestamp(const pb::Message& m) {
-    const int64_t seconds = m.GetReflection()->GetInt64(m, m.GetDescriptor()->field(0));
-    const int32_t nanos = m.GetReflection()->GetInt32(m, m.GetDescriptor()->field(1));
-    auto text = time_text({TimeType::Kind::kLocalTimestamp, 0}, seconds);
-    if (!text || nanos < 0 || nanos > 999'999'999) return reject("the timestamp is out of range");
-    if (nanos > 0) *text += fmt::format(".{:09}", nanos);
-    while (nanos > 0 && text->ends_with("000")) text->resize(text->size() - 3);
-    out_.append(1, '"').append(*text).append("Z\"");
-    return true;
-  }
-
-  // A type that the schema does not import is shown in base64.
-  bool any(const pb::Message& m, int depth) {
-    const std::string url = m.GetReflection()->GetString(m, m.GetDescriptor()->field(0));
-    const std::string data = m.GetReflection()->GetString(m, m.GetDescriptor()->field(1));
-    if (url.empty() && data.empty()) {
-      out_ += "{}";
-      return true;
-    }
-    any_bytes_ += data.size();  // each level of nesting holds a copy
-    if (any_bytes_ > kJsonBytesMax) return reject(fmt::format("more than {} bytes in Any fields", kJsonBytesMax));
-    const pb::Descriptor* type =
-        m.GetDescriptor()->file()->pool()->FindMessageTypeByName(url.substr(url.rfind('/') + 1));
-    const bool is_wrapped = type == nullptr || has_special_form(*type);
-    out_ += "{\"@type\":";
-    kafka::json_string(out_, url);
-    if (is_wrapped) out_ += ",\"value\":";
-    const size_t start = out_.size();
-    if (type == nullptr) {
-      kafka::json_bytes(out_, as_bytes(data));
-    } else if (!parse_and_print(*type, data, depth + 1)) {
-      return false;
-    }
-    if (is_wrapped) {
-      out_ += '}';
-    } else {
-      out_.replace(start, 1, out_[start + 1] == '}' ? "" : ",");  // its fields continue this object
-    }
-    return true;
-  }
-
-  pb::DynamicMessageFactory& factory_;
-  pb::Arena arena_;
-  std::string out_;
-  size_t any_bytes_ = 0;
-  FieldError error_;
-};
-
 class ProtobufCodec final : public Codec {
  public:
   SchemaResult<void> load(std::string_view text, const ImportReader& read_import) {
-    counts_map_entries_ = serialized_proto_file(text).has_value();
-    KZ_TRY(pb::FileDescriptorProto file, parse_proto_file(text));
-    KZ_TRY(file_, build(std::move(file), "(schema)", read_import, 0));
+    KZ_TRY(auto file, parser_.parse(text));
+    KZ_TRY(file_, build(file.proto, "(schema)", read_import, 0));
+    for (int i = 0; file.is_text && i < file_->message_type_count(); ++i) {
+      find_generated_entries(file.proto.message_type(i), *file_->message_type(i));
+    }
     return {};
   }
 
@@ -334,17 +251,13 @@ class ProtobufCodec final : public Codec {
 
   SchemaResult<std::string> decode(std::string_view data, const MessageIndexes& message) const override {
     KZ_TRY(const pb::Descriptor* descriptor, message_at(message));
-    return ProtobufPrinter(factory_).run(*descriptor, data);
+    return decode_protobuf(*descriptor, data);
   }
 
   SchemaResult<std::string> encode(std::string_view json, const MessageIndexes& message) const override {
     KZ_TRY(const pb::Descriptor* descriptor, message_at(message));
-    KZ_RETURN_IF_ERROR(Json::parse(json));  // libprotobuf accepts more than JSON
-    const std::unique_ptr<pb::Message> parsed(factory_.GetPrototype(descriptor)->New());
-    const auto status = pb::util::JsonStringToMessage(std::string(json), parsed.get());
-    if (!status.ok()) return std::unexpected(std::string(trim(std::string(status.message()))));
-    if (!parsed->IsInitialized()) return std::unexpected("missing fields: " + parsed->InitializationErrorString());
-    return parsed->SerializeAsString();
+    KZ_TRY(const Json value, Json::parse(json));
+    return encode_protobuf(*descriptor, value);
   }
 
   SchemaResult<MessageIndexes> find_message(std::string_view name) const override {
@@ -352,7 +265,7 @@ class ProtobufCodec final : public Codec {
     if (found == nullptr) found = pool_.FindMessageTypeByName(std::string(file_->package()) + "." + std::string(name));
     MessageIndexes indexes;
     for (const pb::Descriptor* d = found; d != nullptr; d = d->containing_type()) {
-      const auto siblings = messages_in(d->containing_type(), counts_map_entries_);
+      const auto siblings = messages_in(d->containing_type(), false);
       indexes.insert(indexes.begin(), static_cast<int32_t>(std::ranges::find(siblings, d) - siblings.begin()));
     }
     if (found != nullptr && message_at(indexes) == found) return indexes;
@@ -367,17 +280,24 @@ class ProtobufCodec final : public Codec {
   }
 
  private:
-  SchemaResult<const pb::FileDescriptor*> build(pb::FileDescriptorProto file, const std::string& name,
+  void find_generated_entries(const pb::DescriptorProto& parsed, const pb::Descriptor& built) {
+    if (parsed.options().map_entry()) generated_entries_.insert(&built);
+    for (int i = 0; i < built.nested_type_count(); ++i) {
+      find_generated_entries(parsed.nested_type(i), *built.nested_type(i));
+    }
+  }
+
+  SchemaResult<const pb::FileDescriptor*> build(pb::FileDescriptorProto& file, const std::string& name,
                                                 const ImportReader& read_import, int depth) {
     if (depth > kDepthMax) return std::unexpected("the imports form a cycle");
-    // The printer relies on the fields of the well-known types.
+    // The codec relies on the fields of the well-known types.
     if (well_known_file(name) == nullptr && uses_well_known_package(file)) {
       return std::unexpected("a schema must not define types in the package google.protobuf");
     }
     for (const std::string& import : file.dependency()) {
       if (pool_.FindFileByName(import) != nullptr) continue;
       KZ_TRY(pb::FileDescriptorProto imported, read_proto_import(import, read_import));
-      KZ_RETURN_IF_ERROR(build(std::move(imported), import, read_import, depth + 1));
+      KZ_RETURN_IF_ERROR(build(imported, import, read_import, depth + 1));
     }
     file.set_name(name);
     FirstProtoError error;
@@ -385,7 +305,7 @@ class ProtobufCodec final : public Codec {
     return std::unexpected(error.text);
   }
 
-  static SchemaResult<pb::FileDescriptorProto> read_proto_import(const std::string& name, const ImportReader& read) {
+  SchemaResult<pb::FileDescriptorProto> read_proto_import(const std::string& name, const ImportReader& read) {
     if (const pb::FileDescriptor* known = well_known_file(name)) {
       pb::FileDescriptorProto file;
       known->CopyTo(&file);
@@ -394,17 +314,17 @@ class ProtobufCodec final : public Codec {
     auto text = read(name);
     if (!text) text = common_proto_file(name);
     if (!text) return std::unexpected("the import " + name + " was not found");
-    auto file = parse_proto_file(*text);
+    auto file = parser_.parse(*text);
     if (!file) return std::unexpected(name + ": " + file.error());
-    return file;
+    return std::move(file->proto);
   }
 
   // The messages in `parent`, or at the top level if that is null.
-  std::vector<const pb::Descriptor*> messages_in(const pb::Descriptor* parent, bool with_map_entries) const {
+  std::vector<const pb::Descriptor*> messages_in(const pb::Descriptor* parent, bool with_generated) const {
     std::vector<const pb::Descriptor*> messages;
     for (int i = 0; i < (parent ? parent->nested_type_count() : file_->message_type_count()); ++i) {
       const pb::Descriptor* d = parent ? parent->nested_type(i) : file_->message_type(i);
-      if (with_map_entries || !d->options().map_entry()) messages.push_back(d);
+      if (with_generated || !generated_entries_.contains(d)) messages.push_back(d);
     }
     return messages;
   }
@@ -412,7 +332,7 @@ class ProtobufCodec final : public Codec {
   SchemaResult<const pb::Descriptor*> message_at(const MessageIndexes& indexes) const {
     const pb::Descriptor* found = nullptr;
     for (const int32_t index : indexes) {
-      auto messages = messages_in(found, counts_map_entries_);
+      auto messages = messages_in(found, false);
       if (index >= std::ssize(messages)) messages = messages_in(found, true);
       found = index >= 0 && index < std::ssize(messages) ? messages[static_cast<size_t>(index)] : nullptr;
       if (found == nullptr) break;
@@ -422,11 +342,10 @@ class ProtobufCodec final : public Codec {
   }
 
   pb::DescriptorPool pool_;
-  mutable pb::DynamicMessageFactory factory_{&pool_};
   const pb::FileDescriptor* file_ = nullptr;
-  // Each map field has a hidden nested message. Clients that register a descriptor count these in message indexes,
-  // and those that register text do not.
-  bool counts_map_entries_ = false;
+  ProtoFileParser parser_;
+  // The nested messages that stand for the map<> fields of a text. Message indexes do not count them.
+  std::set<const pb::Descriptor*> generated_entries_;
 };
 
 }  // namespace
@@ -435,9 +354,11 @@ SchemaResult<std::unique_ptr<Codec>> compile_protobuf(std::string_view text, con
 #if !KZ_PROTOBUF_22
   [[maybe_unused]] static const auto kPreviousHandler = pb::SetLogHandler(nullptr);  // errors are returned instead
 #endif
-  auto codec = std::make_unique<ProtobufCodec>();
-  KZ_RETURN_IF_ERROR(codec->load(text, read_import));
-  return codec;
+  return compile_guarded(text, {}, [&]() -> SchemaResult<std::unique_ptr<Codec>> {
+    auto codec = std::make_unique<ProtobufCodec>();
+    KZ_RETURN_IF_ERROR(codec->load(text, read_import));
+    return codec;
+  });
 }
 
 }  // namespace kz::schema

@@ -13,84 +13,96 @@
 namespace kz::schema {
 namespace {
 
-enum class WireType : uint8_t { kVarint = 0, kFixed64 = 1, kLengthDelimited = 2, kFixed32 = 5 };
+// A field takes memory, so the budget must end at about kItemsMax of them.
+constexpr size_t kWireFieldCost = 4 * WorkBudget::kPerValue;
 
-struct WireField {
-  uint32_t number = 0;
-  WireType type = WireType::kVarint;
-  uint64_t integer = 0;
-  std::string_view bytes{};
-};
-
-// Returns the fields in the order of their numbers, or nullopt if the data is not a message. Groups are not supported.
-std::optional<std::vector<WireField>> split_wire_fields(std::string_view data) {
-  std::vector<WireField> fields;
-  for (Reader in(as_bytes(data)); !in.at_end();) {
-    const uint32_t tag = in.uvarint();
-    WireField field{tag >> 3, static_cast<WireType>(tag & 7)};
-    switch (field.type) {
-      case WireType::kVarint:
-        field.integer = in.uvarlong();
-        break;
-      case WireType::kFixed64:
-        field.integer = std::byteswap(in.u64());
-        break;
-      case WireType::kFixed32:
-        field.integer = std::byteswap(in.u32());
-        break;
-      case WireType::kLengthDelimited:
-        field.bytes = as_text(in.raw(in.uvarint()));
-        break;
-      default:
-        return std::nullopt;
-    }
-    if (!in.ok() || field.number == 0 || fields.size() == kItemsMax) return std::nullopt;
-    fields.push_back(field);
+// Reads a tag and its value, but not the content of a group.
+WireField read_wire_field(Reader& in, WorkBudget& budget) {
+  const uint32_t tag = in.uvarint();
+  WireField field{tag >> 3, static_cast<WireType>(tag & 7)};
+  if (field.type == WireType::kLengthDelimited) {
+    field.bytes = as_text(in.raw(in.uvarint()));
+  } else if (field.type != WireType::kGroup && field.type != WireType::kGroupEnd) {
+    field.integer = read_wire_integer(in, field.type);
   }
-  std::ranges::stable_sort(fields, {}, &WireField::number);
-  return fields;
+  if (field.number == 0 || !budget.spend(kWireFieldCost)) in.set_failed();
+  return field;
 }
 
-void append_wire_message(std::string& out, const std::vector<WireField>& fields, int depth);
+bool append_wire_message(std::string& out, std::string_view data, int depth, WorkBudget& budget) {
+  std::vector<WireField> fields;
+  if (depth > kDepthMax || !split_wire_fields(data, fields, budget)) return false;
+  sort_wire_fields(fields);
+  out += '{';
+  append_wire_members(out, fields, depth, budget);
+  out += '}';
+  return true;
+}
 
-void append_wire_value(std::string& out, const WireField& field, int depth) {
+void append_wire_value(std::string& out, const WireField& field, int depth, WorkBudget& budget) {
   if (field.type == WireType::kVarint) return kafka::json_number(out, static_cast<int64_t>(field.integer));
-  if (field.type != WireType::kLengthDelimited) {
+  if (field.type == WireType::kFixed32 || field.type == WireType::kFixed64) {
     out += std::to_string(field.integer);
     return;
   }
-  const bool printable = printable_prefix(field.bytes) == field.bytes.size();
+  const size_t printable_bytes = printable_prefix(field.bytes);
+  budget.spend(4 * printable_bytes);
+  const bool printable = field.type != WireType::kGroup && printable_bytes == field.bytes.size();
   // A newline is also the tag of a string in field 1, with which many messages begin.
-  const bool may_be_message = depth < kDepthMax && (!printable || field.bytes.starts_with('\n'));
-  if (const auto nested = may_be_message ? split_wire_fields(field.bytes) : std::nullopt) {
-    return append_wire_message(out, *nested, depth + 1);
-  }
+  if ((!printable || field.bytes.starts_with('\n')) && append_wire_message(out, field.bytes, depth + 1, budget)) return;
   if (printable) return kafka::json_string(out, field.bytes);
   out += "{\"base64\":";
   kafka::json_bytes(out, as_bytes(field.bytes));
   out += '}';
 }
 
-void append_wire_message(std::string& out, const std::vector<WireField>& fields, int depth) {
-  out += '{';
-  for (size_t i = 0; i < fields.size() && out.size() <= kJsonBytesMax; ++i) {
+}  // namespace
+
+uint64_t read_wire_integer(Reader& in, WireType type) {
+  if (type == WireType::kFixed64) return std::byteswap(in.u64());
+  if (type == WireType::kFixed32) return std::byteswap(in.u32());
+  if (type != WireType::kVarint) in.set_failed();
+  return in.uvarlong();
+}
+
+bool split_wire_fields(std::string_view data, std::vector<WireField>& fields, WorkBudget& budget) {
+  for (Reader in(as_bytes(data)); !in.at_end();) {
+    WireField field = read_wire_field(in, budget);
+    const size_t start = in.position();
+    for (size_t open_groups = field.type == WireType::kGroup ? 1 : 0; open_groups > 0 && in.ok();) {
+      field.bytes = data.substr(start, in.position() - start);
+      const WireField inner = read_wire_field(in, budget);
+      if (inner.type == WireType::kGroup) ++open_groups;
+      if (inner.type == WireType::kGroupEnd && --open_groups == 0 && inner.number != field.number) return false;
+    }
+    if (!in.ok() || field.type == WireType::kGroupEnd) return false;
+    fields.push_back(field);
+  }
+  return true;
+}
+
+void sort_wire_fields(std::vector<WireField>& fields) {
+  if (!std::ranges::is_sorted(fields, {}, &WireField::number)) std::ranges::stable_sort(fields, {}, &WireField::number);
+}
+
+void append_wire_members(std::string& out, WireFields fields, int depth, WorkBudget& budget) {
+  for (size_t i = 0; i < fields.size() && out.size() <= kJsonBytesMax && !budget.exhausted(); ++i) {
     const bool first = i == 0 || fields[i - 1].number != fields[i].number;
     const bool last = i + 1 == fields.size() || fields[i + 1].number != fields[i].number;
     append_json_comma(out);
     if (first) out += fmt::format("\"{}\":{}", fields[i].number, last ? "" : "[");
-    append_wire_value(out, fields[i], depth);
+    append_wire_value(out, fields[i], depth, budget);
     if (last && !first) out += ']';
   }
-  out += '}';
 }
 
-}  // namespace
-
 SchemaResult<std::string> decode_protobuf_by_number(std::string_view data) {
-  const auto fields = split_wire_fields(data);
-  if (!fields) return std::unexpected("the data is not a Protobuf message");
   std::string out;
-  append_wire_message(out, *fields, 0);
+  WorkBudget budget;
+  if (data.size() > kJsonBytesMax) return std::unexpected(WorkBudget::kError);
+  const bool is_message = append_wire_message(out, data, 0, budget);
+  if (budget.exhausted()) return std::unexpected(WorkBudget::kError);
+  if (!is_message) return std::unexpected("the data is not a Protobuf message");
   if (out.size() > kJsonBytesMax) return std::unexpected(fmt::format("more than {} bytes of JSON", kJsonBytesMax));
   return out;
 }

@@ -24,8 +24,10 @@ void exercise(const SchemaResult<std::unique_ptr<Codec>>& compiled, std::string_
   check_is_json(decoded);
   for (const std::string& json : {std::string(input), decoded.value_or("null")}) {
     const auto data = codec.encode(json, {0});
-    // libprotobuf's encoder has other limits than the decoder.
-    if (data && codec.type() != SchemaType::kProtobuf) KZ_ASSERT(codec.decode(*data, {}));
+    if (!data) continue;
+    // Defaults can take the data beyond the limits of the decoder.
+    const auto again = codec.decode(*data, {0});
+    KZ_ASSERT(again || again.error().contains("more than") || again.error().contains("too large"));
   }
 }
 
