@@ -3,10 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "core/base/result.h"
 #include "core/schema/avro.h"
 #include "core/schema/exact_json.h"
+#include "core/schema/guarded_codec.h"
 #include "core/schema/json_schema.h"
 #include "core/schema/protobuf.h"
 #include "core/text/number.h"
@@ -16,6 +18,9 @@ namespace kz::schema {
 namespace {
 
 constexpr size_t kReferencesMax = 1000;  // direct and indirect
+// The codecs that are kept, measured by the text that they were compiled from. Each also counts kCodecBaseBytes.
+constexpr size_t kCachedBytesMax = 2 * kSchemaBytesMax;
+constexpr size_t kCodecBaseBytes = 4096;
 
 int32_t int32_member(const Json& json, std::string_view name) {
   return parse_integer<int32_t>(json.text_of(name)).value_or(0);
@@ -30,7 +35,7 @@ SchemaResult<RegisteredSchema> read_registered_schema(const Json& json) {
   } else if (type == schema_type_name(SchemaType::kJson)) {
     schema.type = SchemaType::kJson;
   } else if (!type.empty() && type != schema_type_name(SchemaType::kAvro)) {
-    return std::unexpected(fmt::format("the schemaType {} is not supported", type));
+    return std::unexpected(fmt::format("the schemaType {} is not supported", json.find("schemaType")->describe()));
   }
   for (const Json& reference : json.items_of("references")) {
     schema.references.push_back(
@@ -52,15 +57,24 @@ SchemaResult<std::unique_ptr<Codec>> compile_registered(const RegisteredSchema& 
 
 }  // namespace
 
-std::expected<SchemaCatalog::Entry*, LookupError> SchemaCatalog::entry(const SchemaKey& key) const {
+struct SchemaCatalog::References {
+  std::vector<NamedSchema> schemas{};
+  std::set<std::string_view> names{};
+  std::set<const Entry*> visited{};
+  size_t bytes = 0;
+  std::optional<SchemaKey> unavailable{};
+};
+
+std::expected<std::shared_ptr<SchemaCatalog::Entry>, LookupError> SchemaCatalog::entry(const SchemaKey& key) const {
   auto found = entries_.find(key);
   if (key.kind == SchemaKey::Kind::kVersion && key.number == SchemaKey::kLatest && subjects_.contains(key.name)) {
     found = entries_.find(SchemaKey::version(key.name, subjects_.at(key.name).rbegin()->first));
   }
-  if (found != entries_.end()) return found->second.get();
+  if (found != entries_.end()) return found->second;
   const auto failure = failures_.find(key);
-  if (failure != failures_.end()) return std::unexpected(LookupError{key.text() + ": " + failure->second});
-  return std::unexpected(LookupError{key.text() + " is not known", key});
+  if (failure != failures_.end())
+    return std::unexpected(LookupError{shortened(key.text() + ": " + failure->second, kErrorBytesMax)});
+  return std::unexpected(LookupError{shortened(key.text(), kErrorBytesMax) + " is not known", key});
 }
 
 const RegisteredSchema* SchemaCatalog::find(const SchemaKey& key) const {
@@ -68,31 +82,48 @@ const RegisteredSchema* SchemaCatalog::find(const SchemaKey& key) const {
   return found ? &(*found)->schema : nullptr;
 }
 
-std::expected<void, LookupError> SchemaCatalog::collect_references(const RegisteredSchema& schema,
-                                                                   std::vector<SchemaKey>& seen,
-                                                                   std::vector<NamedSchema>& references) const {
+SchemaResult<void> SchemaCatalog::collect_references(const RegisteredSchema& schema, References& references) const {
   for (const auto& [name, key] : schema.references) {
-    KZ_TRY(const Entry* found, entry(key));
-    if (std::ranges::find(seen, key) == seen.end()) {
-      seen.push_back(key);
-      if (seen.size() > kReferencesMax) return std::unexpected(LookupError{"the schema has too many references"});
-      KZ_RETURN_IF_ERROR(collect_references(found->schema, seen, references));
+    KZ_RETURN_IF_ERROR(check_schema_bytes(references.bytes += 1 + name.size() + key.name.size()));
+    const auto found = entry(key);
+    if (!found) {
+      references.unavailable = key;
+      return std::unexpected(found.error().message);
     }
-    if (std::ranges::find(references, name, &NamedSchema::name) != references.end()) continue;
-    if (references.size() == kReferencesMax) return std::unexpected(LookupError{"the schema has too many references"});
-    references.push_back({name, found->schema.text});
+    const RegisteredSchema& referenced = (*found)->schema;
+    const bool is_new = references.visited.insert(found->get()).second;
+    if (std::max(references.visited.size(), references.names.size()) > kReferencesMax) {
+      return std::unexpected("the schema has too many references");
+    }
+    if (is_new) KZ_RETURN_IF_ERROR(collect_references(referenced, references));
+    if (!references.names.insert(name).second) continue;
+    KZ_RETURN_IF_ERROR(check_schema_bytes(references.bytes += referenced.text.size()));
+    references.schemas.push_back({name, referenced.text});
   }
   return {};
 }
 
-std::expected<SchemaCatalog::Compiled, LookupError> SchemaCatalog::lookup(const SchemaKey& key) {
-  KZ_TRY(Entry* const found, entry(key));
-  if (!found->codec) {
-    std::vector<SchemaKey> seen;
-    std::vector<NamedSchema> references;
-    KZ_RETURN_IF_ERROR(collect_references(found->schema, seen, references));
-    found->codec = compile_registered(found->schema, references);
+void SchemaCatalog::compile(const std::shared_ptr<Entry>& compiled) {
+  if (compiled->unavailable_reference && !entry(*compiled->unavailable_reference)) return;
+  References references{.bytes = compiled->schema.text.size()};
+  const auto collected = collect_references(compiled->schema, references);
+  compiled->unavailable_reference = references.unavailable;
+  if (references.unavailable) return;
+  compiled->codec =
+      collected ? compile_registered(compiled->schema, references.schemas) : std::unexpected(collected.error());
+  if (!*compiled->codec) return;
+  const size_t bytes = kCodecBaseBytes + references.bytes;
+  for (cached_bytes_ += bytes; cached_bytes_ > kCachedBytesMax && !cached_.empty(); cached_.pop_front()) {
+    if (const auto oldest = cached_.front().first.lock()) oldest->codec.reset();
+    cached_bytes_ -= cached_.front().second;
   }
+  cached_.emplace_back(compiled, bytes);
+}
+
+std::expected<SchemaCatalog::Compiled, LookupError> SchemaCatalog::lookup(const SchemaKey& key) {
+  KZ_TRY(const std::shared_ptr<Entry> found, entry(key));
+  if (!found->codec) compile(found);
+  if (!found->codec) return std::unexpected(entry(*found->unavailable_reference).error());
   if (!*found->codec) return std::unexpected(LookupError{key.text() + " is invalid: " + found->codec->error()});
   return Compiled{found->schema.id, found->codec->value()};
 }

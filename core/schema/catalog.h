@@ -1,9 +1,11 @@
 // SchemaCatalog holds what is known about a registry's schemas, and compiles each one when it is first used. It does no
 // I/O: a lookup names the schema that it lacks, and the caller fetches that, adds the outcome and repeats the lookup.
+// It keeps a limited number of codecs, and compiles a schema again if its codec was evicted.
 //
 // Source: the "Schema Registry API Reference"; for _schemas, the records that Karapace 4.1 and Redpanda 24.3 write.
 // Not thread-safe.
 #pragma once
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -63,16 +65,22 @@ class SchemaCatalog {
   struct Entry {
     RegisteredSchema schema;
     std::optional<SchemaResult<std::shared_ptr<const Codec>>> codec{};
+    std::optional<SchemaKey> unavailable_reference{};  // what the last lookup lacked
   };
-  std::expected<Entry*, LookupError> entry(const SchemaKey& key) const;
-  // Appends the schema's references, each after its own. `seen` has those that were visited.
-  std::expected<void, LookupError> collect_references(const RegisteredSchema& schema, std::vector<SchemaKey>& seen,
-                                                      std::vector<NamedSchema>& references) const;
+  struct References;
+  std::expected<std::shared_ptr<Entry>, LookupError> entry(const SchemaKey& key) const;
+  // Appends the schema's references, each after its own. Stops at one that is unavailable, or at a limit.
+  SchemaResult<void> collect_references(const RegisteredSchema& schema, References& references) const;
+  // Sets the entry's codec, unless a reference is unavailable.
+  void compile(const std::shared_ptr<Entry>& compiled);
   void delete_versions(const std::string& subject, int32_t first, int32_t last);
 
   std::map<SchemaKey, std::shared_ptr<Entry>> entries_;
   std::map<SchemaKey, std::string> failures_;
   std::map<std::string, Versions> subjects_;
+  // The entries that have a codec, oldest first, each with its share of cached_bytes_.
+  std::deque<std::pair<std::weak_ptr<Entry>, size_t>> cached_;
+  size_t cached_bytes_ = 0;
 };
 
 }  // namespace kz::schema

@@ -43,11 +43,13 @@ SchemaResult<std::string> decode_framed(ChosenSchema& schema, FramedPart framed)
 }
 
 // Avro data without a prefix can look as if it had one. Data must be used up, so a wrong guess rarely decodes.
+// If both readings decode, the one that encode_part() would have written applies.
 SchemaResult<std::string> decode_as_chosen(ChosenSchema& chosen, const FramedPart& framed, std::string_view whole) {
+  const bool may_lack_prefix = framed.schema && !framed.header && chosen.codec->type() != SchemaType::kProtobuf;
   auto json = decode_framed(chosen, framed);
-  if (json || !framed.schema || chosen.codec->type() == SchemaType::kProtobuf) return json;
+  if (!may_lack_prefix || (json && chosen.id != 0)) return json;
   auto unprefixed = chosen.codec->decode(whole, {});
-  return unprefixed ? unprefixed : json;
+  return unprefixed ? std::move(unprefixed) : std::move(json);
 }
 
 SchemaResult<std::string> decode_framed_by_number(FramedPart framed) {

@@ -92,5 +92,32 @@ TEST_CASE("The records of __consumer_offsets are decoded") {
   CHECK(record.value.json.value() == R"({"offset":7,"leaderEpoch":-1,"metadata":"","commitTimestamp":1})");
 }
 
+TEST_CASE("If data decodes with and without a prefix, the schema's id decides") {
+  SchemaCatalog catalog;
+  DecodeOptions options{.value_schema = {required(compile_avro(R"({"type":"record","name":"R","fields":[
+      {"name":"a","type":"long"},{"name":"b","type":{"type":"array","items":"int"}}]})"))}};
+  CHECK(shown_value(catalog, "000c020202 0e021200", options) == R"({"a":0,"b":[1,1,1,7,1,9]})");
+  options.value_schema.id = 1;
+  CHECK(shown_value(catalog, "000c020202 0e021200", options) == R"({"a":7,"b":[9]})");
+}
+
+TEST_CASE("The catalog limits the size of references and the codecs that it keeps") {
+  SchemaCatalog catalog;
+  RegisteredSchema many{.text = R"("int")"};
+  for (int i = 0; i < 30; ++i) many.references.push_back({std::to_string(i), SchemaKey::id(1)});
+  catalog.add(SchemaKey::id(1), {.text = R"("int")" + std::string(100'000, ' ')});
+  catalog.add(SchemaKey::id(2), many);
+  CHECK(shown_value(catalog, "0000000002 02").ends_with("its references have more than 2097152 bytes"));
+
+  const std::weak_ptr<const Codec> first = catalog.lookup(SchemaKey::id(1))->codec;
+  CHECK_FALSE(first.expired());
+  for (int id = 3; id < 1100; ++id) {
+    catalog.add(SchemaKey::id(id), {.text = R"("int")"});
+    REQUIRE(catalog.lookup(SchemaKey::id(id)));
+  }
+  CHECK(first.expired());
+  CHECK(shown_value(catalog, "0000000001 02") == "1");
+}
+
 }  // namespace
 }  // namespace kz::schema
