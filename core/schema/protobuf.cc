@@ -79,7 +79,6 @@ class TextUntilError final : public pb::io::CopyingInputStream {
 // without a limit, and take quadratic time or worse for some input.
 class ProtoFileParser {
  public:
-  // With `is_text`, a message has the option map_entry set only if the parser generated it for a map<> field.
   struct File {
     pb::FileDescriptorProto proto{};
     bool is_text = false;
@@ -139,7 +138,8 @@ class ProtoFileParser {
       out.append(previous == "option" && token == "map_entry" ? kMapEntryAlias : token).append(1, ' ');
     }
     if (!error.text.empty()) return std::unexpected(error.text);
-    return out;
+    // Without a syntax, newer parsers write a warning to standard error.
+    return trim(out).starts_with("syntax") || trim(out).starts_with("edition") ? out : "syntax = \"proto2\"; " + out;
   }
 
   static SchemaResult<pb::FileDescriptorProto> parse_text(std::string_view text) {
@@ -174,11 +174,16 @@ class ProtoFileParser {
         continue;
       }
       for (int i = reflection.FieldSize(options, f); i-- > 0;) {
-        auto& name =
-            *static_cast<pb::UninterpretedOption*>(reflection.MutableRepeatedMessage(&options, f, i))->mutable_name();
+        auto& option = static_cast<pb::UninterpretedOption&>(*reflection.MutableRepeatedMessage(&options, f, i));
+        auto& name = *option.mutable_name();
         const bool is_plain = (name.size() == 1 || name.size() == 2) &&
                               std::ranges::none_of(name, [](const auto& part) { return part.is_extension(); });
-        if (is_plain && name[0].name_part() == kMapEntryAlias) name[0].set_name_part("map_entry");
+        if (is_plain && name[0].name_part() == kMapEntryAlias) {
+          name[0].set_name_part("map_entry");
+          // Newer descriptor pools decide what is a map before they interpret options.
+          const pb::FieldDescriptor* map_entry = options.GetDescriptor()->FindFieldByName("map_entry");
+          if (map_entry != nullptr) reflection.SetBool(&options, map_entry, option.identifier_value() == "true");
+        }
         if (is_plain && is_needed_option(name[0].name_part())) continue;
         reflection.SwapElements(&options, f, i, reflection.FieldSize(options, f) - 1);
         reflection.RemoveLast(&options, f);
@@ -281,7 +286,9 @@ class ProtobufCodec final : public Codec {
 
  private:
   void find_generated_entries(const pb::DescriptorProto& parsed, const pb::Descriptor& built) {
-    if (parsed.options().map_entry()) generated_entries_.insert(&built);
+    // An option that the text spells out is also among the uninterpreted ones.
+    if (parsed.options().map_entry() && parsed.options().uninterpreted_option().empty())
+      generated_entries_.insert(&built);
     for (int i = 0; i < built.nested_type_count(); ++i) {
       find_generated_entries(parsed.nested_type(i), *built.nested_type(i));
     }
