@@ -64,7 +64,7 @@ HEAVY_HEADERS = {
     "spdlog/": "cmd/process/logging.cc",
     "CLI/": "cmd/cli/",
     "toml++/": ("cmd/cli/", "cmd/deploy/spec_file.cc"),
-    "google/protobuf/": "core/schema/protobuf.cc",
+    "google/protobuf/": "core/schema/protobuf",
     "re2/": ("core/admin/browse/record_filter.cc", "core/broker/group/consumer/regex_resolver.cc"),
 }
 BANNED_IN_CORE = {

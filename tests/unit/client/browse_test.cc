@@ -45,7 +45,13 @@ FakeLog random_log(Rng& rng) {
 
 RecordSelection random_selection(Rng& rng) {
   RecordSelection selection{.topic = "t", .read_committed = rng.below(2) == 0};
-  if (rng.below(3) == 0) selection.filter = *RecordFilter::compile({{.text = "hit"}});
+  const uint64_t kind = rng.below(4);
+  if (kind == 0) selection.filter = *RecordFilter::compile({{.text = "hit"}});
+  if (kind == 1) {
+    selection.predicate = [&rng](const Record& record) {
+      return rng.below(3) == 0 ? std::nullopt : std::optional(record.value->starts_with("hit"));
+    };
+  }
   return selection;
 }
 
@@ -54,7 +60,7 @@ SeenOffsets expected_offsets(const BrowseFixture& f, const RecordSelection& sele
   for (size_t p = 0; p < f.logs.size(); ++p) {
     for (const FakeLog::Entry& e : f.logs[p].entries) {
       if (e.offset < f.logs[p].start || (e.aborted && selection.read_committed)) continue;
-      if (selection.filter.accepts_all() || e.value.starts_with("hit"))
+      if ((selection.filter.accepts_all() && !selection.predicate) || e.value.starts_with("hit"))
         expected[static_cast<int32_t>(p)].push_back(e.offset);
     }
   }
@@ -191,6 +197,28 @@ TEST_CASE("a scan that yields within a fetch still recognizes the end of an abor
   f.logs[0].append_transaction({{0, 0, "committed"}}, true);
   const auto scan = f.run(RecordScan::open(*f.admin, {.selection = {.topic = "t"}, .buffer_bytes = 8 << 20})).value();
   CHECK(offsets_of(drain(f, *scan)) == SeenOffsets{{0, {2, 3}}});
+}
+
+TEST_CASE("a slice that outlives its call loses no record") {
+  BrowseFixture f(1);
+  append_plain(f.logs[0], 3);
+  std::function<void()> abandoned;
+  ScanOptions options{.selection = {.topic = "t"}};
+  options.selection.run_slice = [&](std::function<void()> slice) {
+    if (abandoned) slice();
+    const Duration delay = abandoned ? Duration::zero() : ms(60'000);
+    if (!abandoned) abandoned = std::move(slice);
+    return f.admin->sleep(delay);
+  };
+  auto scan = f.run(RecordScan::open(*f.admin, std::move(options))).value();
+  auto call = scan->next({});
+  call.start();
+  f.executor.advance(ms(1000));
+  call.reset();
+  REQUIRE(abandoned);
+  CHECK(offsets_of(drain(f, *scan)) == SeenOffsets{{0, {0, 1, 2}}});
+  scan.reset();
+  abandoned();
 }
 
 TEST_CASE("aborted batches are not decompressed") {

@@ -1,12 +1,44 @@
 // The parts of the web console that depend on time or are pure. tests/e2e/test_ui_*.py cover the rest.
 #include <doctest/doctest.h>
 
+#include <future>
+
+#include "cmd/ui/api/common/fair_workers.h"
 #include "cmd/ui/api/common/history.h"
 #include "cmd/ui/api/common/shell_command.h"
 #include "cmd/ui/security/logins.h"
 #include "core/admin/throughput.h"
+#include "net/reactor.h"
 
 namespace kz::cmd::ui {
+
+TEST_CASE("the jobs of one holder take one thread, and a canceled job does not start") {
+  net::Reactor reactor("test");
+  reactor.start_thread();
+  std::promise<void> release, other_ran, last_ran;
+  std::optional<FairWorkers> workers(std::in_place, reactor, "test", 2);
+  std::vector<Task<void>> tasks;
+  const auto blocked = [released = release.get_future().share()] { released.wait(); };
+  reactor.run_sync([&] {
+    tasks.push_back(workers->run("hog", blocked));
+    tasks.push_back(workers->run("hog", blocked));
+    tasks.push_back(workers->run("hog", [] { FAIL_CHECK("it was canceled"); }));
+    tasks.push_back(workers->run("hog", [&] { last_ran.set_value(); }));
+    tasks.push_back(workers->run("other", [&] { other_ran.set_value(); }));
+    for (Task<void>& task : tasks) task.start();
+    tasks[0].reset();
+    tasks[2].reset();
+  });
+  CHECK(other_ran.get_future().wait_for(ms(20'000)) == std::future_status::ready);
+  release.set_value();
+  last_ran.get_future().wait();
+  reactor.post([&] {
+    tasks.clear();
+    workers.reset();
+    reactor.stop();
+  });
+  reactor.join();
+}
 
 TEST_CASE("a session expires, and a user's oldest session makes room") {
   Sessions sessions;
