@@ -8,6 +8,8 @@
 #include <optional>
 #include <set>
 
+#include "core/base/client_network.h"
+#include "core/base/largest_holder.h"
 #include "core/text/text.h"
 #include "core/tls/x500_name.h"
 #include "net/listener.h"
@@ -19,8 +21,6 @@
 #pragma GCC diagnostic ignored "-Wshadow"
 #pragma GCC diagnostic ignored "-Wpedantic"
 #include <boost/beast/http/parser.hpp>
-#include "core/base/client_network.h"
-#include "core/base/largest_holder.h"
 #pragma GCC diagnostic pop
 
 namespace kz::net {
@@ -61,7 +61,9 @@ struct AsyncHttpServer::Impl {
 
   void accepted(SecuredSocket socket, const Address& peer);
   bool make_room(const std::string& network);
+  void close_largest(size_t (HttpConnection::*held)() const);
   void limit_input();
+  void limit_output();
   void check_timeouts();
 
   Reactor& reactor;
@@ -392,15 +394,31 @@ bool AsyncHttpServer::Impl::make_room(const std::string& network) {
   return true;
 }
 
+// Closes the connection that holds the most in the network that holds the most.
+void AsyncHttpServer::Impl::close_largest(size_t (HttpConnection::*held)() const) {
+  Holdings bytes;
+  for (const auto& connection : connections) bytes[connection->network()] += std::invoke(held, connection);
+  const std::string& largest = largest_holder(bytes).first;
+  const std::shared_ptr<HttpConnection> victim =
+      *std::ranges::max_element(connections, {}, [&](const auto& connection) {
+        return std::pair(connection->network() == largest, std::invoke(held, connection));
+      });
+  victim->close(true);
+}
+
 void AsyncHttpServer::Impl::limit_input() {
-  while (input_bytes > limits.input_bytes) {
-    Holdings bytes;
-    for (const auto& connection : connections) bytes[connection->network()] += connection->input_bytes();
-    const std::string& largest = largest_holder(bytes).first;
-    const std::shared_ptr<HttpConnection> victim = *std::ranges::max_element(
-        connections, {},
-        [&](const auto& connection) { return std::pair(connection->network() == largest, connection->input_bytes()); });
-    victim->close(true);
+  while (input_bytes > limits.input_bytes) close_largest(&HttpConnection::input_bytes);
+}
+
+void AsyncHttpServer::Impl::limit_output() {
+  while (true) {
+    size_t total = 0, largest = 0;
+    for (const auto& connection : connections) {
+      total += connection->unsent_bytes();
+      largest = std::max(largest, connection->unsent_bytes());
+    }
+    if (total - largest <= limits.output_bytes) return;
+    close_largest(&HttpConnection::unsent_bytes);
   }
 }
 
@@ -419,6 +437,7 @@ void AsyncHttpServer::Impl::check_timeouts() {
   for (const auto& connection : std::vector(connections.begin(), connections.end())) {
     if (connection->timed_out()) connection->close(true);
   }
+  limit_output();
   if (connections.empty()) return;
   timer = reactor.after(std::min(limits.idle_timeout, kTimeoutCheckInterval), [this] { check_timeouts(); });
 }

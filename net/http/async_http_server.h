@@ -78,9 +78,10 @@ class HttpExchange {
 struct HttpLimits {
   uint32_t header_bytes = 8192;
   uint64_t body_bytes = 65536;
-  size_t input_bytes = 32 << 20;  // of all incomplete requests together
-  // At this limit or at input_bytes, the client_network() that holds the most loses a connection. The same number of
-  // TLS handshakes may be in progress.
+  size_t input_bytes = 32 << 20;    // of all incomplete requests together
+  size_t output_bytes = 256 << 20;  // of all unsent responses together, except the largest; checked once per second
+  // At this limit, at input_bytes or at output_bytes, the client_network() that holds the most loses a connection. The
+  // same number of TLS handshakes may be in progress.
   size_t connections = 200;
   Duration idle_timeout = ms(30'000);  // for a client that neither sends a request nor reads pending output
   Duration request_timeout{};          // from the first to the last byte of a request; zero for no limit

@@ -5,10 +5,12 @@
 
 #include <atomic>
 #include <chrono>
+#include <future>
 #include <memory>
 #include <thread>
 
 #include "core/text/url_encoding.h"
+#include "net/http/async_http_server.h"
 #include "tests/unit/net/socket_client.h"
 
 using namespace kz;
@@ -115,6 +117,28 @@ TEST_CASE("a large body is streamed no faster than the client reads, and the con
   CHECK(body.back() == static_cast<char>('a' + 100));
   CHECK(read_head(client).find("Content-Length: 5") != std::string::npos);
   CHECK(client.read(5) == "small");
+}
+
+TEST_CASE("clients that do not read share a limit, and the one that holds the most loses its connection") {
+  Reactor reactor("http-test");
+  reactor.start_thread();
+  std::unique_ptr<AsyncHttpServer> server;
+  std::promise<std::string> closed;
+  const auto handler = [&](const std::shared_ptr<HttpExchange>& exchange) {
+    exchange->on_closed = [&closed, target = exchange->request.target] { closed.set_value(target); };
+    exchange->begin(200, {});
+    exchange->write(std::string(exchange->request.target == "/large" ? 40 << 20 : 20 << 20, 'x'));
+  };
+  uint16_t port = 0;
+  reactor.run_sync([&] {
+    server = std::make_unique<AsyncHttpServer>(reactor, HttpLimits{.output_bytes = 1 << 20}, handler);
+    port = *server->listen("127.0.0.1", 0);
+  });
+  net::test::SocketClient small(port, 4096), large(port, 4096);
+  small.write("GET /small HTTP/1.1\r\nHost: x\r\n\r\n");
+  large.write("GET /large HTTP/1.1\r\nHost: x\r\n\r\n");
+  CHECK(closed.get_future().get() == "/large");
+  reactor.run_sync([&] { server.reset(); });
 }
 
 TEST_CASE("an HTTP/1.0 body ends with the connection, and HEAD gets no body") {
