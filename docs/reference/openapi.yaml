@@ -551,6 +551,7 @@ paths:
                 properties:
                   total: {type: integer, description: The number of items that match the filter.}
                   items: {type: array, items: {$ref: '#/components/schemas/Group'}}
+                  incomplete: {type: boolean, description: 'A partition of __consumer_offsets is offline, so its groups are missing.'}
         default: {$ref: '#/components/responses/Error'}
   /api/clusters/{cluster}/group:
     get:

@@ -114,4 +114,30 @@ def test_an_offline_partition_hides_only_itself(api, cluster, topic):
         events = response.read().decode()
     assert "record-0" in events and "is offline" in events and "failure" not in events
     assert "offline" in api.error(f"topics/{topic}/download")["message"]
+
+    cluster.tool("produce", topic, "-p", 0, input="newest\n", check=0)
+    first = api.get(f"topics/{topic}/records", limit=1)
     api.post("/api/dev/brokers/1", {"action": "start"})
+    kzlib.wait_for("the partition", lambda: not api.get(f"topics/{topic}/records")["progress"]["left_out"])
+    rest = api.get(f"topics/{topic}/records", cursor=first["next"])["records"]
+    assert sorted(record["value"] for record in rest) == ["record-0", "record-1"]
+    with api.events(f"topics/{topic}/tail", cursor=first["newer"]) as events:
+        next(events)
+        cluster.tool("produce", topic, "-p", 1, input="new\n", check=0)
+        assert next(data["records"] for _, data in events if data["records"])[0]["value"] == "new"
+
+
+def test_the_list_of_groups_says_when_a_coordinator_is_offline(kz, tmp_path):
+    dev = kzlib.Dev(
+        kz, tmp_path, ["--brokers", "2"], "offsets.topic.num.partitions=2\noffsets.topic.replication.factor=1\n"
+    )
+    dev.port = kzlib.free_port(2)
+    try:
+        api = console.Api(console.dev_url(dev.start()))
+        fill(dev, "orders", 1)
+        api.post("reset-offsets", {"group": "billing", "topic": "orders", "to": "earliest"})
+        kzlib.wait_for("all coordinators", lambda: "incomplete" not in api.get("groups"))
+        api.post("/api/dev/brokers/1", {"action": "stop"})
+        kzlib.wait_for("the note", lambda: api.request("GET", "groups").json.get("incomplete"))
+    finally:
+        dev.stop()

@@ -332,6 +332,7 @@ Done narrow_to_tail(Tool& tool, int64_t count, ContentDecoder& decoder, admin::S
   if (scan->left_out().empty() || options.follow) return {};
   left_out.report(tool, options.selection.topic, *scan);
   // A partition that returns meanwhile has no known tail.
+  std::erase_if(start, [&](const auto& entry) { return scan->left_out().contains(entry.first); });
   if (!start.empty()) options.selection.partitions.clear();
   for (const auto& [partition, offset] : start) options.selection.partitions.push_back(partition);
   return {};

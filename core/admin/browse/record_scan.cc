@@ -18,6 +18,7 @@
 namespace kz::admin {
 namespace {
 
+constexpr Offset kUnknownEnd = INT64_MAX;  // as a position, it moves to the end of the log
 constexpr Duration kScanRetryBackoff = ms(100);
 constexpr Duration kBusyPollInterval = ms(20);
 constexpr Duration kIdlePollInterval = ms(200);
@@ -55,6 +56,7 @@ class RecordScan::Impl {
                                                 bool read_committed);
   Task<AdminResult<OffsetsByPartition>> resolve(LogPosition position, std::vector<TopicPartition> partitions,
                                                 const OffsetsByPartition& first, const OffsetsByPartition& end);
+  Offset unresolved_start(int32_t partition) const;
   std::vector<Record> take(RecordLimits limits);
   void add_new_partitions();
   Task<void> resume_left_out();
@@ -70,6 +72,7 @@ class RecordScan::Impl {
   std::unique_ptr<client::RecordReader> reader_;  // of the previous chunk
   std::deque<PartitionScan> partitions_;
   std::map<int32_t, AdminError> left_out_;
+  OffsetsByPartition left_out_start_, left_out_cursor_;
   std::set<std::string> oversized_;  // see ScanProgress::left_out
   bool opened_ = false;
   ScanProgress progress_;
@@ -131,6 +134,15 @@ Task<AdminResult<OffsetsByPartition>> RecordScan::Impl::resolve(LogPosition posi
   co_return std::move(offsets);
 }
 
+// Where a partition starts whose offsets cannot be looked up. For a time, the result errs toward more records.
+Offset RecordScan::Impl::unresolved_start(int32_t partition) const {
+  using enum LogPosition::Kind;
+  const LogPosition start = options_.start.value_or(forward() ? LogPosition::beginning() : LogPosition::end());
+  if (start.kind == kOffsets) return start.offsets.contains(partition) ? start.offsets.at(partition) : 0;
+  if (start.kind == kOffset) return start.value;
+  return start.kind == kEnd || (start.kind == kTime && !forward()) ? kUnknownEnd : 0;
+}
+
 Task<AdminResult<void>> RecordScan::Impl::find_ranges() {
   const RecordSelection& selection = options_.selection;
   const std::set<int32_t> selected(selection.partitions.begin(), selection.partitions.end());
@@ -153,7 +165,10 @@ Task<AdminResult<void>> RecordScan::Impl::find_ranges() {
   if (client_.now().mono - began >= kSlowLookupTime) fetcher_.invalidate(selection.topic);
   for (const TopicPartition& tp : all) {
     const int32_t p = tp.partition;
-    if (left_out_.contains(p)) continue;
+    if (left_out_.contains(p)) {
+      left_out_start_[p] = left_out_cursor_[p] = unresolved_start(p);
+      continue;
+    }
     partitions_.emplace_back(tp, options_.direction, start.at(p), stop.at(p), options_.buffer_bytes / all.size());
     started_inside_log_ |= forward() ? start.at(p) > first.at(p) : start.at(p) < end.at(p);
     progress_.offsets_held += std::max<int64_t>(high_watermarks.at(p) - end.at(p), 0);
@@ -209,23 +224,25 @@ void RecordScan::Impl::add_new_partitions() {
 Task<void> RecordScan::Impl::resume_left_out() {
   if (left_out_.empty() || client_.now().mono - left_out_checked_ < kLeftOutInterval) co_return;
   left_out_checked_ = client_.now().mono;
-  using enum LogPosition::Kind;
-  const LogPosition start = options_.start.value_or(LogPosition::beginning());
-  const int64_t time = start.kind == kBeginning || start.kind == kOffset ? offset_spec::kEarliest
-                       : start.kind == kTime                             ? std::max<int64_t>(start.value, 0)
-                                                                         : opened_ms_;
+  const bool from_time = options_.start && options_.start->kind == LogPosition::Kind::kTime;
+  const int64_t time = from_time ? std::max<int64_t>(options_.start->value, 0) : opened_ms_;
   std::vector<TopicPartition> waiting;
   for (const auto& entry : left_out_) waiting.push_back({options_.selection.topic, entry.first});
   ListOffsetsOptions end_lookup{waiting, offset_spec::kLatest, {}, options_.selection.read_committed};
   ListOffsetsOptions start_lookup{waiting, time, {}, options_.selection.read_committed};
   const ByPartition<int64_t> ends = co_await list_offsets(client_, std::move(end_lookup));
+  ListOffsetsOptions log_start_lookup{waiting, offset_spec::kEarliest};
+  const ByPartition<int64_t> log_starts = co_await list_offsets(client_, std::move(log_start_lookup));
   const ByPartition<int64_t> starts = co_await list_offsets(client_, std::move(start_lookup));
   for (const auto& [tp, first] : starts) {
-    const auto end = ends.find(tp);
-    if (!first || end == ends.end() || !end->second) continue;
-    Offset from = *first < 0 ? *end->second : *first;
-    if (start.kind == kOffset) from = std::max(from, std::min(start.value, *end->second));
+    const auto log_start = log_starts.find(tp), end = ends.find(tp);
+    if (!first || end == ends.end() || !end->second || log_start == log_starts.end() || !log_start->second) continue;
+    const Offset known = left_out_cursor_.at(tp.partition), at_time = *first < 0 ? *end->second : *first;
+    const Offset from =
+        from_time || known == kUnknownEnd ? at_time : std::max(*log_start->second, std::min(known, *end->second));
     left_out_.erase(tp.partition);
+    left_out_start_.erase(tp.partition);
+    left_out_cursor_.erase(tp.partition);
     partitions_.emplace_back(tp, Direction::kForward, from, from, options_.buffer_bytes / topic_partitions().size());
     fetcher_.invalidate(tp.topic);
   }
@@ -355,7 +372,10 @@ Task<AdminResult<void>> RecordScan::Impl::back_off(TopicPartition tp, kafka::Err
     retries_.reset();
     if (unknown || options_.follow || !options_.skip_unavailable) co_return std::unexpected(std::move(error));
     left_out_.emplace(tp.partition, std::move(error));
-    std::erase_if(partitions_, [&](const PartitionScan& p) { return p.partition() == tp; });
+    const auto failed = std::ranges::find(partitions_, tp, &PartitionScan::partition);
+    left_out_start_[tp.partition] = failed->start();
+    left_out_cursor_[tp.partition] = failed->cursor();
+    partitions_.erase(failed);
   }
   co_await client_.sleep(kScanRetryBackoff);
   co_return AdminResult<void>();
@@ -384,7 +404,7 @@ bool RecordScan::has_buffered_records() const {
 }
 
 Cursor RecordScan::cursor() const {
-  Cursor out{.direction = impl_->options_.direction};
+  Cursor out{.direction = impl_->options_.direction, .offsets = impl_->left_out_cursor_};
   for (const PartitionScan& p : impl_->partitions_) out.offsets.emplace(p.partition().partition, p.cursor());
   return out;
 }
@@ -402,7 +422,7 @@ ScanProgress RecordScan::progress() const {
 }
 
 OffsetsByPartition RecordScan::start_offsets() const {
-  OffsetsByPartition out;
+  OffsetsByPartition out = impl_->left_out_start_;
   for (const PartitionScan& p : impl_->partitions_) out.emplace(p.partition().partition, p.start());
   return out;
 }

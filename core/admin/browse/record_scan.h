@@ -93,7 +93,8 @@ class RecordScan {
   // Whether the scan has already found a record that next() has not returned.
   bool has_buffered_records() const;
 
-  // The position after the records returned so far. It also moves past records that did not match.
+  // The position after the records returned so far. It also moves past records that did not match. A partition that
+  // was left out keeps its position, so a resumed scan reads it if it has returned.
   Cursor cursor() const;
   ScanProgress progress() const;
   // The offsets at which the scan started.

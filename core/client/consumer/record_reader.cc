@@ -60,7 +60,12 @@ std::string RecordReader::read(const FetchedChunk& chunk, const std::function<bo
             keep_reading = each(out);
             return keep_reading;
           });
-      if (!ok) return invalid(chunk.tp, kafka::BatchView(*bytes).base_offset(), ok.error().what);
+      const Offset last = kafka::BatchView(*bytes).base_offset();
+      if (!ok && ok.error().code == Errc::kTooLarge && on_oversized_batch) {
+        keep_reading = last < chunk.from || on_oversized_batch(last, last);
+      } else if (!ok) {
+        return invalid(chunk.tp, last, ok.error().what);
+      }
       if (!keep_reading) return {};
       continue;
     }

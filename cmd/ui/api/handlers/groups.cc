@@ -10,6 +10,7 @@
 #include "core/admin/records.h"
 #include "core/base/saturating_add.h"
 #include "core/broker/topic_name.h"
+#include "core/kafka/internal_topics.h"
 #include "core/text/text.h"
 
 namespace kz::cmd::ui {
@@ -140,7 +141,15 @@ Response get_groups(Call& call) {
     for (const auto& column : columns[group->id]) row[column.key()] = column.value();
     rows.push_back(std::move(row));
   }
-  co_return Page::result(matching.size(), std::move(rows));
+  json::value result = Page::result(matching.size(), std::move(rows));
+  // No broker lists the groups that an offline partition stores.
+  if (const auto current = co_await call.cluster->metadata.get()) {
+    const auto offsets = (*current)->topics.find(std::string(kafka::kOffsetsTopic));
+    const auto is_offline = [](const auto& partition) { return partition.second.leader < 0; };
+    if (offsets != (*current)->topics.end() && std::ranges::any_of(offsets->second.partitions, is_offline))
+      result.get_object()["incomplete"] = true;
+  }
+  co_return std::move(result);
 }
 
 Response get_group(Call& call) {

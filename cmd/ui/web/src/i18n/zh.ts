@@ -193,6 +193,8 @@ export const zh = {
   "Group": "消费组",
   "Groups with the most lag": "积压最多的消费组",
   "Hanging transactions": "悬挂事务",
+  "Groups may be missing, because a partition of __consumer_offsets is offline.":
+    "__consumer_offsets 有分区离线，列表可能缺少部分消费组。",
   "Headers": "消息头",
   "Health": "健康状况",
   "Healthy": "健康",

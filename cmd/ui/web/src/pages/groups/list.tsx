@@ -3,7 +3,7 @@ import { useList } from "../../api/list";
 import { useQuery } from "../../api/query";
 import { can } from "../../api/session";
 import { Button } from "../../components/button";
-import { Badge } from "../../components/display";
+import { Badge, Notice } from "../../components/display";
 import { SearchBox, Segmented } from "../../components/form";
 import { PageHeader } from "../../components/page";
 import { EmptyList, FailureNotice, Loaded, Panel } from "../../components/panel";
@@ -53,6 +53,11 @@ export function GroupsPage() {
         }
       >
         {!query.failure && detailsFailure && <FailureNotice failure={detailsFailure} />}
+        {query.data?.incomplete && (
+          <Notice tone="warn">
+            {t("Groups may be missing, because a partition of __consumer_offsets is offline.")}
+          </Notice>
+        )}
         <Loaded query={query}>
           {({ total, items }) => (
             <Table
