@@ -13,6 +13,7 @@
 #include "core/base/largest_holder.h"
 #include "core/base/log.h"
 #include "core/broker/topic_name.h"
+#include "core/schema/exact_json.h"
 #include "core/text/host_port.h"
 #include "net/http/http_server.h"
 
@@ -25,8 +26,9 @@ constexpr net::HttpLimits kConsoleLimits{.header_bytes = 32 << 10,
                                          .idle_timeout = ms(60'000),
                                          .request_timeout = ms(30'000)};
 // Streams must leave connections for other requests. Changes outlive their connections, so calls need a limit too.
-constexpr size_t kStreamsMax = 128, kCallsMax = 64;     // of all holders; of each, without its streams
-constexpr size_t kCallBodyBytesMax = 32 << 20;          // of all calls of one holder
+constexpr size_t kStreamsMax = 128, kCallsMax = 64;  // of all holders; of each, without its streams
+constexpr size_t kCallBodyBytesMax = 32 << 20;       // of all calls of one holder
+constexpr size_t kAuditedNamesBytesMax = 4096;
 constexpr Duration kHousekeepingInterval = ms(15'000);  // shorter than the read timeouts of proxies
 constexpr Duration kRebalanceStopTimeout = ms(30'000), kRebalanceStopPollInterval = ms(20);
 
@@ -57,13 +59,15 @@ void respond_with_error(net::HttpExchange& exchange, net::HttpHeaders headers, c
 // The request, and the names in its body. The rest of the body may contain secrets.
 std::string request_text(const net::HttpMessage& request) {
   std::string text = request.method + " " + request.target.substr(0, request.target.find('?'));
-  if (request.body.size() > kConsoleLimits.header_bytes) return text;
   Input body = Input::from_body(request.body);
+  const auto add = [&](const char* key, const std::string& names) {
+    text += fmt::format(" {}={}", key, schema::shortened(names, kAuditedNamesBytesMax));
+  };
   for (const char* key : {"topic", "group", "user", "path"}) {
-    if (const auto name = body.maybe_text(key)) text += fmt::format(" {}={}", key, *name);
+    if (const auto name = body.maybe_text(key)) add(key, *name);
   }
   for (const char* key : {"topics", "groups"}) {
-    if (const auto names = body.texts(key); !names.empty()) text += fmt::format(" {}={}", key, join(names, ","));
+    if (const auto names = body.texts(key); !names.empty()) add(key, join(names, ","));
   }
   return text;
 }
@@ -188,7 +192,8 @@ class Console::Server {
     if (changes_cluster(route.permission)) call.dry_run = call.query.flag("dry_run");
     const bool deferred = route.checks_topics && call.covers(route.permission, call.scope);
     if (const auto allowed = call.require(route.permission, match.segments["{topic}"]); !allowed && !deferred) {
-      if (call.user && active->is_change()) audit(call, allowed.error().code_name());
+      if (call.user && (active->is_change() || route.kind == Route::Kind::kDownload))
+        audit(call, allowed.error().code_name());
       return std::unexpected(allowed.error());
     }
     if (request.method == "POST") {

@@ -65,7 +65,7 @@ def test_roles_apply_per_cluster_and_per_topic_prefix(team, topic):
         (f"topics/{topic}/config", {"set": {"retention.ms": "1"}}),
         ("brokers/default/config", {"set": {"log.retention.ms": "1"}}),
         ("delete-groups", {"groups": ["g"]}),
-        ("zookeeper/delete", {"path": "/brokers"}),
+        ("zookeeper/delete", {"path": "/brokers", "padding": "x" * 40_000}),
     ]:
         assert ann.error(path, body)["code"] == "forbidden", path
     entries = [json.loads(line.partition("Audit: ")[2]) for line in team.audit_log.read_text().splitlines()]
