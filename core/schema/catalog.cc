@@ -37,6 +37,7 @@ SchemaResult<RegisteredSchema> read_registered_schema(const Json& json) {
   } else if (!type.empty() && type != schema_type_name(SchemaType::kAvro)) {
     return std::unexpected(fmt::format("the schemaType {} is not supported", json.find("schemaType")->describe()));
   }
+  if (json.items_of("references").size() > kReferencesMax) return std::unexpected("it has too many references");
   for (const Json& reference : json.items_of("references")) {
     schema.references.push_back(
         {std::string(reference.text_of("name")),
@@ -136,6 +137,14 @@ SchemaResult<RegisteredSchema> RegisteredSchema::from_response(const SchemaKey& 
   return schema;
 }
 
+size_t RegisteredSchema::bytes() const {
+  constexpr size_t kEntryBytes = 1000;
+  size_t total = kEntryBytes + text.size();
+  for (const Reference& reference : references)
+    total += sizeof reference + reference.name.size() + reference.key.name.size();
+  return total;
+}
+
 void SchemaCatalog::add(const SchemaKey& key, RegisteredSchema schema) {
   entries_[key] = std::make_shared<Entry>(Entry{std::move(schema)});
 }
@@ -147,27 +156,40 @@ void SchemaCatalog::delete_versions(const std::string& subject, int32_t first, i
   if (found->second.empty()) subjects_.erase(found);
 }
 
-// A deleted schema stays available by id and by version, because records and references may still use it.
-void SchemaCatalog::apply_topic_record(int64_t offset, std::string_view key_text,
-                                       std::optional<std::string_view> value_text) {
-  const auto key = Json::parse(key_text), value = Json::parse(value_text.value_or("null"));
-  if (!key || !value) return;
+SubjectChange SubjectChange::parse(int64_t offset, std::string_view key_text,
+                                   std::optional<std::string_view> value_text) {
+  const auto key = Json::parse(key_text);
+  if (!key || !key->is(Json::Kind::kObject)) return {};
+  const auto value = Json::parse(value_text.value_or("null"));
   // Redpanda's writers race. A record that did not land at the offset that its writer expected has lost.
-  if (value_text && parse_integer<int64_t>(key->text_of("seq")).value_or(offset) != offset) return;
-  const std::string subject(key->text_of("subject"));
-  if (key->text_of("keytype") == "DELETE_SUBJECT") return delete_versions(subject, 1, int32_member(*value, "version"));
-  const int32_t version = int32_member(*key, "version");
-  if (key->text_of("keytype") != "SCHEMA" || version <= 0) return;
+  if (!value || (value_text && parse_integer<int64_t>(key->text_of("seq")).value_or(offset) != offset)) return {};
+  SubjectChange change{std::string(key->text_of("subject")), lower(value->text_of("guid")),
+                       int32_member(*key, "version")};
+  if (key->text_of("keytype") == "DELETE_SUBJECT")
+    return {.subject = change.subject, .version = int32_member(*value, "version"), .deletion = Deletion::kUpToVersion};
+  if (key->text_of("keytype") != "SCHEMA" || change.version <= 0) return {};
+  if (auto schema = read_registered_schema(*value)) change.schema = std::move(*schema);
+  if (value->text_of("deleted") == "true") change.deletion = Deletion::kSoft;
+  if (!value_text) change.deletion = Deletion::kPermanent;
+  return change;
+}
 
-  if (auto schema = read_registered_schema(*value)) {
-    const auto added = std::make_shared<Entry>(Entry{std::move(*schema)});
-    entries_[SchemaKey::version(subject, version)] = added;
+// A deleted schema stays available by id, and after a soft deletion by version, for the records and references that use
+// it.
+void SchemaCatalog::apply(SubjectChange change) {
+  using enum SubjectChange::Deletion;
+  const SchemaKey key = SchemaKey::version(change.subject, change.version);
+  if (change.schema) {
+    const auto added = std::make_shared<Entry>(Entry{std::move(*change.schema)});
+    entries_[key] = added;
     // A context, as in ":.staging:orders-value", has ids of its own.
-    if (!subject.starts_with(":.")) entries_[SchemaKey::id(added->schema.id)] = added;
-    if (value->find("guid") != nullptr) entries_[SchemaKey::guid(lower(value->text_of("guid")))] = added;
-    subjects_[subject][version] = added->schema.id;
+    if (!change.subject.starts_with(":.")) entries_[SchemaKey::id(added->schema.id)] = added;
+    if (!change.guid.empty()) entries_[SchemaKey::guid(change.guid)] = added;
+    subjects_[change.subject][change.version] = added->schema.id;
   }
-  if (!value_text || value->text_of("deleted") == "true") delete_versions(subject, version, version);
+  if (change.deletion == kPermanent) entries_.erase(key);
+  if (change.deletion != kNone)
+    delete_versions(change.subject, change.deletion == kUpToVersion ? 1 : change.version, change.version);
 }
 
 }  // namespace kz::schema

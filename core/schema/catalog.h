@@ -29,6 +29,20 @@ struct RegisteredSchema {
 
   // Parses the body of the response to GET key.registry_path().
   static SchemaResult<RegisteredSchema> from_response(const SchemaKey& key, std::string_view body);
+  // The approximate memory that it takes in a catalog, before it is compiled.
+  size_t bytes() const;
+};
+
+// A record of the topic _schemas. One that is not understood changes nothing.
+struct SubjectChange {
+  std::string subject{}, guid{};
+  int32_t version = 0;
+  std::optional<RegisteredSchema> schema{};
+  enum class Deletion : uint8_t { kNone, kSoft, kPermanent, kUpToVersion } deletion{};
+
+  static SubjectChange parse(int64_t offset, std::string_view key, std::optional<std::string_view> value);
+  // The approximate memory that a catalog needs for it.
+  size_t bytes() const { return schema ? schema->bytes() + 2 * subject.size() + guid.size() : 0; }
 };
 
 struct LookupError {
@@ -46,14 +60,13 @@ class SchemaCatalog {
   std::expected<Compiled, LookupError> lookup(const SchemaKey& key);
 
   void add(const SchemaKey& key, RegisteredSchema schema);
-  // Makes lookups that need the schema fail with this reason, until forget_failures().
+  // Makes lookups that need the schema fail with this reason, until it is added.
   void add_failure(const SchemaKey& key, std::string reason) { failures_[key] = std::move(reason); }
-  void forget_failures() { failures_.clear(); }
   // Random data that starts with a zero byte can name any id, so callers must stop fetching when this grows large.
   size_t failure_count() const { return failures_.size(); }
 
-  // Applies the next record of the topic _schemas. Ignores what it does not understand.
-  void apply_topic_record(int64_t offset, std::string_view key, std::optional<std::string_view> value);
+  // Applies the next record of the topic _schemas.
+  void apply(SubjectChange change);
 
   // The subjects of _schemas, each with its versions that are not deleted and their ids.
   using Versions = std::map<int32_t, int32_t>;

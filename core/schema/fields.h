@@ -35,6 +35,7 @@ class FieldPath {
   // Like parse(), for the path at the start of `rest`, which it removes.
   static SchemaResult<FieldPath> take(std::string_view& rest);
 
+  bool of_key() const { return of_key_; }
   // The results point into `record`.
   std::vector<const Json*> select(RecordFields& record) const;
   // For a column: a string without quotes, other values as JSON, several values as an array, and none as "".
@@ -52,6 +53,7 @@ class FieldCondition {
  public:
   static SchemaResult<FieldCondition> parse(std::string_view text);
   bool accepts(RecordFields& record) const;
+  const FieldPath& path() const { return path_; }
 
  private:
   bool matches(const Json& value) const;

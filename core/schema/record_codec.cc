@@ -47,9 +47,11 @@ SchemaResult<std::string> decode_framed(ChosenSchema& schema, FramedPart framed)
 SchemaResult<std::string> decode_as_chosen(ChosenSchema& chosen, const FramedPart& framed, std::string_view whole) {
   const bool may_lack_prefix = framed.schema && !framed.header && chosen.codec->type() != SchemaType::kProtobuf;
   auto json = decode_framed(chosen, framed);
-  if (!may_lack_prefix || (json && chosen.id != 0)) return json;
-  auto unprefixed = chosen.codec->decode(whole, {});
-  return unprefixed ? std::move(unprefixed) : std::move(json);
+  if (may_lack_prefix && (!json || chosen.id == 0)) {
+    if (auto unprefixed = chosen.codec->decode(whole, {})) return unprefixed;
+  }
+  if (framed.schema && !framed.header) chosen.id = framed.schema->number;  // encoding must restore the prefix
+  return json;
 }
 
 SchemaResult<std::string> decode_framed_by_number(FramedPart framed) {

@@ -28,10 +28,11 @@ class HttpClient {
  public:
   struct Request {
     HttpUrl url;
-    std::string authorization;      // the Authorization header; omitted if empty
-    std::string body;               // form data to POST; if empty, the method is GET
-    TlsConfig tls;                  // used for https
-    Duration timeout = ms(10'000);  // for the whole request, including connecting
+    std::string authorization;                       // the Authorization header; omitted if empty
+    std::string body;                                // form data to POST; if empty, the method is GET
+    TlsConfig tls;                                   // used for https
+    Duration timeout = ms(10'000);                   // for the whole request, including connecting
+    size_t body_max = HttpResponseParser::kBodyMax;  // of the response
   };
   // Receives the response body if the status is 200, and otherwise a one-line error message. It is called once, unless
   // the client is destroyed first, and may destroy the client.
@@ -48,7 +49,7 @@ class HttpClient {
   Done done_;
   std::optional<Dial> dial_;
   std::shared_ptr<Stream> stream_;
-  HttpResponseParser response_;
+  HttpResponseParser response_{request_.body_max};
   bool ended_ = false;
   Lifetime lifetime_;
   TimerId timer_ = 0;

@@ -21,30 +21,32 @@ bool is_response_error(std::string_view error) {
 
 struct HttpResponseParser::State {
   static constexpr uint32_t kHeaderMax = 64 << 10;  // bytes
-  State() { restart(); }
+  explicit State(size_t bytes) : body_max(bytes) { restart(); }
   void restart() {
     parser.emplace();
     parser->header_limit(kHeaderMax);
-    parser->body_limit(kBodyMax);
+    parser->body_limit(body_max);
   }
 
+  const size_t body_max;
   std::optional<boost::beast::http::response_parser<boost::beast::http::string_body>> parser;
   std::string unparsed;
 };
 
-HttpResponseParser::HttpResponseParser() : state_(std::make_unique<State>()) {}
+HttpResponseParser::HttpResponseParser(size_t body_max) : state_(std::make_unique<State>(body_max)) {}
 HttpResponseParser::~HttpResponseParser() = default;
 
 std::optional<HttpResponseParser::ParseResult> HttpResponseParser::feed(std::string_view bytes) {
   using boost::beast::http::error;
-  auto& [parser, unparsed] = *state_;
+  auto& [body_max, parser, unparsed] = *state_;
   unparsed += bytes;
   while (!unparsed.empty()) {
     boost::beast::error_code problem;
     unparsed.erase(0, parser->put(boost::asio::buffer(unparsed), problem));
     // Beast does not limit the line that starts a chunk.
     if (problem == error::need_more && unparsed.size() <= State::kHeaderMax) break;
-    if (problem == error::body_limit) return std::unexpected("its response is larger than 1 MB");
+    if (problem == error::body_limit)
+      return std::unexpected(fmt::format("its response is larger than {} MB", body_max >> 20));
     if (problem) return std::unexpected("its response is not valid HTTP: " + problem.message());
     if (!parser->is_header_done()) continue;
     auto& response = parser->get();

@@ -15,7 +15,7 @@ class HttpResponseParser {
   using ParseResult = std::expected<std::string, std::string>;
   static constexpr size_t kBodyMax = 1 << 20;  // bytes
 
-  HttpResponseParser();
+  explicit HttpResponseParser(size_t body_max = kBodyMax);
   ~HttpResponseParser();
   // Returns nullopt if more bytes are needed. After an outcome is returned, do not call feed() or finish() again.
   std::optional<ParseResult> feed(std::string_view bytes);

@@ -121,7 +121,11 @@ def test_subjects_and_versions_from_the_topic(api, dev, topic):
     assert (latest["versions"], latest["version"], latest["id"], latest["schema"]) == ([1, 2], 2, 71, '"long"')
     assert api.get("subject", name=topic, version=1)["schema"] == '"int"'
     assert api.get("subject", name="orders-value")["references"][0]["subject"] == "customer"
-    assert api.error("subject", name="absent")["code"] == api.error("subject", name=topic, version=3)["code"] == "not_found"
+    assert (
+        api.error("subject", name="absent")["code"]
+        == api.error("subject", name=topic, version=3)["code"]
+        == "not_found"
+    )
 
 
 def test_a_registry_and_its_outage(kz, dev, topic, tmp_path):
@@ -140,7 +144,45 @@ def test_a_registry_and_its_outage(kz, dev, topic, tmp_path):
         known, unknown = decoded(api, topic)
         assert known["json"] == '{"n":1}' and registry.url in unknown["error"] and "s3cret" not in unknown["error"]
         assert registry.url in api.error("subjects")["message"]
-        assert "schemas that are unavailable" in api.error(f"topics/{topic}/download", where="n = 2")["message"]
+        assert "cannot be applied to all" in api.error(f"topics/{topic}/download", where="n != 5")["message"]
+        assert [record["offset"] for record in records(api, topic, where="n != 5")] == [0]
+
+
+def test_a_failing_registry_is_not_asked_again_at_once(kz, dev, topic, tmp_path):
+    fill(dev, topic, b"\0\0\0\0\1\2", b"\0\0\0\0\2\4")
+    with Registry() as registry:
+        registry.statuses["/schemas/ids/1"] = 504
+        (tmp_path / "client").write_text(f"schema.registry.url={registry.url}\n")
+        with console.Console(kz, tmp_path, "-b", dev.bootstrap, "--command-config", tmp_path / "client") as ui:
+            assert all("status 504" in value["error"] for _ in range(2) for value in decoded(ui.api(), topic))
+            assert ui.api().error("subject", name="..")["code"] == "not_found"
+        assert registry.requests == ["/schemas/ids/1"]
+
+
+def test_a_download_fails_if_the_filter_lacked_a_schema(api, dev, topic):
+    fill(dev, topic, *(b"\0" + (1000 + i).to_bytes(4, "big") for i in range(201)))
+    assert "not requested" in api.error(f"topics/{topic}/download", order="oldest", where="n = 1")["message"]
+
+
+def test_search_finds_characters_that_json_escapes(api, dev, topic):
+    register_in_topic(dev, topic, 1, 80, json.dumps({"type": "array", "items": "string"}))
+    dev.create_topic(topic)
+    api.post(f"topics/{topic}/records", {"records": [{"value": json.dumps(['C:\\dir "x"'])}], "value_schema": "id:80"})
+    assert search(api, topic, q='C:\\dir "x"')[0] == search(api, topic, q='\\"x')[0] == [0]
+
+
+def test_hostile_records_in_the_topic_of_schemas(own_dev, kz, tmp_path):
+    own_dev.create_topic("_schemas")
+    key = json.dumps({"keytype": "SCHEMA", "subject": "hostile", "version": 1})
+    value = json.dumps({"id": 1, "schema": '"int"', "references": [0] * 100_000})
+    own_dev.tool("produce", "_schemas", "--key", key, "--compression", "zstd", input=value, check=0)
+    register_in_topic(own_dev, "first", 1, 2, COUNTER)
+    with console.Console(kz, tmp_path / "ui", "-b", own_dev.bootstrap) as ui:
+        assert ui.api().get("subjects")["items"] == ["first"]
+        assert ui.cpu_ns("kz-ui-decode") > ui.cpu_ns("kz-ui")
+        register_in_topic(own_dev, "second", 1, 3, COUNTER)
+        ui.api().post("topics/_schemas/delete-records", {"offsets": [{"partition": 0, "offset": 3}]})
+        assert ui.api().get("subjects")["items"] == []
 
 
 def test_schema_files_and_field_numbers(kz, api, dev, topic, tmp_path):
@@ -151,8 +193,12 @@ def test_schema_files_and_field_numbers(kz, api, dev, topic, tmp_path):
     with console.Console(kz, tmp_path, "-b", dev.bootstrap, toml=toml) as ui:
         change = ui.api().post(f"topics/{topic}/records", {"records": [{"value": '{"id": 7}'}], "value_schema": "file"})
         assert f"--value-schema {file} --value-message User" in change["command"]
-        assert decoded(ui.api(), topic) == [{"json": '{"id":7}', "type": "PROTOBUF", "schema": "file", "message": "User"}]
-    assert decoded(api, topic, decode="protobuf") == [{"json": '{"1":7}'}]
+        assert decoded(ui.api(), topic) == [
+            {"json": '{"id":7}', "type": "PROTOBUF", "schema": "file", "message": "User"}
+        ]
+        ui.api().post(f"topics/{topic}/records", {"records": [{"value": "\0\0\0\0\5\0\x08\7"}]})
+        assert decoded(ui.api(), topic)[1]["schema"] == "id:5"
+    assert decoded(api, topic, decode="protobuf") == [{"json": '{"1":7}'}] * 2
     assert "has no message B" in kzlib.run(kz, "ui", "--value-schema", f"a={file}#B", check=1).stderr
 
 

@@ -19,7 +19,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const auto [first, schema, key] = lines;
 
   SchemaCatalog catalog;
-  catalog.apply_topic_record(0, first, schema);
+  catalog.apply(SubjectChange::parse(0, first, schema));
   for (const char* topic : {"orders", "__consumer_offsets", "__transaction_state"}) {
     // Every fetch must bring the decoding closer to its end.
     for (int fetches = 0;; ++fetches) {

@@ -11,12 +11,24 @@ bool text_matches(const admin::RecordFilter& filter, const std::optional<std::st
   return text && filter.accepts({.has_value = true, .value = as_bytes(*text)});
 }
 
-// A decoded string also matches without its quotes.
+// The JSON without the escapes in its strings. If it is one string, also without the quotes.
+std::string unescaped_json(std::string_view json) {
+  if (json.starts_with('"')) json = json.substr(1, json.rfind('"') - 1);
+  std::string text;
+  for (size_t i = 0; i < json.size(); ++i) {
+    const size_t escape = json[i] == '\\' && i + 1 < json.size() ? std::string_view("\"\\/nrt").find(json[i + 1])
+                                                                 : std::string_view::npos;
+    if (escape != std::string_view::npos) ++i;
+    text += escape == std::string_view::npos ? json[i] : "\"\\/\n\r\t"[escape];
+  }
+  return text;
+}
+
 bool part_matches(const admin::RecordFilter& filter, const std::optional<std::string>& stored,
                   const std::optional<std::string>& json) {
   if (!json) return text_matches(filter, stored);
   if (text_matches(filter, json)) return true;
-  return json->starts_with('"') && text_matches(filter, schema::Json::parse(*json).value_or(schema::Json()).text);
+  return (json->starts_with('"') || json->contains('\\')) && text_matches(filter, unescaped_json(*json));
 }
 
 }  // namespace
@@ -46,7 +58,12 @@ bool ContentFilter::accepts(const SelectedRecord& record) const {
     }
   }
   schema::RecordFields json = record.fields();
-  return std::ranges::all_of(fields_, [&](const schema::FieldCondition& field) { return field.accepts(json); });
+  return std::ranges::all_of(fields_, [&](const schema::FieldCondition& field) {
+    // Nothing is known about the fields of such a part, not even that they are missing.
+    const bool undecoded = field.path().of_key() ? record.decoded.key.error && !record.decoded.key_may_be_long
+                                                 : record.decoded.value.error.has_value();
+    return !undecoded && field.accepts(json);
+  });
 }
 
 size_t ContentFilter::cost_per_byte() const {

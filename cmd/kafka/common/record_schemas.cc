@@ -19,7 +19,8 @@ namespace {
 
 // Together they bound the requests that a topic of arbitrary binary data causes.
 constexpr size_t kSchemaFailuresMax = 200;
-constexpr int64_t kSchemaFailureLifetimeMs = 30'000;
+constexpr int64_t kCatalogLifetimeMs = 30'000;
+constexpr size_t kCatalogBytesMax = size_t{32} << 20;
 
 // The imports of a .proto file are searched in its folder and in the folders above it.
 std::optional<std::string> read_proto_import(const std::string& file, const std::string& name) {
@@ -103,10 +104,12 @@ schema::SchemaResult<void> encode_record(const schema::ChosenSchema& key_schema,
 }
 
 std::optional<schema::DecodedRecord> RecordSchemas::decode(const admin::Record& record) {
-  if (catalog_.failure_count() > 0 && wall_ms() >= failures_expire_ms_) {
-    catalog_.forget_failures();
+  if (!repeating_ && (wall_ms() >= expiry_ms_ || bytes_ > kCatalogBytesMax)) {
+    catalog_ = {};
     outage_.reset();
     unavailable_.clear();
+    expiry_ms_ = wall_ms() + kCatalogLifetimeMs;
+    bytes_ = 0;
   }
   schema::DecodedRecord decoded =
       schema::decode_record(catalog_, options, record.topic, record_part(record, record.key, schema::kKeySchemaHeader),
@@ -121,10 +124,12 @@ std::optional<schema::DecodedRecord> RecordSchemas::decode(const admin::Record& 
         part.error->missing->text() + ": " +
         (outage_ ? outage_->reason
                  : fmt::format("not requested, because {} other schemas were not found", catalog_.failure_count()));
+    if (&part == &decoded.value && !outage_) unavailable_ = part.error->message;
     return false;
   };
   // Binary keys are common, and must not use up the fetches that the values need.
-  if (lacks(decoded.value, kSchemaFailuresMax) || lacks(decoded.key, kSchemaFailuresMax / 2)) return std::nullopt;
+  repeating_ = lacks(decoded.value, kSchemaFailuresMax) || lacks(decoded.key, kSchemaFailuresMax / 2);
+  if (repeating_) return std::nullopt;
   return decoded;
 }
 
@@ -142,12 +147,14 @@ Task<void> RecordSchemas::fetch(SchemaStore& store) {
   const schema::SchemaKey key = *std::exchange(missing_, std::nullopt);
   if (outage_) co_return catalog_.add_failure(key, outage_->reason);
   auto fetched = co_await store.get(key);
-  if (fetched) co_return catalog_.add(key, std::move(*fetched));
+  if (fetched) {
+    bytes_ += fetched->bytes();
+    co_return catalog_.add(key, std::move(*fetched));
+  }
   using enum SchemaFailure::Kind;
   if (fetched.error().kind == kNoSource || fetched.error().kind == kOutage) outage_ = fetched.error();
   if (fetched.error().may_exist()) unavailable_ = fetched.error().reason;
   catalog_.add_failure(key, fetched.error().reason);
-  failures_expire_ms_ = wall_ms() + kSchemaFailureLifetimeMs;
 }
 
 }  // namespace kz::cmd

@@ -27,7 +27,7 @@ schema::SchemaResult<void> encode_record(const schema::ChosenSchema& key_schema,
 
 class RecordSchemas {
  public:
-  // A part that cannot be decoded has an error in the result. Its schema is fetched again after 30 seconds.
+  // A part that cannot be decoded has an error in the result. All schemas are fetched again after 30 seconds.
   std::optional<schema::DecodedRecord> decode(const admin::Record& record);
   std::optional<schema::SchemaResult<schema::ChosenSchema>> choose(const schema::SchemaKey& key);
   // Fetches the schema that the last call lacked, if any. A failure shows in the result of the repeated call.
@@ -42,7 +42,9 @@ class RecordSchemas {
   std::optional<schema::SchemaKey> missing_;
   std::optional<SchemaFailure> outage_;  // while it is set, no request is sent
   std::string unavailable_;
-  int64_t failures_expire_ms_ = 0;
+  int64_t expiry_ms_ = 0;
+  size_t bytes_ = 0;
+  bool repeating_ = false;  // the last call of decode() lacked a schema
 };
 
 }  // namespace kz::cmd

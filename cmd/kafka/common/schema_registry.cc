@@ -1,5 +1,8 @@
 #include "cmd/kafka/common/schema_registry.h"
 
+#include <algorithm>
+#include <array>
+
 #include "core/base/result.h"
 #include "core/bytes/base64.h"
 #include "core/text/text.h"
@@ -84,7 +87,8 @@ net::HttpClient::Request SchemaRegistry::request(const std::string& path) const 
 bool SchemaRegistry::is_not_found(const std::string& error) { return error == net::http_status_error(404); }
 
 bool SchemaRegistry::is_outage(const std::string& error) {
-  return !net::is_response_error(error) || error == net::http_status_error(401);
+  const auto is_status = [&](unsigned status) { return error == net::http_status_error(status); };
+  return !net::is_response_error(error) || std::ranges::any_of(std::array{401U, 502U, 503U, 504U}, is_status);
 }
 
 std::string SchemaRegistry::failure_text(const std::string& error) const {

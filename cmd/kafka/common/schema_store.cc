@@ -17,7 +17,8 @@ namespace {
 constexpr size_t kKnownBytesMax = size_t{256} << 20;
 constexpr size_t kSchemaRecordBytesMax = size_t{4} << 20;
 // An id may come to mean another schema, because a registry can be reset.
-constexpr Duration kKnownLifetime = ms(10'000);
+constexpr Duration kKnownLifetime = ms(10'000), kRebuildInterval = ms(300'000);
+constexpr size_t kRegistryResponseBytesMax = size_t{8} << 20;
 
 std::unexpected<SchemaFailure> schema_failure(std::string reason, SchemaFailure::Kind kind = {}) {
   return std::unexpected(SchemaFailure{kind, std::move(reason)});
@@ -34,13 +35,18 @@ Fetched<std::vector<schema::Json>> parse_list(std::string_view body) {
 }  // namespace
 
 Task<Fetched<std::string>> SchemaStore::request(std::string path) {
+  // Escaping does not keep a server from resolving such a segment.
+  if (path.contains("/./") || path.contains("/../")) co_return schema_failure("a registry has no such subject");
   const std::vector<SchemaRegistry>& registries = options_.registries;
   std::string reasons;
   auto kind = SchemaFailure::Kind::kOutage;
   for (size_t tried = 0, first = preferred_; tried < registries.size(); ++tried) {
     const size_t index = (first + tried) % registries.size();
     Future<std::expected<std::string, std::string>> response;
-    const net::HttpClient http(reactor_, registries[index].request(path), response.callback());
+    net::HttpClient::Request get = registries[index].request(path);
+    get.timeout = options_.timeout;
+    get.body_max = kRegistryResponseBytesMax;
+    const net::HttpClient http(reactor_, std::move(get), response.callback());
     auto body = co_await response;
     if (body || SchemaRegistry::is_not_found(body.error())) {
       preferred_ = index;
@@ -56,28 +62,46 @@ Task<Fetched<std::string>> SchemaStore::request(std::string path) {
 Task<admin::AdminResult<std::shared_ptr<SchemaStore::Known>>> SchemaStore::apply_new_records() {
   const std::string topic(schema::kSchemasTopic);
   KZ_ADMIN_TRY(const admin::Topics metadata, admin::require_topic(client_, topic, {}));
-  if (known_->topic_id != metadata.at(topic).id)
-    known_ = std::make_shared<Known>(Known{.topic_id = metadata.at(topic).id});
-  const std::shared_ptr<Known> known = known_;
+  std::shared_ptr<Known> known = known_;
+  const Offset resumed = known->next_offset;
   admin::ScanOptions options{.selection = {.topic = topic,
                                            .partitions = {0},
                                            .record_bytes_max = kSchemaRecordBytesMax,
                                            .skip_oversized = true,
                                            .run_slice = options_.run_slice},
-                             .start = admin::LogPosition::offset(known->next_offset)};
-  KZ_ADMIN_TRY(const auto scan, admin::RecordScan::open(client_, std::move(options)));
+                             .start = admin::LogPosition::offset(resumed)};
+  KZ_ADMIN_TRY(auto scan, admin::RecordScan::open(client_, options));
+  // The scan starts elsewhere if the log was truncated, or if records that were not read have been deleted.
+  if (scan->start_offsets().at(0) != resumed || known->topic_id != metadata.at(topic).id ||
+      reactor_.now().mono >= known->rebuild) {
+    options.start.reset();
+    KZ_ADMIN_TRY(scan, admin::RecordScan::open(client_, options));
+    known = known_ = std::make_shared<Known>(Known{.rebuild = reactor_.now().mono + kRebuildInterval,
+                                                   .topic_id = metadata.at(topic).id,
+                                                   .next_offset = scan->start_offsets().at(0)});
+  }
   const admin::RecordLimits limits;
   while (!scan->done()) {
     if (known->bytes > kKnownBytesMax)
       co_return std::unexpected(
-          admin::AdminError::illegal_state("it has more than " + format_byte_size(kKnownBytesMax)));
-    KZ_ADMIN_TRY(const auto records, scan->next(limits));
-    for (const admin::Record& record : records) {
-      if (record.offset < known->next_offset) continue;  // another task has applied it
-      known->catalog.apply_topic_record(record.offset, record.key.value_or(""), record.value);
-      known->next_offset = record.offset + 1;
-      known->bytes += record.bytes();
+          admin::AdminError::illegal_state("its schemas take more than " + format_byte_size(kKnownBytesMax)));
+    KZ_ADMIN_TRY(auto records, scan->next(limits));
+    const auto changes = std::make_shared<std::map<Offset, schema::SubjectChange>>();
+    const std::function<void()> parse = [changes, records = std::move(records)] {
+      for (const admin::Record& r : records)
+        changes->emplace(r.offset, schema::SubjectChange::parse(r.offset, r.key.value_or(""), r.value));
+    };
+    if (options_.run_slice) {
+      co_await options_.run_slice(parse);
+    } else {
+      parse();
     }
+    for (auto& [offset, change] : *changes) {
+      if (offset < known->next_offset) continue;  // another task has applied it
+      known->bytes += change.bytes();
+      known->catalog.apply(std::move(change));
+    }
+    known->next_offset = std::max(known->next_offset, scan->cursor().offsets.at(0));
   }
   co_return known;
 }
@@ -95,10 +119,19 @@ Task<Fetched<schema::RegisteredSchema>> SchemaStore::get(schema::SchemaKey key) 
   const bool is_latest = key == schema::SchemaKey::version(key.name, schema::SchemaKey::kLatest);
   const auto kept = [&] { return is_latest ? nullptr : known_->catalog.find(key); };
   if (kept() != nullptr && reactor_.now().mono < known_->expiry) co_return *kept();
-  auto fetched = co_await fetch(key);
-  if (fetched || !fetched.error().may_exist() || kept() == nullptr) co_return std::move(fetched);
-  known_->expiry = reactor_.now().mono + kKnownLifetime;  // records stay readable during an outage
-  co_return *kept();
+  Fetched<schema::RegisteredSchema> fetched;
+  if (reactor_.now().mono < outage_end_) {
+    fetched = std::unexpected(outage_);
+  } else {
+    fetched = co_await fetch(key);
+    if (!fetched && fetched.error().kind == SchemaFailure::Kind::kOutage) {
+      outage_ = fetched.error();
+      outage_end_ = reactor_.now().mono + kKnownLifetime;
+    }
+  }
+  // Records stay readable during an outage.
+  if (!fetched && fetched.error().may_exist() && kept() != nullptr) co_return *kept();
+  co_return std::move(fetched);
 }
 
 Task<Fetched<schema::RegisteredSchema>> SchemaStore::fetch(schema::SchemaKey key) {
@@ -115,7 +148,7 @@ Task<Fetched<schema::RegisteredSchema>> SchemaStore::fetch(schema::SchemaKey key
   if (reactor_.now().mono >= known_->expiry || known_->bytes > kKnownBytesMax)
     known_ = std::make_shared<Known>(Known{.expiry = reactor_.now().mono + kKnownLifetime});
   known_->catalog.add(key, *parsed);
-  known_->bytes += body.size();
+  known_->bytes += parsed->bytes();
   co_return std::move(*parsed);
 }
 

@@ -35,8 +35,9 @@ class SchemaStore {
  public:
   struct Options {
     std::vector<SchemaRegistry> registries{};
-    std::string remedy{};  // is added to the reason if the topic cannot be used
-    admin::SliceRunner run_slice{};
+    std::string remedy{};            // is added to the reason if the topic cannot be used
+    admin::SliceRunner run_slice{};  // also parses the records of the topic
+    Duration timeout = ms(10'000);   // of a request to one URL
   };
   SchemaStore(net::Reactor& reactor, admin::Client& client, Options options)
       : reactor_(reactor), client_(client), options_(std::move(options)) {}
@@ -51,6 +52,8 @@ class SchemaStore {
     schema::SchemaCatalog catalog{};
     size_t bytes = 0;
     TimePoint expiry{};  // after which the source is asked again
+    // For the topic. A truncation may go unnoticed, so it is read again from the start now and then.
+    TimePoint rebuild{};
     kafka::Uuid topic_id{};
     Offset next_offset = 0;
   };
@@ -63,6 +66,8 @@ class SchemaStore {
   net::Reactor& reactor_;
   admin::Client& client_;
   const Options options_;
+  SchemaFailure outage_;  // get() sends no request before outage_end_
+  TimePoint outage_end_;
   size_t preferred_ = 0;  // the registry that responded last
   std::shared_ptr<Known> known_ = std::make_shared<Known>();
 };

@@ -30,7 +30,6 @@ TEST_CASE("A lookup asks for a schema and then for its references") {
   CHECK(shown_value(catalog, "0000000007 02") == "fetch /subjects/a%2Fb/versions/2?deleted=true");
   catalog.add_failure(SchemaKey::version("a/b", 2), RegisteredSchema::from_response({}, "<html>").error());
   CHECK(shown_value(catalog, "0000000007 02").starts_with("error: version 2 of subject a/b: invalid response"));
-  catalog.forget_failures();
   add_response(catalog, SchemaKey::version("a/b", 2),
                R"({"schema":"{\"type\":\"enum\",\"name\":\"E\",\"symbols\":[\"A\",\"B\"]}"})");
   CHECK(shown_value(catalog, "0000000007 02") == R"("B")");
@@ -68,19 +67,19 @@ TEST_CASE("The topic _schemas registers and deletes versions") {
     const RegisteredSchema* schema = catalog.find(SchemaKey::version("s", SchemaKey::kLatest));
     return schema == nullptr ? 0 : schema->id;
   };
-  catalog.apply_topic_record(0, key(1), R"({"id":1,"schema":"\"int\"","deleted":false})");
-  catalog.apply_topic_record(1, key(2, R"(,"seq":1)"), R"({"id":2,"schema":"\"int\""})");
-  catalog.apply_topic_record(2, key(2, R"(,"seq":1)"), R"({"id":2,"schema":"\"null\""})");
-  catalog.apply_topic_record(3, R"({"keytype":"SCHEMA","subject":":.other:s","version":1})",
-                             R"({"id":2,"schema":"\"null\""})");
-  catalog.apply_topic_record(4, "not JSON", "");
+  catalog.apply(SubjectChange::parse(0, key(1), R"({"id":1,"schema":"\"int\"","deleted":false})"));
+  catalog.apply(SubjectChange::parse(1, key(2, R"(,"seq":1)"), R"({"id":2,"schema":"\"int\""})"));
+  catalog.apply(SubjectChange::parse(2, key(2, R"(,"seq":1)"), R"({"id":2,"schema":"\"null\""})"));
+  catalog.apply(SubjectChange::parse(3, R"({"keytype":"SCHEMA","subject":":.other:s","version":1})",
+                                     R"({"id":2,"schema":"\"null\""})"));
+  catalog.apply(SubjectChange::parse(4, "not JSON", ""));
   CHECK(latest() == 2);
   CHECK(shown_value(catalog, "0000000002 02") == "1");
-  catalog.apply_topic_record(5, key(2), R"({"id":2,"schema":"\"int\"","deleted":true})");
+  catalog.apply(SubjectChange::parse(5, key(2), R"({"id":2,"schema":"\"int\"","deleted":true})"));
   CHECK(latest() == 1);
-  catalog.apply_topic_record(6, R"({"keytype":"DELETE_SUBJECT","subject":"s"})", R"({"version":2})");
+  catalog.apply(SubjectChange::parse(6, R"({"keytype":"DELETE_SUBJECT","subject":"s"})", R"({"version":2})"));
   CHECK(latest() == 0);
-  catalog.apply_topic_record(7, key(1), std::nullopt);
+  catalog.apply(SubjectChange::parse(7, key(1), std::nullopt));
   CHECK(shown_value(catalog, "0000000001 02") == "1");
 }
 

@@ -92,7 +92,10 @@ Cluster::Cluster(ClusterSettings cluster_settings, net::Reactor& reactor, Worker
       writer_(write_kafka_, kWriteTimeoutMs),
       schemas_(reactor, quick_,
                {settings.schema_registries, "set the client property schema.registry.url for this cluster",
-                [&decoders](std::function<void()> slice) { return decoders.run("_schemas", std::move(slice)); }}),
+                [this, &decoders](std::function<void()> slice) {
+                  return decoders.run("cluster " + settings.name, std::move(slice));
+                },
+                ms(kQuickTimeoutMs)}),
       reachable_(reactor, ms(500), [this] { return probe(); }),
       zookeeper_connect_(reactor, ms(600'000), [this] { return fetch_zookeeper_connect(); }),
       metadata(reactor, ms(400), [this] { return fetch_metadata(); }),

@@ -18,12 +18,13 @@ constexpr size_t kColumnsMax = 16, kColumnBytesMax = 400;
 constexpr size_t kColumnSourceBytesMax = 4 << 20;  // parsed JSON takes up to 50 times as much
 constexpr Duration kTurnTime = ms(10);
 
-// Turns a decoded text of more than `bytes_max` into an error.
-void limit_decoded(schema::DecodedPart& part, size_t bytes_max, std::string_view remedy) {
-  if (!part.json || part.json->size() <= bytes_max) return;
+// Turns a decoded text of more than `bytes_max` into an error, and returns whether it did.
+bool limit_decoded(schema::DecodedPart& part, size_t bytes_max, std::string_view remedy) {
+  if (!part.json || part.json->size() <= bytes_max) return false;
   part.error = schema::LookupError{
       fmt::format("its JSON takes {}, which is too much {}", format_byte_size(std::ssize(*part.json)), remedy)};
   part.json.reset();
+  return true;
 }
 
 void add_decoded_part(json::object& out, const char* name, const schema::DecodedPart& part,
@@ -38,8 +39,8 @@ void add_decoded_part(json::object& out, const char* name, const schema::Decoded
   const schema::ChosenSchema& used = part.used;
   if (used.codec == nullptr) return;
   shown["type"] = schema::schema_type_name(used.codec->type());
-  if (used.id > 0) shown["schema"] = fmt::format("id:{}", used.id);
   if (file.codec != nullptr) shown["schema"] = "file";
+  if (used.id > 0) shown["schema"] = fmt::format("id:{}", used.id);
   if (!used.message.empty()) shown["message"] = used.codec->message_name(used.message);
 }
 
@@ -64,13 +65,14 @@ struct RecordWork::State {
   std::optional<bool> accepts(admin::Record stored) {
     auto decoded = decode(stored);
     if (!decoded) return std::nullopt;
+    bool too_large = false;
     for (schema::DecodedPart* part : {&decoded->key, &decoded->value})
-      limit_decoded(*part, kMatchStepsMax / filter.cost_per_byte(), "for this filter");
+      too_large |= limit_decoded(*part, kMatchStepsMax / filter.cost_per_byte(), "for this filter");
     const SelectedRecord record{std::move(stored), std::move(*decoded)};
     if (filter.accepts(record)) return true;
     const std::string problem = record.decoded.problem();
     if (problem.empty()) return false;
-    if (outage.empty()) outage = schemas.unavailable();
+    if (incomplete.empty()) incomplete = too_large ? problem : schemas.unavailable();
     if (unsearched.empty()) {
       unsearched = fmt::format("the content of records that cannot be decoded, such as offset {} of partition {} ({})",
                                record.stored.offset, record.stored.partition, problem);
@@ -101,7 +103,7 @@ struct RecordWork::State {
   bool decodes = true;
   ContentFilter filter;
   std::vector<schema::FieldPath> columns;
-  std::string unsearched, outage;
+  std::string unsearched, incomplete;
 };
 
 RecordWork::RecordWork(Call& call) : call_(call), state_(std::make_shared<State>()) {
@@ -167,8 +169,8 @@ admin::ScanProgress RecordWork::with_notes(admin::ScanProgress progress) const {
 }
 
 ApiResult<void> RecordWork::check_complete() const {
-  if (state_->outage.empty()) return {};
-  return api_failure(ApiErrc::kRejected, "The filter needs schemas that are unavailable: " + state_->outage);
+  if (state_->incomplete.empty()) return {};
+  return api_failure(ApiErrc::kRejected, "The filter cannot be applied to all records: " + state_->incomplete);
 }
 
 Task<ApiResult<schema::ChosenSchema>> RecordWork::choose(std::string part, PartEncoding encoding) {

@@ -37,7 +37,7 @@ class RecordWork {
   Task<json::array> to_json(std::vector<admin::Record> records);
   // Adds a note to `left_out` if the filter has rejected records that could not be decoded.
   admin::ScanProgress with_notes(admin::ScanProgress progress) const;
-  // Fails if the filter has rejected records whose schema could not be fetched because of an outage.
+  // Fails if the filter has rejected records that were too large, or whose schema may exist but was not fetched.
   ApiResult<void> check_complete() const;
 
   // Replaces the JSON in the records with its encoding. The error names the record and the field.

@@ -34,8 +34,6 @@ Response get_subjects(Call& call) {
 
 Response get_subject(Call& call) {
   const std::string name = call.query.text("name");
-  // The name becomes a segment of a path at the registry.
-  call.query.require(name.find_first_not_of('.') != std::string::npos, "name", "must be that of a subject");
   const auto wanted = call.query.maybe_integer("version", 1, INT32_MAX);
   KZ_CO_RETURN_IF_ERROR(co_await reach_schemas(call));
   const auto versions = co_await call.cluster->schemas().versions(name);
