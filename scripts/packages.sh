@@ -28,7 +28,7 @@ case ${1:-} in
   systemd) wanted="$test $release systemd adduser lintian" ;;
   deploy) wanted="$interop systemd openssh-client openssh-server sudo nftables faketime" ;;
   image) wanted=$image ;;
-  containers) wanted="$interop $image podman crun netavark aardvark-dns iptables docker-compose" ;;
+  containers) wanted="$interop $image podman crun netavark aardvark-dns iptables docker-compose docker.io" ;;
   *) echo "usage: packages.sh build|release|test|lint|interop|apps|ui|clang|systemd|deploy|image|containers" >&2; exit 2 ;;
 esac
 
@@ -45,6 +45,7 @@ program_of() {
   case $1 in
     maven) echo mvn ;;
     nodejs) echo node ;;
+    docker.io) echo dockerd ;;
     golang-go) echo go ;;
     default-jre-headless) echo java ;;
     default-jdk-headless) echo javac ;;

@@ -1,4 +1,4 @@
-"""Fixtures for the container tests: one engine with the images for the whole session, and compose projects on it."""
+"""Fixtures for the container tests: each engine with the images, one at a time, and compose projects on it."""
 
 import json
 import pathlib
@@ -11,17 +11,18 @@ from kzlib.system import containers
 PUBLIC_ADDRESS = "192.0.2.10"  # an address of the lab that containers can reach too
 
 
-@pytest.fixture(scope="session")
-def engine(kz):
-    with containers.Podman() as podman:
-        podman.run("ip", "address", "add", PUBLIC_ADDRESS, "dev", "lo", check=0)
-        podman.build_images(kz)
-        yield podman
+@pytest.fixture(scope="session", params=[containers.Docker, containers.Podman], ids=lambda kind: kind.name)
+def shared_engine(kz, request):
+    with request.param() as engine:
+        engine.run("ip", "address", "add", PUBLIC_ADDRESS, "dev", "lo", check=0)
+        engine.build_images(kz)
+        yield engine
 
 
 @pytest.fixture
-def podman(engine):
+def engine(shared_engine):
     """The engine. The test runs in the lab's network. If it fails, its report has the end of each container's log."""
+    engine = shared_engine
     with engine.network():
         yield engine
     for name in engine.containers():
@@ -30,12 +31,12 @@ def podman(engine):
 
 
 @pytest.fixture
-def compose(podman):
+def compose(engine):
     """Returns a project for compose files. Relative names are those in compose/."""
 
     def project(*files, env=None):
         return containers.Compose(
-            podman, *(pathlib.Path(__file__).parent / "compose" / file for file in files), env=env
+            engine, *(pathlib.Path(__file__).parent / "compose" / file for file in files), env=env
         )
 
     return project

@@ -46,11 +46,11 @@ def test_data_survives_down_and_up(compose, client, file, port):
     assert kcat.consume() == "read after"
 
 
-def test_confluent_with_health_checks(podman, compose, client):
+def test_confluent_with_health_checks(engine, compose, client):
     project, kcat = compose("confluent.yml"), client("localhost:29092")
     project.up(healthy_first=["zookeeper"]).wait_until_healthy("kafka")
     kcat.check_round_trip()
-    assert podman.docker("wait", project.name("setup")).stdout.strip() == "0"
+    assert engine.docker("wait", project.name("setup")).stdout.strip() == "0"
     assert len(kcat.partitions("prepared")) == 4
 
     for service, port, checks in (("kafka", 9092, BROKER_CHECKS), ("zookeeper", 32181, ZOOKEEPER_CHECKS)):
@@ -70,7 +70,7 @@ def test_confluent_with_health_checks(podman, compose, client):
     )
 
 
-def test_confluent_cluster_and_controlled_shutdown(podman, compose, client):
+def test_confluent_cluster_and_controlled_shutdown(engine, compose, client):
     project, kcat = compose("confluent-cluster.yml").up(), client("localhost:29092")
     project.wait_until_healthy("zk1", "zk2", "zk3", "kafka1", "kafka2", "kafka3")
     assert kcat.brokers() == {1: "localhost:29092", 2: "localhost:29093", 3: "localhost:29094"}
@@ -79,9 +79,9 @@ def test_confluent_cluster_and_controlled_shutdown(podman, compose, client):
     )
     kcat.check_round_trip()
 
-    podman.docker("stop", "--time", kzlib.LIMIT, project.name("kafka3"))
-    assert podman.state(project.name("kafka3"))["ExitCode"] == 143
-    assert "Controlled shutdown succeeded" in podman.docker("logs", project.name("kafka3")).stdout
+    engine.docker("stop", "--time", kzlib.LIMIT, project.name("kafka3"))
+    assert engine.state(project.name("kafka3"))["ExitCode"] == 143
+    assert "Controlled shutdown succeeded" in engine.docker("logs", project.name("kafka3")).stdout
     kzlib.wait_for("the new leader", lambda: kcat.partitions("greetings")[0]["leader"] == 2)
     kcat.check_round_trip("with two brokers")
 

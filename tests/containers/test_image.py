@@ -11,16 +11,19 @@ import kzlib
 ROLES = {"kz-kafka": "kafka", "kz-zookeeper": "zookeeper", "kz-ui": "ui", "kz": "all"}
 
 
-def test_images_share_their_files_and_have_a_health_check(kz, podman):
-    images = {name: podman.api("GET", f"/libpod/images/{name}/json") for name in ROLES}
+def test_images_share_their_files_and_have_a_health_check(kz, engine):
+    images = {name: engine.api("GET", f"/images/{name}/json") for name in ROLES}
     assert len({tuple(image["RootFS"]["Layers"]) for image in images.values()}) == 1
     for name, image in images.items():
         assert f"KZ_ROLE={ROLES[name]}" in image["Config"]["Env"]
-        assert image["Healthcheck"]["Test"] == ["CMD", "kz", "container", "health"]
-        assert image["Labels"]["org.opencontainers.image.version"] == kzlib.run(kz, "--version").stdout.split()[1]
+        assert image["Config"]["Healthcheck"]["Test"] == ["CMD", "kz", "container", "health"]
+        assert (
+            image["Config"]["Labels"]["org.opencontainers.image.version"]
+            == kzlib.run(kz, "--version").stdout.split()[1]
+        )
 
 
-def test_tools_and_files(podman):
+def test_tools_and_files(engine):
     script = """
         [ "$(id -un)" = appuser ]
         [ ! -w /usr/bin/kz ]
@@ -36,11 +39,11 @@ def test_tools_and_files(podman):
         grep -q 'BEGIN CERTIFICATE' /etc/ssl/certs/ca-certificates.crt
         ls /usr/share/doc/{kz/LICENSE,kz/THIRD-PARTY-NOTICES,{bash,busybox*,libc6,netcat-openbsd}/copyright}
         """
-    podman.docker("run", "--rm", "--network=none", "kz-kafka", "bash", "-exc", script)
+    engine.docker("run", "--rm", "--network=none", "kz-kafka", "bash", "-exc", script)
 
 
-def test_broker_without_zookeeper_is_not_healthy(podman):
-    podman.docker(
+def test_broker_without_zookeeper_is_not_healthy(engine):
+    engine.docker(
         "run",
         "--detach",
         "--name=broker",
@@ -48,16 +51,16 @@ def test_broker_without_zookeeper_is_not_healthy(podman):
         "-eKAFKA_ADVERTISED_HOST_NAME=localhost",
         "kz-kafka",
     )
-    kzlib.wait_for("the broker's log", lambda: "localhost:2181" in podman.logs("broker"))
-    assert not podman.is_healthy("broker")
+    kzlib.wait_for("the broker's log", lambda: "localhost:2181" in engine.logs("broker"))
+    assert not engine.is_healthy("broker")
 
 
 @pytest.mark.parametrize("image, path", [("kz-kafka", "/var/lib/kafka/data"), ("kz-zookeeper", "/data")])
-def test_unwritable_volume_names_the_chown(podman, tmp_path, image, path):
+def test_unwritable_volume_names_the_chown(engine, tmp_path, image, path):
     tmp_path.chmod(0o755)
-    podman.docker("run", "--detach", "--name=server", f"--volume={tmp_path}:{path}", image)
-    assert podman.docker("wait", "server").stdout == "1\n"
-    assert f"chown -R 1000:0 {path}" in podman.logs("server")
+    engine.docker("run", "--detach", "--name=server", f"--volume={tmp_path}:{path}", image)
+    assert engine.docker("wait", "server").stdout == "1\n"
+    assert f"chown -R 1000:0 {path}" in engine.logs("server")
 
 
 @pytest.fixture(scope="module")

@@ -42,15 +42,15 @@ def programs():
         ("node", "kraft"),
     ],
 )
-def test_module_starts_the_image(programs, podman, language, modes):
-    result = podman.run(
+def test_module_starts_the_image(programs, engine, language, modes):
+    result = engine.run(
         *COMMANDS[language], IMAGE, *modes.split(), cwd=programs / language, env=ENV, check=0, timeout=3 * kzlib.LIMIT
     )
     assert result.stdout.splitlines() == ["consumed hello"] * max(1, len(modes.split()))
 
 
 @pytest.mark.parametrize("mode", ["zookeeper", "kraft"])
-def test_node_module_with_tls_and_scram(programs, podman, tmp_path, mode):
+def test_node_module_with_tls_and_scram(programs, engine, tmp_path, mode):
     kzlib.run(shutil.copy(kzlib.REPO / "examples/tls-scram/make-secrets.sh", tmp_path), check=0)
-    result = podman.run(*COMMANDS["node"], IMAGE, mode, tmp_path / "secrets", cwd=programs / "node", env=ENV, check=0)
+    result = engine.run(*COMMANDS["node"], IMAGE, mode, tmp_path / "secrets", cwd=programs / "node", env=ENV, check=0)
     assert result.stdout == "consumed hello\n"

@@ -1,4 +1,4 @@
-"""A sandbox for tests that run podman or systemd. Requires root.
+"""A sandbox for tests that run a container engine or systemd. Requires root.
 
 The lab has its own process table, mounts, network, host name and cgroup tree, so that nothing in it changes the
 machine. It cannot reach any other network. Its processes, cgroups and files are removed when it is closed, and also
@@ -8,6 +8,7 @@ import contextlib
 import ctypes
 import os
 import pathlib
+import socket
 import subprocess
 import tempfile
 
@@ -40,6 +41,31 @@ for _ in $(seq 100); do
   sleep 0.1
 done
 rm -rf --one-file-system "$directory"
+"""
+
+# Docker and the kubelet write to /etc, /var and /proc/sys, and need mounts that propagate. The network's settings
+# belong to the lab. scripts/image.sh reads dpkg's database.
+PRIVATE_SYSTEM = """
+mkdir -p etc work log lib/dpkg
+mount -t overlay overlay -o "lowerdir=/etc,upperdir=$PWD/etc,workdir=$PWD/work" /etc
+mount --bind -o ro /var/lib/dpkg lib/dpkg
+mount --rbind lib /var/lib
+mount --bind log /var/log
+mount --bind /proc/sys /proc/sys
+mount --bind /proc/sys/net /proc/sys/net
+mount -o remount,bind,ro /proc/sys
+mount --make-rshared /
+rm -f /etc/resolv.conf
+echo nameserver 127.0.0.1 > /etc/resolv.conf
+"""
+
+# Responds NXDOMAIN to the question of each query on the socket that is its standard input. Source: RFC 1035, 4.1.
+NAME_SERVER = """
+import socket
+server = socket.socket(fileno=0)
+while True:
+    query, client = server.recvfrom(512)
+    server.sendto(query[:2] + bytes.fromhex("8183 0001 0000 0000 0000") + query[12 : query.find(0, 12) + 5], client)
 """
 
 
@@ -81,6 +107,15 @@ class Lab:
         if self.supervisor.stdout.readline() != "ready\n":
             self.close()
             raise AssertionError("the lab did not start; see the captured stderr")
+
+    def make_system_private(self):
+        """Gives the lab its own /etc, /var/lib and /var/log, and makes the kernel's global settings read-only. Its name
+        server knows no names; without one, Docker lets queries time out. Call this before starting a system daemon."""
+        (self.dir / "system").mkdir()
+        self.run("sh", "-ec", PRIVATE_SYSTEM, cwd=self.dir / "system", check=0)
+        with self.network(), socket.socket(type=socket.SOCK_DGRAM) as server:
+            server.bind(("127.0.0.1", 53))
+            self.name_server = subprocess.Popen(self.argv("/usr/bin/python3", "-c", NAME_SERVER), stdin=server)
 
     def argv(self, *argv, cwd="/"):
         """Returns the command line that runs `argv` in the lab. PIDs in the lab differ from the machine's."""
