@@ -70,7 +70,9 @@ done
 cd "$root"
 chmod -R u=rwX,go=rX .
 chmod -R g+w "${writable[@]}"
-chmod 1777 tmp
+# Any user can run a server without a volume, or on a new named volume.
+chmod -R o+w bitnami data datalog kafka/data opt/zookeeper-3.4.13/data tmp var/{lib,log}/{kafka,zookeeper} zookeeper
+chmod 1777 tmp kafka
 options=(--sort=name --numeric-owner --group=0 --mtime="@$epoch" --file="$archive")
 tar --create "${options[@]}" --owner=0 --anchored "${writable[@]/#/--exclude=}" -- *
 tar --append "${options[@]}" --owner=1000 "${writable[@]}"

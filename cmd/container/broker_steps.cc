@@ -67,7 +67,7 @@ int format_node(const ServerPlan& broker) {
   Invocation format{find_command("kafka-storage"),
                     "kafka-storage",
                     "kafka-storage",
-                    {"format", "--ignore-formatted", "--config", kBrokerFile,
+                    {"format", "--ignore-formatted", "--config", server_file(kBrokerFile),
                      "--cluster-id=" + (id.empty() ? kafka::Uuid::random(rng).to_string() : id)}};
   for (const auto& [name, password] : users) {
     for (const sasl::ScramMechanism mechanism : sasl::kScramMechanisms) {

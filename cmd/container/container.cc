@@ -40,8 +40,8 @@ int print_plan(const Plan& plan) {
     append_separated(text, "\n", "# " + title + "\n" + describe_settings(server->config));
     if (!server->launch.empty()) text += "\n# Applied at the start\n" + describe_settings(server->launch);
   };
-  add(kZooKeeperFile, plan.zookeeper);
-  add(kBrokerFile, plan.broker);
+  add(SystemHost().generated_path(kZooKeeperFile), plan.zookeeper);
+  add(SystemHost().generated_path(kBrokerFile), plan.broker);
   add("Options of kz ui", plan.console);
   const int status = print_text(text);
   for (const std::string& note : plan.notes) fmt::print(stderr, "note: {}\n", note);
@@ -123,7 +123,8 @@ const Command kContainerCommand{
         "console.\n\n"
         "print shows the resulting configuration with the source of each key, without secrets. It also names the "
         "variables that have no effect. It changes nothing, but runs commands such as HOSTNAME_COMMAND.\n\n"
-        "configure writes /etc/kafka/kafka.properties or zookeeper.properties. launch starts the server from that "
+        "configure writes /etc/kafka/kafka.properties or zookeeper.properties, or uses a temporary directory if "
+        "/etc/kafka is not writable. launch starts the server from that "
         "file. run does both. Started as root, it gives the data directories to user 1000 and becomes that user, "
         "unless "
         "KZ_KEEP_ROOT is true. All output goes to standard output. SIGTERM triggers a controlled shutdown, after which "

@@ -2,44 +2,78 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstring>
 
+#include "cmd/container/ownership.h"
 #include "cmd/container/system_host.h"
 #include "core/base/result.h"
 #include "core/config/environment.h"
 #include "core/text/properties.h"
+#include "storage/fs.h"
 
 namespace kz::cmd::container {
 namespace {
 
-// "/etc/kafka/kafka.properties" -> "/etc/kafka/kz-launch-kafka.properties"
-std::string launch_file_of(std::string file) { return file.insert(file.rfind('/') + 1, "kz-launch-"); }
+std::string launch_file_of(const std::string& name) { return SystemHost().generated_path("kz-launch-" + name); }
 
-std::expected<void, std::string> write_server_plan(const std::string& file, const ServerPlan& server) {
-  KZ_RETURN_IF_ERROR(
-      write_generated_file(file, std::string(config::kVariablesAppliedLine) + properties_text(server.config)));
-  return write_generated_file(launch_file_of(file), properties_text(server.launch));
+std::string generated_directory() { return storage::parent_directory(SystemHost().generated_path(kHealthFile)); }
+
+std::expected<void, std::string> write_server_plan(const std::string& name, const ServerPlan& server) {
+  KZ_RETURN_IF_ERROR(write_generated_file(SystemHost().generated_path(name),
+                                          std::string(config::kVariablesAppliedLine) + properties_text(server.config)));
+  return write_generated_file(launch_file_of(name), properties_text(server.launch));
+}
+
+std::unexpected<std::string> cannot_write(const std::string& path, int error) {
+  return std::unexpected(
+      fmt::format("Cannot write {}: {}. Mount a writable volume or a tmpfs there", path, std::strerror(error)));
 }
 
 }  // namespace
 
-std::expected<void, std::string> write_generated_file(const std::string& path, const std::string& text) {
+std::expected<void, std::string> create_generated_directory() {
+  const std::string directory = generated_directory();
+  if (directory == kConfigDirectory || ::mkdir(directory.c_str(), 0755) == 0) return {};
+  struct stat status{};
+  if (errno != EEXIST || ::lstat(directory.c_str(), &status) != 0) return cannot_write(directory, errno);
+  // Its owner could replace the configuration. An earlier start as root has given it to the image's user.
+  if (S_ISDIR(status.st_mode) && (status.st_uid == ::geteuid() || (::geteuid() == 0 && status.st_uid == kImageUser)))
+    return {};
+  return std::unexpected(
+      fmt::format("{} is not a directory of user {}. Remove it, or set TMPDIR", directory, ::geteuid()));
+}
+
+std::string find_generated_file(const std::string& name) {
+  const SystemHost host;
+  for (const std::string& directory : host.generated_directories()) {
+    if (host.exists(directory + "/" + name)) return directory + "/" + name;
+  }
+  return {};
+}
+
+std::string server_file(const std::string& name) {
+  // The user may have mounted the file in a directory that is not writable.
+  const std::string generated = SystemHost().generated_path(name);
+  return SystemHost().exists(generated) ? generated : fmt::format("{}/{}", kConfigDirectory, name);
+}
+
+std::expected<void, std::string> write_generated_file(const std::string& path, const std::string& text, mode_t mode) {
   // A file of an earlier run may belong to another user. A mounted one cannot be removed, and is overwritten.
   ::unlink(path.c_str());
-  const int fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0640);
+  const int fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, mode);
   const bool written = fd >= 0 && ::write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size());
   const int error = errno;
   if (fd >= 0) ::close(fd);
   if (written) return {};
-  return std::unexpected(fmt::format(
-      "Cannot write {}: {}. The directory must be writable: run as user 1000 or with group 0, or mount a tmpfs there",
-      path, std::strerror(error)));
+  return cannot_write(path, error);
 }
 
 std::expected<void, std::string> write_plan(const Plan& plan) {
+  KZ_RETURN_IF_ERROR(create_generated_directory());
   if (plan.broker) KZ_RETURN_IF_ERROR(write_server_plan(kBrokerFile, *plan.broker));
   if (plan.zookeeper) KZ_RETURN_IF_ERROR(write_server_plan(kZooKeeperFile, *plan.zookeeper));
   for (const auto& [path, text] : plan.files) KZ_RETURN_IF_ERROR(write_generated_file(path, text));
@@ -57,18 +91,21 @@ std::expected<Settings, std::string> read_settings_file(const std::string& path)
   return out;
 }
 
-std::expected<ServerPlan, std::string> read_server_plan(const std::string& file) {
-  auto settings = read_settings_file(file);
+std::expected<ServerPlan, std::string> read_server_plan(const std::string& name) {
+  auto settings = read_settings_file(server_file(name));
   if (!settings) return std::unexpected(settings.error() + ". Run `kz container configure` first");
   // A start script may have written the configuration itself.
-  return ServerPlan{std::move(*settings), read_settings_file(launch_file_of(file)).value_or(Settings())};
+  return ServerPlan{std::move(*settings), read_settings_file(launch_file_of(name)).value_or(Settings())};
 }
 
 std::vector<std::string> generated_files() {
-  std::vector<std::string> paths{kBrokerFile, kZooKeeperFile};
-  for (const std::string& name : SystemHost().list("/etc/kafka")) {
-    if (name.starts_with("kz-")) paths.push_back("/etc/kafka/" + name);
+  const std::string directory = generated_directory();
+  std::vector<std::string> paths;
+  for (const std::string& name : SystemHost().list(directory)) {
+    if (name.starts_with("kz-") || name == kBrokerFile || name == kZooKeeperFile)
+      paths.push_back(directory + "/" + name);
   }
+  if (directory != kConfigDirectory) paths.push_back(directory);
   return paths;
 }
 

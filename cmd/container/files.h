@@ -1,6 +1,8 @@
-// The files in /etc/kafka through which `configure`, `launch` and `health`, which are separate processes, communicate.
+// The generated files through which `configure`, `launch` and `health`, which are separate processes, communicate.
 // Errors are messages for the user.
 #pragma once
+#include <sys/types.h>
+
 #include <expected>
 #include <string>
 #include <vector>
@@ -10,16 +12,24 @@
 namespace kz::cmd::container {
 
 // The addresses that `launch` leaves for `health`.
-inline constexpr const char* kHealthFile = "/etc/kafka/kz-health.properties";
+inline constexpr const char* kHealthFile = "kz-health.properties";
+
+// Creates the directory of the generated files if it is a temporary one. Call it before writing them.
+std::expected<void, std::string> create_generated_directory();
+// Returns the path of a file that another process generated, possibly as another user, or "" if there is none.
+std::string find_generated_file(const std::string& name);
+// Returns the file that a server starts from. `name` is kBrokerFile or kZooKeeperFile.
+std::string server_file(const std::string& name);
 
 // Writes the configuration of the broker and of ZooKeeper. Only the owner and the group can read it.
 std::expected<void, std::string> write_plan(const Plan& plan);
-// Reads back a server's part, including later edits. `file` is kBrokerFile or kZooKeeperFile.
-std::expected<ServerPlan, std::string> read_server_plan(const std::string& file);
-// The paths of the files that write_plan() may have written.
+// Reads back a server's part, including later edits. `name` is kBrokerFile or kZooKeeperFile.
+std::expected<ServerPlan, std::string> read_server_plan(const std::string& name);
+// The paths of the files that write_plan() may have written, and of their directory if it is a temporary one.
 std::vector<std::string> generated_files();
 
 std::expected<Settings, std::string> read_settings_file(const std::string& path);
-std::expected<void, std::string> write_generated_file(const std::string& path, const std::string& text);
+std::expected<void, std::string> write_generated_file(const std::string& path, const std::string& text,
+                                                      mode_t mode = 0640);
 
 }  // namespace kz::cmd::container

@@ -17,7 +17,7 @@ constexpr int kSrvrTimeoutMs = 2000;
 // The server's own key serves as the client's.
 net::TlsConfig own_zookeeper_tls() {
   ZkProperties properties{{"zookeeper.client.secure", "true"}, {"zookeeper.ssl.hostnameVerification", "false"}};
-  for (const auto& [key, setting] : read_settings_file(kZooKeeperFile).value_or(Settings())) {
+  for (const auto& [key, setting] : read_settings_file(find_generated_file(kZooKeeperFile)).value_or(Settings())) {
     properties.emplace("zookeeper." + key, setting.value);
   }
   return zk_client_tls(properties).value_or(net::TlsConfig{});
@@ -49,7 +49,7 @@ Probed probe_server(const std::string& kind, const std::string& target) {
 }  // namespace
 
 int check_health(Role role) {
-  Settings probes = read_settings_file(kHealthFile).value_or(Settings());
+  Settings probes = read_settings_file(find_generated_file(kHealthFile)).value_or(Settings());
   if (probes.empty()) {
     if (role == Role::kZooKeeper) probes[kZooKeeperProbe].value = "localhost:2181";
     if (role == Role::kUi) probes[kConsoleProbe].value = "localhost:8080";

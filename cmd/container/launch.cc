@@ -92,7 +92,7 @@ void start_broker(Supervisor& supervisor, const ServerPlan& broker, const Readin
   if (const auto directories = broker_directories(broker.config); !directories.empty()) {
     run_init_scripts(supervisor, directories[0]);
   }
-  std::vector<std::string> arguments{"kafka-server-start", kBrokerFile};
+  std::vector<std::string> arguments{"kafka-server-start", server_file(kBrokerFile)};
   arguments.insert(arguments.end(), readiness.overrides.begin(), readiness.overrides.end());
   supervisor.start_server(in_environment_of(broker, [&] { return exec_kz(arguments); }));
   if (!with_prefix(broker.launch, kTopicPrefix).empty()) {
@@ -118,7 +118,7 @@ int exec_zookeeper(const ServerPlan& zookeeper) {
     }
   }
   const std::string mounted = value_of(zookeeper.launch, kMountedFile);
-  return exec_kz({"zookeeper-server-start", mounted.empty() ? kZooKeeperFile : mounted});
+  return exec_kz({"zookeeper-server-start", mounted.empty() ? server_file(kZooKeeperFile) : mounted});
 }
 
 int exec_console(const ServerPlan& console) {
@@ -164,9 +164,10 @@ int launch(const Plan& plan) {
     }
   }
   if (plan.console) probes[kConsoleProbe].value = "127.0.0.1:" + value_of(plan.console->config, "port");
-  if (const auto written = write_generated_file(kHealthFile, properties_text(probes)); !written) {
-    print_message(log::Level::kWarn, "The health check will use the default ports. " + written.error());
-  }
+  auto written = create_generated_directory();
+  // Any user may run the health check.
+  if (written) written = write_generated_file(SystemHost().generated_path(kHealthFile), properties_text(probes), 0644);
+  if (!written) print_message(log::Level::kWarn, "The health check will use the default ports. " + written.error());
   for (const std::string& directory : std::set(directories.begin(), directories.end())) {
     if (SystemHost().is_mounted(directory)) continue;
     print_message(log::Level::kInfo, directory + " is not on a volume, so its data is removed with the container");

@@ -20,8 +20,6 @@ namespace {
 using Claimed = std::expected<void, std::string>;
 using Visit = Claimed (*)(const std::string& path, const std::string& directory);
 
-constexpr uid_t kImageUser = 1000;
-
 // Whether a server writes to this entry of a data directory. A volume may also hold the files of other programs.
 bool is_server_entry(const std::string& name) {
   return name == "version-2" || name == storage::kLockName || name == storage::kMetadataStoreName ||

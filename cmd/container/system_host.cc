@@ -14,6 +14,7 @@
 #include <fstream>
 
 #include "cmd/container/mapping/plan.h"
+#include "cmd/environment/system_properties.h"
 #include "core/base/error_text.h"
 #include "storage/fs.h"
 
@@ -69,6 +70,28 @@ std::expected<std::string, std::string> SystemHost::output_of(const std::string&
 std::string SystemHost::hostname() const {
   char name[HOST_NAME_MAX + 1] = {};
   return ::gethostname(name, HOST_NAME_MAX) == 0 ? name : "localhost";
+}
+
+// packaging/image/rootfs/usr/bin/zkEnv.sh has the same list.
+std::vector<std::string> SystemHost::generated_directories() const {
+  std::vector<std::string> out{kConfigDirectory};
+  // Docker mounts no /tmp on a read-only root, but always /dev/shm. Containers may share both, as those of a pod do.
+  for (const std::string& parent : std::vector<std::string>{process_variable("TMPDIR"), "/tmp", "/dev/shm"}) {
+    if (!parent.empty()) out.push_back(fmt::format("{}/kz-{}-{}", parent, process_variable("KZ_ROLE"), hostname()));
+  }
+  return out;
+}
+
+std::string SystemHost::generated_path(const std::string& name) const {
+  // The choice must not change when the process gives up root.
+  static const std::string kDirectory = [this]() -> std::string {
+    for (const std::string& directory : generated_directories()) {
+      const std::string existing = directory == kConfigDirectory ? directory : storage::parent_directory(directory);
+      if (::access(existing.c_str(), W_OK | X_OK) == 0) return directory;
+    }
+    return kConfigDirectory;
+  }();
+  return kDirectory + "/" + name;
 }
 
 }  // namespace kz::cmd::container

@@ -4,6 +4,8 @@
 
 namespace kz::cmd::container {
 
+inline constexpr const char* kConfigDirectory = "/etc/kafka";
+
 class SystemHost final : public Host {
  public:
   bool exists(const std::string& path) const override;
@@ -13,6 +15,10 @@ class SystemHost final : public Host {
   bool is_locked(const std::string& path) const override;
   std::expected<std::string, std::string> output_of(const std::string& command) const override;
   std::string hostname() const override;
+  std::string generated_path(const std::string& name) const override;
+
+  // The directories that may hold generated files, in order of preference. The first is kConfigDirectory.
+  std::vector<std::string> generated_directories() const;
 };
 
 }  // namespace kz::cmd::container

@@ -17,6 +17,7 @@ ENTER = """root=$1; shift
 mount --rbind /usr $root/usr; mount --rbind /dev $root/dev; mount -t proc proc $root/proc
 mount --bind $KZ $root/kz-bin/kz
 for volume in $VOLUMES; do mount --bind $root$volume $root$volume; done
+for path in $READ_ONLY; do mount --bind -o ro $root$path $root$path; done
 exec chroot "$@"
 """
 
@@ -31,7 +32,7 @@ class Box:
         for name in ("bin", "sbin", "lib", "lib64"):
             (root / name).symlink_to("usr/" + name)
         (root / "kz-bin/kz").touch()
-        for name in ("kafka-storage", "zookeeper-server-start", "cub"):
+        for name in ("kafka-storage", "zookeeper-server-start", "zkServer.sh", "cub"):
             (root / "kz-bin" / name).symlink_to("kz")
         for name in (
             "usr",
@@ -47,16 +48,18 @@ class Box:
             (root / name).mkdir(parents=True, exist_ok=True)
         self.write("/etc/hosts", f"127.0.0.1 localhost {os.uname().nodename}\n")
         kzlib.run("chown", "-hR", "1000:0", root, check=0)
+        (root / "tmp").chmod(0o1777)
 
     def write(self, path, text):
         file = self.root / path.lstrip("/")
         file.parent.mkdir(parents=True, exist_ok=True)
         file.write_text(text)
 
-    def argv(self, command, env, user=1000, volumes=""):
+    def argv(self, command, env, user=1000, group=0, volumes="", read_only=""):
         return [
-            "env", f"KZ={self.kz}", f"VOLUMES={volumes}", "unshare", "--mount", "--pid", "--kill-child", "sh",
-            "-ec", ENTER, "sh", self.root, f"--userspec={user}:0", self.root, "env", "-i", f"PATH={PATH}",
+            "env", f"KZ={self.kz}", f"VOLUMES={volumes}", f"READ_ONLY={read_only}", "unshare", "--mount", "--pid",
+            "--kill-child", "sh", "-ec", ENTER, "sh", self.root, f"--userspec={user}:{group}", self.root,
+            "env", "-i", f"PATH={PATH}",
             *(f"{k}={v}" for k, v in env.items()), *command.split(),
         ]  # fmt: skip
 
@@ -65,14 +68,15 @@ class Box:
 
     def start(self, command, env, healthy=True, **options):
         self.starts += 1
-        (self.root / "etc/kafka/kz-health.properties").unlink(missing_ok=True)
+        for file in self.health_files():
+            file.unlink()
         self.process = kzlib.Process(self.argv(command, env, **options), f"{self.root}-{self.starts}.log")
         if healthy:
-            self.wait_for(
-                "health",
-                lambda: (self.root / "etc/kafka/kz-health.properties").exists() and self.health().returncode == 0,
-            )
+            self.wait_for("health", lambda: self.health_files() and self.health().returncode == 0)
         return self
+
+    def health_files(self):
+        return [file for place in ("etc/kafka", "tmp/*") for file in self.root.glob(f"{place}/kz-health.properties")]
 
     def wait_for(self, what, condition):
         return kzlib.wait_for(what, lambda: self.process.assert_alive() or condition())
@@ -346,7 +350,32 @@ def test_a_single_node_with_a_secrets_directory_and_scram(kz, box, tmp_path):
     node.wait_for("the topic", lambda: topics("PLAIN", "hush]1", "--list").stdout == "t\n")
     assert topics("SCRAM-SHA-512", "wrong", "--list").returncode == 1
     assert node.stop() == 143 and "hush" not in node.log() and certs.STORE_PASSWORD not in node.log()
-    assert [path.name for path in (node.root / "etc/kafka").glob("*.properties") if path.stat().st_mode & 0o007] == []
+    public = [path.name for path in (node.root / "etc/kafka").glob("*.properties") if path.stat().st_mode & 0o007]
+    assert public == ["kz-health.properties"]
+
+
+@pytest.mark.parametrize("user, read_only", [(1001, ""), (0, "/etc")])
+def test_generated_files_move_if_etc_kafka_is_not_writable(box, user, read_only):
+    node = box()
+    os.chown(node.root / "data", user, user)
+    env = {
+        "ZOO_PORT": kzlib.free_port(),
+        "ZOO_ADMINSERVER_ENABLED": "false",
+        "ZOO_ENABLE_AUTH": "yes",
+        "ZOO_SERVER_USERS": "a",
+        "ZOO_SERVER_PASSWORDS": "b",
+    }
+    node.write("/steps", "kz container configure zookeeper && exec kz container launch zookeeper")
+    options = {"user": user, "group": user, "volumes": "/data", "read_only": read_only}
+    for command in "start-zk.sh", "sh /steps":
+        node.start(command, env, **options)
+        assert "Mode: standalone" in node.run("zkServer.sh status", **options).stdout
+        assert node.stop() == 143
+    assert not list((node.root / "etc/kafka").glob("*.*"))
+
+    (directory,) = (node.root / "tmp").glob("kz-*")
+    os.chown(directory, 1002, 1002)
+    assert f"is not a directory of user {user}" in node.run("start-zk.sh", env, check=1, **options).stdout
 
 
 def test_root_hands_over_only_the_servers_files(box):

@@ -10,8 +10,8 @@ namespace {
 
 using Endpoints = std::vector<kafka::Endpoint>;
 
-constexpr const char* kBrokerJaasFile = "/etc/kafka/kz-kafka.jaas";
-constexpr const char* kZooKeeperKeyFile = "/etc/kafka/kz-zookeeper-client.pem";
+constexpr const char* kBrokerJaasFile = "kz-kafka.jaas";
+constexpr const char* kZooKeeperKeyFile = "kz-zookeeper-client.pem";
 
 bool uses_tls(const kafka::Endpoint& listener) { return listener.security_protocol.ends_with("SSL"); }
 bool uses_sasl(const kafka::Endpoint& listener) { return listener.security_protocol.starts_with("SASL"); }
@@ -135,9 +135,10 @@ void map_zookeeper_tls(Mapper& mapper, Settings& config, const std::string& sour
   if (pem && !keys.empty()) {
     // ZooKeeper's client reads the key and the certificate from one file.
     const std::string key = keys.substr(0, keys.size() - extension.size()) + "key";
-    mapper.plan.files[kZooKeeperKeyFile] =
+    const std::string both = mapper.host.generated_path(kZooKeeperKeyFile);
+    mapper.plan.files[both] =
         mapper.read(key, source).value_or("") + "\n" + mapper.read(keys, source).value_or("") + "\n";
-    keys = kZooKeeperKeyFile;
+    keys = both;
   }
   const auto given = mapper.take({"KAFKA_ZOOKEEPER_TLS_TRUSTSTORE_FILE"});
   const std::string trusted =
@@ -168,8 +169,9 @@ std::string map_zookeeper_client(Mapper& mapper, Settings& config, bool has_jaas
     mapper.reject(
         "KAFKA_ZOOKEEPER_USER cannot be combined with a JAAS file. Put the login in the file's Client section");
   } else if (login) {
-    mapper.plan.files[kBrokerJaasFile] = "Client { " + jaas_module(zk::kDigestLoginModule, login, {}) + " };\n";
-    return kBrokerJaasFile;
+    std::string path = mapper.host.generated_path(kBrokerJaasFile);
+    mapper.plan.files[path] = "Client { " + jaas_module(zk::kDigestLoginModule, login, {}) + " };\n";
+    return path;
   } else if (name.starts_with("SASL") && !has_jaas_file) {
     mapper.reject("{}={} requires KAFKA_ZOOKEEPER_USER and KAFKA_ZOOKEEPER_PASSWORD", protocol.source, protocol.value);
   }

@@ -22,6 +22,8 @@ class Host {
   // Runs a shell command and returns its standard output. The error says how it ended.
   virtual std::expected<std::string, std::string> output_of(const std::string& command) const = 0;
   virtual std::string hostname() const = 0;
+  // Where this process writes a generated file: in /etc/kafka if that is writable, or else in a temporary directory.
+  virtual std::string generated_path(const std::string& name) const = 0;
 };
 
 }  // namespace kz::cmd::container

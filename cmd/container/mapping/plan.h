@@ -11,9 +11,9 @@ namespace kz::cmd::container {
 
 enum class Role : uint8_t { kKafka, kZooKeeper, kUi, kAll };
 
-// Confluent's paths, which Testcontainers and people's start scripts rely on.
-inline constexpr const char* kBrokerFile = "/etc/kafka/kafka.properties";
-inline constexpr const char* kZooKeeperFile = "/etc/kafka/zookeeper.properties";
+// Confluent's names, which Testcontainers and people's start scripts rely on. See Host::generated_path().
+inline constexpr const char* kBrokerFile = "kafka.properties";
+inline constexpr const char* kZooKeeperFile = "zookeeper.properties";
 
 // The keys of ServerPlan::launch.
 inline constexpr const char* kLogLevels = "log.levels";            // the value of KZ_LOG_LEVEL

@@ -13,7 +13,7 @@
 namespace kz::cmd::container {
 namespace {
 
-constexpr const char* kServerJaasFile = "/etc/kafka/kz-zookeeper.jaas";
+constexpr const char* kServerJaasFile = "kz-zookeeper.jaas";
 constexpr const char* kJaasKey = "java.security.auth.login.config";
 
 // The names that differ from their key by more than case and separators.
@@ -190,8 +190,9 @@ void map_bitnami_users(Mapper& mapper, Settings& config, bool has_jaas_file) {
   if (jaas.empty()) return;
   if (has_jaas_file)
     return mapper.reject("Users from ZOO_* variables cannot be combined with a JAAS file. Remove one of them");
-  mapper.plan.files[kServerJaasFile] = jaas;
-  config[kJaasKey] = {kServerJaasFile, "the users in ZOO_* variables"};
+  const std::string path = mapper.host.generated_path(kServerJaasFile);
+  mapper.plan.files[path] = jaas;
+  config[kJaasKey] = {path, "the users in ZOO_* variables"};
 }
 
 // Returns the keys that variables set. The later steps have precedence.
@@ -215,7 +216,8 @@ bool is_member_key(const std::string& key) {
 // After a reconfiguration, the server has rewritten its file. A restarted container must not return to the old members.
 void keep_reconfigured_members(const Host& host, Settings& config) {
   if (value_of(config, "reconfigEnabled") != "true") return;
-  auto previous = to_map(parse_properties(host.read(kZooKeeperFile).value_or("")).value_or(std::vector<Property>()));
+  auto previous = to_map(
+      parse_properties(host.read(host.generated_path(kZooKeeperFile)).value_or("")).value_or(std::vector<Property>()));
   if (!previous.contains("dynamicConfigFile")) return;
   std::erase_if(config, [](const auto& entry) { return is_member_key(entry.first); });
   set_default(config, "dynamicConfigFile", previous["dynamicConfigFile"], "the last reconfiguration");

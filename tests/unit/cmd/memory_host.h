@@ -33,6 +33,7 @@ class MemoryHost final : public Host {
     return command.substr(command.find(' ') + 1) + "\n";
   }
   std::string hostname() const override { return "box"; }
+  std::string generated_path(const std::string& name) const override { return "/etc/kafka/" + name; }
 
   // Reads one line of a test case: "/PATH=CONTENT" with | for a newline, or "mount /PATH". Returns false for others.
   bool add(const std::string& line) {
