@@ -19,7 +19,13 @@ done
 for node_modules in build/static/cmd/ui/web/node_modules build/*/cmd/ui/web/node_modules; do
   if [ -d "$node_modules" ]; then break; fi
 done
-[ -d "$node_modules" ] || { echo "The web console's npm packages are not in any directory under build/. Build kz first." >&2; exit 1; }
+if [ ! -d "$node_modules" ]; then # the binary was built elsewhere
+  scratch=$(mktemp -d)
+  trap 'rm -rf "$scratch"' EXIT
+  cp cmd/ui/web/package.json cmd/ui/web/package-lock.json "$scratch"
+  (cd "$scratch" && npm ci --omit=dev --ignore-scripts --prefer-offline --no-audit --no-fund >&2)
+  node_modules=$scratch/node_modules
+fi
 for package in diff lossless-json preact uplot; do
   heading "$package $(sed -n 's/^[[:space:]]*"version": "\(.*\)",$/\1/p' "$node_modules/$package/package.json") (npm)"
   cat "$node_modules/$package"/LICENSE*

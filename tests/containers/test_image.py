@@ -23,6 +23,14 @@ def test_images_share_their_files_and_have_a_health_check(kz, engine):
         )
 
 
+def test_a_finished_binary_is_packed_from_a_clean_tree(kz, tmp_path):
+    """The tree has neither build/ nor .git. The engine is left out, because the lab cannot download npm packages."""
+    script = 'git ls-files -z | xargs -0 cp -P --parents -t "$0" && "$0/scripts/image.sh" "$1" "$0/context"'
+    kzlib.run("sh", "-c", script, tmp_path, kz, cwd=kzlib.REPO, env={"ENGINE": "true"}, check=0)
+    (archive,) = tmp_path.glob("context/*.tar")
+    assert "(npm)" in kzlib.run("tar", "-xOf", archive, "usr/share/doc/kz/THIRD-PARTY-NOTICES", check=0).stdout
+
+
 def test_tools_and_files(engine):
     script = """
         [ "$(id -un)" = appuser ]
