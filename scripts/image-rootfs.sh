@@ -16,11 +16,13 @@ tac tail tar tee telnet test top touch tr true truncate tty uname uniq unzip upt
 data_files=(/etc/ssl/certs/ca-certificates.crt /usr/share/zoneinfo /lib/terminfo /usr/share/common-licenses /usr/lib/os-release)
 data_packages=(base-files ca-certificates ncurses-base tzdata)
 
-# The container's user owns these trees. A new named volume inherits the owner of its mount point.
-writable=(bitnami conf data datalog etc/confluent etc/kafka home/appuser kafka mnt/shared opt tmp/kafka-logs tmp/kraft-combined-logs
+# The servers' user owns these trees. A new named volume inherits the owner of its mount point.
+writable=(bitnami data datalog kafka/data opt/zookeeper-3.4.13/data tmp/kafka-logs tmp/kraft-combined-logs
   var/{lib,log}/{kafka,zookeeper} zookeeper)
-directories=(bitnami/{kafka,zookeeper}/data etc/kafka/secrets kafka/data mnt/shared/config opt/{,bitnami/}kafka/config
-  opt/zookeeper-3.4.13/data var/lib/kafka/data var/lib/zookeeper/{data,log} zookeeper/{data,txns})
+# Root runs or reads what is in these trees, so only group 0 can write to them, which the servers leave.
+editable=(conf etc/{confluent,kafka} home/appuser mnt/shared opt)
+directories=(bitnami/{kafka,zookeeper}/data etc/kafka/secrets mnt/shared/config opt/{,bitnami/}kafka/config
+  var/lib/kafka/data var/lib/zookeeper/{data,log} zookeeper/{data,txns})
 homes=(opt/kafka opt/bitnami/{kafka,zookeeper} kafka opt/zookeeper-3.4.13)
 
 for file in "${programs[@]}" "${data_files[@]}"; do
@@ -30,7 +32,7 @@ done
 umask 022
 root=$(mktemp -d)
 trap 'rm -rf "$root"' EXIT
-for directory in "${writable[@]}" "${directories[@]}" "${homes[@]}" root run usr/{bin,sbin,lib,lib64,local/bin} var/lib/dpkg/status.d; do
+for directory in "${writable[@]}" "${editable[@]}" "${directories[@]}" "${homes[@]}" root run usr/{bin,sbin,lib,lib64,local/bin} var/lib/dpkg/status.d; do
   mkdir -p "$root/$directory"
 done
 for directory in bin sbin lib lib64; do ln -s "usr/$directory" "$root/$directory"; done
@@ -69,10 +71,10 @@ done
 
 cd "$root"
 chmod -R u=rwX,go=rX .
-chmod -R g+w "${writable[@]}"
+chmod -R g+w "${writable[@]}" "${editable[@]}"
 # Any user can run a server without a volume, or on a new named volume.
-chmod -R o+w bitnami data datalog kafka/data opt/zookeeper-3.4.13/data tmp var/{lib,log}/{kafka,zookeeper} zookeeper
-chmod 1777 tmp kafka
+chmod -R o+w "${writable[@]}"
+chmod 1777 tmp kafka etc/kafka
 options=(--sort=name --numeric-owner --group=0 --mtime="@$epoch" --file="$archive")
 tar --create "${options[@]}" --owner=0 --anchored "${writable[@]/#/--exclude=}" -- *
 tar --append "${options[@]}" --owner=1000 "${writable[@]}"

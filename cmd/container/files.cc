@@ -8,8 +8,8 @@
 #include <cerrno>
 #include <cstring>
 
-#include "cmd/container/ownership.h"
 #include "cmd/container/system_host.h"
+#include "cmd/process/container_user.h"
 #include "core/base/result.h"
 #include "core/config/environment.h"
 #include "core/text/properties.h"

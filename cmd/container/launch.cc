@@ -11,10 +11,10 @@
 #include "cmd/container/mapping/data_directories.h"
 #include "cmd/container/mapping/mapper.h"
 #include "cmd/container/messages.h"
-#include "cmd/container/ownership.h"
 #include "cmd/container/supervisor.h"
 #include "cmd/container/system_host.h"
 #include "cmd/environment/system_properties.h"
+#include "cmd/process/container_user.h"
 #include "cmd/process/log_level_list.h"
 #include "cmd/process/random_bytes.h"
 #include "core/base/error_text.h"
@@ -172,8 +172,9 @@ int launch(const Plan& plan) {
     if (SystemHost().is_mounted(directory)) continue;
     print_message(log::Level::kInfo, directory + " is not on a volume, so its data is removed with the container");
   }
-  if (const auto claimed = claim_directories(directories, generated_files()); !claimed)
-    return print_failure(claimed.error());
+  const auto warn = [](const std::string& text) { print_message(log::Level::kWarn, text); };
+  if (const auto ready = become_server_user(directories, generated_files(), warn); !ready)
+    return print_failure(ready.error());
 
   if (plan.zookeeper) {
     supervisor.start_server(in_environment_of(*plan.zookeeper, [&] { return exec_zookeeper(*plan.zookeeper); }));

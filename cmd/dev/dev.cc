@@ -11,6 +11,7 @@
 #include "cmd/dev/dev_console.h"
 #include "cmd/dev/dev_verbs.h"
 #include "cmd/environment/config_providers.h"
+#include "cmd/process/container_user.h"
 #include "cmd/process/daemon.h"
 #include "cmd/process/logging.h"
 #include "cmd/process/shutdown_deadline.h"
@@ -205,6 +206,7 @@ int run_dev(const Invocation& invocation, const Parsed& parsed) {
   };
   options.give_up = stop_requested;
 
+  if (!drop_root_in_image({options.data_dir})) return 1;
   hold_stop_signals();
   std::string log;
   if (!parsed.has("verbose")) {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cmd/cli/command_line.h"
+#include "cmd/process/container_user.h"
 #include "cmd/process/daemon.h"
 #include "cmd/process/logging.h"
 #include "cmd/process/service_notifier.h"
@@ -51,6 +52,7 @@ int run_ui(const Invocation& invocation, const Parsed& parsed) {
     return report_usage_error(invocation, {"unexpected argument '" + parsed.words().back() + "'", "",
                                            "the only subcommand is hash-password"});
   }
+  if (!drop_root_in_image({})) return 1;
   hold_stop_signals();
   start_server_logging({.reports_slow_build = false});  // scripts read the URL from the first line
   // `parsed` includes the values of one context, but the console shows all of them.

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <cstring>
 
+#include "cmd/process/container_user.h"
 #include "cmd/process/memory_limits.h"
 #include "cmd/process/process_title.h"
 #include "cmd/process/service_notifier.h"
@@ -188,6 +189,7 @@ std::expected<zk::ZooConfig, ZkConfigFailure> load_zoo_config(const std::string&
 }
 
 int run_zookeeper(const std::string& config_file, zk::ZooConfig config, ServerLog log, Daemon* daemon) {
+  if (!drop_root_in_image({config.data_dir, config.data_log_dir})) return 1;
   add_to_title(kZooKeeperTitle);
   hold_stop_signals();
   const bool ensemble = config.wants_quorum();

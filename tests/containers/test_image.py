@@ -1,5 +1,6 @@
 """What the images contain, and how they treat volumes."""
 
+import json
 import os
 import shutil
 
@@ -12,11 +13,12 @@ ROLES = {"kz-kafka": "kafka", "kz-zookeeper": "zookeeper", "kz-ui": "ui", "kz": 
 
 
 def test_images_share_their_files_and_have_a_health_check(kz, engine):
-    images = {name: engine.api("GET", f"/images/{name}/json") for name in ROLES}
+    images = {name: json.loads(engine.run(engine.name, "image", "inspect", name).stdout)[0] for name in ROLES}
     assert len({tuple(image["RootFS"]["Layers"]) for image in images.values()}) == 1
     for name, image in images.items():
         assert f"KZ_ROLE={ROLES[name]}" in image["Config"]["Env"]
-        assert image["Config"]["Healthcheck"]["Test"] == ["CMD", "kz", "container", "health"]
+        check = image["Config"]["Healthcheck"] if engine.name == "docker" else image["Healthcheck"]
+        assert check["Test"] == ["CMD", "kz", "container", "health"]
         assert (
             image["Config"]["Labels"]["org.opencontainers.image.version"]
             == kzlib.run(kz, "--version").stdout.split()[1]
@@ -33,8 +35,6 @@ def test_a_finished_binary_is_packed_from_a_clean_tree(kz, tmp_path):
 
 def test_tools_and_files(engine):
     script = """
-        [ "$(id -un)" = appuser ]
-        [ ! -w /usr/bin/kz ]
         [ -z "$(find -L /usr/bin -type l)" ]
         for name in $(kz help --names | tr ' ' '\\n' | grep '\\.sh$'); do
           command -v $name ${name%.sh}
@@ -66,9 +66,47 @@ def test_broker_without_zookeeper_is_not_healthy(engine):
 @pytest.mark.parametrize("image, path", [("kz-kafka", "/var/lib/kafka/data"), ("kz-zookeeper", "/data")])
 def test_unwritable_volume_names_the_chown(engine, tmp_path, image, path):
     tmp_path.chmod(0o755)
-    engine.docker("run", "--detach", "--name=server", f"--volume={tmp_path}:{path}", image)
+    engine.docker("run", "--detach", "--name=server", "--user=1000", f"--volume={tmp_path}:{path}", image)
     assert engine.docker("wait", "server").stdout == "1\n"
     assert f"chown -R 1000:0 {path}" in engine.logs("server")
+
+
+def test_a_server_cannot_change_what_root_runs(engine):
+    script = """
+        programs=$(find / -xdev '(' -type f -perm /111 -o -name '*.sh' ')' -not -path '/dev/*')
+        for path in $programs ~/.bashrc /opt/*/bin; do
+          while [ -n "$path" ]; do
+            [ -L $path ] || [ -k $path ] || [ ! -w $path ] || echo $path
+            path=${path%/*}
+          done
+        done
+        for path in /kafka/bin /etc/kafka/docker; do ! mv $path $path.old 2> /dev/null || echo $path; done"""
+    assert engine.docker("run", "--rm", "--network=none", "--user=1000:1000", "kz", "bash", "-c", script).stdout == ""
+    # A server could leave a configuration that names such a directory for the next start.
+    engine.docker("run", "--detach", "--name=server", "--network=none", "-eZOO_DATA_DIR=/home/appuser", "kz-zookeeper")
+    kzlib.wait_for("the error", lambda: "does not take it over" in engine.logs("server"))
+
+
+# The servers' user, and the options of `docker run`. Docker creates the host directories, as root.
+@pytest.mark.parametrize(
+    "user, options",
+    [
+        (1000, "--volume={host}/zookeeper:/data --volume={host}/kafka:/kafka"),
+        (1000, "--read-only --volume=zookeeper:/data --volume=kafka:/bitnami"),
+        (1001, "--user=1001:1001"),
+        (1001, "--user=1001:1001 --read-only --cap-drop=ALL --volume=zookeeper:/data --volume=kafka:/kafka"),
+        (0, "--cap-drop=ALL"),
+    ],
+)
+def test_users_and_mounts(engine, client, tmp_path, user, options):
+    engine.docker("run", "--detach", "--name=kz", "--publish=9092:9092", *options.format(host=tmp_path).split(), "kz")
+    engine.wait_until_healthy("kz")
+    client("localhost:9092").check_round_trip()
+    assert "Mode: standalone" in engine.docker("exec", "kz", "zkServer.sh", "status").stdout
+    script = "kz container health; kafka-topics --bootstrap-server :9092 --list; grep Uid /proc/1/status"
+    for caller in "0", "1234:1234":
+        output = engine.docker("exec", f"--user={caller}", "kz", "bash", "-ec", script).stdout
+        assert output.count(": ready") == 3 and "greetings" in output and output.split()[-4:] == [str(user)] * 4
 
 
 @pytest.fixture(scope="module")
@@ -90,10 +128,11 @@ def old_data(kz, tmp_path_factory):
     "zookeeper, broker, owner, user",
     [
         pytest.param(
-            ("/opt/zookeeper-3.4.13/data", "."), ("/kafka", "kafka-logs-3f2a9c1d7e55"), 0, "root", id="wurstmeister"
+            ("/opt/zookeeper-3.4.13/data", "."), ("/kafka", "kafka-logs-3f2a9c1d7e55"), 0, "", id="wurstmeister"
         ),
         pytest.param(("/var/lib/zookeeper", "data"), ("/var/lib/kafka/data", "."), 1000, "1000", id="confluent"),
         pytest.param(("/bitnami/zookeeper", "data"), ("/bitnami/kafka", "data"), 1001, "1001", id="bitnami"),
+        pytest.param(("/bitnami/zookeeper", "data"), ("/bitnami/kafka", "data"), 1001, "", id="bitnami-without-user"),
         pytest.param(("/data", "."), ("/kafka/data", "0"), 1000, "1000", id="official-and-debezium"),
     ],
 )

@@ -2,6 +2,7 @@
 needed."""
 
 import os
+import pathlib
 import re
 import shutil
 import signal
@@ -384,15 +385,56 @@ def test_root_hands_over_only_the_servers_files(box):
         node.write(path, "0")
     (node.root / "link").symlink_to("other")
     env = {"ZOO_PORT": kzlib.free_port(), "ZOO_ADMINSERVER_ENABLED": "false"}
-    assert "behind a symbolic link" in node.run("start-zk.sh", {**env, "ZOO_DATA_DIR": "/link"}, user=0, check=1).stdout
+    node.write("/pictures/holiday-2024/a", "")
+    (node.root / "data/version-2/link").symlink_to("/other")
+    os.link(node.root / "data/photos/a", node.root / "data/version-2/hard-link")
+    for directory, why in (
+        ("/link", "link is a symbolic link"),
+        ("/link/new", "link is a symbolic link"),
+        ("/pictures", "it is not empty and has no data of a server"),
+        ("/etc/new", "it is in /etc or /usr"),
+    ):
+        os.chown(node.root / "etc", 0, 0)
+        assert why in node.run("start-zk.sh", {**env, "ZOO_DATA_DIR": directory}, user=0, check=1).stdout
+    assert not (node.root / "other/new").exists() and not (node.root / "etc/new").exists()
     # The second start finds a snapshot without a transaction log.
     for user in 0, 1000:
         assert node.start("start-zk.sh", env, user=user, volumes="/data").stop() == 143
     owners = [
         (node.root / path).stat().st_uid
-        for path in ("data/version-2/acceptedEpoch", "data/photos", "data/photos/a", "other/version-2")
+        for path in ("data/version-2/acceptedEpoch", "data/photos", "data/photos/a", "other/version-2", "pictures")
     ]
-    assert owners == [1000, 0, 0, 0]
+    assert owners == [1000, 0, 0, 0, 0]
+
+
+@pytest.mark.parametrize(
+    "command, user",
+    [
+        ("setpriv --groups 0,6 start-zk.sh", 1000),
+        ("zookeeper-server-start /zoo.cfg", 1000),
+        ("kz kafka-server-start /server.properties", 1000),
+        ("kz dev --data-dir /data --port {port} --zookeeper-port {other}", 1000),
+        ("kz ui --port {port} --bootstrap-server localhost:{other}", 1000),
+        ("setpriv --bounding-set -setuid start-zk.sh", 0),
+    ],
+)
+def test_no_server_keeps_the_privileges_of_root(box, zookeeper, command, user):
+    node, port = box(), kzlib.free_port()
+    for path in "data", "etc/kafka":
+        os.chown(node.root / path, 0, 0)
+    node.write("/zoo.cfg", f"dataDir=/data\nclientPort={port}\nadmin.enableServer=false\n")
+    node.write(
+        "/server.properties", f"log.dirs=/data\nlisteners=PLAINTEXT://:{port}\nzookeeper.connect={zookeeper}/direct\n"
+    )
+    env = {"KZ_ROLE": "zookeeper", "ZOO_PORT": port, "ZOO_ADMINSERVER_ENABLED": "false"}
+    node.start(command.format(port=port, other=kzlib.free_port()), env, healthy=False, user=0, volumes="/data")
+    node.wait_for("the port", lambda: kzlib.can_connect(port))
+    for task in pathlib.Path(f"/proc/{node.init()}/task").iterdir():
+        status = {line.split()[0]: set(line.split()[1:]) for line in (task / "status").read_text().splitlines()}
+        assert status["Uid:"] == status["Gid:"] == {str(user)} and (not status["Groups:"] or user == 0)
+        assert status["CapPrm:"] == {"0" * 16} and status["NoNewPrivs:"] == {"1"}
+    assert node.log().count("run as user 0 without capabilities") == (user == 0)
+    node.stop()
 
 
 def test_sigterm_before_the_launch_starts_no_server(box):
