@@ -81,7 +81,7 @@ _kz() {
     zk-snapshot-comparer|zkSnapshotComparer|zkSnapshotComparer.sh) words='-l -r -b -n -d -i --left --right --bytes --nodes --debug --interactive --help' ;;
     zk-snapshot-summary|zkSnapshotRecursiveSummaryToolkit|zkSnapshotRecursiveSummaryToolkit.sh) words='--help' ;;
     zk-txn-log-toolkit|zkTxnLogToolkit|zkTxnLogToolkit.sh) words='-dhrvyc -z --chop --dump --recover --verbose --yes --zxid --help' ;;
-    container) words='run configure launch print health --help' ;;
+    container) words='run configure launch print health live --help' ;;
     cub) words='--bootstrap_broker_list --bootstrap-servers --zookeeper_connect --zookeeper-connect --config --security-protocol --create_if_not_exists --secure --help' ;;
     dub) words='--help' ;;
     ub) words='--bootstrap_broker_list --bootstrap-servers --zookeeper_connect --zookeeper-connect --config --security-protocol --create_if_not_exists --secure --help' ;;

@@ -910,7 +910,7 @@ complete -c zkTxnLogToolkit -w 'kz zk-txn-log-toolkit'
 complete -c zkTxnLogToolkit.sh -w 'kz zk-txn-log-toolkit'
 complete -c kz -n __fish_use_subcommand -f -a container -d 'Configure and run the servers of an image'
 complete -c kz -n '__fish_seen_subcommand_from help' -f -a container -d 'Configure and run the servers of an image'
-complete -c kz -n '__fish_seen_subcommand_from container' -a 'run configure launch print health'
+complete -c kz -n '__fish_seen_subcommand_from container' -a 'run configure launch print health live'
 complete -c kz -n '__fish_seen_subcommand_from container' -f
 complete -c kz -n __fish_use_subcommand -f -a cub -d 'Wait for ZooKeeper, brokers or other services'
 complete -c kz -n '__fish_seen_subcommand_from help' -f -a cub -d 'Wait for ZooKeeper, brokers or other services'

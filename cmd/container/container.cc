@@ -23,7 +23,7 @@ namespace kz::cmd {
 namespace container {
 namespace {
 
-constexpr const char* kVerbs = "run|configure|launch|print|health";
+constexpr const char* kVerbs = "run|configure|launch|print|health|live";
 constexpr std::pair<std::string_view, Role> kRoles[] = {
     {"kafka", Role::kKafka}, {"zookeeper", Role::kZooKeeper}, {"ui", Role::kUi}, {"all", Role::kAll}};
 
@@ -91,7 +91,10 @@ int run_container(const Invocation& invocation, const Parsed& parsed) {
       name.empty() ? kRoles : std::ranges::find(kRoles, name, &std::pair<std::string_view, Role>::first);
   if (known == std::end(kRoles)) return usage("unknown role '" + name + "'", "use kafka, zookeeper, ui or all");
   const Role role = known->second;
-  if (verb == "health") return check_health(role);
+  // The images' HEALTHCHECK also runs in a container that only holds the tools.
+  if (verb == "health" && words.size() == 1 && !is_server_container()) return print_text("no server to check\n");
+  if (verb == "health") return check_health(role, HealthLevel::kReady);
+  if (verb == "live") return check_health(role, HealthLevel::kLive);
   if (verb == "print") return print_plan(map_this_container(role));
   if (verb != "run" && role != Role::kKafka && role != Role::kZooKeeper) {
     return usage(verb + " applies only to the roles kafka and zookeeper", "use `kz container run`");
@@ -114,7 +117,7 @@ const Command kContainerCommand{
     .name = "container",
     .aliases = {},
     .summary = "Configure and run the servers of an image",
-    .synopsis = "{run|configure|launch|print|health} [kafka|zookeeper|ui|all]",
+    .synopsis = "{run|configure|launch|print|health|live} [kafka|zookeeper|ui|all]",
     .description =
         "The command of kz's container images. It understands the environment variables and mounted files of "
         "wurstmeister's, Confluent's, Bitnami's, Apache's and Debezium's images and of the official ZooKeeper image, "
@@ -131,7 +134,8 @@ const Command kContainerCommand{
         "KZ_KEEP_ROOT is true. All output goes to standard output. SIGTERM triggers a controlled shutdown, after which "
         "the exit status is 143, or 0 for the console.\n\n"
         "health exits with status 0 if the servers of this container are ready, and otherwise with 1. It needs no "
-        "credentials, even if all listeners use TLS or SASL.",
+        "credentials, even if all listeners use TLS or SASL. Without a role argument, it also succeeds in a container "
+        "that runs no server. live only checks that the servers respond, so it succeeds without a quorum.",
     .options = {},
     .grammar = Grammar::kPlain,
     .run = container::run_container,

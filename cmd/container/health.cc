@@ -2,12 +2,16 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "cmd/container/files.h"
 #include "cmd/container/probes.h"
 #include "cmd/environment/zk_tls.h"
+#include "cmd/process/daemon.h"
 #include "cmd/process/four_letter_client.h"
 #include "core/base/error_text.h"
 #include "core/text/host_port.h"
+#include "net/http/http_client.h"
 
 namespace kz::cmd::container {
 namespace {
@@ -23,10 +27,11 @@ net::TlsConfig own_zookeeper_tls() {
   return zk_client_tls(properties).value_or(net::TlsConfig{});
 }
 
-Probed probe_zookeeper(const HostPort& address, bool secure) {
+Probed probe_zookeeper(const HostPort& address, bool secure, HealthLevel level) {
   const auto response = send_four_letter_word(address.host, address.port, "srvr",
                                               secure ? own_zookeeper_tls() : net::TlsConfig{}, kSrvrTimeoutMs);
   if (response && response->contains("Mode: ")) return {};
+  if (response && lacks_quorum(*response) && level == HealthLevel::kLive) return {};
   if (response && lacks_quorum(*response)) return std::unexpected("the server is not part of a quorum");
   // A server need not trust its own certificate.
   if (secure && (response || response.error().code != Errc::kTimeout)) return probe_port(address);
@@ -34,7 +39,9 @@ Probed probe_zookeeper(const HostPort& address, bool secure) {
                          (response ? "unexpected response to srvr" : error_text(response.error())));
 }
 
-Probed probe_server(const std::string& kind, const std::string& target) {
+Probed probe_server(const std::string& kind, const std::string& target, HealthLevel level) {
+  if (const auto url = net::HttpUrl::parse(target); url && level == HealthLevel::kLive)
+    return probe_port({url->host, url->port});
   if (target.starts_with("http://")) {
     if (const auto body = probe_url(target); !body) return std::unexpected(target + ": " + body.error());
     return {};
@@ -42,13 +49,24 @@ Probed probe_server(const std::string& kind, const std::string& target) {
   const auto address = parse_host_port(target);
   if (!address) return std::unexpected("'" + target + "' is not host:port");
   if (kind == kZooKeeperProbe || kind == kSecureZooKeeperProbe)
-    return probe_zookeeper(*address, kind != kZooKeeperProbe);
+    return probe_zookeeper(*address, kind != kZooKeeperProbe, level);
   return probe_port(*address);
 }
 
 }  // namespace
 
-int check_health(Role role) {
+bool is_server_container() {
+  // These also match a shell that will run them, as in `sh -c 'sleep 10; start-kafka.sh'`.
+  constexpr const char* kCommands =
+      "container run,container configure,container launch,kz dev,kz ui,/docker/run,/docker/launch,/kafka/run.sh,"
+      "/zookeeper/run.sh,start-kafka.sh,start-zk.sh,-server-start,zkServer.sh start,QuorumPeerMain,kafka.Kafka,"
+      "testcontainers_start.sh,tc-start.sh";
+  return !find_generated_file(kHealthFile).empty() ||
+         std::ranges::any_of(split_list(kCommands, ","),
+                             [](const std::string& command) { return !find_processes({command}).empty(); });
+}
+
+int check_health(Role role, HealthLevel level) {
   Settings probes = read_settings_file(find_generated_file(kHealthFile)).value_or(Settings());
   if (probes.empty()) {
     if (role == Role::kZooKeeper) probes[kZooKeeperProbe].value = "localhost:2181";
@@ -57,8 +75,9 @@ int check_health(Role role) {
   }
   int status = 0;
   for (const auto& [kind, target] : probes) {
-    const Probed result = probe_server(kind, target.value);
-    fmt::print("{}: {}\n", kind, result ? "ready" : "not ready: " + result.error());
+    const Probed result = probe_server(kind, target.value, level);
+    const std::string state = level == HealthLevel::kLive ? "live" : "ready";
+    fmt::print("{}: {}\n", kind, result ? state : "not " + state + ": " + result.error());
     if (!result) status = 1;
   }
   return status;

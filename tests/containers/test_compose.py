@@ -46,6 +46,16 @@ def test_data_survives_down_and_up(compose, client, file, port):
     assert kcat.consume() == "read after"
 
 
+def test_host_directories_and_a_container_with_tools(engine, compose, client, tmp_path):
+    project = compose("host-directories.yml", env={"DATA": str(tmp_path)})
+    if engine.name == "docker":
+        project.run("up", "--wait")
+    else:  # docker-compose 1 has no --wait
+        project.up().wait_until_healthy("kafka", "tools")
+    client("localhost:9092").check_round_trip()
+    assert [(tmp_path / name).stat().st_uid for name in ("data", "datalog", "kafka")] == [1000] * 3
+
+
 def test_confluent_with_health_checks(engine, compose, client):
     project, kcat = compose("confluent.yml"), client("localhost:29092")
     project.up(healthy_first=["zookeeper"]).wait_until_healthy("kafka")

@@ -14,6 +14,7 @@ from kzlib.security import certs
 
 PATH = "/kz-bin:/usr/sbin:/usr/bin"
 CONFLUENT = "/etc/confluent/docker"
+BITNAMI_CHECK = "/opt/bitnami/scripts/zookeeper/healthcheck.sh"
 ENTER = """root=$1; shift
 mount --rbind /usr $root/usr; mount --rbind /dev $root/dev; mount -t proc proc $root/proc
 mount --bind $KZ $root/kz-bin/kz
@@ -83,7 +84,7 @@ class Box:
         return kzlib.wait_for(what, lambda: self.process.assert_alive() or condition())
 
     def health(self):
-        return self.run("kz container health")
+        return self.run("kz container health kafka")
 
     def log(self):
         return self.process.output()
@@ -485,6 +486,7 @@ def test_an_ensemble_in_three_dialects(box):
         volumes="/data",
     )
     first.wait_for("the server", lambda: "not part of a quorum" in first.health().stdout)
+    assert first.run(BITNAMI_CHECK, check=0).stdout == "zookeeper: live\n"
     others = [
         box().start("start-zk.sh", env)
         for env in (
@@ -505,6 +507,7 @@ def test_an_ensemble_in_three_dialects(box):
     first.wait_for("a quorum", lambda: first.health().returncode == 0)
     assert kzlib.four_letter(clients[0], "ruok") == "imok" and (first.root / "data/myid").read_text() == "1\n"
     assert [server.stop() for server in (first, *others)] == [143] * 3
+    first.run(BITNAMI_CHECK, check=1)
 
 
 def test_quorum_sasl_keeps_out_a_server_with_a_wrong_password(box):
@@ -528,8 +531,7 @@ def test_quorum_sasl_keeps_out_a_server_with_a_wrong_password(box):
         )
 
     servers = [start(1, "hush"), start(2, "hush")]
-    check = "/opt/bitnami/scripts/zookeeper/healthcheck.sh"
-    servers[0].wait_for("a quorum", lambda: servers[0].run(check).returncode == 0)
+    servers[0].wait_for("a quorum", lambda: servers[0].health().returncode == 0)
     outsider = start(3, "wrong")
     outsider.wait_for("a failed login", lambda: re.search(r"(WARN|ERROR) .*(SASL|uthenticat)", outsider.log()))
     outsider.wait_for("the health check", lambda: "not part of a quorum" in outsider.health().stdout)
@@ -542,10 +544,19 @@ def test_everything_in_one(kz, box):
         "kz container run", {"KZ_ROLE": "all", "ZOO_PORT": kzlib.free_port(), "KZ_UI_PORT": console, **advertised(port)}
     )
     one.wait_for("all three", lambda: one.health().stdout == "broker: ready\nconsole: ready\nzookeeper: ready\n")
+    assert one.run("kz container live", check=0).stdout == "broker: live\nconsole: live\nzookeeper: live\n"
     assert "Log in to the console as admin with the password " in one.log()
     produce(kz, port, "one")
     assert one.stop() == 143
     assert (one.root / "var/lib/kafka/data/.kafka_cleanshutdown").exists()
+
+
+def test_a_container_without_a_server_is_healthy_unless_it_will_start_one(box):
+    node = box()
+    assert node.run("kz container health", check=0).stdout == "no server to check\n"
+    node.write("/wait", "kz container health; true")
+    assert node.run(f"sh /wait {CONFLUENT}/run").stdout.startswith("broker: ")
+    assert node.run("kz container health zookeeper").stdout.startswith("zookeeper: ")
 
 
 def test_a_rejected_variable_starts_nothing(box):

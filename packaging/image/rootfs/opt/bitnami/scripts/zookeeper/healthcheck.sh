@@ -1,3 +1,3 @@
 #!/bin/bash
-# The health check of Bitnami's ZooKeeper image.
-exec kz container health zookeeper
+# The health check of Bitnami's ZooKeeper image. Charts use it as the liveness probe, so it must pass without a quorum.
+exec kz container live zookeeper
