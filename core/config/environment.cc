@@ -56,7 +56,11 @@ bool is_script_variable(std::string_view name) {
 // Returns the remedy if the ignored variable is a security setting of a container image, or else an empty string.
 std::string_view remedy_for(const EnvironmentVariable& variable, const ConfigMap& config) {
   const std::string name = dotted_name(variable.name);
-  if (name.starts_with("listener.name.")) {
+  // Confluent's examples repeat a listener's stores and passwords under these names, which its image ignores too.
+  const bool is_repeated =
+      name.ends_with(".credentials") ||
+      (name.ends_with(".filename") && config.contains(name.substr(0, name.rfind('.')) + ".location"));
+  if (name.starts_with("listener.name.") && (name.contains(".ssl.") || name.contains(".sasl.")) && !is_repeated) {
     return "write an underscore in a listener's name as __ and a dash in a mechanism's name as ___";
   }
   if (name == "ssl.truststore.filename" && !config.contains("ssl.truststore.location")) {

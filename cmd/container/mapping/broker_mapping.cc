@@ -64,8 +64,10 @@ Settings take_keys(Mapper& mapper) {
     if (key.empty() || name.ends_with("_COMMAND")) continue;
     // An empty algorithm turns off host name verification. Other variables are empty when compose has no value for
     // them.
-    const auto setting =
-        key.ends_with(".identification.algorithm") ? mapper.take_even_if_empty(name) : mapper.take({name});
+    const bool may_be_empty = key.ends_with(".identification.algorithm");
+    auto setting = may_be_empty ? mapper.take_even_if_empty(name) : mapper.take({name});
+    // Confluent's examples write a space, because its image drops empty variables.
+    if (setting && may_be_empty) setting->value = std::string(trim(setting->value));
     if (setting) mapper.assign(out, key, *setting);
   }
   return out;
@@ -344,6 +346,11 @@ std::string listeners_of_advertised(std::string_view advertised) {
     if (port) listener = fmt::format("{}://0.0.0.0:{}", listener.substr(0, scheme), *port);
   }
   return join(listeners, ",");
+}
+
+bool has_secure_listener(const Settings& config) {
+  return std::ranges::any_of(open_listeners(config).value_or(std::vector<kafka::Endpoint>()),
+                             [](const kafka::Endpoint& listener) { return listener.security_protocol != "PLAINTEXT"; });
 }
 
 std::string plaintext_address(const Settings& config) {

@@ -16,6 +16,9 @@ ServerPlan map_broker(Mapper& mapper, const std::string& default_zookeeper);
 // Returns the advertised listeners with each host replaced by 0.0.0.0.
 std::string listeners_of_advertised(std::string_view advertised);
 
+// Whether a listener that the broker opens uses TLS or SASL.
+bool has_secure_listener(const Settings& config);
+
 // Returns the host:port at which the container itself reaches a PLAINTEXT listener, or "" if there is none.
 std::string plaintext_address(const Settings& config);
 

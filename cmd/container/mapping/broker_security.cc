@@ -36,7 +36,7 @@ void require_value(Mapper& mapper, Settings& config, const std::string& key, con
 }
 
 // Confluent's and Apache's variables name files in /etc/kafka/secrets.
-void map_secrets_directory(Mapper& mapper, Settings& config) {
+void map_secrets_directory(Mapper& mapper, Settings& config, const Endpoints& listeners) {
   constexpr std::pair<const char*, const char*> kFiles[] = {
       {"KAFKA_SSL_KEYSTORE_FILENAME", "ssl.keystore.location"},
       {"KAFKA_SSL_KEYSTORE_CREDENTIALS", "ssl.keystore.password"},
@@ -50,6 +50,8 @@ void map_secrets_directory(Mapper& mapper, Settings& config) {
     // The original images read these variables only in some setups, so many files have stale ones next to the key.
     if (config.contains(key) && !mapper.host.exists(path)) {
       mapper.warn("Ignoring {}: {} does not exist, and {} is set", variable, path, config.at(key).source);
+    } else if (std::ranges::none_of(listeners, uses_tls) && !mapper.host.exists(path)) {
+      mapper.warn("Ignoring {}: {} does not exist, and no listener uses TLS", variable, path);
     } else if (const auto content = mapper.read(path, variable)) {
       mapper.assign(config, key, {std::string_view(key).ends_with(".location") ? path : *content, variable});
     }
@@ -101,10 +103,12 @@ void map_bitnami_tls(Mapper& mapper, Settings& config, const Endpoints& listener
   const auto truststore = mapper.take({"KAFKA_TLS_TRUSTSTORE_FILE"});
   const auto client_auth = mapper.take({"KAFKA_TLS_CLIENT_AUTH"});
   if (std::ranges::none_of(listeners, uses_tls)) {
-    for (const auto& given : {password, truststore, client_auth}) {
-      if (!given || given->value == "none") continue;
+    for (const auto& given : {password, truststore}) {
+      if (given) mapper.warn("Ignoring {}, because no listener uses TLS", given->source);
+    }
+    if (client_auth && client_auth->value != "none") {
       mapper.reject("{} is set, but no listener uses TLS. Map a listener to SSL or SASL_SSL, or remove the variable",
-                    given->source);
+                    client_auth->source);
     }
     if (config.contains("ssl.keystore.location")) mapper.warn("A key store is set, but no listener uses TLS");
     return;
@@ -186,9 +190,8 @@ void map_sasl_users(Mapper& mapper, ServerPlan& broker, const Endpoints& listene
   if (clients.empty() && !own) return;
   const char* given = clients.empty() ? "KAFKA_INTER_BROKER_USER" : "KAFKA_CLIENT_USERS";
   if (std::ranges::none_of(listeners, uses_sasl)) {
-    return mapper.reject(
-        "{} is set, but no listener uses SASL. Map a listener to SASL_PLAINTEXT or SASL_SSL, or remove the variable",
-        given);
+    return reject_unused_users(mapper, fmt::format("{} is set, but no listener uses SASL_PLAINTEXT or SASL_SSL", given),
+                               "ALLOW_PLAINTEXT_LISTENER");
   }
   std::vector<Login> users = clients;
   if (own && std::ranges::find(users, *own) == users.end()) users.push_back(*own);
@@ -230,7 +233,7 @@ void map_sasl_users(Mapper& mapper, ServerPlan& broker, const Endpoints& listene
 }  // namespace
 
 void map_broker_security(Mapper& mapper, ServerPlan& broker, const std::vector<kafka::Endpoint>& listeners) {
-  map_secrets_directory(mapper, broker.config);
+  map_secrets_directory(mapper, broker.config, listeners);
   map_bitnami_tls(mapper, broker.config, listeners);
   std::string jaas_file = bitnami_file(mapper.host, "kafka_jaas.conf");
   const bool has_jaas_file =

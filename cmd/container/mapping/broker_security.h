@@ -8,7 +8,7 @@
 
 namespace kz::cmd::container {
 
-// `listeners` are those that the broker opens. A variable that cannot take effect is an error.
+// `listeners` are those that the broker opens. A protection that cannot take effect is an error.
 void map_broker_security(Mapper& mapper, ServerPlan& broker, const std::vector<kafka::Endpoint>& listeners);
 
 }  // namespace kz::cmd::container

@@ -128,7 +128,14 @@ void choose_zookeeper_directories(Mapper& mapper, Settings& config, bool binding
                                        {"/opt/zookeeper-3.4.6/data", "/opt/zookeeper-3.4.6/data"},
                                        {"/zookeeper/data", "/zookeeper/txns"}};
   ZooKeeperLayout chosen = layouts[0];
-  const std::string given_data = value_of(config, "dataDir"), given_log = value_of(config, "dataLogDir");
+  // Confluent's image ignores ZOOKEEPER_DATA_DIR and ZOOKEEPER_DATA_LOG_DIR, so they may name any path.
+  const auto given = [&](const char* key) -> std::string {
+    const std::string directory = value_of(config, key);
+    if (directory.empty() || config.at(key).source.starts_with("ZOO_")) return directory;
+    return host.is_mounted(directory) || has_zookeeper_data(host, directory) ? directory : "";
+  };
+  const std::string given_log = given("dataLogDir");
+  const std::string given_data = given("dataDir").empty() && config.contains("dataDir") ? given_log : given("dataDir");
   if (!given_data.empty()) {
     chosen = {given_data, given_log.empty() ? given_data : given_log};
     const auto same = std::ranges::find(layouts, given_data, &ZooKeeperLayout::data);
@@ -163,7 +170,10 @@ void choose_zookeeper_directories(Mapper& mapper, Settings& config, bool binding
   }
   for (const auto& [key, directory] : {std::pair("dataDir", chosen.data), std::pair("dataLogDir", chosen.log)}) {
     if (value_of(config, key) == directory) continue;
-    if (config.contains(key)) mapper.warn("Ignoring {} and using {}: {}", config.at(key).source, directory, source);
+    if (config.contains(key)) {
+      mapper.warn("Ignoring {} and using {}: {}", config.at(key).source, directory,
+                  source == kDefaultSource ? value_of(config, key) + " is not on a volume" : source);
+    }
     config[key] = {directory, source};
   }
   // ZooKeeper 3.4 writes no snapshot at first. A log that starts with the first transaction is complete without one.

@@ -139,7 +139,7 @@ void Mapper::assign(Settings& settings, const std::string& key, Setting setting)
 
 bool Mapper::check_replaceable(const std::string& file, const Settings& mounted, const std::string& key,
                                const Setting& variable) {
-  if (!is_security_name(key) && !is_security_name(variable.source)) return true;
+  if (protection_of(key, variable.value) == Protection::kNone) return true;
   if (mounted.contains(key) && equals_ignore_case(trim(mounted.at(key).value), trim(variable.value))) return true;
   reject("{} has no effect, because {} is mounted. Set {} in that file, and remove the variable", variable.source, file,
          key);
@@ -168,12 +168,29 @@ void set_default(Settings& settings, const std::string& key, std::string value, 
   settings.emplace(key, Setting{std::move(value), std::move(source)});
 }
 
-bool is_security_name(std::string_view name) {
-  constexpr std::string_view kBeginnings[] = {"ssl",   "tls",   "sasl",  "jaas",     "auth",       "acl",
-                                              "super", "passw", "secur", "keystore", "truststore", "principal"};
-  return std::ranges::any_of(split_list(lower(name), "._-"), [&](const std::string& word) {
-    return std::ranges::any_of(kBeginnings, [&](std::string_view beginning) { return word.starts_with(beginning); });
-  });
+Protection protection_of(std::string_view name, std::string_view value) {
+  const std::vector<std::string> words = split_list(lower(name), "._-");
+  const auto has = [&](std::string_view beginnings) {
+    return std::ranges::any_of(split_list(beginnings, " "), [&](const std::string& beginning) {
+      return std::ranges::any_of(words, [&](const std::string& word) { return word.starts_with(beginning); });
+    });
+  };
+  const std::string text = lower(trim(value));
+  const auto is = [&](std::string_view values) { return std::ranges::count(split_list(values, " "), text) != 0; };
+  if (text.empty() || is("no false none off 0") || has("allow debug")) return Protection::kNone;
+  const bool is_switch = is("yes true on 1 required need") && has("ssl tls sasl secur") && !has("verif");
+  const bool is_protocol = (has("protocol") || text.contains("://")) &&
+                           (text.contains("ssl") || text.contains("sasl") || (text.contains("tls") && has("secur")));
+  if (is_switch || is_protocol || has("auth acl secure sessionrequire")) return Protection::kEnables;
+  // Without its trust store, a server trusts the system's CAs.
+  const bool is_trust = has("truststore") && !has("passw credentials type");
+  const bool narrows = is_trust || has("jaas cipher protocols principal audience issuer callback crl ocsp verif");
+  return narrows ? Protection::kNarrows : Protection::kNone;
+}
+
+void reject_unused_users(Mapper& mapper, const std::string& problem, const std::string& confirmation) {
+  if (mapper.take_flag({confirmation}).value_or(false)) return mapper.warn("{}", problem);
+  mapper.reject("{}. To admit clients without a login, remove the variable or set {}=yes", problem, confirmation);
 }
 
 std::vector<Login> take_logins(Mapper& mapper, const std::string& users, const std::string& passwords) {

@@ -79,8 +79,17 @@ std::string value_of(const Settings& settings, const std::string& key);
 // Sets the key unless it is set.
 void set_default(Settings& settings, const std::string& key, std::string value, std::string source = kDefaultSource);
 
-// Whether the name of a variable or a key concerns encryption, authentication or authorization.
-bool is_security_name(std::string_view name);
+// What a variable or a key does to keep clients out, judged by its name and its value.
+enum class Protection : uint8_t {
+  kNone,     // also a key, a password or a mechanism, without which logins fail
+  kNarrows,  // limits whom TLS or SASL accepts, so it matters only where they are in use
+  kEnables,  // turns on encryption, authentication or authorization
+};
+Protection protection_of(std::string_view name, std::string_view value);
+
+// Rejects a list of users whose feature is off, because the server would be open to everyone. If the variable
+// `confirmation` accepts that, only warns.
+void reject_unused_users(Mapper& mapper, const std::string& problem, const std::string& confirmation);
 
 // A user name and a password.
 using Login = std::pair<std::string, std::string>;

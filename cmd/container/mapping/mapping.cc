@@ -4,6 +4,7 @@
 #include <fnmatch.h>
 
 #include <algorithm>
+#include <array>
 
 #include "cmd/cli/command_line.h"
 #include "cmd/container/mapping/broker_mapping.h"
@@ -11,6 +12,7 @@
 #include "cmd/container/mapping/zookeeper_mapping.h"
 #include "cmd/process/log_level_list.h"
 #include "core/config/environment.h"
+#include "core/text/edit_distance.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
 
@@ -36,7 +38,8 @@ constexpr std::pair<const char*, const char*> kWithoutEffect[] = {
      "the controller listener is not opened"},
     {"KAFKA_*MAX_REQUEST_SIZE KAFKA_*MAX_PARTITION_FETCH_BYTES "
      "KAFKA_SECURITY_PROTOCOL KAFKA_CFG_SECURITY_PROTOCOL KAFKA_SASL_MECHANISM KAFKA_CFG_SASL_MECHANISM "
-     "KAFKA_BOOTSTRAP_SERVERS KAFKA_CLIENT_LISTENER_NAME KAFKA_CLIENT_SASL_MECHANISM KAFKA_PRODUCER_* KAFKA_CONSUMER_* "
+     "KAFKA_BOOTSTRAP_SERVERS KAFKA_CLIENT_LISTENER_NAME KAFKA_CLIENT_SASL_MECHANISM* KAFKA_PRODUCER_* "
+     "KAFKA_CONSUMER_* "
      "ZOO_CLIENT_USER ZOO_CLIENT_PASSWORD ZOOKEEPER_CLIENT_CNXN_SOCKET",
      "it is a setting of clients"},
     {"BITNAMI_* KAFKA_VERSION KAFKA_HOST ZOO_CONF_DIR ZOO_HC_TIMEOUT ZOOKEEPER_TRACE_FILE ZOOKEEPER_SERVER_CNXN_SOCKET",
@@ -176,21 +179,42 @@ std::string nearest_variable(const Mapper& mapper, const std::string& name) {
   return near.empty() ? "" : prefix + near;
 }
 
+// Whether a server of this container uses TLS or SASL, or the console runs, whose clusters may.
+bool uses_tls_or_sasl(const Plan& plan) {
+  const auto zookeeper_has = [&](const char* key) { return plan.zookeeper && plan.zookeeper->config.contains(key); };
+  return plan.console || (plan.broker && has_secure_listener(plan.broker->config)) ||
+         std::ranges::any_of(std::array{"secureClientPort", "sslQuorum", "client.portUnification", "portUnification"},
+                             zookeeper_has);
+}
+
+// Whether ignoring the variable could admit a client that it was meant to keep out. `near` is the nearest known name.
+bool is_needed_for_protection(const Mapper& mapper, const std::string& name, const std::string& near) {
+  const std::string value = mapper.peek(name);
+  // The suggestion for a long name may be quite another setting.
+  constexpr size_t kTypoDistanceMax = 3;
+  const std::string meant = edit_distance(name, near) <= kTypoDistanceMax ? near : name;
+  if (meant != name && mapper.peek(meant) == value) return false;
+  // Confluent's examples repeat each store of a listener under a name that its image reads only without the prefix.
+  if (name.ends_with("_FILENAME") && !mapper.peek(name.substr(0, name.rfind('_')) + "_LOCATION").empty()) return false;
+  const Protection protection = std::max(protection_of(name, value), protection_of(meant, value));
+  return protection == Protection::kEnables || (protection == Protection::kNarrows && uses_tls_or_sasl(mapper.plan));
+}
+
 void report_unknown(Mapper& mapper, const std::string& name) {
   const std::string near = nearest_variable(mapper, name), value = lower(mapper.peek(name));
-  const std::string advice = near.empty() ? "" : " Did you mean " + near + "?";
-  const bool is_off = value.empty() || value == "no" || value == "false" || value == "none" || value == "plaintext";
+  std::string advice = near.empty() ? "" : " Did you mean " + near + "?";
+  if (matches_any(name, "*_LISTENER_NAME_*_FILENAME *_LISTENER_NAME_*_CREDENTIALS")) {
+    advice = " A listener's stores are set with its _LOCATION and _PASSWORD variables.";
+  } else if (matches_any(name, "*_LISTENER_NAME_*_SSL_* *_LISTENER_NAME_*_SASL_*")) {
+    advice = " In the name of a listener or a mechanism, write _ as __ and - as ___.";
+  }
   if (name == "KAFKA_OPTS_FILE" && !value.empty()) {
     // The options may name a JAAS file or other security settings.
     mapper.reject("KAFKA_OPTS_FILE is not supported. Put the options of {} in KAFKA_OPTS", mapper.peek(name));
-  } else if (name.contains("_LISTENER_NAME_") && !value.empty()) {
-    mapper.reject(
-        "{} is not a setting of a listener. In the name of a listener or a mechanism, write _ as __ and - as ___",
-        name);
-  } else if ((is_security_name(name) || is_security_name(near)) && !is_off) {
+  } else if (is_needed_for_protection(mapper, name, near)) {
     mapper.reject("{} is a security setting, but it is unknown or its feature is not enabled. Correct or remove it.{}",
                   name, advice);
-  } else if (near == "KZ_UI_READ_ONLY" && !is_off) {
+  } else if (near == "KZ_UI_READ_ONLY" && !value.empty() && value != "no" && value != "false") {
     // The console would accept changes.
     mapper.reject("{} is not a known variable.{}", name, advice);
   } else if (near.ends_with("ZOOKEEPER_CONNECT") && mapper.plan.broker &&
@@ -198,6 +222,8 @@ void report_unknown(Mapper& mapper, const std::string& name) {
              mapper.plan.broker->config.at("process.roles").source == kDefaultSource) {
     // The broker would start a cluster of its own.
     mapper.reject("{} is not a known variable.{}", name, advice);
+  } else if (matches_any(name, "ZOO_TLS_* ZOO_QUORUM_* ZOO_SERVER_USER* ZOO_SERVER_PASSWORD* KAFKA_ZOOKEEPER_TLS_*")) {
+    mapper.warn("Ignoring {}: it is unknown, or its feature is not enabled.{}", name, advice);
   } else {
     mapper.warn("Ignoring the unknown variable {}.{}", name, advice);
   }
@@ -224,7 +250,7 @@ void report_unread(Mapper& mapper) {
       continue;
     } else if (name.starts_with("ZOO") ? !plan.zookeeper : of_console ? !plan.console : !plan.broker) {
       mapper.dismiss(name, "it is for a server that does not run in this container");
-    } else if (!has_errors || !is_security_name(name)) {
+    } else if (!has_errors || protection_of(name, mapper.peek(name)) == Protection::kNone) {
       report_unknown(mapper, name);
     }
   }

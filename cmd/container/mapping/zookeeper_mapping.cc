@@ -122,7 +122,7 @@ void map_ensemble(Mapper& mapper, Settings& config, const std::string& id) {
   }
 }
 
-// The variables of a disabled feature stay unread, and are then reported as security settings without effect.
+// The variables of a disabled feature stay unread, and are then reported.
 void map_bitnami_stores(Mapper& mapper, Settings& config, const std::string& side, const std::string& prefix) {
   for (const std::string store : {"keyStore", "trustStore"}) {
     const std::string name = "ZOO_TLS_" + side + "_" + upper(store);
@@ -172,6 +172,12 @@ void map_bitnami_users(Mapper& mapper, Settings& config, bool has_jaas_file) {
           "ZOO_ENABLE_AUTH rejects clients without a login. To admit them, set "
           "ZOO_SESSION_REQUIRE_CLIENT_SASL_AUTH=false");
     }
+  }
+  for (const auto& [users, feature] : {std::pair("ZOO_SERVER_USERS", "ZOO_ENABLE_AUTH"),
+                                       std::pair("ZOO_QUORUM_SERVER_USERS", "ZOO_ENABLE_QUORUM_AUTH")}) {
+    if (!mapper.peek(feature).empty() || !mapper.peek(feature + std::string("_FILE")).empty()) continue;
+    if (mapper.take({users}))
+      reject_unused_users(mapper, fmt::format("{} is set, but {} is not", users, feature), "ALLOW_ANONYMOUS_LOGIN");
   }
   if (mapper.take_flag({"ZOO_ENABLE_QUORUM_AUTH"}).value_or(false)) {
     const auto own = take_login(mapper, "ZOO_QUORUM_LEARNER_USER", "ZOO_QUORUM_LEARNER_PASSWORD");

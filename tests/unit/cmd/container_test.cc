@@ -105,7 +105,7 @@ TEST_CASE("container: names and precedence") {
      "listener.name.sasl_host.scram-sha-256.sasl.jaas.config=a\nlistener.name.tc-0.scram-sha-512.sasl.jaas.config=b\n"
      "listener.name.sasl_ssl.plain.sasl.jaas.config=c\nzookeeper.clientCnxnSocket=d"},
     {"an unescaped underscore", "KAFKA_LISTENER_NAME_SASL_HOST_PLAIN_SASL_JAAS_CONFIG=a",
-     "error: KAFKA_LISTENER_NAME_SASL_HOST_PLAIN_SASL_JAAS_CONFIG is not a setting of a listener"},
+     "warning: Ignoring the unknown variable KAFKA_LISTENER_NAME_SASL_HOST_PLAIN_SASL_JAAS_CONFIG. In the name of a listener"},
     {"_FILE", "KAFKA_CFG_BROKER_RACK_FILE=/run/rack\n/run/rack=r1|", "broker.rack=r1 <- KAFKA_CFG_BROKER_RACK_FILE"},
     {"a missing _FILE", "KAFKA_BROKER_RACK_FILE=/run/rack", "error: KAFKA_BROKER_RACK_FILE: cannot read /run/rack"},
     {"empty values", "KAFKA_LISTENERS=\nKAFKA_SSL_ENDPOINT_IDENTIFICATION_ALGORITHM=",
@@ -224,6 +224,32 @@ TEST_CASE("container: a broker's security") {
   });
 }
 
+TEST_CASE("container: an ignored variable is an error only if it would keep someone out") {
+  check_mapping(Role::kKafka, kWithZooKeeper, {
+    {"invented", "KAFKA_LISTENER_NAME_INSIDE=INSIDE\nKAFKA_CLIENT_SASL_MECHANISMS=PLAIN\nKAFKA_LISTENER_SECURITY_PROTOCOL=PLAINTEXT:PLAINTEXT\n"
+     "KAFKA_SASL_MECHANISMS=PLAIN\nKAFKA_SASL_PASSWORD=p\nKAFKA_SSL_ENABLED=false\nKAFKA_SSL_TRUSTSTORE_PATH=/t\nKAFKA_SUPER_USER=User:a",
+     "warning: Ignoring the unknown variable KAFKA_LISTENER_NAME_INSIDE"},
+    {"keys without TLS", "KAFKA_CERTIFICATE_PASSWORD=p\nKAFKA_SSL_KEYSTORE_FILENAME=k.jks",
+     "warning: Ignoring KAFKA_CERTIFICATE_PASSWORD\nwarning: Ignoring KAFKA_SSL_KEYSTORE_FILENAME"},
+    {"users beside a confirmation", "KAFKA_CLIENT_USERS=a\nKAFKA_CLIENT_PASSWORDS=x\nALLOW_PLAINTEXT_LISTENER=yes", "warning: KAFKA_CLIENT_USERS is set"},
+    {"a password beside a mounted file", "/bitnami/kafka/config/server.properties=zookeeper.connect=z\nKAFKA_CFG_SSL_KEY_PASSWORD=p", "note: No effect (/bitnami"},
+    {"a switch", "KAFKA_SASL_ENABLED=true", "error: KAFKA_SASL_ENABLED is a security setting"},
+    {"a protocol map", "KAFKA_LISTENER_SECURITY_PROTOCOL=PLAINTEXT:SASL_SSL", "error: KAFKA_LISTENER_SECURITY_PROTOCOL is a security setting"},
+    {"TLS listeners", "KAFKA_LISTNERS=SSL://:9093", "error: KAFKA_LISTNERS is a security setting"},
+  });
+  check_mapping(Role::kKafka, std::string(kWithZooKeeper) + "\nKAFKA_LISTENERS=SSL://:9092\nKAFKA_INTER_BROKER_LISTENER_NAME=SSL", {
+    {"Confluent's TLS example", "KAFKA_LISTENER_NAME_SSL_SSL_KEYSTORE_FILENAME=k\nKAFKA_LISTENER_NAME_SSL_SSL_KEY_CREDENTIALS=c\n"
+     "KAFKA_LISTENER_NAME_SSL_SSL_TRUSTSTORE_FILENAME=t\nKAFKA_LISTENER_NAME_SSL_SSL_TRUSTSTORE_LOCATION=/t\n"
+     "KAFKA_LISTENER_NAME_SSL_SSL_TRUSTSTORE_CREDENTIALS=c", "warning: Ignoring the unknown variable KAFKA_LISTENER_NAME_SSL_SSL_KEY_CREDENTIALS"},
+    {"the only trust store", "KAFKA_LISTENER_NAME_SSL_SSL_TRUSTSTORE_FILENAME=t", "error: KAFKA_LISTENER_NAME_SSL_SSL_TRUSTSTORE_FILENAME is a security"},
+    {"client certificates", "KAFKA_LISTENER_NAME_MY_TLS_SSL_CLIENT_AUTH=required", "error: KAFKA_LISTENER_NAME_MY_TLS_SSL_CLIENT_AUTH is a security"},
+    {"users", "KAFKA_LISTENER_NAME_SASL_HOST_PLAIN_SASL_JAAS_CONFIG=a", "error: KAFKA_LISTENER_NAME_SASL_HOST_PLAIN_SASL_JAAS_CONFIG is a security"},
+    {"an audience", "KAFKA_SASL_OAUTHBEARER_EXPECTED_AUDIENC=a", "error: KAFKA_SASL_OAUTHBEARER_EXPECTED_AUDIENC is a security"},
+  });
+  const std::string blank = "KAFKA_SSL_ENDPOINT_IDENTIFICATION_ALGORITHM= ";
+  CHECK(map_container(Role::kKafka, {&blank, 1}, MemoryHost()).broker->config.at("ssl.endpoint.identification.algorithm").value.empty());
+}
+
 TEST_CASE("container: a broker's data directory") {
   check_mapping(Role::kKafka, kWithZooKeeper, {
     {"mounted", "mount /bitnami", "log.dirs=/bitnami/kafka/data"},
@@ -270,7 +296,13 @@ TEST_CASE("container: ZooKeeper") {
      "sessionRequireClientSASLAuth=false"},
     {"security beside a mounted file", "/conf/zoo.cfg=dataDir=/d\nZOO_SESSION_REQUIRE_CLIENT_SASL_AUTH=true",
      "error: ZOO_SESSION_REQUIRE_CLIENT_SASL_AUTH has no effect"},
-    {"users without the switch", "ZOO_SERVER_USERS=u\nZOO_SERVER_PASSWORDS=p", "error: ZOO_SERVER_PASSWORDS is a security setting"},
+    {"users without the switch", "ZOO_SERVER_USERS=u\nZOO_SERVER_PASSWORDS=p", "error: ZOO_SERVER_USERS is set, but ZOO_ENABLE_AUTH is not"},
+    {"users beside anonymous logins", "ZOO_SERVER_USERS=u\nALLOW_ANONYMOUS_LOGIN=yes", "warning: ZOO_SERVER_USERS is set"},
+    {"users with the switch off", "ZOO_SERVER_USERS=u\nZOO_ENABLE_AUTH=no", "warning: Ignoring ZOO_SERVER_USERS: "},
+    {"stores without the switch", "ZOO_TLS_CLIENT_KEYSTORE_FILE=/k\nZOO_TLS_CLIENT_TRUSTSTORE_FILE=/t", "warning: Ignoring ZOO_TLS_CLIENT_KEYSTORE_FILE"},
+    {"a misspelled switch", "ZOO_ENABLE_AUHT=yes", "error: ZOO_ENABLE_AUHT is a security setting"},
+    {"a misspelled TLS port", "ZOOKEEPER_SECURE_CLIENT_PROT=2182", "error: ZOOKEEPER_SECURE_CLIENT_PROT is a security setting"},
+    {"quorum TLS beside a mounted file", "/conf/zoo.cfg=dataDir=/d\nZOO_TLS_QUORUM_ENABLE=yes", "error: ZOO_TLS_QUORUM_ENABLE has no effect"},
     {"Bitnami's TLS", "ZOO_TLS_CLIENT_ENABLE=true\nZOO_TLS_CLIENT_KEYSTORE_FILE=/k.jks\nZOO_TLS_CLIENT_KEYSTORE_PASSWORD=p",
      "secureClientPort=3181\nclientPort=2181\nssl.keyStore.location=/k.jks\nssl.keyStore.password=p\n!ssl.clientAuth"},
     {"only TLS", "ZOOKEEPER_SECURE_CLIENT_PORT=2182", "!clientPort\nlaunch client.uses.tls=true\nlaunch client.address=127.0.0.1:2182"},
@@ -297,6 +329,10 @@ TEST_CASE("container: ZooKeeper's data directories") {
     {"lost snapshots", "/data/version-2/log.500", "!snapshot.trust.empty"},
     {"two with data", "/data/version-2/log.1\n/bitnami/zookeeper/data/version-2/log.1", "error: Several directories"},
     {"chosen", "ZOO_DATA_DIR=/x\n/data/version-2/log.1", "dataDir=/x\ndataLogDir=/x"},
+    {"paths that do not exist", "ZOOKEEPER_DATA_DIR=/x\nZOOKEEPER_DATA_LOG_DIR=/y",
+     "dataDir=/var/lib/zookeeper/data\ndataLogDir=/var/lib/zookeeper/data\nwarning: Ignoring ZOOKEEPER_DATA_DIR and using /var/lib/zookeeper/data: /x is not on"},
+    {"one of them is mounted", "ZOOKEEPER_DATA_DIR=/x\nZOOKEEPER_DATA_LOG_DIR=/y\nmount /y", "dataDir=/y\ndataLogDir=/y\nwarning: Ignoring ZOOKEEPER_DATA_DIR"},
+    {"both are mounted", "ZOOKEEPER_DATA_DIR=/x\nZOOKEEPER_DATA_LOG_DIR=/y\nmount /x\nmount /y", "dataDir=/x\ndataLogDir=/y"},
     {"a name that Confluent ignores", "ZOOKEEPER_DATA_DIR=/x\nmount /var/lib/zookeeper", "dataDir=/var/lib/zookeeper/data\nwarning: Ignoring ZOOKEEPER_DATA_DIR"},
   });
 }

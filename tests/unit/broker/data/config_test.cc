@@ -416,6 +416,10 @@ TEST_CASE("environment variables set plugin and listener keys; unknown ones are 
         "KAFKA_SSL_TRUSTSTORE_FILENAME=t.jks", "KAFKA_ZOOKEEPER_PROTOCOL=SASL"}) {
     CHECK_MESSAGE(!ignored_variables({&variable, 1}), variable);
   }
+  const std::vector<std::string> leftovers{
+      "KAFKA_LISTENER_NAME_INSIDE=INSIDE", "KAFKA_LISTENER_NAME_A_SSL_KEY_CREDENTIALS=c",
+      "KAFKA_LISTENER_NAME_A_SSL_TRUSTSTORE_FILENAME=t", "KAFKA_LISTENER_NAME_A_SSL_TRUSTSTORE_LOCATION=/t"};
+  CHECK(ignored_variables(leftovers).value().size() == 3);
 }
 
 TEST_CASE("topic overrides: names, types, ranges, relations") {
