@@ -47,6 +47,7 @@ int print_plan(const Plan& plan) {
   for (const std::string& note : plan.notes) fmt::print(stderr, "note: {}\n", note);
   for (const std::string& warning : plan.warnings) fmt::print(stderr, "warning: {}\n", warning);
   for (const std::string& error : plan.errors) fmt::print(stderr, "error: {}\n", error);
+  fmt::print(stderr, "{}", plan.remedy);
   return plan.errors.empty() ? status : 1;
 }
 
@@ -54,6 +55,7 @@ int configure(const Plan& plan) {
   for (const std::string& note : plan.notes) print_message(log::Level::kInfo, note);
   for (const std::string& warning : plan.warnings) print_message(log::Level::kWarn, warning);
   for (const std::string& error : plan.errors) print_message(log::Level::kError, error);
+  fmt::print("{}", plan.remedy);
   if (!plan.errors.empty()) return 1;
   const auto written = write_plan(plan);
   return written ? 0 : print_failure(written.error());

@@ -1,8 +1,11 @@
 """Compose files in the styles of other Kafka and ZooKeeper images. Only the image names are kz's."""
 
+import pathlib
 import re
+import shutil
 
 import pytest
+import yaml
 
 import kzlib
 from kzlib.tools import console
@@ -94,6 +97,25 @@ def test_confluent_cluster_and_controlled_shutdown(engine, compose, client):
     assert "Controlled shutdown succeeded" in engine.docker("logs", project.name("kafka3")).stdout
     kzlib.wait_for("the new leader", lambda: kcat.partitions("greetings")[0]["leader"] == 2)
     kcat.check_round_trip("with two brokers")
+
+
+def test_the_printed_lines_turn_a_kraft_cluster_into_a_zookeeper_cluster(engine, compose, client, tmp_path):
+    file = pathlib.Path(shutil.copy(pathlib.Path(__file__).parent / "compose/kraft-cluster.yml", tmp_path))
+    project, kcat = compose(file).up(), client("localhost:29091")
+    assert engine.docker("wait", project.name("kafka1")).stdout == "1\n"
+    service, variables = map(yaml.safe_load, re.findall(r"(?:^  .*\n)+", project.logs("kafka1"), re.M))
+    services = yaml.safe_load(file.read_text())["services"]
+    for broker in services.values():
+        broker["environment"] |= variables
+    file.write_text(yaml.safe_dump({"services": services | service}))
+
+    project.up().wait_until_healthy(*services)
+    kcat.check_round_trip("read before")
+    assert len(kcat.partitions("greetings")[0]["replicas"]) == 3
+    kcat.produce("read after")
+    project.run("down", "--timeout", 1)
+    project.up().wait_until_healthy(*services)
+    assert kcat.consume() == "read after"
 
 
 def test_wurstmeister(compose, client):

@@ -11,6 +11,7 @@
 #include "core/config/environment.h"
 #include "core/config/internal_replication.h"
 #include "core/config/kafka_config.h"
+#include "core/config/kraft_config.h"
 #include "core/text/host_port.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
@@ -100,14 +101,74 @@ Settings read_broker_keys(Mapper& mapper) {
   return config;
 }
 
+std::string listener_name(std::string_view listener) { return upper(listener.substr(0, listener.find(':'))); }
+
+bool is_only_controller(const Settings& config) { return trim(value_of(config, "process.roles")) == "controller"; }
+
+// Turns a KRaft configuration into one for ZooKeeper mode.
+void remove_kraft_settings(Mapper& mapper, Settings& config) {
+  if (is_only_controller(config)) return mapper.reject("This service is only a KRaft controller. Remove it");
+  // A controller listener that stayed would accept clients, usually without authentication.
+  const std::vector<std::string> controllers = comma_list(upper(value_of(config, "controller.listener.names")));
+  for (const char* key : {"listeners", "advertised.listeners"}) {
+    std::vector<std::string> items = comma_list(value_of(config, key));
+    const auto is_controller = [&](const std::string& item) {
+      return std::ranges::count(controllers, listener_name(item)) != 0;
+    };
+    if (std::erase_if(items, is_controller) == 0) continue;
+    mapper.dismiss("the controller listener in " + config.at(key).source, "KAFKA_ENABLE_KRAFT is off");
+    config.at(key).value = join(items, ",");
+    if (items.empty()) config.erase(key);
+  }
+  std::erase_if(config, [&](const auto& entry) {
+    const auto& [key, setting] = entry;
+    const bool of_kraft = key == "process.roles" || key == "controller.listener.names" || key == "metadata.log.dir" ||
+                          key.starts_with("controller.quorum.");
+    if (of_kraft) mapper.dismiss(setting.source, "KAFKA_ENABLE_KRAFT is off");
+    return of_kraft;
+  });
+  if (const auto id = config.extract("node.id")) {
+    config.emplace("broker.id", id.mapped());
+    // With id generation, an id may not exceed reserved.broker.max.id.
+    set_default(config, "broker.id.generation.enable", "false", "derived from " + id.mapped().source);
+  }
+  if (trim(value_of(config, "authorizer.class.name")).ends_with(".StandardAuthorizer"))
+    config.at("authorizer.class.name").value = config::kAclAuthorizer;
+}
+
+// Rejects a node of a KRaft cluster, with the lines that turn its compose file into a cluster with ZooKeeper.
+void check_single_node(Mapper& mapper, const Settings& config) {
+  config::ServerProperties properties;
+  for (const auto& [key, setting] : config) properties.values[key] = setting.value;
+  const auto node = config::translate_kraft_config(properties);
+  if (node || !node.error().message.ends_with(config::kSeveralNodesRemedy)) return;  // the start reports other problems
+  const std::string& key = node.error().key;
+  mapper.reject("{}={} ({}): kz runs a KRaft configuration only as a single node that is broker and controller", key,
+                value_of(config, key), config.at(key).source);
+  const std::string voters = value_of(config, "controller.quorum.voters");
+  const bool on_host = voters.contains(',') && (voters.contains("@localhost:") || voters.contains("@127.0.0.1:"));
+  const char* address = on_host ? "localhost:2181" : "zookeeper:2181";
+  std::string& text = mapper.plan.remedy;
+  text =
+      "To run the brokers with ZooKeeper, add this service to the compose file, on the brokers' network:\n"
+      "  zookeeper:\n"
+      "    image: kz-zookeeper\n";
+  if (on_host) text += "    network_mode: host\n";
+  // A broker rejects its old data if ZooKeeper has lost the cluster id.
+  if (std::ranges::any_of(comma_list(value_of(config, "log.dirs") + "," + value_of(config, "log.dir")),
+                          [&](const std::string& directory) { return mapper.host.is_mounted(directory); })) {
+    text += "    volumes: [\"./zookeeper-data:/data\"]\n";
+  }
+  text += "Set these variables for each broker:\n      KAFKA_ENABLE_KRAFT: \"no\"\n";
+  text += mapper.host.exists(kBitnamiFile) ? fmt::format("Add zookeeper.connect={} to {}.\n", address, kBitnamiFile)
+                                           : fmt::format("      KAFKA_ZOOKEEPER_CONNECT: {}\n", address);
+  text += "Remove each service that is only a controller. The new cluster cannot use data that KRaft wrote.\n";
+}
+
 // Returns whether the configuration is KRaft-style.
 bool choose_mode(Mapper& mapper, Settings& config, const std::string& default_zookeeper) {
   const std::optional<bool> wants_kraft = mapper.take_flag({"KAFKA_ENABLE_KRAFT"});
-  if (!wants_kraft.value_or(true) && config.contains("zookeeper.connect")) {
-    for (const char* key : {"process.roles", "controller.listener.names", "controller.quorum.voters"}) {
-      if (const auto node = config.extract(key)) mapper.dismiss(node.mapped().source, "KAFKA_ENABLE_KRAFT is off");
-    }
-  }
+  if (!wants_kraft.value_or(true) && config.contains("zookeeper.connect")) remove_kraft_settings(mapper, config);
   if (!value_of(config, "process.roles").empty()) {
     if (const auto node = config.extract("zookeeper.connect")) {
       mapper.warn("Ignoring {}, because {} selects a KRaft-style single node", node.mapped().source,
@@ -128,8 +189,6 @@ bool choose_mode(Mapper& mapper, Settings& config, const std::string& default_zo
   config["process.roles"] = {"broker,controller", kDefaultSource};
   return true;
 }
-
-std::string listener_name(std::string_view listener) { return upper(listener.substr(0, listener.find(':'))); }
 
 bool has_listener(const Settings& config, const std::string& key, const std::string& name) {
   return std::ranges::any_of(comma_list(value_of(config, key)),
@@ -327,6 +386,7 @@ ServerPlan map_broker(Mapper& mapper, const std::string& default_zookeeper) {
   if (single_node) set_default(config, "group.initial.rebalance.delay.ms", "0");
   if (!single_node) choose_zookeeper_wait(mapper, config);
   choose_broker_directory(mapper, config);
+  if (kraft) check_single_node(mapper, config);
   map_cluster_id(mapper, broker, kraft);
   if (const auto listeners = open_listeners(config)) {
     map_broker_security(mapper, broker, *listeners);

@@ -47,6 +47,7 @@ struct Plan {
   std::map<std::string, std::string> files;  // further files to write, by path; they contain secrets
   std::vector<std::string> notes, warnings;
   std::vector<std::string> errors;  // if there is one, nothing may be started
+  std::string remedy;               // lines to copy into a compose file, printed after the errors
 };
 
 // Returns a properties file that parse_properties() reads back exactly, if the settings are UTF-8.

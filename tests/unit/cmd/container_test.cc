@@ -44,6 +44,7 @@ std::string plan_facts(const Plan& plan) {
   for (const std::string& text : plan.notes) out += "note: " + text + "\n";
   for (const std::string& text : plan.warnings) out += "warning: " + text + "\n";
   for (const std::string& text : plan.errors) out += "error: " + text + "\n";
+  for (const std::string& line : split_list(plan.remedy, "\n")) out += "remedy: " + line + "\n";
   return out;
 }
 
@@ -188,6 +189,20 @@ TEST_CASE("container: KRaft-style configuration and Debezium") {
     {"Debezium", "ZOOKEEPER_CONNECT=zk\nBROKER_ID=2\nADVERTISED_HOST_NAME=h\nCREATE_TOPICS=t:1:1\nLOG_LEVEL=WARN",
      "zookeeper.connect=zk\nbroker.id=2\nadvertised.listeners=PLAINTEXT://h:9092\nlaunch topic.t=1:1\nlaunch log.levels=WARN"},
     {"--link", "ZOOKEEPER_PORT_2181_TCP=tcp://10.0.0.2:2181", "zookeeper.connect=10.0.0.2:2181"},
+  });
+}
+
+TEST_CASE("container: a KRaft cluster is told how to use ZooKeeper") {
+  check_mapping(Role::kKafka, "KAFKA_NODE_ID=3001\nKAFKA_CONTROLLER_LISTENER_NAMES=CTRL\nKAFKA_LISTENERS=PLAINTEXT://:9092,CTRL://:9093", {
+    {"several voters", "KAFKA_PROCESS_ROLES=broker,controller\nKAFKA_CONTROLLER_QUORUM_VOTERS=3001@a:9093,2@b:9093",
+     "error: controller.quorum.voters=3001@a:9093,2@b:9093 (KAFKA_CONTROLLER_QUORUM_VOTERS)\nremedy: KAFKA_ZOOKEEPER_CONNECT: zookeeper:2181\n!remedy: volumes"},
+    {"a volume on the host's network", "KAFKA_PROCESS_ROLES=broker\nKAFKA_CONTROLLER_QUORUM_VOTERS=1@localhost:1,2@localhost:2\nmount /bitnami",
+     "error: process.roles\nremedy: network_mode: host\nremedy: volumes\nremedy: KAFKA_ZOOKEEPER_CONNECT: localhost:2181"},
+    {"Bitnami's file", "/bitnami/kafka/config/server.properties=process.roles=broker", "error: process.roles\nremedy: Add zookeeper.connect"},
+    {"the remedy", "KAFKA_PROCESS_ROLES=broker,controller\nKAFKA_CONTROLLER_QUORUM_VOTERS=3001@a:9093,2@b:9093\nKAFKA_ENABLE_KRAFT=no\n"
+     "KAFKA_ZOOKEEPER_CONNECT=zk\nKAFKA_ADVERTISED_LISTENERS=CTRL://a:9093\nKAFKA_AUTHORIZER_CLASS_NAME=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+     "broker.id=3001\nlisteners=PLAINTEXT://:9092\n!advertised\n!controller.\nauthorizer.class.name=kafka.security.authorizer.AclAuthorizer"},
+    {"a controller that stayed", "KAFKA_PROCESS_ROLES=controller\nKAFKA_ENABLE_KRAFT=no\nKAFKA_ZOOKEEPER_CONNECT=zk", "error: This service is only a KRaft controller"},
   });
 }
 
