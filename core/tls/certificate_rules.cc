@@ -57,7 +57,8 @@ bool apply_java_usage_rules(bool accepted, X509_STORE_CTX* chain, bool rsa_key_e
 
 const char* verify_error_text(long code) {
   if (code != X509_V_ERR_CA_MD_TOO_WEAK) return X509_verify_cert_error_string(code);
-  return "a certificate in the chain is signed with SHA-1 or MD5, which can be forged; have it reissued with SHA-256";
+  return "a certificate in the chain is signed with SHA-1 or MD5, which can be forged; have it reissued with SHA-256, "
+         "or set KZ_TLS_ALLOW_SHA1=true to accept SHA-1 in a test environment";
 }
 
 bool certificate_names_host(X509* certificate, const std::string& host, CommonNameRule rule) {

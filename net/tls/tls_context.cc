@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cerrno>
+#include <cstdlib>
 #include <cstring>
 
 #include "core/base/guarded.h"
@@ -109,6 +110,34 @@ struct ClientKeys {
 
 log::Logger key_store_logger() { return log::Logger("org.apache.kafka.common.security.ssl.SslFactory"); }
 
+// The test certificates of several client libraries are signed with SHA-1.
+bool allows_sha1() {
+  static const bool allowed = [] {
+    const char* const value = std::getenv("KZ_TLS_ALLOW_SHA1");
+    if (value == nullptr || std::string_view(value) != "true") return false;
+    key_store_logger().warn("KZ_TLS_ALLOW_SHA1=true: accepting certificates signed with SHA-1, which can be forged");
+    return true;
+  }();
+  return allowed;
+}
+
+// Exempts SHA-1 in this side's own certificates. A lower security level would also allow MD5 and short keys.
+void allow_own_sha1_certificates(SSL_CTX* context) {
+  static const auto standard = SSL_CTX_get_security_callback(context);
+  SSL_CTX_set_security_callback(context, [](const SSL* ssl, const SSL_CTX* of, int operation, int bits, int nid,
+                                            void* other, void* data) {
+    return operation == SSL_SECOP_CA_MD && nid == NID_sha1 ? 1 : standard(ssl, of, operation, bits, nid, other, data);
+  });
+}
+
+// Whether the verification has failed because the current certificate of a peer's chain is signed with SHA-1.
+bool is_sha1_error(X509_STORE_CTX* chain) {
+  int digest = NID_undef;
+  return X509_STORE_CTX_get_error(chain) == X509_V_ERR_CA_MD_TOO_WEAK &&
+         X509_get_signature_info(X509_STORE_CTX_get_current_cert(chain), &digest, nullptr, nullptr, nullptr) == 1 &&
+         digest == NID_sha1;
+}
+
 // The ex_data index of a client's candidate keys. The SSL_CTX owns them because connections may outlive the TlsContext.
 int client_keys_slot() {
   static const int slot = SSL_CTX_get_ex_new_index(
@@ -175,6 +204,7 @@ TlsContext::TlsContext(tls::Settings settings, TlsSide side)
   SSL_CTX_set_options(context_, SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE);
   // Match Java's minimum key and signature strength. Debian's default is stricter.
   SSL_CTX_set_security_level(context_, 1);
+  if (allows_sha1()) allow_own_sha1_certificates(context_);
   SSL_CTX_set_dh_auto(context_, 1);  // for TLS_DHE_* suites, if they are listed
   // Disable session resumption, so that every connection presents its certificate.
   SSL_CTX_set_session_cache_mode(context_, SSL_SESS_CACHE_OFF);
@@ -310,6 +340,10 @@ void TlsContext::set_jvm_defaults(tls::JvmDefaults defaults) {
 
 int TlsContext::verify(int accepted, X509_STORE_CTX* chain) {
   const auto* const ssl = static_cast<SSL*>(X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx()));
+  if (accepted != 1 && allows_sha1() && is_sha1_error(chain)) {
+    X509_STORE_CTX_set_error(chain, X509_V_OK);
+    accepted = 1;
+  }
   const SSL_CIPHER* const cipher = SSL_is_server(ssl) ? nullptr : SSL_get_pending_cipher(ssl);
   return tls::apply_java_usage_rules(accepted == 1, chain, cipher && SSL_CIPHER_get_kx_nid(cipher) == NID_kx_rsa);
 }

@@ -250,6 +250,70 @@ def test_obsolete_cryptography_is_reported_with_a_fix(kz, tmp_path, authority):
     assert "Obsolete key encryption" in problem(tmp_path / "des.pem")
 
 
+def test_one_variable_allows_sha1_certificates_and_nothing_else(kz, tmp_path, zookeeper):
+    def openssl(*args):
+        return run("openssl", *args, cwd=tmp_path, check=0).stdout
+
+    # Two authorities with the same name. RSA, because there is no ECDSA with MD5.
+    for name in "ca", "forger":
+        openssl(
+            "req", "-x509", "-newkey", "rsa:1024", "-nodes", "-subj", "/CN=ca", "-keyout", name, "-out", name + ".crt"
+        )
+    openssl(
+        "req",
+        "-newkey",
+        "ec",
+        "-pkeyopt",
+        "group:P-256",
+        "-nodes",
+        "-subj",
+        "/CN=localhost",
+        "-keyout",
+        "key",
+        "-out",
+        "csr",
+    )
+    for issuer, digest in ("ca", "sha256"), ("ca", "sha1"), ("ca", "md5"), ("forger", "sha1"):
+        certificate = openssl("x509", "-req", "-in", "csr", "-CA", issuer + ".crt", "-CAkey", issuer, "-" + digest)
+        (tmp_path / f"{issuer}-{digest}.pem").write_text((tmp_path / "key").read_text() + certificate)
+
+    def stores(name):
+        return (
+            f"ssl.keystore.type=PEM\nssl.keystore.location={tmp_path}/{name}.pem\n"
+            f"ssl.truststore.type=PEM\nssl.truststore.location={tmp_path}/ca.crt\n"
+        )
+
+    def accepts(name):
+        # In TLS 1.2, the handshake fails if the server rejects the client's certificate.
+        return 0 == run(
+            "openssl", "s_client", "-connect", f"localhost:{secure}", "-tls1_2", "-cipher", "DEFAULT:@SECLEVEL=0",
+            "-cert", tmp_path / f"{name}.pem",
+        ).returncode  # fmt: skip
+
+    port, secure, allow = kzlib.free_port(), kzlib.free_port(), {"KZ_TLS_ALLOW_SHA1": "true"}
+    common = f"listeners=PLAINTEXT://localhost:{port},SSL://localhost:{secure}\nssl.client.auth=required\n"
+    with running_broker(kz, broker_file(tmp_path, zookeeper, port, common + stores("ca-sha256"))):
+        assert accepts("ca-sha256") and not accepts("ca-sha1")
+    (tmp_path / "broker.log").unlink()
+    file = broker_file(tmp_path, zookeeper, port, common + stores("ca-sha1"))
+    assert "KZ_TLS_ALLOW_SHA1=true" in run(kz, "kafka-server-start", file, check=1).stderr
+    with running_broker(kz, file, allow) as broker:
+        assert [accepts(name) for name in ("ca-sha1", "ca-md5", "forger-sha1")] == [True, False, False]
+        assert "accepting certificates signed with SHA-1" in broker.output()
+        (tmp_path / "client").write_text("security.protocol=SSL\n" + stores("ca-sha1"))
+        run(
+            kz,
+            "topics",
+            "-b",
+            f"localhost:{secure}",
+            "--command-config",
+            tmp_path / "client",
+            "--list",
+            env=allow,
+            check=0,
+        )
+
+
 def test_container_variables_secure_a_broker(kz, tmp_path, zookeeper):
     port, secure = kzlib.free_port(), kzlib.free_port()
     env = {
