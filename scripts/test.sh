@@ -107,9 +107,9 @@ case ${1:?which suite?} in
     ;;
   tsan)
     step ThreadSanitizer
-    build tsan kz kz_test_net kz_test_storage kz_test_server
+    build tsan kz kz_test_base kz_test_net kz_test_storage kz_test_server
     export TSAN_OPTIONS="suppressions=$PWD/tests/tools/tsan.supp exitcode=66 halt_on_error=1"
-    ctest --test-dir build/tsan --output-on-failure -j "$JOBS" --timeout 900 -R 'unit_(net|storage|server)$'
+    ctest --test-dir build/tsan --output-on-failure -j "$JOBS" --timeout 900 -R 'unit_(base|net|storage|server)$'
     KZ_SANITIZER=tsan pytest_parallel build/tsan/kz tests/e2e/test_{kcat,robustness,faults_under_load,blocked_disk}.py
     ;;
   release)

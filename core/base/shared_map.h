@@ -9,6 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/sole_owner.h"
+
 namespace kz {
 
 template <class K, class V>
@@ -117,7 +119,7 @@ class SharedMap {
   }
   // Returns the leaf for modification, copying it first if it is shared.
   static Leaf& unshare(std::shared_ptr<Leaf>& leaf) {
-    if (leaf.use_count() > 1) leaf = std::make_shared<Leaf>(*leaf);
+    if (!is_sole_owner(leaf)) leaf = std::make_shared<Leaf>(*leaf);
     return *leaf;
   }
 

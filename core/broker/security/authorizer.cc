@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/sole_owner.h"
 #include "core/kafka/api.h"
 #include "core/text/text.h"
 
@@ -182,7 +183,7 @@ AclSet Authorizer::acls(const AclResource& resource) const {
 void Authorizer::set(const AclResource& resource, AclSet acls) {
   table_.with([&](std::shared_ptr<const Table>& current) {
     // Copy on write. Without concurrent readers, as during the initial load, the table is modified in place.
-    auto next = current.use_count() == 1 ? std::const_pointer_cast<Table>(current) : std::make_shared<Table>(*current);
+    auto next = is_sole_owner(current) ? std::const_pointer_cast<Table>(current) : std::make_shared<Table>(*current);
     AclsOfType& own = (*next)[index_of(resource.type)];
     ByName& names = resource.pattern == PatternType::kPrefixed ? own.prefixed : own.literal;
     if (acls.empty()) {

@@ -3,8 +3,10 @@
 
 #include <doctest/doctest.h>
 
+#include <atomic>
 #include <map>
 #include <string>
+#include <thread>
 
 #include "core/base/rng.h"
 
@@ -49,4 +51,22 @@ TEST_CASE("SharedMap matches std::map under random insertions, replacements and 
   for (const auto& [key, value] : expected) REQUIRE(map.erase(key));
   CHECK(map.empty());
   CHECK(map.begin() == map.end());
+}
+
+// Only ThreadSanitizer can fail this test. The flag is relaxed, so that nothing but the map orders the two threads.
+TEST_CASE("SharedMap modifies a leaf in place only after the reads of its last other owner") {
+  SharedMap<int, int> map;
+  map.insert_or_assign(1, 10);
+  std::atomic<bool> released = false;
+  int seen = 0;
+  std::thread reader([&, copy = map]() mutable {
+    seen = *copy.find(1);
+    copy = {};
+    released.store(true, std::memory_order_relaxed);
+  });
+  while (!released.load(std::memory_order_relaxed)) std::this_thread::yield();
+  map.insert_or_assign(1, 20);
+  reader.join();
+  CHECK(seen == 10);
+  CHECK(*map.find(1) == 20);
 }
