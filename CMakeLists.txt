@@ -88,6 +88,11 @@ else()
   # Checks the annotations of core/base/mutex.h. The second option adds the lock order.
   target_compile_options(kz_options INTERFACE -Wthread-safety -Wthread-safety-beta)
 endif()
+if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+  # Behave as on x86-64, where the fuzzers and most tests run. By default, char is unsigned on arm64, and a * b + c is
+  # rounded once instead of twice.
+  target_compile_options(kz_options INTERFACE -fsigned-char -ffp-contract=off)
+endif()
 if(KZ_SANITIZE)
   target_compile_options(kz_options INTERFACE -fsanitize=${KZ_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
   target_link_options(kz_options INTERFACE -fsanitize=${KZ_SANITIZE})
