@@ -3,7 +3,6 @@
 // Each topic has one partition. There are no indexes, configuration or recovery.
 // Usage: kz_null_broker PORT DIRECTORY. Stop it with SIGTERM.
 #include <fcntl.h>
-#include <nmmintrin.h>
 #include <poll.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
@@ -20,6 +19,7 @@
 #include <string>
 #include <vector>
 
+#include "core/bytes/checksum.h"
 #include "core/bytes/reader.h"
 #include "core/bytes/writer.h"
 #include "net/socket.h"
@@ -48,17 +48,21 @@ struct Connection {
   Clock::time_point until;
 };
 
+#if defined(__x86_64__)
 __attribute__((target("sse4.2"))) uint32_t plain_crc32c(const std::byte* p, size_t n) {
   uint64_t x = ~0u;
   for (; n >= 8; n -= 8, p += 8) {
     uint64_t word;
     std::memcpy(&word, p, 8);
-    x = _mm_crc32_u64(x, word);
+    x = __builtin_ia32_crc32di(x, word);
   }
   auto c = static_cast<uint32_t>(x);
-  for (; n > 0; --n, ++p) c = _mm_crc32_u8(c, static_cast<uint8_t>(*p));
+  for (; n > 0; --n, ++p) c = __builtin_ia32_crc32qi(c, static_cast<uint8_t>(*p));
   return ~c;
 }
+#else
+uint32_t plain_crc32c(const std::byte* p, size_t n) { return crc32c({p, n}); }
+#endif
 
 class NullBroker {
  public:

@@ -6,6 +6,7 @@ import http.client
 import os
 import pathlib
 import re
+import resource
 import signal
 import socket
 import time
@@ -225,7 +226,7 @@ def test_broker_and_process_metrics(monitored):
         )
     fds = len(list(pathlib.Path(f"/proc/{monitored.process.pid}/fd").iterdir()))
     assert abs(p("process_open_fds") - fds) < 20
-    rss = int(pathlib.Path(f"/proc/{monitored.process.pid}/statm").read_text().split()[1]) * 4096
+    rss = int(pathlib.Path(f"/proc/{monitored.process.pid}/statm").read_text().split()[1]) * resource.getpagesize()
     assert 0.5 < p("process_resident_memory_bytes") / rss < 2
     assert p("process_cpu_seconds_total") > 0
     zookeeper = scrape(monitored.zookeeper_metrics)
