@@ -11,6 +11,7 @@ import pytest
 
 import kzlib
 from kzlib.security import certs
+from kzlib.zookeeper import zklib
 
 PATH = "/kz-bin:/usr/sbin:/usr/bin"
 CONFLUENT = "/etc/confluent/docker"
@@ -608,3 +609,20 @@ def test_cub_and_dub(kz, dev, tmp_path):
         assert status("cub", "control-center-ready", "127.0.0.1", port, 0) == 1
     finally:
         web.stop()
+
+
+def test_brokers_that_start_together_store_the_same_scram_user(kz, tmp_path):
+    """`kz container` stores users with the same code as `kz configs --zookeeper`."""
+    server = zklib.ZkServer(kz, tmp_path).start()
+    try:
+        server.process.kill(signal.SIGSTOP)
+        command = [kz, "configs", "--zookeeper", server.address, "--alter", "--user", "alice"]
+        command += ["--add-config", "SCRAM-SHA-512=[password=secret]"]
+        tools = [kzlib.Process(command, tmp_path / f"tool-{number}.log") for number in range(6)]
+        connections = ["ss", "--no-header", "--tcp", f"dport = :{server.port}"]
+        kzlib.wait_for("all tools to connect", lambda: len(kzlib.run(*connections).stdout.splitlines()) >= len(tools))
+        server.process.kill(signal.SIGCONT)
+        assert [tool.output() for tool in tools if tool.wait_for_exit() != 0] == []
+    finally:
+        server.process.kill(signal.SIGCONT)
+        server.stop()

@@ -129,8 +129,9 @@ KeeperCode Znodes::set(const std::string& path, const std::string& data, int32_t
 }
 
 KeeperCode Znodes::set_or_create(const std::string& path, const std::string& data) {
-  const KeeperCode code = set(path, data);
-  return code == KeeperCode::kNoNode ? create(path, data) : code;
+  KeeperCode code = set(path, data);
+  if (code == KeeperCode::kNoNode) code = create(path, data);
+  return code == KeeperCode::kNodeExists ? set(path, data) : code;  // another client has just created it
 }
 
 KeeperCode Znodes::remove(const std::string& path, int32_t version) {
