@@ -162,6 +162,8 @@ def test_broker_connects_to_zookeeper_over_tls(kz, ca, which, request, tmp_path)
             env={"KAFKA_OPTS": client_flags(ca)}, check=0,
         )  # fmt: skip
         assert p.stdout == "t\n"
+        p = run(kz, "status", "--bootstrap-server", f"127.0.0.1:{port}", env={"KAFKA_OPTS": client_flags(ca)})
+        assert [f"localhost:{server.secure}", "standalone"] in map(str.split, p.stdout.splitlines())
         assert "zookeeper.ssl" not in broker.output()
     finally:
         broker.stop()

@@ -4,6 +4,9 @@
 #include <set>
 #include <utility>
 
+#include "cmd/cli/command.h"
+#include "cmd/environment/system_properties.h"
+#include "cmd/environment/zk_tls.h"
 #include "cmd/process/four_letter_client.h"
 #include "core/admin/diagnosis.h"
 #include "core/client/zk/zk_client.h"
@@ -24,19 +27,27 @@ std::vector<std::string> endpoints_of(const client::ZkConnectString::Host& serve
   return out;
 }
 
+net::TlsConfig tool_zookeeper_tls() {
+  const auto system = load_system_properties(Launcher::kKafkaTool);
+  const auto tls = system ? zk_client_tls(*system) : std::unexpected(system.error());
+  if (!tls) hint("querying ZooKeeper without TLS: " + tls.error());
+  return tls.value_or(net::TlsConfig{});
+}
+
 }  // namespace
 
 std::vector<admin::ZooKeeperHealth> query_zookeeper_modes(const std::string& connect) {
   std::vector<admin::ZooKeeperHealth> out;
   const auto ensemble = client::parse_zk_connect(connect);
   if (!ensemble) return out;
+  const net::TlsConfig tls = tool_zookeeper_tls();
   std::set<std::string> seen;
   for (const auto& server : ensemble->hosts) {
     const std::vector<std::string> endpoints = endpoints_of(server);
     if (std::ranges::any_of(endpoints, [&](const std::string& e) { return seen.contains(e); })) continue;  // an alias
     seen.insert(endpoints.begin(), endpoints.end());
     admin::ZooKeeperHealth health{host_port_text(server.host, server.port), {}};
-    const auto response = send_four_letter_word(server.host, server.port, "srvr", {}, kSrvrTimeoutMs);
+    const auto response = send_four_letter_word(server.host, server.port, "srvr", tls, kSrvrTimeoutMs);
     constexpr std::string_view kMode = "Mode: ";
     const size_t at = response ? response->find(kMode) : std::string::npos;
     if (at != std::string::npos) {

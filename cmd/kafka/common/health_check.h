@@ -19,7 +19,7 @@ inline constexpr Option kStalledAfterOption{.name = "stalled-after",
 // The value of --stalled-after, or its default.
 std::chrono::seconds stalled_after(const Parsed& options);
 
-// Sends the four-letter word `srvr` to each server in a zookeeper.connect value.
+// Sends the four-letter word `srvr` to each server in a zookeeper.connect value, with the TLS settings in KAFKA_OPTS.
 std::vector<admin::ZooKeeperHealth> query_zookeeper_modes(const std::string& connect);
 
 // Runs admin::find_usable_cluster() and then sets the timeout for health queries.
