@@ -1,5 +1,5 @@
-"""The broker's /metrics, /live and /ready endpoints. The tests scrape them as Prometheus would and compare the values
-with what clients did."""
+"""The broker's /metrics, /live, /ready and /caught-up endpoints. The tests scrape them as Prometheus would and compare
+the values with what clients did."""
 
 import contextlib
 import http.client
@@ -16,7 +16,7 @@ import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
 import kzlib
-from kzlib.kafka import kafkawire
+from kzlib.kafka import kafkawire, reassignments
 from kzlib.kafka.cluster import Cluster
 from kzlib.zookeeper import zklib
 
@@ -239,7 +239,8 @@ def test_paths_and_methods(monitored):
     assert get(monitored.metrics, "/ready") == (200, "ready\n")
     assert get(monitored.metrics, "/metrics?x=1")[0] == 200
     for path in ("/", "/metric", "/metrics/", "/ready/x", "/%00"):
-        assert get(monitored.metrics, path) == (404, "Not found. The endpoints are /metrics, /live and /ready.\n"), path
+        status, text = get(monitored.metrics, path)
+        assert (status, text) == (404, "Not found. The endpoints are /metrics, /live, /ready and /caught-up.\n"), path
     for method in ("POST", "PUT", "DELETE", "PATCH"):
         assert get(monitored.metrics, "/metrics", method)[0] == 405, method
     assert get(monitored.metrics, "/metrics", "HEAD") == (200, "")
@@ -447,3 +448,45 @@ def test_metrics_add_up_across_brokers(kz, tmp_path):
         assert total("kafka_server_replicamanager_isrshrinks_total") >= shrinks
     finally:
         cluster.close()
+
+
+def test_caught_up_waits_for_the_isr_only_after_a_start(kz, tmp_path):
+    ports = {}
+
+    def extra(broker):
+        ports[broker.id] = kzlib.free_port()
+        return f"kz.metrics.port={ports[broker.id]}\nzookeeper.session.timeout.ms=300000\n"
+
+    with contextlib.closing(Cluster(kz, tmp_path, extra_of=extra)) as cluster:
+        controller = reassignments.controller_of(cluster)
+        leader, follower = (broker for broker in cluster.brokers if broker.id != controller)
+
+        def wait_for_response(path, *wanted):
+            kzlib.wait_for(f"{wanted} from {path}", lambda: get(ports[follower.id], path) == wanted)
+
+        for topic, replicas in ("copied", f"{leader.id}:{follower.id}"), ("moved", leader.id):
+            cluster.tool("topics", "--create", "--topic", topic, "--replica-assignment", replicas, check=0)
+            cluster.wait_in_sync(topic)
+
+        # A partition without a leader does not keep the broker from being ready.
+        follower.stop()
+        leader.stop()
+        follower.start()
+        wait_for_response("/caught-up", 200, "ready\n")
+
+        follower.stop()
+        leader.start()
+        cluster.wait_everywhere("a leader", "copied", lambda found: found[0][0] == leader.id)
+        reassignments.pause(leader)
+        follower.start()
+        wait_for_response("/ready", 200, "ready\n")
+        behind = "not ready: 1 of its partitions are not in sync yet, such as copied-0\n"
+        assert get(ports[follower.id], "/caught-up") == (503, behind)
+        reassignments.resume(leader)
+        wait_for_response("/caught-up", 200, "ready\n")
+
+        reassignments.pause(leader)
+        reassignments.reassign(cluster, "moved", p0=[leader.id, follower.id])
+        adding = (leader.id, [leader.id, follower.id], [leader.id])
+        kzlib.wait_for("the new replica", lambda: cluster.partitions("moved", follower)[0] == adding)
+        assert get(ports[follower.id], "/caught-up") == (200, "ready\n")

@@ -132,9 +132,10 @@ class MetricsServer::Impl {
 
   net::HttpResponse handle(const net::HttpRequest& request) {
     if (request.path == "/live") return live();
-    if (request.path == "/ready") return ready();
+    if (request.path == "/ready") return readiness_response(readiness_problems());
+    if (request.path == "/caught-up") return caught_up();
     if (request.path != "/metrics")
-      return {404, kPlainText, "Not found. The endpoints are /metrics, /live and /ready.\n"};
+      return {404, kPlainText, "Not found. The endpoints are /metrics, /live, /ready and /caught-up.\n"};
     net::HttpResponse out{200, kMetricsText, "", {}};
     out.pieces = [this, metrics = std::make_shared<Metrics>()](std::string& text) { return write(*metrics, text); };
     return out;
@@ -157,7 +158,7 @@ class MetricsServer::Impl {
     return {503, kPlainText, fmt::format("{}\n", fmt::join(stuck_, "\n"))};
   }
 
-  net::HttpResponse ready() {
+  std::vector<std::string> readiness_problems() const {
     std::vector<std::string> missing;
     if (!missing_.empty()) {
       missing.push_back(missing_);
@@ -165,6 +166,19 @@ class MetricsServer::Impl {
       missing = broker::readiness_problems(parts_->broker, parts_->member);
     }
     missing.insert(missing.end(), stuck_.begin(), stuck_.end());
+    return missing;
+  }
+
+  // Checks the ISRs only until the broker has caught up. Otherwise a reassignment, which adds replicas that are not in
+  // sync, could take all brokers out of a load balancer.
+  net::HttpResponse caught_up() {
+    std::vector<std::string> missing = readiness_problems();
+    if (missing.empty() && parts_ && !caught_up_) missing = broker::catch_up_problems(parts_->broker);
+    caught_up_ = missing.empty();
+    return readiness_response(missing);
+  }
+
+  static net::HttpResponse readiness_response(const std::vector<std::string>& missing) {
     if (missing.empty()) return {200, kPlainText, "ready\n"};
     std::string text;
     for (const std::string& line : missing) text += "not ready: " + line + "\n";
@@ -229,6 +243,7 @@ class MetricsServer::Impl {
   LivenessProbe probe_;
   TimerId probe_timer_ = 0;
   std::vector<std::string> stuck_;  // one line for each stuck thread
+  bool caught_up_ = false;          // the last response of /caught-up
   std::optional<IdleRatio> idle_;
   broker::RecentRequests recent_;
 };

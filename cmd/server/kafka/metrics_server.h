@@ -1,7 +1,8 @@
 // MetricsServer: the broker's HTTP endpoints on kz.metrics.port.
-//   /metrics  metrics in the Prometheus format
-//   /live     200, or 503 if an essential thread is stuck and the broker should be restarted
-//   /ready    200 if the broker is registered and all its partitions are loaded, otherwise 503 with the reasons
+//   /metrics    metrics in the Prometheus format
+//   /live       200, or 503 if an essential thread is stuck and the broker should be restarted
+//   /ready      200 if the broker is registered and all its partitions are loaded, otherwise 503 with the reasons
+//   /caught-up  like /ready, but after any 503 the broker must also have joined the ISRs of its partitions
 // The server runs from startup to exit on its own thread, so scrapes never delay clients.
 // Thread rule: the thread that starts and stops the broker.
 #pragma once

@@ -45,4 +45,18 @@ std::vector<std::string> readiness_problems(const Broker& broker, const ClusterM
   return out;
 }
 
+std::vector<std::string> catch_up_problems(const Broker& broker) {
+  const MetadataImagePtr image = broker.image();
+  ProblemPartitions behind;
+  for (const auto& [name, topic] : image->topics()) {
+    for (const auto& [number, p] : topic->partitions) {
+      if (std::ranges::count(p.replicas, broker.id()) == 0 || !image->alive(p.leader)) continue;
+      if (std::ranges::count(p.isr, broker.id()) == 0) behind.add(name, number);
+    }
+  }
+  std::vector<std::string> out;
+  behind.report("are not in sync yet", out);
+  return out;
+}
+
 }  // namespace kz::broker

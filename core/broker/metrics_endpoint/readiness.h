@@ -12,4 +12,8 @@ namespace kz::broker {
 // broker has joined the cluster.
 std::vector<std::string> readiness_problems(const Broker& broker, const ClusterMember& member);
 
+// Returns a line if the broker is missing from the ISR of a partition that has a live leader, or an empty list. This is
+// the rule of admin::evaluate_recovery(), applied to the broker's own metadata. Callable from any thread.
+std::vector<std::string> catch_up_problems(const Broker& broker);
+
 }  // namespace kz::broker
