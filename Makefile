@@ -7,13 +7,13 @@ TIME ?= 60
 JOBS ?= $(shell scripts/jobs.sh)
 export JOBS := $(JOBS)
 SUITES ?= lint test test-sim test-ui interop test-apps model tidy asan tsan fuzz-short soak-short test-release test-packages \
-          test-deploy test-images test-builds
+          test-deploy test-images test-kubernetes test-builds
 
 .DEFAULT_GOAL := build
 .NOTPARALLEL:
 .PHONY: build install uninstall release demo run test test-all test-status test-sim test-ui interop test-apps lint tidy sanitize asan tsan \
-        test-release test-packages test-builds test-deploy image test-images unit sim sim-coverage model soak soak-overload soak-short fuzz fuzz-short \
-        bench golden docs fmt clean help dev
+        test-release test-packages test-builds test-deploy image test-images test-kubernetes unit sim sim-coverage model soak soak-overload soak-short \
+        fuzz fuzz-short bench golden docs fmt clean help dev
 
 build: ## Build build/kz with full optimization; installs no packages
 	@scripts/build.sh release kz
@@ -80,6 +80,9 @@ test-deploy: packages-deploy ## Test `kz deploy` on hosts with systemd and sshd,
 
 test-images: packages-containers release ## Test the container images with compose files and Testcontainers
 	@scripts/test.sh images
+
+test-kubernetes: packages-kubernetes release ## Test the Helm chart on a Kubernetes control plane and kubelet, under load
+	@scripts/test.sh kubernetes
 
 test-builds: packages-test ## Build with plain CMake and GCC, and with conda-forge's toolchain
 	@scripts/test.sh builds

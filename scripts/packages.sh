@@ -1,7 +1,7 @@
 #!/bin/sh
 # Installs the Debian 12 packages that a task needs, and prints their names first. Needs root or sudo only if some are missing.
 # On other systems it installs nothing and lists what is needed.
-# usage: packages.sh build|release|test|lint|interop|apps|ui|clang|systemd|deploy|image|containers
+# usage: packages.sh build|release|test|lint|interop|apps|ui|clang|systemd|deploy|image|containers|kubernetes
 set -eu
 
 build="clang-19 lld-19 g++ nodejs npm cmake ninja-build ccache pkg-config libboost1.81-dev libboost-json1.81-dev libspdlog-dev libfmt-dev libcli11-dev
@@ -27,9 +27,10 @@ case ${1:-} in
   clang) wanted="$test clang-tidy-19 libclang-rt-19-dev llvm-19" ;;
   systemd) wanted="$test $release systemd adduser lintian" ;;
   deploy) wanted="$interop systemd openssh-client openssh-server sudo nftables faketime" ;;
+  kubernetes) wanted="$test $image podman crun netavark iptables conntrack containerd runc containernetworking-plugins" ;;
   image) wanted=$image ;;
   containers) wanted="$interop $image podman crun netavark aardvark-dns iptables docker-compose docker.io" ;;
-  *) echo "usage: packages.sh build|release|test|lint|interop|apps|ui|clang|systemd|deploy|image|containers" >&2; exit 2 ;;
+  *) echo "usage: packages.sh build|release|test|lint|interop|apps|ui|clang|systemd|deploy|image|containers|kubernetes" >&2; exit 2 ;;
 esac
 
 if ! grep -qs '^VERSION_CODENAME=bookworm' /etc/os-release; then

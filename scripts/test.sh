@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The test suites behind the Makefile's targets.
-# usage: test.sh test|sim|lint|ui|interop|apps|asan|tsan|release|packages|deploy|images|builds|unit|bench [pytest arguments, for ui, interop, apps and deploy]
+# usage: test.sh test|sim|lint|ui|interop|apps|asan|tsan|release|packages|deploy|images|kubernetes|builds|unit|bench
+#                [pytest arguments, for ui, interop, apps, deploy and kubernetes]
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export JOBS=${JOBS:-$(scripts/jobs.sh)}
@@ -64,6 +65,7 @@ case ${1:?which suite?} in
     scripts/ruff.sh check
     shellcheck scripts/*.sh examples/*/*.sh .ci/run
     git ls-files packaging/image/rootfs | xargs shellcheck
+    shellcheck packaging/helm/kz/files/*.sh
     shellcheck --shell=sh packaging/cpack/*.sh packaging/cpack/*/p*
     step "The web console's types and formatting"
     install_web_tools
@@ -131,6 +133,12 @@ case ${1:?which suite?} in
   images)
     step The container images
     pytest dist/kz tests/containers
+    ;;
+  kubernetes)
+    step The Helm chart
+    tests/tools/kubernetes.sh
+    (($# > 1)) || set -- kubernetes tests/kubernetes
+    pytest dist/kz "${@:2}"
     ;;
   builds)
     step "Plain CMake with GCC, without tests/ and without a unity build"
