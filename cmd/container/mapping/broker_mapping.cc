@@ -109,7 +109,8 @@ bool is_only_controller(const Settings& config) { return trim(value_of(config, "
 void remove_kraft_settings(Mapper& mapper, Settings& config) {
   if (is_only_controller(config)) return mapper.reject("This service is only a KRaft controller. Remove it");
   // A controller listener that stayed would accept clients, usually without authentication.
-  const std::vector<std::string> controllers = comma_list(upper(value_of(config, "controller.listener.names")));
+  std::vector<std::string> controllers = comma_list(upper(value_of(config, "controller.listener.names")));
+  if (controllers.empty() && config.contains("process.roles")) controllers = {"CONTROLLER"};
   for (const char* key : {"listeners", "advertised.listeners"}) {
     std::vector<std::string> items = comma_list(value_of(config, key));
     const auto is_controller = [&](const std::string& item) {
@@ -159,10 +160,16 @@ void check_single_node(Mapper& mapper, const Settings& config) {
                           [&](const std::string& directory) { return mapper.host.is_mounted(directory); })) {
     text += "    volumes: [\"./zookeeper-data:/data\"]\n";
   }
-  text += "Set these variables for each broker:\n      KAFKA_ENABLE_KRAFT: \"no\"\n";
+  text +=
+      "Add it to each broker's depends_on, and set these variables for each (in a list, as - NAME=VALUE):\n      "
+      "KAFKA_ENABLE_KRAFT: \"no\"\n";
   text += mapper.host.exists(kBitnamiFile) ? fmt::format("Add zookeeper.connect={} to {}.\n", address, kBitnamiFile)
                                            : fmt::format("      KAFKA_ZOOKEEPER_CONNECT: {}\n", address);
-  text += "Remove each service that is only a controller. The new cluster cannot use data that KRaft wrote.\n";
+  text +=
+      "Remove each service that is only a controller, and any call of `kafka-storage format`.\n"
+      "The new cluster cannot use data that KRaft wrote.\n";
+  if (has_secure_listener(config))
+    text += "This ZooKeeper has no authentication, and stores the ACLs and SCRAM users. Keep clients away from it.\n";
 }
 
 // Returns whether the configuration is KRaft-style.

@@ -132,7 +132,10 @@ void choose_zookeeper_directories(Mapper& mapper, Settings& config, bool binding
   const auto given = [&](const char* key) -> std::string {
     const std::string directory = value_of(config, key);
     if (directory.empty() || config.at(key).source.starts_with("ZOO_")) return directory;
-    return host.is_mounted(directory) || has_zookeeper_data(host, directory) ? directory : "";
+    // is_mounted() does not report a volume on /tmp.
+    return host.is_mounted(directory) || directory.starts_with("/tmp/") || has_zookeeper_data(host, directory)
+               ? directory
+               : "";
   };
   const std::string given_log = given("dataLogDir");
   const std::string given_data = given("dataDir").empty() && config.contains("dataDir") ? given_log : given("dataDir");
@@ -161,6 +164,8 @@ void choose_zookeeper_directories(Mapper& mapper, Settings& config, bool binding
                   fmt::join(with_data, ", "));
   }
   if (!binding || given_log.empty()) check_transaction_log_is_present(mapper, chosen);
+  if (given_log.empty() && config.contains("dataLogDir") && chosen.log == chosen.data)
+    check_transaction_log_is_present(mapper, {chosen.data, value_of(config, "dataLogDir")});
   if (binding && !given_log.empty()) {
     chosen.log = given_log;
   } else if (binding && !given_data.empty()) {

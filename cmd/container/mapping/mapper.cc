@@ -139,7 +139,9 @@ void Mapper::assign(Settings& settings, const std::string& key, Setting setting)
 
 bool Mapper::check_replaceable(const std::string& file, const Settings& mounted, const std::string& key,
                                const Setting& variable) {
-  if (protection_of(key, variable.value) == Protection::kNone) return true;
+  // For keys such as skipACL and super.users, any value may be the stricter one.
+  const bool conflicts = mounted.contains(key) && (lower(key).contains("acl") || key.contains("super"));
+  if (!conflicts && protection_of(key, variable.value) == Protection::kNone) return true;
   if (mounted.contains(key) && equals_ignore_case(trim(mounted.at(key).value), trim(variable.value))) return true;
   reject("{} has no effect, because {} is mounted. Set {} in that file, and remove the variable", variable.source, file,
          key);
@@ -184,7 +186,8 @@ Protection protection_of(std::string_view name, std::string_view value) {
   if (is_switch || is_protocol || has("auth acl secure sessionrequire")) return Protection::kEnables;
   // Without its trust store, a server trusts the system's CAs.
   const bool is_trust = has("truststore") && !has("passw credentials type");
-  const bool narrows = is_trust || has("jaas cipher protocols principal audience issuer callback crl ocsp verif");
+  const bool narrows = is_trust || (has("enabled") && has("mechanisms")) ||
+                       has("jwks jaas cipher protocols principal audience issuer callback crl ocsp verif");
   return narrows ? Protection::kNarrows : Protection::kNone;
 }
 

@@ -248,6 +248,9 @@ TEST_CASE("container: an ignored variable is an error only if it would keep some
      "warning: Ignoring KAFKA_CERTIFICATE_PASSWORD\nwarning: Ignoring KAFKA_SSL_KEYSTORE_FILENAME"},
     {"users beside a confirmation", "KAFKA_CLIENT_USERS=a\nKAFKA_CLIENT_PASSWORDS=x\nALLOW_PLAINTEXT_LISTENER=yes", "warning: KAFKA_CLIENT_USERS is set"},
     {"a password beside a mounted file", "/bitnami/kafka/config/server.properties=zookeeper.connect=z\nKAFKA_CFG_SSL_KEY_PASSWORD=p", "note: No effect (/bitnami"},
+    {"ACLs beside a mounted file", "/bitnami/kafka/config/server.properties=allow.everyone.if.no.acl.found=true\nKAFKA_CFG_ALLOW_EVERYONE_IF_NO_ACL_FOUND=false",
+     "error: KAFKA_CFG_ALLOW_EVERYONE_IF_NO_ACL_FOUND has no effect"},
+    {"the default controller listener", "KAFKA_PROCESS_ROLES=broker\nKAFKA_ENABLE_KRAFT=no\nKAFKA_LISTENERS=PLAINTEXT://:9092,CONTROLLER://:9093", "!CONTROLLER://"},
     {"a switch", "KAFKA_SASL_ENABLED=true", "error: KAFKA_SASL_ENABLED is a security setting"},
     {"a protocol map", "KAFKA_LISTENER_SECURITY_PROTOCOL=PLAINTEXT:SASL_SSL", "error: KAFKA_LISTENER_SECURITY_PROTOCOL is a security setting"},
     {"TLS listeners", "KAFKA_LISTNERS=SSL://:9093", "error: KAFKA_LISTNERS is a security setting"},
@@ -259,6 +262,8 @@ TEST_CASE("container: an ignored variable is an error only if it would keep some
     {"the only trust store", "KAFKA_LISTENER_NAME_SSL_SSL_TRUSTSTORE_FILENAME=t", "error: KAFKA_LISTENER_NAME_SSL_SSL_TRUSTSTORE_FILENAME is a security"},
     {"client certificates", "KAFKA_LISTENER_NAME_MY_TLS_SSL_CLIENT_AUTH=required", "error: KAFKA_LISTENER_NAME_MY_TLS_SSL_CLIENT_AUTH is a security"},
     {"users", "KAFKA_LISTENER_NAME_SASL_HOST_PLAIN_SASL_JAAS_CONFIG=a", "error: KAFKA_LISTENER_NAME_SASL_HOST_PLAIN_SASL_JAAS_CONFIG is a security"},
+    {"the keys of tokens", "KAFKA_SASL_OAUTHBEARER_JWKS_ENDPOINT_URI=u", "error: KAFKA_SASL_OAUTHBEARER_JWKS_ENDPOINT_URI is a security"},
+    {"mechanisms", "KAFKA_LISTENER_NAME_MY_EXT_SASL_ENABLED_MECHANISMS=PLAIN", "error: KAFKA_LISTENER_NAME_MY_EXT_SASL_ENABLED_MECHANISMS is a security"},
     {"an audience", "KAFKA_SASL_OAUTHBEARER_EXPECTED_AUDIENC=a", "error: KAFKA_SASL_OAUTHBEARER_EXPECTED_AUDIENC is a security"},
   });
   const std::string blank = "KAFKA_SSL_ENDPOINT_IDENTIFICATION_ALGORITHM= ";
@@ -338,6 +343,8 @@ TEST_CASE("container: ZooKeeper's data directories") {
     {"Confluent's data", "/var/lib/zookeeper/data/version-2/snapshot.0\n/var/lib/zookeeper/log/version-2/log.1",
      "dataLogDir=/var/lib/zookeeper/log\n!snapshot.trust.empty"},
     {"3.4's data", "/opt/zookeeper-3.4.13/data/version-2/log.1", "dataDir=/opt/zookeeper-3.4.13/data\nsnapshot.trust.empty=true"},
+    {"the log's volume was forgotten", "ZOOKEEPER_DATA_DIR=/zk\nZOOKEEPER_DATA_LOG_DIR=/zklog\nmount /zk\n/zk/version-2/snapshot.4",
+     "error: /zk has snapshots, but no transaction log"},
     {"the log was in an anonymous volume", "mount /data\n/data/version-2/snapshot.4", "error: /data has snapshots, but no transaction log"},
     {"that loss is accepted", "mount /data\n/data/version-2/snapshot.4\nZOO_DATA_LOG_DIR=/data", "dataDir=/data\ndataLogDir=/data"},
     {"no transaction yet", "mount /data\n/data/version-2/snapshot.0\n/data/.kz_holds_transaction_log", "dataLogDir=/data"},
