@@ -1,12 +1,14 @@
 #include "cmd/container/health.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 
 #include "cmd/container/files.h"
 #include "cmd/container/probes.h"
 #include "cmd/environment/zk_tls.h"
+#include "cmd/process/container_user.h"
 #include "cmd/process/daemon.h"
 #include "cmd/process/four_letter_client.h"
 #include "core/base/error_text.h"
@@ -40,11 +42,10 @@ Probed probe_zookeeper(const HostPort& address, bool secure, HealthLevel level) 
 }
 
 Probed probe_server(const std::string& kind, const std::string& target, HealthLevel level) {
-  if (const auto url = net::HttpUrl::parse(target); url && level == HealthLevel::kLive)
-    return probe_port({url->host, url->port});
   if (target.starts_with("http://")) {
-    if (const auto body = probe_url(target); !body) return std::unexpected(target + ": " + body.error());
-    return {};
+    const auto body = probe_url(target);
+    if (body || (level == HealthLevel::kLive && net::is_response_error(body.error()))) return {};
+    return std::unexpected(target + ": " + body.error());
   }
   const auto address = parse_host_port(target);
   if (!address) return std::unexpected("'" + target + "' is not host:port");
@@ -60,8 +61,8 @@ bool is_server_container() {
   constexpr const char* kCommands =
       "container run,container configure,container launch,kz dev,kz ui,/docker/run,/docker/launch,/kafka/run.sh,"
       "/zookeeper/run.sh,start-kafka.sh,start-zk.sh,-server-start,zkServer.sh start,QuorumPeerMain,kafka.Kafka,"
-      "testcontainers_start.sh,tc-start.sh";
-  return !find_generated_file(kHealthFile).empty() ||
+      "testcontainers_start.sh,tc-start.sh,entrypoint.sh /run.sh";
+  return !find_generated_file(kHealthFile).empty() || ::access(kServerStartedMark, F_OK) == 0 ||
          std::ranges::any_of(split_list(kCommands, ","),
                              [](const std::string& command) { return !find_processes({command}).empty(); });
 }

@@ -72,8 +72,13 @@ void run_init_scripts(Supervisor& supervisor, const std::string& data_directory)
   // Bitnami's place for the mark is not writable if the volume belonged to its user.
   const std::string own_mark = data_directory + "/.user_scripts_initialized";
   const SystemHost host;
+  if (!host.exists(scripts) || host.exists(mark) || host.exists(own_mark)) return;
+  if (::access(scripts.c_str(), R_OK | X_OK) != 0) {
+    supervisor.run_step([&] { return print_failure(fmt::format("User {} cannot read {}", ::geteuid(), scripts)); });
+    return;
+  }
   const std::vector<std::string> names = host.list(scripts);
-  if (names.empty() || host.exists(mark) || host.exists(own_mark)) return;
+  if (names.empty()) return;
   for (const std::string& name : names) {
     const std::string path = scripts + "/" + name;
     if (!name.ends_with(".sh")) {
@@ -173,8 +178,12 @@ int launch(const Plan& plan) {
     print_message(log::Level::kInfo, directory + " is not on a volume, so its data is removed with the container");
   }
   const auto warn = [](const std::string& text) { print_message(log::Level::kWarn, text); };
-  if (const auto ready = become_server_user(directories, generated_files(), warn); !ready)
-    return print_failure(ready.error());
+  std::vector<std::string> files = generated_files();
+  // With reconfiguration, the server writes its dynamic configuration beside the mounted file.
+  const std::string mounted = plan.zookeeper ? value_of(plan.zookeeper->launch, kMountedFile) : "";
+  if (!mounted.empty() && value_of(plan.zookeeper->config, "reconfigEnabled") == "true")
+    files.push_back(storage::parent_directory(mounted));
+  if (const auto ready = become_server_user(directories, files, warn); !ready) return print_failure(ready.error());
 
   if (plan.zookeeper) {
     supervisor.start_server(in_environment_of(*plan.zookeeper, [&] { return exec_zookeeper(*plan.zookeeper); }));

@@ -15,6 +15,7 @@
 
 #include "cmd/container/mapping/plan.h"
 #include "cmd/environment/system_properties.h"
+#include "cmd/process/container_user.h"
 #include "core/base/error_text.h"
 #include "storage/fs.h"
 
@@ -23,7 +24,10 @@ namespace kz::cmd::container {
 bool SystemHost::exists(const std::string& path) const { return storage::posix_fs().exists(path); }
 
 std::expected<std::string, std::string> SystemHost::read(const std::string& path) const {
+  const ServerUserAccess access;
   auto text = storage::posix_fs().read_file(path);
+  if (!text && text.error().detail == EACCES && ::geteuid() == 0)
+    return std::unexpected(fmt::format("{} for the servers' user, {}", error_text(text.error()), kImageUser));
   if (!text) return std::unexpected(error_text(text.error()));
   return std::move(*text);
 }

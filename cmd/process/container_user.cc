@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <grp.h>
 #include <linux/capability.h>
+#include <sys/fsuid.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -67,14 +68,18 @@ bool has_broker_data(const EntryNames& names) { return std::ranges::count(names,
 bool is_server_entry(const std::string& name, bool of_broker) {
   const bool is_partition = storage::parse_partition_directory(name) || storage::parse_future_directory(name) ||
                             name.ends_with(storage::kDeleteDirectorySuffix);
-  return name == "version-2" || name == storage::kLockName || name == storage::kMetadataStoreName ||
-         name.starts_with(storage::kMetaPropertiesName) || name == storage::kCleanShutdownName ||
-         name.starts_with(".kz") || name.contains("-offset-checkpoint") || (of_broker && is_partition);
+  return name == "version-2" || name == "zookeeper_server.pid" || name == storage::kLockName ||
+         name == storage::kMetadataStoreName || name.starts_with(storage::kMetaPropertiesName) ||
+         name == storage::kCleanShutdownName || name.starts_with(".kz") || name.contains("-offset-checkpoint") ||
+         (of_broker && is_partition);
 }
+
+// Whether an entry of this name shows that a directory is a server's.
+bool is_data_mark(const std::string& name) { return name == storage::kMetaPropertiesName || name == "version-2"; }
 
 bool is_empty_or_has_server_data(const PinnedFile& directory, const EntryNames& names) {
   constexpr std::string_view kHarmless[] = {"myid", "lost+found", ".gitkeep", ".gitignore", ".keep", ".DS_Store"};
-  if (has_broker_data(names) || std::ranges::count(names, "version-2") != 0) return true;
+  if (std::ranges::any_of(names, is_data_mark)) return true;
   return std::ranges::all_of(names, [&](const std::string& name) {
     if (is_server_entry(name, false) || std::ranges::count(kHarmless, name) != 0) return true;
     const PinnedFile entry(directory.fd(), name);  // may be the mount point of another data directory
@@ -100,7 +105,10 @@ std::expected<std::unique_ptr<PinnedFile>, std::string> open_data_directory(cons
   const auto is_protected = [&] { return is_system && current->device() == image; };
   for (const std::filesystem::path& name : path) {
     if (name.empty()) continue;
-    if (create && !is_protected()) ::mkdirat(current->fd(), name.c_str(), 0755);
+    // A server can choose the directories of its next start. Root must not make another one look like a server's, or
+    // create one from which root's tools read their settings.
+    if (create && !is_protected() && !is_data_mark(name) && name != ".config")
+      ::mkdirat(current->fd(), name.c_str(), 0755);
     auto next = std::make_unique<PinnedFile>(current->fd(), name);
     if (next->fd() < 0 && is_protected()) break;
     if (next->fd() < 0) return std::unexpected(std::strerror(errno));
@@ -145,8 +153,10 @@ bool drop_capabilities() {
 
 // Group 0 must go too: it can edit the start scripts, which root runs when the container restarts.
 bool switch_to_image_user() {
-  // A user namespace may forbid setgroups().
-  if (::setgroups(0, nullptr) != 0 && ::getgroups(0, nullptr) != 0) return false;
+  // The other groups stay, because --group-add and Kubernetes' fsGroup give access to secrets with them.
+  std::vector<gid_t> groups(static_cast<size_t>(std::max(::getgroups(0, nullptr), 0)));
+  if (::getgroups(static_cast<int>(groups.size()), groups.data()) < 0) return false;
+  if (std::erase(groups, gid_t{0}) > 0 && ::setgroups(groups.size(), groups.data()) != 0) return false;
   return ::setresgid(kImageGroup, kImageGroup, kImageGroup) == 0 &&
          ::setresuid(kImageUser, kImageUser, kImageUser) == 0;
 }
@@ -170,8 +180,8 @@ std::expected<void, std::string> check_writable(const std::string& path, const s
   ::stat(existing.c_str(), &status);
   const std::string target = path == directory && existing.has_relative_path() ? existing.string() : directory;
   return std::unexpected(
-      fmt::format("{0} is not writable for user {1}: {2} belongs to user {3}. Run `chown -R {1}:{4} {5}` on the "
-                  "volume, or run the container as its owner",
+      fmt::format("{0} is not writable for user {1}: {2} belongs to user {3}. Run the container as that user, or run "
+                  "`chown -R {1}:{4} {5}` on the volume",
                   path, ::geteuid(), existing.string(), status.st_uid, ::getegid(), target));
 }
 
@@ -189,6 +199,8 @@ std::expected<void, std::string> prepare_data_directory(const std::string& direc
   }
   return {};
 }
+
+bool is_in_image() { return std::getenv("KZ_ROLE") != nullptr; }
 
 bool must_drop_root() {
   const char* keep = std::getenv("KZ_KEEP_ROOT");
@@ -223,8 +235,18 @@ std::expected<void, std::string> become_server_user(const std::vector<std::strin
   return {};
 }
 
+ServerUserAccess::ServerUserAccess() : active_(is_in_image() && must_drop_root()) {
+  if (active_) ::setfsuid(kImageUser);
+}
+
+ServerUserAccess::~ServerUserAccess() {
+  if (active_) ::setfsuid(0);
+}
+
 bool drop_root_in_image(const std::vector<std::string>& directories) {
-  if (std::getenv("KZ_ROLE") == nullptr || !must_drop_root()) return true;
+  if (!is_in_image()) return true;
+  ::mknod(kServerStartedMark, S_IFREG | 0644, 0);
+  if (!must_drop_root()) return true;
   const auto print = [](const std::string& text) { fmt::print(stderr, "{}\n", text); };
   const auto dropped = become_server_user(directories, {}, print);
   if (!dropped) print(dropped.error());

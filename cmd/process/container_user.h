@@ -20,8 +20,24 @@ std::expected<void, std::string> become_server_user(const std::vector<std::strin
                                                     const std::vector<std::string>& files,
                                                     const std::function<void(const std::string&)>& warn);
 
-// The same for a server that a command such as kafka-server-start starts directly. Does nothing unless the process is
-// root in one of kz's images. Prints to standard error, and returns false if the server must not start.
+// While it exists, a thread that is about to drop root accesses files as the image's user, and as root's group. A
+// server can replace any file on its volumes with a link, and must not learn what only root can read.
+class ServerUserAccess {
+ public:
+  ServerUserAccess();
+  ~ServerUserAccess();
+  ServerUserAccess(const ServerUserAccess&) = delete;
+  ServerUserAccess& operator=(const ServerUserAccess&) = delete;
+
+ private:
+  const bool active_;
+};
+
+// Exists once drop_root_in_image() has been called in an image, so that the health check expects a server.
+inline constexpr const char* kServerStartedMark = "/tmp/.kz-server-started";
+
+// The same as become_server_user() for a server that a command such as kafka-server-start starts directly. Does nothing
+// outside of kz's images. Prints to standard error, and returns false if the server must not start.
 bool drop_root_in_image(const std::vector<std::string>& directories);
 
 }  // namespace kz::cmd

@@ -16,6 +16,7 @@
 
 #include "cmd/cli/help.h"
 #include "cmd/environment/zk_tls.h"
+#include "cmd/process/container_user.h"
 #include "cmd/process/daemon.h"
 #include "cmd/process/four_letter_client.h"
 #include "cmd/zookeeper/common/zk_script_env.h"
@@ -172,8 +173,10 @@ int start(const Script& script) {
     err("{}\n", config.error().message);
     return script.config_readable && config.error().unsupported ? kExitBadConfig : 1;
   }
-  create_pid_and_log_directories(script);
   std::fflush(stdout);
+  // Before the pid file and the .out file are written, which the server's user could have replaced with links.
+  if (!drop_root_in_image({config->data_dir, config->data_log_dir, script.env.log_dir})) return 1;
+  create_pid_and_log_directories(script);
   auto daemon = Daemon::fork_off(script.env.out_file);
   if (!daemon) {
     out("SERVER DID NOT START\n");

@@ -183,7 +183,7 @@ def test_a_wurstmeister_broker_started_as_root(kz, box, zookeeper):
         "KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS": 1,
     }
     denied = broker.run("start-kafka.sh", env, volumes="/kafka", check=1)
-    assert "Run `chown -R 1000:0 /kafka` on the volume" in denied.stdout and denied.stderr == ""
+    assert "run `chown -R 1000:0 /kafka` on the volume" in denied.stdout and denied.stderr == ""
 
     broker.start("start-kafka.sh", env, volumes="/kafka", user=0)
     assert os.stat(f"/proc/{oldest_child(broker.init())}/task").st_uid == 1000
@@ -395,6 +395,7 @@ def test_root_hands_over_only_the_servers_files(box):
         ("/link/new", "link is a symbolic link"),
         ("/pictures", "it is not empty and has no data of a server"),
         ("/etc/new", "it is in /etc or /usr"),
+        ("/pictures/version-2", "does not take it over"),  # it would make /pictures look like a data directory
     ):
         os.chown(node.root / "etc", 0, 0)
         assert why in node.run("start-zk.sh", {**env, "ZOO_DATA_DIR": directory}, user=0, check=1).stdout
@@ -433,10 +434,44 @@ def test_no_server_keeps_the_privileges_of_root(box, zookeeper, command, user):
     node.wait_for("the port", lambda: kzlib.can_connect(port))
     for task in pathlib.Path(f"/proc/{node.init()}/task").iterdir():
         status = {line.split()[0]: set(line.split()[1:]) for line in (task / "status").read_text().splitlines()}
-        assert status["Uid:"] == status["Gid:"] == {str(user)} and (not status["Groups:"] or user == 0)
+        assert status["Uid:"] == status["Gid:"] == {str(user)} and (
+            status["Groups:"] == {"6"} if "groups" in command else "0" not in status["Groups:"] or user == 0
+        )
         assert status["CapPrm:"] == {"0" * 16} and status["NoNewPrivs:"] == {"1"}
     assert node.log().count("run as user 0 without capabilities") == (user == 0)
     node.stop()
+
+
+def test_root_follows_no_link_that_the_server_left(box):
+    node, env = box(), {"KZ_ROLE": "zookeeper", "ZOO_LOG_DIR": "/data/logs"}
+    node.write("/secret", "password=hunter2\n")
+    (node.root / "secret").chmod(0o600)
+    (node.root / "conf").mkdir()
+    (node.root / "conf/zoo.cfg").symlink_to("/secret")
+    result = node.run("kz container print", env, user=0, check=1)
+    assert "for the servers' user, 1000" in result.stderr and "password" not in result.stdout
+
+    node.write("/zoo.cfg", f"dataDir=/data\nclientPort={kzlib.free_port()}\nadmin.enableServer=false\n")
+    (node.root / "data/zookeeper_server.pid").symlink_to("/secret")
+    node.run("zkServer.sh start /zoo.cfg", env, user=0)
+    assert (node.root / "secret").read_text() == "password=hunter2\n"
+    assert node.run("kz container health", env, check=1).stdout.startswith("zookeeper: not ready")
+
+
+def test_reconfiguration_can_write_beside_a_mounted_file(box):
+    node, ports = box(), [kzlib.free_port() for _ in range(3)]
+    member = "server.1=127.0.0.1:{}:{};{}".format(*ports)
+    settings = "dataDir=/data tickTime=200 initLimit=50 syncLimit=10 reconfigEnabled=true standaloneEnabled=false"
+    node.write("/conf/zoo.cfg", "\n".join([*settings.split(), "admin.enableServer=false", member]))
+    assert node.start("start-zk.sh", {"ZOO_MY_ID": 1}, user=0).stop() == 143
+    assert list((node.root / "conf").glob("zoo.cfg.dynamic*"))
+
+
+def test_unreadable_init_scripts_stop_the_start(box):
+    node = box()
+    node.write("/docker-entrypoint-initdb.d/a.sh", "")
+    (node.root / "docker-entrypoint-initdb.d").chmod(0o700)
+    assert "cannot read /docker-entrypoint-initdb.d" in node.run(f"{CONFLUENT}/run", check=1).stdout
 
 
 def test_sigterm_before_the_launch_starts_no_server(box):
@@ -546,6 +581,12 @@ def test_everything_in_one(kz, box):
     )
     one.wait_for("all three", lambda: one.health().stdout == "broker: ready\nconsole: ready\nzookeeper: ready\n")
     assert one.run("kz container live", check=0).stdout == "broker: live\nconsole: live\nzookeeper: live\n"
+    servers = kzlib.run("pgrep", "--parent", one.init(), check=0).stdout.split()
+    kzlib.run("kill", "-STOP", *servers, check=0)
+    frozen = one.run("kz container live").stdout
+    kzlib.run("kill", "-CONT", *servers, check=0)
+    assert "broker: not live" in frozen
+    one.wait_for("the servers", lambda: one.health().returncode == 0)
     assert "Log in to the console as admin with the password " in one.log()
     produce(kz, port, "one")
     assert one.stop() == 143
