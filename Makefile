@@ -2,6 +2,9 @@
 PREFIX ?= /usr/local
 KAFKA_HOME ?= $(PREFIX)/kafka
 ZOOKEEPER_HOME ?= $(PREFIX)/zookeeper
+# Only the command line sets ARCH, because many environments define it for other purposes.
+ARCH =
+CROSS = $(if $(filter aarch64,$(shell uname -m)),,$(filter arm64,$(ARCH)))
 RUNS ?= 200
 TIME ?= 60
 JOBS ?= $(shell scripts/jobs.sh)
@@ -24,11 +27,11 @@ install: build ## Install [PREFIX= KAFKA_HOME= ZOOKEEPER_HOME= DESTDIR=]
 uninstall: ## Undo `make install`, given the same variables
 	@scripts/install.sh --remove "$(DESTDIR)" "$(PREFIX)" "$(KAFKA_HOME)" "$(ZOOKEEPER_HOME)"
 
-release: ## Build the static dist/kz, its archives, the deb, the rpm and the wheel
-	@scripts/release.sh
+release: ## Build the static dist/kz, its archives, the deb, the rpm and the wheel [ARCH=arm64]
+	@scripts/release.sh $(ARCH)
 
-image: packages-image release ## Build the container images [ENGINE=docker|podman]
-	@scripts/image.sh dist/kz build/image
+image: packages-image $(CROSS:%=packages-%) release ## Build the container images [ENGINE=docker|podman ARCH=arm64]
+	@scripts/image.sh dist/$(CROSS:%=%/)kz build/image
 
 demo: dev ## Install packages, build without optimization, and run a demonstration
 	@tests/e2e/demo.sh build/kz
@@ -137,7 +140,7 @@ clean: ## Remove build/ and dist/
 	@rm -rf build dist
 
 help: ## List these targets
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
+	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
 
 dev: packages-build
 	@scripts/build.sh dev kz

@@ -30,7 +30,9 @@ show_progress() {
 for program in cmake ninja; do
   installed $program || { echo "$program is not installed. scripts/packages.sh build installs or lists what the build needs." >&2; exit 1; }
 done
-if [ -z "${CXX:-}" ] && installed clang++-19; then
+if [ "$preset" = arm64 ]; then
+  unset CXX CXXFLAGS LDFLAGS  # they are for this machine; packaging/arm64.cmake names the cross compiler
+elif [ -z "${CXX:-}" ] && installed clang++-19; then
   export CXX=clang++-19
   if installed ld.lld-19; then export LDFLAGS="-fuse-ld=lld ${LDFLAGS:-}"; fi
 fi

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Packs a finished binary for this processor architecture. The formats are:
+# Packs a finished binary for this processor architecture, or for arm64. The formats are:
 #   tar   kz-VERSION-linux-ARCH.tar.gz              the layout of `make install`
 #         kz-kafka-VERSION-linux-ARCH.tar.gz        a Kafka home, to unpack in place of Apache's archive
 #         kz-zookeeper-VERSION-linux-ARCH.tar.gz    a ZooKeeper home, likewise
@@ -20,12 +20,14 @@ SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2> /dev/null ||
 export SOURCE_DATE_EPOCH LC_ALL=C
 umask 022
 
-version=$("$kz" --version | sed -E 's/^kz ([^ ]+).*/\1/')
-suffix=$version-linux-$(uname -m)
+# shellcheck source=scripts/target.sh
+. scripts/target.sh
+version=$($KZ_EMULATOR "$kz" --version | sed -E 's/^kz ([^ ]+).*/\1/')
+suffix=$version-linux-$machine
 stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT
 mkdir "$stage/docs"
-scripts/third-party-notices.sh > "$stage/docs/THIRD-PARTY-NOTICES"
+scripts/third-party-notices.sh "$sysroot" > "$stage/docs/THIRD-PARTY-NOTICES"
 
 archive() {  # DIRECTORY NAME
   install -m 644 README.md CHANGELOG.md LICENSE NOTICE "$stage"/docs/* "$stage/$1"
@@ -47,7 +49,8 @@ run_cpack() {  # GENERATOR
   tree=$stage/$1
   {
     cmake -S packaging/cpack -B "$tree" -G Ninja -DKZ_FORMAT="$1" -DKZ_BINARY="$kz" -DKZ_VERSION="$version" -DKZ_DOCS="$stage/docs" \
-      -DKZ_RELEASE="${PACKAGE_RELEASE:-1}" -DKZ_MAINTAINER="${PACKAGE_MAINTAINER:-The kz authors <kz@packages.invalid>}" &&
+      -DKZ_MACHINE="$machine" -DKZ_RELEASE="${PACKAGE_RELEASE:-1}" \
+      -DKZ_MAINTAINER="${PACKAGE_MAINTAINER:-The kz authors <kz@packages.invalid>}" &&
       (cd "$tree" && cpack)
   } > "$stage/log" 2>&1 || { cat "$stage/log" >&2; exit 1; }
 }

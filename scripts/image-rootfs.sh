@@ -1,11 +1,14 @@
 #!/usr/bin/env bash
 # Writes the root file system of the container images, from a kz binary and the files of this Debian system. Does not need root.
+# A binary that was cross-compiled for arm64 gets the programs and libraries of build/sysroot-arm64.
 # packaging/image/README.md lists what kz expects in it. All dates are SOURCE_DATE_EPOCH, by default the time of the last commit.
 # usage: image-rootfs.sh KZ ARCHIVE
 set -euo pipefail
 kz=$(realpath "${1:?usage: image-rootfs.sh KZ ARCHIVE}") archive=$(realpath "${2:?usage: image-rootfs.sh KZ ARCHIVE}")
 cd "$(dirname "$0")/.."
 epoch=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2> /dev/null || date +%s)}
+# shellcheck source=scripts/target.sh
+. scripts/target.sh
 
 # Health checks need `nc -z`, which Debian's busybox lacks. Its env and timeout would run that nc instead of the one in PATH.
 programs=(/bin/busybox /bin/bash /bin/nc.openbsd /usr/bin/env /usr/bin/timeout)
@@ -25,7 +28,7 @@ directories=(bitnami/{kafka,zookeeper}/data etc/kafka/secrets mnt/shared/config 
   var/lib/kafka/data var/lib/zookeeper/{data,log} zookeeper/{data,txns})
 homes=(opt/kafka opt/bitnami/{kafka,zookeeper} kafka opt/zookeeper-3.4.13)
 
-for file in "${programs[@]}" "${data_files[@]}"; do
+for file in "${programs[@]/#/$sysroot}" "${data_files[@]}"; do
   [ -e "$file" ] || { echo "$file is missing. Build the images on Debian 12, after scripts/packages.sh image." >&2; exit 1; }
 done
 
@@ -38,8 +41,13 @@ done
 for directory in bin sbin lib lib64; do ln -s "usr/$directory" "$root/$directory"; done
 
 # Programs and their libraries. A kz that is not static needs some too.
-mapfile -t libraries < <(ldd "$kz" "${programs[@]}" 2> /dev/null | grep -oP '(^\t| => )\K/\S+' | sort -u)
-for file in "${programs[@]}" "${libraries[@]}"; do install -D -m 755 "$file" "$root$file"; done
+list_libraries() {
+  [ -n "$sysroot" ] || { ldd "$@"; return; }
+  for file; do "$KZ_EMULATOR" -L "$sysroot" "$sysroot/lib/ld-linux-aarch64.so.1" --list "$file" || true; done
+}
+mapfile -t libraries < <(list_libraries "$kz" "${programs[@]/#/$sysroot}" 2> /dev/null | grep -oP '(^\t| => )\K/\S+' |
+  sed "s|^$sysroot/|/|" | sort -u)
+for file in "${programs[@]}" "${libraries[@]}"; do install -D -m 755 "$sysroot$file" "$root$file"; done
 install -m 755 "$kz" "$root/usr/bin/kz"
 for name in $applets; do ln -s busybox "$root/usr/bin/$name"; done
 ln -s bash "$root/usr/bin/sh"
@@ -60,14 +68,17 @@ echo 'hosts: files dns' > "$root/etc/nsswitch.conf"
 
 # Licenses, and the versions of the Debian packages in the place where vulnerability scanners look for them.
 install -D -m 644 -t "$root/usr/share/doc/kz" LICENSE NOTICE
-scripts/third-party-notices.sh > "$root/usr/share/doc/kz/THIRD-PARTY-NOTICES"
+scripts/third-party-notices.sh "$sysroot" > "$root/usr/share/doc/kz/THIRD-PARTY-NOTICES"
 # dpkg knows each file either with or without the /usr prefix.
-mapfile -t paths < <(realpath "${programs[@]}" "${libraries[@]}" | sed 'p; s|^/usr||')
-mapfile -t packages < <(dpkg-query --search "${paths[@]}" 2> /dev/null | grep -v '^diversion ' | cut -d: -f1 | sort -u)
-for package in "${packages[@]}" "${data_packages[@]}"; do
-  install -D -m 644 {,"$root"}"/usr/share/doc/$package/copyright"
-  dpkg-query --status "$package" > "$root/var/lib/dpkg/status.d/$package"
-done
+mapfile -t paths < <(realpath "${programs[@]/#/$sysroot}" "${libraries[@]/#/$sysroot}" | sed "s|^$sysroot/|/|; p; s|^/usr||")
+mapfile -t packages < <(dpkg-query --admindir="$sysroot/var/lib/dpkg" --search "${paths[@]}" 2> /dev/null | grep -v '^diversion ' |
+  cut -d: -f1 | sort -u)
+record_package() { # SYSROOT PACKAGE
+  install -D -m 644 {"$1","$root"}"/usr/share/doc/$2/copyright"
+  dpkg-query --admindir="$1/var/lib/dpkg" --status "$2" > "$root/var/lib/dpkg/status.d/$2"
+}
+for package in "${packages[@]}"; do record_package "$sysroot" "$package"; done
+for package in "${data_packages[@]}"; do record_package "" "$package"; done
 
 cd "$root"
 chmod -R u=rwX,go=rX .

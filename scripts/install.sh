@@ -2,6 +2,7 @@
 # `make install`: installs kz, its man pages and completions, and a Kafka home and a ZooKeeper home with Apache's layout.
 # If a home already has Apache's scripts, they are renamed to NAME.before-kz. --remove restores them.
 # Packagers use `cmake --install` instead, which creates no homes.
+# KZ_EMULATOR runs a binary of another architecture.
 # usage: install.sh KZ DESTDIR PREFIX KAFKA_HOME ZOOKEEPER_HOME
 #        install.sh --remove DESTDIR PREFIX KAFKA_HOME ZOOKEEPER_HOME
 set -eu
@@ -86,7 +87,7 @@ link() {  # DIRECTORY NAME
   fi
   ln -sf kz "$at"
 }
-"$kz" help --names | tr ' ' '\n' | grep '\.sh$' | while read -r name; do
+${KZ_EMULATOR:+"$KZ_EMULATOR"} "$kz" help --names | tr ' ' '\n' | grep '\.sh$' | while read -r name; do
   case $name in
     zk*) link "$zookeeper/bin" "$name" ;;
     *) link "$kafka/bin" "$name" ;;

@@ -1,12 +1,13 @@
 #!/bin/sh
 # Installs the Debian 12 packages that a task needs, and prints their names first. Needs root or sudo only if some are missing.
 # On other systems it installs nothing and lists what is needed.
-# usage: packages.sh build|release|test|lint|interop|apps|ui|clang|systemd|deploy|image|containers|kubernetes
+# "arm64" adds what a cross build needs: the tools, and the packages that sysroot.sh unpacks. An arm64 host needs neither.
+# usage: packages.sh build|release|test|lint|interop|apps|ui|clang|systemd|deploy|image|containers|kubernetes|arm64
 set -eu
 
-build="clang-19 lld-19 g++ nodejs npm cmake ninja-build ccache pkg-config libboost1.81-dev libboost-json1.81-dev libspdlog-dev libfmt-dev libcli11-dev
-libtomlplusplus-dev zlib1g-dev liblz4-dev libzstd-dev libsnappy-dev libdeflate-dev libssl-dev libedit-dev libre2-dev
-libprotobuf-dev libprotoc-dev"
+libraries="libboost1.81-dev libboost-json1.81-dev libspdlog-dev libfmt-dev libcli11-dev libtomlplusplus-dev zlib1g-dev liblz4-dev
+libzstd-dev libsnappy-dev libdeflate-dev libssl-dev libedit-dev libre2-dev libprotobuf-dev libprotoc-dev"
+build="clang-19 lld-19 g++ nodejs npm cmake ninja-build ccache pkg-config $libraries"
 release="$build python3 python3-pip python3-venv rpm dpkg-dev file"
 test="$build doctest-dev python3 python3-pytest python3-pytest-xdist python3-kafka python3-kazoo python3-pure-sasl
 python3-jsonschema python3-yaml
@@ -15,6 +16,7 @@ librdkafka-dev libzookeeper-mt-dev default-jre-headless openssl netcat-openbsd p
 e2fsprogs mount spin"
 interop="$test python3-pip default-jdk-headless maven golang-go python3-pygal"
 image="$release busybox-static netcat-openbsd ca-certificates tzdata"
+sysroot=
 
 case ${1:-} in
   build) wanted=$build ;;
@@ -30,7 +32,14 @@ case ${1:-} in
   kubernetes) wanted="$test $image podman crun netavark iptables conntrack containerd runc containernetworking-plugins" ;;
   image) wanted=$image ;;
   containers) wanted="$interop $image podman crun netavark aardvark-dns iptables docker-compose docker.io" ;;
-  *) echo "usage: packages.sh build|release|test|lint|interop|apps|ui|clang|systemd|deploy|image|containers|kubernetes" >&2; exit 2 ;;
+  arm64)
+    wanted=$release
+    if [ "$(uname -m)" != aarch64 ]; then
+      wanted="$wanted binutils-aarch64-linux-gnu qemu-user"
+      sysroot="$libraries libstdc++-12-dev doctest-dev bash busybox-static coreutils netcat-openbsd"
+    fi
+    ;;
+  *) echo "usage: packages.sh build|release|test|lint|interop|apps|ui|clang|systemd|deploy|image|containers|kubernetes|arm64" >&2; exit 2 ;;
 esac
 
 if ! grep -qs '^VERSION_CODENAME=bookworm' /etc/os-release; then
@@ -60,14 +69,17 @@ for package in $wanted; do
   if [ -n "$program" ] && command -v "$program" > /dev/null; then continue; fi
   dpkg-query -W -f '${Status}' "$package" 2> /dev/null | grep -q '^install ok installed$' || missing="$missing $package"
 done
-[ -n "$missing" ] || exit 0
 
-echo "Installing Debian packages:$missing" | fold -s -w 78
-sudo=
-if [ "$(id -u)" != 0 ]; then
-  command -v sudo > /dev/null || { echo "sudo is not available. Run this as root: apt-get install$missing" >&2; exit 1; }
-  sudo=sudo
+if [ -n "$missing" ]; then
+  echo "Installing Debian packages:$missing" | fold -s -w 78
+  sudo=
+  if [ "$(id -u)" != 0 ]; then
+    command -v sudo > /dev/null || { echo "sudo is not available. Run this as root: apt-get install$missing" >&2; exit 1; }
+    sudo=sudo
+  fi
+  $sudo apt-get update -qq
+  # shellcheck disable=SC2086
+  $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $missing > /dev/null
 fi
-$sudo apt-get update -qq
 # shellcheck disable=SC2086
-$sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $missing > /dev/null
+[ -z "$sysroot" ] || "$(dirname "$0")/sysroot.sh" $sysroot

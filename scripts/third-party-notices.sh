@@ -1,6 +1,8 @@
 #!/bin/sh
 # Prints the copyright notices and licenses of the libraries in the static binary, from the Debian packages that it was built with.
+# usage: third-party-notices.sh [SYSROOT]
 set -eu
+sysroot=${1:-}
 cd "$(dirname "$0")/.."
 packages="libboost1.81-dev libbsd-dev libc6-dev libcli11-dev libdeflate-dev libedit-dev libfmt-dev liblz4-dev libmd-dev libncurses-dev
 libprotobuf-dev libre2-dev libsnappy-dev libspdlog-dev libssl-dev libstdc++-12-dev libtomlplusplus-dev libzstd-dev zlib1g-dev"
@@ -10,9 +12,9 @@ heading() { printf '\n%s\n%s\n\n' "$1" "$(echo "$1" | tr -c '\n' =)"; }
 echo "The static kz binary contains the libraries below. Their source code is in the Debian 12 source packages, or the npm packages, of these versions."
 echo "glibc is under the LGPL 2.1. To link kz with another version of it, run \`make release\` in kz's source tree."
 for package in $packages; do
-  file=/usr/share/doc/$package/copyright
+  file=$sysroot/usr/share/doc/$package/copyright
   [ -r "$file" ] || { echo "$file is missing. Build releases on Debian 12, after scripts/packages.sh build." >&2; exit 1; }
-  heading "$package $(dpkg-query -W -f '${Version}' "$package")"
+  heading "$package $(dpkg-query --admindir="$sysroot/var/lib/dpkg" -W -f '${Version}' "$package")"
   cat "$file"
 done
 # The npm packages in the web console. Every build directory installs them from the same lock file.

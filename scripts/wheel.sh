@@ -3,10 +3,13 @@
 # usage: wheel.sh BINARY OUTDIR
 set -eu
 [ $# -eq 2 ] || { echo "usage: $0 BINARY OUTDIR" >&2; exit 2; }
-repository=$(dirname "$(realpath "$0")")/..
+kz=$(realpath "$1") out=$(realpath -m "$2")
+cd "$(dirname "$0")/.."
+# shellcheck source=scripts/target.sh
+. scripts/target.sh
 notices=$(mktemp)
 trap 'rm -f "$notices"' EXIT
 chmod 644 "$notices"
-"$repository/scripts/third-party-notices.sh" > "$notices"
-KZ_BINARY=$(realpath "$1") KZ_THIRD_PARTY_NOTICES=$notices \
-  /usr/bin/python3 -m pip wheel --quiet --no-deps --wheel-dir "$2" "$repository/packaging/python"
+scripts/third-party-notices.sh "$sysroot" > "$notices"
+KZ_BINARY=$kz KZ_THIRD_PARTY_NOTICES=$notices \
+  /usr/bin/python3 -m pip wheel --quiet --no-deps --wheel-dir "$out" ./packaging/python

@@ -1,11 +1,12 @@
 #!/bin/sh
 # Adapts the files of `cmake --install` to the conventions of a package format, and sets their times to SOURCE_DATE_EPOCH.
+# KZ_EMULATOR runs a binary of another architecture.
 # usage: finish-tree.sh DEB|RPM ROOT_DIRECTORY
 set -eu
 share=$2/usr/share
 
 gzip -n9 "$share"/man/man1/*.1
-"$2/usr/bin/kz" help --names | while read -r command aliases; do
+${KZ_EMULATOR:+"$KZ_EMULATOR"} "$2/usr/bin/kz" help --names | while read -r command aliases; do
   for alias in $aliases; do
     case $alias in *.sh) ln -s "kz-$command.1.gz" "$share/man/man1/$alias.1.gz" ;; esac
   done

@@ -1,0 +1,39 @@
+#!/usr/bin/env bash
+# Unpacks Debian packages for arm64, with their dependencies, into build/sysroot-arm64. They come from this system's apt sources.
+# The cross compiler takes its libraries from there, and the container images take their programs. Does not need root.
+# Installing them with dpkg's multiarch support would upgrade the system's own libraries, and cannot provide a second bash.
+# A sysroot with the same list of packages is kept. Remove it to get newer versions.
+# usage: sysroot.sh PACKAGE...
+set -euo pipefail
+cd "$(dirname "$0")/.."
+sysroot=$PWD/build/sysroot-arm64
+[ "$(cat "$sysroot/packages" 2> /dev/null)" != "$*" ] || exit 0
+
+echo "Unpacking Debian packages for arm64 into build/sysroot-arm64: $*" | fold -s -w 78
+mkdir -p build
+work=$(mktemp -d "$sysroot.XXXXXX")
+trap 'rm -rf "$work"' EXIT
+root=$work/root database=$work/root/var/lib/dpkg
+mkdir -p "$work"/{lists,archives}/partial "$database/info"
+: > "$database/status"
+options=(-qq -o APT::Architecture=arm64 -o APT::Architectures=arm64 -o Dir::State="$work" -o Dir::State::status="$database/status"
+  -o Dir::Cache="$work" -o APT::Sandbox::User="$(id -un)" -o Acquire::Languages=none)
+# A configuration file is the only way to clear a list. These hooks would clean or update the system's own caches.
+printf '#clear APT::Update::%s;\n' Pre-Invoke Post-Invoke Post-Invoke-Success > "$work/apt.conf"
+apt-get -c "$work/apt.conf" "${options[@]}" update
+apt-get -c "$work/apt.conf" "${options[@]}" install --download-only --no-install-recommends "$@"
+
+# dpkg-query reads the versions and the lists of files, for the license notices.
+for deb in "$work"/archives/*.deb; do
+  package=$(basename "$deb" | cut -d_ -f1)
+  dpkg-deb --vextract "$deb" "$root" | sed -E 's|^\./$|/.|; s|^\./|/|; s|/$||' > "$database/info/$package.list"
+  { dpkg-deb --field "$deb" && printf 'Status: install ok installed\n\n'; } >> "$database/status"
+done
+# Absolute paths, in links and in Snappy's CMake files, would lead to this system's own files.
+# shellcheck disable=SC2016
+find "$root" -name '*.cmake' -exec sed -i 's|"/usr/|"${CMAKE_SYSROOT}/usr/|g' {} +
+find "$root" -type l -lname '/*' | while read -r link; do ln -sfnr "$root$(readlink "$link")" "$link"; done
+
+echo "$*" > "$root/packages"
+rm -rf "$sysroot"
+mv "$root" "$sysroot"
