@@ -10,13 +10,13 @@ TIME ?= 60
 JOBS ?= $(shell scripts/jobs.sh)
 export JOBS := $(JOBS)
 SUITES ?= lint test test-sim test-ui interop test-apps model tidy asan tsan fuzz-short soak-short test-release test-packages \
-          test-deploy test-images test-kubernetes test-builds
+          test-deploy test-images test-kubernetes test-builds test-arm64
 
 .DEFAULT_GOAL := build
 .NOTPARALLEL:
 .PHONY: build install uninstall release demo run test test-all test-status test-sim test-ui interop test-apps lint tidy sanitize asan tsan \
         test-release test-packages test-builds test-deploy image test-images test-kubernetes unit sim sim-coverage model soak soak-overload soak-short \
-        fuzz fuzz-short bench golden docs fmt clean help dev
+        test-arm64 fuzz fuzz-short bench golden docs fmt clean help dev
 
 build: ## Build build/kz with full optimization; installs no packages
 	@scripts/build.sh release kz
@@ -89,6 +89,9 @@ test-kubernetes: packages-kubernetes release ## Test the Helm chart on a Kuberne
 
 test-builds: packages-test ## Build with plain CMake and GCC, and with conda-forge's toolchain
 	@scripts/test.sh builds
+
+test-arm64: packages-test packages-arm64 ## Cross-compile for arm64, and test under qemu and together with x86-64
+	@scripts/test.sh arm64
 
 unit: packages-test ## Build and run one folder of tests/unit: make unit T=storage [F=part_of_file_name]
 	@scripts/test.sh unit

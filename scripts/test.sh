@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The test suites behind the Makefile's targets.
-# usage: test.sh test|sim|lint|ui|interop|apps|asan|tsan|release|packages|deploy|images|kubernetes|builds|unit|bench
+# usage: test.sh test|sim|lint|ui|interop|apps|asan|tsan|release|packages|deploy|images|kubernetes|builds|arm64|unit|bench
 #                [pytest arguments, for ui, interop, apps, deploy and kubernetes]
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -155,6 +155,19 @@ case ${1:?which suite?} in
     [ -d build/conda/actionlint ] ||
       micromamba create --yes --quiet --prefix "$PWD/build/conda/actionlint" --override-channels --channel conda-forge actionlint
     build/conda/actionlint/bin/actionlint
+    ;;
+  arm64)
+    [ "$(uname -m)" != aarch64 ] || { echo "Nothing to emulate: on this machine, all other suites test arm64."; exit; }
+    step "The release for arm64"
+    # The simulator of whole servers is not in a release build.
+    build arm64 kz kz_null_broker kz_test_{base,tls,sasl,kafka,schema,log,zk,election,zab,storage,net,client,broker,server,cmd,deploy}
+    scripts/release.sh arm64
+    step "Unit tests under qemu"
+    ctest --test-dir build/arm64 --output-on-failure -j "$JOBS" --timeout 3600 -R '^unit_'
+    for bytes in 16384 65536; do qemu-aarch64 -p $bytes build/arm64/tests/kz_test_storage --source-file='*page_cache*,*posix_fs*'; done
+    step "Servers under qemu, alone and together with x86-64"
+    build dev kz
+    pytest build/dev/kz tests/arm64
     ;;
   unit)
     build dev "kz_test_${T:?name a folder of tests/unit, for example T=storage}"
