@@ -90,7 +90,7 @@ test-kubernetes: packages-kubernetes release ## Test the Helm chart on a Kuberne
 test-builds: packages-test ## Build with plain CMake and GCC, and with conda-forge's toolchain
 	@scripts/test.sh builds
 
-test-arm64: packages-test packages-arm64 ## Cross-compile for arm64, and test under qemu and together with x86-64
+test-arm64: packages-containers packages-arm64 ## Cross-compile for arm64, and test under qemu and together with x86-64
 	@scripts/test.sh arm64
 
 unit: packages-test ## Build and run one folder of tests/unit: make unit T=storage [F=part_of_file_name]

@@ -1,11 +1,14 @@
-"""The files of `make release ARCH=arm64`, and the file system of the images."""
+"""The files of `make release ARCH=arm64`, and the images."""
 
 import re
 import tarfile
 import zipfile
 
+import pytest
+
 import kzlib
 from kzlib.deploy.pseudo_cluster import PseudoCluster
+from kzlib.system import containers
 
 
 def test_binary_is_static_and_loads_with_pages_of_64_kib(arm64_binary):
@@ -50,6 +53,15 @@ def test_every_program_of_the_images_runs_with_their_libraries(arm64_binary, tmp
     for program in programs:
         kzlib.run("qemu-aarch64", "-L", root, program, "-h" if program.name == "nc.openbsd" else "--help", check=0)
     assert "Architecture: arm64" in (root / "var/lib/dpkg/status.d/libc6").read_text()
+
+
+@pytest.mark.parametrize("kind", [containers.Docker, containers.Podman], ids=lambda kind: kind.name)
+def test_images_are_labeled_arm64(arm64_binary, kind, monkeypatch):
+    monkeypatch.setenv("PATH", "/usr/bin", prepend=":")  # Debian's Docker client has BuildKit without a plugin
+    with kind() as engine:
+        engine.build_images(arm64_binary)
+        for name in "kz", "kz-kafka", "kz-kafka:7.6.0", "kz-zookeeper", "kz-ui":
+            assert engine.api("GET", f"/images/{name}/json")["Architecture"] == "arm64"
 
 
 def test_deploy_does_not_install_it_on_this_machine(kz, arm64_binary, tmp_path):
