@@ -134,6 +134,12 @@ def test_a_rollout_waits_for_servers_that_are_down(cluster, release, load):
     load.verify()
 
 
+def test_pods_that_are_deleted_together_stop_one_at_a_time(release, load):
+    release.kubectl("delete", "pod", *BROKERS[1:], "kz-zookeeper-1", "kz-zookeeper-2", "--wait=false")
+    release.wait_until_rolled_out()
+    load.verify()
+
+
 def test_a_force_deleted_pod(cluster, release, load):
     controller = re.search(r'"brokerid":(\d+)', release.exec(BROKERS[0], "kz zk-cli get /controller").stdout)[1]
     name = f"kz-kafka-{controller}"

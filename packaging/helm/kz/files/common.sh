@@ -22,3 +22,32 @@ report_wait() {
   [ "$1" = "${reported:-}" ] || echo "Waiting to stop. To stop now, run 'kill 1' in this pod. $1" > /proc/1/fd/1
   reported=$1
 }
+
+# A flag is a file that the other pods can read on port 7001. It has the name of its pod, and ends with the container.
+set_flag() {
+  mkdir -p /tmp/flags
+  echo "$HOSTNAME" > "/tmp/flags/$1"
+  pidof httpd > /dev/null || (exec -a httpd busybox httpd -p 7001 -h /tmp/flags) < /dev/null &> /dev/null
+}
+
+read_flag() { timeout 3 wget -q -O - "http://$1:7001/$2" 2> /dev/null; } # HOST FLAG
+
+# Fails if another pod of the headless Service $1 is stopping. Two pods that check at the same time would each count on
+# the other. Each sets its flag before it reads the others, so at most one succeeds. It keeps the flag until it has
+# stopped, or calls release_stop_lock.
+acquire_stop_lock() {
+  local address pod
+  set_flag stopping
+  for address in $(nslookup "$1" | awk '/^Name:/ { getline; print $2 ~ /:/ ? "[" $2 "]" : $2 }'); do
+    if pod=$(read_flag "$address" stopping) && [ "$pod" != "$HOSTNAME" ]; then
+      [ -n "${reported:-}" ] || report_wait "$pod is stopping too."
+      return 1
+    fi
+  done
+}
+
+# The random pause lets one of several waiting pods go first.
+release_stop_lock() {
+  rm -f /tmp/flags/stopping
+  sleep "1.$((RANDOM % 10))"
+}

@@ -144,7 +144,11 @@ spec:
           lifecycle:
             preStop:
               exec:
-                command: [bash, /etc/kz/await-broker-stop.sh, {{ $name }}-ready.{{ include "kz.domain" . }}]
+                command:
+                  - bash
+                  - /etc/kz/await-broker-stop.sh
+                  - {{ $name }}-ready.{{ include "kz.domain" . }}
+                  - {{ $name }}-headless.{{ include "kz.domain" . }}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim

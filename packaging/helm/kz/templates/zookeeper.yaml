@@ -120,6 +120,7 @@ spec:
                   - bash
                   - /etc/kz/await-zookeeper-stop.sh
                   - {{ $name }}-ready.{{ include "kz.domain" . }}
+                  - {{ $name }}-headless.{{ include "kz.domain" . }}
                   {{- range until (int $values.replicas) }}
                   - {{ $name }}-{{ . }}.{{ include "kz.domain" $ }}
                   {{- end }}
