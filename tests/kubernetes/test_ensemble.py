@@ -62,6 +62,27 @@ def test_a_server_without_a_quorum_is_live_but_not_ready(cluster, release):
     release.wait_until_rolled_out()
 
 
+def test_servers_that_lost_their_volumes_do_not_form_a_quorum(cluster, release):
+    with session(release) as client:
+        client.create("/survives", b"value")
+    read = "kz zk-cli -server localhost:2181 get /survives"
+    cluster.wait_for("the znode on the first server", lambda: release.exec("kz-zookeeper-0", read))
+    release.kubectl("set", "image", "pod/kz-zookeeper-0", "*=localhost/missing")
+    cluster.wait_for("a server to be down", lambda: not release.pods()["kz-zookeeper-0"].ready)
+    lost = ["kz-zookeeper-1", "kz-zookeeper-2"]
+    release.kubectl("delete", "pvc", *(f"data-{name}" for name in lost), "--wait=false")
+    release.kubectl("delete", "pod", *lost)
+    for name in lost:
+        cluster.wait_for(f"{name} to wait", lambda: "not new: kz-zookeeper-0. " in release.log(name))
+    release.kubectl("delete", "pod", "kz-zookeeper-2", "--timeout=60s")  # a waiting pod can be deleted
+
+    release.kubectl("delete", "pod", "kz-zookeeper-0")
+    release.exec("kz-zookeeper-1", "touch /var/lib/zookeeper/data/initialize")
+    release.wait_until_rolled_out()
+    for name in lost:
+        assert "value" in release.exec(name, read).stdout
+
+
 def test_the_procedure_that_changes_the_number_of_servers(cluster, release):
     with session(release) as client:
         client.create("/kept", b"value")
@@ -73,7 +94,7 @@ def test_the_procedure_that_changes_the_number_of_servers(cluster, release):
     release.uninstall()
     annotate = ["annotate", "--overwrite", "pvc", "--selector=app.kubernetes.io/component=zookeeper"]
     release.kubectl(*annotate, "kz/zookeeper-servers=7")
-    assert "could form a quorum" in release.install({**ALONE, "zookeeper": {"replicas": 7}}, check=1).stderr
+    assert "not a quorum" in release.install({**ALONE, "zookeeper": {"replicas": 7}}, check=1).stderr
     release.kubectl(*annotate, "kz/zookeeper-servers=5")
     release.install({**ALONE, "zookeeper": {"replicas": 5}})
     assert len(release.pods()) == 5

@@ -150,6 +150,16 @@ def test_a_force_deleted_pod(cluster, release, load):
     load.verify()
 
 
+def test_replacing_volumes(release, load):
+    names = ["kz-kafka-1", "kz-zookeeper-1"]
+    before = set(map(release.volume, names))
+    release.kubectl("delete", "pvc", *(f"data-{name}" for name in names), "--wait=false")
+    release.kubectl("delete", "pod", *names)
+    release.wait_until_rolled_out()
+    assert before.isdisjoint(map(release.volume, names))
+    load.verify()
+
+
 def test_the_loss_of_all_zookeeper_pods(cluster, release, load):
     brokers, servers = release.pods("kafka"), release.pods("zookeeper")
     node = f"/api/v1/nodes/{kubernetes.NODE}"

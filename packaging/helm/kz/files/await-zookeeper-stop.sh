@@ -6,9 +6,6 @@ source "${0%/*}/common.sh"
 service=$1 headless=$2
 shift 2
 
-# Only a server that is part of a quorum reports this metric.
-is_serving() { timeout 3 wget -q -O - "http://$1:7000/metrics" 2> /dev/null | grep -q ^znode_count; }
-
 while ! name_is_gone "$service" && is_serving 127.0.0.1; do
   if acquire_stop_lock "$headless"; then
     others=0

@@ -17,6 +17,9 @@ keep_keystore_current() {
 # Whether the name server says that the name does not exist. A name server that is down says nothing.
 name_is_gone() { [[ $(nslookup -type=a "$1" 2>&1) == *NXDOMAIN* ]]; }
 
+# Only a ZooKeeper server that is part of a quorum reports this metric.
+is_serving() { timeout 3 wget -q -O - "http://$1:7000/metrics" 2> /dev/null | grep -q ^znode_count; }
+
 # Writes to the container's log, because Kubernetes discards the output of a preStop hook.
 report_wait() {
   [ "$1" = "${reported:-}" ] || echo "Waiting to stop. To stop now, run 'kill 1' in this pod. $1" > /proc/1/fd/1

@@ -4,6 +4,7 @@
 {{- $defaults := dict "admin.enableServer" "false" "4lw.commands.whitelist" "srvr,mntr,ruok,isro" }}
 {{- $fixed := dict
   "dataDir" "/var/lib/zookeeper/data"
+  "db.autocreate" "false"
   "clientPort" "2181"
   "quorumListenOnAllIPs" "true"
   "standaloneEnabled" "false"

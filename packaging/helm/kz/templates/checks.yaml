@@ -25,7 +25,7 @@
 {{- end }}
 {{- end }}
 
-{{- /* Servers that disagree about the members can form two quorums, and empty servers can form one without the data. */}}
+{{- /* Servers that disagree about the members can form two quorums, and empty servers do not vote. */}}
 {{- if .Values.zookeeper.enabled }}
 {{- $count := int .Values.zookeeper.replicas }}
 {{- $claim := printf "data-%s-zookeeper-" $name }}
@@ -39,7 +39,7 @@
 {{- if lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (print $claim .) }}{{ $existing = add1 $existing }}{{ end }}
 {{- end }}
 {{- if le (mul 2 $existing) $count }}
-  {{- fail (printf "Only %d of the %d ZooKeeper servers have a volume, so the empty ones could form a quorum and discard the data" $existing $count) }}
+  {{- fail (printf "Only %d of the %d ZooKeeper servers have a volume, which is not a quorum. See \"Replace a volume\" in docs/kubernetes.md" $existing $count) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -51,6 +51,7 @@ spec:
     - {name: quorum, port: 2888}
     - {name: election, port: 3888}
     - {name: metrics, port: 7000}
+    - {name: flags, port: 7001}
 {{- end }}
 ---
 {{ include "kz.readyService" $this }}
@@ -82,7 +83,12 @@ spec:
         - {name: config, configMap: {name: {{ $name }}}}
       containers:
         - name: zookeeper
-          command: [bash, /etc/kz/start.sh]
+          command:
+            - bash
+            - /etc/kz/start.sh
+            {{- range until (int $values.replicas) }}
+            - {{ $name }}-{{ . }}.{{ include "kz.domain" $ }}
+            {{- end }}
           {{- include "kz.container" $this | nindent 10 }}
             - {name: config, mountPath: /conf}
             - {name: data, mountPath: /var/lib/zookeeper}
