@@ -35,6 +35,9 @@ def test_a_broker_finds_an_external_zookeeper_that_appears_later(cluster, releas
         broker.wait_until_rolled_out()
         assert {name: pod.restarts for name, pod in broker.pods().items()} == {"kz-kafka-0": 0}
         broker.helm("test", "kz", "--logs")
+        assert "would rise from 1 to 2" in broker.upgrade({"kafka": {"replicas": 3}}, check=1).stderr
+        grown = {"kafka": {"replicas": 3, "config": {"min.insync.replicas": 1}}}
+        broker.apply("upgrade", grown, "--reuse-values", "--dry-run=server", wait=False)
         with session(release) as client:
             assert client.get_children("/kafka/brokers/ids") == ["0"]
 

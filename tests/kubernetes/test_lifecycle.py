@@ -208,6 +208,9 @@ def test_scale_out_and_in(release, load):
 def test_changes_that_a_rollout_cannot_make(release, load):
     assert "belongs to an ensemble of 3" in release.upgrade({"zookeeper": {"replicas": 5}}, check=1).stderr
     assert "TLS cannot be turned on or off" in release.upgrade({"tls": {"secretName": "tls"}}, check=1).stderr
+    assert "fullnameOverride cannot change" in release.upgrade({"fullnameOverride": "other"}, check=1).stderr
+    external = {"zookeeper": {"enabled": False}, "externalZookeeper": "other:2181"}
+    assert "would remove the ZooKeeper" in release.upgrade(external, check=1).stderr
 
 
 def test_uninstall_and_install_on_the_same_volumes(release, load):

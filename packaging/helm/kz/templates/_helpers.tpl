@@ -30,6 +30,9 @@ determines. Of those, the empty ones are set when the pod starts.
 {{- $all := deepCopy (index . 2) }}
 {{- range $key, $value := index . 1 }}
 {{- if hasKey (index $ 3) $key }}{{ fail (printf "%s: remove %s, which the chart sets" (first $) $key) }}{{ end }}
+{{- if and (kindIs "float64" $value) (or (ge (float64 $value) 9007199254740992.0) (le (float64 $value) -9007199254740992.0)) }}
+{{- fail (printf "%s: put the value of %s in quotes, because Helm rounds such a large number" (first $) $key) }}
+{{- end }}
 {{- $_ := set $all $key $value }}
 {{- end }}
 {{- range $key, $value := index . 3 }}{{ if $value }}{{ $_ := set $all $key $value }}{{ end }}{{ end }}

@@ -16,12 +16,37 @@
 {{- end }}
 {{- end }}
 
+{{- if not (regexMatch "^[a-z][a-z0-9-]*$" $name) }}
+  {{- fail (printf "%s cannot begin the name of a Service. Set fullnameOverride to lowercase letters, digits and hyphens, starting with a letter" $name) }}
+{{- end }}
+
+{{- $running := dict }}
+{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+{{- $labels := .metadata.labels | default dict }}
+{{- if and (eq (get $labels "app.kubernetes.io/name") $.Chart.Name) (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) }}
+{{- $component := get $labels "app.kubernetes.io/component" }}
+{{- $_ := set $running $component . }}
+{{- if ne .metadata.name (printf "%s-%s" $name $component) }}
+  {{- fail (printf "fullnameOverride cannot change, because new servers with empty volumes would replace %s" .metadata.name) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- if and $running.kafka .Values.kafka.enabled }}
+{{- if and $running.zookeeper (not .Values.zookeeper.enabled) }}
+  {{- fail "zookeeper.enabled=false would remove the ZooKeeper that has the metadata of the running brokers" }}
+{{- end }}
+{{- /* The default rises with the third broker, but existing topics keep their number of replicas. */}}
+{{- $installed := lookup "v1" "ConfigMap" .Release.Namespace (print $name "-kafka") | dig "data" "server.properties" "" }}
+{{- if and (has "min.insync.replicas=1" (splitList "\n" $installed)) (ge (int .Values.kafka.replicas) 3) (not (hasKey .Values.kafka.config "min.insync.replicas")) }}
+  {{- fail "min.insync.replicas would rise from 1 to 2, so topics with one replica would reject writes. Set it in kafka.config: to 1, or to 2 if all topics have three replicas" }}
+{{- end }}
+{{- end }}
+
 {{- /* Servers with and without TLS cannot talk to each other, so a rollout would split the cluster. */}}
-{{- range list "kafka" "zookeeper" }}
-{{- with lookup "apps/v1" "StatefulSet" $.Release.Namespace (printf "%s-%s" $name .) }}
+{{- range $running }}
 {{- if ne (dig "metadata" "annotations" "kz/tls" "" .) (empty $.Values.tls.secretName | not | toString) }}
   {{- fail "TLS cannot be turned on or off while servers run. Uninstall the release, which keeps the volumes, and install it again" }}
-{{- end }}
 {{- end }}
 {{- end }}
 
