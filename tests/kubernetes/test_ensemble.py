@@ -21,6 +21,13 @@ def session(release):
         client.close()
 
 
+def test_the_scale_in_check_passes_before_the_first_installation(cluster, release):
+    hook = release.helm("template", "kz", kubernetes.CHART, "--show-only=templates/scale-in-check.yaml").stdout
+    release.kubectl("apply", "--filename=-", input=hook)
+    cluster.wait_for("the hook", lambda: release.api("GET", "pods/kz-scale-in-check")["status"]["phase"] == "Succeeded")
+    release.api("DELETE", "pods/kz-scale-in-check")
+
+
 def test_a_broker_finds_an_external_zookeeper_that_appears_later(cluster, release):
     # The name needs a search domain. A longer timeout keeps the broker from resolving it again by a restart.
     values = {

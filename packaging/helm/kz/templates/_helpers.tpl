@@ -69,7 +69,7 @@ priorityClassName: {{ quote $own.priorityClassName }}
 volumes:
   - {name: tmp, emptyDir: {}}
   - name: tools
-    configMap: {name: {{ include "kz.name" $root }}-tools}
+    configMap: {name: {{ include "kz.name" $root }}-tools{{ if has "tools-optional" (rest .) }}, optional: true{{ end }}}
   {{- with $root.Values.tls.secretName }}
   - name: tls
     secret: {secretName: {{ quote . }}, defaultMode: 288} # 0440

@@ -2,6 +2,7 @@
 {{- $name := include "kz.name" . }}
 {{- $count := .Values.kafka.replicas }}
 # A pod rather than a Job, so that a failure is not retried. Its script comes from the release that is installed.
+# Argo CD also runs this hook before the first installation, when there is no script and nothing to check.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -13,11 +14,13 @@ metadata:
     helm.sh/hook-output-log-policy: hook-failed
 spec:
   restartPolicy: Never
-  {{- include "kz.pod" (list . "kafka") | nindent 2 }}
+  {{- include "kz.pod" (list . "tools-optional" "kafka") | nindent 2 }}
   containers:
     - name: check
       command:
         - bash
+        - -c
+        - '[ ! -f "$0" ] || exec bash "$0" "$@"'
         - /etc/kz/check-scale-in.sh
         - {{ quote $count }}
         - {{ $name }}-kafka-{{ $count }}.{{ $name }}-kafka-headless.{{ include "kz.domain" . }}
