@@ -1,6 +1,7 @@
 """ZooKeeper alone, and a broker in another namespace that uses it as an external ZooKeeper."""
 
 import contextlib
+import re
 
 import kazoo.client
 
@@ -38,7 +39,11 @@ def test_a_broker_finds_an_external_zookeeper_that_appears_later(cluster, releas
     with contextlib.closing(kubernetes.HelmRelease(cluster, "broker")) as broker:
         broker.install(values, wait=False)
         cluster.wait_for("the broker to wait", lambda: "kz-zookeeper.ensemble:2181" in broker.log("kz-kafka-0"))
-        release.install(ALONE)
+        # The first attempt has the wrong image. The upgrade prints the command that completes the repair.
+        release.install({**ALONE, "image": {"repository": "localhost/missing"}}, wait=False)
+        notes = release.upgrade({"image": {"repository": "kz"}}, wait=False).stdout
+        release.kubectl(*re.search(r"delete pod --selector .*", notes)[0].split())
+        release.wait_until_rolled_out()
         broker.wait_until_rolled_out()
         assert {name: pod.restarts for name, pod in broker.pods().items()} == {"kz-kafka-0": 0}
         broker.helm("test", "kz", "--logs")

@@ -103,6 +103,18 @@ def test_upgrade_of_the_image(release, load):
     load.verify()
 
 
+def test_rollback_of_a_bad_value(cluster, release, load):
+    before = uids(release)
+    bad = {"kafka": {"config": {"num.partitions": "many"}}, "zookeeper": {"config": {"tickTime": "long"}}}
+    release.upgrade(bad, wait=False)
+    for name in "kz-kafka-2", "kz-zookeeper-2":
+        cluster.wait_for(f"{name} to fail", lambda: release.pods()[name].restarts)
+    release.helm("rollback", "kz")
+    release.wait_until_rolled_out()
+    assert len(before & uids(release)) == len(before) - 2
+    load.verify()
+
+
 def test_a_rollout_waits_for_servers_that_are_down(cluster, release, load):
     release.exec("kz-kafka-1", "kz topics create offline --replica-assignment 0 -c min.insync.replicas=1")
     load.history.ignored_topics.add("offline")
