@@ -55,7 +55,9 @@ Done consume_in_group(Tool& tool, const std::vector<std::string>& topics, const 
     admin::ScanOptions from_end{.selection = selection, .start = admin::LogPosition::end(), .skip_unavailable = true};
     from_end.selection.topic = topic;
     KZ_TRY(const auto scan, tool.session.run(admin::RecordScan::open, std::move(from_end)));
-    for (const auto& [partition, offset] : scan->start_offsets()) ends[{topic, partition}] = offset;
+    for (const auto& [partition, offset] : scan->start_offsets()) {
+      if (!scan->left_out().contains(partition)) ends[{topic, partition}] = offset;
+    }
     if (!follow) left_out.report(tool, topic, *scan);  // a consumer that follows reads the partition when it returns
   }
   KZ_TRY(const ClientConfig config, group_client_config(tool.options, selection.read_committed));
