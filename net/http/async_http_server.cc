@@ -29,6 +29,7 @@ namespace {
 namespace http = boost::beast::http;
 
 constexpr size_t kPipelinedBytesMax = 64 << 10;  // the input that may wait, in addition to one request header
+constexpr size_t kUncountedOutputMax = 1 << 20;  // of a connection that is closing and has left the server
 constexpr Duration kTimeoutCheckInterval = ms(1000);
 
 std::string http_date(int64_t wall_ms) {
@@ -100,6 +101,7 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
         [weak] {
           const auto self = weak.lock();
           if (!self) return;
+          if (self->closing_) return self->finish();
           if (!self->exchange_) return self->resume_requests();
           if (const auto callback = self->exchange_->on_drained) callback();
         });
@@ -190,7 +192,7 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   }
 
   void received(std::string_view bytes) {
-    if (released_) return;
+    if (released_ || closing_) return;
     // A body that is being discarded is no progress, so the idle timeout limits it.
     if (unsent_bytes() == 0 && (exchange_ || !streaming_)) active_ = now();
     unparsed_ += bytes;
@@ -206,7 +208,7 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
     processing_ = true;
     // One request in each turn of the event loop, so that a client cannot keep it with pipelined requests.
     const uint64_t before = requests_;
-    while (!released_ && (streaming_ || (!exchange_ && unsent_bytes() == 0 && requests_ == before)) &&
+    while (!released_ && !closing_ && (streaming_ || (!exchange_ && unsent_bytes() == 0 && requests_ == before)) &&
            !unparsed_.empty() && parse_some()) {
     }
     processing_ = false;
@@ -304,6 +306,8 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
     // Closing while the client still sends would reset the connection, and the client might never see the response.
     if (streaming_) return;
     if (!keep_alive_) {
+      closing_ = unsent_bytes() > kUncountedOutputMax;
+      if (closing_) return;
       release();
       return stream_->close_after_send();
     }
@@ -331,6 +335,7 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   TimePoint active_, request_start_;
   bool head_ = false, keep_alive_ = false, http11_ = true;  // of the current request
   bool processing_ = false, released_ = false;
+  bool closing_ = false;    // it closes when its output has been sent, and counts toward the limits until then
   bool streaming_ = false;  // the handler has the request, and a part of its body has yet to arrive
 };
 

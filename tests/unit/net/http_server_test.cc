@@ -123,21 +123,25 @@ TEST_CASE("clients that do not read share a limit, and the one that holds the mo
   Reactor reactor("http-test");
   reactor.start_thread();
   std::unique_ptr<AsyncHttpServer> server;
-  std::promise<std::string> closed;
+  std::promise<void> closed;
   const auto handler = [&](const std::shared_ptr<HttpExchange>& exchange) {
-    exchange->on_closed = [&closed, target = exchange->request.target] { closed.set_value(target); };
+    if (exchange->request.target == "/small") return exchange->respond(200, {}, std::string(20 << 20, 'x'));
+    exchange->on_closed = [&closed] { closed.set_value(); };
     exchange->begin(200, {});
-    exchange->write(std::string(exchange->request.target == "/large" ? 40 << 20 : 20 << 20, 'x'));
+    exchange->write(std::string(40 << 20, 'x'));
   };
   uint16_t port = 0;
   reactor.run_sync([&] {
     server = std::make_unique<AsyncHttpServer>(reactor, HttpLimits{.output_bytes = 1 << 20}, handler);
     port = *server->listen("127.0.0.1", 0);
   });
-  net::test::SocketClient small(port, 4096), large(port, 4096);
-  small.write("GET /small HTTP/1.1\r\nHost: x\r\n\r\n");
+  net::test::SocketClient small(port), large(port, 4096);
+  small.write("GET /small HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
   large.write("GET /large HTTP/1.1\r\nHost: x\r\n\r\n");
-  CHECK(closed.get_future().get() == "/large");
+  CHECK(closed.get_future().wait_for(ms(20'000)) == std::future_status::ready);
+  read_head(small);
+  CHECK(small.read((20 << 20) + 1).size() == 20 << 20);
+  CHECK(small.closed_by_peer());
   reactor.run_sync([&] { server.reset(); });
 }
 
