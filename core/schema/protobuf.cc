@@ -115,6 +115,7 @@ class ProtoFileParser {
 
   // Returns the text for the parser: the tokens on their original lines.
   SchemaResult<std::string> check_tokens(std::string_view text) {
+    if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);  // a byte order mark
     FirstProtoError error;
     pb::io::ArrayInputStream input(text.data(), static_cast<int>(text.size()));
     pb::io::Tokenizer tokens(&input, &error);
