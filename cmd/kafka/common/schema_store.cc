@@ -118,12 +118,13 @@ Task<Fetched<std::shared_ptr<SchemaStore::Known>>> SchemaStore::read_topic() {
 Task<Fetched<schema::RegisteredSchema>> SchemaStore::get(schema::SchemaKey key) {
   const bool is_latest = key == schema::SchemaKey::version(key.name, schema::SchemaKey::kLatest);
   const auto kept = [&] { return is_latest ? nullptr : known_->catalog.find(key); };
-  if (kept() != nullptr && reactor_.now().mono < known_->expiry) co_return *kept();
+  if (kept() != nullptr && reactor_.now().mono < known_->expiry[key]) co_return *kept();
   Fetched<schema::RegisteredSchema> fetched;
   if (reactor_.now().mono < outage_end_) {
     fetched = std::unexpected(outage_);
   } else {
     fetched = co_await fetch(key);
+    if (fetched) known_->expiry[key] = reactor_.now().mono + kKnownLifetime;
     if (!fetched && fetched.error().kind == SchemaFailure::Kind::kOutage) {
       outage_ = fetched.error();
       outage_end_ = reactor_.now().mono + kKnownLifetime;
@@ -137,7 +138,6 @@ Task<Fetched<schema::RegisteredSchema>> SchemaStore::get(schema::SchemaKey key) 
 Task<Fetched<schema::RegisteredSchema>> SchemaStore::fetch(schema::SchemaKey key) {
   if (options_.registries.empty()) {
     KZ_ADMIN_TRY(const auto known, read_topic());
-    known->expiry = reactor_.now().mono + kKnownLifetime;
     const schema::RegisteredSchema* found = known->catalog.find(key);
     if (found == nullptr) co_return not_in_topic();
     co_return *found;
@@ -145,10 +145,9 @@ Task<Fetched<schema::RegisteredSchema>> SchemaStore::fetch(schema::SchemaKey key
   KZ_ADMIN_TRY(const std::string body, request(key.registry_path()));
   auto parsed = schema::RegisteredSchema::from_response(key, body);
   if (!parsed) co_return schema_failure(std::move(parsed.error()));
-  if (reactor_.now().mono >= known_->expiry || known_->bytes > kKnownBytesMax)
-    known_ = std::make_shared<Known>(Known{.expiry = reactor_.now().mono + kKnownLifetime});
+  if (known_->bytes > kKnownBytesMax) known_ = std::make_shared<Known>();
+  if (known_->catalog.find(key) == nullptr) known_->bytes += parsed->bytes();
   known_->catalog.add(key, *parsed);
-  known_->bytes += parsed->bytes();
   co_return std::move(*parsed);
 }
 

@@ -4,6 +4,7 @@
 // Use it only on the reactor's thread. Any number of tasks may use it at once. Destroy them first.
 #pragma once
 #include <expected>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -51,7 +52,7 @@ class SchemaStore {
   struct Known {
     schema::SchemaCatalog catalog{};
     size_t bytes = 0;
-    TimePoint expiry{};  // after which the source is asked again
+    std::map<schema::SchemaKey, TimePoint> expiry{};  // after which the source is asked again
     // For the topic. A truncation may go unnoticed, so it is read again from the start now and then.
     TimePoint rebuild{};
     kafka::Uuid topic_id{};
