@@ -24,7 +24,8 @@ namespace kz::cmd::container {
 bool SystemHost::exists(const std::string& path) const { return storage::posix_fs().exists(path); }
 
 std::expected<std::string, std::string> SystemHost::read(const std::string& path) const {
-  const ServerUserAccess access;
+  std::optional<ServerUserAccess> access;
+  if (!path.starts_with("/run/secrets/") || path.contains("..")) access.emplace();  // no server can write there
   auto text = storage::posix_fs().read_file(path);
   if (!text && text.error().detail == EACCES && ::geteuid() == 0)
     return std::unexpected(fmt::format("{} for the servers' user, {}", error_text(text.error()), kImageUser));

@@ -207,6 +207,7 @@ int start_foreground(const Script& script) {
     err("{}\nInvalid config, exiting abnormally\n", config.error().message);
     return config.error().exit_status;
   }
+  if (!drop_root_in_image({config->data_dir, config->data_log_dir})) return 1;
   create_pid_and_log_directories(script);
   return run_zookeeper(script.env.config_file, std::move(*config), script_logging(script.env));
 }

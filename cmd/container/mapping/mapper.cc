@@ -140,7 +140,9 @@ void Mapper::assign(Settings& settings, const std::string& key, Setting setting)
 bool Mapper::check_replaceable(const std::string& file, const Settings& mounted, const std::string& key,
                                const Setting& variable) {
   // For keys such as skipACL and super.users, any value may be the stricter one.
-  const bool conflicts = mounted.contains(key) && (lower(key).contains("acl") || key.contains("super"));
+  const bool conflicts =
+      mounted.contains(key) && std::ranges::any_of(split_list("acl super 4lw admin.enable reconfig", " "),
+                                                   [&](const std::string& part) { return lower(key).contains(part); });
   if (!conflicts && protection_of(key, variable.value) == Protection::kNone) return true;
   if (mounted.contains(key) && equals_ignore_case(trim(mounted.at(key).value), trim(variable.value))) return true;
   reject("{} has no effect, because {} is mounted. Set {} in that file, and remove the variable", variable.source, file,

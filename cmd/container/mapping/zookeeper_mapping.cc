@@ -232,7 +232,14 @@ void keep_reconfigured_members(const Host& host, Settings& config) {
 // Confluent's variable overwrites the myid file. The others apply only if there is none. Returns the id in effect.
 std::string choose_myid(Mapper& mapper, ServerPlan& server, const std::optional<Setting>& given) {
   const std::string path = value_of(server.config, "dataDir") + "/myid";
-  const std::string stored(trim(mapper.host.read(path).value_or("")));
+  const auto content = mapper.host.read(path);
+  std::string stored(trim(content.value_or("")));
+  // The content is not printed, because the file may be a link to a secret.
+  if (mapper.host.exists(path) && (content ? !stored.empty() && !parse_count(stored) : !given)) {
+    mapper.reject("Cannot use {}: {}. Correct the file, or remove it and set ZOO_MY_ID", path,
+                  content ? "it does not hold a number" : content.error());
+    stored.clear();
+  }
   if (given && !parse_count(given->value)) mapper.reject("{}={}: expected a number", given->source, given->value);
   if (given && (stored.empty() || given->source == "ZOOKEEPER_SERVER_ID")) return (server.launch[kMyId] = *given).value;
   if (given && given->value != stored)
