@@ -29,8 +29,8 @@ namespace {
 using Warn = std::function<void(const std::string&)>;
 using EntryNames = std::vector<std::string>;
 
-// A file that was opened without following a symbolic link. Whoever can write to a volume can replace any name in it at
-// any time, so root checks and changes a file only through such a handle.
+// A file that was opened without following a symbolic link. A user who can write to a volume can replace any name in it
+// at any time, so root checks and changes a file only through such a handle.
 class PinnedFile {
  public:
   PinnedFile(int parent, const std::string& name)

@@ -52,7 +52,7 @@ class SchemaStore {
   struct Known {
     schema::SchemaCatalog catalog{};
     size_t bytes = 0;
-    std::map<schema::SchemaKey, TimePoint> expiry{};  // after which the source is asked again
+    std::map<schema::SchemaKey, TimePoint> expiry{};  // after which it is fetched again
     // For the topic. A truncation may go unnoticed, so it is read again from the start now and then.
     TimePoint rebuild{};
     kafka::Uuid topic_id{};
