@@ -53,6 +53,13 @@ def cluster(kz, tmp_path_factory):
         dev.stop()
 
 
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_teardown(item):
+    """Closes the tabs before any fixture stops a server, because a page that polls it would report an error."""
+    for tab in getattr((item.funcargs or {}).get("open_tab"), "tabs", []):
+        tab.context.close()
+
+
 @pytest.fixture
 def open_tab(browser):
     """Opens tabs. The test fails if one of them has collected an error."""
@@ -62,9 +69,8 @@ def open_tab(browser):
         tabs.append(driver.Tab(browser, url, **options))
         return tabs[-1]
 
+    open_.tabs = tabs
     yield open_
-    for tab in tabs:
-        tab.context.close()
     errors = [error for tab in tabs for error in tab.errors]
     assert not errors, "\n".join(errors)
 
