@@ -113,7 +113,7 @@ class ProtobufDecoder {
 
   bool field(const Field& f, WireFields values, int depth) {
     if (!f.is_repeated()) return value(f, values, depth);
-    if (!values.empty() && !count_value()) return false;
+    if (!count_value()) return false;
     if (f.is_map()) return map(*f.message_type(), values, depth);
     out_ += '[';
     size_t index = 0;
@@ -163,7 +163,7 @@ class ProtobufDecoder {
 
   // Without `values`, this is the default value. Of several scalars, the last one applies.
   bool value(const Field& f, WireFields values, int depth) {
-    if (!values.empty() && !count_value()) return false;
+    if (!count_value()) return false;
     if (f.message_type() != nullptr) return message(*f.message_type(), values, depth + 1) && check_size();
     const WireField last = values.empty() ? WireField{} : values.back();
     if (f.type() == Field::TYPE_STRING) return string(last.bytes);

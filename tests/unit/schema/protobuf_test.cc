@@ -27,11 +27,11 @@ TEST_CASE("Protobuf shows defaults, exact integers and unknown fields") {
   CHECK(encoded(*codec, R"({"nmae":1})").contains("nmae"));
 }
 
-TEST_CASE("Protobuf accepts a byte order mark, and a large record that is mostly defaults") {
+TEST_CASE("Protobuf accepts a byte order mark, and counts defaults as values, as a field condition does") {
   std::string text = "\xEF\xBB\xBFsyntax = \"proto3\"; message M { repeated W w = 1; } message W {", data;
   for (int i = 1; i <= 50; ++i) text += " bool f" + std::to_string(i) + " = " + std::to_string(i) + ";";
   for (int i = 0; i < 21'000; ++i) data += "\x0a\x02\x08\x01";
-  CHECK(required(compile_protobuf(text + "}", {}))->decode(data, {0}).has_value());
+  CHECK(required(compile_protobuf(text + "}", {}))->decode(data, {0}).error().contains("values"));
 }
 
 TEST_CASE("Protobuf's well-known types have their JSON forms") {
