@@ -34,7 +34,7 @@ using EntryNames = std::vector<std::string>;
 class PinnedFile {
  public:
   PinnedFile(int parent, const std::string& name)
-      : fd_(::openat(parent, name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC)) {
+      : fd_(name.contains('\0') ? -1 : ::openat(parent, name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC)) {
     if (fd_ >= 0) ::fstat(fd_, &status_);
   }
   PinnedFile(const PinnedFile&) = delete;
@@ -98,6 +98,9 @@ void hand_over_tree(const PinnedFile& file, int depth_left) {
 std::expected<std::unique_ptr<PinnedFile>, std::string> open_data_directory(const std::string& directory, bool create) {
   std::error_code ignored;
   const auto path = std::filesystem::absolute(directory, ignored).lexically_normal().relative_path();
+  // A properties file can spell a NUL. System calls would then see another name than the checks do.
+  if (directory.contains('\0')) return std::unexpected("its name has a NUL character");
+  if (path.string().starts_with("run/secrets")) return std::unexpected("root reads secrets from there");
   auto current = std::make_unique<PinnedFile>(AT_FDCWD, "/");
   const dev_t image = current->device();
   // Root runs programs and reads configuration from there.

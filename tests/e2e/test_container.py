@@ -455,14 +455,15 @@ def test_root_follows_no_link_that_the_server_left(box):
     (node.root / "data/myid").symlink_to("/secret")
     for mode, reason in (0o600, "Permission denied"), (0o640, "it does not hold a number"):
         (node.root / "secret").chmod(mode)
-        result = node.run("kz container print", {**env, "ZOO_DATA_DIR": "/data"}, user=0, check=1)
+        result = node.run("kz container print", {**env, "ZOO_DATA_DIR": "/data", "ZOO_MY_ID": 1}, user=0, check=1)
         assert reason.lower() in result.stderr.lower() and "hunter2" not in result.stdout + result.stderr
     (node.root / "data/myid").unlink()
 
     node.write("/scripts/run.sh", "")
-    node.write("/zoo.cfg", "dataDir=/scripts/version-2\ndataLogDir=/scripts\nclientPort=1\n")
-    node.run("zkServer.sh start-foreground /zoo.cfg", env, user=0, check=1)
-    assert (node.root / "scripts").stat().st_uid == 0
+    for mark in "version-2", r"version-2\u0000":
+        node.write("/zoo.cfg", f"dataDir=/scripts/{mark}\ndataLogDir=/scripts\nclientPort=1\n")
+        node.run("zkServer.sh start-foreground /zoo.cfg", env, user=0, check=1)
+        assert os.listdir(node.root / "scripts") == ["run.sh"] and (node.root / "scripts").stat().st_uid == 0
 
     node.write("/zoo.cfg", f"dataDir=/data\nclientPort={kzlib.free_port()}\nadmin.enableServer=false\n")
     (node.root / "data/zookeeper_server.pid").symlink_to("/secret")

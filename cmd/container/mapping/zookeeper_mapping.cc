@@ -233,15 +233,17 @@ void keep_reconfigured_members(const Host& host, Settings& config) {
 std::string choose_myid(Mapper& mapper, ServerPlan& server, const std::optional<Setting>& given) {
   const std::string path = value_of(server.config, "dataDir") + "/myid";
   const auto content = mapper.host.read(path);
-  std::string stored(trim(content.value_or("")));
-  // The content is not printed, because the file may be a link to a secret.
-  if (mapper.host.exists(path) && (content ? !stored.empty() && !parse_count(stored) : !given)) {
-    mapper.reject("Cannot use {}: {}. Correct the file, or remove it and set ZOO_MY_ID", path,
+  const std::string stored(trim(content.value_or("")));
+  const bool overwrites = given && given->source == "ZOOKEEPER_SERVER_ID";
+  const bool is_usable = content && stored.find_first_not_of("0123456789") == std::string::npos;
+  if (!is_usable && !overwrites && mapper.host.exists(path)) {
+    // The content is not printed, because the file may be a link to a secret.
+    mapper.reject("Cannot use {}: {}. Correct the file, or overwrite it with ZOOKEEPER_SERVER_ID", path,
                   content ? "it does not hold a number" : content.error());
-    stored.clear();
+    return "1";
   }
   if (given && !parse_count(given->value)) mapper.reject("{}={}: expected a number", given->source, given->value);
-  if (given && (stored.empty() || given->source == "ZOOKEEPER_SERVER_ID")) return (server.launch[kMyId] = *given).value;
+  if (given && (stored.empty() || overwrites)) return (server.launch[kMyId] = *given).value;
   if (given && given->value != stored)
     mapper.warn("Ignoring {}={}, because {} has {}", given->source, given->value, path, stored);
   if (!stored.empty()) return stored;
