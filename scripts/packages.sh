@@ -6,14 +6,14 @@
 set -eu
 
 libraries="libboost1.81-dev libboost-json1.81-dev libspdlog-dev libfmt-dev libcli11-dev libtomlplusplus-dev zlib1g-dev liblz4-dev
-libzstd-dev libsnappy-dev libdeflate-dev libssl-dev libedit-dev libre2-dev libprotobuf-dev libprotoc-dev"
+libzstd-dev libsnappy-dev libdeflate-dev libssl-dev libedit-dev libre2-dev libprotobuf-dev libprotoc-dev libkrb5-dev"
 build="clang-19 lld-19 g++ nodejs npm cmake ninja-build ccache pkg-config $libraries"
 release="$build python3 python3-pip python3-venv rpm dpkg-dev file"
 test="$build doctest-dev python3 python3-pytest python3-pytest-xdist python3-kafka python3-kazoo python3-pure-sasl
 python3-jsonschema python3-yaml
 python3-confluent-kafka python3-prometheus-client python3-snappy python3-lz4 python3-zstandard kafkacat zookeeper zookeeper-bin
 librdkafka-dev libzookeeper-mt-dev default-jre-headless openssl netcat-openbsd procps time zsh fish iproute2 util-linux tzdata curl
-e2fsprogs mount spin"
+e2fsprogs mount spin krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit python3-gssapi faketime"
 interop="$test python3-pip default-jdk-headless maven golang-go python3-pygal"
 image="$release busybox-static netcat-openbsd ca-certificates tzdata"
 sysroot=
@@ -28,7 +28,7 @@ case ${1:-} in
   ui) wanted="$interop chromium fonts-inter fonts-jetbrains-mono fonts-noto-cjk" ;;
   clang) wanted="$test clang-tidy-19 libclang-rt-19-dev llvm-19" ;;
   systemd) wanted="$test $release systemd adduser lintian" ;;
-  deploy) wanted="$interop systemd openssh-client openssh-server sudo nftables faketime" ;;
+  deploy) wanted="$interop systemd openssh-client openssh-server sudo nftables" ;;
   kubernetes) wanted="$test $image podman crun netavark iptables conntrack containerd runc containernetworking-plugins" ;;
   image) wanted=$image ;;
   containers) wanted="$interop $image podman crun netavark aardvark-dns iptables docker-compose docker.io" ;;

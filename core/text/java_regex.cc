@@ -2,6 +2,7 @@
 #include "core/text/java_regex.h"
 
 #include <boost/regex.hpp>
+#include <utility>
 
 #include "core/text/java_regex_syntax.h"
 #include "core/text/number.h"
@@ -19,7 +20,7 @@ std::string narrow(std::wstring::const_iterator from, std::wstring::const_iterat
 }
 
 // Expands the group references in `replacement` for one match.
-std::string substitute(std::string_view replacement, const boost::wsmatch& found) {
+std::string expand_groups(std::string_view replacement, const boost::wsmatch& found) {
   std::string out;
   const auto append = [&out](const boost::wssub_match& group) {
     if (group.matched) out += narrow(group.first, group.second);
@@ -95,13 +96,19 @@ bool JavaRegex::matches(const std::string& text) const {
 }
 
 std::optional<std::string> JavaRegex::replace(const std::string& text, const std::string& replacement) const {
-  if (!matches(text)) return std::nullopt;
+  return matches(text) ? substitute(text, replacement, true) : std::nullopt;
+}
+
+std::optional<std::string> JavaRegex::substitute(const std::string& text, const std::string& replacement,
+                                                 bool all) const {
+  bool first = true;
   const std::wstring whole = wide(text);
   auto from = whole.begin();
   std::string out;
   try {
     each_match(whole, impl_->regex, [&](const boost::wsmatch& found) {
-      out += narrow(from, found[0].first) + substitute(replacement, found);
+      if (!std::exchange(first, false) && !all) return;
+      out += narrow(from, found[0].first) + expand_groups(replacement, found);
       from = found[0].second;
     });
   } catch (const std::exception&) {  // complexity limit

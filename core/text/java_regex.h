@@ -19,6 +19,8 @@ class JavaRegex {
   // Like String.replaceAll, but returns nullopt unless the entire text matches. $1 and ${name} refer to groups. A
   // reference to a nonexistent group number and a character after a backslash are copied literally.
   std::optional<std::string> replace(const std::string& text, const std::string& replacement) const;
+  // Like Matcher.replaceAll, or replaceFirst without `all`. Returns nullopt if the pattern is too complex for the text.
+  std::optional<std::string> substitute(const std::string& text, const std::string& replacement, bool all) const;
   // Like Pattern.split: trailing empty strings are dropped. The results are views into `text`.
   std::vector<std::string_view> split(std::string_view text) const;
 

@@ -1,0 +1,54 @@
+// Krb5Session: the parts of MIT's Kerberos API that the GSS-API lacks, and the explanation of the library's errors.
+// Private to net/kerberos. Its calls block. Not thread-safe; create one for each task. It reads krb5.conf anew.
+#pragma once
+#include <krb5.h>
+
+#include <expected>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "core/sasl/kerberos_login.h"
+
+namespace kz::net {
+
+struct KerberosError {
+  krb5_error_code code = 0;
+  std::string message;  // one line: what failed, the library's reason and a remedy
+};
+template <class T = void>
+using KerberosResult = std::expected<T, KerberosError>;
+
+// `action` completes "cannot ...". `reason` may hold names that a peer chose.
+std::unexpected<KerberosError> kerberos_error(std::string_view action, krb5_error_code code, std::string_view reason);
+
+class Krb5Session {
+ public:
+  static KerberosResult<Krb5Session> open();
+
+  std::string default_realm() const;  // may be empty
+  // The realm that krb5.conf assigns to the host, or else the default realm.
+  std::string realm_of(const std::string& host) const;
+  // The library's name for the login's keytab.
+  std::string keytab_name(const sasl::KerberosLogin& login) const;
+
+  // Checks that the keytab has a key for the login's principal.
+  KerberosResult<> check_keytab(const sasl::KerberosLogin& login) const;
+  // Checks that the login's ticket cache belongs to its principal, and has a ticket that has not expired.
+  KerberosResult<> check_cache(const sasl::KerberosLogin& login) const;
+  // Replaces the content of `cache` with a ticket-granting ticket from the KDC. Returns how many seconds the KDC's
+  // clock is ahead.
+  KerberosResult<int64_t> log_in(const sasl::KerberosLogin& login, const std::string& cache) const;
+  void destroy_cache(const std::string& cache) const;
+
+ private:
+  explicit Krb5Session(krb5_context context) : context_(context, krb5_free_context) {}
+  KerberosResult<> checked(std::string_view action, krb5_error_code code) const;
+
+  std::shared_ptr<_krb5_context> context_;
+};
+
+// Selects krb5.conf for the process. If `error` is not empty, every later session fails with it.
+void set_krb5_config(const std::string& path, std::string error);
+
+}  // namespace kz::net

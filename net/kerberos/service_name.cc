@@ -1,0 +1,31 @@
+#include "net/kerberos/service_name.h"
+
+#include <netdb.h>
+
+#include <algorithm>
+
+#include "core/text/text.h"
+#include "net/socket.h"
+
+namespace kz::net {
+
+std::string canonical_host_name(const std::string& host) {
+  const auto addresses = resolve(host, 0);
+  if (!addresses || addresses->empty()) return host;
+  const Address& address = addresses->front();
+  char name[NI_MAXHOST] = "";
+  if (::getnameinfo(address.get(), address.size, name, sizeof name, nullptr, 0, NI_NAMEREQD) != 0) return host;
+  const auto confirmed = resolve(name, 0).value_or(std::vector<Address>());
+  return std::ranges::count(confirmed, address.ip(), &Address::ip) > 0 ? name : host;
+}
+
+std::string service_host(const sasl::KerberosService& service, const std::string& server) {
+  std::string host = lower(service.host.empty() ? server : service.host);
+  if (host.ends_with('.')) host.pop_back();
+  std::string canonical = lower(canonical_host_name(host));
+  const bool is_address = service.host.empty() && !parse_numeric(host, 0).empty();
+  // A short name is always completed.
+  return service.canonical_host || is_address || canonical.starts_with(host + ".") ? canonical : host;
+}
+
+}  // namespace kz::net

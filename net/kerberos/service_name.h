@@ -1,0 +1,17 @@
+// Derives the host in a server's Kerberos principal as Java does. The library's own rules (rdns) would select other
+// principals than the ones that Java's clients work with. These functions block on DNS.
+// Source: sun.security.krb5.PrincipalName (OpenJDK 17); SaslServerPrincipal (ZooKeeper 3.9.5).
+#pragma once
+#include <string>
+
+#include "core/sasl/kerberos_login.h"
+
+namespace kz::net {
+
+// The name from a reverse lookup of the host's address, if that name resolves to the address. Otherwise `host`.
+std::string canonical_host_name(const std::string& host);
+
+// `server` is the name or address that the client connects to. The result is in lower case.
+std::string service_host(const sasl::KerberosService& service, const std::string& server);
+
+}  // namespace kz::net
