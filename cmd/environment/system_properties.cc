@@ -13,6 +13,7 @@
 #include "core/base/error_text.h"
 #include "core/text/properties.h"
 
+#include "net/kerberos/kerberos.h"
 #include "net/tls/tls.h"
 #include "storage/fs.h"
 
@@ -130,6 +131,7 @@ std::expected<SystemProperties, std::string> load_system_properties(Launcher lau
   KZ_RETURN_IF_ERROR(resolve_jaas_file(properties));
   KZ_RETURN_IF_ERROR(reject_jvm_restrictions(properties));
   restrict_oauth_urls(properties);
+  net::configure_kerberos(properties);
   net::TlsContext::set_jvm_defaults(tls::read_jvm_defaults(properties));
   return properties;
 }

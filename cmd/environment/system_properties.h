@@ -30,8 +30,8 @@ inline constexpr const char* kJaasFileProperty = "java.security.auth.login.confi
 using VariableLookup = std::function<std::string(const char* name)>;
 std::string process_variable(const char* name);
 
-// Also applies the TLS properties (javax.net.ssl.trustStore, ...) and the allowed OAuth URLs to the whole process. The
-// error is one line: a file cannot be read, or an option restricts the JVM in a way that kz cannot honor.
+// Also applies the TLS and Kerberos properties (javax.net.ssl.trustStore, ...) and the allowed OAuth URLs to the whole
+// process. The error is one line: a file cannot be read, or an option restricts the JVM in a way that kz cannot honor.
 std::expected<zk::SystemProperties, std::string> load_system_properties(
     Launcher launcher, const VariableLookup& variable = process_variable);
 

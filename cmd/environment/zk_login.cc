@@ -1,12 +1,37 @@
 #include "cmd/environment/zk_login.h"
 
+#include <fmt/format.h>
+
 #include <cstring>
 
 #include "cmd/environment/system_properties.h"
 #include "core/text/text.h"
+#include "net/kerberos/kerberos.h"
 #include "storage/fs.h"
 
 namespace kz::cmd {
+namespace {
+
+std::string property_or(const zk::SystemProperties& properties, const char* name, const char* fallback) {
+  const auto it = properties.find(name);
+  return it == properties.end() ? fallback : it->second;
+}
+
+// Source: SaslServerPrincipal, SecurityUtils.createSaslClient @ 3.9.5.
+std::expected<sasl::KerberosService, std::string> zookeeper_kerberos_service(const zk::SystemProperties& properties) {
+  constexpr const char* kPrincipal = "zookeeper.server.principal";
+  sasl::KerberosService service{
+      .name = property_or(properties, "zookeeper.sasl.client.username", "zookeeper"),
+      .canonical_host =
+          equals_ignore_case(property_or(properties, "zookeeper.sasl.client.canonicalize.hostname", "true"), "true")};
+  if (properties.contains(kPrincipal)) {
+    KZ_TRY(service, sasl::zookeeper_service(kPrincipal, properties.at(kPrincipal)));
+  }
+  if (service.realm.empty()) service.realm = property_or(properties, "zookeeper.server.realm", "");
+  return service;
+}
+
+}  // namespace
 
 std::expected<zk::JaasFile, std::string> load_jaas_file(const zk::SystemProperties& properties) {
   const auto named = properties.find(kJaasFileProperty);
@@ -24,14 +49,20 @@ std::expected<zk::JaasFile, std::string> load_jaas_file(const zk::SystemProperti
 }
 
 std::expected<std::optional<zk::SaslLogin>, std::string> zk_client_login(const zk::SystemProperties& properties) {
-  const auto value = [&](const char* name) {
-    const auto it = properties.find(name);
-    return it == properties.end() ? std::string() : it->second;
-  };
+  const auto value = [&](const char* name) { return property_or(properties, name, ""); };
   const std::string path = value(kJaasFileProperty), section = value("zookeeper.sasl.clientconfig");
   if (path.empty() || equals_ignore_case(value("zookeeper.sasl.client"), "false")) return std::nullopt;
   KZ_TRY(const zk::JaasFile file, load_jaas_file(properties));
-  auto login = zk::jaas_login(file, section.empty() ? "Client" : section);
+  const std::string name = section.empty() ? "Client" : section;
+  const auto kerberos = zk::jaas_kerberos(file, name);
+  if (!kerberos) return std::unexpected(path + ": " + kerberos.error());
+  if (*kerberos) {
+    if (const auto usable = net::check_kerberos_client(**kerberos); !usable)
+      return std::unexpected(fmt::format("{}: section {}: {}", path, name, usable.error()));
+    KZ_TRY(sasl::KerberosService service, zookeeper_kerberos_service(properties));
+    return zk::SaslLogin{.kerberos = net::kerberos_initiator({**kerberos, std::move(service)})};
+  }
+  auto login = zk::jaas_login(file, name);
   if (!login) return std::unexpected(path + ": " + login.error());
   // A file with only other sections, such as a broker's KafkaServer, is valid.
   if (!*login && !section.empty()) {

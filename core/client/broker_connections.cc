@@ -307,11 +307,16 @@ void BrokerConnections::on_versions(Node& n, const Slice& frame) {
 void BrokerConnections::log_in(Node& n) {
   const bool renewed = n.state == State::kReady;
   n.state = State::kLoggingIn;
-  config_.login(*this, n.id, lifetime_.guard([this, conn = n.conn, renewed](std::expected<int64_t, Rejection> outcome) {
-    Node* same = by_conn(conn);  // null if the connection was lost during authentication
-    if (same == nullptr || same->state != State::kLoggingIn) return;
-    logged_in(*same, std::move(outcome), renewed);
-  }));
+  const ConnId conn = n.conn;
+  const auto alive = lifetime_.token();
+  auto login =
+      config_.login(*this, n.id, lifetime_.guard([this, conn, renewed](std::expected<int64_t, Rejection> outcome) {
+        Node* same = by_conn(conn);  // null if the connection was lost during authentication
+        if (same == nullptr || same->state != State::kLoggingIn) return;
+        logged_in(*same, std::move(outcome), renewed);
+      }));
+  // A login that fails at once has already closed the connection.
+  if (Node* same = alive.expired() ? nullptr : by_conn(conn)) same->login = std::move(login);
 }
 
 void BrokerConnections::logged_in(Node& n, std::expected<int64_t, Rejection> outcome, bool renewed) {
@@ -404,6 +409,7 @@ void BrokerConnections::handle_connection_loss(Node& n, Error why, std::string f
 
 void BrokerConnections::reset_connection(Node& n, Error why) {
   n.state = State::kDown;
+  n.login.reset();
   executor_.cancel(std::exchange(n.login_timer, 0));
   by_conn_.erase(std::exchange(n.conn, 0));
   // KIP-144: exponential backoff, by default from 50 ms to 1 s, with 20% jitter.

@@ -53,8 +53,9 @@ struct Rejection {
 // Login authenticates a connection (SASL) after version negotiation and before the first request. It sends its requests
 // with SendOptions::login and calls `done` once. The result is the session lifetime in ms, which schedules
 // re-authentication (0 = unlimited), or a Rejection, which closes the connection. The Connector handles TLS earlier.
+// Login returns its state, if it has any. The connection keeps that until the next login or until it is closed.
 using LoginDone = std::move_only_function<void(std::expected<int64_t, Rejection>)>;
-using Login = std::function<void(BrokerConnections&, BrokerId, LoginDone done)>;
+using Login = std::function<std::shared_ptr<void>(BrokerConnections&, BrokerId, LoginDone done)>;
 
 struct ConnectionsConfig {
   std::string client_id;
@@ -166,6 +167,7 @@ class BrokerConnections final : private ConnectionHandler {
   void close();
 
   const ConnectionsConfig& config() const { return config_; }
+  Executor& executor() const { return executor_; }
 
  private:
   struct Request {
@@ -198,6 +200,7 @@ class BrokerConnections final : private ConnectionHandler {
     TimePoint set_up_deadline;
     std::deque<Request> queued;
     std::deque<Request> in_flight;
+    std::shared_ptr<void> login;
     TimerId connect_timer = 0;
     TimerId login_timer = 0;  // schedules re-authentication
     TimerId deadline_timer = 0;

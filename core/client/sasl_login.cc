@@ -38,16 +38,19 @@ std::unexpected<Rejection> rejected(ErrorCode code, std::string message) {
   return std::unexpected(Rejection{std::string(kafka::error_exception(code)), std::move(message)});
 }
 
-// One authentication in progress. The callbacks of its requests keep it alive.
+// One authentication in progress. The connection owns it.
 struct Exchange : std::enable_shared_from_this<Exchange> {
-  Exchange(BrokerConnections& c, BrokerId n, LoginDone d, std::unique_ptr<sasl::Client> client, std::string name)
-      : connections(c), node(n), done(std::move(d)), mechanism(std::move(client)), mechanism_name(std::move(name)) {}
+  Exchange(BrokerConnections& c, BrokerId n, LoginDone d, std::string name)
+      : connections(c), node(n), done(std::move(d)), mechanism_name(std::move(name)) {}
 
   BrokerConnections& connections;
   const BrokerId node;
   LoginDone done;
-  std::unique_ptr<sasl::Client> mechanism;
   const std::string mechanism_name;
+  // One of these two is set.
+  std::unique_ptr<sasl::Client> mechanism;
+  std::unique_ptr<sasl::GssapiExchange> gssapi;
+  int64_t lifetime_ms = 0;  // the session lifetime from the broker's last response
 
   void begin() {
     kafka::SaslHandshakeRequest request;
@@ -55,7 +58,9 @@ struct Exchange : std::enable_shared_from_this<Exchange> {
     // Connection errors are reported through the loss listener, not here.
     connections.send<kafka::SaslHandshakeRequest, kafka::SaslHandshakeResponse>(
         node, std::move(request), {.min_version = 1, .login = true},
-        [self = shared_from_this()](Result<kafka::SaslHandshakeResponse> response, int16_t) {
+        [weak = weak_from_this()](Result<kafka::SaslHandshakeResponse> response, int16_t) {
+          const auto self = weak.lock();
+          if (!self) return;
           if (response) return self->on_handshake(*response);
           if (response.error().code != Errc::kUnsupportedVersion) return;
           self->done(rejected(ErrorCode::kUnsupportedVersion, "The broker does not support SaslHandshake version 1"));
@@ -74,27 +79,29 @@ struct Exchange : std::enable_shared_from_this<Exchange> {
                                            ", enabled mechanisms are [" + offered + "]"));
   }
 
-  // `lifetime_ms` is the session lifetime from the broker's last response.
-  void advance(std::string_view challenge, int64_t lifetime_ms = 0) {
-    const sasl::Step step = mechanism->step(challenge);
+  void advance(std::string_view challenge) { gssapi ? gssapi->step(challenge) : on_step(mechanism->step(challenge)); }
+
+  void on_step(const sasl::Step& step) {
     if (step.kind == sasl::Step::Kind::kFailed) return done(rejected(ErrorCode::kSaslAuthenticationFailed, step.why));
     if (step.kind == sasl::Step::Kind::kDone) return done(lifetime_ms);
     kafka::SaslAuthenticateRequest request;
     request.auth_bytes = Slice::copy_of(step.token);
     connections.send<kafka::SaslAuthenticateRequest, kafka::SaslAuthenticateResponse>(
         node, std::move(request), {.login = true},
-        [self = shared_from_this()](Result<kafka::SaslAuthenticateResponse> response, int16_t) {
-          if (response) self->on_authenticate_response(*response);
+        [weak = weak_from_this()](Result<kafka::SaslAuthenticateResponse> response, int16_t) {
+          if (const auto self = weak.lock(); self && response) self->on_authenticate_response(*response);
         });
   }
 
   void on_authenticate_response(const kafka::SaslAuthenticateResponse& response) {
     if (response.error_code != ErrorCode::kNone) {
+      if (gssapi) gssapi->on_rejected();
       const std::string text = response.error_message.value_or("");
       return done(
           rejected(response.error_code, text.empty() ? std::string(kafka::error_message(response.error_code)) : text));
     }
-    advance(response.auth_bytes.text(), response.session_lifetime_ms);
+    lifetime_ms = response.session_lifetime_ms;
+    advance(response.auth_bytes.text());
   }
 };
 
@@ -112,10 +119,18 @@ std::expected<SaslAccount, std::string> sasl_account(const std::string& mechanis
 }
 
 std::expected<SaslAccount, std::string> sasl_account(const std::string& mechanism, zk::JaasEntry login) {
-  if (mechanism == "OAUTHBEARER") return SaslAccount{mechanism, std::move(login), {}};
+  const bool has_kerberos = login.module == sasl::kKerberosLoginModule;
+  if (mechanism == sasl::kGssapi && !has_kerberos) {
+    return std::unexpected("sasl.mechanism=GSSAPI, which is the default, needs Krb5LoginModule; for " + login.module +
+                           ", set sasl.mechanism to PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER");
+  }
+  if (has_kerberos && mechanism != sasl::kGssapi)
+    return std::unexpected("sasl.mechanism=" + mechanism + ": Krb5LoginModule needs sasl.mechanism=GSSAPI");
+  if (has_kerberos || mechanism == "OAUTHBEARER") return SaslAccount{mechanism, std::move(login), {}};
   if (mechanism != "PLAIN" && !sasl::scram_mechanism(mechanism)) {
-    return std::unexpected("sasl.mechanism=" + mechanism +
-                           ": unsupported mechanism (allowed: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER)");
+    return std::unexpected(
+        "sasl.mechanism=" + mechanism +
+        ": unsupported mechanism (allowed: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, GSSAPI)");
   }
   if (!login.options.contains("username") || !login.options.contains("password")) {
     return std::unexpected("sasl.jaas.config: username=\"...\" and password=\"...\" are missing");
@@ -125,21 +140,30 @@ std::expected<SaslAccount, std::string> sasl_account(const std::string& mechanis
 
 Login sasl_login(SaslAccount account, RandomBytes random) {
   return [account = std::move(account), random = std::move(random)](BrokerConnections& connections, BrokerId node,
-                                                                    LoginDone done) {
+                                                                    LoginDone done) -> std::shared_ptr<void> {
     const std::string user = option_of(account.login, "username"), password = option_of(account.login, "password");
-    std::unique_ptr<sasl::Client> mechanism;
-    if (const auto scram = sasl::scram_mechanism(account.mechanism)) {
+    const auto exchange = std::make_shared<Exchange>(connections, node, std::move(done), account.mechanism);
+    if (account.kerberos) {
+      exchange->gssapi = account.kerberos(connections.state(node).address.host, connections.executor(),
+                                          [weak = std::weak_ptr(exchange)](const sasl::GssapiStep& step) {
+                                            if (const auto self = weak.lock()) self->on_step(step);
+                                          });
+    } else if (const auto scram = sasl::scram_mechanism(account.mechanism)) {
       const bool token = equals_ignore_case(option_of(account.login, "tokenauth"), "true");
-      mechanism =
+      exchange->mechanism =
           std::make_unique<sasl::ScramClient>(*scram, user, password, token, to_base64(random(kClientNonceRandom)));
     } else if (account.token) {
       auto token = account.token();
-      if (!token) return done(rejected(ErrorCode::kSaslAuthenticationFailed, "no OAuth token: " + token.error()));
-      mechanism = std::make_unique<sasl::OauthClient>(std::move(*token), extensions_of(account.login));
+      if (!token) {
+        exchange->done(rejected(ErrorCode::kSaslAuthenticationFailed, "no OAuth token: " + token.error()));
+        return nullptr;
+      }
+      exchange->mechanism = std::make_unique<sasl::OauthClient>(std::move(*token), extensions_of(account.login));
     } else {
-      mechanism = std::make_unique<sasl::PlainClient>(user, password);
+      exchange->mechanism = std::make_unique<sasl::PlainClient>(user, password);
     }
-    std::make_shared<Exchange>(connections, node, std::move(done), std::move(mechanism), account.mechanism)->begin();
+    exchange->begin();
+    return exchange;
   };
 }
 

@@ -12,10 +12,11 @@
 namespace kz::client {
 
 struct SaslAccount {
-  std::string mechanism;  // PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER
+  std::string mechanism;  // PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, GSSAPI
   zk::JaasEntry login;    // the JAAS options: username, password, tokenauth
   // Returns a valid OAUTHBEARER token or a one-line error message. Called for each authentication.
   std::function<std::expected<std::string, std::string>()> token{};
+  sasl::GssapiInitiator kerberos{};  // needed for GSSAPI
 };
 // Parses sasl.jaas.config, which holds one login module with its options. The error is a one-line message.
 std::expected<SaslAccount, std::string> sasl_account(const std::string& mechanism, const std::string& jaas_config);

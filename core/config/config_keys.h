@@ -180,8 +180,8 @@
   X(PasswordOrNull, sasl_jaas_config, "sasl.jaas.config", nullptr, Constraint::none(), kPerBroker, true, "JAAS login configuration; on brokers, prefix the key with listener.name.LISTENER.MECHANISM.") \
   X(String, sasl_kerberos_kinit_cmd, "sasl.kerberos.kinit.cmd", "/usr/bin/kinit", Constraint::none(), kPerBroker, false, "kinit path") \
   X(Long, sasl_kerberos_min_time_before_relogin, "sasl.kerberos.min.time.before.relogin", "60000", Constraint::none(), kPerBroker, false, "Minimum pause between kinit runs") \
-  X(List, sasl_kerberos_principal_to_local_rules, "sasl.kerberos.principal.to.local.rules", "DEFAULT", Constraint::none(), kPerBroker, false, "Rules mapping Kerberos names to short names") \
-  X(StringOrNull, sasl_kerberos_service_name, "sasl.kerberos.service.name", nullptr, Constraint::none(), kPerBroker, false, "Kerberos service principal name") \
+  X(List, sasl_kerberos_principal_to_local_rules, "sasl.kerberos.principal.to.local.rules", "DEFAULT", Constraint::none(), kPerBroker, true, "Rules mapping Kerberos names to short names") \
+  X(StringOrNull, sasl_kerberos_service_name, "sasl.kerberos.service.name", nullptr, Constraint::none(), kPerBroker, true, "Kerberos service principal name") \
   X(Double, sasl_kerberos_ticket_renew_jitter, "sasl.kerberos.ticket.renew.jitter", "0.05", Constraint::none(), kPerBroker, false, "Random fraction added to renewal time") \
   X(Double, sasl_kerberos_ticket_renew_window_factor, "sasl.kerberos.ticket.renew.window.factor", "0.8", Constraint::none(), kPerBroker, false, "Fraction of ticket life before renewal") \
   X(ClassOrNull, sasl_login_callback_handler_class, "sasl.login.callback.handler.class", nullptr, Constraint::none(), kReadOnly, true, "Login callback plugin") \

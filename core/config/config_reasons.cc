@@ -7,7 +7,7 @@
 namespace kz::config {
 namespace {
 
-constexpr std::string_view kKerberos = "Kerberos is not supported";
+constexpr std::string_view kKerberos = "kz gets a new Kerberos ticket when a login needs one";
 constexpr std::string_view kTieredStorage = "there is no tiered storage";
 constexpr std::string_view kOnlyKraft = "KRaft is not supported";
 constexpr std::string_view kAnyCertificate = "a new certificate may always have other names than the old one";

@@ -1,12 +1,16 @@
 #include "core/zab/quorum_auth.h"
 
+#include <algorithm>
+
 #include "core/bytes/reader.h"
 #include "core/bytes/writer.h"
+#include "core/sasl/kerberos_rules.h"
+#include "core/text/text.h"
 
 namespace kz::zab {
 namespace {
 
-constexpr size_t kTokenBytesMax = 64 * 1024;
+constexpr size_t kTokenBytesMax = sasl::kGssapiTokenBytesMax;
 
 Slice packet(int32_t status, std::string_view token) {
   Buffer b;
@@ -17,14 +21,37 @@ Slice packet(int32_t status, std::string_view token) {
   return b.to_slice();
 }
 
+// Source: SaslQuorumServerCallbackHandler @ 3.9.5. Returns an empty string for a member.
+std::string why_not_a_member(const sasl::KerberosPeer& peer, const std::vector<std::string>& hosts) {
+  const std::string who = "the principal " + peer.principal;
+  if (!peer.authorization_id.empty() && peer.authorization_id != peer.principal)
+    return who + " asked to act as another one";
+  const auto name = sasl::KerberosName::parse(peer.principal);
+  if (!name || name->host.empty()) return who + " has no host, so it cannot belong to a server";
+  if (std::ranges::any_of(hosts, [&](const std::string& host) { return equals_ignore_case(host, name->host); }))
+    return {};
+  return "the host of " + who + " is in no server.N line";
+}
+
 }  // namespace
 
 QuorumAuth QuorumAuth::server(const zk::SaslUsers& users, bool required, std::string nonce) {
   QuorumAuth auth;
   auth.server_.emplace(zk::kQuorumSaslService, users, std::move(nonce));
+  auth.is_server_ = true;
   auth.required_ = required;
   return auth;
 }
+
+QuorumAuth QuorumAuth::gssapi_server(std::vector<std::string> hosts, bool required) {
+  QuorumAuth auth;
+  auth.hosts_ = std::move(hosts);
+  auth.is_server_ = true;
+  auth.required_ = required;
+  return auth;
+}
+
+QuorumAuth QuorumAuth::gssapi_learner() { return {}; }
 
 QuorumAuth QuorumAuth::learner(std::string user, std::string password, std::string nonce) {
   QuorumAuth auth;
@@ -32,17 +59,22 @@ QuorumAuth QuorumAuth::learner(std::string user, std::string password, std::stri
   return auth;
 }
 
-Slice QuorumAuth::begin() const { return client_ ? packet(0, {}) : Slice(); }
+QuorumAuth::Step QuorumAuth::begin() {
+  if (is_server_) return {};
+  return client_ ? Step{.out = packet(0, {})} : on_token(0, {});
+}
 
 QuorumAuth::Step QuorumAuth::on_bytes(std::string& in) {
   constexpr size_t kMagicBytes = 8, kHeadBytes = 16;
+  // After its last packet, a server may send more. The limit keeps a peer from filling the memory.
+  if (waiting_) return in.size() <= kTokenBytesMax ? Step{} : Step{State::kFailed, {}, "too much data out of turn"};
   if (in.size() < kMagicBytes) return {};
   const bool magic = static_cast<uint64_t>(Reader(as_bytes(in)).i64()) == kQuorumAuthMagic;
   if (!magic) {
-    if (server_ && !begun_ && !required_) return {State::kDone, {}, {}};
+    if (is_server_ && !begun_ && !required_) return {State::kDone, {}, {}};
     return {State::kFailed,
             {},
-            server_ && !begun_ ? "the peer did not attempt authentication" : "no authentication packet"};
+            is_server_ && !begun_ ? "the peer did not attempt authentication" : "no authentication packet"};
   }
   begun_ = true;
   if (in.size() < kHeadBytes) return {};
@@ -53,26 +85,40 @@ QuorumAuth::Step QuorumAuth::on_bytes(std::string& in) {
   if (length < -1 || length > static_cast<int32_t>(kTokenBytesMax)) return {State::kFailed, {}, "malformed token"};
   const size_t size = length < 0 ? 0 : static_cast<size_t>(length);
   if (r.remaining() < size) return {};
-  std::optional<std::string> token;
-  if (length >= 0) token = r.text(size);
+  std::string token(r.text(size));
   in.erase(0, kHeadBytes + size);
-  return on_token(status, token);
+  return on_token(status, std::move(token));
 }
 
-QuorumAuth::Step QuorumAuth::on_token(int32_t status, const std::optional<std::string>& token) {
-  using Kind = zk::SaslStep::Kind;
-  if (server_) {
-    const zk::SaslStep step = server_->step(token.value_or(""));
-    if (step.kind == Kind::kFailed) return {State::kFailed, packet(-1, {}), step.why};
-    const bool done = step.kind == Kind::kDone;
-    return {done ? State::kDone : State::kInProgress, packet(done ? 1 : 0, step.token), {}};
+QuorumAuth::Step QuorumAuth::on_token(int32_t status, std::string token) {
+  status_ = status;
+  if (!is_server_ && status == -1) {
+    return {.state = State::kFailed,
+            .why = client_ ? "the peer rejected the password of quorum.auth.learner.saslLoginContext"
+                           : "the peer rejected the Kerberos login; its log has the reason",
+            .rejected = true};
   }
-  if (status == -1)
-    return {State::kFailed, {}, "the peer rejected the password of quorum.auth.learner.saslLoginContext"};
-  const zk::SaslStep step = client_->step(token.value_or(""));
-  if (step.kind == Kind::kFailed) return {State::kFailed, {}, step.why};
+  if (server_) return on_mechanism_step(server_->step(token));
+  if (client_) return on_mechanism_step(client_->step(token));
+  waiting_ = true;
+  return {.for_gssapi = std::move(token)};
+}
+
+QuorumAuth::Step QuorumAuth::on_gssapi_step(sasl::GssapiStep step) {
+  waiting_ = false;
+  if (is_server_ && step.kind == zk::SaslStep::Kind::kDone) {
+    if (std::string why = why_not_a_member(step.peer, hosts_); !why.empty())
+      step = {zk::SaslStep::failed(std::move(why))};
+  }
+  return on_mechanism_step(std::move(step));
+}
+
+QuorumAuth::Step QuorumAuth::on_mechanism_step(zk::SaslStep step) {
+  using Kind = zk::SaslStep::Kind;
+  if (step.kind == Kind::kFailed) return {State::kFailed, is_server_ ? packet(-1, {}) : Slice(), std::move(step.why)};
   if (step.kind == Kind::kContinue) return {State::kInProgress, packet(0, step.token), {}};
-  if (status != 1) return {State::kFailed, {}, "the exchange ended without a success status"};
+  if (is_server_) return {State::kDone, packet(1, step.token), {}};
+  if (status_ != 1) return {State::kFailed, {}, "the exchange ended without a success status"};
   return {State::kDone, {}, {}};
 }
 

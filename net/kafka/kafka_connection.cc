@@ -168,6 +168,10 @@ void KafkaConnection::complete(Response response) {
     out_of_order_.erase(next);
     send(std::move(due));
   }
+  // A Kerberos login completes after its request has returned.
+  if (!in_request_ && !closed() && traffic_class_ == TrafficClass::kUnauthenticated &&
+      session_->traffic_class() != traffic_class_)
+    join_budget();
   if (account_ && account_->bytes() > 0) update_account();
   start_next_request();
 }

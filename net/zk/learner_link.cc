@@ -68,7 +68,7 @@ void LearnerLink::Impl::accepted(std::shared_ptr<Stream> stream, const std::stri
 
 void LearnerLink::Impl::connected(std::shared_ptr<Stream> stream) {
   if (!options.sasl.connecting()) return open(std::move(stream), "", {});
-  handshakes.begin(stream, options.sasl.learner(), {}, options.connect_timeout,
+  handshakes.begin(stream, options.sasl.learner(leader.at(0).host), {}, options.connect_timeout,
                    [this, stream, attempt = connecting](std::expected<std::string, std::string> remainder) {
                      if (attempt != connecting) return stream->close();
                      if (remainder) return open(stream, "", *remainder);

@@ -162,7 +162,7 @@ void QuorumCnx::Impl::on_dial_done(ServerId id, Result<std::shared_ptr<Stream>> 
   (*result)->send(Chain(encode(initial_message, options.multi_address)));
   if (!options.sasl.connecting()) return on_handshake_done(id, std::move(*result), {});
   peer.authenticating = true;
-  handshakes.begin(*result, options.sasl.learner(), {}, options.handshake_timeout,
+  handshakes.begin(*result, options.sasl.learner(peer.addresses.at(0).host), {}, options.handshake_timeout,
                    [this, id, stream = *result](std::expected<std::string, std::string> remainder) {
                      const auto it = peers.find(id);
                      if (it == peers.end()) return stream->close();  // removed from the configuration

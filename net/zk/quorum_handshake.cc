@@ -4,6 +4,16 @@
 
 namespace kz::net {
 
+QuorumSaslSide QuorumSasl::server() const {
+  if (acceptor) return {zab::QuorumAuth::gssapi_server(member_hosts(), required), acceptor};
+  return {zab::QuorumAuth::server(users, required, nonce())};
+}
+
+QuorumSaslSide QuorumSasl::learner(const std::string& peer_host) const {
+  if (initiator) return {zab::QuorumAuth::gssapi_learner(), std::bind_front(initiator, peer_host)};
+  return {zab::QuorumAuth::learner(user, password, nonce())};
+}
+
 struct SaslHandshakes::Handshake : std::enable_shared_from_this<SaslHandshakes::Handshake> {
   Handshake(Reactor& r, std::shared_ptr<Stream> s, zab::QuorumAuth a)
       : reactor(r), stream(std::move(s)), auth(std::move(a)) {}
@@ -15,12 +25,18 @@ struct SaslHandshakes::Handshake : std::enable_shared_from_this<SaslHandshakes::
   void advance() {
     while (stream) {
       const size_t before = in.size();
-      zab::QuorumAuth::Step step = auth.on_bytes(in);
-      if (!step.out.empty()) stream->send(Chain(std::move(step.out)));
-      if (step.state == zab::QuorumAuth::State::kDone) return end(std::move(in));
-      if (step.state == zab::QuorumAuth::State::kFailed) return end(std::unexpected(std::move(step.why)));
+      execute(auth.on_bytes(in));
       if (in.size() == before) return;
     }
+  }
+
+  void execute(zab::QuorumAuth::Step step) {
+    if (!stream) return;
+    if (!step.out.empty()) stream->send(Chain(std::move(step.out)));
+    if (step.for_gssapi) gssapi->step(*step.for_gssapi);
+    if (step.rejected && gssapi) gssapi->on_rejected();
+    if (step.state == zab::QuorumAuth::State::kDone) end(std::exchange(in, {}));
+    if (step.state == zab::QuorumAuth::State::kFailed) end(std::unexpected(std::move(step.why)));
   }
 
   void end(std::expected<std::string, std::string> result) {
@@ -35,6 +51,7 @@ struct SaslHandshakes::Handshake : std::enable_shared_from_this<SaslHandshakes::
   Reactor& reactor;
   std::shared_ptr<Stream> stream;  // null after the exchange has ended
   zab::QuorumAuth auth;
+  std::unique_ptr<sasl::GssapiExchange> gssapi;
   Done done;
   std::string in;
   TimerId timer = 0;
@@ -42,10 +59,10 @@ struct SaslHandshakes::Handshake : std::enable_shared_from_this<SaslHandshakes::
 
 SaslHandshakes::~SaslHandshakes() = default;
 
-void SaslHandshakes::begin(std::shared_ptr<Stream> stream, zab::QuorumAuth auth, std::string remainder, Duration limit,
+void SaslHandshakes::begin(std::shared_ptr<Stream> stream, QuorumSaslSide side, std::string remainder, Duration limit,
                            Done done) {
   const uint64_t key = next_++;
-  const auto handshake = std::make_shared<Handshake>(reactor_, std::move(stream), std::move(auth));
+  const auto handshake = std::make_shared<Handshake>(reactor_, std::move(stream), std::move(side.auth));
   running_[key] = handshake;
   handshake->in = std::move(remainder);
   handshake->done = [this, key, done = std::move(done)](std::expected<std::string, std::string> result) {
@@ -66,7 +83,15 @@ void SaslHandshakes::begin(std::shared_ptr<Stream> stream, zab::QuorumAuth auth,
       [weak](Error) {
         if (const auto self = weak.lock()) self->end(std::unexpected("the peer closed the connection"));
       });
-  if (Slice first = handshake->auth.begin(); !first.empty()) handshake->stream->send(Chain(std::move(first)));
+  if (side.gssapi) {
+    handshake->gssapi = side.gssapi(reactor_, [weak](sasl::GssapiStep step) {
+      const auto self = weak.lock();
+      if (!self) return;
+      self->execute(self->auth.on_gssapi_step(std::move(step)));
+      self->advance();
+    });
+  }
+  handshake->execute(handshake->auth.begin());
   // Post, because `done` must not be called from inside begin().
   if (!handshake->in.empty()) {
     reactor_.post([weak] {

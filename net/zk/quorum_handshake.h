@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "core/base/result.h"
 #include "core/zab/quorum_auth.h"
@@ -12,6 +13,13 @@
 #include "net/stream.h"
 
 namespace kz::net {
+
+// This server's part in one exchange.
+struct QuorumSaslSide {
+  zab::QuorumAuth auth;
+  // Null for DIGEST-MD5.
+  std::function<std::unique_ptr<sasl::GssapiExchange>(Executor&, sasl::GssapiExchange::OnStep)> gssapi{};
+};
 
 // The quorum.auth.* settings of a server. There is no exchange unless `enabled` is set.
 struct QuorumSasl {
@@ -21,11 +29,15 @@ struct QuorumSasl {
   zk::SaslUsers users;
   std::string user, password;
   std::function<std::string()> nonce;
+  // Each of these two, if set, replaces DIGEST-MD5 with GSSAPI on its side.
+  sasl::GssapiAcceptor acceptor;
+  sasl::GssapiInitiator initiator;
+  std::function<std::vector<std::string>()> member_hosts;  // needed with `acceptor`
 
   bool accepting() const { return enabled; }
   bool connecting() const { return enabled && as_learner; }
-  zab::QuorumAuth server() const { return zab::QuorumAuth::server(users, required, nonce()); }
-  zab::QuorumAuth learner() const { return zab::QuorumAuth::learner(user, password, nonce()); }
+  QuorumSaslSide server() const;
+  QuorumSaslSide learner(const std::string& peer_host) const;
 };
 
 // The SASL exchanges in progress on one port. The destructor closes their connections without calling the callbacks.
@@ -36,7 +48,7 @@ class SaslHandshakes {
   explicit SaslHandshakes(Reactor& reactor) : reactor_(reactor) {}
   ~SaslHandshakes();
   // Calls `done` once, never from inside this call. `remainder` holds the bytes that were already read from the stream.
-  void begin(std::shared_ptr<Stream> stream, zab::QuorumAuth auth, std::string remainder, Duration limit, Done done);
+  void begin(std::shared_ptr<Stream> stream, QuorumSaslSide side, std::string remainder, Duration limit, Done done);
 
  private:
   struct Handshake;

@@ -21,6 +21,7 @@
 #include "core/text/join.h"
 #include "core/text/number.h"
 #include "core/text/text.h"
+#include "net/kerberos/kerberos.h"
 #include "net/socket.h"
 
 namespace kz::cmd {
@@ -147,6 +148,10 @@ std::expected<void, JavaException> ClientConfig::check() const {
   if (text("security.protocol") == "PLAINTEXT") hint_target().principal = "User:ANONYMOUS";
   if (*account) {
     const auto& login = (*account)->login.options;
+    if ((*account)->kerberos) {
+      const auto usable = net::check_kerberos_client(*sasl::kerberos_login(login));
+      if (!usable) return std::unexpected(config_exception(usable.error()));
+    }
     if (login.contains("username") && !login.contains("tokenauth"))
       hint_target().principal = "User:" + login.at("username");
   }
@@ -187,13 +192,18 @@ std::expected<std::optional<client::SaslAccount>, std::string> ClientConfig::sas
           "Could not find a 'KafkaClient' entry in the JAAS configuration: set sasl.jaas.config, or "
           "-Djava.security.auth.login.config=FILE in KAFKA_OPTS");
     }
-    account = client::sasl_account(mechanism, section->second[0]);
+    const zk::JaasEntry* const kerberos =
+        mechanism == sasl::kGssapi ? zk::find_kerberos_module(section->second) : nullptr;
+    account = client::sasl_account(mechanism, kerberos ? *kerberos : section->second[0]);
   }
   if (!account) return std::unexpected(account.error());
   if (mechanism == "OAUTHBEARER") {
     auto token = server::token_source(text("sasl.oauthbearer.token.endpoint.url"), account->login.options);
     if (!token) return std::unexpected(token.error());
     account->token = std::move(*token);
+  } else if (mechanism == sasl::kGssapi) {
+    KZ_TRY(const auto client, sasl::kafka_kerberos_client(account->login.options, text("sasl.kerberos.service.name")));
+    account->kerberos = net::kerberos_initiator(client);
   }
   return std::move(*account);
 }

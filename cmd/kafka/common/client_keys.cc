@@ -69,6 +69,7 @@ constexpr ClientKey kKeys[] = {
     key("ssl.truststore.type", kS, "JKS", kAll, true),
     key("sasl.client.callback.handler.class", kCl, nullptr, kAll, false),
     key("sasl.jaas.config", kPw, nullptr, kAll, true),
+    key("sasl.kerberos.service.name", kS, nullptr, kAll, true),
     key("sasl.login.callback.handler.class", kCl, nullptr, kAll, false),
     key("sasl.login.class", kCl, nullptr, kAll, false),
     key("sasl.mechanism", kS, "GSSAPI", kAll, true),

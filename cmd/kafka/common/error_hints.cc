@@ -82,6 +82,8 @@ std::string mistake_hint(kafka::ErrorCode error) {
 }
 
 std::string rejection_hint(const client::Rejection& rejection) {
+  if (rejection.message.starts_with("Kerberos: ")) return {};  // the message has the remedy
+  if (rejection.message.ends_with("mechanism GSSAPI")) return "the broker's log has the reason";
   return rejection.exception.ends_with("SslAuthenticationException")
              ? "check security.protocol, ssl.truststore.location and ssl.keystore.location in the client's properties"
              : "check sasl.mechanism and the credentials in sasl.jaas.config in the client's properties";

@@ -74,9 +74,9 @@ std::expected<std::unique_ptr<Znodes>, ToolError> Znodes::open(const std::string
     return std::unexpected(
         ToolError("kafka.zookeeper.ZooKeeperClientAuthFailedException",
                   "Auth failed either before or while waiting for connection",
-                  "ZooKeeper at " + connect +
-                      " rejected the username or password in the Client section of the JAAS file set in "
-                      "KAFKA_OPTS"));
+                  (*login && (*login)->kerberos ? "the Kerberos login to ZooKeeper at " + connect + " failed; it is"
+                                                : "ZooKeeper at " + connect + " rejected the username or password") +
+                      " in the Client section of the JAAS file set in KAFKA_OPTS"));
   }
   return std::unexpected(ToolError("kafka.zookeeper.ZooKeeperClientTimeoutException",
                                    "Timed out waiting for connection while in state: CONNECTING",

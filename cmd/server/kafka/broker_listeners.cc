@@ -13,6 +13,7 @@
 #include "core/base/error_text.h"
 #include "core/broker/security/listener_security.h"
 #include "core/text/text.h"
+#include "net/kerberos/kerberos.h"
 #include "net/socket.h"
 #include "net/tls/tls_self_check.h"
 #include "storage/fs.h"
@@ -107,7 +108,7 @@ void warn_of_unused_logins(const log::Logger& log, const std::string& listener, 
   if (section == jaas.end()) section = jaas.find("KafkaServer");
   if (!clients.sasl || section == jaas.end()) return;
   for (const zk::JaasEntry& entry : section->second) {
-    if (entry.is_password_module() || entry.module == zk::kOauthLoginModule) continue;
+    if (entry.is_built_in()) continue;
     log.warn("Listener {} ignores the login module {} in JAAS section {}: kz cannot load Java classes", listener,
              entry.module, section->first);
   }
@@ -125,6 +126,11 @@ std::expected<LoadedListener, std::string> load_listener(const config::BrokerCon
   LoadedListener out;
   KZ_TRY(out.clients, broker::listener_security(configs, jaas, endpoint));
   KZ_TRY(const auto settings, broker::listener_tls(configs, endpoint));
+  if (auto& kerberos = out.clients.kerberos) {
+    auto acceptor = net::kerberos_acceptor(kerberos->login);
+    if (!acceptor) return std::unexpected("listener " + endpoint.listener + ": " + acceptor.error());
+    kerberos->acceptor = std::move(*acceptor);
+  }
   const auto& issuer = out.clients.issuer;
   if (issuer) KZ_RETURN_IF_ERROR(cmd::check_oauth_url("sasl.oauthbearer.jwks.endpoint.url", issuer->keys_url));
   out.store_times = store_times(settings, issuer);

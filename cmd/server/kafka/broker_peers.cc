@@ -13,6 +13,7 @@
 #include "core/kafka/releases.h"
 #include "core/text/host_port.h"
 #include "core/text/number.h"
+#include "net/kerberos/kerberos.h"
 #include "storage/bounds.h"
 
 namespace kz::server {
@@ -57,9 +58,14 @@ std::expected<PeerAccess, std::string> PeerAccess::make(const broker::PeerLogin&
     if (!context) return std::unexpected("TLS for inter-broker connections: " + context.error());
     out.tls.context = std::move(*context);
   }
-  if (!login.mechanism.empty()) {
-    out.login = client::sasl_login({login.mechanism, login.login, std::move(token)}, random_bytes);
+  if (login.mechanism.empty()) return out;
+  client::SaslAccount account{login.mechanism, login.login, std::move(token)};
+  if (login.kerberos) {
+    if (const auto usable = net::check_kerberos_client(login.kerberos->login); !usable)
+      return std::unexpected("inter-broker connections: " + usable.error());
+    account.kerberos = net::kerberos_initiator(*login.kerberos);
   }
+  out.login = client::sasl_login(std::move(account), random_bytes);
   return out;
 }
 

@@ -47,6 +47,7 @@ void QuorumZooKeeperServer::Impl::execute_effect(zab::StartServing& e) {
   if (leading_)
     pipeline_->propose_after(zab::make_zxid(e.epoch, zab::counter_of(options_.config.initial_zxid.value_or(0))));
   pipeline_->set_entropy(random_bytes);
+  pipeline_->set_gssapi(client_gssapi_);
   const char* mode = leading_ ? "leader" : peer_->observer() ? "observer" : "follower";
   pipeline_->set_mode(mode);
   logger_.info("Serving clients as {}, epoch {}", mode, e.epoch);
@@ -187,6 +188,7 @@ void QuorumZooKeeperServer::Impl::start_read_only() {
   pipeline_ = std::make_unique<zk::Pipeline>(options_.config, options_.server_id, std::move(database_), *this,
                                              reactor_.now(), &monitoring_.metrics());
   pipeline_->set_entropy(random_bytes);
+  pipeline_->set_gssapi(client_gssapi_);
   pipeline_->set_read_only();
   client_step([this](Now now, zk::Effects& out) { pipeline_->start(now, out); });
   logger_.info("Read-only server started");

@@ -1,12 +1,31 @@
 #include "cmd/server/zookeeper/quorum_security.h"
 
+#include <fmt/format.h>
+
 #include "cmd/process/random_bytes.h"
 #include "cmd/server/zookeeper/zookeeper_options.h"
 #include "core/base/log.h"
+#include "net/kerberos/kerberos.h"
+#include "net/kerberos/service_name.h"
 
 namespace kz::server {
+namespace {
 
-net::QuorumSasl quorum_sasl(const zk::ZooConfig& config) {
+// With kerberos.canonicalizeHostNames, the canonical names of the servers that are known at startup. Blocks.
+std::map<std::string, std::string> canonical_member_hosts(const zk::ZooConfig& config) {
+  std::map<std::string, std::string> out;
+  if (!config.kerberos_canonical_hosts) return out;
+  for (const auto& [id, server] : config.quorum.servers) {
+    for (const auto& address : server.addresses)
+      out[address.quorum.host] = net::canonical_host_name(address.quorum.host);
+  }
+  return out;
+}
+
+}  // namespace
+
+std::expected<net::QuorumSasl, std::string> quorum_sasl(const zk::ZooConfig& config,
+                                                        std::function<std::vector<const zk::QuorumConfig*>()> members) {
   net::QuorumSasl sasl;
   sasl.enabled = config.quorum_sasl_enabled;
   sasl.required = config.quorum_sasl_required_of_learners;
@@ -15,6 +34,31 @@ net::QuorumSasl quorum_sasl(const zk::ZooConfig& config) {
   sasl.user = config.quorum_sasl_user;
   sasl.password = config.quorum_sasl_password;
   sasl.nonce = [] { return zk::sasl_nonce(random_bytes(24)); };
+  const auto unusable = [&](const std::string& section, const std::string& why) {
+    return std::unexpected(fmt::format("{}: section {}: {}", config.jaas_file, section, why));
+  };
+  if (config.quorum_kerberos_server) {
+    auto acceptor = net::kerberos_acceptor(*config.quorum_kerberos_server);
+    if (!acceptor) return unusable(config.quorum_sasl_server_section, acceptor.error());
+    sasl.acceptor = std::move(*acceptor);
+    sasl.member_hosts = [members = std::move(members), canonical = canonical_member_hosts(config)] {
+      std::vector<std::string> hosts;
+      for (const zk::QuorumConfig* quorum : members()) {
+        for (const auto& [id, server] : quorum->servers) {
+          for (const auto& address : server.addresses) {
+            const auto known = canonical.find(address.quorum.host);
+            hosts.push_back(known == canonical.end() ? address.quorum.host : known->second);
+          }
+        }
+      }
+      return hosts;
+    };
+  }
+  if (const auto& learner = config.quorum_kerberos_learner; learner && sasl.as_learner) {
+    if (const auto usable = net::check_kerberos_client(learner->login); !usable)
+      return unusable(config.quorum_sasl_learner_section, usable.error());
+    sasl.initiator = net::kerberos_initiator(*learner);
+  }
   return sasl;
 }
 

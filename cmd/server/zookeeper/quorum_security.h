@@ -11,7 +11,9 @@
 
 namespace kz::server {
 
-net::QuorumSasl quorum_sasl(const zk::ZooConfig& config);
+// `members` returns the servers of the current and the proposed configuration. Fails if a keytab is unusable.
+std::expected<net::QuorumSasl, std::string> quorum_sasl(const zk::ZooConfig& config,
+                                                        std::function<std::vector<const zk::QuorumConfig*>()> members);
 // Returns plaintext settings if TLS is not configured. The error is one line that names the invalid key.
 std::expected<std::shared_ptr<const net::QuorumTls>, std::string> quorum_tls(net::Reactor& reactor,
                                                                              const zk::ZooConfig& config);

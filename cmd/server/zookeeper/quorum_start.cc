@@ -1,5 +1,6 @@
 // QuorumZooKeeperServer: startup. Recovers the data, binds the client and election ports, and starts the election.
 #include "cmd/server/zookeeper/client_ports.h"
+#include "cmd/server/zookeeper/client_sasl.h"
 #include "cmd/server/zookeeper/quorum_security.h"
 #include "cmd/server/zookeeper/quorum_zookeeper_impl.h"
 #include "cmd/server/zookeeper/zookeeper_options.h"
@@ -16,10 +17,11 @@ constexpr int kExitBadConfig = 2;
 
 using QuorumTlsPtr = std::shared_ptr<const net::QuorumTls>;
 
-net::LearnerLinkOptions quorum_port_options(const zk::ZooConfig& config, const QuorumTlsPtr& tls) {
+net::LearnerLinkOptions quorum_port_options(const zk::ZooConfig& config, const QuorumTlsPtr& tls,
+                                            const net::QuorumSasl& sasl) {
   net::LearnerLinkOptions options;
   options.tls = tls;
-  options.sasl = quorum_sasl(config);
+  options.sasl = sasl;
   if (config.connect_to_learner_limit > 0) {
     options.give_up = ms(int64_t{config.connect_to_learner_limit} * config.tick_time_ms);
   }
@@ -29,11 +31,12 @@ net::LearnerLinkOptions quorum_port_options(const zk::ZooConfig& config, const Q
   return options;
 }
 
-net::QuorumCnxOptions election_port_options(const zk::ZooConfig& config, ServerId self, const QuorumTlsPtr& tls) {
+net::QuorumCnxOptions election_port_options(const zk::ZooConfig& config, ServerId self, const QuorumTlsPtr& tls,
+                                            const net::QuorumSasl& sasl) {
   net::QuorumCnxOptions options;
   options.self = self;
   options.tls = tls;
-  options.sasl = quorum_sasl(config);
+  options.sasl = sasl;
   options.listen_on_all_ips = config.quorum_listen_on_all_ips;
   options.multi_address = config.multi_address_enabled;
   options.connect_timeout = ms(config.cnx_timeout_ms);
@@ -51,6 +54,14 @@ std::expected<void, StartFailure> QuorumZooKeeperServer::Impl::open() {
   const zk::ZooConfig& config = options_.config;
   const auto tls = quorum_tls(reactor_, config);
   if (!tls) return std::unexpected(StartFailure{tls.error(), kExitBadConfig});
+  const auto sasl = quorum_sasl(
+      config, [this] { return std::vector<const zk::QuorumConfig*>{&options_.config.quorum, &peer_->last_seen()}; });
+  if (!sasl) return std::unexpected(StartFailure{sasl.error(), kExitBadConfig});
+  auto gssapi = client_gssapi(config, reactor_, [this](ConnId conn, sasl::GssapiStep result) {
+    client_step([&](Now now, zk::Effects& out) { pipeline_->on_gssapi_step(conn, std::move(result), now, out); });
+  });
+  if (!gssapi) return std::unexpected(StartFailure{gssapi.error(), kExitBadConfig});
+  client_gssapi_ = std::move(*gssapi);
   const auto durable = recover();
   if (!durable) return std::unexpected(durable.error());
   appended_ = durable_ = durable->last_zxid;
@@ -76,9 +87,9 @@ std::expected<void, StartFailure> QuorumZooKeeperServer::Impl::open() {
   if (auto opened = monitoring_.open(reactor_, monitoring_source(), backup_server(), false); !opened) return opened;
   if (auto bound = bind_clients(); !bound) return bound;
 
-  quorum_port_ = std::make_unique<net::LearnerLink>(reactor_, quorum_port_options(config, *tls), *this);
-  election_port_ = std::make_unique<net::QuorumCnx>(reactor_, election_port_options(config, options_.server_id, *tls),
-                                                    config.quorum, *this);
+  quorum_port_ = std::make_unique<net::LearnerLink>(reactor_, quorum_port_options(config, *tls, *sasl), *this);
+  election_port_ = std::make_unique<net::QuorumCnx>(
+      reactor_, election_port_options(config, options_.server_id, *tls, *sasl), config.quorum, *this);
   if (auto listening = listen_for_votes(); !listening) return listening;
   if (options_.dry_run) {
     shut_down();

@@ -257,6 +257,7 @@ class QuorumZooKeeperServer::Impl final : public net::ZkConnectionHandler,
   zab::CommittedLog committed_;
   std::unique_ptr<DynamicConfigFiles> config_files_;
   std::unique_ptr<zab::QuorumPeer> peer_;
+  zk::Pipeline::GssapiFactory client_gssapi_;
   std::unique_ptr<zk::Pipeline> pipeline_;  // while serving
   bool leading_ = false;                    // the pipeline belongs to a leader
   std::unique_ptr<GroupCommit> commit_;

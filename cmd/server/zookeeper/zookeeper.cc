@@ -12,6 +12,7 @@
 
 #include "cmd/process/random_bytes.h"
 #include "cmd/server/zookeeper/client_ports.h"
+#include "cmd/server/zookeeper/client_sasl.h"
 #include "cmd/server/zookeeper/monitoring.h"
 #include "cmd/server/zookeeper/zookeeper_commit.h"
 #include "cmd/server/zookeeper/zookeeper_options.h"
@@ -36,6 +37,11 @@ class ZooKeeperServer::Impl final : public net::ZkConnectionHandler {
   ~Impl() override { shut_down(); }
 
   std::expected<void, StartFailure> open() {
+    auto gssapi = client_gssapi(options_.config, reactor_, [this](ConnId conn, sasl::GssapiStep result) {
+      step([&](Now now, zk::Effects& out) { pipeline_->on_gssapi_step(conn, std::move(result), now, out); });
+    });
+    if (!gssapi) return std::unexpected(StartFailure{gssapi.error()});
+    client_gssapi_ = std::move(*gssapi);
     auto dir = storage::zk::DataDir::open(fs_, data_dir_options(options_.config));
     if (!dir) return std::unexpected(as_start_failure(dir.error()));
     data_dir_ = std::move(*dir);
@@ -136,6 +142,7 @@ class ZooKeeperServer::Impl final : public net::ZkConnectionHandler {
     pipeline_ = std::make_unique<zk::Pipeline>(options_.config, options_.server_id, std::move(database), broadcast_,
                                                reactor_.now(), &monitoring_.metrics());
     pipeline_->set_entropy(random_bytes);
+    pipeline_->set_gssapi(client_gssapi_);
   }
 
   // Transactions that are still on their way to the log are superseded, and their clients get no response.
@@ -238,6 +245,7 @@ class ZooKeeperServer::Impl final : public net::ZkConnectionHandler {
   Rng rng_;
   zk::LogBroadcast broadcast_;
   std::unique_ptr<storage::zk::DataDir> data_dir_;
+  zk::Pipeline::GssapiFactory client_gssapi_;
   std::unique_ptr<zk::Pipeline> pipeline_;
   std::unique_ptr<GroupCommit> commit_;
   std::unique_ptr<Snapshots> snapshots_;

@@ -94,27 +94,41 @@ bool BrokerSession::authenticate(IncomingRequest& request) {
     return false;
   }
   if (!authenticator_) return true;
-  const bool was_complete = authenticator_->complete();
   Authenticator::Verdict verdict = authenticator_->take(request.frame, request.now);
-  using Kind = Authenticator::Verdict::Kind;
-  if (verdict.kind == Kind::kRequest) return true;
-  if (verdict.kind == Kind::kRespond) {
-    if (authenticator_->complete() && !was_complete && principal_ == kAnonymous) {
-      principal_ = "User:" + authenticator_->identity().user;
-      by_token_ = authenticator_->identity().by_token;
-    }
-    if (authenticator_->complete() && traffic_class_ == TrafficClass::kUnauthenticated)
-      traffic_class_ = TrafficClass::kClient;
-    request.reply->send(std::move(verdict.response));
-    return false;
-  }
-  log_failed_authentication(verdict.why);
-  // The delay slows down password guessing.
-  request.reactor->after(ms(authenticator_->settings().failure_delay_ms),
-                         [reply = std::move(request.reply), response = std::move(verdict.response)]() mutable {
-                           response.empty() ? reply->close() : reply->send_last(std::move(response));
-                         });
+  if (verdict.kind == Authenticator::Verdict::Kind::kRequest) return true;
+  execute(std::move(verdict), std::move(request.reply), *request.reactor);
   return false;
+}
+
+void BrokerSession::execute(Authenticator::Verdict verdict, std::shared_ptr<Reply> reply, Executor& reactor) {
+  using Kind = Authenticator::Verdict::Kind;
+  if (verdict.kind == Kind::kWait) {
+    if (closed()) return;  // nothing would cancel the step
+    if (!gssapi_) {
+      gssapi_ = authenticator_->settings().kerberos->acceptor(reactor, [this, &reactor](sasl::GssapiStep step) {
+        const auto self = shared_from_this();  // the response may close the connection
+        if (step.kind != sasl::Step::Kind::kContinue) gssapi_.reset();
+        execute(authenticator_->on_gssapi_step(std::move(step), reactor.now()), std::move(gssapi_reply_), reactor);
+      });
+    }
+    gssapi_reply_ = std::move(reply);
+    return gssapi_->step(verdict.token.text());
+  }
+  if (verdict.kind == Kind::kReject) {
+    log_failed_authentication(verdict.why);
+    // The delay slows down password guessing.
+    reactor.after(ms(authenticator_->settings().failure_delay_ms),
+                  [reply = std::move(reply), response = std::move(verdict.response)]() mutable {
+                    response.empty() ? reply->close() : reply->send_last(std::move(response));
+                  });
+    return;
+  }
+  if (authenticator_->complete() && traffic_class_ == TrafficClass::kUnauthenticated) {
+    principal_ = "User:" + authenticator_->identity().user;
+    by_token_ = authenticator_->identity().by_token;
+    traffic_class_ = TrafficClass::kClient;
+  }
+  verdict.kind == Kind::kRespond ? reply->send(std::move(verdict.response)) : reply->send_no_response();
 }
 
 void BrokerSession::on_request(IncomingRequest request) {

@@ -99,6 +99,8 @@ class BrokerSession final : public ClientSession, public std::enable_shared_from
   }
   void on_closed() override {
     closed_.store(true, std::memory_order_relaxed);
+    gssapi_.reset();
+    gssapi_reply_.reset();
     for (const auto& waiting : std::exchange(pending_, {})) {
       if (const auto operation = waiting.lock()) operation->cancel();
     }
@@ -108,6 +110,8 @@ class BrokerSession final : public ClientSession, public std::enable_shared_from
   // Runs the SASL exchange. Returns true if the frame is a request to dispatch. Otherwise the frame has been responded
   // to, or the connection is being closed.
   bool authenticate(IncomingRequest& request);
+  // Executes a verdict other than kRequest.
+  void execute(Authenticator::Verdict verdict, std::shared_ptr<Reply> reply, Executor& reactor);
   void log_failed_authentication(const std::string& reason) const;
 
   const SessionHost& host_;
@@ -121,6 +125,8 @@ class BrokerSession final : public ClientSession, public std::enable_shared_from
   bool by_token_ = false;
   bool rejected_ = false;                         // no principal mapping rule matches the certificate
   std::unique_ptr<Authenticator> authenticator_;  // null if the listener does not use SASL
+  std::unique_ptr<sasl::GssapiExchange> gssapi_;  // during a GSSAPI exchange
+  std::shared_ptr<Reply> gssapi_reply_;           // of the request whose step is in progress
   std::vector<std::weak_ptr<DelayedOperation>> pending_;
   std::optional<TimePoint> last_metadata_request_;
   RejectedBatches rejected_batches_;

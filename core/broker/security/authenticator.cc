@@ -47,6 +47,11 @@ Authenticator::Verdict Authenticator::reject(std::string why, Chain reply) {
 Authenticator::Verdict Authenticator::take(const Slice& frame, Now now) {
   if (state_ == State::kFailed) return reject("received a request after authentication failed");
   frame_ms_ = now.wall_ms;
+  if (state_ == State::kStart && settings_->kerberos && frame.text().starts_with(sasl::kGssapiFirstByte)) {
+    mechanism_ = settings_->mechanism(sasl::kGssapi);
+    bare_tokens_ = true;
+    state_ = State::kAuthenticating;
+  }
   login_bytes_ = state_ == State::kAuthenticating ? login_bytes_ + frame.size() : 0;
   if (state_ == State::kAuthenticating && bare_tokens_) return token(frame, now);
   if (state_ == State::kComplete) {
@@ -104,6 +109,7 @@ Authenticator::Verdict Authenticator::handshake(const kafka::RequestHeader& head
 }
 
 std::unique_ptr<sasl::Server> Authenticator::make_server(const ListenerSecurity::Mechanism& mechanism) const {
+  if (mechanism.name == sasl::kGssapi) return nullptr;
   if (const auto scram = sasl::scram_mechanism(mechanism.name)) {
     auto find = [this, scram = *scram](const std::string& name, bool token, sasl::Identity& identity) {
       return token ? credentials_.token_scram(scram, name, frame_ms_, identity) : credentials_.scram(scram, name);
@@ -131,8 +137,7 @@ std::unique_ptr<sasl::Server> Authenticator::make_server(const ListenerSecurity:
       });
 }
 
-std::string Authenticator::finish_authentication(Now now) {
-  const sasl::Identity& peer = server_->identity();
+std::string Authenticator::finish_authentication(const sasl::Identity& peer, Now now) {
   if (authenticated_ && (peer.user != identity_.user || peer.by_token != identity_.by_token)) {
     return "Cannot change principals during re-authentication from User." + identity_.user + ": User." + peer.user;
   }
@@ -167,28 +172,44 @@ Authenticator::Verdict Authenticator::authenticate(const kafka::RequestHeader& h
   }
   const auto request = kafka::decode_body<kafka::SaslAuthenticateRequest>(body, header.api_version);
   if (!request) return reject("malformed SaslAuthenticate");
-  sasl::Step step = server_->step(request->auth_bytes.text());
-  std::string why = step.kind == sasl::Step::Kind::kDone ? finish_authentication(now) : std::move(step.why);
+  correlation_id_ = header.correlation_id;
+  api_version_ = header.api_version;
+  return token(request->auth_bytes, now);
+}
+
+Authenticator::Verdict Authenticator::token(const Slice& bytes, Now now) {
+  if (!server_) return {.kind = Verdict::Kind::kWait, .token = bytes};
+  sasl::Step step = server_->step(bytes.text());
+  return respond(std::move(step), sasl::Identity(server_->identity()), now);
+}
+
+// If no rule maps the principal, Apache reports success and closes the connection at the first request.
+Authenticator::Verdict Authenticator::on_gssapi_step(sasl::GssapiStep step, Now now) {
+  if (step.kind != sasl::Step::Kind::kDone) return respond(std::move(step), {}, now);
+  auto user = settings_->kerberos->rules.short_name(step.peer.principal, step.peer.default_realm);
+  if (user) return respond(std::move(step), {.user = std::move(*user)}, now);
+  const std::string why = user.error() + "; see the broker's sasl.kerberos.principal.to.local.rules";
+  return respond(sasl::Step::failed(why, "Authentication failed: " + why), {}, now);
+}
+
+Authenticator::Verdict Authenticator::respond(sasl::Step step, const sasl::Identity& peer, Now now) {
+  const bool done = step.kind == sasl::Step::Kind::kDone;
+  std::string why = done ? finish_authentication(peer, now) : std::move(step.why);
+  if (bare_tokens_) {
+    // SaslHandshake v0 has no error response, so closing the connection signals the failure.
+    if (!why.empty()) return reject(std::move(why));
+    if (done && mechanism_->name == sasl::kGssapi) return {.kind = Verdict::Kind::kNoResponse};
+    return {Verdict::Kind::kRespond, Chain(Slice::copy_of(step.token)), {}};
+  }
   kafka::SaslAuthenticateResponse response;
   if (!why.empty()) {
     response.error_code = ErrorCode::kSaslAuthenticationFailed;
-    const bool reveal_reason = step.kind == sasl::Step::Kind::kDone;
-    response.error_message = reveal_reason                 ? why
-                             : step.client_message.empty() ? invalid_credentials()
-                                                           : step.client_message;
-    return reject(std::move(why), encode_sasl_response(header, response));
+    response.error_message = done ? why : step.client_message.empty() ? invalid_credentials() : step.client_message;
+    return reject(std::move(why), kafka::encode_response(correlation_id_, api_version_, response));
   }
   response.auth_bytes = Slice::copy_of(step.token);
   if (complete()) response.session_lifetime_ms = lifetime_ms_;
-  return {Verdict::Kind::kRespond, encode_sasl_response(header, response), {}};
-}
-
-// SaslHandshake v0 has no error response, so closing the connection signals the failure.
-Authenticator::Verdict Authenticator::token(const Slice& bytes, Now now) {
-  sasl::Step step = server_->step(bytes.text());
-  std::string why = step.kind == sasl::Step::Kind::kDone ? finish_authentication(now) : std::move(step.why);
-  if (!why.empty()) return reject(std::move(why));
-  return {Verdict::Kind::kRespond, Chain(Slice::copy_of(step.token)), {}};
+  return {Verdict::Kind::kRespond, kafka::encode_response(correlation_id_, api_version_, response), {}};
 }
 
 }  // namespace kz::broker

@@ -12,13 +12,13 @@ namespace kz::broker {
 namespace {
 
 constexpr const char* kJaasKey = "sasl.jaas.config";
-constexpr std::string_view kSupportedMechanisms = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER";
+constexpr std::string_view kSupportedMechanisms = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, GSSAPI";
 
 bool uses_tls(const Endpoint& endpoint) { return endpoint.security_protocol.ends_with("SSL"); }
 bool uses_sasl(const Endpoint& endpoint) { return endpoint.security_protocol.starts_with("SASL"); }
 
 bool is_supported_mechanism(const std::string& name) {
-  return name == kPlain || name == kOauthBearer || sasl::scram_mechanism(name).has_value();
+  return name == kPlain || name == kOauthBearer || name == sasl::kGssapi || sasl::scram_mechanism(name).has_value();
 }
 
 // Returns an error if a custom Java authentication plugin is configured. `mechanism` is a key prefix such as "plain.",
@@ -35,10 +35,36 @@ std::string unsupported_plugin_error(const BrokerConfigs& configs, const Endpoin
   return {};
 }
 
-// listener.name.LISTENER.oauthbearer.KEY overrides the listener-level and broker-level keys.
-std::optional<std::string> token_setting(const BrokerConfigs& configs, const Endpoint& endpoint, const char* key) {
-  auto own = configs.value("listener.name." + lower(endpoint.listener) + ".oauthbearer." + key);
+// listener.name.LISTENER.MECHANISM.KEY overrides the listener-level and broker-level keys.
+std::optional<std::string> mechanism_setting(const BrokerConfigs& configs, const Endpoint& endpoint,
+                                             const char* mechanism, const char* key) {
+  auto own = configs.value("listener.name." + lower(endpoint.listener) + "." + lower(mechanism) + "." + key);
   return own ? own : configs.listener_value(endpoint.listener, key);
+}
+
+std::optional<std::string> token_setting(const BrokerConfigs& configs, const Endpoint& endpoint, const char* key) {
+  return mechanism_setting(configs, endpoint, kOauthBearer, key);
+}
+
+std::string missing_kerberos_module(const Endpoint& endpoint, const char* key) {
+  return "listener " + endpoint.listener + ": GSSAPI, the default of " + key +
+         ", needs Krb5LoginModule in the JAAS file's KafkaServer section or in listener.name." +
+         lower(endpoint.listener) + ".gssapi.sasl.jaas.config; without Kerberos, set " + key +
+         " to PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER";
+}
+
+std::expected<ListenerSecurity::Kerberos, std::string> listener_kerberos(const BrokerConfigs& configs,
+                                                                         const Endpoint& endpoint,
+                                                                         const zk::JaasEntry& module) {
+  if (module.module != sasl::kKerberosLoginModule)
+    return std::unexpected(missing_kerberos_module(endpoint, "sasl.enabled.mechanisms"));
+  auto login = sasl::kerberos_login(module.options);
+  if (!login) return std::unexpected("listener " + endpoint.listener + ": " + login.error());
+  const char* const key = "sasl.kerberos.principal.to.local.rules";
+  auto rules = sasl::KerberosRules::parse(
+      comma_list(mechanism_setting(configs, endpoint, sasl::kGssapi, key).value_or("DEFAULT")));
+  if (!rules) return std::unexpected(std::string(key) + ": " + rules.error());
+  return ListenerSecurity::Kerberos{std::move(*login), std::move(*rules)};
 }
 
 std::expected<TokenIssuer, std::string> token_issuer(const BrokerConfigs& configs, const Endpoint& endpoint) {
@@ -97,27 +123,24 @@ std::expected<zk::JaasEntry, std::string> login_module(const BrokerConfigs& conf
   const std::string listener = lower(endpoint.listener);
   const std::string key = lower(mechanism) + "." + kJaasKey;
   const std::string name = "listener.name." + listener + "." + key;
-  const auto built_in = [](const zk::JaasEntry& entry) {
-    return entry.is_password_module() || entry.module == zk::kOauthLoginModule;
-  };
-  const std::string_view wanted = mechanism == kPlain         ? zk::kPlainLoginModule
-                                  : mechanism == kOauthBearer ? zk::kOauthLoginModule
-                                                              : zk::kScramLoginModule;
+  const std::string_view wanted = mechanism == kPlain          ? zk::kPlainLoginModule
+                                  : mechanism == kOauthBearer  ? zk::kOauthLoginModule
+                                  : mechanism == sasl::kGssapi ? sasl::kKerberosLoginModule
+                                                               : zk::kScramLoginModule;
   std::optional<zk::JaasEntry> found;
   auto section = jaas.find(listener + ".KafkaServer");
   if (section == jaas.end()) section = jaas.find("KafkaServer");
   if (const auto text = configs.listener_value(endpoint.listener, key)) {
     auto entry = zk::parse_jaas_config(*text);
     if (!entry) return std::unexpected(name + ": " + entry.error());
-    if (!built_in(*entry)) return std::unexpected(unknown_module(name, *entry));
+    if (!entry->is_built_in()) return std::unexpected(unknown_module(name, *entry));
     // PLAIN users are read only from PlainLoginModule.
     if (mechanism != kPlain || entry->module == wanted) found = std::move(*entry);
   } else if (section != jaas.end()) {
     // A section may hold modules for each mechanism. Of two options with one name, the first applies.
     const zk::JaasEntry* custom = nullptr;
     for (const zk::JaasEntry& entry : section->second) {
-      // Kerberos is for GSSAPI, which is rejected where it is enabled.
-      if (!built_in(entry) && !entry.module.ends_with(".Krb5LoginModule")) custom = &entry;
+      if (!entry.is_built_in()) custom = &entry;
       if (entry.module != wanted) continue;
       if (!found) found = entry;
       found->options.insert(entry.options.begin(), entry.options.end());
@@ -126,7 +149,9 @@ std::expected<zk::JaasEntry, std::string> login_module(const BrokerConfigs& conf
     if (!found && custom) return std::unexpected(unknown_module("JAAS section " + section->first, *custom));
     // In Apache, all modules of a section log in to one subject, so any of them can supply the broker's own password.
     for (const zk::JaasEntry& entry : section->second) {
-      if (mechanism == kOauthBearer || !entry.is_password_module() || !has_own_login(entry)) continue;
+      if (mechanism == kOauthBearer || mechanism == sasl::kGssapi || !entry.is_password_module() ||
+          !has_own_login(entry))
+        continue;
       if (!found) found.emplace();
       if (has_own_login(*found)) break;
       for (const char* option : {"username", "password"}) found->options[option] = entry.options.at(option);
@@ -188,6 +213,8 @@ std::expected<ListenerSecurity, std::string> listener_security(const BrokerConfi
     } else if (name == kOauthBearer) {
       KZ_TRY(out.issuer, token_issuer(configs, endpoint));
       out.issuer->options = login->options;
+    } else if (name == sasl::kGssapi) {
+      KZ_TRY(out.kerberos, listener_kerberos(configs, endpoint, *login));
     }
     const auto lifetime = configs.listener_value(endpoint.listener, prefix + "connections.max.reauth.ms");
     const auto of_all = configs.listener_value(endpoint.listener, "connections.max.reauth.ms");
@@ -245,6 +272,13 @@ std::expected<PeerLogin, std::string> peer_login(const BrokerConfigs& configs, c
   auto login = login_module(configs, jaas, *endpoint, out.mechanism);
   if (!login) return std::unexpected(std::move(login.error()));
   out.login = std::move(*login);
+  if (out.mechanism == sasl::kGssapi) {
+    if (out.login.module != sasl::kKerberosLoginModule)
+      return std::unexpected(missing_kerberos_module(*endpoint, "sasl.mechanism.inter.broker.protocol"));
+    const auto service = mechanism_setting(configs, *endpoint, sasl::kGssapi, "sasl.kerberos.service.name");
+    KZ_TRY(out.kerberos, sasl::kafka_kerberos_client(out.login.options, service.value_or("")));
+    return out;
+  }
   if (out.mechanism == kOauthBearer) {
     const char* const url = "sasl.oauthbearer.token.endpoint.url";
     out.token_url = token_setting(configs, *endpoint, url).value_or("");

@@ -15,6 +15,7 @@
 #include "core/config/dynamic_config.h"
 #include "core/kafka/endpoint.h"
 #include "core/sasl/jwt.h"
+#include "core/sasl/kerberos_rules.h"
 #include "core/sasl/unsecured_token.h"
 #include "core/tls/settings.h"
 #include "core/zk/config/jaas.h"
@@ -46,6 +47,12 @@ struct ListenerSecurity {
   // With OAUTHBEARER, one of these two is set.
   std::optional<TokenIssuer> issuer;
   std::optional<sasl::UnsecuredTokenRules> unsecured_tokens;
+  struct Kerberos {
+    sasl::KerberosLogin login;
+    sasl::KerberosRules rules;        // sasl.kerberos.principal.to.local.rules
+    sasl::GssapiAcceptor acceptor{};  // the host sets it before it installs the settings
+  };
+  std::optional<Kerberos> kerberos;  // set with GSSAPI
   int32_t failure_delay_ms = 100;    // connection.failed.authentication.delay.ms
   int32_t login_bytes_max = 524288;  // sasl.server.max.receive.size
 
@@ -75,6 +82,7 @@ struct PeerLogin {
   zk::JaasEntry login;
   std::string token_url;  // sasl.oauthbearer.token.endpoint.url; if empty, OAUTHBEARER uses an unsecured token
   TokenRenewal renewal;
+  std::optional<sasl::KerberosClient> kerberos;  // set for GSSAPI
   std::optional<tls::Settings> tls;
 };
 std::expected<PeerLogin, std::string> peer_login(const BrokerConfigs& configs, const zk::JaasFile& jaas,

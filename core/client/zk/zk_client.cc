@@ -76,7 +76,15 @@ ZkClient::ZkClient(ZkClientConfig config, Connector& connector, Executor& execut
   auto where = parse_zk_connect(config_.connect);
   KZ_ASSERT_MSG(where, "the connect string was checked by the caller");
   where_ = std::move(*where);
-  if (config_.sasl) {
+  if (config_.sasl && config_.sasl->kerberos) {
+    session_.set_gssapi([this] {
+      return config_.sasl->kerberos(where_.hosts[next_host_].host, executor_, [this](sasl::GssapiStep step) {
+        ZkSession::Output out;
+        session_.on_gssapi_step(std::move(step), executor_.now().mono, out);
+        run(std::move(out));
+      });
+    });
+  } else if (config_.sasl) {
     session_.set_login(*config_.sasl, [this] { return fmt::format("{:016x}{:016x}", rng_(), rng_()); });
   }
   if (config_.shuffle_hosts) std::shuffle(where_.hosts.begin(), where_.hosts.end(), rng_);
@@ -246,6 +254,7 @@ void ZkClient::run(ZkSession::Output out) {
   if (conn_ != 0 && tcp_up_) {
     for (Slice& f : out.frames) connector_.send(conn_, Chain(std::move(f)));
   }
+  if (!out.gssapi_error.empty()) log_.error("SASL authentication with {} failed: {}", server(), out.gssapi_error);
   const auto happened = out.happened;
   using SessionEvent = ZkSession::SessionEvent;
   if (happened == SessionEvent::kClosed) return finish_close(std::move(out));

@@ -49,7 +49,7 @@ struct ZkClientConfig {
   int32_t retry_ms_min = 10;  // range of the random delay after all hosts have failed (Java: up to 1 s)
   int32_t retry_ms_max = 1000;
   size_t frame_max = 4 * 1024 * 1024;
-  std::optional<zk::SaslLogin> sasl{};  // if set, each connection authenticates with DIGEST-MD5
+  std::optional<zk::SaslLogin> sasl{};  // if set, each connection authenticates
   bool read_only = false;               // accept a read-only server that has lost its quorum
 };
 

@@ -24,6 +24,8 @@ void ZkSession::begin(SessionId id, std::string password, int32_t timeout_ms) {
   last_zxid_ = 0;
   resumed_ = false;
   ping_outstanding_ = false;
+  gssapi_.reset();
+  gssapi_since_.reset();
   watches_.clear();
 }
 
@@ -104,6 +106,7 @@ void ZkSession::on_frame(const Slice& bytes, TimePoint now, Output& out) {
     out.why = "reply header is truncated";
     return;
   }
+  if (gssapi_) return on_gssapi_response(err, bytes.sub(r.position()), out);
   if (phase_ == Phase::kSasl) return on_sasl(err, bytes.sub(r.position()), now, out);
   if (xid == zk::kXidPing) {
     ping_outstanding_ = false;
@@ -139,6 +142,7 @@ void ZkSession::on_connect_response(const Slice& bytes, TimePoint now, Output& o
   password_ = response.password ? std::string(response.password->text()) : std::string(16, '\0');
   negotiated_ms_ = response.timeout_ms;
   read_only_ = response.read_only.value_or(false);
+  if (gssapi_factory_) return begin_gssapi(now, out);
   if (!login_) return established(now, out);
   phase_ = Phase::kSasl;
   sasl_.emplace(zk::kClientSaslService, login_->user, login_->password, nonce_());
@@ -167,6 +171,42 @@ void ZkSession::on_sasl(zk::KeeperCode err, const Slice& body, TimePoint now, Ou
       out.why = step.why.empty() ? "the server rejected the SASL credentials" : "the server's SASL response is invalid";
       return end(zk::KeeperCode::kAuthFailed, SessionEvent::kAuthFailed, out);
   }
+}
+
+void ZkSession::begin_gssapi(TimePoint now, Output& out) {
+  if (!gssapi_since_) gssapi_since_ = now;
+  // Each attempt renews the session. Its ephemeral nodes must not stay forever while the client cannot act on them.
+  if (now - *gssapi_since_ > ms(negotiated_ms_)) {
+    out.gssapi_error = "no Kerberos login succeeded within the session timeout";
+    return end(zk::KeeperCode::kAuthFailed, SessionEvent::kAuthFailed, out);
+  }
+  phase_ = Phase::kSasl;
+  gssapi_ = gssapi_factory_();
+  gssapi_busy_ = true;
+  gssapi_->step({});
+}
+
+void ZkSession::on_gssapi_response(zk::KeeperCode err, const Slice& body, Output& out) {
+  const auto reply = zk::jute::decode<zk::SaslToken>(body);
+  if (err == zk::KeeperCode::kOk && reply && !std::exchange(gssapi_busy_, true))
+    return gssapi_->step(reply->token ? reply->token->text() : "");
+  gssapi_->on_rejected();
+  on_gssapi_step({sasl::Step::failed("the server rejected the Kerberos login; its log has the reason")}, last_received_,
+                 out);
+}
+
+void ZkSession::on_gssapi_step(sasl::GssapiStep step, TimePoint now, Output& out) {
+  gssapi_busy_ = false;
+  if (step.kind == sasl::Step::Kind::kContinue) return send_sasl(step.token, now, out);
+  gssapi_.reset();
+  if (step.kind == sasl::Step::Kind::kDone) {
+    gssapi_since_.reset();
+    return established(now, out);
+  }
+  out.gssapi_error = std::move(step.why);
+  out.why = "the Kerberos login failed";
+  if (!resumed_) return end(zk::KeeperCode::kAuthFailed, SessionEvent::kAuthFailed, out);
+  out.happened = SessionEvent::kBroken;
 }
 
 void ZkSession::established(TimePoint now, Output& out) {
@@ -284,6 +324,7 @@ void ZkSession::on_reply(int32_t xid, zk::KeeperCode err, Slice body, Output& ou
 void ZkSession::on_transport_lost(Output& out) {
   if (phase_ == Phase::kOver) return;
   phase_ = Phase::kDown;
+  gssapi_.reset();
   for (auto& done : auth_pending_) {
     // The credentials are resent on the next connection. The original caller is notified that this attempt failed.
     if (done) out.calls.emplace_back([done = std::move(done)]() mutable { done(zk::KeeperCode::kConnectionLoss); });
@@ -328,6 +369,7 @@ void ZkSession::end(zk::KeeperCode code, SessionEvent happened, Output& out) {
   pending_.clear();
   fail_queued(code, out);
   watches_.clear();
+  gssapi_.reset();
   phase_ = Phase::kOver;
   out.happened = happened;
 }

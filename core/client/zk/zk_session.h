@@ -47,7 +47,8 @@ class ZkSession {
     std::vector<Slice> frames;
     std::vector<std::move_only_function<void()>> calls;
     SessionEvent happened = SessionEvent::kNothing;
-    const char* why = "";  // the reason for kBroken, after which the owner must close the connection
+    const char* why = "";        // the reason for kBroken, after which the owner must close the connection
+    std::string gssapi_error{};  // why a Kerberos login failed, for the log
   };
 
   // With `retry_lost`, requests without a response are resent after a reconnect. A server silently closes the
@@ -58,6 +59,12 @@ class ZkSession {
 
   // Makes every connection start with a SASL exchange (DIGEST-MD5). `nonce` returns new random text for each exchange.
   void set_login(zk::SaslLogin login, std::function<std::string()> nonce);
+  // Makes every connection start with a GSSAPI exchange instead. Its results go to on_gssapi_step(). If it fails
+  // while a session is resumed, perhaps because the KDC is down, the owner reconnects for up to the session timeout.
+  void set_gssapi(std::function<std::unique_ptr<sasl::GssapiExchange>()> factory) {
+    gssapi_factory_ = std::move(factory);
+  }
+  void on_gssapi_step(sasl::GssapiStep step, TimePoint now, Output& out);
   // Starts a new session (ID 0) or resumes an existing one. Clears the watches and keeps the auth info.
   void begin(SessionId id, std::string password, int32_t timeout_ms);
   void submit(Request request, TimePoint now, Output& out);
@@ -107,6 +114,8 @@ class ZkSession {
   void on_connect_response(const Slice& frame, TimePoint now, Output& out);
   void send_sasl(std::string_view token, TimePoint now, Output& out);
   void on_sasl(zk::KeeperCode err, const Slice& body, TimePoint now, Output& out);
+  void begin_gssapi(TimePoint now, Output& out);
+  void on_gssapi_response(zk::KeeperCode err, const Slice& body, Output& out);
   void established(TimePoint now, Output& out);
   void on_event(const Slice& body, Output& out);
   void on_reply(int32_t xid, zk::KeeperCode err, Slice body, Output& out);
@@ -143,6 +152,10 @@ class ZkSession {
   std::optional<zk::SaslLogin> login_;
   std::function<std::string()> nonce_;
   std::optional<zk::DigestMd5Client> sasl_;  // set during the SASL exchange
+  std::function<std::unique_ptr<sasl::GssapiExchange>()> gssapi_factory_;
+  std::unique_ptr<sasl::GssapiExchange> gssapi_;  // set during the GSSAPI exchange
+  bool gssapi_busy_ = false;                      // a step is in progress
+  std::optional<TimePoint> gssapi_since_;         // the first of the consecutive attempts that have not succeeded
   ZkWatches watches_;
 };
 

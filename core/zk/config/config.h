@@ -12,6 +12,8 @@
 #include <vector>
 
 #include "core/base/ids.h"
+#include "core/sasl/kerberos_login.h"
+#include "core/sasl/kerberos_rules.h"
 #include "core/zk/config/quorum_config.h"
 #include "core/zk/protocol/digest_md5.h"
 #include "core/zk/protocol/jute.h"
@@ -100,11 +102,11 @@ struct ZooConfig {
   // The schemes that have a provider: ip, digest and those added by authProvider.*.
   std::set<std::string, std::less<>> auth_schemes{"digest", "ip"};
 
-  // SASL DIGEST-MD5, for clients and between servers. The users come from the JAAS file, which the caller reads after
+  // SASL, for clients and between servers. The users and logins come from the JAAS file, which the caller reads after
   // parsing (apply_jaas in sasl_config.h).
   std::string jaas_file;
   std::string sasl_section = "Server";
-  std::optional<SaslUsers> sasl_users;     // null: no SASL
+  std::optional<SaslUsers> sasl_users;     // null: no DIGEST-MD5
   std::set<std::string> sasl_super_users;  // superUser, superUser.*
   std::string sasl_super_password;         // overrides the JAAS password of the user "super"
   std::string sasl_any_user;               // letAnySaslUserDoX
@@ -116,6 +118,13 @@ struct ZooConfig {
   std::string quorum_sasl_learner_section = "QuorumLearner";
   SaslUsers quorum_sasl_users;
   std::string quorum_sasl_user, quorum_sasl_password;
+  std::optional<sasl::KerberosLogin> sasl_kerberos, quorum_kerberos_server;  // null: no GSSAPI
+  std::optional<sasl::KerberosClient> quorum_kerberos_learner;
+  std::string quorum_kerberos_service = "zkquorum/localhost";
+  std::string auth_to_local = "DEFAULT";
+  sasl::KerberosRules kerberos_rules;  // parsed from auth_to_local
+  bool kerberos_remove_host = false, kerberos_remove_realm = false;
+  bool kerberos_canonical_hosts = false;  // the servers' principals name the canonical hosts of the server.N lines
 
   // TLS between servers. The ssl.quorum.* settings are in `values`.
   bool quorum_tls = false;               // sslQuorum

@@ -22,7 +22,6 @@ void set_jute_extra(ZooConfig& c, int64_t value) { c.jute.extra_size = value; }
 constexpr const char* kWrongLoginContextKey =
     "ignored, as in Apache ZooKeeper: the key is quorum.auth.server.saslLoginContext, or "
     "quorum.auth.learner.saslLoginContext";
-constexpr const char* kNoKerberos = "ignored: Kerberos is not supported; SASL is DIGEST-MD5, from a JAAS file";
 constexpr const char* kNoFipsMode =
     "ignored: kz has no FIPS mode; it verifies host names as ssl.hostnameVerification says, and allows DIGEST-MD5";
 
@@ -212,7 +211,10 @@ const KeyRow kTable[] = {
     {"enforce.auth.schemes", kList, kHonored, &Z::enforce_auth_schemes},
     {"ensembleAuthName", kList, kHonored, &Z::ensemble_auth_names},
     {"allowSaslFailedClients", kBool, kHonored, &Z::sasl_failed_clients_allowed},
-    {"kerberos.*", kText, kJava, {}, 0, 0, "text", kNoKerberos},
+    {"kerberos.removeHostFromPrincipal", kBool, kHonored, &Z::kerberos_remove_host},
+    {"kerberos.removeRealmFromPrincipal", kBool, kHonored, &Z::kerberos_remove_realm},
+    {"kerberos.canonicalizeHostNames", kBool, kEnsemble, &Z::kerberos_canonical_hosts},
+    {"security.auth_to_local", kText, kHonored, &Z::auth_to_local, 0, 0, "rules, separated by spaces"},
     {"quorum.auth.enableSasl", kBool, kEnsemble, &Z::quorum_sasl_enabled},
     {"quorum.auth.serverRequireSasl", kBool, kEnsemble, &Z::quorum_sasl_required_of_learners},
     {"quorum.auth.learnerRequireSasl", kBool, kEnsemble, &Z::quorum_sasl_used_as_learner},
@@ -220,7 +222,7 @@ const KeyRow kTable[] = {
     {"quorum.auth.learner.saslLoginContext", kText, kEnsemble, &Z::quorum_sasl_learner_section, 0, 0, "text"},
     {"quorum.auth.server.loginContext", kText, kJava, {}, 0, 0, "text", kWrongLoginContextKey},
     {"quorum.auth.learner.loginContext", kText, kJava, {}, 0, 0, "text", kWrongLoginContextKey},
-    {"quorum.auth.kerberos.*", kText, kJava, {}, 0, 0, "text", kNoKerberos},
+    {"quorum.auth.kerberos.servicePrincipal", kText, kEnsemble, &Z::quorum_kerberos_service, 0, 0, "NAME/HOST"},
     {"quorum.cnxn.threads.size", kNumber, kJava, {}, 1, kInt},
     {"multiAddress.enabled", kBool, kEnsemble, &Z::multi_address_enabled},
     {"multiAddress.reachabilityCheckTimeoutMs", kNumber, kEnsemble, &Z::reachability_check_timeout_ms, 1, kInt},

@@ -203,8 +203,8 @@ std::expected<const std::vector<JaasEntry>*, std::string> password_modules(const
   if (it == file.end()) return nullptr;
   const auto other = std::ranges::find_if_not(it->second, &JaasEntry::is_password_module);
   if (other == it->second.end()) return &it->second;
-  return std::unexpected(
-      fmt::format("section {}: {} is not supported ({} is)", section, other->module, kDigestLoginModule));
+  return std::unexpected(fmt::format("section {}: {} is not supported ({} and {} are)", section, other->module,
+                                     kDigestLoginModule, sasl::kKerberosLoginModule));
 }
 
 }  // namespace
@@ -220,6 +220,21 @@ std::expected<JaasEntry, std::string> parse_jaas_config(std::string_view text) {
   auto entry = parser.login_module();
   if (entry && !parser.at_end()) return std::unexpected("text follows the semicolon that ends the login module");
   return entry;
+}
+
+const JaasEntry* find_kerberos_module(const std::vector<JaasEntry>& entries) {
+  const auto found = std::ranges::find(entries, sasl::kKerberosLoginModule, &JaasEntry::module);
+  return found == entries.end() ? nullptr : &*found;
+}
+
+std::expected<std::optional<sasl::KerberosLogin>, std::string> jaas_kerberos(const JaasFile& file,
+                                                                             const std::string& section) {
+  const auto entries = file.find(section);
+  const JaasEntry* const module = entries == file.end() ? nullptr : find_kerberos_module(entries->second);
+  if (module == nullptr) return std::nullopt;
+  auto login = sasl::kerberos_login(module->options);
+  if (!login) return std::unexpected(fmt::format("section {}: {}", section, login.error()));
+  return std::move(*login);
 }
 
 std::expected<std::optional<SaslUsers>, std::string> jaas_users(const JaasFile& file, const std::string& section) {

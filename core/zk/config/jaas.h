@@ -13,6 +13,8 @@
 #include <string_view>
 #include <vector>
 
+#include "core/sasl/gssapi.h"
+#include "core/sasl/kerberos_login.h"
 #include "core/zk/config/jvm_flags.h"
 #include "core/zk/protocol/digest_md5.h"
 
@@ -33,6 +35,9 @@ struct JaasEntry {
   bool is_password_module() const {
     return module == kDigestLoginModule || module == kPlainLoginModule || module == kScramLoginModule;
   }
+  bool is_built_in() const {
+    return is_password_module() || module == kOauthLoginModule || module == sasl::kKerberosLoginModule;
+  }
 };
 using JaasFile = std::map<std::string, std::vector<JaasEntry>>;  // by section; empty sections are left out
 
@@ -43,12 +48,21 @@ std::expected<JaasFile, std::string> parse_jaas(std::string_view text, const Sys
 // allowed.
 std::expected<JaasEntry, std::string> parse_jaas_config(std::string_view text);
 
+// The first Krb5LoginModule among `entries`, or null.
+const JaasEntry* find_kerberos_module(const std::vector<JaasEntry>& entries);
+
+// The Kerberos login of a ZooKeeper section; null when there is none. A section that has one uses GSSAPI, whatever its
+// other modules are. Any other section uses DIGEST-MD5, with the functions below.
+std::expected<std::optional<sasl::KerberosLogin>, std::string> jaas_kerberos(const JaasFile& file,
+                                                                             const std::string& section);
+
 // The user_NAME="password" options of a ZooKeeper section; null when there is no such section. A module that is not a
-// password module (Kerberos, a custom class) is an error.
+// password module is an error.
 std::expected<std::optional<SaslUsers>, std::string> jaas_users(const JaasFile& file, const std::string& section);
 
 struct SaslLogin {
   std::string user, password;
+  sasl::GssapiInitiator kerberos{};  // if set, the login uses GSSAPI instead of the password
 };
 // The username and password options of a ZooKeeper section; null when there is no such section.
 std::expected<std::optional<SaslLogin>, std::string> jaas_login(const JaasFile& file, const std::string& section);

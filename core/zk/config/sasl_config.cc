@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "core/base/result.h"
 #include "core/zk/config/jaas.h"
 
 namespace kz::zk {
@@ -22,6 +23,44 @@ std::string_view scheme_of_provider(const std::string& class_name) {
   for (const auto& [name, scheme] : kProviders) {
     if (class_name == std::string(kPackage) + std::string(name)) return scheme;
   }
+  return {};
+}
+
+using Applied = std::expected<void, std::string>;
+
+std::unexpected<std::string> missing_section(const std::string& section, const char* why) {
+  return std::unexpected(fmt::format("No JAAS configuration section named '{}' was found ({})", section, why));
+}
+
+Applied apply_client_section(ZooConfig& c, const JaasFile& file) {
+  KZ_TRY(c.sasl_kerberos, jaas_kerberos(file, c.sasl_section));
+  if (c.sasl_kerberos) return {};
+  KZ_TRY(c.sasl_users, jaas_users(file, c.sasl_section));
+  if (!c.sasl_users && c.values.contains("sasl.serverconfig"))
+    return missing_section(c.sasl_section, "sasl.serverconfig names it");
+  if (c.sasl_users && !c.sasl_super_password.empty() && c.sasl_users->contains("super")) {
+    (*c.sasl_users)["super"] = c.sasl_super_password;
+  }
+  return {};
+}
+
+Applied apply_quorum_sections(ZooConfig& c, const JaasFile& file) {
+  for (const std::string& section : {c.quorum_sasl_server_section, c.quorum_sasl_learner_section}) {
+    if (!file.contains(section)) return missing_section(section, "quorum.auth.enableSasl is true");
+  }
+  KZ_TRY(c.quorum_kerberos_server, jaas_kerberos(file, c.quorum_sasl_server_section));
+  if (!c.quorum_kerberos_server) {
+    KZ_TRY(const auto users, jaas_users(file, c.quorum_sasl_server_section));
+    c.quorum_sasl_users = *users;
+  }
+  KZ_TRY(const auto kerberos, jaas_kerberos(file, c.quorum_sasl_learner_section));
+  if (kerberos) {
+    c.quorum_kerberos_learner = {*kerberos, {}};
+    return {};
+  }
+  KZ_TRY(const auto login, jaas_login(file, c.quorum_sasl_learner_section));
+  c.quorum_sasl_user = login->user;
+  c.quorum_sasl_password = login->password;
   return {};
 }
 
@@ -80,35 +119,32 @@ std::string resolve_auth(ZooConfig& c) {
 }
 
 std::string apply_jaas(ZooConfig& c, std::string_view text, SystemProperties properties) {
-  const auto jaas_error = [&](std::string_view why) { return fmt::format("{}: {}", c.jaas_file, why); };
   for (const auto& [key, value] : c.values) properties["zookeeper." + key] = value;
   const auto file = parse_jaas(text, properties);
-  if (!file) return jaas_error(file.error());
-  auto users = jaas_users(*file, c.sasl_section);
-  if (!users) return jaas_error(users.error());
-  if (!*users && c.values.contains("sasl.serverconfig")) {
-    return jaas_error(
-        fmt::format("No JAAS configuration section named '{}' was found (sasl.serverconfig names it)", c.sasl_section));
+  Applied applied = file ? apply_client_section(c, *file) : std::unexpected(file.error());
+  if (applied && c.quorum_sasl_enabled) applied = apply_quorum_sections(c, *file);
+  if (!applied) return fmt::format("{}: {}", c.jaas_file, applied.error());
+  if (c.sasl_kerberos) {
+    auto rules = sasl::KerberosRules::parse({c.auth_to_local});
+    if (!rules) return "zookeeper.security.auth_to_local: " + rules.error();
+    c.kerberos_rules = std::move(*rules);
   }
-  c.sasl_users = std::move(*users);
-  if (c.sasl_users && !c.sasl_super_password.empty() && c.sasl_users->contains("super")) {
-    (*c.sasl_users)["super"] = c.sasl_super_password;
+  if (c.quorum_kerberos_learner) {
+    auto service = sasl::zookeeper_service("quorum.auth.kerberos.servicePrincipal", c.quorum_kerberos_service);
+    if (!service) return std::move(service.error());
+    service->canonical_host = service->host.empty() && c.kerberos_canonical_hosts;
+    c.quorum_kerberos_learner->service = std::move(*service);
   }
-  if (!c.quorum_sasl_enabled) return {};
-  const auto missing = [&](const std::string& section) {
-    return jaas_error(
-        fmt::format("No JAAS configuration section named '{}' was found (quorum.auth.enableSasl is true)", section));
-  };
-  auto quorum_users = jaas_users(*file, c.quorum_sasl_server_section);
-  if (!quorum_users) return jaas_error(quorum_users.error());
-  if (!*quorum_users) return missing(c.quorum_sasl_server_section);
-  c.quorum_sasl_users = std::move(**quorum_users);
-  const auto login = jaas_login(*file, c.quorum_sasl_learner_section);
-  if (!login) return jaas_error(login.error());
-  if (!*login) return missing(c.quorum_sasl_learner_section);
-  c.quorum_sasl_user = (*login)->user;
-  c.quorum_sasl_password = (*login)->password;
   return {};
+}
+
+std::expected<std::string, std::string> kerberos_acl_id(const ZooConfig& c, const sasl::KerberosPeer& peer) {
+  auto id = c.kerberos_rules.short_name(peer.principal, peer.default_realm);
+  if (!id) return std::unexpected(id.error() + "; see zookeeper.security.auth_to_local");
+  const sasl::KerberosName name = *sasl::KerberosName::parse(peer.principal);
+  if (!c.kerberos_remove_host && !name.host.empty()) *id += "/" + name.host;
+  if (!c.kerberos_remove_realm) *id += "@" + name.realm;
+  return id;
 }
 
 }  // namespace kz::zk

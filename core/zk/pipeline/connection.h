@@ -15,7 +15,10 @@ struct Pipeline::Connection {
   SessionId session = 0;
   int32_t timeout_ms = 0;
   Ids auth;
-  std::unique_ptr<DigestMd5Server> sasl;  // set when a SASL exchange starts
+  // One of these is set when a SASL exchange starts.
+  std::unique_ptr<DigestMd5Server> digest_md5;
+  std::unique_ptr<sasl::GssapiExchange> gssapi;
+  std::optional<int32_t> gssapi_xid;  // of the request whose step is in progress
   std::deque<Entry> queue;
   size_t held = 0;  // the number of its requests in throttled_
   bool idle() const { return queue.empty() && held == 0; }
@@ -26,7 +29,7 @@ struct Pipeline::Connection {
     size_t responded = 0;                 // actual size of the read responses
   } round;
   TimePoint touched;         // when the last frame arrived
-  std::vector<Slice> early;  // frames received before the session was established
+  std::vector<Slice> early;  // frames that wait for the session or for a GSSAPI step
   ConnectionStats stats;
 };
 

@@ -14,7 +14,7 @@ SessionTracker::Role role_of(const ZooConfig& config, const Broadcast& broadcast
   return config.wants_quorum() ? SessionTracker::Role::kLeader : SessionTracker::Role::kStandalone;
 }
 
-constexpr size_t kEarlyFramesMax = 64;  // requests sent before the session is confirmed
+constexpr size_t kEarlyFramesMax = 64;  // requests that wait for the session or for a GSSAPI step
 
 }  // namespace
 
@@ -143,22 +143,28 @@ void Pipeline::on_frame(ConnId conn, Slice frame, Now now, Effects& out) {
   metrics_.add(Counter::kBytesReceivedCount, 4 + static_cast<int64_t>(frame.size()));
   ++c->stats.received;
   c->touched = now.mono;
-  switch (c->state) {
-    case Connection::State::kNew:
-      connect(*c, frame, now, out);
-      break;
-    case Connection::State::kConnecting:
-      if (c->early.size() >= kEarlyFramesMax) return drop(*c, out);
-      c->early.push_back(std::move(frame));
-      return;
-    case Connection::State::kOpen:
-      if (c->idle()) c->round = {};
-      request(*c, frame, now, out);
-      break;
-    case Connection::State::kClosing:
-      return;  // ignore requests after closeSession
+  if (c->state == Connection::State::kClosing) return;  // ignore requests after closeSession
+  if (c->state == Connection::State::kConnecting || c->gssapi_xid) {
+    if (c->early.size() >= kEarlyFramesMax) return drop(*c, out);
+    return c->early.push_back(std::move(frame));
+  }
+  if (c->state == Connection::State::kNew) {
+    connect(*c, frame, now, out);
+  } else {
+    if (c->idle()) c->round = {};
+    request(*c, frame, now, out);
   }
   if (!throttled_.empty()) release_throttled(now, out);
+}
+
+// Processes the requests that the client sent without waiting for a response. Any of them may close the connection.
+void Pipeline::process_early(ConnId conn, Now now, Effects& out) {
+  for (Connection* c = find(conn); c && c->state == Connection::State::kOpen; c = find(conn)) {
+    if (c->early.empty() || c->gssapi_xid) return;
+    const Slice frame = std::move(c->early.front());
+    c->early.erase(c->early.begin());
+    request(*c, frame, now, out);
+  }
 }
 
 void Pipeline::request(Connection& c, const Slice& frame, Now now, Effects& out) {
@@ -170,7 +176,7 @@ void Pipeline::request(Connection& c, const Slice& frame, Now now, Effects& out)
   }
   const auto op = static_cast<OpCode>(header.type);
   if (op == OpCode::kAuth) return authenticate(c, header, r, now, out);
-  if (op == OpCode::kSasl) return sasl(c, header, r, now, out);
+  if (op == OpCode::kSasl) return sasl_request(c, header, r, now, out);
   if (!auth_.enforced_schemes_met(c.auth)) {
     reply_header(c, {header.xid, 0, static_cast<int32_t>(KeeperCode::kSessionClosedRequireSaslAuth)}, out);
     return drop(c, out);

@@ -20,6 +20,7 @@
 #include "core/base/log.h"
 #include "core/base/random_bytes.h"
 #include "core/base/time.h"
+#include "core/sasl/gssapi.h"
 #include "core/zk/config/config.h"
 #include "core/zk/monitoring/four_letter.h"
 #include "core/zk/monitoring/stats.h"
@@ -58,6 +59,8 @@ class Pipeline : private TreeEvents {
   void on_frame(ConnId conn, Slice frame, Now now, Effects& out);
   // Responds to a four-letter word sent instead of a first frame, and closes the connection.
   void on_four_letter(ConnId conn, std::string_view word, const ServerEnvironment& environment, Now now, Effects& out);
+  // Reports the result of a step of the connection's GssapiExchange.
+  void on_gssapi_step(ConnId conn, sasl::GssapiStep step, Now now, Effects& out);
   // Reports that a connection was closed. Its session remains valid until it expires.
   void on_closed(ConnId conn, Now now, Effects& out);
 
@@ -110,6 +113,9 @@ class Pipeline : private TreeEvents {
   void set_read_only();
   // Sets the source of SASL nonces; without one, SASL is disabled. Call it before the first connection.
   void set_entropy(RandomBytes entropy) { entropy_ = std::move(entropy); }
+  // Makes SASL use Kerberos. The pipeline owns the exchanges. Call it before the first connection.
+  using GssapiFactory = std::function<std::unique_ptr<sasl::GssapiExchange>(ConnId)>;
+  void set_gssapi(GssapiFactory factory) { gssapi_ = std::move(factory); }
   // Closes all connections at shutdown. No responses are sent afterward.
   void close_all(Effects& out);
 
@@ -170,10 +176,13 @@ class Pipeline : private TreeEvents {
   void forget(Connection& c);
   // requests (pipeline.cc)
   void request(Connection& c, const Slice& frame, Now now, Effects& out);
+  void process_early(ConnId conn, Now now, Effects& out);
   void process(Connection& c, const ThrottledRequest& held, bool throttled, Now now, Effects& out);
   // authentication (pipeline_auth.cc)
   void authenticate(Connection& c, const RequestHeader& header, Reader& r, Now now, Effects& out);
-  void sasl(Connection& c, const RequestHeader& header, Reader& r, Now now, Effects& out);
+  void sasl_request(Connection& c, const RequestHeader& header, Reader& r, Now now, Effects& out);
+  // `user` is the authenticated user if the step is the last one.
+  void respond_to_sasl(Connection& c, int32_t xid, const SaslStep& step, const std::string& user, Effects& out);
   KeeperCode eager_acl_check(const Connection& c, OpCode op, const Slice& body) const;
   void enqueue(Connection& c, Entry entry, Effects& out);
   void finished(const Entry& entry);
@@ -250,6 +259,7 @@ class Pipeline : private TreeEvents {
   std::string mode_ = "standalone";
   bool read_only_ = false;
   RandomBytes entropy_;
+  GssapiFactory gssapi_;
   TimePoint started_;
   TimePoint next_container_check_;
   Buffer scratch_;

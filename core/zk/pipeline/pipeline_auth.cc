@@ -1,5 +1,6 @@
 // Pipeline: auth packets, SASL exchanges, and the eager ACL check that rejects writes before they are proposed.
 // Source: ZooKeeperServer.processPacket, processSasl, authWriteRequest @ 3.8.0.
+#include "core/zk/config/sasl_config.h"
 #include "core/zk/pipeline/connection.h"
 #include "core/zk/pipeline/pipeline.h"
 #include "core/zk/protocol/path.h"
@@ -60,7 +61,7 @@ void Pipeline::on_secured(ConnId conn, const std::string& subject) {
   log_.info("Authenticated Id '{}' for Scheme 'x509'", subject);
 }
 
-void Pipeline::sasl(Connection& c, const RequestHeader& header, Reader& r, Now now, Effects& out) {
+void Pipeline::sasl_request(Connection& c, const RequestHeader& header, Reader& r, Now now, Effects& out) {
   constexpr size_t kNonceBytes = 24;
   sessions_.touch(c.session, c.timeout_ms, now);
   SaslToken request;
@@ -68,28 +69,51 @@ void Pipeline::sasl(Connection& c, const RequestHeader& header, Reader& r, Now n
     log_.warn("Closing a connection from /{}: a malformed SASL packet", c.stats.ip);
     return drop(c, out);
   }
-  const auto respond = [&](KeeperCode code, const NullableBytes& token) {
-    send(c, jute::encode_frame(ReplyHeader{header.xid, 0, static_cast<int32_t>(code)}, SaslToken{token}), out);
-  };
+  if (gssapi_) {
+    if (!c.gssapi) c.gssapi = gssapi_(c.id);
+    // Later requests must run with the identity that this step may establish.
+    c.gssapi_xid = header.xid;
+    pause(c, out);
+    return c.gssapi->step(request.token->text());
+  }
   // A server without a JAAS login responds with a null token.
-  if (!config_.sasl_users || !entropy_) return respond(KeeperCode::kOk, {});
-  if (!c.sasl) {
-    c.sasl =
+  if (!config_.sasl_users || !entropy_) return respond_to_sasl(c, header.xid, SaslStep::next({}), {}, out);
+  if (!c.digest_md5) {
+    c.digest_md5 =
         std::make_unique<DigestMd5Server>(kClientSaslService, *config_.sasl_users, sasl_nonce(entropy_(kNonceBytes)));
   }
-  const SaslStep step = c.sasl->step(request.token->text());
+  const SaslStep step = c.digest_md5->step(request.token->text());
+  respond_to_sasl(c, header.xid, step, c.digest_md5->user(), out);
+}
+
+void Pipeline::on_gssapi_step(ConnId conn, sasl::GssapiStep step, Now now, Effects& out) {
+  Connection* c = find(conn);
+  if (!c || !c->gssapi_xid) return;
+  std::expected<std::string, std::string> user;
+  if (step.kind == SaslStep::Kind::kDone) user = kerberos_acl_id(config_, step.peer);
+  if (!user) step = {SaslStep::failed(std::move(user.error()))};
+  respond_to_sasl(*c, *std::exchange(c->gssapi_xid, std::nullopt), step, user.value_or(""), out);
+  process_early(conn, now, out);
+  if (c = find(conn); c) resume_if_room(*c, out);
+}
+
+void Pipeline::respond_to_sasl(Connection& c, int32_t xid, const SaslStep& step, const std::string& user,
+                               Effects& out) {
+  KeeperCode code = KeeperCode::kOk;
   if (step.kind == SaslStep::Kind::kFailed) {
     log_.warn("Client /{}:{} failed to SASL authenticate: {}", c.stats.ip, c.stats.port, step.why);
-    if (config_.sasl_failed_clients_allowed && !auth_.sasl_required()) return respond(KeeperCode::kOk, {});
-    respond(auth_.sasl_required() ? KeeperCode::kSessionClosedRequireSaslAuth : KeeperCode::kAuthFailed, {});
-    return drop(c, out);
-  }
-  if (step.kind == SaslStep::Kind::kDone) {
-    auth_.add_sasl_user(c.sasl->user(), c.auth);
+    if (!config_.sasl_failed_clients_allowed) code = KeeperCode::kAuthFailed;
+    if (auth_.sasl_required()) code = KeeperCode::kSessionClosedRequireSaslAuth;
+  } else if (step.kind == SaslStep::Kind::kDone) {
+    auth_.add_sasl_user(user, c.auth);
     log_.debug("Session 0x{:x}: adding SASL authorization for authorizationID: {}", static_cast<uint64_t>(c.session),
-               c.sasl->user());
+               user);
   }
-  respond(KeeperCode::kOk, Slice::copy_of(step.token));
+  // Java's client waits for a null token at the end of GSSAPI. An empty one would block it forever.
+  SaslToken response;
+  if (!step.token.empty()) response.token = Slice::copy_of(step.token);
+  send(c, jute::encode_frame(ReplyHeader{xid, 0, static_cast<int32_t>(code)}, response), out);
+  if (code != KeeperCode::kOk) drop(c, out);
 }
 
 KeeperCode Pipeline::eager_acl_check(const Connection& c, OpCode op, const Slice& body) const {

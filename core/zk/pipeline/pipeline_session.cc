@@ -120,13 +120,7 @@ void Pipeline::finish_session(Connection& c, bool valid, Now now, Effects& out) 
   c.stats.timeout_ms = c.timeout_ms;
   c.stats.last_op = "SESS";
   c.stats.last_response_ms = now.mono.ns / 1'000'000;
-  // Process the requests that the client sent without waiting for this response. Any of them may close the connection.
-  const ConnId conn = c.id;
-  const std::vector<Slice> early = std::move(c.early);
-  for (const Slice& frame : early) {
-    Connection* alive = find(conn);
-    if (alive && alive->state == Connection::State::kOpen) request(*alive, frame, now, out);
-  }
+  process_early(c.id, now, out);
 }
 
 // Handles closeSession for a local session: responds, then removes the session and the connection.

@@ -38,7 +38,7 @@ void Pipeline::pause(Connection& c, Effects& out) {
 }
 
 void Pipeline::resume_if_room(Connection& c, Effects& out) {
-  if (!c.paused || (!c.queue.empty() && too_many_outstanding())) return;
+  if (!c.paused || c.gssapi_xid || (!c.queue.empty() && too_many_outstanding())) return;
   if (!c.idle() && c.round.expected > kExpectedBytesMax) return;
   c.paused = false;
   out.emplace_back(Resume{c.id});

@@ -101,7 +101,7 @@ struct Exchange {
   }
 };
 
-SaslStep failed(std::string why) { return {SaslStep::Kind::kFailed, {}, "DIGEST-MD5: " + std::move(why)}; }
+SaslStep failed(std::string why) { return SaslStep::failed("DIGEST-MD5: " + std::move(why)); }
 
 std::string uri_of(const SaslService& service) { return std::string(service.protocol) + "/" + service.server; }
 
@@ -118,10 +118,8 @@ SaslStep DigestMd5Server::step(std::string_view response) {
   if (over_) return failed("the exchange has already ended");
   if (!challenged_) {
     challenged_ = true;
-    return {SaslStep::Kind::kContinue,
-            "realm=" + quoted_string(service_.server) + ",nonce=" + quoted_string(nonce_) +
-                ",charset=utf-8,algorithm=md5-sess",
-            {}};
+    return SaslStep::next("realm=" + quoted_string(service_.server) + ",nonce=" + quoted_string(nonce_) +
+                          ",charset=utf-8,algorithm=md5-sess");
   }
   over_ = true;
   const auto directives = parse_directives(response);
@@ -150,7 +148,7 @@ SaslStep DigestMd5Server::step(std::string_view response) {
   const bool equal = given.size() == expected.size() && CRYPTO_memcmp(given.data(), expected.data(), given.size()) == 0;
   if (!equal || user == users_.end()) return failed("unknown user or wrong password: " + quoted_string(x.user));
   user_ = x.user;
-  return {SaslStep::Kind::kDone, "rspauth=" + x.digest(""), {}};
+  return SaslStep::done("rspauth=" + x.digest(""));
 }
 
 SaslStep DigestMd5Client::step(std::string_view challenge) {
@@ -158,7 +156,7 @@ SaslStep DigestMd5Client::step(std::string_view challenge) {
   if (!directives) return failed("malformed challenge");
   if (!expected_.empty()) {
     if (directive_value(*directives, "rspauth") != expected_) return failed("the server does not know the password");
-    return {SaslStep::Kind::kDone, {}, {}};
+    return SaslStep::done();
   }
   Exchange x;
   x.user = user_;
@@ -181,7 +179,7 @@ SaslStep DigestMd5Client::step(std::string_view challenge) {
          ",nc=00000001,cnonce=" + quoted_string(x.cnonce) + ",digest-uri=" + quoted_string(x.uri) +
          ",maxbuf=65536,response=" + x.digest("AUTHENTICATE") + ",qop=auth,authzid=" + quoted_string(x.authzid);
   expected_ = x.digest("");
-  return {SaslStep::Kind::kContinue, std::move(out), {}};
+  return SaslStep::next(std::move(out));
 }
 
 }  // namespace kz::zk

@@ -9,6 +9,8 @@
 #include <string>
 #include <string_view>
 
+#include "core/sasl/mechanism.h"
+
 namespace kz::zk {
 
 // user -> password
@@ -22,11 +24,7 @@ struct SaslService {
 inline constexpr SaslService kClientSaslService{"zookeeper", "zk-sasl-md5"};
 inline constexpr SaslService kQuorumSaslService{"zookeeper-quorum", "zk-quorum-sasl-md5"};
 
-struct SaslStep {
-  enum class Kind : uint8_t { kContinue, kDone, kFailed } kind = Kind::kFailed;
-  std::string token;  // to send to the peer
-  std::string why;    // the reason for kFailed
-};
+using SaslStep = sasl::Step;
 
 class DigestMd5Server {
  public:

@@ -201,6 +201,7 @@ Login handshake(std::function<Verdict(const kafka::SaslHandshakeResponse&)> vali
         [validate, done = std::move(done)](Result<kafka::SaslHandshakeResponse> r, int16_t) mutable {
           if (r) done(validate(*r));
         });
+    return nullptr;
   };
 }
 

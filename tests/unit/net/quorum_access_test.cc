@@ -38,7 +38,7 @@ TEST_CASE("servers authenticate in both directions, and unauthenticated servers 
   });
   // Stop the server in the middle of an authentication.
   SocketClient slow(f.port(1));
-  slow.write(initial_message(3) + std::string(zab::QuorumAuth::learner("peer", "secret", "x").begin().text()));
+  slow.write(initial_message(3) + std::string(zab::QuorumAuth::learner("peer", "secret", "x").begin().out.text()));
   CHECK(slow.read(16).size() == 16);
   f.stop(1);
   CHECK(slow.read(1 << 16).size() < 1 << 16);  // reads up to the end of the stream

@@ -19,7 +19,7 @@ std::pair<State, State> exchange(const char* password, size_t piece, const std::
   QuorumAuth server = QuorumAuth::server(kUsers, true, "nonce");
   QuorumAuth learner = QuorumAuth::learner("peer", password, "cnonce");
   State at_server = State::kInProgress, at_learner = State::kInProgress;
-  std::string to_server(learner.begin().text()), to_learner, server_in, learner_in;
+  std::string to_server(learner.begin().out.text()), to_learner, server_in, learner_in;
   for (int round = 0; round < 2000 && (at_server == State::kInProgress || at_learner == State::kInProgress); ++round) {
     if (at_server == State::kInProgress && !to_server.empty()) {
       server_in += to_server.substr(0, piece);
@@ -44,7 +44,7 @@ std::pair<State, State> exchange(const char* password, size_t piece, const std::
 }  // namespace
 
 TEST_CASE("the magic number is Java's -0xa0dbcafecafe1234L") {
-  const Slice first = QuorumAuth::learner("u", "p", "n").begin();
+  const Slice first = QuorumAuth::learner("u", "p", "n").begin().out;
   Reader r(first);
   CHECK(r.i64() == 0x5f24350135'01edccLL);
   CHECK(r.i32() == 0);
@@ -72,7 +72,7 @@ TEST_CASE("a learner without SASL is accepted only if SASL is not required") {
   CHECK(QuorumAuth::learner("peer", "secret", "n").on_bytes(in).state == State::kFailed);
   // A token of an impossible length.
   QuorumAuth server = QuorumAuth::server(kUsers, true, "n");
-  std::string huge(QuorumAuth::learner("u", "p", "n").begin().text());
+  std::string huge(QuorumAuth::learner("u", "p", "n").begin().out.text());
   huge.replace(12, 4, "\x7f\xff\xff\xff", 4);
   CHECK(server.on_bytes(huge).state == State::kFailed);
 }
