@@ -5,6 +5,7 @@
 
 #include "cmd/doctor/dry_run_fs.h"
 #include "cmd/doctor/inter_broker_access.h"
+#include "cmd/doctor/kerberos_checks.h"
 #include "cmd/kafka/common/health_check.h"
 #include "cmd/kafka/kafka_server.h"
 #include "cmd/server/embedded_zookeeper.h"
@@ -213,6 +214,8 @@ BrokerFileFacts collect_broker_facts(const std::string& file, BrokerSetup setup,
     if (result.configs) {
       facts.loaded.config = *result.configs->current();  // includes dynamically updated listeners
       if (!setup.kraft) facts.access = inter_broker_access(*result.configs, setup.options.jaas, stored.cluster_acls);
+      if (!offline && result.errors.empty())
+        facts.kerberos = check_broker_kerberos(*result.configs, setup.options.jaas, file);
     }
     return std::move(result.errors);
   });

@@ -62,6 +62,7 @@ struct BrokerFileFacts {
   // If the id is registered in ZooKeeper: whether the registered address matches this file, and whether it accepts
   // connections.
   bool registered_here = false, registered_reachable = false;
+  Findings kerberos;
   std::optional<InterBrokerAccess> access;  // nullopt without an authorizer
 };
 

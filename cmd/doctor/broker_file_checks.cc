@@ -245,6 +245,7 @@ Findings broker_file_findings(const BrokerFileFacts& facts) {
     check_registration(facts, out);
   }
   add_start_findings(facts.start, facts.file, facts.running ? "after a restart, the broker" : "the broker", out);
+  out.insert(out.end(), facts.kerberos.begin(), facts.kerberos.end());
   check_inter_broker_access(facts, out);
   if (facts.registry) {
     check_offsets_replication(facts, out);

@@ -194,6 +194,26 @@ constexpr KnownError kKnownErrors[] = {
     {"SSL handshake failed|SslAuthenticationException|SSLHandshakeException", "", Level::kProblem,
      "the TLS handshake failed: one side does not use TLS, or does not trust the other's certificate",
      "`kz doctor HOST:PORT` shows whether the port uses TLS; the broker's log has the reason for the failure"},
+    // Kerberos, in the words of Java and of MIT's library.
+    {"Clock skew too great|Ticket not yet valid", "", Level::kProblem,
+     "Kerberos: the clocks of the client, the server and the KDC differ, by default by more than five minutes",
+     "synchronize the clocks, for example with NTP; `kz doctor FILE` compares a server's clock with the KDC's"},
+    {"not found in Kerberos database", "Server", Level::kProblem,
+     "Kerberos: the KDC has no principal SERVICE/HOST for the service name and the host name that the client uses",
+     "set sasl.kerberos.service.name to the first part of the server's principal, and advertise the host name in that "
+     "principal; the KDC's log shows the name that the client asked for"},
+    {"not found in Kerberos database", "Client", Level::kProblem,
+     "Kerberos: the KDC does not know the client's principal",
+     "correct the principal in the JAAS configuration, or create it in the KDC"},
+    {"Specified version of key is not available|not found in keytab|keytab is likely out of date|Checksum failed|"
+     "Preauthentication failed|Pre-authentication information was invalid",
+     "", Level::kProblem, "Kerberos: the keytab and the KDC have different key versions, as after a second ktadd",
+     "compare `klist -k KEYTAB` with `kvno PRINCIPAL`, and install the keytab that was exported last"},
+    {"cannot read the keytab|Unable to obtain password from user|the client is being asked for a password", "",
+     Level::kProblem, "Kerberos: the keytab is missing, is unreadable for this user, or has no key for the principal",
+     "run `klist -k KEYTAB` as the same user, and compare it with keyTab and principal in the JAAS configuration"},
+    {"Cannot contact any KDC|Cannot find KDC|Cannot locate KDC|Still waiting for a Kerberos ticket", "",
+     Level::kProblem, "Kerberos: no KDC responds", "check that the KDC is running and that krb5.conf has its address"},
     {"SaslAuthenticationException|SASL_AUTHENTICATION_FAILED|Authentication failed", "", Level::kProblem,
      "SASL authentication failed: the user is unknown, or the password is wrong",
      "compare the client's sasl.jaas.config and sasl.mechanism with the listener's settings; the broker's log has "

@@ -6,6 +6,7 @@
 #include "core/broker/security/authorizer.h"
 #include "core/broker/security/listener_security.h"
 #include "core/tls/x500_name.h"
+#include "net/kerberos/kerberos.h"
 #include "net/tls/tls.h"
 
 namespace kz::cmd {
@@ -22,6 +23,13 @@ std::string inter_broker_principal(const config::BrokerConfigs& configs, const z
   const auto endpoint = std::ranges::find(config->bind_endpoints, listener, &kafka::Endpoint::listener);
   const auto login = broker::peer_login(configs, jaas, listener);
   if (endpoint == config->bind_endpoints.end() || !login) return {};
+  if (login->kerberos) {
+    const auto security = broker::listener_security(configs, jaas, *endpoint);
+    if (!security || !security->kerberos) return {};
+    const std::string realm = net::kerberos_default_realm(), &own = login->kerberos->login.principal;
+    const auto name = security->kerberos->rules.short_name(own.contains('@') ? own : own + "@" + realm, realm);
+    return name ? "User:" + *name : "";
+  }
   if (!login->mechanism.empty()) {
     const auto user = login->login.options.find("username");
     return user == login->login.options.end() ? "" : "User:" + user->second;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cmd/doctor/dry_run_fs.h"
+#include "cmd/doctor/kerberos_checks.h"
 #include "cmd/environment/system_properties.h"
 #include "cmd/server/zookeeper/quorum_zookeeper.h"
 #include "cmd/zookeeper/common/zk_script_env.h"
@@ -108,6 +109,7 @@ ZooFileFacts collect_zoo_facts(const std::string& file, zk::ZooConfig config, bo
     return c.wants_quorum() ? dry_run_zookeeper<server::QuorumZooKeeperServer>(facts)
                             : dry_run_zookeeper<server::ZooKeeperServer>(facts);
   });
+  if (!offline && facts.start.errors.empty()) facts.kerberos = check_zookeeper_kerberos(c, facts.id, file);
   if (!c.wants_quorum()) return facts;
   std::vector<HostPort> elections;
   std::vector<ServerId> ids;

@@ -20,6 +20,7 @@ struct ZooFileFacts {
   bool running = false;        // if the server is running, the dry run uses neither its ports nor its data
   PeerService service = PeerService::kNone;  // the result of probing the client port of a running server
   StartReport start;
+  Findings kerberos;
   // checked separately, because a server binds this port only when it becomes the leader
   std::optional<uint16_t> quorum_port_taken;
   std::vector<DirectoryFacts> dirs;

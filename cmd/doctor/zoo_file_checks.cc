@@ -62,6 +62,7 @@ Findings zoo_file_findings(const ZooFileFacts& facts) {
   check_data_dirs(facts, out);
   if (facts.config.wants_quorum()) check_members(facts, out);
   add_start_findings(facts.start, facts.file, facts.running ? "after a restart, the server" : "the server", out);
+  out.insert(out.end(), facts.kerberos.begin(), facts.kerberos.end());
   if (facts.quorum_port_taken && facts.start.errors.empty()) {
     const std::string port = std::to_string(*facts.quorum_port_taken);
     out.push_back({Level::kProblem, facts.file,
