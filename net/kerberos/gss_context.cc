@@ -140,18 +140,13 @@ class MitContext : public sasl::GssContext {
  protected:
   virtual KerberosResult<std::string> advance(std::string_view token) = 0;
 
-  // Marks the context as established if `status` says so.
-  KerberosResult<> complete_if(OM_uint32 status) {
+  // `client` does not come from gss_inquire_context(), which fails if the ticket has expired during the exchange.
+  KerberosResult<> set_status(OM_uint32 status, const GssName& client) {
     if ((status & GSS_S_CONTINUE_NEEDED) != 0) return {};
     constexpr std::string_view kAction = "identify the client";
-    GssName name;
     GssBuffer text;
-    KZ_RETURN_IF_ERROR(gss_call(kAction, [&](OM_uint32* minor) {
-      return gss_inquire_context(minor, context_.value, &name.value, nullptr, nullptr, nullptr, nullptr, nullptr,
-                                 nullptr);
-    }));
-    KZ_RETURN_IF_ERROR(
-        gss_call(kAction, [&](OM_uint32* minor) { return gss_display_name(minor, name.value, &text.value, nullptr); }));
+    KZ_RETURN_IF_ERROR(gss_call(
+        kAction, [&](OM_uint32* minor) { return gss_display_name(minor, client.value, &text.value, nullptr); }));
     // Anyone can get such a ticket (RFC 8062), and the rule DEFAULT would map it to a user.
     if (text.text().starts_with("WELLKNOWN/ANONYMOUS@")) return kerberos_error(kAction, 0, "its ticket is anonymous");
     client_.principal = text.text();
@@ -181,11 +176,12 @@ class ServerContext final : public MitContext {
     }
     gss_buffer_desc in = gss_input(token);
     GssBuffer out;
+    GssName client;
     KZ_TRY(const OM_uint32 status, gss_call("accept a ticket for " + login_.principal, [&](OM_uint32* minor) {
-             return gss_accept_sec_context(minor, &context_.value, keys.value, &in, GSS_C_NO_CHANNEL_BINDINGS, nullptr,
-                                           nullptr, &out.value, nullptr, nullptr, nullptr);
+             return gss_accept_sec_context(minor, &context_.value, keys.value, &in, GSS_C_NO_CHANNEL_BINDINGS,
+                                           &client.value, nullptr, &out.value, nullptr, nullptr, nullptr);
            }));
-    KZ_RETURN_IF_ERROR(complete_if(status));
+    KZ_RETURN_IF_ERROR(set_status(status, client));
     return out.text();
   }
 
@@ -228,11 +224,15 @@ class ClientContext final : public MitContext {
   KerberosResult<std::string> begin(const std::string& cache) {
     const std::string action = "get a ticket for " + tickets_->server_principal_;
     context_.reset();
+    own_name_.reset();
     server_.reset();
     credentials_.reset();
     KZ_RETURN_IF_ERROR(import_principal(tickets_->server_principal_, server_));
     KZ_RETURN_IF_ERROR(acquire_credentials(action, tickets_->login_.principal, GSS_C_INITIATE,
                                            {{"ccache", cache.c_str()}}, credentials_));
+    KZ_RETURN_IF_ERROR(gss_call(action, [&](OM_uint32* minor) {
+      return gss_inquire_cred(minor, credentials_.value, &own_name_.value, nullptr, nullptr, nullptr);
+    }));
     return initiate(action, {});
   }
 
@@ -244,12 +244,12 @@ class ClientContext final : public MitContext {
                                          GSS_C_MUTUAL_FLAG | GSS_C_INTEG_FLAG, 0, GSS_C_NO_CHANNEL_BINDINGS, &in,
                                          nullptr, &out.value, nullptr, nullptr);
            }));
-    KZ_RETURN_IF_ERROR(complete_if(status));
+    KZ_RETURN_IF_ERROR(set_status(status, own_name_));
     return out.text();
   }
 
   const std::shared_ptr<ServiceTickets> tickets_;
-  GssName server_;
+  GssName own_name_, server_;
   GssCredentials credentials_;
 };
 
