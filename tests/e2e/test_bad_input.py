@@ -301,7 +301,7 @@ def test_zookeeper_address_among_the_bootstrap_servers_is_skipped(dev, topic):
         ("listeners=SSL://:0\nsecurity.inter.broker.protocol=SSL\n", ["listener SSL", "ssl.keystore.location"]),
         (
             "listeners=SASL_PLAINTEXT://:0\nsecurity.inter.broker.protocol=SASL_PLAINTEXT\n",
-            ["GSSAPI is not supported", "SCRAM-SHA-512"],
+            ["GSSAPI, the default of sasl.enabled.mechanisms, needs Krb5LoginModule", "SCRAM-SHA-512"],
         ),
     ],
 )

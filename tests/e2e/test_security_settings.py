@@ -170,7 +170,7 @@ SASL = "listeners=PLAINTEXT://localhost:{port},SASL_PLAINTEXT://localhost:{other
         (
             "",
             {"KAFKA_OPTS": "-Duser.home={dir}"},
-            ".java.login.config: section Client: com.sun.security.auth.module.Krb5LoginModule is not supported",
+            ".java.login.config: section Client: Krb5LoginModule has no credentials",
         ),
     ],
 )

@@ -181,9 +181,7 @@ def test_invalid_jaas_files_are_reported(kz, tmp_path):
     )
     named = f"java.security.auth.login.config={jaas}\n"
     assert f"{jaas}: line 1: expected '{{' after the section name but found 'x'" in startup_error(named, "Server x;")
-    assert "Krb5LoginModule is not supported" in startup_error(
-        named, "Server { com.sun.security.auth.module.Krb5LoginModule required; };"
-    )
+    assert "com.example.Login is not supported" in startup_error(named, "Server { com.example.Login required; };")
     assert "No JAAS configuration section named 'Other' was found" in startup_error(
         named + "sasl.serverconfig=Other\n", ""
     )

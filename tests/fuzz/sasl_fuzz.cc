@@ -13,6 +13,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     for (const auto& [section, entries] : *file) {
       (void)zk::jaas_users(*file, section);
       (void)zk::jaas_login(*file, section);
+      (void)zk::jaas_kerberos(*file, section);
     }
   } else {
     KZ_ASSERT(!file.error().empty());
@@ -29,12 +30,14 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   }
 
   zab::QuorumAuth peers[] = {zab::QuorumAuth::server(users, true, "nonce"),
-                             zab::QuorumAuth::learner("bob", "secret", "cnonce")};
+                             zab::QuorumAuth::learner("bob", "secret", "cnonce"),
+                             zab::QuorumAuth::gssapi_server({"host"}, true)};
   for (zab::QuorumAuth& peer : peers) {
     std::string in = text;
     for (size_t before = in.size() + 1; in.size() < before;) {
       before = in.size();
-      const auto step = peer.on_bytes(in);
+      auto step = peer.on_bytes(in);
+      if (step.for_gssapi) step = peer.on_gssapi_step({sasl::Step::next(*step.for_gssapi)});
       KZ_ASSERT(step.state != zab::QuorumAuth::State::kDone);
       if (step.state == zab::QuorumAuth::State::kFailed) break;
     }

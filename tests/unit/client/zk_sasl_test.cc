@@ -53,6 +53,39 @@ struct SaslExchange {
 
 }  // namespace
 
+TEST_CASE("without a Kerberos ticket, a new session fails at once, and an existing one after its timeout") {
+  struct Idle final : sasl::GssapiExchange {
+    void step(std::string_view) override {}
+    void on_rejected() override {}
+  };
+  using Event = ZkSession::SessionEvent;
+  ZkSession session(true);
+  session.set_gssapi([] { return std::make_unique<Idle>(); });
+  const auto attempt = [&](int64_t at_ms, const sasl::Step& result) {
+    const TimePoint now = TimePoint() + ms(at_ms);
+    ZkSession::Output out;
+    session.on_transport_lost(out);
+    session.on_transport_up(now, out);
+    zk::ConnectResponse response;
+    response.timeout_ms = 6000;
+    response.session_id = 7;
+    session.on_frame(zk::encode_connect_response(response).sub(4), now, out);
+    if (!session.over()) session.on_gssapi_step({result}, now, out);
+    return out.happened;
+  };
+  const sasl::Step no_kdc = sasl::Step::failed("no KDC");
+  session.begin(0, {}, 6000);
+  CHECK(attempt(0, no_kdc) == Event::kAuthFailed);
+
+  session.begin(0, {}, 6000);
+  CHECK(attempt(0, sasl::Step::done()) == Event::kConnected);
+  CHECK(attempt(10'000, no_kdc) == Event::kBroken);
+  CHECK(attempt(15'000, sasl::Step::done()) == Event::kConnected);
+  CHECK(attempt(20'000, no_kdc) == Event::kBroken);
+  CHECK(attempt(26'000, no_kdc) == Event::kBroken);
+  CHECK(attempt(26'001, no_kdc) == Event::kAuthFailed);
+}
+
 TEST_CASE("SASL first, then credentials and requests") {
   SaslExchange d("pw");
   CHECK_FALSE(d.session.connected());

@@ -61,6 +61,32 @@ TEST_CASE("quorum authentication works with any chunk size and preserves the byt
   CHECK(exchange("secret", 1000, "the first packet") == std::pair(State::kDone, State::kDone));
 }
 
+TEST_CASE("with Kerberos, only the principal of a member's host may join") {
+  const auto verdict = [](const char* principal, const char* authorization_id) {
+    QuorumAuth server = QuorumAuth::gssapi_server({"zk1.example", "ZK2.example"}, true);
+    return server.on_gssapi_step({sasl::Step::done(), {principal, "R", authorization_id}}).state;
+  };
+  CHECK(verdict("zookeeper/zk1.example@R", "zookeeper/zk1.example@R") == State::kDone);
+  CHECK(verdict("zookeeper/zk2.example@R", "") == State::kDone);
+  CHECK(verdict("zookeeper/zk1.example@R", "zookeeper/zk2.example@R") == State::kFailed);
+  CHECK(verdict("eve@R", "zookeeper/zk1.example@R") == State::kFailed);
+  for (const char* other : {"eve@R", "eve@zk1.example", "zk1.example@R", "zookeeper/zk3.example@R", "a/zk1.example/b@R",
+                            "eve\\/zk1.example@R"}) {
+    CAPTURE(other);
+    CHECK(verdict(other, other) == State::kFailed);
+  }
+}
+
+TEST_CASE("a peer cannot make a server buffer data while the Kerberos library runs") {
+  QuorumAuth server = QuorumAuth::gssapi_server({}, true);
+  const std::string packet(QuorumAuth::learner("u", "p", "n").begin().out.text());
+  std::string in = packet + packet;
+  CHECK(server.on_bytes(in).for_gssapi.has_value());
+  CHECK_FALSE(server.on_bytes(in).for_gssapi.has_value());
+  in.resize(sasl::kGssapiTokenBytesMax + 1);
+  CHECK(server.on_bytes(in).state == State::kFailed);
+}
+
 TEST_CASE("a learner without SASL is accepted only if SASL is not required") {
   std::string in = "not the magic number";
   CHECK(QuorumAuth::server(kUsers, false, "n").on_bytes(in).state == State::kDone);

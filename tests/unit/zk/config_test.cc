@@ -174,13 +174,12 @@ TEST_CASE("ensemble keys apply in an ensemble and unsupported ones are reported 
   CHECK(c->wants_quorum());
   CHECK(c->snapshot_syncs_max == 3);
   CHECK(c->quorum_tls);
+  CHECK(c->kerberos_remove_host);
   CHECK(c->values.at("ssl.quorum.keyStore.location") == "/k");
   CHECK(c->notices ==
         std::vector<std::string>{
             "zoo.cfg:9: leader.maxConcurrentSnapshotTimeout: ignored: used only by 3.5; an observer over the "
             "limit is disconnected at once and retries",
-            "zoo.cfg:10: kerberos.removeHostFromPrincipal: ignored: Kerberos is not supported; SASL is "
-            "DIGEST-MD5, from a JAAS file",
             "zoo.cfg:13: quorum.auth.learner.loginContext: ignored, as in Apache ZooKeeper: the key is "
             "quorum.auth.server.saslLoginContext, or quorum.auth.learner.saslLoginContext",
         });

@@ -128,10 +128,8 @@ TEST_CASE("JAAS files parse sections, comments and quotes, and report syntax err
     CHECK_MESSAGE(!parse_jaas("A { x required a=" + value + "; };"), value);
   }
   CHECK_FALSE(parse_jaas_config("x required; }; Other { y required;"));
-  const auto kerberos = parse_jaas("Server { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true; };");
-  CHECK(jaas_users(*kerberos, "Server")
-            .error()
-            .starts_with("section Server: com.sun.security.auth.module.Krb5LoginModule"));
+  const auto custom = parse_jaas("Server { com.example.Login required; };");
+  CHECK(jaas_users(*custom, "Server").error().starts_with("section Server: com.example.Login is not supported"));
 }
 
 TEST_CASE("a JAAS file in the configuration") {

@@ -89,7 +89,7 @@ class Realm:
     def keytab(self, principal):
         """Creates the principal on first use. Returns the path of its keytab."""
         if principal not in self.keytabs:
-            self.keytabs[principal] = self.dir / (principal.replace("/", "_")[:100] + ".keytab")
+            self.keytabs[principal] = self.dir / (principal.replace("/", "_") + ".keytab")
             self.kadmin("addprinc", "-randkey", principal)
             self.rotate(principal)
         return self.keytabs[principal]

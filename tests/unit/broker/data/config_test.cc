@@ -261,7 +261,8 @@ TEST_CASE("unknown, removed and unimplemented keys cause warnings, not errors") 
   CHECK(loaded->warnings[0].find("host.name (server.properties:3) was removed in Kafka 3.0") != std::string::npos);
   CHECK(loaded->warnings[0].find("use listeners") != std::string::npos);
   CHECK(loaded->warnings[1] == "hostname (server.properties:2) is not a known key and is ignored");
-  CHECK(loaded->warnings[2] == "No effect, Kerberos is not supported: sasl.kerberos.kinit.cmd");
+  CHECK(loaded->warnings[2] ==
+        "No effect, kz gets a new Kerberos ticket when a login needs one: sasl.kerberos.kinit.cmd");
   CHECK(loaded->warnings[3] == "No effect, there is no JVM, so no Java classes and no JMX: security.providers");
 }
 
