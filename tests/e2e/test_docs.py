@@ -26,6 +26,7 @@ SESSIONS = {
     "rebalancing": (1, ["docs/rebalancing.md"]),
     "install": (1, ["docs/install.md"]),
     "security": (1, ["docs/security.md"]),
+    "kerberos": (1, ["docs/kerberos.md"]),
     "monitoring": (1, ["docs/monitoring.md"]),
     "console": (1, ["docs/console.md"]),
     "troubleshooting": (1, ["docs/troubleshooting.md"]),
