@@ -26,7 +26,7 @@ BROKER = (
 )
 
 
-class Servers:
+class KerberosServers:
     """ZooKeeper and brokers that accept only Kerberos."""
 
     def __init__(self, kz, realm, directory, brokers=1, extra=""):
@@ -74,7 +74,7 @@ class Servers:
 @pytest.fixture(scope="module")
 def servers(kz, tmp_path_factory):
     directory = tmp_path_factory.mktemp("kerberos")
-    with kerberos.site(directory) as realm, contextlib.closing(Servers(kz, realm, directory)) as running:
+    with kerberos.site(directory) as realm, contextlib.closing(KerberosServers(kz, realm, directory)) as running:
         yield running
 
 
@@ -287,8 +287,7 @@ def test_a_client_that_wants_encryption_is_rejected(servers, initiator):
 
 
 @pytest.mark.parametrize(
-    "learner, reason",
-    [("alice", "has no host"), ("zookeeper/elsewhere", "is in no server.N line")],
+    "learner, reason", [("alice", "has no host"), ("zookeeper/elsewhere", "is in no server.N line")]
 )
 def test_only_the_principals_of_members_join_the_quorum(kz, servers, tmp_path, learner, reason):
     hosts = dict.fromkeys([1, 2, 3], "localhost")
@@ -391,12 +390,13 @@ def test_a_server_does_not_start_without_its_key(kz, servers, tmp_path):
 def test_tickets_expire_and_keys_rotate_under_load(kz, tmp_path):
     """Brokers and the producer re-authenticate about once a second, the most that Kafka allows."""
     with kerberos.site(tmp_path, lifetime="4s") as realm:
-        with contextlib.closing(Servers(kz, realm, tmp_path, 2, "connections.max.reauth.ms=1500\n")) as servers:
+        with contextlib.closing(KerberosServers(kz, realm, tmp_path, 2, "connections.max.reauth.ms=1500\n")) as servers:
             servers.create("load", replicas=2)
             servers.wait_in_sync("load")
             options = ["--producer.config", servers.alice, "--topic", "load", "--throughput", 100]
             producer = kzlib.Process(
-                [kz, "verifiable-producer", "--bootstrap-server", servers.bootstrap, *options], tmp_path / "producer.log"
+                [kz, "verifiable-producer", "--bootstrap-server", servers.bootstrap, *options],
+                tmp_path / "producer.log",
             )
 
             def wait_for_new_ticket():
@@ -421,7 +421,7 @@ def test_tickets_expire_and_keys_rotate_under_load(kz, tmp_path):
 
 
 def test_brokers_recover_when_the_old_key_is_gone(kz, tmp_path):
-    with kerberos.site(tmp_path) as realm, contextlib.closing(Servers(kz, realm, tmp_path, 2)) as servers:
+    with kerberos.site(tmp_path) as realm, contextlib.closing(KerberosServers(kz, realm, tmp_path, 2)) as servers:
         servers.create("t", replicas=2)
         servers.wait_in_sync("t")
         realm.rotate("kafka/localhost", tmp_path / "new.keytab")
@@ -434,7 +434,7 @@ def test_brokers_recover_when_the_old_key_is_gone(kz, tmp_path):
 
 def test_a_hung_kdc_stalls_only_the_logins_that_need_a_ticket(kz, tmp_path):
     with kerberos.site(tmp_path) as realm:
-        with contextlib.closing(Servers(kz, realm, tmp_path, 2, "connections.max.reauth.ms=1500\n")) as servers:
+        with contextlib.closing(KerberosServers(kz, realm, tmp_path, 2, "connections.max.reauth.ms=1500\n")) as servers:
             servers.create("t", replicas=2)
             user = {"file": servers.file(None), "env": realm.kinit("alice"), "check": 0}
             servers.tool("produce", "t", input="gets a ticket for the brokers\n", **user)

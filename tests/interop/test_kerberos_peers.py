@@ -28,7 +28,9 @@ def apache_shell(address, flags, *command):
 @pytest.mark.parametrize("first, second", [("kz", "apache"), ("apache", "kz")])
 def test_a_mixed_ensemble_gives_clients_the_same_ids(kz, realm, tmp_path, first, second):
     """Server 2 has the higher id, so it leads, and server 1 connects to its quorum port."""
-    settings = kerberos.ZOOKEEPER_PROVIDER + kerberos.QUORUM + "security.auth_to_local=RULE:[2:$1](hdfs)s/h/H/ DEFAULT\n"
+    settings = (
+        kerberos.ZOOKEEPER_PROVIDER + kerberos.QUORUM + "security.auth_to_local=RULE:[2:$1](hdfs)s/h/H/ DEFAULT\n"
+    )
     hosts = dict.fromkeys([1, 2], "localhost")
     with Ensemble(kz, tmp_path / "e", {1: first, 2: second}, extra=settings, hosts=hosts, tick_ms=2000) as ensemble:
         assert ensemble.start().wait_serving() == 2
