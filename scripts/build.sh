@@ -42,6 +42,8 @@ if installed ccache; then
   export CCACHE_DEPEND=1                            # a miss does not run the preprocessor twice
 fi
 
+if [[ $preset =~ ^(static|arm64)$ ]]; then scripts/static-krb5.sh "$preset"; fi
+
 options=()
 # CMake reads CXX and LDFLAGS only when it creates a tree.
 toolchain="${CXX:-} ${LDFLAGS:-}"

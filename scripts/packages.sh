@@ -8,7 +8,7 @@ set -eu
 libraries="libboost1.81-dev libboost-json1.81-dev libspdlog-dev libfmt-dev libcli11-dev libtomlplusplus-dev zlib1g-dev liblz4-dev
 libzstd-dev libsnappy-dev libdeflate-dev libssl-dev libedit-dev libre2-dev libprotobuf-dev libprotoc-dev libkrb5-dev"
 build="clang-19 lld-19 g++ nodejs npm cmake ninja-build ccache pkg-config $libraries"
-release="$build python3 python3-pip python3-venv rpm dpkg-dev file"
+release="$build python3 python3-pip python3-venv rpm dpkg-dev file make libkeyutils-dev"
 test="$build doctest-dev python3 python3-pytest python3-pytest-xdist python3-kafka python3-kazoo python3-pure-sasl
 python3-jsonschema python3-yaml
 python3-confluent-kafka python3-prometheus-client python3-snappy python3-lz4 python3-zstandard kafkacat zookeeper zookeeper-bin
@@ -36,7 +36,7 @@ case ${1:-} in
     wanted=$release
     if [ "$(uname -m)" != aarch64 ]; then
       wanted="$wanted binutils-aarch64-linux-gnu qemu-user"
-      sysroot="$libraries libstdc++-12-dev doctest-dev bash busybox-static coreutils netcat-openbsd"
+      sysroot="$libraries libkeyutils-dev libstdc++-12-dev doctest-dev bash busybox-static coreutils netcat-openbsd"
     fi
     ;;
   *) echo "usage: packages.sh build|release|test|lint|interop|apps|ui|clang|systemd|deploy|image|containers|kubernetes|arm64" >&2; exit 2 ;;

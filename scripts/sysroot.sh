@@ -14,14 +14,12 @@ mkdir -p build
 work=$(mktemp -d "$sysroot.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 root=$work/root database=$work/root/var/lib/dpkg
-mkdir -p "$work"/{lists,archives}/partial "$database/info"
-: > "$database/status"
-options=(-qq -o APT::Architecture=arm64 -o APT::Architectures=arm64 -o Dir::State="$work" -o Dir::State::status="$database/status"
-  -o Dir::Cache="$work" -o APT::Sandbox::User="$(id -un)" -o Acquire::Languages=none)
-# A configuration file is the only way to clear a list. These hooks would clean or update the system's own caches.
-printf '#clear APT::Update::%s;\n' Pre-Invoke Post-Invoke Post-Invoke-Success > "$work/apt.conf"
-apt-get -c "$work/apt.conf" "${options[@]}" update
-apt-get -c "$work/apt.conf" "${options[@]}" install --download-only --no-install-recommends "$@"
+mkdir -p "$database/info"
+# shellcheck source=scripts/private-apt.sh
+. scripts/private-apt.sh
+options=(-o APT::Architecture=arm64 -o APT::Architectures=arm64)
+private_apt "${options[@]}" update
+private_apt "${options[@]}" install --download-only --no-install-recommends "$@"
 
 # dpkg-query reads the versions and the lists of files, for the license notices.
 for deb in "$work"/archives/*.deb; do

@@ -4,19 +4,27 @@
 set -eu
 sysroot=${1:-}
 cd "$(dirname "$0")/.."
-packages="libboost1.81-dev libbsd-dev libc6-dev libcli11-dev libdeflate-dev libedit-dev libfmt-dev liblz4-dev libmd-dev libncurses-dev
-libprotobuf-dev libre2-dev libsnappy-dev libspdlog-dev libssl-dev libstdc++-12-dev libtomlplusplus-dev libzstd-dev zlib1g-dev"
+packages="libboost1.81-dev libbsd-dev libc6-dev libcli11-dev libdeflate-dev libedit-dev libfmt-dev libkeyutils-dev liblz4-dev libmd-dev
+libncurses-dev libprotobuf-dev libre2-dev libsnappy-dev libspdlog-dev libssl-dev libstdc++-12-dev libtomlplusplus-dev libzstd-dev zlib1g-dev"
 
 heading() { printf '\n%s\n%s\n\n' "$1" "$(echo "$1" | tr -c '\n' =)"; }
 
 echo "The static kz binary contains the libraries below. Their source code is in the Debian 12 source packages, or the npm packages, of these versions."
-echo "glibc is under the LGPL 2.1. To link kz with another version of it, run \`make release\` in kz's source tree."
+echo "glibc and libkeyutils are under the LGPL 2.1. To link kz with other versions of them, run \`make release\` in kz's source tree."
 for package in $packages; do
   file=$sysroot/usr/share/doc/$package/copyright
   [ -r "$file" ] || { echo "$file is missing. Build releases on Debian 12, after scripts/packages.sh build." >&2; exit 1; }
   heading "$package $(dpkg-query --admindir="$sysroot/var/lib/dpkg" -W -f '${Version}' "$package")"
   cat "$file"
 done
+# static-krb5.sh builds MIT Kerberos from the source package, which may be newer than libkrb5-dev.
+krb5=build/krb5-$([ -z "$sysroot" ] && echo static || echo arm64)
+if [ -d "$krb5" ]; then
+  heading "krb5 $(cat "$krb5/version")"
+else # the binary was built elsewhere
+  heading "krb5 $(dpkg-query --admindir="$sysroot/var/lib/dpkg" -W -f '${Version}' libkrb5-dev)"
+fi
+cat "$sysroot/usr/share/doc/libkrb5-dev/copyright"
 # The npm packages in the web console. Every build directory installs them from the same lock file.
 for node_modules in build/static/cmd/ui/web/node_modules build/*/cmd/ui/web/node_modules; do
   if [ -d "$node_modules" ]; then break; fi
@@ -33,7 +41,7 @@ for package in diff lossless-json preact uplot; do
   cat "$node_modules/$package"/LICENSE*
 done
 # Debian's notices refer to these instead of repeating them.
-for license in Apache-2.0 GPL-2 GPL-3 LGPL-2.1; do
+for license in Apache-2.0 GPL-2 GPL-3 LGPL-2 LGPL-2.1; do
   heading "/usr/share/common-licenses/$license"
   cat "/usr/share/common-licenses/$license"
 done

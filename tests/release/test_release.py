@@ -2,16 +2,18 @@
 root."""
 
 import calendar
+import contextlib
 import pathlib
 import re
 import shutil
+import signal
 import tarfile
 import time
 
 import pytest
 
 import kzlib
-from kzlib.security import certs
+from kzlib.security import certs, kerberos
 from kzlib.system import hosts
 
 pytestmark = pytest.mark.skipif(not hosts.possible(), reason="requires root for chroot and network namespaces")
@@ -85,6 +87,53 @@ def test_runs_in_an_empty_root(root, tmp_path):
     assert sorted(got.stdout.split()) == ["one", "two"]
     assert "first" in root.kz("zk-cli", "-server", "localhost", "ls", "/brokers/topics").stdout
     assert "nowhere.test" in root.kz("topics", "--bootstrap-server", "nowhere.test:9092", "--list", check=1).stderr
+
+
+def test_kerberos_works_in_an_empty_root(kz, tmp_path):
+    """The servers accept logins, and the broker and the tools log in. The network is the machine's, for the KDC."""
+    root, zookeeper_port, port = tmp_path / "root", kzlib.free_port(), kzlib.free_port()
+    (root / "etc").mkdir(parents=True)
+    shutil.copy(kz, root / "kz")
+    with contextlib.ExitStack() as stack:
+        realm = stack.enter_context(kerberos.Realm(tmp_path / "realm"))
+        realm.jaas(root / "jaas", Server="zookeeper/localhost", KafkaServer="kafka/localhost", Client="kafka/localhost")
+        realm.client_file(root / "alice", "alice")
+        realm.client_file(root / "cached", None)
+        for name in "jaas", "alice":
+            (root / name).write_text((root / name).read_text().replace(str(realm.dir), ""))
+        for keytab in realm.keytabs.values():
+            shutil.copy(keytab, root)
+        shutil.copy(realm.conf, root / "etc")
+        (root / "etc/hosts").write_text("127.0.0.1 localhost\n")
+        (root / "zoo.cfg").write_text(
+            f"dataDir=/zookeeper\nclientPort={zookeeper_port}\nadmin.enableServer=false\n"
+            f"{kerberos.ZOOKEEPER_PROVIDER}sessionRequireClientSASLAuth=true\n"
+        )
+        (root / "server.properties").write_text(
+            f"zookeeper.connect=localhost:{zookeeper_port}\nlog.dirs=/kafka\n{kerberos.broker_settings(port)}"
+        )
+        inside = ["env", "-u", "TMPDIR", "KAFKA_OPTS=-Djava.security.auth.login.config=/jaas", "chroot", root, "/kz"]
+
+        failed = kzlib.run(*inside, "zookeeper-server-start", "/zoo.cfg")
+        assert failed.returncode != 0 and "set KRB5RCACHEDIR" in failed.stdout + failed.stderr
+        (root / "replays").mkdir()
+        for command, file in ("zookeeper-server-start", "/zoo.cfg"), ("kafka-server-start", "/server.properties"):
+            server = kzlib.Process([*inside, command, file], tmp_path / command, env={"KRB5RCACHEDIR": "/replays"})
+            stack.callback(server.stop, signal.SIGKILL)
+        topics = [*inside, "topics", "-b", f"localhost:{port}", "--command-config"]
+        create = [*topics, "/alice", "--create", "--if-not-exists", "--topic", "t"]
+        kzlib.wait_for("the topic", lambda: server.assert_alive() or kzlib.run(*create).returncode == 0)
+        assert list((root / "replays").iterdir())
+        acl = kzlib.run(
+            *inside, "zookeeper-shell", f"localhost:{zookeeper_port}", "getAcl", "/brokers/topics/t", check=0
+        )
+        assert "'sasl,'kafka/localhost@KZ.TEST" in acl.stdout
+
+        # Red Hat's krb5.conf puts the ticket of kinit in the kernel.
+        env = {"KRB5CCNAME": f"KEYRING:user:kz-test-{port}"}
+        kzlib.run("kinit", "-k", "-t", realm.keytab("alice"), "alice", env=realm.env | env, check=0)
+        stack.callback(kzlib.run, "kdestroy", env=realm.env | env)
+        assert kzlib.run(*topics, "/cached", "--list", env=env, check=0).stdout == "t\n"
 
 
 def test_daemon_mode_works_without_proc(root):
@@ -164,7 +213,8 @@ def test_archive_contains_kafka_and_zookeeper_homes(kz, tmp_path):
     home = tmp_path / archive.name.removesuffix(".tar.gz")
     assert (home / "bin/kz").read_bytes() == pathlib.Path(kz).read_bytes()
     assert (home / "LICENSE").is_file() and all(
-        name in (home / "THIRD-PARTY-NOTICES").read_text() for name in ("libssl-dev", "preact")
+        name in (home / "THIRD-PARTY-NOTICES").read_text()
+        for name in ("libssl-dev", "preact", "Massachusetts Institute of Technology", "libkeyutils-dev")
     )
     isolated = hosts.Processes("-n")
     try:
