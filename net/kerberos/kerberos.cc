@@ -34,6 +34,11 @@ JobQueue& local_jobs() {
   return *jobs;
 }
 
+InitiatorFactory& kerberos_delegate() {
+  static auto* const factory = new InitiatorFactory;
+  return *factory;
+}
+
 // One cache for each server, so that a login that waits for the KDC does not delay the logins to other servers.
 std::shared_ptr<ServiceTickets> tickets_for(const sasl::KerberosLogin& login, const sasl::KerberosService& service,
                                             const std::string& host) {
@@ -127,6 +132,7 @@ class WorkerExchange final : public sasl::GssapiExchange {
 }  // namespace
 
 void configure_kerberos(const std::map<std::string, std::string>& system_properties) {
+  if (kerberos_delegate()) return;
   const auto named = system_properties.find("java.security.krb5.conf");
   const std::string path = named == system_properties.end() ? "" : named->second;
   std::string error;
@@ -138,12 +144,18 @@ void configure_kerberos(const std::map<std::string, std::string>& system_propert
   set_krb5_config(path, std::move(error));
 }
 
+void delegate_kerberos(InitiatorFactory initiator_for) {
+  kerberos_delegate() = std::move(initiator_for);
+  set_krb5_config("", "Kerberos: this process must not run the library");
+}
+
 std::string kerberos_default_realm() {
   const auto session = Krb5Session::open();
   return session ? session->default_realm() : "";
 }
 
 std::expected<void, std::string> check_kerberos_client(const sasl::KerberosLogin& login) {
+  if (kerberos_delegate()) return {};
   return check_client_credentials(login);
 }
 
@@ -156,6 +168,7 @@ std::expected<sasl::GssapiAcceptor, std::string> kerberos_acceptor(const sasl::K
 }
 
 sasl::GssapiInitiator kerberos_initiator(const sasl::KerberosClient& client) {
+  if (kerberos_delegate()) return kerberos_delegate()(client);
   return [client](const std::string& host, Executor& executor, sasl::GssapiExchange::OnStep on_step) {
     const auto tickets = tickets_for(client.login, client.service, host);
     return std::make_unique<WorkerExchange>(std::make_unique<sasl::GssapiClient>(client_context(tickets)), tickets,

@@ -4,6 +4,7 @@
 // Thread-safe. The functions in this header read files. Errors are one line with the cause and a remedy.
 #pragma once
 #include <expected>
+#include <functional>
 #include <map>
 #include <string>
 
@@ -14,6 +15,12 @@ namespace kz::net {
 
 // Applies the system properties java.security.krb5.* to the process. Call it before any thread uses Kerberos.
 void configure_kerberos(const std::map<std::string, std::string>& system_properties);
+
+// For a privileged process that acts on another user's settings: it never runs the library after this call.
+// kerberos_initiator() calls `initiator_for`, configure_kerberos() and check_kerberos_client() do nothing, and the
+// other functions fail. Call it before the process has other threads.
+using InitiatorFactory = std::function<sasl::GssapiInitiator(const sasl::KerberosClient&)>;
+void delegate_kerberos(InitiatorFactory initiator_for);
 
 // Fails unless the keytab has a key for the principal. The keytab is read for each login, so new keys need no restart.
 std::expected<sasl::GssapiAcceptor, std::string> kerberos_acceptor(const sasl::KerberosLogin& login);

@@ -15,6 +15,7 @@ from kzlib.deploy import apache_install as apache
 from kzlib.deploy import ssh_hosts, verified_load
 from kzlib.kafka import kafkawire, transactional_load
 from kzlib.scenarios import consumer_protocol
+from kzlib.security import kerberos
 
 SECRET = "hunter2"
 CHANGES = r"^\S+ (begin-step|back-up-zookeeper)|^kafka1 (stage kBroker|canary)"
@@ -370,6 +371,73 @@ def test_a_stopped_cluster_is_migrated_and_then_needs_nothing_of_apache(binary):
         cluster.deploy("backup", "backup")
         cluster.load.verify_records()
         assert cluster.count_jvms() == 0
+
+
+def start_with_kerberos(stack, hosts):
+    """Every port requires Kerberos. The broker's keytab has a relative path, and ZooKeeper's is in /home. The broker
+    reaches the KDC by TCP, and ZooKeeper by UDP."""
+    with hosts.lab.network():
+        realm = stack.enter_context(kerberos.Realm(hosts.lab.dir / "realm", host=f"{ssh_hosts.NETWORK}.254"))
+        patch = stack.enter_context(pytest.MonkeyPatch.context())
+        for name, value in realm.kinit("alice").items():
+            patch.setenv(name, value)  # for the load
+    apache.install(
+        hosts,
+        "3.4.0",
+        "3.6.3",
+        lambda number: f"broker.id={number}\n" + kerberos.broker_settings(9092).replace("localhost", f"kafka{number}"),
+        ("kafka", "zookeeper"),
+    )
+    kafka, zookeeper = f"{apache.KAFKA_HOME}/config", f"{apache.ZOOKEEPER_HOME}/conf"
+    for host in hosts:
+        for user, directory, keytab, sections in (
+            ("kafka", kafka, "config/kafka.keytab", ["KafkaServer", "Client"]),
+            ("zookeeper", zookeeper, "/home/zookeeper/keytab", ["Server", "QuorumServer", "QuorumLearner"]),
+        ):
+            principal, path = f"{user}/{host.name}", os.path.join(apache.KAFKA_HOME, keytab)
+            login = realm.login(principal).replace(str(realm.keytab(principal)), keytab)
+            host.run("tee", f"{directory}/jaas.conf", input="".join(f"{name} {{ {login} }};\n" for name in sections))
+            host.run(
+                "install", "-D", "-o", user, "-m", "600", "/dev/stdin", path, input=realm.keytab(principal).read_bytes()
+            )
+        host.run("tee", f"{kafka}/krb5.conf", input=realm.conf.read_text())
+        host.run("tee", f"{zookeeper}/krb5.conf", input=realm.conf.read_text().replace("udp_preference_limit = 1", ""))
+        host.run(
+            "tee",
+            "-a",
+            apache.ZOOKEEPER_CONFIG,
+            input=kerberos.ZOOKEEPER_PROVIDER + kerberos.QUORUM + "sessionRequireClientSASLAuth=true\n"
+            "kerberos.removeHostFromPrincipal=true\nkerberos.removeRealmFromPrincipal=true\n",
+        )
+        flags = "-Djava.security.auth.login.config={0}/jaas.conf -Djava.security.krb5.conf={0}/krb5.conf".format
+        host.write(
+            "/etc/systemd/system/kafka.service.d/kerberos.conf",
+            f'[Service]\nWorkingDirectory={apache.KAFKA_HOME}\nEnvironment="KAFKA_OPTS={flags(kafka)}"\n',
+        )
+        host.write(
+            "/etc/systemd/system/zookeeper.service.d/kerberos.conf",
+            f'[Service]\nEnvironment="JVMFLAGS={flags(zookeeper)}"\n',
+        )
+    start_units(hosts)
+
+
+def test_a_cluster_with_kerberos_on_every_port_is_migrated(binary):
+    client = {"security.protocol": "SASL_PLAINTEXT", "sasl.kerberos.min.time.before.relogin": 0}
+    with contextlib.ExitStack() as stack:
+        cluster = ApacheInstallation(stack, binary, "ops", lambda hosts: start_with_kerberos(stack, hosts), client)
+        cluster.deploy("adopt", "kafka1", "kafka2", "kafka3")
+        cluster.hosts["kafka2"].sh("chown root /home/zookeeper/keytab")
+        assert "keytab FILE:/home/zookeeper/keytab: Permission denied" in " ".join(
+            cluster.deploy("migrate", "--check", check=1).output.split()
+        )
+        cluster.hosts["kafka2"].sh("chown zookeeper /home/zookeeper/keytab")
+        cluster.deploy("migrate", "--check")
+        cluster.deploy("migrate", "--yes")
+        assert cluster.count_jvms() == 0
+        cluster.verify()
+        cluster.deploy("plan")
+        finish = cluster.deploy("migrate", "--finish", check=1).output
+        assert f"still uses {apache.KAFKA_HOME}/config/kafka.keytab" in finish
 
 
 def start_newest(hosts):

@@ -2,10 +2,12 @@
 
 Most tests install a shell script in place of kz, whose start and stop they can hold up."""
 
+import contextlib
 import copy
 import json
 import os
 import pathlib
+import shutil
 import signal
 import socket
 import subprocess
@@ -16,8 +18,10 @@ import pytest
 import kzlib
 from kzlib.deploy.deploy_agent import FAKE_SERVER, Agent, AgentHost, sha256
 from kzlib.kafka import kafkawire
+from kzlib.kafka.cluster import Cluster
 from kzlib.scenarios import consumer_protocol
-from kzlib.security import certs
+from kzlib.security import certs, kerberos
+from kzlib.zookeeper import zklib
 
 
 @pytest.fixture
@@ -352,6 +356,57 @@ def test_credentials_of_an_adopted_broker_are_read_as_its_user(bare, protocol, s
         assert str(secret) in agent.fails("query-kafka", overrides=False)["message"]
         secret.chmod(0o644)
         assert "no broker at" in agent.fails("query-kafka", overrides=False)["message"]
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+def test_kerberos_runs_only_as_the_user_of_an_adopted_broker(kz, bare, tmp_path_factory):
+    """That user chooses the keytab and krb5.conf, which can include any file and load plugins."""
+    directory = tmp_path_factory.mktemp("servers")
+    with contextlib.ExitStack() as stack:
+        home = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))  # other users cannot enter tmp_path
+        realm = stack.enter_context(kerberos.site(directory))
+        zookeeper = zklib.ZkServer(kz, directory / "zk", kerberos.ZOOKEEPER_PROVIDER).start()
+        stack.callback(zookeeper.kill)
+        cluster = Cluster(
+            kz, directory, ["kz"], zookeeper=zookeeper.address, extra_of=lambda b: kerberos.broker_settings(b.port)
+        )
+        stack.callback(cluster.close)
+        port = bare.spec["broker"]["port"] = cluster.brokers[0].port
+        login = f'{kerberos.MODULE} required useKeyTab=true keyTab="keys" principal="kafka/localhost";'
+        for name, text in {
+            "bin/kafka-server-start.sh": "",
+            "libs/kafka_2.13-3.4.0.jar": "",
+            "krb5.conf": f"include {home}/included\n",
+            "server.properties": f"{kerberos.broker_settings(port)}"
+            f"listener.name.sasl_plaintext.gssapi.sasl.jaas.config={login}\n",
+        }.items():
+            (home / name).parent.mkdir(exist_ok=True)
+            (home / name).write_text(text)
+        shutil.copy(realm.conf, home / "included")
+        shutil.copy(realm.keytab("kafka/localhost"), home / "keys")
+        kzlib.run("chmod", "-R", "755", home, check=0)
+        bare.adopt_broker(home / "server.properties", user="nobody")
+
+        def connect(environment):
+            bare.spec["broker"]["apache"].update(home=str(home), directory=str(home), environment=environment)
+            return bare.connect(env={"JAVA_TOOL_OPTIONS": ""})
+
+        agent = connect({"KAFKA_OPTS": f"-Djava.security.krb5.conf={home}/krb5.conf"})
+        for name, error in ("included", "cannot read krb5.conf"), ("keys", "keytab FILE:keys: Permission denied"):
+            (home / name).chmod(0o600)
+            assert error in agent.fails("query-kafka", overrides=False)["message"]
+            (home / name).chmod(0o644)
+        with realm.hung():
+            assert "reaches the KDC" in agent.fails("query-kafka", overrides=False)["remedy"]
+        assert agent.call("query-kafka", overrides=False)["brokers"]
+        assert "KRB5_CONFIG" not in str(agent.call("run", command="env"))
+        pid, *users = kzlib.run("ps", "--ppid", agent.process.pid, "-o", "pid=,ruser=,euser=,suser=").stdout.split()
+        assert users == ["nobody"] * 3
+
+        os.kill(int(pid), signal.SIGKILL)
+        kzlib.wait_for("a new login", lambda: "body" in agent.send("query-kafka", overrides=False))
+        assert agent.close() == 0
+        assert connect({"KRB5_CONFIG": "krb5.conf"}).call("query-kafka", overrides=False)["brokers"]
 
 
 def test_groups_that_apache_cannot_serve_are_listed(bare, own_dev):

@@ -20,6 +20,7 @@
 #include "cmd/deploy/agent/dispatch.h"
 #include "cmd/deploy/agent/host_handlers.h"
 #include "cmd/deploy/agent/host_lock.h"
+#include "cmd/deploy/agent/kerberos_helper.h"
 #include "cmd/deploy/agent/restart_mark_handlers.h"
 #include "cmd/deploy/agent/step.h"
 #include "cmd/deploy/agent/zookeeper_data.h"
@@ -121,6 +122,8 @@ int run_agent(const std::vector<std::string>& args) {
   ::umask(022);
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGCHLD, SIG_DFL);  // if it was ignored, there would be no exit statuses
+  if (args.size() == 1 && args[0] == "kerberos") return run_kerberos_helper();
+  delegate_logins_to_helper();
   if (args.size() == 2 && args[0] == "step") return run_step(args[1]);
   if (!args.empty()) {
     std::fputs("kz deploy agent: unknown arguments; this command is only for use by `kz deploy`\n", stderr);

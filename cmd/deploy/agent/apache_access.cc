@@ -8,7 +8,9 @@
 #include <string>
 #include <utility>
 
+#include "cmd/deploy/agent/apache_process.h"
 #include "cmd/deploy/agent/apache_service.h"
+#include "cmd/deploy/agent/kerberos_helper.h"
 #include "cmd/deploy/agent/release_store.h"
 #include "cmd/deploy/planning/apache_command.h"
 #include "cmd/deploy/planning/apache_config.h"
@@ -17,7 +19,6 @@
 #include "cmd/deploy/system/files.h"
 #include "cmd/environment/config_providers.h"
 #include "cmd/environment/issuer_keys.h"
-#include "cmd/environment/system_properties.h"
 #include "cmd/environment/zk_login.h"
 #include "cmd/kafka/common/client_keys.h"
 #include "core/base/result.h"
@@ -67,10 +68,7 @@ std::expected<Settings, std::string> secured_properties(Settings settings, const
   KZ_RETURN_IF_ERROR(cmd::resolve_variables(settings));
   if (const auto parsed = config::KafkaConfig::from(settings); !parsed)
     return std::unexpected(parsed.error().to_string());
-  const cmd::VariableLookup lookup = [&](const char* name) { return setting_or(variables, name); };
-  KZ_TRY(zk::SystemProperties system, cmd::load_system_properties(cmd::Launcher::kKafkaServer, lookup));
-  if (system.contains(cmd::kJaasFileProperty))
-    system[cmd::kJaasFileProperty] = absolute_from(directory, system[cmd::kJaasFileProperty]);
+  KZ_TRY(zk::SystemProperties system, server_system_properties(variables, directory));
   KZ_TRY(const zk::JaasFile jaas, cmd::load_jaas_file(system));
   const config::BrokerConfigs configs(std::move(settings));
   KZ_TRY(const broker::PeerLogin login, broker::peer_login(configs, jaas, endpoint.listener));
@@ -79,6 +77,7 @@ std::expected<Settings, std::string> secured_properties(Settings settings, const
   if (!login.mechanism.empty()) {
     properties["sasl.mechanism"] = login.mechanism;
     properties["sasl.jaas.config"] = jaas_config_text(login.login);
+    if (login.kerberos) properties["sasl.kerberos.service.name"] = login.kerberos->service.name;
     std::string token_url = login.token_url;
     if (const auto path = server::file_of_url(token_url)) {
       KZ_TRY(token_url, open_token_file(absolute_from(directory, *path)));
@@ -119,14 +118,17 @@ DeployResult<KafkaAccess> inter_broker_access(const AgentSession& session) {
   KZ_TRY(const kafka::Endpoint endpoint, inter_broker_endpoint(settings));
   if (endpoint.security_protocol == "PLAINTEXT") return KafkaAccess();
   KZ_TRY(const Account account, find_account(broker.user));
-  const ActingAs reader(account);
-  auto properties =
-      secured_properties(listener_settings(std::move(settings)), broker.environment, broker.directory, endpoint);
+  auto properties = [&] {
+    const ActingAs reader(account);
+    return secured_properties(listener_settings(std::move(settings)), broker.environment, broker.directory, endpoint);
+  }();
   if (!properties) {
     return failure(
         fmt::format("cannot log in on the inter-broker listener {}: {}", endpoint.listener, properties.error()),
         "kz deploy needs the same login as the brokers");
   }
+  if (setting_or(*properties, "sasl.mechanism") == sasl::kGssapi)
+    KZ_RETURN_IF_ERROR(provide_kerberos_helper(account, broker.environment, broker.directory));
   return KafkaAccess{std::move(*properties), account};
 }
 

@@ -1,9 +1,7 @@
 #include "cmd/deploy/agent/apache_handlers.h"
 
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/mman.h>
-#include <sys/sendfile.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -61,16 +59,6 @@ std::string with_config_name(std::string text, const std::string& config) {
   return text;
 }
 
-// The cached agent is private to the operator's login, but any user can execute this copy of it.
-DeployResult<FileDescriptor> copy_agent_to_memory() {
-  const FileDescriptor original(::open("/proc/self/exe", O_RDONLY | O_CLOEXEC));
-  FileDescriptor copy(::memfd_create("kz", MFD_CLOEXEC));
-  ssize_t sent = 1;
-  while (sent > 0) sent = ::sendfile(copy.get(), original.get(), nullptr, size_t{1} << 30);
-  if (sent < 0) return file_failure("copy", "the agent to memory", errno);
-  return copy;
-}
-
 // Returns the problems and the warnings.
 DeployResult<cmd::Findings> run_doctor_for(const Release& release, const ApacheInstall& install, bool offline) {
   const FileDescriptor input(::memfd_create("config", MFD_CLOEXEC));
@@ -78,7 +66,7 @@ DeployResult<cmd::Findings> run_doctor_for(const Release& release, const ApacheI
   if (!input || ::write(input.get(), config.data(), config.size()) != std::ssize(config)) {
     return file_failure("write", "the input of kz doctor", errno);
   }
-  KZ_TRY(const FileDescriptor binary, copy_agent_to_memory());
+  KZ_TRY(const FileDescriptor binary, copy_own_executable());
   Program program;
   // kz doctor recognizes a running ZooKeeper server by the name of its file.
   program.argv = {fmt::format("/proc/self/fd/{}", binary.get()), "doctor", "-o", "json",

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <set>
 #include <sstream>
 #include <utility>
 
@@ -12,6 +13,8 @@
 #include "cmd/deploy/planning/apache_config.h"
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/system/files.h"
+#include "cmd/environment/system_properties.h"
+#include "cmd/environment/zk_login.h"
 #include "cmd/process/daemon.h"
 #include "core/base/result.h"
 #include "core/text/number.h"
@@ -188,7 +191,35 @@ std::optional<Variables> variables_of_unit(Role role, const ApacheInstall& insta
   return variables;
 }
 
+// The caller has the permissions of the account. The startup check reports a JAAS file that cannot be used.
+std::vector<std::string> kerberos_files_of(const ApacheLaunch& launch, const std::string& directory,
+                                           const Account& account) {
+  const auto system = server_system_properties(replacement_variables(launch), directory);
+  if (!system) return {};
+  std::set<std::string> files;
+  for (const auto& [section, entries] : cmd::load_jaas_file(*system).value_or(zk::JaasFile())) {
+    const zk::JaasEntry* module = zk::find_kerberos_module(entries);
+    if (module == nullptr) continue;
+    const sasl::KerberosLogin login = sasl::kerberos_login(module->options).value_or(sasl::KerberosLogin());
+    if (login.use_keytab) files.insert(login.keytab);
+    if (!login.use_cache) continue;
+    const bool is_default = login.cache.empty() && !launch.environment.contains("KRB5CCNAME");
+    files.insert(is_default ? fmt::format("/tmp/krb5cc_{}", account.uid) : login.cache);
+  }
+  files.erase("");
+  return {files.begin(), files.end()};
+}
+
 }  // namespace
+
+std::expected<zk::SystemProperties, std::string> server_system_properties(const Variables& variables,
+                                                                          const std::string& directory) {
+  const cmd::VariableLookup lookup = [&](const char* name) { return setting_or(variables, name); };
+  KZ_TRY(zk::SystemProperties system, cmd::load_system_properties(cmd::Launcher::kKafkaServer, lookup));
+  if (system.contains(cmd::kJaasFileProperty))
+    system[cmd::kJaasFileProperty] = absolute_from(directory, system[cmd::kJaasFileProperty]);
+  return system;
+}
 
 std::string launch_sources_id(Role role, const ApacheInstall& install) {
   std::vector<std::string> sources{start_scripts_text(install, role)};
@@ -212,7 +243,9 @@ std::optional<ApacheLaunch> launch_of_stopped_server(Role role, const ApacheInst
   ApacheServer server{.role = role};
   find_main_jar({.directory = install.home}, {"libs/*", "lib/*", "*"}, server);
   if (!options || server.launch.version.empty()) return std::nullopt;
-  return ApacheLaunch{server.launch.version, std::move(*options), *overrides, script_variables(*variables, scripts)};
+  ApacheLaunch launch{server.launch.version, std::move(*options), *overrides, script_variables(*variables, scripts)};
+  launch.kerberos_files = kerberos_files_of(launch, install.directory, *account);
+  return launch;
 }
 
 std::vector<ApacheProcess> list_apache_processes() {
@@ -269,6 +302,7 @@ DeployResult<ApacheServer> inspect_apache_process(const ApacheProcess& process) 
 
   const ActingAs reader(account);
   server.launch.environment = script_variables(variables, start_scripts_text(server.install, server.role));
+  server.launch.kerberos_files = kerberos_files_of(server.launch, process.directory, account);
   read_stored_ids(server);
   return server;
 }

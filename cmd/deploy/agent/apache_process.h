@@ -1,5 +1,6 @@
 // Finds Apache's servers among the processes of this host, and reads how they were started.
 #pragma once
+#include <expected>
 #include <optional>
 #include <string>
 #include <vector>
@@ -7,6 +8,7 @@
 #include "cmd/deploy/model/apache_requests.h"
 #include "cmd/deploy/planning/apache_command.h"
 #include "cmd/deploy/system/subprocess.h"
+#include "core/zk/config/jvm_flags.h"
 
 namespace kz::deploy {
 
@@ -40,5 +42,10 @@ std::optional<std::string> read_apache_config(const ApacheInstall& install);
 
 // Returns the script in `home` that starts a server, or an empty string.
 std::string apache_start_script(Role role, const std::string& home);
+
+// The system properties of a kz server with these variables and this working directory. It reads files, so call it
+// with the permissions of the server's user.
+std::expected<zk::SystemProperties, std::string> server_system_properties(const Variables& variables,
+                                                                          const std::string& directory);
 
 }  // namespace kz::deploy

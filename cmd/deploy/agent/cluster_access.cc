@@ -4,6 +4,7 @@
 
 #include "cmd/deploy/agent/apache_access.h"
 #include "cmd/deploy/agent/certificates.h"
+#include "cmd/deploy/agent/kerberos_helper.h"
 #include "cmd/deploy/planning/apache_release.h"
 #include "cmd/deploy/planning/secure_settings.h"
 #include "cmd/deploy/planning/topology.h"
@@ -75,7 +76,9 @@ DeployResult<std::unique_ptr<cmd::AdminSession>> connect_to_kafka(const AgentSes
     return kafka_failure("connect to " + servers, cluster.error());
   }
   if (!cluster || cluster->nodes.empty()) {
-    return failure(fmt::format("no broker at {} provides metadata", servers), kafka->peer_problem().hint,
+    return failure(fmt::format("no broker at {} provides metadata", servers),
+                   is_waiting_for_kdc() ? "the Kerberos login is waiting; check that this host reaches the KDC and DNS"
+                                        : kafka->peer_problem().hint,
                    FailureKind::kUnavailable);
   }
   kafka->set_timeout(timeout_ms);

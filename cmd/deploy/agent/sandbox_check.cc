@@ -7,14 +7,18 @@
 #include <algorithm>
 #include <filesystem>
 #include <ranges>
+#include <set>
 #include <sstream>
 #include <string>
 #include <vector>
 
+#include "cmd/deploy/agent/apache_service.h"
 #include "cmd/deploy/agent/data_directory.h"
 #include "cmd/deploy/agent/systemd.h"
+#include "cmd/deploy/planning/apache_config.h"
 #include "cmd/deploy/planning/identity.h"
 #include "cmd/deploy/planning/render.h"
+#include "cmd/deploy/planning/topology.h"
 #include "cmd/deploy/system/files.h"
 #include "core/base/result.h"
 #include "core/text/escape.h"
@@ -45,12 +49,17 @@ std::string sandbox_directives(const std::string& unit_text) {
 
 // The script prints each path that it cannot use, after "r" if it needs to be read and after "w" if it needs to be
 // written.
-std::string probe_script(const Release& release) {
+std::string probe_script(const LocalServer& server, const Release& release) {
   std::string script;
   const auto reads = [&script](const std::string& path) {
     script += fmt::format("test -r {0} || printf 'r%s\\0' {0}\n", shell_quote(path));
   };
-  for (const std::string& path : mentioned_paths(release)) {
+  std::set<std::string> paths = mentioned_paths(release);
+  if (const ApacheInstall* install = apache_install(server.host, server.role)) {
+    for (const std::string& file : describe_apache_server(server.host, server.role, *install).launch.kerberos_files)
+      paths.insert(absolute_from(install->directory, file));
+  }
+  for (const std::string& path : paths) {
     if (path_exists(path)) reads(path);
   }
   for (const std::string& dir : release_data_dirs(release)) {
@@ -136,7 +145,8 @@ DeployResult<cmd::Findings> check_sandbox(const LocalServer& server, const Relea
     }
   }
   // RemoveIPC= would act on the user's other processes when this unit ends.
-  const auto output = run_in_unit(directives + "RemoveIPC=no\nUser=" + account->name + "\n", probe_script(release));
+  const auto output =
+      run_in_unit(directives + "RemoveIPC=no\nUser=" + account->name + "\n", probe_script(server, release));
   if (!output) {
     findings.push_back(
         {cmd::Level::kWarning, "", "cannot try the sandbox of the server's unit: " + output.error().message, ""});

@@ -19,7 +19,8 @@ struct ApacheLaunch {
   Settings overrides{};                              // a broker's --override arguments
   std::map<std::string, std::string> environment{};  // as it was before Apache's start scripts extended it
   std::string log_file{};                            // empty if the output goes only to the journal
+  std::vector<std::string> kerberos_files{};         // the keytabs and ticket caches of the JAAS file; may be relative
 };
-BOOST_DESCRIBE_STRUCT(ApacheLaunch, (), (version, jvm_options, overrides, environment, log_file))
+BOOST_DESCRIBE_STRUCT(ApacheLaunch, (), (version, jvm_options, overrides, environment, log_file, kerberos_files))
 
 }  // namespace kz::deploy

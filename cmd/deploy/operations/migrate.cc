@@ -204,6 +204,8 @@ DeployResult<cmd::Findings> take_over_files(Deployment& deployment, ClusterFacts
     paths.insert(own.current->directory);
     CopyApacheFiles request{.role = server.role, .paths = {paths.begin(), paths.end()}, .dry_run = dry_run};
     if (server.role == Role::kBroker) request.fixed_paths = dynamic_paths(host, facts);
+    for (const std::string& file : own.apache_launch.kerberos_files)
+      request.fixed_paths.push_back(absolute_from(install->directory, file));
     KZ_TRY(const ApachePaths used, deployment.call(server.host, request));
     for (const std::string& path : used.still_used) {
       findings.push_back({cmd::Level::kWarning, where, "the server still uses " + path,

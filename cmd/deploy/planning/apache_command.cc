@@ -26,6 +26,8 @@ constexpr std::pair<std::string_view, Role> kApacheMainClasses[] = {
 };
 // The JVM itself reads these.
 constexpr std::string_view kJavaOptionVariables[] = {"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS"};
+// The Kerberos library reads these.
+constexpr std::string_view kKerberosVariables[] = {"KRB5_CONFIG", "KRB5CCNAME"};
 // These system properties configure the JVM or log4j, and mean nothing to kz.
 constexpr std::string_view kJvmOnlyProperties[] = {
     "-Dcom.sun.management.", "-Djava.awt.",      "-Djava.rmi.",
@@ -39,8 +41,8 @@ bool is_script_input(std::string_view name) {
                                          "LC_ALL",        "LOG_DIR",    "PATH",      "SERVER_JVMFLAGS", "TZ",
                                          "ZK_SERVER_HEAP"};
   return std::ranges::count(kNames, name) > 0 || std::ranges::count(kJavaOptionVariables, name) > 0 ||
-         (name.starts_with("KAFKA_") && name.ends_with("_OPTS")) || name.starts_with("JMX") ||
-         name.starts_with("ZOO_") || name == "ZOOCFGDIR" || name == "ZOOPIDFILE";
+         std::ranges::count(kKerberosVariables, name) > 0 || (name.starts_with("KAFKA_") && name.ends_with("_OPTS")) ||
+         name.starts_with("JMX") || name.starts_with("ZOO_") || name == "ZOOCFGDIR" || name == "ZOOPIDFILE";
 }
 
 // Whether the script adds this option to the variable at each start. An agent that is loaded twice fails to bind its
@@ -194,7 +196,9 @@ std::optional<std::vector<std::string>> options_of_scripts(const Variables& vari
 Variables replacement_variables(const ApacheLaunch& launch) {
   Variables out;
   for (const auto& [name, value] : launch.environment) {
-    if (name == "TZ" || std::ranges::count(kJavaOptionVariables, name) > 0) out.emplace(name, value);
+    if (name == "TZ" || std::ranges::count(kJavaOptionVariables, name) > 0 ||
+        std::ranges::count(kKerberosVariables, name) > 0)
+      out.emplace(name, value);
   }
   std::vector<std::string> words;
   std::vector<std::string> with_spaces;

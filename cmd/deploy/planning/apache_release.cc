@@ -178,12 +178,13 @@ bool is_path_key(std::string_view key) {
   return std::ranges::any_of(kSuffixes, [key](std::string_view suffix) { return key.ends_with(suffix); });
 }
 
-// As in ${file:conf/secrets:key} or in the URL file:conf/keys.json.
+// As in ${file:conf/secrets:key}, in the URL file:conf/keys.json, or in the JAAS option keyTab="conf/kafka.keytab".
 bool embeds_relative_path(std::string_view value) {
-  for (const std::string_view scheme : {"file:", "directory:"}) {
+  for (const std::string_view scheme : {"file:", "directory:", "keyTab=", "ticketCache="}) {
     for (size_t at = 0; (at = value.find(scheme, at)) != std::string_view::npos;) {
       at += scheme.size();
-      if (!value.substr(at).starts_with('/')) return true;
+      const std::string_view path = value.substr(std::min(value.find_first_not_of("\"'", at), value.size()));
+      if (!path.starts_with('/')) return true;
     }
   }
   return false;
@@ -194,8 +195,14 @@ bool embeds_relative_path(std::string_view value) {
 bool make_paths_absolute(const std::string& directory, Settings& settings, ApacheLaunch& launch) {
   // These variables are passed on as they are.
   bool independent = std::ranges::none_of(launch.environment, [](const auto& variable) {
-    return variable.first.ends_with("_OPTIONS") && variable.second.contains("-D");
+    const auto& [name, value] = variable;
+    return name.starts_with("KRB5") ? !value.starts_with('/') && !value.contains(":/")
+                                    : name.ends_with("_OPTIONS") && value.contains("-D");
   });
+  for (std::string& file : launch.kerberos_files) {
+    independent = independent && file.starts_with('/');
+    file = absolute_from(directory, file);
+  }
   const auto absolute = [&](const std::string& paths) {
     return join(comma_list(paths), ",", [&](const std::string& path) {
       return path.starts_with('/') || path.contains(':') ? path : absolute_from(directory, path);
@@ -347,7 +354,10 @@ DeployResult<Release> release_in_adopted_cluster(const ClusterSpec& spec, const 
   }
   if (!rendered.unit.empty()) {
     rendered.files[kEnvironmentFileName] = environment_file_text(rendered.environment);
-    rendered.unit = unit_text(spec, located, rendered);
+    // The unit shows /home and /tmp only if one of the release's files mentions them.
+    Release mentioning = rendered;
+    mentioning.files["kerberos"] = join(launch.kerberos_files, "\n");
+    rendered.unit = unit_text(spec, located, mentioning);
   }
   return sealed(std::move(rendered));
 }

@@ -7,6 +7,7 @@
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -200,6 +201,15 @@ std::string own_executable() {
   const std::string link = fmt::format("/proc/{}/exe", ::getpid());
   const std::string path = read_link(link);
   return path_exists(path) ? path : link;
+}
+
+DeployResult<FileDescriptor> copy_own_executable() {
+  const FileDescriptor original(::open("/proc/self/exe", O_RDONLY | O_CLOEXEC));
+  FileDescriptor copy(::memfd_create("kz", MFD_CLOEXEC));
+  ssize_t sent = 1;
+  while (sent > 0) sent = ::sendfile(copy.get(), original.get(), nullptr, size_t{1} << 30);
+  if (sent < 0) return file_failure("copy", "the agent to memory", errno);
+  return copy;
 }
 
 // Source: proc_pid_stat(5).

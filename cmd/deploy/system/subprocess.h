@@ -84,6 +84,9 @@ DeployResult<std::string> run_checked(std::vector<std::string> argv);
 Environment current_environment();
 // Returns a path that executes this process's own binary.
 std::string own_executable();
+// Returns a copy of it in memory, which any user can execute as /proc/self/fd/N. The cached agent is private to the
+// operator's login.
+DeployResult<FileDescriptor> copy_own_executable();
 
 // Identifies one process for all time, unlike its id.
 struct ProcessIdentity {

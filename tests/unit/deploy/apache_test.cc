@@ -313,6 +313,24 @@ TEST_CASE("migrate: the JVM's options are not in the unit, which all users can r
   CHECK(release.files.at("environment").contains("\nJAVA_TOOL_OPTIONS=\"-Dc=hunter2\"\nKAFKA_OPTS=\"-Da=hunter2 "));
 }
 
+TEST_CASE("migrate: kz finds the Kerberos files of Apache's server") {
+  const auto release_with = [](const std::string& keytab, const Variables& variables, const ApacheWords& files) {
+    AdoptedCluster cluster("listener.name.a.gssapi.sasl.jaas.config=M required keyTab=\"" + keytab + "\";");
+    ApacheLaunch& launch = cluster.of({"h1", Role::kBroker}).apache_launch;
+    launch.environment = script_variables(variables, "");
+    launch.kerberos_files = files;
+    return cluster.targets(Implementation::kKz).at({"h1", Role::kBroker});
+  };
+  const Variables variables{{"KRB5CCNAME", "FILE:/run/tickets"}, {"KRB5_CONFIG", "/etc/k.conf"}};
+  const Release absolute = release_with("/keytab", variables, {"/home/app/keytab", "/tmp/krb5cc_7"});
+  CHECK(absolute.environment == variables);
+  CHECK(absolute.directory.ends_with("/broker"));
+  CHECK(absolute.unit.contains("\nProtectHome=read-only\nPrivateTmp=no\n"));
+  CHECK(release_with("keytab", {}, {}).directory == "/kafka");
+  CHECK(release_with("/keytab", {{"KRB5_CONFIG", "k.conf"}}, {}).directory == "/kafka");
+  CHECK(release_with("/keytab", {}, {"keytab"}).directory == "/kafka");
+}
+
 TEST_CASE("migrate: only --finish raises the protocol version, and then there is no way back") {
   AdoptedCluster cluster;
   cluster.run(Implementation::kKz);
