@@ -10,7 +10,7 @@ import signal
 import pytest
 
 import kzlib
-from kzlib.security import certs
+from kzlib.security import certs, kerberos
 from kzlib.zookeeper import zklib
 
 PATH = "/kz-bin:/usr/sbin:/usr/bin"
@@ -586,6 +586,108 @@ def test_quorum_sasl_keeps_out_a_server_with_a_wrong_password(box):
     outsider.wait_for("a failed login", lambda: re.search(r"(WARN|ERROR) .*(SASL|uthenticat)", outsider.log()))
     outsider.wait_for("the health check", lambda: "not part of a quorum" in outsider.health().stdout)
     assert [server.stop() for server in (*servers, outsider)] == [143] * 3
+
+
+@pytest.fixture(scope="module")
+def realm(tmp_path_factory):
+    with kerberos.Realm(tmp_path_factory.mktemp("realm")) as running:
+        yield running
+
+
+def mount_keytab(node, realm, principal, path, mode=0o600, owner=0):
+    """Also mounts /etc/krb5.conf. Returns the login module."""
+    node.write("/etc/krb5.conf", realm.conf.read_text())
+    kzlib.run("install", "-D", "-m", f"{mode:o}", "-o", owner, realm.keytab(principal), f"{node.root}{path}", check=0)
+    return realm.login(principal).replace(str(realm.keytab(principal)), path)
+
+
+def mount_jaas(node, path, login, *sections):
+    """Returns the option that names the file."""
+    node.write(path, "".join(f"{name} {{ {login} }};\n" for name in sections))
+    return f"-Djava.security.auth.login.config={path}"
+
+
+def test_kerberos_in_three_dialects(kz, box, realm, tmp_path):
+    """The keytabs belong to user 1000, to root's group, or only to root."""
+    clients = [kzlib.free_port() for _ in range(3)]
+    peers = [f"localhost:{kzlib.free_port()}:{kzlib.free_port()}" for _ in range(3)]
+    official = kerberos.ZOOKEEPER_PROVIDER + kerberos.QUORUM + "sessionRequireClientSASLAuth=true"
+    confluent = {
+        "ZOOKEEPER_AUTH_PROVIDER_SASL": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
+        "ZOOKEEPER_KERBEROS_REMOVE_HOST_FROM_PRINCIPAL": "true",
+        "ZOOKEEPER_KERBEROS_REMOVE_REALM_FROM_PRINCIPAL": "true",
+        "ZOOKEEPER_REQUIRE_CLIENT_AUTH_SCHEME": "sasl",
+        "ZOOKEEPER_JAAS_LOGIN_RENEW": 3600000,
+        "ZOOKEEPER_QUORUM_AUTH_KERBEROS_SERVICE_PRINCIPAL": "zookeeper/_HOST",
+        **{f"ZOOKEEPER_QUORUM_AUTH_{name}_SASL": "true" for name in ("ENABLE", "LEARNER_REQUIRE", "SERVER_REQUIRE")},
+    }
+    bitnami = {
+        "ZOO_ENABLE_AUTH": "yes",
+        "ZOO_ENABLE_QUORUM_AUTH": "yes",
+        "ZOO_CFG_QUORUM_AUTH_KERBEROS_SERVICEPRINCIPAL": "zookeeper/_HOST",
+    }
+    ensemble = []
+    for env, variable, keytab in (
+        (confluent, "KAFKA_OPTS", ["/etc/kafka/secrets/keytab", 0o600, 1000]),
+        ({"ZOO_CFG_EXTRA": official}, "SERVER_JVMFLAGS", ["/run/secrets/keytab"]),
+        (bitnami, "JVMFLAGS", ["/keys/keytab", 0o640]),
+    ):
+        node = box()
+        login = mount_keytab(node, realm, "zookeeper/localhost", *keytab)
+        env[variable] = mount_jaas(node, "/jaas.conf", login, "Server", "QuorumServer", "QuorumLearner")
+        env |= {"ZOO_MY_ID": len(ensemble) + 1, "ZOO_PORT": clients[len(ensemble)], "ZOO_SERVERS": ",".join(peers)}
+        env |= {"KZ_ROLE": "zookeeper", "ZOO_ADMINSERVER_ENABLED": "false"}
+        ensemble.append(node.start("kz container run", env, healthy=False, user=0))
+    env = {"CLIENT_JVMFLAGS": realm.jaas(tmp_path / "shell.conf", Client="alice")}
+    for node, port, name in zip(ensemble, clients, ["alice\n", "alice@KZ.TEST", "alice@KZ.TEST"]):
+        node.wait_for("a quorum", lambda: node.health().returncode == 0)
+        assert f"sasl: {name}" in kzlib.run(kz, "zk-cli", "-server", f"localhost:{port}", "whoami", env=env).stdout
+        assert "Ignoring" not in node.log()
+
+    connect, brokers = f"localhost:{clients[1]}", []
+    for prefix in "KAFKA_", "KAFKA_CFG_":
+        node, port = box(), kzlib.free_port()
+        login = mount_keytab(node, realm, "kafka/localhost", "/run/secrets/keytab")
+        env = {
+            "KZ_ROLE": "kafka",
+            "KAFKA_CREATE_TOPICS": f"{prefix}t:1:1",
+            f"{prefix}ZOOKEEPER_CONNECT": connect,
+            f"{prefix}ZOOKEEPER_SET_ACL": "true",
+            f"{prefix}ADVERTISED_LISTENERS": f"SASL_PLAINTEXT://localhost:{port}",
+            f"{prefix}INTER_BROKER_LISTENER_NAME": "SASL_PLAINTEXT",
+            f"{prefix}SASL_KERBEROS_SERVICE_NAME": "kafka",
+        }
+        if prefix == "KAFKA_":
+            (node.root / "etc/krb5.conf").rename(node.root / "krb5.conf")
+            jaas = mount_jaas(node, "/jaas.conf", login, "KafkaServer", "Client", "KafkaClient")
+            tools = env["KAFKA_OPTS"] = jaas + " -Djava.security.krb5.conf=/krb5.conf"
+        else:
+            mount_jaas(node, "/opt/bitnami/kafka/config/kafka_jaas.conf", login, "Client")
+            env["KAFKA_CFG_LISTENER_NAME_SASL_PLAINTEXT_GSSAPI_SASL_JAAS_CONFIG"] = login
+            env["KAFKA_ZOOKEEPER_PROTOCOL"] = "SASL"
+        brokers.append(node.start("kz container run", env, user=0))
+        node.wait_for("the topic", lambda: f"topic {prefix}t exists" in node.log())
+        assert "Ignoring" not in node.log() and "new keys in it need a restart" in node.log()
+        assert all(path.stat().st_mode & 0o007 == 0 for path in node.root.glob("etc/kafka/kz-keytab*"))
+    kerberos.kcat(realm, "alice", "-b", f"localhost:{port}", "-P", "-t", "KAFKA_t", input="x\n", check=0)
+    brokers[0].write("/client.properties", "security.protocol=SASL_PLAINTEXT\nsasl.kerberos.service.name=kafka\n")
+    for action in f"zk-ready {connect} 30", f"kafka-ready -z {connect} -s SASL_PLAINTEXT -c /client.properties 2 30":
+        brokers[0].run(f"cub {action}", {"KAFKA_OPTS": tools}, user=0, check=0)
+    assert [node.stop() for node in brokers + ensemble] == [143] * 5
+
+
+def test_root_copies_only_keytabs_and_only_where_it_reads_other_secrets(box, realm):
+    node = box()
+    node.write("/run/secrets/password", "hunter2")
+    (node.root / "run/secrets/password").chmod(0o600)
+    login = mount_keytab(node, realm, "zookeeper/localhost", "/keytab")
+    for path, error in ("/keytab", "for the servers' user, 1000"), ("/run/secrets/password", "it is not a keytab"):
+        env = {"KZ_ROLE": "zookeeper", "JVMFLAGS": mount_jaas(node, "/jaas", login.replace("/keytab", path), "Server")}
+        assert error in node.run("kz container configure", env, user=0, check=1).stdout
+    # The section of a tool
+    mount_jaas(node, "/jaas", mount_keytab(node, realm, "alice", "/run/secrets/keytab"), "Client")
+    node.run("kz container configure", env, user=0, check=0)
+    assert not list(node.root.glob("etc/kafka/kz-keytab*"))
 
 
 def test_everything_in_one(kz, box):

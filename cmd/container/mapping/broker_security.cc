@@ -202,7 +202,8 @@ void map_sasl_users(Mapper& mapper, ServerPlan& broker, const Endpoints& listene
                                                                            : "security.inter.broker.protocol"));
   for (const kafka::Endpoint& listener : listeners) {
     if (!uses_sasl(listener)) continue;
-    const bool logs_in = listener.listener == inter_broker;
+    const bool logs_in =
+        listener.listener == inter_broker && value_of(config, "sasl.mechanism.inter.broker.protocol") != sasl::kGssapi;
     if (logs_in && !own && !has_jaas_file) {
       own = clients[0];
       mapper.warn("KAFKA_INTER_BROKER_USER is not set, so the brokers log in to each other as {}", own->first);

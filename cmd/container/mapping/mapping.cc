@@ -8,6 +8,7 @@
 
 #include "cmd/cli/command_line.h"
 #include "cmd/container/mapping/broker_mapping.h"
+#include "cmd/container/mapping/keytabs.h"
 #include "cmd/container/mapping/mapper.h"
 #include "cmd/container/mapping/zookeeper_mapping.h"
 #include "cmd/process/log_level_list.h"
@@ -31,6 +32,7 @@ constexpr std::pair<const char*, const char*> kWithoutEffect[] = {
     {"CONFLUENT_* KAFKA_CONFLUENT_* KAFKA_REST_* KAFKA_SCHEMA_REGISTRY_URL", "Confluent's components are not included"},
     {"KAFKA_CUB_* START_TIMEOUT ZOOKEEPER_SASL_ENABLED KAFKA_ZOOKEEPER_SASL_ENABLED",
      "there is no separate check before the start"},
+    {"ZOOKEEPER_JAAS_LOGIN_RENEW", "kz gets a new Kerberos ticket when it needs one"},
     {"KAFKA_SKIP_KRAFT_STORAGE_INIT", "kz formats only directories that are not formatted"},
     {"ALLOW_PLAINTEXT_LISTENER KAFKA_ALLOW_PLAINTEXT_LISTENER ALLOW_ANONYMOUS_LOGIN", "kz needs no confirmation"},
     {"KAFKA_CONTROLLER_USER KAFKA_CONTROLLER_PASSWORD KAFKA_TLS_CONTROLLER_CLIENT_AUTH "
@@ -275,6 +277,8 @@ Plan map_container(Role role, std::span<const std::string> environment, const Ho
     }
     check_own_zookeeper_login(mapper);
   }
+  if (plan.broker) copy_root_keytabs(mapper, Role::kKafka, *plan.broker);
+  if (plan.zookeeper) copy_root_keytabs(mapper, Role::kZooKeeper, *plan.zookeeper);
   if (role == Role::kUi || role == Role::kAll) plan.console = map_console(mapper);
   for (std::optional<ServerPlan>* server : {&plan.broker, &plan.zookeeper, &plan.console}) {
     if (*server && levels) (*server)->launch[kLogLevels] = *levels;
