@@ -165,15 +165,13 @@ class ServerContext final : public MitContext {
   KerberosResult<std::string> advance(std::string_view token) override {
     KZ_TRY(const Krb5Session session, Krb5Session::open());
     client_.default_realm = session.default_realm();
-    const std::string keytab = session.keytab_name(login_);
+    // Given a principal, the library would use only the key with the ticket's version number. Java also accepts the
+    // right key under another number, as ktutil stores it. So the library gets this principal's keys, and may try them
+    // all.
+    KZ_TRY(const auto keytab, session.own_keys(login_));
     GssCredentials keys;
-    const auto acquired =
-        acquire_credentials("read the keytab " + keytab, login_.principal == "*" ? "" : login_.principal, GSS_C_ACCEPT,
-                            {{"keytab", keytab.c_str()}, {"rcache", replay_cache().c_str()}}, keys);
-    if (!acquired) {
-      KZ_RETURN_IF_ERROR(session.check_keytab(login_));  // has the better message
-      return std::unexpected(acquired.error());
-    }
+    KZ_RETURN_IF_ERROR(acquire_credentials("use the keys of " + login_.principal, "", GSS_C_ACCEPT,
+                                           {{"keytab", keytab->c_str()}, {"rcache", replay_cache().c_str()}}, keys));
     gss_buffer_desc in = gss_input(token);
     GssBuffer out;
     GssName client;

@@ -152,6 +152,36 @@ KerberosResult<> Krb5Session::check_keytab(const sasl::KerberosLogin& login) con
   return {};
 }
 
+KerberosResult<std::shared_ptr<const std::string>> Krb5Session::own_keys(const sasl::KerberosLogin& login) const {
+  struct Copy {
+    Krb5Session session;  // outlives the keytab
+    Krb5Keytab keytab;
+    std::string name{};
+  };
+  KZ_RETURN_IF_ERROR(check_keytab(login));
+  krb5_context context = context_.get();
+  const std::string name = keytab_name(login), action = "read the keytab " + name;
+  const std::shared_ptr<Copy> copy(new Copy{*this, Krb5Keytab(context)});
+  copy->name = fmt::format("MEMORY:kz-{}", static_cast<const void*>(copy.get()));
+  Krb5Keytab file(context);
+  Krb5Principal principal(context);
+  krb5_kt_cursor cursor{};
+  if (login.principal != "*")
+    KZ_RETURN_IF_ERROR(checked(action, krb5_parse_name(context, login.principal.c_str(), &principal.value)));
+  KZ_RETURN_IF_ERROR(checked(action, krb5_kt_resolve(context, copy->name.c_str(), &copy->keytab.value)));
+  KZ_RETURN_IF_ERROR(checked(action, krb5_kt_resolve(context, name.c_str(), &file.value)));
+  KZ_RETURN_IF_ERROR(checked(action, krb5_kt_start_seq_get(context, file.value, &cursor)));
+  krb5_error_code code = 0;
+  for (krb5_keytab_entry entry{}; code == 0 && krb5_kt_next_entry(context, file.value, &entry, &cursor) == 0;) {
+    if (principal.value == nullptr || krb5_principal_compare(context, entry.principal, principal.value) != 0)
+      code = krb5_kt_add_entry(context, copy->keytab.value, &entry);
+    krb5_free_keytab_entry_contents(context, &entry);
+  }
+  krb5_kt_end_seq_get(context, file.value, &cursor);
+  KZ_RETURN_IF_ERROR(checked(action, code));
+  return std::shared_ptr<const std::string>(copy, &copy->name);
+}
+
 KerberosResult<> Krb5Session::check_cache(const sasl::KerberosLogin& login) const {
   krb5_context context = context_.get();
   const char* const name = login.cache.empty() ? krb5_cc_default_name(context) : login.cache.c_str();

@@ -29,11 +29,12 @@ class Krb5Session {
   std::string default_realm() const;  // may be empty
   // The realm that krb5.conf assigns to the host, or else the default realm.
   std::string realm_of(const std::string& host) const;
-  // The library's name for the login's keytab.
-  std::string keytab_name(const sasl::KerberosLogin& login) const;
 
   // Checks that the keytab has a key for the login's principal.
   KerberosResult<> check_keytab(const sasl::KerberosLogin& login) const;
+  // Copies the keys of the login's principal, or all keys for "*", to a keytab in memory. The keytab exists while the
+  // result does, which is its name.
+  KerberosResult<std::shared_ptr<const std::string>> own_keys(const sasl::KerberosLogin& login) const;
   // Checks that the login's ticket cache belongs to its principal, and has a ticket that has not expired.
   KerberosResult<> check_cache(const sasl::KerberosLogin& login) const;
   // Replaces the content of `cache` with a ticket-granting ticket from the KDC. Returns how many seconds the KDC's
@@ -43,6 +44,8 @@ class Krb5Session {
 
  private:
   explicit Krb5Session(krb5_context context) : context_(context, krb5_free_context) {}
+  // The library's name for the login's keytab.
+  std::string keytab_name(const sasl::KerberosLogin& login) const;
   KerberosResult<> checked(std::string_view action, krb5_error_code code) const;
 
   std::shared_ptr<_krb5_context> context_;

@@ -230,6 +230,20 @@ def test_tokens_of_48_kb_work(servers, initiator):
         assert exchange(initiator("alice", "zookeeper/localhost"), large(zookeeper_sender(connection))) is None
 
 
+def test_the_right_key_under_another_version_number_works(kz, servers, initiator, tmp_path):
+    """ktutil stores the number that it is given, and Java does not insist on it."""
+    realm, name = servers.realm, "zookeeper/from-password"
+    realm.kadmin("addprinc", "-pw", "secret", "-kvno", 2, name)
+    realm.keytabs[name] = tmp_path / "keytab"
+    run("ktutil", input=f"addent -password -p {name} -k 1 -e aes256-cts\nsecret\nwkt {tmp_path}/keytab\n", check=0)
+    server = zklib.ZkServer(kz, tmp_path, env={"SERVER_JVMFLAGS": realm.jaas(tmp_path / "jaas", Server=name)}).start()
+    try:
+        with contextlib.closing(zkwire.ZkConnection(server.port)) as connection:
+            assert exchange(initiator("alice", name), zookeeper_sender(connection)) is None
+    finally:
+        server.kill()
+
+
 # Rejections
 
 
