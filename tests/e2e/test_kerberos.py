@@ -22,6 +22,8 @@ SASL_AUTHENTICATION_FAILED, AUTH_FAILED = 58, -115
 RULES = r"RULE:[1:$1@$0](a.*@KZ.TEST)s/@.*//,RULE:[1:$1](Bob)/L,RULE:[2:$1](kafka)"
 BROKER = (
     f"sasl.kerberos.principal.to.local.rules={RULES}\nauthorizer.class.name=kafka.security.authorizer.AclAuthorizer\n"
+    # Apache ignores this key, so it must not make everyone a super user here.
+    "listener.name.sasl_plaintext.gssapi.sasl.kerberos.principal.to.local.rules=RULE:[1:alice],DEFAULT\n"
     "super.users=User:kafka;User:alice\noffsets.topic.replication.factor=1\n"
 )
 

@@ -35,15 +35,10 @@ std::string unsupported_plugin_error(const BrokerConfigs& configs, const Endpoin
   return {};
 }
 
-// listener.name.LISTENER.MECHANISM.KEY overrides the listener-level and broker-level keys.
-std::optional<std::string> mechanism_setting(const BrokerConfigs& configs, const Endpoint& endpoint,
-                                             const char* mechanism, const char* key) {
-  auto own = configs.value("listener.name." + lower(endpoint.listener) + "." + lower(mechanism) + "." + key);
-  return own ? own : configs.listener_value(endpoint.listener, key);
-}
-
+// listener.name.LISTENER.oauthbearer.KEY overrides the listener-level and broker-level keys.
 std::optional<std::string> token_setting(const BrokerConfigs& configs, const Endpoint& endpoint, const char* key) {
-  return mechanism_setting(configs, endpoint, kOauthBearer, key);
+  auto own = configs.value("listener.name." + lower(endpoint.listener) + ".oauthbearer." + key);
+  return own ? own : configs.listener_value(endpoint.listener, key);
 }
 
 std::string missing_kerberos_module(const Endpoint& endpoint, const char* key) {
@@ -61,8 +56,8 @@ std::expected<ListenerSecurity::Kerberos, std::string> listener_kerberos(const B
   auto login = sasl::kerberos_login(module.options);
   if (!login) return std::unexpected("listener " + endpoint.listener + ": " + login.error());
   const char* const key = "sasl.kerberos.principal.to.local.rules";
-  auto rules = sasl::KerberosRules::parse(
-      comma_list(mechanism_setting(configs, endpoint, sasl::kGssapi, key).value_or("DEFAULT")));
+  auto rules =
+      sasl::KerberosRules::parse(comma_list(configs.listener_value(endpoint.listener, key).value_or("DEFAULT")));
   if (!rules) return std::unexpected(std::string(key) + ": " + rules.error());
   return ListenerSecurity::Kerberos{std::move(*login), std::move(*rules)};
 }
@@ -275,7 +270,7 @@ std::expected<PeerLogin, std::string> peer_login(const BrokerConfigs& configs, c
   if (out.mechanism == sasl::kGssapi) {
     if (out.login.module != sasl::kKerberosLoginModule)
       return std::unexpected(missing_kerberos_module(*endpoint, "sasl.mechanism.inter.broker.protocol"));
-    const auto service = mechanism_setting(configs, *endpoint, sasl::kGssapi, "sasl.kerberos.service.name");
+    const auto service = configs.listener_value(endpoint->listener, "sasl.kerberos.service.name");
     KZ_TRY(out.kerberos, sasl::kafka_kerberos_client(out.login.options, service.value_or("")));
     return out;
   }
