@@ -77,13 +77,15 @@ ZkClient::ZkClient(ZkClientConfig config, Connector& connector, Executor& execut
   KZ_ASSERT_MSG(where, "the connect string was checked by the caller");
   where_ = std::move(*where);
   if (config_.sasl && config_.sasl->kerberos) {
-    session_.set_gssapi([this] {
-      return config_.sasl->kerberos(where_.hosts[next_host_].host, executor_, [this](sasl::GssapiStep step) {
-        ZkSession::Output out;
-        session_.on_gssapi_step(std::move(step), executor_.now().mono, out);
-        run(std::move(out));
-      });
-    });
+    session_.set_gssapi(
+        [this] {
+          return config_.sasl->kerberos(where_.hosts[next_host_].host, executor_, [this](sasl::GssapiStep step) {
+            ZkSession::Output out;
+            session_.on_gssapi_step(std::move(step), executor_.now().mono, out);
+            run(std::move(out));
+          });
+        },
+        where_.hosts.size());
   } else if (config_.sasl) {
     session_.set_login(*config_.sasl, [this] { return fmt::format("{:016x}{:016x}", rng_(), rng_()); });
   }
@@ -265,6 +267,8 @@ void ZkClient::run(ZkSession::Output out) {
     executor_.cancel(std::exchange(timer_, 0));
     restart_pause_ = pause_after_connection();
   }
+  // The next session must not depend on the one server that rejects us.
+  if (happened == SessionEvent::kAuthFailed) next_host_ = (next_host_ + 1) % where_.hosts.size();
   if (happened == SessionEvent::kConnected) {
     tried_ = 0;
     attempt_deadline_ = TimePoint::max();

@@ -26,12 +26,19 @@ void ZkSession::begin(SessionId id, std::string password, int32_t timeout_ms) {
   ping_outstanding_ = false;
   gssapi_.reset();
   gssapi_since_.reset();
+  gssapi_failures_ = 0;
+  used_ = id != 0;
   watches_.clear();
 }
 
 void ZkSession::set_login(zk::SaslLogin login, std::function<std::string()> nonce) {
   login_ = std::move(login);
   nonce_ = std::move(nonce);
+}
+
+void ZkSession::set_gssapi(std::function<std::unique_ptr<sasl::GssapiExchange>()> factory, size_t hosts) {
+  gssapi_factory_ = std::move(factory);
+  hosts_ = hosts;
 }
 
 void ZkSession::frame(int32_t xid, zk::OpCode type, Bytes body, TimePoint now, Output& out) {
@@ -205,12 +212,13 @@ void ZkSession::on_gssapi_step(sasl::GssapiStep step, TimePoint now, Output& out
   }
   out.gssapi_error = std::move(step.why);
   out.why = "the Kerberos login failed";
-  if (!resumed_) return end(zk::KeeperCode::kAuthFailed, SessionEvent::kAuthFailed, out);
+  if (!used_ && ++gssapi_failures_ >= hosts_) return end(zk::KeeperCode::kAuthFailed, SessionEvent::kAuthFailed, out);
   out.happened = SessionEvent::kBroken;
 }
 
 void ZkSession::established(TimePoint now, Output& out) {
   phase_ = Phase::kConnected;
+  resumed_ = std::exchange(used_, true) && resumed_;
   out.happened = SessionEvent::kConnected;
   for (Auth& auth : auths_) {
     send_auth(auth, now, out);

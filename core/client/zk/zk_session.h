@@ -59,11 +59,10 @@ class ZkSession {
 
   // Makes every connection start with a SASL exchange (DIGEST-MD5). `nonce` returns new random text for each exchange.
   void set_login(zk::SaslLogin login, std::function<std::string()> nonce);
-  // Makes every connection start with a GSSAPI exchange instead. Its results go to on_gssapi_step(). If it fails
-  // while a session is resumed, perhaps because the KDC is down, the owner reconnects for up to the session timeout.
-  void set_gssapi(std::function<std::unique_ptr<sasl::GssapiExchange>()> factory) {
-    gssapi_factory_ = std::move(factory);
-  }
+  // Makes every connection start with a GSSAPI exchange instead. Its results go to on_gssapi_step(). A failure may be
+  // due to one server or to the KDC. So a new session fails only after `hosts` attempts, and one in use after its
+  // timeout.
+  void set_gssapi(std::function<std::unique_ptr<sasl::GssapiExchange>()> factory, size_t hosts);
   void on_gssapi_step(sasl::GssapiStep step, TimePoint now, Output& out);
   // Starts a new session (ID 0) or resumes an existing one. Clears the watches and keeps the auth info.
   void begin(SessionId id, std::string password, int32_t timeout_ms);
@@ -88,6 +87,7 @@ class ZkSession {
   void request_close(TimePoint now, Output& out);
 
   bool connected() const { return phase_ == Phase::kConnected; }
+  bool logging_in() const { return phase_ == Phase::kSasl; }
   bool over() const { return phase_ == Phase::kOver; }
   bool resumed() const { return resumed_; }
   bool read_only() const { return connected() && read_only_; }  // the server serves reads only
@@ -140,6 +140,7 @@ class ZkSession {
   int32_t negotiated_ms_ = 0;
   Zxid last_zxid_ = 0;
   bool resumed_ = false;
+  bool used_ = false;  // the owner has had this session, so it may have ephemeral nodes
   int32_t next_xid_ = 1;
   TimePoint last_sent_;
   TimePoint last_received_;
@@ -155,7 +156,8 @@ class ZkSession {
   std::function<std::unique_ptr<sasl::GssapiExchange>()> gssapi_factory_;
   std::unique_ptr<sasl::GssapiExchange> gssapi_;  // set during the GSSAPI exchange
   bool gssapi_busy_ = false;                      // a step is in progress
-  std::optional<TimePoint> gssapi_since_;         // the first of the consecutive attempts that have not succeeded
+  size_t hosts_ = 1, gssapi_failures_ = 0;
+  std::optional<TimePoint> gssapi_since_;  // the first of the consecutive attempts that have not succeeded
   ZkWatches watches_;
 };
 

@@ -53,14 +53,15 @@ struct SaslExchange {
 
 }  // namespace
 
-TEST_CASE("without a Kerberos ticket, a new session fails at once, and an existing one after its timeout") {
+TEST_CASE(
+    "without a Kerberos ticket, a new session fails after trying each server, and an existing one after its timeout") {
   struct Idle final : sasl::GssapiExchange {
     void step(std::string_view) override {}
     void on_rejected() override {}
   };
   using Event = ZkSession::SessionEvent;
   ZkSession session(true);
-  session.set_gssapi([] { return std::make_unique<Idle>(); });
+  session.set_gssapi([] { return std::make_unique<Idle>(); }, 2);
   const auto attempt = [&](int64_t at_ms, const sasl::Step& result) {
     const TimePoint now = TimePoint() + ms(at_ms);
     ZkSession::Output out;
@@ -75,10 +76,13 @@ TEST_CASE("without a Kerberos ticket, a new session fails at once, and an existi
   };
   const sasl::Step no_kdc = sasl::Step::failed("no KDC");
   session.begin(0, {}, 6000);
+  CHECK(attempt(0, no_kdc) == Event::kBroken);
   CHECK(attempt(0, no_kdc) == Event::kAuthFailed);
 
   session.begin(0, {}, 6000);
+  CHECK(attempt(0, no_kdc) == Event::kBroken);
   CHECK(attempt(0, sasl::Step::done()) == Event::kConnected);
+  CHECK_FALSE(session.resumed());
   CHECK(attempt(10'000, no_kdc) == Event::kBroken);
   CHECK(attempt(15'000, sasl::Step::done()) == Event::kConnected);
   CHECK(attempt(20'000, no_kdc) == Event::kBroken);
