@@ -61,7 +61,7 @@ std::expected<GssapiStep, std::string> GssapiClient::advance(GssContext& context
     return std::unexpected("GSSAPI: the server requires a SASL security layer, which kz does not support");
   KZ_TRY(std::string choice, context.wrap(std::string(kLayerMessage) + context.client().principal));
   chosen_ = true;
-  return GssapiStep{Step::next(std::move(choice))};
+  return GssapiStep{Step::next(std::move(choice)), {}, true};
 }
 
 }  // namespace kz::sasl

@@ -29,6 +29,7 @@ struct KerberosPeer {
 
 struct GssapiStep : Step {
   KerberosPeer peer{};  // set on a server with kDone
+  bool last = false;    // on a client: the server is authenticated, and has only to confirm this token
 };
 
 // One security context of the GSS-API (RFC 2743). The calls may block. Errors are one line with the cause and a remedy.

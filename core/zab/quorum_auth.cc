@@ -100,12 +100,15 @@ QuorumAuth::Step QuorumAuth::on_token(int32_t status, std::string token) {
   }
   if (server_) return on_mechanism_step(server_->step(token));
   if (client_) return on_mechanism_step(client_->step(token));
+  // Without a detour, because a server with a higher id closes the connection right after this packet.
+  if (sent_last_) return on_mechanism_step(zk::SaslStep::done());
   waiting_ = true;
   return {.for_gssapi = std::move(token)};
 }
 
 QuorumAuth::Step QuorumAuth::on_gssapi_step(sasl::GssapiStep step) {
   waiting_ = false;
+  sent_last_ = step.last;
   if (is_server_ && step.kind == zk::SaslStep::Kind::kDone) {
     if (std::string why = why_not_a_member(step.peer, hosts_); !why.empty())
       step = {zk::SaslStep::failed(std::move(why))};

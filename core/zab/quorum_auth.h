@@ -45,8 +45,9 @@ class QuorumAuth {
 
   bool is_server_ = false;
   std::vector<std::string> hosts_;
-  bool waiting_ = false;  // for on_gssapi_step()
-  int32_t status_ = 0;    // of the peer's last packet
+  bool waiting_ = false;    // for on_gssapi_step()
+  bool sent_last_ = false;  // see GssapiStep::last
+  int32_t status_ = 0;      // of the peer's last packet
   std::optional<zk::DigestMd5Server> server_;
   std::optional<zk::DigestMd5Client> client_;
   bool required_ = false;

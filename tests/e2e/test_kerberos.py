@@ -308,7 +308,10 @@ def test_a_client_that_wants_encryption_is_rejected(servers, initiator):
 def test_only_the_principals_of_members_join_the_quorum(kz, servers, tmp_path, learner, reason):
     hosts = dict.fromkeys([1, 2, 3], "localhost")
     with Ensemble(kz, tmp_path / "e", dict.fromkeys(hosts, "kz"), extra=kerberos.QUORUM, hosts=hosts) as ensemble:
-        ensemble.start(1, 2).wait_serving()
+        ensemble.start(2)
+        wait_for("server 2", lambda: kzlib.can_connect(ensemble[2].port))
+        ensemble.start(1).wait_serving()
+        assert "Cannot authenticate" not in ensemble[1].process.output()
         with pytest.MonkeyPatch.context() as patch:
             flags = servers.realm.jaas(tmp_path / "jaas", QuorumServer="zookeeper/localhost", QuorumLearner=learner)
             patch.setenv("SERVER_JVMFLAGS", flags)
