@@ -199,12 +199,12 @@ class ClientContext final : public MitContext {
     KZ_TRY(const Krb5Session session, Krb5Session::open());
     ServiceTickets& tickets = *tickets_;
     const sasl::KerberosLogin& login = tickets.login_;
-    if (tickets.usable_) {
+    const bool distrusted = tickets.distrusted_.exchange(false);
+    if (tickets.usable_ && !distrusted) {
       auto first = begin(tickets.cache_);
       // Any other error may be due to an expired ticket. A second attempt would wait for the same KDC again.
       if (first || first.error().code == KRB5_KDC_UNREACH) return first;
     }
-    tickets.usable_ = false;
     const sasl::KerberosService& service = tickets.service_;
     const std::string host = service_host(service, tickets.host_);
     tickets.server_principal_ =
@@ -214,7 +214,10 @@ class ClientContext final : public MitContext {
       if (cached) return begin(login.cache);
       if (!login.use_keytab) return std::unexpected(cached.error());
     }
-    KZ_TRY(tickets.kdc_ahead_seconds_, session.log_in(login, tickets.cache_));
+    const auto ahead = session.log_in(login, tickets.cache_);
+    // A failure leaves the cache as it was, and the server may accept those tickets again.
+    if (!ahead) return distrusted && tickets.usable_ ? begin(tickets.cache_) : std::unexpected(ahead.error());
+    tickets.kdc_ahead_seconds_ = *ahead;
     tickets.usable_ = true;
     return begin(tickets.cache_);
   }

@@ -19,9 +19,10 @@ class ServiceTickets {
   ServiceTickets(const ServiceTickets&) = delete;
   ServiceTickets& operator=(const ServiceTickets&) = delete;
 
-  // These two are thread-safe. After distrust(), the next login gets new tickets with the keytab, if there is one.
+  // These two are thread-safe. After distrust(), the next login tries to get new tickets with the keytab, if there is
+  // one.
   std::string describe() const;
-  void distrust() { usable_ = false; }
+  void distrust() { distrusted_ = true; }
   // Fails if the clock differed too much from the KDC's when the keytab was last used.
   std::expected<void, std::string> check_clock() const;
 
@@ -30,8 +31,9 @@ class ServiceTickets {
   const sasl::KerberosLogin login_;
   const sasl::KerberosService service_;
   const std::string host_;
-  const std::string cache_;           // the name of a cache in memory
-  std::atomic<bool> usable_ = false;  // whether that cache has tickets
+  const std::string cache_;  // the name of a cache in memory
+  std::atomic<bool> distrusted_ = false;
+  bool usable_ = false;  // whether that cache has tickets
   std::string server_principal_;
   int64_t kdc_ahead_seconds_ = 0;
 };

@@ -27,6 +27,11 @@ void JobQueue::cancel(JobId id) {
   lock.unlock();  // before the job's captures are destroyed
 }
 
+bool JobQueue::idle() {
+  const MutexLock lock(mutex_);
+  return threads_ == 0;
+}
+
 // A thread may end while jobs are queued: each of those has the key of a running job, whose thread takes it.
 void JobQueue::work() {
   MutexLock lock(mutex_);

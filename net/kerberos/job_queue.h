@@ -21,6 +21,7 @@ class JobQueue {
   JobId submit(const void* key, std::move_only_function<void()> run);
   // Drops the job unless it has started.
   void cancel(JobId id);
+  bool idle();
 
  private:
   struct Job {

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <cstdio>
+#include <cstdlib>
 #include <tuple>
 #include <utility>
 
@@ -18,19 +20,31 @@
 namespace kz::net {
 namespace {
 
-constexpr size_t kKdcThreadsMax = 16;
+// Each server takes at most one. A login with a valid ticket must find a free one while the others wait for the KDC.
+constexpr size_t kKdcThreadsMax = 256;
 constexpr size_t kLocalThreadsMax = 2;
 constexpr size_t kQueuedStepsMax = 4096;
 constexpr size_t kTicketCachesMax = 1024;
-constexpr Duration kReportSlowKdcAfter = ms(2000);
+constexpr Duration kReportSlowStepAfter = ms(2000);
 
 // These are never destroyed, because their threads may outlive main().
+JobQueue* new_job_queue(size_t threads_max) {
+  auto* const jobs = new JobQueue(threads_max, kQueuedStepsMax);
+  // The library's destructors would abort the process if a worker is still inside it.
+  const auto skip_destructors = [](int status, void* queue) {
+    if (static_cast<JobQueue*>(queue)->idle()) return;
+    std::fflush(nullptr);
+    ::_exit(status);
+  };
+  ::on_exit(skip_destructors, jobs);
+  return jobs;
+}
 JobQueue& kdc_jobs() {
-  static auto* const jobs = new JobQueue(kKdcThreadsMax, kQueuedStepsMax);
+  static auto* const jobs = new_job_queue(kKdcThreadsMax);
   return *jobs;
 }
 JobQueue& local_jobs() {
-  static auto* const jobs = new JobQueue(kLocalThreadsMax, kQueuedStepsMax);
+  static auto* const jobs = new_job_queue(kLocalThreadsMax);
   return *jobs;
 }
 
@@ -79,10 +93,11 @@ class WorkerExchange final : public sasl::GssapiExchange {
       deliver(shared, shared->mechanism->step(token));
     });
     if (job_ == 0) return deliver(shared_, {sasl::Step::failed("too many Kerberos logins are in progress")});
-    if (!needs_ticket) return;
-    slow_timer_ = executor_.after(kReportSlowKdcAfter, [this] {
+    slow_timer_ = executor_.after(kReportSlowStepAfter, [this, needs_ticket] {
       static const log::Logger kLog("kz.Kerberos");
       slow_timer_ = 0;
+      if (!needs_ticket)
+        return kLog.warn("A Kerberos login is waiting; check the disk that has the keytab and krb5.conf, and the load");
       kLog.warn("Still waiting for a Kerberos ticket for {}; check that the KDC in krb5.conf and DNS are reachable",
                 tickets_->describe());
     });

@@ -472,3 +472,14 @@ def test_a_hung_kdc_stalls_only_the_logins_that_need_a_ticket(kz, tmp_path):
             assert waiting.wait_for_exit() == 0
             realm.stop()
             assert "Cannot contact any KDC" in servers.tool("topics", "--list", check=1).stderr
+
+            # A rejection does not make a broker forget a ticket that it cannot replace.
+            keytab = realm.keytab("zookeeper/localhost")
+            servers.broker.process.kill(signal.SIGSTOP)
+            servers.zk.kill()
+            servers.zk.start()
+            keytab.rename(tmp_path / "away")
+            servers.broker.process.kill(signal.SIGCONT)
+            logged(servers.broker.process, "the server rejected the Kerberos login")
+            (tmp_path / "away").rename(keytab)
+            wait_for("the session", lambda: servers.broker.process.output().count("Reconnected to ZooKeeper") > 1)
