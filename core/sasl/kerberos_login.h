@@ -29,6 +29,7 @@ struct KerberosService {
   std::string host{};           // if not empty, replaces the server's host
   std::string realm{};          // empty: the realm that krb5.conf assigns to the host
   bool canonical_host = false;  // use the host's name from a reverse DNS lookup
+  bool keep_address = false;    // otherwise, an IP address is replaced with that name
   friend auto operator<=>(const KerberosService&, const KerberosService&) = default;
 };
 

@@ -206,7 +206,7 @@ class ClientContext final : public MitContext {
       if (first || first.error().code == KRB5_KDC_UNREACH) return first;
     }
     const sasl::KerberosService& service = tickets.service_;
-    const std::string host = service_host(service, tickets.host_);
+    const std::string host = service_host(service, tickets.host_, session.canonicalizes_host_names());
     tickets.server_principal_ =
         fmt::format("{}/{}@{}", service.name, host, service.realm.empty() ? session.realm_of(host) : service.realm);
     if (login.use_cache) {

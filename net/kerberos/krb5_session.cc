@@ -1,6 +1,7 @@
 #include "net/kerberos/krb5_session.h"
 
 #include <fmt/format.h>
+#include <profile.h>
 
 #include <algorithm>
 #include <cstdlib>
@@ -118,6 +119,15 @@ KerberosResult<> Krb5Session::checked(std::string_view action, krb5_error_code c
 std::string Krb5Session::default_realm() const {
   Krb5Object<char*, krb5_free_default_realm> realm(context_.get());
   return krb5_get_default_realm(context_.get(), &realm.value) == 0 ? realm.value : "";
+}
+
+bool Krb5Session::canonicalizes_host_names() const {
+  profile_t profile = nullptr;
+  int value = 1;  // as in Java, also for "fallback"
+  if (krb5_get_profile(context_.get(), &profile) != 0) return true;
+  profile_get_boolean(profile, "libdefaults", "dns_canonicalize_hostname", nullptr, value, &value);
+  profile_release(profile);
+  return value != 0;
 }
 
 std::string Krb5Session::realm_of(const std::string& host) const {

@@ -26,7 +26,8 @@ class Krb5Session {
  public:
   static KerberosResult<Krb5Session> open();
 
-  std::string default_realm() const;  // may be empty
+  std::string default_realm() const;      // may be empty
+  bool canonicalizes_host_names() const;  // dns_canonicalize_hostname
   // The realm that krb5.conf assigns to the host, or else the default realm.
   std::string realm_of(const std::string& host) const;
 

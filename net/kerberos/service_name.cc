@@ -19,13 +19,14 @@ std::string canonical_host_name(const std::string& host) {
   return std::ranges::count(confirmed, address.ip(), &Address::ip) > 0 ? name : host;
 }
 
-std::string service_host(const sasl::KerberosService& service, const std::string& server) {
+std::string service_host(const sasl::KerberosService& service, const std::string& server, bool complete_short_name) {
   std::string host = lower(service.host.empty() ? server : service.host);
   if (host.ends_with('.')) host.pop_back();
-  std::string canonical = lower(canonical_host_name(host));
   const bool is_address = service.host.empty() && !parse_numeric(host, 0).empty();
-  // A short name is always completed.
-  return service.canonical_host || is_address || canonical.starts_with(host + ".") ? canonical : host;
+  if (service.canonical_host || (is_address && !service.keep_address)) return lower(canonical_host_name(host));
+  if (!complete_short_name || is_address) return host;
+  std::string canonical = lower(canonical_host_name(host));
+  return canonical.starts_with(host + ".") ? canonical : host;
 }
 
 }  // namespace kz::net

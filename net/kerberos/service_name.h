@@ -11,7 +11,8 @@ namespace kz::net {
 // The name from a reverse lookup of the host's address, if that name resolves to the address. Otherwise `host`.
 std::string canonical_host_name(const std::string& host);
 
-// `server` is the name or address that the client connects to. The result is in lower case.
-std::string service_host(const sasl::KerberosService& service, const std::string& server);
+// `server` is the name or address that the client connects to. With `complete_short_name`, a name is replaced with a
+// canonical name that starts with it. The result is in lower case.
+std::string service_host(const sasl::KerberosService& service, const std::string& server, bool complete_short_name);
 
 }  // namespace kz::net

@@ -12,10 +12,12 @@ from kzlib import run, wait_for
 from kzlib.kafka import kafkawire
 from kzlib.kafka.cluster import Cluster, described
 from kzlib.security import kerberos
+from kzlib.system import hosts
 from kzlib.tools.console import Console
 from kzlib.zookeeper import zklib, zkwire
 from kzlib.zookeeper.ensemble import Ensemble
 
+MEMBERS = dict.fromkeys([1, 2, 3], "localhost")
 NO_LAYER = b"\1\0\0\0"
 SASL_AUTHENTICATION_FAILED, AUTH_FAILED = 58, -115
 # "nobody" and principals with another first part than kafka have no user.
@@ -246,6 +248,30 @@ def test_the_right_key_under_another_version_number_works(kz, servers, initiator
         server.kill()
 
 
+@pytest.mark.skipif(not hosts.possible(), reason="requires root for a private /etc/hosts")
+@pytest.mark.parametrize(
+    "address, canonicalize, host",
+    [("K1", "true", "k1.kz.test"), ("k1", "false", "k1"), ("alias", "true", "alias"), ("127.0.0.1", "false", "k1.kz.test")],
+)
+def test_the_brokers_principal_has_the_host_that_java_would_use(servers, tmp_path, address, canonicalize, host):
+    (tmp_path / "hosts").write_text("127.0.0.1 k1.kz.test k1 alias\n")
+    conf = tmp_path / "krb5.conf"
+    conf.write_text(servers.realm.conf.read_text().replace("hostname = false", f"hostname = {canonicalize}"))
+    failed = run(
+        "unshare", "-m", "sh", "-c", f'mount --bind {tmp_path}/hosts /etc/hosts && exec "$@"', "sh",
+        servers.kz, "topics", "--list", "-b", f"{address}:{servers.broker.port}", "--command-config", servers.alice,
+        env={"KAFKA_OPTS": f"-Djava.security.krb5.conf={conf}"}, check=1,
+    )  # fmt: skip
+    assert f"cannot get a ticket for kafka/{host}@KZ.TEST" in failed.stderr
+
+
+def test_a_quorum_uses_the_addresses_in_its_configuration_as_they_are(kz, servers, tmp_path, monkeypatch):
+    name = "zookeeper/127.0.0.1"
+    monkeypatch.setenv("SERVER_JVMFLAGS", servers.realm.jaas(tmp_path / "jaas", QuorumServer=name, QuorumLearner=name))
+    with Ensemble(kz, tmp_path / "e", {1: "kz", 2: "kz"}, extra=kerberos.QUORUM) as ensemble:
+        ensemble.start().wait_serving()
+
+
 # Rejections
 
 
@@ -306,8 +332,7 @@ def test_a_client_that_wants_encryption_is_rejected(servers, initiator):
     "learner, reason", [("alice", "has no host"), ("zookeeper/elsewhere", "is in no server.N line")]
 )
 def test_only_the_principals_of_members_join_the_quorum(kz, servers, tmp_path, learner, reason):
-    hosts = dict.fromkeys([1, 2, 3], "localhost")
-    with Ensemble(kz, tmp_path / "e", dict.fromkeys(hosts, "kz"), extra=kerberos.QUORUM, hosts=hosts) as ensemble:
+    with Ensemble(kz, tmp_path / "e", dict.fromkeys(MEMBERS, "kz"), extra=kerberos.QUORUM, hosts=MEMBERS) as ensemble:
         ensemble.start(2)
         wait_for("server 2", lambda: kzlib.can_connect(ensemble[2].port))
         ensemble.start(1).wait_serving()
@@ -375,9 +400,8 @@ def test_doctor_explains_a_brokers_login(servers, tmp_path):
 
 
 def test_doctor_explains_the_quorums_login(kz, servers, tmp_path):
-    hosts = dict.fromkeys([1, 2, 3], "localhost")
     settings = kerberos.QUORUM.replace("zookeeper/_HOST", "zkquorum/_HOST")
-    ensemble = Ensemble(kz, tmp_path / "e", dict.fromkeys(hosts, "kz"), extra=settings, hosts=hosts)
+    ensemble = Ensemble(kz, tmp_path / "e", dict.fromkeys(MEMBERS, "kz"), extra=settings, hosts=MEMBERS)
     found = " ".join(run(kz, "doctor", ensemble[1].config).stdout.split())
     assert "Server zkquorum/localhost@KZ.TEST not found in Kerberos database" in found
 

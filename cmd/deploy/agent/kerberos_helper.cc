@@ -28,7 +28,7 @@
 
 namespace kz::sasl {
 BOOST_DESCRIBE_STRUCT(KerberosLogin, (), (principal, use_keytab, keytab, use_cache, cache))
-BOOST_DESCRIBE_STRUCT(KerberosService, (), (name, host, realm, canonical_host))
+BOOST_DESCRIBE_STRUCT(KerberosService, (), (name, host, realm, canonical_host, keep_address))
 BOOST_DESCRIBE_STRUCT(KerberosClient, (), (login, service))
 }  // namespace kz::sasl
 

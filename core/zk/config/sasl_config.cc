@@ -133,6 +133,7 @@ std::string apply_jaas(ZooConfig& c, std::string_view text, SystemProperties pro
     auto service = sasl::zookeeper_service("quorum.auth.kerberos.servicePrincipal", c.quorum_kerberos_service);
     if (!service) return std::move(service.error());
     service->canonical_host = service->host.empty() && c.kerberos_canonical_hosts;
+    service->keep_address = true;
     c.quorum_kerberos_learner->service = std::move(*service);
   }
   return {};
