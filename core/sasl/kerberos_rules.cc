@@ -113,7 +113,7 @@ std::optional<std::string> KerberosRules::apply(const Rule& rule, const std::vec
 }
 
 std::expected<std::string, std::string> KerberosRules::short_name(std::string_view principal,
-                                                                  std::string_view default_realm) const {
+                                                                  std::string_view default_realm, bool may_keep) const {
   const auto name = KerberosName::parse(principal);
   if (!name || name->realm.empty())
     return std::unexpected(fmt::format("the principal {} does not have the form NAME[/HOST]@REALM", principal));
@@ -122,6 +122,7 @@ std::expected<std::string, std::string> KerberosRules::short_name(std::string_vi
   for (const Rule& rule : rules_) {
     auto user = apply(rule, parts, default_realm);
     if (!user) continue;
+    if (may_keep && user == principal) return std::move(*user);
     if (!user->empty() && user->find_first_of("/@") == std::string::npos) return std::move(*user);
     return std::unexpected(
         fmt::format("a rule maps the principal {} to '{}', which is not a simple name", principal, *user));

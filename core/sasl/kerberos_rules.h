@@ -24,8 +24,10 @@ class KerberosRules {
  public:
   // Each item holds rules that are separated by white space. The error is one line that quotes the invalid rule.
   static std::expected<KerberosRules, std::string> parse(const std::vector<std::string>& items);
-  // Returns the user name, which is not empty and has no / or @. The error says why there is none.
-  std::expected<std::string, std::string> short_name(std::string_view principal, std::string_view default_realm) const;
+  // Returns the user name, which is not empty and has no / or @. With `may_keep`, it may also be the whole principal.
+  // The error says why there is none.
+  std::expected<std::string, std::string> short_name(std::string_view principal, std::string_view default_realm,
+                                                     bool may_keep = false) const;
 
  private:
   struct Rule {

@@ -140,8 +140,9 @@ std::string apply_jaas(ZooConfig& c, std::string_view text, SystemProperties pro
 }
 
 std::expected<std::string, std::string> kerberos_acl_id(const ZooConfig& c, const sasl::KerberosPeer& peer) {
-  auto id = c.kerberos_rules.short_name(peer.principal, peer.default_realm);
+  auto id = c.kerberos_rules.short_name(peer.principal, peer.default_realm, true);
   if (!id) return std::unexpected(id.error() + "; see zookeeper.security.auth_to_local");
+  if (*id == peer.principal) return id;
   const sasl::KerberosName name = *sasl::KerberosName::parse(peer.principal);
   if (!c.kerberos_remove_host && !name.host.empty()) *id += "/" + name.host;
   if (!c.kerberos_remove_realm) *id += "@" + name.realm;

@@ -23,7 +23,8 @@ std::string resolve_auth(ZooConfig& config);
 std::string apply_jaas(ZooConfig& config, std::string_view text, SystemProperties properties = {});
 
 // The id of a Kerberos client in the sasl scheme. Source: SaslServerCallbackHandler @ 3.9.5. If no rule maps the
-// principal, Apache uses the authorization id, which the client chooses. Here that is an error.
+// principal, Apache uses the authorization id, which the client chooses. Here that is an error. A rule that yields
+// the whole principal keeps it, which is also the result of that rule with Apache and an honest client.
 std::expected<std::string, std::string> kerberos_acl_id(const ZooConfig& config, const sasl::KerberosPeer& peer);
 
 }  // namespace kz::zk
