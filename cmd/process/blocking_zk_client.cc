@@ -46,6 +46,8 @@ void BlockingZkClient::check_stall(uint64_t earlier_wait, TimePoint since) {
     since = TimePoint::max();
     if (client_->connected()) {
       callbacks_.on_hint("waiting for a response from ZooKeeper at " + connect_ + "; check the server's log and load");
+    } else if (client_->logging_in()) {
+      callbacks_.on_hint("waiting for the SASL login to ZooKeeper at " + client_->server());
     } else if (!hinted_) {
       callbacks_.on_hint("waiting for a ZooKeeper session: " + connect_ +
                          (accepted_

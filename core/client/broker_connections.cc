@@ -85,6 +85,7 @@ ConnectionState BrokerConnections::state(BrokerId id) const {
   if (!knows(id)) return {};
   const Node& n = *find(id);
   ConnectionState out{n.address, n.state > State::kConnecting, false, n.last_loss, n.last_loss_stage};
+  out.logging_in = n.state == State::kLoggingIn;
   out.responded = std::ranges::any_of(
       nodes_, [&](const auto& other) { return other.second->responded && other.second->address == n.address; });
   if (n.state != State::kConnecting || now() - n.last_attempt < kHangingAfter) return out;

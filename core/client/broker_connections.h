@@ -88,7 +88,8 @@ struct ConnectionState {
   // Why the node cannot be used now, and in which stage. A connection attempt that hangs is a kTimeout.
   std::optional<Error> failure{};
   ConnectionLoss::Stage stage = ConnectionLoss::Stage::kConnecting;
-  bool resolving = false;  // the attempt hangs in the lookup of a name that has not failed before
+  bool logging_in = false;  // the node is a Kafka broker, and SASL is in progress
+  bool resolving = false;   // the attempt hangs in the lookup of a name that has not failed before
 };
 
 class BrokerConnections final : private ConnectionHandler {

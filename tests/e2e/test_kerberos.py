@@ -487,6 +487,7 @@ def test_a_hung_kdc_stalls_only_the_logins_that_need_a_ticket(kz, tmp_path):
                     tmp_path / "waiting.log",
                 )
                 logged(waiting, "Still waiting for a Kerberos ticket for kafka/localhost")
+                assert "does not respond" not in waiting.output()
                 servers.zk.kill()
                 servers.zk.start()
                 for broker in servers.cluster.brokers:

@@ -41,7 +41,7 @@ PeerWatch::PeerWatch(client::KafkaClient& client, Connector& connector, PeerProb
     const auto& connections = client_.connections();
     for (size_t i = 0; i < client_.config().bootstrap.size() && !connections.any_ready(); ++i) {
       const client::ConnectionState state = connections.state(-1 - static_cast<BrokerId>(i));
-      if (state.open) return probe(state.address);
+      if (state.open && !state.logging_in) return probe(state.address);
     }
   });
   if (wait_policy().reports) check_stalls();

@@ -147,6 +147,7 @@ class ZkClient final : private ConnectionHandler {
   void close(Duration give_up_after = ms(3000));
 
   bool connected() const { return session_.connected(); }
+  bool logging_in() const { return session_.logging_in(); }
   bool over() const { return session_.over(); }
   bool read_only() const { return session_.read_only(); }
   bool resumed() const { return session_.resumed(); }
