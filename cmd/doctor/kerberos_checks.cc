@@ -1,25 +1,31 @@
 #include "cmd/doctor/kerberos_checks.h"
 
 #include <algorithm>
+#include <future>
 
+#include "cmd/cli/command.h"
+#include "cmd/process/wait_policy.h"
 #include "core/broker/security/listener_security.h"
 #include "net/kerberos/kerberos.h"
 
 namespace kz::cmd {
 namespace {
 
-// Logs in with `client` to the server with the keys of `server`. An empty host or service name stands for the one in
-// the server's principal. Returns whether the login works.
+// Logs in with `client` to the server with the keys of `server`. An empty service name, or an empty or wildcard host,
+// stands for the one in the server's principal. Returns whether the login works.
 bool check_kerberos_login(const sasl::KerberosLogin& client, sasl::KerberosService service, std::string host,
                           const sasl::KerberosLogin& server, const std::string& where, Findings& out) {
   const auto own = sasl::KerberosName::parse(server.principal);
   if (!own || own->host.empty()) return true;  // such as "*"
   if (service.name.empty()) service.name = own->service;
-  if (host.empty()) {
+  if (host.empty() || host == "0.0.0.0" || host == "::") {
     service.host = own->host;
     service.realm = own->realm;
   }
-  const auto tried = net::try_kerberos_login(client, service, host, server);
+  auto trying = std::async(std::launch::async, [&] { return net::try_kerberos_login(client, service, host, server); });
+  if (trying.wait_for(kReportStallAfter) != std::future_status::ready)
+    hint("waiting for the KDC in krb5.conf to respond");
+  const auto tried = trying.get();
   if (tried) return true;
   const size_t remedy = std::min(tried.error().rfind("; "), tried.error().size());
   out.push_back({Level::kProblem, where, tried.error().substr(0, remedy),

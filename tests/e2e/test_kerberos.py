@@ -367,7 +367,7 @@ def test_a_tool_names_the_mistake(servers, tmp_path, more, message):
     assert message in servers.tool("topics", "--list", file=file, check=1).stderr
 
 
-def doctor(servers, directory, principal, more="", launcher=()):
+def doctor(servers, directory, principal, more=""):
     """Returns what `kz doctor` says about a broker with this principal."""
     file = directory / "server.properties"
     file.write_text(
@@ -375,7 +375,7 @@ def doctor(servers, directory, principal, more="", launcher=()):
         f"{kerberos.broker_settings(kzlib.free_port())}offsets.topic.replication.factor=1\n"
         f"listener.name.sasl_plaintext.gssapi.sasl.jaas.config={servers.realm.login(principal)}\n{more}"
     )
-    return " ".join(run(*launcher, servers.kz, "doctor", file).stdout.split())
+    return " ".join(run(servers.kz, "doctor", file).stdout.split())
 
 
 def test_doctor_explains_a_brokers_login(servers, tmp_path):
@@ -384,9 +384,6 @@ def test_doctor_explains_a_brokers_login(servers, tmp_path):
 
     found = doctor(servers, tmp_path, "kafka/localhost", "sasl.kerberos.service.name=other\n")
     assert "Server other/localhost@KZ.TEST not found in Kerberos database" in found and "service name" in found
-
-    found = doctor(servers, tmp_path, "kafka/localhost", launcher=["faketime", "-f", "+20m"])
-    assert "seconds ahead of the KDC's" in found and "NTP" in found
 
     realm.keytab("stale/localhost")
     realm.rotate("stale/localhost", tmp_path / "exported-later.keytab")
@@ -397,6 +394,15 @@ def test_doctor_explains_a_brokers_login(servers, tmp_path):
 
     authorizer = "authorizer.class.name=kafka.security.authorizer.AclAuthorizer\nsuper.users=User:alice\n"
     assert "add User:kafka to super.users" in doctor(servers, tmp_path, "kafka/localhost", authorizer)
+
+
+def test_doctor_finds_clock_skew(kz, tmp_path):
+    """The KDC's clock is the wrong one here, because faketime cannot change that of a static binary."""
+    with kerberos.Realm(tmp_path / "realm", kdc_clock="+20m") as realm:
+        server = zklib.ZkServer(kz, tmp_path)
+        env = {"SERVER_JVMFLAGS": realm.jaas(tmp_path / "jaas", Server="zookeeper/localhost")}
+        found = " ".join(run(kz, "doctor", server.config, env=env, check=1).stdout.split())
+    assert "seconds behind the KDC's" in found and "NTP" in found
 
 
 def test_doctor_explains_the_quorums_login(kz, servers, tmp_path):
@@ -413,6 +419,8 @@ def test_doctor_explains_the_quorums_login(kz, servers, tmp_path):
         ("(Mechanism level: Server not found in Kerberos database (7) - LOOKING_UP_SERVER)", "no principal"),
         ("javax.security.auth.login.LoginException: Unable to obtain password from user", "unreadable"),
         ("(Mechanism level: Specified version of key is not available (44))", "different key versions"),
+        ("Authentication failed: no rule maps the principal nobody@KZ.TEST to a user", "add a rule"),
+        ("(Mechanism level: Failed to find any Kerberos tgt)", "kinit"),
     ],
 )
 def test_doctor_explains_javas_messages(kz, line, cause):

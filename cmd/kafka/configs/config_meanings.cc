@@ -314,6 +314,7 @@ constexpr ZooKeyMeaning kZooMeanings[] = {
      "Whether the ACL id of a Kerberos client omits the realm of its principal."},
     {"kerberos.canonicalizeHostNames", "false",
      "Whether the servers' principals contain the canonical names of the hosts in the server.N lines."},
+    {"jaasLoginRenew", "", "Appears in some guides but has no effect."},
     {"security.auth_to_local", "DEFAULT", "Rules that map a Kerberos principal to the first part of its ACL id."},
     {"quorum.auth.enableSasl", "false", "Whether servers authenticate each other with SASL."},
     {"quorum.auth.serverRequireSasl", "false", "Whether this server rejects other servers that do not authenticate."},

@@ -214,6 +214,7 @@ const KeyRow kTable[] = {
     {"kerberos.removeHostFromPrincipal", kBool, kHonored, &Z::kerberos_remove_host},
     {"kerberos.removeRealmFromPrincipal", kBool, kHonored, &Z::kerberos_remove_realm},
     {"kerberos.canonicalizeHostNames", kBool, kEnsemble, &Z::kerberos_canonical_hosts},
+    {"jaasLoginRenew", kText, kJava, {}, 0, 0, "text"},
     {"security.auth_to_local", kText, kHonored, &Z::auth_to_local, 0, 0, "rules, separated by spaces"},
     {"quorum.auth.enableSasl", kBool, kEnsemble, &Z::quorum_sasl_enabled},
     {"quorum.auth.serverRequireSasl", kBool, kEnsemble, &Z::quorum_sasl_required_of_learners},

@@ -29,9 +29,9 @@ class Realm:
 
     host: where the KDC listens.
     lifetime: the maximum lifetime of tickets.
-    clock_skew: the tolerance of servers in seconds."""
+    kdc_clock: an offset for the KDC's clock, such as "+20m"."""
 
-    def __init__(self, directory, host="127.0.0.1", lifetime="1h", clock_skew=300):
+    def __init__(self, directory, host="127.0.0.1", lifetime="1h", kdc_clock=None):
         self.dir = pathlib.Path(directory)
         self.dir.mkdir(parents=True, exist_ok=True)
         self.host, self.port = host, kzlib.free_port()
@@ -40,7 +40,7 @@ class Realm:
         self.conf.write_text(
             f"[libdefaults]\ndefault_realm = {NAME}\ndns_lookup_kdc = false\ndns_lookup_realm = false\n"
             f'dns_canonicalize_hostname = false\nqualify_shortname = ""\nudp_preference_limit = 1\n'
-            f"clockskew = {clock_skew}\n[realms]\n{NAME} = {{\nkdc = {host}:{self.port}\n}}\n"
+            f"[realms]\n{NAME} = {{\nkdc = {host}:{self.port}\n}}\n"
         )
         profile = self.dir / "kdc.conf"
         profile.write_text(
@@ -52,6 +52,9 @@ class Realm:
         self.env = {"KRB5_CONFIG": str(self.conf), "KRB5CCNAME": f"FILE:{self.dir}/no-tickets"}
         self.admin_env = {**self.env, "KRB5_KDC_PROFILE": str(profile)}
         kzlib.run(admin_program("kdb5_util"), "create", "-s", "-P", "master", env=self.admin_env, check=0)
+        if kdc_clock:
+            library = kzlib.run("faketime", "-f", "+0", "printenv", "LD_PRELOAD", check=0).stdout.strip()
+            self.admin_env |= {"LD_PRELOAD": library, "FAKETIME": kdc_clock}
         self.keytabs = {}
         self.start()
 
