@@ -46,6 +46,7 @@ pkg_check_modules(protobuf REQUIRED IMPORTED_TARGET protobuf>=3.21)
 find_file(KZ_PROTOBUF_PARSER_HEADER google/protobuf/compiler/parser.h HINTS ${protobuf_INCLUDEDIR} REQUIRED)
 pkg_check_modules(re2 REQUIRED IMPORTED_TARGET re2)
 set_property(TARGET PkgConfig::re2 PROPERTY INTERFACE_COMPILE_OPTIONS "")  # some releases of re2.pc set -std=c++11
+pkg_check_modules(yaml REQUIRED IMPORTED_TARGET yaml-0.1)
 pkg_check_modules(zstd REQUIRED IMPORTED_TARGET libzstd)
 
 if(KZ_STATIC)

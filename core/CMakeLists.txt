@@ -1,6 +1,8 @@
 # One library per layer, lowest first. tests/style/test_layering.py checks the same order on the #include lines.
 kz_library(kz_base FOLDERS base text)
 kz_library(kz_bytes FOLDERS bytes LINKS kz_base PkgConfig::libdeflate)
+kz_library(kz_jmx FOLDERS jmx LINKS kz_base)
+target_link_libraries(kz_jmx PRIVATE PkgConfig::re2 PkgConfig::yaml)
 kz_library(kz_tls FOLDERS tls LINKS kz_bytes OpenSSL::Crypto)
 kz_library(kz_sasl FOLDERS sasl LINKS kz_bytes OpenSSL::Crypto)
 kz_library(kz_kafka FOLDERS kafka LINKS kz_bytes PkgConfig::lz4 PkgConfig::zstd ${KZ_SNAPPY} ZLIB::ZLIB)

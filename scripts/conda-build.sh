@@ -6,7 +6,7 @@ command -v micromamba > /dev/null || { echo "micromamba is not installed. It is 
 env=$PWD/build/conda/env
 [ -d "$env" ] || micromamba create --yes --quiet --prefix "$env" --override-channels --channel conda-forge \
   gxx_linux-64 nodejs cmake ninja pkg-config libboost-devel openssl zlib snappy 'spdlog>=1.15' cli11 tomlplusplus libdeflate libedit libprotobuf lz4-c re2 zstd \
-  krb5
+  krb5 yaml
 # -O0 overrides the -O2 in conda's CXXFLAGS, which would double the time of this check.
 micromamba run --prefix "$env" cmake -S . -B build/conda/build -G Ninja -DCMAKE_PREFIX_PATH="$env" -DCMAKE_BUILD_TYPE=Debug \
   -DCMAKE_CXX_FLAGS_DEBUG=-O0 -DCMAKE_UNITY_BUILD=ON

@@ -6,7 +6,7 @@
 set -eu
 
 libraries="libboost1.81-dev libboost-json1.81-dev libspdlog-dev libfmt-dev libcli11-dev libtomlplusplus-dev zlib1g-dev liblz4-dev
-libzstd-dev libsnappy-dev libdeflate-dev libssl-dev libedit-dev libre2-dev libprotobuf-dev libprotoc-dev libkrb5-dev"
+libzstd-dev libsnappy-dev libdeflate-dev libssl-dev libedit-dev libre2-dev libprotobuf-dev libprotoc-dev libkrb5-dev libyaml-dev"
 build="clang-19 lld-19 g++ nodejs npm cmake ninja-build ccache pkg-config $libraries"
 release="$build python3 python3-pip python3-venv rpm dpkg-dev file make libkeyutils-dev"
 test="$build doctest-dev python3 python3-pytest python3-pytest-xdist python3-kafka python3-kazoo python3-pure-sasl

@@ -25,6 +25,7 @@ if(KZ_SANITIZE STREQUAL thread)  # these cases take minutes and have only one th
   set(arguments_storage "--source-file-exclude=*failed_operations*,*power_loss*,*losses*,*zk_snapshot*")
 endif()
 kz_unit(base kz_bytes)
+kz_unit(jmx kz_jmx)
 kz_unit(tls kz_tls)
 kz_unit(sasl kz_sasl)
 kz_unit(kafka kz_kafka)

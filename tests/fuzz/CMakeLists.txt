@@ -11,6 +11,7 @@ set(arguments_cluster_toml_fuzz --mutations 2000)
 set(arguments_deploy_response_fuzz --mutations 1000)  # each input plans a cluster
 set(arguments_command_line_fuzz --mutations 2000)
 set(arguments_kerberos_fuzz --mutations 5000)  # each input compiles patterns
+set(arguments_jmx_rules_fuzz --mutations 1000)  # each input compiles its patterns
 set(arguments_log4j_fuzz --mutations 2000)
 set(arguments_schema_codec_fuzz --mutations 5000)  # each input compiles three schemas
 

@@ -25,6 +25,7 @@ LAYERS = {
     "core/base": [],
     "core/text": ["core/base"],
     "core/bytes": ["core/text"],
+    "core/jmx": ["core/text"],
     "core/tls": ["core/bytes"],
     "core/sasl": ["core/bytes"],
     "core/kafka": ["core/bytes"],
@@ -32,7 +33,7 @@ LAYERS = {
     "core/ports": ["core/kafka"],
     "core/log_state": ["core/ports"],
     "core/config": ["core/ports"],
-    "core/zk": ["core/tls", "core/sasl"],
+    "core/zk": ["core/tls", "core/sasl", "core/jmx"],
     "core/election": ["core/zk"],
     "core/zab": ["core/election"],
     "core/client": ["core/ports", "core/zk"],
@@ -65,7 +66,12 @@ HEAVY_HEADERS = {
     "CLI/": "cmd/cli/",
     "toml++/": ("cmd/cli/", "cmd/deploy/spec_file.cc"),
     "google/protobuf/": "core/schema/protobuf",
-    "re2/": ("core/admin/browse/record_filter.cc", "core/broker/group/consumer/regex_resolver.cc"),
+    "re2/": (
+        "core/admin/browse/record_filter.cc",
+        "core/broker/group/consumer/regex_resolver.cc",
+        "core/jmx/pattern.cc",
+    ),
+    "yaml.h": "core/jmx/yaml.cc",
 }
 BANNED_IN_CORE = {
     "thread", "filesystem", "fstream", "iostream", "random", "unistd.h", "fcntl.h", "sys/socket.h", "netinet/in.h",
