@@ -1,5 +1,5 @@
 kz_library(kz_process FOLDERS process environment LINKS kz_net kz_storage kz_client ${KZ_SPDLOG_AND_TOML})
-kz_library(kz_server FOLDERS server LINKS kz_process kz_broker)
+kz_library(kz_server FOLDERS server LINKS kz_process kz_broker kz_jmx)
 if(KZ_UI)
   add_subdirectory(ui/web)
 else()

@@ -116,7 +116,8 @@ std::string process_variable(const char* name) {
   return value != nullptr ? value : "";
 }
 
-std::expected<SystemProperties, std::string> load_system_properties(Launcher launcher, const VariableLookup& variable) {
+std::expected<std::vector<std::string>, std::string> load_jvm_options(Launcher launcher,
+                                                                      const VariableLookup& variable) {
   std::vector<const char*> names = script_variables(launcher);
   names.insert(names.begin(), {kJvmVariables[0], kJvmVariables[1]});
   names.push_back(kJvmVariables[2]);
@@ -126,6 +127,11 @@ std::expected<SystemProperties, std::string> load_system_properties(Launcher lau
     KZ_TRY(auto more, options_in(name, variable(name), of_jvm ? OptionSyntax::kQuoted : OptionSyntax::kShellWords));
     std::ranges::move(more, std::back_inserter(options));
   }
+  return options;
+}
+
+std::expected<SystemProperties, std::string> load_system_properties(Launcher launcher, const VariableLookup& variable) {
+  KZ_TRY(const std::vector<std::string> options, load_jvm_options(launcher, variable));
   SystemProperties properties = zk::jvm_properties(options);
   properties.merge(standard_properties());
   KZ_RETURN_IF_ERROR(resolve_jaas_file(properties));

@@ -7,6 +7,7 @@
 #include <expected>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "core/zk/config/jvm_flags.h"
 
@@ -29,6 +30,10 @@ inline constexpr const char* kJaasFileProperty = "java.security.auth.login.confi
 // The value of an environment variable; empty if it is not set.
 using VariableLookup = std::function<std::string(const char* name)>;
 std::string process_variable(const char* name);
+
+// Returns all JVM options, in the order in which the JVM sees them. The error is one line: a file cannot be read.
+std::expected<std::vector<std::string>, std::string> load_jvm_options(Launcher launcher,
+                                                                      const VariableLookup& variable);
 
 // Also applies the TLS and Kerberos properties (javax.net.ssl.trustStore, ...) and the allowed OAuth URLs to the whole
 // process. The error is one line: a file cannot be read, or an option restricts the JVM in a way that kz cannot honor.

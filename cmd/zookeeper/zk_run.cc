@@ -10,6 +10,7 @@
 #include "cmd/process/process_title.h"
 #include "cmd/process/service_notifier.h"
 #include "cmd/process/shutdown_deadline.h"
+#include "cmd/server/common/jmx_exporter.h"
 #include "cmd/server/common/zookeeper_environment.h"
 #include "cmd/server/zookeeper/quorum_zookeeper.h"
 #include "cmd/server/zookeeper/zookeeper.h"
@@ -18,6 +19,7 @@
 #include "core/text/properties.h"
 #include "core/text/trailing_comment.h"
 #include "core/zk/config/sasl_config.h"
+#include "core/zk/monitoring/monitor.h"
 #include "core/zk/pipeline/audit.h"
 #include "net/reactor.h"
 #include "storage/fs.h"
@@ -32,7 +34,7 @@ constexpr Duration kReadyWithoutQuorumAfter = ms(5'000);
 // Starts `Server`, waits for a stop signal, and shuts it down. Returns the exit status.
 template <class Server>
 int serve(net::Reactor& reactor, server::ZooKeeperOptions options, const log::Logger& logger, Daemon* daemon,
-          ServiceNotifier& notifier) {
+          ServiceNotifier& notifier, server::JmxExporter* exporter) {
   std::atomic<int> exit_status = 0;
   options.on_fatal = [&exit_status](const server::StartFailure& why) {
     exit_status = why.exit_status;
@@ -66,6 +68,13 @@ int serve(net::Reactor& reactor, server::ZooKeeperOptions options, const log::Lo
     std::fprintf(stderr, "%s\n", server.error().text().c_str());
     return server.error().exit_status;
   }
+  if (exporter != nullptr) {
+    exporter->set_source([&](const jmx::Sink& sink) {
+      std::optional<zk::MBeanSnapshot> snapshot;
+      reactor.run_sync([&] { snapshot.emplace((*server)->info({.connections = true}, "dirs")); });
+      snapshot->write(sink);
+    });
+  }
   if (!kEnsemble) {
     logger.info("Serving clients on port {}", (*server)->port());
     report_serving();
@@ -74,6 +83,7 @@ int serve(net::Reactor& reactor, server::ZooKeeperOptions options, const log::Lo
   notifier.stopping(kShutdownTimeout);
   const ShutdownDeadline deadline(kShutdownTimeout, "The next start replays the transaction log");
   audit("serverStop", "invoked");
+  if (exporter != nullptr) exporter->set_source({});
   (*server)->stop();
   server->reset();
   reactor.stop();
@@ -188,7 +198,8 @@ std::expected<zk::ZooConfig, ZkConfigFailure> load_zoo_config(const std::string&
   return std::move(*config);
 }
 
-int run_zookeeper(const std::string& config_file, zk::ZooConfig config, ServerLog log, Daemon* daemon) {
+int run_zookeeper(const std::string& config_file, zk::ZooConfig config, Launcher launcher, VariableLookup variable,
+                  ServerLog log, Daemon* daemon) {
   if (!drop_root_in_image({config.data_dir, config.data_log_dir})) return 1;
   add_to_title(kZooKeeperTitle);
   hold_stop_signals();
@@ -207,6 +218,13 @@ int run_zookeeper(const std::string& config_file, zk::ZooConfig config, ServerLo
     logger.warn("Cannot write {}: {}; writing audit entries to this log instead", log.audit_file, std::strerror(errno));
   }
   logger.info("Starting server (kz " KZ_VERSION "), dataDir {}, tickTime {} ms", config.data_dir, config.tick_time_ms);
+  const auto exporter = server::JmxExporter::start({launcher, zk::example_mbeans, std::move(variable)});
+  if (!exporter) {
+    logger.error("{}", exporter.error());
+    stop_logging();
+    std::fprintf(stderr, "%s\n", exporter.error().c_str());
+    return 1;
+  }
 
   ServiceNotifier notifier;  // outlives the reactor, whose timer uses it
   net::Reactor reactor("kz-zk");
@@ -216,8 +234,10 @@ int run_zookeeper(const std::string& config_file, zk::ZooConfig config, ServerLo
   options.config_file = config_file;
   options.config = std::move(config);
   options.config.outstanding_bytes_max = server::request_memory_limit(storage::posix_fs());
-  return ensemble ? serve<server::QuorumZooKeeperServer>(reactor, std::move(options), logger, daemon, notifier)
-                  : serve<server::ZooKeeperServer>(reactor, std::move(options), logger, daemon, notifier);
+  return ensemble
+             ? serve<server::QuorumZooKeeperServer>(reactor, std::move(options), logger, daemon, notifier,
+                                                    exporter->get())
+             : serve<server::ZooKeeperServer>(reactor, std::move(options), logger, daemon, notifier, exporter->get());
 }
 
 Daemon::State wait_for_start(Daemon& daemon) {

@@ -5,6 +5,7 @@
 #include <expected>
 #include <string>
 
+#include "cmd/environment/system_properties.h"
 #include "cmd/process/daemon.h"
 #include "cmd/process/logging.h"
 #include "core/zk/config/config.h"
@@ -30,8 +31,9 @@ std::expected<zk::ZooConfig, ZkConfigFailure> load_zoo_config(const std::string&
 std::string commented_directories(const std::string& file, std::string_view text);
 
 // Serves until a stop signal arrives and returns the exit status. Reports startup progress to `daemon`, which is null
-// in the foreground.
-int run_zookeeper(const std::string& config_file, zk::ZooConfig config, ServerLog log, Daemon* daemon = nullptr);
+// in the foreground. `launcher` and `variable` give the JVM options, which may name the JMX exporter.
+int run_zookeeper(const std::string& config_file, zk::ZooConfig config, Launcher launcher, VariableLookup variable,
+                  ServerLog log, Daemon* daemon = nullptr);
 
 // In the launcher: waits up to 30 seconds for the server to load its data and start serving. Waits only one second for
 // a quorum, because the other servers may be started later. (zkServer.sh just sleeps for a second and checks that the

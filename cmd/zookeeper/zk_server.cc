@@ -50,6 +50,12 @@ ServerLog script_logging(const ZkScriptEnv& env) {
   return log;
 }
 
+int run_script_server(const ZkScriptEnv& env, zk::ZooConfig config, Daemon* daemon) {
+  const auto variable = [&env](const char* name) { return env.variable(name); };
+  return run_zookeeper(env.config_file, std::move(config), Launcher::kZooKeeperServer, variable, script_logging(env),
+                       daemon);
+}
+
 // The script sleeps for a second after kill. kz waits for the process to exit, for at most this long.
 constexpr int kStopWaitMs = 30000;
 
@@ -184,7 +190,7 @@ int start(const Script& script) {
     return 1;
   }
   if (daemon->is_daemon()) {
-    return run_zookeeper(script.env.config_file, std::move(*config), script_logging(script.env), &*daemon);
+    return run_script_server(script.env, std::move(*config), &*daemon);
   }
   if (const Status written = write_pid_file(script.pid_file, daemon->pid()); !written) {
     out("FAILED TO WRITE PID\n");
@@ -209,7 +215,7 @@ int start_foreground(const Script& script) {
   }
   if (!drop_root_in_image({config->data_dir, config->data_log_dir})) return 1;
   create_pid_and_log_directories(script);
-  return run_zookeeper(script.env.config_file, std::move(*config), script_logging(script.env));
+  return run_script_server(script.env, std::move(*config), nullptr);
 }
 
 int stop(const Script& script) {

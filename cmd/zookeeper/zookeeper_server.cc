@@ -57,14 +57,17 @@ int start_script(const Invocation& invocation, const Parsed&) {
   ServerLog log;
   const bool as_script = background || !invocation.by_own_name();
   load_kafka_log4j(invocation.called_path, as_script ? kafka_log_dir(invocation) : "", LoggingServer::kZooKeeper, log);
-  if (!background) return run_zookeeper(args[0], std::move(*config), std::move(log));
+  const auto run = [&](Daemon* daemon) {
+    return run_zookeeper(args[0], std::move(*config), Launcher::kKafkaServer, process_variable, std::move(log), daemon);
+  };
+  if (!background) return run(nullptr);
   const std::string out = out_file(invocation);
   auto daemon = Daemon::fork_off(out);
   if (!daemon) {
     std::fprintf(stderr, "%s: %s\n", out.c_str(), std::strerror(static_cast<int>(daemon.error().detail)));
     return 1;
   }
-  if (daemon->is_daemon()) return run_zookeeper(args[0], std::move(*config), std::move(log), &*daemon);
+  if (daemon->is_daemon()) return run(&*daemon);
   // Apache's script does not wait. kz waits, so that it can report a failed start.
   if (wait_for_start(*daemon) != Daemon::State::kExited) return 0;
   std::fprintf(stderr, "The ZooKeeper server did not start: %s\n", daemon->last_line().c_str());
@@ -123,7 +126,9 @@ const Command kZooKeeperServerStartCommand{
     .description =
         "Runs a ZooKeeper server in the foreground and logs to standard output until it receives SIGTERM or SIGINT. "
         "With -daemon, the server runs in the background. -Dzookeeper.* settings are read from KAFKA_OPTS, EXTRA_ARGS "
-        "and JAVA_TOOL_OPTIONS.",
+        "and JAVA_TOOL_OPTIONS. With -javaagent:jmx_prometheus_javaagent.jar=[HOST:]PORT:FILE in one of them, the "
+        "server "
+        "serves that port with the rules in that file, as the JMX exporter does.",
     .options = kStartOptions,
     .grammar = Grammar::kRaw,
     .run = start_script,

@@ -53,7 +53,8 @@ void QuorumMonitor::state_changed(ServerState state, ServerId leader, Now now) {
     unavailable_ = true;
     return;
   }
-  metrics_.add(zk::Basic::kElectionTime, elapsed_ms(looking_since_, now));
+  info_.election_ms = elapsed_ms(looking_since_, now);
+  metrics_.add(zk::Basic::kElectionTime, info_.election_ms);
   role_since_ = now.mono;
   info_.proposals = {};
   set_phase("discovery");

@@ -249,4 +249,8 @@ void QuorumZooKeeperServer::stop() {
 
 uint16_t QuorumZooKeeperServer::port() const { return impl_->port(); }
 
+zk::ServerInfo QuorumZooKeeperServer::info(zk::InfoNeeds needs, std::string_view word) {
+  return impl_->info_of(needs, word);
+}
+
 }  // namespace kz::server

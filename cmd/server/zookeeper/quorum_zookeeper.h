@@ -23,6 +23,7 @@ class QuorumZooKeeperServer {
   QuorumZooKeeperServer& operator=(const QuorumZooKeeperServer&) = delete;
   void stop();
   uint16_t port() const;
+  zk::ServerInfo info(zk::InfoNeeds needs, std::string_view word);  // see ZooKeeperServer::info
 
  private:
   class Impl;

@@ -38,6 +38,7 @@ class QuorumZooKeeperServer::Impl final : public net::ZkConnectionHandler,
   void shut_down();
   net::Reactor& reactor() { return reactor_; }
   uint16_t port() const { return port_; }
+  zk::ServerInfo info_of(zk::InfoNeeds needs, std::string_view word);
 
   // ---- ZkConnectionHandler: clients ----
   void on_accept(ConnId conn, const std::string& ip, uint16_t port) override;
@@ -184,7 +185,6 @@ class QuorumZooKeeperServer::Impl final : public net::ZkConnectionHandler,
   void rearm_peer();
   void rearm_clients();
   const zk::ServerEnvironment& environment_of(std::string_view word);
-  zk::ServerInfo info_of(zk::InfoNeeds needs, std::string_view word);
   Monitoring::Source monitoring_source();
   void fatal(const std::string& why, int exit_status = 1);
 

@@ -103,6 +103,9 @@ class ZooKeeperServer::Impl final : public net::ZkConnectionHandler {
   net::Reactor& reactor() { return reactor_; }
   uint16_t port() const { return port_; }
   uint16_t metrics_port() const { return monitoring_.metrics_port(); }
+  zk::ServerInfo info_of(zk::InfoNeeds needs, std::string_view word) {
+    return pipeline_->info(environment_of(word), needs, reactor_.now());
+  }
 
   // ---- ZkConnectionHandler ----
   void on_accept(ConnId conn, const std::string& ip, uint16_t port) override {
@@ -123,9 +126,7 @@ class ZooKeeperServer::Impl final : public net::ZkConnectionHandler {
  private:
   Monitoring::Source source() {
     monitoring_.environment().initial_config = options_.config.source_text;
-    return {[this](zk::InfoNeeds needs, std::string_view word) {
-              return pipeline_->info(environment_of(word), needs, reactor_.now());
-            },
+    return {[this](zk::InfoNeeds needs, std::string_view word) { return info_of(needs, word); },
             [this](zk::AdminAction action) {
               if (action == zk::AdminAction::kResetServer) pipeline_->reset_server_stats();
               if (action == zk::AdminAction::kResetConnections) pipeline_->reset_connection_stats();
@@ -292,5 +293,6 @@ Result<int> ZooKeeperServer::connect_locally() {
 
 uint16_t ZooKeeperServer::port() const { return impl_->port(); }
 uint16_t ZooKeeperServer::metrics_port() const { return impl_->metrics_port(); }
+zk::ServerInfo ZooKeeperServer::info(zk::InfoNeeds needs, std::string_view word) { return impl_->info_of(needs, word); }
 
 }  // namespace kz::server

@@ -10,6 +10,7 @@
 
 #include "core/zab/quorum_peer.h"
 #include "core/zk/config/config.h"
+#include "core/zk/monitoring/server_info.h"
 #include "net/reactor.h"
 #include "storage/fs.h"
 
@@ -59,6 +60,8 @@ class ZooKeeperServer {
   void stop();
   uint16_t port() const;          // the bound client port
   uint16_t metrics_port() const;  // the Prometheus port, or 0 if disabled
+  // Returns what the four-letter word `word` shows. Call it on the reactor, before stop().
+  zk::ServerInfo info(zk::InfoNeeds needs, std::string_view word);
   // Returns a non-blocking socket that is connected to this server without a port. The caller owns it. Any thread.
   Result<int> connect_locally();
 

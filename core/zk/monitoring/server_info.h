@@ -34,7 +34,8 @@ struct EnsembleInfo {
   std::string phase;              // election, discovery, synchronization, broadcast
   ServerId leader_id = -1;
   std::string leader_ip;
-  int64_t quorum_size = 0;  // voters
+  int64_t quorum_size = 0;   // voters
+  int64_t election_ms = -1;  // how long the last election took
   // Set on a leader.
   int64_t learners = 0, synced_followers = 0, synced_non_voting_followers = 0, pending_syncs = 0;
   int64_t leader_uptime_ms = 0;
