@@ -26,12 +26,14 @@
 #include "cmd/process/service_notifier.h"
 #include "cmd/process/session_watchdog.h"
 #include "cmd/process/shutdown_deadline.h"
+#include "cmd/server/common/jmx_exporter.h"
 #include "cmd/server/embedded_zookeeper.h"
 #include "cmd/server/kafka/broker.h"
 #include "cmd/server/kafka/broker_config.h"
 #include "cmd/server/kafka/broker_zookeeper.h"
 #include "cmd/server/node_storage.h"
 #include "core/base/error_text.h"
+#include "core/broker/metrics_endpoint/metrics_writer.h"
 #include "core/broker/zk/zk_reads.h"
 #include "core/config/environment.h"
 #include "core/text/join.h"
@@ -151,6 +153,7 @@ int cannot_start(const std::string& problem) {
 
 // The servers of one process, in the order of their start.
 struct RunningServers {
+  std::unique_ptr<server::JmxExporter> jmx_exporter;     // null without its -javaagent option
   std::unique_ptr<server::EmbeddedZooKeeper> zookeeper;  // null without KRaft configuration
   std::unique_ptr<server::BrokerServer> broker;
 };
@@ -159,6 +162,8 @@ std::expected<std::unique_ptr<RunningServers>, std::string> start_servers(
     server::BrokerOptions options, const std::optional<config::KraftNode>& kraft) {
   const log::Logger log("kafka.server.KafkaServer");
   auto out = std::make_unique<RunningServers>();
+  KZ_TRY(out->jmx_exporter, server::JmxExporter::start({Launcher::kKafkaServer, broker::example_mbeans}));
+  options.jmx_exporter = out->jmx_exporter.get();
   if (kraft) {
     const std::string path = server::metadata_store_path(*kraft);
     log.info("Accepting KRaft configuration: the metadata is kept in {} by an embedded ZooKeeper without a port", path);
@@ -403,7 +408,9 @@ const Command kKafkaServerStartCommand{
         "does not open the controller listener.\n\n"
         "Set kz.metrics.port to enable the metrics endpoint. It listens on loopback unless kz.metrics.host is set. It "
         "serves /metrics for Prometheus, a liveness check at /live, and a readiness check at /ready. The metric names "
-        "match those of the JMX exporter and kafka_exporter, so existing dashboards work.\n\n"
+        "match those of kafka_exporter and of the JMX exporter's sample rules.\n\n"
+        "With -javaagent:jmx_prometheus_javaagent.jar=[HOST:]PORT:FILE in KAFKA_OPTS or EXTRA_ARGS, the broker serves "
+        "that port with the rules in that file, as the JMX exporter does. Other agents and JMX_PORT have no effect.\n\n"
         "If the broker is killed, a small watchdog process closes its ZooKeeper session immediately. Other brokers "
         "then take over its partitions without waiting for zookeeper.session.timeout.ms. Set KZ_SESSION_WATCHDOG=off "
         "to "

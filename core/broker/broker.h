@@ -12,6 +12,7 @@
 #include "core/base/log.h"
 #include "core/broker/config_types.h"
 #include "core/broker/metadata_image.h"
+#include "core/broker/metrics/client_software.h"
 #include "core/broker/metrics/request_times.h"
 #include "core/broker/quota/client_quotas.h"
 #include "core/broker/replica/fetch_session_cache.h"
@@ -68,7 +69,8 @@ class Broker {
     request_times_ = std::make_unique<RequestTimes>();
     replicas_.count_traffic();
   }
-  RequestTimes* request_times() const { return request_times_.get(); }  // null if metrics are disabled
+  RequestTimes* request_times() const { return request_times_.get(); }         // null if metrics are disabled
+  LiveObjects<ClientSoftware>& client_software() { return client_software_; }  // one for each connection that names it
 
   // ---- control requests and configuration changes (any thread, one call at a time) ----
 
@@ -105,6 +107,7 @@ class Broker {
   FetchSessionCache fetch_sessions_;
   RequestResources resources_;
   std::unique_ptr<RequestTimes> request_times_;
+  LiveObjects<ClientSoftware> client_software_;
   Security security_;
   ClientQuotas quotas_;
   const ConfigPasswords passwords_;

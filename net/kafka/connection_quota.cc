@@ -64,10 +64,12 @@ Duration ConnectionQuota::ip_throttle_time(const std::string& ip, TimePoint now)
   return ms(std::min(wait_ms, limits_.window.length_ms()));
 }
 
-std::map<std::string, int32_t> ConnectionQuota::counts() {
+std::map<std::string, ListenerCounts> ConnectionQuota::counts(TimePoint now) {
   MutexLock lock(mutex_);
-  std::map<std::string, int32_t> out;
-  for (const auto& [name, listener] : listeners_) out[name] = listener.count;
+  std::map<std::string, ListenerCounts> out;
+  for (const auto& [name, own] : listeners_) {
+    out[name] = {own.count, own.created, own.paused + (now - std::min(now, own.paused_since.value_or(now)))};
+  }
   return out;
 }
 
@@ -85,6 +87,7 @@ std::optional<int32_t> ConnectionQuota::try_acquire(const std::string& ip, const
   if ((known == per_ip_.end() ? 0 : known->second) >= limit) return limit;
   ++per_ip_[ip];
   ++own.count;
+  ++own.created;
   ++count_;
   return std::nullopt;
 }
@@ -99,11 +102,13 @@ void ConnectionQuota::release_slot(const std::string& ip, const std::string& lis
 Duration ConnectionQuota::wait(const std::string& listener, TimePoint now) {
   MutexLock lock(mutex_);
   PerListener& own = listeners_[listener];
-  if (count_ >= limits_.total && listener != limits_.unlimited_listener) return kUntilSlotIsFree;
-  if (own.count >= own.total) return kUntilSlotIsFree;
+  const bool full = (count_ >= limits_.total && listener != limits_.unlimited_listener) || own.count >= own.total;
   rate_.refill(now);
   own.rate.refill(now);
-  return std::max(rate_.wait(), own.rate.wait());
+  const Duration time = full ? kUntilSlotIsFree : std::max(rate_.wait(), own.rate.wait());
+  own.paused += now - own.paused_since.value_or(now);
+  own.paused_since = time > Duration{} ? std::optional(now) : std::nullopt;
+  return time;
 }
 
 }  // namespace kz::net

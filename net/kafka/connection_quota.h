@@ -31,6 +31,12 @@ struct ConnectionLimits {
   std::string unlimited_listener{};
 };
 
+struct ListenerCounts {
+  int32_t open = 0;
+  int64_t created = 0;
+  Duration paused{};  // the total time for which a limit kept the listener from accepting
+};
+
 class ConnectionQuota {
  public:
   void set_limits(ConnectionLimits limits, TimePoint now);
@@ -40,7 +46,7 @@ class ConnectionQuota {
   // Counts a new connection. If its IP address is at the limit, does not count it and returns that limit.
   std::optional<int32_t> try_acquire(const std::string& ip, const std::string& listener, TimePoint now);
   void release_slot(const std::string& ip, const std::string& listener);
-  std::map<std::string, int32_t> counts();  // by listener
+  std::map<std::string, ListenerCounts> counts(TimePoint now);  // by listener
   // wait() returns how long the listener must pause before it accepts a connection, or zero. kUntilSlotIsFree means
   // until a connection is closed or the limits change.
   static constexpr Duration kUntilSlotIsFree = Duration::max();
@@ -61,6 +67,9 @@ class ConnectionQuota {
     int32_t count = 0;
     int32_t total = ConnectionLimits::kNone;
     Rate rate;
+    int64_t created = 0;
+    Duration paused{};  // before paused_since
+    std::optional<TimePoint> paused_since;
   };
 
   Mutex mutex_;

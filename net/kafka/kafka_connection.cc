@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/bytes/reader.h"
 #include "net/kafka/socket_server_impl.h"
 
 namespace kz::net {
@@ -58,6 +59,7 @@ class ReplyOnce final : public Reply {
     if (reactor.on_thread()) {
       connection_->complete(std::move(response));
     } else {
+      connection_->mark_queued(response);
       reactor.post(
           [c = std::move(connection_), response = std::move(response)]() mutable { c->complete(std::move(response)); });
     }
@@ -97,6 +99,18 @@ void KafkaConnection::join_budget() {
   // are evicted.
   set_memory_pool(traffic_class_ == TrafficClass::kUnauthenticated ? nullptr : &budget.frames);
   account_.emplace(budget.retained, id(), RetainedMemory::Victim{&reactor(), weak_from_this()});
+}
+
+void KafkaConnection::mark_queued(Response& response) const {
+  if (server_->on_response_sent && !response.queued_at) response.queued_at = reactor().clock();
+}
+
+void KafkaConnection::on_buffers_changed() {
+  if (timed_ && bytes_to_send() == 0) {
+    timed_->sending = reactor().clock() - timed_since_;
+    server_->on_response_sent(*std::exchange(timed_, std::nullopt));
+  }
+  update_account();
 }
 
 void KafkaConnection::update_account() {
@@ -157,6 +171,7 @@ bool KafkaConnection::server_closed() const { return server_->connections_closed
 void KafkaConnection::complete(Response response) {
   if (closed()) return;
   if (response.request != first_waiting_) {
+    mark_queued(response);
     out_of_order_.push_back(std::move(response));
     return update_account();
   }
@@ -179,6 +194,11 @@ void KafkaConnection::complete(Response response) {
 void KafkaConnection::send(Response response) {
   ++first_waiting_;
   release_frames(in_flight_.front().frame_bytes);
+  if (server_->on_response_sent && response.body && !timed_) {
+    timed_since_ = reactor().clock();
+    const Duration queued = timed_since_ - response.queued_at.value_or(timed_since_);
+    timed_ = {in_flight_.front().api_key, session_->traffic_class(), queued, {}};
+  }
   in_flight_.erase(in_flight_.begin());
   const bool last = in_flight_.empty() && !has_backlog();  // pipelined requests tend to complete together
   if (response.body) last ? send_frame(std::move(*response.body)) : send_frame_soon(std::move(*response.body));
@@ -240,7 +260,7 @@ void KafkaConnection::execute(Slice frame) {
   pause(kExecuting);
   next_may_start_ = false;
   const uint32_t number = next_request_++;
-  in_flight_.push_back({frame.size()});
+  in_flight_.push_back({frame.size(), Reader(frame.bytes()).i16()});
   auto self = std::static_pointer_cast<KafkaConnection>(shared_from_this());
   IncomingRequest request;
   request.frame = std::move(frame);

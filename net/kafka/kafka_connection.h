@@ -39,8 +39,11 @@ class KafkaConnection final : public Connection {
     uint32_t request;
     std::optional<Chain> body;
     bool close = false;
-    Duration throttle_time{};  // how long to mute the connection after the response
+    Duration throttle_time{};              // how long to mute the connection after the response
+    std::optional<TimePoint> queued_at{};  // set by mark_queued()
   };
+  // Call it for a response that cannot be sent at once. Thread-safe.
+  void mark_queued(Response& response) const;
   void complete(Response response);
   // Lets the next request start. Has an effect only if `request` is the most recently started one.
   void allow_pipelining(uint32_t request) {
@@ -58,12 +61,13 @@ class KafkaConnection final : public Connection {
  private:
   // The memory of a request whose response has not been queued yet.
   struct InFlight {
-    size_t frame_bytes;       // charged to the memory pool
+    size_t frame_bytes;  // charged to the memory pool
+    int16_t api_key;
     size_t parked_bytes = 0;  // charged to the account
   };
 
   void on_frame(Slice frame) override;
-  void on_buffers_changed() override { update_account(); }
+  void on_buffers_changed() override;
   void join_budget();
   void update_account();
   void evict();
@@ -89,8 +93,10 @@ class KafkaConnection final : public Connection {
   std::vector<Response> out_of_order_;  // responses that wait for an earlier response
   std::optional<Slice> held_;           // a request that must wait until all earlier requests complete
   TimePoint throttled_until_;
-  std::vector<InFlight> in_flight_;  // from first_waiting_ on
-  bool in_request_ = false;          // true inside ClientSession::on_request
+  std::vector<InFlight> in_flight_;    // from first_waiting_ on
+  std::optional<SentResponse> timed_;  // the response whose sending is being timed
+  TimePoint timed_since_;
+  bool in_request_ = false;  // true inside ClientSession::on_request
   TrafficClass traffic_class_ = TrafficClass::kClient;
   std::optional<RetainedMemory::Account> account_;  // empty when closed
 };

@@ -227,6 +227,10 @@ void SocketServer::set_tls(const std::string& name, TlsConfig tls) {
   });
 }
 
+void SocketServer::observe_responses(std::function<void(const SentResponse&)> on_sent) {
+  impl_->on_response_sent = std::move(on_sent);
+}
+
 void SocketServer::start_accepting() {
   impl_->reactors[0]->run_sync([&] {
     impl_->accepting = true;
@@ -250,7 +254,9 @@ void SocketServer::close() {
 }
 
 size_t SocketServer::connections() const { return impl_->count.load(); }
-std::map<std::string, int32_t> SocketServer::connections_by_listener() const { return impl_->quota.counts(); }
+std::map<std::string, ListenerCounts> SocketServer::connections_by_listener(TimePoint now) const {
+  return impl_->quota.counts(now);
+}
 int64_t SocketServer::request_bytes_arriving() const { return impl_->budget(TrafficClass::kClient).frames.arriving(); }
 size_t SocketServer::retained_bytes(TrafficClass traffic) const { return impl_->budget(traffic).retained.used(); }
 

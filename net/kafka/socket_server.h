@@ -4,6 +4,7 @@
 #pragma once
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -34,6 +35,14 @@ struct KafkaListenOptions {
   int64_t stall_ms = 10000;               // time allowed per eighth of a request while others wait for memory
 };
 
+// The way of one response from its handler to the socket.
+struct SentResponse {
+  int16_t api_key;  // the first two bytes of the request
+  TrafficClass traffic;
+  Duration queued;   // waiting for the connection's thread and for earlier responses
+  Duration sending;  // until the socket had accepted all of it
+};
+
 // The functions that start and stop listeners may be called from any thread, but not concurrently. The service and the
 // reactors must outlive the server, and the reactors must be running while it is in use.
 class SocketServer {
@@ -48,13 +57,16 @@ class SocketServer {
   void unbind(const std::string& name, bool keep_connections = false);
   // Replaces the listener's keys and certificates for new connections.
   void set_tls(const std::string& name, TlsConfig tls);
+  // Sets a callback that runs on the connection's reactor. It skips the responses that follow one which is still being
+  // sent. Call it before start_accepting().
+  void observe_responses(std::function<void(const SentResponse&)> on_sent);
   void start_accepting();
   void stop_accepting();  // closes the listening sockets
   // Stops accepting, closes all connections and notifies their sessions. Blocks until all are closed.
   void close();
 
   size_t connections() const;
-  std::map<std::string, int32_t> connections_by_listener() const;
+  std::map<std::string, ListenerCounts> connections_by_listener(TimePoint now) const;
   int64_t request_bytes_arriving() const;             // memory reserved for incomplete client requests
   size_t retained_bytes(TrafficClass traffic) const;  // see RetainedMemory
   // Thread-safe. Applies only to new connections: lowering a limit does not close existing ones.

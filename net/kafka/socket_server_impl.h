@@ -70,6 +70,7 @@ struct SocketServer::Impl : std::enable_shared_from_this<SocketServer::Impl> {
   std::vector<Reactor*> reactors;  // the first reactor accepts connections
   RequestService& service;
   log::Logger logger;
+  std::function<void(const SentResponse&)> on_response_sent;  // optional
   std::array<Budget, 3> budgets;
   std::vector<std::unique_ptr<KafkaWorker>> workers;
   std::vector<Bound> listeners;  // first reactor's thread only

@@ -285,6 +285,7 @@ Status Log::flush_to(Offset offset, bool with_active) {
     directory_dirty_ = false;  // a roll during the syncs sets it again
   }
   Status ok;
+  const auto started = std::chrono::steady_clock::now();
   const bool together = env().sync_whole_file_system;
   for (const auto& segment : segments) {
     ok = together ? segment->write_buffered() : segment->sync();
@@ -305,6 +306,7 @@ Status Log::flush_to(Offset offset, bool with_active) {
     std::ignore = handle_storage_error(ok.error(), "flushing log");
     return ok;
   }
+  if (env().on_flush) env().on_flush(std::chrono::steady_clock::now() - started);
   MutexLock lock(mutex_);
   if (parent) parent_dirty_ = false;
   if (metadata) topic_id_dirty_ = false;

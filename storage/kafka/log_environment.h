@@ -49,6 +49,7 @@ struct LogEnvironment {
   // Set during a shutdown that syncs the whole file system once. Logs then skip their own syncs.
   std::atomic<bool> sync_whole_file_system{false};
   std::shared_ptr<log_state::ProducerBudget> producer_budget;  // shared by all log directories; optional
+  std::function<void(Duration took)> on_flush;  // called from any thread after a log was synced; optional
   // Takes the log directory offline. Called from any thread.
   std::function<void(const std::string& why)> on_failure;
   // Runs a job on a disk thread after a delay. If unset (tests), the job runs immediately.

@@ -62,6 +62,7 @@ void LogManager::make_environment(Directory& directory, int sync_threads) {
   environment->fs = &fs_;
   environment->producer_budget = producer_budget_;
   environment->defer_write = options_.defer_write;
+  environment->on_flush = options_.on_flush;
   if (options_.background) {
     const auto start = [this](std::unique_ptr<DiskPool>& pool, const char* name, int threads) {
       pool = std::make_unique<DiskPool>(name, static_cast<size_t>(threads));

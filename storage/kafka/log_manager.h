@@ -30,6 +30,7 @@ struct LogManagerOptions {
   bool background = true;               // if false, all work runs in the caller's thread (simulator)
   Duration change_wait_max = ms(3000);  // for the creation or removal of one log; see LogStore
   DeferWrite defer_write{};             // optional; its writes must have finished before drain() or shutdown()
+  std::function<void(Duration took)> on_flush{};  // see LogEnvironment
 };
 
 // Thread counts per log directory. They are not part of LogManagerOptions because they may come from dynamic

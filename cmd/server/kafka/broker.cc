@@ -26,6 +26,7 @@
 #include "core/broker/security/listener_security.h"
 #include "core/broker/zk/zk_reads.h"
 #include "core/config/network_threads.h"
+#include "core/kafka/message/fetch.h"
 #include "core/kafka/znode/paths.h"
 #include "core/kafka/znode/payloads.h"
 #include "net/kafka/socket_server.h"
@@ -109,7 +110,7 @@ class BrokerServer::Impl {
   BrokerMemory memory_;
   bool logs_loaded_ = false, serving_ = false, service_stopped_ = false, released_ = false;
 
-  std::unique_ptr<MetricsServer> metrics_server_;  // null if kz.metrics.port is not set
+  std::unique_ptr<MetricsServer> metrics_server_;  // null without kz.metrics.port and a JMX exporter
 
   // Listed in construction order and destroyed in reverse. Objects of the control reactor are destroyed on that
   // reactor.
@@ -149,10 +150,11 @@ Started BrokerServer::Impl::configure() {
   if (!authorizer) return std::unexpected(std::move(authorizer.error()));
   authorizer_ = std::move(*authorizer);
   const config::KafkaConfig& config = loaded_->config;
+  if (config.kz_metrics_port || options_.jmx_exporter != nullptr) {
+    metrics_server_ = std::make_unique<MetricsServer>(fs_, options_.jmx_exporter);
+  }
   if (config.kz_metrics_port) {
-    auto metrics = MetricsServer::open(fs_, config.kz_metrics_host, static_cast<uint16_t>(*config.kz_metrics_port));
-    if (!metrics) return std::unexpected(std::move(metrics.error()));
-    metrics_server_ = std::move(*metrics);
+    KZ_RETURN_IF_ERROR(metrics_server_->listen(config.kz_metrics_host, static_cast<uint16_t>(*config.kz_metrics_port)));
   }
   // With password.encoder.secret, listener settings may be stored in ZooKeeper, so complete_listeners() checks them.
   return config.password_encoder_secret ? Started() : check_listeners();
@@ -327,6 +329,14 @@ Started BrokerServer::Impl::bind() {
   host_lookups_.emplace(control_);
   apis_ = std::make_unique<broker::KafkaApis>(services());
   socket_server_ = std::make_unique<net::SocketServer>(std::move(pointers), *apis_, id_);
+  if (broker::RequestTimes* const times = broker_->request_times()) {
+    socket_server_->observe_responses([times](const net::SentResponse& sent) {
+      const bool to_follower =
+          sent.api_key == kafka::FetchRequest::kApiKey && sent.traffic == TrafficClass::kInterBroker;
+      times->record_response(to_follower ? broker::RequestTimes::kFollowerFetch : static_cast<size_t>(sent.api_key),
+                             sent.queued, sent.sending);
+    });
+  }
   listeners_.emplace(*socket_server_, *broker_, memory_, options_.properties.values);
   control_.run_sync([this] {
     config_listener_.emplace(DynamicConfigListener::Parts{control_, *broker_, *member_, *peers_, *storage_,
@@ -391,8 +401,8 @@ void BrokerServer::Impl::serve() {
     for (const auto& reactor : network_) network.push_back(reactor.get());
     std::vector<const storage::DiskPool*> pools = storage_->pools();
     pools.push_back(&*workers_);
-    metrics_server_->attach({*broker_, *member_, zookeeper_->port(), *peers_, *socket_server_, std::move(network),
-                             control_, std::move(pools), *control_request_pool_});
+    metrics_server_->attach({*broker_, *member_, zookeeper_->port(), storage_->flushes(), *peers_, *socket_server_,
+                             std::move(network), control_, std::move(pools), *control_request_pool_});
   }
   log_.info("started");
 }

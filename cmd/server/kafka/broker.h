@@ -24,6 +24,8 @@
 
 namespace kz::server {
 
+class JmxExporter;
+
 struct BrokerOptions {
   config::ServerProperties properties;
   int brokers_in_process = 1;  // brokers in this process, which share the request memory limit
@@ -42,6 +44,7 @@ struct BrokerOptions {
   zk::JaasFile jaas;                             // users and logins for listeners without sasl.jaas.config
   // Set for a node with KRaft configuration: connects to its embedded ZooKeeper, instead of to zookeeper.connect.
   net::LocalDialer embedded_zookeeper;
+  JmxExporter* jmx_exporter = nullptr;  // optional; outlives the broker
   // For reproducible runs: the random seed, and the number of CPU cores to assume.
   std::optional<uint64_t> seed;
   std::optional<unsigned> cores;

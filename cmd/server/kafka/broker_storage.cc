@@ -140,12 +140,13 @@ class BrokerStorage::Impl {
   const config::KafkaConfig config_;
   std::function<void(const std::string&)> on_fatal_;
   log::Logger log_{"kafka.server.KafkaServer"};
+  broker::EventTimer flushes_;
   storage::LogManager logs_;
   std::shared_ptr<storage::LogCleaner> cleaner_;  // null: log.cleaner.enable=false
   bool embedded_zookeeper_ = false;
 
  private:
-  static storage::LogManagerOptions options_of(const config::KafkaConfig& config, uint64_t seed) {
+  storage::LogManagerOptions options_of(const config::KafkaConfig& config, uint64_t seed) {
     storage::LogManagerOptions options;
     // Absolute, as clients name them when they move replicas.
     for (const std::string& dir : config.data_dirs) options.dirs.push_back(storage::absolute_path(dir));
@@ -154,6 +155,9 @@ class BrokerStorage::Impl {
     // Hashed, because directory names are visible and must not reveal the seed of the cleaner's hash keys.
     options.seed = siphash({seed, 0}, {}).first;
     options.defer_write = net::Reactor::defer_blocking;
+    options.on_flush = [this](Duration took) {
+      flushes_.record(took, {std::chrono::steady_clock::now().time_since_epoch().count()});
+    };
     return options;
   }
 
@@ -216,6 +220,7 @@ bool BrokerStorage::has_new_directory() const {
     return !impl_->fs_.exists(dir + "/" + storage::kMetaPropertiesName);
   });
 }
+const broker::EventTimer& BrokerStorage::flushes() const { return impl_->flushes_; }
 bool BrokerStorage::was_clean() const { return impl_->logs_.was_clean(); }
 std::optional<int64_t> BrokerStorage::clean_run_id() const { return impl_->logs_.run_id(); }
 const std::set<TopicPartition>& BrokerStorage::incomplete_logs() const { return impl_->logs_.incomplete_logs(); }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/base/executor.h"
+#include "core/broker/metrics/event_timer.h"
 #include "core/config/dynamic_config.h"
 #include "core/ports/log.h"
 #include "storage/disk_pool.h"
@@ -29,6 +30,7 @@ class BrokerStorage {
   ~BrokerStorage();
 
   LogStore& logs();
+  const broker::EventTimer& flushes() const;  // the syncs of all logs
   // Limits the memory for the producer state of all logs. Call it before load().
   void limit_producers(size_t bytes);
   std::string session_file() const;

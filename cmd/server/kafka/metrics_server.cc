@@ -13,7 +13,6 @@
 #include "core/broker/metrics_endpoint/metrics_writer.h"
 #include "core/broker/metrics_endpoint/readiness.h"
 #include "core/text/number.h"
-#include "core/text/prometheus.h"
 #include "net/http/http_server.h"
 #include "net/socket.h"
 
@@ -43,26 +42,32 @@ std::optional<std::pair<int64_t, int64_t>> disk_bytes(storage::FileSystem& fs) {
   return std::pair(number("\nread_bytes: "), number("\nwrite_bytes: "));
 }
 
-// Measures the fraction of time that threads were idle between two samples.
-class IdleRatio {
+// Measures how long an average thread is idle.
+class IdleTime {
  public:
-  explicit IdleRatio(std::vector<net::Reactor*> threads) : threads_(std::move(threads)) {}
+  IdleTime(std::vector<net::Reactor*> threads, TimePoint now)
+      : threads_(std::move(threads)), busy_(busy()), at_(now), ratio_at_(now) {}
   // `in_use` is the number of threads that serve clients.
-  double sample(TimePoint now, size_t in_use) {
-    if (now - at_ < kIdleSampleMin) return ratio_;
-    int64_t busy = 0;
-    for (const net::Reactor* thread : threads_) busy += thread->cpu_time().count();
-    const double time = static_cast<double>((now - at_).count()) * static_cast<double>(std::max<size_t>(1, in_use));
-    if (at_ != TimePoint{}) ratio_ = std::clamp(1 - static_cast<double>(busy - busy_) / time, 0.0, 1.0);
-    busy_ = busy;
-    at_ = now;
-    return ratio_;
+  void sample(TimePoint now, size_t in_use) {
+    const Duration before = std::exchange(busy_, busy()), time = now - std::exchange(at_, now);
+    total_ += std::max(Duration{}, time - (busy_ - before) / static_cast<int64_t>(std::max<size_t>(1, in_use)));
+    if (now - ratio_at_ < kIdleSampleMin) return;
+    ratio_ = static_cast<double>((total_ - std::exchange(total_at_ratio_, total_)).count()) /
+             static_cast<double>((now - std::exchange(ratio_at_, now)).count());
   }
+  Duration total() const { return total_; }
+  double ratio() const { return ratio_; }  // between the latest samples
 
  private:
+  Duration busy() const {
+    Duration sum{};
+    for (const net::Reactor* thread : threads_) sum += thread->cpu_time();
+    return sum;
+  }
+
   std::vector<net::Reactor*> threads_;
-  int64_t busy_ = 0;
-  TimePoint at_;
+  Duration busy_, total_{}, total_at_ratio_{};
+  TimePoint at_, ratio_at_;
   double ratio_ = 1;
 };
 
@@ -70,11 +75,13 @@ class IdleRatio {
 
 class MetricsServer::Impl {
  public:
-  explicit Impl(storage::FileSystem& fs) : fs_(fs) {
+  Impl(storage::FileSystem& fs, JmxExporter* exporter) : fs_(fs), exporter_(exporter) {
     reactor_.start_thread();
     started_wall_ms_ = reactor_.now().wall_ms;
+    export_mbeans();
   }
   ~Impl() {
+    if (exporter_ != nullptr) exporter_->set_source({});
     reactor_.run_sync([this] { server_.reset(); });
     reactor_.stop();
     reactor_.join();
@@ -103,7 +110,7 @@ class MetricsServer::Impl {
     });
   }
   void attach(Parts parts) {
-    IdleRatio idle(parts.network);
+    IdleTime idle(parts.network, reactor_.clock());
     reactor_.run_sync([&] {
       for (net::Reactor* thread : parts.network) probe_.watch(*thread, thread->name(), kReactorStuck);
       probe_.watch(parts.control, parts.control.name(), kReactorStuck);
@@ -114,6 +121,7 @@ class MetricsServer::Impl {
       idle_.emplace(std::move(idle));
       parts_.emplace(std::move(parts));
     });
+    export_mbeans();  // the rates start now, like the idle time
   }
   void detach() {
     reactor_.run_sync([this] {
@@ -129,6 +137,17 @@ class MetricsServer::Impl {
   struct Metrics {
     std::unique_ptr<broker::MetricsWriter> page;
   };
+
+  // Only the snapshot is taken on reactor_, so the rules do not delay /live.
+  void export_mbeans() {
+    if (exporter_ == nullptr) return;
+    exporter_->set_source([this, meters = broker::MeterRates(reactor_.clock())](const jmx::Sink& sink) mutable {
+      std::optional<broker::MetricsWriter> writer;
+      reactor_.run_sync([&] { parts_ ? writer.emplace(snapshot(), nullptr) : writer.emplace(state_); });
+      meters.begin_scrape(reactor_.clock());
+      writer->write_mbeans(sink, meters);
+    });
+  }
 
   net::HttpResponse handle(const net::HttpRequest& request) {
     if (request.path == "/live") return live();
@@ -188,13 +207,7 @@ class MetricsServer::Impl {
   net::HttpPiece write(Metrics& metrics, std::string& text) {
     if (!metrics.page) {
       text += process_metrics(fs_, started_wall_ms_);
-      if (!parts_) {
-        constexpr const char* kState = "kafka_server_kafkaserver_brokerstate";
-        prometheus::head(text, kState, "gauge", "1 starting, 3 running, 6 and 7 shutting down.");
-        prometheus::sample(text, kState, "", static_cast<int64_t>(state_));
-        return net::HttpPiece::kLast;
-      }
-      metrics.page = make_page();
+      metrics.page = parts_ ? make_page() : std::make_unique<broker::MetricsWriter>(state_);
     }
     switch (metrics.page->write(text)) {
       case broker::MetricsWriter::Next::kPending:
@@ -206,19 +219,30 @@ class MetricsServer::Impl {
     }
   }
 
-  std::unique_ptr<broker::MetricsWriter> make_page() {
+  broker::BrokerMetrics snapshot() {
     const TimePoint now = reactor_.now().mono;
     broker::Broker& broker = parts_->broker;
     broker::BrokerMetrics figures = broker::collect_metrics(broker, parts_->member, now);
     figures.state = state_;
     figures.zookeeper = parts_->zookeeper.events();
+    figures.zookeeper_requests = parts_->zookeeper.request_times();
+    figures.flushes = parts_->flushes.times();
     figures.process.wall_ms = reactor_.now().wall_ms;
     recent_.narrow(figures.requests, now);
     const auto threads = static_cast<size_t>(std::max(1, broker.configs().current()->num_network_threads));
-    figures.process.network_idle = idle_->sample(now, std::min(threads, parts_->network.size()));
-    figures.process.connections = parts_->socket_server.connections_by_listener();
+    idle_->sample(reactor_.clock(), std::min(threads, parts_->network.size()));
+    figures.process.network_idle = idle_->ratio();
+    figures.process.network_idle_total = idle_->total();
+    for (const auto& [name, counts] : parts_->socket_server.connections_by_listener(now)) {
+      figures.process.listeners.push_back({name, counts.open, counts.created, counts.paused});
+    }
     figures.process.disk_bytes = disk_bytes(fs_);
-    auto requests_by_leader = broker::missing_end_offsets(figures, *broker.image());
+    return figures;
+  }
+
+  std::unique_ptr<broker::MetricsWriter> make_page() {
+    broker::BrokerMetrics figures = snapshot();
+    auto requests_by_leader = broker::missing_end_offsets(figures, *parts_->broker.image());
     const auto ends = std::make_shared<broker::RemoteLogEndOffsets>(requests_by_leader.size());
     for (auto& [leader, partitions] : requests_by_leader) {
       parts_->peers.fetch_end_offsets(leader, std::move(partitions), [ends](broker::RemoteLogEndOffsets::Ends found) {
@@ -230,6 +254,7 @@ class MetricsServer::Impl {
   }
 
   storage::FileSystem& fs_;
+  JmxExporter* const exporter_;
   net::Reactor reactor_{"metrics"};
   uint16_t port_ = 0;
   log::Logger log_{"kafka.server.KafkaServer"};
@@ -244,19 +269,16 @@ class MetricsServer::Impl {
   TimerId probe_timer_ = 0;
   std::vector<std::string> stuck_;  // one line for each stuck thread
   bool caught_up_ = false;          // the last response of /caught-up
-  std::optional<IdleRatio> idle_;
+  std::optional<IdleTime> idle_;
   broker::RecentRequests recent_;
 };
 
-std::expected<std::unique_ptr<MetricsServer>, std::string> MetricsServer::open(storage::FileSystem& fs,
-                                                                               const std::string& host, uint16_t port) {
-  auto impl = std::make_unique<Impl>(fs);
-  if (auto opened = impl->open(host, port); !opened) return std::unexpected(std::move(opened.error()));
-  return std::unique_ptr<MetricsServer>(new MetricsServer(std::move(impl)));
-}
-
-MetricsServer::MetricsServer(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+MetricsServer::MetricsServer(storage::FileSystem& fs, JmxExporter* exporter)
+    : impl_(std::make_unique<Impl>(fs, exporter)) {}
 MetricsServer::~MetricsServer() = default;
+std::expected<void, std::string> MetricsServer::listen(const std::string& host, uint16_t port) {
+  return impl_->open(host, port);
+}
 uint16_t MetricsServer::port() const { return impl_->port(); }
 void MetricsServer::set_waiting(const std::string& what) {
   impl_->set_state(broker::BrokerState::kStarting, "the broker is starting and waiting for " + what);

@@ -3,6 +3,7 @@
 //   /live       200, or 503 if an essential thread is stuck and the broker should be restarted
 //   /ready      200 if the broker is registered and all its partitions are loaded, otherwise 503 with the reasons
 //   /caught-up  like /ready, but after any 503 the broker must also have joined the ISRs of its partitions
+// It also gives the broker's MBeans to the JMX exporter.
 // The server runs from startup to exit on its own thread, so scrapes never delay clients.
 // Thread rule: the thread that starts and stops the broker.
 #pragma once
@@ -12,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "cmd/server/common/jmx_exporter.h"
 #include "cmd/server/kafka/broker_peers.h"
 #include "core/broker/broker.h"
 #include "core/broker/cluster_member.h"
@@ -25,11 +27,12 @@ namespace kz::server {
 
 class MetricsServer {
  public:
-  // Port 0 selects a free port. The error is one line for the user. `fs` outlives the object.
-  static std::expected<std::unique_ptr<MetricsServer>, std::string> open(storage::FileSystem& fs,
-                                                                         const std::string& host, uint16_t port);
+  // `exporter` may be null. It and `fs` outlive the object.
+  MetricsServer(storage::FileSystem& fs, JmxExporter* exporter);
   ~MetricsServer();
-  uint16_t port() const;
+  // Opens the endpoints. Port 0 selects a free port. The error is one line for the user.
+  std::expected<void, std::string> listen(const std::string& host, uint16_t port);
+  uint16_t port() const;  // 0 before listen()
 
   // Sets what the starting broker is waiting for, which /ready reports.
   void set_waiting(const std::string& what);
@@ -38,6 +41,7 @@ class MetricsServer {
     broker::Broker& broker;
     broker::ClusterMember& member;
     const broker::ZkClientPort& zookeeper;
+    const broker::EventTimer& flushes;
     BrokerPeers& peers;
     net::SocketServer& socket_server;
     std::vector<net::Reactor*> network;  // the reactors that serve clients
@@ -53,7 +57,6 @@ class MetricsServer {
 
  private:
   class Impl;
-  explicit MetricsServer(std::unique_ptr<Impl> impl);
   std::unique_ptr<Impl> impl_;
 };
 

@@ -18,13 +18,19 @@ bool valid_software_text(const std::string& text) {
 }
 }  // namespace
 
-void handle(const Services&, RequestContext& context, kafka::ApiVersionsRequest&& request) {
+void handle(const Services& services, RequestContext& context, kafka::ApiVersionsRequest&& request) {
   kafka::ApiVersionsResponse response;
   if (context.version() >= 3 &&
       !(valid_software_text(request.client_software_name) && valid_software_text(request.client_software_version))) {
     response.error_code = kafka::ErrorCode::kInvalidRequest;
     context.respond(response);
     return;
+  }
+  constexpr size_t kSoftwareBytesMax = 100;  // a connection with a longer name counts as unknown
+  if (context.version() >= 3 && services.broker.request_times() != nullptr &&
+      request.client_software_name.size() + request.client_software_version.size() <= kSoftwareBytesMax) {
+    context.session().set_software(services.broker.client_software().add(
+        ClientSoftware{context.connection().listener, request.client_software_name, request.client_software_version}));
   }
   for (const ServedApi& api : served_apis()) {
     response.api_keys.push_back({api.api_key, api.min_version, api.max_version});

@@ -50,6 +50,7 @@ void FetchOperation::run(std::shared_ptr<FetchOperation> operation) {
   op.set_wanted_bytes(op.options_.min_bytes - op.readable_bytes_);
   session.set_waiter(&op);
   op.context_.session().add_pending(operation);
+  op.count_as_waiting(op.broker_.replicas().traffic(), TopicMetric::kDelayedFetches);
   op.start(op.is_long_poll() ? op.options_.max_wait : kFetchDiskWaitMax);
 }
 
@@ -294,8 +295,9 @@ FetchOperation::Slot* FetchOperation::down_convert() {
       slot.result.records = {};
       continue;
     }
-    auto converted = down_convert_records(slot.result.records, broker_.replicas().store(),
-                                          slot.entry->params.fetch_offset, context_.version(), budget);
+    auto converted =
+        down_convert_records(slot.result.records, slot.partition->traffic().get(), broker_.replicas().store(),
+                             slot.entry->params.fetch_offset, context_.version(), budget);
     if (converted || converted.error() != ErrorCode::kMessageTooLarge) {
       any = any || (converted && !converted->empty());
       set_converted(slot, std::move(converted));
@@ -317,8 +319,8 @@ void FetchOperation::down_convert_on_worker(Slot& slot) {
                                records = std::move(slot.result.records)]() mutable {
     if (context_.session().closed()) return false;
     CodecBudget budget = broker_.resources().worker_budget(0);
-    auto converted = down_convert_records(records, broker_.replicas().store(), slot.entry->params.fetch_offset,
-                                          context_.version(), budget, 1);
+    auto converted = down_convert_records(records, slot.partition->traffic().get(), broker_.replicas().store(),
+                                          slot.entry->params.fetch_offset, context_.version(), budget, 1);
     executor().post([this, self, &slot, converted = std::move(converted)]() mutable {
       if (!converted && converted.error() == ErrorCode::kMessageTooLarge) {
         log::Logger("kafka.server.KafkaApis")

@@ -43,6 +43,7 @@ Task<BrokerNodes> Controller::read_brokers(std::vector<std::string> ids) {
 }
 
 Task<> Controller::process_broker_change() {
+  const TimePoint started = executor_.clock();
   ZkResult list = co_await zk_call(ZkRequest::children(zkpath::kBrokerIds, true));
   if (!check_listing(list)) co_return;
   const BrokerNodes found = co_await read_brokers(std::move(list.children));
@@ -67,6 +68,7 @@ Task<> Controller::process_broker_change() {
   co_await on_broker_startup(changes.bounced);
   for (const BrokerId id : changes.dead) context_.live.erase(id);
   co_await on_broker_failure(changes.dead);
+  broker_changes_.record(executor_.clock() - started, executor_.clock());
 }
 
 Task<> Controller::process_broker_modified(BrokerId id) {

@@ -27,6 +27,7 @@
 #include "core/broker/controller/partition_plans.h"
 #include "core/broker/controller/reassignment_plans.h"
 #include "core/broker/controller/request_batch.h"
+#include "core/broker/metrics/event_timer.h"
 #include "core/broker/zk/zk_batch.h"
 #include "core/broker/zk/zk_port.h"
 #include "core/kafka/error.h"
@@ -82,6 +83,8 @@ class Controller final : private ZkPort::Listener {
   int32_t epoch() const { return epoch_.load(std::memory_order_acquire); }
   // Number of leaders elected from outside the ISR since this broker started.
   int64_t unclean_elections() const { return unclean_elections_.load(std::memory_order_relaxed); }
+  // How long the controller took to handle brokers that started or failed, which includes the leader elections.
+  EventTimes broker_changes() const { return broker_changes_.times(); }
   // Moves leadership away from a broker that is shutting down. `done` gets the partitions that the broker still leads.
   // controlled_shutdown(), alter_partitions() and allocate_producer_ids() complete with kNotController if the
   // controller resigns first.
@@ -265,6 +268,7 @@ class Controller final : private ZkPort::Listener {
   std::atomic<BrokerId> active_controller_{-1};
   std::atomic<int32_t> epoch_{0};
   std::atomic<int64_t> unclean_elections_{0};
+  EventTimer broker_changes_;
   Lifetime lifetime_;
 };
 

@@ -9,6 +9,8 @@
 #include <memory>
 #include <utility>
 
+#include "core/broker/metrics/live_objects.h"
+
 namespace kz::broker {
 
 enum class TopicMetric : uint8_t {
@@ -21,14 +23,19 @@ enum class TopicMetric : uint8_t {
   kFetchRequests,
   kFailedProduceRequests,  // excludes client errors and transient errors
   kFailedFetchRequests,
+  kProduceConversions,  // records that arrived in a message format before Kafka 0.11
+  kFetchConversions,    // records that were sent in such a format
   // Counted broker-wide only.
   kReplicationBytesIn,
   kReplicationBytesOut,
   kIsrShrinks,
   kIsrExpands,
+  // Gauges: the operations that are waiting.
+  kDelayedProduces,
+  kDelayedFetches,
 };
 inline constexpr size_t kPerTopicMetricCount = static_cast<size_t>(TopicMetric::kReplicationBytesIn);
-inline constexpr size_t kTopicMetricCount = static_cast<size_t>(TopicMetric::kIsrExpands) + 1;
+inline constexpr size_t kTopicMetricCount = static_cast<size_t>(TopicMetric::kDelayedFetches) + 1;
 
 // Hot counters are sharded by thread to avoid cache line contention. counter_shard() returns the calling thread's
 // shard.
@@ -49,6 +56,8 @@ class BrokerTopicStats {
     for (const Shard& shard : shards_) out += shard.counts[static_cast<size_t>(what)].load(std::memory_order_relaxed);
     return out;
   }
+
+  LiveObjects<std::atomic<int64_t>> fetcher_requests;  // the Fetch requests that each replica fetcher has sent
 
  private:
   struct alignas(64) Shard {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <cmath>
 
 namespace kz::broker {
 namespace {
@@ -15,6 +16,13 @@ uint64_t new_request_id() {
   static std::atomic<uint64_t> threads{0};
   static thread_local uint64_t last = threads.fetch_add(1, std::memory_order_relaxed) << 40;
   return ++last;
+}
+
+double middle_of_bucket_ms(size_t bucket) {
+  if (bucket < kPerDoubling) return static_cast<double>(bucket) / 1000;
+  const size_t doublings = bucket / kPerDoubling - 1;
+  const uint64_t first = (kPerDoubling + bucket % kPerDoubling) << doublings;
+  return (static_cast<double>(first) + static_cast<double>((uint64_t{1} << doublings) - 1) / 2) / 1000;
 }
 
 }  // namespace
@@ -39,11 +47,18 @@ double LatencyHistogram::quantile_ms(double q) const {
   uint64_t seen = 0;
   size_t bucket = 0;
   while (bucket + 1 < kBuckets && (seen += counts_[bucket]) < wanted) ++bucket;
-  if (bucket < kPerDoubling) return static_cast<double>(bucket) / 1000;
-  // The middle of the bucket.
-  const size_t doublings = bucket / kPerDoubling - 1;
-  const uint64_t first = (kPerDoubling + bucket % kPerDoubling) << doublings;
-  return (static_cast<double>(first) + static_cast<double>((uint64_t{1} << doublings) - 1) / 2) / 1000;
+  return middle_of_bucket_ms(bucket);
+}
+
+std::pair<double, double> LatencyHistogram::mean_and_deviation_ms() const {
+  const auto all = static_cast<double>(std::max<uint64_t>(1, count()));
+  double mean = 0, mean_square = 0;
+  for (size_t bucket = 0; bucket < kBuckets; ++bucket) {
+    const double time = middle_of_bucket_ms(bucket), share = counts_[bucket] / all;
+    mean += share * time;
+    mean_square += share * time * time;
+  }
+  return {mean, std::sqrt(std::max(0.0, mean_square - mean * mean))};
 }
 
 LatencyHistogram& LatencyHistogram::operator+=(const LatencyHistogram& o) {
@@ -72,6 +87,14 @@ RequestTimes::Shard& RequestTimes::shard(size_t kind) {
   return *known;
 }
 
+void RequestTimes::record_response(size_t kind, Duration queued, Duration sending) {
+  // Without a shard, the frame was not a request, but part of a SASL exchange.
+  Shard* const counts = kind < kKinds ? shards_[counter_shard()][kind].load(std::memory_order_acquire) : nullptr;
+  if (counts == nullptr) return;
+  counts->response_queue[LatencyHistogram::bucket_of(queued)].fetch_add(1, std::memory_order_relaxed);
+  counts->response_send[LatencyHistogram::bucket_of(sending)].fetch_add(1, std::memory_order_relaxed);
+}
+
 std::vector<RequestMetrics> RequestTimes::metrics() const {
   std::vector<RequestMetrics> out;
   for (size_t kind = 0; kind < kKinds; ++kind) {
@@ -94,6 +117,8 @@ std::vector<RequestMetrics> RequestTimes::metrics() const {
         at_once[b] += counts->at_once[b].load(std::memory_order_relaxed);
         handlers[b] += counts->handlers[b].load(std::memory_order_relaxed);
         later[b] += counts->later[b].load(std::memory_order_relaxed);
+        of_kind.response_queue[b] += counts->response_queue[b].load(std::memory_order_relaxed);
+        of_kind.response_send[b] += counts->response_send[b].load(std::memory_order_relaxed);
       }
     }
     if (!any) continue;
@@ -145,15 +170,13 @@ void RunningHandler::end() {
 void RecentRequests::narrow(std::vector<RequestMetrics>& metrics, TimePoint now) {
   if (newer_at_ == TimePoint{} || now - newer_at_ >= kRecent) {
     older_ = std::exchange(newer_, {});
-    for (const RequestMetrics& f : metrics) newer_[f.kind] = {f.total, f.local, f.remote};
+    for (const RequestMetrics& f : metrics) newer_[f.kind] = f;
     newer_at_ = now;
   }
   for (RequestMetrics& f : metrics) {
     const auto old = older_.find(f.kind);
     if (old == older_.end()) continue;
-    f.total -= old->second.total;
-    f.local -= old->second.local;
-    f.remote -= old->second.remote;
+    for (const auto histogram : RequestMetrics::kHistograms) f.*histogram -= old->second.*histogram;
   }
 }
 

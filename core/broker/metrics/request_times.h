@@ -29,6 +29,8 @@ class LatencyHistogram {
   uint64_t count() const;
   // The q-quantile (0 to 1) in milliseconds, or 0 if the histogram is empty.
   double quantile_ms(double q) const;
+  // The mean and the standard deviation in milliseconds, or 0 if the histogram is empty.
+  std::pair<double, double> mean_and_deviation_ms() const;
   // Counts may wrap around. Differences are still correct.
   LatencyHistogram& operator+=(const LatencyHistogram& o);
   LatencyHistogram& operator-=(const LatencyHistogram& o);
@@ -42,7 +44,9 @@ struct RequestMetrics {
   static constexpr size_t kVersions = 20;
   size_t kind = 0;                             // the API key, or kFollowerFetch
   std::array<int64_t, kVersions> completed{};  // by version
-  LatencyHistogram total, local, remote;
+  LatencyHistogram total, local, remote, response_queue, response_send;
+  static constexpr std::array kHistograms{&RequestMetrics::total, &RequestMetrics::local, &RequestMetrics::remote,
+                                          &RequestMetrics::response_queue, &RequestMetrics::response_send};
   std::map<kafka::ErrorCode, int64_t> errors;  // error code fields in the responses, including those with kNone
 };
 
@@ -61,6 +65,9 @@ class RequestTimes {
   RequestTimes& operator=(const RequestTimes&) = delete;
   // Returns the metrics of each request type that has been seen.
   std::vector<RequestMetrics> metrics() const;
+  // Records how long a response waited for its connection, and how long the socket took to accept it. Call it on the
+  // thread that handled the request.
+  void record_response(size_t kind, Duration queued, Duration sending);
 
  private:
   friend class RequestTimer;
@@ -73,6 +80,7 @@ class RequestTimes {
     // at_once: total time of requests completed within their handler. For other requests, `handlers` is the time until
     // the handler returned and `later` is the time until the response.
     std::array<std::atomic<uint32_t>, LatencyHistogram::kBuckets> at_once{}, handlers{}, later{};
+    std::array<std::atomic<uint32_t>, LatencyHistogram::kBuckets> response_queue{}, response_send{};
     std::array<std::atomic<int64_t>, kErrorCodeMax + 2> errors{};  // by error code + 1
   };
   Shard& shard(size_t kind);
@@ -150,10 +158,7 @@ class RecentRequests {
   void narrow(std::vector<RequestMetrics>& metrics, TimePoint now);
 
  private:
-  struct Times {
-    LatencyHistogram total, local, remote;
-  };
-  using Seen = std::map<size_t, Times>;  // by kind
+  using Seen = std::map<size_t, RequestMetrics>;  // by kind
   Seen older_, newer_;
   TimePoint newer_at_;
 };

@@ -5,7 +5,9 @@
 #include <algorithm>
 #include <set>
 
-#include "core/kafka/znode/paths.h"
+#include "core/broker/api/table.h"
+#include "core/jmx/mbean.h"
+#include "core/text/join.h"
 #include "core/text/prometheus.h"
 
 namespace kz::broker {
@@ -19,23 +21,27 @@ std::string partition_labels(const std::string& label, int32_t partition) {
 void gather_replicas(ReplicaManager& replicas, BrokerMetrics& out) {
   const auto all = replicas.all();
   out.replicas.reserve(all.size());
-  std::string topic, label;
+  std::string topic;
+  MetricTags tags;
   for (const auto& partition : all) {
     const TopicPartition& tp = partition->topic_partition();
     if (tp.topic != topic) {
       topic = tp.topic;
-      label = topic_label(topic);
+      tags = MetricTags().with("topic", topic);
       if (const auto& traffic = partition->traffic()) {
         BrokerMetrics::Topic& counted = out.topics.emplace_back();
-        counted.label = label;
+        counted.tags = tags;
         for (size_t i = 0; i < kPerTopicMetricCount; ++i)
           counted.counts[i] = traffic->count(static_cast<TopicMetric>(i));
       }
     }
-    out.replicas.push_back({partition->metrics(), partition_labels(label, tp.partition)});
+    out.replicas.push_back({partition->metrics(), tags.with("partition", std::to_string(tp.partition))});
   }
   if (const BrokerTopicStats* traffic = replicas.traffic()) {
     for (size_t i = 0; i < kTopicMetricCount; ++i) out.traffic[i] = traffic->sum(static_cast<TopicMetric>(i));
+    for (const auto& sent : traffic->fetcher_requests.all()) {
+      out.fetcher_requests[reinterpret_cast<uintptr_t>(sent.get())] = sent->load(std::memory_order_relaxed);
+    }
   }
 }
 
@@ -74,29 +80,35 @@ BrokerMetrics::Cluster gather_cluster(const MetadataImage& image, std::string_vi
   return out;
 }
 
-// The labels that the JMX exporter derives from "kafka.server:type=Produce,user=...,client-id=...". Kafka URL-encodes
-// the user.
-std::string quota_labels(const ClientQuotas::Usage& used) {
-  constexpr const char* kResources[] = {"Produce", "Fetch", "Request", "ControllerMutation"};
-  std::string out = prometheus::label("resource", kResources[static_cast<size_t>(used.kind)]);
-  if (!used.user.empty()) out += "," + prometheus::label("user", zkpath::sanitize(used.user));
-  if (!used.client_id.empty()) out += "," + prometheus::label("clientId", used.client_id);
-  return out;
+// Clients choose the names, so their number is limited. The connections beyond the limit count as unknown.
+void gather_software(Broker& broker, BrokerMetrics& out) {
+  constexpr size_t kSoftwareMax = 200;
+  for (const auto& software : broker.client_software().all()) {
+    if (out.software.size() < kSoftwareMax || out.software.contains(*software)) ++out.software[*software];
+  }
 }
 
 }  // namespace
 
+MetricTags MetricTags::with(std::string_view name, std::string_view value) const {
+  MetricTags out = *this;
+  append_separated(out.labels, ",", prometheus::label(name, value));
+  out.keys.append(",").append(name).append("=").append(jmx::key_value(value));
+  return out;
+}
+
 BrokerMetrics collect_metrics(Broker& broker, ClusterMember& member, TimePoint now) {
   BrokerMetrics out;
   out.id = broker.id();
+  out.cluster_id = broker.cluster_id();
   gather_replicas(broker.replicas(), out);
   if (broker.request_times()) out.requests = broker.request_times()->metrics();
   gather_directories(broker.replicas().store(), out);
   out.fetch_sessions = broker.fetch_sessions().size();
-  for (ClientQuotas::Usage& used : broker.quotas().usage(now)) {
-    std::string labels = quota_labels(used);
-    out.quotas.push_back({std::move(labels), std::move(used)});
-  }
+  out.fetch_session_evictions = broker.fetch_sessions().evictions();
+  gather_software(broker, out);
+  out.quotas = broker.quotas().usage(now);
+  out.broker_changes = member.controller().broker_changes();
   if (member.controller().active()) {
     out.cluster = gather_cluster(*broker.image(), broker.config().inter_broker_listener);
     out.cluster->unclean_elections = member.controller().unclean_elections();
@@ -113,6 +125,27 @@ BrokerMetrics collect_metrics(Broker& broker, ClusterMember& member, TimePoint n
         out.ends.emplace(tp, partition->log().high_watermark());
       }
     }
+  }
+  return out;
+}
+
+BrokerMetrics example_metrics() {
+  BrokerMetrics out;
+  out.cluster_id = "cluster";
+  BrokerMetrics::Topic& topic = out.topics.emplace_back(MetricTags().with("topic", "topic"));
+  topic.counts.fill(1);
+  out.replicas.push_back({{}, topic.tags.with("partition", "0")});
+  RequestMetrics request;
+  request.kind = RequestTimes::kFollowerFetch;
+  request.completed[0] = 1;
+  request.errors = {{kafka::ErrorCode::kNone, 1}, {kafka::ErrorCode::kUnknownServerError, 1}};
+  out.requests.push_back(request);
+  for (const ServedApi& api : served_apis()) out.requests.emplace_back(request).kind = static_cast<size_t>(api.api_key);
+  out.directories.push_back({"/data"});
+  out.process.listeners.push_back({"PLAINTEXT"});
+  out.process.disk_bytes.emplace();
+  for (const QuotaKind kind : {QuotaKind::kProduce, QuotaKind::kFetch, QuotaKind::kRequest, QuotaKind::kMutation}) {
+    out.quotas.insert(out.quotas.end(), {{kind, "user", ""}, {kind, "", "client"}, {kind, "user", "client"}});
   }
   return out;
 }

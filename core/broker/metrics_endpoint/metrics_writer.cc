@@ -6,9 +6,11 @@
 
 #include <algorithm>
 #include <array>
+#include <numeric>
 
 #include "core/kafka/api.h"
 #include "core/kafka/message/fetch.h"
+#include "core/kafka/znode/paths.h"
 #include "core/text/prometheus.h"
 #include "core/text/text.h"
 
@@ -16,86 +18,161 @@ namespace kz::broker {
 namespace {
 
 constexpr size_t kChunkBytes = 64 * 1024;
-constexpr const char* kGauge = "gauge";
-constexpr const char* kCounter = "counter";
-constexpr const char* kSummary = "summary";
+
+// The MBeans of one type. The functions are the built-in rules, which give the names at /metrics.
+struct MBeanType {
+  const char* domain;
+  const char* type;
+
+  MetricName gauge(std::string_view name) const {
+    return {builtin_name(name), "gauge", fmt::format("{}:type={},name={}", domain, type, name)};
+  }
+  // A histogram, a timer, or a meter that is not named like a rate. Prometheus reserves _count for summaries.
+  MetricName summary(std::string_view name) const { return {builtin_name(name), "summary", gauge(name).mbean}; }
+  MetricName meter(std::string_view name) const {
+    return {builtin_name(name.substr(0, name.find("PerSec"))) + "_total", "counter", gauge(name).mbean};
+  }
+  // For the MBeans of Kafka's own metrics library, which have one attribute for each metric.
+  MetricName attribute(const char* name) const {
+    return {builtin_name(name), std::string_view(name).ends_with("-total") ? "counter" : "gauge",
+            fmt::format("{}:type={}", domain, type), name};
+  }
+
+ private:
+  std::string builtin_name(std::string_view name) const {
+    std::string out = lower(fmt::format("{}_{}_{}", domain, type, name));
+    std::ranges::replace_if(out, [](char c) { return c == '.' || c == '-'; }, '_');
+    return out;
+  }
+};
+
+MetricName only_mbean(MetricName metric) {
+  metric.name.clear();
+  return metric;
+}
+
+constexpr MBeanType kKafkaServerBeans{"kafka.server", "KafkaServer"};
+constexpr MBeanType kTopicBeans{"kafka.server", "BrokerTopicMetrics"};
+constexpr MBeanType kReplicaManagerBeans{"kafka.server", "ReplicaManager"};
+constexpr MBeanType kFetcherBeans{"kafka.server", "ReplicaFetcherManager"};
+constexpr MBeanType kFetchSessionBeans{"kafka.server", "FetchSessionCache"};
+constexpr MBeanType kSessionBeans{"kafka.server", "SessionExpireListener"};
+constexpr MBeanType kSocketBeans{"kafka.server", "socket-server-metrics"};
+constexpr MBeanType kVerificationBeans{"kafka.server", "AddPartitionsToTxnManager"};
+constexpr MBeanType kTxnLoadBeans{"kafka.server", "transaction-coordinator-metrics"};
+constexpr MBeanType kGroupCountBeans{"kafka.server", "group-coordinator-metrics"};
+constexpr MBeanType kRequestBeans{"kafka.network", "RequestMetrics"};
+constexpr MBeanType kPartitionBeans{"kafka.cluster", "Partition"};
+constexpr MBeanType kLogBeans{"kafka.log", "Log"};
+constexpr MBeanType kLogManagerBeans{"kafka.log", "LogManager"};
+constexpr MBeanType kControllerBeans{"kafka.controller", "KafkaController"};
+constexpr MBeanType kControllerStatsBeans{"kafka.controller", "ControllerStats"};
+constexpr MBeanType kGroupBeans{"kafka.coordinator.group", "GroupMetadataManager"};
+constexpr MBeanType kMarkerBeans{"kafka.coordinator.transaction", "TransactionMarkerChannelManager"};
 
 struct TrafficFamily {
   TopicMetric what;
+  MBeanType beans;
   const char* name;
   const char* help;
 };
 constexpr TrafficFamily kTrafficFamilies[] = {
-    {TopicMetric::kMessagesIn, "kafka_server_brokertopicmetrics_messagesin_total", "Records appended to the log."},
-    {TopicMetric::kBytesIn, "kafka_server_brokertopicmetrics_bytesin_total", "Record bytes received from producers."},
-    {TopicMetric::kBytesOut, "kafka_server_brokertopicmetrics_bytesout_total", "Record bytes sent to consumers."},
-    {TopicMetric::kBytesRejected, "kafka_server_brokertopicmetrics_bytesrejected_total",
+    {TopicMetric::kMessagesIn, kTopicBeans, "MessagesInPerSec", "Records appended to the log."},
+    {TopicMetric::kBytesIn, kTopicBeans, "BytesInPerSec", "Record bytes received from producers."},
+    {TopicMetric::kBytesOut, kTopicBeans, "BytesOutPerSec", "Record bytes sent to consumers."},
+    {TopicMetric::kBytesRejected, kTopicBeans, "BytesRejectedPerSec",
      "Bytes of batches rejected for exceeding the maximum size."},
-    {TopicMetric::kProduceRequests, "kafka_server_brokertopicmetrics_totalproducerequests_total",
+    {TopicMetric::kProduceRequests, kTopicBeans, "TotalProduceRequestsPerSec",
      "Produce requests, counted once per partition."},
-    {TopicMetric::kFetchRequests, "kafka_server_brokertopicmetrics_totalfetchrequests_total",
+    {TopicMetric::kFetchRequests, kTopicBeans, "TotalFetchRequestsPerSec",
      "Fetch requests, counted once per partition."},
-    {TopicMetric::kFailedProduceRequests, "kafka_server_brokertopicmetrics_failedproducerequests_total",
+    {TopicMetric::kFailedProduceRequests, kTopicBeans, "FailedProduceRequestsPerSec",
      "Produce requests that failed, counted once per partition."},
-    {TopicMetric::kFailedFetchRequests, "kafka_server_brokertopicmetrics_failedfetchrequests_total",
+    {TopicMetric::kFailedFetchRequests, kTopicBeans, "FailedFetchRequestsPerSec",
      "Fetch requests that failed, counted once per partition."},
-    {TopicMetric::kReplicationBytesIn, "kafka_server_brokertopicmetrics_replicationbytesin_total",
+    {TopicMetric::kProduceConversions, kTopicBeans, "ProduceMessageConversionsPerSec",
+     "Records that arrived in a message format before Kafka 0.11."},
+    {TopicMetric::kFetchConversions, kTopicBeans, "FetchMessageConversionsPerSec",
+     "Records that were sent in a message format before Kafka 0.11."},
+    {TopicMetric::kReplicationBytesIn, kTopicBeans, "ReplicationBytesInPerSec",
      "Record bytes replicated from leaders."},
-    {TopicMetric::kReplicationBytesOut, "kafka_server_brokertopicmetrics_replicationbytesout_total",
+    {TopicMetric::kReplicationBytesOut, kTopicBeans, "ReplicationBytesOutPerSec",
      "Record bytes replicated to followers."},
-    {TopicMetric::kIsrShrinks, "kafka_server_replicamanager_isrshrinks_total", "Number of ISR shrinks."},
-    {TopicMetric::kIsrExpands, "kafka_server_replicamanager_isrexpands_total", "Number of ISR expansions."},
+    {TopicMetric::kIsrShrinks, kReplicaManagerBeans, "IsrShrinksPerSec", "Number of ISR shrinks."},
+    {TopicMetric::kIsrExpands, kReplicaManagerBeans, "IsrExpandsPerSec", "Number of ISR expansions."},
 };
 
 using Replica = BrokerMetrics::Replica;
 using Leaderless = BrokerMetrics::Leaderless;
 
 struct ReplicaFamily {
+  const MBeanType* beans;  // null for the metrics of kafka_exporter, which only the leader reports
   const char* name;
   const char* help;
-  bool leader_only;  // reported only by the leader
   int64_t (*value)(const Replica&);
   int64_t (*leaderless)(const Leaderless&);  // null if not reported for offline partitions
 };
 constexpr ReplicaFamily kReplicaFamilies[] = {
-    {"kafka_cluster_partition_underreplicated", "1 if the partition is under-replicated.", false,
+    {&kPartitionBeans, "UnderReplicated", "1 if the partition is under-replicated.",
      [](const Replica& r) -> int64_t { return r.under_replicated(); }, nullptr},
-    {"kafka_cluster_partition_insyncreplicascount", "Size of the ISR; 0 on followers.", false,
+    {&kPartitionBeans, "InSyncReplicasCount", "Size of the ISR; 0 on followers.",
      [](const Replica& r) -> int64_t { return r.in_sync; }, nullptr},
-    {"kafka_cluster_partition_replicascount", "Number of replicas; 0 on followers.", false,
+    {&kPartitionBeans, "ReplicasCount", "Number of replicas; 0 on followers.",
      [](const Replica& r) -> int64_t { return r.replicas; }, nullptr},
-    {"kafka_cluster_partition_underminisr", "1 if the ISR is smaller than min.insync.replicas.", false,
+    {&kPartitionBeans, "UnderMinIsr", "1 if the ISR is smaller than min.insync.replicas.",
      [](const Replica& r) -> int64_t { return r.under_min_isr(); }, nullptr},
-    {"kafka_cluster_partition_atminisr", "1 if the ISR size equals min.insync.replicas.", false,
+    {&kPartitionBeans, "AtMinIsr", "1 if the ISR size equals min.insync.replicas.",
      [](const Replica& r) -> int64_t { return r.at_min_isr(); }, nullptr},
-    {"kafka_cluster_partition_laststableoffsetlag", "High watermark minus last stable offset.", false,
+    {&kPartitionBeans, "LastStableOffsetLag", "High watermark minus last stable offset.",
      [](const Replica& r) -> int64_t { return std::max<int64_t>(0, r.high_watermark - r.last_stable); }, nullptr},
-    {"kafka_log_log_numlogsegments", "Number of log segments.", false,
-     [](const Replica& r) -> int64_t { return r.segments; }, nullptr},
-    {"kafka_log_log_logstartoffset", "Log start offset.", false,
-     [](const Replica& r) -> int64_t { return r.log_start; }, nullptr},
-    {"kafka_log_log_logendoffset", "Log end offset.", false, [](const Replica& r) -> int64_t { return r.log_end; },
+    {&kLogBeans, "NumLogSegments", "Number of log segments.", [](const Replica& r) -> int64_t { return r.segments; },
      nullptr},
-    {"kafka_log_log_size", "Size of the log in bytes.", false, [](const Replica& r) -> int64_t { return r.bytes; },
+    {&kLogBeans, "LogStartOffset", "Log start offset.", [](const Replica& r) -> int64_t { return r.log_start; },
      nullptr},
-    {"kafka_topic_partition_current_offset", "High watermark of the partition.", true,
+    {&kLogBeans, "LogEndOffset", "Log end offset.", [](const Replica& r) -> int64_t { return r.log_end; }, nullptr},
+    {&kLogBeans, "Size", "Size of the log in bytes.", [](const Replica& r) -> int64_t { return r.bytes; }, nullptr},
+    {nullptr, "kafka_topic_partition_current_offset", "High watermark of the partition.",
      [](const Replica& r) -> int64_t { return r.high_watermark; }, nullptr},
-    {"kafka_topic_partition_oldest_offset", "Offset of the oldest record.", true,
+    {nullptr, "kafka_topic_partition_oldest_offset", "Offset of the oldest record.",
      [](const Replica& r) -> int64_t { return r.log_start; }, nullptr},
-    {"kafka_topic_partition_replicas", "Number of replicas of the partition.", true,
+    {nullptr, "kafka_topic_partition_replicas", "Number of replicas of the partition.",
      [](const Replica& r) -> int64_t { return r.replicas; }, [](const Leaderless& p) -> int64_t { return p.replicas; }},
-    {"kafka_topic_partition_in_sync_replica", "Number of in-sync replicas.", true,
+    {nullptr, "kafka_topic_partition_in_sync_replica", "Number of in-sync replicas.",
      [](const Replica& r) -> int64_t { return r.in_sync; }, [](const Leaderless& p) -> int64_t { return p.in_sync; }},
-    {"kafka_topic_partition_leader_is_preferred", "1 if the preferred replica is the leader.", true,
+    {nullptr, "kafka_topic_partition_leader_is_preferred", "1 if the preferred replica is the leader.",
      [](const Replica& r) -> int64_t { return r.leader_is_preferred; }, [](const Leaderless&) -> int64_t { return 0; }},
-    {"kafka_topic_partition_under_replicated_partition", "1 if the partition is under-replicated.", true,
+    {nullptr, "kafka_topic_partition_under_replicated_partition", "1 if the partition is under-replicated.",
      [](const Replica& r) -> int64_t { return r.under_replicated(); },
      [](const Leaderless& p) -> int64_t { return p.in_sync < p.replicas; }},
 };
 
-// Kafka's JMX percentiles, with the label values of the exporter's rules.
-constexpr std::pair<double, const char*> kQuantiles[] = {{0.5, "0.50"},  {0.75, "0.75"}, {0.95, "0.95"},
-                                                         {0.98, "0.98"}, {0.99, "0.99"}, {0.999, "0.999"}};
+// Kafka's percentiles.
+struct Quantile {
+  double share;
+  const char* label;
+  const char* attribute;
+};
+constexpr Quantile kQuantiles[] = {{0.5, "0.50", "50thPercentile"},  {0.75, "0.75", "75thPercentile"},
+                                   {0.95, "0.95", "95thPercentile"}, {0.98, "0.98", "98thPercentile"},
+                                   {0.99, "0.99", "99thPercentile"}, {0.999, "0.999", "999thPercentile"}};
+
+MetricTags tag(std::string_view name, std::string_view value) { return MetricTags().with(name, value); }
+
+// The MBeans of connections are per network thread. kz counts them together, so all are on the first one.
+MetricTags of_all_threads(MetricTags tags) {
+  tags.keys += ",networkProcessor=0";
+  return tags;
+}
+
+// A quota's MBean is kafka.server:type=Produce,user=...,client-id=..., with the user URL-encoded.
+MetricTags quota_tags(const ClientQuotas::Usage& used) {
+  constexpr const char* kResources[] = {"Produce", "Fetch", "Request", "ControllerMutation"};
+  const char* const resource = kResources[static_cast<size_t>(used.kind)];
+  MetricTags out{prometheus::label("resource", resource), resource};
+  if (!used.user.empty()) out = out.with("user", zkpath::sanitize(used.user));
+  if (used.client_id.empty()) return out;
+  return {out.with("clientId", used.client_id).labels, out.with("client-id", used.client_id).keys};
+}
 
 std::string request_name(size_t kind) {
   if (kind == RequestTimes::kFollowerFetch) return "FetchFollower";
@@ -112,7 +189,10 @@ int64_t count_of(const Items& items, F predicate) {
 
 MetricsWriter::MetricsWriter(BrokerMetrics metrics, std::shared_ptr<const RemoteLogEndOffsets> ends)
     : snapshot_(std::move(metrics)), ends_(std::move(ends)) {
+  add_state(snapshot_.state);
   add_broker();
+  add_connections();
+  add_waits();
   add_zookeeper_session();
   add_replicas();
   add_controller();
@@ -126,6 +206,8 @@ MetricsWriter::MetricsWriter(BrokerMetrics metrics, std::shared_ptr<const Remote
   add_cluster();
 }
 
+MetricsWriter::MetricsWriter(BrokerState state) : snapshot_(), has_groups_(true) { add_state(state); }
+
 template <class Number>
 void MetricsWriter::line(std::string_view labels, Number value, std::string_view suffix) {
   const Family& family = families_[family_];
@@ -134,24 +216,84 @@ void MetricsWriter::line(std::string_view labels, Number value, std::string_view
   prometheus::sample(*out_, std::string(family.name).append(suffix), labels, value);
 }
 
-// Adds a family with a single unlabeled sample.
-template <class Number>
-void MetricsWriter::add(const char* name, const char* type, const char* help, Number value) {
-  families_.push_back({name, type, help, [this, value](size_t i) {
-                         if (i > 0) return false;
-                         line("", value);
-                         return true;
+void MetricsWriter::attribute(const MetricTags& tags, std::string_view name, const jmx::Value& value) {
+  (*sink_)(families_[family_].mbean + tags.keys, name, value);
+}
+
+void MetricsWriter::gauge(const MetricTags& tags, const jmx::Value& value) {
+  if (sink_ != nullptr) return attribute(tags, families_[family_].attribute, value);
+  const auto* const integer = std::get_if<int64_t>(&value);
+  integer ? line(tags.labels, *integer) : line(tags.labels, std::get<double>(value));
+}
+
+// A meter that counts nanoseconds per nanosecond gives a fraction of time.
+void MetricsWriter::meter(const MetricTags& tags, int64_t count, bool per_nanosecond) {
+  if (sink_ == nullptr) return line(tags.labels, count, families_[family_].name.ends_with("_total") ? "" : "_count");
+  attribute(tags, "Count", count);
+  rates(tags, count, per_nanosecond ? 1e-9 : 1);
+}
+
+void MetricsWriter::rates(const MetricTags& tags, int64_t count, double factor) {
+  if (sink_ == nullptr) return;
+  const MeterRates::Rates& rate = rates_->update(families_[family_].mbean + tags.keys, count);
+  attribute(tags, "MeanRate", rate.mean * factor);
+  attribute(tags, "OneMinuteRate", rate.moving[0] * factor);
+  attribute(tags, "FiveMinuteRate", rate.moving[1] * factor);
+  attribute(tags, "FifteenMinuteRate", rate.moving[2] * factor);
+}
+
+// `key` must be unique within the family.
+double MetricsWriter::recent_rate(const std::string& key, int64_t count) {
+  return rates_->update(fmt::format("{} {}", family_, key), count).moving[0];
+}
+
+void MetricsWriter::histogram(const MetricTags& tags, int64_t count, const LatencyHistogram& times) {
+  if (sink_ == nullptr) {
+    for (const Quantile& q : kQuantiles) line(tags.with("quantile", q.label).labels, times.quantile_ms(q.share));
+    return line(tags.labels, count, "_count");
+  }
+  const auto [mean, deviation] = times.mean_and_deviation_ms();
+  attribute(tags, "Count", count);
+  attribute(tags, "Min", times.quantile_ms(0));
+  attribute(tags, "Max", times.quantile_ms(1));
+  attribute(tags, "Mean", mean);
+  attribute(tags, "StdDev", deviation);
+  for (const Quantile& q : kQuantiles) attribute(tags, q.attribute, times.quantile_ms(q.share));
+}
+
+// Adds a family whose few series one call writes.
+void MetricsWriter::add_once(MetricName name, const char* help, std::function<void()> emit) {
+  families_.push_back({std::move(name), help, [write_all = std::move(emit)](size_t) {
+                         write_all();
+                         return false;
                        }});
+}
+
+void MetricsWriter::add(MetricName name, const char* help, jmx::Value value) {
+  add_once(std::move(name), help, [this, kept = std::move(value)] { gauge({}, kept); });
+}
+
+void MetricsWriter::add_meter(MetricName name, const char* help, int64_t count) {
+  add_once(std::move(name), help, [this, count] { meter({}, count); });
 }
 
 // `items` must live as long as the writer.
 template <class Items, class F>
-void MetricsWriter::add_each(const char* name, const char* type, const char* help, const Items& items, F emit) {
-  families_.push_back({name, type, help, [all = &items, emit](size_t i) {
+void MetricsWriter::add_each(MetricName name, const char* help, const Items& items, F emit) {
+  families_.push_back({std::move(name), help, [all = &items, emit](size_t i) {
                          if (i >= all->size()) return false;
                          emit((*all)[i]);
                          return true;
                        }});
+}
+
+void MetricsWriter::write_mbeans(const jmx::Sink& sink, MeterRates& meters) {
+  sink_ = &sink;
+  rates_ = &meters;
+  for (; family_ < families_.size(); ++family_) {
+    index_ = 0;
+    while (!families_[family_].mbean.empty() && families_[family_].emit(index_)) ++index_;
+  }
 }
 
 MetricsWriter::Next MetricsWriter::write(std::string& out) {
@@ -165,7 +307,7 @@ MetricsWriter::Next MetricsWriter::write(std::string& out) {
       has_groups_ = true;
       continue;
     }
-    if (families_[family_].emit(index_++)) continue;
+    if (!families_[family_].name.empty() && families_[family_].emit(index_++)) continue;
     ++family_;
     index_ = 0;
     header_written_ = false;
@@ -173,135 +315,200 @@ MetricsWriter::Next MetricsWriter::write(std::string& out) {
   return Next::kMore;
 }
 
+void MetricsWriter::add_state(BrokerState state) {
+  add(kKafkaServerBeans.gauge("BrokerState"), "Broker state: 1 starting, 3 running, 6 and 7 shutting down.",
+      static_cast<int64_t>(state));
+}
+
 void MetricsWriter::add_broker() {
   const BrokerMetrics& f = snapshot_;
-  add("kafka_server_kafkaserver_brokerstate", kGauge, "Broker state: 1 starting, 3 running, 6 and 7 shutting down.",
-      static_cast<int64_t>(f.state));
-  // Requests are handled on the network threads, so both thread pools report the same value.
-  for (const char* name : {"kafka_network_socketserver_networkprocessoravgidlepercent",
-                           "kafka_network_socketserver_networkprocessoravgidle_percent",
-                           "kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent"}) {
-    add(name, kGauge, "Fraction of time (0 to 1) that the request threads were idle.", f.process.network_idle);
+  add(only_mbean(kKafkaServerBeans.gauge("ClusterId")), "", f.cluster_id);
+  // Requests are handled on the network threads, so both thread pools report the same value. The names that end in
+  // _percent are those that Strimzi's rules give.
+  for (const MetricName& name : {MBeanType{"kafka.network", "SocketServer"}.gauge("NetworkProcessorAvgIdlePercent"),
+                                 MetricName{"kafka_network_socketserver_networkprocessoravgidle_percent"},
+                                 MetricName{"kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent"}}) {
+    add(name, "Fraction of time (0 to 1) that the request threads were idle.", f.process.network_idle);
   }
-  families_.push_back({"kafka_server_socket_server_metrics_connection_count", kGauge, "Open connections.",
-                       [this, at = f.process.connections.begin()](size_t) mutable {
-                         if (at == snapshot_.process.connections.end()) return false;
-                         line(prometheus::label("listener", at->first), int64_t{at->second});
-                         ++at;
-                         return true;
-                       }});
+  add_once(only_mbean(MBeanType{"kafka.server", "KafkaRequestHandlerPool"}.meter("RequestHandlerAvgIdlePercent")), "",
+           [this] { meter({}, snapshot_.process.network_idle_total.count(), true); });
   if (f.process.disk_bytes) {
-    add("kafka_server_kafkaserver_linux_disk_read_bytes", kGauge, "Bytes that the process has read from disk.",
+    add(kKafkaServerBeans.gauge("linux-disk-read-bytes"), "Bytes that the process has read from disk.",
         f.process.disk_bytes->first);
-    add("kafka_server_kafkaserver_linux_disk_write_bytes", kGauge, "Bytes that the process has written to disk.",
+    add(kKafkaServerBeans.gauge("linux-disk-write-bytes"), "Bytes that the process has written to disk.",
         f.process.disk_bytes->second);
   }
-  add("kafka_server_fetchsessioncache_numincrementalfetchsessions", kGauge, "Number of incremental fetch sessions.",
+  add(kFetchSessionBeans.gauge("NumIncrementalFetchSessions"), "Number of incremental fetch sessions.",
       static_cast<int64_t>(f.fetch_sessions));
-  add("kafka_log_logmanager_offlinelogdirectorycount", kGauge, "Number of offline log directories.",
+  add_meter(kFetchSessionBeans.meter("IncrementalFetchSessionEvictionsPerSec"),
+            "Fetch sessions that made room for others.", f.fetch_session_evictions);
+  add(kLogManagerBeans.gauge("OfflineLogDirectoryCount"), "Number of offline log directories.",
       count_of(f.directories, [](const auto& d) { return d.offline; }));
-  add_each("kafka_log_logmanager_logdirectoryoffline", kGauge, "1 if the log directory is offline.", f.directories,
-           [this](const auto& d) { line(prometheus::label("logDirectory", d.path), int64_t{d.offline}); });
-  add_each("kz_stalled_work", kGauge, "Partitions whose retention or compaction is stalled, or 1 for a stalled disk.",
+  add_each(kLogManagerBeans.gauge("LogDirectoryOffline"), "1 if the log directory is offline.", f.directories,
+           [this](const auto& d) { gauge(tag("logDirectory", d.path), int64_t{d.offline}); });
+  add_each({"kz_stalled_work"}, "Partitions whose retention or compaction is stalled, or 1 for a stalled disk.",
            f.stalled, [this](const auto& s) { line(s.labels, s.count); });
 }
 
+void MetricsWriter::add_connections() {
+  using Listener = BrokerMetrics::Listener;
+  const auto& listeners = snapshot_.process.listeners;
+  const auto add_count = [&](const char* name, const char* rate, const char* help, int64_t (*of)(const Listener&)) {
+    add_each(kSocketBeans.attribute(name), help, listeners, [this, of](const Listener& l) {
+      gauge(of_all_threads(tag("listener", l.name)), static_cast<double>(of(l)));
+    });
+    if (rate == nullptr) return;
+    add_each(only_mbean(kSocketBeans.attribute(rate)), "", listeners, [this, of](const Listener& l) {
+      gauge(of_all_threads(tag("listener", l.name)), recent_rate(l.name, of(l)));
+    });
+  };
+  add_count("connection-count", nullptr, "Open connections.", [](const Listener& l) { return l.open; });
+  add_count("connection-creation-total", "connection-creation-rate", "Accepted connections.",
+            [](const Listener& l) { return l.created; });
+  add_count("connection-close-total", "connection-close-rate", "Closed connections.",
+            [](const Listener& l) { return l.created - l.open; });
+  add_each(kSocketBeans.attribute("connections"), "Open connections by client software.", listeners,
+           [this](const Listener& l) {
+             const auto write_count = [&](const ClientSoftware& s, int64_t count) {
+               const MetricTags tags = tag("clientSoftwareName", s.name).with("clientSoftwareVersion", s.version);
+               gauge(of_all_threads(tags.with("listener", l.name)), count);
+             };
+             const ClientSoftware unknown{l.name};
+             int64_t others = l.open;
+             for (const auto& [software, count] : snapshot_.software) {
+               if (software.listener != l.name || software == unknown) continue;
+               write_count(software, count);
+               others -= count;
+             }
+             write_count(unknown, std::max<int64_t>(0, others));
+           });
+  add_each(MBeanType{"kafka.network", "Acceptor"}.summary("AcceptorBlockedPercent"),
+           "Nanoseconds for which a connection limit kept the listener from accepting.", listeners,
+           [this](const Listener& l) { meter(tag("listener", l.name), l.paused.count(), true); });
+}
+
+void MetricsWriter::add_waits() {
+  // A request is handled by the thread that read it, and its response goes straight to its connection.
+  for (const char* name : {"RequestQueueSize", "ResponseQueueSize"}) {
+    add(MBeanType{"kafka.network", "RequestChannel"}.gauge(name), "0, because kz has no such queue.", int64_t{0});
+  }
+  for (const char* name : {"PurgatorySize", "NumDelayedOperations"}) {
+    add_once(MBeanType{"kafka.server", "DelayedOperationPurgatory"}.gauge(name),
+             "Requests that wait for replicas or for records.", [this] {
+               for (const auto& [operation, what] : {std::pair("Produce", TopicMetric::kDelayedProduces),
+                                                     std::pair("Fetch", TopicMetric::kDelayedFetches)}) {
+                 const int64_t waiting = snapshot_.traffic[static_cast<size_t>(what)];
+                 gauge(tag("delayedOperation", operation), std::max<int64_t>(0, waiting));
+               }
+             });
+  }
+  const auto add_timer = [this](MetricName name, const char* help, const EventTimes& times) {
+    add_once(std::move(name), help, [this, &times] {
+      histogram({}, times.count, times.recent);
+      rates({}, times.count, 1);
+    });
+  };
+  add_timer(MBeanType{"kafka.log", "LogFlushStats"}.summary("LogFlushRateAndTimeMs"),
+            "Milliseconds to sync a log to disk.", snapshot_.flushes);
+  add_timer(kControllerStatsBeans.summary("LeaderElectionRateAndTimeMs"),
+            "Milliseconds that the controller took to handle brokers that started or failed.",
+            snapshot_.broker_changes);
+}
+
 void MetricsWriter::add_zookeeper_session() {
+  add_once(MBeanType{"kafka.server", "ZooKeeperClientMetrics"}.summary("ZooKeeperRequestLatencyMs"),
+           "Milliseconds until ZooKeeper responded.",
+           [this] { histogram({}, snapshot_.zookeeper_requests.count, snapshot_.zookeeper_requests.recent); });
   const ZkSessionEvents& events = snapshot_.zookeeper;
-  add("kafka_server_sessionexpirelistener_zookeepersyncconnects_total", kCounter,
-      "Connections that the broker has established to ZooKeeper.", events.sync_connects);
-  add("kafka_server_sessionexpirelistener_zookeeperdisconnects_total", kCounter, "Lost connections to ZooKeeper.",
-      events.disconnects);
-  add("kafka_server_sessionexpirelistener_zookeeperexpires_total", kCounter, "Expired ZooKeeper sessions.",
-      events.expirations);
-  add("kafka_server_sessionexpirelistener_zookeeperauthfailures_total", kCounter, "Logins that ZooKeeper has rejected.",
-      events.auth_failures);
+  add_meter(kSessionBeans.meter("ZooKeeperSyncConnectsPerSec"),
+            "Connections that the broker has established to ZooKeeper.", events.sync_connects);
+  add_meter(kSessionBeans.meter("ZooKeeperDisconnectsPerSec"), "Lost connections to ZooKeeper.", events.disconnects);
+  add_meter(kSessionBeans.meter("ZooKeeperExpiresPerSec"), "Expired ZooKeeper sessions.", events.expirations);
+  add_meter(kSessionBeans.meter("ZooKeeperAuthFailuresPerSec"), "Logins that ZooKeeper has rejected.",
+            events.auth_failures);
 }
 
 void MetricsWriter::add_replicas() {
   const auto& all = snapshot_.replicas;
-  const auto count = [&](const char* name, const char* help, bool (*predicate)(const Replica&)) {
-    add(name, kGauge, help, count_of(all, predicate));
+  const auto count = [&](const MetricName& name, const char* help, bool (*predicate)(const Replica&)) {
+    add(name, help, count_of(all, predicate));
   };
-  add("kafka_server_replicamanager_partitioncount", kGauge, "Replicas on this broker.",
-      static_cast<int64_t>(all.size()));
-  count("kafka_server_replicamanager_leadercount", "Partitions that this broker leads.",
+  add(kReplicaManagerBeans.gauge("PartitionCount"), "Replicas on this broker.", static_cast<int64_t>(all.size()));
+  count(kReplicaManagerBeans.gauge("LeaderCount"), "Partitions that this broker leads.",
         [](const Replica& r) { return r.leads; });
-  count("kafka_server_replicamanager_offlinereplicacount", "Replicas in offline log directories.",
+  count(kReplicaManagerBeans.gauge("OfflineReplicaCount"), "Replicas in offline log directories.",
         [](const Replica& r) { return r.offline; });
-  count("kz_replicas_with_set_aside_records",
+  count({"kz_replicas_with_set_aside_records"},
         "Replicas that set aside committed records because the leader had lost them.",
         [](const Replica& r) { return r.has_set_aside_records; });
-  count("kafka_server_replicamanager_underreplicatedpartitions", "Under-replicated partitions that this broker leads.",
+  count(kReplicaManagerBeans.gauge("UnderReplicatedPartitions"), "Under-replicated partitions that this broker leads.",
         [](const Replica& r) { return r.under_replicated(); });
-  count("kafka_server_replicamanager_underminisrpartitioncount",
+  count(kReplicaManagerBeans.gauge("UnderMinIsrPartitionCount"),
         "Partitions led by this broker whose ISR is smaller than min.insync.replicas.",
         [](const Replica& r) { return r.under_min_isr(); });
-  count("kafka_server_replicamanager_atminisrpartitioncount",
+  count(kReplicaManagerBeans.gauge("AtMinIsrPartitionCount"),
         "Partitions led by this broker whose ISR size equals min.insync.replicas.",
         [](const Replica& r) { return r.at_min_isr(); });
-  count("kafka_server_replicamanager_reassigningpartitions", "Partitions led by this broker that are being reassigned.",
+  count(kReplicaManagerBeans.gauge("ReassigningPartitions"), "Partitions led by this broker that are being reassigned.",
         [](const Replica& r) { return r.reassigning; });
   Offset behind = 0;
   for (const Replica& r : all) behind = std::max(behind, r.behind);
-  families_.push_back({"kafka_server_replicafetchermanager_maxlag", kGauge,
-                       "Maximum lag, in records, of the follower replicas on this broker.", [this, behind](size_t i) {
-                         if (i > 0) return false;
-                         line("clientId=\"Replica\"", behind);
-                         return true;
-                       }});
+  add_once(kFetcherBeans.gauge("MaxLag"), "Maximum lag, in records, of the follower replicas on this broker.",
+           [this, behind] { gauge(tag("clientId", "Replica"), behind); });
+  add_once(only_mbean(kFetcherBeans.gauge("MinFetchRate")), "", [this] {
+    std::vector<double> each;
+    for (const auto& [id, sent] : snapshot_.fetcher_requests) each.push_back(recent_rate(std::to_string(id), sent));
+    gauge(tag("clientId", "Replica"), each.empty() ? 0.0 : std::ranges::min(each));
+  });
 }
 
 void MetricsWriter::add_controller() {
   // As in Kafka, brokers other than the controller report zero.
   const BrokerMetrics::Cluster none;
   const BrokerMetrics::Cluster& c = snapshot_.cluster ? *snapshot_.cluster : none;
-  add("kafka_controller_kafkacontroller_activecontrollercount", kGauge, "1 if this broker is the controller.",
+  add(kControllerBeans.gauge("ActiveControllerCount"), "1 if this broker is the controller.",
       int64_t{snapshot_.cluster.has_value()});
-  add("kafka_controller_kafkacontroller_activebrokercount", kGauge, "Live brokers (controller only).",
+  add(kControllerBeans.gauge("ActiveBrokerCount"), "Live brokers (controller only).",
       static_cast<int64_t>(c.brokers.size()));
-  add("kafka_controller_kafkacontroller_globaltopiccount", kGauge, "Topics in the cluster (controller only).",
+  add(kControllerBeans.gauge("GlobalTopicCount"), "Topics in the cluster (controller only).",
       static_cast<int64_t>(c.topics.size()));
-  add("kafka_controller_kafkacontroller_globalpartitioncount", kGauge, "Partitions in the cluster (controller only).",
-      c.partitions);
-  add("kafka_controller_kafkacontroller_offlinepartitionscount", kGauge,
-      "Partitions without a leader (controller only).", static_cast<int64_t>(c.leaderless.size()));
-  add("kafka_controller_kafkacontroller_preferredreplicaimbalancecount", kGauge,
+  add(kControllerBeans.gauge("GlobalPartitionCount"), "Partitions in the cluster (controller only).", c.partitions);
+  add(kControllerBeans.gauge("OfflinePartitionsCount"), "Partitions without a leader (controller only).",
+      static_cast<int64_t>(c.leaderless.size()));
+  add(kControllerBeans.gauge("PreferredReplicaImbalanceCount"),
       "Partitions not led by their preferred replica (controller only).", c.imbalanced);
-  add("kafka_controller_controllerstats_uncleanleaderelections_total", kCounter, "Number of unclean leader elections.",
-      c.unclean_elections);
+  add_meter(kControllerStatsBeans.meter("UncleanLeaderElectionsPerSec"), "Number of unclean leader elections.",
+            c.unclean_elections);
 }
 
 void MetricsWriter::add_coordinator() {
-  const auto count = [this](const char* name, const char* help, GroupState state) {
-    add(name, kGauge, help,
-        count_of(snapshot_.groups, [&](const auto& g) { return !g.consumer_state && g.state == state; }));
+  const auto count = [this](const MetricName& name, const char* help, GroupState state) {
+    add(name, help, count_of(snapshot_.groups, [&](const auto& g) { return !g.consumer_state && g.state == state; }));
   };
-  add("kafka_coordinator_group_groupmetadatamanager_numgroups", kGauge, "Groups that this broker coordinates.",
+  add(kGroupBeans.gauge("NumGroups"), "Groups that this broker coordinates.",
       static_cast<int64_t>(snapshot_.groups.size()));
   int64_t offsets = 0;
   for (const auto& g : snapshot_.groups) offsets += static_cast<int64_t>(g.committed.size());
-  add("kafka_coordinator_group_groupmetadatamanager_numoffsets", kGauge,
-      "Committed offsets of the groups on this broker.", offsets);
-  count("kafka_coordinator_group_groupmetadatamanager_numgroupsempty", "Groups in state Empty.", GroupState::kEmpty);
-  count("kafka_coordinator_group_groupmetadatamanager_numgroupspreparingrebalance",
-        "Groups in state PreparingRebalance.", GroupState::kPreparingRebalance);
-  count("kafka_coordinator_group_groupmetadatamanager_numgroupscompletingrebalance",
-        "Groups in state CompletingRebalance.", GroupState::kCompletingRebalance);
-  count("kafka_coordinator_group_groupmetadatamanager_numgroupsstable", "Groups in state Stable.", GroupState::kStable);
-  count("kafka_coordinator_group_groupmetadatamanager_numgroupsdead", "Groups in state Dead.", GroupState::kDead);
+  add(kGroupBeans.gauge("NumOffsets"), "Committed offsets of the groups on this broker.", offsets);
+  count(kGroupBeans.gauge("NumGroupsEmpty"), "Groups in state Empty.", GroupState::kEmpty);
+  count(kGroupBeans.gauge("NumGroupsPreparingRebalance"), "Groups in state PreparingRebalance.",
+        GroupState::kPreparingRebalance);
+  count(kGroupBeans.gauge("NumGroupsCompletingRebalance"), "Groups in state CompletingRebalance.",
+        GroupState::kCompletingRebalance);
+  count(kGroupBeans.gauge("NumGroupsStable"), "Groups in state Stable.", GroupState::kStable);
+  count(kGroupBeans.gauge("NumGroupsDead"), "Groups in state Dead.", GroupState::kDead);
   static constexpr std::array kConsumerStates{ConsumerGroupState::kEmpty, ConsumerGroupState::kAssigning,
                                               ConsumerGroupState::kReconciling, ConsumerGroupState::kStable};
-  add_each("kafka_server_group_coordinator_metrics_consumer_group_count", kGauge,
-           "Groups that use the consumer protocol, by state.", kConsumerStates, [this](ConsumerGroupState state) {
-             line(prometheus::label("state", lower(consumer_group_state_name(state))),
-                  count_of(snapshot_.groups, [&](const auto& g) { return g.consumer_state == state; }));
+  add_each(kGroupCountBeans.attribute("consumer-group-count"), "Groups that use the consumer protocol, by state.",
+           kConsumerStates, [this](ConsumerGroupState state) {
+             gauge(tag("state", lower(consumer_group_state_name(state))),
+                   count_of(snapshot_.groups, [&](const auto& g) { return g.consumer_state == state; }));
            });
   static constexpr std::array kUsesConsumerProtocol{false, true};
-  add_each("kafka_server_group_coordinator_metrics_group_count", kGauge, "Groups by protocol.", kUsesConsumerProtocol,
+  add_each(kGroupCountBeans.attribute("group-count"), "Groups by protocol.", kUsesConsumerProtocol,
            [this](bool consumer) {
-             line(prometheus::label("protocol", consumer ? "consumer" : "classic"),
-                  count_of(snapshot_.groups, [&](const auto& g) { return g.consumer_state.has_value() == consumer; }));
+             gauge(tag("protocol", consumer ? "consumer" : "classic"),
+                   count_of(snapshot_.groups, [&](const auto& g) { return g.consumer_state.has_value() == consumer; }));
            });
 }
 
@@ -309,39 +516,26 @@ void MetricsWriter::add_coordinator() {
 // ProducerStateManager.hasLateTransaction @ 3.9.1.
 void MetricsWriter::add_transactions() {
   const TransactionCoordinator::Metrics& t = snapshot_.transactions;
-  families_.push_back(
-      {"kz_transactional_ids", kGauge, "Transactional ids that this broker coordinates.", [this](size_t i) {
-         const auto& by_state = snapshot_.transactions.by_state;
-         if (i >= by_state.size()) return false;
-         line(prometheus::label("state", txn_state_name(static_cast<TxnState>(i))), by_state[i]);
-         return true;
-       }});
-  add("kafka_coordinator_transaction_transactionmarkerchannelmanager_unknowndestinationqueuesize", kGauge,
+  families_.push_back({{"kz_transactional_ids"}, "Transactional ids that this broker coordinates.", [this](size_t i) {
+                         const auto& by_state = snapshot_.transactions.by_state;
+                         if (i >= by_state.size()) return false;
+                         line(prometheus::label("state", txn_state_name(static_cast<TxnState>(i))), by_state[i]);
+                         return true;
+                       }});
+  add(kMarkerBeans.gauge("UnknownDestinationQueueSize"),
       "Transaction markers that wait for a partition to have a leader.", t.awaiting_leader);
-  add("kafka_coordinator_transaction_transactionmarkerchannelmanager_logappendretryqueuesize", kGauge,
+  add(kMarkerBeans.gauge("LogAppendRetryQueueSize"),
       "Transactions whose completion could not be appended and is being retried.", t.append_retries);
-  add("kafka_server_transaction_coordinator_metrics_partition_load_time_max", kGauge,
+  add(kTxnLoadBeans.attribute("partition-load-time-max"),
       "Longest time in milliseconds to load a partition of __transaction_state, since startup.", t.load_max_ms);
-  add("kafka_server_transaction_coordinator_metrics_partition_load_time_avg", kGauge,
+  add(kTxnLoadBeans.attribute("partition-load-time-avg"),
       "Average time in milliseconds to load a partition of __transaction_state, since startup.", t.load_average_ms);
 
-  // The JMX exporter's name ends in _count, which Prometheus reserves for summaries.
-  families_.push_back({"kafka_server_addpartitionstotxnmanager_verificationfailurerate", kSummary,
-                       "Partitions whose transaction verification failed.", [this](size_t i) {
-                         if (i > 0) return false;
-                         line("", snapshot_.verification.failures, "_count");
-                         return true;
-                       }});
-  families_.push_back({"kafka_server_addpartitionstotxnmanager_verificationtimems", kSummary,
-                       "Transaction verification time in milliseconds, over the last 1 to 2 minutes.",
-                       [this](size_t i) {
-                         if (i > 0) return false;
-                         for (const auto& [q, text] : kQuantiles) {
-                           line(prometheus::label("quantile", text), snapshot_.verification.times.quantile_ms(q));
-                         }
-                         line("", snapshot_.verification.verifications, "_count");
-                         return true;
-                       }});
+  add_meter(kVerificationBeans.summary("VerificationFailureRate"), "Partitions whose transaction verification failed.",
+            snapshot_.verification.failures);
+  add_once(kVerificationBeans.summary("VerificationTimeMs"),
+           "Transaction verification time in milliseconds, over the last 1 to 2 minutes.",
+           [this] { histogram({}, snapshot_.verification.verifications, snapshot_.verification.times); });
 
   constexpr int64_t kLateMarginMs = 5 * 60 * 1000;
   const int64_t late_before_ms = snapshot_.process.wall_ms - snapshot_.txn_timeout_max_ms - kLateMarginMs;
@@ -350,9 +544,9 @@ void MetricsWriter::add_transactions() {
     producer_ids += r.producer_ids;
     if (r.leads && r.oldest_txn_timestamp > 0 && r.oldest_txn_timestamp < late_before_ms) ++late;
   }
-  add("kafka_server_replicamanager_produceridcount", kGauge,
-      "Producer ids in the state of all replicas on this broker.", producer_ids);
-  add("kafka_server_replicamanager_partitionswithlatetransactionscount", kGauge,
+  add(kReplicaManagerBeans.gauge("ProducerIdCount"), "Producer ids in the state of all replicas on this broker.",
+      producer_ids);
+  add(kReplicaManagerBeans.gauge("PartitionsWithLateTransactionsCount"),
       "Partitions led by this broker with a transaction that is open 5 minutes beyond transaction.max.timeout.ms.",
       late);
 }
@@ -360,129 +554,129 @@ void MetricsWriter::add_transactions() {
 void MetricsWriter::add_traffic() {
   for (const TrafficFamily& family : kTrafficFamilies) {
     const auto what = static_cast<size_t>(family.what);
-    families_.push_back({family.name, kCounter, family.help, [this, what](size_t i) {
+    families_.push_back({family.beans.meter(family.name), family.help, [this, what](size_t i) {
                            if (i == 0) {
-                             line("", snapshot_.traffic[what]);
+                             meter({}, snapshot_.traffic[what]);
                              return true;
                            }
                            if (what >= kPerTopicMetricCount || i > snapshot_.topics.size()) return false;
                            const BrokerMetrics::Topic& topic = snapshot_.topics[i - 1];
                            // As in Kafka, a topic's counter appears only after it was first incremented.
-                           if (topic.counts[what] != 0) line(topic.label, topic.counts[what]);
+                           if (topic.counts[what] != 0) meter(topic.tags, topic.counts[what]);
                            return true;
                          }});
   }
 }
 
 void MetricsWriter::add_requests() {
+  const auto append = [this](std::string_view name, const RequestMetrics& f) {
+    requests_.push_back({tag("request", name), f, std::accumulate(f.completed.begin(), f.completed.end(), int64_t{0})});
+  };
   RequestMetrics fetches;
   for (const RequestMetrics& f : snapshot_.requests) {
-    requests_.push_back({prometheus::label("request", request_name(f.kind)), f});
+    append(request_name(f.kind), f);
     const bool fetch = f.kind == static_cast<size_t>(kafka::FetchRequest::kApiKey);
     if (!fetch && f.kind != RequestTimes::kFollowerFetch) continue;
     for (size_t v = 0; v < f.completed.size(); ++v) fetches.completed[v] += f.completed[v];
-    fetches.total += f.total;
-    fetches.local += f.local;
-    fetches.remote += f.remote;
+    for (const auto of : RequestMetrics::kHistograms) fetches.*of += f.*of;
   }
-  if (std::ranges::any_of(fetches.completed, [](int64_t n) { return n > 0; })) {
-    requests_.push_back({prometheus::label("request", "Fetch"), fetches});
-  }
-  add_each("kafka_network_requestmetrics_requests_total", kCounter, "Completed requests.", requests_,
-           [this](const Request& r) {
-             for (size_t v = 0; v < r.metrics.completed.size(); ++v) {
-               if (r.metrics.completed[v] == 0) continue;
-               line(fmt::format("{},version=\"{}\"", r.label, v), r.metrics.completed[v]);
-             }
-           });
+  if (std::ranges::any_of(fetches.completed, [](int64_t n) { return n > 0; })) append("Fetch", fetches);
+  add_each(kRequestBeans.meter("RequestsPerSec"), "Completed requests.", requests_, [this](const Request& r) {
+    for (size_t v = 0; v < r.metrics.completed.size(); ++v) {
+      if (r.metrics.completed[v] != 0) meter(r.tags.with("version", std::to_string(v)), r.metrics.completed[v]);
+    }
+  });
   const auto times = [this](const char* name, const char* help, LatencyHistogram RequestMetrics::* of) {
-    add_each(name, kSummary, help, requests_, [this, of](const Request& r) {
-      for (const auto& [q, text] : kQuantiles) {
-        line(fmt::format("{},quantile=\"{}\"", r.label, text), (r.metrics.*of).quantile_ms(q));
-      }
-      int64_t count = 0;
-      for (const int64_t n : r.metrics.completed) count += n;
-      line(r.label, count, "_count");
-    });
+    add_each(kRequestBeans.summary(name), help, requests_,
+             [this, of](const Request& r) { histogram(r.tags, r.count, of ? r.metrics.*of : LatencyHistogram()); });
   };
-  times("kafka_network_requestmetrics_totaltimems", "Total request time in milliseconds, over the last 1 to 2 minutes.",
-        &RequestMetrics::total);
-  times("kafka_network_requestmetrics_localtimems",
-        "Request processing time in milliseconds, over the last 1 to 2 minutes.", &RequestMetrics::local);
-  times("kafka_network_requestmetrics_remotetimems",
+  times("TotalTimeMs", "Total request time in milliseconds, over the last 1 to 2 minutes.", &RequestMetrics::total);
+  times("RequestQueueTimeMs", "0, because the thread that reads a request also handles it.", nullptr);
+  times("LocalTimeMs", "Request processing time in milliseconds, over the last 1 to 2 minutes.",
+        &RequestMetrics::local);
+  times("RemoteTimeMs",
         "Milliseconds that a request waited for replicas, records or group members, over the last 1 to 2 minutes.",
         &RequestMetrics::remote);
+  times("ResponseQueueTimeMs",
+        "Milliseconds that a response waited for its connection's thread and for earlier responses, over the last 1 to "
+        "2 minutes.",
+        &RequestMetrics::response_queue);
+  times("ResponseSendTimeMs", "Milliseconds until the socket had accepted a response, over the last 1 to 2 minutes.",
+        &RequestMetrics::response_send);
 }
 
 // As in Kafka, the fetches of consumers and followers share one name here.
 void MetricsWriter::add_request_errors() {
-  std::map<std::string, int64_t> counts;
+  std::map<std::pair<std::string, std::string>, int64_t> counts;  // by request and error
   for (const RequestMetrics& f : snapshot_.requests) {
     const bool follower = f.kind == RequestTimes::kFollowerFetch;
     const std::string_view request = follower ? "Fetch" : kafka::api_name(static_cast<int16_t>(f.kind));
     for (const auto& [code, count] : f.errors) {
-      counts[fmt::format(R"(request="{}",error="{}")", request, kafka::error_name(code))] += count;
+      counts[{std::string(request), std::string(kafka::error_name(code))}] += count;
     }
   }
-  request_errors_.assign(counts.begin(), counts.end());
-  add_each("kafka_network_requestmetrics_errors_total", kCounter,
+  for (const auto& [key, count] : counts)
+    request_errors_.emplace_back(tag("request", key.first).with("error", key.second), count);
+  add_each(kRequestBeans.meter("ErrorsPerSec"),
            "Error codes in responses, counted once per topic, partition or other entry. NONE is a success.",
-           request_errors_, [this](const auto& errors) { line(errors.first, errors.second); });
+           request_errors_, [this](const auto& errors) { meter(errors.first, errors.second); });
 }
 
 void MetricsWriter::add_quotas() {
   using Usage = ClientQuotas::Usage;
   const auto family = [this](const char* name, const char* help, double Usage::* of, auto applies_to) {
-    add_each(name, kGauge, help, snapshot_.quotas, [this, of, applies_to](const BrokerMetrics::Quota& quota) {
-      if (applies_to(quota.used.kind)) line(quota.labels, quota.used.*of);
+    MetricName metric = MBeanType{"kafka.server", "quota"}.attribute(name);
+    metric.mbean = "kafka.server:type=";  // the tags start with the type
+    add_each(std::move(metric), help, snapshot_.quotas, [this, of, applies_to](const Usage& used) {
+      if (applies_to(used.kind)) gauge(quota_tags(used), used.*of);
     });
   };
-  family("kafka_server_quota_byte_rate", "Bytes per second of clients with a byte rate quota.", &Usage::rate,
+  family("byte-rate", "Bytes per second of clients with a byte rate quota.", &Usage::rate,
          [](QuotaKind k) { return k == QuotaKind::kProduce || k == QuotaKind::kFetch; });
-  family("kafka_server_quota_request_time", "Percentage of one thread's time used by clients with a request quota.",
-         &Usage::rate, [](QuotaKind k) { return k == QuotaKind::kRequest; });
-  family("kafka_server_quota_mutation_rate",
-         "Partitions created or deleted per second by clients with a mutation quota.", &Usage::rate,
+  family("request-time", "Percentage of one thread's time used by clients with a request quota.", &Usage::rate,
+         [](QuotaKind k) { return k == QuotaKind::kRequest; });
+  family("mutation-rate", "Partitions created or deleted per second by clients with a mutation quota.", &Usage::rate,
          [](QuotaKind k) { return k == QuotaKind::kMutation; });
-  family("kafka_server_quota_tokens", "Partition mutations remaining before the client is throttled.", &Usage::tokens,
+  family("tokens", "Partition mutations remaining before the client is throttled.", &Usage::tokens,
          [](QuotaKind k) { return k == QuotaKind::kMutation; });
-  family("kafka_server_quota_throttle_time", "Average throttle time in milliseconds of recent throttled responses.",
-         &Usage::wait_ms, [](QuotaKind) { return true; });
+  family("throttle-time", "Average throttle time in milliseconds of recent throttled responses.", &Usage::wait_ms,
+         [](QuotaKind) { return true; });
 }
 
 void MetricsWriter::add_partitions() {
   for (const ReplicaFamily& row : kReplicaFamilies) {
-    families_.push_back({row.name, kGauge, row.help, [this, family = &row](size_t i) {
-                           const auto& replicas = snapshot_.replicas;
-                           if (i < replicas.size()) {
-                             if (replicas[i].leads || !family->leader_only) {
-                               line(replicas[i].labels, family->value(replicas[i]));
-                             }
-                             return true;
-                           }
-                           i -= replicas.size();
-                           if (!family->leaderless || !snapshot_.cluster || i >= snapshot_.cluster->leaderless.size()) {
-                             return false;
-                           }
-                           const Leaderless& p = snapshot_.cluster->leaderless[i];
-                           line(p.labels, family->leaderless(p));
-                           return true;
-                         }});
+    families_.push_back(
+        {row.beans ? row.beans->gauge(row.name) : MetricName{row.name}, row.help, [this, family = &row](size_t i) {
+           const auto& replicas = snapshot_.replicas;
+           if (i < replicas.size()) {
+             if (replicas[i].leads || family->beans) {
+               gauge(replicas[i].tags, family->value(replicas[i]));
+             }
+             return true;
+           }
+           i -= replicas.size();
+           if (!family->leaderless || !snapshot_.cluster || i >= snapshot_.cluster->leaderless.size()) {
+             return false;
+           }
+           const Leaderless& p = snapshot_.cluster->leaderless[i];
+           line(p.labels, family->leaderless(p));
+           return true;
+         }});
   }
-  add_each("kafka_topic_partition_leader", kGauge, "Broker id of the partition leader.", snapshot_.replicas,
+  add_each({"kafka_topic_partition_leader"}, "Broker id of the partition leader.", snapshot_.replicas,
            [this](const Replica& r) {
-             if (r.leads) line(r.labels, int64_t{snapshot_.id});
+             if (r.leads) gauge(r.tags, int64_t{snapshot_.id});
            });
 }
 
 void MetricsWriter::add_cluster() {
   if (!snapshot_.cluster) return;
   const BrokerMetrics::Cluster& c = *snapshot_.cluster;
-  add("kafka_brokers", kGauge, "Number of live brokers in the cluster.", static_cast<int64_t>(c.brokers.size()));
-  add_each("kafka_broker_info", kGauge, "1 for each broker of the cluster.", c.brokers, [this](const auto& b) {
+  add({"kafka_brokers"}, "Number of live brokers in the cluster.", static_cast<int64_t>(c.brokers.size()));
+  add_each({"kafka_broker_info"}, "1 for each broker of the cluster.", c.brokers, [this](const auto& b) {
     line(fmt::format("id=\"{}\",{}", b.first, prometheus::label("address", b.second)), int64_t{1});
   });
-  add_each("kafka_topic_partitions", kGauge, "Number of partitions of the topic.", c.topics,
+  add_each({"kafka_topic_partitions"}, "Number of partitions of the topic.", c.topics,
            [this](const auto& t) { line(t.first, static_cast<int64_t>(t.second)); });
 }
 
@@ -503,18 +697,24 @@ void MetricsWriter::add_groups() {
       group_topics_.back().lag += lag.value_or(0);
     }
   }
-  add_each("kafka_consumergroup_members", kGauge, "Number of members in the group.", snapshot_.groups,
+  add_each({"kafka_consumergroup_members"}, "Number of members in the group.", snapshot_.groups,
            [this](const auto& g) { line(prometheus::label("consumergroup", g.id), static_cast<int64_t>(g.members)); });
-  add_each("kafka_consumergroup_current_offset", kGauge, "Offset that the group has committed.", committed_,
+  add_each({"kafka_consumergroup_current_offset"}, "Offset that the group has committed.", committed_,
            [this](const Committed& c) { line(c.labels, c.offset); });
-  add_each("kafka_consumergroup_current_offset_sum", kGauge,
+  add_each({"kafka_consumergroup_current_offset_sum"},
            "Sum of the group's committed offsets over the topic's partitions.", group_topics_,
            [this](const GroupTopic& t) { line(t.labels, t.offsets); });
-  add_each("kafka_consumergroup_lag", kGauge, "Consumer group lag in records.", committed_, [this](const Committed& c) {
+  add_each({"kafka_consumergroup_lag"}, "Consumer group lag in records.", committed_, [this](const Committed& c) {
     if (c.lag) line(c.labels, *c.lag);
   });
-  add_each("kafka_consumergroup_lag_sum", kGauge, "Sum of the group's lag over the topic's partitions.", group_topics_,
+  add_each({"kafka_consumergroup_lag_sum"}, "Sum of the group's lag over the topic's partitions.", group_topics_,
            [this](const GroupTopic& t) { line(t.labels, t.lag); });
+}
+
+void example_mbeans(const jmx::Sink& sink) {
+  MeterRates meters({});
+  meters.begin_scrape({});
+  MetricsWriter(example_metrics(), nullptr).write_mbeans(sink, meters);
 }
 
 }  // namespace kz::broker

@@ -1,8 +1,8 @@
-// MetricsWriter: renders a broker's /metrics response in chunks.
-// Metric names match existing dashboards. They are Kafka's JMX metrics as renamed by the sample rules of the Prometheus
-// JMX exporter (kafka-2_0_0.yml), plus those of kafka_exporter. Each kafka_exporter metric is reported by exactly one
-// broker: cluster metrics by the controller, partition metrics by the leader, and group metrics by the coordinator.
-// Owned by the HTTP response. Not thread-safe.
+// MetricsWriter defines a broker's metrics, and writes them as the /metrics response or as MBeans.
+// A metric that Kafka has is defined by its MBean. The built-in rules derive its name at /metrics, as the sample rules
+// of the Prometheus JMX exporter (kafka-2_0_0.yml) do. /metrics also has the metrics of kafka_exporter, each from
+// exactly one broker: cluster metrics from the controller, partition metrics from the leader, and group metrics from
+// the coordinator. Owned by the HTTP response. Not thread-safe.
 #pragma once
 #include <functional>
 #include <memory>
@@ -11,15 +11,27 @@
 #include <vector>
 
 #include "core/broker/metrics_endpoint/broker_metrics.h"
+#include "core/broker/metrics_endpoint/meter_rates.h"
 #include "core/broker/metrics_endpoint/remote_log_end_offsets.h"
+#include "core/jmx/mbean.h"
 
 namespace kz::broker {
+
+// The names of one metric.
+struct MetricName {
+  std::string name;                 // at /metrics; empty if it is only an MBean
+  const char* type = "gauge";       // at /metrics
+  std::string mbean{};              // the object name without the tags of a series; empty if Kafka has no such metric
+  const char* attribute = "Value";  // unless the MBean is a meter or a histogram
+};
 
 class MetricsWriter {
  public:
   // `ends` holds the end offsets of partitions led by other brokers. They may arrive while the response is being
   // written.
   MetricsWriter(BrokerMetrics metrics, std::shared_ptr<const RemoteLogEndOffsets> ends);
+  // For a broker that is starting or stopping, which reports only its state.
+  explicit MetricsWriter(BrokerState state);
   MetricsWriter(const MetricsWriter&) = delete;  // families_ refers to other members
   MetricsWriter& operator=(const MetricsWriter&) = delete;
 
@@ -27,18 +39,19 @@ class MetricsWriter {
   // Appends the next chunk of about 64 KB. Returns kPending, without appending, while waiting for other brokers' end
   // offsets.
   Next write(std::string& out);
+  // Passes all MBeans to the sink. Call it instead of write(), after meters.begin_scrape().
+  void write_mbeans(const jmx::Sink& sink, MeterRates& meters);
 
  private:
-  struct Family {
-    const char* name;
-    const char* type;
+  struct Family : MetricName {
     const char* help;
     // Writes the samples, if any, for the item at `index`. Returns false if `index` is past the end.
     std::function<bool(size_t index)> emit;
   };
   struct Request {
-    std::string label;
+    MetricTags tags;
     RequestMetrics metrics;
+    int64_t count = 0;
   };
   struct Committed {
     std::string labels;
@@ -52,10 +65,22 @@ class MetricsWriter {
 
   template <class Number>
   void line(std::string_view labels, Number value, std::string_view suffix = {});
-  template <class Number>
-  void add(const char* name, const char* type, const char* help, Number value);
+  // These write one series of the current family, in either form. Rates exist only as MBeans.
+  void attribute(const MetricTags& tags, std::string_view name, const jmx::Value& value);
+  void gauge(const MetricTags& tags, const jmx::Value& value);
+  void meter(const MetricTags& tags, int64_t count, bool per_nanosecond = false);
+  void histogram(const MetricTags& tags, int64_t count, const LatencyHistogram& times);
+  void rates(const MetricTags& tags, int64_t count, double factor);
+  double recent_rate(const std::string& key, int64_t count);
+
+  void add_once(MetricName name, const char* help, std::function<void()> emit);
+  void add(MetricName name, const char* help, jmx::Value value);
+  void add_meter(MetricName name, const char* help, int64_t count);
   template <class Items, class F>
-  void add_each(const char* name, const char* type, const char* help, const Items& items, F emit);
+  void add_each(MetricName name, const char* help, const Items& items, F emit);
+  void add_state(BrokerState state);
+  void add_connections();
+  void add_waits();
   void add_broker();
   void add_zookeeper_session();
   void add_replicas();
@@ -73,13 +98,19 @@ class MetricsWriter {
   const BrokerMetrics snapshot_;
   const std::shared_ptr<const RemoteLogEndOffsets> ends_;
   std::vector<Request> requests_;
-  std::vector<std::pair<std::string, int64_t>> request_errors_;  // labels, count
+  std::vector<std::pair<MetricTags, int64_t>> request_errors_;
   std::vector<Committed> committed_;
   std::vector<GroupTopic> group_topics_;
   std::vector<Family> families_;
   size_t family_ = 0, index_ = 0;
   bool header_written_ = false, has_groups_ = false;
   std::string* out_ = nullptr;  // while write() runs
+  // While write_mbeans() runs.
+  const jmx::Sink* sink_ = nullptr;
+  MeterRates* rates_ = nullptr;
 };
+
+// Passes the MBeans of example_metrics() to the sink.
+void example_mbeans(const jmx::Sink& sink);
 
 }  // namespace kz::broker

@@ -13,6 +13,7 @@ namespace {
 
 // Limit per request, which can hold a million batches. Beyond it, a batch reports only its first invalid record.
 constexpr size_t kRequestRecordErrorsMax = 100'000;
+constexpr int16_t kFirstProduceWithBatches = 3;
 
 // Errors that ReplicaManager.appendToLocalLog does not count as failed produce requests.
 bool is_expected_error(ErrorCode code) {
@@ -21,12 +22,14 @@ bool is_expected_error(ErrorCode code) {
          code == ErrorCode::kUnknownTopicOrPartition || code == ErrorCode::kKafkaStorageError;
 }
 
-void record_append_metrics(TopicStats& traffic, int64_t bytes, const AppendResult& result) {
+void record_append_metrics(TopicStats& traffic, int64_t bytes, bool converted, const AppendResult& result) {
   traffic.add(TopicMetric::kProduceRequests, 1);
   if (result) {
     traffic.add(TopicMetric::kBytesIn, bytes);
-    if (result->first_offset >= 0)
-      traffic.add(TopicMetric::kMessagesIn, result->last_offset - result->first_offset + 1);
+    if (result->first_offset < 0) return;
+    const int64_t records = result->last_offset - result->first_offset + 1;
+    traffic.add(TopicMetric::kMessagesIn, records);
+    if (converted) traffic.add(TopicMetric::kProduceConversions, records);
     return;
   }
   if (result.error().code == ErrorCode::kMessageTooLarge) traffic.add(TopicMetric::kBytesRejected, bytes);
@@ -64,7 +67,11 @@ bool AppendOperation::append(size_t index, std::shared_ptr<Partition> partition,
 void AppendOperation::on_appended(size_t index, int64_t bytes, AppendResult result) {
   Slot& slot = slots_[index];
   AppendOutcome& out = slot.outcome;
-  if (const auto& traffic = slot.partition->traffic()) record_append_metrics(*traffic, bytes, result);
+  if (const auto& traffic = slot.partition->traffic()) {
+    const bool converted =
+        options_.origin == AppendOrigin::kClient && options_.produce_version < kFirstProduceWithBatches;
+    record_append_metrics(*traffic, bytes, converted, result);
+  }
   if (!result) {
     AppendFailure& failure = result.error();
     out.code = failure.code;
@@ -108,9 +115,13 @@ void AppendOperation::release(bool inline_call) {
     if (finished()) return;  // canceled
     if (on_wait_) on_wait_(std::ranges::all_of(slots_, [](const Slot& slot) { return slot.end_offset > 0; }));
     registered_ = true;
+    TopicStats* traffic = nullptr;
     for (const Slot& slot : slots_) {
-      if (slot.waiting) slot.partition->add_waiter(slot.end_offset, shared_from_this());
+      if (!slot.waiting) continue;
+      slot.partition->add_waiter(slot.end_offset, shared_from_this());
+      traffic = slot.partition->traffic().get();
     }
+    count_as_waiting(traffic ? &traffic->all() : nullptr, TopicMetric::kDelayedProduces);
     start(options_.timeout);
   };
   if (inline_call) {

@@ -28,23 +28,28 @@ void DelayedOperation::set_timer(Duration timeout) {
   });
 }
 
-void DelayedOperation::cancel() {
-  if (finished_) return;
+void DelayedOperation::count_as_waiting(BrokerTopicStats* stats, TopicMetric gauge) {
+  stats_ = stats;
+  gauge_ = gauge;
+  if (stats_ != nullptr) stats_->add(gauge_, 1);
+}
+
+void DelayedOperation::end_wait() {
   finished_ = true;
   executor_.cancel(std::exchange(timer_, 0));
+  if (stats_ != nullptr) stats_->add(gauge_, -1);
   unregister();
+}
+
+void DelayedOperation::cancel() {
+  if (!finished_) end_wait();
 }
 
 void DelayedOperation::check(bool timed_out) {
   if (finished_) return;
   do {
     arrived_bytes_.store(0);
-    if (try_complete(timed_out)) {
-      finished_ = true;
-      executor_.cancel(std::exchange(timer_, 0));
-      unregister();
-      return;
-    }
+    if (try_complete(timed_out)) return end_wait();
     // An append between the check and set_wanted_bytes() was compared with the old threshold, so it may not have posted
     // a check.
   } while (arrived_bytes_.load() >= wanted_bytes_.load());

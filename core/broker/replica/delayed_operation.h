@@ -8,6 +8,7 @@
 #include <memory>
 
 #include "core/base/executor.h"
+#include "core/broker/metrics/broker_topic_stats.h"
 
 namespace kz::broker {
 
@@ -45,14 +46,21 @@ class DelayedOperation : public std::enable_shared_from_this<DelayedOperation> {
   void check(bool timed_out);
   // For a try_complete() that keeps waiting after its timeout.
   void set_timer(Duration timeout);
+  // Counts the operation in `gauge` until it ends. `stats` may be null, and must live that long. Call it before
+  // start().
+  void count_as_waiting(BrokerTopicStats* stats, TopicMetric gauge);
 
  private:
+  void end_wait();
+
   Executor& executor_;
   std::atomic<bool> posted_{false};
   std::atomic<int64_t> wanted_bytes_{1};
   std::atomic<int64_t> arrived_bytes_{0};
   TimerId timer_ = 0;
   bool finished_ = false;
+  TopicMetric gauge_{};
+  BrokerTopicStats* stats_ = nullptr;
 };
 
 }  // namespace kz::broker

@@ -35,14 +35,18 @@ ErrorCode check_down_conversion(const Partition& partition, int16_t fetch_versio
   return ErrorCode::kNone;
 }
 
-std::expected<Slice, ErrorCode> down_convert_records(const Chain& records, const LogStore& store, Offset from,
-                                                     int16_t fetch_version, CodecBudget& budget, size_t enough) {
+std::expected<Slice, ErrorCode> down_convert_records(const Chain& records, TopicStats* traffic, const LogStore& store,
+                                                     Offset from, int16_t fetch_version, CodecBudget& budget,
+                                                     size_t enough) {
   const Result<Slice> stored = store.load(first_bytes_of(records, std::min(budget.bytes, budget.rewrite_bytes_max)));
   if (!stored) return std::unexpected(ErrorCode::kKafkaStorageError);
   kafka::Decompressor decompressor;
   decompressor.set_budget(budget.bytes);
   const int8_t magic = fetch_version <= 1 ? 0 : 1;
-  auto out = kafka::down_convert(stored->bytes(), magic, from, decompressor, budget.rewrite_bytes_max, enough);
+  int64_t converted = 0;
+  auto out =
+      kafka::down_convert(stored->bytes(), magic, from, decompressor, budget.rewrite_bytes_max, enough, &converted);
+  if (traffic != nullptr) traffic->add(TopicMetric::kFetchConversions, converted);
   budget.bytes = decompressor.over_budget() ? 0 : decompressor.budget();
   if (out && out->empty() && stored->size() < records.size()) return std::unexpected(ErrorCode::kMessageTooLarge);
   if (out) return std::move(*out);

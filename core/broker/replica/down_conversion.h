@@ -19,9 +19,9 @@ kafka::ErrorCode check_down_conversion(const Partition& partition, int16_t fetch
 
 // Down-converts batches from the start of `records` for a fetch below version 4. Stops after `enough` bytes of output
 // or when `budget` is used up, and deducts the work from `budget`. Returns kMessageTooLarge if the budget does not
-// cover the first batch. May be called from any thread.
-std::expected<Slice, kafka::ErrorCode> down_convert_records(const Chain& records, const LogStore& store, Offset from,
-                                                            int16_t fetch_version, CodecBudget& budget,
-                                                            size_t enough = SIZE_MAX);
+// cover the first batch. Counts the records in `traffic`, which may be null. May be called from any thread.
+std::expected<Slice, kafka::ErrorCode> down_convert_records(const Chain& records, TopicStats* traffic,
+                                                            const LogStore& store, Offset from, int16_t fetch_version,
+                                                            CodecBudget& budget, size_t enough = SIZE_MAX);
 
 }  // namespace kz::broker

@@ -102,6 +102,7 @@ int32_t FetchSessionCache::finish(Lease lease, bool follower, TimePoint now) {
       const int32_t victim = cache.choose_victim(eviction_key, now);
       if (victim == 0) return 0;  // the client keeps sending full requests
       evicted.push_back(cache.take(victim));
+      ++cache.evictions;
     }
     int32_t id = 0;
     do {

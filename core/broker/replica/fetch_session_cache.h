@@ -53,6 +53,10 @@ class FetchSessionCache {
   size_t size() const {
     return cache_.with([](const Cache& c) { return c.entries.size(); });
   }
+  // The sessions that have made room for others since startup.
+  int64_t evictions() const {
+    return cache_.with([](const Cache& c) { return c.evictions; });
+  }
 
  private:
   // The smallest key is evicted first: consumers before followers, then sessions with fewer partitions.
@@ -77,6 +81,7 @@ class FetchSessionCache {
 
     std::map<int32_t, Entry> entries;
     Rng rng;
+    int64_t evictions = 0;
     size_t bytes = 0;
     // A client without a session tries to create one with each request. Failed searches are not repeated at once.
     EvictionKey rejected_key;

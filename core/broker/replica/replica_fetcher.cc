@@ -44,6 +44,7 @@ void ReplicaFetcher::follow(const std::shared_ptr<Partition>& partition, LeaderE
   PartitionFetchState& f = followed_[tp];
   if (f.partition == partition && epoch < f.epoch) return;
   executor_.cancel(std::exchange(f.delay_timer, 0));
+  if (!requests_sent_ && partition->traffic()) requests_sent_ = partition->traffic()->all().fetcher_requests.add(0);
   f.partition = partition;
   f.epoch = epoch;
   f.generation = ++last_generation_;
@@ -132,6 +133,7 @@ void ReplicaFetcher::send() {
     request.max_bytes = config_.response_max_bytes;
     session_.build_request(request, version >= kFirstVersionWithIds);
     requested_generation_ = last_generation_;
+    if (requests_sent_) requests_sent_->fetch_add(1, std::memory_order_relaxed);
     return request;
   };
   connections_.send_versioned<kafka::FetchRequest, kafka::FetchResponse>(

@@ -120,6 +120,7 @@ class ReplicaFetcher {
   Appends slow_appends_;               // of earlier responses
   uint64_t last_append_ = 0;
   TimerId append_timer_ = 0;
+  std::shared_ptr<std::atomic<int64_t>> requests_sent_;  // null if metrics are disabled
   Lifetime lifetime_;
 };
 

@@ -91,7 +91,7 @@ class ReplicaManager {
 
   // Enables the byte and request counters. Call it before the first partition is hosted.
   void count_traffic() { traffic_ = std::make_shared<BrokerTopicStats>(); }
-  const BrokerTopicStats* traffic() const { return traffic_.get(); }  // null unless enabled
+  BrokerTopicStats* traffic() const { return traffic_.get(); }  // null unless enabled
 
   // Returns null if the partition is not hosted here.
   std::shared_ptr<Partition> find(std::string_view topic, int32_t partition) const;

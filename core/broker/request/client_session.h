@@ -14,6 +14,7 @@
 
 #include "core/base/log.h"
 #include "core/broker/coordinator/client_budget.h"
+#include "core/broker/metrics/client_software.h"
 #include "core/broker/quota/client_quotas.h"
 #include "core/broker/replica/delayed_operation.h"
 #include "core/broker/request/rejected_batches.h"
@@ -85,6 +86,8 @@ class BrokerSession final : public ClientSession, public std::enable_shared_from
   // Records a Metadata request and returns the time of the previous one, if any.
   std::optional<TimePoint> record_metadata_request(TimePoint now) { return std::exchange(last_metadata_request_, now); }
   RejectedBatches& rejected_batches() { return rejected_batches_; }
+  // Keeps the connection's entry in the metrics until it is closed.
+  void set_software(std::shared_ptr<const ClientSoftware> software) { software_ = std::move(software); }
 
   void on_request(IncomingRequest request) override;
   bool may_overlap(Bytes frame) const override;
@@ -101,6 +104,7 @@ class BrokerSession final : public ClientSession, public std::enable_shared_from
     closed_.store(true, std::memory_order_relaxed);
     gssapi_.reset();
     gssapi_reply_.reset();
+    software_.reset();
     for (const auto& waiting : std::exchange(pending_, {})) {
       if (const auto operation = waiting.lock()) operation->cancel();
     }
@@ -130,6 +134,7 @@ class BrokerSession final : public ClientSession, public std::enable_shared_from
   std::vector<std::weak_ptr<DelayedOperation>> pending_;
   std::optional<TimePoint> last_metadata_request_;
   RejectedBatches rejected_batches_;
+  std::shared_ptr<const ClientSoftware> software_;
 };
 
 }  // namespace kz::broker

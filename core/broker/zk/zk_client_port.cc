@@ -245,6 +245,13 @@ void ZkClientPort::fire(const client::ZkWatchEvent& event) {
   each_listener([&](Listener& l) { l.on_watch(what, path); });
 }
 
+ZkPort::Done ZkClientPort::timed(Done done) {
+  return [this, started = executor_.clock(), inner = std::move(done)](auto&& result) mutable {
+    request_timer_.record(executor_.clock() - started, executor_.clock());
+    inner(std::forward<decltype(result)>(result));
+  };
+}
+
 void ZkClientPort::create(std::string path, std::string data, ZkMode mode, Done done) {
   if (data.empty() && mode == ZkMode::kPersistent) {
     // Kafka stores null in znodes without data, and some of its readers parse any non-null value.
@@ -252,7 +259,7 @@ void ZkClientPort::create(std::string path, std::string data, ZkMode mode, Done 
     const std::string chroot = where ? where->chroot : std::string();
     const zk::CreateRequest body{chroot + path, std::nullopt, znode_acl(path, config_.set_acl), 0};
     client_.raw(zk::OpCode::kCreate, zk::jute::encode(body),
-                [path, d = std::move(done)](zk::KeeperCode code, const Slice&) mutable {
+                [path, d = timed(std::move(done))](zk::KeeperCode code, const Slice&) mutable {
                   ZkResult r;
                   r.code = to_code(code);
                   r.path = std::move(path);
@@ -262,7 +269,7 @@ void ZkClientPort::create(std::string path, std::string data, ZkMode mode, Done 
   }
   std::vector<zk::Acl> acl = znode_acl(path, config_.set_acl);
   client_.create(std::move(path), std::move(data), std::move(acl), static_cast<int32_t>(mode),
-                 [d = std::move(done)](zk::KeeperCode code, std::string name) mutable {
+                 [d = timed(std::move(done))](zk::KeeperCode code, std::string name) mutable {
                    ZkResult r;
                    r.code = to_code(code);
                    r.path = std::move(name);
@@ -271,7 +278,7 @@ void ZkClientPort::create(std::string path, std::string data, ZkMode mode, Done 
 }
 
 void ZkClientPort::remove(std::string path, int32_t version, Done done) {
-  client_.remove(path, version, [path, d = std::move(done)](zk::KeeperCode code) mutable {
+  client_.remove(path, version, [path, d = timed(std::move(done))](zk::KeeperCode code) mutable {
     ZkResult r;
     r.code = to_code(code);
     r.path = std::move(path);
@@ -280,20 +287,20 @@ void ZkClientPort::remove(std::string path, int32_t version, Done done) {
 }
 
 void ZkClientPort::get(std::string path, bool watch, Done done) {
-  client_.get(
-      path, client::ZkClient::Watch::by_default(watch),
-      [path, d = std::move(done)](zk::KeeperCode code, std::optional<std::string> data, const zk::Stat& stat) mutable {
-        ZkResult r;
-        r.code = to_code(code);
-        r.path = std::move(path);
-        r.data = std::move(data).value_or("");
-        r.stat = to_stat(stat);
-        d(std::move(r));
-      });
+  client_.get(path, client::ZkClient::Watch::by_default(watch),
+              [path, d = timed(std::move(done))](zk::KeeperCode code, std::optional<std::string> data,
+                                                 const zk::Stat& stat) mutable {
+                ZkResult r;
+                r.code = to_code(code);
+                r.path = std::move(path);
+                r.data = std::move(data).value_or("");
+                r.stat = to_stat(stat);
+                d(std::move(r));
+              });
 }
 
 void ZkClientPort::set(std::string path, std::string data, int32_t version, Done done) {
-  auto finish = [path, d = std::move(done)](zk::KeeperCode code, const zk::Stat& stat) mutable {
+  auto finish = [path, d = timed(std::move(done))](zk::KeeperCode code, const zk::Stat& stat) mutable {
     ZkResult r;
     r.code = to_code(code);
     r.path = std::move(path);
@@ -305,7 +312,7 @@ void ZkClientPort::set(std::string path, std::string data, int32_t version, Done
 
 void ZkClientPort::exists(std::string path, bool watch, Done done) {
   client_.exists(path, client::ZkClient::Watch::by_default(watch),
-                 [path, d = std::move(done)](zk::KeeperCode code, const zk::Stat& stat) mutable {
+                 [path, d = timed(std::move(done))](zk::KeeperCode code, const zk::Stat& stat) mutable {
                    ZkResult r;
                    r.code = to_code(code);
                    r.path = std::move(path);
@@ -315,16 +322,16 @@ void ZkClientPort::exists(std::string path, bool watch, Done done) {
 }
 
 void ZkClientPort::children(std::string path, bool watch, Done done) {
-  client_.children(
-      path, client::ZkClient::Watch::by_default(watch),
-      [path, d = std::move(done)](zk::KeeperCode code, std::vector<std::string> names, const zk::Stat& stat) mutable {
-        ZkResult r;
-        r.code = to_code(code);
-        r.path = std::move(path);
-        r.children = std::move(names);
-        r.stat = to_stat(stat);
-        d(std::move(r));
-      });
+  client_.children(path, client::ZkClient::Watch::by_default(watch),
+                   [path, d = timed(std::move(done))](zk::KeeperCode code, std::vector<std::string> names,
+                                                      const zk::Stat& stat) mutable {
+                     ZkResult r;
+                     r.code = to_code(code);
+                     r.path = std::move(path);
+                     r.children = std::move(names);
+                     r.stat = to_stat(stat);
+                     d(std::move(r));
+                   });
 }
 
 void ZkClientPort::multi(std::vector<ZkOp> ops, Done done) {
@@ -350,7 +357,7 @@ void ZkClientPort::multi(std::vector<ZkOp> ops, Done done) {
     }
   }
   client_.multi(std::move(out),
-                [d = std::move(done)](zk::KeeperCode code, std::vector<ZkClient::OpResult> results) mutable {
+                [d = timed(std::move(done))](zk::KeeperCode code, std::vector<ZkClient::OpResult> results) mutable {
                   ZkResult r;
                   r.code = to_code(code);
                   for (ZkClient::OpResult& one : results) {

@@ -15,6 +15,7 @@
 #include "core/base/lifetime.h"
 #include "core/base/log.h"
 #include "core/base/rng.h"
+#include "core/broker/metrics/event_timer.h"
 #include "core/broker/metrics/zk_session_events.h"
 #include "core/broker/zk/zk_port.h"
 #include "core/broker/zk/zk_reads.h"
@@ -54,6 +55,7 @@ class ZkClientPort final : public ZkPort {
   ZkSessionEvents events() const {
     return events_.with([](const ZkSessionEvents& counts) { return counts; });
   }
+  EventTimes request_times() const { return request_timer_.times(); }  // callable from any thread
 
   void create(std::string path, std::string data, ZkMode mode, Done done) override;
   void remove(std::string path, int32_t version, Done done) override;
@@ -75,6 +77,8 @@ class ZkClientPort final : public ZkPort {
   // Tells the listeners that the session has ended, and opens a new one.
   void replace_session();
   void count_event(int64_t ZkSessionEvents::* event);
+  // Returns a callback that records the time from now until it is called, and then calls `done`.
+  Done timed(Done done);
   void create_chroot(size_t from);
   void ready();
   void fail_start(std::string reason);
@@ -93,6 +97,7 @@ class ZkClientPort final : public ZkPort {
   Executor& executor_;
   Rng& rng_;
   log::Logger log_;
+  EventTimer request_timer_;
   client::ZkClient client_;
   std::unique_ptr<client::ZkClient> predecessor_;
   std::unique_ptr<client::ZkClient> probe_;

@@ -127,7 +127,7 @@ Status append_messages(const Buffer& messages, int8_t magic, Codec codec, uint8_
 }
 
 Status convert_v2(const BatchView& view, int8_t magic, Offset from, Decompressor& decompressor, size_t limit,
-                  Buffer& out) {
+                  Buffer& out, int64_t& count) {
   // The messages get new checksums, so the consumer could not detect corruption.
   if (!view.crc_ok()) return fail(Errc::kChecksum, "stored batch");
   if (view.control()) return {};
@@ -148,6 +148,7 @@ Status convert_v2(const BatchView& view, int8_t magic, Offset from, Decompressor
                  optional_of(r.has_value, r.value));
     // Conversion can expand the data: a 7-byte record becomes a 34-byte message.
     if (messages.size() > limit) return fail(Errc::kTooLarge, "converted records", static_cast<int64_t>(limit));
+    ++count;
     last = r.offset;
     max_timestamp = std::max(max_timestamp, r.timestamp);
   }
@@ -172,7 +173,7 @@ Status convert_v1(Bytes message, Offset from, Decompressor& decompressor, size_t
 }  // namespace
 
 Result<Slice> down_convert(Bytes batches, int8_t to_magic, Offset from, Decompressor& decompressor, size_t limit,
-                           size_t enough) {
+                           size_t enough, int64_t* converted) {
   Buffer out;
   BatchIterator it(batches);
   for (auto batch = it.next(); batch && out.size() < enough; batch = it.next()) {
@@ -181,7 +182,9 @@ Result<Slice> down_convert(Bytes batches, int8_t to_magic, Offset from, Decompre
     if (magic >= 2 && batch->size() < kBatchHeaderSize) {
       done = fail(Errc::kTruncated, "batch header");
     } else if (magic >= 2) {
-      done = convert_v2(BatchView(*batch), to_magic, from, decompressor, limit, out);
+      int64_t count = 0;
+      done = convert_v2(BatchView(*batch), to_magic, from, decompressor, limit, out, count);
+      if (done && converted != nullptr) *converted += count;
     } else if (magic > to_magic) {
       done = convert_v1(*batch, from, decompressor, limit, out);
     } else if (done = decompressor.spend(batch->size()); done) {

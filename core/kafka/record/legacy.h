@@ -45,8 +45,8 @@ void write_legacy(Buffer& out, int8_t magic, Offset offset, int64_t timestamp, b
 // budget, and the output ends after it reaches `enough` bytes.
 // Fails with kUnsupportedVersion if the first batch uses zstd, which old clients cannot read. Fails with kTooLarge if
 // the first batch exceeds the budget, or exceeds `limit` bytes when decompressed or converted. In a later batch, either
-// problem just ends the output.
+// problem just ends the output. Adds the number of records that it took from v2 batches to `converted`.
 Result<Slice> down_convert(Bytes batches, int8_t to_magic, Offset from, Decompressor& decompressor, size_t limit,
-                           size_t enough = SIZE_MAX);
+                           size_t enough = SIZE_MAX, int64_t* converted = nullptr);
 
 }  // namespace kz::kafka

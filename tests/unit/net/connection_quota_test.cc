@@ -27,6 +27,20 @@ TEST_CASE("connections are limited broker-wide, per listener and per IP address"
   CHECK(q.try_acquire("10.0.0.9", "OUT", at(0)) == 1);
 }
 
+TEST_CASE("a listener counts its connections and the time for which a limit paused it") {
+  ConnectionQuota q;
+  q.set_limits({.total = 1}, at(0));
+  CHECK_FALSE(q.try_acquire("10.0.0.1", "OUT", at(10)));
+  CHECK(q.wait("OUT", at(10)) == ConnectionQuota::kUntilSlotIsFree);
+  CHECK(q.counts(at(30))["OUT"].paused == ms(20));
+  q.release_slot("10.0.0.1", "OUT");
+  CHECK(q.wait("OUT", at(50)) == Duration{});
+  const ListenerCounts counts = q.counts(at(90))["OUT"];
+  CHECK(counts.paused == ms(40));
+  CHECK(counts.created == 1);
+  CHECK(counts.open == 0);
+}
+
 TEST_CASE("the inter-broker listener is exempt from max.connections") {
   ConnectionQuota q;
   q.set_limits({.total = 1, .unlimited_listener = "IN"}, at(0));

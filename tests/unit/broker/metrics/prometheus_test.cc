@@ -62,9 +62,10 @@ std::string whole(BrokerMetrics metrics,
 TEST_CASE("metrics are written in the Prometheus text format") {
   BrokerMetrics f;
   f.id = 3;
-  f.topics.push_back({"topic=\"a\"", {7, 700}});
+  const MetricTags topic = MetricTags().with("topic", "a");
+  f.topics.push_back({topic, {7, 700}});
   f.traffic[0] = 9;
-  BrokerMetrics::Replica leads{{}, "topic=\"a\",partition=\"0\""};
+  BrokerMetrics::Replica leads{{}, topic.with("partition", "0")};
   leads.leads = leads.leader_is_preferred = true;
   leads.replicas = 3;
   leads.in_sync = 2;
@@ -73,13 +74,13 @@ TEST_CASE("metrics are written in the Prometheus text format") {
   leads.high_watermark = 10;
   leads.last_stable = 4;
   leads.bytes = 123456789012;
-  BrokerMetrics::Replica follows{{}, "topic=\"a\",partition=\"1\""};
+  BrokerMetrics::Replica follows{{}, topic.with("partition", "1")};
   follows.log_end = 5;
   follows.behind = 40;
   f.replicas = {leads, follows};
   f.directories = {{"/da\"ta\\x", true}};
   f.process.network_idle = 0.25;
-  f.process.connections = {{"PLAINTEXT", 2}};
+  f.process.listeners = {{"PLAINTEXT", 2}};
   const ReadPage page(whole(std::move(f)));
   CHECK(page["kafka_server_brokertopicmetrics_messagesin_total"] == "9");
   CHECK(page["kafka_server_brokertopicmetrics_messagesin_total{topic=\"a\"}"] == "7");
@@ -176,7 +177,7 @@ TEST_CASE("each missing log end offset is requested from its leader once") {
 TEST_CASE("the metrics of ten thousand partitions are written in chunks") {
   BrokerMetrics f;
   for (int i = 0; i < 10'000; ++i) {
-    BrokerMetrics::Replica r{{}, "topic=\"a\",partition=\"" + std::to_string(i) + "\""};
+    BrokerMetrics::Replica r{{}, MetricTags().with("topic", "a").with("partition", std::to_string(i))};
     r.leads = true;
     f.replicas.push_back(std::move(r));
   }
@@ -261,6 +262,51 @@ TEST_CASE("quota metrics use the JMX exporter's names") {
   CHECK(after["kafka_server_quota_request_time" + produced] == "(none)");
   CHECK(after["kafka_server_quota_request_time{resource=\"Request\",user=\"ANONYMOUS\"}"] != "(none)");
   CHECK(after["kafka_server_quota_throttle_time{resource=\"Request\",user=\"ANONYMOUS\"}"] == "0");
+}
+
+TEST_CASE("waiting fetches and converted records are counted") {
+  Node n;
+  n.data.broker->enable_metrics();
+  REQUIRE(n.create("t").error_code == ErrorCode::kNone);
+  const auto page = [&] {
+    return ReadPage(whole(collect_metrics(*n.data.broker, *n.member, n.data.reactor.now().mono)));
+  };
+  const std::string waiting = "kafka_server_delayedoperationpurgatory_purgatorysize{delayedOperation=\"Fetch\"}";
+  kafka::FetchRequest fetch;
+  fetch.replica_id = -1;
+  fetch.min_bytes = 1;
+  fetch.max_wait_ms = 500;
+  fetch.max_bytes = 1 << 20;
+  fetch.topics.push_back({"t", {}, {{}}});
+  fetch.topics[0].partitions[0].partition_max_bytes = 1 << 20;
+  n.data.send(fetch, 3, "old", 2);
+  CHECK(page()[waiting] == "1");
+  kafka::ProduceRequest produce;
+  produce.acks = 1;
+  produce.topic_data.push_back({"t", {{0, DataFixture::batch({"a", "b", "c"})}}});
+  n.call<kafka::ProduceResponse>(produce, 9);
+  n.data.reactor.advance(ms(1));
+  CHECK(page()[waiting] == "0");
+  CHECK(page()["kafka_server_brokertopicmetrics_fetchmessageconversions_total{topic=\"t\"}"] == "3");
+  CHECK(page()["kafka_server_brokertopicmetrics_producemessageconversions_total"] == "0");
+}
+
+TEST_CASE("a meter's rates are moving averages, however often it is scraped") {
+  for (const int64_t interval_s : {5, 60}) {
+    TimePoint now = TimePoint{} + ms(1000);
+    MeterRates meters(now);
+    MeterRates::Rates rates;
+    for (int64_t second = interval_s; second <= 120; second += interval_s) {
+      meters.begin_scrape(now = now + ms(1000 * interval_s));
+      rates = meters.update("m", 10 * std::min<int64_t>(second, 60));  // 10 per second, for one minute
+    }
+    CHECK(rates.mean == doctest::Approx(5));
+    CHECK(rates.moving[0] == doctest::Approx(10 * std::exp(-1.0)));
+    CHECK(rates.moving[2] == doctest::Approx(10 * std::exp(-1.0 / 15)));
+    meters.begin_scrape(now + ms(10));
+    CHECK(meters.update("new", 50).moving[0] == doctest::Approx(10));
+    CHECK(meters.update("m", 5).moving[0] == doctest::Approx(1));  // the count has started again
+  }
 }
 
 TEST_CASE("a broker is ready when it has all its partitions") {

@@ -3,6 +3,7 @@
 
 #include <doctest/doctest.h>
 
+#include "core/broker/metrics/event_timer.h"
 #include "core/kafka/message/fetch.h"
 #include "core/kafka/message/produce.h"
 #include "tests/unit/broker/data/data_fixture.h"
@@ -67,6 +68,15 @@ TEST_CASE("quantiles") {
   d -= before;
   CHECK(d.count() == 5);
   CHECK(d.quantile_ms(0.999) == doctest::Approx(0.003));
+}
+
+TEST_CASE("a timer keeps its count, and the times of its last two minutes with events") {
+  EventTimer timer;
+  for (const int64_t minute : {1, 2, 9}) timer.record(ms(100 * minute), TimePoint{} + ms(60'000 * minute));
+  CHECK(timer.times().count == 3);
+  const auto [mean, deviation] = timer.times().recent.mean_and_deviation_ms();
+  CHECK(mean == doctest::Approx(550).epsilon(0.07));
+  CHECK(deviation == doctest::Approx(350).epsilon(0.07));
 }
 
 TEST_CASE("the wait of a delayed request is remote time, not local time") {
