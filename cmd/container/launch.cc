@@ -18,6 +18,7 @@
 #include "cmd/process/log_level_list.h"
 #include "cmd/process/random_bytes.h"
 #include "core/base/error_text.h"
+#include "core/jmx/agent_option.h"
 #include "core/text/host_port.h"
 #include "core/text/text.h"
 #include "net/socket.h"
@@ -41,6 +42,16 @@ Supervisor::Body in_environment_of(const ServerPlan& server, Supervisor::Body bo
     }
     return inner();
   };
+}
+
+// Both servers of a container read these variables, but only one can open the JMX exporter's port.
+void leave_exporter_to_broker() {
+  for (const char* name : {"KAFKA_OPTS", "EXTRA_ARGS", "JAVA_TOOL_OPTIONS"}) {
+    std::string options = process_variable(name);
+    for (const std::string& word : zk::split_jvm_options(options, zk::OptionSyntax::kShellWords)) {
+      if (jmx::parse_agent_option(word)) ::setenv(name, options.erase(options.find(word), word.size()).c_str(), 1);
+    }
+  }
 }
 
 // The readiness endpoint works whatever the listeners require of clients.
@@ -192,7 +203,10 @@ int launch(const Plan& plan) {
   if (const auto ready = become_server_user(directories, files, warn); !ready) return print_failure(ready.error());
 
   if (plan.zookeeper) {
-    supervisor.start_server(in_environment_of(*plan.zookeeper, [&] { return exec_zookeeper(*plan.zookeeper); }));
+    supervisor.start_server([&] {
+      if (plan.broker) leave_exporter_to_broker();
+      return in_environment_of(*plan.zookeeper, [&] { return exec_zookeeper(*plan.zookeeper); })();
+    });
   }
   if (plan.broker) start_broker(supervisor, *plan.broker, readiness);
   if (plan.console)

@@ -5,11 +5,13 @@
 
 #include "cmd/doctor/dry_run_fs.h"
 #include "cmd/doctor/inter_broker_access.h"
+#include "cmd/doctor/jvm_monitoring.h"
 #include "cmd/doctor/kerberos_checks.h"
 #include "cmd/kafka/common/health_check.h"
 #include "cmd/kafka/kafka_server.h"
 #include "cmd/server/embedded_zookeeper.h"
 #include "cmd/server/node_storage.h"
+#include "core/broker/metrics_endpoint/metrics_writer.h"
 #include "core/kafka/internal_topics.h"
 #include "core/kafka/znode/paths.h"
 #include "core/text/host_port.h"
@@ -226,7 +228,10 @@ BrokerFileFacts collect_broker_facts(const std::string& file, BrokerSetup setup,
 
 Findings check_broker_file(const std::string& file, bool offline) {
   auto setup = read_broker_setup(file, {});
-  if (setup) return broker_file_findings(collect_broker_facts(file, std::move(*setup), offline));
+  if (setup) {
+    return with_jvm_monitoring(broker_file_findings(collect_broker_facts(file, std::move(*setup), offline)),
+                               {Launcher::kKafkaServer, broker::example_mbeans});
+  }
   Findings out;
   for (const config::ConfigProblem& p : setup.error()) {
     const std::string where = p.file.empty() ? file : p.file;

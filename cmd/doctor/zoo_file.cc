@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cmd/doctor/dry_run_fs.h"
+#include "cmd/doctor/jvm_monitoring.h"
 #include "cmd/doctor/kerberos_checks.h"
 #include "cmd/environment/system_properties.h"
 #include "cmd/server/zookeeper/quorum_zookeeper.h"
@@ -14,6 +15,7 @@
 #include "cmd/zookeeper/zk_run.h"
 #include "core/text/host_port.h"
 #include "core/text/text.h"
+#include "core/zk/monitoring/monitor.h"
 #include "storage/zk/data_dir.h"
 
 namespace kz::cmd {
@@ -78,15 +80,14 @@ void find_running_server(ZooFileFacts& facts) {
   facts.service = probe_addresses({{any ? "localhost" : address->host, address->port}}).front().service;
 }
 
-// The system properties that either start script would pass.
-std::expected<zk::SystemProperties, std::string> server_system_properties(const Invocation& invocation) {
+// The variables of Launcher::kKafkaServer, with the options that either start script would pass.
+VariableLookup server_variables(const Invocation& invocation) {
   Invocation bare = invocation;
   bare.args.clear();
-  const ZkScriptEnv env = zk_script_env(bare);
-  return load_system_properties(Launcher::kKafkaServer, [&env](std::string_view name) {
+  return [env = zk_script_env(bare)](std::string_view name) {
     if (name != "KAFKA_OPTS") return env.variable(name);
     return env.variable("SERVER_JVMFLAGS") + " " + env.variable("JVMFLAGS") + " " + env.variable(name);
-  });
+  };
 }
 
 }  // namespace
@@ -136,10 +137,14 @@ ZooFileFacts collect_zoo_facts(const std::string& file, zk::ZooConfig config, bo
 }
 
 Findings check_zoo_file(const std::string& file, const Invocation& invocation, bool offline) {
-  const auto properties = server_system_properties(invocation);
+  const VariableLookup variable = server_variables(invocation);
+  const auto properties = load_system_properties(Launcher::kKafkaServer, variable);
   if (!properties) return {{Level::kProblem, file, properties.error(), ""}};
   auto config = load_zoo_config(file, *properties);
-  if (config) return zoo_file_findings(collect_zoo_facts(file, std::move(*config), offline));
+  if (config) {
+    return with_jvm_monitoring(zoo_file_findings(collect_zoo_facts(file, std::move(*config), offline)),
+                               {Launcher::kKafkaServer, zk::example_mbeans, variable});
+  }
   Findings out;
   std::istringstream lines(config.error().message);
   for (std::string line; std::getline(lines, line);) {

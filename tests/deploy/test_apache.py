@@ -18,6 +18,11 @@ from kzlib.scenarios import consumer_protocol
 from kzlib.security import kerberos
 
 SECRET = "hunter2"
+EXPORTER_RULES = """includeObjectNames: ['kafka.server:type=KafkaServer,*']
+rules:
+- {pattern: 'name=BrokerState><>Value', name: broker_state}
+- {pattern: 'java.lang<type=Memory>', name: heap}
+"""
 CHANGES = r"^\S+ (begin-step|back-up-zookeeper)|^kafka1 (stage kBroker|canary)"
 
 
@@ -98,11 +103,15 @@ def start_with_scripts(hosts):
             f"USER=root ZK_SERVER_HEAP=128 SERVER_JVMFLAGS='{apache.CHEAP_JVM}' {apache.ZOOKEEPER_HOME}/bin/"
             "zkServer.sh start"
         )
+    jar = kzlib.peers() / "jmx-exporter-0.20.0/libs/jmx_prometheus_javaagent-0.20.0.jar"
+    hosts["kafka2"].run("sh", "-c", f"cat > {apache.KAFKA_HOME}/exporter.jar", input=jar.read_bytes())
+    hosts["kafka2"].write(f"{apache.KAFKA_HOME}/config/rules.yml", EXPORTER_RULES)
     for number, host in enumerate(hosts, 1):
+        exporter = " -javaagent:exporter.jar=7071:config/rules.yml" * (number == 2)
         host.sh(f"""cd {apache.KAFKA_HOME}
                     export KAFKA_HEAP_OPTS=-Xmx256M {"JMX_PORT=9999" * (number == 1)}
                     export KAFKA_JVM_PERFORMANCE_OPTS='{apache.CHEAP_JVM}'
-                    export KAFKA_OPTS=-Djavax.net.ssl.keyStorePassword={SECRET}
+                    export KAFKA_OPTS='-Djavax.net.ssl.keyStorePassword={SECRET}{exporter}'
                     bin/kafka-server-start.sh -daemon config/server.properties --override broker.id={number} \\
                       --override password.encoder.secret={SECRET}""")
 
@@ -145,7 +154,9 @@ class TestKafka27StartedByScripts:
 
     def test_check_names_what_kz_cannot_honor_and_what_is_lost(self, checked):
         jvms = checked.jvms()
-        assert "JMX on port 9999" in checked.deploy("migrate", "--check").output
+        output = " ".join(checked.deploy("migrate", "--check").output.split())
+        assert "JMX on port 9999" in output and "exporter.jar" not in output
+        assert "1 of 2 rules match no MBean that kz has, so their metrics are missing: line 4 (heap)" in output
         checked.operator.set("kafka", "authorizer.class.name", "com.example.Authorizer")
         assert (
             "cannot apply authorizer.class.name while Apache's broker runs"
@@ -204,6 +215,8 @@ class TestKafka27StartedByScripts:
         checked.deploy("plan")
         # log4j's relative path does not tie the broker to the directory in which Apache's was started.
         assert apache.KAFKA_HOME not in checked.hosts["kafka1"].sh("systemctl cat 'kz-*'")
+        assert "\nbroker_state 3\n" in checked.hosts["kafka2"].sh("curl -s 127.0.0.1:7071/metrics")
+        checked.hosts["kafka2"].sh(f"ls /opt/kz/*/broker/from-apache{apache.KAFKA_HOME}/config/rules.yml")
 
 
 def start_with_units(hosts):

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Downloads the third-party servers and clients that Debian does not package into build/peers. Does nothing if they are present.
-# Maven Central: Apache Kafka 2.7.1, 3.4.0, 3.9.1 and 4.4.0 (with Kafka Streams), Apache ZooKeeper 3.5 to 3.7 and 3.9, Curator, Avro.
+# Maven Central: Apache Kafka 2.7.1, 3.4.0, 3.9.1 and 4.4.0 (with Kafka Streams), Apache ZooKeeper 3.5 to 3.7 and 3.9, Curator, Avro,
+# the Prometheus JMX exporter.
 # npm: kafkajs, node-zookeeper-client. PyPI: kazoo's sources and tests, confluent-kafka and its serializers. Debian: promtool.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -21,6 +22,9 @@ exclude=logback-core,logback-classic maven zookeeper-3.9.4 org.apache.zookeeper:
   org.eclipse.jetty:jetty-servlet:9.4.57.v20241219 com.fasterxml.jackson.core:jackson-databind:2.15.2
 maven curator org.apache.curator:curator-recipes:5.5.0 org.apache.curator:curator-x-discovery:5.5.0 org.slf4j:slf4j-simple:1.7.36
 maven avro org.apache.avro:avro:1.12.0
+for release in 0.20.0 1.0.1; do
+  maven jmx-exporter-$release io.prometheus.jmx:jmx_prometheus_javaagent:$release
+done
 # Apache Kafka 3.9 and 4.4 brokers, for the KRaft tests.
 for release in 3.9.1 4.4.0; do
   exclude=slf4j-reload4j,slf4j-log4j12,rocksdbjni maven kraft-$release org.apache.kafka:kafka_2.13:$release org.slf4j:slf4j-simple:1.7.36

@@ -13,6 +13,7 @@
 #include "cmd/container/mapping/zookeeper_mapping.h"
 #include "cmd/process/log_level_list.h"
 #include "core/config/environment.h"
+#include "core/jmx/agent_option.h"
 #include "core/text/edit_distance.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
@@ -23,7 +24,7 @@ namespace {
 // Variables that mean nothing to kz. The first match applies.
 constexpr std::pair<const char*, const char*> kWithoutEffect[] = {
     {"KAFKA_JMX_* JMX_* JMXPORT JMXHOST JMXDISABLE ZOOKEEPER_JMX_*",
-     "kz has no JMX; KAFKA_KZ_METRICS_PORT and ZOO_ENABLE_PROMETHEUS_METRICS serve metrics"},
+     "kz has no JMX port; KAFKA_KZ_METRICS_PORT and ZOO_ENABLE_PROMETHEUS_METRICS serve metrics"},
     {"KAFKA_HEAP_OPTS KAFKA_JVM_PERFORMANCE_OPTS KAFKA_GC_LOG_OPTS HEAP_OPTS JAVA_OPTS ZOO_HEAP_SIZE ZK_SERVER_HEAP "
      "KAFKA_DEBUG",
      "kz has no JVM"},
@@ -235,7 +236,7 @@ void report_unread(Mapper& mapper) {
   const Plan& plan = mapper.plan;
   for (const std::string name : {"KAFKA_OPTS", "EXTRA_ARGS", "JVMFLAGS", "SERVER_JVMFLAGS"}) {
     const auto is_jvm_option = [](const std::string& word) {
-      return word.starts_with("-X") || word.starts_with("-javaagent");
+      return word.starts_with("-X") || (word.starts_with(jmx::kJavaAgent) && !jmx::parse_agent_option(word));
     };
     if (std::ranges::any_of(split_list(mapper.peek(name), " \t\n"), is_jvm_option)) {
       mapper.dismiss("the options other than -D in " + name, "kz has no JVM");

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/config/config_table.h"
+#include "core/jmx/agent_option.h"
 #include "core/text/join.h"
 #include "core/text/number.h"
 #include "core/text/text.h"
@@ -48,9 +49,8 @@ bool is_script_input(std::string_view name) {
 // Whether the script adds this option to the variable at each start. An agent that is loaded twice fails to bind its
 // port, and any other repeated option is harmless.
 bool is_added_by_script(std::string_view option, std::string_view scripts) {
-  constexpr std::string_view kAgent = "-javaagent:";
-  if (option.starts_with(kAgent)) {
-    option.remove_prefix(kAgent.size());
+  if (option.starts_with(jmx::kJavaAgent)) {
+    option.remove_prefix(jmx::kJavaAgent.size());
     return scripts.contains(last_component(option.substr(0, option.find('='))));
   }
   return option.starts_with("-Dkafka.logs.dir=") ||
@@ -171,6 +171,7 @@ Variables script_variables(const Variables& process, std::string_view scripts) {
 }
 
 bool is_jvm_only_option(std::string_view option) {
+  if (jmx::parse_agent_option(option)) return option.contains(' ');  // KAFKA_OPTS has no quoting
   if (!option.starts_with("-D")) return !option.starts_with('@') && !option.starts_with("-XX:VMOptionsFile=");
   return std::ranges::any_of(kJvmOnlyProperties,
                              [option](std::string_view prefix) { return option.starts_with(prefix); });
@@ -180,13 +181,15 @@ std::optional<std::vector<std::string>> options_of_scripts(const Variables& vari
   std::istringstream lines{std::string(scripts)};
   for (std::string line; std::getline(lines, line);) {
     if (trim(line).starts_with("echo ") && line.find_first_of(">;&|") == std::string::npos) continue;  // help text
-    if (sets_property_for_kz(line) || reads_other_input(line)) return std::nullopt;
+    const bool adds_exporter = line.contains(jmx::kJavaAgent) && jmx::names_exporter(line);
+    if (adds_exporter || sets_property_for_kz(line) || reads_other_input(line)) return std::nullopt;
   }
   std::vector<std::string> options;
   for (const auto& [name, value] : variables) {
     if ((name.starts_with("KAFKA_") && name.ends_with("_OPTS")) || name.ends_with("JVMFLAGS")) {
       std::ranges::move(zk::split_jvm_options(value, zk::OptionSyntax::kShellWords), std::back_inserter(options));
-    } else if (std::ranges::count(kJavaOptionVariables, name) == 0 && sets_property_for_kz(value)) {
+    } else if (std::ranges::count(kJavaOptionVariables, name) == 0 &&
+               (sets_property_for_kz(value) || value.contains(jmx::kJavaAgent))) {
       return std::nullopt;
     }
   }

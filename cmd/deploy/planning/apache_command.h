@@ -37,11 +37,11 @@ Variables script_variables(const Variables& process, std::string_view scripts);
 bool is_jvm_only_option(std::string_view option);
 
 // Returns the JVM options that Apache's scripts take from these variables. Returns nullopt if `scripts`, as in
-// script_variables(), or another variable may set a system property that kz would need, because only a running process
-// shows its value.
+// script_variables(), or another variable may set a system property or an agent that kz would need, because only a
+// running process shows its value.
 std::optional<std::vector<std::string>> options_of_scripts(const Variables& variables, std::string_view scripts);
 
-// Returns the variables that give kz the system properties of the process, such as its JAAS file.
+// Returns the variables that give kz the system properties of the process, such as its JAAS file, and its JMX exporter.
 Variables replacement_variables(const ApacheLaunch& launch);
 
 // Replaces each value that may contain a secret with kSecretOnHost.

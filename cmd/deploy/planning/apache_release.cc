@@ -15,6 +15,7 @@
 #include "cmd/deploy/planning/topology.h"
 #include "core/base/result.h"
 #include "core/config/kafka_config.h"
+#include "core/jmx/agent_option.h"
 #include "core/text/host_port.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
@@ -196,8 +197,9 @@ bool make_paths_absolute(const std::string& directory, Settings& settings, Apach
   // These variables are passed on as they are.
   bool independent = std::ranges::none_of(launch.environment, [](const auto& variable) {
     const auto& [name, value] = variable;
-    return name.starts_with("KRB5") ? !value.starts_with('/') && !value.contains(":/")
-                                    : name.ends_with("_OPTIONS") && value.contains("-D");
+    return name.starts_with("KRB5")
+               ? !value.starts_with('/') && !value.contains(":/")
+               : name.ends_with("_OPTIONS") && (value.contains("-D") || value.contains(jmx::kJavaAgent));
   });
   for (std::string& file : launch.kerberos_files) {
     independent = independent && file.starts_with('/');
@@ -216,6 +218,10 @@ bool make_paths_absolute(const std::string& directory, Settings& settings, Apach
     const size_t equals = option.find('=');
     if (option.starts_with("-D") && equals != std::string::npos && is_path_key(option.substr(2, equals - 2))) {
       option = option.substr(0, equals + 1) + absolute(option.substr(equals + 1));
+    }
+    if (auto exporter = jmx::parse_agent_option(option)) {
+      for (std::string* path : {&exporter->jar, &exporter->file}) *path = absolute_from(directory, *path);
+      option = exporter->text();
     }
     if (is_jvm_only_option(option)) continue;
     const bool names_file = option.starts_with('@') || option.starts_with("-XX:VMOptionsFile=");

@@ -9,12 +9,14 @@
 #include <set>
 #include <utility>
 
+#include "cmd/deploy/planning/apache_command.h"
 #include "cmd/deploy/planning/apache_config.h"
 #include "cmd/deploy/planning/apache_release.h"
 #include "cmd/deploy/planning/preflight.h"
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/config/config_table.h"
+#include "core/jmx/agent_option.h"
 #include "core/text/number.h"
 #include "core/text/text.h"
 #include "core/zk/config/config.h"
@@ -119,13 +121,13 @@ void check_zookeeper_migration(const ServerFacts& server, const Settings& settin
 
 void check_jvm_monitoring(const ApacheLaunch& launch, MigrationReport& report) {
   constexpr const char* kRemedy = "scrape kz's Prometheus endpoint instead; see docs/monitoring.md";
-  constexpr std::string_view kJmxPort = "-Dcom.sun.management.jmxremote.port=", kAgent = "-javaagent:";
+  constexpr std::string_view kJmxPort = "-Dcom.sun.management.jmxremote.port=";
   for (const std::string_view option : launch.jvm_options) {
     if (option.starts_with(kJmxPort)) {
       report.warning(fmt::format("JMX on port {} will be gone", option.substr(kJmxPort.size())), kRemedy);
-    } else if (option.starts_with(kAgent)) {
-      // The agent's arguments may contain a password.
-      const std::string_view agent = option.substr(kAgent.size());
+    } else if (option.starts_with(jmx::kJavaAgent) && is_jvm_only_option(option)) {
+      // The agent's arguments may contain a password. kz doctor checks the JMX exporter's rules.
+      const std::string_view agent = option.substr(jmx::kJavaAgent.size());
       report.warning(fmt::format("the Java agent {} will not run", agent.substr(0, agent.find('='))), kRemedy);
     }
   }

@@ -166,8 +166,8 @@ TEST_CASE("the options of a stopped server are known only if nothing else can ad
   const Variables unit{{"KAFKA_OPTS", "-Da=b"}};
   for (const char* line : {". \"$ZOOBINDIR\"/zkEnv.sh", "echo \"  -Dzookeeper.client.secure=true\"", "find . -name x"})
     CHECK_MESSAGE(options_of_scripts(unit, line) == std::vector<std::string>{"-Da=b"}, std::string(line));
-  for (const char* line :
-       {". /etc/default/zookeeper", "[ -f x ] && source x", "JVMFLAGS=$(cat x)", "X=-Dzookeeper.skipACL=yes"})
+  for (const char* line : {". /etc/default/zookeeper", "[ -f x ] && source x", "JVMFLAGS=$(cat x)",
+                           "X=-Dzookeeper.skipACL=yes", "X=-javaagent:$dir/exporter.jar=7071:c.yml"})
     CHECK_FALSE_MESSAGE(options_of_scripts(unit, line), std::string(line));
   CHECK_FALSE(options_of_scripts({{"EXTRA_ARGS", "-Djava.security.auth.login.config=/etc/j.conf"}}, ""));
 }
@@ -412,6 +412,15 @@ TEST_CASE("migrate: the check compares the brokers, and names the monitoring tha
   CHECK(apache_findings_text(findings, cmd::Level::kProblem).contains("2.7 on h1 and 2.8 on h2"));
   CHECK(apache_findings_text(findings, cmd::Level::kWarning) ==
         "h2 broker: the Java agent /jolokia.jar will not run\n");
+}
+
+TEST_CASE("migrate: kz gets the JMX exporter's option, with absolute paths") {
+  AdoptedCluster cluster;
+  cluster.of({"h2", Role::kBroker}).apache_launch.jvm_options = {"-javaagent:libs/exporter.jar=7071:config/r.yml"};
+  const Targets targets = cluster.targets(Implementation::kKz);
+  CHECK(targets.at({"h2", Role::kBroker}).environment.at("KAFKA_OPTS") ==
+        "-javaagent:/kafka/libs/exporter.jar=0.0.0.0:7071:/kafka/config/r.yml");
+  CHECK(apache_findings_text(check_migration(cluster.spec, cluster.facts, targets), cmd::Level::kWarning).empty());
 }
 
 TEST_CASE("migrate: the files of ZooKeeper's backup") {
