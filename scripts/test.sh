@@ -179,6 +179,7 @@ case ${1:?which suite?} in
     tree=build/release
     for bench in "run.py $tree" "zk_bench.py $tree" "tools.py $tree --apache" "kafka_cluster.py $tree/kz $tree" "tls.py $tree --apache" \
       "exactly_once.py $tree/kz" "cleaning.py $tree" "idle_partitions.py $tree/kz" "metrics.py $tree/kz" "ui.py $tree/kz" \
+      "jmx_scrape.py $tree/kz" \
       "fleet.py kz=$tree/kz --null-broker $tree/tests/bench/kz_null_broker --apache --sweep 1000 5000 20000 50000 --plot build/fleet.svg" \
       "deploy.py dist/kz" "host_failover.py dist/kz" "container_start.py dist/kz"; do
       [[ $bench == "${B:-}"* ]] || continue

@@ -1,0 +1,1 @@
+# Without rules, each attribute has its default name.
