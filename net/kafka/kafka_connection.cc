@@ -17,6 +17,8 @@ constexpr uint32_t kOverlapMax = 10;
 constexpr size_t kOverlapBytesMax = 16 << 20;
 // One read can hold thousands of pipelined requests. After this time the reactor serves its other connections first.
 constexpr Duration kRequestTimeSlice = ms(10);
+// Timing each response of a busy connection would add measurably to the CPU time of its requests.
+constexpr Duration kResponseSampleInterval = ms(10);
 
 // Completes one request: inline on the connection's reactor, and by posting from any other thread.
 class ReplyOnce final : public Reply {
@@ -194,10 +196,13 @@ void KafkaConnection::complete(Response response) {
 void KafkaConnection::send(Response response) {
   ++first_waiting_;
   release_frames(in_flight_.front().frame_bytes);
-  if (server_->on_response_sent && response.body && !timed_) {
+  const int16_t api_key = in_flight_.front().api_key;
+  if (server_->on_response_sent && response.body && !timed_ &&
+      (api_key != timed_api_key_ || reactor().now().mono - timed_since_ >= kResponseSampleInterval)) {
+    timed_api_key_ = api_key;
     timed_since_ = reactor().clock();
     const Duration queued = timed_since_ - response.queued_at.value_or(timed_since_);
-    timed_ = {in_flight_.front().api_key, session_->traffic_class(), queued, {}};
+    timed_ = {api_key, session_->traffic_class(), queued, {}};
   }
   in_flight_.erase(in_flight_.begin());
   const bool last = in_flight_.empty() && !has_backlog();  // pipelined requests tend to complete together

@@ -96,7 +96,8 @@ class KafkaConnection final : public Connection {
   std::vector<InFlight> in_flight_;    // from first_waiting_ on
   std::optional<SentResponse> timed_;  // the response whose sending is being timed
   TimePoint timed_since_;
-  bool in_request_ = false;  // true inside ClientSession::on_request
+  int16_t timed_api_key_ = -1;  // of the last timed response
+  bool in_request_ = false;     // true inside ClientSession::on_request
   TrafficClass traffic_class_ = TrafficClass::kClient;
   std::optional<RetainedMemory::Account> account_;  // empty when closed
 };

@@ -57,8 +57,8 @@ class SocketServer {
   void unbind(const std::string& name, bool keep_connections = false);
   // Replaces the listener's keys and certificates for new connections.
   void set_tls(const std::string& name, TlsConfig tls);
-  // Sets a callback that runs on the connection's reactor. It skips the responses that follow one which is still being
-  // sent. Call it before start_accepting().
+  // Sets a callback that runs on the connection's reactor. On a busy connection, it gets only a sample of the
+  // responses. Call it before start_accepting().
   void observe_responses(std::function<void(const SentResponse&)> on_sent);
   void start_accepting();
   void stop_accepting();  // closes the listening sockets
