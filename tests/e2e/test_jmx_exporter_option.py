@@ -11,6 +11,7 @@ import pytest
 import kzlib
 from kzlib import jmx
 from kzlib.kafka import kafkawire
+from kzlib.kafka.cluster import Cluster
 
 RULES = """startDelaySeconds: 120
 rules:
@@ -137,6 +138,32 @@ def test_broker_measures_connections_flushes_and_responses(kz, files, rules):
         # The thread that syncs the log completes the request.
         assert value("network_RequestMetrics_Max", name="ResponseQueueTimeMs", request="Produce") > 0
         assert 0 < value("server_KafkaRequestHandlerPool_OneMinuteRate") <= 1
+
+
+def test_the_count_of_unclean_elections_stays_when_the_controller_moves(kz, tmp_path):
+    ports = kzlib.free_port(), kzlib.free_port()
+
+    def metric(broker, name):
+        return jmx.total(jmx.series(ports[broker.id]), "kafka_controller_" + name)
+
+    cluster = Cluster(kz, tmp_path, ["kz", "kz"], extra_of=lambda b: f"kz.metrics.port={ports[b.id]}\n")
+    with contextlib.closing(cluster):
+        first, second = cluster.brokers
+        unclean = "--config", "unclean.leader.election.enable=true"
+        cluster.tool("topics", "--create", "--topic", "t", "--replica-assignment", "0:1", *unclean, check=0)
+        cluster.wait_in_sync("t")
+        second.stop()
+        first.stop()
+        second.start()
+        kzlib.wait_for("the election", lambda: metric(second, "controllerstats_uncleanleaderelections_total") == 1)
+        first.start()
+
+        def moved():
+            kzlib.run(kz, "zk-cli", "-server", cluster.zookeeper, "delete", "/controller")
+            return metric(second, "kafkacontroller_activecontrollercount") == 0
+
+        kzlib.wait_for("another controller", moved)
+        assert metric(second, "controllerstats_uncleanleaderelections_total") == 1
 
 
 def test_scrapes_that_nobody_reads_are_limited(kz, files, rules):

@@ -109,9 +109,9 @@ BrokerMetrics collect_metrics(Broker& broker, ClusterMember& member, TimePoint n
   gather_software(broker, out);
   out.quotas = broker.quotas().usage(now);
   out.broker_changes = member.controller().broker_changes();
+  out.unclean_elections = member.controller().unclean_elections();
   if (member.controller().active()) {
     out.cluster = gather_cluster(*broker.image(), broker.config().inter_broker_listener);
-    out.cluster->unclean_elections = member.controller().unclean_elections();
   }
   out.transactions = member.transactions().metrics();
   out.verification = member.verifier().metrics(now);

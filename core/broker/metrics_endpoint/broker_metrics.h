@@ -67,7 +67,6 @@ struct BrokerMetrics {
     int64_t partitions = 0;
     int64_t imbalanced = 0;  // not led by the preferred replica
     std::vector<Leaderless> leaderless;
-    int64_t unclean_elections = 0;
   };
   // Filled in by the server, which has access to the system's clocks and sockets.
   struct Process {
@@ -98,6 +97,7 @@ struct BrokerMetrics {
   std::map<ClientSoftware, int64_t> software;     // the open connections that have named their software
   std::vector<ClientQuotas::Usage> quotas;
   EventTimes broker_changes;       // see Controller
+  int64_t unclean_elections = 0;   // by this broker, also if it is no longer the controller
   std::optional<Cluster> cluster;  // set only on the controller
   Process process;
   // Filled in by the server, which owns the session and the log directories.

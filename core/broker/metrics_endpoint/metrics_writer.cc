@@ -478,7 +478,7 @@ void MetricsWriter::add_controller() {
   add(kControllerBeans.gauge("PreferredReplicaImbalanceCount"),
       "Partitions not led by their preferred replica (controller only).", c.imbalanced);
   add_meter(kControllerStatsBeans.meter("UncleanLeaderElectionsPerSec"), "Number of unclean leader elections.",
-            c.unclean_elections);
+            snapshot_.unclean_elections);
 }
 
 void MetricsWriter::add_coordinator() {
