@@ -41,7 +41,7 @@ std::optional<ObjectName> ObjectName::parse(std::string_view text) {
       out.keys.emplace_back(text.substr(0, equals), rest.substr(0, length));
       text = rest.substr(length);
     }
-    if (text.empty()) return out;
+    if (text.empty() || (text == "," && out.any_other_keys)) return out;
     if (!text.starts_with(',')) return std::nullopt;
   }
 }

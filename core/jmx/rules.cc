@@ -68,9 +68,7 @@ Parsed read_rule_key(const YamlNode& node, Rule& rule, Rules& rules) {
   if (node.key == "cache") return read_flag(node, rule.cache);
   if (node.key == "labels") {
     KZ_RETURN_IF_ERROR(require(node, YamlKind::kMap));
-    for (const YamlNode& label : node.items) {
-      KZ_TRY(rule.labels[label.key], string_in(label));
-    }
+    for (const YamlNode& label : node.items) rule.labels[label.key] = label.kind == YamlKind::kScalar ? label.text : "";
   } else if (node.key == "pattern") {
     KZ_TRY(const std::string text, string_in(node));
     auto pattern = Pattern::compile(text);
@@ -92,6 +90,15 @@ Parsed read_rule_key(const YamlNode& node, Rule& rule, Rules& rules) {
   return {};
 }
 
+Parsed read_rule(const YamlNode& map, Rule& rule, Rules& rules) {
+  for (const YamlNode& node : map.items) KZ_RETURN_IF_ERROR(read_rule_key(node, rule, rules));
+  if (!rule.name && (!rule.labels.empty() || !rule.help.empty()))
+    return invalid(map, "a rule with help or labels needs a name");
+  if (!rule.pattern && (rule.name || !rule.value.empty()))
+    return invalid(map, "a rule with a name or a value needs a pattern");
+  return {};
+}
+
 Parsed read_rules(const YamlNode& list, Rules& out) {
   KZ_RETURN_IF_ERROR(require(list, YamlKind::kList));
   if (list.items.size() > kRulesMax) return invalid(list, fmt::format("more than {} rules", kRulesMax));
@@ -99,14 +106,12 @@ Parsed read_rules(const YamlNode& list, Rules& out) {
   for (const YamlNode& map : list.items) {
     KZ_RETURN_IF_ERROR(require(map, YamlKind::kMap));
     Rule rule{.line = map.line};
-    for (const YamlNode& node : map.items) KZ_RETURN_IF_ERROR(read_rule_key(node, rule, out));
-    if (!rule.name && (!rule.labels.empty() || !rule.help.empty())) {
-      return invalid(map, "a rule with help or labels needs a name");
+    // The exporter has patterns that kz lacks, and one metric is no reason to stop a server.
+    if (const Parsed read = read_rule(map, rule, out)) {
+      out.rules.push_back(std::move(rule));
+    } else {
+      out.skipped_rules.push_back(read.error());
     }
-    if (!rule.pattern && (rule.name || !rule.value.empty())) {
-      return invalid(map, "a rule with a name or a value needs a pattern");
-    }
-    out.rules.push_back(std::move(rule));
   }
   return {};
 }

@@ -37,7 +37,8 @@ struct Rules {
   std::vector<ObjectName> exclude;
   std::vector<Attributes> include_attributes;  // if empty, all attributes
   std::vector<Attributes> exclude_attributes;
-  std::vector<std::string> ignored_keys;  // the keys of the file that have no effect in kz
+  std::vector<std::string> ignored_keys;   // the keys of the file that have no effect in kz
+  std::vector<std::string> skipped_rules;  // the line and the reason of each rule that kz cannot apply
 
   // Whether the lists above let the attribute pass.
   bool selects(const ObjectName& mbean, std::string_view attribute) const;

@@ -4,10 +4,12 @@
 #include <fmt/format.h>
 #include <yaml.h>
 
+#include <algorithm>
 #include <map>
 
 #include "core/base/check.h"
 #include "core/base/result.h"
+#include "core/text/unicode.h"
 
 namespace kz::jmx {
 namespace {
@@ -130,6 +132,11 @@ class YamlReader {
 
 }  // namespace
 
-std::expected<YamlNode, std::string> parse_yaml(std::string_view text) { return YamlReader(text).document(); }
+std::expected<YamlNode, std::string> parse_yaml(std::string_view text) {
+  // Like Java's reader, accept a comment in another encoding.
+  std::u32string codes = decode_utf8(text);
+  std::ranges::replace_if(codes, [](char32_t code) { return code >= 0xDC00 && code <= 0xDCFF; }, U'\uFFFD');
+  return YamlReader(encode_utf8(codes)).document();
+}
 
 }  // namespace kz::jmx

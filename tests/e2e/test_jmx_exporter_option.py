@@ -18,6 +18,7 @@ rules:
 - {pattern: 'kafka.server<type=KafkaServer, name=BrokerState><>Value', name: state}
 - {pattern: 'name1=InMemoryDataTree><>NodeCount', name: nodes}
 - {pattern: 'java.lang<type=Memory>', name: heap}
+- {pattern: '(?x) a'}
 """
 
 
@@ -71,6 +72,7 @@ def test_server_serves_the_port_and_names_what_has_no_effect(
     findings = kzlib.run(kz, "doctor", "--offline", "-o", "json", files[command], env={**env, "JMX_PORT": "9999"})
     for text in process.output(), findings.stdout:
         assert f"2 of 3 rules match no MBean that kz has, so their metrics are missing: {unmatched}, line 5" in text
+        assert "line 6: pattern: " in text and "skipping the rule" in text
         assert "these keys have no effect: startDelaySeconds" in text
         assert "The JMX port 9999 is not opened" in text
         assert "The Java agent -javaagent:/jolokia.jar does not run" in text and "secret" not in text
@@ -88,7 +90,7 @@ def test_unusable_file_or_port_stops_the_start(kz, files, rules, command):
         assert last_line().startswith(f"Cannot listen on 127.0.0.1:{port}, the address of the JMX exporter")
     assert last_line("/missing.yml").startswith("Cannot use the JMX exporter's rules in /missing.yml: ")
     for text, error in [
-        ("rules:\n- pattern: 'a('\n", "line 2: pattern: "),
+        ("rules: text\n", "line 1: rules: expected a list"),
         ("httpServer:\n  authentication: {basic: {username: a, password: b}}\n", "line 2: authentication: kz cannot"),
         ("#" * 2000000, "the file is larger than"),
     ]:

@@ -87,6 +87,8 @@ std::expected<jmx::Rules, std::string> load_rules(const std::string& file, const
   if (!rules->ignored_keys.empty()) {
     warnings.push_back(fmt::format("{}: these keys have no effect: {}", file, fmt::join(rules->ignored_keys, ", ")));
   }
+  for (const std::string& why : rules->skipped_rules)
+    warnings.push_back(fmt::format("{}: {}; skipping the rule", file, why));
   if (const auto unmatched = jmx::unmatched_rules(*rules, example_mbeans); !unmatched.empty()) {
     const auto describe = [](const jmx::Rule* rule) {
       return fmt::format("line {} ({})", rule->line, rule->name.value_or("default name"));

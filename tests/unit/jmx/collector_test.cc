@@ -143,9 +143,6 @@ TEST_CASE("aliases and merge keys are resolved") {
 
 TEST_CASE("an unusable file gives one error with its line") {
   CHECK(error_of("rules:\n- pattern: 'a\n").starts_with("line 3: invalid YAML"));
-  CHECK(error_of("rules:\n- name: x\n  pattern: 'a('").starts_with("line 3: pattern: "));
-  CHECK(error_of("rules:\n- name: x") == "line 2: a rule with a name or a value needs a pattern");
-  CHECK(error_of("rules:\n- labels: {a: b}") == "line 2: a rule with help or labels needs a name");
   CHECK(error_of("rules: x") == "line 1: rules: expected a list");
   CHECK(error_of("text") == "line 1: expected a map");
   CHECK(error_of("lowercaseOutputName: 1") == "line 1: lowercaseOutputName: expected true or false");
@@ -155,6 +152,19 @@ TEST_CASE("an unusable file gives one error with its line") {
   for (const std::string key : {"authentication", "ssl", "future"}) {
     CHECK(error_of("httpServer:\n  " + key + ": {a: b}").starts_with("line 2: " + key + ": kz cannot protect"));
   }
+}
+
+TEST_CASE("a rule that kz cannot apply is named, and the others still apply") {
+  const auto skipped = [](const std::string& rule) {
+    const Rules rules = parse_rules("rules:\n" + rule + "\n- pattern: b").value();
+    CHECK(rules.rules.size() == 1);
+    return rules.skipped_rules.at(0);
+  };
+  CHECK(skipped("- name: x\n  pattern: '[a&&b]'").starts_with("line 3: pattern: "));
+  CHECK(skipped("- name: x") == "line 2: a rule with a name or a value needs a pattern");
+  CHECK(skipped("- labels: {a: b}") == "line 2: a rule with help or labels needs a name");
+  CHECK(samples("# f\xfcr\nwhitelistObjectNames: ['d:*,']\nrules: [{pattern: A, name: a, labels: {empty: }}]",
+                {{"d:k=v", "A", 1.0}}) == "a 1\n");
 }
 
 TEST_CASE("a small file cannot expand or nest without bound") {
