@@ -60,6 +60,18 @@ std::optional<double> number_of(const Value& value, double factor) {
   return std::nullopt;
 }
 
+// Label names, unlike metric names, have no colons.
+std::string safe_label_name(std::string name, bool lowercase) {
+  std::ranges::replace(name, ':', '_');
+  return safe_name(name, lowercase);
+}
+
+// Object names contain client ids. A long one would slow down every scrape, and brackets could imitate another MBean.
+bool is_safe_to_match(std::string_view object_name) {
+  constexpr size_t kObjectNameBytesMax = 512;
+  return object_name.size() <= kObjectNameBytesMax && object_name.find_first_of("<>") == std::string_view::npos;
+}
+
 std::string mbean_text(const ObjectName& mbean) {
   return mbean.domain + "<" + join(mbean.keys, ", ", key_equals_value) + "><>";
 }
@@ -111,13 +123,13 @@ void Collector::apply(const ObjectName& mbean, const std::string& attribute, con
   if (rule.name) {
     name = groups->expand(*rule.name);
     for (const auto& [key, replacement] : rule.labels) {
-      const std::string label = safe_name(groups->expand(key), rules_.lowercase_label_names);
+      const std::string label = safe_label_name(groups->expand(key), rules_.lowercase_label_names);
       if (std::string value = groups->expand(replacement); !label.empty() && !value.empty()) labels[label] = value;
     }
   } else {
     name = mbean.domain + "_" + mbean.keys.at(0).second + "_" + attribute;
     for (size_t i = 1; i < mbean.keys.size(); ++i) {
-      labels[safe_name(mbean.keys[i].first, rules_.lowercase_label_names)] = mbean.keys[i].second;
+      labels[safe_label_name(mbean.keys[i].first, rules_.lowercase_label_names)] = mbean.keys[i].second;
     }
   }
   series.help = rule.help.empty() ? "" : groups->expand(rule.help);
@@ -169,6 +181,7 @@ std::string Collector::scrape(const Source& source) {
   std::map<std::string, std::vector<Sample>> families;
   std::string key, family;
   source([&](const std::string& object_name, std::string_view attribute, const Value& value) {
+    if (!is_safe_to_match(object_name)) return;
     key.assign(object_name).append("\n").append(attribute);
     const auto [entry, is_new] = cache_.try_emplace(key);
     Series& series = entry->second;

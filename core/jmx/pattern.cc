@@ -14,7 +14,11 @@ namespace kz::jmx {
 std::expected<Pattern, std::string> Pattern::compile(const std::string& text) {
   // As in JmxCollector. The first .* is greedy, which decides what the groups capture.
   const std::string whole = "^.*(?:" + text + ").*";
-  KZ_TRY(const std::u32string translated, translate_java_regex(whole));
+  KZ_TRY(std::u32string translated, translate_java_regex(whole));
+  // The translation of $ has a lookahead for a final line break, which RE2 lacks and the texts do not need.
+  static const std::u32string kEnd = translate_java_regex("$").value();
+  for (size_t at = 0; (at = translated.find(kEnd, at)) != std::u32string::npos;)
+    translated.replace(at, kEnd.size(), U"\\z");
   re2::RE2::Options options;
   options.set_log_errors(false);
   options.set_max_mem(2 << 20);

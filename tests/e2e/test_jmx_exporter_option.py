@@ -4,7 +4,7 @@ tests/interop/test_jmx_exporter.py compares the series with those of the real ex
 
 import contextlib
 import socket
-import urllib.error
+import urllib.request
 
 import pytest
 
@@ -168,21 +168,16 @@ def test_the_count_of_unclean_elections_stays_when_the_controller_moves(kz, tmp_
         assert metric(second, "controllerstats_uncleanleaderelections_total") == 1
 
 
-def test_scrapes_that_nobody_reads_are_limited(kz, files, rules):
+def test_scrapes_that_nobody_reads_give_way(kz, files, rules):
     port = kzlib.free_port()
-    rules.write_text(f"rules: [{{pattern: '<>(\\w+)', name: $1{'x' * 70000}}}]")  # more than sockets buffer
-
-    def rejected():
-        try:
-            return not jmx.series(port)
-        except urllib.error.HTTPError as e:
-            return e.code == 503
-
+    large = f"rules: [{{pattern: '<>(\\w+)', name: $1{'x' * 300_000}}}]"  # more than sockets buffer
+    rules.write_text(large)
     with serving(kz, files, "zookeeper-server-start", {"KAFKA_OPTS": jmx.agent(port, rules)}):
         with contextlib.ExitStack() as stack:
+            responses = []
             for _ in range(10):
-                s = stack.enter_context(socket.create_connection(("127.0.0.1", port), kzlib.LIMIT))
-                s.sendall(b"GET /metrics HTTP/1.1\r\nHost: h\r\n\r\n")
-                assert s.recv(12) == b"HTTP/1.1 200"
-            assert rejected()
-        kzlib.wait_for("a scrape", lambda: not rejected())
+                jmx.replace_rules(rules, large)  # so that no two share a page
+                responses.append(stack.enter_context(urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics")))
+            jmx.replace_rules(rules, RULES)
+            assert jmx.total(jmx.series(port), "nodes") == 5
+            assert [b"not read in time" in response.read() for response in responses[:2]] == [True, False]

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <atomic>
 #include <optional>
 
 #include "cmd/server/common/zookeeper_environment.h"
@@ -22,6 +23,8 @@ namespace kz::server {
 namespace {
 
 constexpr size_t kScrapesMax = 10;  // responses in memory; the agent has as many threads
+// Requests that have queued up during a scrape are handled right after it, and share its page.
+constexpr Duration kSharePageFor = ms(3);
 constexpr size_t kScrapeChunkBytes = 64 * 1024;
 
 // Returns the exporter's option, if there is one.
@@ -137,7 +140,12 @@ class JmxExporter::Impl {
   }
 
   void set_source(jmx::Source source) {
-    reactor_.run_sync([&] { source_ = std::move(source); });
+    replacing_source_ = true;  // a slow scrape must not delay the server's shutdown
+    reactor_.run_sync([&] {
+      source_ = std::move(source);
+      replacing_source_ = false;
+      latest_.reset();
+    });
   }
 
  private:
@@ -154,22 +162,28 @@ class JmxExporter::Impl {
   void reload_if_changed() {
     if (modification_time(option_.file) == loaded_mtime_ms_) return;
     const auto loaded = load();
+    latest_.reset();
     ++(loaded ? reloads_ : failed_reloads_);
     if (!loaded) return log_.error("{}. The previous rules still apply", loaded.error());
     log_.info("Reloaded the JMX exporter's rules in {}", option_.file);
   }
 
   std::string scrape() {
-    reload_if_changed();
     const TimePoint started = reactor_.clock();
-    std::string page = source_ ? collector_->scrape(source_) : "";
+    const auto until_replaced = [this](const jmx::Sink& sink) {
+      source_([&](const std::string& mbean, std::string_view attribute, const jmx::Value& value) {
+        if (!replacing_source_) sink(mbean, attribute, value);
+      });
+    };
+    std::string page = source_ ? collector_->scrape(until_replaced) : "";
+    const bool failed = !source_ || replacing_source_;
     const auto add = [&](const char* name, const char* type, const char* help, auto value) {
       prometheus::head(page, name, type, help);
       prometheus::sample(page, name, "", value);
     };
     add("jmx_scrape_duration_seconds", "gauge", "Time that this scrape took.",
         std::chrono::duration<double>(reactor_.clock() - started).count());
-    add("jmx_scrape_error", "gauge", "1 if the server's MBeans could not be read.", int64_t{!source_});
+    add("jmx_scrape_error", "gauge", "1 if the server's MBeans could not be read.", int64_t{failed});
     add("jmx_scrape_cached_beans", "gauge", "Attributes whose matching rule is cached.",
         static_cast<int64_t>(collector_->cached_attributes()));
     add("jmx_config_reload_success_total", "counter", "Successful reloads of the rules.", reloads_);
@@ -181,18 +195,32 @@ class JmxExporter::Impl {
   net::HttpResponse handle(const net::HttpRequest& request) {
     constexpr const char* kText = "text/plain; version=0.0.4; charset=utf-8";
     if (request.path == "/-/healthy") return {200, kText, "Exporter is healthy.\n"};
-    std::erase_if(pages_, [](const auto& page) { return page.expired(); });
-    if (pages_.size() >= kScrapesMax) {
-      return {503, kText, fmt::format("{} earlier scrapes have not been read yet.\n", kScrapesMax)};
-    }
-    const auto page = std::make_shared<const std::string>(scrape());
-    pages_.push_back(page);
     net::HttpResponse out{200, kText, "", {}};
-    out.pieces = [page, sent = size_t{0}](std::string& piece) mutable {
+    out.pieces = [page = current_page(), sent = size_t{0}](std::string& piece) mutable {
+      if (page->empty()) {
+        piece += "\n!! This response was not read in time.\n";  // makes the scrape fail, instead of being incomplete
+        return net::HttpPiece::kLast;
+      }
       piece.append(*page, std::exchange(sent, sent + kScrapeChunkBytes), kScrapeChunkBytes);
       return sent < page->size() ? net::HttpPiece::kMore : net::HttpPiece::kLast;
     };
     return out;
+  }
+
+  std::shared_ptr<const std::string> current_page() {
+    reload_if_changed();
+    if (latest_ && reactor_.clock() - latest_at_ < kSharePageFor) return latest_;
+    latest_.reset();
+    std::erase_if(pages_, [](const auto& page) { return page.expired(); });
+    // The oldest one gives way, so that clients that never read cannot keep Prometheus out.
+    if (pages_.size() >= kScrapesMax) {
+      std::string().swap(*pages_.front().lock());
+      pages_.erase(pages_.begin());
+    }
+    latest_ = std::make_shared<std::string>(scrape());
+    latest_at_ = reactor_.clock();
+    pages_.push_back(latest_);
+    return latest_;
   }
 
   const jmx::AgentOption option_;
@@ -200,13 +228,16 @@ class JmxExporter::Impl {
   const log::Logger log_{"io.prometheus.jmx.JavaAgent"};
   net::Reactor reactor_{"jmx-exporter"};
   int64_t started_wall_ms_ = 0;
+  std::atomic<bool> replacing_source_ = false;
 
   // Accessed only on reactor_ after the port is open.
   std::unique_ptr<net::HttpServer> server_;
   jmx::ExporterVersion version_ = jmx::ExporterVersion::k0;
   std::optional<jmx::Collector> collector_;
   jmx::Source source_;
-  std::vector<std::weak_ptr<const std::string>> pages_;  // the responses that are being sent
+  std::vector<std::weak_ptr<std::string>> pages_;  // the responses that are being sent; emptied when they give way
+  std::shared_ptr<std::string> latest_;
+  TimePoint latest_at_;
   int64_t loaded_mtime_ms_ = 0, reloads_ = 0, failed_reloads_ = 0;
 };
 

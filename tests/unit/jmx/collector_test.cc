@@ -167,6 +167,15 @@ TEST_CASE("a rule that kz cannot apply is named, and the others still apply") {
                 {{"d:k=v", "A", 1.0}}) == "a 1\n");
 }
 
+TEST_CASE("a client id cannot break the page or imitate another MBean") {
+  const auto of_client = [](const std::string& id) {
+    return samples(R"(rules: [{pattern: 'id="(.+)=(.+)"><>A: .*$', name: a, labels: {$1: $2}}])", {{"d:id=" + key_value(id), "A", 1.0}});
+  };
+  CHECK(of_client("a:b=c") == "a{a_b=\"c\"} 1\n");
+  CHECK(of_client("a=c><>A").empty());
+  CHECK(of_client("a=" + std::string(600, 'c')).empty());
+}
+
 TEST_CASE("a small file cannot expand or nest without bound") {
   std::string bomb = "a0: &a0 [x]\n";
   for (int i = 1; i < 12; ++i) {
