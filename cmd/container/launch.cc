@@ -46,7 +46,7 @@ Supervisor::Body in_environment_of(const ServerPlan& server, Supervisor::Body bo
 
 // Both servers of a container read these variables, but only one can open the JMX exporter's port.
 void leave_exporter_to_broker() {
-  for (const char* name : {"KAFKA_OPTS", "EXTRA_ARGS", "JAVA_TOOL_OPTIONS"}) {
+  for (const char* name : jvm_option_variables(Launcher::kKafkaServer)) {
     std::string options = process_variable(name);
     for (const std::string& word : zk::split_jvm_options(options, zk::OptionSyntax::kShellWords)) {
       if (jmx::parse_agent_option(word)) ::setenv(name, options.erase(options.find(word), word.size()).c_str(), 1);

@@ -116,13 +116,17 @@ std::string process_variable(const char* name) {
   return value != nullptr ? value : "";
 }
 
-std::expected<std::vector<std::string>, std::string> load_jvm_options(Launcher launcher,
-                                                                      const VariableLookup& variable) {
+std::vector<const char*> jvm_option_variables(Launcher launcher) {
   std::vector<const char*> names = script_variables(launcher);
   names.insert(names.begin(), {kJvmVariables[0], kJvmVariables[1]});
   names.push_back(kJvmVariables[2]);
+  return names;
+}
+
+std::expected<std::vector<std::string>, std::string> load_jvm_options(Launcher launcher,
+                                                                      const VariableLookup& variable) {
   std::vector<std::string> options;
-  for (const char* name : names) {
+  for (const char* name : jvm_option_variables(launcher)) {
     const bool of_jvm = std::ranges::find(kJvmVariables, std::string_view(name)) != std::end(kJvmVariables);
     KZ_TRY(auto more, options_in(name, variable(name), of_jvm ? OptionSyntax::kQuoted : OptionSyntax::kShellWords));
     std::ranges::move(more, std::back_inserter(options));

@@ -31,6 +31,9 @@ inline constexpr const char* kJaasFileProperty = "java.security.auth.login.confi
 using VariableLookup = std::function<std::string(const char* name)>;
 std::string process_variable(const char* name);
 
+// The variables that hold JVM options, in the order in which the JVM sees them.
+std::vector<const char*> jvm_option_variables(Launcher launcher);
+
 // Returns all JVM options, in the order in which the JVM sees them. The error is one line: a file cannot be read.
 std::expected<std::vector<std::string>, std::string> load_jvm_options(Launcher launcher,
                                                                       const VariableLookup& variable);

@@ -693,16 +693,16 @@ def test_root_copies_only_keytabs_and_only_where_it_reads_other_secrets(box, rea
 
 def test_everything_in_one(kz, box):
     port, console = kzlib.free_port(), kzlib.free_port()
-    one, exporters = box(), {"KAFKA_OPTS": kzlib.free_port(), "SERVER_JVMFLAGS": kzlib.free_port()}
+    one, exporters = box(), {"KAFKA_JMX_OPTS": kzlib.free_port(), "SERVER_JVMFLAGS": kzlib.free_port()}
     one.write("/rules.yml", "rules: [{pattern: 'type=KafkaServer|name1=InMemoryDataTree'}]")
     env = {name: jmx.agent(exporter, "/rules.yml") for name, exporter in exporters.items()}
     env |= {"KZ_ROLE": "all", "ZOO_PORT": kzlib.free_port(), "KZ_UI_PORT": console, **advertised(port)}
     one.start("kz container run", env)
     one.wait_for("all three", lambda: one.health().stdout == "broker: ready\nconsole: ready\nzookeeper: ready\n")
     assert one.run("kz container live", check=0).stdout == "broker: live\nconsole: live\nzookeeper: live\n"
-    for name, domain in ("KAFKA_OPTS", "kafka_server"), ("SERVER_JVMFLAGS", "org_apache"):
+    for name, domain in ("KAFKA_JMX_OPTS", "kafka_server"), ("SERVER_JVMFLAGS", "org_apache"):
         assert any(metric.startswith(domain) for metric, _ in jmx.series(exporters[name]))
-    assert "kz has no JVM" not in one.log()
+    assert "kz has no JVM" not in one.log() and "KAFKA_JMX_OPTS" not in one.log()
     servers = kzlib.run("pgrep", "--parent", one.init(), check=0).stdout.split()
     kzlib.run("kill", "-STOP", *servers, check=0)
     frozen = one.run("kz container live").stdout

@@ -247,6 +247,8 @@ void report_unread(Mapper& mapper) {
     const auto* known =
         std::ranges::find_if(kWithoutEffect, [&](const auto& row) { return matches_any(name, row.first); });
     const bool of_console = matches_any(name, "KAFKA_MAP_* KAFKA_CLUSTERS_* KZ_UI_*");
+    if (mapper.peek(name).contains(jmx::kJavaAgent) && matches_any(name, "KAFKA_*_OPTS"))
+      continue;  // the server reports it
     if (known != std::end(kWithoutEffect) && !of_console) {
       mapper.dismiss(name, known->second);
     } else if (!matches_any(name, kReported) || matches_any(name, kPassedOn)) {
