@@ -146,6 +146,17 @@ DeployResult<void> move_listeners(const HostSpec& origin, const HostSpec& host, 
   return {};
 }
 
+// Gives a new server the origin's JMX exporter, on its own address. The file must exist there under the same path.
+void move_exporter(const HostSpec& origin, const HostSpec& host, const std::string& directory, ApacheLaunch& launch) {
+  for (std::string& option : launch.jvm_options) {
+    auto exporter = jmx::parse_agent_option(option);
+    if (!exporter) continue;
+    if (exporter->address.host == origin.address) exporter->address.host = host.address;
+    exporter->file = absolute_from(directory, exporter->file);
+    option = exporter->text();
+  }
+}
+
 // Gives a new server its own values in place of the origin's.
 void take_own_location(Role role, const Settings& computed, Settings& settings) {
   const std::vector<std::string> keys =
@@ -347,6 +358,8 @@ DeployResult<Release> release_in_adopted_cluster(const ClusterSpec& spec, const 
   if (install != nullptr) {
     rendered.user = install->user;
     if (!make_paths_absolute(install->directory, settings, launch)) rendered.directory = install->directory;
+  } else {
+    move_exporter(*origin, host, apache_install(*origin, role)->directory, launch);
   }
   for (const auto& [name, value] : replacement_variables(launch)) rendered.environment[name] = value;
   for (Settings* values : {&settings, &rendered.environment}) {

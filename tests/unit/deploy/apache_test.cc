@@ -361,6 +361,9 @@ TEST_CASE("migrate: a new host gets the configuration of the adopted ones") {
   wanted["listeners"] = "PLAINTEXT://h4:9192";
   wanted["log.dirs"] = "/d";
   CHECK(cluster.settings("h4") == wanted);
+  cluster.of({"h1", Role::kBroker}).apache_launch.jvm_options = {"-javaagent:/exporter.jar=h1:7071:r.yml"};
+  CHECK(cluster.targets(Implementation::kKz).at({"h4", Role::kBroker}).environment.at("KAFKA_OPTS") ==
+        "-javaagent:/exporter.jar=h4:7071:/kafka/r.yml");
 
   added.zookeeper = ZooKeeperSpec{.id = 4, .data_dir = "/z"};
   CHECK(cluster.settings("h1", Role::kZooKeeper).at("server.4").starts_with("h4:2888:3888"));
