@@ -69,7 +69,7 @@ def test_server_serves_the_port_and_names_what_has_no_effect(
     with serving(kz, files, command, env) as process:
         assert jmx.total(jmx.series(port), name) == value
         assert jmx.total(jmx.series(port, "/any/path"), "process_open_fds") > 0
-    findings = kzlib.run(kz, "doctor", "--offline", "-o", "json", files[command], env={**env, "JMX_PORT": "9999"})
+    findings = kzlib.run(kz, "doctor", "--offline", "-o", "json", files[command], env=env)
     for text in process.output(), findings.stdout:
         assert f"2 of 3 rules match no MBean that kz has, so their metrics are missing: {unmatched}, line 5" in text
         assert "line 6: pattern: " in text and "skipping the rule" in text

@@ -32,7 +32,8 @@ std::expected<std::optional<jmx::AgentOption>, std::string> find_exporter(const 
                                                                           std::vector<std::string>& warnings) {
   constexpr std::string_view kJmxPort = "-Dcom.sun.management.jmxremote.port=";
   KZ_TRY(const std::vector<std::string> options, cmd::load_jvm_options(launch.launcher, launch.variable));
-  std::string jmx_port = launch.variable(launch.launcher == cmd::Launcher::kKafkaServer ? "JMX_PORT" : "JMXPORT");
+  std::string jmx_port = launch.variable("JMX_PORT");           // for Kafka's scripts
+  if (jmx_port.empty()) jmx_port = launch.variable("JMXPORT");  // for ZooKeeper's
   std::optional<jmx::AgentOption> exporter;
   for (const std::string& option : options) {
     if (option.starts_with(kJmxPort)) jmx_port = option.substr(kJmxPort.size());
