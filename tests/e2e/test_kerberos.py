@@ -251,7 +251,12 @@ def test_the_right_key_under_another_version_number_works(kz, servers, initiator
 @pytest.mark.skipif(not hosts.possible(), reason="requires root for a private /etc/hosts")
 @pytest.mark.parametrize(
     "address, canonicalize, host",
-    [("K1", "true", "k1.kz.test"), ("k1", "false", "k1"), ("alias", "true", "alias"), ("127.0.0.1", "false", "k1.kz.test")],
+    [
+        ("K1", "true", "k1.kz.test"),
+        ("k1", "false", "k1"),
+        ("alias", "true", "alias"),
+        ("127.0.0.1", "false", "k1.kz.test"),
+    ],
 )
 def test_the_brokers_principal_has_the_host_that_java_would_use(servers, tmp_path, address, canonicalize, host):
     (tmp_path / "hosts").write_text("127.0.0.1 k1.kz.test k1 alias\n")

@@ -29,12 +29,18 @@ def apache_shell(address, flags, *command):
 def test_a_mixed_ensemble_gives_clients_the_same_ids(kz, realm, tmp_path, first, second):
     """Server 2 has the higher id, so it leads, and server 1 connects to its quorum port."""
     settings = (
-        kerberos.ZOOKEEPER_PROVIDER + kerberos.QUORUM + "security.auth_to_local=RULE:[2:$1](hdfs)s/h/H/ RULE:[2:$1/$2@$0](whole.*) DEFAULT\n"
+        kerberos.ZOOKEEPER_PROVIDER
+        + kerberos.QUORUM
+        + "security.auth_to_local=RULE:[2:$1](hdfs)s/h/H/ RULE:[2:$1/$2@$0](whole.*) DEFAULT\n"
     )
     hosts = dict.fromkeys([1, 2], "localhost")
     with Ensemble(kz, tmp_path / "e", {1: first, 2: second}, extra=settings, hosts=hosts, tick_ms=2000) as ensemble:
         assert ensemble.start().wait_serving() == 2
-        for principal, expected in ("alice", "alice@KZ.TEST"), ("whole/x", "whole/x@KZ.TEST"), ("hdfs/node1", "Hdfs/node1@KZ.TEST"):
+        for principal, expected in (
+            ("alice", "alice@KZ.TEST"),
+            ("whole/x", "whole/x@KZ.TEST"),
+            ("hdfs/node1", "Hdfs/node1@KZ.TEST"),
+        ):
             flags = realm.jaas(tmp_path / "client.conf", Client=principal)
             for member in ensemble.members.values():
                 ours = run(kz, "zk-cli", "-server", member.address, "whoami", env={"CLIENT_JVMFLAGS": flags}, check=0)
