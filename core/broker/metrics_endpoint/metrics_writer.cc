@@ -236,10 +236,12 @@ void MetricsWriter::meter(const MetricTags& tags, int64_t count, bool per_nanose
 void MetricsWriter::rates(const MetricTags& tags, int64_t count, double factor) {
   if (sink_ == nullptr) return;
   const MeterRates::Rates& rate = rates_->update(families_[family_].mbean + tags.keys, count);
-  attribute(tags, "MeanRate", rate.mean * factor);
-  attribute(tags, "OneMinuteRate", rate.moving[0] * factor);
-  attribute(tags, "FiveMinuteRate", rate.moving[1] * factor);
-  attribute(tags, "FifteenMinuteRate", rate.moving[2] * factor);
+  // With a factor, the rate is a share of the time. It can exceed 1, because the count is read before the clock.
+  const auto scaled = [factor](double value) { return factor == 1 ? value : std::min(value * factor, 1.0); };
+  attribute(tags, "MeanRate", scaled(rate.mean));
+  attribute(tags, "OneMinuteRate", scaled(rate.moving[0]));
+  attribute(tags, "FiveMinuteRate", scaled(rate.moving[1]));
+  attribute(tags, "FifteenMinuteRate", scaled(rate.moving[2]));
 }
 
 // `key` must be unique within the family.
