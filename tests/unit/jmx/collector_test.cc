@@ -169,7 +169,8 @@ TEST_CASE("a rule that kz cannot apply is named, and the others still apply") {
 
 TEST_CASE("a client id cannot break the page or imitate another MBean") {
   const auto of_client = [](const std::string& id) {
-    return samples(R"(rules: [{pattern: 'id="(.+)=(.+)"><>A: .*$', name: a, labels: {$1: $2}}])", {{"d:id=" + key_value(id), "A", 1.0}});
+    return samples("rules: [{pattern: 'id=.(.+)=(.+).><>A: .*$', name: a, labels: {$1: $2}}]",
+                   {{"d:id=" + key_value(id), "A", 1.0}});
   };
   CHECK(of_client("a:b=c") == "a{a_b=\"c\"} 1\n");
   CHECK(of_client("a=c><>A").empty());
