@@ -35,11 +35,6 @@ Supervisor::Body in_environment_of(const ServerPlan& server, Supervisor::Body bo
     // Servers and tools read this variable, and KAFKA_OPTS overrides it.
     const std::string flags = process_variable("JAVA_TOOL_OPTIONS") + " " + value_of(server.launch, kJvmFlags);
     if (server.launch.contains(kJvmFlags)) ::setenv("JAVA_TOOL_OPTIONS", flags.c_str(), 1);
-    if (server.launch.contains(kJaasCopy)) {
-      const std::string last = fmt::format("{} -D{}={}", process_variable("_JAVA_OPTIONS"), kJaasFileProperty,
-                                           value_of(server.launch, kJaasCopy));
-      ::setenv("_JAVA_OPTIONS", last.c_str(), 1);
-    }
     return inner();
   };
 }

@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/file.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -32,13 +31,6 @@ std::expected<std::string, std::string> SystemHost::read(const std::string& path
     return std::unexpected(fmt::format("{} for the servers' user, {}", error_text(text.error()), kImageUser));
   if (!text) return std::unexpected(error_text(text.error()));
   return std::move(*text);
-}
-
-bool SystemHost::is_only_for_root(const std::string& path) const {
-  struct stat file{};
-  if (::geteuid() != 0 || process_variable("KZ_KEEP_ROOT") == "true" || ::stat(path.c_str(), &file) != 0) return false;
-  const bool in_group = file.st_gid == kImageGroup || (file.st_gid != 0 && ::group_member(file.st_gid) != 0);
-  return (file.st_mode & (file.st_uid == kImageUser ? S_IRUSR : in_group ? S_IRGRP : S_IROTH)) == 0;
 }
 
 std::vector<std::string> SystemHost::list(const std::string& directory) const {

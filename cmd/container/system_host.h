@@ -10,7 +10,6 @@ class SystemHost final : public Host {
  public:
   bool exists(const std::string& path) const override;
   std::expected<std::string, std::string> read(const std::string& path) const override;
-  bool is_only_for_root(const std::string& path) const override;
   std::vector<std::string> list(const std::string& directory) const override;
   bool is_mounted(const std::string& path) const override;
   bool is_locked(const std::string& path) const override;

@@ -595,10 +595,10 @@ def realm(tmp_path_factory):
         yield running
 
 
-def mount_keytab(node, realm, principal, path, mode=0o600, owner=0):
+def mount_keytab(node, realm, principal, path, owner=1000):
     """Also mounts /etc/krb5.conf. Returns the login module."""
     node.write("/etc/krb5.conf", realm.conf.read_text())
-    kzlib.run("install", "-D", "-m", f"{mode:o}", "-o", owner, realm.keytab(principal), f"{node.root}{path}", check=0)
+    kzlib.run("install", "-D", "-m", "600", "-o", owner, realm.keytab(principal), f"{node.root}{path}", check=0)
     return realm.login(principal).replace(str(realm.keytab(principal)), path)
 
 
@@ -609,7 +609,6 @@ def mount_jaas(node, path, login, *sections):
 
 
 def test_kerberos_in_three_dialects(kz, box, realm, tmp_path):
-    """The keytabs belong to user 1000, to root's group, or only to root."""
     clients = [kzlib.free_port() for _ in range(3)]
     peers = [f"localhost:{kzlib.free_port()}:{kzlib.free_port()}" for _ in range(3)]
     official = kerberos.ZOOKEEPER_PROVIDER + kerberos.QUORUM + "sessionRequireClientSASLAuth=true"
@@ -628,13 +627,13 @@ def test_kerberos_in_three_dialects(kz, box, realm, tmp_path):
         "ZOO_CFG_QUORUM_AUTH_KERBEROS_SERVICEPRINCIPAL": "zookeeper/_HOST",
     }
     ensemble = []
-    for env, variable, keytab in (
-        (confluent, "KAFKA_OPTS", ["/etc/kafka/secrets/keytab", 0o600, 1000]),
-        ({"ZOO_CFG_EXTRA": official}, "SERVER_JVMFLAGS", ["/run/secrets/keytab"]),
-        (bitnami, "JVMFLAGS", ["/keys/keytab", 0o640]),
+    for env, variable in (
+        (confluent, "KAFKA_OPTS"),
+        ({"ZOO_CFG_EXTRA": official}, "SERVER_JVMFLAGS"),
+        (bitnami, "JVMFLAGS"),
     ):
         node = box()
-        login = mount_keytab(node, realm, "zookeeper/localhost", *keytab)
+        login = mount_keytab(node, realm, "zookeeper/localhost", "/etc/kafka/secrets/keytab")
         env[variable] = mount_jaas(node, "/jaas.conf", login, "Server", "QuorumServer", "QuorumLearner")
         env |= {"ZOO_MY_ID": len(ensemble) + 1, "ZOO_PORT": clients[len(ensemble)], "ZOO_SERVERS": ",".join(peers)}
         env |= {"KZ_ROLE": "zookeeper", "ZOO_ADMINSERVER_ENABLED": "false"}
@@ -668,8 +667,7 @@ def test_kerberos_in_three_dialects(kz, box, realm, tmp_path):
             env["KAFKA_ZOOKEEPER_PROTOCOL"] = "SASL"
         brokers.append(node.start("kz container run", env, user=0))
         node.wait_for("the topic", lambda: f"topic {prefix}t exists" in node.log())
-        assert "Ignoring" not in node.log() and "new keys in it need a restart" in node.log()
-        assert all(path.stat().st_mode & 0o007 == 0 for path in node.root.glob("etc/kafka/kz-keytab*"))
+        assert "Ignoring" not in node.log()
     kerberos.kcat(realm, "alice", "-b", f"localhost:{port}", "-P", "-t", "KAFKA_t", input="x\n", check=0)
     brokers[0].write("/client.properties", "security.protocol=SASL_PLAINTEXT\nsasl.kerberos.service.name=kafka\n")
     for action in f"zk-ready {connect} 30", f"kafka-ready -z {connect} -s SASL_PLAINTEXT -c /client.properties 2 30":
@@ -677,18 +675,14 @@ def test_kerberos_in_three_dialects(kz, box, realm, tmp_path):
     assert [node.stop() for node in brokers + ensemble] == [143] * 5
 
 
-def test_root_copies_only_keytabs_and_only_where_it_reads_other_secrets(box, realm):
+def test_a_server_does_not_get_a_keytab_that_only_root_can_read(box, realm):
+    """A server may be able to edit its JAAS configuration, and must not obtain other secrets that way."""
     node = box()
-    node.write("/run/secrets/password", "hunter2")
-    (node.root / "run/secrets/password").chmod(0o600)
-    login = mount_keytab(node, realm, "zookeeper/localhost", "/keytab")
-    for path, error in ("/keytab", "for the servers' user, 1000"), ("/run/secrets/password", "it is not a keytab"):
-        env = {"KZ_ROLE": "zookeeper", "JVMFLAGS": mount_jaas(node, "/jaas", login.replace("/keytab", path), "Server")}
-        assert error in node.run("kz container configure", env, user=0, check=1).stdout
-    # The section of a tool
-    mount_jaas(node, "/jaas", mount_keytab(node, realm, "alice", "/run/secrets/keytab"), "Client")
-    node.run("kz container configure", env, user=0, check=0)
-    assert not list(node.root.glob("etc/kafka/kz-keytab*"))
+    login = mount_keytab(node, realm, "zookeeper/localhost", "/run/secrets/keytab", owner=0)
+    env = {"KZ_ROLE": "zookeeper", "ZOO_PORT": kzlib.free_port(), "JVMFLAGS": mount_jaas(node, "/jaas", login, "Server")}
+    failed = node.run("kz container run", env, user=0)
+    assert failed.returncode != 0
+    assert "cannot read the keytab FILE:/run/secrets/keytab: Permission denied" in failed.stdout + failed.stderr
 
 
 def test_everything_in_one(kz, box):

@@ -13,8 +13,6 @@ class Host {
   virtual bool exists(const std::string& path) const = 0;
   // The error is the reason, such as "permission denied".
   virtual std::expected<std::string, std::string> read(const std::string& path) const = 0;
-  // Whether this process is root, and the servers will run as a user who cannot read this existing file.
-  virtual bool is_only_for_root(const std::string& path) const = 0;
   // Returns the sorted names in a directory, or nothing if it cannot be read.
   virtual std::vector<std::string> list(const std::string& directory) const = 0;
   // Whether the path, which need not exist, is on a volume or a bind mount.

@@ -8,7 +8,6 @@
 
 #include "cmd/cli/command_line.h"
 #include "cmd/container/mapping/broker_mapping.h"
-#include "cmd/container/mapping/keytabs.h"
 #include "cmd/container/mapping/mapper.h"
 #include "cmd/container/mapping/zookeeper_mapping.h"
 #include "cmd/process/log_level_list.h"
@@ -280,8 +279,6 @@ Plan map_container(Role role, std::span<const std::string> environment, const Ho
     }
     check_own_zookeeper_login(mapper);
   }
-  if (plan.broker) copy_root_keytabs(mapper, Role::kKafka, *plan.broker);
-  if (plan.zookeeper) copy_root_keytabs(mapper, Role::kZooKeeper, *plan.zookeeper);
   if (role == Role::kUi || role == Role::kAll) plan.console = map_console(mapper);
   for (std::optional<ServerPlan>* server : {&plan.broker, &plan.zookeeper, &plan.console}) {
     if (*server && levels) (*server)->launch[kLogLevels] = *levels;

@@ -18,7 +18,6 @@ inline constexpr const char* kZooKeeperFile = "zookeeper.properties";
 // The keys of ServerPlan::launch.
 inline constexpr const char* kLogLevels = "log.levels";            // the value of KZ_LOG_LEVEL
 inline constexpr const char* kJvmFlags = "jvm.flags";              // -D options
-inline constexpr const char* kJaasCopy = "jaas.copy";              // replaces the JAAS file that any -D option names
 inline constexpr const char* kClusterId = "cluster.id";            // for kafka-storage format
 inline constexpr const char* kTopicPrefix = "topic.";              // + name = partitions:replicas[:cleanup.policy]
 inline constexpr const char* kScramPrefix = "scram.password.";     // + user name

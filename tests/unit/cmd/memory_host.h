@@ -27,7 +27,6 @@ class MemoryHost final : public Host {
   bool is_mounted(const std::string& path) const override {
     return std::ranges::any_of(mounts, [&](const std::string& mount) { return (path + "/").starts_with(mount + "/"); });
   }
-  bool is_only_for_root(const std::string&) const override { return false; }
   bool is_locked(const std::string& path) const override { return read(path) == "locked"; }
   std::expected<std::string, std::string> output_of(const std::string& command) const override {
     if (!command.starts_with("echo ")) return std::unexpected("exited with status 127");
