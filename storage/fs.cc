@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "storage/open_files.h"
+#include "storage/untrusted_files.h"
 
 namespace kz::storage {
 namespace {
@@ -36,6 +37,7 @@ FileSystem::~FileSystem() = default;
 Result<std::string> FileSystem::read_file(const std::string& path) {
   KZ_TRY(auto file, open(path, OpenMode::kRead));
   KZ_TRY(const int64_t size, file->size());
+  if (UntrustedFiles::in_effect() && size > UntrustedFiles::kBytesMax) return fail(Errc::kIo, "read", EFBIG);
   if (size == 0) return read_stream(*file);
   std::string text(static_cast<size_t>(size), '\0');
   KZ_TRY(const size_t got, file->pread(std::as_writable_bytes(std::span(text)), 0));

@@ -28,6 +28,7 @@
 #include "storage/file_descriptor_reserve.h"
 #include "storage/open_files.h"
 #include "storage/page_cache.h"
+#include "storage/untrusted_files.h"
 
 namespace kz::storage {
 namespace {
@@ -195,7 +196,7 @@ class PosixLock final : public FileLock {
 class PosixFs final : public FileSystem {
  public:
   Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode) override {
-    int flags = O_CLOEXEC;
+    int flags = O_CLOEXEC | (UntrustedFiles::in_effect() ? O_NONBLOCK | O_NOCTTY : 0);
     switch (mode) {
       case OpenMode::kRead:
         flags |= O_RDONLY;
@@ -216,6 +217,8 @@ class PosixFs final : public FileSystem {
     }
     Descriptor fd(retry_open(path, flags, mode == OpenMode::kCreatePrivate ? 0600 : 0666));
     if (fd.get() < 0) return fail_errno("open");
+    if (struct stat info{}; UntrustedFiles::in_effect() && (::fstat(fd.get(), &info) != 0 || !S_ISREG(info.st_mode)))
+      return fail(Errc::kIo, "open", ENODEV);
     return std::make_unique<PosixFile>(std::move(fd), path);
   }
 

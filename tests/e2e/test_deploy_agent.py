@@ -358,6 +358,20 @@ def test_credentials_of_an_adopted_broker_are_read_as_its_user(bare, protocol, s
         assert "no broker at" in agent.fails("query-kafka", overrides=False)["message"]
 
 
+@pytest.mark.parametrize("kind", ["pipe", "huge"])
+def test_a_servers_jaas_file_cannot_stall_the_agent(bare, tmp_path, kind):
+    home, jaas = tmp_path / "home", tmp_path / "jaas"
+    for name in "bin/kafka-server-start.sh", "libs/kafka_2.13-3.4.0.jar":
+        (home / name).parent.mkdir(parents=True)
+        (home / name).touch()
+    os.mkfifo(jaas) if kind == "pipe" else kzlib.run("truncate", "-s", "1T", jaas, check=0)
+    (home / "server.properties").write_text("broker.id=1\n")
+    bare.adopt_broker(home / "server.properties")
+    options = {"KAFKA_OPTS": f"-Djava.security.auth.login.config={jaas}"}
+    bare.spec["broker"]["apache"].update(home=str(home), directory=str(home), environment=options)
+    assert "3.4.0" in str(bare.connect().call("facts", resolve_names=False))
+
+
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 def test_kerberos_runs_only_as_the_user_of_an_adopted_broker(kz, bare, tmp_path_factory):
     """That user chooses the keytab and krb5.conf, which can include any file and load plugins."""

@@ -23,6 +23,7 @@
 #include "cmd/kafka/common/client_keys.h"
 #include "core/base/result.h"
 #include "core/broker/security/listener_security.h"
+#include "storage/untrusted_files.h"
 
 namespace kz::deploy {
 namespace {
@@ -120,6 +121,7 @@ DeployResult<KafkaAccess> inter_broker_access(const AgentSession& session) {
   KZ_TRY(const Account account, find_account(broker.user));
   auto properties = [&] {
     const ActingAs reader(account);
+    const storage::UntrustedFiles of_the_broker;
     return secured_properties(listener_settings(std::move(settings)), broker.environment, broker.directory, endpoint);
   }();
   if (!properties) {

@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <boost/json/serialize.hpp>
@@ -36,6 +37,7 @@ namespace kz::deploy {
 namespace {
 
 constexpr std::chrono::seconds kHelperWriteTimeout{5};
+constexpr size_t kHelperLineBytesMax = 8 * sasl::kGssapiTokenBytesMax;  // JSON needs up to 6 bytes for each
 
 // The calls of a sasl::GssapiExchange. The first step creates it. Only a step has a response.
 enum class LoginCall : uint8_t { kStep, kRejected, kDestroy };
@@ -80,7 +82,8 @@ class HelperConnection {
     std::weak_ptr<sasl::GssapiExchange::OnStep> on_step;
   };
 
-  HelperConnection(FileDescriptor input, FileDescriptor output) : channel_(std::move(input), std::move(output)) {}
+  HelperConnection(FileDescriptor input, FileDescriptor output)
+      : channel_(std::move(input), std::move(output), kHelperLineBytesMax) {}
 
   void step(const LoginRequest& request, Receiver receiver) {
     receivers_.with([&](auto& all) { all.insert_or_assign(request.exchange, std::move(receiver)); });
@@ -95,7 +98,8 @@ class HelperConnection {
 
   // Returns when the helper has exited.
   void relay_responses() {
-    while (const auto response = receive_login_message<LoginResponse>(channel_)) {
+    while (auto response = receive_login_message<LoginResponse>(channel_)) {
+      std::ranges::replace(response->error, '\n', ' ');
       waiting_ = false;
       const sasl::Step step = !response->error.empty() ? sasl::Step::failed(escape_controls(response->error))
                               : response->done         ? sasl::Step::done()

@@ -41,7 +41,7 @@ std::expected<std::string, ChannelError> Channel::read_line(std::chrono::millise
   size_t end = 0;
   while ((end = buffer_.find('\n', searched_bytes_)) == std::string::npos) {
     searched_bytes_ = buffer_.size();
-    if (buffer_.size() > kLineBytesMax) return std::unexpected(ChannelError::kTooLong);
+    if (buffer_.size() > line_bytes_max_) return std::unexpected(ChannelError::kTooLong);
     KZ_RETURN_IF_ERROR(fill(timeout));
   }
   std::string line = buffer_.substr(0, end);

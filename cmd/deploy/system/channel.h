@@ -26,7 +26,8 @@ class Channel {
  public:
   static constexpr size_t kLineBytesMax = size_t{64} << 20;
 
-  Channel(FileDescriptor input, FileDescriptor output) : input_(std::move(input)), output_(std::move(output)) {}
+  Channel(FileDescriptor input, FileDescriptor output, size_t line_bytes_max = kLineBytesMax)
+      : input_(std::move(input)), output_(std::move(output)), line_bytes_max_(line_bytes_max) {}
 
   // Returns a line without its line break. After kTimeout, the next call continues the same line.
   std::expected<std::string, ChannelError> read_line(std::chrono::milliseconds timeout);
@@ -48,6 +49,7 @@ class Channel {
 
   const FileDescriptor input_;
   const FileDescriptor output_;
+  const size_t line_bytes_max_;
   std::string buffer_;
   size_t searched_bytes_ = 0;  // this much of buffer_ has no line break
   std::mutex write_mutex_;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <grp.h>
+#include <poll.h>
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -114,6 +115,15 @@ DeployResult<Subprocess> Subprocess::start(const Program& program) {
   }
   writer = FileDescriptor();
   Subprocess process(child);
+  // Once the child has another user's ids, that user can stop it. It would keep our descriptors, such as the lock.
+  constexpr int kExecTimeoutMs = 20'000;
+  pollfd report{reader.get(), POLLIN, 0};
+  int ready = 0;
+  while ((ready = ::poll(&report, 1, program.account ? kExecTimeoutMs : -1)) < 0 && errno == EINTR) continue;
+  if (ready == 0) {
+    process.terminate();
+    return cannot_run(ETIMEDOUT);
+  }
   int error = 0;
   while (::read(reader.get(), &error, sizeof error) < 0 && errno == EINTR) continue;
   if (error == 0) return process;
