@@ -170,7 +170,7 @@ def test_the_count_of_unclean_elections_stays_when_the_controller_moves(kz, tmp_
 
 def test_scrapes_that_nobody_reads_give_way(kz, files, rules):
     port = kzlib.free_port()
-    large = f"rules: [{{pattern: '<>(\\w+)', name: $1{'x' * 300_000}}}]"  # more than sockets buffer
+    large = f"rules: [{{pattern: '<>(\\w+)', name: $1{'x' * 400_000}}}]"  # more than sockets buffer
     rules.write_text(large)
     with serving(kz, files, "zookeeper-server-start", {"KAFKA_OPTS": jmx.agent(port, rules)}):
         with contextlib.ExitStack() as stack:
@@ -178,6 +178,7 @@ def test_scrapes_that_nobody_reads_give_way(kz, files, rules):
             for _ in range(10):
                 jmx.replace_rules(rules, large)  # so that no two share a page
                 responses.append(stack.enter_context(urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics")))
+            responses[0].read(10 << 20)
             jmx.replace_rules(rules, RULES)
             assert jmx.total(jmx.series(port), "nodes") == 5
-            assert [b"not read in time" in response.read() for response in responses[:2]] == [True, False]
+            assert [b"not read in time" in response.read() for response in responses[:2]] == [False, True]

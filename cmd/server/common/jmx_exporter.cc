@@ -150,6 +150,11 @@ class JmxExporter::Impl {
   }
 
  private:
+  struct Page {
+    std::string text;
+    TimePoint read_at;  // when a client last took a piece
+  };
+
   std::expected<void, std::string> load() {
     std::vector<std::string> warnings;
     loaded_mtime_ms_ = modification_time(option_.file);
@@ -197,29 +202,31 @@ class JmxExporter::Impl {
     constexpr const char* kText = "text/plain; version=0.0.4; charset=utf-8";
     if (request.path == "/-/healthy") return {200, kText, "Exporter is healthy.\n"};
     net::HttpResponse out{200, kText, "", {}};
-    out.pieces = [page = current_page(), sent = size_t{0}](std::string& piece) mutable {
-      if (page->empty()) {
+    out.pieces = [this, page = current_page(), sent = size_t{0}](std::string& piece) mutable {
+      if (page->text.empty()) {
         piece += "\n!! This response was not read in time.\n";  // makes the scrape fail, instead of being incomplete
         return net::HttpPiece::kLast;
       }
-      piece.append(*page, std::exchange(sent, sent + kScrapeChunkBytes), kScrapeChunkBytes);
-      return sent < page->size() ? net::HttpPiece::kMore : net::HttpPiece::kLast;
+      page->read_at = reactor_.clock();
+      piece.append(page->text, std::exchange(sent, sent + kScrapeChunkBytes), kScrapeChunkBytes);
+      return sent < page->text.size() ? net::HttpPiece::kMore : net::HttpPiece::kLast;
     };
     return out;
   }
 
-  std::shared_ptr<const std::string> current_page() {
+  std::shared_ptr<Page> current_page() {
     reload_if_changed();
     if (latest_ && reactor_.clock() - latest_at_ < kSharePageFor) return latest_;
     latest_.reset();
     std::erase_if(pages_, [](const auto& page) { return page.expired(); });
-    // The oldest one gives way, so that clients that never read cannot keep Prometheus out.
+    // Clients that never read must not keep Prometheus out, or cut off its response.
     if (pages_.size() >= kScrapesMax) {
-      std::string().swap(*pages_.front().lock());
-      pages_.erase(pages_.begin());
+      const auto idle = std::ranges::min_element(pages_, {}, [](const auto& page) { return page.lock()->read_at; });
+      std::string().swap(idle->lock()->text);
+      pages_.erase(idle);
     }
-    latest_ = std::make_shared<std::string>(scrape());
-    latest_at_ = reactor_.clock();
+    latest_ = std::make_shared<Page>(Page{scrape(), {}});
+    latest_->read_at = latest_at_ = reactor_.clock();
     pages_.push_back(latest_);
     return latest_;
   }
@@ -236,8 +243,8 @@ class JmxExporter::Impl {
   jmx::ExporterVersion version_ = jmx::ExporterVersion::k0;
   std::optional<jmx::Collector> collector_;
   jmx::Source source_;
-  std::vector<std::weak_ptr<std::string>> pages_;  // the responses that are being sent; emptied when they give way
-  std::shared_ptr<std::string> latest_;
+  std::vector<std::weak_ptr<Page>> pages_;  // the responses that are being sent; emptied when they give way
+  std::shared_ptr<Page> latest_;
   TimePoint latest_at_;
   int64_t loaded_mtime_ms_ = 0, reloads_ = 0, failed_reloads_ = 0;
 };
