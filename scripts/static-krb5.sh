@@ -48,6 +48,12 @@ private_apt "${sources[@]}" source --download-only krb5 > /dev/null
 quietly() { "$@" > "$work/log" 2>&1 || { tail -n 40 "$work/log" >&2; echo "static-krb5.sh: $1 failed" >&2; exit 1; }; }
 quietly dpkg-source --extract krb5_*.dsc source
 dpkg-parsechangelog -l source/debian/changelog -S Version > result/version
+# apt only warns if a repository is unreachable, and the security repository has the newest version.
+installed=$(dpkg-query --admindir="$sysroot/var/lib/dpkg" -W -f '${source:Version}' libkrb5-dev)
+if dpkg --compare-versions "$(cat result/version)" lt "$installed"; then
+  echo "The source of krb5 is version $(cat result/version), older than the installed $installed. Check your apt sources." >&2
+  exit 1
+fi
 
 cd source/src
 # The directories are Debian's, so that both kinds of build read the same files. A static binary cannot load the plugins for
@@ -55,7 +61,7 @@ cd source/src
 quietly ./configure --prefix=/usr --sysconfdir=/etc --localstatedir=/etc --without-krb5-config --enable-static --disable-shared \
   --disable-nls --disable-pkinit --with-tls-impl=no --with-keyutils --without-lmdb --without-libedit --without-system-verto \
   CFLAGS="-O2 -g -fPIE -fcommon -fstack-protector-strong -ffile-prefix-map=$work/source=krb5" CPPFLAGS=-D_FORTIFY_SOURCE=2 \
-  krb5_cv_pragma_weak_ref=no "${target[@]}"
+  LDFLAGS= krb5_cv_pragma_weak_ref=no "${target[@]}"
 for directory in util/support util/et include util/profile lib/crypto lib/krb5 lib/gssapi; do
   MAKEFLAGS='' quietly make -C $directory -j "$jobs"
 done
