@@ -363,7 +363,7 @@ def test_a_servers_jaas_file_cannot_stall_the_agent(bare, tmp_path, kind):
     home, jaas = tmp_path / "home", tmp_path / "jaas"
     for name in "bin/kafka-server-start.sh", "libs/kafka_2.13-3.4.0.jar":
         (home / name).parent.mkdir(parents=True)
-        (home / name).touch()
+        (home / name).touch(0o755)
     os.mkfifo(jaas) if kind == "pipe" else kzlib.run("truncate", "-s", "1T", jaas, check=0)
     (home / "server.properties").write_text("broker.id=1\n")
     bare.adopt_broker(home / "server.properties")
