@@ -3,8 +3,8 @@
 
 #include <filesystem>
 
+#include "core/base/untrusted_files.h"
 #include "storage/open_files.h"
-#include "storage/untrusted_files.h"
 
 namespace kz::storage {
 namespace {

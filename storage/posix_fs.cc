@@ -25,10 +25,10 @@
 #include "core/base/blocking.h"
 #include "core/base/check.h"
 #include "core/base/log.h"
+#include "core/base/untrusted_files.h"
 #include "storage/file_descriptor_reserve.h"
 #include "storage/open_files.h"
 #include "storage/page_cache.h"
-#include "storage/untrusted_files.h"
 
 namespace kz::storage {
 namespace {
@@ -217,8 +217,9 @@ class PosixFs final : public FileSystem {
     }
     Descriptor fd(retry_open(path, flags, mode == OpenMode::kCreatePrivate ? 0600 : 0666));
     if (fd.get() < 0) return fail_errno("open");
-    if (struct stat info{}; UntrustedFiles::in_effect() && (::fstat(fd.get(), &info) != 0 || !S_ISREG(info.st_mode)))
-      return fail(Errc::kIo, "open", ENODEV);
+    if (struct stat info{};
+        UntrustedFiles::in_effect() && path != "/dev/null" && (::fstat(fd.get(), &info) != 0 || !S_ISREG(info.st_mode)))
+      return fail(Errc::kIo, "open", EMEDIUMTYPE);
     return std::make_unique<PosixFile>(std::move(fd), path);
   }
 

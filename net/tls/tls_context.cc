@@ -13,6 +13,7 @@
 
 #include "core/base/guarded.h"
 #include "core/base/log.h"
+#include "core/base/untrusted_files.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
 #include "core/tls/certificate_rules.h"
@@ -35,7 +36,7 @@ constexpr const char* kDefaultCiphers =
 constexpr const char* kDefaultSuites = "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
 
 std::expected<std::string, std::string> read_file(const std::string& path) {
-  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | (UntrustedFiles::in_effect() ? O_NONBLOCK | O_NOCTTY : 0));
   if (fd < 0) return std::unexpected(std::strerror(errno));
   std::string out;
   char buffer[16384];

@@ -356,6 +356,10 @@ def test_credentials_of_an_adopted_broker_are_read_as_its_user(bare, protocol, s
         assert str(secret) in agent.fails("query-kafka", overrides=False)["message"]
         secret.chmod(0o644)
         assert "no broker at" in agent.fails("query-kafka", overrides=False)["message"]
+        for make in os.mkfifo, lambda path: kzlib.run("truncate", "-s", "1T", path, check=0):
+            secret.unlink()
+            make(secret)
+            assert str(secret) in agent.fails("query-kafka", overrides=False)["message"]
 
 
 @pytest.mark.parametrize("kind", ["pipe", "huge"])

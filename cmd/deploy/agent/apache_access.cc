@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -22,8 +23,8 @@
 #include "cmd/environment/zk_login.h"
 #include "cmd/kafka/common/client_keys.h"
 #include "core/base/result.h"
+#include "core/base/untrusted_files.h"
 #include "core/broker/security/listener_security.h"
-#include "storage/untrusted_files.h"
 
 namespace kz::deploy {
 namespace {
@@ -51,13 +52,17 @@ Settings listener_settings(Settings settings) {
   return settings;
 }
 
-// A client reads its token file at each login, when the agent is root again. This opens the file with the present
-// permissions, and returns a URL of the open file. All calls share one file descriptor, so earlier URLs stay valid.
+// A client reads its token file at each login, when the agent is root again. This copies the file to memory with the
+// present permissions, and returns a URL of the copy. All calls share one file descriptor, so earlier URLs stay valid.
 std::expected<std::string, std::string> open_token_file(const std::string& path) {
   static FileDescriptor shared;
-  FileDescriptor file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC));
-  if (!file || (shared && ::dup3(file.get(), shared.get(), O_CLOEXEC) < 0)) {
-    return std::unexpected(file_failure("read", path, errno).error().message);
+  const auto token = read_text(path, UntrustedFiles::kBytesMax);
+  if (!token)
+    return std::unexpected("cannot read " + path + ": it must be a small file that the broker's user can read");
+  FileDescriptor file(::memfd_create("token", MFD_CLOEXEC));
+  if (!file || ::write(file.get(), token->data(), token->size()) != std::ssize(*token) ||
+      (shared && ::dup3(file.get(), shared.get(), O_CLOEXEC) < 0)) {
+    return std::unexpected(file_failure("copy", path, errno).error().message);
   }
   if (!shared) shared = std::move(file);
   return fmt::format("file:/proc/self/fd/{}", shared.get());
@@ -121,7 +126,7 @@ DeployResult<KafkaAccess> inter_broker_access(const AgentSession& session) {
   KZ_TRY(const Account account, find_account(broker.user));
   auto properties = [&] {
     const ActingAs reader(account);
-    const storage::UntrustedFiles of_the_broker;
+    const UntrustedFiles of_the_broker;
     return secured_properties(listener_settings(std::move(settings)), broker.environment, broker.directory, endpoint);
   }();
   if (!properties) {

@@ -17,10 +17,10 @@
 #include "cmd/environment/zk_login.h"
 #include "cmd/process/daemon.h"
 #include "core/base/result.h"
+#include "core/base/untrusted_files.h"
 #include "core/text/number.h"
 #include "core/text/text.h"
 #include "core/zk/config/jvm_flags.h"
-#include "storage/untrusted_files.h"
 
 namespace kz::deploy {
 namespace {
@@ -195,7 +195,7 @@ std::optional<Variables> variables_of_unit(Role role, const ApacheInstall& insta
 // The caller has the permissions of the account. The startup check reports a JAAS file that cannot be used.
 std::vector<std::string> kerberos_files_of(const ApacheLaunch& launch, const std::string& directory,
                                            const Account& account) {
-  const storage::UntrustedFiles of_the_server;
+  const UntrustedFiles of_the_server;
   const auto system = server_system_properties(replacement_variables(launch), directory);
   if (!system) return {};
   std::set<std::string> files;

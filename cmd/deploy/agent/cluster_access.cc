@@ -9,7 +9,7 @@
 #include "cmd/deploy/planning/secure_settings.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/admin/cluster.h"
-#include "storage/untrusted_files.h"
+#include "core/base/untrusted_files.h"
 
 namespace kz::deploy {
 namespace {
@@ -43,7 +43,7 @@ DeployResult<KafkaAccess> kafka_access(const AgentSession& session) {
 
 // The client loads its key store and its trust store here, and never again.
 DeployResult<std::unique_ptr<cmd::AdminSession>> open_as_reader(const KafkaAccess& access) {
-  const storage::UntrustedFiles key_stores;
+  const UntrustedFiles key_stores;
   const ActingAs reader(access.reader);
   return open_admin_session(access.properties);
 }

@@ -10,6 +10,7 @@
 #include "cmd/server/common/zookeeper_environment.h"
 #include "core/base/error_text.h"
 #include "core/base/log.h"
+#include "core/base/untrusted_files.h"
 #include "core/jmx/agent_option.h"
 #include "core/jmx/collector.h"
 #include "core/jmx/yaml.h"
@@ -84,6 +85,7 @@ std::expected<jmx::Rules, std::string> load_rules(const std::string& file, const
   if (const auto info = storage::posix_fs().stat(file); info && std::cmp_greater(info->size, jmx::kYamlBytesMax)) {
     return failure(fmt::format("the file is larger than {} bytes", jmx::kYamlBytesMax));
   }
+  const UntrustedFiles no_pipe;  // it is read again at a change, and by kz doctor
   const auto text = storage::posix_fs().read_file(file);
   if (!text) return failure(error_text(text.error()) + ". Provide the file, or remove the -javaagent option");
   auto rules = jmx::parse_rules(*text);

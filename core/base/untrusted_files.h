@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <utility>
 
-namespace kz::storage {
+namespace kz {
 
 // While this object exists, the calling thread cannot be blocked by a pipe or filled up by a huge file: posix_fs()
 // opens only regular files, and read_file() reads only small ones.
@@ -22,4 +22,4 @@ class UntrustedFiles {
   const bool before_;
 };
 
-}  // namespace kz::storage
+}  // namespace kz
