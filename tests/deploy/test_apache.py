@@ -449,8 +449,9 @@ def test_a_cluster_with_kerberos_on_every_port_is_migrated(binary):
         assert cluster.count_jvms() == 0
         cluster.verify()
         cluster.deploy("plan")
-        finish = cluster.deploy("migrate", "--finish", check=1).output
+        finish = cluster.deploy("migrate", "--finish", "--yes").output
         assert f"still uses {apache.KAFKA_HOME}/config/kafka.keytab" in finish
+        cluster.verify()
 
 
 def start_newest(hosts):

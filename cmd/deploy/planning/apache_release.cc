@@ -16,6 +16,7 @@
 #include "core/base/result.h"
 #include "core/config/kafka_config.h"
 #include "core/jmx/agent_option.h"
+#include "core/sasl/kerberos_login.h"
 #include "core/text/host_port.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
@@ -295,6 +296,16 @@ bool selects_apache(const HostSpec& host, Role role, const ClusterFacts& facts) 
   if (!host.has(role) || apache_install(host, role) == nullptr || !facts.hosts.contains(host.name)) return false;
   const std::optional<Release>& current = adopted_facts(facts, host, role).current;
   return !current || current->apache;
+}
+
+std::vector<std::string> kerberos_credentials(const Release& release) {
+  Release naming{.role = release.role};
+  naming.environment["cache"] = setting_or(release.environment, "KRB5CCNAME");
+  for (const auto& [key, value] : release_settings(release)) {
+    if (value.contains(sasl::kKerberosLoginModule)) naming.environment[key] = value;
+  }
+  const std::set<std::string> paths = mentioned_paths(naming);
+  return {paths.begin(), paths.end()};
 }
 
 DeployResult<Release> release_in_adopted_cluster(const ClusterSpec& spec, const ClusterFacts& facts,

@@ -35,4 +35,7 @@ void check_return_to_apache(const ClusterSpec& spec, const ClusterFacts& facts, 
 DeployResult<void> check_adopted_removal(const ClusterSpec& spec, const ClusterFacts& facts, const HostSpec& host,
                                          Role role);
 
+// The absolute paths of the keytabs and ticket caches that a release's settings and environment name.
+std::vector<std::string> kerberos_credentials(const Release& release);
+
 }  // namespace kz::deploy

@@ -426,6 +426,16 @@ TEST_CASE("migrate: kz gets the JMX exporter's option, with absolute paths") {
   CHECK(apache_findings_text(check_migration(cluster.spec, cluster.facts, targets), cmd::Level::kWarning).empty());
 }
 
+TEST_CASE("migrate: keytabs and ticket caches are told from the files that may be copied") {
+  Release release{.role = Role::kBroker};
+  release.environment = {{"KRB5CCNAME", "FILE:/kafka/cache"}, {"KRB5_CONFIG", "/kafka/krb5.conf"}};
+  release.files[config_file_name(Role::kBroker)] =
+      "ssl.keystore.location=/kafka/store\n"
+      "listener.name.a.gssapi.sasl.jaas.config=com.sun.security.auth.module.Krb5LoginModule required "
+      "keyTab=\"/kafka/keys\" principal=\"kafka/h1@R\";\n";
+  CHECK(kerberos_credentials(release) == ApacheWords{"/kafka/cache", "/kafka/keys"});
+}
+
 TEST_CASE("migrate: the files of ZooKeeper's backup") {
   CHECK(zookeeper_backup_files(
             {"currentEpoch", "log.1", "log.9", "log.12", "log.100", "snapshot.0", "snapshot.10.gz", "snapshot.ff"}) ==
