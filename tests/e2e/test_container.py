@@ -679,7 +679,11 @@ def test_a_server_does_not_get_a_keytab_that_only_root_can_read(box, realm):
     """A server may be able to edit its JAAS configuration, and must not obtain other secrets that way."""
     node = box()
     login = mount_keytab(node, realm, "zookeeper/localhost", "/run/secrets/keytab", owner=0)
-    env = {"KZ_ROLE": "zookeeper", "ZOO_PORT": kzlib.free_port(), "JVMFLAGS": mount_jaas(node, "/jaas", login, "Server")}
+    env = {
+        "KZ_ROLE": "zookeeper",
+        "ZOO_PORT": kzlib.free_port(),
+        "JVMFLAGS": mount_jaas(node, "/jaas", login, "Server"),
+    }
     failed = node.run("kz container run", env, user=0)
     assert failed.returncode != 0
     assert "cannot read the keytab FILE:/run/secrets/keytab: Permission denied" in failed.stdout + failed.stderr

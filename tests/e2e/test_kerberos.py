@@ -11,7 +11,7 @@ import kzlib
 from kzlib import run, wait_for
 from kzlib.kafka import kafkawire
 from kzlib.kafka.cluster import Cluster, described
-from kzlib.security import kerberos
+from kzlib.security import kerberos, secured
 from kzlib.system import hosts
 from kzlib.tools.console import Console
 from kzlib.zookeeper import zklib, zkwire
@@ -275,6 +275,51 @@ def test_a_quorum_uses_the_addresses_in_its_configuration_as_they_are(kz, server
     monkeypatch.setenv("SERVER_JVMFLAGS", servers.realm.jaas(tmp_path / "jaas", QuorumServer=name, QuorumLearner=name))
     with Ensemble(kz, tmp_path / "e", {1: "kz", 2: "kz"}, extra=kerberos.QUORUM) as ensemble:
         ensemble.start().wait_serving()
+
+
+@pytest.mark.parametrize(
+    "option, principal",
+    [
+        ("sasl.client.username=zk", "zk/localhost@KZ.TEST"),
+        ("server.principal=zk/all", "zk/all@KZ.TEST"),
+        ("server.realm=OTHER.TEST", "zookeeper/localhost@OTHER.TEST"),
+    ],
+)
+def test_properties_name_zookeepers_principal(servers, option, principal):
+    failed = servers.shell("alice", "whoami", env={"JVMFLAGS": f"-Dzookeeper.{option}"}, check=1)
+    assert f"cannot get a ticket for {principal}" in failed.stdout + failed.stderr
+
+
+def test_kerberos_shares_a_tls_listener_with_passwords(kz, servers, tmp_path):
+    authority, stores = secured.stores(tmp_path / "certs", "pem")
+    settings = (
+        f"{stores}sasl.enabled.mechanisms=PLAIN,GSSAPI\nlistener.name.sasl_ssl.plain.sasl.jaas.config={secured.PLAIN}\n"
+    )
+    cluster = Cluster(
+        kz,
+        tmp_path,
+        ["kz"],
+        zookeeper=servers.zk.address + "/tls",
+        extra_of=lambda b: kerberos.broker_settings(b.port).replace("SASL_PLAINTEXT", "SASL_SSL") + settings,
+    )
+    with contextlib.closing(cluster):
+        password = secured.client_file(tmp_path / "password", "SASL_SSL", authority, "PLAIN", "admin", "admin-secret")
+        tls = secured.client_file(tmp_path / "tls", "SASL_SSL", authority).read_text()
+        for file in servers.realm.client_file(tmp_path / "ticket", "alice", tls), password:
+            run(kz, "topics", "--list", "-b", f"localhost:{cluster.brokers[0].port}", "--command-config", file, check=0)
+
+
+def test_a_flood_of_large_tokens_leaves_room_for_a_login(servers, initiator):
+    token = enlarged(initiator("alice", "zookeeper/localhost").step())
+    with contextlib.ExitStack() as stack:
+        flood = [stack.enter_context(kafka_login(servers))[0] for _ in range(300)]
+        for connection in flood:
+            connection.send("SaslAuthenticate", 2, AuthBytes=token)
+        with kafka_login(servers) as (connection, ask):
+            exchange(
+                initiator("alice", "kafka/localhost"), lambda t: ask(enlarged(t) if t[0] == 0x60 else t)["AuthBytes"]
+            )
+            assert connection.ask("Metadata", 1, Topics=[])["Brokers"]
 
 
 # Rejections
