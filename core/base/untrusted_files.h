@@ -5,8 +5,8 @@
 
 namespace kz {
 
-// While this object exists, the calling thread cannot be blocked by a pipe or filled up by a huge file: posix_fs()
-// opens only regular files, and read_file() reads only small ones.
+// While this object exists, the calling thread cannot be blocked by a pipe or filled up by a huge file: the file system
+// and the TLS stores open files without waiting, and read only small ones.
 class UntrustedFiles {
  public:
   static constexpr int64_t kBytesMax = 4 << 20;
