@@ -60,7 +60,7 @@ std::expected<std::optional<zk::SaslLogin>, std::string> zk_client_login(const z
     if (const auto usable = net::check_kerberos_client(**kerberos); !usable)
       return std::unexpected(fmt::format("{}: section {}: {}", path, name, usable.error()));
     KZ_TRY(sasl::KerberosService service, zookeeper_kerberos_service(properties));
-    return zk::SaslLogin{.kerberos = net::kerberos_initiator({**kerberos, std::move(service)})};
+    return zk::SaslLogin{"", "", net::kerberos_initiator({**kerberos, std::move(service)})};
   }
   auto login = zk::jaas_login(file, name);
   if (!login) return std::unexpected(path + ": " + login.error());

@@ -61,7 +61,7 @@ QuorumAuth QuorumAuth::learner(std::string user, std::string password, std::stri
 
 QuorumAuth::Step QuorumAuth::begin() {
   if (is_server_) return {};
-  return client_ ? Step{.out = packet(0, {})} : on_token(0, {});
+  return client_ ? Step{State::kInProgress, packet(0, {}), {}} : on_token(0, {});
 }
 
 QuorumAuth::Step QuorumAuth::on_bytes(std::string& in) {
@@ -94,6 +94,7 @@ QuorumAuth::Step QuorumAuth::on_token(int32_t status, std::string token) {
   status_ = status;
   if (!is_server_ && status == -1) {
     return {.state = State::kFailed,
+            .out = {},
             .why = client_ ? "the peer rejected the password of quorum.auth.learner.saslLoginContext"
                            : "the peer rejected the Kerberos login; its log has the reason",
             .rejected = true};
@@ -103,7 +104,7 @@ QuorumAuth::Step QuorumAuth::on_token(int32_t status, std::string token) {
   // Without a detour, because a server with a higher id closes the connection right after this packet.
   if (sent_last_) return on_mechanism_step(zk::SaslStep::done());
   waiting_ = true;
-  return {.for_gssapi = std::move(token)};
+  return {State::kInProgress, {}, {}, std::move(token)};
 }
 
 QuorumAuth::Step QuorumAuth::on_gssapi_step(sasl::GssapiStep step) {

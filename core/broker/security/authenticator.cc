@@ -178,7 +178,7 @@ Authenticator::Verdict Authenticator::authenticate(const kafka::RequestHeader& h
 }
 
 Authenticator::Verdict Authenticator::token(const Slice& bytes, Now now) {
-  if (!server_) return {.kind = Verdict::Kind::kWait, .token = bytes};
+  if (!server_) return {Verdict::Kind::kWait, {}, {}, bytes};
   sasl::Step step = server_->step(bytes.text());
   return respond(std::move(step), sasl::Identity(server_->identity()), now);
 }
@@ -187,7 +187,7 @@ Authenticator::Verdict Authenticator::token(const Slice& bytes, Now now) {
 Authenticator::Verdict Authenticator::on_gssapi_step(sasl::GssapiStep step, Now now) {
   if (step.kind != sasl::Step::Kind::kDone) return respond(std::move(step), {}, now);
   auto user = settings_->kerberos->rules.short_name(step.peer.principal, step.peer.default_realm);
-  if (user) return respond(std::move(step), {.user = std::move(*user)}, now);
+  if (user) return respond(std::move(step), {std::move(*user), false, std::nullopt}, now);
   const std::string why = user.error() + "; see the broker's sasl.kerberos.principal.to.local.rules";
   return respond(sasl::Step::failed(why, "Authentication failed: " + why), {}, now);
 }
@@ -198,7 +198,7 @@ Authenticator::Verdict Authenticator::respond(sasl::Step step, const sasl::Ident
   if (bare_tokens_) {
     // SaslHandshake v0 has no error response, so closing the connection signals the failure.
     if (!why.empty()) return reject(std::move(why));
-    if (done && mechanism_->name == sasl::kGssapi) return {.kind = Verdict::Kind::kNoResponse};
+    if (done && mechanism_->name == sasl::kGssapi) return {Verdict::Kind::kNoResponse, {}, {}};
     return {Verdict::Kind::kRespond, Chain(Slice::copy_of(step.token)), {}};
   }
   kafka::SaslAuthenticateResponse response;
