@@ -36,7 +36,7 @@ def access(c, path):
 
 
 def test_acls_match_apache(kz, jaas, zookeeper, tmp_path):
-    sides = [Side(word, tmp_path / word, ToolTarget(None, zookeeper)) for word in ("theirs", "ours--")]
+    sides = [Side(word, tmp_path / word, ToolTarget(None, zookeeper, "3.4.0")) for word in ("theirs", "ours--")]
     c = zklib.client(zookeeper, sasl_options={"mechanism": "DIGEST-MD5", "username": "bob", "password": "bobsecret"})
     try:
         for side in sides:
