@@ -387,8 +387,8 @@ def test_a_stopped_cluster_is_migrated_and_then_needs_nothing_of_apache(binary):
 
 
 def start_with_kerberos(stack, hosts):
-    """Every port requires Kerberos. The broker's keytab has a relative path, and ZooKeeper's is in /home. The broker
-    reaches the KDC by TCP, and ZooKeeper by UDP."""
+    """Every port requires Kerberos. The broker's keytab has a relative path, and ZooKeeper's is in /home. A system
+    property names the broker's second keytab. The broker reaches the KDC by TCP, and ZooKeeper by UDP."""
     with hosts.lab.network():
         realm = stack.enter_context(kerberos.Realm(hosts.lab.dir / "realm", host=f"{ssh_hosts.NETWORK}.254"))
         patch = stack.enter_context(pytest.MonkeyPatch.context())
@@ -413,6 +413,8 @@ def start_with_kerberos(stack, hosts):
             host.run(
                 "install", "-D", "-o", user, "-m", "600", "/dev/stdin", path, input=realm.keytab(principal).read_bytes()
             )
+        host.sh(f"cp -p {kafka}/kafka.keytab {kafka}/client.keytab")
+        host.run("sed", "-i", "/^Client/s|config/kafka.keytab|${keytab}|", f"{kafka}/jaas.conf")
         host.run("tee", f"{kafka}/krb5.conf", input=realm.conf.read_text())
         host.run("tee", f"{zookeeper}/krb5.conf", input=realm.conf.read_text().replace("udp_preference_limit = 1", ""))
         host.run(
@@ -425,7 +427,8 @@ def start_with_kerberos(stack, hosts):
         flags = "-Djava.security.auth.login.config={0}/jaas.conf -Djava.security.krb5.conf={0}/krb5.conf".format
         host.write(
             "/etc/systemd/system/kafka.service.d/kerberos.conf",
-            f'[Service]\nWorkingDirectory={apache.KAFKA_HOME}\nEnvironment="KAFKA_OPTS={flags(kafka)}"\n',
+            f"[Service]\nWorkingDirectory={apache.KAFKA_HOME}\n"
+            f'Environment="KAFKA_OPTS={flags(kafka)} -Dkeytab={kafka}/client.keytab"\n',
         )
         host.write(
             "/etc/systemd/system/zookeeper.service.d/kerberos.conf",
@@ -450,7 +453,9 @@ def test_a_cluster_with_kerberos_on_every_port_is_migrated(binary):
         cluster.verify()
         cluster.deploy("plan")
         finish = cluster.deploy("migrate", "--finish", "--yes").output
-        assert f"still uses {apache.KAFKA_HOME}/config/kafka.keytab" in finish
+        for keytab in "kafka.keytab", "client.keytab":
+            assert f"still uses {apache.KAFKA_HOME}/config/{keytab}" in finish
+            assert f"copy of {apache.KAFKA_HOME}/config/{keytab}" not in finish
         cluster.verify()
 
 

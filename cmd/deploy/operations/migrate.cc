@@ -203,13 +203,13 @@ DeployResult<cmd::Findings> take_over_files(Deployment& deployment, ClusterFacts
     std::set<std::string> paths = mentioned_paths(*own.current);
     paths.insert(own.current->directory);
     // kinit and ktadd keep writing to the original files.
-    const std::vector<std::string> credentials = kerberos_credentials(*own.current);
+    std::vector<std::string> credentials = kerberos_credentials(*own.current);
+    for (const std::string& file : own.apache_launch.kerberos_files)
+      credentials.push_back(absolute_from(install->directory, file));
     for (const std::string& path : credentials) paths.erase(path);
     CopyApacheFiles request{.role = server.role, .paths = {paths.begin(), paths.end()}, .dry_run = dry_run};
     if (server.role == Role::kBroker) request.fixed_paths = dynamic_paths(host, facts);
     request.fixed_paths.insert(request.fixed_paths.end(), credentials.begin(), credentials.end());
-    for (const std::string& file : own.apache_launch.kerberos_files)
-      request.fixed_paths.push_back(absolute_from(install->directory, file));
     KZ_TRY(const ApachePaths used, deployment.call(server.host, request));
     for (const std::string& path : used.still_used) {
       findings.push_back({cmd::Level::kWarning, where, "the server still uses " + path,
