@@ -164,7 +164,11 @@ class JaasParser {
   std::expected<std::string, std::string> value_of(const std::string& key) {
     KZ_TRY(std::string text, take("an option value"));
     if (!properties_ || text.empty()) return text;
-    auto expanded = expand_properties(text, *properties_);
+    auto expanded = expand_properties(text, *properties_, kValueBytesMax - value_bytes_);
+    if (expanded && (value_bytes_ += expanded->size()) > kValueBytesMax) {
+      return std::unexpected(fmt::format("line {}: the values have more than {} bytes once ${{NAME}} is replaced",
+                                         tokens_[at_ - 1].line, kValueBytesMax));
+    }
     if (expanded && !expanded->empty()) return expanded;
     // The name is not shown: it may be a part of a password that happens to contain "${".
     return std::unexpected(
@@ -191,8 +195,12 @@ class JaasParser {
         fmt::format("line {}: expected {}{}", here->line, wanted, secret ? "" : " but found '" + here->text + "'"));
   }
 
+  // The agent of `kz deploy` parses, as root, a file and properties that the server's user controls.
+  static constexpr size_t kValueBytesMax = 16 << 20;
+
   const std::vector<JaasToken> tokens_;
   const SystemProperties* const properties_;
+  size_t value_bytes_ = 0;
   size_t at_ = 0;
 };
 

@@ -71,9 +71,10 @@ std::string to_jvm_flags(const SystemProperties& properties) {
   return out;
 }
 
-std::expected<std::string, std::string> expand_properties(std::string_view text, const SystemProperties& properties) {
+std::expected<std::string, std::string> expand_properties(std::string_view text, const SystemProperties& properties,
+                                                          size_t size_max) {
   std::string out;
-  for (;;) {
+  while (out.size() <= size_max) {
     const size_t begin = text.find("${");
     if (begin == std::string_view::npos) break;
     const bool verbatim = text.substr(begin).starts_with("${{");  // ${{...}} is reserved for policy files

@@ -28,6 +28,8 @@ SystemProperties jvm_properties(const std::vector<std::string>& options);
 std::string to_jvm_flags(const SystemProperties& properties);
 
 // Replaces each ${name} with that property and ${/} with a slash. The error is the name of a property that is not set.
-std::expected<std::string, std::string> expand_properties(std::string_view text, const SystemProperties& properties);
+// Expansion stops as soon as the result is longer than `size_max` bytes, and the caller must then discard it.
+std::expected<std::string, std::string> expand_properties(std::string_view text, const SystemProperties& properties,
+                                                          size_t size_max = SIZE_MAX);
 
 }  // namespace kz::zk

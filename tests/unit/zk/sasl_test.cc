@@ -132,6 +132,21 @@ TEST_CASE("JAAS files parse sections, comments and quotes, and report syntax err
   CHECK(jaas_users(*custom, "Server").error().starts_with("section Server: com.example.Login is not supported"));
 }
 
+TEST_CASE("a small JAAS file cannot expand without bound") {
+  const SystemProperties properties{{"p", std::string(1 << 20, 'x')}};
+  std::string one_value, many_values;
+  for (int i = 0; i < 100'000; ++i) {
+    one_value += "${p}";
+    many_values += fmt::format(" a{}=\"${{p}}\"", i);
+  }
+  for (const std::string& options : {" a=\"" + one_value + "\"", many_values}) {
+    const auto file = parse_jaas("A { x required" + options + "; };", properties);
+    REQUIRE_FALSE(file);
+    CHECK(file.error() == "line 1: the values have more than 16777216 bytes once ${NAME} is replaced");
+  }
+  CHECK(parse_jaas("A { x required a=\"${p}${p}\"; };", properties));
+}
+
 TEST_CASE("a JAAS file in the configuration") {
   ZooConfig config = config_of("java.security.auth.login.config=/etc/zk.jaas\n");
   CHECK(config.jaas_file == "/etc/zk.jaas");
