@@ -281,15 +281,14 @@ int start(const Invocation& invocation, const Parsed&) {
   load_kafka_log4j(invocation.called_path, logging.broker_directory, LoggingServer::kBroker, logging);
   if (!arguments->daemon) return serve(std::move(*setup), std::move(logging), nullptr);
   const std::string out = directory + "/kafkaServer.out";
-  if (!created) {
-    std::fprintf(stderr, "kafka-server-start: %s: %s\n", directory.c_str(), error_text(created.error()).c_str());
+  const auto cannot_log = [](const std::string& path, const Error& error) {
+    std::fprintf(stderr, "kafka-server-start: %s: %s\n", path.c_str(), error_text(error).c_str());
+    hint("set LOG_DIR to a directory that you can write to");
     return 1;
-  }
+  };
+  if (!created) return cannot_log(directory, created.error());
   auto daemon = Daemon::fork_off(out);
-  if (!daemon) {
-    std::fprintf(stderr, "kafka-server-start: %s: %s\n", out.c_str(), error_text(daemon.error()).c_str());
-    return 1;
-  }
+  if (!daemon) return cannot_log(out, daemon.error());
   if (daemon->is_daemon()) return serve(std::move(*setup), std::move(logging), &*daemon);
   // Apache's script always returns 0 immediately. kz waits, so that it can report a failed start.
   switch (daemon->wait(kDaemonStartMs, kDaemonWaitMs)) {

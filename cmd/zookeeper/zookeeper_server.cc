@@ -65,6 +65,7 @@ int start_script(const Invocation& invocation, const Parsed&) {
   auto daemon = Daemon::fork_off(out);
   if (!daemon) {
     std::fprintf(stderr, "%s: %s\n", out.c_str(), std::strerror(static_cast<int>(daemon.error().detail)));
+    hint("set LOG_DIR to a directory that you can write to");
     return 1;
   }
   if (daemon->is_daemon()) return run(&*daemon);

@@ -477,3 +477,14 @@ def test_kafkas_start_and_stop(kz, tmp_path):
     wait_for("the server to exit", lambda: not alive(server))
     p = run(bin_dir / "zookeeper-server-start.sh", "-daemon", tmp_path / "none.properties")
     assert p.returncode == 2 and "No such file or directory" in p.stderr
+
+
+@pytest.mark.parametrize(
+    "command, settings",
+    [("zookeeper-server-start", "clientPort=1\ndataDir="), ("kafka-server-start", "zookeeper.connect=a:1\nlog.dirs=")],
+)
+def test_a_daemon_that_cannot_write_its_output_names_the_variable(kz, tmp_path, command, settings):
+    config = tmp_path / "properties"
+    config.write_text(f"{settings}{tmp_path}/data\n")
+    p = kzlib.run(kz, command, "-daemon", config, env={"LOG_DIR": f"{config}/logs"}, check=1)
+    assert f"{config}/logs" in p.stderr and "set LOG_DIR to a directory that you can write to" in p.stderr
