@@ -87,26 +87,36 @@ Task<> Controller::start_state_machines() {
   batch_.add_update_metadata(context_.live_brokers(), context_.partitions_with_leaders());
   batch_.flush();
 
-  std::vector<PartitionReplica> online;
   std::vector<PartitionReplica> offline;
+  std::vector<TopicPartition> electable;
   for (auto& [name, topic] : context_.topics) {
     for (auto& [index, partition] : topic.partitions) {
       const TopicPartition tp{name, index};
+      const bool deleting = context_.queued_for_deletion(name);
+      std::vector<BrokerId> online;
       for (const BrokerId id : partition.assignment.replicas) {
         const bool up = context_.replica_online(id, tp);
         partition.replicas[id] = up ? ReplicaState::kOnline : ReplicaState::kDeletionIneligible;
-        (up ? online : offline).push_back({tp, id});
-        if (!up && context_.queued_for_deletion(name)) context_.deletion_ineligible.insert(name);
+        up ? online.push_back(id) : offline.push_back({tp, id});
+        if (!up && deleting) context_.deletion_ineligible.insert(name);
       }
+      batch_.add_leader_and_isr_only(online, tp, false);
+      if (deleting && !online.empty()) batch_.add_update_metadata(context_.live_brokers(), {tp});
       if (!partition.leadership) {
         partition.state = PartitionState::kNew;
       } else {
         partition.state = context_.replica_online(partition.leadership->leader, tp) ? PartitionState::kOnline
                                                                                     : PartitionState::kOffline;
       }
+      if (partition.state == PartitionState::kOffline && !deleting && !partition.leadership->unverified &&
+          std::ranges::find_first_of(partition.leadership->isr, online) != partition.leadership->isr.end())
+        electable.push_back(tp);
     }
   }
-  replicas_online(online);
+  // Clients wait for these elections. Apache Kafka first removes the failed brokers from all ISRs, which takes several
+  // times as long. The new states join the batch, so a broker's first LeaderAndIsr request still has all its
+  // partitions.
+  co_await elect_offline_partitions(std::move(electable));
   batch_.flush();
   co_await replicas_offline(std::move(offline));
   co_await trigger_online_state_change(context_.all_partitions());

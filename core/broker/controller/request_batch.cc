@@ -11,6 +11,14 @@ BrokerInfo to_broker_info(const zkdata::BrokerNode& node) { return {node.id, nod
 void RequestBatch::add_leader_and_isr(const std::vector<BrokerId>& brokers, const TopicPartition& tp, bool is_new) {
   const ControllerContext::Partition* p = context_.partition(tp);
   if (!p || !p->leadership) return;
+  add_leader_and_isr_only(brokers, tp, is_new);
+  add_update_metadata(context_.live_brokers(), {tp});
+}
+
+void RequestBatch::add_leader_and_isr_only(const std::vector<BrokerId>& brokers, const TopicPartition& tp,
+                                           bool is_new) {
+  const ControllerContext::Partition* p = context_.partition(tp);
+  if (!p || !p->leadership) return;
   for (const BrokerId id : brokers) {
     if (id < 0) continue;
     LeaderAndIsrPartition& out = leader_and_isr_[id][tp];
@@ -28,7 +36,6 @@ void RequestBatch::add_leader_and_isr(const std::vector<BrokerId>& brokers, cons
     out.removing = p->assignment.removing;
     out.recovering = p->leadership->recovering;
   }
-  add_update_metadata(context_.live_brokers(), {tp});
 }
 
 void RequestBatch::add_stop_replica(BrokerId broker, const TopicPartition& tp, bool delete_partition) {
@@ -95,25 +102,26 @@ void RequestBatch::send_leader_and_isr() {
     update.controller_id = own_id_;
     update.controller_epoch = context_.epoch;
     update.live_leaders = live_leaders(partitions);
-    for (const auto& [tp, state] : partitions) update.partitions.push_back(state);
+    update.partitions.reserve(partitions.size());
+    for (auto& [tp, state] : partitions) update.partitions.push_back(std::move(state));
     send_(broker, {live->second.epoch, std::move(update)});
   }
 }
 
 void RequestBatch::send_update_metadata() {
   const auto brokers = std::exchange(metadata_brokers_, {});
-  const auto partitions = std::exchange(metadata_, {});
+  auto partitions = std::exchange(metadata_, {});
   if (brokers.empty()) return;
   MetadataUpdate update;
   update.controller_id = own_id_;
   update.controller_epoch = context_.epoch;
   for (const auto& [id, node] : context_.live) update.live_brokers.push_back(to_broker_info(node));
-  for (const auto& [tp, info] : partitions) {
+  for (auto& [tp, info] : partitions) {
     if (update.topics.empty() || update.topics.back().name != tp.topic) {
       const auto topic = context_.topics.find(tp.topic);
       update.topics.push_back({tp.topic, topic == context_.topics.end() ? kafka::Uuid{} : topic->second.id, {}});
     }
-    update.topics.back().partitions.emplace_back(tp.partition, info);
+    update.topics.back().partitions.emplace_back(tp.partition, std::move(info));
   }
   for (const BrokerId broker : brokers) {
     const auto live = context_.live.find(broker);

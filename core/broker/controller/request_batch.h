@@ -23,6 +23,8 @@ class RequestBatch {
 
   // Adds the partition's current state to LeaderAndIsr for `brokers`, and to UpdateMetadata for all live brokers.
   void add_leader_and_isr(const std::vector<BrokerId>& brokers, const TopicPartition& tp, bool is_new);
+  // The same without UpdateMetadata, for a state that the brokers already have in their metadata.
+  void add_leader_and_isr_only(const std::vector<BrokerId>& brokers, const TopicPartition& tp, bool is_new);
   void add_stop_replica(BrokerId broker, const TopicPartition& tp, bool delete_partition);
   // Adds recipients and partitions to UpdateMetadata. Every recipient gets all partitions in the batch.
   void add_update_metadata(const std::vector<BrokerId>& brokers, const std::vector<TopicPartition>& partitions);

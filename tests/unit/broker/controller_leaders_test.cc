@@ -74,6 +74,27 @@ TEST_CASE("failover: the new controller has a higher epoch and completes pending
   CHECK(c.state("t", 0).leader == 2);
 }
 
+TEST_CASE("failover: the first LeaderAndIsr request has all partitions of a broker, with their new leaders") {
+  Cluster c;
+  c.start(1);
+  c.start(2);
+  c.create_topic("t", {{1, 2}, {2, 1}, {2}});
+  c.received.clear();
+  c.members[1]->session.abandon();
+  c.members[1]->session.close();
+  c.executor.run();
+  const auto* metadata = std::get_if<MetadataUpdate>(&c.received[2].requests.at(0).body);
+  REQUIRE(metadata != nullptr);
+  CHECK(metadata->topics.at(0).partitions.size() == 3);
+  const LeaderAndIsrUpdate first = c.received[2].all<LeaderAndIsrUpdate>().at(0);
+  CHECK(first.partitions.size() == 3);
+  for (const LeaderAndIsrPartition& p : first.partitions) {
+    CHECK(p.leader == 2);
+    CHECK(c.state("t", p.tp.partition).isr == std::vector<BrokerId>{2});
+  }
+  CHECK(c.state("t", 0).leader_epoch == 1);  // it never had a state without a leader
+}
+
 TEST_CASE("a deposed controller writes nothing more and resigns") {
   Cluster c;
   Member& one = c.start(1);
