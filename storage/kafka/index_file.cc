@@ -22,8 +22,12 @@ Status IndexFile::open() {
 
 Status IndexFile::create(bool fresh) {
   MutexLock lock(mutex_);
-  KZ_TRY(auto opened, fs_.open(file_.path(), OpenMode::kTruncate));
-  opened.reset();  // close it: most indexes never get an entry
+  // Truncating an empty file would still write its inode, and recovery does this for every partition.
+  const auto is_empty = [](const Result<FileInfo>& info) { return info && info->size == 0; };
+  if (fresh || !is_empty(fs_.stat(file_.path()))) {
+    KZ_TRY(auto opened, fs_.open(file_.path(), OpenMode::kTruncate));
+    opened.reset();  // close it: most indexes never get an entry
+  }
   in_file_ = 0;
   tail_.clear();
   block_.clear();

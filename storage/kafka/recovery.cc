@@ -303,7 +303,7 @@ class LogLoader {
         producers_ready = false;
         continue;
       }
-      if (unflushed)
+      if (unflushed && it->second->size() > 0)
         loader_log().info("Recovering unflushed segment {} of {}", it->first, partition_directory(out_.tp));
       if (!producers_ready) KZ_RETURN_IF_ERROR(replay_until(it->first));
       const auto before_truncation = [&](int64_t position, Offset end) {
