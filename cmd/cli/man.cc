@@ -95,7 +95,7 @@ std::string man_page(const Command& command) {
       out += "\n" + roff(o.help);
       if (o.default_value[0] != '\0') out += " Default: " + roff(o.default_value) + ".";
       if (o.required) out += " Required.";
-      if (o.repeatable) out += " May be repeated.";
+      if (o.repeatable && !std::string_view(o.help).contains("May be repeated")) out += " May be repeated.";
       if (o.deprecated != nullptr) out += " Deprecated: use " + roff(o.deprecated) + ".";
       out += "\n";
     }
