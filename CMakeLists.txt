@@ -38,6 +38,8 @@ find_package(CLI11 2.1 REQUIRED)
 find_package(tomlplusplus 3 REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(kerberos REQUIRED IMPORTED_TARGET krb5-gssapi>=1.18 krb5)  # MIT's
+# CMake 3.25 turns -isystem into an include directory only in a new tree, so the second configuration would rebuild kz.
+set_target_properties(PkgConfig::kerberos PROPERTIES INTERFACE_INCLUDE_DIRECTORIES "" INTERFACE_COMPILE_OPTIONS "${kerberos_CFLAGS}")
 pkg_check_modules(libdeflate REQUIRED IMPORTED_TARGET libdeflate)
 pkg_check_modules(libedit REQUIRED IMPORTED_TARGET libedit)
 pkg_check_modules(lz4 REQUIRED IMPORTED_TARGET liblz4)

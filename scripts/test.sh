@@ -44,10 +44,11 @@ case ${1:?which suite?} in
     step Generated documentation
     scripts/docs.sh build/dev/kz --check
     step "End-to-end tests (the unit tests are built meanwhile)"
+    # `tests/all` leaves out kz, which must not be linked again while the tests run it.
     # Job control gives the build its own process group, so that a failure of the tests also stops ninja.
     trap 'jobs -rp | xargs -r -I GROUP kill -- -GROUP' EXIT
     set -m
-    (renice -n 19 $BASHPID && build dev all) < /dev/null > build/dev/build-tests.log 2>&1 &
+    (renice -n 19 $BASHPID && build dev tests/all) < /dev/null > build/dev/build-tests.log 2>&1 &
     set +m
     pytest_parallel build/dev/kz tests/style tests/model tests/e2e tests/cli
     wait $! || { cat build/dev/build-tests.log; exit 1; }

@@ -63,3 +63,14 @@ def test_the_compiler_of_a_failed_configuration_is_not_kept(run, tmp_path):
     assert run("build.sh", "dev", "kz", CXX=str(other), FAIL="yes") == 1
     assert run("build.sh", "dev", "kz") == 0
     assert str(other) not in (tmp_path / "build/dev/CMakeCache.txt").read_text()
+
+
+def test_configuring_kz_again_with_the_tests_rebuilds_nothing(tmp_path):
+    environment = os.environ | {"SOURCE_DATE_EPOCH": "0"}
+    commands = []
+    for options in [], ["-DBUILD_TESTING=ON"]:
+        subprocess.run(["cmake", "--preset", "dev", "-B", tmp_path, *options], cwd=REPO, env=environment, check=True)
+        commands.append(subprocess.check_output(["ninja", "-C", tmp_path, "-t", "commands", "kz"], text=True))
+    assert set(commands[0].splitlines()) ^ set(commands[1].splitlines()) == set()
+    assert "-o kz " in commands[1]
+    assert "-o kz " not in subprocess.check_output(["ninja", "-C", tmp_path, "-t", "commands", "tests/all"], text=True)
