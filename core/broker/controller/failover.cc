@@ -113,11 +113,10 @@ Task<> Controller::start_state_machines() {
         electable.push_back(tp);
     }
   }
-  // Clients wait for these elections. Apache Kafka first removes the failed brokers from all ISRs, which takes several
-  // times as long. The new states join the batch, so a broker's first LeaderAndIsr request still has all its
-  // partitions.
-  co_await elect_offline_partitions(std::move(electable));
+  // The old states go first. A broker that has not heard of a new partition yet may create its log only as a follower.
   batch_.flush();
+  // Clients wait for these elections. Apache Kafka first removes the failed brokers from all ISRs, which takes longer.
+  co_await elect_offline_partitions(std::move(electable));
   co_await replicas_offline(std::move(offline));
   co_await trigger_online_state_change(context_.all_partitions());
 }

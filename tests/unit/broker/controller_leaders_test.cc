@@ -74,7 +74,7 @@ TEST_CASE("failover: the new controller has a higher epoch and completes pending
   CHECK(c.state("t", 0).leader == 2);
 }
 
-TEST_CASE("failover: the first LeaderAndIsr request has all partitions of a broker, with their new leaders") {
+TEST_CASE("failover: brokers get all old states, then the new leaders, then the smaller ISRs") {
   Cluster c;
   c.start(1);
   c.start(2);
@@ -86,13 +86,13 @@ TEST_CASE("failover: the first LeaderAndIsr request has all partitions of a brok
   const auto* metadata = std::get_if<MetadataUpdate>(&c.received[2].requests.at(0).body);
   REQUIRE(metadata != nullptr);
   CHECK(metadata->topics.at(0).partitions.size() == 3);
-  const LeaderAndIsrUpdate first = c.received[2].all<LeaderAndIsrUpdate>().at(0);
-  CHECK(first.partitions.size() == 3);
-  for (const LeaderAndIsrPartition& p : first.partitions) {
-    CHECK(p.leader == 2);
-    CHECK(c.state("t", p.tp.partition).isr == std::vector<BrokerId>{2});
+  std::vector<std::map<int32_t, BrokerId>> leaders;
+  for (const LeaderAndIsrUpdate& update : c.received[2].all<LeaderAndIsrUpdate>()) {
+    leaders.emplace_back();
+    for (const LeaderAndIsrPartition& p : update.partitions) leaders.back()[p.tp.partition] = p.leader;
   }
-  CHECK(c.state("t", 0).leader_epoch == 1);  // it never had a state without a leader
+  CHECK(leaders == decltype(leaders){{{0, 1}, {1, 2}, {2, 2}}, {{0, 2}}, {{1, 2}}});
+  for (const int32_t partition : {0, 1}) CHECK(c.state("t", partition).isr == std::vector<BrokerId>{2});
 }
 
 TEST_CASE("a deposed controller writes nothing more and resigns") {
