@@ -67,7 +67,11 @@ SystemProperties standard_properties() {
 // Java accepts a path or a URL here, optionally preceded by a second '='.
 std::expected<std::string, std::string> path_in(const SystemProperties& properties, const std::string& name) {
   const std::string& value = properties.at(name);
-  auto path = zk::expand_properties(std::string_view(value).substr(value.starts_with('=') ? 1 : 0), properties);
+  constexpr size_t kPathBytesMax = 4096;
+  auto path =
+      zk::expand_properties(std::string_view(value).substr(value.starts_with('=') ? 1 : 0), properties, kPathBytesMax);
+  if (path && path->size() > kPathBytesMax)
+    return std::unexpected(fmt::format("-D{}: the path has more than {} bytes", name, kPathBytesMax));
   if (!path)
     return std::unexpected(fmt::format("-D{}={}: the system property {} is not set", name, value, path.error()));
   return server::file_of_url(*path).value_or(*path);

@@ -488,3 +488,9 @@ def test_a_daemon_that_cannot_write_its_output_names_the_variable(kz, tmp_path, 
     config.write_text(f"{settings}{tmp_path}/data\n")
     p = kzlib.run(kz, command, "-daemon", config, env={"LOG_DIR": f"{config}/logs"}, check=1)
     assert f"{config}/logs" in p.stderr and "set LOG_DIR to a directory that you can write to" in p.stderr
+
+
+def test_the_path_of_the_jaas_file_cannot_expand_without_bound(kz, tmp_path):
+    options = f"-Dp={'x' * 10000} -Djava.security.auth.login.config={'${p}' * 4000}"
+    p = kzlib.run(kz, "zookeeper-server-start", tmp_path / "unread", env={"KAFKA_OPTS": options}, check=2)
+    assert "-Djava.security.auth.login.config: the path has more than 4096 bytes" in p.stderr
