@@ -6,6 +6,7 @@ import contextlib
 import json
 import os
 import pty
+import re
 import subprocess
 
 import pytest
@@ -428,7 +429,7 @@ def start_with_kerberos(stack, hosts):
         host.write(
             "/etc/systemd/system/kafka.service.d/kerberos.conf",
             f"[Service]\nWorkingDirectory={apache.KAFKA_HOME}\n"
-            f'Environment="KAFKA_OPTS={flags(kafka)} -Dkeytab={kafka}/client.keytab"\n',
+            f'Environment="KAFKA_OPTS={flags(kafka)} -Dkeytab={kafka}/./client.keytab"\n',
         )
         host.write(
             "/etc/systemd/system/zookeeper.service.d/kerberos.conf",
@@ -455,7 +456,7 @@ def test_a_cluster_with_kerberos_on_every_port_is_migrated(binary):
         finish = cluster.deploy("migrate", "--finish", "--yes").output
         for keytab in "kafka.keytab", "client.keytab":
             assert f"still uses {apache.KAFKA_HOME}/config/{keytab}" in finish
-            assert f"copy of {apache.KAFKA_HOME}/config/{keytab}" not in finish
+        assert not re.search(r"copy of\s+\S*keytab", finish)
         cluster.verify()
 
 

@@ -206,7 +206,10 @@ DeployResult<cmd::Findings> take_over_files(Deployment& deployment, ClusterFacts
     std::vector<std::string> credentials = kerberos_credentials(*own.current);
     for (const std::string& file : own.apache_launch.kerberos_files)
       credentials.push_back(absolute_from(install->directory, file));
-    for (const std::string& path : credentials) paths.erase(path);
+    const auto normalize = [&](const std::string& path) { return absolute_from(install->directory, path); };
+    std::erase_if(paths, [&](const std::string& path) {
+      return std::ranges::count(credentials, normalize(path), normalize) > 0;
+    });
     CopyApacheFiles request{.role = server.role, .paths = {paths.begin(), paths.end()}, .dry_run = dry_run};
     if (server.role == Role::kBroker) request.fixed_paths = dynamic_paths(host, facts);
     request.fixed_paths.insert(request.fixed_paths.end(), credentials.begin(), credentials.end());
