@@ -279,9 +279,11 @@ def test_oauth_tokens_from_an_identity_provider(cluster, topic):
         "OAUTHBEARER",
         "oauthbearer.OAuthBearer",
         'clientId="kz" clientSecret="client-secret"',
-        f"sasl.oauthbearer.token.endpoint.url={c.provider.url}\n",
+        f"sasl.oauthbearer.token.endpoint.url={c.provider.url}\nsasl.login.callback.handler.class="
+        "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler\n",
     )
-    assert topic in c.run_as(fetched, "topics", "--list", check=0).stdout
+    listed = c.run_as(fetched, "topics", "--list", check=0)
+    assert topic in listed.stdout and "no effect" not in listed.stderr
     for token, reason in (
         (c.provider.token("carol", -700), "the token of carol expired"),
         (c.provider.token("carol", aud="x"), "has an audience that does not match"),

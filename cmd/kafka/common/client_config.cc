@@ -132,7 +132,8 @@ std::expected<void, JavaException> ClientConfig::check() const {
       return std::unexpected(
           config_exception(parsed.error(), out_of_range ? "" : "allowed: " + config::config_allowed(k->key)));
     }
-    if (!k->key.implemented) logger.warn("{}={} has no effect in kz", key, value);
+    if (!k->key.implemented && !sasl::is_builtin_class(key, value))
+      logger.warn("{}={} has no effect in kz", key, value);
   }
   if (!unknown.empty()) logger.warn("These configurations '[{}]' were supplied but are not used yet.", unknown);
   for (const char* java : sasl::kPluginClassKeys) {
