@@ -2,7 +2,7 @@
 # Downloads the third-party servers and clients that Debian does not package into build/peers. Does nothing if they are present.
 # Maven Central: Apache Kafka 2.7.1, 3.4.0, 3.9.1 and 4.4.0 (with Kafka Streams), Apache ZooKeeper 3.5 to 3.7 and 3.9, Curator, Avro,
 # the Prometheus JMX exporter.
-# npm: kafkajs, node-zookeeper-client. PyPI: kazoo's sources and tests, confluent-kafka and its serializers. Debian: promtool.
+# npm: kafkajs, node-zookeeper-client. PyPI: kazoo's sources and tests, confluent-kafka and its serializers. Debian: promtool, etcd.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tests/tools/maven.sh
@@ -67,11 +67,13 @@ if [ ! -e $peers/schema-serializers/.complete ]; then
   touch $peers/schema-serializers/.complete
 fi
 
-# Debian 12 has promtool only in the prometheus package. Installing that package would start a service, so it is only unpacked.
-if [ ! -x $peers/promtool ]; then
-  echo "fetching promtool"
+# Installing these packages would start a service, so they are only unpacked.
+for entry in prometheus:promtool etcd-server:etcd; do
+  package=${entry%:*} program=${entry#*:}
+  [ ! -x "$peers/$program" ] || continue
+  echo "fetching $program"
   unpacked=$(mktemp -d)
-  (cd "$unpacked" && apt-get download -qq prometheus && dpkg -x prometheus_*.deb .) > $peers/promtool.log 2>&1 || { tail -5 $peers/promtool.log >&2; exit 1; }
-  mv "$unpacked/usr/bin/promtool" $peers/promtool
+  (cd "$unpacked" && apt-get download -qq "$package" && dpkg -x ./*.deb .) > "$peers/$program.log" 2>&1 || { tail -5 "$peers/$program.log" >&2; exit 1; }
+  mv "$unpacked/usr/bin/$program" "$peers/$program"
   rm -rf "$unpacked"
-fi
+done
