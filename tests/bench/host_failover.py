@@ -2,11 +2,9 @@
 """Measures the failover after a host of `kz deploy` goes silent, on three hosts with systemd. Requires root.
 
 Usage: host_failover.py KZ [--rounds N] [--apache-timeouts] [--client KEY=VALUE]...
-Target: new leaders within 5 s, also if the host ran ZooKeeper's leader and the controller. The producer is librdkafka
-with acks=all. A round fails if a record is lost."""
+The producer is librdkafka with acks=all. A round fails if a record is lost."""
 
 import argparse
-import statistics
 import time
 
 import kzlib
@@ -37,6 +35,22 @@ def measure(cluster, load, worst):
     return leaders, producer
 
 
+def measure_all(kz, rounds, apache_timeouts=False, client=None):
+    """Yields (metric, seconds). The metrics that begin with "worst" are for the host of ZooKeeper's leader and the
+    controller."""
+    with ssh_hosts.SshHosts(kz, 3) as hosts:
+        cluster = deployed_cluster.Deployment(hosts)
+        cluster.deploy("init", *HOSTS, quiet=True)
+        for table, keys in TIMEOUT_KEYS.items() if apache_timeouts else ():
+            for key in keys:
+                cluster.set(table, key, None)
+        cluster.deploy("apply", quiet=True)
+        with verified_load.DeploymentLoad(hosts, config=client or {}) as load:
+            for worst, prefix in (False, ""), (True, "worst_"):
+                for _ in range(rounds):
+                    yield from zip((f"{prefix}leaders_s", f"{prefix}producer_s"), measure(cluster, load, worst))
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("kz")
@@ -44,20 +58,9 @@ def main():
     parser.add_argument("--apache-timeouts", action="store_true")
     parser.add_argument("--client", action="append", default=[], help="a setting of librdkafka")
     args = parser.parse_args()
-    with ssh_hosts.SshHosts(args.kz, 3) as hosts:
-        cluster = deployed_cluster.Deployment(hosts)
-        cluster.deploy("init", *HOSTS, quiet=True)
-        for table, keys in TIMEOUT_KEYS.items() if args.apache_timeouts else ():
-            for key in keys:
-                cluster.set(table, key, None)
-        cluster.deploy("apply", quiet=True)
-        with verified_load.DeploymentLoad(hosts, config=dict(item.split("=") for item in args.client)) as load:
-            for worst, name in (False, "a follower"), (True, "ZooKeeper's leader and the controller"):
-                rounds = [measure(cluster, load, worst) for _ in range(args.rounds)]
-                for what, times in zip(("new leaders", "producer caught up"), zip(*rounds)):
-                    print(
-                        f"{name:38} {what:19} {statistics.median(times):5.1f} s  ({min(times):.1f} to {max(times):.1f})"
-                    )
+    client = dict(item.split("=") for item in args.client)
+    for metric, seconds in measure_all(args.kz, args.rounds, args.apache_timeouts, client):
+        print(f"{metric:17} {seconds:5.1f}", flush=True)
 
 
 if __name__ == "__main__":

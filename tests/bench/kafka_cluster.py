@@ -2,7 +2,7 @@
 """Benchmarks a three-broker kz cluster and then a three-broker Apache Kafka cluster, with the same client on the same
 machine.
 
-Usage: kafka_cluster.py KZ BUILD_DIR [--rounds N] [--only kz|apache]
+Usage: kafka_cluster.py KZ BUILD_DIR [--only kz|apache]
 Compare ratios rather than absolute numbers, because the brokers share the cores with the client."""
 
 import argparse
@@ -13,63 +13,14 @@ import statistics
 import subprocess
 import sys
 import tempfile
-import threading
-import time
-
-import confluent_kafka
-import confluent_kafka.admin
 
 import kzlib
 from delay import DelayingRelay
 from kzlib.kafka.cluster import Cluster
 from loads import written_mb_s
-from machine import cpu_seconds, rss_mb, warm_page_cache
+from machine import cpu_seconds, warm_page_cache
 
 DEFAULTS = "zookeeper.session.timeout.ms=18000\n"  # Kafka's default; the test clusters use a shorter timeout
-
-
-class Stream:
-    """Produces one record at a time with acks=all and records the time of each acknowledgment."""
-
-    def __init__(self, cluster, topic):
-        self.times, self.errors = [], []
-        self.end = threading.Event()
-        self.producer = confluent_kafka.Producer(
-            {
-                "bootstrap.servers": cluster.bootstrap,
-                "acks": "all",
-                "enable.idempotence": True,
-                "linger.ms": 0,
-                "log_level": 0,
-                "retry.backoff.ms": 10,
-                "reconnect.backoff.ms": 10,
-                "reconnect.backoff.max.ms": 50,
-                "topic.metadata.refresh.fast.interval.ms": 20,
-            }
-        )
-        self.topic = topic
-        self.thread = threading.Thread(target=self.run, daemon=True)
-        self.thread.start()
-
-    def done(self, error, _):
-        (self.errors if error else self.times).append(str(error) if error else time.monotonic())
-
-    def run(self):
-        while not self.end.is_set():
-            self.producer.produce(self.topic, b"x", partition=0, on_delivery=self.done)
-            self.producer.flush(120)
-
-    def pause_around(self, act):
-        """Calls act() and returns the longest gap between the following acknowledgments, in ms."""
-        kzlib.wait_for("load", lambda: self.times and self.times[-1] - self.times[0] > 2, 60)
-        count = len(self.times)
-        at = time.monotonic()
-        act()
-        kzlib.wait_for("the next records", lambda: len([t for t in self.times[count:] if t > at]) > 200, 90)
-        self.end.set()
-        self.thread.join(130)
-        times = [t for t in self.times if t > at - 0.05]
-        return max(b - a for a, b in zip(times, times[1:])) * 1000
 
 
 def load(tools, *args):
@@ -78,63 +29,6 @@ def load(tools, *args):
             [str(x) for x in (tools / "kz_kafka_load", *args)], capture_output=True, text=True, check=True, timeout=300
         ).stdout
     )
-
-
-def settled(broker, topic, partitions, dead):
-    """Returns whether the broker's metadata has a live leader for every partition."""
-    admin = confluent_kafka.admin.AdminClient({"bootstrap.servers": f"127.0.0.1:{broker.port}", "log_level": 0})
-    found = admin.list_topics(topic, timeout=10).topics[topic].partitions
-    return len(found) == partitions and all(p.leader not in (-1, dead) for p in found.values())
-
-
-def many_partitions(implementation, kz, count=2000):
-    """Measures the time from killing a broker until the others know all new leaders, with the default session
-    timeout."""
-    out = {}
-    with tempfile.TemporaryDirectory(prefix="kz-bench-") as directory:
-        cluster = Cluster(kz, directory, implementations=[implementation] * 3, extra=DEFAULTS)
-        try:
-            # not checked: with Apache, the tool times out first
-            cluster.tool("topics", "--create", "--topic", "many", "--partitions", count, "--replication-factor", 3)
-            cluster.wait_in_sync("many", 300)
-            for what in ("the controller", "another broker"):
-                controller = json.loads(
-                    kzlib.run(kz, "zk-cli", "-server", cluster.zookeeper, "get", "/controller").stdout.split("\n")[-2]
-                )["brokerid"]
-                victim = next(b for b in cluster.brokers if (b.id == controller) == (what == "the controller"))
-                cluster.tool("leader-election", "--election-type", "preferred", "--all-topic-partitions", check=0)
-                cluster.wait_everywhere(
-                    "preferred leaders", "many", lambda found: all(p[0] == p[1][0] for p in found.values()), 120
-                )
-                victim.kill()
-                at = time.monotonic()
-                for b in cluster.brokers:
-                    if b is not victim:
-                        kzlib.wait_for("leaders", lambda: settled(b, "many", count, victim.id), 120)
-                out[f"{count:,} partitions, {what} killed: new leaders known, ms"] = (time.monotonic() - at) * 1000
-                if implementation != "kz":  # an Apache broker cannot register until its old session has expired
-                    kzlib.wait_for(
-                        "the old session to expire",
-                        lambda: (
-                            str(victim.id)
-                            not in kzlib.run(
-                                kz, "zk-cli", "-server", cluster.zookeeper, "ls", "/brokers/ids"
-                            ).stdout.split("\n")[-2]
-                        ),
-                    )
-                victim.start()
-                cluster.wait_in_sync("many", 180)
-            before = sum(cpu_seconds(b.process.pid) for b in cluster.brokers)
-            time.sleep(10)  # measurement interval for idle CPU usage
-            out["idle broker with these partitions, % of a core"] = (
-                (sum(cpu_seconds(b.process.pid) for b in cluster.brokers) - before) / 3 / 10 * 100
-            )
-            out["idle broker with these partitions, MB"] = statistics.mean(
-                rss_mb(b.process.pid) for b in cluster.brokers
-            )
-        finally:
-            cluster.close()
-    return out
 
 
 def far_apart(implementation, kz, tools, delay=0.005):
@@ -193,29 +87,13 @@ def throughput(cluster, tools, directory, topic, records=300_000, runs=3):
     return speed, cpu / (runs * records * 1024 / 1e9)
 
 
-def measure(implementation, kz, tools, rounds):
+def measure(implementation, kz, tools):
     out = {}
     with tempfile.TemporaryDirectory(prefix="kz-bench-") as directory:
         cluster = Cluster(
             kz, directory, implementations=[implementation] * 3, extra=DEFAULTS + "log.segment.delete.delay.ms=500\n"
         )
         try:
-            cluster.create_topic("t")
-            cluster.wait_in_sync("t")
-            for what, end in (
-                ("pause after SIGKILL of the leader, ms", lambda b: b.kill()),
-                ("pause during its controlled shutdown, ms", lambda b: b.stop()),
-            ):
-                pauses, errors = [], 0
-                for _ in range(rounds):
-                    stream = Stream(cluster, "t")
-                    leader = cluster.brokers[cluster.partitions("t")[0][0]]
-                    pauses.append(stream.pause_around(lambda: end(leader)))
-                    errors += len(stream.errors)
-                    leader.start()
-                    cluster.wait_in_sync("t")
-                out[what] = statistics.median(pauses)
-                out[what.replace("pause", "errors").removesuffix(", ms")] = errors
             # JIT compilation takes minutes, so report cold and warm results separately.
             turns = [throughput(cluster, tools, directory, f"load-{i}") for i in range(12)]
             for when, some in ("first GB", turns[:1]), ("from the tenth GB on", turns[9:]):
@@ -240,20 +118,15 @@ def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("kz", type=pathlib.Path)
     parser.add_argument("build", type=pathlib.Path)
-    parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--only", choices=["kz", "apache"])
     args = parser.parse_args()
     kzlib.Jvm.as_shipped = True
     columns = {}
-    for name, implementation in (("kz", "kz"), ("apache", "3.4.0")):
+    for name, implementation in (("kz", "kz"), ("apache", "3.9.1")):
         if args.only in (None, name):
             kz, tools = args.kz.resolve(), args.build.resolve() / "tests/bench"
             columns[name] = {}
-            for part in (
-                lambda: measure(implementation, kz, tools, args.rounds),
-                lambda: far_apart(implementation, kz, tools),
-                lambda: many_partitions(implementation, kz),
-            ):
+            for part in (lambda: measure(implementation, kz, tools), lambda: far_apart(implementation, kz, tools)):
                 found = part()
                 print(
                     name, json.dumps(found), file=sys.stderr, flush=True

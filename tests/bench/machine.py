@@ -5,6 +5,7 @@ import os
 import pathlib
 import re
 import subprocess
+import time
 
 
 def cpu_seconds(pid):
@@ -18,6 +19,17 @@ def user_and_system_seconds(pid):
     """Returns the user and the system CPU seconds, including those of threads that have exited."""
     fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
     return [int(ticks) / os.sysconf("SC_CLK_TCK") for ticks in fields[11:13]]
+
+
+def await_idle(pids, seconds=60):
+    """Waits until the processes together use less than a quarter of a core, or for `seconds`."""
+    deadline = time.monotonic() + seconds
+    used = lambda: sum(sum(user_and_system_seconds(pid)) for pid in pids)
+    while time.monotonic() < deadline:
+        before = used()
+        time.sleep(1)
+        if used() - before < 0.25:
+            return
 
 
 def context_switches(pid):
