@@ -125,7 +125,7 @@ fuzz: packages-clang ## Run libFuzzer on each parser: make fuzz [T=kafka_request
 fuzz-short:
 	@$(MAKE) --no-print-directory fuzz TIME=10
 
-bench: packages-containers packages-deploy ## Run the benchmarks: make bench [B=tls]
+bench: packages-release packages-deploy $(if $(B),packages-containers) ## Measure kz and write docs/benchmarks.md, or run one script: make bench [B=tls]
 	@scripts/test.sh bench
 
 golden: packages-interop ## Record the golden test data again from Apache's programs

@@ -175,15 +175,19 @@ case ${1:?which suite?} in
     "build/dev/tests/kz_test_$T" ${F:+"--source-file=*$F*"}
     ;;
   bench)
-    build release kz kz_bench
     tests/tools/peers.sh
+    if [ -z "${B:-}" ]; then
+      scripts/release.sh
+      exec /usr/bin/python3 tests/bench/report.py dist/kz
+    fi
+    build release kz kz_bench
     tree=build/release
     for bench in "run.py $tree" "zk_bench.py $tree" "tools.py $tree --apache" "kafka_cluster.py $tree/kz $tree" "tls.py $tree --apache" \
       "exactly_once.py $tree/kz" "cleaning.py $tree" "idle_partitions.py $tree/kz" "metrics.py $tree/kz" "ui.py $tree/kz" \
-      "jmx_scrape.py $tree/kz" \
-      "fleet.py kz=$tree/kz --null-broker $tree/tests/bench/kz_null_broker --apache --sweep 1000 5000 20000 50000 --plot build/fleet.svg" \
+      "jmx_scrape.py $tree/kz" "failover.py $tree/kz leader" "failover.py $tree/kz controller" "coordination.py $tree/kz" \
+      "fleet.py kz=$tree/kz --null-broker $tree/tests/bench/kz_null_broker --apache --sweep 1000 5000 20000 50000" \
       "deploy.py dist/kz" "host_failover.py dist/kz" "container_start.py dist/kz"; do
-      [[ $bench == "${B:-}"* ]] || continue
+      [[ $bench == "$B"* ]] || continue
       step "$bench"
       if [[ $bench == *dist/kz ]]; then scripts/release.sh; fi
       # shellcheck disable=SC2086

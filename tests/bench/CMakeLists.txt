@@ -1,4 +1,4 @@
-# Programs for `make bench`. The load generators are skipped if their client libraries are missing.
+# Programs for `make bench B=NAME`. The load generators are skipped if their client libraries are missing.
 add_executable(kz_null_broker null_broker.cc)
 target_link_libraries(kz_null_broker PRIVATE kz_net)
 

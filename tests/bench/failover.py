@@ -78,7 +78,9 @@ def start_cluster(kz, implementation):
 
 
 def znode(cluster, command, path):
-    return json.loads(kzlib.run(cluster.kz, "zk-cli", "-server", cluster.zookeeper, command, path).stdout.split("\n")[-2])
+    return json.loads(
+        kzlib.run(cluster.kz, "zk-cli", "-server", cluster.zookeeper, command, path).stdout.split("\n")[-2]
+    )
 
 
 def await_deregistration(cluster, broker):
@@ -92,7 +94,9 @@ def seconds_until(start, brokers, topics, holds):
     Polling all topics would slow the brokers down. They handle topics in order, so the last one is polled. The others
     are confirmed afterward, and that time counts only if one of them has to be waited for."""
     with contextlib.ExitStack() as stack:
-        connections = [stack.enter_context(contextlib.closing(kafkawire.Connection(b.port, timeout=TIMEOUT))) for b in brokers]
+        connections = [
+            stack.enter_context(contextlib.closing(kafkawire.Connection(b.port, timeout=TIMEOUT))) for b in brokers
+        ]
 
         def is_done(topic):
             responses = (c.ask("Metadata", 1, Topics=[{"Name": topic}])["Topics"][0]["Partitions"] for c in connections)

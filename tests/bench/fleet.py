@@ -31,9 +31,9 @@ import machine
 from kzlib.kafka import kafkawire
 from kzlib.kafka.cluster import Cluster
 from kzlib.system import slow_disk
+from programs import go_program
 from run import request
 
-HERE = pathlib.Path(__file__).resolve().parent
 APACHE = "3.9.1"
 BROKERS = 3
 # Kafka's defaults, which test clusters override. Only the rebalance delay is shorter; a group still forms in one
@@ -78,7 +78,7 @@ WORKLOADS = {
     "wide-10k": Workload(partitions=10000),
 }
 
-WARM_UP_ROUND = (Workload(size=200), 20), (WORKLOADS["txn"], 10)  # with their seconds
+WARM_UP_ROUND = (Workload(size=200), 15), (Workload(rate=20000), 5), (WORKLOADS["txn"], 10)  # with their seconds
 WARM_JIT_SHARE = 0.05  # a JVM is warm when its JIT compilers use less than this share of its CPU time
 
 COLUMNS = {  # key of a result: heading, format
@@ -119,8 +119,8 @@ class BenchCluster(Cluster):
         )
         self.pids = [broker.process.pid for broker in self.brokers]
 
-    def create_coordinator_topics(self, transactional):
-        for key_type in (0, 1) if transactional else (0,):
+    def create_coordinator_topics(self):
+        for key_type in 0, 1:  # groups, transactions
             kzlib.wait_for(
                 "a coordinator",
                 lambda: ask(self.brokers[0], "FindCoordinator", 1, Key="k", KeyType=key_type)["ErrorCode"] == 0,
@@ -189,7 +189,7 @@ def start_cluster(kz, implementation, properties):
 class LoadGenerators:
     """Runs load generators until the ExitStack closes. The first process has all consumers."""
 
-    def __init__(self, stack, generator, cluster, topic, workload):
+    def __init__(self, stack, cluster, topic, workload):
         count = math.ceil(workload.producers / PRODUCERS_PER_PROCESS)
         self.processes = []
         for i in range(count):
@@ -203,7 +203,7 @@ class LoadGenerators:
             self.processes.append(
                 stack.enter_context(
                     subprocess.Popen(
-                        [generator, *(f"-{key}={value}" for key, value in options.items())],
+                        [go_program("fleet"), *(f"-{key}={value}" for key, value in options.items())],
                         stdin=subprocess.PIPE,
                         stdout=subprocess.PIPE,
                         bufsize=0,
@@ -326,14 +326,14 @@ def run_workload(args, cluster, name, workload):
     if name == "flood":  # a longer run would measure the disk's write-back
         warm, seconds = min(warm, 2), min(seconds, 4)
         machine.warm_page_cache(cluster.dir, int(600 * (warm + seconds)))
-    cluster.create_coordinator_topics(workload.txn)
+    cluster.create_coordinator_topics()
     with cluster.topic(name, workload.partitions), contextlib.ExitStack() as stack:
         try:
             replay = Replay(stack, cluster, warm + seconds) if name == "cold" else None
         except slow_disk.Unsupported as reason:
             print(f"Skipping {name}: {reason}", file=sys.stderr)
             return {}
-        load = LoadGenerators(stack, args.generator, cluster, name, workload)
+        load = LoadGenerators(stack, cluster, name, workload)
         if replay:
             replay.start()
         time.sleep(warm)
@@ -363,14 +363,15 @@ def run_kz(args, workloads):
 
 
 def warm_up_jvms(args, cluster):
-    """Runs rounds of load until the JIT compilers have little left to do, or for --apache-warm seconds."""
+    """Runs rounds of load until the JIT compilers have little left to do, or for --apache-warm seconds. Returns
+    whether the JVMs are warm."""
     start = time.monotonic()
     with cluster.topic("warm", Workload.partitions):
         while time.monotonic() - start < args.apache_warm:
             before = cluster.usage()
             for workload, seconds in WARM_UP_ROUND:
                 with contextlib.ExitStack() as stack:
-                    LoadGenerators(stack, args.generator, cluster, "warm", workload)
+                    LoadGenerators(stack, cluster, "warm", workload)
                     time.sleep(seconds)
             after = cluster.usage()
             share = (after["jit_us"] - before["jit_us"]) / (after["cpu_us"] - before["cpu_us"])
@@ -379,8 +380,9 @@ def warm_up_jvms(args, cluster):
                 file=sys.stderr,
             )
             if share < WARM_JIT_SHARE:
-                return
+                return True
     print("Apache Kafka is not fully warm; increase --apache-warm", file=sys.stderr)
+    return False
 
 
 def run_apache(args, workloads):
@@ -388,48 +390,10 @@ def run_apache(args, workloads):
     kzlib.Jvm.as_shipped = True
     _, kz, _ = parse_broker(args.kz[0])
     with start_cluster(kz, APACHE, args.property) as cluster:
-        cluster.create_coordinator_topics(transactional=True)
+        cluster.create_coordinator_topics()
         warm_up_jvms(args, cluster)
         for name, workload in workloads.items():
             yield {"workload": name, "broker": f"Apache Kafka {APACHE}", **run_workload(args, cluster, name, workload)}
-
-
-def plot(results, path):
-    """Writes the sweep's latency against its throughput as SVG. The latest result for each broker and rate is used."""
-    import pygal  # only needed for this option
-
-    series = collections.defaultdict(dict)
-    for result in results:
-        if result["workload"].startswith("rate-") and "p99_ms" in result:
-            series[result["broker"]][int(result["workload"].removeprefix("rate-"))] = result
-    colors = "#0b62a4", "#8fc1e8", "#c4450c", "#f2b08f", "#1c7c3c", "#98d4aa"  # a pair for each broker
-    style = pygal.style.Style(
-        background="white", font_family="sans-serif", colors=colors, label_font_size=12, major_label_font_size=12
-    )
-    chart = pygal.XY(
-        x_title="Throughput (records/s)",
-        y_title="End-to-end latency (ms)",
-        style=style,
-        js=[],
-        height=480,
-        legend_at_bottom=True,
-        legend_at_bottom_columns=2,
-        truncate_legend=-1,
-        x_value_formatter="{:,.0f}".format,
-    )
-    # pygal's logarithmic mode would also apply to the x axis.
-    exponents = []
-    for broker, by_rate in series.items():
-        for percentile in "p99", "p50":
-            points = [
-                (result["records_s"], math.log10(result[f"{percentile}_ms"])) for _, result in sorted(by_rate.items())
-            ]
-            chart.add(f"{broker}, {percentile}", points)
-            exponents += [y for _, y in points]
-    chart.y_labels = [
-        {"value": y, "label": f"{10**y:,}"} for y in range(math.floor(min(exponents)), math.ceil(max(exponents)) + 1)
-    ]
-    chart.render_to_file(path)
 
 
 def parse_broker(specification):
@@ -439,7 +403,7 @@ def parse_broker(specification):
     return label or specification, binary, properties
 
 
-def parse_arguments():
+def parse_arguments(words=None):
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
     add(
@@ -471,18 +435,8 @@ def parse_arguments():
         help="count the system calls of paced workloads; needs root, perf and tracefs",
     )
     add("--sweep", nargs="+", type=int, default=[], metavar="RATE", help="also run `live` at these rates, in records/s")
-    add("--plot", metavar="SVG", help="plot the sweep's latency against its throughput")
-    add(
-        "--json",
-        type=pathlib.Path,
-        metavar="FILE",
-        help="append each result as a line of JSON; --plot includes the earlier lines",
-    )
-    parser.set_defaults(generator=kzlib.REPO / "build" / "fleet")
-    args = parser.parse_args()
-    if args.plot and not (args.sweep or args.json):
-        parser.error("--plot needs --sweep or --json")
-    return args
+    add("--json", type=pathlib.Path, metavar="FILE", help="append each result as a line of JSON")
+    return parser.parse_args(words)
 
 
 def print_row(cells):
@@ -491,26 +445,17 @@ def print_row(cells):
 
 def main():
     args = parse_arguments()
-    subprocess.run(["go", "build", "-buildvcs=false", "-o", args.generator, "."], cwd=HERE / "fleet", check=True)
     workloads = {f"rate-{rate}": Workload(rate=rate) for rate in args.sweep} | {
         name: WORKLOADS[name] for name in args.workloads
     }
-    results = (
-        [json.loads(line) for line in args.json.read_text().splitlines()] if args.json and args.json.exists() else []
-    )
     print_row(heading for heading, _ in COLUMNS.values())
     print_row("--:" if form else "---" for _, form in COLUMNS.values())
     for run in [run_apache] if args.apache_only else [run_kz, run_apache] if args.apache else [run_kz]:
         for result in run(args, workloads):
             print_row(format(result[key], form) if key in result else "" for key, (_, form) in COLUMNS.items())
-            results.append(result)
             if args.json:
                 with args.json.open("a") as file:
                     print(json.dumps(result), file=file)
-            if args.plot and result["workload"].startswith("rate-"):  # a later failure must not lose the plot
-                plot(results, args.plot)
-    if args.plot and not args.sweep:
-        plot(results, args.plot)
 
 
 if __name__ == "__main__":

@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
-"""Single-broker benchmarks (`make bench`). Each result is shown next to a baseline measured in the same run.
+"""Single-broker benchmarks (`make bench B=run`). Each result is shown next to a baseline measured in the same run.
 
 Usage: run.py BUILD_DIR [--pairs N] [--only WORD] [--model EXE]
 
 --model validates the baseline: it replaces kz with another null broker, started as `EXE PORT filecrc DIR`.
 
 Throughput and broker CPU are medians over alternating runs of kz and the null broker. Rely on CPU time and ratios,
-because wall-clock time varies by 20% on a shared machine. Results are recorded in docs/benchmarks.md."""
+because wall-clock time varies by 20% on a shared machine."""
 
 import argparse
 import json

@@ -1,0 +1,167 @@
+"""Turns the samples of report.py into docs/benchmarks.md (from page.md), its plots and the README's table.
+
+`samples` maps (metric, system) to a list of values. The end of a metric's name gives its unit."""
+
+import math
+import pathlib
+import re
+import statistics
+
+RATES = 1000, 5000, 20000, 50000  # records/s of the plots
+SYSTEMS = {"kz": "kz", "apache": "Apache", "etcd": "etcd"}
+PER_SECOND = "records_s", "txn_s", "writes_s", "reads_s"  # more is better; of all other metrics, less
+
+LOADS = {
+    "rate-1000": "1,000 records/s, 12 partitions",
+    "wide": "1,000 records/s, 1,000 partitions",
+    "steady": "5,000 records/s, 100 partitions",
+    "rate-20000": "20,000 records/s, 12 partitions",
+    "rate-50000": "50,000 records/s, 12 partitions",
+    "crowd": "500 records/s of 200 bytes, 500 producers, 10 groups",
+}
+TABLES = {  # name in page.md: {metric: label}
+    "peak": {
+        "load.flood.records_s": "Peak throughput of three brokers with `acks=all`",
+        "load.flood.cpu_us": "CPU time per record at that peak",
+        "load.txn.txn_s": "Transactions of 10 records of 200 bytes, from 8 producers",
+    },
+    "cpu": {f"load.{name}.cpu_us": f"CPU time per record: {label}" for name, label in LOADS.items()},
+    "latency": {f"load.{name}.p99_ms": f"p99 latency: {label}" for name, label in LOADS.items()},
+    "failover": {
+        "leader.stop_s": "Producer pause during a controlled shutdown of the leader",
+        "leader.kill_s": "Producer pause after `kill -9` of the leader",
+        "leader.freeze_s": "New leader after the leader goes silent, with default timeouts",
+        "host.leaders_s": "New leaders after the loss of a host, with the timeouts of `kz deploy`",
+        "host.producer_s": "The same, until a producer has caught up",
+        "host.worst_leaders_s": "New leaders if that host ran ZooKeeper's leader and the controller",
+        "controller.2000.leaders_s": "2,000 partitions: new leaders after `kill -9` of the controller",
+        "controller.2000.isrs_s": "2,000 partitions: until that broker has left all ISRs",
+        "controller.2000.in_sync_s": "2,000 partitions: from that broker's start until it is in sync",
+        "controller.60000.leaders_s": "60,000 partitions: new leaders after `kill -9` of the controller",
+        "controller.60000.isrs_s": "60,000 partitions: until that broker has left all ISRs",
+        "controller.60000.in_sync_s": "60,000 partitions: from that broker's start until it is in sync",
+    },
+    "footprint": {
+        "controller.2000.memory_mb": "Memory of an idle broker with 2,000 partitions",
+        "controller.60000.memory_mb": "Memory of an idle broker with 60,000 partitions",
+        "leader.start_s": "Start of a broker",
+        "tools.command_ms": "Run time of `kafka-configs.sh --describe`",
+    },
+    "coordination": {
+        "zookeeper.write_ms": "Median latency of single writes to the leader",
+        "zookeeper.writes_s": "Writes, 200 in flight",
+        "zookeeper.write_cpu_us": "CPU time for each of these writes",
+        "zookeeper.reads_s": "Reads, 200 in flight",
+        "zookeeper.memory_mb": "Memory of a server with 100,000 keys",
+        "zookeeper.SIGKILL_s": "Pause in writes after `kill -9` of the ensemble's leader",
+        "zookeeper.SIGSTOP_s": "Pause in writes after the ensemble's leader goes silent",
+    },
+}
+LABELS = {metric: label for table in TABLES.values() for metric, label in table.items()}
+README = (
+    "load.flood.records_s",
+    "load.rate-1000.cpu_us",
+    "leader.kill_s",
+    "leader.freeze_s",
+    "controller.2000.memory_mb",
+    "tools.command_ms",
+)
+
+
+def number(value):
+    """Rounds to three significant digits, or to two below 10."""
+    decimals = (2 if value >= 10 else 1) - math.floor(math.log10(value))
+    return f"{round(value, decimals):,.{max(decimals, 0)}f}"
+
+
+def cell(metric, values, with_range=True):
+    if not values:
+        return "not measured"
+    name = metric.rpartition(".")[2]
+    unit = "/s" if name in PER_SECOND else {"s": " s", "ms": " ms", "us": " µs", "mb": " MiB"}[name.rpartition("_")[2]]
+    if unit == " s" and statistics.median(values) < 1:
+        unit, values = " ms", [1000 * value for value in values]
+    median = number(statistics.median(values)) + unit
+    return f"{median} ({number(min(values))} to {number(max(values))})" if with_range else median
+
+
+def shortfall(samples, metric, system):
+    """Returns a remark if a paced load did not reach the rate in its label."""
+    load = metric.rpartition(".")[0]
+    label = LOADS.get(load.removeprefix("load."))
+    if label is None:
+        return ""
+    reached = statistics.median(samples[f"{load}.records_s", system])
+    return f", at only {number(reached)}/s" if reached < 0.95 * int(label.split()[0].replace(",", "")) else ""
+
+
+def table(samples, metrics, with_range=True):
+    systems = [system for system in SYSTEMS if any(samples.get((metric, system)) for metric in metrics)]
+    rows = [
+        [
+            LABELS[metric],
+            *(cell(metric, samples.get((metric, s)), with_range) + shortfall(samples, metric, s) for s in systems),
+        ]
+        for metric in metrics
+    ]
+    lines = [["", *map(SYSTEMS.get, systems)], ["---", *["--:"] * len(systems)], *rows]
+    return "\n".join(f"| {' | '.join(line)} |" for line in lines)
+
+
+def not_ahead(samples):
+    """Lists the rows in which another system's best sample is as good as kz's worst."""
+    lines = []
+    for metric, label in LABELS.items():
+        sign = -1 if metric.endswith(PER_SECOND) else 1
+        ours = samples[metric, "kz"]
+        for system, name in list(SYSTEMS.items())[1:]:
+            theirs = samples.get((metric, system))
+            if theirs and min(sign * value for value in theirs) <= max(sign * value for value in ours):
+                lines.append(f"- {label}. kz: {cell(metric, ours)}. {name}: {cell(metric, theirs)}.")
+    return "\n".join(lines) or "- None."
+
+
+def plot(samples, path, title, lines):
+    """Plots medians against the throughput, on a logarithmic y axis. `lines` maps the end of a label to a metric."""
+    import pygal  # not needed for the tables
+
+    blues, oranges = ("#0b62a4", "#8fc1e8"), ("#c4450c", "#f2b08f")
+    style = pygal.style.Style(
+        background="white", font_family="sans-serif", colors=blues[: len(lines)] + oranges[: len(lines)],
+        label_font_size=12, major_label_font_size=12,
+    )  # fmt: skip
+    chart = pygal.XY(
+        x_title="Throughput (records/s)", y_title=title, style=style, js=[], height=400, legend_at_bottom=True,
+        legend_at_bottom_columns=2, truncate_legend=-1, x_value_formatter="{:,.0f}".format,
+    )  # fmt: skip
+    exponents = []  # pygal's logarithmic mode would also apply to the x axis
+    for system in "kz", "apache":
+        median = lambda rate, metric: statistics.median(samples[f"load.rate-{rate}.{metric}", system])
+        for suffix, metric in lines.items():
+            points = [(median(rate, "records_s"), math.log10(median(rate, metric))) for rate in RATES]
+            chart.add(SYSTEMS[system] + suffix, points)
+            exponents += [y for _, y in points]
+    decades = range(math.floor(min(exponents)), math.ceil(max(exponents)) + 1)
+    chart.y_labels = [{"value": y, "label": f"{10**y:,}"} for y in decades]
+    path.write_text(re.sub(r"<!--.*?-->", "", chart.render(is_unicode=True)))
+
+
+def write(repository, samples, setup):
+    """`setup` has the values of page.md that describe the machine and the versions."""
+    template = pathlib.Path(__file__).with_name("page.md").read_text()
+    tables = {name: table(samples, metrics) for name, metrics in TABLES.items()}
+    docs = repository / "docs"
+    (docs / "benchmarks.md").write_text(template.format(**setup, **tables, not_ahead=not_ahead(samples)))
+    plot(samples, docs / "images/latency.svg", "End-to-end latency (ms)", {", p99": "p99_ms", ", median": "p50_ms"})
+    plot(samples, docs / "images/cpu.svg", "Brokers' CPU time per record (µs)", {"": "cpu_us"})
+
+    readme = repository / "README.md"
+    summary = (
+        f"{table(samples, README, with_range=False)}\n\n"
+        f"Medians beside Apache Kafka {setup['kafka']}, on a machine with {setup['cores']} cores that also ran the "
+        "clients. The [benchmarks](docs/benchmarks.md)\nhave the method, the ranges, ZooKeeper beside etcd, and where "
+        "kz is not ahead.\n"
+    )
+    text, count = re.subn(r"(?s)(?<=\n## Why kz\n\n).*?(?=\n## )", lambda _: summary, readme.read_text())
+    assert count == 1, 'README.md has no section "Why kz"'
+    readme.write_text(text)

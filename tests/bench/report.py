@@ -1,0 +1,138 @@
+#!/usr/bin/env python3
+"""`make bench`: measures a release binary beside Apache's servers and etcd, and writes docs/benchmarks.md, its plots
+and the README's table. It needs root, and an otherwise idle machine for about 40 minutes.
+
+The samples of each finished part are kept in build/bench, so an interrupted run with the same binary resumes. Delete
+them after a change to a measurement."""
+
+import argparse
+import collections
+import datetime
+import hashlib
+import json
+import os
+import pathlib
+import re
+import sys
+import time
+
+import coordination
+import failover
+import fleet
+import host_failover
+import kzlib
+import machine
+import page
+
+ROUNDS = 3
+WORKLOADS = {f"rate-{rate}": fleet.Workload(rate=rate) for rate in page.RATES} | {
+    name: fleet.WORKLOADS[name] for name in ("wide", "steady", "crowd", "txn")
+}
+KAFKA = {"kz": "kz", "apache": fleet.APACHE}  # a column of the page: its implementation
+
+
+def measure_load(kz):
+    """kz and Apache Kafka alternate, because the speed of a virtual machine drifts."""
+    args = fleet.parse_arguments([kz, "--seconds=5", "--warm=2", "--property=log.segment.delete.delay.ms=500"])
+    with fleet.start_cluster(kz, fleet.APACHE, args.property) as apache:
+        apache.create_coordinator_topics()
+        if not fleet.warm_up_jvms(args, apache):
+            sys.exit(1)
+        # `flood` is last, because its write-back would disturb the others.
+        for name, workload in [*WORKLOADS.items()] * ROUNDS + [("flood", fleet.WORKLOADS["flood"])] * ROUNDS:
+            [ours] = fleet.run_kz(args, {name: workload})
+            theirs = fleet.run_workload(args, apache, name, workload)
+            machine.await_idle(apache.pids)
+            for system, result in ("kz", ours), ("apache", theirs):
+                result["cpu_us"] -= result["jit_us"]
+                for metric in result.keys() & {"cpu_us", "p50_ms", "p99_ms", "records_s", "txn_s"}:
+                    yield system, f"{name}.{metric}", result[metric]
+
+
+def measure_leader(kz):
+    for system, implementation in KAFKA.items():
+        for metric, value in failover.measure_leader(kz, implementation, ROUNDS):
+            yield system, metric, value
+
+
+def measure_controller(kz):
+    for system, partitions in ("kz", 2000), ("apache", 2000), ("kz", 60000):
+        for metric, value in failover.measure_controller(kz, KAFKA[system], ROUNDS, partitions):
+            yield system, f"{partitions}.{metric}", value
+
+
+def measure_host(kz):
+    for metric, value in host_failover.measure_all(kz, ROUNDS, client={"socket.timeout.ms": 5000}):
+        yield "kz", metric, value
+
+
+def measure_zookeeper(kz):
+    for system in "kz", "apache", "etcd":
+        for metric, value in coordination.measure(kz, system, ROUNDS):
+            yield system, metric, value
+
+
+def measure_tools(kz):
+    with failover.start_cluster(kz, "kz") as cluster:
+        cluster.create_topic("t")
+        words = "--bootstrap-server", cluster.bootstrap, "--describe", "--topic", "t"
+        heap = "-Xms0", "-Xmx256M"  # as in kafka-run-class.sh
+        commands = {
+            "kz": [kz, "configs", *words],
+            "apache": kzlib.java_command(fleet.APACHE, "kafka.admin.ConfigCommand", *words, jvm=heap),
+        }
+        for system, argv in [*commands.items()] * ROUNDS * 3:
+            start = time.monotonic()
+            kzlib.run(*argv, check=0)
+            yield system, "command_ms", 1000 * (time.monotonic() - start)
+
+
+PARTS = {
+    "load": measure_load,
+    "leader": measure_leader,
+    "controller": measure_controller,
+    "host": measure_host,
+    "zookeeper": measure_zookeeper,
+    "tools": measure_tools,
+}
+
+
+def describe_setup():
+    git = lambda *words: kzlib.run("git", "-C", kzlib.REPO, *words, check=0).stdout.strip()
+    product = "CMakeLists.txt", "cmd", "core", "net", "storage"
+    return {
+        "commit": git("log", "-1", "--format=%h", "--", *product)
+        + (" with uncommitted changes" if git("status", "--porcelain", "--", *product) else ""),
+        "date": datetime.date.today().isoformat(),
+        "cores": len(os.sched_getaffinity(0)),
+        "processor": re.search(r"Model name:\s*(.*)", kzlib.run("lscpu", env={"LC_ALL": "C"}).stdout)[1],
+        "memory_gib": round(os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") / 2**30),
+        "java": re.search(r"\d+", kzlib.run("java", "--version", check=0).stdout)[0],
+        "kafka": fleet.APACHE,
+        "zookeeper": coordination.APACHE,
+        "etcd": coordination.etcd_version(),
+        "rounds": ROUNDS,
+    }
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("kz", type=pathlib.Path)
+    kz = parser.parse_args().kz.resolve()
+    kept = kzlib.REPO / "build/bench" / hashlib.sha256(kz.read_bytes()).hexdigest()[:12]
+    kept.mkdir(parents=True, exist_ok=True)
+    kzlib.Jvm.as_shipped = True
+    samples = collections.defaultdict(list)
+    for part, measure in PARTS.items():
+        file = kept / f"{part}.json"
+        if not file.exists():
+            print(f"{time.strftime('%T')} Measuring: {part}", flush=True)
+            file.write_text(json.dumps(list(measure(str(kz)))))
+        for system, metric, value in json.loads(file.read_text()):
+            samples[f"{part}.{metric}", system].append(value)
+    page.write(kzlib.REPO, samples, describe_setup())
+    print("Wrote docs/benchmarks.md, its plots and the table in README.md")
+
+
+if __name__ == "__main__":
+    main()
