@@ -5,6 +5,7 @@ Usage: host_failover.py KZ [--rounds N] [--apache-timeouts] [--client KEY=VALUE]
 The producer is librdkafka with acks=all. A round fails if a record is lost."""
 
 import argparse
+import sys
 import time
 
 import kzlib
@@ -28,7 +29,14 @@ def measure(cluster, load, worst):
         for host in survivors:
             kzlib.wait_for("new leaders", lambda: not cluster.leaders(host) & {-1, int(victim[-1])})
         leaders = time.monotonic() - start
-        load.await_acknowledgements()
+        try:
+            load.await_acknowledgements()
+        except AssertionError:  # the hosts are deleted afterward, so show whether the cluster or the client is stuck
+            for host in survivors:
+                script = "kz topics describe --timeout 5s || true; journalctl -u 'kz*' --no-pager -n 100"
+                print(f"{host}:\n{cluster.hosts[host].sh(script, check=None)}", file=sys.stderr)
+            print(load.log.read_text(), file=sys.stderr)
+            raise
         producer = time.monotonic() - start
     kzlib.wait_for("the host to rejoin", lambda: cluster.deploy("status", check=None, quiet=True).returncode == 0)
     load.verify_records()
