@@ -21,7 +21,7 @@ LOADS = {
 }
 TABLES = {  # name in page.md: {metric: label}
     "peak": {
-        "load.flood.records_s": "Peak throughput of three brokers with `acks=all`",
+        "load.flood.records_s": "Peak throughput of three brokers with `acks=all`, in records of 1 KiB",
         "load.flood.cpu_us": "CPU time per record at that peak",
         "load.txn.txn_s": "Transactions of 10 records of 200 bytes, from 8 producers",
     },
@@ -109,15 +109,18 @@ def table(samples, metrics, with_range=True):
 
 
 def not_ahead(samples):
-    """Lists the rows in which another system's best sample is as good as kz's worst."""
+    """Lists the rows in which kz's worst sample is not 10% better than another system's best."""
     lines = []
     for metric, label in LABELS.items():
-        sign = -1 if metric.endswith(PER_SECOND) else 1
+        costs = lambda values: [1 / value if metric.endswith(PER_SECOND) else value for value in values]
         ours = samples[metric, "kz"]
-        for system, name in list(SYSTEMS.items())[1:]:
-            theirs = samples.get((metric, system))
-            if theirs and min(sign * value for value in theirs) <= max(sign * value for value in ours):
-                lines.append(f"- {label}. kz: {cell(metric, ours)}. {name}: {cell(metric, theirs)}.")
+        rivals = [
+            f"{name}: {cell(metric, theirs)}."
+            for system, name in list(SYSTEMS.items())[1:]
+            if (theirs := samples.get((metric, system))) and min(costs(theirs)) < 1.1 * max(costs(ours))
+        ]
+        if rivals:
+            lines.append(f"- {label}. kz: {cell(metric, ours)}. {' '.join(rivals)}")
     return "\n".join(lines) or "- None."
 
 

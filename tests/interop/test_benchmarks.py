@@ -58,7 +58,7 @@ def test_the_page_shows_medians_ranges_and_where_kz_is_not_ahead(bench, tmp_path
         )
     samples |= {(f"load.{name}.records_s", system): [50000] for name in page.LOADS for system in ("kz", "apache")}
     samples["load.wide.records_s", "apache"] = [592]
-    samples["leader.freeze_s", "kz"] = [16, 16.5, 17.5]  # overlaps
+    samples["leader.freeze_s", "kz"] = [15, 16, 16.5]  # hardly better
     samples["zookeeper.reads_s", "etcd"] = [123456]  # better
     (tmp_path / "docs/images").mkdir(parents=True)
     (tmp_path / "README.md").write_text("# kz\n\n## Why kz\n\nstale\n\n## Why not\n\nkept\n")
