@@ -661,7 +661,7 @@ std::optional<AppendResult> Log::write_batch(LeaderAppend& p, DiskWait wait) {
       if (!known) return handle_storage_error(known.error(), "looking for a producer's batch");
       if (*known) result = duplicate_of(**known);
     }
-    if (result) return *result;
+    if (result) return result;
   }
 
   NewBatch run{{0, std::ssize(bytes.bytes()), first, last, p.batch.max_timestamp, p.epoch, 2,

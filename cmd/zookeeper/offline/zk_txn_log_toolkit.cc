@@ -64,7 +64,7 @@ std::string parse(const std::vector<std::string>& args, TxnLogRequest& o) {
         o.invalid_zxid = args[i];
         return {};
       }
-      o.zxid = *zxid;
+      o.zxid = zxid;
     } else if (arg.starts_with("--") && arg.size() > 2) {
       if (!flag(std::string_view(arg).substr(2))) return "Unrecognized option: " + arg;
     } else if (arg.starts_with('-') && arg.size() > 1) {

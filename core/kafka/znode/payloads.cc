@@ -278,7 +278,7 @@ Result<ControllerNode> decode_controller(std::string_view data) {
   if (const auto epoch = json_number(object, "kraftControllerEpoch")) {
     const auto narrowed = narrow_integer<int32_t>(epoch);
     if (!narrowed) return fail(Errc::kMalformed, "controller");
-    out.kraft_controller_epoch = *narrowed;
+    out.kraft_controller_epoch = narrowed;
   }
   return out;
 }
