@@ -135,8 +135,9 @@ def test_a_group_that_has_stopped_committing(dev, topic):
         consumer.subscribe([topic])
         consumer.commit(kzlib.wait_for("a record", lambda: consumer.poll(0.1)), asynchronous=False)
         warning = f"group {topic} has not advanced for more than"
-        assert warning not in dev.tool("lag", check=0).stdout
-        kzlib.wait_for("the warning", lambda: warning in dev.tool("lag", "--stalled-after", 1, check=0).stdout)
+        assert warning not in dev.tool("lag", check=0).stderr
+        kzlib.wait_for("the warning", lambda: warning in dev.tool("lag", "--stalled-after", 1, check=0).stderr)
+        assert warning not in dev.tool("lag", "--stalled-after", 1, check=0).stdout
         assert warning in dev.tool("status", "--stalled-after", 1).stdout
         # Old unconsumed records do not by themselves mean that the group is stalled.
         hours_ago = int(time.time() * 1000) - 7200_000
@@ -150,7 +151,7 @@ def test_a_group_that_has_stopped_committing(dev, topic):
             kzlib.wait_for("an old record", lambda: (m := consumer.poll(0.1)) and m.topic() != topic and m),
             asynchronous=False,
         )
-        assert "warning" not in dev.tool("lag", "--stalled-after", 3600, check=0).stdout
+        assert "warning" not in dev.tool("lag", "--stalled-after", 3600, check=0).stderr
 
 
 def test_zookeeper_without_a_quorum(kz, tmp_path):

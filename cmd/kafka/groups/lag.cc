@@ -1,6 +1,7 @@
 #include "cmd/kafka/groups/lag.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
@@ -166,9 +167,15 @@ void print_lag_warnings(Tool& tool, const admin::GroupLags& lags, const std::vec
   }
   cluster.record_stalled_groups(std::move(stalled));
   for (const admin::Diagnosis& warning : admin::find_warnings_and_skipped_checks(cluster)) {
-    tool.print_notice(
+    const std::string text =
         "warning: " + warning.message +
-        (warning.advice.empty() ? "" : "\n  " + with_target(tool.invocation, tool.options, warning.advice)));
+        (warning.advice.empty() ? "" : "\n  " + with_target(tool.invocation, tool.options, warning.advice));
+    if (tool.options.has("watch")) {
+      tool.print_notice(text);  // a part of the screen
+    } else {
+      tool.out.flush();
+      Output(STDERR_FILENO).line(text);  // a script would take it for rows of the table
+    }
   }
 }
 
