@@ -154,6 +154,7 @@ Result<std::unique_ptr<File>> SimDisk::open(const std::string& path, OpenMode mo
     release(*inode);
     inode->data.clear();
     inode->edits.push_back({0, {}, 0});
+    ++inode->mtime_ms;
   }
   return make_sim_file(*this, std::move(inode), path, mode != OpenMode::kRead);
 }

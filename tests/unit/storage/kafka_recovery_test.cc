@@ -259,6 +259,14 @@ TEST_CASE("missing and corrupt indexes are rebuilt identically") {
   CHECK(log->find_by_timestamp(kTime + 105)->offset == 22);
 }
 
+TEST_CASE("recovery after a crash does not write to empty index files") {
+  LogFixture f;
+  REQUIRE(f.create()->close());
+  for (const std::string& path : {index(0), time_index(0)}) REQUIRE(f.disk.set_modified(path, kTime));
+  const auto log = f.load(false);
+  for (const std::string& path : {index(0), time_index(0)}) CHECK(f.disk.stat(path).value().mtime_ms == kTime);
+}
+
 TEST_CASE("startup removes orphaned indexes and files left by deletion or compaction") {
   LogFixture f;
   REQUIRE(write_five(f)->close());
