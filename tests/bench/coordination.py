@@ -17,6 +17,8 @@ from programs import go_program
 
 APACHE = "3.9.4"
 ETCD = kzlib.REPO / "build/peers/etcd"
+KEYS = 100_000
+LOAD_SECONDS = 3
 IN_FLIGHT = 200
 JVM_WARM_UP_SECONDS = 20  # of writes, and as many of reads
 
@@ -106,17 +108,17 @@ def outage_seconds(client, cluster, sig):
     return json.loads(printed)["outage_s"]
 
 
-def measure(kz, system, rounds, keys=100_000, seconds=3, signals=(signal.SIGKILL, signal.SIGSTOP)):
+def measure(kz, system, rounds):
     """Yields (metric, value)."""
     kzlib.Jvm.as_shipped = True
-    client = [go_program("coordination"), f"-etcd={system == 'etcd'}", f"-keys={keys}"]
+    client = [go_program("coordination"), f"-etcd={system == 'etcd'}", f"-keys={KEYS}"]
     with (
         tempfile.TemporaryDirectory(prefix="kz-bench-") as directory,
         make_cluster(kz, system, pathlib.Path(directory)) as cluster,
     ):
         members = list(cluster.members.values())
 
-        def load(mode, servers, in_flight, seconds=seconds):
+        def load(mode, servers, in_flight, seconds=LOAD_SECONDS):
             before = sum(machine.cpu_seconds(member.process.pid) for member in members)
             options = f"-servers={','.join(s.address for s in servers)}", f"-in-flight={in_flight}"
             result = json.loads(kzlib.run(*client, *options, f"-duration={seconds}s", mode, check=0).stdout)
@@ -137,7 +139,7 @@ def measure(kz, system, rounds, keys=100_000, seconds=3, signals=(signal.SIGKILL
             yield "writes_s", writes["requests_s"]
             yield "write_cpu_us", writes["cpu_us"]
             yield "reads_s", load("get", members, IN_FLIGHT)["requests_s"]
-        for sig in signals:
+        for sig in signal.SIGKILL, signal.SIGSTOP:
             for _ in range(rounds):
                 yield f"{sig.name}_s", outage_seconds(client, cluster, sig)
 
