@@ -123,6 +123,22 @@ def test_console_runs_on_request(host):
     assert host.unit("kz-ui")["Result"] == "success"
 
 
+def test_console_writes_an_audit_log_as_its_configuration_describes(host):
+    drop_in = "/run/systemd/system/kz-ui.service.d"
+    host.sh(f"""
+        mkdir {drop_in}
+        printf '[Service]\\nLogsDirectory=kz-ui\\n' > {drop_in}/override.conf
+        sed --in-place=.saved 's/^#audit-log/audit-log/' /etc/kz/ui.toml
+        systemctl daemon-reload
+        systemctl start kz-ui
+        test -f /var/log/kz-ui/audit.log
+        systemctl stop kz-ui
+        mv /etc/kz/ui.toml.saved /etc/kz/ui.toml
+        rm -r {drop_in} /var/log/kz-ui
+        systemctl daemon-reload
+    """)
+
+
 def test_killed_servers_are_restarted(host):
     host.run("kill", "-KILL", *(host.unit(name)["MainPID"] for name in SERVERS))
     kzlib.wait_for(
