@@ -58,12 +58,14 @@ struct ClusterKind {
   bool consumer_groups = false;
   bool cut_links = false;
   bool lossy_restarts = false;
+  bool host_losses = false;
   bool undirected = false;  // plant only the bug, without the scenario that provokes it
   bool moves = false;       // move replicas between two log directories
 };
 SeedResult run_cluster(uint64_t seed, const Trace& trace, bool logs, ClusterKind kind, const kz::sim::ClusterBug* bug) {
   using Scenario = kz::sim::ClusterScenario;
   Scenario scenario = kind.transactions ? Scenario::random_with_transactions(seed) : Scenario::from_seed(seed);
+  if (kind.host_losses) scenario = Scenario::with_host_losses(seed);
   if (bug != nullptr && !kind.undirected) scenario = Scenario::basic(seed);
   if (kind.isr_races) scenario.disturb_isr();
   if (kind.overwrites) scenario.overwrite();
@@ -144,6 +146,8 @@ int main(int argc, char** argv) {
       cluster = kind.cut_links = true;
     } else if (arg == "--lossy-restarts") {
       cluster = kind.lossy_restarts = true;
+    } else if (arg == "--host-losses") {
+      cluster = kind.host_losses = true;
     } else if (arg == "--moves") {
       cluster = kind.moves = true;
     } else if (arg == "--undirected") {
@@ -158,7 +162,7 @@ int main(int argc, char** argv) {
       std::fprintf(stderr,
                    "kz_sim: unknown argument '%s' (--seed N, --runs M, --quiet, --zab, --cluster, --transactions, "
                    "--groups, --consumer-groups, --isr-races, --overwrites, --cut-links, --lossy-restarts, --moves, "
-                   "--logs, --plant BUG, --undirected)\n",
+                   "--host-losses, --logs, --plant BUG, --undirected)\n",
                    arg.c_str());
       return 2;
     }

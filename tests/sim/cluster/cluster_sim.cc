@@ -11,6 +11,7 @@ namespace kz::sim {
 namespace {
 
 constexpr Duration kProgressBound = ms(120000);  // after healing
+constexpr Duration kFailoverBound = ms(20000);   // less than the timeouts of 30 s in with_host_losses()
 
 EnsembleScenario ensemble_of(int voters) {
   EnsembleScenario s;
@@ -276,6 +277,31 @@ void ClusterSim::check_exactly_once(const TopicPartition& tp) {
   }
 }
 
+std::optional<int32_t> ClusterSim::await_new_records(Duration limit) {
+  const SimProducer& producer = *producers_.front();
+  std::map<int32_t, int64_t> waiting;  // the number of records sent so far, by partition
+  for (int32_t p = 0; p < scenario_.partitions; ++p) waiting[p] = producer.sent_to(p);
+  run_until(world_.now + limit, [&] {
+    std::erase_if(waiting, [&](const auto& entry) { return producer.acknowledged_by(entry.first) > entry.second; });
+    return waiting.empty();
+  });
+  return waiting.empty() ? std::nullopt : std::optional(waiting.begin()->first);
+}
+
+void ClusterSim::check_host_loss() {
+  if (!run_until(world_.now + kProgressBound, [this] { return faults_.all_caught_up(); }))
+    return committed_.fail("not every replica is in sync 120 s after a host has returned");
+  run_for(ms(world_.rng.between(0, pick(world_.rng, {200, 8000}))));
+  faults_.unplug_host();
+  for (int i = 0; i < 2; ++i) {  // the cluster must also stay available
+    run_for(ms(world_.rng.between(100, 3000)));
+    if (const auto stuck = await_new_records(kFailoverBound))
+      return committed_.fail(fmt::format("{}-{} accepts no records for 20 s while one host is silent", kTopic, *stuck));
+  }
+  world_.note(0, "PARTITION over");
+  network_.restore_links();
+}
+
 // The election happens in a calm cluster, so every replica that is not abandoned can report its log.
 void ClusterSim::continue_without_abandoned() {
   const auto others_serve = [this] {
@@ -365,6 +391,7 @@ std::optional<std::string> ClusterSim::run() {
   if (reader_) reader_->start();
   admin_->start();
   if (scenario_.overwrites) world_.after(ms(5000) + scenario_.duration / 3, [this] { producers_[0]->stop(); });
+  for (int i = 0; i < scenario_.host_losses && !violated(); ++i) check_host_loss();
   faults_.start(ms(5000));
   if (scenario_.bad_sectors) faults_.spoil_sectors();
   if (scenario_.log_dirs > 1) faults_.move_replicas();

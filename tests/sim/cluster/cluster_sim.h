@@ -57,6 +57,11 @@ class ClusterSim {
   bool run_until(TimePoint end, const std::function<bool()>& done);  // returns false on timeout
   void run_for(Duration time);
   bool violated() const { return committed_.violation() || order_.violation(); }
+  // Waits until each partition has acknowledged a record that is sent from now on. Returns one that has not in time.
+  std::optional<int32_t> await_new_records(Duration limit);
+  // Checks that the cluster accepts records while one host is silent. The other checks of progress come after
+  // healing, and the host's return makes the controller send every state again.
+  void check_host_loss();
   // Ends the faults and waits until the cluster is healthy and idle.
   void recover();
   void continue_without_abandoned();

@@ -169,26 +169,42 @@ void ClusterFaults::pause_for(SimBroker& broker, Duration time) {
   world_.after(time, [this, id = broker.id()] { brokers_[id]->resume(); });
 }
 
-void ClusterFaults::partition(SimBroker&) {
+std::vector<Party> ClusterFaults::hosts() const {
   std::vector<Party> all;
   for (const auto& zookeeper : zookeepers_) all.push_back(zookeeper->id());
   for (const auto& [id, broker] : brokers_) all.push_back(broker->party());
   for (Party i = 0; i < scenario_.clients(); ++i) all.push_back(kFirstClient + i);
-  std::set<Party> side;
-  for (const Party p : all) {
-    if (world_.rng.chance(0.4)) side.insert(p);
-  }
-  const bool one_way = world_.rng.chance(0.3);
+  return all;
+}
+
+void ClusterFaults::cut_off(const std::set<Party>& side, bool one_way) {
   std::string names;
   for (const Party p : side) names += fmt::format(" {}", p);
   world_.note(0, fmt::format("PARTITION{}{}", names, one_way ? " one way" : ""));
   for (const Party a : side) {
-    for (const Party b : all) {
+    for (const Party b : hosts()) {
       if (side.contains(b)) continue;
       network_.cut(a, b);
       if (!one_way) network_.cut(b, a);
     }
   }
+}
+
+void ClusterFaults::unplug_host() {
+  Rng& rng = world_.rng;
+  const SimBroker& broker = rng.chance(0.6) && controller() != nullptr ? *controller() : any_broker();
+  auto zookeeper = std::ranges::find_if(zookeepers_, &SimServer::leads);
+  if (zookeeper == zookeepers_.end() || rng.chance(0.4))
+    zookeeper = zookeepers_.begin() + rng.between(0, std::ssize(zookeepers_) - 1);
+  cut_off({broker.party(), (*zookeeper)->id()}, false);
+}
+
+void ClusterFaults::partition(SimBroker&) {
+  std::set<Party> side;
+  for (const Party p : hosts()) {
+    if (world_.rng.chance(0.4)) side.insert(p);
+  }
+  cut_off(side, world_.rng.chance(0.3));
   world_.after(ms(world_.rng.between(100, 6000)), [this] {
     world_.note(0, "PARTITION over");
     network_.restore_links();

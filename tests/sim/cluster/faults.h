@@ -31,6 +31,9 @@ class ClusterFaults {
   void accompany_operation();
   // Takes all brokers down, and abandons some of them. heal() starts the others.
   void abandon_brokers();
+  // Cuts one broker and one ZooKeeper server off from all others, until Network::restore_links(). They are often the
+  // controller and the leader.
+  void unplug_host();
   void heal();
   // Call every few seconds after heal(). Restarts the brokers that need it, and returns the partitions that need an
   // unclean election, because their last ISR member has no log.
@@ -60,6 +63,9 @@ class ClusterFaults {
   static const std::vector<Fault> kFaults;
 
   std::vector<TopicPartition> partitions() const;  // of all topics that exist
+  std::vector<Party> hosts() const;                // the servers, and the clients that network partitions affect
+  // Holds the packets from `side` to all other hosts and, unless `one_way`, those to it.
+  void cut_off(const std::set<Party>& side, bool one_way);
   void inject();
   SimBroker& any_broker();
   SimBroker* controller();  // according to any serving broker; may be null

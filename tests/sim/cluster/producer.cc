@@ -77,6 +77,7 @@ void SimProducer::delivered(const client::Delivery& delivery) {
                                        delivery.message));
   }
   acknowledged_ += delivery.records.size();
+  delivered_[tp.partition] += std::ssize(delivery.records);
   if (delivery.base_offset < 0) return;
   Offset offset = delivery.base_offset;
   for (const auto& record : delivery.records)
@@ -86,6 +87,11 @@ void SimProducer::delivered(const client::Delivery& delivery) {
 int64_t SimProducer::sent_to(int32_t partition) const {
   const auto it = next_.find(partition);
   return it == next_.end() ? 0 : it->second;
+}
+
+int64_t SimProducer::acknowledged_by(int32_t partition) const {
+  const auto it = delivered_.find(partition);
+  return it == delivered_.end() ? 0 : it->second;
 }
 
 }  // namespace kz::sim

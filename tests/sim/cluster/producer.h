@@ -27,6 +27,8 @@ class SimProducer {
   size_t acknowledged() const { return acknowledged_; }
   // The number of records sent to a partition.
   int64_t sent_to(int32_t partition) const;
+  // The number of those that were acknowledged.
+  int64_t acknowledged_by(int32_t partition) const;
   // The prefix of this producer's record values. The record number follows it.
   std::string mark() const { return "p" + std::to_string(party_) + "-"; }
 
@@ -44,7 +46,8 @@ class SimProducer {
   std::unique_ptr<client::KafkaClient> client_;
   std::unique_ptr<client::Producer> producer_;
   bool stopping_ = false;
-  std::map<int32_t, int64_t> next_;  // the next record number, by partition
+  std::map<int32_t, int64_t> next_;       // the next record number, by partition
+  std::map<int32_t, int64_t> delivered_;  // the number of acknowledged records, by partition
   size_t sent_ = 0;
   size_t acknowledged_ = 0;
   size_t failed_ = 0;

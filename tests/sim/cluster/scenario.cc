@@ -128,6 +128,25 @@ ClusterScenario ClusterScenario::random_with_transactions(uint64_t seed) {
   return s;
 }
 
+ClusterScenario ClusterScenario::with_host_losses(uint64_t seed) {
+  ClusterScenario s = basic(seed);
+  s.host_losses = 4;
+  s.zookeepers = 3;
+  s.producers = 1;
+  s.partitions = 6;
+  s.min_insync = 2;
+  s.think = ms(50);
+  s.fault_per_second = 0;
+  s.duration = {};
+  // With Kafka's defaults for the others, no short timeout repairs what the failover has left undone.
+  s.settings = {{"zookeeper.session.timeout.ms", "2500"},
+                {"zookeeper.connection.timeout.ms", "18000"},
+                {"replica.lag.time.max.ms", "30000"},
+                {"controller.socket.timeout.ms", "30000"},
+                {"replica.socket.timeout.ms", "30000"}};
+  return s;
+}
+
 std::string ClusterScenario::zookeeper_connect() const {
   std::string ensemble = ip_of(1) + ":2181";
   for (int i = 2; i <= zookeepers; ++i) ensemble += fmt::format(",{}:2181", ip_of(i));

@@ -84,6 +84,7 @@ struct ClusterScenario {
   bool probes = false;           // see probe.h
   bool edits_znodes = false;     // see znode_editor.h
   bool future_timestamps = false;
+  int host_losses = 0;  // before the random faults; the others must serve while the host is away
   PlantedBugs bugs;
 
   // The number of client hosts, numbered from kFirstClient: producers, transactional producers, group members, the
@@ -111,6 +112,8 @@ struct ClusterScenario {
   static ClusterScenario from_seed(uint64_t seed);
   // A random scenario with transactional producers.
   static ClusterScenario random_with_transactions(uint64_t seed);
+  // Three hosts with the timeouts of `kz deploy init`. The only fault is that one host at a time goes silent.
+  static ClusterScenario with_host_losses(uint64_t seed);
   std::string zookeeper_connect() const;
   // Returns the broker's server.properties.
   config::ConfigMap properties(BrokerId id) const;

@@ -112,6 +112,13 @@ TEST_CASE("replication invariants hold when links between brokers are cut") {
   CHECK(cut > seeds(20));
 }
 
+TEST_CASE("every partition accepts records while one of three hosts is silent") {
+  for (uint64_t seed = 1; seed <= seeds(12); ++seed) {
+    const auto violation = ClusterSim(seed, ClusterScenario::with_host_losses(seed)).run();
+    CHECK_MESSAGE(!violation, "seed " << seed << ": " << violation.value_or(""));
+  }
+}
+
 TEST_CASE("no committed record is lost when a broker restarts with missing data") {
   size_t restarts = 0;
   for (uint64_t seed = 1; needs_seed(seed, 40, restarts); ++seed) {
