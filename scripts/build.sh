@@ -27,6 +27,16 @@ show_progress() {
   done
 }
 
+# An upgraded package's headers have the date of the package, so Ninja misses them, and Clang then rejects the precompiled header.
+remove_stale_precompiled_headers() {
+  local pch headers
+  while IFS= read -r pch; do
+    mapfile -t headers < <(ninja -C "$tree" -t deps "$pch" | sed -n 's|^  */|/|p')
+    ((${#headers[@]} > 0)) || continue
+    if [ -n "$(find -L "${headers[@]}" -cnewer "$tree/$pch" -print -quit 2> /dev/null)" ]; then rm "$tree/$pch"; fi
+  done < <(find "$tree" -name '*.pch' -printf '%P\n')
+}
+
 for program in cmake ninja; do
   installed $program || { echo "$program is not installed. scripts/packages.sh build installs or lists what the build needs." >&2; exit 1; }
 done
@@ -60,6 +70,7 @@ if ! cmake --preset "$preset" "${options[@]}" > "$log" 2>&1; then
   exit 1
 fi
 echo "$toolchain" > "$tree/toolchain"
+remove_stale_precompiled_headers
 
 echo "Building $* in $tree with $jobs jobs"
 if [ -t 1 ]; then

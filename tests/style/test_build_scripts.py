@@ -65,6 +65,16 @@ def test_the_compiler_of_a_failed_configuration_is_not_kept(run, tmp_path):
     assert str(other) not in (tmp_path / "build/dev/CMakeCache.txt").read_text()
 
 
+def test_a_header_of_an_upgraded_package_is_precompiled_again(run, tmp_path):
+    header = tmp_path / "library.h"
+    (tmp_path / "CMakeLists.txt").write_text(f"{PROJECT}target_precompile_headers(kz PRIVATE {header})\n")
+    for version in 1, 22:
+        header.write_text(f"constexpr int kVersion = {version};\n")
+        os.utime(header, (1e9, 1e9))
+        (tmp_path / "main.cc").write_text(f"int main() {{ static_assert(kVersion == {version}); }}\n")
+        assert run("build.sh", "dev", "kz") == 0
+
+
 def test_configuring_kz_again_with_the_tests_rebuilds_nothing(tmp_path):
     environment = os.environ | {"SOURCE_DATE_EPOCH": "0"}
     commands = []
