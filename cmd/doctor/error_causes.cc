@@ -13,6 +13,9 @@ constexpr const char* kIdInUse =
 constexpr const char* kIdInUseRemedy =
     "restart the broker after that timeout; if it fails again, choose another broker.id (`kz doctor server.properties` "
     "shows which broker uses the id)";
+constexpr const char* kReplaySetAside =
+    "unless that is done, see what the partition lacks with `kz set-aside DIRECTORY --missing -b HOST:PORT` and "
+    "produce it again with --replay; the log line names the directory";
 constexpr const char* kSlowProbe =
     "the health probe timed out: each of Apache's tools must first start a JVM, and a broker does not respond during "
     "log recovery";
@@ -111,6 +114,10 @@ constexpr KnownError kKnownErrors[] = {
      "use the tool's script in bin/, or `kz run-class CLASS`, which accepts the class names of all versions"},
     {"is not a recognized option", "", Level::kProblem, "the option is from a different version of the tool",
      "kz's tools accept the options of all Kafka versions since 2.7; see `kz help TOOL`"},
+    {"Possible data loss: the leader does not have", "", Level::kProblem,
+     "the partition's leader lacks committed records; this broker has saved its copy of them", kReplaySetAside, true},
+    {"Recovery removes valid batches", "", Level::kProblem,
+     "recovery removed valid records that followed corrupt or missing data, and has saved them", kReplaySetAside, true},
     {"Skipping recovery for all logs", "", Level::kNote, "the broker was shut down cleanly", ""},
     {"Attempting recovery for all logs|Recovering unflushed segment", "", Level::kWarning,
      "the broker was not shut down cleanly, so it runs log recovery before serving requests, which can take minutes",
@@ -131,7 +138,7 @@ constexpr KnownError kKnownErrors[] = {
     {"LEADER_NOT_AVAILABLE|LeaderNotAvailable", "", Level::kWarning,
      "the partition has no leader: the topic is still being created, or all of its in-sync replicas are down",
      "this is normal right after topic creation; if it persists, `kz status` lists the offline partitions"},
-    {"No space left on device", "", Level::kProblem, "a disk is full",
+    {"No space left on device|no space left on device", "", Level::kProblem, "a disk is full",
      "find it with `df -h`; for Kafka, lower retention.ms of the largest topics; for ZooKeeper, run `kz zk-cleanup`"},
     {"Too many open files", "", Level::kProblem, "the process has reached its file descriptor limit",
      "raise the limit (`ulimit -n`, or LimitNOFILE= in a systemd unit) to 100000 and restart"},

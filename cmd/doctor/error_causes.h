@@ -13,6 +13,7 @@ struct KnownError {
   Level level;
   const char* cause;
   const char* remedy;
+  bool survives_restart = false;  // a later successful start does not show that it is solved
 };
 // The first entry that matches a line applies.
 std::span<const KnownError> known_errors();

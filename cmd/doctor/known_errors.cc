@@ -82,7 +82,7 @@ Findings known_errors_in(std::string_view text, const std::string& name) {
     if (s.count > 1) {
       append_separated(where, " and ", std::to_string(s.count - 1) + (s.count == 2 ? " more line" : " more lines"));
     }
-    const bool past = s.last < started;
+    const bool past = s.last < started && !s.error->survives_restart;
     out.push_back({past ? Level::kNote : s.error->level, std::move(where),
                    s.error->cause + std::string(past ? "; the broker has since started successfully" : ""),
                    s.error->remedy});

@@ -111,6 +111,7 @@ TEST_CASE("known log errors map to a cause and a remedy") {
       {"Exception in thread \"main\" joptsimple.MissingRequiredOptionsException: Missing required option(s) "
        "[bootstrap-server]",
        "required option is missing", "kz help TOOL"},
+      {"Cannot truncate t-0: no space left on device", "a disk is full", "df -h"},
       {"Error while fetching metadata with correlation id 2 : {t=INVALID_REPLICATION_FACTOR}", "more replicas than",
        "kz status"},
   };
@@ -132,6 +133,16 @@ TEST_CASE("each error in a log is reported once, with its first line number") {
   const std::string past = "No route to host\n" + std::string(start);
   CHECK(known_errors_in(past, "server.log")[0].level == Level::kNote);
   CHECK(known_errors_in(past + "No route to host\n", "server.log")[0].level == Level::kProblem);
+}
+
+TEST_CASE("removed records remain a problem after the broker has started") {
+  for (const std::string line : {"ERROR Possible data loss: the leader does not have offsets 5 to 9",
+                                 "WARN Recovery removes valid batches that follow missing or corrupt data."}) {
+    const Findings found = known_errors_in(line + "\nstarted (kafka.server.KafkaServer)\n", "server.log");
+    REQUIRE(found.size() == 1);
+    CHECK(found[0].level == Level::kProblem);
+    CHECK(found[0].remedy.contains("kz set-aside"));
+  }
 }
 
 TEST_CASE("a mixed cluster is a problem only if a consumer was rejected") {
