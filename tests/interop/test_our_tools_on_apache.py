@@ -132,7 +132,7 @@ def test_unsupported_api_hint_names_required_and_actual_version(kz, apache, topi
     for since, *args in (
         ("2.8", "transactions", "describe-producers", "--topic", topic, "--partition", 0),
         ("3.0", "transactions", "list"),
-        ("3.7", "client-metrics", "--list"),
+        ("3.7 (KRaft)", "client-metrics", "--list"),
     ):
         p = ours(kz, apache, *args, check=int(here < since))
         assert (f"hint: this needs Kafka {since} or later; the broker is Kafka {here}" in p.stderr) == (here < since), (
