@@ -120,11 +120,32 @@ bool ClusterSim::run_until(TimePoint end, const std::function<bool()>& done) {
     }
     if (world_.next() >= end) return false;
     world_.turn();
+    if (!scenario_.edits_znodes) check_controllers();  // the edits forge controllers and their epochs
     if (std::exchange(followed_, order_.last()) == order_.last()) continue;
+    if (const BrokerId id = zk_.controller(); id >= 0) controllers_[zk_.controller_epoch()] = id;
     const auto topic = zk_.topic(kTopic);
     committed_.set_topic_id(topic && !zk_.being_deleted(kTopic) ? std::optional(topic->topic_id) : std::nullopt);
   }
   return true;
+}
+
+// Metadata names only the controller's id, so this assumes the earliest of its epochs that is possible.
+void ClusterSim::check_controllers() {
+  for (const auto& [id, broker] : brokers_) {
+    const BrokerId controller = broker->controller();
+    int32_t& lowest = lowest_epoch_[id];
+    if (controller < 0) {
+      lowest = 0;
+      continue;
+    }
+    const auto term = std::find_if(controllers_.lower_bound(lowest), controllers_.end(),
+                                   [&](const auto& entry) { return entry.second == controller; });
+    if (term == controllers_.end()) {
+      return committed_.fail(
+          fmt::format("broker {} follows the deposed controller {} after controller epoch {}", id, controller, lowest));
+    }
+    lowest = term->first;
+  }
 }
 
 void ClusterSim::run_for(Duration time) {

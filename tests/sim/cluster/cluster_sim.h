@@ -7,6 +7,7 @@
 // - each group of the consumer protocol converges on a balanced assignment.
 #pragma once
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -56,6 +57,8 @@ class ClusterSim {
  private:
   bool run_until(TimePoint end, const std::function<bool()>& done);  // returns false on timeout
   void run_for(Duration time);
+  // Checks that no running broker returns to a controller that is older than one that it has followed.
+  void check_controllers();
   bool violated() const { return committed_.violation() || order_.violation(); }
   // Waits until each partition has acknowledged a record that is sent from now on. Returns one that has not in time.
   std::optional<int32_t> await_new_records(Duration limit);
@@ -88,7 +91,9 @@ class ClusterSim {
   Network network_;
   CommittedHistory order_;  // of the ZooKeeper ensemble
   ZkView zk_{order_};
-  Zxid followed_ = 0;  // the id of kTopic is known as of this transaction
+  Zxid followed_ = 0;                         // the id of kTopic is known as of this transaction
+  std::map<int32_t, BrokerId> controllers_;   // by controller epoch
+  std::map<BrokerId, int32_t> lowest_epoch_;  // that each broker's controller can have
   Committed committed_{scenario_};
   size_t compacted_ = 0;
   SimZooKeepers zookeepers_;

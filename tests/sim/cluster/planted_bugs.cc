@@ -14,7 +14,14 @@ void add_transactions(ClusterScenario& s) {
 constexpr ClusterBug kClusterBugs[] = {
     {"truncate-to-high-watermark", 80, [](ClusterScenario& s) { s.bugs.truncate_to_high_watermark = true; }},
     {"commit-before-isr", 40, [](ClusterScenario& s) { s.bugs.commit_before_isr = true; }},
-    {"accept-stale-controller", 600, [](ClusterScenario& s) { s.bugs.accept_stale_controller = true; }},
+    {"accept-stale-controller", 70,
+     [](ClusterScenario& s) {
+       s.fault_per_second = 2;
+       s.duration = ms(30000);
+       s.think = ms(300);
+       s.cut_links = true;  // holds a controller's requests back until it has a successor
+       s.bugs.accept_stale_controller = true;
+     }},
     {"append-after-resigning", 30, [](ClusterScenario& s) { s.bugs.append_after_resigning = true; }},
     {"ignore-isr-version", 100,
      [](ClusterScenario& s) {

@@ -28,6 +28,13 @@ bool ZkView::being_deleted(std::string_view topic) const {
   return order_.model().tree.find(zkpath::delete_topic(topic)) != nullptr;
 }
 
+BrokerId ZkView::controller() const {
+  const zk::Node* node = order_.model().tree.find(zkpath::kController);
+  if (node == nullptr) return -1;
+  const auto decoded = zkdata::decode_controller(as_text(node->data()));
+  return decoded ? decoded->broker : -1;
+}
+
 int32_t ZkView::controller_epoch() const {
   const zk::Node* node = order_.model().tree.find(zkpath::kControllerEpoch);
   const int32_t epoch = node == nullptr ? 0 : zkdata::decode_controller_epoch(as_text(node->data())).value_or(0);

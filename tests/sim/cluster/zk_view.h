@@ -17,6 +17,7 @@ class ZkView {
   std::optional<zkdata::PartitionStateNode> state(const TopicPartition& tp) const;
   std::vector<BrokerId> replicas(const TopicPartition& tp) const;
   bool being_deleted(std::string_view topic) const;
+  BrokerId controller() const;              // -1 if there is none
   int32_t controller_epoch() const;         // of the last controller, or 0 if the znode is invalid
   int64_t broker_epoch(BrokerId id) const;  // -1 if the broker is not registered
 
