@@ -107,7 +107,7 @@ class LedgerPartition:
                         dict(
                             Topic=self.topic,
                             Partitions=[
-                                dict(LedgerPartition=self.index, FetchOffset=len(numbers), PartitionMaxBytes=1 << 20)
+                                dict(Partition=self.index, FetchOffset=len(numbers), PartitionMaxBytes=1 << 20)
                             ],
                         )
                     ],
