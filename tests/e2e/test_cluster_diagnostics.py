@@ -63,7 +63,8 @@ def test_offsets_with_one_replica_and_a_coordinator_that_is_down(kz, tmp_path):
         )
         cluster.wait_in_sync("__consumer_offsets")
         for tool in "status", "lag", "doctor":
-            output = cluster.tool(tool).stdout
+            result = cluster.tool(tool)
+            output = result.stderr if tool == "lag" else result.stdout
             assert (
                 "__consumer_offsets has one replica in a cluster of 3 brokers" in output
                 and "no problems found" not in output
