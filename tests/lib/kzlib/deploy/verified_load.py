@@ -132,6 +132,8 @@ class Clients:
         admin = confluent_kafka.admin.AdminClient(self.config)
         new = confluent_kafka.admin.NewTopic(topic, PARTITIONS, 3, config={"min.insync.replicas": str(MIN_ISR)})
         admin.create_topics([new], operation_timeout=kzlib.LIMIT)[topic].result()
+        # A fatal error of librdkafka ends its client's thread, which would otherwise look like a stuck cluster.
+        threading.excepthook = lambda failure: self.errors.append(f"{failure.thread.name}: {failure.exc_value!r}")
         for client in self.produce, self.consume:
             threading.Thread(target=client, daemon=True).start()
 
@@ -174,7 +176,7 @@ class Clients:
         kzlib.wait_for(
             "the acknowledgements", lambda: self.errors or all(number in self.acknowledged for number in wanted)
         )
-        assert not self.errors, f"sends failed: {self.errors[:5]}"
+        assert not self.errors, f"the clients failed: {self.errors[:5]}"
         return len(wanted)
 
     def progress(self):
