@@ -8,7 +8,7 @@ namespace {
 constexpr size_t kJsonCostPerByte = 32;
 
 bool text_matches(const admin::RecordFilter& filter, const std::optional<std::string>& text) {
-  return text && filter.accepts({.has_value = true, .value = as_bytes(*text)});
+  return text && filter.accepts({.has_value = true, .key = {}, .value = as_bytes(*text)});
 }
 
 // The JSON without the escapes in its strings. If it is one string, also without the quotes.

@@ -180,7 +180,8 @@ int run_steps(const Invocation& invocation, const Parsed& options, const std::st
     return end_with_error(invocation, out, format, error, print_client_error);
   }
   const auto cluster_id = [&session] {
-    return (*session)->run(admin::describe_cluster).value_or(admin::ClusterDescription{"(unknown)"}).id;
+    const auto cluster = (*session)->run(admin::describe_cluster);
+    return cluster ? cluster->id : "(unknown)";
   };
   Tool tool{{invocation, options, out, format, cluster_id}, **session};
   auto result = options.has("watch") ? watch_steps(tool, steps) : steps(tool);

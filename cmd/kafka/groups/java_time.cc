@@ -85,11 +85,11 @@ std::expected<int64_t, ToolError> java_date_time(const std::string& text) {
 }
 
 std::expected<int64_t, ToolError> java_duration(const std::string& text) {
-  struct Unit {
+  struct DurationUnit {
     char letter;
     int64_t seconds;
   };
-  static constexpr Unit kUnits[] = {{'D', 86400}, {'H', 3600}, {'M', 60}, {'S', 1}};
+  static constexpr DurationUnit kUnits[] = {{'D', 86400}, {'H', 3600}, {'M', 60}, {'S', 1}};
   const std::string letters = upper(text);
   TimeReader in(letters);
   const bool negative = in.skip('-');
