@@ -104,18 +104,9 @@ Task<AdminResult<Topics>> list_topics(Client& client) {
 }
 
 Task<AdminResult<Topics>> describe_topics(Client& client, std::vector<std::string> names) {
-  const auto ask = [&](Route route) {
-    return client.send<kafka::MetadataResponse>("describeTopics", std::move(route), kMetadataWithoutAutoCreation,
-                                                metadata_request(names));
-  };
-  KZ_ADMIN_TRY(auto response, ask(Route::any()));
-  // CreateTopics returns when the controller knows the topic. The other brokers may learn of it later.
-  const auto is_unknown = [](const auto& topic) { return topic.error_code == ErrorCode::kUnknownTopicOrPartition; };
-  const bool may_be_stale = response.body.controller_id >= 0 && response.body.brokers.size() > 1;
-  if (may_be_stale && std::ranges::any_of(response.body.topics, is_unknown)) {
-    auto confirmed = co_await ask(Route::controller());
-    if (confirmed) response = std::move(*confirmed);
-  }
+  kafka::MetadataRequest request = metadata_request(names);
+  KZ_ADMIN_TRY(auto response, client.send<kafka::MetadataResponse>("describeTopics", Route::any(),
+                                                                   kMetadataWithoutAutoCreation, std::move(request)));
   auto topics = take_topics(client, std::move(response.body));
   for (const auto& t : topics) {
     if (t.error_code != ErrorCode::kNone) co_return std::unexpected(AdminError::of(t.error_code));

@@ -7,7 +7,6 @@
 
 #include "core/admin/browse/produce_records.h"
 #include "core/admin/browse/record_lag.h"
-#include "core/admin/browse/topic_offsets.h"
 #include "core/kafka/message/describe_groups.h"
 #include "core/kafka/message/offset_fetch.h"
 #include "core/kafka/message/produce.h"
@@ -429,23 +428,6 @@ TEST_CASE("a record is sent again if its leader does not know the partition yet"
   REQUIRE(produced);
   CHECK(attempts == 3);
   CHECK((produced->at(0).offset == 7 && !produced->at(0).maybe_duplicated));
-}
-
-TEST_CASE("a new topic is found although only the controller knows it yet") {
-  for (const BrokerId controller : {0, 1}) {
-    BrowseFixture f(2);
-    f.brokers.cluster.brokers.push_back({1, "b1", 1000, std::nullopt});
-    f.brokers.edit_metadata = [&](ConnId conn, kafka::MetadataResponse& response) {
-      response.controller_id = controller;
-      if (f.connector.peer(conn).starts_with("b1/") == (controller == 1)) return;
-      for (auto& topic : response.topics) {
-        topic.error_code = kafka::ErrorCode::kUnknownTopicOrPartition;
-        topic.partitions.clear();
-      }
-    };
-    const auto found = f.run(require_topic(*f.admin, "t", {1}), ms(1000));
-    CHECK(found);
-  }
 }
 
 TEST_CASE("waiting for the metadata of a topic includes the slowest broker") {
