@@ -143,11 +143,10 @@ inline stop(set) {
 inline start(b) {
 #ifndef BUG_NO_FENCE
   if
-  :: unverified ->
-#ifndef BUG_KEEP_REPORTS
-    epoch++ /* outdates this broker's report */
-#else
-    skip
+#if defined(BUG_KEEP_REPORTS_IF_VERIFIED)
+  :: unverified && !HAS(proven, b) -> epoch++
+#elif !defined(BUG_KEEP_REPORTS)
+  :: leader == NONE && (unverified || !HAS(isr, b)) && !HAS(proven, b) -> epoch++ /* outdates this broker's report */
 #endif
   :: !unverified && HAS(isr, b) ->
 #ifdef BUG_FENCE_COMPLETE_REPLICAS

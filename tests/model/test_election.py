@@ -11,6 +11,8 @@ MODEL = pathlib.Path(__file__).with_name("election.pml")
 BUGS = sorted(set(re.findall(r"\bBUG_\w+", MODEL.read_text())))
 QUICK = [{"BROKERS": 2, "RECORDS": 2, "EPOCHS": 5, "STOPS": 2}, {"BROKERS": 3, "RECORDS": 1, "EPOCHS": 4, "STOPS": 1}]
 FULL = [{"BROKERS": 2, "RECORDS": 2, "EPOCHS": 7, "STOPS": 3}, {"BROKERS": 3, "RECORDS": 1, "EPOCHS": 5, "STOPS": 2}]
+# An unclean election of a verified partition has a choice only if two brokers are outside the ISR.
+BOUNDS_OF_BUG = {"BUG_KEEP_REPORTS_IF_VERIFIED": FULL[1]}
 
 
 def verify(directory, macros):
@@ -35,7 +37,7 @@ def test_the_protocol_keeps_its_promise(tmp_path, bounds):
 
 @pytest.mark.parametrize("bug", BUGS)
 def test_every_rule_is_needed(tmp_path, bug):
-    assert "assertion violated" in verify(tmp_path, {bug: 1})
+    assert "assertion violated" in verify(tmp_path, {bug: 1} | BOUNDS_OF_BUG.get(bug, {}))
 
 
 def test_the_documented_limit_is_real(tmp_path):

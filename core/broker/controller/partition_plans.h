@@ -33,7 +33,7 @@ StatePlan plan_new_partitions(const ControllerContext& context, const std::vecto
 std::vector<ZkOp> create_ops(const StatePlan& plan);
 
 // Where the replicas' logs end. The reports are valid only for one version of the partition's state znode. A replica
-// that restarts, and so may have less than it reported, writes a new version if the state is unverified.
+// that restarts and may have less than it reported writes a new version (plan_restart).
 struct PartitionLogReports {
   int32_t partition_epoch = -1;
   kafka::ReplicaLogReports replicas;

@@ -37,7 +37,8 @@ struct RestartPlan {
 //
 // Otherwise only replicated partitions change. The broker never leads again in its old leader epoch. It leaves the ISR,
 // unless its log is complete and no other member can lead. The last member cannot leave. If its log is not complete, it
-// marks the state as unverified, which makes kz's controller compare the logs of all replicas.
+// marks the state as unverified, which makes kz's controller compare the logs of all replicas. Any replica whose log is
+// not complete writes a new version of a state that has no leader, even if it is not in the ISR.
 RestartPlan plan_restart(const RestartInput& input);
 
 }  // namespace kz::broker

@@ -50,12 +50,19 @@ TEST_CASE("a restarted broker gives up its old leadership, and leaves the ISR un
   }
 }
 
-TEST_CASE("every replica that restarts writes a new version of an unverified state, and leaves it unverified") {
-  for (const BrokerId self : {1, 2}) {
-    const zkdata::PartitionStateNode state{kNoLeader, 7, {1}, 4, false, 3, true};
-    const RestartPlan plan = plan_restart({self, state, LogCondition::kComplete, false, true});
-    CHECK(plan.state == zkdata::PartitionStateNode{kNoLeader, 8, {1}, 4, false, 3, true});
+TEST_CASE("a replica that may have lost records writes a new version of a state without a leader") {
+  using enum LogCondition;
+  const auto offline = [](LeaderEpoch epoch, bool unverified) {
+    return zkdata::PartitionStateNode{kNoLeader, epoch, {1}, 4, false, 3, unverified};
+  };
+  for (const bool unverified : {false, true}) {
+    CAPTURE(unverified);
+    CHECK(plan_restart({2, offline(7, unverified), kUncertain, false, true}).state == offline(8, unverified));
+    CHECK(plan_restart({2, offline(7, unverified), kMissing, false, true}).state == offline(8, unverified));
+    CHECK_FALSE(plan_restart({2, offline(7, unverified), kComplete, false, true}).state);
   }
+  CHECK(plan_restart({1, offline(7, true), kUncertain, false, true}).state == offline(8, true));
+  CHECK_FALSE(plan_restart({1, offline(7, true), kComplete, false, true}).state);
 }
 
 TEST_CASE("a log with a higher epoch than ZooKeeper's state raises that epoch, and discredits the ISR") {
