@@ -389,7 +389,7 @@ Done produce_input(Tool& tool, InputRules rules) {
   const std::string& topic = tool.options.words()[0];
   std::vector<int32_t> named;
   if (rules.partition) named.push_back(*rules.partition);
-  const auto metadata = tool.session.run(admin::require_topic, topic, named);
+  const auto metadata = tool.session.run(admin::await_topic, topic, named);
   if (!metadata) {
     ToolError error = metadata.error();
     if (error.is_caused_by(admin::AdminErrc::kNotFound) && !metadata.error().details().partition) {

@@ -50,7 +50,7 @@ Task<AdminResult<std::vector<ProducedRecord>>> produce_records(Client& client, P
   for (const NewRecord& record : options.records) {
     if (record.partition) named.push_back(*record.partition);
   }
-  KZ_ADMIN_TRY(const Topics metadata, require_topic(client, options.topic, std::move(named)));
+  KZ_ADMIN_TRY(const Topics metadata, await_topic(client, options.topic, std::move(named)));
   const client::Partitions& partitions = metadata.at(options.topic).partitions;
   const auto count = static_cast<int32_t>(partitions.size());
   std::vector<int32_t> available;

@@ -388,7 +388,7 @@ Task<AdminResult<std::unique_ptr<RecordScan>>> RecordScan::open(Client& client, 
   if (options.follow && (options.direction != Direction::kForward || options.stop)) {
     co_return std::unexpected(AdminError::invalid_argument("only a forward scan without an end can follow a topic"));
   }
-  KZ_ADMIN_TRY(Topics metadata, require_topic(client, options.selection.topic, options.selection.partitions));
+  KZ_ADMIN_TRY(Topics metadata, await_topic(client, options.selection.topic, options.selection.partitions));
   auto impl = std::make_unique<Impl>(client, std::move(options), std::move(metadata));
   const auto found = co_await impl->find_ranges();
   if (!found) co_return std::unexpected(found.error());

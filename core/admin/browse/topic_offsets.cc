@@ -32,6 +32,19 @@ Task<AdminResult<Topics>> require_topic(Client& client, std::string topic, std::
   co_return std::move(topics);
 }
 
+// This does not ask the controller, which may be frozen while the other brokers work.
+Task<AdminResult<Topics>> await_topic(Client& client, std::string topic, std::vector<int32_t> partitions) {
+  constexpr Duration kPropagationMax = ms(250);
+  constexpr Duration kPollInterval = ms(25);
+  const TimePoint deadline = client.now().mono + kPropagationMax;
+  while (true) {
+    AdminResult<Topics> topics = co_await require_topic(client, topic, partitions);
+    const bool may_be_stale = !topics && topics.error().code == AdminErrc::kNotFound && client.brokers().size() > 1;
+    if (!may_be_stale || client.now().mono >= deadline) co_return std::move(topics);
+    co_await client.sleep(kPollInterval);
+  }
+}
+
 Task<AdminResult<OffsetsByPartition>> require_offsets(Client& client, ListOffsetsOptions options) {
   const std::vector<TopicPartition> partitions = options.partitions;
   const ByPartition<int64_t> found = co_await list_offsets(client, std::move(options));

@@ -7,6 +7,7 @@
 
 #include "core/admin/browse/produce_records.h"
 #include "core/admin/browse/record_lag.h"
+#include "core/admin/browse/topic_offsets.h"
 #include "core/kafka/message/describe_groups.h"
 #include "core/kafka/message/offset_fetch.h"
 #include "core/kafka/message/produce.h"
@@ -428,6 +429,26 @@ TEST_CASE("a record is sent again if its leader does not know the partition yet"
   REQUIRE(produced);
   CHECK(attempts == 3);
   CHECK((produced->at(0).offset == 7 && !produced->at(0).maybe_duplicated));
+}
+
+TEST_CASE("a broker gets a moment to learn of a new topic") {
+  BrowseFixture f(2);
+  f.brokers.cluster.brokers.push_back({1, "b1", 1000, std::nullopt});
+  TimePoint known_from;
+  f.brokers.edit_metadata = [&](ConnId, kafka::MetadataResponse& response) {
+    if (f.executor.now().mono >= known_from) return;
+    for (auto& topic : response.topics) {
+      topic.error_code = kafka::ErrorCode::kUnknownTopicOrPartition;
+      topic.partitions.clear();
+    }
+  };
+  known_from = f.executor.now().mono + ms(100);
+  CHECK(f.run(await_topic(*f.admin, "t", {1}), ms(1000)));
+
+  known_from = f.executor.now().mono + ms(60'000);
+  const auto missing = f.run(await_topic(*f.admin, "t", {1}), ms(1000));
+  REQUIRE_FALSE(missing);
+  CHECK(missing.error().message == "topic 't' does not exist");
 }
 
 TEST_CASE("waiting for the metadata of a topic includes the slowest broker") {
