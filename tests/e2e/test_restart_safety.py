@@ -429,3 +429,69 @@ def test_a_stopped_watchdog_does_not_delay_the_shutdown(single):
     os.kill(lossy_restart.watchdog(broker), signal.SIGSTOP)
     broker.process.p.terminate()
     broker.process.p.wait(kzlib.LIMIT)
+
+
+@pytest.fixture
+def four(kz, tmp_path):
+    created = Cluster(kz, tmp_path, implementations=["kz"] * 4, extra=CONFIG)
+    yield created
+    created.close()
+
+
+def take_offline(cluster):
+    """Creates t-0 on the brokers other than the controller, and stops them, the leader last. Returns the controller,
+    the replicas and their common log."""
+    controller = lossy_restart.controller(cluster)
+    replicas = [b for b in cluster.brokers if b is not controller]
+    create(cluster, replicas)
+    produce(cluster)
+    produce(cluster, 1, "last")  # propagates the high watermark of the earlier records to the followers
+    for b in replicas[:0:-1]:
+        b.stop()
+        kzlib.wait_for("the ISR to shrink", lambda: b.id not in cluster.partitions("t", controller)[0][2])
+    replicas[0].stop()
+    kzlib.wait_for("no leader", lambda: cluster.partitions("t", controller)[0][0] == -1)
+    return controller, replicas, cluster.logs("t", 0)[replicas[0].id]
+
+
+@contextlib.contextmanager
+def unclean_election(controller, reporter, silent):
+    """Runs the body after `reporter` has reported its log, while the controller waits for the report of `silent`."""
+    server = f"127.0.0.1:{controller.port}"
+    silent.process.kill(signal.SIGSTOP)
+    with contextlib.closing(kafkawire.Connection(controller.port)) as connection:
+        sent = connection.send("ElectLeaders", 2, ElectionType=1, TopicPartitions=None, TimeoutMs=0)
+        # The controller sends its requests to a broker in order, so this topic's LeaderAndIsr follows the report.
+        marker = "--create", "--topic", "marker", "--replica-assignment", reporter.id
+        kzlib.run(controller.cluster.kz, "topics", "--bootstrap-server", server, *marker, check=0)
+        kzlib.wait_for("the report", (reporter.data / "marker-0").exists)
+        yield
+        silent.process.kill(signal.SIGCONT)
+        connection.receive(sent)
+
+
+def elected(cluster, controller):
+    kzlib.wait_for("a leader", lambda: cluster.partitions("t", controller)[0][0] >= 0)
+    return cluster.partitions("t", controller)[0][0]
+
+
+def test_an_unclean_election_ignores_the_report_of_a_replica_that_has_lost_records_since(four):
+    controller, (_, victim, silent), full_log = take_offline(four)
+    victim.start()
+    silent.start()
+    with unclean_election(controller, victim, silent):
+        victim.kill()
+        shorten_log(victim, full_log, 0.5)
+        victim.start()
+    four.tool(*UNCLEAN_ELECTION)  # has an effect only on a machine so slow that the first one ended before the restart
+    assert elected(four, controller) == silent.id
+
+
+def test_an_unclean_election_includes_a_replica_that_returns_while_the_logs_are_compared(four):
+    controller, (last, silent, best), full_log = take_offline(four)
+    for b in silent, last:  # in this order, the controller has read the newest state
+        shorten_log(b, full_log, 0.5)
+        b.start()
+    with unclean_election(controller, last, silent):
+        best.start()
+    assert elected(four, controller) == best.id

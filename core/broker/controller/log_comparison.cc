@@ -47,7 +47,9 @@ void Controller::request_log_reports(const std::vector<TopicPartition>& partitio
     if (!p || !p->leadership) continue;
     collection->reports[tp].partition_epoch = p->leadership->partition_epoch;
     for (const BrokerId id : p->assignment.replicas) {
-      if (context_.replica_online(id, tp) && channels_.contains(id)) queries[id].insert(tp);
+      if (!context_.replica_online(id, tp)) continue;
+      collection->reports[tp].asked[id] = context_.live.at(id).epoch;
+      if (channels_.contains(id)) queries[id].insert(tp);
     }
   }
   const auto finish = [this, alive = lifetime_.token(), epoch = context_.epoch, collection] {

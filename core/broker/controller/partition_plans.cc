@@ -16,6 +16,16 @@ bool contains(const std::vector<BrokerId>& brokers, BrokerId id) {
   return std::ranges::find(brokers, id) != brokers.end();
 }
 
+bool is_current(const PartitionLogReports& reports, const ControllerContext& context, const ElectionInput& input) {
+  const auto was_asked = [&](BrokerId id) {
+    const auto asked = reports.asked.find(id);
+    return asked != reports.asked.end() && asked->second == context.live.at(id).epoch;
+  };
+  return reports.partition_epoch == input.current.partition_epoch &&
+         std::ranges::all_of(input.replicas,
+                             [&](BrokerId id) { return !context.replica_online(id, input.tp) || was_asked(id); });
+}
+
 // Returns nullopt if the partition's state is unknown or was written by a newer controller.
 std::optional<ElectionInput> election_input(const ControllerContext& context, const TopicPartition& tp,
                                             const ElectionRules& rules) {
@@ -29,7 +39,7 @@ std::optional<ElectionInput> election_input(const ControllerContext& context, co
   input.unclean_allowed = rules.unclean || rules.unclean_topics.contains(tp.topic);
   if (rules.reports != nullptr) {
     const auto reported = rules.reports->find(tp);
-    if (reported != rules.reports->end() && reported->second.partition_epoch == input.current.partition_epoch)
+    if (reported != rules.reports->end() && is_current(reported->second, context, input))
       input.reports = &reported->second.replicas;
   }
   return input;

@@ -33,9 +33,11 @@ StatePlan plan_new_partitions(const ControllerContext& context, const std::vecto
 std::vector<ZkOp> create_ops(const StatePlan& plan);
 
 // Where the replicas' logs end. The reports are valid only for one version of the partition's state znode. A replica
-// that restarts and may have less than it reported writes a new version (plan_restart).
+// that restarts and may have less than it reported writes a new version (plan_restart). They also become invalid when a
+// replica comes online that was not asked, because it may have the best log.
 struct PartitionLogReports {
   int32_t partition_epoch = -1;
+  std::map<BrokerId, int64_t> asked;  // the broker epoch of each replica that was online, even if it did not respond
   kafka::ReplicaLogReports replicas;
 };
 using LogReports = std::map<TopicPartition, PartitionLogReports>;

@@ -8,14 +8,15 @@ namespace {
 using kafka::ErrorCode;
 using kafka::LogEnd;
 
-// Partition t-0 on brokers 1, 2 and 3, which are down. Broker 9 is the controller.
+// Partition t-0 on brokers that are down. The first is the last ISR member. Broker 9 is the controller.
 struct Outage : Cluster {
   const TopicPartition tp{"t", 0};
 
-  explicit Outage(ConfigMap config = {}) {
-    for (const BrokerId id : {9, 1, 2, 3}) start(id);
-    create_topic("t", {{1, 2, 3}}, std::move(config));
-    for (const BrokerId id : {3, 2, 1}) stop(id);
+  explicit Outage(ConfigMap config = {}, const std::vector<BrokerId>& replicas = {1, 2, 3}) {
+    start(9);
+    for (const BrokerId id : replicas) start(id);
+    create_topic("t", {replicas}, std::move(config));
+    for (auto id = replicas.rbegin(); id != replicas.rend(); ++id) stop(*id);
   }
   void stop(BrokerId id) {
     members.erase(id);
@@ -121,6 +122,25 @@ TEST_CASE("an unclean election chooses the best live log") {
   CHECK(c.request_election(true) == ErrorCode::kNone);
   CHECK(c.leader() == 3);
   CHECK(c.members.at(9)->controller->unclean_elections() == 1);
+}
+
+TEST_CASE("an unclean election includes a replica that registers while the logs are compared") {
+  Outage c({}, {1, 2, 3, 4});
+  const TopicPartition& tp = c.tp;
+  c.received[2].log_reports[tp] = LogEnd{0, 50};
+  c.received[3].hold_reports = true;
+  c.received[4].hold_reports = true;
+  for (const BrokerId id : {2, 3}) c.start(id);
+  SUBCASE("for the first time") {}
+  SUBCASE("again, after it was asked in vain") { c.start(4); }
+  c.members.at(9)->controller->elect_leaders(true, {tp}, false, [](const PartitionErrors&) {});
+  c.executor.advance(ms(1000));
+  c.stop(4);
+  c.received[4].hold_reports = false;
+  c.received[4].log_reports[tp] = LogEnd{0, 100};
+  c.start(4);
+  c.executor.advance(ms(21'000));
+  CHECK(c.state("t", 0).leader == 4);
 }
 
 TEST_CASE("a topic that allows unclean elections does not wait for the other replicas") {
