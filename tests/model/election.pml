@@ -3,7 +3,8 @@
  * test_election.py checks it with spin, and requires a counterexample for each rule that a BUG_ macro removes.
  *
  * A record is represented by the leader epoch in which it was written. Every write of the state znode by the controller
- * or by a restarting broker increments the leader epoch, so the epoch also stands for the znode's version. The
+ * or by a restarting broker increments the leader epoch, so the epoch also stands for the znode's version. (kz keeps the
+ * leader epoch in a write that only outdates a report. No broker leads in that epoch, so no record has it.) The
  * controller has no state of its own except the reports, so a controller failover is the same as a delay.
  *
  * Not modeled: retention, reassignment, Apache's controller, and an AlterPartition request that is in flight.

@@ -36,12 +36,14 @@ RestartPlan plan_restart(const RestartInput& input) {
   if (!last && (!complete || other_may_lead)) std::erase(next.isr, input.self);
   const bool planted = planted_bugs.elect_without_comparing || (planted_bugs.trust_is_new && plan.must_not_lead);
   if (last && !complete && !planted) next.unverified = true;
-  // The controller may be comparing logs, with a report that this replica sent before it lost records. The election is
-  // conditional on the znode's version, so a new version invalidates the report.
-  const bool report_outdated = now.leader == kNoLeader && !complete;
-  if (next != now || report_outdated) {
+  if (next != now) {
     ++next.leader_epoch;
     plan.state = std::move(next);
+  } else if (now.leader == kNoLeader && !complete) {
+    // The controller may be comparing logs, with a report that this replica sent before it lost records. The election
+    // is conditional on the znode's version, so a new version invalidates the report. The leader epoch stays, because
+    // a higher one could hide from the next replica that ZooKeeper is older than its log.
+    plan.state = now;
   }
   return plan;
 }

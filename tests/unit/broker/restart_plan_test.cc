@@ -52,17 +52,16 @@ TEST_CASE("a restarted broker gives up its old leadership, and leaves the ISR un
 
 TEST_CASE("a replica that may have lost records writes a new version of a state without a leader") {
   using enum LogCondition;
-  const auto offline = [](LeaderEpoch epoch, bool unverified) {
-    return zkdata::PartitionStateNode{kNoLeader, epoch, {1}, 4, false, 3, unverified};
-  };
   for (const bool unverified : {false, true}) {
     CAPTURE(unverified);
-    CHECK(plan_restart({2, offline(7, unverified), kUncertain, false, true}).state == offline(8, unverified));
-    CHECK(plan_restart({2, offline(7, unverified), kMissing, false, true}).state == offline(8, unverified));
-    CHECK_FALSE(plan_restart({2, offline(7, unverified), kComplete, false, true}).state);
+    const zkdata::PartitionStateNode state{kNoLeader, 7, {1}, 4, false, 3, unverified};
+    for (const BrokerId self : {1, 2}) {
+      CHECK_FALSE(plan_restart({self, state, kComplete, false, true}).state);
+      if (self == 1 && !unverified) continue;  // it sets the mark
+      CHECK(plan_restart({self, state, kUncertain, false, true}).state == state);
+      CHECK(plan_restart({self, state, kMissing, false, true}).state == state);
+    }
   }
-  CHECK(plan_restart({1, offline(7, true), kUncertain, false, true}).state == offline(8, true));
-  CHECK_FALSE(plan_restart({1, offline(7, true), kComplete, false, true}).state);
 }
 
 TEST_CASE("a log with a higher epoch than ZooKeeper's state raises that epoch, and discredits the ISR") {
