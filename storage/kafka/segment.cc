@@ -191,7 +191,7 @@ Result<std::optional<TimestampOffset>> first_record_at(const kafka::BatchView& b
     }
     const auto created = static_cast<uint64_t>(batch.base_timestamp()) + static_cast<uint64_t>(record.timestamp_delta);
     const int64_t time = batch.log_append_time() ? batch.max_timestamp() : static_cast<int64_t>(created);
-    const Offset offset = batch.base_offset() + record.offset_delta;
+    const Offset offset = batch.offset_at(record.offset_delta);
     if (time >= timestamp && offset >= from) return TimestampOffset{time, offset, batch.leader_epoch()};
   }
   return std::nullopt;

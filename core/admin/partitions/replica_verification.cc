@@ -6,6 +6,7 @@
 
 #include "core/admin/cluster.h"
 #include "core/admin/records.h"
+#include "core/base/saturating_add.h"
 #include "core/kafka/message/fetch.h"
 #include "core/kafka/record/batch.h"
 
@@ -23,9 +24,9 @@ struct ComparedBatch {
 };
 ComparedBatch summarize_batch(BrokerId broker, Bytes bytes) {
   const kafka::BatchView batch(bytes);
-  if (batch.magic() >= 2) return {broker, batch.last_offset(), batch.last_offset() + 1, batch.crc()};
+  if (batch.magic() >= 2) return {broker, batch.last_offset(), saturating_add(batch.last_offset(), 1), batch.crc()};
   // In message formats v0 and v1, the offset of an entry is that of its last record.
-  return {broker, batch.base_offset(), batch.base_offset() + 1, kafka::detail::load_be<uint32_t>(bytes.data() + 12)};
+  return {broker, batch.base_offset(), batch.offset_at(1), kafka::detail::load_be<uint32_t>(bytes.data() + 12)};
 }
 
 AnyRequest verification_fetch(const VerifyRoundOptions& options, const std::vector<TopicPartition>& partitions) {

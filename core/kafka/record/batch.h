@@ -12,6 +12,7 @@
 #include "core/base/ids.h"
 #include "core/base/result.h"
 #include "core/bytes/slab.h"
+#include "core/kafka/record/varint.h"
 
 namespace kz::kafka {
 
@@ -83,7 +84,9 @@ class BatchView {
   uint32_t crc() const { return detail::load_be<uint32_t>(p_ + 17); }
   int16_t attributes() const { return detail::load_be<int16_t>(p_ + 21); }
   int32_t last_offset_delta() const { return detail::load_be<int32_t>(p_ + 23); }
-  Offset last_offset() const { return base_offset() + last_offset_delta(); }
+  // Wraps around, as in Java. A producer can send any base offset, and the CRC does not cover it.
+  Offset offset_at(int32_t offset_delta) const { return detail::wrapping_add(base_offset(), offset_delta); }
+  Offset last_offset() const { return offset_at(last_offset_delta()); }
   int64_t base_timestamp() const { return detail::load_be<int64_t>(p_ + 27); }
   int64_t max_timestamp() const { return detail::load_be<int64_t>(p_ + 35); }
   int64_t producer_id() const { return detail::load_be<int64_t>(p_ + 43); }

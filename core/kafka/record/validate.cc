@@ -99,7 +99,7 @@ void BatchValidator::check_record(const ValidationRules& rules, const BatchView&
     out.add_error(
         "Timestamp {} of message with offset {} is out of range. The timestamp should be "
         "within [{}, {}]",
-        timestamp, batch.base_offset() + record.offset_delta, static_cast<int64_t>(now - before),
+        timestamp, batch.offset_at(record.offset_delta), static_cast<int64_t>(now - before),
         static_cast<int64_t>(now + after));
   } else if (batch.log_append_time()) {
     out.timestamp_error = true;

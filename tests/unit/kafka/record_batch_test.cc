@@ -209,6 +209,15 @@ TEST_CASE("in-place edits keep the CRC right, and recompute it only when they mu
   CHECK(m.crc() == crc);
 }
 
+TEST_CASE("the offsets of a batch wrap around, whatever its base offset") {
+  Slice batch = golden_record("java.txt", "v2_none");
+  MutableBatch m(batch.mutable_bytes());
+  m.set_base_offset(INT64_MAX);
+  CHECK(m.offset_at(1) == INT64_MIN);
+  REQUIRE(m.last_offset_delta() > 0);
+  CHECK(m.last_offset() == INT64_MIN + m.last_offset_delta() - 1);
+}
+
 TEST_CASE("truncated or corrupt record data fails cleanly") {
   const Slice golden = golden_record("java.txt", "v2_none");
   const BatchView view(golden.bytes());
