@@ -26,6 +26,11 @@ bool multi_type(int32_t type) {
   }
 }
 
+// Returns whether `path` can be the path of a node other than the root. find() rejects an empty name in the middle.
+bool names_child(std::string_view path) {
+  return path.starts_with('/') && !path.starts_with("//") && !path.ends_with('/');
+}
+
 }  // namespace
 
 TxnResult DataTree::apply(const TxnHeader& header, const TxnBody& body, TreeEvents* events) {
@@ -130,7 +135,7 @@ KeeperCode DataTree::create(const TxnHeader& header, std::string_view path, cons
                             const AclList& acl, int64_t owner, int32_t parent_cversion, TreeEvents* events,
                             TxnResult& result) {
   result.path = path;
-  if (path.empty() || path[0] != '/' || path.back() == '/') return KeeperCode::kNoNode;
+  if (!names_child(path)) return KeeperCode::kNoNode;
   const std::string_view parent_name = parent_path(path);
   const std::string_view name = base_name(path);
   Node* parent = find(parent_name);
@@ -171,7 +176,7 @@ KeeperCode DataTree::create(const TxnHeader& header, std::string_view path, cons
 }
 
 KeeperCode DataTree::remove(std::string_view path, Zxid zxid, TreeEvents* events) {
-  if (path.empty() || path[0] != '/' || path == "/") return KeeperCode::kNoNode;
+  if (!names_child(path)) return KeeperCode::kNoNode;
   const std::string_view parent_name = parent_path(path);
   Node* parent = find(parent_name);
   if (!parent) return KeeperCode::kNoNode;
