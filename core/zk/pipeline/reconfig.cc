@@ -7,7 +7,8 @@
 #include "core/text/number.h"
 #include "core/text/properties.h"
 #include "core/text/text.h"
-#include "core/text/utf8.h"
+#include "core/zk/config/config.h"
+#include "core/zk/config/dynamic_config.h"
 
 namespace kz::zk {
 namespace {
@@ -123,6 +124,25 @@ std::expected<QuorumConfig, KeeperCode> incremental_reconfig(const ReconfigReque
   return out;
 }
 
+// Every server writes the new configuration to a file, so one that cannot be loaded would stop the whole ensemble at
+// its next restart. Loads it as a starting server does. Returns an error message, or an empty string.
+std::string restart_problem(const QuorumConfig& config) {
+  constexpr size_t kTextBytesMax = 256 * 1024;  // half of an election notification, which contains the text
+  const std::string text = config.text();
+  if (text.size() > kTextBytesMax) return fmt::format("it has {} bytes; the limit is {}", text.size(), kTextBytesMax);
+  ConfigSource source;
+  source.file = "zoo.cfg";
+  source.dynamic_file = dynamic_config_name(source.file, config.version);
+  source.dynamic_text = dynamic_config_text(config, false);
+  // The caller has checked the rules that depend on these settings.
+  source.text = "dataDir=/\ninitLimit=1\nsyncLimit=1\nstandaloneEnabled=false\nmultiAddress.enabled=true\n";
+  source.text += "dynamicConfigFile=" + source.dynamic_file;
+  const auto loaded = parse_zoo_config(source);
+  if (!loaded) return loaded.error().message;
+  if (loaded->quorum.text() != text) return "a host contains characters that the file cannot hold";
+  return {};
+}
+
 }  // namespace
 
 std::expected<QuorumConfig, KeeperCode> reconfigured(const ReconfigRequest& request, Zxid zxid,
@@ -138,11 +158,6 @@ std::expected<QuorumConfig, KeeperCode> reconfigured(const ReconfigRequest& requ
       request.new_members ? bulk_reconfig(*request.new_members, rules) : incremental_reconfig(request, last, rules);
   if (!next) return next;
   next->version = zxid;
-  // invalid bytes would be read back as different host names
-  if (std::string repaired; repair_utf8(next->text(), repaired)) {
-    logger().warn("Reconfiguration failed: the server list is not valid UTF-8");
-    return std::unexpected(KeeperCode::kBadArguments);
-  }
   const bool several = std::ranges::any_of(next->servers, [](const auto& s) { return s.second.addresses.size() > 1; });
   if (several && !rules.multi_address_enabled) {
     logger().warn("Multiple address feature is disabled, but multiple addresses were specified");
@@ -152,6 +167,11 @@ std::expected<QuorumConfig, KeeperCode> reconfigured(const ReconfigRequest& requ
   if (voters < (rules.standalone_enabled ? 2 : 1)) {
     logger().warn("Reconfig failed - new configuration must include at least {} follower(s)",
                   rules.standalone_enabled ? 2 : 1);
+    return std::unexpected(KeeperCode::kBadArguments);
+  }
+  if (const std::string problem = restart_problem(*next); !problem.empty()) {
+    logger().warn("Reconfiguration failed, because the servers could not restart with the new configuration: {}",
+                  problem);
     return std::unexpected(KeeperCode::kBadArguments);
   }
   if (!membership.quorum_synced(*next)) {

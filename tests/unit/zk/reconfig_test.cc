@@ -72,6 +72,19 @@ TEST_CASE("invalid reconfig requests are rejected with ZooKeeper's error codes")
   CHECK(reconfig_outcome(members, removing("2")) == "ReconfigInProgress");
 }
 
+TEST_CASE("a configuration with which the servers could not restart is rejected") {
+  const Members members(kThree);
+  const std::string lines[] = {"server.4=d#e:1:2;3", "server.4=d\\e:1:2;3", "server.4=d:1:2;[:\n:1]:3",
+                               "server.4=127.0.0.1:1:2;3,server.5=127.0.0.1:1:2;3",
+                               "server.4=" + std::string(600'000, 'd') + ":1:2;3"};
+  for (const std::string& line : lines) {
+    CAPTURE(line.substr(0, 80));
+    CHECK(reconfig_outcome(members, adding(line)) == "BadArguments");
+  }
+  CHECK(reconfig_outcome(members, replacing("server.1=a:1:2;3,server.2=b:1:2;3,server.3=b:1:2;3")) == "BadArguments");
+  CHECK(reconfig_outcome(members, adding("server.4=zürich:1:2;3")).contains("server.4=zürich:"));
+}
+
 TEST_CASE("non-incremental reconfig accepts groups and both separators and rejects unknown keys") {
   Members members(kThree);
   const std::string groups =
