@@ -15,6 +15,11 @@ std::string_view path_problem(std::string_view path);
 inline bool path_valid(std::string_view path) { return path_problem(path).empty(); }
 // Returns true for the nodes that cannot be deleted: "/", /zookeeper, /zookeeper/quota and /zookeeper/config.
 bool special_path(std::string_view path);
+// Returns true if `path` is absolute and its first and last names are not empty.
+// Paths from a log or a snapshot must pass this. They need not be valid by the rules for requests.
+inline bool names_child(std::string_view path) {
+  return path.starts_with('/') && !path.starts_with("//") && !path.ends_with('/');
+}
 // "/a/b" -> "/a"; "/a" -> "". The path must contain a slash.
 inline std::string_view parent_path(std::string_view path) { return path.substr(0, path.rfind('/')); }
 inline std::string_view base_name(std::string_view path) { return path.substr(path.rfind('/') + 1); }

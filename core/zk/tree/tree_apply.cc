@@ -26,11 +26,6 @@ bool multi_type(int32_t type) {
   }
 }
 
-// Returns whether `path` can be the path of a node other than the root. find() rejects an empty name in the middle.
-bool names_child(std::string_view path) {
-  return path.starts_with('/') && !path.starts_with("//") && !path.ends_with('/');
-}
-
 }  // namespace
 
 TxnResult DataTree::apply(const TxnHeader& header, const TxnBody& body, TreeEvents* events) {

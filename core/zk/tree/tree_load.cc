@@ -30,7 +30,7 @@ Status DataTree::load_node(std::string_view path, const Bytes* data, int64_t acl
     if (!root_) root_ = add_node(nullptr, "", data);
     node = root_;
   } else {
-    if (path[0] != '/' || path.back() == '/') return fail(Errc::kCorrupt, "snapshot: node path");
+    if (!names_child(path)) return fail(Errc::kCorrupt, "snapshot: node path");
     // Siblings are usually adjacent, so try the previous node's parent first.
     Node* parent = nullptr;
     const std::string_view parent_name = parent_path(path);
