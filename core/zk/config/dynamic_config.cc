@@ -57,25 +57,24 @@ std::string static_config_text(std::string_view text, const std::string& dynamic
   std::string out;
   while (!text.empty()) {
     size_t end = 0;
+    bool open = false;  // the last physical line asks for a continuation
     do {
-      end = text.find_first_of("\r\n", end);
-      end = end == std::string_view::npos ? text.size() : end + (text.substr(end, 2) == "\r\n" ? 2 : 1);
-      std::string_view line = text.substr(0, end);
-      while (line.ends_with('\n') || line.ends_with('\r')) line.remove_suffix(1);
-      const size_t first = line.find_first_not_of(" \t\f");
-      const bool comment = first != std::string_view::npos && (line[first] == '#' || line[first] == '!');
-      if (comment || !continued(line)) break;
-    } while (end < text.size());
+      const size_t stop = std::min(text.find_first_of("\r\n", end), text.size());
+      const std::string_view physical = text.substr(end, stop - end);
+      const size_t first = physical.find_first_not_of(" \t\f");
+      const bool comment = end == 0 && first != std::string_view::npos && (text[first] == '#' || text[first] == '!');
+      open = !comment && continued(physical);
+      end = std::min(stop + (text.substr(stop, 2) == "\r\n" ? 2 : 1), text.size());
+    } while (open && end < text.size());
     const std::string_view line = text.substr(0, end);
     text.remove_prefix(end);
     const auto properties = parse_properties(line);
     if (properties && !properties->empty() && is_dynamic_key(properties->front().key, erase_client_port)) continue;
     out += line;
     if (!out.ends_with('\n') && !out.ends_with('\r')) out += '\n';
+    // An empty line keeps the appended line from becoming the continuation. After '\r', a '\n' would not make one.
+    if (open) out += out.back();
   }
-  // A trailing backslash would join the appended line to the last one.
-  const size_t last = out.find_last_not_of("\r\n");
-  if (last != std::string::npos && continued(std::string_view(out).substr(0, last + 1))) out += '\n';
   // Escape backslashes for the properties format.
   std::string path;
   for (const char c : dynamic_file) path += c == '\\' ? std::string("\\\\") : std::string(1, c);

@@ -138,6 +138,8 @@ TEST_CASE("rewriting zoo.cfg removes the membership keys and keeps comments") {
         "# mine \\\ntickTime=2000\nclientPort=2181\nclientPortAddress=h\nclientPortListenBacklog=7\ndataDir=/d\n"
         "initLimit=5\ndynamicConfigFile=/z/zoo.cfg.dynamic.a\n");
   CHECK(static_config_text("a=b\\", "/d", false) == "a=b\\\n\ndynamicConfigFile=/d\n");
+  CHECK(static_config_text("a=b\\\r", "/d", false) == "a=b\\\r\rdynamicConfigFile=/d\n");
+  CHECK(static_config_text("a=b\\\n\nserver.1=a:1:2\n", "/d", false) == "a=b\\\n\ndynamicConfigFile=/d\n");
   CHECK(static_config_text(text, "/z/zoo.cfg.dynamic.a", true) ==
         "# mine \\\ntickTime=2000\nclientPortListenBacklog=7\ndataDir=/d\ninitLimit=5\n"
         "dynamicConfigFile=/z/zoo.cfg.dynamic.a\n");
