@@ -230,6 +230,16 @@ def values_for(keys, lines):
     return {k: v for k, v in lines.items() if k in keys}
 
 
+def dump_with_sessions(port, count):
+    """Apache's dump is not atomic. It omits a session that a learner's ping moves to a new expiry bucket meanwhile."""
+
+    def complete_dump():
+        text = kzlib.four_letter(port, "dump")
+        return len(re.findall(r"(?m)^\t0x[0-9a-f]+$", text)) == count and text
+
+    return kzlib.wait_for(f"a dump with {count} sessions", complete_dump)
+
+
 def test_in_an_ensemble(kz, tmp_path):
     """Compares the leader, a follower, an observer and a member without a leader with their Apache counterparts."""
     found = {}
@@ -268,6 +278,8 @@ def test_in_an_ensemble(kz, tmp_path):
             ids = {n: f"{c.client_id[0]:x}" for n, c in clients.items()}
             for role, n in (("leader", 2), ("follower", 1), ("observer", 4)):
                 found[kind, role] = {w: kzlib.four_letter(e[n].port, w) for w in WORDS if w not in ("srst", "crst")}
+                if (kind, role) == ("apache", "leader"):
+                    found[kind, role]["dump"] = dump_with_sessions(e[n].port, len(clients))
                 for i, (_, sid) in enumerate(sorted(ids.items())):
                     found[kind, role] = {w: t.replace("0x" + sid, f"SESSION{i}") for w, t in found[kind, role].items()}
                 found[kind, role]["idle"] = lines[role]
