@@ -160,8 +160,9 @@ case ${1:?which suite?} in
   arm64)
     [ "$(uname -m)" != aarch64 ] || { echo "Nothing to emulate: on this machine, all other suites test arm64."; exit; }
     step "The release for arm64"
-    # The simulator of whole servers is not in a release build.
-    build arm64 kz kz_null_broker kz_test_{base,tls,sasl,kafka,schema,log,zk,election,zab,storage,net,client,broker,server,cmd,deploy}
+    # `cluster` and `ensemble` need the simulator of whole servers, which is not in a release build.
+    mapfile -t units < <(find tests/unit -mindepth 1 -maxdepth 1 -type d ! -name cluster ! -name ensemble -printf 'kz_test_%f\n')
+    build arm64 kz kz_null_broker "${units[@]}"
     scripts/release.sh arm64
     step "Unit tests under qemu"
     ctest --test-dir build/arm64 --output-on-failure -j "$JOBS" --timeout 3600 -R '^unit_'
