@@ -24,6 +24,9 @@ endfunction()
 if(KZ_SANITIZE STREQUAL thread)  # these cases take minutes and have only one thread
   set(arguments_storage "--source-file-exclude=*failed_operations*,*power_loss*,*losses*,*zk_snapshot*")
 endif()
+if(CMAKE_CROSSCOMPILING_EMULATOR)  # qemu 7.2 leaks 280 KB for each thread, and these cases start so many that 23 GB are not enough
+  set(arguments_deploy "--test-case-exclude=*kill* at any *")
+endif()
 kz_unit(base kz_bytes)
 kz_unit(jmx kz_jmx)
 kz_unit(tls kz_tls)
