@@ -49,9 +49,12 @@ def produce(dev, topic, client_id, kilobytes):
         }
     )
     begun = time.monotonic()
-    for _ in range(kilobytes // 10):
-        producer.produce(topic, b"x" * 10 * KILOBYTE)
-    assert producer.flush(kzlib.LIMIT) == 0
+    # Requests that the broker has already started are not delayed. If all were in flight together, the producer could
+    # finish before it has waited.
+    for _ in range(kilobytes // 100):
+        for _ in range(10):
+            producer.produce(topic, b"x" * 10 * KILOBYTE)
+        assert producer.flush(kzlib.LIMIT) == 0
     return time.monotonic() - begun, max(waits)
 
 
