@@ -406,6 +406,16 @@ def test_replication_continues_during_attacks(kz, dev, broker, tmp_path):
 
 
 @needs_memory_limit
+def test_the_configurations_in_a_create_topics_response_are_bounded(broker):
+    policy_violation = 44
+    topics = [dict(Name=str(i), NumPartitions=1, ReplicationFactor=1) for i in range(15_000)]
+    results = broker.client.ask("CreateTopics", 5, validateOnly=True, Topics=topics)["Topics"]
+    assert [result["ErrorCode"] for result in results] == [0] * len(topics)
+    assert len(results[1000]["Configs"]) > 20
+    assert not results[-1]["Configs"] and results[-1]["TopicConfigErrorCode"] == policy_violation
+
+
+@needs_memory_limit
 def test_requests_wait_for_worker_memory(broker):
     """Together, the requests exceed the memory budget for requests in flight after their first batches are appended."""
     broker.create("recompressed", compression_type="lz4")

@@ -17,6 +17,7 @@ using kafka::ErrorCode;
 
 namespace {
 
+constexpr int16_t kFirstConfigsVersion = 5;      // the first version whose results list the configuration (KIP-525)
 constexpr int16_t kFirstStrictQuotaVersion = 6;  // the first version with THROTTLING_QUOTA_EXCEEDED (KIP-599)
 
 using TopicResult = CreateTopicsResponse::CreatableTopicResult;
@@ -39,9 +40,11 @@ NewTopic to_new_topic(CreateTopicsRequest::CreatableTopic&& topic) {
 
 // Returns the topic's effective configuration for the response. Overrides are taken from the request, so that this also
 // works with validate_only.
-std::vector<CreateTopicsResponse::CreatableTopicConfigs> configs_of(Broker& broker, const NewTopic& topic) {
+std::vector<CreateTopicsResponse::CreatableTopicConfigs> configs_of(const std::vector<config::ConfigEntry>& defaults,
+                                                                    const NewTopic& topic) {
   std::vector<CreateTopicsResponse::CreatableTopicConfigs> out;
-  for (config::ConfigEntry& entry : broker.configs().describe_topic({})) {
+  out.reserve(defaults.size());
+  for (const config::ConfigEntry& entry : defaults) {
     CreateTopicsResponse::CreatableTopicConfigs c;
     c.name = entry.name;
     c.value = entry.sensitive ? std::nullopt : entry.value;
@@ -55,6 +58,16 @@ std::vector<CreateTopicsResponse::CreatableTopicConfigs> configs_of(Broker& brok
     out.push_back(std::move(c));
   }
   return out;
+}
+
+// Returns for how many topics a response may list the configuration. Such a list is a thousand times as large as the
+// topic's entry in the request, even if nothing is created.
+size_t config_lists_max(const std::vector<config::ConfigEntry>& defaults, size_t bytes_max) {
+  size_t bytes = 1;
+  for (const config::ConfigEntry& entry : defaults) {
+    bytes += sizeof(CreateTopicsResponse::CreatableTopicConfigs) + entry.name.size() + entry.value.value_or("").size();
+  }
+  return bytes_max / bytes;
 }
 
 }  // namespace
@@ -99,6 +112,8 @@ void handle(const Services& services, RequestContext& context, CreateTopicsReque
       },
       [&broker, later, response = std::move(response), wanted,
        result_indexes](std::vector<CreatedTopic> created) mutable {
+        const std::vector<config::ConfigEntry> defaults = broker.configs().describe_topic({});
+        size_t lists_left = config_lists_max(defaults, broker.resources().limits().client_requests);
         for (size_t i = 0; i < created.size(); ++i) {
           const CreatedTopic& one = created[i];
           TopicResult& result = response.topics[result_indexes[i]];
@@ -108,7 +123,13 @@ void handle(const Services& services, RequestContext& context, CreateTopicsReque
           result.topic_id = one.id;
           result.num_partitions = one.partitions;
           result.replication_factor = one.replication_factor;
-          if (later->version() >= 5) result.configs = configs_of(broker, wanted[i]);
+          if (later->version() < kFirstConfigsVersion) continue;
+          if (lists_left == 0) {
+            result.topic_config_error_code = ErrorCode::kPolicyViolation;
+          } else {
+            --lists_left;
+            result.configs = configs_of(defaults, wanted[i]);
+          }
         }
         later->respond(response);
       });
