@@ -1,5 +1,5 @@
 """Clients request gigabytes from ZooKeeper and read the responses late or never. The server's peak memory must stay
-small."""
+small, and so must the work that one request causes."""
 
 import pathlib
 import re
@@ -8,7 +8,7 @@ import pytest
 
 from kzlib.zookeeper import zklib
 from kzlib.zookeeper.ensemble import Ensemble
-from kzlib.zookeeper.zkwire import OPEN, OPS, Closed, ZkConnection, buf, i32, multi
+from kzlib.zookeeper.zkwire import OPEN, OPS, Closed, ZkConnection, acls, buf, i32, multi
 
 LARGE = b"x" * 1_000_000
 GET = ("getData", buf("/n") + b"\0")
@@ -44,6 +44,16 @@ def set_data(path, data=b""):
 
 def send_together(c, requests):
     c.socket.sendall(b"".join(buf(i32(xid) + i32(OPS[op]) + body) for xid, (op, body) in enumerate(requests)))
+
+
+def test_a_long_acl_does_not_slow_down_every_operation(server):
+    """With a scan of the ACL for each operation, these requests take ten minutes or more."""
+    c = ZkConnection(server.port)
+    entries = [(31, "ip", f"10.{i // 250}.{i % 250}.0/24") for i in range(30_000)] + [(31, "ip", "127.0.0.1")]
+    assert c.call("create", buf("/n") + buf(b"value") + acls(*entries) + i32(0))[2] == 0
+    assert c.call("multiRead", multi(*[GET] * 30_000))[3].count(b"value") == 30_000
+    assert c.call("multi", multi(*[("check", buf("/n") + i32(0))] * 30_000, set_data("/n", b"new")))[2] == 0
+    assert c.call(*GET)[3].startswith(buf(b"new"))
 
 
 def test_unread_responses_use_bounded_memory(server):

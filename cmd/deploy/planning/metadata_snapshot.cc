@@ -154,7 +154,7 @@ void MetadataSnapshot::write(const std::string& path, std::string_view data) {
     const zk::TxnHeader header{.zxid = database_->last_zxid(), .type = static_cast<int32_t>(zk::OpCode::kCreate)};
     // With zookeeper.set.acl, every znode of a topic has the same ACL as the cluster id.
     const zk::Node* model = tree.find(chroot_ + zkpath::kClusterId);
-    tree.apply(header, zk::CreateTxn{.path = chroot_ + path, .data = {}, .acl = tree.acl_of(*model)});
+    tree.apply(header, zk::CreateTxn{.path = chroot_ + path, .data = {}, .acl = tree.acl_of(*model).entries()});
   }
   if (zk::Node* node = tree.find(chroot_ + path)) tree.set_data_unversioned(*node, data);
 }

@@ -8,87 +8,15 @@
 #include <set>
 
 #include "core/bytes/base64.h"
-#include "core/text/number.h"
 #include "core/text/text.h"
 #include "core/tls/x500_name.h"
 
 namespace kz::zk {
 namespace {
 
-// IPv4 as four octets, IPv6 as sixteen; empty when the text is neither.
-using Address = std::vector<uint8_t>;
-
-bool parse_part(std::string_view s, int base, int max, int& out) {
-  out = (base == 10 ? parse_java_integer<int32_t>(s) : parse_integer<int32_t>(s, base)).value_or(-1);
-  return out >= 0 && out <= max;
-}
-
-Address parse_v4(std::string_view s) {
-  Address out;
-  while (out.size() < 4) {
-    const size_t dot = s.find('.');
-    int octet = 0;
-    if (!parse_part(s.substr(0, dot), 10, 255, octet)) return {};
-    out.push_back(static_cast<uint8_t>(octet));
-    if (dot == std::string_view::npos) {
-      s = {};
-      break;
-    }
-    s.remove_prefix(dot + 1);
-    if (out.size() == 4) return {};
-  }
-  return out.size() == 4 ? out : Address{};
-}
-
-bool append_groups(std::string_view s, Address& out) {
-  while (!s.empty()) {
-    const size_t colon = s.find(':');
-    const std::string_view group = s.substr(0, colon);
-    int value = 0;
-    if (colon == std::string_view::npos && group.find('.') != std::string_view::npos) {
-      const Address tail = parse_v4(group);
-      out.insert(out.end(), tail.begin(), tail.end());
-      return !tail.empty();
-    }
-    if (group.size() > 4 || !parse_part(group, 16, 0xffff, value)) return false;
-    out.push_back(static_cast<uint8_t>(value >> 8));
-    out.push_back(static_cast<uint8_t>(value));
-    if (colon == std::string_view::npos) return true;
-    s.remove_prefix(colon + 1);
-    if (s.empty()) return false;  // a trailing colon
-  }
-  return true;
-}
-
-Address parse_v6(std::string_view s) {
-  const size_t gap = s.find("::");
-  Address head, tail;
-  if (gap == std::string_view::npos) {
-    return append_groups(s, head) && head.size() == 16 ? head : Address{};
-  }
-  if (!append_groups(s.substr(0, gap), head) || !append_groups(s.substr(gap + 2), tail)) return {};
-  if (head.size() + tail.size() > 14) return {};
-  head.resize(16 - tail.size(), 0);
-  head.insert(head.end(), tail.begin(), tail.end());
-  return head;
-}
-
-Address parse_address(std::string_view s) { return s.find(':') == std::string_view::npos ? parse_v4(s) : parse_v6(s); }
-
-// address[/bits]
-bool parse_expression(std::string_view s, Address& address, int& bits) {
-  const size_t slash = s.find('/');
-  address = parse_address(s.substr(0, slash));
-  if (address.empty()) return false;
-  bits = static_cast<int>(address.size()) * 8;
-  return slash == std::string_view::npos || parse_part(s.substr(slash + 1), 10, bits, bits);
-}
-
 void add_id(Ids& ids, Id id) {
   if (std::find(ids.begin(), ids.end(), id) == ids.end()) ids.push_back(std::move(id));
 }
-
-bool open_entry(const Id& id) { return id.scheme == "world" && id.id == "anyone"; }
 
 }  // namespace
 
@@ -113,26 +41,6 @@ std::string Authenticator::digest_id(std::string_view user_password, const std::
   if (EVP_Digest(user_password.data(), user_password.size(), hash.data(), &size, md.get(), nullptr) != 1) return {};
   std::string out(user_password.substr(0, user_password.find(':')));
   return out + ':' + to_base64({reinterpret_cast<const char*>(hash.data()), size});
-}
-
-bool Authenticator::ip_valid(std::string_view expression) {
-  Address address;
-  int bits = 0;
-  return parse_expression(expression, address, bits);
-}
-
-bool Authenticator::ip_matches(std::string_view address, std::string_view expression) {
-  Address entry;
-  int bits = 0;
-  if (!parse_expression(expression, entry, bits)) return false;
-  const Address caller = parse_address(address);
-  if (caller.size() != entry.size()) return false;
-  for (size_t i = 0; i < caller.size(); ++i) {
-    const int left = std::clamp(bits - static_cast<int>(i) * 8, 0, 8);
-    const auto mask = static_cast<uint8_t>(0xff00 >> left);
-    if ((caller[i] & mask) != (entry[i] & mask)) return false;
-  }
-  return true;
 }
 
 KeeperCode Authenticator::authenticate(std::string_view scheme, const NullableBytes& auth, Ids& ids) const {
@@ -164,27 +72,18 @@ void Authenticator::add_certificate(const std::string& subject, Ids& ids) const 
   add_id(ids, {"x509", subject});
 }
 
-bool Authenticator::matches(const Id& caller, const Id& entry) const {
-  if (caller.scheme != entry.scheme || !schemes_.contains(entry.scheme)) return false;
-  if (entry.scheme == "ip") return ip_matches(caller.id, entry.id);
-  if (entry.scheme == "ensemble") return false;
-  if (caller.id == entry.id) return true;
-  return entry.scheme == "sasl" && (caller.id == "super" || (!sasl_any_user_.empty() && entry.id == sasl_any_user_));
+int32_t Authenticator::granted(const IndexedAcl& acl, const Id& caller) const {
+  if (!schemes_.contains(caller.scheme) || caller.scheme == "ensemble") return 0;
+  if (caller.scheme == "ip") return acl.perms_of_address(caller.id);
+  if (caller.scheme != "sasl") return acl.perms_of(caller);
+  if (caller.id == "super") return acl.perms_of_all_sasl_users();
+  return acl.perms_of(caller) | (sasl_any_user_.empty() ? 0 : acl.perms_of({"sasl", sasl_any_user_}));
 }
 
-bool Authenticator::allowed(const AclList& acl, int32_t perms, const Ids& ids) const {
-  if (skip_acl_ || acl.empty()) return true;
-  for (const Acl& entry : acl) {
-    if ((entry.perms & perms) != 0 && open_entry(entry.id)) return true;
-  }
-  if (std::any_of(ids.begin(), ids.end(), [](const Id& id) { return id.scheme == "super"; })) return true;
-  for (const Acl& entry : acl) {
-    if ((entry.perms & perms) == 0) continue;
-    for (const Id& id : ids) {
-      if (matches(id, entry.id)) return true;
-    }
-  }
-  return false;
+bool Authenticator::allowed(const IndexedAcl& acl, int32_t perms, const Ids& ids) const {
+  if (skip_acl_ || acl.entries().empty() || (acl.perms_of_anyone() & perms) != 0) return true;
+  return std::ranges::any_of(ids,
+                             [&](const Id& id) { return id.scheme == "super" || (granted(acl, id) & perms) != 0; });
 }
 
 Ids Authenticator::ids_of(const HttpCredentials& client) const {
@@ -205,22 +104,20 @@ Ids Authenticator::ids_of(const HttpCredentials& client) const {
   return ids;
 }
 
-KeeperCode Authenticator::authorize_admin(const HttpCredentials& client, const AclList& acl) const {
+KeeperCode Authenticator::authorize_admin(const HttpCredentials& client, const IndexedAcl& acl) const {
   const Ids ids = ids_of(client);
   if (ids.empty()) return KeeperCode::kAuthFailed;
-  int32_t granted = 0;
+  int32_t perms = 0;
   for (const Id& id : ids) {
     if (id.scheme == "super") return KeeperCode::kOk;
-    for (const Acl& entry : acl) {
-      if (matches(id, entry.id)) granted |= entry.perms;
-    }
+    perms |= granted(acl, id);
   }
-  return (granted & kPermAll) == kPermAll ? KeeperCode::kOk : KeeperCode::kNoAuth;
+  return (perms & kPermAll) == kPermAll ? KeeperCode::kOk : KeeperCode::kNoAuth;
 }
 
 bool Authenticator::valid_id(const Id& id) const {
   if (!schemes_.contains(id.scheme)) return false;
-  if (id.scheme == "ip") return ip_valid(id.id);
+  if (id.scheme == "ip") return is_ip_expression(id.id);
   if (id.scheme == "digest") {
     // Java's split(":") drops trailing empty parts. Exactly two parts must remain.
     const std::string_view kept = std::string_view(id.id).substr(0, id.id.find_last_not_of(':') + 1);
@@ -242,7 +139,7 @@ std::optional<AclList> Authenticator::fix_up(const AclList& acl, const Ids& ids,
   std::set<Acl> seen;
   for (const Acl& entry : acl) {
     if (acl.size() > 1 && !seen.insert(entry).second) continue;
-    if (open_entry(entry.id)) {
+    if (is_anyone(entry.id)) {
       out.push_back(entry);
     } else if (entry.id.scheme == "auth") {
       bool any = false;

@@ -13,6 +13,7 @@
 #include "core/zk/config/config.h"
 #include "core/zk/protocol/error.h"
 #include "core/zk/protocol/proto.h"
+#include "core/zk/tree/indexed_acl.h"
 
 namespace kz::zk {
 
@@ -38,11 +39,11 @@ class Authenticator {
   // Adds the ids for the subject (a distinguished name) of a verified client certificate.
   void add_certificate(const std::string& subject, Ids& ids) const;
   // Returns true if `acl` grants `ids` at least one of the permissions in `perms`.
-  bool allowed(const AclList& acl, int32_t perms, const Ids& ids) const;
+  bool allowed(const IndexedAcl& acl, int32_t perms, const Ids& ids) const;
   // Checks that an HTTP client is a superuser or has every permission in `acl`. Errors: kAuthFailed, kNoAuth. The
   // caller gets access to all nodes, so unlike in Apache, neither world:anyone nor skipACL grants it.
   // Source: Commands.handleAuthentication, handleAuthorization @ 3.9.5.
-  KeeperCode authorize_admin(const HttpCredentials& client, const AclList& acl) const;
+  KeeperCode authorize_admin(const HttpCredentials& client, const IndexedAcl& acl) const;
   // Returns the ACL to store, with duplicates removed and auth: entries expanded. The size of the expansion is
   // subtracted from `room_bytes`. Returns nullopt (InvalidACL) if the ACL is invalid or does not fit.
   std::optional<AclList> fix_up(const AclList& acl, const Ids& ids, int64_t& room_bytes) const;
@@ -54,14 +55,11 @@ class Authenticator {
 
   // Returns the digest id, user:base64(hash(user:password)). `algorithm` is digestAlg: "SHA1", "SHA-256", ...
   static std::string digest_id(std::string_view user_password, const std::string& algorithm = "SHA1");
-  // `expression` is an IPv4 or IPv6 address with an optional /bits suffix.
-  static bool ip_valid(std::string_view expression);
-  static bool ip_matches(std::string_view address, std::string_view expression);
 
  private:
   Ids ids_of(const HttpCredentials& client) const;  // empty if authentication fails
   bool valid_id(const Id& id) const;
-  bool matches(const Id& caller, const Id& entry) const;
+  int32_t granted(const IndexedAcl& acl, const Id& caller) const;  // apart from world:anyone
 
   bool skip_acl_;
   bool use_forwarded_for_;

@@ -190,7 +190,7 @@ Prep::PrepResult Prep::create(Context& c, OpCode type, CreateTtlRequest q) {
   record.stat.czxid = record.stat.mzxid = record.stat.pzxid = c.zxid;
   record.stat.ctime = record.stat.mtime = c.wall_ms;
   record.stat.ephemeral_owner = owner;
-  record.acl = std::make_shared<const AclList>(*acl);
+  record.acl = std::make_shared<const IndexedAcl>(*acl);
   record.data = q.data;
   delta_.put(q.path, std::move(record));
 
@@ -269,7 +269,7 @@ Prep::PrepResult Prep::set_acl(Context& c, SetAclRequest q) {
   KZ_PREP_TRY(const int32_t version, next_version(node->stat.aversion, q.version));
   node->zxid = c.zxid;
   node->stat.aversion = version;
-  node->acl = std::make_shared<const AclList>(*acl);
+  node->acl = std::make_shared<const IndexedAcl>(*acl);
   delta_.put(q.path, std::move(*node));
   return TxnBody(SetAclTxn{std::move(q.path), std::move(*acl), version});
 }
@@ -290,11 +290,12 @@ Prep::PrepResult Prep::reconfig(Context& c, Reader& r) {
   KZ_REJECT_IF_ERROR(sessions_.check(c.request.session, c.request.owner));
   const Membership* membership = broadcast_ ? broadcast_->membership() : nullptr;
   if (!membership) return reject(KeeperCode::kUnimplemented);  // as on Apache's standalone server
-  KZ_PREP_TRY(const QuorumConfig next,
-              reconfigured(q, c.zxid, *membership, {config_.standalone_enabled, config_.multi_address_enabled}));
   std::optional<ChangeRecord> node = delta_.get(kConfigNode);
   if (!node) return reject(KeeperCode::kNoNode);
   if (!auth_.allowed(delta_.acl_of(*node), kPermWrite, *c.request.auth)) return reject(KeeperCode::kNoAuth);
+  // Unlike in Apache, this follows the ACL check, because it is expensive.
+  KZ_PREP_TRY(const QuorumConfig next,
+              reconfigured(q, c.zxid, *membership, {config_.standalone_enabled, config_.multi_address_enabled}));
   // The znode version is always -1; the configuration text has its own version.
   const Slice text = Slice::copy_of(next.text());
   node->zxid = c.zxid;

@@ -322,9 +322,10 @@ KeeperCode Pipeline::read_acl(const Connection& c, const std::string& path) {
   DataTree& tree = database_->tree;
   const Node* node = tree.find(path);
   if (!node) return KeeperCode::kNoNode;
-  AclList acl = tree.acl_of(*node);
-  if (!auth_.allowed(acl, kPermRead | kPermAdmin, c.auth)) return KeeperCode::kNoAuth;
-  if (!auth_.allowed(acl, kPermAdmin, c.auth)) {
+  const IndexedAcl& stored = tree.acl_of(*node);
+  if (!auth_.allowed(stored, kPermRead | kPermAdmin, c.auth)) return KeeperCode::kNoAuth;
+  AclList acl = stored.entries();
+  if (!auth_.allowed(stored, kPermAdmin, c.auth)) {
     for (Acl& entry : acl) {
       const size_t colon = entry.id.scheme == "digest" ? entry.id.id.find(':') : std::string::npos;
       if (colon != std::string::npos) entry.id.id = entry.id.id.substr(0, colon) + ":x";

@@ -15,7 +15,7 @@ int32_t AclCache::add(const AclList& acl) {
     last_index_ = last_index_ == INT32_MAX ? 1 : last_index_ + 1;
     while (by_index_.contains(last_index_)) last_index_ = last_index_ == INT32_MAX ? 1 : last_index_ + 1;
     it->second = last_index_;
-    by_index_[it->second].acl = acl;
+    by_index_[it->second].acl = IndexedAcl(acl);
   }
   ++by_index_[it->second].uses;
   return it->second;
@@ -36,13 +36,13 @@ void AclCache::remove_use(int32_t index) {
 
 void AclCache::forget(std::map<int32_t, Entry>::iterator it) {
   // A fuzzy snapshot may contain the same ACL under two indexes. New nodes use the later one.
-  const auto named = by_acl_.find(it->second.acl);
+  const auto named = by_acl_.find(it->second.acl.entries());
   if (named != by_acl_.end() && named->second == it->first) by_acl_.erase(named);
   by_index_.erase(it);
 }
 
-const AclList& AclCache::get(int32_t index) const {
-  static const AclList kOpenList = open_acl();
+const IndexedAcl& AclCache::get(int32_t index) const {
+  static const IndexedAcl kOpenList(open_acl());
   if (index == kOpen) return kOpenList;
   const auto it = by_index_.find(index);
   KZ_ASSERT_MSG(it != by_index_.end(), "a node refers to an unknown ACL");
@@ -60,7 +60,7 @@ Status AclCache::load(int64_t index, AclList acl) {
   const auto at = static_cast<int32_t>(index);
   last_index_ = std::max(last_index_, at);
   by_acl_[acl] = at;
-  by_index_[at] = Entry{std::move(acl), 0};
+  by_index_[at] = Entry{IndexedAcl(std::move(acl)), 0};
   return {};
 }
 

@@ -5,7 +5,7 @@
 #include <map>
 
 #include "core/base/result.h"
-#include "core/zk/protocol/proto.h"
+#include "core/zk/tree/indexed_acl.h"
 
 namespace kz::zk {
 
@@ -16,7 +16,7 @@ class AclCache {
   void add_use(int32_t index);
   void remove_use(int32_t index);
   // Returns the ACL of a known index, or open_acl() for -1.
-  const AclList& get(int32_t index) const;
+  const IndexedAcl& get(int32_t index) const;
   bool knows(int32_t index) const { return index == kOpen || by_index_.contains(index); }
   size_t size() const { return by_index_.size(); }
   void clear();
@@ -25,12 +25,12 @@ class AclCache {
   void purge_unused();
   template <class F>
   void for_each(F&& fn) const {  // calls fn(index, acl) in index order
-    for (const auto& [index, entry] : by_index_) fn(index, entry.acl);
+    for (const auto& [index, entry] : by_index_) fn(index, entry.acl.entries());
   }
 
  private:
   struct Entry {
-    AclList acl;
+    IndexedAcl acl;
     int64_t uses = 0;
   };
   void forget(std::map<int32_t, Entry>::iterator it);

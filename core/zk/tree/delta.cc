@@ -24,7 +24,7 @@ std::optional<ChangeRecord> Delta::get(std::string_view path) const {
   return record;
 }
 
-const AclList& Delta::acl_of(const ChangeRecord& record) const {
+const IndexedAcl& Delta::acl_of(const ChangeRecord& record) const {
   return record.acl ? *record.acl : tree_.acl_of(*record.node);
 }
 

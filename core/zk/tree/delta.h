@@ -24,8 +24,8 @@ struct ChangeRecord {
   // The node in the tree, which supplies the ACL and data unless an outstanding change replaced them. The pointer stays
   // valid as long as this record, because transactions are applied in order.
   const Node* node = nullptr;
-  std::shared_ptr<const AclList> acl;  // null: use the node's ACL
-  std::optional<NullableBytes> data;   // nullopt: use the node's data
+  std::shared_ptr<const IndexedAcl> acl;  // null: use the node's ACL
+  std::optional<NullableBytes> data;      // nullopt: use the node's data
 };
 
 class Delta {
@@ -34,7 +34,7 @@ class Delta {
 
   // Returns the node's state after all outstanding changes, or nullopt if it will not exist.
   std::optional<ChangeRecord> get(std::string_view path) const;
-  const AclList& acl_of(const ChangeRecord& record) const;
+  const IndexedAcl& acl_of(const ChangeRecord& record) const;
   int64_t data_size_of(const ChangeRecord& record) const;  // 0 for null
   // Stores a record and updates the digest. The caller sets the record's zxid.
   void put(std::string_view path, ChangeRecord record);

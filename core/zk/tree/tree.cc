@@ -280,7 +280,7 @@ bool DataTree::equals(const DataTree& other, std::string* difference) const {
     const StatPersisted mine = persisted_of(*n), others = other.persisted_of(*o);
     if (mine != others) return differs(path + ": " + jute::print(mine) + " and " + jute::print(others));
     if (n->has_data() != o->has_data() || as_text(n->data()) != as_text(o->data())) return differs(path + ": data");
-    if (acl_of(*n) != other.acl_of(*o)) return differs(path + ": ACL");
+    if (acl_of(*n).entries() != other.acl_of(*o).entries()) return differs(path + ": ACL");
   }
   if (digest_ != other.digest_) return differs("digests");
   return true;

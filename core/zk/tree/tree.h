@@ -79,7 +79,7 @@ class DataTree {
   Children children_of(const Node& node) const { return {pool_, node}; }
   Stat stat_of(const Node& node) const;                // as clients see it
   StatPersisted persisted_of(const Node& node) const;  // as stored in snapshots
-  const AclList& acl_of(const Node& node) const { return acls_.get(node.acl); }
+  const IndexedAcl& acl_of(const Node& node) const { return acls_.get(node.acl); }
   size_t node_count() const { return count_; }
   int64_t data_bytes() const { return data_bytes_; }  // paths and data, as approximate_data_size
   size_t ephemeral_count() const;

@@ -14,7 +14,7 @@ TEST_CASE("new ACLs get free ids after a snapshot used the maximum id") {
   const int32_t next = cache.add(list("new"));
   CHECK(next == 2);
   CHECK(cache.add(list("newer")) == 3);
-  CHECK(cache.get(next) == list("new"));
-  CHECK(cache.get(INT32_MAX) == list("last"));
-  CHECK(cache.get(1) == list("first"));
+  CHECK(cache.get(next).entries() == list("new"));
+  CHECK(cache.get(INT32_MAX).entries() == list("last"));
+  CHECK(cache.get(1).entries() == list("first"));
 }

@@ -21,20 +21,40 @@ TEST_CASE("ip ACLs match IPv4 and IPv6 addresses and masks") {
   for (const char* good :
        {"1.2.3.4", "10.0.0.0/8", "0.0.0.0/0", "::1", "fe80::/10", "1:2:3:4:5:6:7:8", "::ffff:1.2.3.4"}) {
     CAPTURE(good);
-    CHECK(Authenticator::ip_valid(good));
+    CHECK(is_ip_expression(good));
   }
   for (const char* bad : {"", "1.2.3", "1.2.3.4.5", "1.2.3.256", "1.2.3.x", "1.2.3.4/33", "1.2.3.4/", "1.2.3.4/-1",
                           "1:2:3", ":::", "1::2::3", "::1/129", "12345::", "1:2:3:4:5:6:7:8:9", "::1:"}) {
     CAPTURE(bad);
-    CHECK_FALSE(Authenticator::ip_valid(bad));
+    CHECK_FALSE(is_ip_expression(bad));
   }
-  CHECK(Authenticator::ip_matches("10.1.2.3", "10.0.0.0/8"));
-  CHECK_FALSE(Authenticator::ip_matches("11.1.2.3", "10.0.0.0/8"));
-  CHECK(Authenticator::ip_matches("10.1.2.131", "10.1.2.128/25"));
-  CHECK_FALSE(Authenticator::ip_matches("10.1.2.127", "10.1.2.128/25"));
-  CHECK(Authenticator::ip_matches("9.9.9.9", "0.0.0.0/0"));
-  CHECK(Authenticator::ip_matches("fe80::1", "fe80:0::0/10"));
-  CHECK_FALSE(Authenticator::ip_matches("1.2.3.4", "::1"));
+  const auto matches = [](const char* address, const char* expression) {
+    return IndexedAcl({{kPermRead, {"ip", expression}}}).perms_of_address(address) == kPermRead;
+  };
+  CHECK(matches("10.1.2.3", "10.0.0.0/8"));
+  CHECK_FALSE(matches("11.1.2.3", "10.0.0.0/8"));
+  CHECK(matches("10.1.2.131", "10.1.2.128/25"));
+  CHECK_FALSE(matches("10.1.2.127", "10.1.2.128/25"));
+  CHECK(matches("9.9.9.9", "0.0.0.0/0"));
+  CHECK(matches("fe80::1", "fe80:0::0/10"));
+  CHECK_FALSE(matches("1.2.3.4", "::1"));
+  CHECK_FALSE(matches("1.2.3.4", "::/0"));
+  CHECK_FALSE(matches("no address", "0.0.0.0/0"));
+  CHECK(matches("10.1.2.3", "10.9.9.9/8"));
+}
+
+TEST_CASE("the permissions of all matching entries add up") {
+  const IndexedAcl acl({{kPermRead, {"ip", "10.0.0.0/8"}},
+                        {kPermWrite, {"ip", "10.7.0.0/8"}},
+                        {kPermCreate, {"ip", "10.1.2.3"}},
+                        {kPermAdmin, {"ip", "10.1.2.4"}},
+                        {kPermRead, {"digest", "a:b"}},
+                        {kPermDelete, {"digest", "a:b"}},
+                        {kPermAdmin, {"sasl", "a:b"}}});
+  CHECK(acl.perms_of_address("10.1.2.3") == (kPermRead | kPermWrite | kPermCreate));
+  CHECK(acl.perms_of({"digest", "a:b"}) == (kPermRead | kPermDelete));
+  CHECK(acl.perms_of_all_sasl_users() == kPermAdmin);
+  CHECK(acl.perms_of_anyone() == 0);
 }
 
 TEST_CASE("a certificate subject becomes an x509 id and may be the super user") {
@@ -43,13 +63,13 @@ TEST_CASE("a certificate subject becomes an x509 id and may be the super user") 
   auth.add_certificate("CN=alice,O=x", alice);
   auth.add_certificate("CN=boss", boss);
   CHECK(alice == Ids{{"x509", "CN=alice,O=x"}});
-  const AclList hers{{kPermRead, {"x509", "CN=alice,O=x"}}};
+  const IndexedAcl hers({{kPermRead, {"x509", "CN=alice,O=x"}}});
   CHECK(auth.allowed(hers, kPermRead, alice));
   CHECK_FALSE(auth.allowed(hers, kPermWrite, alice));
   CHECK(auth.allowed(hers, kPermWrite, boss));
   CHECK_FALSE(auth.allowed(hers, kPermRead, {{"x509", "CN=alice"}}));
   int64_t room = 1000;
-  CHECK(auth.fix_up({{kPermRead, {"auth", ""}}}, alice, room) == hers);
+  CHECK(auth.fix_up({{kPermRead, {"auth", ""}}}, alice, room) == hers.entries());
   CHECK_FALSE(auth.fix_up({{kPermRead, {"x509", "no name"}}}, alice, room));
 }
 
@@ -62,7 +82,8 @@ TEST_CASE("ACL checks honor permissions, ids, super users and skipACL") {
   REQUIRE(auth.authenticate("digest", bytes("bob:pw"), bob) == KeeperCode::kOk);
   Ids root = nobody;
   REQUIRE(auth.authenticate("digest", bytes("super:x"), root) == KeeperCode::kOk);
-  const AclList acl{{kPermRead, {"digest", Authenticator::digest_id("bob:pw")}}, {kPermWrite, {"ip", "1.2.3.0/24"}}};
+  const IndexedAcl acl(
+      {{kPermRead, {"digest", Authenticator::digest_id("bob:pw")}}, {kPermWrite, {"ip", "1.2.3.0/24"}}});
   CHECK_FALSE(auth.allowed(acl, kPermRead, nobody));
   CHECK(auth.allowed(acl, kPermRead, bob));
   CHECK(auth.allowed(acl, kPermWrite, nobody));
@@ -73,15 +94,16 @@ TEST_CASE("ACL checks honor permissions, ids, super users and skipACL") {
   const Authenticator sasl(
       config_of("authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider\n"
                 "superUser.1=boss\nletAnySaslUserDoX=anybody\n"));
-  CHECK(sasl.allowed({{kPermRead, {"sasl", "x"}}}, kPermRead, {{"sasl", "x"}}));
-  CHECK_FALSE(sasl.allowed({{kPermRead, {"sasl", "x"}}}, kPermRead, {{"sasl", "y"}}));
-  CHECK(sasl.allowed({{kPermRead, {"sasl", "x"}}}, kPermRead, {{"sasl", "super"}}));
-  CHECK(sasl.allowed({{kPermRead, {"sasl", "anybody"}}}, kPermRead, {{"sasl", "y"}}));
-  CHECK_FALSE(auth.allowed({{kPermRead, {"sasl", "x"}}}, kPermRead, {{"sasl", "x"}}));  // without its provider
+  CHECK(sasl.allowed(IndexedAcl({{kPermRead, {"sasl", "x"}}}), kPermRead, {{"sasl", "x"}}));
+  CHECK_FALSE(sasl.allowed(IndexedAcl({{kPermRead, {"sasl", "x"}}}), kPermRead, {{"sasl", "y"}}));
+  CHECK(sasl.allowed(IndexedAcl({{kPermRead, {"sasl", "x"}}}), kPermRead, {{"sasl", "super"}}));
+  CHECK(sasl.allowed(IndexedAcl({{kPermRead, {"sasl", "anybody"}}}), kPermRead, {{"sasl", "y"}}));
+  CHECK_FALSE(
+      auth.allowed(IndexedAcl({{kPermRead, {"sasl", "x"}}}), kPermRead, {{"sasl", "x"}}));  // without its provider
   Ids boss;
   sasl.add_sasl_user("boss", boss);
   CHECK(boss == Ids{{"sasl", "boss"}, {"super", ""}});
-  CHECK(auth.allowed(open_acl(), kPermAdmin, nobody));
+  CHECK(auth.allowed(IndexedAcl(open_acl()), kPermAdmin, nobody));
   CHECK(Authenticator(config_of("skipACL=yes\n")).allowed(acl, kPermAdmin, nobody));
   CHECK(auth.authenticate("nope", bytes("x"), bob) == KeeperCode::kAuthFailed);
   CHECK(auth.authenticate("digest", {}, bob) == KeeperCode::kAuthFailed);
@@ -128,7 +150,7 @@ TEST_CASE("an admin server client needs every permission under its own identity"
   const Id root{"digest", Authenticator::digest_id("root:secret")};
   const AclList acl{{kPermAll, root}, {kPermAll, {"ip", "10.0.0.0/8"}}, {kPermAll, {"x509", "CN=backup"}}};
   const auto check = [&](const std::string& settings, const HttpCredentials& client, const AclList& of_root) {
-    return Authenticator(config_of(settings)).authorize_admin(client, of_root);
+    return Authenticator(config_of(settings)).authorize_admin(client, IndexedAcl(of_root));
   };
   const auto header = [](std::string_view text) {
     return HttpCredentials{text, "192.0.2.1", "10.1.1.1, 192.0.2.9", ""};

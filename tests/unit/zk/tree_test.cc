@@ -38,7 +38,7 @@ TEST_CASE("a fresh tree has the digest that Apache 3.8 computes for it") {
   CHECK(tree.stat_of(*tree.find("/")).cversion == -1);
   CHECK(tree.stat_of(*tree.find("/")).num_children == 1);
   CHECK(tree.stat_of(*tree.find("/zookeeper/config")).aversion == -1);
-  CHECK(tree.acl_of(*tree.find("/zookeeper/config")) == AclList{{kPermRead, {"world", "anyone"}}});
+  CHECK(tree.acl_of(*tree.find("/zookeeper/config")).entries() == AclList{{kPermRead, {"world", "anyone"}}});
 }
 
 TEST_CASE("malformed or nonexistent paths are not found") {
@@ -171,7 +171,7 @@ TEST_CASE("ACL lists are shared, counted and dropped") {
   tree.apply(header(3, OpCode::kSetAcl), SetAclTxn{"/a", open_acl(), 1});
   tree.apply(header(4, OpCode::kDelete), DeleteTxn{"/b"});
   CHECK(tree.acls().size() == before);
-  CHECK(tree.acl_of(*tree.find("/a")) == open_acl());
+  CHECK(tree.acl_of(*tree.find("/a")).entries() == open_acl());
 }
 
 TEST_CASE("quotas: statistics follow the subtree") {
