@@ -13,6 +13,10 @@
 namespace kz::zk {
 namespace {
 
+// Of a request's lists, and of the resulting configuration. The checks compare all pairs of addresses, so a much longer
+// text would stall the leader. It holds about 300 servers with long names.
+constexpr size_t kTextBytesMax = 32 * 1024;
+
 const log::Logger& logger() {
   static const log::Logger l("PrepRequestProcessor");
   return l;
@@ -127,7 +131,6 @@ std::expected<QuorumConfig, KeeperCode> incremental_reconfig(const ReconfigReque
 // Every server writes the new configuration to a file, so one that cannot be loaded would stop the whole ensemble at
 // its next restart. Loads it as a starting server does. Returns an error message, or an empty string.
 std::string restart_problem(const QuorumConfig& config) {
-  constexpr size_t kTextBytesMax = 256 * 1024;  // half of an election notification, which contains the text
   const std::string text = config.text();
   if (text.size() > kTextBytesMax) return fmt::format("it has {} bytes; the limit is {}", text.size(), kTextBytesMax);
   ConfigSource source;
@@ -153,6 +156,12 @@ std::expected<QuorumConfig, KeeperCode> reconfigured(const ReconfigRequest& requ
     logger().warn("Reconfiguration from version {:x} failed -- last seen version is {:x}",
                   static_cast<uint64_t>(request.cur_config_id), static_cast<uint64_t>(last.version));
     return std::unexpected(KeeperCode::kBadVersion);
+  }
+  const auto& members = request.new_members ? request.new_members : request.joining;
+  if (members && members->size() > kTextBytesMax) {
+    logger().warn("Reconfiguration failed: the list of servers has {} bytes; the limit is {}", members->size(),
+                  kTextBytesMax);
+    return std::unexpected(KeeperCode::kBadArguments);
   }
   auto next =
       request.new_members ? bulk_reconfig(*request.new_members, rules) : incremental_reconfig(request, last, rules);

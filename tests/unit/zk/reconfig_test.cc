@@ -72,6 +72,18 @@ TEST_CASE("invalid reconfig requests are rejected with ZooKeeper's error codes")
   CHECK(reconfig_outcome(members, removing("2")) == "ReconfigInProgress");
 }
 
+TEST_CASE("the request and the resulting configuration are limited to 32 KiB") {
+  const auto observers = [](int count, int step) {
+    std::string list;
+    for (int i = 0; i < count; ++i) list += fmt::format("server.{0}=h{0}:1:2:observer;3,", 10 + i * step);
+    return adding(list);
+  };
+  const Members members(kThree);
+  CHECK(reconfig_outcome(members, observers(500, 1)).contains("server.509="));
+  CHECK(reconfig_outcome(members, observers(1000, 1)) == "BadArguments");  // only the result is too long
+  CHECK(reconfig_outcome(members, observers(2000, 0)) == "BadArguments");  // only the request is
+}
+
 TEST_CASE("a configuration with which the servers could not restart is rejected") {
   const Members members(kThree);
   const std::string lines[] = {"server.4=d#e:1:2;3", "server.4=d\\e:1:2;3", "server.4=d:1:2;[:\n:1]:3",
