@@ -66,6 +66,18 @@ def test_config_node_of_a_fresh_ensemble(three):
         assert not pathlib.Path(f"{m.config}.dynamic.next").exists()
 
 
+def test_a_private_config_file_stays_private(kz, tmp_path):
+    with Dynamic(kz, tmp_path, {1: "kz", 2: "kz"}) as e:
+        e[1].config.chmod(0o600)
+        e[2].config.chmod(0o644)
+        e.start().wait_serving()
+        for sid, public in ((1, False), (2, True)):
+            config = e[sid].config
+            kzlib.wait_for("the rewritten file", lambda: "dynamicConfigFile" in config.read_text())
+            for file in (config, pathlib.Path(f"{config}.bak")):
+                assert bool(file.stat().st_mode & 0o044) == public, file
+
+
 def test_add_and_remove_a_server_under_load(three):
     load = ZkLoad(three.addresses, writers=1, pause=0)
     admin = administrator(three.addresses)
@@ -210,6 +222,8 @@ def test_invalid_reconfig_requests_are_rejected(three):
 
     with pytest.raises(NoAuthError):
         ask(anonymous, leaving=str(other))
+    with pytest.raises(NoAuthError):  # the expensive validation does not run for such a client
+        ask(anonymous, joining="some thing")
     version = members_of(admin.get("/zookeeper/config")[0])["version"]
     with pytest.raises(BadVersionError):
         ask(leaving=str(other), from_config=version + 1)

@@ -5,11 +5,24 @@
 #include "core/zk/config/dynamic_config.h"
 
 namespace kz::server {
+namespace {
+
+// zoo.cfg can contain passwords, so its new version and its backup are public only if it is.
+Status write_like(storage::FileSystem& fs, const std::string& original, const std::string& path,
+                  std::string_view text) {
+  using std::filesystem::perms;
+  std::error_code error;
+  const perms mode = std::filesystem::status(original, error).permissions();
+  const bool is_public = !error && (mode & perms::others_read) != perms::none;
+  return is_public ? fs.write_atomically(path, text) : fs.write_private(path, text);
+}
+
+}  // namespace
 
 Status DynamicConfigFiles::back_up() {
   if (file_.empty()) return {};
   KZ_TRY(const std::string text, fs_.read_file(file_));
-  return fs_.write_atomically(file_ + ".bak", text);
+  return write_like(fs_, file_, file_ + ".bak", text);
 }
 
 Result<std::optional<zk::QuorumConfig>> DynamicConfigFiles::read_next() {
@@ -41,8 +54,8 @@ Status DynamicConfigFiles::write(const zk::QuorumConfig& config, bool erase_clie
   KZ_TRY(const std::string text, fs_.read_file(file_));
   std::error_code error;
   const auto canonical = std::filesystem::weakly_canonical(name, error);
-  return fs_.write_atomically(file_,
-                              zk::static_config_text(text, error ? name : canonical.string(), erase_client_port));
+  return write_like(fs_, file_, file_,
+                    zk::static_config_text(text, error ? name : canonical.string(), erase_client_port));
 }
 
 }  // namespace kz::server
