@@ -3,6 +3,7 @@
 
 #include <filesystem>
 
+#include "storage/kafka/clean_shutdown.h"
 #include "storage/kafka/meta_properties.h"
 #include "storage/kafka/names.h"
 #include "storage/kafka/partition_metadata.h"
@@ -54,12 +55,15 @@ TEST_CASE("the clean shutdown markers name a run only if all logs are as that ru
     m->set_run_id(42);
     m->shutdown();
   }
-  CHECK(f.disk.contents("/a/.kafka_cleanshutdown") == R"({"version":0,"brokerEpoch":-1,"kzRunId":42})");
+  CHECK(f.disk.read_file("/a/.kafka_cleanshutdown")->starts_with(R"({"version":0,"brokerEpoch":-1,"kzRunId":42,)"));
   f.started()->shutdown();  // a startup that fails
   std::optional<int64_t> expected;
   SUBCASE("unchanged") { expected = 42; }
-  SUBCASE("one directory is from another run") {
-    REQUIRE(f.disk.replace_file("/b/.kafka_cleanshutdown", R"({"kzRunId":41})"));
+  SUBCASE("one directory is from another run") { REQUIRE(write_clean_shutdown(f.disk, "/b", 41)); }
+  SUBCASE("a backup has replaced everything but the marker") {
+    REQUIRE(f.disk.replace_file("/b/t-1/00000000000000000000.log", ""));
+    REQUIRE(f.disk.replace_file("/b/recovery-point-offset-checkpoint", "0\n1\nt 1 0\n"));
+    REQUIRE(f.disk.replace_file("/b/replication-offset-checkpoint", "0\n1\nt 1 0\n"));
   }
   SUBCASE("Apache's marker") { REQUIRE(f.disk.replace_file("/b/.kafka_cleanshutdown", "")); }
   SUBCASE("a log is shorter") { REQUIRE(f.disk.replace_file("/b/t-1/00000000000000000000.log", "")); }
