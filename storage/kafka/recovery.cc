@@ -321,6 +321,12 @@ class LogLoader {
       if (truncated_bytes > 0)
         loader_log().warn("Corruption found in segment {} of {}, truncated to offset {}", it->first,
                           partition_directory(out_.tp), out_.producers.end_offset());
+      if (truncated_bytes > 0 && !unflushed && !last && out_.producers.end_offset() < next_base) {
+        loader_log().error(
+            "The log in {} now has a gap from offset {} to {}, which replication does not fill and consumers skip. If "
+            "another replica is in sync, stop this broker, move that directory away and start the broker again",
+            dir_, out_.producers.end_offset(), next_base - 1);
+      }
     }
     return {};
   }
