@@ -166,6 +166,29 @@ def test_the_last_isr_member_does_not_lead_with_an_empty_disk(cluster, remedy):
     assert wait_equal_logs(cluster) == full_log
 
 
+def test_a_failed_start_does_not_hide_that_a_log_is_shorter_than_its_checkpoint(cluster):
+    full_log = stop_leader_last(cluster)
+    last = cluster.brokers[0]
+    last.start().kill()  # its session file now says that this run lost nothing
+    os.truncate(last.data / "t-0" / f"{0:020}.log", len(full_log) // 2)
+    fail_to_start(cluster, last)
+    for b in cluster.brokers:
+        b.start()
+    assert wait_equal_logs(cluster) == full_log
+
+
+def test_a_gap_that_recovery_leaves_in_a_log_is_reported(single):
+    (broker,) = single.brokers
+    single.tool("topics", "--create", "--topic", "t", "--config", "segment.bytes=1000", check=0)
+    produce(single, 40)
+    broker.stop()
+    _, damaged, following, *_ = sorted((broker.data / "t-0").glob("*.log"))
+    damaged.write_bytes(damaged.read_bytes()[:-1])
+    damaged.with_suffix(".index").unlink()
+    lost = int(following.stem) - 1
+    assert f"now has a gap from offset {lost} to {lost}," in broker.start().process.output()
+
+
 @pytest.mark.parametrize("loss", ["second disk", "hot backup", "directory, then a failed start"])
 def test_lost_log_is_not_mistaken_for_one_that_was_never_created(kz, tmp_path, loss):
     cluster = Cluster(

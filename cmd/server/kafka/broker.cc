@@ -312,6 +312,8 @@ Task<Started> BrokerServer::Impl::load() {
   report_waiting("the logs to be loaded");
   Started read = storage_->load(*configs_, cores(), memory_.frames);
   logs_loaded_ = read.has_value();
+  // If this startup fails, it rewrites the checkpoints, which are the only evidence that these logs lost records.
+  if (!storage_->incomplete_logs().empty()) zookeeper_->revoke_predecessor_run();
   co_return read;
 }
 

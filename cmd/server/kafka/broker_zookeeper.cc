@@ -62,6 +62,14 @@ Task<std::expected<void, std::string>> BrokerZooKeeper::take_over() {
   co_return closed;
 }
 
+void BrokerZooKeeper::revoke_predecessor_run() {
+  if (!predecessor_) return;
+  SessionRecord revoked = *predecessor_;
+  revoked.run_id = 0;
+  // Removing the file also works on a full disk. It only makes the next process wait for the session to expire.
+  if (!write_session(fs_, session_file_, revoked)) remove_session(fs_, session_file_);
+}
+
 void BrokerZooKeeper::claim_session_file(int64_t run_id) {
   control_.run_sync([this, run_id] {
     current_.run_id = run_id;

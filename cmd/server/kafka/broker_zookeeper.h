@@ -42,6 +42,8 @@ class BrokerZooKeeper {
   // Closes the predecessor's session if its process is proven dead. Call it after all other startup checks, so that a
   // broker that fails them has no effect on the cluster.
   Task<std::expected<void, std::string>> take_over();
+  // Removes the run id from the predecessor's session file, so that no later process takes its logs for complete.
+  void revoke_predecessor_run();
   // Saves this process's session from now on. Call it after the broker has registered. Until the restart is recorded in
   // ZooKeeper, the old file is the evidence of how the previous process ended.
   void claim_session_file(int64_t run_id);
