@@ -22,7 +22,8 @@ std::string id_taken_message(const zkdata::BrokerNode& own, const zkdata::Broker
   if (existing && existing->endpoints == own.endpoints) {
     return fmt::format(
         "Broker id {} is still held by ZooKeeper session 0x{:x} of another process at this broker's own address {}: "
-        "stop that process, or give this one another broker.id and port",
+        "stop that process, or give this one another broker.id and port. If it has ended and ZooKeeper was just "
+        "restarted, start this broker again",
         own.id, static_cast<uint64_t>(owner), addresses);
   }
   return fmt::format(
