@@ -223,8 +223,6 @@ def test_invalid_reconfig_requests_are_rejected(three):
     with pytest.raises(NoAuthError):
         ask(anonymous, leaving=str(other))
     with pytest.raises(NoAuthError):  # the expensive validation does not run for such a client
-        ask(anonymous, joining="some thing" * 200)
-    with pytest.raises(BadArgumentsError):
         ask(anonymous, joining="some thing")
     version = members_of(admin.get("/zookeeper/config")[0])["version"]
     with pytest.raises(BadVersionError):

@@ -292,13 +292,10 @@ Prep::PrepResult Prep::reconfig(Context& c, Reader& r) {
   if (!membership) return reject(KeeperCode::kUnimplemented);  // as on Apache's standalone server
   std::optional<ChangeRecord> node = delta_.get(kConfigNode);
   if (!node) return reject(KeeperCode::kNoNode);
-  // Apache validates before it checks the ACL, and kazoo's tests rely on that. Validating a long request is expensive.
-  constexpr size_t kCheapBytesMax = 1024;
-  const bool allowed = auth_.allowed(delta_.acl_of(*node), kPermWrite, *c.request.auth);
-  if (!allowed && c.request.body.size() > kCheapBytesMax) return reject(KeeperCode::kNoAuth);
+  if (!auth_.allowed(delta_.acl_of(*node), kPermWrite, *c.request.auth)) return reject(KeeperCode::kNoAuth);
+  // Unlike in Apache, this follows the ACL check, because it is expensive.
   KZ_PREP_TRY(const QuorumConfig next,
               reconfigured(q, c.zxid, *membership, {config_.standalone_enabled, config_.multi_address_enabled}));
-  if (!allowed) return reject(KeeperCode::kNoAuth);
   // The znode version is always -1; the configuration text has its own version.
   const Slice text = Slice::copy_of(next.text());
   node->zxid = c.zxid;
