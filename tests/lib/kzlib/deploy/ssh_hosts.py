@@ -15,6 +15,7 @@ import json
 import pathlib
 import re
 import shlex
+import subprocess
 import sys
 import tempfile
 
@@ -88,7 +89,8 @@ class SshHost(systemd_hosts.SystemdHost):
 
     @contextlib.contextmanager
     def full_disk(self, mount_point):
-        """Fills "/opt", or "/" (which includes /etc and /var)."""
+        """Fills "/opt", or "/" (which includes /etc and /var), and keeps it full. The host's programs free space when
+        they truncate or replace files, and a restarted broker can catch up in that space."""
         mount = self.dir if mount_point == "/" else f"{self.dir}/root{mount_point}"
         self.lab.run(
             "sh",
@@ -99,7 +101,10 @@ class SshHost(systemd_hosts.SystemdHost):
             check=0,
         )
         try:
-            yield
+            # The loop ends when its input is closed; `read` returns more than 128 after a timeout.
+            refill = 'while read -t 0.01; (($? > 128)); do cat /dev/zero >> "$0/filler" 2> /dev/null; done'
+            with subprocess.Popen(self.lab.argv("bash", "-c", refill, mount), stdin=subprocess.PIPE):
+                yield
         finally:
             self.lab.run("sh", "-ec", 'mount -o remount,size=50% "$0"; rm "$0/filler"', mount, check=0)
 
