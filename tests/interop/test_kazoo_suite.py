@@ -22,6 +22,9 @@ STANDALONE_FAILURES = {
     "test_client.TestReconfig": "a standalone server returns Unimplemented, as Apache's does",
     "test_connection.TestReadOnlyMode": "stops two servers of three",
 }
+# These tests send an invalid reconfig request without permission, and expect the error of its validation. kz checks the
+# permission first (docs/reference/differences.md). tests/e2e/test_reconfig.py checks those errors with permission.
+PERMISSION_FIRST = ("test_client.TestReconfig.test_add_remove_observer", "test_client.TestReconfig.test_bad_input")
 # Tests that may fail with this specific error because of a race in kazoo. start() waits for the session, which is
 # established before SASL, and then checks that it is still connected. If the server rejects the password before that
 # thread wakes up, start() raises a timeout instead of AuthFailedError.
@@ -118,6 +121,7 @@ def test_kazoos_own_suite(suites, servers):
             for name, (_, why) in results.items()
             if why is not False
             and not any(name.startswith(known) for known in expected)
+            and not (name in PERMISSION_FIRST and why.endswith("NoAuthError"))
             and not why.endswith(RACES.get(name, "\n"))
         }
 
