@@ -83,6 +83,7 @@ Pipeline::Connection* Pipeline::find(ConnId conn) const {
 void Pipeline::start(Now now, Effects&) {
   for (const auto& [session, timeout_ms] : database_->sessions) sessions_.track(session, timeout_ms, now);
   database_->delete_orphaned_ephemerals();
+  database_->warn_of_missing_acls();
 }
 
 void Pipeline::on_open(ConnId conn, std::string ip, uint16_t port, Now now, Effects& out) {

@@ -49,6 +49,11 @@ const IndexedAcl& AclCache::get(int32_t index) const {
   return it->second.acl;
 }
 
+std::optional<int32_t> AclCache::find(const AclList& acl) const {
+  const auto it = by_acl_.find(acl);
+  return it == by_acl_.end() ? std::nullopt : std::optional(it->second);
+}
+
 void AclCache::clear() {
   by_index_.clear();
   by_acl_.clear();

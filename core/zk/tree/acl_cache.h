@@ -3,6 +3,7 @@
 // Source: ReferenceCountedACLCache @ 3.8.0. Not thread-safe.
 #pragma once
 #include <map>
+#include <optional>
 
 #include "core/base/result.h"
 #include "core/zk/tree/indexed_acl.h"
@@ -18,6 +19,8 @@ class AclCache {
   // Returns the ACL of a known index, or open_acl() for -1.
   const IndexedAcl& get(int32_t index) const;
   bool knows(int32_t index) const { return index == kOpen || by_index_.contains(index); }
+  // Returns the index that add() would return, if the ACL is stored.
+  std::optional<int32_t> find(const AclList& acl) const;
   size_t size() const { return by_index_.size(); }
   void clear();
   // Adds an unreferenced entry from a snapshot. purge_unused() removes it if no node refers to it.

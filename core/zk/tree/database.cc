@@ -1,5 +1,7 @@
 #include "core/zk/tree/database.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 
 #include "core/base/log.h"
@@ -14,6 +16,7 @@ TxnResult Database::apply(const Txn& txn, TreeEvents* events) {
   }
   TxnResult result = tree.apply(txn.header, txn.body, events);
   check_digest(txn.digest);
+  if (acl_check_pending_) warn_of_missing_acls();
   return result;
 }
 
@@ -41,6 +44,22 @@ void Database::delete_orphaned_ephemerals() {
     if (sessions.contains(session)) continue;
     tree.apply({session, 0, last_zxid(), 0, static_cast<int32_t>(OpCode::kCloseSession)}, std::monostate{});
   }
+}
+
+void Database::warn_of_missing_acls() {
+  constexpr size_t kPathsShown = 10;
+  acl_check_pending_ = exact_from_ != INT64_MAX && last_zxid() < exact_from_;
+  if (acl_check_pending_) return;
+  std::vector<std::string> paths = tree.paths_without_acl();
+  const size_t count = paths.size();
+  if (count == 0) return;
+  paths.resize(std::min(count, kPathsShown));
+  log::Logger("org.apache.zookeeper.server.DataTree")
+      .warn(
+          "Neither the snapshot nor the transaction log has the ACL of {} znodes, so clients get NoAuth for them: "
+          "{}{}. "
+          "Set their ACLs with setAcl, as a superuser or while the servers run with skipACL=yes",
+          count, fmt::join(paths, ", "), count > kPathsShown ? ", ..." : "");
 }
 
 void Database::check_digest(const std::optional<TxnDigest>& digest) {

@@ -27,6 +27,9 @@ struct Database {
   void exact_from(Zxid zxid);
   // Deletes the ephemeral nodes that have no session. A snapshot taken during a closeSession can contain them.
   void delete_orphaned_ephemerals();
+  // Logs a warning if znodes have no ACL (see DataTree::load_node). After exact_from(), it does so at that zxid,
+  // because the transactions up to there may restore them.
+  void warn_of_missing_acls();
 
   uint64_t digest_mismatches = 0;
 
@@ -34,6 +37,7 @@ struct Database {
   void check_digest(const std::optional<TxnDigest>& digest);
   std::optional<SnapshotDigest> tail_;
   Zxid exact_from_ = INT64_MAX;
+  bool acl_check_pending_ = false;
 };
 
 }  // namespace kz::zk

@@ -116,10 +116,13 @@ class DataTree {
   // ---- snapshots ----
   void clear();  // removes all nodes including the root, before a snapshot is loaded
   Status load_acl(int64_t index, AclList acl) { return acls_.load(index, std::move(acl)); }
-  // Adds a node from a snapshot. Fails with kCorrupt if its parent has not been loaded. In a fuzzy snapshot, an unknown
-  // ACL index comes from a setACL that replay will apply. Until then only a superuser can access the node.
+  // Adds a node from a snapshot. Fails with kCorrupt if its parent has not been loaded. The ACL table precedes the
+  // nodes, so it lacks the ACLs that first appeared while they were written. Replaying the create or setACL restores
+  // such an ACL. Until then the node has world:nobody without permissions, and only a superuser can access it.
   Status load_node(std::string_view path, const Bytes* data, int64_t acl, const StatPersisted& stat);
   Status finish_load();  // kCorrupt without a root; adds the special nodes that old snapshots lack
+  // Returns the nodes whose ACL was not in a snapshot and has not been set since, parents first.
+  std::vector<std::string> paths_without_acl() const;
 
   // Iterates over the nodes that exist at construction, parents first. The tree may change between calls.
   class Cursor {
@@ -153,6 +156,7 @@ class DataTree {
   void kill_session(const TxnHeader& header, const TxnBody& body, TreeEvents* events);
   Node* add_node(Node* parent, std::string_view name, const Bytes* data);
   void unlink_and_free(Node* node);
+  void set_acl(Node& node, const AclList& acl);
   void track_owner(Node* node, bool add);
   void quota_changed(std::string_view path, int64_t bytes_diff, int64_t count_diff);
   void recount_quota(std::string_view root);

@@ -1,6 +1,7 @@
 // DataTree: applying transactions. The log may be replayed over a fuzzy snapshot, so this code must tolerate creating a
 // node that exists and deleting one that does not.
 #include <algorithm>
+#include <utility>
 
 #include "core/zk/protocol/path.h"
 #include "core/zk/tree/tree.h"
@@ -79,9 +80,7 @@ TxnResult DataTree::apply_one(const TxnHeader& header, int32_t type, const TxnBo
       result.err = KeeperCode::kNoNode;
       return result;
     }
-    const int32_t old = node->acl;
-    node->acl = acls_.add(a->acl);
-    acls_.remove_use(old);
+    set_acl(*node, a->acl);
     pool_.more(*node).aversion = a->version;
     redigest(node, a->path);
     result.stat = stat_of(*node);
@@ -135,10 +134,10 @@ KeeperCode DataTree::create(const TxnHeader& header, std::string_view path, cons
   const std::string_view name = base_name(path);
   Node* parent = find(parent_name);
   if (!parent) return KeeperCode::kNoNode;
-  const bool exists = children_of(*parent).find(name) != nullptr;
+  Node* const existing = children_of(*parent).find(name);
   // During replay the parent's cversion and pzxid may already include this create, so they only move forward. If the
   // node exists, Apache updates them only for a plain create.
-  if (!exists || result.type == OpCode::kCreate) {
+  if (!existing || result.type == OpCode::kCreate) {
     NodeExtra& parent_extra = pool_.more(*parent);
     if (parent_cversion == -1) parent_cversion = parent_extra.cversion + 1;
     if (parent_cversion > parent_extra.cversion) {
@@ -147,7 +146,12 @@ KeeperCode DataTree::create(const TxnHeader& header, std::string_view path, cons
       redigest(parent, parent_name);
     }
   }
-  if (exists) return KeeperCode::kNodeExists;
+  if (existing) {
+    // The snapshot may have the node without its ACL (ZOOKEEPER-4846). Apache 3.9.4 sets the ACL of any node with this
+    // path, but one that another transaction created may belong to another user.
+    if (existing->czxid == header.zxid) set_acl(*existing, acl);
+    return KeeperCode::kNodeExists;
+  }
 
   const Bytes bytes = data ? data->bytes() : Bytes{};
   Node* node = add_node(parent, name, data ? &bytes : nullptr);
@@ -203,6 +207,8 @@ KeeperCode DataTree::remove(std::string_view path, Zxid zxid, TreeEvents* events
   quota_changed(path, -size, -1);
   return KeeperCode::kOk;
 }
+
+void DataTree::set_acl(Node& node, const AclList& acl) { acls_.remove_use(std::exchange(node.acl, acls_.add(acl))); }
 
 void DataTree::kill_session(const TxnHeader& header, const TxnBody& body, TreeEvents* events) {
   if (const auto* close = std::get_if<CloseSessionTxn>(&body)) {

@@ -3,6 +3,12 @@
 #include "core/zk/tree/tree.h"
 
 namespace kz::zk {
+namespace {
+
+// No client can set this ACL. Later snapshots store it like any other, so the nodes stay recognizable.
+AclList missing_acl() { return {{0, {"world", "nobody"}}}; }
+
+}  // namespace
 
 void DataTree::clear() {
   for (Node* n = head_; n;) {
@@ -63,7 +69,7 @@ Status DataTree::load_node(std::string_view path, const Bytes* data, int64_t acl
     node->acl = static_cast<int32_t>(acl);
     acls_.add_use(node->acl);
   } else {
-    node->acl = acls_.add({{0, {"world", "anyone"}}});
+    node->acl = acls_.add(missing_acl());
   }
   track_owner(node, true);
   data_bytes_ += static_cast<int64_t>(path.size()) + node->data_length();
@@ -102,6 +108,16 @@ Status DataTree::finish_load() {
   }
   quotas_.for_each([&](const std::string& root) { recount_quota(root); });
   return {};
+}
+
+std::vector<std::string> DataTree::paths_without_acl() const {
+  std::vector<std::string> paths;
+  const auto missing = acls_.find(missing_acl());
+  if (!missing) return paths;
+  for (const Node* n = head_; n; n = after(*n)) {
+    if (n->acl == *missing) paths.push_back(n == root_ ? "/" : path_of(*n));
+  }
+  return paths;
 }
 
 }  // namespace kz::zk

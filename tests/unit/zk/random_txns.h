@@ -22,6 +22,41 @@ class RandomTxns {
       return txn;
     }
   }
+  // Like next(), but also returns the other forms that Apache logs: create2, deleteContainer, createSession, errors,
+  // and a multi, which may have failed. Its operations depend on each other, so `scratch` is changed on the way.
+  Txn apply_next_of_any_kind(DataTree& scratch) {
+    Txn txn = next(scratch);
+    const auto type = [&](OpCode op) { txn.header.type = static_cast<int32_t>(op); };
+    const uint64_t kind = rng_.below(20);
+    if (kind == 0) {
+      type(OpCode::kCreateSession);
+      txn.body = CreateSessionTxn{4000};
+    } else if (kind == 1) {
+      type(OpCode::kError);
+      txn.body = ErrorTxn{-110};
+    } else if (kind < 6) {
+      const bool fails = kind == 2;
+      MultiTxn multi{{{static_cast<int32_t>(OpCode::kCheck), encode_txn_body(CheckVersionTxn{"/", -1})}}};
+      for (int i = 0; i < 6; ++i) {
+        Txn op{txn.header, {}, {}};
+        if (!fill(scratch, op) || holds_alternative<SetAclTxn>(op.body) || holds_alternative<CloseSessionTxn>(op.body))
+          continue;
+        if (!fails) scratch.apply(op.header, op.body);
+        multi.txns.push_back({op.header.type, encode_txn_body(op.body)});
+      }
+      if (fails) multi.txns.push_back({static_cast<int32_t>(OpCode::kError), encode_txn_body(ErrorTxn{-101})});
+      type(OpCode::kMulti);
+      txn.body = std::move(multi);
+      scratch.set_last_zxid(txn.header.zxid);
+      return txn;
+    } else if (kind < 12 && holds_alternative<CreateTxn>(txn.body)) {
+      type(OpCode::kCreate2);
+    } else if (kind < 12 && holds_alternative<DeleteTxn>(txn.body)) {
+      type(OpCode::kDeleteContainer);
+    }
+    scratch.apply(txn.header, txn.body);
+    return txn;
+  }
   Txn apply_next(DataTree& tree) {
     Txn txn = next(tree);
     tree.apply(txn.header, txn.body);
