@@ -21,8 +21,8 @@
 #include <fstream>
 #include <utility>
 
+#include "core/base/assert_may_block.h"
 #include "core/base/backoff.h"
-#include "core/base/blocking.h"
 #include "core/base/check.h"
 #include "core/base/log.h"
 #include "core/base/untrusted_files.h"
@@ -66,12 +66,6 @@ Errc code_of(int error) {
 [[nodiscard]] std::unexpected<Error> fail_errno(const char* what) {
   const int error = errno;
   return fail(code_of(error), what, error);
-}
-
-void assert_may_block(const std::string& path) {
-  if (!must_not_block) return;
-  static const bool enabled = std::getenv("KZ_ASSERT_NONBLOCKING") != nullptr;
-  KZ_ASSERT_MSG(!enabled, ("a reactor or control thread accesses " + path).c_str());
 }
 
 // Owns a file descriptor (-1 for none) and closes it on destruction.
@@ -243,6 +237,7 @@ class PosixFs final : public FileSystem {
   }
 
   Status remove_tree(const std::string& path) override {
+    assert_may_block(path);
     struct stat st{};
     if (::lstat(path.c_str(), &st) != 0) return fail_errno("lstat");
     if (S_ISDIR(st.st_mode)) {
@@ -253,7 +248,6 @@ class PosixFs final : public FileSystem {
   }
 
   Status create_directories(const std::string& path) override {
-    assert_may_block(path);
     for (size_t slash = path.find('/', 1); slash != std::string::npos; slash = path.find('/', slash + 1)) {
       KZ_RETURN_IF_ERROR(make_directory(path.substr(0, slash)));
     }
@@ -375,6 +369,7 @@ class PosixFs final : public FileSystem {
   }
 
   static Status make_directory(const std::string& path) {
+    assert_may_block(path);
     if (::mkdir(path.c_str(), 0777) == 0 || errno == EEXIST) {
       struct stat st{};
       if (::stat(path.c_str(), &st) == 0 && !S_ISDIR(st.st_mode)) return fail(Errc::kExists, "mkdir", ENOTDIR);

@@ -3,7 +3,6 @@
 #include "cmd/environment/allowed_urls.h"
 #include "cmd/environment/issuer_keys.h"
 #include "cmd/process/wall_clock.h"
-#include "core/base/blocking.h"
 #include "core/base/error_text.h"
 #include "core/broker/admin/client_configs.h"
 #include "core/bytes/base64.h"
@@ -20,7 +19,6 @@ namespace {
 constexpr const char* kTokenUrlKey = "sasl.oauthbearer.token.endpoint.url";
 
 std::expected<std::string, std::string> token_in_file(const std::string& path) {
-  const BlockingScope key_file(Blocking::kAllowed);  // like the key stores; see docs/reference/limits.md
   auto text = storage::posix_fs().read_file(path);
   if (!text) return std::unexpected(path + ": " + error_text(text.error()));
   return std::string(trim(*text));

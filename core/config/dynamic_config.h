@@ -70,7 +70,9 @@ class BrokerConfigs {
   explicit BrokerConfigs(ConfigMap static_values);
 
   std::shared_ptr<const KafkaConfig> current() const;
-  // Returns a copy with the per-broker dynamic configuration replaced. Topic overrides are not copied.
+  // Returns a copy without the topic overrides.
+  std::unique_ptr<BrokerConfigs> copy_of_layers() const;
+  // The same, with the per-broker dynamic configuration replaced.
   std::unique_ptr<BrokerConfigs> with(const ConfigMap& per_broker) const;
 
   // Applies the properties stored in /config/brokers/<id> (per_broker) or /config/brokers/<default>. Another broker or
@@ -117,7 +119,6 @@ class BrokerConfigs {
     std::map<std::string, ConfigMap, std::less<>> topics;
     std::shared_ptr<const KafkaConfig> current;
   };
-  std::unique_ptr<BrokerConfigs> copy_of_layers() const;  // without topics
   static ConfigMap merged(const State& state);
   static void recompute(State& state);
   static std::string find_offending_key(const State& state, const ConfigProblem& problem);

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/assert_may_block.h"
 #include "core/base/error_text.h"
 #include "core/base/result.h"
 #include "net/kerberos/krb5_session.h"
@@ -115,6 +116,7 @@ std::expected<T, std::string> with_message(KerberosResult<T> result) {
 // What both sides have in common.
 class MitContext : public sasl::GssContext {
  public:
+  ~MitContext() override { assert_may_block("krb5.conf"); }
   Token establish(std::string_view token) final { return with_message(advance(token)); }
   bool established() const final { return !client_.principal.empty(); }
   sasl::KerberosPeer client() const final { return client_; }

@@ -3,18 +3,17 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <cstdio>
-#include <cstdlib>
 #include <tuple>
 #include <utility>
 
+#include "core/base/assert_may_block.h"
 #include "core/base/check.h"
 #include "core/base/error_text.h"
 #include "core/base/guarded.h"
 #include "core/base/log.h"
 #include "core/base/result.h"
+#include "net/job_queue.h"
 #include "net/kerberos/gss_context.h"
-#include "net/kerberos/job_queue.h"
 #include "net/kerberos/krb5_session.h"
 
 namespace kz::net {
@@ -27,25 +26,19 @@ constexpr size_t kQueuedStepsMax = 4096;
 constexpr size_t kTicketCachesMax = 1024;
 constexpr Duration kReportSlowStepAfter = ms(2000);
 
-// These are never destroyed, because their threads may outlive main().
-JobQueue* new_job_queue(size_t threads_max) {
-  auto* const jobs = new JobQueue(threads_max, kQueuedStepsMax);
-  // The library's destructors would abort the process if a worker is still inside it.
-  const auto skip_destructors = [](int status, void* queue) {
-    if (static_cast<JobQueue*>(queue)->idle()) return;
-    std::fflush(nullptr);
-    ::_exit(status);
-  };
-  ::on_exit(skip_destructors, jobs);
+JobQueue& kdc_jobs() {
+  static JobQueue& jobs = new_job_queue(kKdcThreadsMax, kQueuedStepsMax);
   return jobs;
 }
-JobQueue& kdc_jobs() {
-  static auto* const jobs = new_job_queue(kKdcThreadsMax);
-  return *jobs;
-}
 JobQueue& local_jobs() {
-  static auto* const jobs = new_job_queue(kLocalThreadsMax);
-  return *jobs;
+  static JobQueue& jobs = new_job_queue(kLocalThreadsMax, kQueuedStepsMax);
+  return jobs;
+}
+
+// The library reads krb5.conf even to release a name or a ticket cache.
+template <class T>
+void release_off_reactor(std::unique_ptr<T> object) {
+  if (must_not_block) local_jobs().submit(nullptr, [owned = std::move(object)] {});
 }
 
 InitiatorFactory& kerberos_delegate() {
@@ -58,12 +51,13 @@ std::shared_ptr<ServiceTickets> tickets_for(const sasl::KerberosLogin& login, co
                                             const std::string& host) {
   using Key = std::tuple<sasl::KerberosLogin, sasl::KerberosService, std::string>;
   static auto* const caches = new Guarded<std::map<Key, std::shared_ptr<ServiceTickets>>>;
-  std::shared_ptr<ServiceTickets> evicted;  // destroyed without the lock
+  const auto destroy = [](ServiceTickets* tickets) { release_off_reactor(std::unique_ptr<ServiceTickets>(tickets)); };
+  std::shared_ptr<ServiceTickets> evicted;  // released without the lock
   return caches->with([&](auto& all) {
     Key key{login, service, host};
     if (const auto known = all.find(key); known != all.end()) return known->second;
     if (all.size() >= kTicketCachesMax) evicted = std::move(all.extract(all.begin()).mapped());
-    return all[std::move(key)] = std::make_shared<ServiceTickets>(login, service, host);
+    return all[std::move(key)] = std::shared_ptr<ServiceTickets>(new ServiceTickets(login, service, host), destroy);
   });
 }
 
@@ -112,7 +106,8 @@ class WorkerExchange final : public sasl::GssapiExchange {
   struct Shared {
     Shared(std::unique_ptr<sasl::GssapiMechanism> m, WorkerExchange* exchange)
         : mechanism(std::move(m)), owner(exchange) {}
-    const std::unique_ptr<sasl::GssapiMechanism> mechanism;
+    ~Shared() { release_off_reactor(std::move(mechanism)); }
+    std::unique_ptr<sasl::GssapiMechanism> mechanism;
     Guarded<WorkerExchange*> owner;  // null after its destruction
   };
 
@@ -148,6 +143,7 @@ class WorkerExchange final : public sasl::GssapiExchange {
 
 void configure_kerberos(const std::map<std::string, std::string>& system_properties) {
   if (kerberos_delegate()) return;
+  assert_may_block("krb5.conf");
   const auto named = system_properties.find("java.security.krb5.conf");
   const std::string path = named == system_properties.end() ? "" : named->second;
   std::string error;

@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <ctime>
 
+#include "core/base/assert_may_block.h"
 #include "core/base/guarded.h"
 #include "core/base/result.h"
 #include "core/text/escape.h"
@@ -100,6 +101,7 @@ void set_krb5_config(const std::string& path, std::string error) {
 }
 
 KerberosResult<Krb5Session> Krb5Session::open() {
+  assert_may_block("krb5.conf");  // keytabs and ticket caches are read through a session too
   if (std::string error = config_error().with([](const std::string& e) { return e; }); !error.empty())
     return std::unexpected(KerberosError{0, std::move(error)});
   krb5_context context = nullptr;

@@ -11,6 +11,7 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "core/base/assert_may_block.h"
 #include "core/base/guarded.h"
 #include "core/base/log.h"
 #include "core/base/untrusted_files.h"
@@ -36,6 +37,7 @@ constexpr const char* kDefaultCiphers =
 constexpr const char* kDefaultSuites = "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
 
 std::expected<std::string, std::string> read_file(const std::string& path) {
+  assert_may_block(path);
   const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | (UntrustedFiles::in_effect() ? O_NONBLOCK | O_NOCTTY : 0));
   if (fd < 0) return std::unexpected(std::strerror(errno));
   std::string out;
@@ -355,6 +357,7 @@ std::expected<void, std::string> TlsContext::set_trust() {
   const tls::StoreSettings store =
       own ? settings_.trust_store : jvm_defaults().with([](const tls::JvmDefaults& jvm) { return jvm.trust_store; });
   if (!store.given()) {
+    assert_may_block("the system's CAs");
     SSL_CTX_set_default_verify_paths(context_);  // the system's CAs, in place of Java's cacerts
   } else {
     KZ_TRY(const auto certificates, load(name, store, tls::read_trust_store));

@@ -15,6 +15,7 @@
 #include "core/base/log.h"
 #include "core/base/mutex.h"
 #include "core/tls/certificate_rules.h"
+#include "net/file_job.h"
 #include "net/tls/tls_reload.h"
 #include "net/watch.h"
 
@@ -22,6 +23,8 @@ namespace kz::net {
 namespace {
 
 constexpr Duration kTlsHandshakeTimeout = ms(10000);  // the same as Netty
+// How long a handshake waits for the check of its store files. Then it uses the stores that were loaded last.
+constexpr Duration kStoreCheckTimeout = ms(1000);
 constexpr std::byte kHandshakeRecord{0x16};
 // A fatal protocol_version alert. It lets a plaintext client detect that the port requires TLS.
 constexpr std::string_view kProtocolVersionAlert("\x15\x03\x03\x00\x02\x02\x46", 7);
@@ -53,6 +56,7 @@ struct TlsHandshakes::Attempt : std::enable_shared_from_this<Attempt> {
   TlsPeer peer;
   Done done;
   std::optional<Watch> watch;
+  std::optional<FileJob> store_check;
   std::unique_ptr<TlsTransport> tls;  // null on a server until the first byte has identified the peer as a TLS client
   TimerId timer = 0;
   Mutex mutex;
@@ -64,6 +68,7 @@ TlsHandshakes::~TlsHandshakes() {
     MutexLock lock(attempt->mutex);
     attempt->finished = true;
     reactor_.cancel(attempt->timer);
+    attempt->store_check.reset();
     attempt->watch.reset();
   }
 }
@@ -74,26 +79,42 @@ void TlsHandshakes::start(int fd, const TlsConfig& config, TlsPeer peer, Done do
   const auto attempt = std::make_shared<Attempt>();
   attempts_[id] = attempt;
   attempt->id = id;
-  attempt->config = {latest_context(config.context), config.allow_plaintext};
+  attempt->config = config;
   attempt->peer = std::move(peer);
   attempt->done = std::move(done);
   attempt->watch.emplace(reactor_, fd, [this, id] { step(id); }, [] {});
+  if (!is_reloading(*config.context)) return begin(*attempt, config.context);
+  attempt->store_check.emplace(reactor_, config.context.get());
+  attempt->store_check->start([context = config.context] { return reload_context(context); },
+                              [this, id](auto context) { begin(*attempts_.at(id), std::move(context)); });
+  attempt->timer = reactor_.after(kStoreCheckTimeout, [this, id] {
+    Attempt& waiting = *attempts_.at(id);
+    waiting.timer = 0;
+    begin(waiting, latest_context(waiting.config.context));
+  });
+}
+
+void TlsHandshakes::begin(Attempt& attempt, std::shared_ptr<const TlsContext> context) {
+  reactor_.cancel(attempt.timer);
+  attempt.store_check.reset();
+  TlsConfig& config = attempt.config;
+  config.context = std::move(context);
   const bool client = config.context->side() == TlsSide::kClient;
   if (client) {
-    attempt->tls = std::make_unique<TlsTransport>(*attempt->config.context, fd);
+    attempt.tls = std::make_unique<TlsTransport>(*config.context, attempt.watch->fd());
     // Like Java, send SNI only for host names that contain a dot, and not for IP addresses.
-    const std::string& host = attempt->peer.host;
-    if (host.find('.') != std::string::npos && parse_numeric(host, 0).empty()) attempt->tls->set_server_name(host);
+    const std::string& host = attempt.peer.host;
+    if (host.find('.') != std::string::npos && parse_numeric(host, 0).empty()) attempt.tls->set_server_name(host);
   }
   const bool detecting = !client && config.allow_plaintext;
-  attempt->timer = reactor_.after(detecting ? config.context->settings().detection_timeout : kTlsHandshakeTimeout,
-                                  [this, id, detecting] {
-                                    attempts_.at(id)->timer = 0;
-                                    // A peer that sends nothing is treated as plaintext, as in
-                                    // UnifiedServerSocket.detectMode.
-                                    end(id, detecting ? Status() : fail(Errc::kTimeout, "TLS handshake"));
-                                  });
-  attempt->watch->arm_read(client ? Watch::When::kNow : Watch::When::kReadable);
+  attempt.timer = reactor_.after(detecting ? config.context->settings().detection_timeout : kTlsHandshakeTimeout,
+                                 [this, id = attempt.id, detecting] {
+                                   attempts_.at(id)->timer = 0;
+                                   // A peer that sends nothing is treated as plaintext, as in
+                                   // UnifiedServerSocket.detectMode.
+                                   end(id, detecting ? Status() : fail(Errc::kTimeout, "TLS handshake"));
+                                 });
+  attempt.watch->arm_read(client ? Watch::When::kNow : Watch::When::kReadable);
 }
 
 void TlsHandshakes::evict() {
@@ -196,6 +217,7 @@ void TlsHandshakes::end(uint64_t id, Status outcome) {
     attempt->finished = true;
   }
   reactor_.cancel(attempt->timer);
+  attempt->store_check.reset();
   if (outcome) {
     const int fd = attempt->watch->release();
     attempt->watch.reset();

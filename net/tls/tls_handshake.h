@@ -51,6 +51,7 @@ class TlsHandshakes {
 
  private:
   struct Attempt;
+  void begin(Attempt& attempt, std::shared_ptr<const TlsContext> context);
   void step(uint64_t id);
   void detect(Attempt& attempt);
   void verify_hostname(Attempt& attempt);

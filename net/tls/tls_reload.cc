@@ -5,8 +5,9 @@
 
 #include <utility>
 
+#include "core/base/assert_may_block.h"
+#include "core/base/guarded.h"
 #include "core/base/log.h"
-#include "core/base/mutex.h"
 
 namespace kz::net {
 namespace {
@@ -15,10 +16,9 @@ struct ReloadState {
   explicit ReloadState(const tls::Settings& from) : settings(from), loaded_fingerprint(store_fingerprint(from)) {}
 
   const tls::Settings settings;  // with the passwords
-  Mutex mutex;
-  std::string loaded_fingerprint KZ_GUARDED_BY(mutex);
-  std::string failed_fingerprint KZ_GUARDED_BY(mutex);              // so that each error is logged once
-  std::shared_ptr<const TlsContext> reloaded KZ_GUARDED_BY(mutex);  // null until the files change
+  std::string loaded_fingerprint;
+  std::string failed_fingerprint;                       // so that each error is logged once
+  Guarded<std::shared_ptr<const TlsContext>> reloaded;  // null until the files change
 };
 
 // The ex_data index of the ReloadState. The SSL_CTX owns it.
@@ -29,6 +29,10 @@ int reload_state_slot() {
   return slot;
 }
 
+ReloadState* reload_state(const TlsContext& context) {
+  return static_cast<ReloadState*>(SSL_CTX_get_ex_data(context.get(), reload_state_slot()));
+}
+
 }  // namespace
 
 std::string store_fingerprint(const tls::Settings& settings) {
@@ -36,6 +40,7 @@ std::string store_fingerprint(const tls::Settings& settings) {
   for (const tls::StoreSettings* store : {&settings.key_store, &settings.trust_store}) {
     for (const std::string* path : {&store->location, &store->password_path}) {
       if (path->empty()) continue;
+      assert_may_block(*path);
       struct stat info{};
       if (::stat(path->c_str(), &info) != 0) return {};
       out += fmt::format("{}/{}/{}.{} ", info.st_ino, info.st_size, info.st_mtim.tv_sec, info.st_mtim.tv_nsec);
@@ -52,23 +57,28 @@ std::expected<std::shared_ptr<const TlsContext>, std::string> make_reloading_con
   return context;
 }
 
+bool is_reloading(const TlsContext& context) { return reload_state(context) != nullptr; }
+
 std::shared_ptr<const TlsContext> latest_context(const std::shared_ptr<const TlsContext>& context) {
+  auto reloaded = reload_state(*context)->reloaded.with([](const auto& latest) { return latest; });
+  return reloaded ? reloaded : context;
+}
+
+std::shared_ptr<const TlsContext> reload_context(const std::shared_ptr<const TlsContext>& context) {
   static const log::Logger kLog("TlsReload");
-  auto* const state = static_cast<ReloadState*>(SSL_CTX_get_ex_data(context->get(), reload_state_slot()));
-  if (state == nullptr) return context;
-  MutexLock lock(state->mutex);
+  ReloadState* const state = reload_state(*context);
   const std::string fingerprint = store_fingerprint(state->settings);
   if (!fingerprint.empty() && fingerprint != state->loaded_fingerprint) {
     // A failure is tried again with each handshake, because its cause may be a lack of file descriptors or permissions.
     if (auto loaded = TlsContext::make(state->settings, context->side()); loaded) {
-      state->reloaded = std::move(*loaded);
+      state->reloaded.with([&](auto& latest) { latest = std::move(*loaded); });
       state->loaded_fingerprint = fingerprint;
       kLog.info("Reloaded the key and trust stores of {}*", state->settings.prefix);
     } else if (std::exchange(state->failed_fingerprint, fingerprint) != fingerprint) {
       kLog.error("{}; new connections keep using the previously loaded stores", loaded.error());
     }
   }
-  return state->reloaded ? state->reloaded : context;
+  return latest_context(context);
 }
 
 }  // namespace kz::net

@@ -18,7 +18,11 @@ std::string store_fingerprint(const tls::Settings& settings);
 std::expected<std::shared_ptr<const TlsContext>, std::string> make_reloading_context(const tls::Settings& settings,
                                                                                      TlsSide side);
 
-// Returns the context for the next handshake. That is the argument, unless it came from make_reloading_context().
+// Whether the context came from make_reloading_context(). The next two functions require that.
+bool is_reloading(const TlsContext& context);
+// Returns the context with the stores that were loaded last. Accesses no file.
 std::shared_ptr<const TlsContext> latest_context(const std::shared_ptr<const TlsContext>& context);
+// Loads the stores if their files have changed, and returns latest_context(). Calls for one context must not overlap.
+std::shared_ptr<const TlsContext> reload_context(const std::shared_ptr<const TlsContext>& context);
 
 }  // namespace kz::net

@@ -18,9 +18,10 @@ std::expected<std::shared_ptr<const QuorumTls>, std::string> QuorumTls::make(Rea
   const auto created = std::make_shared<QuorumTls>();
   created->options_ = std::move(options);
   created->fingerprint_ = store_fingerprint(created->options_.settings);
-  if (auto loaded = created->load(); !loaded) return std::unexpected(std::move(loaded.error()));
+  KZ_TRY(created->contexts_, load(created->options_));
   if (created->options_.reload) {
     created->reactor_ = &reactor;
+    created->job_.emplace(reactor);
     created->schedule_reload();
   }
   return created;
@@ -30,32 +31,39 @@ QuorumTls::~QuorumTls() {
   if (reactor_) reactor_->cancel(timer_);
 }
 
-std::expected<void, std::string> QuorumTls::load() {
-  auto port = TlsContext::make(options_.settings, TlsSide::kServer);
-  if (!port) return std::unexpected(std::move(port.error()));
-  if (options_.encrypted) {
-    auto own = TlsContext::make(options_.settings, TlsSide::kClient);
-    if (!own) return std::unexpected(std::move(own.error()));
-    connecting_.context = std::move(*own);
+std::expected<QuorumTls::Contexts, std::string> QuorumTls::load(const QuorumTlsOptions& options) {
+  Contexts out;
+  out.accepting.allow_plaintext = options.allow_plaintext;
+  KZ_TRY(out.accepting.context, TlsContext::make(options.settings, TlsSide::kServer));
+  if (options.encrypted) {
+    KZ_TRY(out.connecting.context, TlsContext::make(options.settings, TlsSide::kClient));
   }
-  accepting_ = {std::move(*port), options_.allow_plaintext};
-  return {};
+  return out;
 }
 
 // Polls instead of using inotify, which does not notice when a symbolic link in the path is retargeted. Containers
 // renew secrets that way.
 void QuorumTls::schedule_reload() {
   timer_ = reactor_->after(options_.reload_interval, [this] {
+    timer_ = 0;
+    job_->start([settings = options_.settings] { return store_fingerprint(settings); },
+                [this](std::string fingerprint) { on_fingerprint(std::move(fingerprint)); });
+  });
+}
+
+void QuorumTls::on_fingerprint(std::string fingerprint) {
+  if (fingerprint.empty() || fingerprint == fingerprint_) return schedule_reload();
+  fingerprint_ = std::move(fingerprint);
+  const auto on_loaded = [this](std::expected<Contexts, std::string> loaded) {
     schedule_reload();
-    std::string now = store_fingerprint(options_.settings);
-    if (now.empty() || now == fingerprint_) return;
-    fingerprint_ = std::move(now);
-    if (const auto loaded = load(); loaded) {
+    if (loaded) {
+      contexts_ = std::move(*loaded);
       quorum_tls_log().info("The key and trust stores have changed: new connections between servers use them");
     } else {
       quorum_tls_log().error("{}; connections between servers keep using the previously loaded stores", loaded.error());
     }
-  });
+  };
+  job_->start([options = options_] { return load(options); }, on_loaded);
 }
 
 void QuorumAcceptor::accept(int fd, const Address& from) {

@@ -5,9 +5,11 @@
 #include <expected>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "core/tls/settings.h"
+#include "net/file_job.h"
 #include "net/reactor.h"
 #include "net/stream.h"
 #include "net/tls/tls_handshake.h"
@@ -33,18 +35,23 @@ class QuorumTls {
   QuorumTls(const QuorumTls&) = delete;
   QuorumTls& operator=(const QuorumTls&) = delete;
 
-  const TlsConfig& accepting() const { return accepting_; }
-  const TlsConfig& connecting() const { return connecting_; }
+  const TlsConfig& accepting() const { return contexts_.accepting; }
+  const TlsConfig& connecting() const { return contexts_.connecting; }
 
  private:
-  std::expected<void, std::string> load();
+  struct Contexts {
+    TlsConfig accepting, connecting;
+  };
+  static std::expected<Contexts, std::string> load(const QuorumTlsOptions& options);
   void schedule_reload();
+  void on_fingerprint(std::string fingerprint);
 
   Reactor* reactor_ = nullptr;  // null if reloading is disabled
   QuorumTlsOptions options_;
-  TlsConfig accepting_, connecting_;
+  Contexts contexts_;
   std::string fingerprint_;  // the fingerprint of the files when they were last loaded
   TimerId timer_ = 0;
+  std::optional<FileJob> job_;
 };
 
 // Runs the TLS handshake, if any, on accepted connections and passes on the resulting streams. Failures are logged.

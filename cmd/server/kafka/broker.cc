@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <list>
 #include <map>
 #include <random>
 #include <thread>
@@ -19,6 +20,8 @@
 #include "cmd/server/kafka/host_lookups.h"
 #include "cmd/server/kafka/metrics_server.h"
 #include "cmd/server/kafka/provider_token.h"
+#include "cmd/server/kafka/store_checks.h"
+#include "cmd/server/kafka/token_file.h"
 #include "core/base/blocking.h"
 #include "core/base/check.h"
 #include "core/broker/cluster_member.h"
@@ -131,6 +134,8 @@ class BrokerServer::Impl {
   std::optional<BrokerListeners> listeners_;
   std::optional<DynamicConfigListener> config_listener_;    // control reactor
   std::vector<std::unique_ptr<ProviderToken>> own_tokens_;  // control reactor
+  std::list<TokenFile> token_files_;                        // control reactor
+  std::optional<StoreChecks> store_checks_;                 // control reactor
 };
 
 Started BrokerServer::Impl::configure() {
@@ -233,14 +238,17 @@ Task<Started> BrokerServer::Impl::identify() {
 
 std::expected<PeerAccess, std::string> BrokerServer::Impl::peer_access(const broker::PeerLogin& login) {
   if (login.mechanism != broker::kOauthBearer) return PeerAccess::make(login);
+  TokenSource source;
   if (login.token_url.empty() || file_of_url(login.token_url)) {
-    auto file = token_source(login.token_url, login.login.options);
-    return file ? PeerAccess::make(login, std::move(*file)) : std::unexpected(std::move(file.error()));
+    KZ_TRY(source, token_source(login.token_url, login.login.options));
+    if (dry_run_ || login.token_url.empty()) return PeerAccess::make(login, std::move(source));
+    TokenFile::Token first = source();
+    control_.run_sync([&] { source = token_files_.emplace_back(control_, source, std::move(first)).source(); });
+    return PeerAccess::make(login, std::move(source));
   }
   auto request = token_request(login.token_url, login.login.options);
   if (!request) return std::unexpected(std::move(request.error()));
   if (dry_run_) return PeerAccess::make(login);  // without fetching a token
-  TokenSource source;
   control_.run_sync([&] {
     own_tokens_.push_back(
         std::make_unique<ProviderToken>(control_, std::move(*request), login.token_url, login.renewal));
@@ -252,7 +260,14 @@ std::expected<PeerAccess, std::string> BrokerServer::Impl::peer_access(const bro
 Task<Started> BrokerServer::Impl::load() {
   broker::BrokerHost broker_host;
   broker_host.seed = seeds_();
-  broker_host.security = {random_bytes, options_.jaas, authorizer_, unusable_store};
+  broker_host.security = {random_bytes, options_.jaas, authorizer_};
+  store_checks_.emplace(control_, options_.jaas);
+  broker_host.security.stores.check = [this](broker::Security::StoreChange change, auto done) {
+    store_checks_->check(std::move(change), std::move(done));
+  };
+  broker_host.security.stores.when_loaded = [this](auto done) {
+    config_listener_ ? config_listener_->when_listeners_updated(std::move(done)) : done();
+  };
   broker_host.on_directory_failed = [this] {
     control_.post([this] {
       if (member_) member_->on_log_dir_failure();
@@ -470,6 +485,8 @@ void BrokerServer::Impl::release_resources() {
       member_.reset();
       if (peers_) peers_->release_control_resources();
       own_tokens_.clear();
+      token_files_.clear();
+      store_checks_.reset();
       zookeeper_.reset();
     });
   }

@@ -9,7 +9,7 @@
 
 #include "cmd/environment/allowed_urls.h"
 #include "cmd/environment/issuer_keys.h"
-#include "core/base/blocking.h"
+#include "core/base/assert_may_block.h"
 #include "core/base/error_text.h"
 #include "core/broker/security/listener_security.h"
 #include "core/text/text.h"
@@ -43,15 +43,12 @@ std::string stored_listeners_remedy(broker::Broker& self, const config::KafkaCon
 }
 
 // Returns the modification times and inodes of the key files, as a string for comparison.
-std::string store_times(const std::optional<tls::Settings>& settings,
-                        const std::optional<broker::TokenIssuer>& issuer) {
-  std::vector<std::string> files;
-  if (settings) files = {settings->key_store.location, settings->trust_store.location};
-  if (issuer) files.push_back(file_of_url(issuer->keys_url).value_or(""));
+std::string store_times(const std::vector<std::string>& files) {
   std::string out;
   for (const std::string& file : files) {
+    assert_may_block(file);
     struct stat info{};
-    if (file.empty() || ::stat(file.c_str(), &info) != 0) continue;
+    if (::stat(file.c_str(), &info) != 0) continue;
     out += fmt::format("{}.{} {} ", info.st_mtim.tv_sec, info.st_mtim.tv_nsec, info.st_ino);
   }
   return out;
@@ -114,12 +111,9 @@ void warn_of_unused_logins(const log::Logger& log, const std::string& listener, 
   }
 }
 
-struct LoadedListener {
-  broker::ListenerSecurity clients;
-  net::TlsConfig tls;
-  std::shared_ptr<const sasl::KeySet> issuer_keys;  // null unless the keys come from a file
-  std::string store_times;
-};
+}  // namespace
+
+bool KeyFiles::have_changed() const { return load_failed || store_times(paths) != times; }
 
 std::expected<LoadedListener, std::string> load_listener(const config::BrokerConfigs& configs, const zk::JaasFile& jaas,
                                                          const kafka::Endpoint& endpoint) {
@@ -133,7 +127,10 @@ std::expected<LoadedListener, std::string> load_listener(const config::BrokerCon
   }
   const auto& issuer = out.clients.issuer;
   if (issuer) KZ_RETURN_IF_ERROR(cmd::check_oauth_url("sasl.oauthbearer.jwks.endpoint.url", issuer->keys_url));
-  out.store_times = store_times(settings, issuer);
+  if (settings) out.files.paths = {settings->key_store.location, settings->trust_store.location};
+  if (issuer) out.files.paths.push_back(file_of_url(issuer->keys_url).value_or(""));
+  std::erase(out.files.paths, "");
+  out.files.times = store_times(out.files.paths);
   if (settings) {
     auto context = net::TlsContext::make(*settings, net::TlsSide::kServer);
     if (!context) return std::unexpected("listener " + endpoint.listener + ": " + context.error());
@@ -146,7 +143,6 @@ std::expected<LoadedListener, std::string> load_listener(const config::BrokerCon
     }
   }
   if (const auto file = issuer ? file_of_url(issuer->keys_url) : std::nullopt) {
-    const BlockingScope key_file(Blocking::kAllowed);  // like the key stores; see docs/reference/limits.md
     const auto text = storage::posix_fs().read_file(*file);
     auto keys = text ? sasl::KeySet::parse(*text) : std::unexpected(error_text(text.error()));
     if (!keys) {
@@ -156,8 +152,6 @@ std::expected<LoadedListener, std::string> load_listener(const config::BrokerCon
   }
   return out;
 }
-
-}  // namespace
 
 std::expected<void, std::string> try_listener(const config::BrokerConfigs& configs, const zk::JaasFile& jaas,
                                               const kafka::Endpoint& endpoint, bool port_may_be_in_use) {
@@ -183,57 +177,37 @@ std::string unusable_store(const config::BrokerConfigs& now, const config::Broke
                                 "Add the new authority to the trust stores first, then change the keys");
 }
 
-std::expected<net::TlsConfig, std::string> BrokerListeners::configure_security(const kafka::Endpoint& endpoint) {
+void BrokerListeners::configure_security(const std::string& listener, const LoadedListener& loaded) {
   broker::Security& security = broker_.security();
-  KZ_TRY(LoadedListener loaded, load_listener(broker_.configs(), security.jaas, endpoint));
   if (loaded.issuer_keys) security.credentials().set_issuer_keys(loaded.clients.issuer->keys_url, loaded.issuer_keys);
   if (loaded.clients.unsecured_tokens) {
     log_.warn(
         "Listener {} accepts unsecured OAUTHBEARER tokens: any client can log in as any user. For production, set "
         "sasl.oauthbearer.jwks.endpoint.url",
-        endpoint.listener);
+        listener);
   }
-  warn_of_unused_logins(log_, endpoint.listener, loaded.clients, security.jaas);
-  store_times_[endpoint.listener] = loaded.store_times;
-  security.set_listener(endpoint.listener, std::move(loaded.clients));
-  return std::move(loaded.tls);
+  warn_of_unused_logins(log_, listener, loaded.clients, security.jaas);
+  security.set_listener(listener, loaded.clients);
+  loaded_[listener] = loaded;
 }
 
-void BrokerListeners::reconfigure_security(const kafka::Endpoint& endpoint) {
-  if (endpoint.security_protocol == "PLAINTEXT") return;
-  auto tls = configure_security(endpoint);
-  if (tls) {
-    socket_server_.set_tls(endpoint.listener, std::move(*tls));
-  } else {
-    log_.error("{}; keeping the previous settings", tls.error());
+std::map<std::string, KeyFiles> BrokerListeners::key_files() const {
+  std::map<std::string, KeyFiles> out;
+  for (const kafka::Endpoint& endpoint : configured_) {
+    if (const KeyFiles& files = loaded_.at(endpoint.listener).files; !files.paths.empty())
+      out[endpoint.listener] = files;
   }
-}
-
-bool BrokerListeners::reload_changed_certificates() {
-  bool renewed = false;
-  for (const kafka::Endpoint& endpoint : std::vector(configured_)) {
-    const auto settings = broker::listener_tls(broker_.configs(), endpoint);
-    const auto clients = broker_.security().listener(endpoint.listener);
-    if (!settings || !clients || store_times(*settings, clients->issuer) == store_times_[endpoint.listener]) continue;
-    log_.info("Reloading the key and trust stores of listener {}", endpoint.listener);
-    reconfigure_security(endpoint);
-    renewed = true;
-  }
-  return renewed;
-}
-
-bool BrokerListeners::has_key_files() const {
-  return std::ranges::any_of(store_times_, [](const auto& listener) { return !listener.second.empty(); });
+  return out;
 }
 
 std::expected<void, std::string> BrokerListeners::bind(const kafka::Endpoint& endpoint,
-                                                       const config::KafkaConfig& config) {
-  auto tls = configure_security(endpoint);
-  if (!tls) return std::unexpected(std::move(tls.error()));
+                                                       const config::KafkaConfig& config,
+                                                       const LoadedListener& loaded) {
+  configure_security(endpoint.listener, loaded);
   net::KafkaListenOptions listen;
   listen.name = endpoint.listener;
   listen.protocol = endpoint.security_protocol;
-  listen.tls = std::move(*tls);
+  listen.tls = loaded.tls;
   listen.host = endpoint.host;
   listen.port = static_cast<uint16_t>(endpoint.port);
   listen.frame_max = static_cast<size_t>(config.socket_request_max_bytes);
@@ -258,18 +232,28 @@ std::expected<void, std::string> BrokerListeners::bind(const kafka::Endpoint& en
 
 std::expected<void, std::string> BrokerListeners::open(const config::KafkaConfig& config) {
   for (const kafka::Endpoint& endpoint : config.bind_endpoints) {
-    if (auto bound = bind(endpoint, config); !bound)
-      return std::unexpected(bound.error() + stored_listeners_remedy(broker_, config));
+    const auto loaded = load_listener(broker_.configs(), broker_.security().jaas, endpoint);
+    const auto bound = loaded ? bind(endpoint, config, *loaded) : std::unexpected(loaded.error());
+    if (!bound) return std::unexpected(bound.error() + stored_listeners_remedy(broker_, config));
   }
   return {};
 }
 
-void BrokerListeners::reconfigure(const config::KafkaConfig& config) {
+void BrokerListeners::reconfigure(const config::KafkaConfig& config, const LoadedListeners& loaded) {
   const std::vector<kafka::Endpoint> before = configured_;
+  const std::map<std::string, LoadedListener> loaded_before = loaded_;
   for (const kafka::Endpoint& old : before) {
     const kafka::Endpoint* now = listener_in(config.bind_endpoints, old.listener);
+    const auto renewed = loaded.find(old.listener);
+    if (now && renewed == loaded.end()) continue;
+    if (now && !renewed->second) {
+      log_.error("{}; keeping the previous settings", renewed->second.error());
+      loaded_.at(old.listener).files.load_failed = true;
+      continue;
+    }
     if (now && *now == old) {
-      reconfigure_security(old);
+      configure_security(old.listener, *renewed->second);
+      socket_server_.set_tls(old.listener, renewed->second->tls);
       continue;
     }
     log_.info("Closing listener {} on {}:{}", old.listener, display_host(old.host), old.port);
@@ -279,12 +263,14 @@ void BrokerListeners::reconfigure(const config::KafkaConfig& config) {
     bound_.with([&](auto& bound) { std::erase_if(bound, [&](const auto& b) { return b.name == old.listener; }); });
   }
   for (const kafka::Endpoint& endpoint : config.bind_endpoints) {
-    if (listener_in(configured_, endpoint.listener)) continue;
-    const auto bound = bind(endpoint, config);
+    if (listener_in(configured_, endpoint.listener) || !loaded.contains(endpoint.listener)) continue;
+    const auto& added = loaded.at(endpoint.listener);
+    const auto bound = added ? bind(endpoint, config, *added) : std::unexpected(added.error());
     if (bound) continue;
     log_.error("{}", bound.error());
     const kafka::Endpoint* old = listener_in(before, endpoint.listener);
-    if (old && !bind(*old, config)) log_.error("Listener {} is closed", endpoint.listener);
+    if (old && !bind(*old, config, loaded_before.at(old->listener)))
+      log_.error("Listener {} is closed", endpoint.listener);
   }
 }
 

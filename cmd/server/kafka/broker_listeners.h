@@ -26,8 +26,30 @@ struct Listening {
   uint16_t port = 0;
 };
 
-// A broker::Security::StoreCheck. Loads the listener's stores as startup would, and returns why they are unusable or an
-// empty string. On an inter-broker listener, brokers with the old and the new settings must accept each other.
+// Whether the listener has TLS or SASL. Only then do the functions below read files.
+inline bool is_secured(const kafka::Endpoint& endpoint) { return endpoint.security_protocol != "PLAINTEXT"; }
+
+// The key store, trust store and JWKS file of a listener.
+struct KeyFiles {
+  std::vector<std::string> paths;
+  std::string times;          // their modification times and inodes when they were loaded
+  bool load_failed = false;   // since then; the configuration may name other files by now
+  bool have_changed() const;  // accesses the files
+};
+
+// A listener's security settings with the content of its files.
+struct LoadedListener {
+  broker::ListenerSecurity clients;
+  net::TlsConfig tls;
+  std::shared_ptr<const sasl::KeySet> issuer_keys;  // null unless the keys come from a file
+  KeyFiles files;
+};
+std::expected<LoadedListener, std::string> load_listener(const config::BrokerConfigs& configs, const zk::JaasFile& jaas,
+                                                         const kafka::Endpoint& endpoint);
+using LoadedListeners = std::map<std::string, std::expected<LoadedListener, std::string>>;  // by name
+
+// Loads the listener's stores as startup would, and returns why they are unusable or an empty string.
+// On an inter-broker listener, brokers with the old and the new settings must accept each other.
 std::string unusable_store(const config::BrokerConfigs& now, const config::BrokerConfigs& wanted,
                            const zk::JaasFile& jaas, const kafka::Endpoint& endpoint);
 
@@ -45,12 +67,11 @@ class BrokerListeners {
 
   // Binds all listeners at startup. The error starts with Kafka's message.
   std::expected<void, std::string> open(const config::KafkaConfig& config);
-  // Applies a configuration change. A bind failure is logged and retried with the next change.
-  void reconfigure(const config::KafkaConfig& config);
-  // Reloads key and trust stores whose files have changed. Returns whether any did.
-  bool reload_changed_certificates();
-  // Whether a listener has loaded keys or certificates from a file.
-  bool has_key_files() const;
+  // Applies a configuration change or renewed files, and accesses no file. Listeners that are not in `loaded` keep
+  // their security settings. A failure is logged and retried with the next change.
+  void reconfigure(const config::KafkaConfig& config, const LoadedListeners& loaded);
+  // Returns the files of the bound listeners that have any, by listener.
+  std::map<std::string, KeyFiles> key_files() const;
 
   std::vector<Listening> listening() const {
     return bound_.with([](const auto& bound) { return bound; });
@@ -59,17 +80,17 @@ class BrokerListeners {
   std::vector<kafka::Endpoint> advertised(const config::KafkaConfig& config) const;
 
  private:
-  std::expected<void, std::string> bind(const kafka::Endpoint& endpoint, const config::KafkaConfig& config);
-  // Installs the listener's authentication settings and returns its TLS configuration.
-  std::expected<net::TlsConfig, std::string> configure_security(const kafka::Endpoint& endpoint);
-  void reconfigure_security(const kafka::Endpoint& endpoint);
+  std::expected<void, std::string> bind(const kafka::Endpoint& endpoint, const config::KafkaConfig& config,
+                                        const LoadedListener& loaded);
+  // Installs the listener's authentication settings.
+  void configure_security(const std::string& listener, const LoadedListener& loaded);
 
   net::SocketServer& socket_server_;
   broker::Broker& broker_;
   const BrokerMemory memory_;
   const config::ConfigMap& file_;
-  std::vector<kafka::Endpoint> configured_;         // the configured endpoints of the bound listeners
-  std::map<std::string, std::string> store_times_;  // by listener: modification times of its key and trust stores
+  std::vector<kafka::Endpoint> configured_;       // the configured endpoints of the bound listeners
+  std::map<std::string, LoadedListener> loaded_;  // what the bound listeners use, by name
   Guarded<std::vector<Listening>> bound_;
   log::Logger log_{"kafka.network.SocketServer"};
 };

@@ -12,7 +12,33 @@ namespace kz::server {
 namespace {
 // How often to check for renewed files.
 constexpr ExponentialBackoff kCertificateCheckInterval{.initial = ms(500), .max = ms(30000)};
+constexpr Duration kReportSlowLoadAfter = ms(5000);
+
+// Errors are not logged here, because the listener that uses the same stores logs them.
+std::optional<net::TlsConfig> load_peer_tls(const config::BrokerConfigs& configs, const zk::JaasFile& jaas,
+                                            const std::string& listener) {
+  const auto login = broker::peer_login(configs, jaas, listener);
+  if (!login || !login->tls || !net::try_handshake(*login->tls, *login->tls)) return std::nullopt;
+  const auto access = PeerAccess::make(*login);
+  return access ? std::optional(access->tls) : std::nullopt;
+}
+
+std::expected<net::TlsConfig, std::string> load_issuer_tls(const broker::TokenIssuer& issuer) {
+  const auto option = [&options = issuer.options](const std::string& key) {
+    const auto given = options.find(key);
+    return given == options.end() ? std::nullopt : std::optional(given->second);
+  };
+  KZ_TRY(const auto trust, tls::read_kafka_settings("", option));
+  KZ_TRY(auto context, net::TlsContext::make(trust, net::TlsSide::kClient));
+  return net::TlsConfig{std::move(context)};
+}
 }  // namespace
+
+struct DynamicConfigListener::Loaded {
+  LoadedListeners listeners;
+  std::optional<net::TlsConfig> peer_tls, control_tls;
+  std::map<std::string, std::expected<net::TlsConfig, std::string>> issuer_tls;  // by URL
+};
 
 int32_t wanted_network_threads(const config::BrokerConfigs& configs, unsigned cores) {
   return configs.value("num.network.threads") ? configs.current()->num_network_threads
@@ -22,6 +48,7 @@ int32_t wanted_network_threads(const config::BrokerConfigs& configs, unsigned co
 DynamicConfigListener::DynamicConfigListener(const Parts& parts)
     : parts_(parts),
       limited_hosts_(parts.lookups, [this] { reconfigure_limits(); }),
+      files_job_(parts.control),
       log_("kafka.server.KafkaServer", fmt::format("KafkaServer id={}", parts.broker.id())) {}
 
 void DynamicConfigListener::reconfigure() {
@@ -39,10 +66,14 @@ void DynamicConfigListener::reconfigure() {
   parts_.storage.reconfigure(*config);
   parts_.peers.reconfigure(*config);
   if (!serving_) return;
-  parts_.listeners.reconfigure(*config);
-  renew_peer_tls();
-  update_issuers();
-  parts_.member.set_endpoints(parts_.listeners.advertised(*config));
+  std::set<std::string> all;
+  for (const kafka::Endpoint& endpoint : config->bind_endpoints) all.insert(endpoint.listener);
+  update_listeners(std::move(all), kCertificateCheckInterval.initial);
+}
+
+void DynamicConfigListener::when_listeners_updated(std::move_only_function<void()> done) {
+  if (!loading_) return done();
+  waiting_.push_back(std::move(done));
 }
 
 void DynamicConfigListener::reconfigure_limits() {
@@ -50,51 +81,94 @@ void DynamicConfigListener::reconfigure_limits() {
 }
 
 void DynamicConfigListener::begin_service() {
-  watch_certificates(kCertificateCheckInterval.initial);
   serving_ = true;
   reconfigure();  // the configuration may have changed since the listeners were bound
 }
 
+DynamicConfigListener::Loaded DynamicConfigListener::load_files(const config::BrokerConfigs& configs,
+                                                                const zk::JaasFile& jaas,
+                                                                const std::set<std::string>& listeners) {
+  const std::shared_ptr<const config::KafkaConfig> config = configs.current();
+  Loaded out;
+  for (const kafka::Endpoint& endpoint : config->bind_endpoints) {
+    if (!listeners.contains(endpoint.listener)) continue;
+    const auto& loaded = out.listeners[endpoint.listener] = load_listener(configs, jaas, endpoint);
+    if (!loaded || !loaded->clients.issuer || loaded->issuer_keys) continue;
+    out.issuer_tls.emplace(loaded->clients.issuer->keys_url, load_issuer_tls(*loaded->clients.issuer));
+  }
+  out.peer_tls = load_peer_tls(configs, jaas, config->inter_broker_listener);
+  out.control_tls = load_peer_tls(configs, jaas, config->control_listener);
+  return out;
+}
+
+// This replaces a load in progress, so a change to other files takes effect even if the previous ones do not respond.
+void DynamicConfigListener::update_listeners(std::set<std::string> listeners, Duration next_check) {
+  const config::BrokerConfigs& configs = parts_.broker.configs();
+  const zk::JaasFile& jaas = parts_.broker.security().jaas;
+  files_job_.cancel();
+  parts_.control.cancel(std::exchange(certificates_timer_, 0));
+  if (std::ranges::none_of(configs.current()->bind_endpoints, is_secured)) {
+    return apply(load_files(configs, jaas, listeners));
+  }
+  loading_ = true;
+  certificates_timer_ = parts_.control.after(kReportSlowLoadAfter, [this] {
+    certificates_timer_ = 0;
+    log_.warn(
+        "Still waiting for key stores, trust stores or keytabs; the listeners keep their previous settings. Check the "
+        "file system that has those files");
+  });
+  files_job_.start(
+      [copy = configs.copy_of_layers(), jaas, names = std::move(listeners)] { return load_files(*copy, jaas, names); },
+      [this, next_check](const Loaded& loaded) {
+        parts_.control.cancel(certificates_timer_);
+        watch_certificates(next_check);
+        apply(loaded);
+      });
+}
+
+void DynamicConfigListener::apply(const Loaded& loaded) {
+  const std::shared_ptr<const config::KafkaConfig> config = parts_.broker.configs().current();
+  parts_.listeners.reconfigure(*config, loaded.listeners);
+  parts_.peers.set_tls(loaded.peer_tls, loaded.control_tls);
+  update_issuers(loaded);
+  parts_.member.set_endpoints(parts_.listeners.advertised(*config));
+  loading_ = false;
+  for (auto& done : std::exchange(waiting_, {})) done();
+}
+
 void DynamicConfigListener::watch_certificates(Duration delay) {
   certificates_timer_ = parts_.control.after(delay, [this, delay] {
-    if (parts_.listeners.reload_changed_certificates()) {
-      renew_peer_tls();
+    certificates_timer_ = 0;
+    auto key_files = parts_.listeners.key_files();
+    if (key_files.empty()) return;  // until the configuration changes
+    auto find_changed = [all = std::move(key_files)] {
+      std::set<std::string> changed;
+      for (const auto& [listener, files] : all) {
+        if (files.have_changed()) changed.insert(listener);
+      }
+      return changed;
+    };
+    files_job_.start(std::move(find_changed), [this, delay](std::set<std::string> changed) {
+      if (changed.empty()) return watch_certificates(kCertificateCheckInterval.initial);
+      for (const std::string& listener : changed)
+        log_.info("Reloading the key and trust stores of listener {}", listener);
       // Back off, because a file that cannot be loaded is tried and logged again with each check.
-      return watch_certificates(kCertificateCheckInterval.next(delay));
-    }
-    watch_certificates(parts_.listeners.has_key_files() ? kCertificateCheckInterval.initial
-                                                        : kCertificateCheckInterval.max);
+      update_listeners(std::move(changed), kCertificateCheckInterval.next(delay));
+    });
   });
 }
 
-// Errors are not logged here, because the listener that uses the same stores has logged them.
-void DynamicConfigListener::renew_peer_tls() {
-  const auto tls_of = [this](const std::string& listener) -> std::optional<net::TlsConfig> {
-    const auto login = broker::peer_login(parts_.broker.configs(), parts_.broker.security().jaas, listener);
-    if (!login || !login->tls || !net::try_handshake(*login->tls, *login->tls)) return std::nullopt;
-    const auto access = PeerAccess::make(*login);
-    return access ? std::optional(access->tls) : std::nullopt;
-  };
-  const std::shared_ptr<const config::KafkaConfig> config = parts_.broker.configs().current();
-  parts_.peers.set_tls(tls_of(config->inter_broker_listener), tls_of(config->control_listener));
-}
-
-void DynamicConfigListener::update_issuers() {
+void DynamicConfigListener::update_issuers(const Loaded& loaded) {
   const auto issuers = parts_.broker.security().remote_issuers();
   std::erase_if(issuers_, [&](const auto& known) { return !issuers.contains(known.first); });
-  for (const auto& [url, issuer] : issuers) {
-    if (issuers_.contains(url)) continue;
-    const auto trust = tls::read_kafka_settings("", [&options = issuer.options](const std::string& key) {
-      const auto given = options.find(key);
-      return given == options.end() ? std::nullopt : std::optional(given->second);
-    });
-    auto context = trust ? net::TlsContext::make(*trust, net::TlsSide::kClient) : std::unexpected(trust.error());
-    if (!context) {
-      log_.error("Cannot fetch keys from {}: {}", url, context.error());
+  for (const auto& [url, tls] : loaded.issuer_tls) {
+    if (issuers_.contains(url) || !issuers.contains(url)) continue;
+    if (!tls) {
+      log_.error("Cannot fetch keys from {}: {}", url, tls.error());
       continue;
     }
-    issuers_.emplace(url, std::make_unique<IssuerKeys>(parts_.control, parts_.broker.security().credentials(), issuer,
-                                                       net::TlsConfig{std::move(*context)}));
+    issuers_.emplace(url, std::make_unique<IssuerKeys>(parts_.control, parts_.broker.security().credentials(),
+                                                       issuers.at(url), *tls));
   }
 }
 

@@ -4,7 +4,9 @@
 #pragma once
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "cmd/environment/issuer_keys.h"
 #include "cmd/server/kafka/broker_listeners.h"
@@ -13,6 +15,7 @@
 #include "cmd/server/kafka/connection_limits.h"
 #include "core/broker/broker.h"
 #include "core/broker/cluster_member.h"
+#include "net/file_job.h"
 #include "net/kafka/socket_server.h"
 #include "net/reactor.h"
 
@@ -41,25 +44,35 @@ class DynamicConfigListener {
   DynamicConfigListener(const DynamicConfigListener&) = delete;
   DynamicConfigListener& operator=(const DynamicConfigListener&) = delete;
 
-  // Applies the current broker configuration to all parts.
+  // Applies the current broker configuration to all parts. Listeners change once their files have been loaded.
   void reconfigure();
+  // Calls `done` when no files are being loaded. It is dropped if this object is destroyed first.
+  void when_listeners_updated(std::move_only_function<void()> done);
   // Applies the current connection limits and IP quotas.
   void reconfigure_limits();
   // Call it after the broker has registered. From then on, listener changes are applied too.
   void begin_service();
 
  private:
+  struct Loaded;
+  static Loaded load_files(const config::BrokerConfigs& configs, const zk::JaasFile& jaas,
+                           const std::set<std::string>& listeners);
+  // Loads the files of these listeners, applies them, and checks for renewed files again after `next_check`.
+  void update_listeners(std::set<std::string> listeners, Duration next_check);
+  void apply(const Loaded& loaded);
   void watch_certificates(Duration delay);
-  void renew_peer_tls();
   // Starts and stops fetching the keys of OAuth token issuers.
-  void update_issuers();
+  void update_issuers(const Loaded& loaded);
 
   const Parts parts_;
   LimitedHosts limited_hosts_;
   std::map<std::string, std::unique_ptr<IssuerKeys>> issuers_;  // by URL
   int32_t network_threads_ = 0;  // the last value seen, so that each change is logged once
   bool serving_ = false;
-  TimerId certificates_timer_ = 0;
+  net::FileJob files_job_;          // checks or loads the files
+  TimerId certificates_timer_ = 0;  // starts the next check, or reports a slow load
+  bool loading_ = false;
+  std::vector<std::move_only_function<void()>> waiting_;  // for the load in progress
   log::Logger log_;
 };
 

@@ -66,6 +66,38 @@ bool touches_security(const ConfigAlteration& alteration, const ConfigMap& store
          (alteration.replace_all && std::ranges::any_of(stored, affects_listener, &ConfigMap::value_type::first));
 }
 
+// Selects only the listeners that the request affects. A store file that is being replaced must not block unrelated
+// changes.
+Security::StoreChange store_change(Broker& broker, const ConfigAlteration& alteration, const ConfigMap& stored,
+                                   const ConfigMap& altered) {
+  if (alteration.resource_type != config_resource::kBroker || alteration.resource_name.empty()) return {};
+  Security::StoreChange out{broker.configs().copy_of_layers(), broker.configs().with(altered), {}};
+  for (const auto config = out.wanted->current(); const Endpoint& endpoint : config->bind_endpoints) {
+    if (touches_security(alteration, stored, endpoint)) out.listeners.push_back(endpoint);
+  }
+  return out;
+}
+
+// Encrypts the passwords in a broker's altered configuration.
+std::expected<ConfigMap, ApiError> close_passwords(Broker& broker, const ConfigAlteration& alteration,
+                                                   const ConfigMap& stored, ConfigMap altered) {
+  auto closed = broker.passwords().close(std::move(altered), stored, broker.security().random);
+  if (!closed) {
+    return std::unexpected(
+        ApiError{ErrorCode::kInvalidConfig,
+                 fmt::format("Invalid config value for resource {}: Password encoder secret not configured",
+                             describe_resource(alteration))});
+  }
+  if (alteration.replace_all) return std::move(*closed);
+  for (const ConfigPasswords::Opened before = broker.passwords().open(stored);
+       const std::string& name : before.unreadable) {
+    const bool named =
+        std::ranges::find(alteration.entries, name, &ConfigAlteration::Entry::name) != alteration.entries.end();
+    if (!named) closed->emplace(name, stored.at(name));  // it may be readable with another secret
+  }
+  return std::move(*closed);
+}
+
 // Removes values with config provider variables that the request does not change. Apache Kafka may have stored them.
 // kz ignores them, and they must not cause a change of another key to be rejected.
 ConfigMap without_stored_variables(ConfigMap config, const ConfigAlteration& alteration) {
@@ -158,10 +190,8 @@ ApiError AdminManager::check_alteration(const ConfigAlteration& alteration) cons
 std::expected<ConfigMap, ApiError> AdminManager::apply_alteration(const ConfigAlteration& alteration,
                                                                   const ConfigMap& stored) const {
   const bool topic = alteration.resource_type == config_resource::kTopic;
-  const ConfigPasswords& passwords = broker_.passwords();
-  ConfigPasswords::Opened before;
-  if (!alteration.replace_all) before = topic ? ConfigPasswords::Opened{stored, {}, false} : passwords.open(stored);
-  ConfigMap out = std::move(before.config);
+  ConfigMap out;
+  if (!alteration.replace_all) out = topic ? stored : broker_.passwords().open(stored).config;
   for (const ConfigAlteration::Entry& e : alteration.entries) {
     using Op = ConfigAlteration::Op;
     if (e.op == Op::kDelete) {
@@ -204,32 +234,11 @@ std::expected<ConfigMap, ApiError> AdminManager::apply_alteration(const ConfigAl
     if (valid && !alteration.resource_name.empty()) valid = broker_.configs().check_listeners(out);
     if (valid) valid = broker_.configs().check_consistency(!alteration.resource_name.empty(), out);
     if (valid && !alteration.resource_name.empty()) {
-      const Security& security = broker_.security();
-      const auto wanted = broker_.configs().with(out);
-      std::string why = unusable_listener(*wanted, security.jaas);
-      // Checks only the listeners that the request affects. A store file that is being replaced must not block
-      // unrelated changes.
-      for (const auto config = wanted->current(); const Endpoint& endpoint : config->bind_endpoints) {
-        if (!why.empty() || !security.unusable_store || !touches_security(alteration, stored, endpoint)) continue;
-        why = security.unusable_store(broker_.configs(), *wanted, security.jaas, endpoint);
-      }
+      std::string why = unusable_listener(*broker_.configs().with(out), broker_.security().jaas);
       if (!why.empty()) valid = std::unexpected(std::move(why));
     }
     // Apache Kafka returns INVALID_REQUEST here, without the resource name (KAFKA-13609).
     if (!valid) return std::unexpected(ApiError{ErrorCode::kInvalidRequest, std::move(valid.error())});
-    auto closed = passwords.close(std::move(out), stored, broker_.security().random);
-    if (!closed) {
-      return std::unexpected(
-          ApiError{ErrorCode::kInvalidConfig,
-                   fmt::format("Invalid config value for resource {}: Password encoder secret not configured",
-                               describe_resource(alteration))});
-    }
-    for (const std::string& name : before.unreadable) {
-      const bool named =
-          std::ranges::find(alteration.entries, name, &ConfigAlteration::Entry::name) != alteration.entries.end();
-      if (!named) closed->emplace(name, stored.at(name));  // it may be readable with another secret
-    }
-    return std::move(*closed);
   } else if (auto valid = config::validate_topic_config(out, stored); !valid) {
     // Apache Kafka adds the resource name to a ConfigException, but not to an InvalidConfigurationException.
     std::string text = std::move(valid.error().message);
@@ -248,11 +257,24 @@ Task<ApiError> AdminManager::alter_stored(const ConfigAlteration& alteration, bo
   std::string entity = alteration.resource_name;
   if (entity.empty()) entity = zkpath::kDefaultEntity;
   const std::string path = zkpath::config(type, entity);
+  const Security::Stores& stores = broker_.security().stores;
+  bool changes_stores = false;
   for (;;) {
     auto reading = zk_send(zk_, ZkRequest::get(path));
     const ZkResult znode = co_await reading;
-    auto config = config_before(alteration, znode);
-    if (config) config = apply_alteration(alteration, *config);
+    const auto before = config_before(alteration, znode);
+    if (!before) co_return before.error();
+    auto config = apply_alteration(alteration, *before);
+    if (!config) co_return std::move(config.error());
+    Security::StoreChange change = store_change(broker_, alteration, *before, *config);
+    changes_stores = stores.check && !change.listeners.empty();
+    if (changes_stores) {
+      Future<std::string> checking;
+      stores.check(std::move(change), checking.callback());
+      std::string why = co_await checking;
+      if (!why.empty()) co_return ApiError{ErrorCode::kInvalidRequest, std::move(why)};
+    }
+    if (!is_topic) config = close_passwords(broker_, alteration, *before, std::move(*config));
     if (!config) co_return std::move(config.error());
     if (validate_only) co_return ApiError{};
 
@@ -266,7 +288,13 @@ Task<ApiError> AdminManager::alter_stored(const ConfigAlteration& alteration, bo
     if (written.code != ZkCode::kBadVersion && written.code != existence_conflict) co_return write_error(written.code);
   }
   auto notifying = notify_change(type + "/" + entity);
-  co_return co_await notifying;
+  const ApiError notified = co_await notifying;
+  if (changes_stores) {
+    Future<bool> loaded;
+    stores.when_loaded([resume = loaded.callback()] { resume(true); });
+    co_await loaded;
+  }
+  co_return notified;
 }
 
 Task<ApiError> AdminManager::notify_change(std::string entity_path) {

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "core/base/guarded.h"
 #include "core/broker/security/authenticator.h"
@@ -18,24 +19,34 @@ namespace kz::broker {
 
 class Security {
  public:
-  // Checks whether a listener can switch to new key and trust stores. Returns an error message, or an empty string.
-  using StoreCheck = std::function<std::string(const BrokerConfigs& now, const BrokerConfigs& wanted,
-                                               const zk::JaasFile&, const Endpoint&)>;
+  // A change of the broker's configuration, and the listeners whose security settings it affects.
+  struct StoreChange {
+    std::shared_ptr<const BrokerConfigs> now, wanted;
+    std::vector<Endpoint> listeners;
+  };
+  // The host loads key stores, trust stores and keytabs. These functions and their callbacks run on the executor of the
+  // ZooKeeper session. A callback is never called if a file does not respond. Both are null if there is no file system.
+  struct Stores {
+    // Checks whether the listeners can switch to the wanted files. Passes an error message, or an empty string.
+    std::function<void(StoreChange, std::move_only_function<void(std::string)>)> check{};
+    // Waits until the listeners have loaded the files of the current configuration.
+    std::function<void(std::move_only_function<void()>)> when_loaded{};
+  };
   struct Config {
     RandomBytes random{};
     zk::JaasFile jaas{};                             // from java.security.auth.login.config
     std::optional<Authorizer::Config> authorizer{};  // nullopt allows all requests
-    StoreCheck unusable_store{};                     // may be null if there is no file system
+    Stores stores{};
   };
   explicit Security(Config config)
       : random(std::move(config.random)),
         jaas(std::move(config.jaas)),
-        unusable_store(std::move(config.unusable_store)),
+        stores(std::move(config.stores)),
         authorizer_(config.authorizer ? std::make_unique<Authorizer>(std::move(*config.authorizer)) : nullptr) {}
 
   const RandomBytes random;
   const zk::JaasFile jaas;
-  const StoreCheck unusable_store;
+  const Stores stores;
 
   // Null if no authorizer is configured.
   Authorizer* authorizer() const { return authorizer_.get(); }

@@ -1,5 +1,5 @@
 // JobQueue: a job that hangs delays only the jobs with its key, and the queue is bounded.
-#include "net/kerberos/job_queue.h"
+#include "net/job_queue.h"
 
 #include <doctest/doctest.h>
 

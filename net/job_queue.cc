@@ -1,5 +1,10 @@
-#include "net/kerberos/job_queue.h"
+#include "net/job_queue.h"
 
+#include <pthread.h>
+#include <unistd.h>
+
+#include <cstdio>
+#include <cstdlib>
 #include <system_error>
 #include <thread>
 #include <utility>
@@ -34,6 +39,7 @@ bool JobQueue::idle() {
 
 // A thread may end while jobs are queued: each of those has the key of a running job, whose thread takes it.
 void JobQueue::work() {
+  pthread_setname_np(pthread_self(), "blocking-job");
   MutexLock lock(mutex_);
   for (auto next = queued_.begin(); next != queued_.end();) {
     const void* const key = next->second.key;
@@ -49,6 +55,17 @@ void JobQueue::work() {
     next = queued_.begin();
   }
   --threads_;
+}
+
+JobQueue& new_job_queue(size_t threads_max, size_t queued_max) {
+  auto* const jobs = new JobQueue(threads_max, queued_max);
+  const auto skip_destructors = [](int status, void* queue) {
+    if (static_cast<JobQueue*>(queue)->idle()) return;
+    std::fflush(nullptr);
+    ::_exit(status);
+  };
+  ::on_exit(skip_destructors, jobs);
+  return *jobs;
 }
 
 }  // namespace kz::net

@@ -38,4 +38,8 @@ class JobQueue {
   JobId last_id_ KZ_GUARDED_BY(mutex_) = 0;
 };
 
+// Returns a queue that is never destroyed. If one of its jobs is running at exit, the process skips its exit handlers,
+// because those of OpenSSL and Kerberos must not run while a thread is inside the library.
+JobQueue& new_job_queue(size_t threads_max, size_t queued_max);
+
 }  // namespace kz::net
