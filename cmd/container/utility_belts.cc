@@ -16,6 +16,7 @@
 #include "cmd/kafka/common/properties_file.h"
 #include "cmd/kafka/common/znodes.h"
 #include "core/admin/cluster.h"
+#include "core/admin/propagation.h"
 #include "core/admin/topics.h"
 #include "core/kafka/znode/paths.h"
 #include "core/text/host_port.h"
@@ -116,6 +117,7 @@ Probed ensure_one_topic(AdminSession& session, const admin::NewTopic& wanted, bo
   if (!found && found.error().code == admin::AdminErrc::kNotFound && create) {
     if (const auto created = session.run(admin::create_topic, wanted); !created)
       return std::unexpected(created.error().message);
+    session.wait(admin::await_topics, std::vector{wanted.name}, 1);
     return {};
   }
   if (!found) return std::unexpected(found.error().message);

@@ -316,6 +316,7 @@ Task<AdminResult<void>> add_partitions(Client& client, AddPartitionsPlan plan) {
 Task<void> await_topic_metadata(Client& client, std::vector<std::string> names, size_t partitions) {
   constexpr Duration kPollInterval = ms(20);
   const auto shows_change = [partitions](const kafka::MetadataResponse::MetadataResponseTopic& topic) {
+    if (topic.error_code == ErrorCode::kTopicAuthorizationFailed) return true;  // waiting would show nothing
     if (partitions == 0) return topic.partitions.empty();
     return topic.partitions.size() >= partitions &&
            std::ranges::all_of(topic.partitions, [](const auto& p) { return p.leader_id >= 0; });

@@ -6,6 +6,7 @@
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/value_errors.h"
 #include "cmd/process/logging.h"
+#include "core/admin/propagation.h"
 #include "core/text/join.h"
 
 namespace kz::cmd {
@@ -16,10 +17,14 @@ class BrokerAcls final : public AclStore {
   explicit BrokerAcls(AdminSession& session) : session_(session) {}
 
   Done add(const AclResource& resource, const AclSet& entries) override {
-    return or_execution_exception(session_.run(admin::create_acls, {resource, entries}));
+    KZ_RETURN_IF_ERROR(or_execution_exception(session_.run(admin::create_acls, {resource, entries})));
+    session_.wait(admin::await_acls, resource);
+    return {};
   }
   Done remove(const AclResource& filter, const AclSet& entries) override {
-    return or_execution_exception(session_.run(admin::delete_acls, {filter, entries}));
+    KZ_RETURN_IF_ERROR(or_execution_exception(session_.run(admin::delete_acls, {filter, entries})));
+    session_.wait(admin::await_acls, filter);
+    return {};
   }
   std::expected<Acls, ToolError> find(const std::vector<AclResource>& filters) override {
     return or_execution_exception(session_.run(admin::describe_acls, filters));

@@ -60,6 +60,11 @@ class AdminSession {
   auto run(Operation operation, Options... options) {
     return session_.runtime().run([&] { return operation(*admin_, std::move(options)...); });
   }
+  // The same for an operation without a result.
+  template <class... Options>
+  void wait(Task<void> (*operation)(admin::Client&, Options...), std::type_identity_t<Options>... options) {
+    session_.runtime().block_on([&] { return operation(*admin_, std::move(options)...); });
+  }
 
   // For objects that keep the client between operations. They may use it only on the runtime's reactor.
   admin::Client& client() { return *admin_; }

@@ -5,6 +5,7 @@
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/configs/configs.h"
 #include "core/admin/configs.h"
+#include "core/admin/propagation.h"
 #include "core/kafka/config_resource.h"
 #include "core/text/join.h"
 
@@ -113,8 +114,11 @@ std::expected<int, ToolError> alter_resource_configs(Tool& tool, const ConfigReq
     return std::unexpected(ToolError(ToolErrc::kInvalidConfig, plan.error().message, error_hint(plan.error())));
   }
   if (!plan) return std::unexpected(describe_configs_error(plan.error(), type, r.name()));
-  if (!tool.options.has("dry-run"))
-    return status_of(or_execution_exception(tool.session.run(admin::apply_config_change, *plan)));
+  if (!tool.options.has("dry-run")) {
+    KZ_RETURN_IF_ERROR(or_execution_exception(tool.session.run(admin::apply_config_change, *plan)));
+    tool.session.wait(admin::await_configs, type, r.name());
+    return 0;
+  }
   KZ_RETURN_IF_ERROR(or_execution_exception(tool.session.run(admin::validate_config_change, *plan)));
   return *tool.confirm(planned_changes(r, plan->current));
 }

@@ -8,6 +8,7 @@
 #include "cmd/kafka/common/znodes.h"
 #include "cmd/process/logging.h"
 #include "core/admin/offline_partitions.h"
+#include "core/admin/propagation.h"
 #include "core/admin/reassignments.h"
 #include "core/admin/topics.h"
 #include "core/kafka/znode/paths.h"
@@ -108,9 +109,14 @@ std::string election_hint(ErrorCode code) {
   }
 }
 
-// Prints the result for each partition. Fails if any election failed.
+// Waits until the brokers know the new leaders, and prints the result for each partition. Fails if any election failed.
 std::expected<int, ToolError> report_elections(Tool& tool, const Elections& elections,
                                                const ElectionMessages& messages) {
+  std::set<std::string> changed;
+  for (const auto& [tp, error] : elections) {
+    if (!error) changed.insert(tp.topic);
+  }
+  if (!changed.empty()) tool.session.wait(admin::await_leaders, std::move(changed));
   if (tool.format != Format::kClassic) {
     static constexpr Column kColumns[] = {{"topic"}, {"partition"}, {"result"}, {"error"}};
     Rows rows(tool.format, kColumns);

@@ -10,6 +10,7 @@
 #include "cmd/kafka/common/topic_config.h"
 #include "cmd/kafka/common/value_errors.h"
 #include "cmd/process/logging.h"
+#include "core/admin/propagation.h"
 #include "core/client/zk/zk_client.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
@@ -86,6 +87,7 @@ Done run_topic_create(Tool& tool, const TopicOptions& options) {
                               .validate_only = tool.options.has("dry-run")};
   const auto result = tool.session.run(admin::create_topic, topic);
   if (result) {
+    if (!topic.validate_only) tool.session.wait(admin::await_topics, std::vector{topic.name}, 1);
     tool.out.line((topic.validate_only ? "Would create topic " : "Created topic ") + topic.name + ".");
   } else if (!options.if_not_exists || result.error().kafka_error != kafka::ErrorCode::kTopicAlreadyExists) {
     ToolError error = result.error();
@@ -137,6 +139,7 @@ std::expected<int, ToolError> run_topic_alter(Tool& tool, const TopicOptions& op
   if (tool.options.has("dry-run")) KZ_RETURN_IF_ERROR(tool.session.run(admin::validate_add_partitions, plan));
   if (const auto status = tool.confirm(add_partitions_action_text(names, *options.partitions))) return *status;
   KZ_RETURN_IF_ERROR(tool.session.run(admin::add_partitions, std::move(plan)));
+  tool.session.wait(admin::await_topics, names, static_cast<size_t>(*options.partitions));
   return 0;
 }
 
@@ -146,6 +149,7 @@ std::expected<int, ToolError> run_topic_delete(Tool& tool, const TopicOptions& o
   const std::vector<std::string> names = admin::topic_names(topics);
   if (const auto status = tool.confirm(delete_action_text(names))) return *status;
   KZ_RETURN_IF_ERROR(tool.session.run(admin::delete_topics, names));
+  tool.session.wait(admin::await_topics, names, 0);
   return 0;
 }
 
