@@ -175,9 +175,10 @@ bool CoordinatorLog::load_records(const ElectedPartition& elected, int32_t buffe
                                   const Replay& each) {
   PartitionLog& log = elected.partition->log();
   // Records above the high watermark may have been acknowledged by the previous leader, so they must be loaded. They
-  // may also be missing on the next leader, so the coordinator must not act on them before they are committed.
-  const auto uncommitted = [&] { return log.high_watermark() < log.log_end_offset(); };
-  if (elected.partition->state().becoming_leader || (uncommitted() && !planted_bugs.load_to_high_watermark)) {
+  // may also be missing on the next leader, so the coordinator must not act on them before the whole ISR has them.
+  // It does not wait for the high watermark itself, which stops below min.insync.replicas.
+  const Partition& partition = *elected.partition;
+  if (planted_bugs.load_to_high_watermark ? partition.state().becoming_leader : !partition.isr_has_whole_log()) {
     defer_load(elected);
     return false;
   }

@@ -107,6 +107,11 @@ Offset Isr::replicated_offset(Offset leader_end, TimePoint now, Duration lag_max
   return lowest;
 }
 
+bool Isr::has_reached(Offset offset) const {
+  return std::ranges::all_of(followers_,
+                             [&](const Follower& f) { return f.log_end >= offset || !in_maximal_isr(f.id); });
+}
+
 std::vector<FollowerPosition> Isr::positions(bool in_sync_only) const {
   std::vector<FollowerPosition> out;
   for (const Follower& f : followers_) {

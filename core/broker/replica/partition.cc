@@ -160,13 +160,14 @@ AppendProgress Partition::after_append(LeaderEpoch epoch, Offset end_offset, int
     progress.high_watermark = log_->high_watermark();
     KZ_ASSERT_MSG(epoch <= s.leader_epoch, "leader epochs never decrease");
     const bool leads = s.has_led_since(epoch);
-    if (leads && s.followers.leader_only(self_) && progress.high_watermark < end_offset) {
+    if (leads && s.followers.leader_only(self_) && !s.high_watermark_stopped() &&
+        progress.high_watermark < end_offset) {
       log_->set_high_watermark(end_offset);
       progress.high_watermark = end_offset;
     }
     if (!leads) {
       progress.code = ErrorCode::kNotLeaderOrFollower;
-    } else if (s.followers.maximal_size() < s.min_isr()) {
+    } else if (progress.high_watermark >= end_offset && s.followers.maximal_size() < s.min_isr()) {
       progress.code = ErrorCode::kNotEnoughReplicasAfterAppend;
     }
     if (appended_bytes > 0) {
@@ -192,6 +193,14 @@ KafkaResult<bool> Partition::committed(LeaderEpoch epoch, Offset end_offset) con
       return std::unexpected(ErrorCode::kNotEnoughReplicasAfterAppend);
     }
     return true;
+  });
+}
+
+bool Partition::isr_has_whole_log() const {
+  return guarded_.with([&](const Inner& s) {
+    if (s.becoming_leader) return false;
+    const Offset end = log_->log_end_offset();
+    return log_->high_watermark() >= end || (s.is_leader && s.followers.has_reached(end));
   });
 }
 
@@ -237,7 +246,7 @@ std::optional<IsrChange> Partition::make_isr_change(const Inner& s) const {
 }
 
 void Partition::advance_high_watermark(Inner& s, TimePoint now) const {
-  if (s.becoming_leader) return;
+  if (s.becoming_leader || s.high_watermark_stopped()) return;
   const Offset end = log_->log_end_offset();
   const bool leader_only = s.followers.leader_only(self_) || planted_bugs.commit_before_isr;
   const Offset replicated_offset = leader_only ? end : s.followers.replicated_offset(end, now, lag_max_);
@@ -393,6 +402,7 @@ void Partition::configure(const LogConfig& config) {
   guarded_.with([&](Inner& s) {
     s.min_insync_replicas = config.min_insync_replicas;
     s.cap_min_insync_replicas = config.cap_min_insync_replicas;
+    advance_if_leader_only(s);
   });
   throttled_as_leader_ = includes_replica(config.leader_throttled_replicas, tp_.partition, self_);
   throttled_as_follower_ = includes_replica(config.follower_throttled_replicas, tp_.partition, self_);

@@ -1,6 +1,7 @@
 // The local replica of a partition: its leadership, ISR and high watermark, and the delayed operations that wait on it.
-// Source: cluster/Partition.scala @ 3.4.0.
+// Source: cluster/Partition.scala @ 3.4.0; Partition.maybeIncrementLeaderHW @ 3.9.1.
 #pragma once
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <expected>
@@ -119,11 +120,14 @@ class Partition : public std::enable_shared_from_this<Partition> {
   // For a batch whose sequence number is not 0: returns true if it must be retried, because it may have overtaken the
   // producer's first batch. `after_rejection`: its connection has just had a batch rejected for this partition.
   bool may_have_overtaken(int64_t producer_id, FirstBatches::Sequence sequence, bool after_rejection, TimePoint now);
-  // Call after an append in `epoch`; end_offset is the offset after its last record. Advances the high watermark if the
-  // leader is the only in-sync replica, and wakes the waiters that can read more. appended_bytes is 0 for a duplicate.
+  // Call after an append in `epoch`; end_offset is the offset after its last record. Advances the high watermark if no
+  // follower is needed for that, and wakes the waiters that can read more. appended_bytes is 0 for a duplicate.
   AppendProgress after_append(LeaderEpoch epoch, Offset end_offset, int64_t appended_bytes);
   // For acks=all: returns true when the high watermark has reached end_offset. An error ends the wait.
   KafkaResult<bool> committed(LeaderEpoch epoch, Offset end_offset) const;
+  // Whether every ISR member has the whole log, so that a clean election keeps all of it. Below min.insync.replicas,
+  // this can be true although the high watermark is behind.
+  bool isr_has_whole_log() const;
 
   // ---- replication; source: Partition.fetchRecords, AbstractFetcherThread @ 3.4.0
 
@@ -190,11 +194,14 @@ class Partition : public std::enable_shared_from_this<Partition> {
   struct Inner : State {
     // If not, the log may have been truncated, and offsets from `epoch` may now hold different records.
     bool has_led_since(LeaderEpoch epoch) const { return is_leader && first_leader_epoch <= epoch; }
+    size_t capped_min_isr() const { return std::min(static_cast<size_t>(min_insync_replicas), replicas.size()); }
     // The ISR size that writes with acks=all need.
     size_t min_isr() const {
-      const auto configured = static_cast<size_t>(min_insync_replicas);
-      return cap_min_insync_replicas && replicas.size() < configured ? replicas.size() : configured;
+      return cap_min_insync_replicas ? capped_min_isr() : static_cast<size_t>(min_insync_replicas);
     }
+    // Whether the ISR is too small to commit records (KAFKA-15583). The cap always applies here, because no release of
+    // Apache Kafka hides the records of a partition whose replicas are all in sync.
+    bool high_watermark_stopped() const { return isr.size() < capped_min_isr(); }
 
     LeaderEpoch first_leader_epoch = -1;  // start of the current uninterrupted leadership
     LeaderEpoch log_leader_epoch = -1;    // latest epoch passed to the log; set before leader_epoch
