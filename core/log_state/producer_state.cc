@@ -113,11 +113,21 @@ void ProducerStateTable::release_memory() {
   share_->next_eviction_size = 0;
 }
 
+namespace {
+// A producer retries a batch only until it ends the transaction. After an abort, librdkafka gives the sequence numbers
+// of the batches without a response to new records, which must not be acknowledged as duplicates.
+bool may_be_retried(const ProducerState& state, const ProducerBatch& written, bool transactional) {
+  const Offset txn_start = state.current_txn_first_offset;
+  return !transactional || (txn_start >= 0 && written.last_offset >= txn_start);
+}
+}  // namespace
+
 std::optional<ProducerBatch> ProducerStateTable::find_duplicate(const ProducerBatchInfo& batch) const {
   const ProducerState* s = find(batch.producer_id);
   if (s == nullptr || s->epoch != batch.epoch) return std::nullopt;
   for (size_t i = 0; i < s->batch_count; ++i)
-    if (s->batches[i].first_sequence() == batch.first_sequence && s->batches[i].last_sequence == batch.last_sequence)
+    if (s->batches[i].first_sequence() == batch.first_sequence && s->batches[i].last_sequence == batch.last_sequence &&
+        may_be_retried(*s, s->batches[i], batch.transactional))
       return s->batches[i];
   return std::nullopt;
 }
@@ -127,6 +137,7 @@ std::optional<ProducerBatch> ProducerStateTable::oldest_batch_after(const Produc
   if (s == nullptr || s->epoch != batch.epoch || s->batch_count == 0 || batch.marker) return std::nullopt;
   const ProducerBatch& earliest = s->batches[0];
   if (!kafka::sequence_before(batch.last_sequence, earliest.first_sequence())) return std::nullopt;
+  if (!may_be_retried(*s, earliest, batch.transactional)) return std::nullopt;
   return earliest;
 }
 

@@ -120,7 +120,8 @@ class ProducerStateTable {
   // Makes the table count against `budget`, unless that is null. The name is for log messages.
   void set_budget(std::shared_ptr<ProducerBudget> budget, std::string topic_partition);
 
-  // Returns the cached batch with the same epoch and sequence range, if there is one.
+  // Returns the cached batch with the same epoch and sequence range, if there is one. A transactional batch can only
+  // repeat a batch of the producer's open transaction.
   std::optional<ProducerBatch> find_duplicate(const ProducerBatchInfo& batch) const;
   // If `batch` precedes all cached batches of its epoch, returns the oldest of them. The log may then contain a
   // duplicate before that batch.

@@ -13,7 +13,7 @@ constexpr int64_t kStepMax = int64_t{16} << 20;
 
 struct Found {
   std::optional<log_state::ProducerBatch> batch;
-  bool passed = false;  // the search has reached older batches of the producer
+  bool passed = false;  // the search has reached older batches of the producer, or one of its markers
 };
 
 Result<Found> scan_range(Segment& segment, int64_t from, int64_t to, const log_state::ProducerBatchInfo& wanted) {
@@ -24,8 +24,11 @@ Result<Found> scan_range(Segment& segment, int64_t from, int64_t to, const log_s
     if (!info) return out;
     if (info->magic != 2) continue;
     const kafka::BatchView batch(scan.header());
-    if (batch.producer_id() != wanted.producer_id || batch.control()) continue;
-    if (batch.producer_epoch() != wanted.epoch || kafka::sequence_before(batch.base_sequence(), wanted.first_sequence))
+    if (batch.producer_id() != wanted.producer_id) continue;
+    if (batch.control())
+      out = {.batch = std::nullopt, .passed = true};
+    else if (batch.producer_epoch() != wanted.epoch ||
+             kafka::sequence_before(batch.base_sequence(), wanted.first_sequence))
       out.passed = true;
     else if (batch.base_sequence() == wanted.first_sequence && batch.last_sequence() == wanted.last_sequence)
       out.batch = {batch.last_sequence(), info->last_offset,

@@ -29,8 +29,8 @@ class HistoryBudget {
 };
 
 // Searches backward from offset `before` for a batch with the same producer id, epoch and sequence numbers. Reads only
-// headers and covers at most 128 MiB of the log. Returns nullopt if there is no match. `segments` is ordered oldest
-// first.
+// headers and covers at most 128 MiB of the log. Stops at a transaction marker of the producer. Returns nullopt if
+// there is no match. `segments` is ordered oldest first.
 Result<std::optional<log_state::ProducerBatch>> find_batch(std::span<const std::shared_ptr<Segment>> segments,
                                                            const log_state::ProducerBatchInfo& wanted, Offset before,
                                                            HistoryBudget& budget);

@@ -33,7 +33,7 @@ constexpr ClusterBug kClusterBugs[] = {
        s.bugs.commit_with_recorded_isr = true;
        s.disturb_isr();
      }},
-    {"forget-fence", 3,
+    {"forget-fence", 30,
      [](ClusterScenario& s) {
        add_transactions(s);
        s.bugs.forget_fence = true;

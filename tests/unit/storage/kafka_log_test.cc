@@ -464,7 +464,7 @@ TEST_CASE("a guarded batch is rejected if its transaction has ended since the gu
     CHECK(log->producer_summary().oldest_txn_timestamp == kTime);
     mark(9);
     CHECK(write(during.guard, 1) == ErrorCode::kInvalidTxnState);
-    CHECK(write(during.guard, 0) == ErrorCode::kNone);  // a duplicate, which is not appended
+    CHECK(write(during.guard, 0) == ErrorCode::kOutOfOrderSequenceNumber);  // no duplicate after the marker
     CHECK(log->producer_summary().oldest_txn_timestamp == -1);
   }
   SUBCASE("a marker of a producer that has expired since") {

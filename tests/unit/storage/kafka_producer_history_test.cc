@@ -68,6 +68,37 @@ TEST_CASE("batches from an older producer epoch are not treated as duplicates") 
   CHECK(append(*log, sent(1), 0).error().code == ErrorCode::kInvalidProducerEpoch);
 }
 
+TEST_CASE("a batch from before the producer's last marker is not a duplicate") {
+  for (const bool restarted : {false, true}) {
+    for (const int written_since : {0, 1, kSent}) {
+      INFO("restarted: " << restarted << ", batches since the marker: " << written_since);
+      LogFixture f;
+      auto log = f.create();
+      const auto send = [&](int sequence) {
+        BatchOptions options{.producer_id = 5, .producer_epoch = 0, .base_sequence = sequence};
+        options.transactional = true;
+        return append(*log, batch_of(1, kTime, options));
+      };
+      for (int i = 0; i < kSent; ++i) REQUIRE(send(i));
+      const Slice marker = kafka::build_end_txn_marker(0, kTime, 0, 5, 0, {kafka::ControlType::kAbort, 0});
+      REQUIRE(append(*log, marker, 0, AppendOrigin::kCoordinator));
+      for (int i = kSent; i < kSent + written_since; ++i) REQUIRE(send(i));
+      if (restarted) {
+        REQUIRE(log->close());
+        log = f.load(true);
+      }
+      for (int i = 0; i < kSent; ++i) {
+        const AppendResult reused = send(i);
+        CHECK((!reused && reused.error().code == ErrorCode::kOutOfOrderSequenceNumber));
+      }
+      for (int i = kSent; i < kSent + written_since; ++i) {
+        const AppendResult retried = send(i);
+        CHECK((retried && retried->duplicate && retried->first_offset == i + 1));
+      }
+    }
+  }
+}
+
 TEST_CASE("the log scan for a retried batch runs on a disk thread") {
   LogFixture f;
   auto log = f.create();
