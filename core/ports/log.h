@@ -90,6 +90,13 @@ struct CodecBudget {
   size_t rewrite_bytes_max = size_t{256} << 20;  // uncompressed size of one batch that is held in memory
 };
 
+// The state of the queue in which the clients' batches wait for the disk of a log directory.
+enum class AppendQueueState : uint8_t {
+  kHasRoom,
+  kFull,     // the batch should wait
+  kStalled,  // the queue has been full for seconds, so the batch should be rejected
+};
+
 struct AbortedTxn {
   int64_t producer_id;
   Offset first_offset;
@@ -201,6 +208,8 @@ class PartitionLog {
   virtual bool try_append_as_leader(Slice records, LeaderEpoch epoch, AppendOrigin origin, int16_t produce_version,
                                     Now now, CodecBudget& budget, const std::optional<TxnGuard>& guard,
                                     AppendDone done) = 0;
+  // Check this before appending a client's batch. The log counts such batches, but does not enforce the limit itself.
+  virtual AppendQueueState check_append_queue(TimePoint now) const = 0;
   // Appends batches fetched from the leader of `epoch`, keeping their offsets and epochs. A trailing partial batch is
   // ignored. The append is atomic: on failure the log is unchanged. Errors: kFencedLeaderEpoch, kCorruptMessage,
   // kOffsetOutOfRange (the batches overlap the log).

@@ -567,13 +567,7 @@ bool Log::try_append_as_leader(Slice records, LeaderEpoch epoch, AppendOrigin or
     return true;
   }
   auto append = std::make_unique<LeaderAppend>(*this);
-  if (origin == AppendOrigin::kClient) {
-    append->reservation = jobs_.reserve(valid->batch.size());
-    if (!append->reservation) {
-      done(reject(ErrorCode::kKafkaStorageError, "Too many records are waiting for the disk."));
-      return true;
-    }
-  }
+  if (origin == AppendOrigin::kClient) append->reservation = jobs_.reserve(valid->batch.size());
   append->batch = std::move(*valid);
   append->epoch = epoch;
   append->origin = origin;

@@ -59,6 +59,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   void fence(LeaderEpoch epoch, OffsetDone done) override;
   bool try_append_as_leader(Slice records, LeaderEpoch epoch, AppendOrigin origin, int16_t produce_version, Now now,
                             CodecBudget& budget, const std::optional<TxnGuard>& guard, AppendDone done) override;
+  AppendQueueState check_append_queue(TimePoint now) const override { return jobs_.check_room(now); }
   void append_as_follower(Slice records, LeaderEpoch epoch, Now now, AppendDone done) override;
   void truncate_to(Offset offset, LeaderEpoch epoch, ChangeDone done) override;
   void truncate_fully_and_start_at(Offset offset, LeaderEpoch epoch, ChangeDone done) override;

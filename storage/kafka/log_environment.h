@@ -37,10 +37,13 @@ struct LogEnvironment {
   // 32 consecutive writes have been fast.
   void record_write_latency(Duration took) const;
   void record_write_stall() const;
-  // The size of the clients' batches that wait in the logs' queues. Beyond the limit, further ones are rejected.
+  // The size of the clients' batches that wait in the logs' queues. See LogJobQueue::check_room().
   mutable std::atomic<size_t> queued_bytes{0};
   size_t queued_bytes_max = SIZE_MAX;
-  mutable std::atomic<bool> queue_full{false};  // the limit has been reached, and this has been logged
+  // When a batch first found no room, unless one has been queued since.
+  static constexpr TimePoint kNotFull = TimePoint::max();
+  mutable std::atomic<TimePoint> queue_full_since{kNotFull};
+  mutable std::atomic<bool> queue_stalled{false};  // batches are rejected, and this has been logged
   // Returns true if no other in-sync replica could serve the partition. On a full disk such a log stays readable and
   // rejects appends; any other log takes its directory offline. Optional; called from any thread.
   std::function<bool(const TopicPartition&)> is_only_in_sync_replica;

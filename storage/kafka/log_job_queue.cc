@@ -9,6 +9,8 @@ namespace {
 constexpr int kReactorAppendsMax = 64;
 // The logs of a directory share its write thread, so a busy log goes to the back of that queue after this many appends.
 constexpr int kWriteThreadAppendsMax = 16;
+// A queue that has had no room for this long is stalled. Until then, the waiting requests use memory that all need.
+constexpr Duration kQueueStalledAfter = ms(5000);
 }  // namespace
 
 void LogJobQueue::submit(std::unique_ptr<LogJob> job) {
@@ -85,21 +87,30 @@ bool LogJobQueue::has_more_jobs() {
   return writer_active_;
 }
 
-// An empty queue accepts a batch of any size.
 LogJobQueue::Reservation LogJobQueue::reserve(size_t bytes) const {
   constexpr size_t kRequestOverheadBytes = 1024;
   const LogEnvironment& directory = env();
   bytes += kRequestOverheadBytes;
-  const size_t before = directory.queued_bytes.fetch_add(bytes, std::memory_order_relaxed);
-  Reservation reservation(&directory, {bytes});
-  if (before == 0 && directory.queue_full.load(std::memory_order_relaxed)) directory.queue_full = false;
-  if (before == 0 || before + bytes <= directory.queued_bytes_max) return reservation;
-  if (!directory.queue_full.exchange(true)) {
-    log_dir_.logger().warn(
-        "Rejecting produce requests for this log directory, because {} bytes are waiting for its disk", before);
+  directory.queued_bytes.fetch_add(bytes, std::memory_order_relaxed);
+  if (directory.queue_full_since.load(std::memory_order_relaxed) != LogEnvironment::kNotFull) {
+    directory.queue_full_since = LogEnvironment::kNotFull;
+    directory.queue_stalled = false;
   }
-  reservation.reset();
-  return reservation;
+  return {&directory, {bytes}};
+}
+
+AppendQueueState LogJobQueue::check_room(TimePoint now) const {
+  const LogEnvironment& directory = env();
+  const size_t queued = directory.queued_bytes.load(std::memory_order_relaxed);
+  if (queued <= directory.queued_bytes_max) return AppendQueueState::kHasRoom;
+  TimePoint since = LogEnvironment::kNotFull;
+  if (directory.queue_full_since.compare_exchange_strong(since, now) || now - since < kQueueStalledAfter)
+    return AppendQueueState::kFull;
+  if (!directory.queue_stalled.exchange(true)) {
+    log_dir_.logger().warn(
+        "Rejecting produce requests for this log directory, because {} bytes are waiting for its disk", queued);
+  }
+  return AppendQueueState::kStalled;
 }
 
 void LogJobQueue::ReleaseBytes::operator()(const LogEnvironment* directory) const {

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "core/base/mutex.h"
+#include "core/ports/log.h"
 #include "storage/fs.h"
 #include "storage/kafka/log_environment.h"
 
@@ -62,8 +63,11 @@ class LogJobQueue {
   };
   // A part of LogEnvironment::queued_bytes, until it is destroyed.
   using Reservation = std::unique_ptr<const LogEnvironment, ReleaseBytes>;
-  // Accounts for a client's batch that is about to be queued. Returns null if the log directory is at its limit.
+  // Accounts for a client's batch that is about to be queued.
   Reservation reserve(size_t bytes) const;
+  // Compares the reservations with the limit of the log directory. Below it, there is room for a batch of any size, so
+  // that small batches cannot starve a large one.
+  AppendQueueState check_room(TimePoint now) const;
 
   // Held while a job runs. Lock it to modify the log without waiting for the queued jobs.
   mutable Mutex job_mutex;

@@ -293,9 +293,20 @@ def test_blocked_appends_do_not_exhaust_the_memory_pool(cluster, live, backgroun
 
     with blocked_writes(cluster):
         producers = [background(produce) for _ in range(12)]
-        kzlib.wait_for("ten rejections", lambda: sum(producer.done() for producer in producers) >= 10, TIMEOUT)
+        kzlib.wait_for("nine rejections", lambda: sum(producer.done() for producer in producers) >= 9, TIMEOUT)
         check_traffic(live)
-    assert sorted(producer.result() for producer in producers) == [0] * 2 + [KAFKA_STORAGE_ERROR] * 10
+    assert sorted(producer.result() for producer in producers) == [0] * 3 + [KAFKA_STORAGE_ERROR] * 9
+
+
+def test_a_healthy_disk_accepts_more_batches_than_its_queue_holds(live, background):
+    def produce():
+        batches = [dict(Records=kafkawire.batch((None, bytes(10), FIRST_TIMESTAMP)))] * 3000
+        topics = [dict(Name=live.topic, PartitionData=batches)]
+        response = request(live.leader, "Produce", 7, Acks=1, TimeoutMs=1000 * TIMEOUT, TopicData=topics)
+        return {result["ErrorCode"] for result in response["Responses"][0]["PartitionResponses"]}
+
+    producers = [background(produce) for _ in range(3)]
+    assert [producer.result() for producer in producers] == [{0}] * 3
 
 
 def test_blocked_appends_do_not_hold_the_request_workers(cluster, live, background, topic):

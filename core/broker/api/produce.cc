@@ -21,11 +21,14 @@ namespace kz::broker {
 using kafka::ErrorCode;
 using kafka::ProduceRequest;
 using kafka::ProduceResponse;
+using AppendStart = ReplicaManager::AppendStart;
 
 namespace {
 
 // AdminUtils.AdminClientId: the only client id that may write to internal topics.
 constexpr std::string_view kAdminClientId = "__admin_client";
+// How often a batch checks whether the queue of its log directory has room.
+constexpr ExponentialBackoff kQueuePoll{.initial = ms(1), .max = ms(20)};
 
 struct Pending {
   Broker& broker;
@@ -155,51 +158,53 @@ bool abandoned(Pending& pending, TimePoint deadline) {
   return true;
 }
 
-// The part of a request that the worker threads validate. One thread at a time uses it.
-struct WorkerAppends {
+// A request whose appends from entries[next] onward have not been started. The connection's next request waits, which
+// keeps its batches in order. One thread at a time uses it.
+struct Appends {
   std::shared_ptr<Pending> pending;
   std::shared_ptr<AppendOperation> operation;
   std::vector<AppendEntry> entries;
-  size_t next;
   CodecBudget budget;
+  size_t next = 0;
+  int64_t polls = 0;  // how often entries[next] has found the queue full
+
+  AppendStart start_next(Now now) {
+    return pending->broker.replicas().start_append(*operation, next, entries[next], now, budget);
+  }
+  // Returns false after the last entry.
+  bool advance() {
+    entries[next].records = {};
+    polls = 0;
+    return ++next < entries.size();
+  }
+};
+
+// The part of a request that the worker threads validate.
+struct WorkerAppends : Appends {
   MemoryBudget::Reservation memory;
   TimePoint deadline;
   size_t rejected = 0;
 };
 
-void run_worker_appends(std::shared_ptr<WorkerAppends> job);
-
-// Continues when the started appends have completed, or at the deadline. Call it on the reactor.
-void resume_when_written(std::shared_ptr<WorkerAppends> job, int64_t attempts) {
-  constexpr ExponentialBackoff kPoll{.initial = ms(1), .max = ms(20)};
-  auto& reactor = job->pending->context.reactor();
-  if (!job->operation->has_appends_in_flight() || reactor.clock() >= job->deadline)
-    return run_worker_appends(std::move(job));
-  if (abandoned(*job->pending, job->deadline)) return;
-  reactor.after(kPoll.delay(attempts), [job, attempts] { resume_when_written(job, attempts + 1); });
-}
-
-// Starts one append per step. It pauses for the disk, because a small request can decompress to more than the log
-// directory's queue accepts, and with acks=0 the rejected batches would be lost.
+// Starts one append per step.
 void run_worker_appends(std::shared_ptr<WorkerAppends> job) {
-  constexpr size_t kBytesPerPause = size_t{1} << 20;
-  job->pending->broker.resources().offload([job, initial_budget = job->budget.bytes] {
+  job->pending->broker.resources().offload([job] {
     Pending& pending = *job->pending;
     if (abandoned(pending, job->deadline)) return false;
-    if (initial_budget - job->budget.bytes >= kBytesPerPause && job->operation->has_appends_in_flight()) {
-      pending.context.reactor().post([job] { resume_when_written(job, 0); });
+    Executor& reactor = pending.context.reactor();
+    const AppendStart start = job->start_next({reactor.clock(), pending.context.now().wall_ms});
+    if (start == AppendStart::kQueueFull) {
+      reactor.post(
+          [job, &reactor] { reactor.after(kQueuePoll.delay(job->polls++), [job] { run_worker_appends(job); }); });
       return false;
     }
-    AppendEntry& entry = job->entries[job->next];
-    if (!pending.broker.replicas().start_append(*job->operation, job->next, entry, pending.context.now(),
-                                                job->budget)) {
+    if (start == AppendStart::kOverBudget) {
       job->operation->reject(job->next, ErrorCode::kMessageTooLarge);
       job->budget.bytes = 0;
       ++job->rejected;
     }
-    entry.records = {};
-    if (++job->next < job->entries.size()) return true;
-    pending.context.reactor().post([job] {
+    if (job->advance()) return true;
+    reactor.post([job] {
       if (job->rejected > 0) {
         log::Logger("kafka.server.KafkaApis")
             .warn(
@@ -213,28 +218,42 @@ void run_worker_appends(std::shared_ptr<WorkerAppends> job) {
   });
 }
 
-// Starts the appends from entries[next] onward on the worker threads. The connection's next request waits, which keeps
-// its batches in order.
-void append_on_workers(Broker& broker, std::shared_ptr<Pending> pending, std::shared_ptr<AppendOperation> operation,
-                       std::vector<AppendEntry> entries, size_t next) {
+// Call it on the reactor.
+void append_on_workers(Appends job) {
   constexpr Duration kRetryAfter = ms(20), kUnattendedMax = ms(10'000);
-  RequestContext& context = pending->context;
+  RequestContext& context = job.pending->context;
+  RequestResources& resources = job.pending->broker.resources();
   // A job outlives its connection, so even a small one needs a reservation. Without one the request waits, still
   // charged to its connection: earlier batches may be appended already, and rejecting the rest would cause duplicates.
-  auto memory = broker.resources().requests(context.session().traffic_class()).reserve(context.request_bytes());
+  auto memory = resources.requests(context.session().traffic_class()).reserve(context.request_bytes());
   if (!memory) {
-    context.reactor().after(kRetryAfter, [&broker, pending, operation, entries = std::move(entries), next]() mutable {
-      if (abandoned(*pending, TimePoint{})) return;
-      append_on_workers(broker, std::move(pending), std::move(operation), std::move(entries), next);
+    context.reactor().after(kRetryAfter, [job = std::move(job)]() mutable {
+      if (!abandoned(*job.pending, TimePoint{})) append_on_workers(std::move(job));
     });
     return;
   }
   context.park(context.reserved_bytes() + context.request_bytes());
-  pending->on_workers = true;
-  const CodecBudget budget = broker.resources().worker_budget(context.request_bytes());
+  job.pending->on_workers = true;
+  job.budget = resources.worker_budget(context.request_bytes());
   const TimePoint deadline = context.reactor().clock() + kUnattendedMax;
-  run_worker_appends(std::make_shared<WorkerAppends>(WorkerAppends{
-      std::move(pending), std::move(operation), std::move(entries), next, budget, std::move(memory), deadline}));
+  run_worker_appends(std::make_shared<WorkerAppends>(WorkerAppends{std::move(job), std::move(memory), deadline}));
+}
+
+// A request that waits here for a full queue stays charged to its connection, so the broker reads requests only as fast
+// as it writes them. Once the connection is closed, the request needs the reservation of a worker job.
+void append_on_reactor(Appends job, Now now) {
+  RequestContext& context = job.pending->context;
+  for (; job.next < job.entries.size(); job.advance()) {
+    const AppendStart start = job.start_next(now);
+    if (start == AppendStart::kDone) continue;
+    if (start == AppendStart::kOverBudget || context.session().closed()) return append_on_workers(std::move(job));
+    const Duration delay = kQueuePoll.delay(job.polls++);
+    context.reactor().after(delay, [job = std::move(job), &reactor = context.reactor()]() mutable {
+      if (!abandoned(*job.pending, TimePoint::max())) append_on_reactor(std::move(job), reactor.now());
+    });
+    return;
+  }
+  seal_appends(*job.pending, job.operation);
 }
 
 // Call it on the reactor.
@@ -247,12 +266,8 @@ void start_appends(Broker& broker, std::shared_ptr<Pending> pending, const Appen
   };
   auto operation =
       std::make_shared<AppendOperation>(pending->context.reactor(), options, entries.size(), std::move(done), on_wait);
-  CodecBudget budget = broker.resources().reactor_budget(pending->context.request_bytes());
-  for (size_t i = 0; i < entries.size(); ++i) {
-    if (broker.replicas().start_append(*operation, i, entries[i], now, budget)) continue;
-    return append_on_workers(broker, std::move(pending), std::move(operation), std::move(entries), i);
-  }
-  seal_appends(*pending, operation);
+  const CodecBudget budget = broker.resources().reactor_budget(pending->context.request_bytes());
+  append_on_reactor({std::move(pending), std::move(operation), std::move(entries), budget}, now);
 }
 
 // Maps a verdict to the producer's error. Sets `message` where Apache's broker sends one.

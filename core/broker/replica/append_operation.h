@@ -29,8 +29,6 @@ class AppendOperation final : public DelayedOperation {
   // anything, if `budget` is too small to validate the records.
   bool append(size_t index, std::shared_ptr<Partition> partition, LeaderEpoch epoch, const AppendEntry& entry, Now now,
               CodecBudget& budget);
-  // Whether an append has been started and has not completed. Call it before seal().
-  bool has_appends_in_flight() const { return outstanding_.load(std::memory_order_relaxed) > 1; }
   // Marks that all appends have been started, and completes the operation if none is outstanding. Call on the executor.
   void seal();
 

@@ -332,17 +332,20 @@ std::shared_ptr<DelayedOperation> ReplicaManager::append(Executor& executor, con
                                                          std::vector<AppendEntry> entries, Now now, AppendDone done) {
   auto operation = std::make_shared<AppendOperation>(executor, options, entries.size(), std::move(done));
   CodecBudget unlimited;
-  for (size_t i = 0; i < entries.size(); ++i) start_append(*operation, i, entries[i], now, unlimited);
+  for (size_t i = 0; i < entries.size(); ++i) {
+    if (start_append(*operation, i, entries[i], now, unlimited) != AppendStart::kDone)
+      operation->reject(i, ErrorCode::kKafkaStorageError);
+  }
   operation->seal();
   return operation;
 }
 
-bool ReplicaManager::start_append(AppendOperation& operation, size_t index, const AppendEntry& entry, Now now,
-                                  CodecBudget& budget) {
+ReplicaManager::AppendStart ReplicaManager::start_append(AppendOperation& operation, size_t index,
+                                                         const AppendEntry& entry, Now now, CodecBudget& budget) {
   const AppendOptions& options = operation.options();
   const auto reject = [&](ErrorCode code) {
     operation.reject(index, code);
-    return true;
+    return AppendStart::kDone;
   };
   if (!options.internal_topics_allowed && kafka::is_internal_topic(entry.topic)) {
     return reject(ErrorCode::kInvalidTopicException);
@@ -359,7 +362,13 @@ bool ReplicaManager::start_append(AppendOperation& operation, size_t index, cons
   }
   // Check this after reading the leader epoch. A later resignation fences that epoch in the log.
   if (entry.resigned != nullptr && *entry.resigned) return reject(ErrorCode::kNotLeaderOrFollower);
-  return operation.append(index, std::move(*partition), *epoch, entry, now, budget);
+  if (options.origin == AppendOrigin::kClient) {
+    const AppendQueueState queue = (*partition)->log().check_append_queue(now.mono);
+    if (queue == AppendQueueState::kFull) return AppendStart::kQueueFull;
+    if (queue == AppendQueueState::kStalled) return reject(ErrorCode::kKafkaStorageError);
+  }
+  const bool started = operation.append(index, std::move(*partition), *epoch, entry, now, budget);
+  return started ? AppendStart::kDone : AppendStart::kOverBudget;
 }
 
 void ReplicaManager::apply_metadata(const MetadataUpdate& update) {

@@ -105,12 +105,18 @@ class ReplicaManager {
 
   // Appends to partitions that this broker leads. `done` gets the outcomes in entry order. It is called once, on any
   // thread, possibly before append() returns. The wait for acks=all runs on `executor`, where the returned operation
-  // can be canceled.
+  // can be canceled. A client's batch is rejected if it would have to wait for the disk.
   std::shared_ptr<DelayedOperation> append(Executor& executor, const AppendOptions& options,
                                            std::vector<AppendEntry> entries, Now now, AppendDone done);
   // For callers that drive an AppendOperation themselves: starts the append of one entry or records its rejection.
-  // Returns false, with no effect, if `budget` is too small to validate the entry.
-  bool start_append(AppendOperation& operation, size_t index, const AppendEntry& entry, Now now, CodecBudget& budget);
+  // Any other result than kDone has no effect.
+  enum class AppendStart : uint8_t {
+    kDone,
+    kOverBudget,  // `budget` is too small to validate the entry
+    kQueueFull,   // a client's batch must wait for the disk
+  };
+  AppendStart start_append(AppendOperation& operation, size_t index, const AppendEntry& entry, Now now,
+                           CodecBudget& budget);
 
   // The cluster metadata from the latest UpdateMetadata request.
   MetadataImagePtr image() const {

@@ -194,17 +194,23 @@ TEST_CASE("job queue: the jobs of several threads run one at a time, each thread
   CHECK(in_order == 4 * kJobs);
 }
 
-TEST_CASE("job queue: reservations are limited, except the first") {
+TEST_CASE("job queue: a full queue is stalled only after it has accepted no batch for 5 s") {
   JobQueueFixture f;
   f.env->queued_bytes_max = 10'000;
-  auto large = f.queue.reserve(50'000);
-  CHECK(large != nullptr);
-  CHECK(f.queue.reserve(1) == nullptr);
-  large.reset();
+  const auto state_at = [&](int64_t time_ms) { return f.queue.check_room(TimePoint{} + ms(time_ms)); };
+  auto batch = f.queue.reserve(8000);
+  CHECK(state_at(0) == AppendQueueState::kHasRoom);
+  for (int64_t time_ms = 0; time_ms < 20'000; time_ms += 4000) {  // a slow disk
+    batch = f.queue.reserve(50'000);
+    CHECK(state_at(time_ms) == AppendQueueState::kFull);
+  }
+  CHECK(state_at(20'999) == AppendQueueState::kFull);
+  CHECK(state_at(21'000) == AppendQueueState::kStalled);
+  batch.reset();
   CHECK(f.env->queued_bytes == 0);
-  const auto small = f.queue.reserve(3000);
-  CHECK(f.queue.reserve(3000) != nullptr);
-  CHECK(f.queue.reserve(7000) == nullptr);
+  CHECK(state_at(30'000) == AppendQueueState::kHasRoom);
+  batch = f.queue.reserve(50'000);
+  CHECK(state_at(30'000) == AppendQueueState::kFull);
 }
 
 TEST_CASE("job queue: after a move, jobs use the new log directory and reservations return to the old one") {

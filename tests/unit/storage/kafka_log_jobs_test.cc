@@ -81,25 +81,21 @@ TEST_CASE("a busy log does not keep the write thread of a slow disk") {
   CHECK(next == 100);
 }
 
-TEST_CASE("the batches of clients that wait for a hung disk are bounded") {
+TEST_CASE("only the batches of clients fill the queue of a disk") {
   SlowDisk f;
   f.environment->queued_bytes_max = 250'000;
   auto log = f.create();
-  std::vector<ErrorCode> results;
-  const auto append = [&](AppendOrigin origin, size_t value_size) {
-    log->append_as_leader(batch_of(1, kTime, {}, value_size), 0, origin, 9, at(kTime),
-                          [&](AppendResult r) { results.push_back(r ? ErrorCode::kNone : r.error().code); });
+  const auto append = [&](AppendOrigin origin) {
+    log->append_as_leader(batch_of(1, kTime, {}, 100'000), 0, origin, 9, at(kTime), [](AppendResult r) { CHECK(r); });
+    return log->check_append_queue({});
   };
-  for (int i = 0; i < 3; ++i) append(AppendOrigin::kClient, 100'000);
-  append(AppendOrigin::kCoordinator, 100'000);
-  CHECK(results == std::vector{ErrorCode::kKafkaStorageError});
-  f.run();
-  CHECK(log->log_end_offset() == 3);
-  CHECK(f.environment->queued_bytes == 0);
-
-  append(AppendOrigin::kClient, 300'000);
+  CHECK(append(AppendOrigin::kClient) == AppendQueueState::kHasRoom);
+  CHECK(append(AppendOrigin::kClient) == AppendQueueState::kHasRoom);
+  CHECK(append(AppendOrigin::kCoordinator) == AppendQueueState::kHasRoom);
+  CHECK(append(AppendOrigin::kClient) == AppendQueueState::kFull);
   f.run();
   CHECK(log->log_end_offset() == 4);
+  CHECK(f.environment->queued_bytes == 0);
 }
 
 TEST_CASE("changes from an older leader epoch are always rejected") {

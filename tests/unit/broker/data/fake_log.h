@@ -26,6 +26,7 @@ class FakeLog final : public PartitionLog {
   bool busy = false;  // simulates a running job; role changes wait until drain_queue()
   std::function<void()> before_append;
   std::vector<std::move_only_function<void()>> held;
+  AppendQueueState queue_state = AppendQueueState::kHasRoom;
   bool is_offline = false;
   bool cold = false;  // the records are not in the page cache
   std::move_only_function<void()> prefetched;
@@ -37,6 +38,7 @@ class FakeLog final : public PartitionLog {
   const TopicPartition& topic_partition() const override { return tp_; }
   kafka::Uuid topic_id() const override { return id_; }
 
+  AppendQueueState check_append_queue(TimePoint) const override { return queue_state; }
   bool try_append_as_leader(Slice records, LeaderEpoch epoch, AppendOrigin origin, int16_t produce_version, Now now,
                             CodecBudget&, const std::optional<TxnGuard>& guard, AppendDone done) override {
     if (const auto hook = before_append) hook();

@@ -258,6 +258,42 @@ TEST_CASE("losing leadership fails a delayed produce with NOT_LEADER_OR_FOLLOWER
   CHECK(only_produce(f.decode<ProduceResponse>(*outcome, 9)).error_code == ErrorCode::kNotLeaderOrFollower);
 }
 
+TEST_CASE("a batch waits for a full queue, and is rejected only if the disk has stalled") {
+  DataFixture f;
+  f.make_topic("t", 1);
+  FakeLog& log = f.store.log("t", 0);
+  log.queue_state = AppendQueueState::kFull;
+  const auto outcome = f.send(produce("t", 0, f.batch({"a"})), 9);
+  f.reactor.advance(ms(100));
+  CHECK(outcome->pending());
+  CHECK(!outcome->next_may_start);
+  CHECK(log.log_end_offset() == 0);
+  const auto result_with = [&](AppendQueueState state) {
+    log.queue_state = state;
+    f.reactor.advance(ms(20));
+    return only_produce(f.decode<ProduceResponse>(*outcome, 9)).error_code;
+  };
+  SUBCASE("the queue drains") { CHECK(result_with(AppendQueueState::kHasRoom) == ErrorCode::kNone); }
+  SUBCASE("the disk stalls") { CHECK(result_with(AppendQueueState::kStalled) == ErrorCode::kKafkaStorageError); }
+}
+
+TEST_CASE("after its connection has closed, only a batch with acks=0 keeps waiting for a full queue") {
+  DataFixture f;
+  f.make_topic("t", 2);
+  for (const int16_t acks : {int16_t{0}, int16_t{1}}) {
+    FakeLog& log = f.store.log("t", acks);
+    const auto conn = static_cast<ConnId>(5 + acks);
+    log.queue_state = AppendQueueState::kFull;
+    f.send(produce("t", acks, f.batch({"a"}), acks), 9, "c", conn);
+    f.session(conn).on_closed();
+    f.reactor.advance(ms(20));
+    log.queue_state = AppendQueueState::kHasRoom;
+    f.reactor.advance(ms(20));
+    CHECK(log.log_end_offset() == (acks == 0 ? 1 : 0));
+    CHECK(f.reactor.timers() == 0);
+  }
+}
+
 TEST_CASE("the response waits for a slow append and keeps the request's partition order") {
   DataFixture f;
   f.make_topic("t", 2);
