@@ -3,6 +3,7 @@
 #include "core/base/backoff.h"
 #include "core/broker/admin/topic_rules.h"
 #include "core/broker/txn/write_markers.h"
+#include "core/broker/zk/zk_reads.h"
 #include "core/config/internal_replication.h"
 #include "core/kafka/config_resource.h"
 #include "core/kafka/internal_topics.h"
@@ -301,14 +302,6 @@ void ClusterMember::join(std::vector<Endpoint> endpoints, PreviousRun previous, 
   node_.endpoints = std::move(endpoints);
   node_.rack = broker_.config().broker_rack;
   node_.consumer_protocol = consumer_protocol_.supported();
-  const auto fence = [this, previous = std::move(previous)](Done fenced) {
-    restart_fence_.run(previous, expiry_wait(),
-                       [this, d = std::move(fenced)](RestartFence::FenceResult missing) mutable {
-                         if (!missing) return d(std::unexpected(std::move(missing.error())));
-                         broker_.replicas().set_missing_logs(std::move(*missing));
-                         d({});
-                       });
-  };
   auto start = [this, d = std::move(done)](RegistrationResult<void> registered) mutable {
     if (registered) {
       joined_ = true;
@@ -320,7 +313,17 @@ void ClusterMember::join(std::vector<Endpoint> endpoints, PreviousRun previous, 
     }
     d(std::move(registered));
   };
-  register_now(std::move(start), fence);
+  register_now(std::move(start),
+               [this, previous = std::move(previous)](Done fenced) { fence(previous, std::move(fenced)); });
+}
+
+void ClusterMember::fence(PreviousRun previous, Done done) {
+  restart_fence_.run(std::move(previous), expiry_wait(),
+                     [this, d = std::move(done)](RestartFence::FenceResult missing) mutable {
+                       if (!missing) return d(std::unexpected(std::move(missing.error())));
+                       broker_.replicas().set_missing_logs(std::move(*missing));
+                       d({});
+                     });
 }
 
 // Re-encrypts the stored passwords with password.encoder.secret by applying an empty configuration change.
@@ -376,13 +379,19 @@ void ClusterMember::check_replication_later(std::vector<std::string> logged) {
 // there.
 void ClusterMember::register_again(std::move_only_function<void(RegistrationResult<void>)> done) {
   registration_.find_cluster_id([this, d = std::move(done)](RegistrationResult<std::string> found) mutable {
+    cluster_lost_ = found && *found != broker_.cluster_id();
     if (!found) return d(std::unexpected(std::move(found.error())));
     if (!found->empty() && *found != broker_.cluster_id()) {
       return d(std::unexpected(other_cluster_in_zookeeper(*found, broker_.cluster_id())));
     }
     // Even if the registration fails, the broker must notice changes such as a deleted user.
     if (!found->empty()) changes_.follow();
-    register_now(std::move(d));
+    register_now(std::move(d), [this, session = zk_.session_id()](Done prepared) {
+      if (session != zk_.session_id()) return prepared(std::unexpected("the ZooKeeper session has expired"));
+      if (!registration_.id_was_taken()) return prepared({});
+      // The other process may have led or joined ISRs, so these logs count as those of a broker that has lost data.
+      fence({}, std::move(prepared));
+    });
   });
 }
 
@@ -438,15 +447,30 @@ void ClusterMember::registration_deleted() {
   if (!registered_.exchange(false)) return;
   set_awaiting_roles(true);
   log_.warn("{} was deleted while this broker is running; registering again", zkpath::broker(node_.id));
-  register_now([this](const RegistrationResult<void>& registered) { on_reregistered(registered); });
+  register_again([this](const RegistrationResult<void>& registered) { on_reregistered(registered); });
 }
 
 void ClusterMember::on_reregistered(const RegistrationResult<void>& registered) {
-  if (!registered)
-    log_.error("Failed to register the broker again: {}. Remove the cause, then restart this broker",
-               registered.error());
-  admin_.set_registration_error(registered ? std::string() : registered.error());
+  const std::string error = registered ? std::string() : registered.error();
+  if (std::exchange(registration_error_, error) != error && !registered)
+    log_.error("Failed to register the broker again: {}. It registers when the cause is removed", error);
+  admin_.set_registration_error(error);
   broker_.set_unregistered(!registered);
+  // A restore of ZooKeeper ends the session. A retry could join a cluster whose znodes are only partly copied.
+  if (!registered && !cluster_lost_) retry_registration_later();
+}
+
+void ClusterMember::retry_registration_later() {
+  executor_.cancel(registration_timer_);
+  registration_timer_ = executor_.after(kReadRetryDelay, lifetime_.guard([this, session = zk_.session_id()] {
+    registration_timer_ = 0;
+    if (!joined_ || registered_ || session != zk_.session_id()) return;  // a new session makes its own attempt
+    if (!zk_connected_) return retry_registration_later();
+    register_again([this](const RegistrationResult<void>& registered) {
+      on_reregistered(registered);
+      if (registered) controller_.startup();
+    });
+  }));
 }
 
 void ClusterMember::on_log_dir_failure() {
@@ -499,6 +523,7 @@ void ClusterMember::attempt_controlled_shutdown(int tries, std::move_only_functi
 }
 
 void ClusterMember::stop() {
+  joined_ = false;
   registered_ = false;  // do not register again if the znode is deleted now
   groups_.shutdown();
   transactions_.shutdown();

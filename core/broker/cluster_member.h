@@ -112,10 +112,12 @@ class ClusterMember : private ZkPort::Listener {
   void check_replication_later(std::vector<std::string> logged);
   void leadership_changed(const ReplicaManager::LeadershipChange& change);
   void attempt_controlled_shutdown(int tries, std::move_only_function<void()> done);
+  void fence(PreviousRun previous, Done done);
   void register_again(std::move_only_function<void(RegistrationResult<void>)> done);
   void watch_registration();
   void registration_deleted();
   void on_reregistered(const RegistrationResult<void>& registered);
+  void retry_registration_later();
   void register_now(std::move_only_function<void(RegistrationResult<void>)> done, Registration::Prepare prepare = {});
   Duration expiry_wait() const;
 
@@ -144,7 +146,10 @@ class ClusterMember : private ZkPort::Listener {
   const std::function<void()> on_address_rates_;
   bool joined_ = false;
   bool zk_connected_ = true;
-  bool awaiting_roles_ = false;  // set when the registration is lost; cleared by LeaderAndIsr after re-registering
+  bool awaiting_roles_ = false;     // set when the registration is lost; cleared by LeaderAndIsr after re-registering
+  bool cluster_lost_ = false;       // at the last registration, ZooKeeper did not have this broker's cluster id
+  std::string registration_error_;  // as last logged
+  TimerId registration_timer_ = 0;
   TimerId replication_timer_ = 0;
   bool old_passwords_ = false;  // some dynamic passwords are still encrypted with password.encoder.old.secret
   std::atomic<bool> registered_{false};

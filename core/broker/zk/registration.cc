@@ -195,6 +195,7 @@ void Registration::create_node(std::shared_ptr<Attempt> attempt) {
   zk_.multi(std::move(ops), lifetime_.guard([this, attempt](const ZkResult& r) mutable {
     if (r.ok()) {
       last_session_ = zk_.session_id();
+      id_was_taken_ = false;
       const int64_t epoch = r.results[1].stat.czxid;
       const std::string addresses = join(attempt->node.endpoints, ",", zkdata::endpoint_url);
       log_.info("Registered broker {} at path {} with addresses: {}, czxid (broker epoch): {}", attempt->node.id,
@@ -228,6 +229,7 @@ void Registration::inspect(std::shared_ptr<Attempt> attempt) {
     const SessionId owner = r.stat.ephemeral_owner;
     if (owner == zk_.session_id()) {  // our own multi succeeded, but its response was lost
       last_session_ = owner;
+      id_was_taken_ = false;
       attempt->done(r.stat.czxid);
       return;
     }
@@ -244,6 +246,7 @@ void Registration::inspect(std::shared_ptr<Attempt> attempt) {
       }));
       return;
     }
+    id_was_taken_ = true;
     const auto existing = zkdata::decode_broker(attempt->node.id, r.data);
     const bool predecessor = existing && existing->endpoints == attempt->node.endpoints;
     if (predecessor && executor_.now().mono < attempt->deadline) {
@@ -251,7 +254,7 @@ void Registration::inspect(std::shared_ptr<Attempt> attempt) {
       return;
     }
     const std::string line = id_taken_message(attempt->node, existing ? &*existing : nullptr, owner);
-    log_.error("{}", line);
+    if (last_session_ == 0) log_.error("{}", line);  // later attempts are repeated, and logged by the caller
     attempt->done(std::unexpected(line));
   }));
 }

@@ -68,6 +68,41 @@ TEST_CASE("a broker is not registered after another session replaces its znode")
   CHECK_FALSE(n.member->registered());
 }
 
+TEST_CASE("a broker registers when its id is free again, and gives up what the other process has gained") {
+  Node n;
+  n.create("t");
+  FakeZkSession clone(n.zk);
+  const auto succeeds = [](const ZkResult& r) { REQUIRE(r.ok()); };
+  const std::string path = zkpath::broker(DataFixture::kSelf), state_path = zkpath::state({"t", 0});
+  clone.create("/cluster", {}, ZkMode::kPersistent, succeeds);
+  clone.create(zkpath::kClusterId, zkdata::encode_cluster_id(n.data.broker->cluster_id()), ZkMode::kPersistent,
+               succeeds);
+  n.data.reactor.run();
+  n.session->expire();
+  clone.create(path, "{}", ZkMode::kEphemeral, succeeds);
+  n.data.reactor.run();
+
+  // The clone leads, and broker 8 has the records that were written since.
+  auto topic = zkdata::decode_topic(n.zk.data(zkpath::topic("t"))).value();
+  topic.partitions.at(0).replicas = {DataFixture::kSelf, 8};
+  clone.set(zkpath::topic("t"), zkdata::encode_topic(topic), -1, succeeds);
+  const auto read_state = [&] { return zkdata::decode_partition_state(n.zk.data(state_path), 0).value(); };
+  auto state = read_state();
+  state.leader = DataFixture::kSelf;
+  state.leader_epoch += 2;
+  state.isr = {DataFixture::kSelf, 8};
+  clone.set(state_path, zkdata::encode_partition_state(state), -1, succeeds);
+  for (int i = 0; i < 3; ++i) n.data.reactor.advance(ms(10'000));
+  CHECK_FALSE(n.member->registered());
+  CHECK(text(n.create("u").error_message).starts_with("Broker id 7 is taken"));
+
+  clone.close();
+  n.data.reactor.advance(ms(10'000));
+  CHECK(n.member->registered());
+  CHECK(n.create("u").error_code == ErrorCode::kNone);
+  CHECK(read_state().leader != DataFixture::kSelf);
+}
+
 TEST_CASE("recreating a topic whose znodes were removed by hand explains the problem") {
   Node n;
   n.create("t");
