@@ -243,6 +243,9 @@ class PartitionLog {
   virtual Offset high_watermark() const = 0;
   virtual Offset last_stable_offset() const = 0;  // min(high watermark, first offset of the oldest open transaction)
   virtual void set_high_watermark(Offset offset) = 0;
+  // Declares that records above the high watermark may have been acknowledged, as after an outage. Until the log next
+  // appends a record or begins a leader epoch, truncate_to() treats all records that it removes as committed.
+  virtual void distrust_high_watermark() = 0;
   virtual int64_t size_bytes() const = 0;
   virtual size_t segment_count() const = 0;
   // Whether records that a truncation below the high watermark set aside are still on disk.

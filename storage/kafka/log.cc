@@ -158,6 +158,11 @@ void Log::set_high_watermark(Offset offset) {
   high_watermark_.store(to, std::memory_order_release);
 }
 
+void Log::distrust_high_watermark() {
+  MutexLock lock(mutex_);
+  high_watermark_distrusted_ = true;
+}
+
 LeaderEpoch Log::latest_epoch() const {
   MutexLock lock(mutex_);
   const auto latest = epochs_.latest();
@@ -461,6 +466,7 @@ void Log::begin_leader_epoch(LeaderEpoch epoch, OffsetDone done) {
     if (epoch >= role_epoch_) {
       role_epoch_ = epoch;
       is_leader_ = true;
+      high_watermark_distrusted_ = false;
     }
   }
   const auto work = [this, epoch] {
@@ -728,6 +734,7 @@ Result<bool> Log::write_run(std::span<NewBatch> run, Bytes bytes, Now now) {
     lock.lock();
   }
   active_size_ = segment.size();
+  high_watermark_distrusted_ = false;
   hints_.add({first, segment.base(), position});
   KZ_ASSERT(log_end_ <= first && first < end);  // there is only one writer
   log_end_.store(end, std::memory_order_release);
@@ -1311,7 +1318,7 @@ void Log::truncate_to(Offset offset, LeaderEpoch epoch, ChangeDone done) {
     // A future replica (no epoch) needs no backup, because the current replica still has the records.
     const Offset start = log_start_offset();
     if (epoch >= 0 && offset < log_end_offset()) {
-      const bool alarming = std::max(offset, start) < high_watermark() && !config().unclean_leader_election;
+      const bool alarming = std::max(offset, start) < committed_end() && !config().unclean_leader_election;
       const Status saved = set_aside_from(offset, alarming ? SetAsideKind::kCommitted : SetAsideKind::kTail);
       if (!saved && !is_resource_exhausted(saved.error())) storage_failed(saved.error(), "setting records aside");
       KZ_RETURN_IF_ERROR(saved);
@@ -1326,6 +1333,11 @@ void Log::truncate_to(Offset offset, LeaderEpoch epoch, ChangeDone done) {
   jobs_.submit(JobThread::kDisk, work, std::move(done));
 }
 
+Offset Log::committed_end() const {
+  MutexLock lock(mutex_);
+  return high_watermark_distrusted_ ? log_end_offset() : high_watermark();
+}
+
 Status Log::set_aside_from(Offset offset, SetAsideKind kind) {
   const auto segments = segment_list();
   auto first = std::ranges::upper_bound(segments, offset, {}, &Segment::base);
@@ -1338,10 +1350,10 @@ Status Log::set_aside_from(Offset offset, SetAsideKind kind) {
     logger().info("Saved the records from offset {} on in {} before truncating them", offset, path);
   } else {
     logger().error(
-        "Possible data loss: the leader does not have offsets {} to {}, which were committed (the leader lost part of "
-        "its log, or was elected uncleanly). Run `kz set-aside {}` to see this replica's copy, add --replay to produce "
-        "it again, then delete that directory",
-        offset, high_watermark() - 1, path);
+        "Possible data loss: the leader does not have offsets {} to {}, which may have been acknowledged (the leader "
+        "lost part of its log, or was elected uncleanly). Run `kz set-aside {}` to see this replica's copy, add "
+        "--replay to produce it again, then delete that directory",
+        offset, committed_end() - 1, path);
   }
   MutexLock lock(mutex_);
   ++(kind == SetAsideKind::kTail ? set_aside_.tails : set_aside_.truncations);

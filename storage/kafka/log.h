@@ -74,6 +74,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   Offset high_watermark() const override { return high_watermark_.load(std::memory_order_acquire); }
   Offset last_stable_offset() const override;
   void set_high_watermark(Offset offset) override;
+  void distrust_high_watermark() override;
   int64_t size_bytes() const override;
   size_t segment_count() const override;
   bool has_set_aside_records() const override;
@@ -184,6 +185,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   const log::Logger& logger() const { return log_dir_.logger(); }
   std::optional<AppendFailure> check_writable(LeaderEpoch epoch, bool as_leader) const KZ_REQUIRES(mutex_);
   Status check_truncation(Offset offset, LeaderEpoch epoch) const KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(mutex_);
+  Offset committed_end() const KZ_EXCLUDES(mutex_);  // of the records that a truncation treats as committed
   Status set_aside_from(Offset offset, SetAsideKind kind) KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(mutex_);
   void review_set_aside(Now now) KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(mutex_);
   Status truncate(Offset offset) KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(flush_mutex_, mutex_);
@@ -288,6 +290,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   bool truncating_ KZ_GUARDED_BY(mutex_) = false;  // the files are being truncated; segments_ and the offsets are stale
   bool closed_ KZ_GUARDED_BY(mutex_) = false;
   bool renamed_for_deletion_ KZ_GUARDED_BY(mutex_) = false;  // or about to be renamed
+  bool high_watermark_distrusted_ KZ_GUARDED_BY(mutex_) = false;
   SetAsideCounts set_aside_ KZ_GUARDED_BY(mutex_);
   std::vector<Offset> corruption_reported_ KZ_GUARDED_BY(mutex_);  // base offsets of the segments already reported
   ReadPositionHints hints_ KZ_GUARDED_BY(mutex_);

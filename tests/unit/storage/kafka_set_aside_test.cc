@@ -66,6 +66,20 @@ TEST_CASE("a tail is saved without an alert above the high watermark, or where t
   CHECK(f.disk.present(f.dir + "/set-aside-tail-3-8"));
 }
 
+TEST_CASE("a tail counts as committed while the high watermark is distrusted") {
+  CommittedLogFixture f;
+  f.log->distrust_high_watermark();
+  bool reported = false;
+  SUBCASE("nothing has happened since") { reported = true; }
+  SUBCASE("the log has appended") { REQUIRE(append(*f.log, batch_of(1))); }
+  SUBCASE("the replica has led") {
+    f.log->begin_leader_epoch(0, {});
+    f.log->fence(0, {});
+  }
+  REQUIRE(truncate(*f.log, 8));
+  CHECK(f.log->has_set_aside_records() == reported);
+}
+
 TEST_CASE("recovery saves the valid batches after a corrupt one, wherever the corruption is") {
   const size_t size = batch_of(1).size();
   for (const size_t corrupt_byte : {9, 16, 70}) {  // in the length, the magic and a record

@@ -101,6 +101,7 @@ class FakeLog final : public PartitionLog {
     return std::min(high_watermark_.load(), stable_);
   }
   void set_high_watermark(Offset offset) override { high_watermark_ = offset; }
+  void distrust_high_watermark() override {}
   int64_t size_bytes() const override {
     int64_t n = 0;
     for (const Slice& b : batches_) n += static_cast<int64_t>(b.size());
