@@ -667,6 +667,7 @@ complete -c kz -n '__fish_seen_subcommand_from set-aside' -l bootstrap-server -x
 complete -c kz -n '__fish_seen_subcommand_from set-aside' -l command-config -r -a '(__kz_values)' -d 'Properties file with admin client settings, such as TLS and SASL'
 complete -c kz -n '__fish_seen_subcommand_from set-aside' -l missing -d 'Show only the records that the partition does not have'
 complete -c kz -n '__fish_seen_subcommand_from set-aside' -l replay -d 'Produce the missing records to the partition'
+complete -c kz -n '__fish_seen_subcommand_from set-aside' -l dismiss -d 'Accept the loss: the broker stops reporting the records, and lets them expire'
 complete -c kz -n '__fish_seen_subcommand_from set-aside' -l isolation-level -x -a '(__kz_values)' -d 'read_uncommitted also includes transactional records whose commit marker is not in DIR'
 complete -c kz -n '__fish_seen_subcommand_from set-aside' -l output -x -a '(__kz_values)' -d 'text, value, json or jsonl, as in `kz consume`'
 complete -c kz -n __fish_use_subcommand -f -a replica-verification -d 'Check that replicas hold the same records'

@@ -25,12 +25,13 @@ void check_dirs(const BrokerFileFacts& facts, Findings& out) {
     }
     for (const std::string& path : dir.set_aside) {
       const bool committed = path.contains(storage::kSetAsideOffsetsPrefix);
-      out.push_back(
-          {committed ? Level::kWarning : Level::kNote, path,
-           committed ? "contains committed records that the partition's leader lost"
-                     : "contains records that recovery or a truncation removed, which is normal after a failover",
-           "see what the partition lacks with `kz set-aside " + path +
-               " --missing -b HOST:PORT`, produce it again with --replay if you need it, then delete the directory"});
+      out.push_back({committed ? Level::kWarning : Level::kNote, path,
+                     committed
+                         ? "contains committed records that the partition's leader lost"
+                         : "contains records that recovery or a truncation removed, which is normal after a failover",
+                     "see what the partition lacks with `kz set-aside " + path +
+                         " --missing -b HOST:PORT`, and produce it again with --replay if you need it" +
+                         (committed ? "; --dismiss accepts the loss" : "")});
     }
   }
 }

@@ -15,7 +15,7 @@
 namespace kz::admin {
 namespace {
 
-// A stalled disk is a problem. Stalled retention or compaction is a warning, because clients are still served.
+// A stalled disk is a problem. Other stalled work is a warning, because clients are still served.
 void add_stalled_work(const ClusterStatus& status, bool disks, std::vector<Diagnosis>& out) {
   for (const LogDirHealth& dir : status.log_dirs) {
     for (const StallReport& stall : dir.stalled) {

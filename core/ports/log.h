@@ -248,7 +248,7 @@ class PartitionLog {
   virtual void distrust_high_watermark() = 0;
   virtual int64_t size_bytes() const = 0;
   virtual size_t segment_count() const = 0;
-  // Whether records that a truncation below the high watermark set aside are still on disk.
+  // Whether a truncation has set committed records aside that nobody has replayed or dismissed.
   virtual bool has_set_aside_records() const = 0;
 
   // Finds the first record whose timestamp is at least `timestamp`. The result's fields are -1 if there is none.
@@ -280,9 +280,10 @@ class PartitionLog {
   virtual void storage_failed(const Error& error, const char* doing) = 0;
 };
 
-// Background work that makes no progress, and usually needs an operator.
+// Work that makes no progress, and usually needs an operator.
 struct StalledWork {
-  enum class Kind : uint8_t { kDisk, kRetention, kCompaction };
+  // kReplay: committed records were set aside, and wait for `kz set-aside`.
+  enum class Kind : uint8_t { kDisk, kRetention, kCompaction, kReplay };
   Kind kind = Kind::kDisk;
   TopicPartition tp;  // empty for kDisk
   std::string problem;
@@ -290,7 +291,8 @@ struct StalledWork {
 };
 // The name in metrics and responses.
 constexpr const char* stalled_work_name(StalledWork::Kind kind) {
-  return kind == StalledWork::Kind::kDisk ? "disk" : kind == StalledWork::Kind::kRetention ? "retention" : "compaction";
+  constexpr const char* kNames[] = {"disk", "retention", "compaction", "replay"};
+  return kNames[static_cast<size_t>(kind)];
 }
 
 // All partition logs of a broker, across its log.dirs. Thread-safe.

@@ -1351,12 +1351,12 @@ Status Log::set_aside_from(Offset offset, SetAsideKind kind) {
   } else {
     logger().error(
         "Possible data loss: the leader does not have offsets {} to {}, which may have been acknowledged (the leader "
-        "lost part of its log, or was elected uncleanly). Run `kz set-aside {}` to see this replica's copy, add "
-        "--replay to produce it again, then delete that directory",
+        "lost part of its log, or was elected uncleanly). Run `kz set-aside {}` to see this replica's copy, and "
+        "add --replay to produce it again or --dismiss to accept the loss",
         offset, committed_end() - 1, path);
   }
   MutexLock lock(mutex_);
-  ++(kind == SetAsideKind::kTail ? set_aside_.tails : set_aside_.truncations);
+  set_aside_.add(path.substr(path.rfind('/') + 1));
   return {};
 }
 
@@ -1364,33 +1364,53 @@ Result<std::string> Log::set_aside_stale_log(const std::string& path, kafka::Uui
   const std::string target = fmt::format("{}/{}{}", dir(), kSetAsideTopicPrefix, stale_id.to_string());
   KZ_RETURN_IF_ERROR(fs_.rename(path, target));
   MutexLock lock(mutex_);
-  ++set_aside_.topics;
+  ++set_aside_.others;
   directory_dirty_ = true;
   return target;
 }
 
 bool Log::has_set_aside_records() const {
   MutexLock lock(mutex_);
-  return set_aside_.truncations > 0;
+  return !set_aside_.committed.empty();
 }
 
-// Applies retention to set-aside data, recounts it in case the operator deleted some, and warns about the rest.
+std::vector<std::string> Log::committed_set_aside() const {
+  MutexLock lock(mutex_);
+  std::vector<std::string> paths;
+  for (const std::string& name : set_aside_.committed) paths.push_back(dir_ + "/" + name);
+  return paths;
+}
+
+Status Log::list_set_aside() {
+  KZ_TRY(auto names, fs_.list(dir()));
+  std::ranges::sort(names);
+  SetAsideDirectories found;
+  for (const std::string& name : names) found.add(name);
+  MutexLock lock(mutex_);
+  set_aside_ = std::move(found);
+  return {};
+}
+
+// Errors are logged by review_set_aside().
+void Log::refresh_set_aside() {
+  if (!has_set_aside_records()) return;
+  jobs_.submit(JobThread::kDisk, [this]() KZ_REQUIRES(job_mutex()) { return list_set_aside(); }, ChangeDone());
+}
+
+// Applies retention to set-aside data, and warns about the committed records.
 void Log::review_set_aside(Now now) {
   {
     MutexLock lock(mutex_);
-    if (set_aside_.truncations + set_aside_.tails + set_aside_.topics == 0) return;
+    if (set_aside_.committed.empty() && set_aside_.others == 0) return;
   }
   const LogConfig config = this->config();
   const auto limit = [&](int64_t value) { return config.del && value >= 0 ? std::optional(value) : std::nullopt; };
-  const auto left =
-      expire_set_aside(fs_, dir(), now.wall_ms, limit(config.retention_ms), limit(config.retention_bytes));
-  if (!left) return logger().warn("Cannot check the set-aside data in {}: {}", dir(), error_text(left.error()));
-  if (left->truncations > 0) {
-    logger().warn("Committed records that the leader lost are saved in {}/{}*: recover what you need, then delete them",
-                  dir(), kSetAsideOffsetsPrefix);
-  }
-  MutexLock lock(mutex_);
-  set_aside_ = *left;
+  Status ok = expire_set_aside(fs_, dir(), now.wall_ms, limit(config.retention_ms), limit(config.retention_bytes));
+  if (ok) ok = list_set_aside();
+  if (!ok) return logger().warn("Cannot check the set-aside data in {}: {}", dir(), error_text(ok.error()));
+  for (const std::string& path : committed_set_aside())
+    logger().warn("Committed records that the leader lost are saved in {}: replay or dismiss them with `kz set-aside`",
+                  path);
 }
 
 void Log::truncate_fully_and_start_at(Offset offset, LeaderEpoch epoch, ChangeDone done) {

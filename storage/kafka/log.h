@@ -42,7 +42,7 @@ struct LogState {
   bool epochs_changed = false;  // `epochs` differs from leader-epoch-checkpoint
   log_state::ProducerStateTable producers;
   Offset last_snapshot_offset = 0;
-  SetAsideCounts set_aside;
+  SetAsideDirectories set_aside;
   bool created = false;           // the directory is new
   bool directory_synced = false;  // the directory is unchanged since a clean shutdown
 };
@@ -113,6 +113,10 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   // Moves `path`, the log of a deleted topic with the same name, into this log's directory (set_aside.h). Returns the
   // new path.
   Result<std::string> set_aside_stale_log(const std::string& path, kafka::Uuid stale_id);
+  // The paths of the set-aside directories with committed records. Performs no I/O.
+  std::vector<std::string> committed_set_aside() const KZ_EXCLUDES(mutex_);
+  // Lists the directory again if committed records were set aside, because an operator may have dismissed them.
+  void refresh_set_aside();
   // Writes leader-epoch-checkpoint if the epoch cache has changed.
   Status write_epochs(bool sync) KZ_EXCLUDES(epochs_file_mutex_, mutex_);
   // ---- For LogCleaner ----
@@ -188,6 +192,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   Offset committed_end() const KZ_EXCLUDES(mutex_);  // of the records that a truncation treats as committed
   Status set_aside_from(Offset offset, SetAsideKind kind) KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(mutex_);
   void review_set_aside(Now now) KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(mutex_);
+  Status list_set_aside() KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(mutex_);
   Status truncate(Offset offset) KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(flush_mutex_, mutex_);
   Status run_irreversibly(const std::function<Status()>& truncate_files) KZ_REQUIRES(job_mutex(), flush_mutex_)
       KZ_EXCLUDES(mutex_);
@@ -291,7 +296,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   bool closed_ KZ_GUARDED_BY(mutex_) = false;
   bool renamed_for_deletion_ KZ_GUARDED_BY(mutex_) = false;  // or about to be renamed
   bool high_watermark_distrusted_ KZ_GUARDED_BY(mutex_) = false;
-  SetAsideCounts set_aside_ KZ_GUARDED_BY(mutex_);
+  SetAsideDirectories set_aside_ KZ_GUARDED_BY(mutex_);
   std::vector<Offset> corruption_reported_ KZ_GUARDED_BY(mutex_);  // base offsets of the segments already reported
   ReadPositionHints hints_ KZ_GUARDED_BY(mutex_);
   Prefetches prefetches_ KZ_GUARDED_BY(mutex_);

@@ -408,6 +408,7 @@ std::vector<LogStore::DirInfo> LogManager::directories() const {
     DirInfo& info = out.emplace_back(DirInfo{d->path, d->offline, -1, -1});
     if (info.offline) continue;
     if (auto disk = stalled_disk(*d)) info.stalled.push_back(std::move(*disk));
+    for (const auto& log : logs_of(*d)) find_lost_records(*log, info.stalled);
     MutexLock lock(mutex_);
     std::tie(info.total_bytes, info.usable_bytes) = d->space;
     info.stalled.insert(info.stalled.end(), d->stalled_logs.begin(), d->stalled_logs.end());
@@ -506,6 +507,9 @@ void LogManager::maintain(Directory& d, Maintenance task, Now now) {
       return;
     case Maintenance::kDelayedDeletions:
       return d.delayed_deletions.run_due(now.wall_ms);
+    case Maintenance::kSetAside:
+      for (const auto& log : logs_of(d)) log->refresh_set_aside();
+      return;
     case Maintenance::kDiskSpace: {
       const auto space = fs_.space(d.path);
       MutexLock lock(mutex_);

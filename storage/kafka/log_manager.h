@@ -52,6 +52,7 @@ enum class Maintenance : uint8_t {
   kHighWatermarks,
   kProducerExpiry,
   kDelayedDeletions,
+  kSetAside,    // notices that set-aside records were replayed or dismissed
   kDiskSpace,   // updates the sizes in directories()
   kStallCheck,  // updates the stalled retention and compaction in directories(), and logs the changes
 };

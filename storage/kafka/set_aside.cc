@@ -38,6 +38,13 @@ Result<std::optional<BatchInfo>> find_batch_header(File& file, Offset base, int6
   }
 }
 
+// An earlier truncation of the same offsets may have saved other records.
+std::string unused_set_aside_path(FileSystem& fs, const std::string& stem) {
+  std::string path = stem;
+  for (int n = 2; fs.exists(path); ++n) path = fmt::format("{}-{}", stem, n);
+  return path;
+}
+
 }  // namespace
 
 Status for_each_valid_batch(File& file, Offset base, int64_t position,
@@ -58,14 +65,14 @@ Status for_each_valid_batch(File& file, Offset base, int64_t position,
   return {};
 }
 
-bool SetAsideCounts::add(std::string_view name) {
-  const bool truncation = name.starts_with(kSetAsideOffsetsPrefix);
-  const bool topic = name.starts_with(kSetAsideTopicPrefix);
-  const bool tail = name.starts_with(kSetAsideTailPrefix);
-  tails += tail ? 1 : 0;
-  truncations += truncation ? 1 : 0;
-  topics += topic ? 1 : 0;
-  return truncation || tail || topic;
+bool SetAsideDirectories::add(std::string_view name) {
+  if (name.starts_with(kSetAsideOffsetsPrefix))
+    committed.emplace_back(name);
+  else if (name.starts_with(kSetAsideTailPrefix) || name.starts_with(kSetAsideTopicPrefix))
+    ++others;
+  else
+    return false;
+  return true;
 }
 
 Result<std::string> set_aside_segments(FileSystem& fs, const std::string& dir, SetAsideKind kind,
@@ -93,11 +100,8 @@ Result<std::string> set_aside_segments(FileSystem& fs, const std::string& dir, S
   }
   if (end == 0) return std::string();
 
-  // An earlier truncation of the same offsets may have saved other records.
   const std::string_view prefix = kind == SetAsideKind::kCommitted ? kSetAsideOffsetsPrefix : kSetAsideTailPrefix;
-  const std::string stem = fmt::format("{}/{}{}-{}", dir, prefix, first, end);
-  std::string target = stem;
-  for (int n = 2; fs.exists(target); ++n) target = fmt::format("{}-{}", stem, n);
+  const std::string target = unused_set_aside_path(fs, fmt::format("{}/{}{}-{}", dir, prefix, first, end));
 
   const auto save = [&]() -> Status {
     KZ_RETURN_IF_ERROR(fs.create_directories(target));
@@ -125,14 +129,21 @@ Result<std::string> set_aside_segments(FileSystem& fs, const std::string& dir, S
   return target;
 }
 
-Result<SetAsideCounts> expire_set_aside(FileSystem& fs, const std::string& dir, int64_t now_ms,
-                                        std::optional<int64_t> retention_ms, std::optional<int64_t> retention_bytes) {
+Result<std::string> dismiss_set_aside(FileSystem& fs, const std::string& path) {
+  const std::string dir = parent_directory(path);
+  const std::string offsets = path.substr(dir.size() + 1 + kSetAsideOffsetsPrefix.size());
+  const std::string target = unused_set_aside_path(fs, fmt::format("{}/{}{}", dir, kSetAsideTailPrefix, offsets));
+  KZ_RETURN_IF_ERROR(fs.rename(path, target));
+  return target;
+}
+
+Status expire_set_aside(FileSystem& fs, const std::string& dir, int64_t now_ms, std::optional<int64_t> retention_ms,
+                        std::optional<int64_t> retention_bytes) {
   KZ_TRY(const auto names, fs.list(dir));
   const log::Logger logger("kafka.log.LogManager");
-  SetAsideCounts left;
   std::vector<std::pair<int64_t, std::string>> tails;  // with their modification times
   for (const std::string& name : names) {
-    if (!SetAsideCounts().add(name)) continue;
+    if (!name.starts_with(kSetAsideTailPrefix) && !name.starts_with(kSetAsideTopicPrefix)) continue;
     const std::string path = dir + "/" + name;
     KZ_TRY(const FileInfo info, fs.stat(path));
     const int64_t age_ms_max =
@@ -140,9 +151,8 @@ Result<SetAsideCounts> expire_set_aside(FileSystem& fs, const std::string& dir, 
     if (info.mtime_ms < now_ms - age_ms_max) {
       KZ_RETURN_IF_ERROR(fs.remove_tree(path));
       logger.info("Deleted {}: it is older than {} ms", path, age_ms_max);
-    } else {
-      left.add(name);
-      if (retention_bytes && name.starts_with(kSetAsideTailPrefix)) tails.emplace_back(info.mtime_ms, path);
+    } else if (retention_bytes && name.starts_with(kSetAsideTailPrefix)) {
+      tails.emplace_back(info.mtime_ms, path);
     }
   }
   std::ranges::sort(tails, std::greater{});
@@ -156,9 +166,8 @@ Result<SetAsideCounts> expire_set_aside(FileSystem& fs, const std::string& dir, 
     if (total_bytes <= *retention_bytes || path == tails.front().second) continue;
     KZ_RETURN_IF_ERROR(fs.remove_tree(path));
     logger.info("Deleted {}: the set-aside tails exceed {} bytes", path, *retention_bytes);
-    --left.tails;
   }
-  return left;
+  return {};
 }
 
 }  // namespace kz::storage

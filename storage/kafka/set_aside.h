@@ -5,7 +5,8 @@
 //   set-aside-topic-<topic id>/       the whole log of a deleted topic that had the same name
 // A replica cannot tell whether a tail was acknowledged: its high watermark lags behind the leader's, and acks=1 does
 // not wait for it. Most tails were not, or are replicated again, so only the first kind raises an alert.
-// A subdirectory is deleted retention.ms after it was created, with the replica, or by the operator.
+// The first kind stays until the operator replays or dismisses it, which turns it into a tail. The others are deleted
+// retention.ms after they were created. All are deleted with the replica.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -14,6 +15,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "storage/kafka/segment.h"
 
@@ -25,12 +27,11 @@ inline constexpr std::string_view kSetAsideTopicPrefix = "set-aside-topic-";
 
 enum class SetAsideKind : uint8_t { kCommitted, kTail };
 
-// The number of set-aside subdirectories of one partition, by kind.
-struct SetAsideCounts {
-  int32_t truncations = 0;
-  int32_t tails = 0;
-  int32_t topics = 0;
-  // Counts `name` if it names a set-aside subdirectory, and returns whether it does.
+// The set-aside subdirectories of one partition.
+struct SetAsideDirectories {
+  std::vector<std::string> committed;  // their names
+  int32_t others = 0;
+  // Adds `name` if it names a set-aside subdirectory, and returns whether it does.
   bool add(std::string_view name);
 };
 
@@ -46,10 +47,14 @@ Status for_each_valid_batch(File& file, Offset base, int64_t position,
 Result<std::string> set_aside_segments(FileSystem& fs, const std::string& dir, SetAsideKind kind,
                                        std::span<const std::shared_ptr<Segment>> segments, int64_t position);
 
-// Deletes the set-aside subdirectories of `dir` that are older than `retention_ms`, and counts the rest. Without a
-// retention time, tails are deleted after a week and the others never. Also deletes the oldest tails while all tails
-// together exceed `retention_bytes`, but not the newest.
-Result<SetAsideCounts> expire_set_aside(FileSystem& fs, const std::string& dir, int64_t now_ms,
-                                        std::optional<int64_t> retention_ms, std::optional<int64_t> retention_bytes);
+// Ends the report of the subdirectory `path`, which holds committed records, by renaming it to a tail. Returns the new
+// path. The broker may be running.
+Result<std::string> dismiss_set_aside(FileSystem& fs, const std::string& path);
+
+// Deletes the set-aside subdirectories of `dir` that are older than `retention_ms`, except those with committed
+// records. Without a retention time, tails are deleted after a week and the others never. Also deletes the oldest tails
+// while all tails together exceed `retention_bytes`, but not the newest.
+Status expire_set_aside(FileSystem& fs, const std::string& dir, int64_t now_ms, std::optional<int64_t> retention_ms,
+                        std::optional<int64_t> retention_bytes);
 
 }  // namespace kz::storage

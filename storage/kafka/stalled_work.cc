@@ -54,6 +54,18 @@ void find_timestamp_stalls(const Log& log, int64_t now_ms, std::vector<StalledWo
   }
 }
 
+void find_lost_records(const Log& log, std::vector<StalledWork>& out) {
+  const TopicPartition& tp = log.topic_partition();
+  for (const std::string& path : log.committed_set_aside()) {
+    out.push_back({StalledWork::Kind::kReplay, tp,
+                   fmt::format("{} lacks records that may have been acknowledged; they are saved in {}",
+                               partition_directory(tp), path),
+                   fmt::format("on that broker's host, list them with `kz set-aside {} --missing`, then use --replay "
+                               "to produce them again or --dismiss to accept the loss",
+                               path)});
+  }
+}
+
 StalledWork uncleanable_stall(const TopicPartition& tp, const std::string& error) {
   return {StalledWork::Kind::kCompaction, tp,
           fmt::format("compaction of {} is stalled: {}", partition_directory(tp), error),

@@ -1,4 +1,4 @@
-// Explains why retention or compaction makes no progress in a log. Apache Kafka 3.9 reports none of these conditions.
+// Describes the conditions of a log that need an operator. Apache Kafka 3.9 reports none of them.
 #pragma once
 #include <string>
 #include <vector>
@@ -10,6 +10,8 @@ namespace kz::storage {
 
 // Appends the work that a record with a future timestamp holds back in `log`. Performs no I/O.
 void find_timestamp_stalls(const Log& log, int64_t now_ms, std::vector<StalledWork>& out);
+// Appends the records that `log` has lost. Performs no I/O.
+void find_lost_records(const Log& log, std::vector<StalledWork>& out);
 // Describes a log that the cleaner has given up because of `error`.
 StalledWork uncleanable_stall(const TopicPartition& tp, const std::string& error);
 // Describes a log directory in which a file operation has been running for `waited`.

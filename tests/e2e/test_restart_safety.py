@@ -328,6 +328,7 @@ def test_followers_save_the_committed_records_that_an_unclean_election_gives_up(
         assert kept + saved.read_bytes() == full_log
         assert "Possible data loss" in follower.process.output() and str(saved.parent) in follower.process.output()
         assert "\nkz_replicas_with_set_aside_records 1\n" in cluster.metrics(follower)
+    assert str(saved.parent) in cluster.tool("status").stdout
     assert str(saved.parent) in kzlib.run(cluster.kz, "doctor", follower.process.p.args[-1]).stdout
     assert "payload: r99" in kzlib.run(cluster.kz, "dump-log", "--print-data-log", "--files", saved, check=0).stdout
 

@@ -79,20 +79,34 @@ def test_replay_compresses_a_record_that_fits_the_topic_only_then(cluster):
     record = None, b"x" * 5000, START_MS
     body = gzip.compress(kafkawire.batch(record)[BATCH_HEADER_BYTES:])
     (directory / f"{0:020}.log").write_bytes(kafkawire.batch(record, attributes=GZIP, body=body))
-    assert "You can now delete" in cluster.tool("set-aside", directory, "--replay", check=0).stdout
+    cluster.tool("set-aside", directory, "--replay", check=0)
     assert cluster.tool("consume", topic, check=0).stdout == "x" * 5000 + "\n"
 
 
-def test_replay_does_not_advise_deleting_records_that_it_left_out(cluster):
-    _, directory = prepare(cluster, "", "")
+def test_replay_does_not_dismiss_records_that_it_left_out(cluster):
+    _, tail = prepare(cluster, "", "")
+    directory = tail.rename(tail.with_name("set-aside-offsets-0-0"))
     (directory / f"{0:020}.log").write_bytes(
         kafkawire.batch((None, b"x", START_MS), producer=1, epoch=0, sequence=0, attributes=TRANSACTIONAL)
     )
-    assert "You can now delete" not in cluster.tool("set-aside", directory, "--replay", check=0).stdout
+    assert "left out" in cluster.tool("set-aside", directory, "--replay", check=0).stdout
     assert (
         "Produced 1 record"
         in cluster.tool("set-aside", directory, "--replay", "--isolation-level", "read_uncommitted", check=0).stdout
     )
+    assert tail.exists() and not directory.exists()
+
+
+def test_status_reports_committed_records_until_they_are_replayed_or_dismissed(cluster):
+    (broker,) = cluster.brokers
+    tails = {action: prepare(cluster, "", "a=1@0")[1] for action in ("--replay", "--dismiss")}
+    broker.stop()
+    directories = {action: tail.rename(tail.with_name("set-aside-offsets-0-1")) for action, tail in tails.items()}
+    broker.start()
+    for action, directory in directories.items():
+        assert f"`kz set-aside {directory} --missing" in cluster.tool("status").stdout
+        assert str(tails[action]) in cluster.tool("set-aside", directory, action, check=0).stdout
+        kzlib.wait_for("the report to end", lambda: str(directory.parent) not in cluster.tool("status").stdout)
 
 
 def test_replay_rejects_a_topic_of_the_same_name_in_another_cluster(cluster, kz, tmp_path):

@@ -228,7 +228,7 @@ DeployResult<bool> delete_server_data(const std::string& path, Role role, const 
       const bool of_restore = name.starts_with(kEarlierDataPrefix) || name == kStagedDataName;
       if (!(is_data_subdirectory(role, name) || of_restore) || !read_link(directory).empty()) continue;
       for (const std::string& file : list_directory(directory)) {
-        if (storage::SetAsideCounts{}.add(file))
+        if (storage::SetAsideDirectories{}.add(file))
           KZ_RETURN_IF_ERROR(delete_data_files(fmt::format("{}/{}", directory, file)));
       }
       KZ_RETURN_IF_ERROR(delete_data_files(directory));

@@ -30,6 +30,7 @@ constexpr Option kSetAsideOptions[] = {
     kCommandConfigOption,
     {.name = "missing", .help = "Show only the records that the partition does not have."},
     {.name = "replay", .help = "Produce the missing records to the partition. They get new offsets."},
+    {.name = "dismiss", .help = "Accept the loss: the broker stops reporting the records, and lets them expire."},
     {.name = "isolation-level",
      .kind = ArgKind::kString,
      .metavar = "LEVEL",
@@ -217,6 +218,18 @@ Done for_each_missing_record(Tool& tool, const SavedRecords& saved, const std::f
       [&](admin::Record record) { return missing.take_missing(record) ? each(std::move(record)) : Done{}; });
 }
 
+// Ends the broker's report of committed records.
+Done dismiss_records(Tool& tool, const std::string& dir) {
+  if (!std::filesystem::path(dir).filename().string().starts_with(storage::kSetAsideOffsetsPrefix)) return {};
+  const auto renamed = storage::dismiss_set_aside(storage::posix_fs(), dir);
+  if (!renamed) {
+    return std::unexpected(message_only_error(fmt::format("cannot rename {}: {}", dir, error_text(renamed.error())),
+                                              "run `kz set-aside DIR --dismiss` as the broker's user"));
+  }
+  tool.out.line(fmt::format("The records are no longer reported. They stay in {} until they expire.", *renamed));
+  return {};
+}
+
 Done replay_set_aside(Tool& tool, const SavedRecords& saved) {
   // A record may fit the topic's max.message.bytes only if it is compressed again.
   kafka::Codec codec = kafka::Codec::kNone;
@@ -231,10 +244,11 @@ Done replay_set_aside(Tool& tool, const SavedRecords& saved) {
     });
   };
   KZ_TRY(const size_t count, produce_records(tool, saved.tp.topic, std::string(kafka::codec_name(codec)), source));
+  tool.out.line(
+      fmt::format("Produced {} record{} to {}.", count, count == 1 ? "" : "s", storage::partition_directory(saved.tp)));
+  if (saved.skipped.empty()) return dismiss_records(tool, saved.dir);
   // The transactions that were left out may have been committed, and this may be their only copy.
-  tool.out.line(fmt::format(
-      "Produced {} record{} to {}. {} {}.", count, count == 1 ? "" : "s", storage::partition_directory(saved.tp),
-      saved.skipped.empty() ? "You can now delete" : "Transactional records were left out and remain in", saved.dir));
+  tool.out.line(fmt::format("Transactional records were left out and remain in {}.", saved.dir));
   return {};
 }
 
@@ -244,14 +258,20 @@ int run_set_aside(const Invocation& invocation, const Parsed& parsed) {
           .lexically_normal()
           .parent_path();
   const auto tp = storage::parse_partition_directory(path.parent_path().filename().string());
-  if (parsed.words().size() != 1 || !tp || !storage::SetAsideCounts().add(path.filename().string())) {
+  if (parsed.words().size() != 1 || !tp || !storage::SetAsideDirectories().add(path.filename().string())) {
     return report_usage_error(invocation, {"expected one directory of the form TOPIC-PARTITION/set-aside-...", "",
                                            "`kz doctor server.properties` lists them"});
   }
+  if (parsed.has("dismiss") && (parsed.has("replay") || parsed.has("missing")))
+    return report_usage_error(invocation, {"--dismiss cannot be combined with --replay or --missing", "", ""});
+  if (parsed.has("dismiss") && !path.filename().string().starts_with(storage::kSetAsideOffsetsPrefix))
+    return report_usage_error(invocation,
+                              {"only set-aside-offsets-* directories are reported and can be dismissed", "", ""});
   start_tool_logging(LogLayout::kKafkaTool, log::Level::kError);
   SavedRecords saved{path.string(), *tp};
   // The client connects on its first request, so showing all records needs no cluster.
   const auto steps = [&](Tool& tool) -> std::expected<int, ToolError> {
+    if (parsed.has("dismiss")) return status_of(dismiss_records(tool, saved.dir));
     if (parsed.get("isolation-level") == "read_committed") {
       KZ_TRY(saved.skipped, saved.uncommitted_batches());
     }
@@ -281,13 +301,14 @@ const Command kSetAsideCommand{
     .name = "set-aside",
     .aliases = {},
     .summary = "Show or replay records that a broker set aside",
-    .synopsis = "DIR [--missing | --replay] [-b HOSTS]",
+    .synopsis = "DIR [--missing | --replay | --dismiss] [-b HOSTS]",
     .description =
         "Before recovery or a truncation removes valid records from a log, the broker saves them in a directory "
         "TOPIC-PARTITION/set-aside-*. This command prints the records in such a directory. With --replay, it produces "
         "those that the partition lacks, with their timestamps, keys and headers. In a compacted topic, it leaves out "
         "those whose key has a later record. Records that were never acknowledged, or that the partition has deleted "
-        "since, also count as missing, so check them with --missing first.",
+        "since, also count as missing, so check them with --missing first. `kz status` reports a directory "
+        "set-aside-offsets-* until --replay or --dismiss renames it to set-aside-tail-*.",
     .options = kSetAsideOptions,
     .grammar = Grammar::kPlain,
     .run = run_set_aside,

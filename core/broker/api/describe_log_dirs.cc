@@ -17,18 +17,25 @@ using kafka::ErrorCode;
 
 namespace {
 
-// One bad producer can stall thousands of partitions, so only the first ones are described.
+// One bad producer can stall thousands of partitions, so only the first ones of each kind are described.
 std::vector<DescribeLogDirsResponse::KzStalledWork> describe_stalled_work(const LogStore::DirInfo& dir) {
   constexpr size_t kDescribedMax = 5;
   std::vector<DescribeLogDirsResponse::KzStalledWork> out;
+  std::map<StalledWork::Kind, size_t> counts;
   for (const StalledWork& work : dir.stalled) {
-    if (out.size() == kDescribedMax) {
-      out.push_back({stalled_work_name(work.kind),
-                     fmt::format("{} more tasks in {} are stalled", dir.stalled.size() - kDescribedMax, dir.path),
+    if (++counts[work.kind] <= kDescribedMax) out.push_back({stalled_work_name(work.kind), work.problem, work.advice});
+  }
+  for (const auto& [kind, count] : counts) {
+    if (count <= kDescribedMax) continue;
+    const char* name = stalled_work_name(kind);
+    const size_t more = count - kDescribedMax;
+    if (kind == StalledWork::Kind::kReplay) {
+      out.push_back({name, fmt::format("{} more directories in {} hold set-aside records", more, dir.path),
+                     "`kz doctor server.properties` lists them on that broker's host"});
+    } else {
+      out.push_back({name, fmt::format("{} more {} tasks in {} are stalled", more, name, dir.path),
                      "search the broker's log for \"Stalled background work\""});
-      break;
     }
-    out.push_back({stalled_work_name(work.kind), work.problem, work.advice});
   }
   return out;
 }

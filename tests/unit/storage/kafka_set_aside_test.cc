@@ -30,7 +30,7 @@ struct CommittedLogFixture : LogFixture {
 
 }  // namespace
 
-TEST_CASE("a truncation below the high watermark saves the records until retention deletes them") {
+TEST_CASE("a truncation below the high watermark saves the records until they are dismissed") {
   CommittedLogFixture f;
   const std::string before = f.segments_in(f.dir, 3);
   REQUIRE(f.log->flush());
@@ -43,11 +43,17 @@ TEST_CASE("a truncation below the high watermark saves the records until retenti
   f.log = f.load(false);
   CHECK(f.segments_in(f.saved, 3) == before);
   REQUIRE(f.disk.set_modified(f.saved, kTime));
-  delete_old_segments(*f.log, kTime + f.config.retention_ms);
-  CHECK(f.log->has_set_aside_records());
   delete_old_segments(*f.log, kTime + f.config.retention_ms + 1);
+  CHECK(f.log->committed_set_aside() == std::vector{f.saved});
+
+  const std::string tail = storage::dismiss_set_aside(f.disk, f.saved).value();
+  f.log->refresh_set_aside();
+  delete_old_segments(*f.log, kTime + f.config.retention_ms);
   CHECK_FALSE(f.log->has_set_aside_records());
-  CHECK_FALSE(f.disk.present(f.saved));
+  CHECK(f.segments_in(tail, 3) == before);
+  REQUIRE(f.disk.set_modified(tail, kTime));
+  delete_old_segments(*f.log, kTime + f.config.retention_ms + 1);
+  CHECK_FALSE(f.disk.present(tail));
 }
 
 TEST_CASE("a tail is saved without an alert above the high watermark, or where the topic allows unclean elections") {
