@@ -135,6 +135,13 @@ struct EpochEnd {
   Offset end_offset = -1;
 };
 
+// The offsets [first, end), which a log has lost although it has earlier and later segments.
+struct LogGap {
+  Offset first = 0;
+  Offset end = 0;
+  bool operator==(const LogGap&) const = default;
+};
+
 // State of one producer id, for DescribeProducers and tests.
 struct ProducerEntry {
   int64_t producer_id;
@@ -220,6 +227,13 @@ class PartitionLog {
   // aside on disk. If that fails, the log is unchanged.
   virtual void truncate_to(Offset offset, LeaderEpoch epoch, ChangeDone done) = 0;
   virtual void truncate_fully_and_start_at(Offset offset, LeaderEpoch epoch, ChangeDone done) = 0;
+  // The gaps that were found at startup and have not been filled, oldest first. A compacted log reports none.
+  virtual std::vector<LogGap> gaps() const = 0;
+  // Stores the batches that the leader of `epoch` has sent for `offset`, which is the start of a gap or the result of
+  // the previous call. `done` receives the offset to fetch next, or `offset` if no progress is possible.
+  virtual void fill_gap(Offset offset, Slice records, LeaderEpoch epoch, OffsetDone done) = 0;
+  // Reads the first batch that ends at or after `offset` on a disk thread. It is empty if there is none, or on errors.
+  virtual void load_batch(Offset offset, std::move_only_function<void(Slice)> done) = 0;
   // Advances the log start offset, for DeleteRecords or to follow the leader. It takes effect immediately, and
   // retention deletes the segments later. Fails with kOutOfRange if `offset` is above the high watermark.
   virtual Status set_log_start_offset(Offset offset) = 0;
@@ -282,8 +296,8 @@ class PartitionLog {
 
 // Work that makes no progress, and usually needs an operator.
 struct StalledWork {
-  // kReplay: committed records were set aside, and wait for `kz set-aside`.
-  enum class Kind : uint8_t { kDisk, kRetention, kCompaction, kReplay };
+  // kReplay: committed records were set aside, and wait for `kz set-aside`. kRepair: a log has a gap.
+  enum class Kind : uint8_t { kDisk, kRetention, kCompaction, kReplay, kRepair };
   Kind kind = Kind::kDisk;
   TopicPartition tp;  // empty for kDisk
   std::string problem;
@@ -291,7 +305,7 @@ struct StalledWork {
 };
 // The name in metrics and responses.
 constexpr const char* stalled_work_name(StalledWork::Kind kind) {
-  constexpr const char* kNames[] = {"disk", "retention", "compaction", "replay"};
+  constexpr const char* kNames[] = {"disk", "retention", "compaction", "replay", "repair"};
   return kNames[static_cast<size_t>(kind)];
 }
 

@@ -51,7 +51,8 @@ Log::Log(LogState state, std::shared_ptr<const LogEnvironment> environment, cons
       directory_dirty_(!state.directory_synced),
       parent_dirty_(state.created),
       topic_id_dirty_(!state.directory_synced && !state.topic_id.is_zero()),
-      set_aside_(state.set_aside) {
+      set_aside_(state.set_aside),
+      gaps_(std::move(state.gaps)) {
   KZ_ASSERT(!segments_.empty());
   KZ_ASSERT(segments_.begin()->first <= log_start_ && log_start_ <= log_end_ && recovery_point_ <= log_end_);
   active_size_ = active()->size();
@@ -96,6 +97,7 @@ std::string Log::dir() const {
 void Log::set_config(const LogConfig& config) {
   MutexLock lock(mutex_);
   config_ = std::make_shared<const LogConfig>(config);
+  if (config.compact) gaps_.clear();  // the cleaner merges the segments around them
   // The jitter keeps many logs from rolling at once. Deriving it from the partition name keeps it stable.
   const int64_t bound = std::min(config.segment_jitter_ms, config.segment_ms);
   roll_jitter_ms_ =
@@ -891,6 +893,82 @@ AppendResult Log::write_fetched(const Slice& records, LeaderEpoch epoch, Now now
   return out;
 }
 
+std::vector<LogGap> Log::gaps() const {
+  MutexLock lock(mutex_);
+  std::vector<LogGap> out;
+  for (const LogGap& gap : gaps_)
+    if (gap.end > log_start_) out.push_back({std::max<Offset>(gap.first, log_start_), gap.end});
+  return out;
+}
+
+void Log::fill_gap(Offset offset, Slice records, LeaderEpoch epoch, OffsetDone done) {
+  auto work = [this, offset, records = std::move(records), epoch]() KZ_REQUIRES(job_mutex()) {
+    const Result<Offset> next = write_gap(offset, records.bytes(), epoch);
+    if (next) return *next;
+    gap_writer_.reset();
+    logger().warn("Cannot fill the gap at offset {}: {} ({})", offset, error_text(next.error()), next.error().what);
+    return offset;
+  };
+  jobs_.submit(JobThread::kDisk, std::move(work), std::move(done));
+}
+
+// A segment joins the log when it is full, or when the leader has no more records for the gap.
+Result<Offset> Log::write_gap(Offset offset, Bytes records, LeaderEpoch epoch) {
+  KZ_RETURN_IF_ERROR(check_truncation(offset, epoch));
+  const std::vector<LogGap> all = gaps();
+  const auto gap = std::ranges::upper_bound(all, offset, {}, &LogGap::end);
+  if (gap == all.end()) return fail(Errc::kCancelled, "the gap is no longer part of the log");
+  const auto batches = check_fetched(records);
+  if (!batches) return fail(Errc::kCorrupt, "the leader's records");
+  const View before = view();
+  SegmentMap segments;
+  for (const auto& segment : before.segments) segments.emplace(segment->base(), segment);
+  if (!gap_writer_ || gap_writer_->segment_base() != gap->first || gap_writer_->next_offset() != offset) {
+    if (offset != gap->first) return fail(Errc::kCancelled, "the gap has changed");
+    log_state::ProducerStateTable producers;
+    KZ_RETURN_IF_ERROR(rebuild_producers(fs_, dir(), segments, log_start_offset(), offset, INT64_MIN, producers,
+                                         LaterSnapshots::kKeep));
+    gap_writer_.emplace(fs_, dir(), std::move(producers));
+  }
+  const LogConfig config = this->config();
+  const LeaderEpoch epoch_max = epoch_for_offset(gap->end);
+  bool fits = true;
+  bool belongs = true;
+  for (auto it = batches->begin(); it != batches->end() && fits; ++it) {
+    const BatchInfo& info = it->info;
+    belongs =
+        info.base_offset == gap_writer_->next_offset() && info.last_offset < gap->end && info.leader_epoch <= epoch_max;
+    if (!belongs) break;
+    const Bytes batch = records.subspan(static_cast<size_t>(info.position), static_cast<size_t>(info.size));
+    KZ_TRY(fits, gap_writer_->append(info, batch, config));
+  }
+  const Offset next = gap_writer_->next_offset();
+  if (fits && belongs && next < gap->end) return next;
+
+  KZ_TRY(const auto filled, gap_writer_->finish_segment());
+  if (!filled) return fail(Errc::kNotFound, "the leader lacks these records too");
+  if (fits) gap_writer_.reset();
+  std::vector<std::shared_ptr<Segment>> emptied;
+  if (segments.contains(filled->base())) emptied.push_back(segments.at(filled->base()));
+  KZ_RETURN_IF_ERROR(swap_in(emptied, filled, before.truncation_count));
+  logger().info("Filled the gap from offset {} to {} with the leader's records", filled->base(), next - 1);
+  MutexLock lock(mutex_);
+  for (LogGap& known : gaps_)
+    if (known.end == gap->end) known.first = next;
+  std::erase(gaps_, LogGap{next, next});
+  lock.unlock();
+  // If not even the first batch fitted, it begins the next segment.
+  return !fits && next == offset ? write_gap(offset, records, epoch) : next;
+}
+
+void Log::load_batch(Offset offset, std::move_only_function<void(Slice)> done) {
+  const auto work = [this, offset] {
+    const Result<LogReadInfo> found = read(offset, 1, INT64_MAX, true);
+    return found ? read_chain(found->records).value_or(Slice()) : Slice();
+  };
+  jobs_.submit(JobThread::kDisk, work, std::move(done));
+}
+
 // ---- Reads and timestamp lookups ----
 // Source: LocalLog.read, UnifiedLog.fetchOffsetByTimestamp @ 3.4.0. Unlike in Kafka, a read always ends at a batch
 // boundary, so no partial batch is sent that the client would discard.
@@ -1473,6 +1551,8 @@ Status Log::truncate(Offset offset) {
   };
   const auto work = [&]() KZ_REQUIRES(job_mutex(), flush_mutex_) -> Status {
     // Kafka ends the log at `offset` in any case. A follower then never fetches the records that it lacks before it.
+    for (const LogGap& gap : gaps())
+      if (gap.first < offset && offset < gap.end) offset = gap.first;
     KZ_TRY(const Offset kept_end, target.end_after_truncation(offset));
     offset = std::max(kept_end, std::min(offset, log_start_offset()));
     KZ_RETURN_IF_ERROR(before_truncation(offset));
@@ -1521,6 +1601,7 @@ Status Log::truncate_fully(Offset offset) {
         run_irreversibly([&]() KZ_REQUIRES(job_mutex(), flush_mutex_) { return truncate_files(snapshots); }));
     MutexLock lock(mutex_);
     segments_ = {{offset, remaining}};
+    gaps_.clear();
     producers_.clear(offset);
     last_snapshot_offset_ = 0;
     if (epochs_.clear()) epochs_dirty_ = true;
@@ -1539,6 +1620,7 @@ void Log::finish_truncation(Offset offset) {
   ++truncation_count_;  // a cleaning pass may have begun since before_truncation()
   KZ_ASSERT(truncating_ && active()->base() <= offset);
   truncating_ = false;
+  std::erase_if(gaps_, [offset](const LogGap& gap) { return gap.end > offset; });
   layout_changed();
   active_size_ = active()->size();
   log_end_.store(offset, std::memory_order_release);
@@ -1654,7 +1736,7 @@ void Log::replace_segments(std::vector<std::shared_ptr<Segment>> old, std::share
 
 Status Log::swap_in(const std::vector<std::shared_ptr<Segment>>& old, const std::shared_ptr<Segment>& cleaned,
                     uint64_t truncation_count) {
-  KZ_ASSERT(!old.empty() && old.front()->base() == cleaned->base());
+  KZ_ASSERT(old.empty() || old.front()->base() == cleaned->base());  // `old` is empty if a gap is filled
   std::string directory;
   int64_t delay_ms = 0;
   const bool unchanged = [&] {
@@ -1662,7 +1744,7 @@ Status Log::swap_in(const std::vector<std::shared_ptr<Segment>>& old, const std:
     directory = dir_;
     delay_ms = config_->file_delete_delay_ms;
     if (offline() || closed_ || truncation_count != truncation_count_) return false;
-    auto it = segments_.find(old.front()->base());
+    auto it = segments_.lower_bound(cleaned->base());
     for (const auto& segment : old) {
       if (it == segments_.end() || it->second != segment) return false;
       ++it;
@@ -1720,6 +1802,7 @@ Status Log::exchange_files(Log& future, const PromoteFuture& promote) {
     MutexLock future_lock(future.mutex_);
     future.dir_ = std::exchange(dir_, dir);
     segments_.swap(future.segments_);
+    gaps_.clear();  // in the copy, they may lie inside a segment
     for (const auto& [base, segment] : segments_) segment->on_renamed(dir);
     log_dir_.exchange(future.log_dir_);
     std::swap(recovery_point_, future.recovery_point_);

@@ -17,6 +17,7 @@
 #include "core/log_state/epoch_cache.h"
 #include "core/log_state/producer_state.h"
 #include "core/ports/log.h"
+#include "storage/kafka/gap.h"
 #include "storage/kafka/log_environment.h"
 #include "storage/kafka/log_job_queue.h"
 #include "storage/kafka/prefetches.h"
@@ -43,6 +44,7 @@ struct LogState {
   log_state::ProducerStateTable producers;
   Offset last_snapshot_offset = 0;
   SetAsideDirectories set_aside;
+  std::vector<LogGap> gaps;
   bool created = false;           // the directory is new
   bool directory_synced = false;  // the directory is unchanged since a clean shutdown
 };
@@ -63,6 +65,9 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   void append_as_follower(Slice records, LeaderEpoch epoch, Now now, AppendDone done) override;
   void truncate_to(Offset offset, LeaderEpoch epoch, ChangeDone done) override;
   void truncate_fully_and_start_at(Offset offset, LeaderEpoch epoch, ChangeDone done) override;
+  std::vector<LogGap> gaps() const override KZ_EXCLUDES(mutex_);
+  void fill_gap(Offset offset, Slice records, LeaderEpoch epoch, OffsetDone done) override;
+  void load_batch(Offset offset, std::move_only_function<void(Slice)> done) override;
   Status set_log_start_offset(Offset offset) override;
   Result<LogReadInfo> read(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one) override;
   Result<LogReadInfo> read_committed(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one) override;
@@ -221,6 +226,8 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   // the error is a lack of resources, none of the batches has left a trace.
   Result<bool> write_run(std::span<NewBatch> run, Bytes bytes, Now now) KZ_REQUIRES(job_mutex())
       KZ_EXCLUDES(flush_mutex_, mutex_);
+  Result<Offset> write_gap(Offset offset, Bytes records, LeaderEpoch epoch) KZ_REQUIRES(job_mutex())
+      KZ_EXCLUDES(flush_mutex_, mutex_);
   bool stays_online_when_full() const KZ_EXCLUDES(mutex_);
   AppendResult handle_storage_error(const Error& error, const char* doing) KZ_EXCLUDES(mutex_);
   Status roll(Offset base, int64_t now_ms) KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(flush_mutex_, mutex_);
@@ -265,6 +272,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   std::atomic<Offset> known_miss_{-1};
 
   HistoryBudget history_budget_ KZ_GUARDED_BY(job_mutex());
+  std::optional<GapWriter> gap_writer_ KZ_GUARDED_BY(job_mutex());  // between the calls of fill_gap() for one gap
 
   Mutex flush_mutex_ KZ_ACQUIRED_AFTER(jobs_.job_mutex);       // held during a flush, and to exclude one
   Mutex epochs_file_mutex_ KZ_ACQUIRED_AFTER(flush_mutex_);    // held while leader-epoch-checkpoint is written
@@ -297,6 +305,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   bool renamed_for_deletion_ KZ_GUARDED_BY(mutex_) = false;  // or about to be renamed
   bool high_watermark_distrusted_ KZ_GUARDED_BY(mutex_) = false;
   SetAsideDirectories set_aside_ KZ_GUARDED_BY(mutex_);
+  std::vector<LogGap> gaps_ KZ_GUARDED_BY(mutex_);                 // may start below the log start offset
   std::vector<Offset> corruption_reported_ KZ_GUARDED_BY(mutex_);  // base offsets of the segments already reported
   ReadPositionHints hints_ KZ_GUARDED_BY(mutex_);
   Prefetches prefetches_ KZ_GUARDED_BY(mutex_);

@@ -72,10 +72,12 @@ Result<std::optional<AbortedEntry>> replay_batch(const BatchInfo& info, Bytes ba
 }
 
 Result<Offset> rebuild_producers(FileSystem& fs, const std::string& dir, const SegmentMap& segments, Offset log_start,
-                                 Offset end, int64_t now_ms, log_state::ProducerStateTable& table) {
+                                 Offset end, int64_t now_ms, log_state::ProducerStateTable& table,
+                                 LaterSnapshots later) {
   KZ_TRY(auto snapshots, list_snapshots(fs, dir));
   Offset used = -1;
   for (auto it = snapshots.rbegin(); it != snapshots.rend(); ++it) {
+    if (*it > end && later == LaterSnapshots::kKeep) continue;
     if (*it > end || *it <= log_start) {
       KZ_RETURN_IF_ERROR(remove_snapshot(fs, dir, *it));
       continue;

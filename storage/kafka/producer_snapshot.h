@@ -19,11 +19,14 @@ Result<std::vector<Offset>> list_snapshots(FileSystem& fs, const std::string& di
 Status write_snapshot(FileSystem& fs, const std::string& dir, Offset offset, std::string_view bytes, bool sync);
 Status remove_snapshot(FileSystem& fs, const std::string& dir, Offset offset);
 
+enum class LaterSnapshots : uint8_t { kDelete, kKeep };
+
 // Rebuilds `table` as of offset `end` (exclusive): loads the newest valid snapshot in (log_start, end] and replays the
-// batches after it. Deletes corrupt snapshots and those outside that range. Does not update the transaction index.
-// Returns the offset of the snapshot used, or log_start if there was none.
+// batches after it. Deletes corrupt snapshots and those outside that range, unless `later` keeps them. Does not update
+// the transaction index. Returns the offset of the snapshot used, or log_start if there was none.
 Result<Offset> rebuild_producers(FileSystem& fs, const std::string& dir, const SegmentMap& segments, Offset log_start,
-                                 Offset end, int64_t now_ms, log_state::ProducerStateTable& table);
+                                 Offset end, int64_t now_ms, log_state::ProducerStateTable& table,
+                                 LaterSnapshots later = LaterSnapshots::kDelete);
 
 // Completes a transaction whose marker has been applied. For an abort, returns the entry for the transaction index.
 std::optional<AbortedEntry> complete_txn(const log_state::CompletedTxn& txn, log_state::ProducerStateTable& table);

@@ -196,6 +196,12 @@ class LogLoader {
     KZ_RETURN_IF_ERROR(remove_obsolete_roll_markers());
     derive_offsets();
     KZ_RETURN_IF_ERROR(load_producers());
+    if (!options_.config.compact) out_.gaps = find_gaps(fs_, dir_, out_.tp, out_.segments);
+    for (const LogGap& gap : out_.gaps) {
+      if (gap.end <= out_.log_start_offset) continue;
+      loader_log().warn("The log in {} has a gap from offset {} to {}; as a follower, this broker fetches it again",
+                        dir_, gap.first, gap.end - 1);
+    }
     return std::move(out_);
   }
 
@@ -323,8 +329,9 @@ class LogLoader {
                           partition_directory(out_.tp), out_.producers.end_offset());
       if (truncated_bytes > 0 && !unflushed && !last && out_.producers.end_offset() < next_base) {
         loader_log().error(
-            "The log in {} now has a gap from offset {} to {}, which replication does not fill and consumers skip. If "
-            "another replica is in sync, stop this broker, move that directory away and start the broker again",
+            "The log in {} now has a gap from offset {} to {}, which consumers skip. In a compacted topic, replication "
+            "does not fill it: if another replica is in sync, stop this broker, move that directory away and start the "
+            "broker again",
             dir_, out_.producers.end_offset(), next_base - 1);
       }
     }

@@ -64,6 +64,14 @@ void find_lost_records(const Log& log, std::vector<StalledWork>& out) {
                                "to produce them again or --dismiss to accept the loss",
                                path)});
   }
+  if (const std::vector<LogGap> gaps = log.gaps(); !gaps.empty()) {
+    out.push_back({StalledWork::Kind::kRepair, tp,
+                   fmt::format("{} has a gap from offset {} to {}, which consumers skip while this replica leads",
+                               partition_directory(tp), gaps[0].first, gaps[0].end - 1),
+                   fmt::format("restart this broker while a replica that has these records can lead; if none has them, "
+                               "remove the records before offset {} with `kz delete-records`, or wait for retention",
+                               gaps[0].end)});
+  }
 }
 
 StalledWork uncleanable_stall(const TopicPartition& tp, const std::string& error) {

@@ -49,7 +49,7 @@ void gather_directories(const LogStore& store, BrokerMetrics& out) {
   using enum StalledWork::Kind;
   for (const LogStore::DirInfo& dir : store.directories()) {
     out.directories.push_back({dir.path, dir.offline});
-    for (const StalledWork::Kind kind : {kDisk, kRetention, kCompaction}) {
+    for (const StalledWork::Kind kind : {kDisk, kRetention, kCompaction, kRepair}) {
       out.stalled.push_back(
           {prometheus::label("logDirectory", dir.path) + "," + prometheus::label("work", stalled_work_name(kind)),
            std::ranges::count(dir.stalled, kind, &StalledWork::kind)});

@@ -348,7 +348,7 @@ void MetricsWriter::add_broker() {
       count_of(f.directories, [](const auto& d) { return d.offline; }));
   add_each(kLogManagerBeans.gauge("LogDirectoryOffline"), "1 if the log directory is offline.", f.directories,
            [this](const auto& d) { gauge(tag("logDirectory", d.path), int64_t{d.offline}); });
-  add_each({"kz_stalled_work"}, "Partitions whose retention or compaction is stalled, or 1 for a stalled disk.",
+  add_each({"kz_stalled_work"}, "Partitions whose retention, compaction or repair is stalled, or 1 for a stalled disk.",
            f.stalled, [this](const auto& s) { line(s.labels, s.count); });
 }
 

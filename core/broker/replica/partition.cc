@@ -117,6 +117,7 @@ KafkaResult<bool> Partition::make_follower(const LeaderAndIsrPartition& requeste
     s.leader = requested.leader;
     s.leader_epoch = requested.leader_epoch;
     s.partition_epoch = requested.partition_epoch;
+    s.follows_in_sync = std::ranges::count(requested.isr, self_) > 0;
     s.isr.clear();  // only the leader tracks the ISR
     s.followers.resign();
     s.replicas = requested.replicas;

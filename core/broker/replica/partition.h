@@ -87,6 +87,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   struct State {
     bool is_leader = false;
     bool becoming_leader = false;  // a truncation or append from the follower role may still move the log end offset
+    bool follows_in_sync = false;  // this follower was in the ISR when the leader epoch began
     BrokerId leader = -1;
     LeaderEpoch leader_epoch = -1;
     Offset leader_epoch_start_offset = 0;  // INT64_MAX: not known yet

@@ -20,6 +20,8 @@ constexpr int16_t kFirstVersionWithIds = 13;
 constexpr Duration kAppendWaitMax = ms(100);
 // While an append is slow, long polls are short, because only the next request can acknowledge it.
 constexpr int32_t kSlowAppendPollMs = 20;
+// How long a repair waits for records. An empty response does not tell whether the leader has none, or is throttled.
+constexpr Duration kRepairWaitMax = ms(10'000);
 }  // namespace
 
 ReplicaFetcher::ReplicaFetcher(const FetcherConfig& config, BrokerId leader, client::BrokerConnections& connections,
@@ -52,13 +54,8 @@ void ReplicaFetcher::follow(const std::shared_ptr<Partition>& partition, LeaderE
   f.tail_checked = false;
   f.throttled = false;
   f.transient_errors = 0;
-  if (const LeaderEpoch own = partition->log().latest_epoch(); own > epoch) {
-    log_.warn(
-        "Cannot follow broker {} for {}-{}: its leader epoch is {}, but this log already has epoch {}. If ZooKeeper "
-        "was "
-        "restored from a backup, stop all brokers and start them again",
-        leader_, tp.topic, tp.partition, epoch, own);
-  }
+  f.repair.reset();
+  deferred_offsets_.erase(tp);
   if (planted_bugs.truncate_to_high_watermark) return truncate(tp, f, partition->log().high_watermark());
   // A truncation or append from the previous role may still be running. Wait for it, because the leader treats the
   // fetch offset as this replica's log end offset.
@@ -79,6 +76,7 @@ void ReplicaFetcher::follow(const std::shared_ptr<Partition>& partition, LeaderE
 
 void ReplicaFetcher::on_fenced(const TopicPartition& tp, uint64_t generation) {
   KZ_ASSERT(fencing_ > 0);
+  if (PartitionFetchState* f = current(tp, generation)) begin_repair(*f);
   resume(tp, generation, {});
   if (--fencing_ == 0) executor_.cancel(std::exchange(fencing_timer_, 0));
   send();
@@ -89,6 +87,7 @@ void ReplicaFetcher::unfollow(const TopicPartition& tp) {
   if (it == followed_.end()) return;
   executor_.cancel(it->second.delay_timer);
   followed_.erase(it);
+  deferred_offsets_.erase(tp);
   session_.remove_partition(tp);
 }
 
@@ -109,11 +108,22 @@ void ReplicaFetcher::add_to_session(const TopicPartition& tp, PartitionFetchStat
   FetchSessionHandler::PartitionFetch fetch{.topic_id = log.topic_id(), .params = {}};
   fetch.params.partition = tp.partition;
   fetch.params.current_leader_epoch = f.epoch;
-  fetch.params.fetch_offset = log.log_end_offset();
-  fetch.params.last_fetched_epoch = log.latest_epoch();
+  fetch.params.fetch_offset = f.repair ? f.repair->fetch_offset() : log.log_end_offset();
+  fetch.params.last_fetched_epoch = f.repair ? f.repair->last_fetched_epoch() : log.latest_epoch();
   fetch.params.log_start_offset = f.reported_log_start = log.log_start_offset();
   fetch.params.partition_max_bytes = config_.partition_max_bytes;
   session_.add_partition(tp, fetch);
+  if (!f.repair) return;
+  executor_.cancel(f.delay_timer);
+  f.delay_timer = executor_.after(kRepairWaitMax, [this, tp] {
+    PartitionFetchState& waiting = followed_.at(tp);
+    waiting.delay_timer = 0;
+    if (failures_ > 0) return add_to_session(tp, waiting);
+    log_.info("Broker {} sends no records for offset {} of {}-{}: following it without a further check of the log",
+              leader_, waiting.repair->fetch_offset(), tp.topic, tp.partition);
+    end_repair(tp, waiting);
+    send();
+  });
 }
 
 void ReplicaFetcher::send() {
@@ -183,11 +193,24 @@ void ReplicaFetcher::handle_response(Result<kafka::FetchResponse> response, int1
       const TopicPartition tp{name, data.partition_index};
       const auto found = followed_.find(tp);
       if (found == followed_.end() || found->second.generation > requested_generation_ || found->second.busy) continue;
+      deferred_offsets_.erase(tp);
       process_partition(tp, found->second, data);
     }
   }
+  apply_deferred_offsets();
   if (appends_.empty()) return finish_round();
   append_timer_ = executor_.after(kAppendWaitMax, [this] { finish_round(); });
+}
+
+template <class Apply>
+auto ReplicaFetcher::await_log(const Append& append, Apply apply) {
+  appends_.emplace(++last_append_, append);
+  return [this, apply, number = last_append_, alive = lifetime_.token(), &executor = executor_](auto result) {
+    executor.post([this, apply, number, alive, outcome = std::move(result)] {
+      if (alive.expired()) return;
+      on_appended(number, [&](const Append& done, PartitionFetchState& f) { apply(done, f, outcome); });
+    });
+  };
 }
 
 void ReplicaFetcher::process_partition(const TopicPartition& tp, PartitionFetchState& f,
@@ -199,6 +222,7 @@ void ReplicaFetcher::process_partition(const TopicPartition& tp, PartitionFetchS
     const Offset offset = truncation_offset(log, {data.diverging_epoch.epoch, data.diverging_epoch.end_offset});
     return truncate(tp, f, offset);
   }
+  if (f.repair) return process_repair(tp, f, data);
   const bool empty = data.records.size() == 0;
   if (!f.tail_checked && tail_may_be_stale(log, empty ? Bytes() : data.records.slice().bytes(), data.high_watermark)) {
     if (!empty) truncate(tp, f, log.high_watermark());
@@ -218,20 +242,87 @@ void ReplicaFetcher::process_partition(const TopicPartition& tp, PartitionFetchS
   if (const Offset end = log.log_end_offset();
       data.log_start_offset >= end && log.log_start_offset() < end && Reader(data.records.slice().bytes()).i64() < end)
     return truncate_fully(tp, f, data.log_start_offset);
-  appends_.emplace(++last_append_, Append{tp, f.generation, data.high_watermark, data.log_start_offset});
   if (const auto& traffic = f.partition->traffic()) {
     traffic->all().add(TopicMetric::kReplicationBytesIn, static_cast<int64_t>(data.records.size()));
   }
   if (config_.quota && f.partition->throttled_as_follower()) {
     config_.quota->record(static_cast<int64_t>(data.records.size()), executor_.now().mono);
   }
-  log.append_as_follower(
-      data.records.slice(), f.epoch, executor_.now(),
-      [this, number = last_append_, alive = lifetime_.token(), &executor = executor_](AppendResult result) {
-        executor.post([this, number, alive, result = std::move(result)] {
-          if (!alive.expired()) on_appended(number, result);
-        });
-      });
+  const auto apply = [this](const Append& append, PartitionFetchState& now, const AppendResult& result) {
+    apply_append(append, now, result);
+  };
+  log.append_as_follower(data.records.slice(), f.epoch, executor_.now(),
+                         await_log({tp, f.generation, data.high_watermark, data.log_start_offset}, apply));
+}
+
+// An ISR member skips the repair, because the high watermark waits for its first ordinary fetch.
+void ReplicaFetcher::begin_repair(PartitionFetchState& f) {
+  const PartitionLog& log = f.partition->log();
+  f.repair.reset();
+  if (f.partition->state().follows_in_sync && log.latest_epoch() <= f.epoch) return;
+  if (f.repair.emplace(log, f.epoch).done()) f.repair.reset();
+}
+
+void ReplicaFetcher::process_repair(const TopicPartition& tp, PartitionFetchState& f,
+                                    const kafka::FetchResponse::PartitionData& data) {
+  auto& deferred = deferred_offsets_[tp];
+  deferred.high_watermark = data.high_watermark;
+  deferred.log_start_offset = data.log_start_offset;
+  const Offset offset = f.repair->fetch_offset();
+  const Slice records = data.records.size() == 0 ? Slice() : data.records.slice();
+  if (!kafka::BatchIterator(records.bytes()).next()) {
+    // The leader has the record, but the response was full or its disk was slow.
+    if (offset < data.high_watermark || !records.empty()) return;
+    f.repair->skip();
+    return continue_repair(tp, f);
+  }
+  executor_.cancel(std::exchange(f.delay_timer, 0));
+  PartitionLog& log = f.partition->log();
+  if (f.repair->filling_gap()) {
+    const auto filled = [this](const Append& step, PartitionFetchState& now, Offset next_offset) {
+      now.repair->on_gap_filled(next_offset);
+      continue_repair(step.tp, now);
+    };
+    return log.fill_gap(offset, records, f.epoch, await_log({tp, f.generation}, filled));
+  }
+  const auto compare = [this, records](const Append& step, PartitionFetchState& now, const Slice& own) {
+    now.repair->on_batches(own.bytes(), records.bytes());
+    continue_repair(step.tp, now);
+  };
+  log.load_batch(offset, await_log({tp, f.generation}, compare));
+}
+
+void ReplicaFetcher::continue_repair(const TopicPartition& tp, PartitionFetchState& f) {
+  if (!f.repair->done()) return add_to_session(tp, f);
+  const std::optional<Offset> divergence = f.repair->divergence();
+  if (!divergence) return end_repair(tp, f);
+  log_.warn("Broker {} has other records in {}-{} from offset {} on, although the leader epochs do not show it",
+            leader_, tp.topic, tp.partition, *divergence);
+  truncate(tp, f, *divergence);
+}
+
+void ReplicaFetcher::end_repair(const TopicPartition& tp, PartitionFetchState& f) {
+  executor_.cancel(std::exchange(f.delay_timer, 0));
+  f.repair.reset();
+  f.generation = ++last_generation_;
+  if (const LeaderEpoch own = f.partition->log().latest_epoch(); own > f.epoch) {
+    log_.warn(
+        "Cannot follow broker {} for {}-{}: its leader epoch is {}, but this log already has epoch {}. If ZooKeeper "
+        "was restored from a backup and this replica does not rejoin the ISR, stop all brokers and start them again",
+        leader_, tp.topic, tp.partition, f.epoch, own);
+  }
+  add_to_session(tp, f);
+}
+
+// A response leaves out a partition if it has no records, no error and the same offsets as before.
+void ReplicaFetcher::apply_deferred_offsets() {
+  for (auto it = deferred_offsets_.begin(); it != deferred_offsets_.end();) {
+    PartitionFetchState& f = followed_.at(it->first);
+    const auto entry = it++;
+    if (f.repair || f.busy || f.generation > requested_generation_) continue;
+    const auto node = deferred_offsets_.extract(entry);
+    process_partition(node.key(), f, node.mapped());
+  }
 }
 
 void ReplicaFetcher::finish_round() {
@@ -248,13 +339,14 @@ void ReplicaFetcher::finish_round() {
   send();
 }
 
-void ReplicaFetcher::on_appended(uint64_t number, const AppendResult& result) {
+void ReplicaFetcher::on_appended(uint64_t number,
+                                 const std::function<void(const Append&, PartitionFetchState&)>& apply) {
   const bool slow = !appends_.contains(number);
   const auto node = (slow ? slow_appends_ : appends_).extract(number);
   if (!node) return;
   if (PartitionFetchState* f = current(node.mapped().tp, node.mapped().generation)) {
     if (slow) f->busy = false;
-    if (!f->busy) apply_append(node.mapped(), *f, result);
+    if (!f->busy) apply(node.mapped(), *f);
   }
   if (slow) return send();
   if (appends_.empty()) finish_round();
@@ -287,6 +379,12 @@ bool ReplicaFetcher::should_throttle(const PartitionFetchState& f, Offset leader
 }
 
 void ReplicaFetcher::handle_failure(const TopicPartition& tp, PartitionFetchState& f, ErrorCode code) {
+  // A follower does not need the leader's old records, so their absence or corruption must not keep it out of the ISR.
+  if (f.repair && (code == ErrorCode::kOffsetOutOfRange || code == ErrorCode::kCorruptMessage ||
+                   code == ErrorCode::kUnknownServerError)) {
+    f.repair->skip();
+    return continue_repair(tp, f);
+  }
   if (code == ErrorCode::kOffsetOutOfRange) return out_of_range(tp, f);
   // These errors are expected during a leadership change, because brokers do not learn of it at the same time.
   const bool expected = code == ErrorCode::kNotLeaderOrFollower || code == ErrorCode::kUnknownLeaderEpoch ||
@@ -339,10 +437,14 @@ void ReplicaFetcher::truncate(const TopicPartition& tp, PartitionFetchState& f, 
   }
   f.busy = true;
   session_.remove_partition(tp);
+  executor_.cancel(std::exchange(f.delay_timer, 0));
+  deferred_offsets_.erase(tp);
   log.truncate_to(offset, f.epoch,
                   [this, tp, generation = f.generation, alive = lifetime_.token(), &executor = executor_](Status done) {
                     executor.post([=, this] {
-                      if (!alive.expired()) resume(tp, generation, done);
+                      if (alive.expired()) return;
+                      if (PartitionFetchState* now = current(tp, generation)) begin_repair(*now);
+                      resume(tp, generation, done);
                     });
                   });
 }

@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,7 @@
 #include "core/base/lifetime.h"
 #include "core/base/log.h"
 #include "core/broker/replica/fetch_session_handler.h"
+#include "core/broker/replica/log_repair.h"
 #include "core/broker/replica/partition.h"
 #include "core/broker/replica/replication_quota.h"
 #include "core/broker/replica/suspected_leaders.h"
@@ -60,7 +62,7 @@ class ReplicaFetcher {
   struct PartitionFetchState {
     std::shared_ptr<Partition> partition;
     LeaderEpoch epoch = -1;
-    uint64_t generation = 0;    // changes with each follow(), so that stale callbacks are ignored
+    uint64_t generation = 0;    // changes with each follow() and after a repair, so that stale results are ignored
     bool busy = false;          // not fetched during fencing, truncation, a slow append or a ListOffsets request
     bool tail_checked = false;  // the records from before this epoch are known to match the leader's
     TimerId delay_timer = 0;
@@ -68,8 +70,9 @@ class ReplicaFetcher {
     int transient_errors = 0;  // consecutive errors caused by a leadership change
     // The log start offset in the fetch session. Retention advances the log's own without notifying the fetcher.
     Offset reported_log_start = -1;
+    std::optional<LogRepair> repair;  // chooses the fetch offsets until it is done
   };
-  // The append of one partition's records.
+  // The append of one partition's records, or a step of its repair.
   struct Append {
     TopicPartition tp;
     uint64_t generation = 0;
@@ -84,8 +87,17 @@ class ReplicaFetcher {
   void handle_response(Result<kafka::FetchResponse> response, int16_t version);
   void process_partition(const TopicPartition& tp, PartitionFetchState& f,
                          const kafka::FetchResponse::PartitionData& data);
-  void on_appended(uint64_t number, const AppendResult& result);
+  // Adds an operation of the log to the current round. Returns its callback, which passes the result to `apply`.
+  template <class Apply>
+  auto await_log(const Append& append, Apply apply);
+  void on_appended(uint64_t number, const std::function<void(const Append&, PartitionFetchState&)>& apply);
   void apply_append(const Append& append, PartitionFetchState& f, const AppendResult& result);
+  void begin_repair(PartitionFetchState& f);
+  void process_repair(const TopicPartition& tp, PartitionFetchState& f,
+                      const kafka::FetchResponse::PartitionData& data);
+  void continue_repair(const TopicPartition& tp, PartitionFetchState& f);
+  void end_repair(const TopicPartition& tp, PartitionFetchState& f);
+  void apply_deferred_offsets();
   void finish_round();
   void handle_failure(const TopicPartition& tp, PartitionFetchState& f, kafka::ErrorCode code);
   void delay(const TopicPartition& tp, PartitionFetchState& f) { delay(tp, f, config_.backoff); }
@@ -119,6 +131,9 @@ class ReplicaFetcher {
   Appends appends_;                    // of the current response
   Appends slow_appends_;               // of earlier responses
   uint64_t last_append_ = 0;
+  // The leader's offsets from the last response of a repair. They apply only after the leader has accepted an ordinary
+  // fetch, and a fetch session does not repeat them.
+  std::map<TopicPartition, kafka::FetchResponse::PartitionData> deferred_offsets_;
   TimerId append_timer_ = 0;
   std::shared_ptr<std::atomic<int64_t>> requests_sent_;  // null if metrics are disabled
   Lifetime lifetime_;

@@ -41,13 +41,14 @@ struct ReplicationFixture {
     replication = std::make_unique<ReplicaFetcherManager>(config, replicas, connector, executor, rng);
   }
   // Applies a LeaderAndIsr update and returns the hosts that the broker then connects to.
-  std::set<std::string> set_leader(int32_t partition, BrokerId leader, LeaderEpoch epoch) {
+  std::set<std::string> set_leader(int32_t partition, BrokerId leader, LeaderEpoch epoch, bool in_sync = true) {
     asked.clear();
     LeaderAndIsrPartition p;
     p.tp = {"t", partition};
     p.leader = leader;
     p.leader_epoch = epoch;
     p.isr = p.replicas = {0, 1, 2, 3};
+    if (!in_sync) std::erase(p.isr, 0);
     REQUIRE(replicas.become_leader_or_follower({1, 1, {p}, {}}).partitions.at(0).code == kafka::ErrorCode::kNone);
     replication->roles_changed({p.tp});
     executor.advance(ms(10));
@@ -264,6 +265,75 @@ TEST_CASE("a follower starts over if the leader's log starts inside a batch that
     leaders.reply(poll.conn, poll.id, poll.version, response);
     f.executor.advance(ms(10));
     CHECK(copy.restarted_at.has_value() == (base_offset == 0));
+  }
+}
+
+TEST_CASE("a follower that rejoins compares its last batch with the leader's, and an ISR member does not") {
+  ReplicationFixture f;
+  client::test::FakeCluster leaders(f.connector);
+  std::vector<Offset> offsets;
+  leaders.on<kafka::FetchRequest, kafka::FetchResponse>([&](const kafka::FetchRequest& request, int16_t) {
+    offsets.push_back(request.topics.at(0).partitions.at(0).fetch_offset);
+    return std::optional<kafka::FetchResponse>{};
+  });
+  const auto respond = [&](const kafka::FetchResponse& response) {
+    const auto poll = leaders.last_request;
+    leaders.reply(poll.conn, poll.id, poll.version, response);
+    f.executor.advance(ms(10));
+  };
+  f.set_leader(0, -1, 6);
+  FakeLog& copy = f.store.log("t", 0);
+  const auto batch_with = [](std::string_view value) {
+    kafka::BatchBuilder builder;
+    builder.append(1, std::nullopt, as_bytes(value));
+    return builder.finish();
+  };
+  copy.append_as_follower(batch_with("record"), 6, {}, [](const AppendResult&) {});
+  kafka::FetchResponse response;
+  response.responses.emplace_back().topic = "t";
+  auto& partition = response.responses[0].partitions.emplace_back();
+  partition.high_watermark = 1;
+  SUBCASE("in sync") {
+    f.set_leader(0, 1, 7);
+    CHECK(offsets == std::vector<Offset>{1});
+  }
+  SUBCASE("the same batch") {
+    f.set_leader(0, 1, 7, false);
+    partition.records = Chain(copy.read(0, 1000, 1, true)->records);
+    respond(response);
+    CHECK(offsets == std::vector<Offset>{0, 1});
+    respond({});  // a fetch session does not repeat the high watermark
+    CHECK(copy.high_watermark() == 1);
+  }
+  SUBCASE("a batch of a later epoch, which the leader's epoch cache has forgotten") {
+    f.set_leader(0, 1, 7, false);
+    Slice batch = Slice::copy_of(batch_with("other").text());
+    kafka::MutableBatch(batch.mutable_bytes()).set_leader_epoch(7);
+    partition.records = Chain(batch);
+    respond(response);
+    CHECK(copy.log_end_offset() == 0);
+  }
+  SUBCASE("the leader sends no records") {
+    f.set_leader(0, 1, 7, false);
+    respond(response);
+    f.executor.advance(ms(10'000));
+    respond(response);
+    CHECK(offsets == std::vector<Offset>{0, 0, 1});
+  }
+  SUBCASE("another batch, in a log with a later epoch than the leader's") {
+    copy.begin_leader_epoch(5, {});
+    copy.append_as_follower(batch_with("record"), 9, {}, [](const AppendResult&) {});
+    copy.begin_leader_epoch(9, {});
+    copy.append_as_follower(batch_with("record"), 9, {}, [](const AppendResult&) {});
+    copy.append_as_follower(batch_with("record"), 9, {}, [](const AppendResult&) {});
+    f.set_leader(0, 1, 7, false);
+    for (const std::string_view value : {"other", "record"}) {
+      Slice batch = Slice::copy_of(batch_with(value).text());
+      kafka::MutableBatch(batch.mutable_bytes()).set_base_offset(offsets.back());
+      partition.records = Chain(batch);
+      respond(response);
+    }
+    CHECK(copy.log_end_offset() == 2);
   }
 }
 

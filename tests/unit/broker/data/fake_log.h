@@ -166,6 +166,12 @@ class FakeLog final : public PartitionLog {
     restarted_at = start;
     done({});
   }
+  std::vector<LogGap> gaps() const override { return {}; }
+  void fill_gap(Offset offset, Slice, LeaderEpoch, OffsetDone done) override { done(offset); }
+  void load_batch(Offset offset, std::move_only_function<void(Slice)> done) override {
+    const auto found = read(offset, 1, INT64_MAX, true);
+    done(found && !found->records.empty() ? std::get<Slice>(found->records.pieces()[0]) : Slice());
+  }
   Status set_log_start_offset(Offset offset) override {
     start_ = offset;
     return {};
