@@ -123,13 +123,18 @@ def test_restart_of_one_server(cluster):
 
 @pytest.mark.parametrize("name, failure", [("kafka1", "power_off"), ("kafka2", "crash")])
 def test_servers_start_at_boot(cluster, name, failure):
+    def brokers_boot_id():
+        return host.sh(f"cat /proc/{cluster.pids()[name, 'broker']}/root/proc/sys/kernel/random/boot_id")
+
     host = cluster.hosts[name]
+    old_boot_id = brokers_boot_id()
     getattr(host, failure)()
     cluster.load.await_progress()
     host.boot()
     kzlib.wait_for("a healthy cluster", lambda: cluster.deploy("status", check=None).returncode == 0)
     cluster.await_full_isrs()
     assert cluster.pids().keys() == SERVERS
+    assert old_boot_id != brokers_boot_id() == host.sh("cat /proc/sys/kernel/random/boot_id"), "the harness is broken"
     if failure == "crash":
         cluster.load.history.allow_failover()
 

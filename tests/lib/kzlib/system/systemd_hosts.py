@@ -48,7 +48,8 @@ echo "$name" > etc/hostname
 """
 
 # Runs as process 1 of new namespaces. The kernel's settings are read-only, and the capabilities that affect the machine
-# are dropped.
+# are dropped. Each boot has its own boot id. ProtectProc= gives kz's units a new /proc, which would show the machine's
+# boot id again, so a drop-in for all of them repeats the mount.
 BOOT = """
 mount --rbind "$1" "$1"
 cd "$1"
@@ -59,6 +60,9 @@ mount -t cgroup2 cgroup2 sys/fs/cgroup
 mount -t tmpfs -o mode=755 tmpfs run
 cat /proc/sys/kernel/random/uuid > run/boot_id
 mount --bind -o ro run/boot_id proc/sys/kernel/random/boot_id
+mkdir -p run/systemd/system/kz-.service.d
+printf '%s\\n' '[Service]' BindReadOnlyPaths=/run/boot_id:/proc/sys/kernel/random/boot_id \\
+  > run/systemd/system/kz-.service.d/boot-id.conf
 mount -t tmpfs -o mode=755 tmpfs dev
 for device in null zero full random urandom tty; do cp -a /dev/$device dev; done
 mkdir dev/pts dev/shm run/machine
@@ -121,7 +125,8 @@ class SystemdHost:
         self.process.stop()
 
     def crash(self):
-        """Kills all processes at once. Unlike in a power failure, unsynced writes survive."""
+        """Kills all processes at once. The next boot has another boot id, as after a power failure, but unsynced writes
+        survive."""
         self.lab.run("kill", "-KILL", self.init, check=0)
         self.process.wait_for_exit()
         self.process.stop()
