@@ -180,9 +180,9 @@ class JavaBroker(Process):
 
 
 class ApacheBroker(JavaBroker):
-    """An Apache Kafka broker in ZooKeeper mode."""
+    """An Apache Kafka broker in ZooKeeper mode. `jvm` has additional JVM flags."""
 
-    def __init__(self, release, directory, zookeeper, data=None, extra="", port=None, broker_id=0):
+    def __init__(self, release, directory, zookeeper, data=None, extra="", port=None, broker_id=0, jvm=()):
         self.STARTED = f"[KafkaServer id={broker_id}] started"
         directory = pathlib.Path(directory)
         directory.mkdir(parents=True, exist_ok=True)
@@ -200,7 +200,7 @@ class ApacheBroker(JavaBroker):
         logging = f"-Dlog4j.configuration=file:{log4j('server-log4j', 'INFO', 'out', '[%d] %p %m (%c)')}"
         classpath = ":".join(map(str, [*(log4j_jars() if release == "3.9.1" else []), kafka_classpath(release)]))
         super().__init__(
-            [*Jvm.command("384M"), logging, "-cp", classpath, "kafka.Kafka", properties],
+            [*Jvm.command("384M"), *jvm, logging, "-cp", classpath, "kafka.Kafka", properties],
             directory / f"apache-broker-{broker_id}.log",
         )
 

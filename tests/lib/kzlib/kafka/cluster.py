@@ -22,6 +22,7 @@ class Broker:
         self.extra = cluster.extra_of(self) if cluster.extra_of else ""
         self.dirs = [self.data, *(cluster.dir / f"broker-{broker_id}-{i}" for i in range(1, cluster.log_dirs))]
         self.launcher = []  # a prefix for the command line of a kz broker
+        self.jvm = []  # additional JVM flags for an Apache broker
         self.process = None
         self.starts = 0
 
@@ -53,6 +54,7 @@ class Broker:
                 extra=extra,
                 port=self.port,
                 broker_id=self.id,
+                jvm=self.jvm,
             )
         if wait:
             self.wait_ready()
