@@ -1,322 +1,339 @@
 /*
- * A Promela model of kz's restart and election protocol for one partition (docs/internals/replication.md).
- * test_election.py checks it with spin, and requires a counterexample for each rule that a BUG_ macro removes.
+ * A Promela model of restarts and elections for one partition (docs/internals/replication.md), for test_election.py.
  *
- * A record is represented by the leader epoch in which it was written. Every write of the state znode by the controller
- * or by a restarting broker increments the leader epoch, so the epoch also stands for the znode's version. (kz keeps the
- * leader epoch in a write that only outdates a report. No broker leads in that epoch, so no record has it.) The
- * controller has no state of its own except the reports, so a controller failover is the same as a delay.
+ * The properties compare kz with a ghost of the ISR that Apache Kafka would have after the same faults:
+ *   Rule 1: If Apache has a leader, kz has one after at most one wait, or at once after a sole member's clean stop.
+ *   Rule 2: Every ISR member has the committed records that Apache keeps.
+ *   Rule 3: No replica that returns within the wait has an acknowledged record that the new leader lacks.
+ * Where Apache's outcome depends on timing, its controller acts at the same moments as kz's, and sees the same order.
+ * A BUG_ macro removes a rule of the protocol. A LIMIT_ macro admits a known exception. Each has a counterexample.
  *
- * Not modeled: retention, reassignment, Apache's controller, and an AlterPartition request that is in flight.
+ * A log is a set of records. Records are numbered in the order in which they are written, so a prefix is a subset, and
+ * the greater number is the log with the higher last epoch and end offset. A dead broker that still has its session is
+ * the same as a slow one, and an expired session is the same as a clean stop. The controller has no memory, so each of
+ * its steps can be that of a new controller. The numbers of faults and of leader epochs are unbounded.
+ *
+ * Not modeled: retention, reassignment, deleted topics, a restore of ZooKeeper, requests in flight, the timeout of the
+ * fence, and a leader that restarts unnoticed by Apache's controller and writes in the same epoch again.
  */
 #ifndef BROKERS
-#define BROKERS 2
+#define BROKERS 3 /* 2 or 3 */
 #endif
 #ifndef RECORDS
-#define RECORDS 2 /* the capacity of a log */
+#define RECORDS 2 /* the number of records that are ever written */
 #endif
-#ifndef EPOCHS
-#define EPOCHS 6
+#ifndef APACHE
+#define APACHE 0 /* the set of Apache's brokers; unless it is empty, either implementation can be the controller */
 #endif
-#ifndef STOPS
-#define STOPS 3
+#ifndef BACKUPS
+#define BACKUPS 0 /* 1 if broker 0 can be restored from a backup */
 #endif
 #define NONE 7
 #define BIT(b) (1 << (b))
 #define ALL (BIT(BROKERS) - 1)
 #define HAS(set, b) (((set) & BIT(b)) != 0)
-#define AT(b, offset) records[(b) * RECORDS + (offset)]
-/* Orders logs by the epoch of the last record, then by the end offset. */
-#define RANK(b) (end[b] == 0 -> 0 : AT(b, (end[b] == 0 -> 0 : end[b] - 1)) * (RECORDS + 1) + end[b])
-/* The promise does not cover a record that only a later leader committed. See "Limits" in docs/reference/restarts.md. */
-#ifdef PROMISE_INHERITED_RECORDS
-#define PROMISED(offset) true
-#else
-#define PROMISED(offset) HAS(acknowledged, offset)
-#endif
-#define LEADS(b) (HAS(running, b) && HAS(leading, b))
+#define CONTAINS(set, subset) (((subset) & ~(set)) == 0)
+#define EACH(b) for (b : 0 .. BROKERS - 1)
+#define SELECT(set, condition) set = 0; EACH(b) { set = set | ((condition) -> BIT(b) : 0) }
+#define me _pid
+/* The first by registration or in the assignment. Each process stands for another order. */
+#define FIRST(set) (HAS(set, me) -> me : (HAS(set, 0) -> 0 : (HAS(set, 1) -> 1 : 2)))
+#define SUCCESSOR(set) (HAS(set, leader) -> leader : FIRST(set))
+#define RANK(b) (HAS(APACHE, b) -> 1 : 2 * logs[b]) /* Apache's brokers cannot report, and beat only an empty log */
+#define LEADS HAS(stayed, leader)
 
 /* ZooKeeper. */
+mtype = { not_begun, running, over };
+mtype wait = not_begun;
 byte leader = 0;
-byte epoch = 1;
 byte isr = ALL;
-bool unverified; /* the last ISR member may have lost records */
-byte registered = ALL;
+byte up = ALL;     /* is registered */
+byte stayed = ALL; /* the ISR members whose registration is older than the last write of the state */
 
 /* The brokers. */
-byte running = ALL;
-byte leading = BIT(0);
-byte known_epoch[BROKERS] = 1;
-byte records[BROKERS * RECORDS];
-byte end[BROKERS];
-byte proven = ALL; /* has proof that it lost nothing when it stopped */
-byte missing;      /* has no log directory for the partition */
-
-/* The controller's reports of the replicas' logs. */
-byte reported;
-byte report[BROKERS];
-byte report_epoch;
+byte logs[BROKERS];
+byte written;  /* all records */
+byte recent;   /* the records of the last epoch that had a leader */
+byte complete; /* has led in that epoch and lost nothing since, according to its memory or its clean shutdown marker */
+byte backup;
+bool backup_complete;
 
 /* What the properties need to know. */
-byte committed[RECORDS];
-byte committed_end;
-byte acknowledged; /* the offsets whose records were committed by the leader that wrote them */
-byte complete; /* was in the ISR at a total outage, and lost nothing; cleared when another member can lead */
-byte stops;
+byte apache_isr = ALL;
+byte serving = ALL; /* the members of that ISR that have stayed up; Apache has a leader if there is one */
+byte committed;
+byte kept;          /* the committed records that Apache keeps */
+byte acknowledged;  /* the committed records, except those that only a later leader committed */
+bool overdue;       /* a whole wait has passed while Apache had a leader */
+bool orderly;       /* the sole ISR member has stopped cleanly, and has lost nothing */
 
-hidden byte i, j, k, most;
+hidden byte a, b, best, bases, members, candidates, scratch;
 
-/* k = the number of committed records that broker b has. */
-inline count_committed(b) {
-  k = 0;
-  do
-  :: k < committed_end && k < end[b] && AT(b, k) == committed[k] -> k++
-  :: else -> break
-  od
+inline write_state(new_isr) { isr = new_isr; stayed = isr & up }
+
+inline elect(new_leader, new_isr) {
+  leader = new_leader; write_state(new_isr);
+  wait = not_begun; recent = 0; complete = 0; backup_complete = false; overdue = false; orderly = false
 }
 
-/* After a loss: gives up the committed records that none of these brokers has, and a tail that is not promised. */
-inline keep_committed_of(set) {
-  most = 0;
-  for (j : 0 .. BROKERS - 1) {
-    count_committed(j);
-    most = (HAS(set, j) && k > most -> k : most)
-  }
-  do
-  :: committed_end > most || (committed_end > 0 && !PROMISED(committed_end - 1)) ->
-    committed_end--;
-    committed[committed_end] = 0;
-    acknowledged = acknowledged & ~BIT(committed_end)
-  :: else -> break
-  od
-}
+/* Removes from `records` those that a broker of the set lacks. */
+inline intersect(records, set) { EACH(b) { records = records & (HAS(set, b) -> logs[b] : written) } }
 
-inline truncate(b, offset) {
-  do
-  :: end[b] > offset -> end[b]--; AT(b, end[b]) = 0
-  :: else -> break
-  od
-}
-
-/* k = the length of the common prefix of two logs. */
-inline common_prefix(a, b) {
-  k = 0;
-  do
-  :: k < end[a] && k < end[b] && AT(a, k) == AT(b, k) -> k++
-  :: else -> break
-  od
-}
-
-inline forget_reports() {
-  reported = 0;
-  report_epoch = 0;
-  for (j : 0 .. BROKERS - 1) { report[j] = 0 }
-  skip /* spin does not let a loop end a d_step */
-}
-
-inline elect(b, new_isr) {
-  isr = new_isr;
-  leader = b;
-  epoch++;
-  unverified = false;
-  complete = 0;
-  forget_reports()
-}
-
-/* i = the broker of the set with the highest report. */
-inline best_of(set) {
-  i = NONE;
-  for (j : 0 .. BROKERS - 1) {
-    if
-    :: HAS(set, j) && (i == NONE || report[j] > report[(i == NONE -> 0 : i)]) -> i = j
-    :: else
-    fi
-  }
-}
-
-inline stop(set) {
-  running = running & ~(set);
-  leading = leading & ~(set);
-  stops++
-}
-
-/* RestartFence, followed by the registration. */
-inline start(b) {
-#ifndef BUG_NO_FENCE
-  if
-#if defined(BUG_KEEP_REPORTS_IF_VERIFIED)
-  :: unverified && !HAS(proven, b) -> epoch++
-#elif !defined(BUG_KEEP_REPORTS)
-  :: leader == NONE && (unverified || !HAS(isr, b)) && !HAS(proven, b) -> epoch++ /* outdates this broker's report */
+/* The leader advances its high watermark. Apache's leader would have the same ISR. */
+inline commit() {
+  scratch = written; intersect(scratch, isr);
+  committed = committed | scratch; kept = kept | scratch; apache_isr = isr; serving = stayed;
+#ifndef LIMIT_INHERITED_RECORDS
+  scratch = scratch & recent;
 #endif
-  :: !unverified && HAS(isr, b) ->
-#ifdef BUG_FENCE_COMPLETE_REPLICAS
-    proven = proven & ~BIT(b);
-#endif
-    if
-    :: HAS(proven, b) && leader != b -> skip
-    :: HAS(proven, b) && leader == b -> leader = NONE; epoch++
-    :: else ->
-      leader = (leader == b -> NONE : leader);
-      epoch++;
-      if
-      :: isr != BIT(b) -> isr = isr & ~BIT(b)
-      :: else ->
-#if defined(BUG_NO_COMPARISON)
-        skip
-#elif defined(BUG_TRUST_IS_NEW)
-        unverified = !HAS(missing, b)
+  acknowledged = acknowledged | scratch
+}
+
+/* Whether b has all committed records that a has. The last leader had them all, before its own. */
+#if defined(BUG_LAST_EPOCH_NEVER_WINS)
+#define EXTENDS(b, a) CONTAINS(logs[b], logs[a])
+#elif defined(BUG_LAST_EPOCH_ALWAYS_WINS)
+#define EXTENDS(b, a) (CONTAINS(logs[b], logs[a]) || (logs[b] & recent) != 0)
 #else
-        unverified = true
+#define EXTENDS(b, a) (CONTAINS(logs[b], logs[a]) || (logs[b] & recent) > (logs[a] & recent))
 #endif
-      fi
-    fi
+
+/* Adds the brokers that are up and whose logs are known to extend that of a broker of the set. */
+inline add_extensions(set) {
+  EACH(a) {
+    SELECT(scratch, HAS(set & ~APACHE, a) && HAS(up, b) && (HAS(APACHE, b) -> logs[a] == 0 : EXTENDS(b, a)));
+    set = set | scratch
+  }
+}
+
+/* What Apache would do now. While kz waits, Apache's followers rejoin the ISR, but only those that lack nothing. */
+inline ghost(by_apache, unclean) {
+  members = ((apache_isr & up) == 0 && unclean -> up : apache_isr & up);
+  if
+  :: serving == 0 && members != 0 ->
+    serving = (by_apache && (members & apache_isr) != 0 -> members : BIT(FIRST(members)));
+    kept = kept & ((members & apache_isr) == 0 -> acknowledged : written); /* see LIMIT_INHERITED_RECORDS */
+    intersect(kept, serving)
   :: else
   fi;
+  if
+#ifdef LIMIT_NO_REPLICATION_DURING_THE_WAIT
+  :: leader == NONE && serving != 0 -> serving = up
+#else
+  :: leader == NONE && !by_apache -> add_extensions(serving)
 #endif
-  proven = proven | BIT(b);
-  known_epoch[b] = 0;
-  running = running | BIT(b);
-  registered = registered | BIT(b);
-  /* Property: a complete replica can lead at once. */
-  assert(!HAS(complete, b) || (HAS(isr, b) && !unverified))
+  :: else
+  fi;
+#ifdef LIMIT_APACHE_WAITS_FOR_ONE_MEMBER
+  apache_isr = BIT(FIRST(apache_isr)); /* of those that failed together; otherwise it is the first to return */
+#endif
+  apache_isr = (serving != 0 -> serving : (by_apache -> BIT(FIRST(apache_isr)) : apache_isr))
 }
 
-/* The follower b truncates to the log of the leader l, or copies one record, or has caught up. */
-inline fetch(b, l) {
-  common_prefix(b, l);
+/* After a controller's step. From an election on, the ghost is an Apache cluster that elected the same leader. */
+inline check_rule_2() {
   if
-  :: k < end[b] -> truncate(b, k)
-  :: k == end[b] && k < end[l] -> AT(b, k) = AT(l, k); end[b]++
-  :: k == end[b] && k == end[l] && known_epoch[l] == epoch -> isr = isr | BIT(b)
+  :: leader != NONE ->
+    EACH(b) { assert(!HAS(isr, b) || CONTAINS(logs[b], kept)) } /* rule 2 */
+    intersect(committed, isr);
+    acknowledged = acknowledged & committed; kept = committed; serving = serving | isr; apache_isr = serving
   :: else
   fi
 }
 
-/* The leader b advances its high watermark to the shortest log in the ISR. */
-inline commit(b) {
-  most = end[b];
-  for (j : 0 .. BROKERS - 1) {
-    common_prefix(b, j);
-    most = (HAS(isr, j) && k < most -> k : most)
-  }
-  do
-  :: committed_end < most ->
-    committed[committed_end] = AT(b, committed_end);
-    acknowledged = (AT(b, committed_end) == known_epoch[b] -> acknowledged | BIT(committed_end) : acknowledged);
-    committed_end++
-  :: else -> break
-  od;
-  skip
+/* `best` is about to lead. Only kz's replicas can be compared. */
+inline check_rule_3(unclean) {
+  members = (wait == over || unclean || (up & APACHE) != 0 -> up : ALL) & (logs[best] == 0 -> ALL : ~APACHE);
+#ifndef LIMIT_FIRST_MEMBER_HAS_DIVERGED
+  SELECT(scratch, HAS(serving, b) && (CONTAINS(committed, logs[b]) || CONTAINS(logs[b], committed)));
+  EACH(b) { members = members & (scratch == 0 && (isr & up) != 0 && (logs[b] & recent) == 0 -> ~BIT(b) : ALL) }
+#endif
+  SELECT(scratch, HAS(members, b) && !CONTAINS(logs[best], logs[b] & acknowledged));
+  assert(scratch == 0 || HAS(APACHE, best)) /* rule 3 */
 }
 
-/* The steps that concern one broker: its own, the controller's, and its faults. */
-active [BROKERS] proctype Broker() {
-#define me _pid
-  do
-  /* LeaderAndIsr. A last ISR member without a log rejects it. */
-  :: d_step {
-#ifdef BUG_TRUST_IS_NEW
-      HAS(running, me) && known_epoch[me] < epoch ->
+/* Selects the logs that have everything that Apache would keep, and the best one. `members` may lead in Apache. */
+inline compare_logs() {
+  bases = BIT(FIRST(members));
+  if
+#ifdef BUG_ONE_BASE
+  :: wait != not_begun && stayed != 0 -> bases = BIT(FIRST(stayed))
 #else
-      HAS(running, me) && known_epoch[me] < epoch && !(HAS(missing, me) && isr == BIT(me)) ->
+  :: wait != not_begun && stayed != 0 -> bases = stayed
 #endif
-      known_epoch[me] = epoch;
-      missing = missing & ~BIT(me);
-      leading = (leader == me -> leading | BIT(me) : leading & ~BIT(me));
-      count_committed(me);
-      /* Property: a leader has every committed record, except those that keep_committed_of() gave up. */
-      assert(leader != me || k == committed_end)
-    }
-  :: d_step { LEADS(me) && end[me] < RECORDS -> AT(me, end[me]) = known_epoch[me]; end[me]++ }
-  :: d_step { LEADS(me) && known_epoch[me] == epoch -> commit(me) }
-  :: d_step {
-      HAS(running, me) && leader != NONE && leader != me && known_epoch[me] == epoch && LEADS(leader) &&
-        known_epoch[leader] == epoch -> fetch(me, leader)
-    }
-  /* The leader removes a slow follower from the ISR. */
-  :: d_step {
-      leader != NONE && leader != me && HAS(isr, me) && LEADS(leader) && known_epoch[leader] == epoch ->
-      isr = isr & ~BIT(me)
-    }
+#if defined(BUG_UNCLEAN_ELECTION_IGNORES_APACHE)
+  :: (members & isr) == 0 && (members & ~APACHE) != 0 -> bases = members & ~APACHE
+#elif !defined(BUG_UNCLEAN_ELECTION_HAS_ONE_BASE)
+  :: (members & isr) == 0 && (bases & APACHE) == 0 -> bases = members & ~APACHE
+#endif
+  :: else
+  fi;
+  candidates = bases; add_extensions(candidates);
+#if defined(BUG_DIVERGING_LOG_WINS)
+  candidates = up;
+#elif defined(BUG_EMPTY_LOG_BEATS_APACHE)
+  candidates = candidates & (bases | ~APACHE);
+#endif
+#ifndef BUG_IGNORE_MARKER
+  candidates = ((complete & up) != 0 -> complete : candidates);
+#endif
+  best = FIRST(candidates);
+  EACH(b) { best = (HAS(candidates, b) && RANK(b) > RANK(best) -> b : best) }
+}
 
-  /* The controller handles a failure. An ISR without a live member stays as it is. */
-  :: d_step {
-      epoch < EPOCHS && !HAS(registered, me) && HAS(isr, me) ->
-      complete = ((isr & registered) != 0 -> 0 : complete);
-      if
+inline elect_or_wait(unclean) {
+#ifdef BUG_RESTART_EXTENDS_THE_WAIT
+  wait = (stayed == 0 && wait == over -> running : wait);
+#endif
+  if
+#if defined(BUG_NO_WAIT)
+  :: true ->
+#elif defined(BUG_ENDLESS_WAIT)
+  :: HAS(complete, best) || up == ALL || unclean ->
+#elif defined(BUG_IGNORE_MARKER)
+  :: up == ALL || unclean || wait == over ->
+#else
+  :: HAS(complete, best) || up == ALL || unclean || wait == over || (isr & up & APACHE) != 0 ->
+#endif
+    check_rule_3(unclean);
+    SELECT(members, b == best || (HAS(up & ~APACHE, b) && !HAS(APACHE, best) && logs[b] == logs[best]));
+    serving = serving & members; /* see LIMIT_NO_REPLICATION_DURING_THE_WAIT */
+#ifdef BUG_BEST_IS_THE_SOLE_MEMBER
+    members = BIT(best);
+#endif
+    elect(best, members)
+  :: else ->
+#if defined(BUG_WAIT_ONLY_GROWS_THE_ISR)
+    candidates = candidates | (wait == not_begun -> 0 : isr);
+#elif defined(BUG_WAIT_KEEPS_ONLY_THE_BEST)
+    candidates = BIT(best);
+#elif defined(BUG_WAIT_KEEPS_ONLY_THE_FIRST)
+    candidates = bases;
+#endif
+    write_state(candidates);
+    wait = (wait == not_begun -> running : wait)
+  fi
+}
+
+inline kz_controller(unclean) {
+#ifdef BUG_IGNORE_REGISTRATION_ORDER
+  stayed = (leader != NONE -> isr & up : stayed);
+#endif
+  if
 #ifdef BUG_SHRINK_DEAD_ISR
-      :: isr != BIT(me) ->
+  :: leader != NONE && stayed == 0 -> leader = NONE; isr = BIT(FIRST(isr))
 #else
-      :: (isr & registered) != 0 ->
+  :: leader != NONE && stayed == 0 -> leader = NONE
 #endif
-        isr = isr & ~BIT(me); leader = (leader == me -> NONE : leader); epoch++
-      :: else -> epoch = (leader == me -> epoch + 1 : epoch); leader = (leader == me -> NONE : leader)
-      fi
-    }
-  /* It elects an ISR member, because there is no leader or because this one is preferred. */
-  :: d_step {
-      epoch < EPOCHS && !unverified && leader != me && HAS(isr, me) && HAS(registered, me) ->
-      elect(me, isr & registered)
-    }
-  /* It collects reports, and elects the best log when it has all of them. */
-  :: d_step {
-      leader == NONE && HAS(running, me) && known_epoch[me] == epoch ->
-      if
-      :: report_epoch != epoch -> forget_reports(); report_epoch = epoch
-      :: else
-      fi;
-      reported = reported | BIT(me);
-      report[me] = RANK(me)
-    }
-  :: d_step {
-      me == 0 && epoch < EPOCHS && unverified && report_epoch == epoch &&
-#ifdef BUG_NO_WAIT
-        reported != 0 ->
-#else
-        reported == ALL ->
+  :: leader != NONE && stayed != 0 && stayed != isr -> best = SUCCESSOR(stayed); elect(best, stayed)
+  :: else
+  fi;
+  assert(leader == NONE || CONTAINS(logs[leader], committed)); /* rule 3 */
+  ghost(false, unclean);
+  members = ((isr & up) == 0 && unclean -> up : isr & up);
+#ifdef BUG_MISSING_LOG_IS_A_VETO
+  EACH(b) { members = members & (logs[b] == 0 && written != 0 -> ~BIT(b) : ALL) }
 #endif
-      best_of(reported);
-      elect(i, BIT(i))
-    }
-  /* An operator gives up on the brokers that have not reported. */
-  :: d_step {
-      me == 0 && epoch < EPOCHS && leader == NONE && (unverified || (isr & registered) == 0) &&
-        report_epoch == epoch && reported != 0 && (reported & ~running) == 0 ->
-      keep_committed_of(reported);
-      best_of(reported);
-#ifdef BUG_UNCLEAN_ELECTS_FIRST
-      i = (HAS(reported, 0) -> 0 : i);
-#endif
-      elect(i, BIT(i))
-    }
+  if
+  :: leader == NONE && members != 0 -> compare_logs(); elect_or_wait(unclean)
+  :: else
+  fi;
+  assert(leader != NONE || serving == 0 || !(overdue || orderly || unclean || up == ALL)) /* rule 1 */
+}
 
-  /* Faults. A kill or a clean shutdown loses nothing, and the session may outlive the process. */
-  :: d_step { stops < STOPS && HAS(running, me) -> stop(BIT(me)) }
+/* Apache's controller does not see that a broker has restarted. It keeps the last member, and drops the deadline. */
+inline apache_controller(unclean) {
+  ghost(true, unclean);
+  members = ((isr & up) == 0 && unclean && up != 0 -> BIT(FIRST(up)) : isr & up);
+  if
+  :: members == 0 -> leader = NONE; isr = BIT(FIRST(isr)); wait = not_begun; overdue = false
+  :: members != 0 && (stayed != isr || leader == NONE) -> best = SUCCESSOR(members); elect(best, members)
+  :: else
+  fi;
+  assert(leader != NONE || serving == 0) /* rule 1 */
+}
+
+inline stop() {
+  orderly = (orderly || (LEADS && isr == BIT(me))) && (complete & isr) != 0;
+  up = up & ~BIT(me); stayed = stayed & up; serving = serving & up
+}
+
+/* A broker cannot notice this. Apache loses the records that none of its ISR members has any more. */
+inline lose(new_log) {
+  logs[me] = new_log;
+#ifndef BUG_MARKER_HAS_NO_END_OFFSET
+  complete = complete & ~BIT(me);
+#endif
+  orderly = orderly && !HAS(isr, me);
+  scratch = 0;
+  EACH(b) { scratch = scratch | (HAS(apache_isr, b) -> logs[b] : 0) }
+  kept = kept & scratch
+}
+
+active [BROKERS] proctype Broker() {
+  do
+  /* LeaderAndIsr; a write; a fetch, which truncates and copies one record; changes of the ISR; a preferred election. */
+  :: d_step { LEADS && leader == me && !HAS(APACHE, me) -> complete = BIT(me) }
   :: d_step {
-      me == 0 && stops < STOPS && running == ALL ->
-      complete = (unverified -> 0 : isr & ~missing);
-      registered = 0;
-      stop(ALL)
+      LEADS && leader == me && written < BIT(RECORDS) - 1 ->
+      logs[me] = logs[me] | (written + 1); recent = recent | (written + 1); written = 2 * written + 1; commit()
     }
-  :: d_step { !HAS(running, me) && HAS(registered, me) -> registered = registered & ~BIT(me) }
-  /* A power cut or a restored backup removes records. A backup can contain a clean shutdown marker. */
   :: d_step {
-      !HAS(running, me) && end[me] > 0 ->
-      most = end[me] - 1;
-      truncate(me, most);
-      keep_committed_of(ALL);
-      complete = complete & ~BIT(me);
-#ifndef BUG_TRUST_MARKER
-      proven = proven & ~BIT(me)
+      LEADS && HAS(up, me) && logs[me] != logs[leader] ->
+      scratch = logs[leader] & ~logs[me]; logs[me] = (logs[me] & logs[leader]) | (scratch & -scratch); commit()
+    }
+  :: d_step { LEADS && HAS(up & ~isr, me) && logs[me] == logs[leader] -> write_state(isr | BIT(me)); commit() }
+  :: d_step { LEADS && HAS(isr, me) && leader != me -> write_state(isr & ~BIT(me)); commit() }
+  :: d_step { LEADS && stayed == isr && HAS(isr, me) && leader != me -> elect(me, isr) }
+
+  /* A controller acts, with or without an unclean election. It can be a broker that has no replica. */
+  :: d_step { kz_controller(false); check_rule_2() }
+  :: d_step { kz_controller(true); check_rule_2() }
+  :: d_step { APACHE != 0 -> apache_controller(false); check_rule_2() }
+  :: d_step { APACHE != 0 -> apache_controller(true); check_rule_2() }
+  :: d_step { wait == running -> wait = over; overdue = serving != 0 }
+
+  /* A clean stop; a crash; the loss of the last record (an empty disk has lost all); a backup; its restore. */
+  :: d_step { HAS(up, me) -> stop() }
+  :: d_step { HAS(up, me) -> complete = complete & ~BIT(me); stop() }
+  :: d_step {
+      !HAS(up, me) && logs[me] != 0 ->
+      for (b : 0 .. RECORDS - 1) { a = (HAS(logs[me], b) -> b : a) }
+      lose(logs[me] & ~BIT(a))
+    }
+  :: d_step { HAS(BACKUPS & ~up, me) -> backup = logs[me]; backup_complete = HAS(complete, me) }
+  :: d_step {
+      HAS(BACKUPS & ~up, me) -> lose(backup);
+#ifdef BUG_MARKER_HAS_NO_EPOCH
+      complete = BIT(me)
+#else
+      complete = complete | (backup_complete -> BIT(me) : 0)
 #endif
     }
+#if defined(BUG_FOLLOWERS_ARE_COMPLETE)
+  :: d_step { LEADS && HAS(stayed, me) -> complete = BIT(me) }
+#elif defined(LIMIT_FAST_FAILOVER)
+  /* All brokers are killed, this one last. Apache's sessions expire together. */
+  :: d_step { LEADS && stayed == isr && HAS(isr, me) -> elect(me, BIT(me)); up = 0; stayed = 0; serving = 0 }
+#elif defined(LIMIT_OUTDATED_REPORT)
+  /* The best replica reports, and is back with an empty disk before the controller writes the state and fails. */
   :: d_step {
-      !HAS(running, me) && end[me] == 0 ->
-      missing = missing | BIT(me);
-      proven = proven & ~BIT(me);
-      complete = complete & ~BIT(me)
+      leader == NONE && wait == not_begun && up == ALL && HAS(isr, me) ->
+      kz_controller(false); logs[leader] = (leader == me -> logs[me] : 0); check_rule_2()
     }
-  :: d_step { epoch < EPOCHS && !HAS(running, me) && !HAS(registered, me) -> start(me) }
+#endif
+
+  /* The fence lets a broker register. Apache's brokers have none, but start more slowly than a controller acts.
+   * The real fence also waits for other brokers, but two that start together can both pass it. */
+  :: d_step {
+#if defined(BUG_NO_FENCE)
+      !HAS(up, me) ->
+#elif defined(BUG_NO_FENCE_DURING_THE_WAIT)
+      !HAS(up, me) && !(HAS(isr, me) && stayed != 0 && leader != NONE) ->
+#else
+      !HAS(up, me) && !(HAS(isr, me) && stayed != 0 && (leader != NONE || wait != not_begun)) ->
+#endif
+      up = up | BIT(me)
+    }
   od
 }

@@ -8,37 +8,57 @@ import subprocess
 import pytest
 
 MODEL = pathlib.Path(__file__).with_name("election.pml")
-BUGS = sorted(set(re.findall(r"\bBUG_\w+", MODEL.read_text())))
-QUICK = [{"BROKERS": 2, "RECORDS": 2, "EPOCHS": 5, "STOPS": 2}, {"BROKERS": 3, "RECORDS": 1, "EPOCHS": 4, "STOPS": 1}]
-FULL = [{"BROKERS": 2, "RECORDS": 2, "EPOCHS": 7, "STOPS": 3}, {"BROKERS": 3, "RECORDS": 1, "EPOCHS": 5, "STOPS": 2}]
-# An unclean election of a verified partition has a choice only if two brokers are outside the ISR.
-BOUNDS_OF_BUG = {"BUG_KEEP_REPORTS_IF_VERIFIED": FULL[1]}
+# APACHE and BACKUPS are sets of brokers, as bit masks.
+KZ = {"BROKERS": 3, "RECORDS": 2}
+MIXED = KZ | {"APACHE": 0b010}
+RESTORED = {"BROKERS": 2, "RECORDS": 2, "BACKUPS": 0b001}
+QUICK = [KZ, MIXED, KZ | {"APACHE": 0b011}, RESTORED]
+FULL = [
+    *({"BROKERS": 3, "RECORDS": 3, "APACHE": apache} for apache in (0b000, 0b010, 0b011)),
+    *({"BROKERS": 3, "RECORDS": 2, "BACKUPS": 0b001, "APACHE": apache} for apache in (0b000, 0b010)),
+    {"BROKERS": 2, "RECORDS": 4, "BACKUPS": 0b001},
+]
+# These are among QUICK, so that the macro is the cause of the counterexample. The default is KZ.
+BOUNDS_OF_MACRO = {
+    "BUG_EMPTY_LOG_BEATS_APACHE": MIXED,
+    "BUG_MARKER_HAS_NO_EPOCH": RESTORED,
+    "BUG_NO_FENCE": MIXED,
+    "BUG_NO_FENCE_DURING_THE_WAIT": MIXED,
+    "BUG_UNCLEAN_ELECTION_IGNORES_APACHE": MIXED,
+}
 
 
-def verify(directory, macros):
+def macros_of(prefix):
+    return sorted(set(re.findall(rf"\b{prefix}\w+", MODEL.read_text())))
+
+
+def verify(directory, macros, optimization="-O0"):
     """Returns the output of an exhaustive search, which ends at the first violated assertion."""
 
     def run(*command):
         return subprocess.run(command, cwd=directory, check=True, capture_output=True, text=True).stdout
 
     run("spin", "-a", *(f"-D{name}={value}" for name, value in macros.items()), MODEL)
-    run("gcc", "-O1", "-w", "-DSAFETY", "-DNOREDUCE", "-DMEMLIM=12000", "-o", "pan", "pan.c")
-    return run("./pan", "-E")  # a run that has used up its epochs is not a deadlock
+    run("gcc", optimization, "-w", "-DSAFETY", "-DNOREDUCE", "-DMEMLIM=6000", "-o", "pan", "pan.c")
+    return run("./pan", "-m1000000", "-w22", "-n")
 
 
 @pytest.mark.parametrize(
-    "bounds", FULL if os.environ.get("KZ_FULL_MODEL") else QUICK, ids=lambda b: f"{b['BROKERS']} brokers"
+    "bounds",
+    FULL if os.environ.get("KZ_FULL_MODEL") else QUICK,
+    ids=lambda bounds: ",".join(f"{name}={value}" for name, value in bounds.items()),
 )
-def test_the_protocol_keeps_its_promise(tmp_path, bounds):
-    output = verify(tmp_path, bounds)
+def test_kz_is_never_worse_than_apache_and_elects_the_best_log(tmp_path, bounds):
+    output = verify(tmp_path, bounds, "-O1")
     print(output)
     assert "errors: 0" in output and not re.search("Search not completed|too small|MEMLIM", output)
 
 
-@pytest.mark.parametrize("bug", BUGS)
+@pytest.mark.parametrize("bug", macros_of("BUG_"))
 def test_every_rule_is_needed(tmp_path, bug):
-    assert "assertion violated" in verify(tmp_path, {bug: 1} | BOUNDS_OF_BUG.get(bug, {}))
+    assert "assertion violated" in verify(tmp_path, BOUNDS_OF_MACRO.get(bug, KZ) | {bug: 1})
 
 
-def test_the_documented_limit_is_real(tmp_path):
-    assert "assertion violated" in verify(tmp_path, {"PROMISE_INHERITED_RECORDS": 1})
+@pytest.mark.parametrize("limit", macros_of("LIMIT_"))
+def test_every_limit_is_real(tmp_path, limit):
+    assert "assertion violated" in verify(tmp_path, KZ | {limit: 1})
