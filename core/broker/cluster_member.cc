@@ -60,6 +60,7 @@ ControllerConfig controller_config(const KafkaConfig& config, BrokerId id) {
   out.leader_imbalance_per_broker_percentage = config.leader_imbalance_per_broker_percentage;
   out.leader_imbalance_check_interval_ms =
       std::min(config.leader_imbalance_check_interval_seconds, INT64_MAX / 1000) * 1000;
+  out.leader_election_wait_ms = config.kz_leader_election_wait_ms.value_or(config.zookeeper_session_timeout_ms);
   out.uses_topic_ids = config.uses_topic_ids();
   out.uses_features = config.protocol_version >= 207;
   out.feature_min_levels = config.protocol_version < 303;
@@ -166,9 +167,6 @@ ClusterMember::ClusterMember(Broker& broker, ZkPort& zk, Executor& executor, Rng
                          [this, notify = host.on_metadata] {
                            admin_.on_metadata();
                            consumer_protocol_.on_metadata();
-                           // The controller considers a replica with a missing log offline until a notification makes
-                           // it retry.
-                           if (broker_.replicas().missing_log_has_leader()) notify_log_dir_failure();
                            if (notify) notify();
                          },
                          [this] {
@@ -296,7 +294,7 @@ void ClusterMember::load_tokens(Done done) {
   });
 }
 
-void ClusterMember::join(std::vector<Endpoint> endpoints, PreviousRun previous, Done done) {
+void ClusterMember::join(std::vector<Endpoint> endpoints, Done done) {
   broker_.mark_configured();
   node_.id = broker_.id();
   node_.endpoints = std::move(endpoints);
@@ -313,17 +311,7 @@ void ClusterMember::join(std::vector<Endpoint> endpoints, PreviousRun previous, 
     }
     d(std::move(registered));
   };
-  register_now(std::move(start),
-               [this, previous = std::move(previous)](Done fenced) { fence(previous, std::move(fenced)); });
-}
-
-void ClusterMember::fence(PreviousRun previous, Done done) {
-  restart_fence_.run(std::move(previous), expiry_wait(),
-                     [this, d = std::move(done)](RestartFence::FenceResult missing) mutable {
-                       if (!missing) return d(std::unexpected(std::move(missing.error())));
-                       broker_.replicas().set_missing_logs(std::move(*missing));
-                       d({});
-                     });
+  register_now(std::move(start), [this](Done fenced) { restart_fence_.run(expiry_wait(), std::move(fenced)); });
 }
 
 // Re-encrypts the stored passwords with password.encoder.secret by applying an empty configuration change.
@@ -389,8 +377,8 @@ void ClusterMember::register_again(std::move_only_function<void(RegistrationResu
     register_now(std::move(d), [this, session = zk_.session_id()](Done prepared) {
       if (session != zk_.session_id()) return prepared(std::unexpected("the ZooKeeper session has expired"));
       if (!registration_.id_was_taken()) return prepared({});
-      // The other process may have led or joined ISRs, so these logs count as those of a broker that has lost data.
-      fence({}, std::move(prepared));
+      // The other process may have led or joined ISRs, which a controller must revoke first.
+      restart_fence_.run(expiry_wait(), std::move(prepared));
     });
   });
 }
@@ -471,11 +459,6 @@ void ClusterMember::retry_registration_later() {
       if (registered) controller_.startup();
     });
   }));
-}
-
-void ClusterMember::on_log_dir_failure() {
-  restart_fence_.revoke_run();
-  notify_log_dir_failure();
 }
 
 // Source: KafkaZkClient.propagateLogDirEvent. Session expiry needs no retry: the broker registers again, and its

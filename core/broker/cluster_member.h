@@ -61,12 +61,10 @@ class ClusterMember : private ZkPort::Listener {
   // Reads topic overrides, dynamic broker configuration, credentials, ACLs and delegation tokens from ZooKeeper. Call
   // it before the logs are loaded.
   void load_configs(Done done);
-  // Records the restart (RestartFence), registers the broker, watches /config/changes and enters the controller
+  // Passes the RestartFence, registers the broker, watches /config/changes and enters the controller
   // election. `endpoints` are the advertised listeners with their bound ports. `done` is called after the registration
   // and does not wait for the election.
-  void join(std::vector<Endpoint> endpoints, PreviousRun previous, Done done);
-  // Identifies this run of the broker; see RestartFence. Valid after join() has succeeded, on any thread.
-  std::optional<int64_t> run_id() const { return restart_fence_.run_id(); }
+  void join(std::vector<Endpoint> endpoints, Done done);
   // The longest time that join() spends waiting for sessions to expire.
   Duration join_wait_max() const { return 2 * expiry_wait(); }
   // Updates the registration after the listeners changed, which informs clients and other brokers.
@@ -74,9 +72,6 @@ class ClusterMember : private ZkPort::Listener {
   // Requests that the controller move leadership away from this broker. Calls `done` on success or after the last
   // retry.
   void controlled_shutdown(std::move_only_function<void()> done);
-  // Notifies the controller that a log directory failed. The controller then sends LeaderAndIsr for every replica and
-  // marks those in the failed directory as offline. The next run of this broker will not consider its logs complete.
-  void on_log_dir_failure();
   // Makes the controller send LeaderAndIsr for every replica again. The responses tell it which ones are offline.
   void notify_log_dir_failure();
   // Stops the controller and the coordinators. The ephemeral znodes disappear when the owner closes the session.
@@ -112,7 +107,6 @@ class ClusterMember : private ZkPort::Listener {
   void check_replication_later(std::vector<std::string> logged);
   void leadership_changed(const ReplicaManager::LeadershipChange& change);
   void attempt_controlled_shutdown(int tries, std::move_only_function<void()> done);
-  void fence(PreviousRun previous, Done done);
   void register_again(std::move_only_function<void(RegistrationResult<void>)> done);
   void watch_registration();
   void registration_deleted();

@@ -68,6 +68,7 @@
   X(Int, kafka_metrics_polling_interval_secs, "kafka.metrics.polling.interval.secs", "10", Constraint::at_least(1), kReadOnly, false, "Yammer reporter poll period") \
   X(List, kafka_metrics_reporters, "kafka.metrics.reporters", "", Constraint::none(), kReadOnly, false, "Yammer metric reporter classes") \
   X(Boolean, kz_internal_topics_replication_cap, "kz.internal.topics.replication.cap", "false", Constraint::none(), kReadOnly, true, "Create the internal topics with at most as many replicas as there are live brokers") \
+  X(LongOrNull, kz_leader_election_wait_ms, "kz.leader.election.wait.ms", nullptr, Constraint::at_least(-1), kReadOnly, true, "How long the controller waits for the other replicas of a partition after an outage, before it elects the best log; zookeeper.session.timeout.ms if not set; -1 waits for every replica") \
   X(String, kz_metrics_host, "kz.metrics.host", "127.0.0.1", Constraint::none(), kReadOnly, true, "Bind address of the metrics endpoint; 0.0.0.0 for all interfaces") \
   X(IntOrNull, kz_metrics_port, "kz.metrics.port", nullptr, Constraint::between(0, 65535), kReadOnly, true, "HTTP port for /metrics (Prometheus), /live and /ready; 0 picks a free port; disabled if not set") \
   X(Long, kz_shutdown_timeout_ms, "kz.shutdown.timeout.ms", "80000", Constraint::at_least(1), kReadOnly, true, "Deadline for a shutdown; after it the process exits with status 1, and the next start recovers the logs") \

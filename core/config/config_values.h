@@ -70,6 +70,7 @@ struct ConfigValues {
   int32_t kafka_metrics_polling_interval_secs{};
   std::vector<std::string> kafka_metrics_reporters;
   bool kz_internal_topics_replication_cap{};
+  std::optional<int64_t> kz_leader_election_wait_ms;
   std::string kz_metrics_host;
   std::optional<int32_t> kz_metrics_port;
   int64_t kz_shutdown_timeout_ms{};

@@ -20,14 +20,28 @@ std::string log_end_text(const LogEnd& end) {
   return fmt::format("end offset {}, leader epoch {}", end.offset, end.epoch);
 }
 
-BrokerId best_log(const std::vector<BrokerId>& candidates, const ReplicaLogReports& reports) {
-  auto best = reports.end();
-  for (const BrokerId id : candidates) {
-    const auto next = reports.find(id);
-    if (next == reports.end()) continue;
-    if (best == reports.end() || (next->second && best->second && has_more(*next->second, *best->second))) best = next;
+bool extends(const LogEnd& log, const LogEnd& other) {
+  if (log.offset < other.offset) return false;
+  if (log.epoch < 0 || other.epoch < 0) return true;
+  for (const auto& [epoch, start] : log.epoch_starts) {
+    if (epoch <= other.epoch) return epoch == other.epoch;
+    if (start < other.offset) return false;
   }
-  return best == reports.end() ? candidates.front() : best->first;
+  return log.epoch >= other.epoch;
+}
+
+BrokerId best_log(const std::vector<BrokerId>& candidates, const ReplicaLogReports& reports) {
+  std::optional<BrokerId> best, unknown;
+  for (const BrokerId id : candidates) {
+    if (!reports.contains(id)) continue;
+    if (!best) best = id;
+    const LogReport &next = reports.at(id), &known = reports.at(*best);
+    if (!next && !unknown) unknown = id;
+    if (next && known && has_more(*next, *known)) best = id;
+  }
+  if (!best) return candidates.front();
+  const LogReport& end = reports.at(*best);
+  return end && end->offset == 0 ? unknown.value_or(*best) : *best;
 }
 
 OffsetForLeaderEpochRequest log_end_request(const std::set<TopicPartition>& partitions) {
@@ -44,7 +58,9 @@ BrokerLogReports read_log_reports(const OffsetForLeaderEpochResponse& response) 
   for (const auto& topic : response.topics) {
     for (const auto& p : topic.partitions) {
       if (p.error_code == ErrorCode::kNone && p.end_offset >= 0) {
-        out[{topic.topic, p.partition}] = LogEnd{p.leader_epoch, p.end_offset};
+        LogEnd end{p.leader_epoch, p.end_offset, {}, p.complete_epoch, p.other_topic, p.has_gap};
+        for (const auto& start : p.epoch_starts) end.epoch_starts.emplace_back(start.epoch, start.offset);
+        out[{topic.topic, p.partition}] = std::move(end);
       } else if (p.error_code == ErrorCode::kNone || p.error_code == ErrorCode::kNotLeaderOrFollower) {
         out[{topic.topic, p.partition}] = std::nullopt;
       }

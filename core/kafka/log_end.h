@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/base/ids.h"
@@ -23,8 +24,15 @@ inline constexpr LeaderEpoch kLogEndQuery = -100;
 struct LogEnd {
   LeaderEpoch epoch = -1;  // of the last record; -1 if there is none, or its format has no epochs
   Offset offset = 0;       // the log end offset
+  // The last few epochs that have records, each with its first offset. The newest comes first.
+  std::vector<std::pair<LeaderEpoch, Offset>> epoch_starts{};
+  LeaderEpoch complete_epoch = -2;  // see PartitionLog::complete_epoch(); -2 if it may have lost records
+  bool other_topic = false;         // the log is of a deleted topic with this name, and is reported as empty
+  bool has_gap = false;             // see PartitionLog::gaps()
   friend bool operator==(const LogEnd&, const LogEnd&) = default;
 };
+// Whether `log` has all records of `other`, apart from those that retention or compaction has removed.
+bool extends(const LogEnd& log, const LogEnd& other);
 // Returns a text such as "end offset 100, leader epoch 3".
 std::string log_end_text(const LogEnd& end);
 
@@ -35,9 +43,9 @@ using BrokerLogReports = std::map<TopicPartition, LogReport>;
 // One partition's reports.
 using ReplicaLogReports = std::map<BrokerId, LogReport>;
 
-// Returns the replica with the best log: the highest leader epoch, and then the highest end offset. `candidates` (not
-// empty) is in order of preference. A later one wins only if the reports prove that it has more, or if it is the first
-// that responded at all.
+// Returns the replica with the best log. `candidates` (not empty) is in order of preference. A later one wins if it is
+// the first that responded, or if it has more: a higher epoch, or else a higher end offset. One that cannot report wins
+// only against an empty log.
 BrokerId best_log(const std::vector<BrokerId>& candidates, const ReplicaLogReports& reports);
 
 OffsetForLeaderEpochRequest log_end_request(const std::set<TopicPartition>& partitions);

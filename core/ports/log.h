@@ -130,6 +130,8 @@ struct SegmentTime {
   int64_t modified_ms = 0;
 };
 
+inline constexpr LeaderEpoch kMayHaveLostRecords = -2;  // see PartitionLog::complete_epoch()
+
 struct EpochEnd {
   LeaderEpoch epoch = -1;
   Offset end_offset = -1;
@@ -257,9 +259,9 @@ class PartitionLog {
   virtual Offset high_watermark() const = 0;
   virtual Offset last_stable_offset() const = 0;  // min(high watermark, first offset of the oldest open transaction)
   virtual void set_high_watermark(Offset offset) = 0;
-  // Declares that records above the high watermark may have been acknowledged, as after an outage. Until the log next
-  // appends a record or begins a leader epoch, truncate_to() treats all records that it removes as committed.
-  virtual void distrust_high_watermark() = 0;
+  // Declares whether records above the high watermark may have been acknowledged, as after an outage. Until the log
+  // next appends a record or begins a leader epoch, truncate_to() treats all records that it removes as committed.
+  virtual void distrust_high_watermark(bool distrusted) = 0;
   virtual int64_t size_bytes() const = 0;
   virtual size_t segment_count() const = 0;
   // Whether a truncation has set committed records aside that nobody has replayed or dismissed.
@@ -279,6 +281,10 @@ class PartitionLog {
   virtual LeaderEpoch latest_epoch() const = 0;  // -1 if there is none
   virtual EpochEnd end_offset_for_epoch(LeaderEpoch epoch) const = 0;
   virtual LeaderEpoch epoch_for_offset(Offset offset) const = 0;
+  // The last epoch in which this replica was the leader, or -1 if it has only followed. Only a clean shutdown keeps it
+  // across a restart. Otherwise it is kMayHaveLostRecords until the partition has a leader again.
+  virtual LeaderEpoch complete_epoch() const = 0;
+  virtual void set_complete_epoch(LeaderEpoch epoch) = 0;
 
   virtual void set_config(const LogConfig& config) = 0;
   virtual LogConfig config() const = 0;

@@ -2,46 +2,36 @@
 
 #include <boost/json.hpp>
 
-#include "core/bytes/checksum.h"
-#include "storage/kafka/checkpoints.h"
 #include "storage/kafka/names.h"
 
 namespace kz::storage {
-namespace {
 
-constexpr const char* kRunIdKey = "kzRunId";
-constexpr const char* kCheckpointKey = "kzCheckpointCrc";
-
-// After a clean shutdown, the recovery points are the log end offsets. Returns -1 if the file cannot be read.
-int64_t checkpoint_crc(FileSystem& fs, const std::string& dir) {
-  const auto text = fs.read_file(dir + "/" + kRecoveryPointCheckpoint);
-  return text ? int64_t{crc32c(as_bytes(*text))} : -1;
-}
-
-}  // namespace
-
-Status write_clean_shutdown(FileSystem& fs, const std::string& dir, std::optional<int64_t> run_id) {
+Status write_clean_shutdown(FileSystem& fs, const std::string& dir, const CompleteLogs& logs) {
   KZ_TRY(const auto marker, fs.open(dir + "/" + kCleanShutdownName, OpenMode::kTruncate));
-  if (run_id) {
-    const boost::json::object content{
-        {"version", 0}, {"brokerEpoch", -1}, {kRunIdKey, *run_id}, {kCheckpointKey, checkpoint_crc(fs, dir)}};
-    const std::string text = boost::json::serialize(content);
+  if (!logs.empty()) {
+    boost::json::object entries;
+    for (const auto& [name, end] : logs) entries[name] = boost::json::array{end.epoch, end.end_offset};
+    const std::string text =
+        boost::json::serialize(boost::json::object{{"version", 0}, {"brokerEpoch", -1}, {"kzLogs", entries}});
     KZ_RETURN_IF_ERROR(marker->pwrite(as_bytes(text), 0));
     KZ_RETURN_IF_ERROR(marker->sync());
   }
   return fs.sync_directory(dir);
 }
 
-std::optional<int64_t> read_clean_shutdown_run(FileSystem& fs, const std::string& dir) {
-  const auto text = fs.read_file(dir + "/" + kCleanShutdownName);
-  if (!text) return std::nullopt;
+CompleteLogs read_clean_shutdown(FileSystem& fs, const std::string& dir) {
   boost::system::error_code malformed;
-  const boost::json::value content = boost::json::parse(*text, malformed);
-  const boost::json::value* id = content.is_object() ? content.get_object().if_contains(kRunIdKey) : nullptr;
-  if (id == nullptr || !id->is_int64()) return std::nullopt;
-  const boost::json::value* crc = content.get_object().if_contains(kCheckpointKey);
-  if (crc == nullptr || *crc != checkpoint_crc(fs, dir)) return std::nullopt;
-  return id->get_int64();
+  const auto content = boost::json::parse(fs.read_file(dir + "/" + kCleanShutdownName).value_or(""), malformed);
+  const boost::json::value* entries = content.find_pointer("/kzLogs", malformed);
+  CompleteLogs out;
+  if (entries == nullptr || !entries->is_object()) return out;
+  for (const auto& entry : entries->get_object()) {
+    const boost::json::array* pair = entry.value().if_array();
+    if (pair == nullptr || pair->size() != 2 || !(*pair)[1].is_int64()) continue;
+    const auto epoch = (*pair)[0].to_number<LeaderEpoch>(malformed);
+    if (!malformed) out[entry.key()] = {epoch, (*pair)[1].get_int64()};
+  }
+  return out;
 }
 
 }  // namespace kz::storage

@@ -160,9 +160,9 @@ void Log::set_high_watermark(Offset offset) {
   high_watermark_.store(to, std::memory_order_release);
 }
 
-void Log::distrust_high_watermark() {
+void Log::distrust_high_watermark(bool distrusted) {
   MutexLock lock(mutex_);
-  high_watermark_distrusted_ = true;
+  high_watermark_distrusted_ = distrusted;
 }
 
 LeaderEpoch Log::latest_epoch() const {

@@ -79,10 +79,12 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   Offset high_watermark() const override { return high_watermark_.load(std::memory_order_acquire); }
   Offset last_stable_offset() const override;
   void set_high_watermark(Offset offset) override;
-  void distrust_high_watermark() override;
+  void distrust_high_watermark(bool distrusted) override;
   int64_t size_bytes() const override;
   size_t segment_count() const override;
   bool has_set_aside_records() const override;
+  LeaderEpoch complete_epoch() const override { return complete_epoch_; }
+  void set_complete_epoch(LeaderEpoch epoch) override { complete_epoch_ = epoch; }
 
   Result<TimestampOffset> find_by_timestamp(int64_t timestamp) override;
   Result<TimestampOffset> find_max_timestamp() override;
@@ -264,6 +266,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   std::atomic<Offset> log_end_;
   std::atomic<Offset> high_watermark_;
   std::atomic<Offset> first_unstable_{-1};
+  std::atomic<LeaderEpoch> complete_epoch_{kMayHaveLostRecords};
   std::atomic<bool> offline_{false};
   std::atomic<uint64_t> layout_version_{0};  // incremented under mutex_ when segments are removed or truncated
 

@@ -638,7 +638,12 @@ void LogManager::shutdown() {
       log_.warn("Log directory {} was not closed cleanly; it will be recovered at the next startup", d->path);
       continue;
     }
-    (void)write_clean_shutdown(fs_, d->path, run_id_);  // without it, the next startup assumes less
+    CompleteLogs complete;
+    for (const auto& log : logs) {
+      const EpochEnd end{log->complete_epoch(), log->log_end_offset()};
+      if (end.epoch != kMayHaveLostRecords) complete[partition_directory(log->topic_partition())] = end;
+    }
+    (void)write_clean_shutdown(fs_, d->path, complete);  // without it, the next startup assumes less
     d->lock.reset();
   }
   log_.info("Shutdown complete.");
@@ -739,24 +744,7 @@ std::expected<void, std::string> LogManager::load(const LogThreads& threads, siz
     return std::unexpected(std::string("Shutdown broker because all log dirs have failed"));
   KZ_RETURN_IF_ERROR(resolve_duplicates());
   delete_needless_futures();
-  check_completeness();
   return {};
-}
-
-void LogManager::check_completeness() {
-  for (const auto& [tp, offset] : std::exchange(checkpointed_ends_, {})) {
-    const std::shared_ptr<Log> found = find_log(tp);
-    if (!found || found->log_end_offset() < offset) incomplete_logs_.insert(tp);
-  }
-  // An offline directory may have another log of any of these partitions, and that one may have the records.
-  if (!all_online()) {
-    for (const auto& log : current_logs()) incomplete_logs_.insert(log->topic_partition());
-  }
-  std::set<std::optional<int64_t>> runs;
-  for (const auto& d : directories_) {
-    if (d->log_count > 0) runs.insert(d->clean_run_id);
-  }
-  if (runs.size() == 1 && incomplete_logs_.empty()) run_id_ = *runs.begin();
 }
 
 void LogManager::load_failed(Directory& d, const Error& error, std::string_view doing) {
@@ -793,7 +781,7 @@ std::expected<void, std::string> LogManager::load_directory(Directory& d, const 
     load_failed(d, e, doing);
     return {};
   };
-  d.clean_run_id = read_clean_shutdown_run(fs_, d.path);
+  const CompleteLogs complete = read_clean_shutdown(fs_, d.path);
   // Remove the marker durably before anything else changes, so that a crash from here on triggers recovery.
   const Status unmarked = fs_.remove(d.path + "/" + kCleanShutdownName);
   if (!unmarked && unmarked.error().code != Errc::kNotFound)
@@ -813,9 +801,6 @@ std::expected<void, std::string> LogManager::load_directory(Directory& d, const 
 
   const auto found = find_logs(d, std::move(*names));
   if (!found) return failed(found.error(), "listing");
-  for (const auto* checkpoint : {&*recovery_points, &*high_watermarks}) {
-    for (const auto& [tp, offset] : *checkpoint) checkpointed_ends_[tp] = std::max(checkpointed_ends_[tp], offset);
-  }
   d.stale_checkpoints = !recovery_points->empty() || !log_starts->empty() || !high_watermarks->empty();
   const std::vector<FoundLog>& jobs = *found;
   if (jobs.empty()) {
@@ -835,6 +820,9 @@ std::expected<void, std::string> LogManager::load_directory(Directory& d, const 
       if (!first_error) first_error = log.error();
       return;
     }
+    if (const auto end = complete.find(job.name);
+        end != complete.end() && end->second.end_offset == (*log)->log_end_offset())
+      (*log)->set_complete_epoch(end->second.epoch);
     const int64_t now_ms = wall_ms();  // the wall clock may step backward
     if (++loaded == jobs.size() || std::abs(now_ms - reported_ms) >= kLoadProgressMs) {
       reported_ms = now_ms;
@@ -1047,7 +1035,6 @@ void LogManager::promote_orphaned_futures() {
       load_failed(*location.first, ok.error(), "renaming " + location.second);
       continue;
     }
-    incomplete_logs_.insert(tp);
     log_.warn("Partition {} was being moved and its current replica is missing: promoted the future replica in {}",
               partition_directory(tp), to);
   }

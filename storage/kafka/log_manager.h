@@ -106,13 +106,6 @@ class LogManager final : public LogStore {
   void remove_due(int64_t wall_ms);
   // Returns true if every online directory had the clean shutdown marker.
   bool was_clean() const { return was_clean_; }
-  // Partitions whose logs load() found missing, or shorter than the checkpoint files say. If a directory is
-  // offline, all logs that it found are included.
-  const std::set<TopicPartition>& incomplete_logs() const { return incomplete_logs_; }
-  // The run that shutdown() names in the clean shutdown markers. After load(), it is the run that the markers of all
-  // directories with logs named, if no log is incomplete. A startup that fails therefore leaves them as they were.
-  std::optional<int64_t> run_id() const { return run_id_; }
-  void set_run_id(std::optional<int64_t> id) { run_id_ = id; }
   // FileLock::identity() of the first log directory; empty if it is not locked.
   std::string lock_identity() const;
   std::vector<std::shared_ptr<Log>> current_logs() const KZ_EXCLUDES(mutex_);
@@ -140,7 +133,6 @@ class LogManager final : public LogStore {
     std::atomic<size_t> log_count{0};
     std::atomic<bool> stale_checkpoints{false};  // they may name a log that is no longer here
     bool clean = false;
-    std::optional<int64_t> clean_run_id;
     Mutex checkpoint_mutex;                                                          // serializes checkpoint writes
     std::map<std::string, std::string> checkpoints KZ_GUARDED_BY(checkpoint_mutex);  // last text written, by file name
 
@@ -207,7 +199,6 @@ class LogManager final : public LogStore {
   Status schedule_deletion(const Entry& entry) KZ_EXCLUDES(mutex_);
   Result<std::string> promote_future(const TopicPartition& tp, const Entry& now, const Entry& future);
   void promote_orphaned_futures();
-  void check_completeness();
   std::expected<void, std::string> resolve_duplicates() KZ_EXCLUDES(mutex_);
   void delete_needless_futures() KZ_EXCLUDES(mutex_);
   void checkpoint(Directory& directory, CheckpointKind kind = CheckpointKind::kAll) KZ_EXCLUDES(mutex_);
@@ -223,9 +214,6 @@ class LogManager final : public LogStore {
     bool is_future;
   };
   std::vector<DuplicateLog> duplicates_ KZ_GUARDED_BY(mutex_);  // additional logs that load() found for a partition
-  std::set<TopicPartition> incomplete_logs_;
-  log_state::OffsetCheckpoint checkpointed_ends_;  // during load(): the offset that each log had at least reached
-  std::optional<int64_t> run_id_;
   bool was_clean_ = false;
   bool stopped_ = false;
   Mutex submit_mutex_;

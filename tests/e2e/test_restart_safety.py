@@ -15,8 +15,8 @@ from kzlib.kafka.cluster import Broker, Cluster
 from kzlib.scenarios import lossy_restart
 from kzlib.scenarios.lossy_restart import create, produce
 
-# Frozen brokers must keep their sessions, also on a slow machine.
-CONFIG = "zookeeper.session.timeout.ms=20000\ncontrolled.shutdown.max.retries=0\n"
+# Frozen brokers must keep their sessions, also on a slow machine. For the same reason no wait for a replica ends.
+CONFIG = "zookeeper.session.timeout.ms=20000\ncontrolled.shutdown.max.retries=0\nkz.leader.election.wait.ms=-1\n"
 UNCLEAN_ELECTION = "leader-election", "--election-type", "unclean", "--all-topic-partitions"
 
 
@@ -68,11 +68,6 @@ def fail_to_start(cluster, broker):
     broker.extra = extra
 
 
-def offline_in_metadata(broker):
-    with contextlib.closing(kafkawire.Connection(broker.port)) as connection:
-        return connection.ask("Metadata", 5, Topics=[dict(Name="t")])["Topics"][0]["Partitions"][0]["OfflineReplicas"]
-
-
 def offline_replicas(cluster):
     found = json.loads(cluster.tool("status", "-o", "json", check=1).stdout)["offline_replicas"]
     return [(r["state"], r["log_end_offset"], r["awaited"]) for r in found if r["partition"] == "t-0"]
@@ -100,11 +95,9 @@ def test_the_best_log_leads_after_zookeeper_returns_to_an_older_state(cluster, s
     second.stop()
     best = cluster.logs("t", 0)[second.id]
     kzlib.run(*zk_cli, "set", state, backup, check=0)
-    if (
-        starts_first == "the old log"
-    ):  # it has no evidence that ZooKeeper is old, so docs/backup-restore.md deletes the run ids
+    if starts_first == "the old log":  # it cannot know that ZooKeeper is old, so docs/backup-restore.md says this
         for b in cluster.brokers:
-            kzlib.run(*zk_cli, "delete", f"/brokers/seqid/kz-run-{b.id}", check=0)
+            (b.data / ".kafka_cleanshutdown").unlink()
     for b in (first, third, second) if starts_first == "the old log" else (third, first, second):
         b.start()
     assert wait_equal_logs(cluster) == best
@@ -135,41 +128,28 @@ def test_controller_that_restarts_undetected_loses_no_acknowledged_record(cluste
     lossy_restart.restart_undetected(cluster, loss)
 
 
-@pytest.mark.parametrize("remedy", ["unclean election", "restored disk"])
-def test_the_last_isr_member_does_not_lead_with_an_empty_disk(cluster, remedy):
+def test_the_last_isr_member_does_not_lead_with_an_empty_disk(cluster):
     full_log = stop_leader_last(cluster)
     last = cluster.brokers[0]
-    last.data.rename(cluster.dir / "unmounted")
-    for b in cluster.brokers[::-1]:
-        b.start()
-    last.kill()  # the data loss must be remembered after a crash, when the directory is no longer empty
+    shutil.rmtree(last.data)
     last.start()
-    assert "It will not lead them" in last.process.output() and "--election-type unclean" in last.process.output()
-    kzlib.wait_for(
-        "the controller to mark the replica offline",
-        lambda: any("replicas on broker 0 as offline" in b.process.output() for b in cluster.brokers),
-    )
-    cluster.wait_everywhere("no leader", "t", lambda found: found[0][0] == -1)
-    assert cluster.logs("t", 0) == {1: full_log, 2: full_log}
-    kzlib.wait_for("the metadata to list the replica as offline", lambda: offline_in_metadata(last) == [0])
-    assert "its data is missing" in cluster.tool("status", check=1).stdout
-    assert offline_replicas(cluster)[0] == ("no log", None, True)
-    assert "t-0: broker 1 would lead" in cluster.tool(*UNCLEAN_ELECTION, "--dry-run", check=0).stdout
-
-    if remedy == "unclean election":
-        cluster.tool(*UNCLEAN_ELECTION, check=0)
-    else:
-        last.stop()
-        shutil.rmtree(last.data)
-        (cluster.dir / "unmounted").rename(last.data)
-        last.start()
+    kzlib.wait_for("an empty log", lambda: offline_replicas(cluster)[0] == ("up", 0, False))
+    last.stop()  # this marker must not vouch for the empty log
+    for b in cluster.brokers:
+        b.start()
     assert wait_equal_logs(cluster) == full_log
 
 
-def test_a_failed_start_does_not_hide_that_a_log_is_shorter_than_its_checkpoint(cluster):
+def test_the_last_leader_leads_at_once_after_a_clean_shutdown(cluster):
+    stop_leader_last(cluster)
+    fail_to_start(cluster, cluster.brokers[0])
+    cluster.brokers[0].start()
+    cluster.wait_everywhere("a leader", "t", lambda found: found[0][0] == 0)
+
+
+def test_a_failed_start_does_not_hide_that_a_log_has_lost_records(cluster):
     full_log = stop_leader_last(cluster)
     last = cluster.brokers[0]
-    last.start().kill()  # its session file now says that this run lost nothing
     os.truncate(last.data / "t-0" / f"{0:020}.log", len(full_log) // 2)
     fail_to_start(cluster, last)
     for b in cluster.brokers:
@@ -187,44 +167,6 @@ def test_a_gap_that_recovery_leaves_in_a_log_is_reported(single):
     damaged.with_suffix(".index").unlink()
     lost = int(following.stem) - 1
     assert f"now has a gap from offset {lost} to {lost}," in broker.start().process.output()
-
-
-@pytest.mark.parametrize("loss", ["second disk", "hot backup", "directory, then a failed start"])
-def test_lost_log_is_not_mistaken_for_one_that_was_never_created(kz, tmp_path, loss):
-    cluster = Cluster(
-        kz,
-        tmp_path,
-        implementations=["kz"] * 2,
-        log_dirs=2,
-        extra=CONFIG + "replica.high.watermark.checkpoint.interval.ms=50\n",
-    )
-    try:
-        last, follower = cluster.brokers
-        cluster.tool("topics", "--create", "--topic", "fills-the-first-disk", "--replica-assignment", "0", check=0)
-        kzlib.wait_for("its log", (last.data / "fills-the-first-disk-0").exists)
-        last.process.kill(signal.SIGSTOP)
-        for directory in last.dirs:
-            shutil.copytree(directory, f"{directory}.backup")
-        last.process.kill(signal.SIGCONT)
-        create(cluster, cluster.brokers)
-        produce(cluster, 5)
-        kzlib.wait_for("a checkpoint", lambda: "t 0 5" in (last.dirs[1] / "replication-offset-checkpoint").read_text())
-        follower.stop()
-        kzlib.wait_for("the ISR to shrink", lambda: cluster.partitions("t", last)[0][2] == [0])
-        last.kill()
-        if loss == "second disk":
-            shutil.rmtree(last.dirs[1])
-        elif loss == "hot backup":
-            for directory in last.dirs:
-                shutil.rmtree(directory)
-                shutil.copytree(f"{directory}.backup", directory)
-        else:
-            shutil.rmtree(last.dirs[1] / "t-0")
-            fail_to_start(cluster, last)
-        last.start()
-        assert "It will not lead them" in last.process.output()
-    finally:
-        cluster.close()
 
 
 def test_a_backup_from_a_clean_shutdown_does_not_lead_after_all_brokers_were_killed(cluster):
@@ -265,7 +207,6 @@ def test_the_last_replica_does_not_leave_the_isr_to_a_former_replica(cluster):
         check=0,
     )
     for b in cluster.brokers[:2]:
-        kzlib.run(*zk_cli, "delete", f"/brokers/seqid/kz-run-{b.id}", check=0)  # as after a power failure
         b.start()
     cluster.wait_in_sync("t")
     assert cluster.tool("get-offsets", "--topic", "t", check=0).stdout == f"t:0:{lossy_restart.RECORDS}\n"
@@ -301,15 +242,15 @@ def test_the_best_log_leads_when_the_last_isr_member_lost_records(cluster):
     assert wait_equal_logs(cluster) == full_log
 
 
-def test_status_shows_that_a_partition_waits_for_a_replica_with_the_log_of_another_topic(cluster):
-    shorten_log(cluster.brokers[0], stop_leader_last(cluster), 0.5)
-    (cluster.brokers[2].data / "t-0" / "partition.metadata").write_text("version: 0\ntopic_id: AAAAAAAAAAcAAAAAAAAABw")
+@pytest.mark.parametrize("stale", [0, 2], ids=["the last ISR member", "another replica"])
+def test_the_log_of_a_deleted_topic_is_replaced_and_does_not_lead(cluster, stale):
+    full_log = stop_leader_last(cluster)
+    shorten_log(cluster.brokers[0], full_log, 0.5)
+    metadata = cluster.brokers[stale].data / "t-0" / "partition.metadata"
+    metadata.write_text("version: 0\ntopic_id: AAAAAAAAAAcAAAAAAAAABw")
     for b in cluster.brokers:
         b.start()
-    kzlib.wait_for(
-        "broker 2 alone to be awaited",
-        lambda: [awaited for _, _, awaited in offline_replicas(cluster)] == [False, False, True],
-    )
+    assert wait_equal_logs(cluster) == full_log
 
 
 def test_followers_save_the_committed_records_that_an_unclean_election_gives_up(cluster):
@@ -342,14 +283,25 @@ def test_followers_save_the_committed_records_that_an_unclean_election_gives_up(
     ]
 
 
-def test_brokers_that_were_all_killed_serve_again_without_the_one_that_stays_down(cluster):
-    create(cluster, cluster.brokers)
-    produce(cluster)
-    kill_all_unseen(cluster)
-    for b in cluster.brokers[1:]:
-        b.start()
-    produce(cluster, 1, "after")
-    assert cluster.tool("get-offsets", "--topic", "t", check=0).stdout == f"t:0:{lossy_restart.RECORDS + 1}\n"
+def test_a_replica_that_returns_after_the_wait_reports_the_records_that_the_leader_lacks(kz, tmp_path):
+    """No checkpoint tells it that they were committed."""
+    config = CONFIG + "kz.leader.election.wait.ms=500\nreplica.high.watermark.checkpoint.interval.ms=3600000\n"
+    with contextlib.closing(Cluster(kz, tmp_path, extra=config)) as cluster:
+        create(cluster, cluster.brokers)
+        produce(cluster)
+        full_log = wait_equal_logs(cluster)
+        kill_all_unseen(cluster)
+        late, *early = cluster.brokers
+        for b in early:
+            shorten_log(b, full_log, 0.5)
+            b.start(wait=False)
+        for b in early:
+            b.wait_ready()
+        produce(cluster, 1, "after")
+        late.start()
+        wait_equal_logs(cluster)
+        (saved,) = late.data.glob("t-0/set-aside-offsets-*/*.log")
+        assert full_log.endswith(saved.read_bytes())
 
 
 def test_an_old_copy_of_a_recreated_topic_is_set_aside_and_replicated_again(cluster):
@@ -509,13 +461,3 @@ def test_an_unclean_election_ignores_the_report_of_a_replica_that_has_lost_recor
         victim.start()
     four.tool(*UNCLEAN_ELECTION)  # has an effect only on a machine so slow that the first one ended before the restart
     assert elected(four, controller) == silent.id
-
-
-def test_an_unclean_election_includes_a_replica_that_returns_while_the_logs_are_compared(four):
-    controller, (last, silent, best), full_log = take_offline(four)
-    for b in silent, last:  # in this order, the controller has read the newest state
-        shorten_log(b, full_log, 0.5)
-        b.start()
-    with unclean_election(controller, last, silent):
-        best.start()
-    assert elected(four, controller) == best.id

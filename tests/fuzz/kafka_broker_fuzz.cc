@@ -110,7 +110,7 @@ class FuzzedBroker {
     member_->load_configs(must_succeed);
     executor_.run();
     KZ_ASSERT(logs_.load().has_value());
-    member_->join({{"PLAINTEXT", "PLAINTEXT", "broker.example", 9092}}, {}, must_succeed);
+    member_->join({{"PLAINTEXT", "PLAINTEXT", "broker.example", 9092}}, must_succeed);
     executor_.run();
   }
   ~FuzzedBroker() {

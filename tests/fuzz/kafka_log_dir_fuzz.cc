@@ -58,7 +58,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   }
   disk.put(stem + ".log", rest);
   (void)storage::RollMarker::parse(rest);
-  (void)storage::read_clean_shutdown_run(disk, "/d");
+  (void)storage::read_clean_shutdown(disk, "/d");
   const bool clean = (data[0] & 1) != 0;
   const auto log = open_log(disk, clean);
   search(*log);

@@ -28,8 +28,9 @@ Settings replication_settings(size_t brokers) {
 // Apache's timeouts allow for the pauses of a JVM. With these, ZooKeeper replaces a silent leader after 1.5 s, and a
 // broker's session expires 2.5 s later. The other keys keep the limits that would shrink with the tick or the session.
 void shorten_timeouts(HostSpec& host) {
-  host.broker->settings.insert(
-      {{"zookeeper.session.timeout.ms", "2500"}, {"zookeeper.connection.timeout.ms", "18000"}});
+  host.broker->settings.insert({{"zookeeper.session.timeout.ms", "2500"},
+                                {"zookeeper.connection.timeout.ms", "18000"},
+                                {"kz.leader.election.wait.ms", "120000"}});
   if (!host.zookeeper) return;
   host.zookeeper->settings = {
       {"tickTime", "250"}, {"syncLimit", "6"}, {"initLimit", "80"}, {"maxSessionTimeout", "40000"}};

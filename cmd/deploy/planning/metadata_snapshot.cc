@@ -83,7 +83,7 @@ void MetadataSnapshot::set_logs(const TopicPartition& tp, const std::vector<Brok
   auto state = zkdata::decode_partition_state(data_of(zkpath::state(tp)), 0).value_or(zkdata::PartitionStateNode());
   state.leader = brokers.front();
   state.isr = brokers;
-  state.unverified = false;
+  state.wait_until_ms.reset();
   write(zkpath::state(tp), zkdata::encode_partition_state(state));
 }
 
@@ -135,9 +135,15 @@ std::vector<std::string> MetadataSnapshot::disable_unclean_election() {
 std::string MetadataSnapshot::prepare_restore() && {
   database_->sessions.clear();
   database_->delete_orphaned_ephemerals();
-  std::set<BrokerId> brokers;
-  for (const auto& [tp, ids] : replicas_) brokers.insert(ids.begin(), ids.end());
-  for (const BrokerId id : brokers) remove(zkpath::broker_run(id));
+  // The logs may be from other times than the snapshot. With epochs far above theirs, none passes for the last
+  // leader's.
+  constexpr LeaderEpoch kEpochMargin = 10'000;
+  for (const auto& [tp, ids] : replicas_) {
+    auto state = zkdata::decode_partition_state(data_of(zkpath::state(tp)), 0);
+    if (!state) continue;
+    state->leader_epoch += kEpochMargin;
+    write(zkpath::state(tp), zkdata::encode_partition_state(*state));
+  }
   remove(zkpath::kReassign);
   return snapshot_content(*database_);
 }

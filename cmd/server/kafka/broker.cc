@@ -83,7 +83,6 @@ class BrokerServer::Impl {
   Task<Started> load();
   Started bind();
   broker::Services services();
-  broker::PreviousRun previous_run() const;
   Task<Started> join();
   std::expected<PeerAccess, std::string> peer_access(const broker::PeerLogin& login);
   void serve();
@@ -268,12 +267,7 @@ Task<Started> BrokerServer::Impl::load() {
   broker_host.security.stores.when_loaded = [this](auto done) {
     config_listener_ ? config_listener_->when_listeners_updated(std::move(done)) : done();
   };
-  broker_host.on_directory_failed = [this] {
-    control_.post([this] {
-      if (member_) member_->on_log_dir_failure();
-    });
-  };
-  storage_->logs().on_directory_resumed = [this] {
+  broker_host.on_directory_failed = storage_->logs().on_directory_resumed = [this] {
     control_.post([this] {
       if (member_) member_->notify_log_dir_failure();
     });
@@ -327,8 +321,6 @@ Task<Started> BrokerServer::Impl::load() {
   report_waiting("the logs to be loaded");
   Started read = storage_->load(*configs_, cores(), memory_.frames);
   logs_loaded_ = read.has_value();
-  // If this startup fails, it rewrites the checkpoints, which are the only evidence that these logs lost records.
-  if (!storage_->incomplete_logs().empty()) zookeeper_->revoke_predecessor_run();
   co_return read;
 }
 
@@ -375,30 +367,16 @@ broker::Services BrokerServer::Impl::services() {
   return out;
 }
 
-broker::PreviousRun BrokerServer::Impl::previous_run() const {
-  broker::PreviousRun out;
-  const bool died_here = zookeeper_->predecessor_died_here();
-  out.complete_run_id = storage_->clean_run_id();
-  if (!out.complete_run_id && died_here) out.complete_run_id = zookeeper_->predecessor()->run_id;
-  out.incomplete_logs = storage_->incomplete_logs();
-  // A failed startup after the crash rewrites the checkpoints and leaves a clean shutdown marker.
-  if (died_here && !storage_->was_clean() && !storage_->has_new_directory())
-    out.crashed_session_ms = zookeeper_->predecessor()->opened_ms;
-  return out;
-}
-
 Task<Started> BrokerServer::Impl::join() {
   report_waiting(fmt::format("the registration of broker {} in ZooKeeper", id_));
   if (Started closed = co_await zookeeper_->take_over(); !closed) co_return closed;
-  const broker::PreviousRun previous = previous_run();
-  const auto begin = [this, previous](auto done) {
-    member_->join(listeners_->advertised(*configs_->current()), previous, std::move(done));
+  const auto begin = [this](auto done) {
+    member_->join(listeners_->advertised(*configs_->current()), std::move(done));
   };
   auto joining = zookeeper_->call<void>("registration", begin, member_->join_wait_max());
   Started joined = co_await joining;
   if (!joined) co_return joined;
-  storage_->set_run_id(member_->run_id());
-  zookeeper_->claim_session_file(member_->run_id().value_or(0));
+  zookeeper_->claim_session_file();
   co_return storage_->write_identity(cluster_id_, id_);
 }
 

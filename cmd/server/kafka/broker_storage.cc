@@ -216,16 +216,7 @@ void BrokerStorage::limit_producers(size_t bytes) { impl_->logs_.limit_producers
 std::vector<const storage::DiskPool*> BrokerStorage::pools() const { return impl_->logs_.pools(); }
 std::string BrokerStorage::session_file() const { return impl_->config_.data_dirs.front() + "/" + kSessionFile; }
 std::string BrokerStorage::lock_identity() const { return impl_->logs_.lock_identity(); }
-bool BrokerStorage::has_new_directory() const {
-  return std::ranges::any_of(impl_->online(), [this](const std::string& dir) {
-    return !impl_->fs_.exists(dir + "/" + storage::kMetaPropertiesName);
-  });
-}
 const broker::EventTimer& BrokerStorage::flushes() const { return impl_->flushes_; }
-bool BrokerStorage::was_clean() const { return impl_->logs_.was_clean(); }
-std::optional<int64_t> BrokerStorage::clean_run_id() const { return impl_->logs_.run_id(); }
-const std::set<TopicPartition>& BrokerStorage::incomplete_logs() const { return impl_->logs_.incomplete_logs(); }
-void BrokerStorage::set_run_id(std::optional<int64_t> run_id) { impl_->logs_.set_run_id(run_id); }
 
 std::expected<BrokerId, std::string> BrokerStorage::check_identity(const std::string& cluster_id, BrokerId configured) {
   const auto stored = storage::read_meta_properties(impl_->fs_, impl_->online());

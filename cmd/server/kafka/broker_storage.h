@@ -5,8 +5,6 @@
 #include <expected>
 #include <functional>
 #include <memory>
-#include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -36,14 +34,6 @@ class BrokerStorage {
   std::string session_file() const;
   // FileLock::identity() of the directory that holds the session file.
   std::string lock_identity() const;
-  // Whether a directory has no meta.properties, like a new or unmounted disk. Valid before write_identity().
-  bool has_new_directory() const;
-  // How the previous process left the directories. Valid after load(); see storage::LogManager.
-  bool was_clean() const;
-  std::optional<int64_t> clean_run_id() const;
-  const std::set<TopicPartition>& incomplete_logs() const;
-  // Sets the run that stop() names in the clean shutdown markers.
-  void set_run_id(std::optional<int64_t> run_id);
   // The disk threads that appends depend on. Valid between load() and stop().
   std::vector<const storage::DiskPool*> pools() const;
 

@@ -51,7 +51,7 @@ Task<std::expected<void, std::string>> BrokerZooKeeper::connect() {
 
 Task<std::expected<void, std::string>> BrokerZooKeeper::take_over() {
   if (!predecessor_) co_return std::expected<void, std::string>();
-  if (!predecessor_died_here()) {
+  if (!predecessor_->owner_is_dead(lock_)) {
     log_.info("Not closing ZooKeeper session 0x{:x}: {} was written before the last boot, or is a copy",
               static_cast<uint64_t>(predecessor_->session.id), session_file_);
     co_return std::expected<void, std::string>();
@@ -62,17 +62,8 @@ Task<std::expected<void, std::string>> BrokerZooKeeper::take_over() {
   co_return closed;
 }
 
-void BrokerZooKeeper::revoke_predecessor_run() {
-  if (!predecessor_) return;
-  SessionRecord revoked = *predecessor_;
-  revoked.run_id = 0;
-  // Removing the file also works on a full disk. It only makes the next process wait for the session to expire.
-  if (!write_session(fs_, session_file_, revoked)) remove_session(fs_, session_file_);
-}
-
-void BrokerZooKeeper::claim_session_file(int64_t run_id) {
-  control_.run_sync([this, run_id] {
-    current_.run_id = run_id;
+void BrokerZooKeeper::claim_session_file() {
+  control_.run_sync([this] {
     owns_session_file_ = true;
     save_session();
   });
@@ -94,7 +85,7 @@ std::string BrokerZooKeeper::timeout_message(const char* what) const {
 
 void BrokerZooKeeper::on_session(const broker::ZkClientPort::SavedSession& session) {
   if (options_.on_session) options_.on_session(session);
-  current_ = {session, lock_, control_.now().wall_ms, current_.run_id};
+  current_ = {session, lock_};
   if (owns_session_file_) save_session();
 }
 

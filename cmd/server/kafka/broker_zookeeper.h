@@ -35,18 +35,11 @@ class BrokerZooKeeper {
 
   Task<std::expected<void, std::string>> connect();
   broker::ZkClientPort& port() { return port_; }
-  // The content of the session file at startup. nullopt after a clean shutdown and in a new directory.
-  const std::optional<SessionRecord>& predecessor() const { return predecessor_; }
-  // Whether that session's process ran in this same directory since the last boot.
-  bool predecessor_died_here() const { return predecessor_ && predecessor_->owner_is_dead(lock_); }
   // Closes the predecessor's session if its process is proven dead. Call it after all other startup checks, so that a
   // broker that fails them has no effect on the cluster.
   Task<std::expected<void, std::string>> take_over();
-  // Removes the run id from the predecessor's session file, so that no later process takes its logs for complete.
-  void revoke_predecessor_run();
-  // Saves this process's session from now on. Call it after the broker has registered. Until the restart is recorded in
-  // ZooKeeper, the old file is the evidence of how the previous process ended.
-  void claim_session_file(int64_t run_id);
+  // Saves this process's session from now on. Call it after the broker has registered.
+  void claim_session_file();
 
   // Runs begin(done) on the control reactor and waits for the result. Fails with a message for the user after a minute
   // plus `extra_wait`. `what` names the operation in that message.

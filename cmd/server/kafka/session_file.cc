@@ -26,16 +26,12 @@ std::optional<SessionRecord> read_session(storage::FileSystem& fs, const std::st
     session.password += static_cast<char>(*byte);
   }
   record.lock = values["lock"];
-  record.run_id = parse_integer<int64_t>(values["run.id"], 16).value_or(0);
-  // Older versions did not write this key. With the maximum, no missing log is assumed to have never been created.
-  record.opened_ms = parse_integer<int64_t>(values["opened.ms"]).value_or(INT64_MAX);
   return record;
 }
 
 Status write_session(storage::FileSystem& fs, const std::string& file, const SessionRecord& record) {
-  return fs.write_private(file, fmt::format("id={:x}\npassword={}\nlock={}\nopened.ms={}\nrun.id={:x}\n",
-                                            static_cast<uint64_t>(record.session.id), hex_text(record.session.password),
-                                            record.lock, record.opened_ms, record.run_id));
+  return fs.write_private(file, fmt::format("id={:x}\npassword={}\nlock={}\n", static_cast<uint64_t>(record.session.id),
+                                            hex_text(record.session.password), record.lock));
 }
 
 void remove_session(storage::FileSystem& fs, const std::string& file) {

@@ -1,8 +1,7 @@
 // The session file stores a broker's ZooKeeper session next to meta.properties. After a crash, the next process closes
 // that session, so that the old ephemeral znodes disappear without waiting for the session timeout. Apache Kafka
 // ignores the file.
-// Format: Java properties, readable only by the owner: id=hex, password=hex, lock=text, opened.ms=decimal,
-// run.id=hex.
+// Format: Java properties, readable only by the owner: id=hex, password=hex, lock=text.
 #pragma once
 #include <optional>
 #include <string>
@@ -16,9 +15,7 @@ inline constexpr const char* kSessionFile = ".kz_zookeeper_session";
 
 struct SessionRecord {
   broker::ZkClientPort::SavedSession session;
-  std::string lock;       // FileLock::identity() of the log directory that the session's owner had locked
-  int64_t opened_ms = 0;  // wall clock
-  int64_t run_id = 0;     // see core/broker/election/restart_fence.h; 0 if unknown
+  std::string lock;  // FileLock::identity() of the log directory that the session's owner had locked
 
   // The owner has certainly exited if the caller now holds the same lock. The file by itself proves nothing, because it
   // may have been copied from a running broker.

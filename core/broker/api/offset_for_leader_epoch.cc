@@ -5,19 +5,30 @@
 #include <utility>
 
 #include "core/broker/api/handlers.h"
+#include "core/broker/controller/controller.h"
 #include "core/kafka/log_end.h"
 
 namespace kz::broker {
 namespace {
 
-KafkaResult<EpochEnd> find_epoch_end(const ReplicaManager& replicas, const std::string& topic,
-                                     const kafka::OffsetForLeaderEpochRequest::OffsetForLeaderPartition& requested) {
+KafkaResult<void> find_epoch_end(const ReplicaManager& replicas, const std::string& topic,
+                                 const kafka::OffsetForLeaderEpochRequest::OffsetForLeaderPartition& requested,
+                                 kafka::OffsetForLeaderEpochResponse::EpochEndOffset& out) {
   if (requested.leader_epoch == kafka::kLogEndQuery) {
     KZ_TRY(const kafka::LogEnd end, replicas.log_end(topic, requested.partition));
-    return EpochEnd{end.epoch, end.offset};
+    out.leader_epoch = end.epoch;
+    out.end_offset = end.offset;
+    for (const auto& [epoch, start] : end.epoch_starts) out.epoch_starts.push_back({epoch, start});
+    out.complete_epoch = end.complete_epoch;
+    out.other_topic = end.other_topic;
+    out.has_gap = end.has_gap;
+    return {};
   }
   KZ_TRY(const auto partition, replicas.find_or_error(topic, requested.partition));
-  return partition->end_offset_for_epoch(requested.current_leader_epoch, requested.leader_epoch);
+  KZ_TRY(const EpochEnd end, partition->end_offset_for_epoch(requested.current_leader_epoch, requested.leader_epoch));
+  out.leader_epoch = end.epoch;
+  out.end_offset = end.end_offset;
+  return {};
 }
 
 }  // namespace
@@ -29,13 +40,10 @@ void handle(const Services& services, RequestContext& context, kafka::OffsetForL
     for (const auto& requested : topic.partitions) {
       auto& p = out.partitions.emplace_back();
       p.partition = requested.partition;
-      const auto end = find_epoch_end(services.broker.replicas(), topic.topic, requested);
-      if (!end) {
-        p.error_code = end.error();
-        continue;
-      }
-      p.leader_epoch = end->epoch;
-      p.end_offset = end->end_offset;
+      const auto found = find_epoch_end(services.broker.replicas(), topic.topic, requested, p);
+      if (!found) p.error_code = found.error();
+      if (requested.leader_epoch == kafka::kLogEndQuery && services.controller != nullptr)
+        p.election_wait_ms = services.controller->election_wait_ms({topic.topic, p.partition}, context.now());
     }
     out.topic = std::move(topic.topic);
   }

@@ -52,22 +52,19 @@ Task<> Controller::process_broker_change() {
             fmt::join(changes.added, ","), fmt::join(changes.dead, ","), fmt::join(changes.bounced, ","),
             fmt::join(context_.live_brokers(), ","));
   if (changes.empty()) co_return;
-  for (const BrokerId id : changes.dead) channels_.erase(id);
-  for (const BrokerId id : changes.added) {
+  // A bounced broker has failed and started. All failures come first, so that no ISR shrinks to a broker that is gone.
+  std::vector<BrokerId> failed = changes.dead, returned = changes.added;
+  for (auto* ids : {&failed, &returned}) ids->insert(ids->end(), changes.bounced.begin(), changes.bounced.end());
+  for (const BrokerId id : failed) {
+    channels_.erase(id);
+    context_.live.erase(id);
+  }
+  co_await on_broker_failure(std::move(failed));
+  for (const BrokerId id : returned) {
     context_.live[id] = found.at(id);
     add_channel(found.at(id));
   }
-  co_await on_broker_startup(changes.added);
-  // Treat a bounced broker as a failure followed by a startup.
-  for (const BrokerId id : changes.bounced) context_.live.erase(id);
-  co_await on_broker_failure(changes.bounced);
-  for (const BrokerId id : changes.bounced) {
-    context_.live[id] = found.at(id);
-    add_channel(found.at(id));
-  }
-  co_await on_broker_startup(changes.bounced);
-  for (const BrokerId id : changes.dead) context_.live.erase(id);
-  co_await on_broker_failure(changes.dead);
+  co_await on_broker_startup(std::move(returned));
   broker_changes_.record(executor_.clock() - started, executor_.clock());
 }
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/base/planted_bugs.h"
+
 namespace kz::broker {
 
 void ControllerContext::reset() {
@@ -32,6 +34,24 @@ bool ControllerContext::replica_online(BrokerId broker, const TopicPartition& tp
   if (!live.contains(broker) || shutting_down.contains(broker)) return false;
   const auto dirs = offline_dirs.find(broker);
   return dirs == offline_dirs.end() || !dirs->second.contains(tp);
+}
+
+bool ControllerContext::stayed_up(BrokerId broker, const TopicPartition& tp) const {
+  const Partition* p = partition(tp);
+  if (!p || !p->leadership || !replica_online(broker, tp)) return false;
+  if (p->assignment.replicas.size() == 1) return true;
+  if (p->leadership->leader == kNoLeader && !p->leadership->wait_until_ms) return false;
+  if (planted_bugs.skip_restart_fence) return true;
+  return live.at(broker).epoch <= p->leadership_zxid;
+}
+
+std::vector<BrokerId> ControllerContext::restarted_members(const TopicPartition& tp) const {
+  const zkdata::PartitionStateNode& state = partition(tp)->leadership.value();
+  std::vector<BrokerId> out;
+  for (const BrokerId id : state.isr) {
+    if (state.leader != kNoLeader && replica_online(id, tp) && !stayed_up(id, tp)) out.push_back(id);
+  }
+  return out;
 }
 
 std::vector<BrokerId> ControllerContext::live_brokers() const {

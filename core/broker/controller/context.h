@@ -70,6 +70,13 @@ class ControllerContext {
   bool being_reassigned(const std::string& topic) const;
   // Whether the broker is live and not shutting down, and the replica is not in an offline log directory.
   bool replica_online(BrokerId broker, const TopicPartition& tp) const;
+  // Whether the replica is online, and has lost nothing since the state gave it its place in the ISR. A broker that has
+  // registered since may have. The ISR of a partition without a leader may have no such member until a wait begins.
+  // A single replica has nothing to be compared with, and only needs to be online.
+  bool stayed_up(BrokerId broker, const TopicPartition& tp) const;
+  // The ISR members that have restarted without a controller noticing. They must not get the partition's state, which
+  // is known, until an election has removed them.
+  std::vector<BrokerId> restarted_members(const TopicPartition& tp) const;
   std::vector<BrokerId> live_brokers() const;
   std::vector<TopicPartition> all_partitions() const;
   std::vector<TopicPartition> partitions_of(const std::string& topic) const;

@@ -82,7 +82,12 @@ Task<> Controller::on_leader_and_isr_response(BrokerId broker, LeadershipResult 
     if (p && p->leadership && p->leadership->leader == kNoLeader) leaderless.push_back(tp);
   }
   if (!leaderless.empty()) batch_.add_update_metadata(context_.live_brokers(), leaderless);
-  co_await on_replicas_offline(std::move(fresh));
+  co_await on_replicas_offline(fresh);
+  // Outside the ISR, a replica may replace the log of a deleted topic. Its response then brings it back online.
+  for (const auto& [tp, id] : fresh) {
+    if (!context_.queued_for_deletion(tp.topic)) batch_.add_leader_and_isr_only({id}, tp, false);
+  }
+  batch_.flush();
 }
 
 Task<> Controller::on_stop_replica_response(BrokerId broker, LeadershipResult result,

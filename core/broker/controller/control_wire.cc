@@ -39,6 +39,7 @@ LeaderAndIsrPartition from_state(const LeaderState& p, const std::string& topic,
   out.adding = p.adding_replicas;
   out.removing = p.removing_replicas;
   out.recovering = p.leader_recovery_state != 0;
+  if (p.lossy_epoch >= -1) out.lossy_epoch = p.lossy_epoch;
   return out;
 }
 
@@ -160,6 +161,7 @@ kafka::LeaderAndIsrRequest to_wire(int64_t broker_epoch, const LeaderAndIsrUpdat
     state.removing_replicas = p.removing;
     state.is_new = p.is_new;
     state.leader_recovery_state = version >= 6 && p.recovering ? 1 : 0;
+    state.lossy_epoch = p.lossy_epoch.value_or(state.lossy_epoch);
     if (out.topic_states.empty() || out.topic_states.back().topic_name != p.tp.topic) {
       out.topic_states.push_back({p.tp.topic, p.topic_id, {}});
     }

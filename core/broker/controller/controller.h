@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "core/base/executor.h"
+#include "core/base/guarded.h"
 #include "core/base/lifetime.h"
 #include "core/base/log.h"
 #include "core/base/rng.h"
@@ -43,11 +44,12 @@ struct ControllerConfig {
   bool auto_leader_rebalance_enable = true;
   int32_t leader_imbalance_per_broker_percentage = 10;
   int64_t leader_imbalance_check_interval_ms = 300'000;
-  bool uses_topic_ids = true;       // 2.8-IV0 and later
-  bool uses_features = true;        // 2.7-IV0 and later: /feature is enabled
-  bool feature_min_levels = false;  // before 3.3: /feature version 1
-  bool supports_recovery = true;    // 3.2-IV0 and later (KIP-704)
-  bool writes_kraft_epoch = true;   // 3.4: /controller version 2
+  int64_t leader_election_wait_ms = 18'000;  // -1 for no limit
+  bool uses_topic_ids = true;                // 2.8-IV0 and later
+  bool uses_features = true;                 // 2.7-IV0 and later: /feature is enabled
+  bool feature_min_levels = false;           // before 3.3: /feature version 1
+  bool supports_recovery = true;             // 3.2-IV0 and later (KIP-704)
+  bool writes_kraft_epoch = true;            // 3.4: /controller version 2
 };
 
 class Controller final : private ZkPort::Listener {
@@ -81,10 +83,12 @@ class Controller final : private ZkPort::Listener {
   bool ready() const { return ready_.load(std::memory_order_acquire); }
   BrokerId active_controller() const { return active_controller_.load(std::memory_order_acquire); }
   int32_t epoch() const { return epoch_.load(std::memory_order_acquire); }
-  // Number of leaders elected from outside the ISR since this broker started.
+  // Number of leaders elected without an ISR member since this broker started.
   int64_t unclean_elections() const { return unclean_elections_.load(std::memory_order_relaxed); }
   // How long the controller took to handle brokers that started or failed, which includes the leader elections.
   EventTimes broker_changes() const { return broker_changes_.times(); }
+  // How much longer an offline partition waits for replicas: -1 if it does not, and INT64_MAX if there is no limit.
+  int64_t election_wait_ms(const TopicPartition& tp, Now now) const;
   // Moves leadership away from a broker that is shutting down. `done` gets the partitions that the broker still leads.
   // controlled_shutdown(), alter_partitions() and allocate_producer_ids() complete with kNotController if the
   // controller resigns first.
@@ -185,6 +189,9 @@ class Controller final : private ZkPort::Listener {
   Task<> initialize_partitions(std::vector<TopicPartition> partitions);
   // Adopts the leader and ISR of new partitions whose state znodes already exist.
   Task<> adopt_states(std::vector<TopicPartition> partitions);
+  // Marks a partition as online or offline, by a state that this controller has not written. Returns the replicas that
+  // may get that state.
+  std::vector<BrokerId> adopt_state(const TopicPartition& tp);
   Task<PartitionErrors> elect_partitions(std::vector<TopicPartition> partitions, ElectionKind kind, bool unclean,
                                          const LogReports* reports = nullptr);
   Task<std::set<std::string>> read_unclean_topics(std::set<std::string> topics);
@@ -209,12 +216,14 @@ class Controller final : private ZkPort::Listener {
   Task<> do_elect_leaders(RequestedElection request, LogReports reports);
   Task<> elect_offline_partitions(std::vector<TopicPartition> partitions);
   Task<> elect_offline_partitions(std::vector<TopicPartition> partitions, LogReports reports);
-  // After `delay`, asks the online replicas where their logs end. `next` runs as a new event when all have responded or
-  // failed, or after a timeout. It is dropped if the controller resigns.
+  // After `delay`, asks the running replicas where their logs end. `next` runs as a new event when all have responded
+  // or failed, or after a timeout. It is dropped if the controller resigns.
   using WithReports = std::move_only_function<Task<>(LogReports)>;
   void collect_log_reports(const std::vector<TopicPartition>& partitions, Duration delay, WithReports next);
   void request_log_reports(const std::vector<TopicPartition>& partitions, WithReports next);
-  void log_unverified(const PartitionErrors& results) const;
+  // Publishes the waits of these partitions, and elects again when the first of them ends.
+  void track_waits(const PartitionErrors& results);
+  void elect_at(int64_t wall_ms, std::vector<TopicPartition> partitions);
 
   // -- producer ids (allocate_producer_ids.cc)
   Task<> do_allocate_producer_ids(BrokerId id, int64_t broker_epoch, ProducerIdsDone done);
@@ -268,6 +277,7 @@ class Controller final : private ZkPort::Listener {
   std::atomic<BrokerId> active_controller_{-1};
   std::atomic<int32_t> epoch_{0};
   std::atomic<int64_t> unclean_elections_{0};
+  Guarded<std::map<TopicPartition, int64_t>> waits_;  // wait_until_ms of the offline partitions, for other threads
   EventTimer broker_changes_;
   Lifetime lifetime_;
 };

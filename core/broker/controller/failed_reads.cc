@@ -42,11 +42,7 @@ Task<> Controller::recover_unreadable_states() {
   for (const TopicPartition& tp : partitions) {
     ControllerContext::Partition* p = context_.partition(tp);
     if (!p || !p->leadership) continue;
-    const bool led = context_.replica_online(p->leadership->leader, tp);
-    p->state = led ? PartitionState::kOnline : PartitionState::kOffline;
-    std::vector<BrokerId> replicas = p->assignment.replicas;
-    std::erase_if(replicas, [this](BrokerId id) { return !context_.live.contains(id); });
-    if (led) batch_.add_leader_and_isr(replicas, tp, false);
+    batch_.add_leader_and_isr(adopt_state(tp), tp, false);
   }
   batch_.flush();
   co_await elect_offline_partitions(std::move(partitions));

@@ -8,6 +8,7 @@
 namespace kz::broker {
 
 Task<> Controller::failover() {
+  waits_.with([](auto& waits) { waits.clear(); });
   co_await setup_feature();
   co_await load();
   co_await load_topics();
@@ -93,27 +94,21 @@ Task<> Controller::start_state_machines() {
     for (auto& [index, partition] : topic.partitions) {
       const TopicPartition tp{name, index};
       const bool deleting = context_.queued_for_deletion(name);
-      std::vector<BrokerId> online;
       for (const BrokerId id : partition.assignment.replicas) {
         const bool up = context_.replica_online(id, tp);
         partition.replicas[id] = up ? ReplicaState::kOnline : ReplicaState::kDeletionIneligible;
-        up ? online.push_back(id) : offline.push_back({tp, id});
+        if (!up) offline.push_back({tp, id});
         if (!up && deleting) context_.deletion_ineligible.insert(name);
       }
-      batch_.add_leader_and_isr_only(online, tp, false);
-      if (deleting && !online.empty()) batch_.add_update_metadata(context_.live_brokers(), {tp});
-      if (!partition.leadership) {
-        partition.state = PartitionState::kNew;
-      } else {
-        partition.state = context_.replica_online(partition.leadership->leader, tp) ? PartitionState::kOnline
-                                                                                    : PartitionState::kOffline;
-      }
-      if (partition.state == PartitionState::kOffline && !deleting && !partition.leadership->unverified &&
-          std::ranges::find_first_of(partition.leadership->isr, online) != partition.leadership->isr.end())
-        electable.push_back(tp);
+      partition.state = PartitionState::kNew;
+      if (!partition.leadership) continue;
+      const std::vector<BrokerId> recipients = adopt_state(tp);
+      batch_.add_leader_and_isr_only(recipients, tp, false);
+      if (deleting && !recipients.empty()) batch_.add_update_metadata(context_.live_brokers(), {tp});
+      if (partition.state == PartitionState::kOffline) electable.push_back(tp);
     }
   }
-  // The old states go first. A broker that has not heard of a new partition yet may create its log only as a follower.
+  // The old states go first. A broker may replace the log of a deleted topic only as a follower.
   batch_.flush();
   // Clients wait for these elections. Apache Kafka first removes the failed brokers from all ISRs, which takes longer.
   co_await elect_offline_partitions(std::move(electable));

@@ -16,31 +16,29 @@ bool contains(const std::vector<BrokerId>& brokers, BrokerId id) {
   return std::ranges::find(brokers, id) != brokers.end();
 }
 
-bool is_current(const PartitionLogReports& reports, const ControllerContext& context, const ElectionInput& input) {
-  const auto was_asked = [&](BrokerId id) {
-    const auto asked = reports.asked.find(id);
-    return asked != reports.asked.end() && asked->second == context.live.at(id).epoch;
-  };
-  return reports.partition_epoch == input.current.partition_epoch &&
-         std::ranges::all_of(input.replicas,
-                             [&](BrokerId id) { return !context.replica_online(id, input.tp) || was_asked(id); });
-}
-
 // Returns nullopt if the partition's state is unknown or was written by a newer controller.
 std::optional<ElectionInput> election_input(const ControllerContext& context, const TopicPartition& tp,
                                             const ElectionRules& rules) {
   const ControllerContext::Partition* p = context.partition(tp);
   if (!p || !p->leadership || p->leadership->controller_epoch > context.epoch) return std::nullopt;
   ElectionInput input;
-  input.tp = tp;
   input.current = *p->leadership;
-  input.replicas = p->assignment.replicas;
   input.target_replicas = p->assignment.target();
   input.unclean_allowed = rules.unclean || rules.unclean_topics.contains(tp.topic);
-  if (rules.reports != nullptr) {
-    const auto reported = rules.reports->find(tp);
-    if (reported != rules.reports->end() && is_current(reported->second, context, input))
-      input.reports = &reported->second.replicas;
+  input.recovery_supported = rules.recovery_supported;
+  input.wait_ms = rules.wait_ms;
+  const PartitionLogReports* reports = rules.reports && rules.reports->contains(tp) ? &rules.reports->at(tp) : nullptr;
+  for (const BrokerId id : p->assignment.replicas) {
+    ElectionReplica& replica = input.replicas.emplace_back(
+        ElectionReplica{.id = id,
+                        .broker_epoch = context.live.contains(id) ? context.live.at(id).epoch : -1,
+                        .shutting_down = context.shutting_down.contains(id),
+                        .online = context.replica_online(id, tp),
+                        .stayed_up = context.stayed_up(id, tp)});
+    if (!reports || reports->partition_epoch != input.current.partition_epoch) continue;
+    input.asked_ms = reports->asked_ms;
+    replica.asked = reports->asked.contains(id) && reports->asked.at(id) == replica.broker_epoch;
+    if (replica.asked && reports->replicas.contains(id)) input.reports[id] = reports->replicas.at(id);
   }
   return input;
 }
@@ -140,21 +138,18 @@ StatePlan plan_elections(const ControllerContext& context, const std::vector<Top
       plan.rejected[tp] = ErrorCode::kUnknownTopicOrPartition;
       continue;
     }
-    ElectionResult result = elect_leader(
-        rules.kind, *input, rules.recovery_supported, [&](BrokerId id) { return context.replica_online(id, tp); },
-        [&](BrokerId id) { return context.shutting_down.contains(id); });
-    if (result.needs_reports) {
+    ElectionResult result = elect_leader(rules.kind, *input);
+    if (result.state && result.state->leader != kNoLeader) {
+      KZ_ASSERT_MSG(context.replica_online(result.state->leader, tp), "the elected leader is online");
+    } else if (result.needs_reports) {
       plan.rejected[tp] = kNeedsLogReports;
-      continue;
-    }
-    if (!result.state) {
+    } else {
       plan.rejected[tp] = rules.kind == ElectionKind::kPreferred ? ErrorCode::kPreferredLeaderNotAvailable
                                                                  : ErrorCode::kEligibleLeadersNotAvailable;
-      continue;
     }
-    KZ_ASSERT_MSG(context.replica_online(result.state->leader, tp), "the elected leader is online");
+    if (!result.state) continue;
     result.state->controller_epoch = context.epoch;
-    plan.changes.push_back({tp, std::move(*result.state), std::move(result.recipients)});
+    plan.changes.push_back({tp, std::move(*result.state), std::move(result.recipients), result.unclean});
   }
   return plan;
 }
@@ -165,8 +160,8 @@ std::set<std::string> topics_without_isr(const ControllerContext& context,
   for (const TopicPartition& tp : partitions) {
     const ControllerContext::Partition* p = context.partition(tp);
     if (!p || !p->leadership) continue;
-    const auto online = [&](BrokerId id) { return context.replica_online(id, tp); };
-    if (p->leadership->unverified || std::ranges::none_of(p->leadership->isr, online)) out.insert(tp.topic);
+    const auto stayed_up = [&](BrokerId id) { return context.stayed_up(id, tp); };
+    if (p->leadership->wait_until_ms || std::ranges::none_of(p->leadership->isr, stayed_up)) out.insert(tp.topic);
   }
   return out;
 }
@@ -182,7 +177,7 @@ StatePlan plan_isr_removal(const ControllerContext& context, const std::vector<P
     if (contains(brokers, change.state.leader)) change.state.leader = kNoLeader;
     // A controller that failed during a reassignment may have left a former replica in the ISR.
     const auto can_lead = [&](BrokerId id) {
-      return contains(p->assignment.replicas, id) && context.replica_online(id, change.tp);
+      return contains(p->assignment.replicas, id) && context.stayed_up(id, change.tp);
     };
     const bool keep_isr = change.state.leader == kNoLeader && std::ranges::none_of(change.state.isr, can_lead);
     for (const BrokerId id : brokers) {
@@ -191,7 +186,8 @@ StatePlan plan_isr_removal(const ControllerContext& context, const std::vector<P
       if (!stays) std::erase(change.state.isr, id);
     }
     if (change.state.leader == p->leadership->leader && change.state.isr == p->leadership->isr) continue;
-    ++change.state.leader_epoch;
+    // The election after an outage relies on the epoch that follows the last leader's.
+    if (p->leadership->leader != kNoLeader) ++change.state.leader_epoch;
     change.state.controller_epoch = context.epoch;
     plan.changes.push_back(std::move(change));
   }

@@ -18,6 +18,7 @@ struct StateChange {
   TopicPartition tp;
   zkdata::PartitionStateNode state;  // partition_epoch is the expected znode version (0 for a new partition)
   std::vector<BrokerId> recipients;  // brokers that get a LeaderAndIsr request after the write
+  bool unclean = false;              // the leader was elected without an ISR member
   friend bool operator==(const StateChange&, const StateChange&) = default;
 };
 using PartitionErrors = std::map<TopicPartition, kafka::ErrorCode>;
@@ -32,12 +33,11 @@ StatePlan plan_new_partitions(const ControllerContext& context, const std::vecto
 // Returns the ops that create the plan's znodes, parents first. The last plan.changes.size() ops create the states.
 std::vector<ZkOp> create_ops(const StatePlan& plan);
 
-// Where the replicas' logs end. The reports are valid only for one version of the partition's state znode. A replica
-// that restarts and may have less than it reported writes a new version (plan_restart). They also become invalid when a
-// replica comes online that was not asked, because it may have the best log.
+// Where the replicas' logs end. A report is valid for one version of the state znode, and one run of its broker.
 struct PartitionLogReports {
   int32_t partition_epoch = -1;
-  std::map<BrokerId, int64_t> asked;  // the broker epoch of each replica that was online, even if it did not respond
+  int64_t asked_ms = 0;               // wall clock
+  std::map<BrokerId, int64_t> asked;  // the broker epoch of each replica that was asked, even if it did not respond
   kafka::ReplicaLogReports replicas;
 };
 using LogReports = std::map<TopicPartition, PartitionLogReports>;
@@ -51,16 +51,18 @@ struct ElectionRules {
   bool unclean = false;                    // allow unclean election for every partition
   std::set<std::string> unclean_topics{};  // topics whose configuration allows unclean election
   const LogReports* reports = nullptr;
+  int64_t wait_ms = 0;  // kz.leader.election.wait.ms
 };
+// A partition that gets no leader is rejected, and may have a change too.
 StatePlan plan_elections(const ControllerContext& context, const std::vector<TopicPartition>& partitions,
                          const ElectionRules& rules);
-// Returns the topics that have a partition with no verified online ISR member. Whether it gets a leader depends on
+// Returns the topics that have a partition with no ISR member that stayed up. Whether it gets a leader depends on
 // unclean.leader.election.enable.
 std::set<std::string> topics_without_isr(const ControllerContext& context,
                                          const std::vector<TopicPartition>& partitions);
 
 // Removes replicas from their ISRs. If no member could lead, the partition loses its leader and keeps its ISR, so that
-// the first member to return with a complete log can lead. Apache's controller keeps only one of them.
+// any member can be the first to return. Apache's controller keeps only one of them.
 StatePlan plan_isr_removal(const ControllerContext& context, const std::vector<PartitionReplica>& offline);
 
 // Returns the conditional updates of the existing state znodes.

@@ -47,7 +47,7 @@ ApiError check_next(const ControllerContext& context, const TopicPartition& tp, 
   if (!p->leadership) return {};
   const std::vector<BrokerId>& isr = p->leadership->isr;
   // Until the logs are compared, any replica may be the only one that has the newest records.
-  const bool may_lose = p->leadership->unverified && !zkdata::without(p->assignment.replicas, next.replicas).empty();
+  const bool may_lose = p->leadership->wait_until_ms && !zkdata::without(p->assignment.replicas, next.replicas).empty();
   if (!may_lose && std::ranges::any_of(isr, [&](BrokerId id) { return among(next.replicas, id); })) return {};
   return invalid_replicas(
       fmt::format("Unable to revert partition assignment for {}:{} because it would require an unclean leader "
@@ -106,7 +106,7 @@ bool reassignment_complete(const ControllerContext& context, const TopicPartitio
   const ControllerContext::Partition* p = context.partition(tp);
   if (!p) return false;
   if (!p->assignment.being_reassigned()) return true;
-  if (!p->leadership || p->leadership->unverified) return false;
+  if (!p->leadership || p->leadership->leader == kNoLeader) return false;
   const std::vector<BrokerId> target = p->assignment.target();
   return std::ranges::all_of(target, [&](BrokerId id) { return among(p->leadership->isr, id); }) &&
          std::ranges::any_of(target, [&](BrokerId id) { return context.replica_online(id, tp); });
@@ -134,7 +134,7 @@ std::vector<StateChange> plan_new_epochs(const ControllerContext& context,
     const ControllerContext::Partition* p = context.partition(tp);
     if (!p || !p->leadership || p->leadership->controller_epoch > context.epoch) continue;
     StateChange change{tp, *p->leadership, p->assignment.replicas};
-    ++change.state.leader_epoch;
+    if (change.state.leader != kNoLeader) ++change.state.leader_epoch;  // as in plan_isr_removal()
     change.state.controller_epoch = context.epoch;
     out.push_back(std::move(change));
   }

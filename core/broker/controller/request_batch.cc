@@ -35,6 +35,7 @@ void RequestBatch::add_leader_and_isr_only(const std::vector<BrokerId>& brokers,
     out.adding = p->assignment.adding;
     out.removing = p->assignment.removing;
     out.recovering = p->leadership->recovering;
+    out.lossy_epoch = p->leadership->lossy_epoch;
   }
 }
 

@@ -50,7 +50,7 @@ Task<> Controller::initialize_partitions(std::vector<TopicPartition> partitions)
   for (const auto& [id, node] : context_.live) newest_registration = std::max(newest_registration, node.epoch);
   std::vector<TopicPartition> existing;
   for (size_t i = 0; i < plan.changes.size(); ++i) {
-    auto& [tp, state, recipients] = plan.changes[i];
+    auto& [tp, state, recipients, unclean] = plan.changes[i];
     const ZkCode code = results[states + i].code;
     if (code == ZkCode::kNodeExists) {
       // Either the response to our own write was lost, or a previous controller created the znode.
@@ -76,11 +76,21 @@ Task<> Controller::adopt_states(std::vector<TopicPartition> partitions) {
   for (const TopicPartition& tp : partitions) {
     ControllerContext::Partition* p = context_.partition(tp);
     if (!p || !p->leadership) continue;
-    p->state = context_.replica_online(p->leadership->leader, tp) ? PartitionState::kOnline : PartitionState::kOffline;
-    batch_.add_leader_and_isr(p->leadership->isr, tp, true);
+    batch_.add_leader_and_isr(adopt_state(tp), tp, true);
   }
   batch_.flush();
   co_await elect_offline_partitions(std::move(partitions));
+}
+
+std::vector<BrokerId> Controller::adopt_state(const TopicPartition& tp) {
+  ControllerContext::Partition& p = *context_.partition(tp);
+  const bool deleting = context_.queued_for_deletion(tp.topic);
+  const std::vector<BrokerId> restarted = deleting ? std::vector<BrokerId>() : context_.restarted_members(tp);
+  const bool led = restarted.empty() && context_.replica_online(p.leadership.value().leader, tp);
+  p.state = led ? PartitionState::kOnline : PartitionState::kOffline;
+  std::vector<BrokerId> out = zkdata::without(p.assignment.replicas, restarted);
+  std::erase_if(out, [this](BrokerId id) { return !context_.live.contains(id); });
+  return out;
 }
 
 Task<> Controller::reload_states(std::vector<TopicPartition> partitions) {
@@ -116,7 +126,7 @@ Task<std::vector<TopicPartition>> Controller::write_states(std::vector<StateChan
   KZ_ASSERT(written.size() == changes.size());
   std::vector<TopicPartition> stale;
   for (size_t i = 0; i < changes.size(); ++i) {
-    auto& [tp, state, recipients] = changes[i];
+    auto& [tp, state, recipients, unclean] = changes[i];
     ControllerContext::Partition* p = context_.partition(tp);
     if (!p) continue;
     if (written[i].code == ZkCode::kBadVersion) {
@@ -130,8 +140,7 @@ Task<std::vector<TopicPartition>> Controller::write_states(std::vector<StateChan
       continue;
     }
     KZ_ASSERT_MSG(!p->leadership || state.leader_epoch >= p->leadership->leader_epoch, "leader epochs never decrease");
-    if (p->leadership && state.leader >= 0 && std::ranges::count(p->leadership->isr, state.leader) == 0)
-      ++unclean_elections_;
+    if (unclean) ++unclean_elections_;
     state.partition_epoch = written[i].stat.version;
     p->leadership = std::move(state);
     p->leadership_zxid = written[i].stat.mzxid;
@@ -172,6 +181,7 @@ Task<PartitionErrors> Controller::elect_partitions(std::vector<TopicPartition> p
   rules.recovery_supported = config_.supports_recovery;
   rules.unclean = unclean;
   rules.reports = reports;
+  rules.wait_ms = config_.leader_election_wait_ms;
   for (int tries = 0; !partitions.empty(); ++tries) {
     if (tries > 0) {
       co_await back_off(tries);
@@ -181,16 +191,18 @@ Task<PartitionErrors> Controller::elect_partitions(std::vector<TopicPartition> p
       rules.unclean_topics = co_await read_unclean_topics(topics_without_isr(context_, partitions));
     }
     StatePlan plan = plan_elections(context_, partitions, rules);
+    partitions = co_await write_states(std::move(plan.changes), results);
     for (const auto& [tp, code] : plan.rejected) {
       state_log_.debug("Failed to elect leader for partition {}: {}", show(tp), kafka::error_name(code));
+      if (results[tp] != kafka::ErrorCode::kUnknownServerError) results[tp] = code;  // unless the write has failed
     }
-    results.merge(plan.rejected);
-    partitions = co_await write_states(std::move(plan.changes), results);
   }
   for (const auto& [tp, code] : results) {
     if (code != kafka::ErrorCode::kNone || reports == nullptr || !reports->contains(tp)) continue;
-    state_log_.info("Elected broker {} as the leader of {} after comparing the logs: {}",
-                    context_.partition(tp)->leadership->leader, show(tp), show(reports->at(tp).replicas));
+    const zkdata::PartitionStateNode& state = context_.partition(tp)->leadership.value();
+    if (state.lossy_epoch != state.leader_epoch) continue;
+    state_log_.info("Elected broker {} as the leader of {} after comparing the logs: {}", state.leader, show(tp),
+                    show(reports->at(tp).replicas));
   }
   batch_.flush();
   co_return results;

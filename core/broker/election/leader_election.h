@@ -1,6 +1,6 @@
 // Partition leader election as a pure function. Source: Election.scala, PartitionLeaderElectionAlgorithms @ 3.4.0.
+// The election after an outage is kz's own; docs/internals/replication.md explains it. Prior art: KIP-966.
 #pragma once
-#include <functional>
 #include <optional>
 #include <vector>
 
@@ -11,30 +11,50 @@ namespace kz::broker {
 
 enum class ElectionKind : uint8_t { kOffline, kReassign, kPreferred, kControlledShutdown };
 
+// What the controller knows about one replica.
+struct ElectionReplica {
+  BrokerId id = -1;
+  int64_t broker_epoch = -1;  // of its broker's registration; -1 if there is none
+  bool shutting_down = false;
+  bool online = false;     // registered, not shutting down, and its log is usable
+  bool stayed_up = false;  // see ControllerContext::stayed_up()
+  bool asked = false;      // for its log end, in the current run of its broker and the current version of the state
+};
+
 struct ElectionInput {
-  TopicPartition tp;
   zkdata::PartitionStateNode current;
-  std::vector<BrokerId> replicas;         // assignment
-  std::vector<BrokerId> target_replicas;  // the reassignment's target, or else the assignment
+  std::vector<ElectionReplica> replicas{};  // in the order of the assignment
+  std::vector<BrokerId> target_replicas{};  // the reassignment's target, or else the assignment
   bool unclean_allowed = false;
-  // What the replicas have reported since `current` was written. Null if they have not been asked.
-  const kafka::ReplicaLogReports* reports = nullptr;
+  bool recovery_supported = true;      // inter.broker.protocol.version is 3.2 or later (KIP-704)
+  kafka::ReplicaLogReports reports{};  // of the replicas that were asked and have responded
+  int64_t asked_ms = 0;                // when they were asked (wall clock)
+  int64_t wait_ms = 0;                 // kz.leader.election.wait.ms; -1 for no limit
 };
 
 struct ElectionResult {
-  std::optional<zkdata::PartitionStateNode> state;  // with the leader epoch bumped; nullopt if no replica is eligible
-  std::vector<BrokerId> recipients;                 // replicas that get a LeaderAndIsr request
-  bool needs_reports = false;  // there is no result until the online replicas have reported their logs
+  // The state to write, or nullopt if it does not change. It has no leader if no replica is eligible yet.
+  std::optional<zkdata::PartitionStateNode> state;
+  std::vector<BrokerId> recipients;  // replicas that get a LeaderAndIsr request
+  bool unclean = false;              // no ISR member took part
+  bool needs_reports = false;        // ask the replicas where their logs end, and elect again
 };
 
-// A live ISR member leads, unless the state is unverified. In that case, and in an unclean election, the best log
-// leads. An unverified state needs the report of every replica, unless an unclean election is allowed.
+// Only an ISR member that stayed up is elected directly. If there is none, an election of the kind kOffline removes the
+// leader, and then decides by the replicas' reports. The first row that applies decides:
 //
-// online: whether a replica's broker is live and not shutting down, and its log directory is online.
-// shutting_down: whether a broker is in controlled shutdown.
-// recovery_supported: inter.broker.protocol.version is 3.2 or later (KIP-704).
-ElectionResult elect_leader(ElectionKind kind, const ElectionInput& input, bool recovery_supported,
-                            const std::function<bool(BrokerId)>& online,
-                            const std::function<bool(BrokerId)>& shutting_down);
+//   reports                                           decision
+//   the last leader has lost nothing                  its log leads
+//   none of an ISR member, unclean election allowed   the best log leads
+//   none of an ISR member                             the partition stays offline
+//   of every replica, or unclean election allowed     the best log leads
+//   an ISR member is Apache's, which cannot report    the best log leads
+//   the only ISR member has stopped cleanly           the best log leads, unless the wait has no limit
+//   asked after the end of the wait                   the best log leads
+//   otherwise                                         wait; the candidates become the ISR
+//
+// Apache's controller elects the first ISR member that returns. The candidates for the best log are therefore that
+// member and the replicas that have all of its records, so that nothing is lost that Apache keeps.
+ElectionResult elect_leader(ElectionKind kind, const ElectionInput& input);
 
 }  // namespace kz::broker

@@ -3,6 +3,7 @@
 // Source: LeaderAndIsrRequest.json, StopReplicaRequest.json @ 3.4.0.
 #pragma once
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,7 +31,8 @@ struct LeaderAndIsrPartition {
   bool is_new = false;             // the log may be created even while a directory is offline
   std::vector<BrokerId> adding{};  // replicas that an ongoing reassignment adds or removes (KIP-455)
   std::vector<BrokerId> removing{};
-  bool recovering = false;  // the leader was chosen by an unclean election (KIP-704)
+  bool recovering = false;                   // the leader was chosen by an unclean election (KIP-704)
+  std::optional<LeaderEpoch> lossy_epoch{};  // see zkdata::PartitionStateNode; nullopt from Apache's controller
 };
 
 struct LiveLeader {

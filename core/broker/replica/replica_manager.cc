@@ -8,7 +8,6 @@
 
 #include "core/base/check.h"
 #include "core/base/error_text.h"
-#include "core/base/planted_bugs.h"
 #include "core/broker/replica/append_operation.h"
 #include "core/broker/topic_name.h"
 #include "core/kafka/internal_topics.h"
@@ -68,13 +67,24 @@ std::vector<std::shared_ptr<Partition>> ReplicaManager::all() const {
 }
 
 KafkaResult<kafka::LogEnd> ReplicaManager::log_end(std::string_view topic, int32_t partition) const {
-  const std::shared_ptr<Partition> found = find(topic, partition);
-  if (!found) return std::unexpected(ErrorCode::kReplicaNotAvailable);
-  const PartitionLog& replica = found->log();
-  if (replica.offline()) return std::unexpected(ErrorCode::kKafkaStorageError);
+  constexpr size_t kEpochsReportedMax = 8;  // more than a tail of uncommitted records spans
+  const std::shared_ptr<PartitionLog> log = store_.find({std::string(topic), partition});
+  const MetadataImagePtr metadata = image();
+  if (log && metadata->topic(topic) && is_other_topic(log->topic_id(), metadata->topic(topic)->id))
+    return kafka::LogEnd{.other_topic = true};
+  if (!log || !find(topic, partition)) return std::unexpected(ErrorCode::kReplicaNotAvailable);
+  if (log->offline()) return std::unexpected(ErrorCode::kKafkaStorageError);
+  kafka::LogEnd end{
+      .offset = log->log_end_offset(), .complete_epoch = log->complete_epoch(), .has_gap = !log->gaps().empty()};
   // Not latest_epoch(): an epoch in which this replica led but wrote nothing says nothing about its records.
-  const Offset end = replica.log_end_offset();
-  return kafka::LogEnd{end > replica.log_start_offset() ? replica.epoch_for_offset(end - 1) : -1, end};
+  for (Offset start = end.offset; start > log->log_start_offset() && end.epoch_starts.size() < kEpochsReportedMax;) {
+    const LeaderEpoch epoch = log->epoch_for_offset(start - 1);
+    if (epoch < 0) break;
+    start = epoch == 0 ? 0 : log->end_offset_for_epoch(epoch - 1).end_offset;
+    end.epoch_starts.emplace_back(epoch, start);
+  }
+  if (!end.epoch_starts.empty()) end.epoch = end.epoch_starts.front().first;
+  return end;
 }
 
 void ReplicaManager::host(std::shared_ptr<Partition> partition) {
@@ -178,20 +188,6 @@ void ReplicaManager::log_lost(const std::vector<const LeaderAndIsrPartition*>& l
   }
 }
 
-void ReplicaManager::set_missing_logs(std::set<TopicPartition> partitions) {
-  missing_logs_.with([&](auto& missing) { missing = std::move(partitions); });
-}
-
-bool ReplicaManager::missing_log_has_leader() const {
-  const MetadataImagePtr metadata = image();
-  return missing_logs_.with([&](const auto& missing) {
-    return std::ranges::any_of(missing, [&](const TopicPartition& tp) {
-      const PartitionInfo* info = metadata->partition(tp.topic, tp.partition);
-      return info != nullptr && info->leader >= 0 && info->leader != self_;
-    });
-  });
-}
-
 namespace {
 
 // The controller sets is_new whenever it resumes a reassignment, also for an added replica that is already in sync.
@@ -199,11 +195,14 @@ namespace {
 bool is_new_replica(const LeaderAndIsrPartition& requested, BrokerId self) {
   const bool may_have_records =
       requested.leader_epoch > 0 && (requested.leader < 0 || std::ranges::count(requested.isr, self) > 0);
-  return requested.is_new && (!may_have_records || planted_bugs.trust_is_new);
+  return requested.is_new && !may_have_records;
 }
 
-bool may_start_empty(const LeaderAndIsrPartition& requested, BrokerId self) {
-  return is_new_replica(requested, self) || (requested.leader >= 0 && requested.leader != self);
+void prepare_to_follow(PartitionLog& log, const LeaderAndIsrPartition& requested) {
+  if (log.complete_epoch() == kMayHaveLostRecords) log.set_complete_epoch(-1);
+  // The leader may lack committed records if it was elected without proof, or if ZooKeeper went back in time.
+  const LeaderEpoch own = log.latest_epoch();
+  if (requested.lossy_epoch) log.distrust_high_watermark(own < *requested.lossy_epoch || own > requested.leader_epoch);
 }
 
 // Whether `log`, which has another topic id, may make way for an empty one. The id in ZooKeeper may be the wrong one
@@ -212,38 +211,32 @@ bool may_start_empty(const LeaderAndIsrPartition& requested, BrokerId self) {
 bool may_replace_log(const PartitionLog& log, const LeaderAndIsrPartition& requested, BrokerId self) {
   const bool may_be_needed = std::ranges::count(requested.isr, self) > 0 && log.log_end_offset() > 0 &&
                              log.latest_epoch() <= requested.leader_epoch;
-  return is_new_replica(requested, self) || (may_start_empty(requested, self) && !may_be_needed);
+  return is_new_replica(requested, self) || (requested.leader >= 0 && requested.leader != self && !may_be_needed);
 }
 
 }  // namespace
 
-ErrorCode ReplicaManager::reject_topic_id(const PartitionLog& kept, const LeaderAndIsrPartition& requested) const {
+void ReplicaManager::log_topic_id_mismatch(const PartitionLog& kept, const LeaderAndIsrPartition& requested) const {
   const TopicPartition& tp = requested.tp;
-  if (requested.leader >= 0) {
-    log_.error(
-        "Cannot {0} {1}-{2}: its log in {3} has topic id {4}, but the topic's id is {5}. If the topic was deleted and "
-        "created again, stop this broker, move the partition's directory away and start the broker again. If only this "
-        "log has that id, delete its partition.metadata instead. If all logs of the topic have it, "
-        "set topic_id to {4} in the znode /brokers/topics/{1}, and delete the znode /controller",
-        requested.leader == self_ ? "lead" : "replicate", tp.topic, tp.partition, store_.directory_of(tp),
-        kept.topic_id().to_string(), requested.topic_id.to_string());
-  }
-  return ErrorCode::kInconsistentTopicId;
+  log_.error(
+      "Cannot {0} {1}-{2}: its log in {3} has topic id {4}, but the topic's id is {5}. If the topic was deleted and "
+      "created again, the log is replaced when another replica leads; if none can, stop this broker, move the "
+      "partition's directory away and start the broker again. If only this log has that id, delete its "
+      "partition.metadata instead. If all logs of the topic have it, set topic_id to {4} in the znode "
+      "/brokers/topics/{1}, and delete the znode /controller",
+      requested.leader == self_ || requested.leader < 0 ? "lead" : "replicate", tp.topic, tp.partition,
+      store_.directory_of(tp), kept.topic_id().to_string(), requested.topic_id.to_string());
 }
 
 // Opens or creates the log of a partition that is not hosted yet.
 KafkaResult<std::shared_ptr<PartitionLog>> ReplicaManager::open_log(const LeaderAndIsrPartition& requested) {
   const TopicPartition& tp = requested.tp;
-  const bool safe_to_start_empty = may_start_empty(requested, self_);
-  const bool blocked = missing_logs_.with([&](auto& missing) {
-    if (safe_to_start_empty) missing.erase(tp);
-    return missing.contains(tp);
-  });
-  if (blocked) return std::unexpected(ErrorCode::kKafkaStorageError);
-
   const std::shared_ptr<PartitionLog> found = store_.find(tp);
   const bool stale = found && is_other_topic(found->topic_id(), requested.topic_id);
-  if (stale && !may_replace_log(*found, requested, self_)) return std::unexpected(reject_topic_id(*found, requested));
+  if (stale && !may_replace_log(*found, requested, self_)) {
+    log_topic_id_mismatch(*found, requested);
+    return std::unexpected(ErrorCode::kKafkaStorageError);  // the only error after which a controller elects another
+  }
   const LogConfig config = store_.config_of ? store_.config_of(tp.topic) : LogConfig{};
   auto log = stale ? store_.replace_stale(tp, requested.topic_id)
                    : store_.get_or_create(tp, config, requested.topic_id, is_new_replica(requested, self_));
@@ -264,7 +257,10 @@ ErrorCode ReplicaManager::apply_one(const LeaderAndIsrPartition& requested, Lead
   if (partition && partition->log().offline()) return ErrorCode::kKafkaStorageError;
   // A replica outlives its topic if it has missed the StopReplica of a reassignment.
   if (partition && is_other_topic(partition->topic_id(), requested.topic_id)) {
-    if (!may_replace_log(partition->log(), requested, self_)) return reject_topic_id(partition->log(), requested);
+    if (!may_replace_log(partition->log(), requested, self_)) {
+      log_topic_id_mismatch(partition->log(), requested);
+      return ErrorCode::kInconsistentTopicId;  // it keeps its role, as in Apache Kafka
+    }
     stop_hosting(requested.tp.topic, {requested.tp.partition});
     change.resigned.push_back(requested.tp);
     partition = nullptr;
@@ -285,8 +281,10 @@ ErrorCode ReplicaManager::apply_one(const LeaderAndIsrPartition& requested, Lead
   if (requested.leader == self_) {
     const auto leader_changed = partition->make_leader(requested);
     if (!leader_changed) return leader_changed.error();
+    partition->log().set_complete_epoch(requested.leader_epoch);
     change.leaders.push_back(partition);
   } else {
+    if (requested.leader >= 0) prepare_to_follow(partition->log(), requested);
     const auto leader_changed = partition->make_follower(requested);
     if (!leader_changed) return leader_changed.error();
     change.resigned.push_back(requested.tp);
@@ -320,7 +318,6 @@ LeadershipResult ReplicaManager::stop_replicas(const StopReplicaUpdate& update, 
   for (size_t i = 0; i < update.partitions.size(); ++i) {
     auto& [tp, code] = result.partitions[i];
     if (code != ErrorCode::kNone || !update.partitions[i].delete_partition) continue;
-    missing_logs_.with([&](auto& missing) { missing.erase(tp); });
     const Status removed = store_.remove(tp);
     if (!removed && removed.error().code != Errc::kNotFound) code = ErrorCode::kKafkaStorageError;
   }

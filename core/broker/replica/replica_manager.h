@@ -82,13 +82,6 @@ class ReplicaManager {
   LeadershipResult become_leader_or_follower(const LeaderAndIsrUpdate& update, LeadershipChange* change = nullptr);
   LeadershipResult stop_replicas(const StopReplicaUpdate& update, LeadershipChange* change = nullptr);
 
-  // Partitions of which this broker is the last ISR member but has no log (RestartFence). LeaderAndIsr requests for
-  // them fail with kKafkaStorageError, which makes the controller treat the replica as offline, until another broker
-  // leads.
-  void set_missing_logs(std::set<TopicPartition> partitions);
-  // Whether one of those partitions now has another leader in the metadata, so that it can be replicated again.
-  bool missing_log_has_leader() const;
-
   // Enables the byte and request counters. Call it before the first partition is hosted.
   void count_traffic() { traffic_ = std::make_shared<BrokerTopicStats>(); }
   BrokerTopicStats* traffic() const { return traffic_.get(); }  // null unless enabled
@@ -158,7 +151,7 @@ class ReplicaManager {
   kafka::ErrorCode apply_one(const LeaderAndIsrPartition& requested, LeadershipChange& change,
                              std::vector<const LeaderAndIsrPartition*>& lost);
   KafkaResult<std::shared_ptr<PartitionLog>> open_log(const LeaderAndIsrPartition& requested);
-  kafka::ErrorCode reject_topic_id(const PartitionLog& kept, const LeaderAndIsrPartition& requested) const;
+  void log_topic_id_mismatch(const PartitionLog& kept, const LeaderAndIsrPartition& requested) const;
   void log_rejected(const LeaderAndIsrUpdate& update, const LeadershipResult& result) const;
   void log_lost(const std::vector<const LeaderAndIsrPartition*>& lost) const;
   void host(std::shared_ptr<Partition> partition);
@@ -175,7 +168,6 @@ class ReplicaManager {
   ReplicationQuota alter_log_dirs_quota_;
   mutable std::array<Shard, kShards> shards_;
   Guarded<MetadataImagePtr> image_;
-  Guarded<std::set<TopicPartition>> missing_logs_;
   log::Logger log_;
 };
 

@@ -3,6 +3,7 @@
 //   v0,  v1: a flat list of partitions;  v1: whether they are new (KIP-112).
 //   v2: broker epoch, grouped by topic (KIP-380).  v3: replicas being added and removed (KIP-455).  v4: flexible.
 //   v5: topic ids, full or partial list (KIP-516).  v6: leader recovery state (KIP-704).
+// The tagged field KzLossyEpoch is an extension of kz. Apache's brokers skip it.
 //   v7: flag for KRaft controllers (KIP-866).
 #pragma once
 #include "core/kafka/codec.h"
@@ -26,6 +27,7 @@ struct LeaderAndIsrRequest {
     std::vector<int32_t> removing_replicas{};
     bool is_new = false;
     int8_t leader_recovery_state = 0;
+    int32_t lossy_epoch = -2;  // kz_lossy_epoch of the state znode, which is at least -1
 
     static constexpr void fields(auto&& visit, auto& m) {
       visit(m.topic_name, "TopicName", range(0, 1).ignorable());
@@ -40,6 +42,9 @@ struct LeaderAndIsrRequest {
       visit(m.removing_replicas, "RemovingReplicas", since(3).ignorable());
       visit(m.is_new, "IsNew", since(1).ignorable());
       visit(m.leader_recovery_state, "LeaderRecoveryState", since(6));
+    }
+    static constexpr void tagged_fields(auto&& visit, auto& m) {
+      visit(10000, m.lossy_epoch, "KzLossyEpoch", since(4).ignorable());
     }
   };
 

@@ -2,6 +2,7 @@
 // log divergence. Source: OffsetForLeaderEpochRequest.json, OffsetForLeaderEpochResponse.json @ 3.4.0.
 //   v1: leader epoch in the response (KIP-279).  v2: current leader epoch, throttle time (KIP-320).  v3: replica id
 //   (KIP-392). v4: flexible.
+// The tagged fields are an extension of kz (core/kafka/log_end.h). Other clients skip them.
 #pragma once
 #include "core/kafka/codec.h"
 
@@ -46,17 +47,40 @@ struct OffsetForLeaderEpochResponse {
   static constexpr const char* kName = "OffsetForLeaderEpochResponse";
   static constexpr int16_t kApiKey = 23, kMinVersion = 0, kMaxVersion = 4, kFlexibleSince = 4;
 
+  struct KzEpochStart {
+    int32_t epoch = 0;
+    int64_t offset = 0;
+    friend bool operator==(const KzEpochStart&, const KzEpochStart&) = default;
+
+    static constexpr void fields(auto&& visit, auto& m) {
+      visit(m.epoch, "KzEpoch");
+      visit(m.offset, "KzOffset");
+    }
+  };
+
   struct EpochEndOffset {
     ErrorCode error_code = ErrorCode::kNone;
     int32_t partition = 0;
     int32_t leader_epoch = -1;
     int64_t end_offset = -1;
+    std::vector<KzEpochStart> epoch_starts{};
+    int32_t complete_epoch = -2;
+    bool other_topic = false;
+    bool has_gap = false;
+    int64_t election_wait_ms = -1;  // from the controller: the rest of its wait for replicas; INT64_MAX if unlimited
 
     static constexpr void fields(auto&& visit, auto& m) {
       visit(m.error_code, "ErrorCode");
       visit(m.partition, "Partition");
       visit(m.leader_epoch, "LeaderEpoch", since(1).ignorable());
       visit(m.end_offset, "EndOffset");
+    }
+    static constexpr void tagged_fields(auto&& visit, auto& m) {
+      visit(10000, m.epoch_starts, "KzEpochStarts", since(4).ignorable());
+      visit(10001, m.complete_epoch, "KzCompleteEpoch", since(4).ignorable());
+      visit(10002, m.other_topic, "KzOtherTopic", since(4).ignorable());
+      visit(10003, m.has_gap, "KzHasGap", since(4).ignorable());
+      visit(10004, m.election_wait_ms, "KzElectionWaitMs", since(4).ignorable());
     }
   };
 

@@ -14,7 +14,6 @@ const std::vector<std::string>& persistent() {
 }
 
 std::string broker(BrokerId id) { return std::string(kBrokerIds) + "/" + std::to_string(id); }
-std::string broker_run(BrokerId id) { return std::string(kBrokerSeqId) + "/kz-run-" + std::to_string(id); }
 std::string retired_broker(BrokerId id) { return std::string(kBrokerSeqId) + "/kz-retired-" + std::to_string(id); }
 std::string topic(std::string_view name) { return std::string(kTopics) + "/" + std::string(name); }
 std::string partitions(std::string_view name) { return topic(name) + "/partitions"; }

@@ -32,10 +32,8 @@ inline constexpr const char* kDefaultEntity = "<default>";
 const std::vector<std::string>& persistent();
 
 std::string broker(BrokerId id);
-// kz only: the znode whose mzxid identifies a broker's current run. Apache Kafka never lists the children of its
-// parent.
-std::string broker_run(BrokerId id);
-// kz only: while this znode exists, no broker of kz registers with this id.
+// kz only: while this znode exists, no broker of kz registers with this id. Apache Kafka never lists the children of
+// its parent.
 std::string retired_broker(BrokerId id);
 std::string topic(std::string_view name);
 std::string partitions(std::string_view topic);

@@ -179,7 +179,8 @@ std::string encode_partition_state(const PartitionStateNode& node) {
   out["leader_epoch"] = node.leader_epoch;
   out["isr"] = broker_array(node.isr);
   if (node.recovering) out["leader_recovery_state"] = 1;
-  if (node.unverified) out["kz_unverified"] = 1;
+  if (node.wait_until_ms) out["kz_wait_until_ms"] = *node.wait_until_ms;
+  if (node.lossy_epoch >= 0) out["kz_lossy_epoch"] = node.lossy_epoch;
   return dump(out);
 }
 
@@ -202,7 +203,8 @@ Result<PartitionStateNode> decode_partition_state(std::string_view data, int32_t
   out.isr = std::move(*brokers);
   out.recovering = json_number(object, "leader_recovery_state").value_or(0) == 1;
   out.partition_epoch = zk_version;
-  out.unverified = out.leader == kNoLeader && json_number(object, "kz_unverified").value_or(0) == 1;
+  if (out.leader == kNoLeader) out.wait_until_ms = json_number(object, "kz_wait_until_ms");
+  out.lossy_epoch = json_int32(object, "kz_lossy_epoch").value_or(-1);
   return out;
 }
 

@@ -63,9 +63,11 @@ struct PartitionStateNode {
   int32_t controller_epoch = 0;
   bool recovering = false;       // leader_recovery_state 1 (KIP-704)
   int32_t partition_epoch = -1;  // stat.version
-  // kz_unverified 1: the only ISR member may have lost records, so the replicas' logs must be compared before one of
-  // them leads. There is no leader while this is set. Apache's controller ignores and removes the key.
-  bool unverified = false;
+  // Apache's controller ignores and removes the next two keys.
+  // kz_wait_until_ms: there is no leader, and the controller waits for replicas until this wall clock time.
+  std::optional<int64_t> wait_until_ms{};
+  // kz_lossy_epoch: the last leader epoch whose leader could not prove that it had all committed records.
+  LeaderEpoch lossy_epoch = -1;
   friend bool operator==(const PartitionStateNode&, const PartitionStateNode&) = default;
 };
 std::string encode_partition_state(const PartitionStateNode& node);

@@ -78,6 +78,7 @@ kafka:
   config:
     zookeeper.session.timeout.ms: 2500
     zookeeper.connection.timeout.ms: 18000
+    kz.leader.election.wait.ms: 120000
   # Sets broker.rack to the zone of the node. It needs Kubernetes 1.35, or the feature gate PodTopologyLabelsAdmission.
   racksFromZones: false
   # A third listener and one Service for each broker, for clients outside of Kubernetes.

@@ -69,6 +69,7 @@ ClusterSim::ClusterSim(uint64_t seed, ClusterScenario scenario)
     }
     return best;
   };
+  committed_.lossy_epoch = [this](const TopicPartition& tp) { return zk_.state(tp) ? zk_.state(tp)->lossy_epoch : -1; };
   const Party unaffected = kFirstClient + scenario_.clients();  // by network partitions
   if (scenario_.probes) probe_ = std::make_unique<SimProbe>(world_, network_, committed_, zk_, scenario_, unaffected);
   if (scenario_.edits_znodes) editor_ = std::make_unique<SimZnodeEditor>(world_, network_, scenario_, unaffected + 1);
@@ -330,6 +331,17 @@ void ClusterSim::continue_without_abandoned() {
   };
   if (!run_until(world_.now + kProgressBound, others_serve)) committed_.fail("a broker does not start after healing");
   run_for(ms(5000));
+  // Apache's controller would have elected an ISR member that has its log.
+  const auto is_overdue = [this](const TopicPartition& tp) {
+    return scenario_.bounds_wait() && !zk_.being_deleted(tp.topic) &&
+           std::ranges::any_of(zk_.state(tp)->isr, [&](BrokerId id) {
+             const auto partition = brokers_[id]->serving() ? brokers_[id]->partition(tp.partition, tp.topic) : nullptr;
+             return partition && !partition->log().offline() && committed_.is_current(tp.topic, partition->topic_id());
+           });
+  };
+  if (!run_until(world_.now + kFailoverBound,
+                 [&] { return std::ranges::none_of(faults_.leaderless_partitions(), is_overdue); }))
+    committed_.fail("a partition stays offline after the wait, although an ISR member is running");
   for (const TopicPartition& tp : faults_.leaderless_partitions()) admin_->elect_uncleanly(tp);
   run_until(world_.now + kProgressBound, [this] { return !admin_->busy(); });
   run_for(ms(2000));
@@ -338,7 +350,7 @@ void ClusterSim::continue_without_abandoned() {
 
 void ClusterSim::keep_repairing() {
   world_.after(ms(4000), [this] {
-    for (const TopicPartition& tp : faults_.repair()) admin_->elect_uncleanly(tp);
+    faults_.repair();
     keep_repairing();
   });
 }

@@ -1,5 +1,5 @@
 // Tracks the records that a leader's high watermark has passed, and checks the replication invariants:
-// - a new leader has every committed record that the disk of any replica still holds;
+// - a new leader has every committed record that the disk of any replica still holds, unless a bounded wait has ended;
 // - a committed record disappears only if an injected fault destroyed it, or if it was deleted on request;
 // - replicas agree below their high watermarks, and a follower's high watermark covers only committed records;
 // - each leader epoch has one leader.
@@ -24,6 +24,7 @@ class Committed {
   struct LeaderLog {
     Offset held = 0;              // it has the committed records below this offset
     LeaderEpoch last_epoch = -1;  // of its last record
+    bool diverged = false;        // it has other records from `held` on
   };
   // Reports that `broker` became the leader. If it may lack committed records, they are given up.
   void leads(BrokerId broker, const TopicPartition& tp, LeaderEpoch epoch, LeaderLog log);
@@ -45,6 +46,8 @@ class Committed {
 
   // Returns the replica whose disk holds the most committed records, and the result of held() for it.
   std::function<std::pair<BrokerId, Offset>(const TopicPartition&)> best_replica;
+  // Returns kz_lossy_epoch of the partition's state.
+  std::function<LeaderEpoch(const TopicPartition&)> lossy_epoch;
 
   // Returns the offset up to which `log` has the committed records.
   Offset held(const TopicPartition& tp, const StoredLog& log) const;
@@ -87,8 +90,9 @@ class Committed {
   };
   const History& history(const TopicPartition& tp) const;
   bool matches(const TopicPartition& tp, const Batch& batch, std::string_view bytes) const;
-  // Returns why the leader must not lack the records from `log.held` on, or nullopt if it may.
-  std::optional<std::string> objection_to_loss(const TopicPartition& tp, LeaderLog log) const;
+  // Returns why the leader must not lack the records from `log.held` on, or nullopt if it may. `before` is
+  // the epoch of the previous leader.
+  std::optional<std::string> objection_to_loss(const TopicPartition& tp, LeaderLog log, LeaderEpoch before) const;
 
   const ClusterScenario& scenario_;
   std::map<TopicPartition, History> histories_;

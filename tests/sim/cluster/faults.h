@@ -35,9 +35,8 @@ class ClusterFaults {
   // controller and the leader.
   void unplug_host();
   void heal();
-  // Call every few seconds after heal(). Restarts the brokers that need it, and returns the partitions that need an
-  // unclean election, because their last ISR member has no log.
-  std::vector<TopicPartition> repair();
+  // Call every few seconds after heal(). Restarts the brokers that need it. No partition needs an unclean election.
+  void repair();
   std::vector<TopicPartition> leaderless_partitions() const;
   void boot_zookeepers();  // boots the servers that are down
   void boot(BrokerId id);
@@ -118,7 +117,6 @@ class ClusterFaults {
   std::map<BrokerId, TimePoint> down_until_;
   std::set<BrokerId> faulty_disks_;  // these have had a disk fault, and no repair since
   std::set<BrokerId> blocked_;       // at the last repair()
-  bool calm_ = false;                // all brokers served at the last repair()
   // The hosts of the ISR race in progress. No other faults are injected meanwhile.
   struct Race {
     Party leader, controller, follower;

@@ -125,7 +125,7 @@ std::set<BrokerId> ClusterFaults::blocked_brokers() const {
     const std::vector<BrokerId> replicas = zk_.replicas(tp);
     const bool deleting = zk_.being_deleted(tp.topic);
     for (const BrokerId id : replicas) {
-      // A broker does not retry the creation of a log. A last ISR member without its log needs another leader.
+      // A broker does not retry the creation of a log.
       const bool needs_restart = faulty_disks_.contains(id) || replicas.size() == 1 || deleting;
       if (needs_restart && !brokers_[id]->partition(tp.partition, tp.topic)) out.insert(id);
     }
@@ -134,14 +134,19 @@ std::set<BrokerId> ClusterFaults::blocked_brokers() const {
 }
 
 // Only the steps of docs/reference/restarts.md. Anything more would hide a partition that stays offline without cause.
-std::vector<TopicPartition> ClusterFaults::repair() {
+void ClusterFaults::repair() {
   for (const TopicPartition& tp : topic_exists() ? partitions() : std::vector<TopicPartition>()) {
+    // While the other logs are empty, that of a deleted topic looks as if ZooKeeper had lost the topic's id.
     const auto state = zk_.state(tp);
-    if (state && state->leader >= 0 && !brokers_[state->leader]->partition(tp.partition, tp.topic))
-      brokers_[state->leader]->remove_stale_log(tp);
+    const auto has_records = [&](BrokerId id) {
+      const auto partition = brokers_[id]->partition(tp.partition, tp.topic);
+      return partition && partition->log().log_end_offset() > 0 &&
+             partition->topic_id() == zk_.topic(tp.topic)->topic_id;
+    };
+    if (!state || std::ranges::any_of(zk_.replicas(tp), has_records)) continue;
+    for (const BrokerId id : state->isr) brokers_[id]->remove_stale_log(tp);
   }
   const std::set<BrokerId> blocked_before = std::exchange(blocked_, blocked_brokers());
-  bool calm = true;
   for (const auto& [id, broker] : brokers_) {
     const bool blocked = blocked_.contains(id) && blocked_before.contains(id);
     if (broker->serving() && (broker->has_failed_directory() || blocked)) {
@@ -149,14 +154,7 @@ std::vector<TopicPartition> ClusterFaults::repair() {
       blocked_.erase(id);
       broker->stop();
     }
-    calm = calm && broker->serving();
   }
-  std::vector<TopicPartition> lost = leaderless_partitions();
-  std::erase_if(lost, [this](const TopicPartition& tp) {
-    const std::vector<BrokerId> isr = zk_.state(tp)->isr;
-    return isr.size() > 1 || brokers_[isr[0]]->partition(tp.partition, tp.topic) != nullptr;
-  });
-  return std::exchange(calm_, calm) && calm ? lost : std::vector<TopicPartition>();
 }
 
 }  // namespace kz::sim

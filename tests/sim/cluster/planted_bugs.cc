@@ -94,13 +94,6 @@ constexpr ClusterBug kClusterBugs[] = {
        s.operations = {AdminOperation::kChangePolicy, AdminOperation::kReassign};
        s.bugs.judge_gaps_by_policy = true;
      }},
-    {"trust-is-new", 700,
-     [](ClusterScenario& s) {
-       s.replication_factor = s.min_insync = 1;
-       s.operations = {AdminOperation::kReassign};
-       s.outage_share = s.disk_swap_chance = 0.6;
-       s.bugs.trust_is_new = true;
-     }},
     {"elect-without-comparing", 20,
      [](ClusterScenario& s) {
        s.outage_share = s.power_cut_chance = 0.7;

@@ -114,6 +114,7 @@ ClusterScenario ClusterScenario::from_seed(uint64_t seed) {
   maybe_set(0.2, "kz.metrics.port", 9100);
   maybe_set(0.1, "inter.broker.protocol.version", pick(rng, {"2.4", "2.6", "2.7", "3.2"}));
   if (s.settings.contains("inter.broker.protocol.version")) std::erase(s.operations, kDeleteTopic);  // needs topic ids
+  if (rng.chance(s.abandons ? 0.7 : 0.4)) s.election_wait_ms = pick(rng, {0, 300, 2000});
   return s;
 }
 
@@ -200,6 +201,7 @@ config::ConfigMap ClusterScenario::properties(BrokerId id) const {
   out["log.cleaner.min.cleanable.ratio"] = "0";
   if (flush_messages > 0) out["log.flush.interval.messages"] = std::to_string(flush_messages);
   if (elects_uncleanly()) out["unclean.leader.election.enable"] = "true";
+  out["kz.leader.election.wait.ms"] = std::to_string(bounds_wait() ? election_wait_ms : -1);
   if (has_retention()) out["log.retention.bytes"] = std::to_string(retention_bytes);
   out["log.retention.check.interval.ms"] = out["log.flush.scheduler.interval.ms"] = "1000";
   if (settings.contains("log.preallocate")) {  // the simulated disk is in memory

@@ -76,6 +76,7 @@ struct ClusterScenario {
   double disk_swap_chance = 0;             // likewise; it returns with an empty disk or a backup
   bool abandons = false;                   // after a last outage, the operator gives up on some brokers for a while
   bool unclean = false;                    // unclean.leader.election.enable, if records may be lost
+  int64_t election_wait_ms = -1;           // kz.leader.election.wait.ms, likewise
   std::vector<AdminOperation> operations;  // drawn about once per second
   bool hung_disks = false;
   bool bad_sectors = false;      // reads of old segments return wrong bytes
@@ -99,6 +100,7 @@ struct ClusterScenario {
   bool keeps_disks() const { return bad_sectors || edits_znodes; }
   bool has_retention() const { return retention_bytes >= 0 && may_lose_records(); }
   bool elects_uncleanly() const { return unclean && may_lose_records(); }
+  bool bounds_wait() const { return election_wait_ms >= 0 && may_lose_records(); }
   bool cleaner_removes_records(std::string_view topic) const;
   // Sets isr_races and extends the run by the duration of a race.
   void disturb_isr();

@@ -18,7 +18,7 @@ using kz::test::ManualExecutor;
 struct ReceivedRequests {
   std::vector<ControlRequest> requests;
   kafka::ErrorCode stop_error = kafka::ErrorCode::kNone;
-  kafka::BrokerLogReports log_reports;  // the response to each query, unless it is held for the test
+  kafka::BrokerLogReports log_reports;  // the response to a query, unless it is held; other logs are empty
   bool hold_reports = false;
   std::vector<BrokerChannel::ReportsDone> held_reports;
   bool hold_leadership = false;  // holds the responses to LeaderAndIsr for the test
@@ -48,9 +48,11 @@ class RecordingChannel final : public BrokerChannel {
     if (hold) return received_.held_leadership.push_back(std::move(done));
     done(std::move(result));
   }
-  void query_log_ends(std::set<TopicPartition>, ReportsDone done) override {
+  void query_log_ends(std::set<TopicPartition> partitions, ReportsDone done) override {
     if (received_.hold_reports) return received_.held_reports.push_back(std::move(done));
-    done(received_.log_reports);
+    kafka::BrokerLogReports reports = received_.log_reports;
+    for (const TopicPartition& tp : partitions) reports.try_emplace(tp, kafka::LogEnd());
+    done(std::move(reports));
   }
 
  private:
@@ -60,10 +62,11 @@ class RecordingChannel final : public BrokerChannel {
 // One broker process: its ZooKeeper session, registration and controller.
 struct Member {
   Member(FakeZk& zk, ManualExecutor& executor, Rng& rng, std::map<BrokerId, ReceivedRequests>& received,
-         BrokerId broker)
+         BrokerId broker, int64_t election_wait_ms)
       : id(broker), session(zk), registration(session, executor, rng) {
     ControllerConfig config;
     config.broker_id = id;
+    config.leader_election_wait_ms = election_wait_ms;
     Controller::Host host;
     host.channels = [&received](const zkdata::BrokerNode& to) {
       return std::make_unique<RecordingChannel>(received[to.id]);
@@ -97,6 +100,7 @@ struct Cluster {
   std::map<BrokerId, ReceivedRequests> received;
   FakeZkSession admin{zk};
   std::map<BrokerId, std::unique_ptr<Member>> members;
+  int64_t election_wait_ms = 0;  // of the brokers that start from now on
 
   Cluster() {
     Registration paths(admin, executor, rng);
@@ -106,7 +110,7 @@ struct Cluster {
     REQUIRE(ok);
   }
   Member& start(BrokerId id) {
-    members[id] = std::make_unique<Member>(zk, executor, rng, received, id);
+    members[id] = std::make_unique<Member>(zk, executor, rng, received, id, election_wait_ms);
     members[id]->join();
     executor.run();
     return *members[id];

@@ -147,12 +147,11 @@ TEST_CASE("a replica that accepts a role just after it has rejected one is start
   c.create_topic("t", {{1, 2}});
   c.put("/log_dir_event_notification/log_dir_event_0000000000", zkdata::encode_log_dir_event(2));
   REQUIRE(second.held_leadership.size() == 2);
-  second.hold_leadership = false;
   const auto respond = [&](size_t index, kafka::ErrorCode code) {
     second.requests.clear();
     LeadershipResult result;
     result.partitions.push_back({{"t", 0}, code});
-    second.held_leadership[index](std::move(result));
+    std::exchange(second.held_leadership[index], nullptr)(std::move(result));
     c.executor.run();
   };
   respond(0, kafka::ErrorCode::kKafkaStorageError);

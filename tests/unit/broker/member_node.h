@@ -56,7 +56,7 @@ struct Node {
       verifications.push_back({to, std::move(request), std::move(respond)});
     };
     member = std::make_unique<ClusterMember>(*data.broker, *session, data.reactor, rng, std::move(host));
-    data.directory_failed = [this] { member->on_log_dir_failure(); };
+    data.directory_failed = [this] { member->notify_log_dir_failure(); };
     Services services = member->services();
     services.moves = moves.get();
     services.find_host = [this](const std::string& name, std::move_only_function<void(bool)> found) {
@@ -69,10 +69,11 @@ struct Node {
     bool joined = false;
     member->load_configs([&](RegistrationResult<void> loaded) {
       REQUIRE(loaded.has_value());
-      member->join({{"PLAINTEXT", "PLAINTEXT", "broker.example", 9092}}, {},
+      member->join({{"PLAINTEXT", "PLAINTEXT", "broker.example", 9092}},
                    [&](RegistrationResult<void> r) { joined = r.has_value(); });
     });
     data.reactor.run();
+    if (!joined) data.reactor.advance(ms(100));  // the restart fence has raised a leader epoch
     REQUIRE(joined);
     REQUIRE(member->controller().ready());
   }

@@ -94,8 +94,8 @@ TEST_CASE("each election strategy picks the expected leader and ISR") {
   using enum ElectionKind;
   const Row rows[] = {
       {"the leader died", kOffline, {9, 2, 1}, state(9, {9, 1, 2}), {}, false, 2, {1, 2}},
-      {"no ISR member is live", kOffline, {9, 2}, state(-1, {9}), {}, false, -1, {}},
-      {"no ISR member is live, unclean election allowed", kOffline, {9, 2}, state(-1, {9}), {}, true, 2, {2}},
+      {"no replica is live", kOffline, {9, 8}, state(-1, {9}), {}, true, -1, {}},
+      {"the only replica has returned", kOffline, {2}, state(-1, {2}), {}, false, 2, {2}},
       {"back to the preferred leader", kPreferred, {1, 2}, state(2, {1, 2}), {}, false, 1, {1, 2}},
       {"the preferred leader lags", kPreferred, {1, 2}, state(2, {2}), {}, false, -1, {}},
       {"the preferred leader is dead", kPreferred, {9, 2}, state(2, {9, 2}), {}, false, -1, {}},

@@ -32,6 +32,7 @@ struct LeaderlessNode : Node {
     request.resources.push_back({type, name, {}});
     for (const auto& [key, value] : config) request.resources[0].configs.push_back({key, value});
     REQUIRE(call<kafka::AlterConfigsResponse>(request).responses.at(0).error_code == ErrorCode::kNone);
+    data.reactor.advance(ms(1));  // the controller asks for the log end
     return state().leader;
   }
 };

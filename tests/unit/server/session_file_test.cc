@@ -16,12 +16,12 @@ TEST_CASE("the session file round-trips, and a corrupt file yields no session") 
   const std::string file = dir.path + "/" + kSessionFile;
   CHECK_FALSE(read_session(fs, file));
   const std::string password("\0\x01\x7f\x80\xff=:\\\n password", 18);
-  REQUIRE(write_session(fs, file, {{-0x5fd1c7af3fff0000, password}, "boot/1/2", 1234}));
+  REQUIRE(write_session(fs, file, {{-0x5fd1c7af3fff0000, password}, "boot/1/2"}));
   const auto back = read_session(fs, file);
   REQUIRE(back);
   CHECK(back->session.id == -0x5fd1c7af3fff0000);
   CHECK(back->session.password == password);
-  CHECK(back->opened_ms == 1234);
+  CHECK(back->lock == "boot/1/2");
   CHECK((std::filesystem::status(file).permissions() & std::filesystem::perms::all) ==
         (std::filesystem::perms::owner_read | std::filesystem::perms::owner_write));
   for (const char* corrupt : {"", "id=0\npassword=00\n", "id=xyz\npassword=00\n", "id=12\npassword=0g\n"}) {

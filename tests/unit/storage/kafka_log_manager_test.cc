@@ -47,27 +47,30 @@ TEST_CASE("logs are spread across directories and reloaded after a clean shutdow
   CHECK(m->find({"t", 2})->log_end_offset() == 3);
 }
 
-TEST_CASE("the clean shutdown markers name a run only if all logs are as that run left them") {
+TEST_CASE("a log stays complete only across a clean shutdown, and only if it ends where it did") {
   ManagerFixture f;
   {
     auto m = f.started();
-    for (int i = 0; i < 2; ++i) REQUIRE(append(*make(*m, {"t", i}), batch_of(3)));
-    m->set_run_id(42);
+    for (int i = 0; i < 2; ++i) {
+      REQUIRE(append(*make(*m, {"t", i}), batch_of(3)));
+      m->find({"t", i})->set_complete_epoch(42);
+    }
     m->shutdown();
   }
-  CHECK(f.disk.read_file("/a/.kafka_cleanshutdown")->starts_with(R"({"version":0,"brokerEpoch":-1,"kzRunId":42,)"));
+  CHECK(*f.disk.read_file("/a/.kafka_cleanshutdown") == R"({"version":0,"brokerEpoch":-1,"kzLogs":{"t-0":[42,3]}})");
   f.started()->shutdown();  // a startup that fails
-  std::optional<int64_t> expected;
+  LeaderEpoch expected = kMayHaveLostRecords;
   SUBCASE("unchanged") { expected = 42; }
-  SUBCASE("one directory is from another run") { REQUIRE(write_clean_shutdown(f.disk, "/b", 41)); }
-  SUBCASE("a backup has replaced everything but the marker") {
-    REQUIRE(f.disk.replace_file("/b/t-1/00000000000000000000.log", ""));
-    REQUIRE(f.disk.replace_file("/b/recovery-point-offset-checkpoint", "0\n1\nt 1 0\n"));
-    REQUIRE(f.disk.replace_file("/b/replication-offset-checkpoint", "0\n1\nt 1 0\n"));
+  SUBCASE("a crash, and then a startup that fails") {
+    f.started();
+    f.started()->shutdown();
   }
+  SUBCASE("the log is shorter") { REQUIRE(f.disk.replace_file("/b/t-1/00000000000000000000.log", "")); }
   SUBCASE("Apache's marker") { REQUIRE(f.disk.replace_file("/b/.kafka_cleanshutdown", "")); }
-  SUBCASE("a log is shorter") { REQUIRE(f.disk.replace_file("/b/t-1/00000000000000000000.log", "")); }
-  CHECK(f.started()->run_id() == expected);
+  SUBCASE("an invalid marker") {
+    REQUIRE(f.disk.replace_file("/b/.kafka_cleanshutdown", R"({"kzLogs":{"a":1,"b":[],"t-1":[4294967338,3]}})"));
+  }
+  CHECK(f.started()->find({"t", 1})->complete_epoch() == expected);
 }
 
 TEST_CASE("locked, duplicate or unusable log directories are rejected") {

@@ -74,7 +74,7 @@ TEST_CASE("a tail is saved without an alert above the high watermark, or where t
 
 TEST_CASE("a tail counts as committed while the high watermark is distrusted") {
   CommittedLogFixture f;
-  f.log->distrust_high_watermark();
+  f.log->distrust_high_watermark(true);
   bool reported = false;
   SUBCASE("nothing has happened since") { reported = true; }
   SUBCASE("the log has appended") { REQUIRE(append(*f.log, batch_of(1))); }

@@ -151,20 +151,6 @@ TEST_CASE("stalls: the cleaner replaces a worker that waits for a hung disk") {
   cleaner->stop();
 }
 
-TEST_CASE("stalls: no log counts as complete while a directory is offline") {
-  ManagerFixture f;
-  auto m = f.started({"/a"});
-  make(*m, {"t", 0});
-  m->set_run_id(7);
-  m->shutdown();
-  m.reset();
-  REQUIRE(f.disk.create_directories("/b/meta.properties"));  // cannot be read
-  m = f.started();
-  REQUIRE(m->directories()[1].offline);
-  CHECK(m->incomplete_logs().contains({"t", 0}));
-  CHECK(!m->run_id());
-}
-
 TEST_CASE("stalls: a future timestamp is reported for the work that it holds back") {
   ManagerFixture f;
   const auto m = f.started({"/a"});

@@ -101,7 +101,7 @@ class FakeLog final : public PartitionLog {
     return std::min(high_watermark_.load(), stable_);
   }
   void set_high_watermark(Offset offset) override { high_watermark_ = offset; }
-  void distrust_high_watermark() override {}
+  void distrust_high_watermark(bool) override {}
   int64_t size_bytes() const override {
     int64_t n = 0;
     for (const Slice& b : batches_) n += static_cast<int64_t>(b.size());
@@ -140,6 +140,8 @@ class FakeLog final : public PartitionLog {
     busy = false;
     for (auto& job : std::exchange(held, {})) job();
   }
+  LeaderEpoch complete_epoch() const override { return complete_epoch_; }
+  void set_complete_epoch(LeaderEpoch epoch) override { complete_epoch_ = epoch; }
   LeaderEpoch latest_epoch() const override { return epochs_.empty() ? -1 : epochs_.back().first; }
   EpochEnd end_offset_for_epoch(LeaderEpoch epoch) const override {
     if (epochs_.empty() || epoch < 0 || epoch > epochs_.back().first) return {};
@@ -245,6 +247,7 @@ class FakeLog final : public PartitionLog {
   kafka::BatchValidator validator_;
   std::vector<Slice> batches_;
   std::vector<std::pair<LeaderEpoch, Offset>> epochs_;
+  LeaderEpoch complete_epoch_ = kMayHaveLostRecords;
   mutable std::mutex mutex_;
   std::atomic<Offset> start_ = 0;
   std::atomic<Offset> end_ = 0;
