@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
+#include <iterator>
 #include <set>
 #include <utility>
 
@@ -187,16 +188,6 @@ void diagnose_brokers(const ClusterStatus& s, std::vector<Diagnosis>& out) {
   }
 }
 
-std::string offline_partitions_advice(const std::set<BrokerId>& candidates) {
-  const std::string fix = candidates.empty()
-                              ? "the broker that may have the newest records is running, but its disk has failed or "
-                                "its data is missing: restore it (the broker's log has details)"
-                              : "start " + broker_list_text(candidates);
-  return fix +
-         ", or accept data loss: `kz leader-election --election-type unclean "
-         "--all-topic-partitions` (--dry-run previews the loss)";
-}
-
 std::string min_isr_advice(const ClusterStatus& s, const std::vector<TopicPartition>& partitions) {
   const auto own = std::ranges::find_if(partitions, [](const auto& tp) { return !kafka::is_internal_topic(tp.topic); });
   const TopicPartition& tp = own == partitions.end() ? partitions.front() : *own;
@@ -211,15 +202,14 @@ std::string min_isr_advice(const ClusterStatus& s, const std::vector<TopicPartit
 
 // Reports each partition once, under its most severe condition.
 void diagnose_partitions(const ClusterStatus& s, std::vector<Diagnosis>& out) {
-  std::vector<TopicPartition> offline, too_few_replicas, under_min_isr, under_replicated;
-  std::set<BrokerId> awaited;
+  std::vector<TopicPartition> too_few_replicas, under_min_isr, under_replicated;
+  std::vector<OfflinePartition> offline = s.offline_partitions;
   for (const auto& [name, topic] : s.topics) {
     const size_t min_isr = s.min_isr.contains(name) ? s.min_isr.at(name) : 0;
     for (const auto& [index, p] : topic.partitions) {
       const TopicPartition tp{name, index};
       if (p.leader < 0) {
-        offline.push_back(tp);
-        add_awaited_brokers(s, p, awaited);
+        if (s.offline_partitions.empty() && !p.replicas.empty()) offline.push_back(offline_partition(tp, p, s.brokers));
       } else if (p.replicas.size() < min_isr) {
         too_few_replicas.push_back(tp);
       } else if (p.isr.size() < min_isr) {
@@ -229,9 +219,7 @@ void diagnose_partitions(const ClusterStatus& s, std::vector<Diagnosis>& out) {
       }
     }
   }
-  if (!offline.empty()) {
-    out.push_back({partitions_message(offline, "offline (no leader)"), offline_partitions_advice(awaited)});
-  }
+  std::ranges::move(diagnose_offline_partitions(offline), std::back_inserter(out));
   if (auto coordinators = diagnose_coordinators(s)) out.push_back(std::move(*coordinators));
   if (!too_few_replicas.empty()) {
     out.push_back({partitions_message(too_few_replicas, "assigned fewer replicas than min.insync.replicas") +
@@ -337,6 +325,60 @@ std::optional<Diagnosis> diagnose_permissions(const MissingPermissions& missing)
                   fmt::join(resources, ", ")),
       "an administrator can grant it with `kz acls --add --allow-principal User:NAME --operation Describe" + options +
           "`"};
+}
+
+std::vector<Diagnosis> diagnose_offline_partitions(const std::vector<OfflinePartition>& partitions) {
+  enum class Cause : uint8_t { kNoReplica, kNoInSyncReplica, kWaiting, kElecting };
+  struct Group {
+    std::vector<TopicPartition> partitions;
+    std::set<BrokerId> down, unusable;  // the awaited replicas
+    int64_t wait_ms = 0;
+  };
+  std::map<Cause, Group> groups;
+  for (const OfflinePartition& replicas : partitions) {
+    const auto any = [&](auto member) {
+      return std::ranges::any_of(replicas, [&](const OfflineReplica& r) { return static_cast<bool>(r.*member); });
+    };
+    Group& group = groups[!any(&OfflineReplica::available) ? Cause::kNoReplica
+                          : !any(&OfflineReplica::awaited) ? Cause::kElecting
+                          : any(&OfflineReplica::wait_ms)  ? Cause::kWaiting
+                                                           : Cause::kNoInSyncReplica];
+    group.partitions.push_back(replicas.front().tp);
+    for (const OfflineReplica& r : replicas) {
+      if (r.awaited) (r.running ? group.unusable : group.down).insert(r.broker);
+      group.wait_ms = std::max(group.wait_ms, r.wait_ms.value_or(0));
+    }
+  }
+  std::vector<Diagnosis> out;
+  for (const auto& [cause, group] : groups) {
+    std::string advice = group.down.empty() ? "" : "start " + broker_list_text(group.down);
+    if (!group.unusable.empty()) {
+      advice +=
+          fmt::format("{}repair {} (a disk has failed, or a log has another topic id; the broker's log has details)",
+                      advice.empty() ? "" : " and ", broker_list_text(group.unusable));
+    }
+    switch (cause) {
+      case Cause::kNoReplica:
+        advice += "; no replica is available. If the data is gone, delete the topics";
+        break;
+      case Cause::kNoInSyncReplica:
+        advice +=
+            ", or accept data loss: `kz leader-election --election-type unclean --all-topic-partitions` (--dry-run "
+            "previews the loss)";
+        break;
+      case Cause::kWaiting:
+        advice += fmt::format(
+            ", or wait {} s: the controller then elects the best running replica. Newer records of a replica that "
+            "returns later are set aside",
+            group.wait_ms / 1000 + 1);
+        break;
+      case Cause::kElecting:
+        advice = "all replicas are running, so an election is in progress; if this persists, see the controller's log";
+        break;
+    }
+    out.push_back({partitions_message(group.partitions, "offline (no leader)"), std::move(advice)});
+  }
+  return out;
 }
 
 std::optional<Diagnosis> diagnose_coordinators(const ClusterStatus& status) {

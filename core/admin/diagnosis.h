@@ -33,7 +33,9 @@ std::vector<Diagnosis> find_warnings(const ClusterStatus& status);
 // Like find_warnings(), followed by one warning for each skipped check.
 std::vector<Diagnosis> find_warnings_and_skipped_checks(const ClusterStatus& status);
 
-// Three of the checks in find_problems(). Each returns nullopt if it finds no problem.
+// Reports partitions without a leader, grouped by what brings them back. `kz deploy` gives the same advice.
+std::vector<Diagnosis> diagnose_offline_partitions(const std::vector<OfflinePartition>& partitions);
+// Three more of the checks in find_problems(). Each returns nullopt if it finds no problem.
 // Reports servers of one connect string that do not form one ensemble.
 std::optional<Diagnosis> diagnose_unrelated_zookeepers(const std::vector<ZooKeeperHealth>& servers);
 std::optional<Diagnosis> diagnose_permissions(const MissingPermissions& missing);

@@ -13,7 +13,7 @@
 namespace kz::admin {
 namespace {
 
-// An available ISR member would lead, unless it may have lost records. Then the controller needs every replica.
+// Nothing happens until an ISR member is available. If that one does not lead, it is compared with all replicas.
 void mark_awaited(OfflinePartition& partition) {
   const bool needs_all = std::ranges::none_of(partition, &OfflineReplica::in_sync) ||
                          std::ranges::any_of(partition, [](const auto& r) { return r.in_sync && r.available; });
@@ -32,7 +32,8 @@ void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const Off
                              {"state", replica.running ? when_running : "down"},
                              {"leader_epoch", has_epoch ? value(replica.end->epoch) : value()},
                              {"log_end_offset", replica.end ? value(replica.end->offset) : value()},
-                             {"awaited", replica.awaited}};
+                             {"awaited", replica.awaited},
+                             {"wait_ms", boost::json::value_from(replica.wait_ms)}};
 }
 
 OfflinePartition offline_partition(const TopicPartition& tp, const client::PartitionInfo& partition,
@@ -53,12 +54,15 @@ OfflinePartition offline_partition(const TopicPartition& tp, const client::Parti
 Task<std::vector<OfflinePartition>> describe_offline_partitions(Client& client, const Topics& topics) {
   std::vector<OfflinePartition> out;
   std::map<BrokerId, std::set<TopicPartition>> queries;
+  const BrokerId controller = client.calls().client().cluster().controller;
   for (const auto& topic : topics) {
     for (const auto& partition : topic.second.partitions) {
       if (partition.second.leader >= 0 || partition.second.replicas.empty()) continue;
       out.push_back(offline_partition({topic.first, partition.first}, partition.second, client.brokers()));
       for (const OfflineReplica& r : out.back()) {
-        if (r.available) queries[r.broker].insert(r.tp);
+        if (!r.available) continue;
+        queries[r.broker].insert(r.tp);
+        if (controller >= 0) queries[controller].insert(r.tp);  // for its wait
       }
     }
   }
@@ -69,12 +73,15 @@ Task<std::vector<OfflinePartition>> describe_offline_partitions(Client& client, 
       co_await client.send_each<kafka::OffsetForLeaderEpochResponse>("describeLogEnds", 1, std::move(requests));
   std::map<BrokerId, kafka::BrokerLogReports> reports;
   std::set<std::pair<TopicPartition, BrokerId>> unavailable;
+  std::map<TopicPartition, int64_t> waits;
   for (const auto& response : responses) {
     if (!response.second) continue;
     reports[response.first] = kafka::read_log_reports(response.second->body);
     for (const auto& topic : response.second->body.topics) {
       for (const auto& p : topic.partitions) {
-        if (p.error_code == kafka::ErrorCode::kReplicaNotAvailable ||
+        if (p.election_wait_ms >= 0 && p.election_wait_ms < INT64_MAX)
+          waits[{topic.topic, p.partition}] = p.election_wait_ms;
+        if (p.other_topic || p.error_code == kafka::ErrorCode::kReplicaNotAvailable ||
             p.error_code == kafka::ErrorCode::kKafkaStorageError)
           unavailable.emplace(TopicPartition{topic.topic, p.partition}, response.first);
       }
@@ -84,11 +91,20 @@ Task<std::vector<OfflinePartition>> describe_offline_partitions(Client& client, 
     // The metadata does not list every replica without a log, for example one that has a log of a deleted topic.
     for (OfflineReplica& r : partition) {
       r.available = r.available && !unavailable.contains({r.tp, r.broker});
-      r.end = reports[r.broker][r.tp];
+      if (r.available) r.end = reports[r.broker][r.tp];
     }
     mark_awaited(partition);
+    if (std::ranges::none_of(partition, [](const auto& r) { return r.in_sync && r.available; })) continue;
+    for (OfflineReplica& r : partition) {
+      if (r.awaited && waits.contains(r.tp)) r.wait_ms = waits.at(r.tp);
+    }
   }
   co_return std::move(out);
+}
+
+Task<AdminResult<std::vector<OfflinePartition>>> find_offline_partitions(Client& client) {
+  KZ_ADMIN_TRY(const Topics topics, list_topics(client));
+  co_return co_await describe_offline_partitions(client, topics);
 }
 
 Task<AdminResult<bool>> controller_compares_logs(Client& client, TopicPartition tp) {
@@ -107,10 +123,14 @@ std::string unclean_election_preview(const OfflinePartition& partition, bool com
   kafka::ReplicaLogReports reports;
   for (const OfflineReplica& r : partition) {
     if (!r.available) continue;
-    candidates.insert(r.in_sync ? candidates.begin() : candidates.end(), r.broker);
+    candidates.push_back(r.broker);
     reports[r.broker] = r.end;
   }
   if (candidates.empty()) return name + ": no replica is available, so it stays offline";
+  // An ISR member on Apache's broker is elected without a comparison.
+  std::ranges::stable_partition(candidates, [&](BrokerId id) {
+    return std::ranges::find(partition, id, &OfflineReplica::broker)->in_sync && (!compares_logs || !reports[id]);
+  });
   const BrokerId leader = compares_logs ? kafka::best_log(candidates, reports) : candidates.front();
   const kafka::LogReport& end = reports[leader];
   std::string text = fmt::format("{}: broker {} would lead", name, leader);

@@ -19,22 +19,25 @@ struct OfflineReplica {
   bool in_sync = false;
   bool running = false;    // its broker is registered
   bool available = false;  // and its log is not missing or on a failed disk
-  bool awaited = false;    // the partition stays offline until this replica is available
+  bool awaited = false;    // the partition waits for this replica
   std::optional<kafka::LogEnd> end{};
+  std::optional<int64_t> wait_ms{};  // until the controller continues without an awaited replica, if it ever does
 };
-// {"partition", "broker", "in_sync", "state", "leader_epoch", "log_end_offset", "awaited"}
+// {"partition", "broker", "in_sync", "state", "leader_epoch", "log_end_offset", "awaited", "wait_ms"}
 void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const OfflineReplica& replica);
 
 // The replicas of one partition without a leader, in the order of the assignment.
 using OfflinePartition = std::vector<OfflineReplica>;
 
-// Derives everything except the ends of the logs from the metadata.
+// Derives everything except the ends of the logs and the wait from the metadata.
 OfflinePartition offline_partition(const TopicPartition& tp, const client::PartitionInfo& partition,
                                    const std::map<BrokerId, client::ClusterNode>& brokers);
 
 // Returns the partitions of `topics` that have no leader. A replica has no end if its broker does not respond or is not
 // a kz broker. `topics` must outlive the task.
 Task<std::vector<OfflinePartition>> describe_offline_partitions(Client& client, const Topics& topics);
+// The same for all topics.
+Task<AdminResult<std::vector<OfflinePartition>>> find_offline_partitions(Client& client);
 
 // Returns whether the controller is a kz broker, which elects the best log. `tp` is any partition that exists.
 Task<AdminResult<bool>> controller_compares_logs(Client& client, TopicPartition tp);

@@ -1560,7 +1560,7 @@ components:
           description: The replicas of the partitions that have no leader.
           items:
             type: object
-            required: [partition, broker, in_sync, state, leader_epoch, log_end_offset, awaited]
+            required: [partition, broker, in_sync, state, leader_epoch, log_end_offset, awaited, wait_ms]
             additionalProperties: false
             properties:
               partition: {type: string}
@@ -1570,6 +1570,7 @@ components:
               leader_epoch: {type: [integer, 'null']}
               log_end_offset: {type: [integer, 'null']}
               awaited: {type: boolean}
+              wait_ms: {type: [integer, 'null'], description: How much longer the controller waits for this replica}
     Finding:
       type: object
       required: [level, where, finding, remedy]

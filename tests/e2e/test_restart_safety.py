@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import re
 import shutil
 import signal
 import urllib.request
@@ -251,6 +252,49 @@ def test_the_log_of_a_deleted_topic_is_replaced_and_does_not_lead(cluster, stale
     for b in cluster.brokers:
         b.start()
     assert wait_equal_logs(cluster) == full_log
+
+
+def test_status_shows_how_long_a_partition_waits(kz, tmp_path):
+    with contextlib.closing(Cluster(kz, tmp_path, extra=CONFIG + "kz.leader.election.wait.ms=600000\n")) as cluster:
+        shorten_log(cluster.brokers[0], stop_leader_last(cluster), 0.5)
+        cluster.brokers[0].start()
+        advice = kzlib.wait_for(
+            "the wait", lambda: re.search(r"start brokers 1, 2, or wait (\d+) s", cluster.tool("status").stdout)
+        )
+        assert 300 < int(advice[1]) <= 601
+
+
+def test_status_promises_no_election_after_the_isr_has_failed_again(kz, tmp_path):
+    with contextlib.closing(Cluster(kz, tmp_path, extra=CONFIG + "kz.leader.election.wait.ms=600000\n")) as cluster:
+        full_log = stop_leader_last(cluster)
+        last, shorter, _ = cluster.brokers
+        shorten_log(last, full_log, 0.6)
+        shorten_log(shorter, full_log, 0.3)
+        shorter.start()
+        last.start()
+        kzlib.wait_for("the wait", lambda: ", or wait " in cluster.tool("status").stdout)
+        last.kill()
+        kzlib.wait_for("the remedy", lambda: "start broker 0, or accept data loss" in cluster.tool("status").stdout)
+
+
+def test_an_emptied_replica_does_not_lead_when_zookeeper_has_lost_the_topic_id(cluster):
+    full_log = stop_leader_last(cluster)
+    last, *others = cluster.brokers
+    (last.data / "t-0" / "partition.metadata").write_text("version: 0\ntopic_id: AAAAAAAAAAcAAAAAAAAABw")
+    for b in others:
+        shutil.rmtree(b.data / "t-0")
+    for b in cluster.brokers:
+        b.start()
+    kzlib.wait_for("the cause", lambda: "another topic id" in cluster.tool("status").stdout)
+    cluster.create_topic("later", 1, 3)  # the controller has had the reports by now
+    assert cluster.partitions("t", last)[0][0] == -1 and cluster.logs("t", 0)[0] == full_log
+
+
+def test_status_advises_no_unclean_election_without_a_replica(cluster):
+    cluster.tool("topics", "--create", "--topic", "t", "--replica-assignment", "2", check=0)
+    cluster.brokers[2].stop()
+    status = kzlib.wait_for("the problem", lambda: "is offline" in (out := cluster.tool("status").stdout) and out)
+    assert "start broker 2; no replica is available" in status and "unclean" not in status
 
 
 def test_followers_save_the_committed_records_that_an_unclean_election_gives_up(cluster):

@@ -23,6 +23,7 @@
 #include "cmd/process/four_letter_client.h"
 #include "core/admin/cluster.h"
 #include "core/admin/configs.h"
+#include "core/admin/diagnosis.h"
 #include "core/admin/groups.h"
 #include "core/admin/health.h"
 #include "core/admin/partitions/broker_recovery.h"
@@ -113,6 +114,11 @@ DeployResult<KafkaState> handle_query_kafka(AgentSession& session, const QueryKa
     if (partition.leader < 0) ++state.offline_count;
     if (partition.isr.size() < partition.replicas.size()) ++state.under_replicated_count;
     for (const BrokerId replica : partition.replicas) ++replica_counts[replica];
+  }
+  if (state.offline_count > 0) {
+    KZ_TRY(const auto offline, to_outcome("read the metadata", kafka->run(admin::find_offline_partitions)));
+    for (const admin::Diagnosis& d : admin::diagnose_offline_partitions(offline))
+      state.offline_remedies[d.message] = d.advice;
   }
   const Settings cluster_overrides = request.overrides ? read_cluster_overrides(*kafka) : Settings{};
   for (const client::ClusterNode& node : cluster.nodes) {

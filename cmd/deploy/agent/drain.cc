@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cmd/deploy/agent/cluster_access.h"
+#include "core/admin/diagnosis.h"
 #include "core/admin/partitions/rebalance.h"
 
 namespace kz::deploy {
@@ -23,9 +24,12 @@ DeployResult<admin::RebalancePlan> decommission_plan(cmd::AdminSession& kafka, c
   }
   KZ_TRY(admin::RebalancePlan plan, to_outcome(drain_action(broker), std::move(planned)));
   if (plan.skipped.empty()) return plan;
+  KZ_TRY(const auto offline, to_outcome(drain_action(broker), kafka.run(admin::find_offline_partitions)));
+  std::string remedy;
+  for (const admin::Diagnosis& d : admin::diagnose_offline_partitions(offline)) remedy += d.advice + ". ";
   return failure(fmt::format("cannot {}: {} partitions have no leader to copy from, such as {}", drain_action(broker),
                              plan.skipped.size(), plan.skipped.front().partition.text()),
-                 "start the brokers that have these partitions, or delete their topics");
+                 remedy + "Then run this command again");
 }
 
 }  // namespace

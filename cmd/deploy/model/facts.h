@@ -137,10 +137,11 @@ struct KafkaState {
   int64_t under_replicated_count = 0;
   int64_t offline_count = 0;
   bool has_canary_topic = false;  // see RunCanary
+  Settings offline_remedies{};    // the problems that `kz status` reports about offline partitions, with their remedies
 };
 BOOST_DESCRIBE_STRUCT(KafkaState, (),
                       (cluster_id, controller, brokers, down_brokers, partition_count, under_replicated_count,
-                       offline_count, has_canary_topic))
+                       offline_count, has_canary_topic, offline_remedies))
 
 // A kz binary on the operator's machine.
 struct Binary {

@@ -147,6 +147,8 @@ DeployResult<DeploymentStatus> query_status(Deployment& deployment) {
   for (const auto& entry : deployment.unreachable()) {
     status.findings.push_back({cmd::Level::kProblem, "", entry.second.message, entry.second.remedy});
   }
+  for (const auto& [problem, remedy] : facts.kafka ? facts.kafka->offline_remedies : Settings())
+    status.findings.push_back({cmd::Level::kProblem, "", problem, remedy});
   KZ_RETURN_IF_ERROR(add_certificate_status(deployment, status));
   KZ_RETURN_IF_ERROR(add_returned_hosts(deployment, facts, status.findings));
   const DeployResult<Plan> plan = drift_plan(deployment, facts);

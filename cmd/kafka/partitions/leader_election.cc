@@ -163,16 +163,11 @@ std::unexpected<ToolError> request_failure(Tool& tool, const admin::AdminError& 
   return std::unexpected(caused_by(admin_command_failed(message), error));
 }
 
-Task<admin::AdminResult<std::vector<admin::OfflinePartition>>> find_offline_partitions(admin::Client& client) {
-  KZ_ADMIN_TRY(const admin::Topics topics, admin::list_topics(client));
-  co_return co_await admin::describe_offline_partitions(client, topics);
-}
-
 // Prints who would lead each offline partition, and what would be lost. Scripts get only Apache's output.
 void preview_unclean_election(Tool& tool, const std::optional<std::set<TopicPartition>>& partitions) {
   const bool on_terminal = tool.invocation.by_own_name() && isatty(STDOUT_FILENO) != 0;
   if (!on_terminal && !tool.options.has("dry-run")) return;
-  const auto offline = tool.session.run(find_offline_partitions);
+  const auto offline = tool.session.run(admin::find_offline_partitions);
   if (!offline) return tool.print_notice("The loss cannot be previewed: " + offline.error().message);
   if (offline->empty()) return;
   const auto compares = tool.session.run(admin::controller_compares_logs, offline->front().front().tp);

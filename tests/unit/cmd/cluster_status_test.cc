@@ -48,10 +48,10 @@ TEST_CASE("each problem comes with advice") {
                     "log directory /more on broker 1 is offline", "1 partition is offline (no leader): t-1",
                     "1 partition is under min ISR (min.insync.replicas): u-0; writes with acks=all are rejected",
                     "1 partition is under-replicated: t-0"});
-  CHECK(find_problems(s)[4].advice.starts_with("start broker 2, or"));
-  s.topics["t"].partitions[1] = partition_of(-1, {2, 3}, {2});
+  CHECK(find_problems(s)[4].advice.starts_with("start broker 2; no replica is available"));
+  s.topics["t"].partitions[1] = partition_of(-1, {1, 2, 3}, {2});
   CHECK(find_problems(s)[4].advice.starts_with("start broker 2, or accept data loss"));  // 3 was not in sync
-  s.topics["t"].partitions[1] = partition_of(-1, {2, 3}, {2, 3});
+  s.topics["t"].partitions[1] = partition_of(-1, {1, 2, 3}, {2, 3});
   CHECK(find_problems(s)[4].advice.starts_with("start brokers 2, 3, or"));
 }
 
