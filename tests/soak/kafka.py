@@ -96,6 +96,7 @@ class BrokerHost:
             "zookeeper.session.timeout.ms=4000\nreplica.lag.time.max.ms=4000\nmin.insync.replicas=2\n"
             "default.replication.factor=3\n"
             "controlled.shutdown.retry.backoff.ms=500\n"
+            "kz.leader.election.wait.ms=40000\n"  # longer than any outage in which a disk loses records
         )
         self.process = None
         self.start()
@@ -314,7 +315,7 @@ class Soak:
         """Restarts a broker (usually the controller) immediately with less data, possibly while the other brokers are
         frozen or ZooKeeper is electing a leader.
 
-        The last ISR member would need an operator, so the cluster must be healthy before and after."""
+        The other replicas must have every record, so the cluster must be healthy before and after."""
         self.settle()
         if self.rng.random() < 0.7:
             host = self.hosts[
@@ -419,6 +420,31 @@ class Soak:
 
     def fault_blackout(self, _):
         self.outage(["power cut"])
+
+    def fault_one_stays_off(self, host):
+        """All machines are switched off after their kernels have written everything back, and only two return."""
+        self.settle()
+        for h in self.hosts:
+            h.process.p.send_signal(signal.SIGSTOP)
+        for h in self.hosts:
+            h.crash(watchdog=False)
+            h.reboot()
+        others = [h for h in self.shuffled() if h is not host]
+        for h in others:
+            h.start()
+            self.pause(0, 2)
+
+        def served():
+            for h in others:
+                h.ensure_running()
+            partitions = [p for t in others[0].ask("Metadata", 1, Topics=None)["Topics"] for p in t["Partitions"]]
+            return partitions and all(
+                p["LeaderId"] in [h.id for h in others] for p in partitions if p["ReplicaNodes"] != [host.id]
+            )
+
+        wait_for(f"leaders without broker {host.id}", served)
+        self.counts["outages from which one broker did not return"] += 1
+        host.start()
 
     def outage(self, ways):
         """Takes all brokers down, at once or one after the other, possibly with ZooKeeper. They return in another
