@@ -197,3 +197,12 @@ def test_a_live_host_is_replaced(kz, tmp_path):
         cluster.assert_records()
         with edited(cluster.file, lambda _: older):
             cluster.deploy("apply", "--yes", check=1)
+
+
+def test_status_and_remove_give_the_remedy_for_an_offline_partition(kz, tmp_path):
+    with running(kz, tmp_path, 4) as cluster:
+        cluster.create_topic("t", "--replica-assignment", 4)
+        cluster.deploy("stop", "--host", "node4", "--role", "broker", "--yes", "--accept-outage")
+        remedy = "start broker 4; no replica is available"
+        kzlib.wait_for("the remedy", lambda: remedy in output(cluster.deploy("status", check=1)))
+        assert remedy in output(cluster.deploy("remove", "node4", "--yes", check=1))
