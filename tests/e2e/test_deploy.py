@@ -59,6 +59,7 @@ def test_usage_errors(kz, tmp_path, arguments, message):
 def test_init_never_overwrites_and_render_needs_no_host(kz, tmp_path):
     kzlib.run(kz, "deploy", "init", "a.invalid", "b.invalid", "c.invalid", cwd=tmp_path, check=0)
     text = (tmp_path / "cluster.toml").read_text()
+    assert '"kz.leader.election.wait.ms" = 120000' in text
     assert "exists" in kzlib.run(kz, "deploy", "init", "--local", 1, cwd=tmp_path, check=1).stderr
     assert (tmp_path / "cluster.toml").read_text() == text
     assert "has no host d" in kzlib.run(kz, "deploy", "stop", "--host", "d", cwd=tmp_path, check=1).stderr
