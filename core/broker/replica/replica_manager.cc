@@ -232,7 +232,10 @@ void ReplicaManager::log_topic_id_mismatch(const PartitionLog& kept, const Leade
 KafkaResult<std::shared_ptr<PartitionLog>> ReplicaManager::open_log(const LeaderAndIsrPartition& requested) {
   const TopicPartition& tp = requested.tp;
   const std::shared_ptr<PartitionLog> found = store_.find(tp);
-  const bool stale = found && is_other_topic(found->topic_id(), requested.topic_id);
+  // A power failure can remove a log's id. A new partition then recognizes a deleted topic's log by its epoch.
+  const bool stale = found && (is_other_topic(found->topic_id(), requested.topic_id) ||
+                               (found->topic_id().is_zero() && !requested.topic_id.is_zero() &&
+                                is_new_replica(requested, self_) && found->latest_epoch() > requested.leader_epoch));
   if (stale && !may_replace_log(*found, requested, self_)) {
     log_topic_id_mismatch(*found, requested);
     return std::unexpected(ErrorCode::kKafkaStorageError);  // the only error after which a controller elects another

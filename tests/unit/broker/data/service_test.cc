@@ -107,6 +107,18 @@ TEST_CASE("a replica of a new topic replaces a running replica of a deleted topi
   CHECK(f.broker->replicas().find("t", 0)->state().is_leader);
 }
 
+TEST_CASE("a new partition does not inherit the log of a deleted topic that has lost its id") {
+  DataFixture f;
+  const auto old = f.store.get_or_create({"t", 0}, {}, {}, true).value();
+  old->append_as_follower(DataFixture::batch({"old"}), 3, {}, [](const AppendResult&) {});
+  old->begin_leader_epoch(3, {});
+  REQUIRE(old->log_end_offset() == 1);
+  LeaderAndIsrUpdate update;
+  update.partitions.push_back({{"t", 0}, {2, 2}, 5, 7, 0, {7, 8}, 0, {7, 8}, true});
+  CHECK(f.broker->become_leader_or_follower(update).partitions.at(0).code == ErrorCode::kNone);
+  CHECK(f.broker->replicas().find("t", 0)->log().log_end_offset() == 0);
+}
+
 TEST_CASE("LeaderAndIsr validates leader epochs, topic ids and the assignment") {
   DataFixture f;
   LeaderAndIsrUpdate update;
