@@ -100,7 +100,7 @@ void SimBroker::check_role(broker::Partition& partition, const broker::Partition
     const StoredLog batches = stored(tp);
     const Offset has = std::min(end, std::max(committed_.held(tp, batches), log.log_start_offset()));
     const LeaderEpoch last = batches.empty() ? -1 : kafka::BatchView(as_bytes(batches.rbegin()->second)).leader_epoch();
-    committed_.leads(id_, tp, state.leader_epoch, {.held = has, .last_epoch = last, .diverged = end > has});
+    committed_.leads(id_, tp, state.leader_epoch, {.held = has, .last_epoch = last, .end = end});
   }
   const auto isr_proposal = partition.pending_isr_change({tp, {}, state.leader_epoch, state.partition_epoch, {}});
   if (std::exchange(seen.isr_change_pending, isr_proposal.has_value()) != isr_proposal.has_value() && isr_proposal &&

@@ -63,16 +63,14 @@ std::optional<std::string> Committed::objection_to_loss(const TopicPartition& tp
   const auto [holder, best] = best_replica(tp);
   // The better replica may have been too late, or the first ISR member may have returned with a discarded tail. Either
   // way the state must say so, because that makes the better replica report its records.
-  const bool excused = (scenario_.bounds_wait() || log.diverged) && lossy_epoch(tp) > before;
+  const bool excused = (scenario_.bounds_wait() || log.end > log.held) && lossy_epoch(tp) > before;
   for (auto it = known.batches.lower_bound(std::max(log.held, deletable_below(tp))); it != known.batches.end(); ++it) {
     const LeaderEpoch written_in = it->second.view().leader_epoch();
     // The documented limit: a record that only a later leader committed loses against a leader in between.
     if (written_in < log.last_epoch && log.last_epoch < it->second.committed_in) continue;
     if (it->first < best && !excused) return fmt::format("the disk of broker {} has them up to {}", holder, best);
     if (known.destroyed.contains({it->first, written_in})) return std::nullopt;
-    // The cleaner keeps the last record, unless this log continues with records that were given up before.
-    const bool is_last = it->first + 1 == end(tp) && !(log.diverged && known.first_loss != INT64_MAX);
-    if (!scenario_.cleaner_removes_records(tp.topic) || is_last)
+    if (!scenario_.cleaner_removes_records(tp.topic) || it->first + 1 == end(tp))
       return fmt::format("no fault destroyed offset {}", it->first);
   }
   return std::nullopt;
@@ -87,7 +85,11 @@ void Committed::leads(BrokerId broker, const TopicPartition& tp, LeaderEpoch epo
   // A paused broker may process a stale LeaderAndIsr request. It then leads an old epoch without followers.
   if (std::next(it) != known.leaders.end()) return;
   // An unclean election may replace a leader that still runs, and that commits more records before it notices.
-  const bool lacks_records = log.held < end(tp);
+  // A log may continue with records that were given up before, for which its cleaner has removed the last known ones.
+  const bool continues = scenario_.cleaner_removes_records(tp.topic) && known.first_loss != INT64_MAX &&
+                         !known.batches.empty() && log.end > end(tp) &&
+                         log.last_epoch == known.batches.rbegin()->second.view().leader_epoch();
+  const bool lacks_records = log.held < end(tp) && !continues;
   if (!lacks_records && !(scenario_.elects_uncleanly() && first && epoch > 0)) return;
   if (const auto objection = objection_to_loss(tp, log, it == known.leaders.begin() ? -1 : std::prev(it)->first)) {
     return fail(fmt::format("{}: broker {} leads epoch {} with the committed records up to {} of {}, but {}", tp.text(),

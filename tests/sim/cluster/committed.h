@@ -24,7 +24,7 @@ class Committed {
   struct LeaderLog {
     Offset held = 0;              // it has the committed records below this offset
     LeaderEpoch last_epoch = -1;  // of its last record
-    bool diverged = false;        // it has other records from `held` on
+    Offset end = 0;
   };
   // Reports that `broker` became the leader. If it may lack committed records, they are given up.
   void leads(BrokerId broker, const TopicPartition& tp, LeaderEpoch epoch, LeaderLog log);
