@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "cmd/checks/addresses.h"
-#include "cmd/doctor/machine.h"
+#include "cmd/checks/machine.h"
 #include "cmd/doctor/start_report.h"
-#include "cmd/doctor/zk_clusters.h"
+#include "cmd/kafka/common/zk_clusters.h"
 #include "core/admin/diagnosis.h"
 #include "core/config/dynamic_config.h"
 #include "storage/kafka/meta_properties.h"

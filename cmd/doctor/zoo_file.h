@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "cmd/checks/addresses.h"
+#include "cmd/checks/machine.h"
 #include "cmd/cli/command.h"
-#include "cmd/doctor/machine.h"
 #include "cmd/doctor/start_report.h"
 #include "core/zk/config/config.h"
 

@@ -15,10 +15,10 @@
 #include <string_view>
 #include <vector>
 
+#include "cmd/checks/machine.h"
 #include "cmd/deploy/model/backup_requests.h"
 #include "cmd/deploy/planning/topology.h"
 #include "cmd/deploy/system/files.h"
-#include "cmd/doctor/machine.h"
 #include "core/base/result.h"
 #include "core/text/number.h"
 #include "core/text/text.h"

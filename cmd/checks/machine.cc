@@ -1,4 +1,4 @@
-#include "cmd/doctor/machine.h"
+#include "cmd/checks/machine.h"
 
 #include <sys/stat.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-#include "cmd/doctor/zk_clusters.h"
+#include "cmd/kafka/common/zk_clusters.h"
 
 #include <algorithm>
 #include <deque>

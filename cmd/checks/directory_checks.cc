@@ -1,7 +1,7 @@
 // Derives findings from DirectoryFacts, without I/O. See machine.h.
 #include <fmt/format.h>
 
-#include "cmd/doctor/machine.h"
+#include "cmd/checks/machine.h"
 #include "core/admin/diagnosis.h"
 
 namespace kz::cmd {
