@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Configures a CMake preset and builds targets in build/PRESET. The compiler is $CXX, or else Clang 19 if it is installed.
+# Configures a CMake preset and builds targets in build/PRESET. The compiler is $CXX, or else that of the conda environment
+# if packages.sh has created one, or else the oldest installed Clang from version 19 on, or else CMake's default.
 # build/kz links to the binary that the dev or release preset built last.
 # usage: build.sh PRESET TARGET...
 set -euo pipefail
@@ -37,14 +38,22 @@ remove_stale_precompiled_headers() {
   done < <(find "$tree" -name '*.pch' -printf '%P\n')
 }
 
+environment=${KZ_CONDA_ENVIRONMENT:-$PWD/build/environment}
+if [ -z "${CXX:-}" ] && [ -f "$environment/environment.yml" ] && [[ ! $preset =~ ^(static|arm64)$ ]]; then
+  export PATH=$environment/bin:$PATH CXX=$environment/bin/g++ CMAKE_PREFIX_PATH=$environment
+fi
 for program in cmake ninja; do
   installed $program || { echo "$program is not installed. scripts/packages.sh build installs or lists what the build needs." >&2; exit 1; }
 done
 if [ "$preset" = arm64 ]; then
   unset CXX CXXFLAGS LDFLAGS  # they are for this machine; packaging/arm64.cmake names the cross compiler
-elif [ -z "${CXX:-}" ] && installed clang++-19; then
-  export CXX=clang++-19
-  if installed ld.lld-19; then export LDFLAGS="-fuse-ld=lld ${LDFLAGS:-}"; fi
+elif [ -z "${CXX:-}" ]; then
+  for version in {19..40}; do
+    installed "clang++-$version" || continue
+    export CXX=clang++-$version
+    if installed "ld.lld-$version"; then export LDFLAGS="-fuse-ld=lld ${LDFLAGS:-}"; fi
+    break
+  done
 fi
 if installed ccache; then
   export KZ_COMPILER_LAUNCHER=ccache

@@ -1,32 +1,37 @@
 #!/bin/sh
-# Installs the Debian 12 packages that a task needs, and prints their names first. Needs root or sudo only if some are missing.
-# On other systems it installs nothing and lists what is needed.
+# Installs the packages that a task needs with apt, and prints their names first. Needs root or sudo only if some are missing.
+# If the system has no apt, or its libraries are too old, the compiler and the libraries come from conda: see conda-env.sh.
 # "arm64" adds what a cross build needs: the tools, and the packages that sysroot.sh unpacks. An arm64 host needs neither.
-# usage: packages.sh build|release|test|lint|interop|apps|ui|clang|systemd|deploy|image|containers|kubernetes|arm64
+# usage: packages.sh build|release|test|test-release|lint|interop|apps|ui|clang|systemd|deploy|image|containers|kubernetes|arm64
 set -eu
+cd "$(dirname "$0")/.."
 
-libraries="libboost1.81-dev libboost-json1.81-dev libspdlog-dev libfmt-dev libcli11-dev libtomlplusplus-dev zlib1g-dev liblz4-dev
+# BOOST and CLANG stand for the versions that choose_versions() finds. The formatter, the sanitizers and the cross build need Clang 19.
+boost_min=1.81 clang_min=19
+libraries="libboostBOOST-dev libboost-jsonBOOST-dev libspdlog-dev libfmt-dev libcli11-dev libtomlplusplus-dev zlib1g-dev liblz4-dev
 libzstd-dev libsnappy-dev libdeflate-dev libssl-dev libedit-dev libre2-dev libprotobuf-dev libprotoc-dev libkrb5-dev libyaml-dev"
-build="clang-19 lld-19 g++ nodejs npm cmake ninja-build ccache pkg-config $libraries"
+build="clang-CLANG lld-CLANG g++ nodejs npm cmake ninja-build ccache pkg-config $libraries"
 release="$build python3 python3-pip python3-venv rpm dpkg-dev file make libkeyutils-dev"
 test="$build doctest-dev python3 python3-pytest python3-pytest-xdist python3-kafka python3-kazoo python3-pure-sasl
 python3-jsonschema python3-yaml
-python3-confluent-kafka python3-prometheus-client python3-snappy python3-lz4 python3-zstandard kafkacat zookeeper zookeeper-bin
+python3-confluent-kafka python3-prometheus-client python3-snappy python3-lz4 python3-zstandard kcat zookeeper zookeeper-bin
 librdkafka-dev libzookeeper-mt-dev default-jre-headless openssl netcat-openbsd procps time zsh fish iproute2 util-linux tzdata curl
 e2fsprogs mount spin krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit python3-gssapi faketime"
 interop="$test python3-pip default-jdk-headless maven golang-go python3-pygal"
 image="$release busybox-static netcat-openbsd ca-certificates tzdata"
 sysroot=
 
-case ${1:-} in
+task=${1:-}
+case $task in
   build) wanted=$build ;;
   release) wanted=$release ;;
   test) wanted=$test ;;
+  test-release) wanted="$test $release qemu-user" ;;
   lint) wanted="git clang-format-19 python3-pip shellcheck nodejs npm" ;;
   interop) wanted=$interop ;;
   apps) wanted="$test python3-pip default-jdk-headless maven patroni python3-psycopg2 libxml2" ;;
   ui) wanted="$interop chromium fonts-inter fonts-jetbrains-mono fonts-noto-cjk" ;;
-  clang) wanted="$test clang-tidy-19 libclang-rt-19-dev llvm-19" ;;
+  clang) wanted="$test clang-19 lld-19 clang-tidy-19 libclang-rt-19-dev llvm-19" ;;
   systemd) wanted="$test $release systemd adduser lintian" ;;
   deploy) wanted="$interop systemd openssh-client openssh-server sudo nftables" ;;
   kubernetes) wanted="$test $image podman crun netavark iptables conntrack containerd runc containernetworking-plugins" ;;
@@ -35,20 +40,12 @@ case ${1:-} in
   arm64)
     wanted=$release
     if [ "$(uname -m)" != aarch64 ]; then
-      wanted="$wanted binutils-aarch64-linux-gnu qemu-user"
+      wanted="$wanted clang-19 lld-19 binutils-aarch64-linux-gnu qemu-user"
       sysroot="$libraries libkeyutils-dev libstdc++-12-dev doctest-dev bash busybox-static coreutils netcat-openbsd"
     fi
     ;;
-  *) echo "usage: packages.sh build|release|test|lint|interop|apps|ui|clang|systemd|deploy|image|containers|kubernetes|arm64" >&2; exit 2 ;;
+  *) echo "usage: packages.sh build|release|test|test-release|lint|interop|apps|ui|clang|systemd|deploy|image|containers|kubernetes|arm64" >&2; exit 2 ;;
 esac
-
-if ! grep -qs '^VERSION_CODENAME=bookworm' /etc/os-release; then
-  echo "This is not Debian 12, so no packages are installed. kz needs GCC 12 or Clang 19, CMake 3.25 and Boost 1.81 or later."
-  echo "Install your system's equivalents of these Debian packages:"
-  echo "$wanted" | tr '\n' ' ' | fold -s -w 78 | sed 's/^/  /'
-  echo
-  exit 0
-fi
 
 # Some programs are often installed without apt.
 program_of() {
@@ -63,23 +60,71 @@ program_of() {
   esac
 }
 
-missing=
-for package in $wanted; do
-  program=$(program_of "$package")
-  if [ -n "$program" ] && command -v "$program" > /dev/null; then continue; fi
-  dpkg-query -W -f '${Status}' "$package" 2> /dev/null | grep -q '^install ok installed$' || missing="$missing $package"
-done
+# Reads package names. Among those of the form PREFIX VERSION SUFFIX, prints the lowest version that is at least MINIMUM.
+lowest_version() {  # PREFIX MINIMUM SUFFIX
+  sed -n "s/^$1\([0-9][0-9.]*\)$3\$/\1/p" | sort -V | while read -r version; do
+    if printf '%s\n' "$2" "$version" | sort -CV; then echo "$version" && break; fi
+  done
+}
+
+with_versions() { echo "$1" | sed "s/BOOST/${boost:-$boost_min}/g; s/CLANG/${clang:-$clang_min}/g"; }
+has() { echo "$1" | grep -qxF "$2"; }
+say() { echo "$*" | tr '\n' ' ' | fold -s -w 78 && echo; }
+
+# Chooses the versions that are closest to the tested ones. Of the packages that are not installed, $missing gets those that apt
+# offers, and $absent the others.
+resolve() {
+  offered=$(apt-cache pkgnames)
+  installed=$(dpkg-query -W -f '${db:Status-Status} ${Package}\n' | sed -n 's/^installed //p')
+  # The versions of Boost conflict with each other, so an installed one stays if it is new enough.
+  boost=$(echo "$installed" | lowest_version libboost $boost_min -dev)
+  [ -n "$boost" ] || boost=$(echo "$offered" | lowest_version libboost $boost_min -dev)
+  clang=$(echo "$offered" | lowest_version clang- $clang_min '')
+  names=$wanted
+  [ -n "$clang" ] || names=$(echo "$wanted" | sed 's/[a-z]*-CLANG//g')  # GCC builds kz too
+  missing='' absent=''
+  for package in $(with_versions "$names" | tr -s ' ' '\n' | awk '!seen[$0]++'); do
+    program=$(program_of "$package")
+    if has "$installed" "$package" || { [ -n "$program" ] && command -v "$program" > /dev/null; }; then continue; fi
+    if has "$offered" "$package"; then missing="$missing $package"; else absent="$absent $package"; fi
+  done
+}
+
+as_root() {
+  if [ "$(id -u)" = 0 ]; then "$@"; return; fi
+  command -v sudo > /dev/null || { echo "Packages are missing, and sudo is not available. Run this as root: scripts/packages.sh $task" >&2; exit 1; }
+  sudo "$@"
+}
+
+# For a system whose own packages cannot be used. A compiler in $CXX says that the user has provided the requirements.
+use_conda() {  # REASON
+  if [ "$task" != lint ] && [ -z "${CXX:-}" ]; then
+    scripts/conda-env.sh build/environment || {
+      [ $? = 3 ] || exit 1
+      echo "$1, and conda, mamba and micromamba are missing: install one of them, or the requirements in docs/install.md."
+    }
+  fi
+  [ "$task" = build ] || say "Install your system's equivalents of these Debian packages: $(with_versions "${wanted#"$build"}")"
+  exit 0
+}
+
+if ! command -v apt-get > /dev/null || ! command -v dpkg-query > /dev/null; then use_conda "This system has no apt"; fi
+resolve
+# The lists of a new system are empty, and those of others may name versions that the mirrors no longer have. If the lists have only
+# older versions of Boost, an update does not help.
+if [ -n "$missing$absent" ] && { [ -n "$boost" ] || ! has "$offered" libboost-dev; }; then
+  as_root apt-get update -qq
+  resolve
+fi
+[ -n "$boost" ] || [ "$task" = lint ] || use_conda "apt offers no Boost $boost_min or later"
 
 if [ -n "$missing" ]; then
-  echo "Installing Debian packages:$missing" | fold -s -w 78
-  sudo=
-  if [ "$(id -u)" != 0 ]; then
-    command -v sudo > /dev/null || { echo "sudo is not available. Run this as root: apt-get install$missing" >&2; exit 1; }
-    sudo=sudo
-  fi
-  $sudo apt-get update -qq
+  say "Installing packages:$missing"
   # shellcheck disable=SC2086
-  $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $missing > /dev/null
+  as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $missing > /dev/null
 fi
-# shellcheck disable=SC2086
-[ -z "$sysroot" ] || "$(dirname "$0")/sysroot.sh" $sysroot
+# The user may have installed these in another way, so the task goes on.
+[ -z "$absent" ] || say "apt does not offer these packages, so the steps that need them will fail:$absent." \
+  "On Ubuntu, check that the component \"universe\" is enabled." >&2
+# shellcheck disable=SC2046
+[ -z "$sysroot" ] || scripts/sysroot.sh $(with_versions "$sysroot")

@@ -5,6 +5,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export JOBS=${JOBS:-$(scripts/jobs.sh)}
+PATH=$PATH:$PWD/build/environment/bin  # has ctest if packages.sh has used conda
 
 step() { printf '\n== %s (%s)\n' "$*" "$(date +%T)"; }
 
@@ -150,7 +151,7 @@ case ${1:?which suite?} in
     pytest build/plain/build/kz tests/e2e/test_cmake_install.py
     step "conda-forge's current compiler and libraries"
     scripts/conda-build.sh
-    tests/e2e/demo.sh build/conda/build/kz
+    tests/e2e/demo.sh build/conda-forge/kz
     step "The GitHub workflows"
     # Debian 12 does not package actionlint.
     [ -d build/conda/actionlint ] ||

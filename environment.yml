@@ -1,0 +1,26 @@
+# The compiler and the libraries for a Linux system whose own packages scripts/packages.sh cannot use. See docs/install.md.
+name: kz
+channels:
+  - conda-forge
+  - nodefaults
+dependencies:
+  - gxx
+  - cmake>=3.25
+  - ninja
+  - pkg-config
+  - nodejs>=18
+  - cli11
+  - krb5
+  - libboost-devel>=1.81
+  - libdeflate
+  - libedit
+  - libprotobuf
+  - lz4-c
+  - openssl>=3
+  - re2
+  - snappy
+  - spdlog>=1.15
+  - tomlplusplus
+  - yaml
+  - zlib
+  - zstd

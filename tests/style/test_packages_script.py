@@ -1,0 +1,119 @@
+"""scripts/packages.sh on imitated systems. The programs of apt and conda are scripts that record their arguments."""
+
+import pathlib
+import re
+import shutil
+import subprocess
+
+import pytest
+
+REPO = pathlib.Path(__file__).resolve().parents[2]
+TOOLS = "awk bash cat cmp cp dirname env fold grep mkdir rm sed sort tr".split()
+# Every word of the script, so that apt offers all packages whose names have no version.
+UNVERSIONED = {
+    word
+    for word in re.findall(r"[a-z][\w.+-]+", (REPO / "scripts/packages.sh").read_text())
+    if not re.match(r"(clang|lld)-\d", word)
+}
+APT = {
+    "apt-cache": 'cat "$SYSTEM/lists"',
+    "dpkg-query": "sed 's/^/installed /' \"$SYSTEM/installed\"",
+    "apt-get": 'echo "apt-get $*" >> "$SYSTEM/log"; [ "$1" != update ] || cp "$SYSTEM/mirror" "$SYSTEM/lists"',
+}
+CONDA = 'echo "${0##*/} $*" >> "$SYSTEM/log"; mkdir -p build/environment/bin; exit "${CONDA_STATUS:-0}"'
+
+
+class ImitatedSystem:
+    def __init__(self, directory):
+        self.dir = directory
+        shutil.copytree(REPO / "scripts", directory / "scripts")
+        shutil.copy(REPO / "environment.yml", directory)
+        (directory / "bin").mkdir()
+        for tool in TOOLS:
+            (directory / "bin" / tool).symlink_to(shutil.which(tool))
+        self.add_program("id", "echo 0")
+
+    def add_program(self, name, script, folder="bin"):
+        path = self.dir / folder / name
+        path.write_text(f"#!/bin/sh\n{script}\n")
+        path.chmod(0o755)
+
+    def add_apt(self, boosts, clangs, installed=(), absent=()):
+        """The lists are empty until `apt-get update`, as in a new container."""
+        for name, script in APT.items():
+            self.add_program(name, script)
+        offered = UNVERSIONED - set(absent)
+        offered |= {f"libboost{part}{version}-dev" for version in boosts for part in ("", "-json")}
+        offered |= {f"{name}-{version}" for version in clangs for name in ("clang", "lld")}
+        for name, packages in ("mirror", offered), ("lists", installed), ("installed", installed):
+            (self.dir / name).write_text("".join(f"{package}\n" for package in packages))
+
+    def run(self, script="packages.sh", *arguments, status=0, **variables):
+        """Returns the script's output, and the recorded commands."""
+        (self.dir / "log").write_text("")
+        environment = {"PATH": str(self.dir / "bin"), "SYSTEM": str(self.dir)} | variables
+        argv = [self.dir / "scripts" / script, *(arguments or ["build"])]
+        result = subprocess.run(argv, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        assert result.returncode == status, result.stdout
+        return result.stdout, (self.dir / "log").read_text()
+
+
+@pytest.fixture
+def system(tmp_path):
+    return ImitatedSystem(tmp_path)
+
+
+@pytest.mark.parametrize(
+    "boosts, clangs, installed, expected",
+    [
+        (["1.74", "1.81"], [14, 16, 19, 22], [], "clang-19 lld-19 libboost1.81-dev libboost-json1.81-dev"),
+        (["1.83", "1.88"], [17, 19, 22], [], "clang-19 lld-19 libboost1.83-dev libboost-json1.83-dev"),
+        (["1.74", "1.83"], [14, 18], [], "libboost1.83-dev libboost-json1.83-dev"),
+        (["1.90", "1.100"], [21, 20], [], "clang-20 lld-20 libboost1.90-dev libboost-json1.90-dev"),
+        (["1.83", "1.88"], [19], ["libboost1.88-dev"], "clang-19 lld-19 libboost-json1.88-dev"),
+    ],
+    ids=["Debian 12", "Debian 13", "only GCC", "future", "newer Boost is installed"],
+)
+def test_the_versions_are_those_that_apt_offers(system, boosts, clangs, installed, expected):
+    system.add_apt(boosts, clangs, installed)
+    output, commands = system.run()
+    assert re.findall(r" ((?:clang|lld|libboost)\S*)", commands) == expected.split()
+    assert " g++ " in commands and "does not offer" not in output
+
+
+def test_nothing_runs_as_root_if_all_is_installed(system):
+    system.add_apt([], [], [*UNVERSIONED, "libboost1.83-dev", "libboost-json1.83-dev"])
+    assert system.run("packages.sh", "test") == ("", "")
+
+
+def test_a_package_that_apt_lacks_is_named_and_the_others_are_installed(system):
+    system.add_apt(["1.83"], [19], absent=["spin"])
+    output, commands = system.run("packages.sh", "test")
+    assert "will fail: spin." in " ".join(output.split())
+    assert " kcat " in commands and " spin " not in commands
+
+
+@pytest.mark.parametrize("old_apt", [False, True])
+def test_one_line_says_that_conda_is_missing(system, old_apt):
+    if old_apt:
+        system.add_apt(["1.74"], [14])
+    output, commands = system.run()
+    assert len(output.splitlines()) == 1 and "micromamba are missing" in output
+    assert "install" not in commands
+
+
+@pytest.mark.parametrize("conda", ["conda", "mamba", "micromamba"])
+def test_the_environment_is_created_once_and_the_build_uses_it(system, conda):
+    system.add_program(conda, CONDA)
+    assert system.run(CXX="my-compiler") == ("", "")
+    system.run(status=1, CONDA_STATUS="3")
+    assert re.fullmatch(rf"{conda} env create .*/build/environment --file environment.yml\n", system.run()[1])
+    assert system.run() == ("", "")
+
+    system.add_program("ninja", "", "build/environment/bin")
+    system.add_program("cmake", 'echo "$CXX" >> "$SYSTEM/log"; exit 1', "build/environment/bin")
+    assert system.run("build.sh", "dev", "kz", status=1, JOBS="1")[1] == f"{system.dir}/build/environment/bin/g++\n"
+
+    with open(system.dir / "environment.yml", "a") as file:
+        file.write("  - another\n")
+    assert "env create" in system.run()[1]
