@@ -1,5 +1,6 @@
 // The entry point of kz. The command is selected by argv[0] (kafka-topics.sh) or, failing that, by argv[1] (kz topics).
 #include <fcntl.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -16,6 +17,7 @@
 #include "cmd/cli/own_syntax.h"
 #include "cmd/complete.h"
 #include "cmd/config_reference.h"
+#include "cmd/environment/log4j.h"
 #include "cmd/process/process_title.h"
 #include "cmd/run_command.h"
 #include "cmd/terminal/output.h"
@@ -146,6 +148,22 @@ void move_command_first(std::vector<std::string>& args) {
                 args.begin() + static_cast<std::ptrdiff_t>(at) + 1);
 }
 
+// `kz --script PATH ARG...` starts kz again as if PATH were a link to it, so that ps shows the same command line. The
+// scripts of packaging/script.sh.in use this, because a POSIX shell cannot set argv[0]. Upgrades keep edited scripts,
+// so this interface must not change.
+int exec_as_script(char** argv) {
+  char** script = argv + 2;
+  // Kafka's other scripts pass their own path through kafka-run-class.sh.
+  if (base_name(script[0]).starts_with("kafka-run-class") && script[1] != nullptr &&
+      std::string_view(script[1]) == "--script" && script[2] != nullptr) {
+    script += 2;
+  }
+  if (find_command(base_name(script[0])) == nullptr) return unknown_command(base_name(script[0]));
+  execvp(argv[0], script);
+  std::perror(argv[0]);
+  return 1;
+}
+
 int dispatch(int argc, char** argv) {
   Invocation invocation;
   invocation.called_path = called_path(argv[0]);
@@ -154,6 +172,7 @@ int dispatch(int argc, char** argv) {
   invocation.command = is_nickname(invocation.called_as) ? nullptr : find_command(invocation.called_as);
   if (invocation.command == nullptr) {
     if (!unsupported_program_reason(invocation.called_as).empty()) return unknown_command(invocation.called_as);
+    if (args.size() > 1 && args[0] == "--script") return exec_as_script(argv);
     move_command_first(args);
     if (args.empty()) {
       std::fputs(overview().c_str(), stderr);
@@ -166,6 +185,9 @@ int dispatch(int argc, char** argv) {
     invocation.command = find_command(name);
     if (invocation.command == nullptr) return unknown_command(name, args);
     invocation.called_as = is_nickname(name) ? invocation.command->name : name;
+  } else {
+    prctl(PR_SET_NAME, invocation.called_as.c_str());  // for top and pgrep; it is "kz" after exec_as_script()
+    if (!invocation.called_as.starts_with("zk")) load_tools_log4j(invocation.called_path);
   }
   invocation.args = std::move(args);
   escape_stderr_on_terminal();

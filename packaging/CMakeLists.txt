@@ -31,13 +31,21 @@ function(install_link name target directory)
   install(FILES ${link} DESTINATION ${directory})
 endfunction()
 
-# kz runs the command that its link is named after. bash and fish look up completions by that name.
-option(KZ_INSTALL_SCRIPT_LINKS "Install kafka-topics.sh, zkServer.sh and the other script names as links to kz" ON)
+option(KZ_INSTALL_SCRIPT_LINKS "Install kafka-topics.sh, zkServer.sh and Apache's other script names next to kz" ON)
 if(KZ_INSTALL_SCRIPT_LINKS)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS script-names.txt)
   file(STRINGS script-names.txt scripts)
+  # Unlike install(PROGRAMS), this keeps a script that was edited.
+  install(CODE "
+    set(KZ_BINDIR \"${CMAKE_INSTALL_BINDIR}\")
+    cmake_path(ABSOLUTE_PATH KZ_BINDIR BASE_DIRECTORY \"\${CMAKE_INSTALL_PREFIX}\")
+    set(scripts ${scripts})
+    execute_process(COMMAND_ERROR_IS_FATAL ANY
+      COMMAND \"${CMAKE_CURRENT_SOURCE_DIR}/install-scripts.sh\" \"\$ENV{DESTDIR}\${KZ_BINDIR}\" \${scripts})
+    list(TRANSFORM scripts PREPEND \"\${KZ_BINDIR}/\")
+    list(APPEND CMAKE_INSTALL_MANIFEST_FILES \${scripts})")
+  # bash and fish look up completions by the name that was typed.
   foreach(script ${scripts})
-    install_link(${script} kz ${CMAKE_INSTALL_BINDIR})
     install_link(${script} kz ${bash_dir})
     install_link(${script}.fish kz.fish ${fish_dir})
   endforeach()

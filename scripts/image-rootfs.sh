@@ -52,7 +52,8 @@ install -m 755 "$kz" "$root/usr/bin/kz"
 for name in $applets; do ln -s busybox "$root/usr/bin/$name"; done
 ln -s bash "$root/usr/bin/sh"
 ln -s nc.openbsd "$root/usr/bin/nc"
-for name in $(sed 'p; s/\.sh$//' packaging/script-names.txt) cub dub ub; do ln -s kz "$root/usr/bin/$name"; done
+sed 'p; s/\.sh$//' packaging/script-names.txt | xargs packaging/install-scripts.sh "$root/usr/bin"
+for name in cub dub ub; do ln -s kz "$root/usr/bin/$name"; done
 for home in "${homes[@]}"; do ln -s /usr/bin "$root/$home/bin"; done
 cp -r packaging/image/rootfs/. "$root"
 

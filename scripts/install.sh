@@ -1,8 +1,7 @@
 #!/usr/bin/env bash
 # `make install`: installs kz, its man pages and completions, and a Kafka home and a ZooKeeper home with Apache's layout.
-# If a home already has Apache's scripts, they are renamed to NAME.before-kz. --remove restores them.
+# packaging/install-scripts.sh describes what happens to the scripts that a home already has.
 # Packagers use `cmake --install` instead, which creates no homes.
-# KZ_EMULATOR runs a binary of another architecture.
 # usage: install.sh KZ DESTDIR PREFIX KAFKA_HOME ZOOKEEPER_HOME
 #        install.sh --remove DESTDIR PREFIX KAFKA_HOME ZOOKEEPER_HOME
 set -eu
@@ -12,39 +11,28 @@ man=$dest$prefix/share/man/man1
 bash=$dest$prefix/share/bash-completion/completions
 zsh=$dest$prefix/share/zsh/site-functions
 fish=$dest$prefix/share/fish/vendor_completions.d
-aside=before-kz
+scripts=$here/packaging/install-scripts.sh
 
-exists() { [ -e "$1" ] || [ -L "$1" ]; }
-
-# Whether this script created the link, possibly for another prefix.
-is_kz_link() { case $(readlink "$1") in kz | */kz | kz.fish) true ;; *) false ;; esac; }
-
-# Existing or edited configuration files are never overwritten or removed.
-samples="server.properties $kafka/config
-kraft/server.properties $kafka/config
-kraft/reconfig-server.properties $kafka/config
-zookeeper.properties $kafka/config
-producer.properties $kafka/config
-consumer.properties $kafka/config
-zkEnv.sh $zookeeper/bin
-zoo_sample.cfg $zookeeper/conf"
+# The files of packaging/config, and their places. Existing or edited ones are never overwritten or removed.
+samples="server.properties $kafka/config/server.properties
+kraft/server.properties $kafka/config/kraft/server.properties
+kraft/reconfig-server.properties $kafka/config/kraft/reconfig-server.properties
+zookeeper.properties $kafka/config/zookeeper.properties
+producer.properties $kafka/config/producer.properties
+consumer.properties $kafka/config/consumer.properties
+log4j.properties $kafka/config/log4j.properties
+tools-log4j.properties $kafka/config/tools-log4j.properties
+zkEnv.sh $zookeeper/bin/zkEnv.sh
+zoo_sample.cfg $zookeeper/conf/zoo_sample.cfg
+zookeeper-log4j.properties $zookeeper/conf/log4j.properties"
 
 remove() {
-  for link in "$dest$kafka/bin"/* "$dest$zookeeper/bin"/* "$bash"/* "$fish"/*; do
-    if [ -L "$link" ] && is_kz_link "$link"; then rm "$link"; fi
+  for link in "$bash"/* "$fish"/*; do
+    case $(readlink "$link") in kz | kz.fish) rm "$link" ;; esac
   done
-  for old in "$dest$kafka/bin"/*."$aside" "$dest$zookeeper/bin"/*."$aside"; do
-    exists "$old" || continue
-    name=${old%."$aside"}
-    if exists "$name"; then
-      echo "kept: $old, because a newer $name exists"
-    else
-      mv "$old" "$name"
-      echo "restored: $name"
-    fi
-  done
-  echo "$samples" | while read -r name directory; do
-    file=$dest$directory/$name
+  for home in "$kafka" "$zookeeper"; do "$scripts" --remove "$dest$home/bin"; done
+  echo "$samples" | while read -r name path; do
+    file=$dest$path
     if [ ! -e "$file" ]; then continue; fi
     if cmp -s "$here/packaging/config/$name" "$file"; then rm "$file"; else echo "kept: $file"; fi
   done
@@ -53,7 +41,7 @@ remove() {
   for directory in "$kafka/bin" "$kafka/config/kraft" "$kafka/config" "$kafka" "$zookeeper/bin" "$zookeeper/conf" "$zookeeper"; do
     rmdir "$dest$directory" 2> /dev/null || true
   done
-  echo "removed: $prefix/bin/kz and its links in $kafka/bin and $zookeeper/bin"
+  echo "removed: $prefix/bin/kz and its scripts in $kafka/bin and $zookeeper/bin"
 }
 
 if [ "$kz" = --remove ]; then
@@ -75,33 +63,22 @@ for home in "$kafka" "$zookeeper"; do
   [ "$program" -ef "$dest$prefix/bin/kz" ] || ln -f "$dest$prefix/bin/kz" "$program" 2> /dev/null || install -m 755 "$kz" "$program"
 done
 
-# kz finds its home through the link's own path.
-link() {  # DIRECTORY NAME
-  at=$dest$1/$2
-  if [ -L "$at" ] && is_kz_link "$at"; then
-    :
-  elif exists "$at"; then
-    # Apache's scripts may have been upgraded since the last installation. Keep the older backup as NAME.before-kz.~1~.
-    mv --backup=numbered "$at" "$at.$aside"
-    echo "moved aside: $at.$aside"
-  fi
-  ln -sf kz "$at"
-}
-${KZ_EMULATOR:+"$KZ_EMULATOR"} "$kz" help --names | tr ' ' '\n' | grep '\.sh$' | while read -r name; do
-  case $name in
-    zk*) link "$zookeeper/bin" "$name" ;;
-    *) link "$kafka/bin" "$name" ;;
-  esac
+mapfile -t names < "$here/packaging/script-names.txt"
+kafka_names=() zookeeper_names=()
+for name in "${names[@]}"; do
+  case $name in zk*) zookeeper_names+=("$name") ;; *) kafka_names+=("$name") ;; esac
   # bash and fish look for completions by the name that was typed.
   ln -sf kz "$bash/$name"
   ln -sf kz.fish "$fish/$name.fish"
 done
-echo "$samples" | while read -r name directory; do
+"$scripts" "$dest$kafka/bin" "${kafka_names[@]}"
+"$scripts" "$dest$zookeeper/bin" "${zookeeper_names[@]}"
+echo "$samples" | while read -r name path; do
   case $name in *.sh) mode=755 ;; *) mode=644 ;; esac
-  [ -e "$dest$directory/$name" ] || install -D -m "$mode" "$here/packaging/config/$name" "$dest$directory/$name"
+  [ -e "$dest$path" ] || install -D -m "$mode" "$here/packaging/config/$name" "$dest$path"
 done
-for old in "$dest$kafka/bin"/*."$aside" "$dest$zookeeper/bin"/*."$aside"; do
-  if exists "$old"; then
+for old in "$dest$kafka/bin"/*.before-kz "$dest$zookeeper/bin"/*.before-kz; do
+  if [ -e "$old" ]; then
     echo "The existing scripts still work under their new names. \`make uninstall\` restores them."
     break
   fi

@@ -68,7 +68,7 @@ case ${1:?which suite?} in
     shellcheck scripts/*.sh examples/*/*.sh .ci/run
     git ls-files packaging/image/rootfs | xargs shellcheck
     shellcheck packaging/helm/kz/files/*.sh
-    shellcheck --shell=sh packaging/cpack/*.sh packaging/cpack/*/p*
+    shellcheck --shell=sh packaging/*.sh packaging/cpack/*.sh packaging/cpack/*/p*
     step "The web console's types and formatting"
     install_web_tools
     (cd cmd/ui/web && npm run --silent check)

@@ -177,6 +177,10 @@ std::string not_log4j_properties(const std::string& file) {
                      kLogLevelVariable);
 }
 
+std::string ignored_log4j_settings(const std::string& file, const std::set<std::string>& settings) {
+  return fmt::format("Ignoring log4j settings in {} that kz cannot apply: {}", file, fmt::join(settings, ", "));
+}
+
 }  // namespace
 
 void apply_log4j(const std::string& file, std::string_view text, const zk::SystemProperties& properties,
@@ -188,9 +192,7 @@ void apply_log4j(const std::string& file, std::string_view text, const zk::Syste
   log.log4j = reader.read();
   log.log4j->source = file;
   if (server == LoggingServer::kZooKeeper) adapt_to_zookeeper(*log.log4j, log);
-  if (reader.ignored().empty()) return;
-  log.warnings.push_back(
-      fmt::format("Ignoring log4j settings in {} that kz cannot apply: {}", file, fmt::join(reader.ignored(), ", ")));
+  if (!reader.ignored().empty()) log.warnings.push_back(ignored_log4j_settings(file, reader.ignored()));
 }
 
 void load_log4j(const std::string& config_dir, const zk::SystemProperties& properties, LoggingServer server,
@@ -206,11 +208,11 @@ void load_log4j(const std::string& config_dir, const zk::SystemProperties& prope
     if (!fs.exists(file) && fs.exists(config_dir + "/" + file)) file = config_dir + "/" + file;
   } else if (config_dir.empty()) {
     return;
-  } else if (!fs.exists(file)) {
+  } else {
     for (const char* other : {"/log4j2.yaml", "/logback.xml"}) {
       if (fs.exists(config_dir + other)) log.warnings.push_back(not_log4j_properties(config_dir + other));
     }
-    return;
+    if (!fs.exists(file)) return;
   }
   const auto text = fs.read_file(file);
   if (text) return apply_log4j(file, *text, properties, server, log);
@@ -223,6 +225,29 @@ void load_kafka_log4j(const std::string& script, const std::string& log_dir, Log
   const std::string home = storage::parent_directory(script) + "/..";
   properties.emplace("kafka.logs.dir", log_dir.empty() ? home + "/logs" : log_dir);
   load_log4j(log_dir.empty() ? "" : home + "/config", properties, server, log);
+}
+
+void load_tools_log4j(const std::string& script) {
+  const std::string file = storage::parent_directory(script) + "/../config/tools-log4j.properties";
+  const auto text = storage::posix_fs().read_file(file);
+  if (!text) return;
+  ToolLogSettings& settings = tool_log_settings();
+  const auto keys = parse_properties(*text);
+  if (!keys) return void(settings.warning = not_log4j_properties(file));
+  const zk::SystemProperties no_properties;
+  Log4jReader reader(to_map(*keys), no_properties);
+  const LogRouting routing = reader.read();
+  settings.levels = routing.levels;
+  // This is the level that Kafka ships. Some tools choose a higher one.
+  std::erase(settings.levels, LogLevels::value_type(log::kRootLogger, log::Level::kWarn));
+  std::set<std::string> ignored = reader.ignored();
+  std::erase_if(ignored, [](const std::string& setting) { return setting.ends_with("=System.err"); });
+  for (const auto& [logger, appenders] : routing.appenders) {
+    for (const LogAppender& appender : appenders) {
+      if (!appender.file.empty()) ignored.insert("File=" + appender.file);
+    }
+  }
+  if (!ignored.empty()) settings.warning = ignored_log4j_settings(file, ignored);
 }
 
 }  // namespace kz::cmd

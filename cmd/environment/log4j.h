@@ -27,4 +27,8 @@ void load_log4j(const std::string& config_dir, const zk::SystemProperties& prope
 // is the value of ${kafka.logs.dir}; if it is empty, the script's default file is not read.
 void load_kafka_log4j(const std::string& script, const std::string& log_dir, LoggingServer server, ServerLog& log);
 
+// Reads config/tools-log4j.properties of a Kafka home, if it exists, into tool_log_settings(). `script` is the path by
+// which the tool was called. Only the levels apply, because a tool always logs to standard error.
+void load_tools_log4j(const std::string& script);
+
 }  // namespace kz::cmd

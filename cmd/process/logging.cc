@@ -268,6 +268,11 @@ bool start_audit_logging(const std::string& logger, const std::string& file, Rol
   return true;
 }
 
+ToolLogSettings& tool_log_settings() {
+  static ToolLogSettings settings;
+  return settings;
+}
+
 void start_tool_logging(LogLayout layout, log::Level level) {
   auto logger = std::make_shared<spdlog::logger>("kz", std::make_shared<spdlog::sinks::stderr_sink_mt>());
   logger->set_pattern("%v");
@@ -275,6 +280,9 @@ void start_tool_logging(LogLayout layout, log::Level level) {
   g_is_tool = true;
   g_routes[std::string(log::kRootLogger)] = {std::move(logger), layout};
   install({{std::string(log::kRootLogger), level}});
+  if (const std::string warning = std::exchange(tool_log_settings().warning, ""); !warning.empty())
+    log::Logger("kz").warn("{}", warning);
+  install(tool_log_settings().levels);
 }
 
 void stop_logging() {

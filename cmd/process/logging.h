@@ -68,6 +68,12 @@ void start_server_logging(const ServerLog& to);
 bool start_audit_logging(const std::string& logger, const std::string& file, RollingPolicy policy);
 // Starts logging for a tool: WARN and above on stderr.
 void start_tool_logging(LogLayout layout = LogLayout::kKafkaTool, log::Level level = log::Level::kWarn);
+// What start_tool_logging() applies over the tool's own level, and what it logs first.
+struct ToolLogSettings {
+  LogLevels levels;
+  std::string warning;
+};
+ToolLogSettings& tool_log_settings();
 // Flushes the queued lines. Call this before exiting.
 void stop_logging();
 // Returns the current local time as "2023-02-07 12:00:00,000".

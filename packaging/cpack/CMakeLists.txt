@@ -70,7 +70,9 @@ else()
   set(CPACK_RPM_POST_UNINSTALL_SCRIPT_FILE ${CMAKE_CURRENT_SOURCE_DIR}/rpm/postun)
   file(GLOB configuration RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/../etc ../etc/*)
   list(TRANSFORM configuration PREPEND "%config(noreplace) /etc/kz/")
-  set(CPACK_RPM_USER_FILELIST "%dir %attr(0750,root,_kz) /etc/kz" ${configuration})
+  file(STRINGS ../script-names.txt scripts)  # users edit them too
+  list(TRANSFORM scripts PREPEND "%config(noreplace) /usr/bin/")
+  set(CPACK_RPM_USER_FILELIST "%dir %attr(0750,root,_kz) /etc/kz" ${configuration} ${scripts})
   # Other packages own these directories.
   set(CPACK_RPM_EXCLUDE_FROM_AUTO_FILELIST_ADDITION /usr/lib/systemd /usr/lib/systemd/system /usr/lib/sysusers.d /usr/share/man
     /usr/share/man/man1)

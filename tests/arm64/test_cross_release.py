@@ -26,7 +26,7 @@ def test_each_file_names_arm64_and_contains_the_binary(arm64_binary, tmp_path):
     options = ["--root", tmp_path / "rpm", "--nodeps", "--noscripts", "--ignorearch"]
     kzlib.run("rpm", "--install", *options, rpm, check=0)
     for root in tmp_path / "deb", tmp_path / "rpm":
-        assert (root / "usr/bin/kafka-topics.sh").read_bytes() == binary
+        assert (root / "usr/bin/kz").read_bytes() == binary
         assert (root / "usr/share/man/man1/kafka-topics.sh.1.gz").exists()
     with zipfile.ZipFile(wheel) as files:
         assert files.read("kz/bin/kz") == binary
@@ -36,8 +36,8 @@ def test_each_file_names_arm64_and_contains_the_binary(arm64_binary, tmp_path):
     for name, script in ("kz-[0-9]*", "zkCli.sh"), ("kz-kafka-*", "kafka-topics.sh"), ("kz-zookeeper-*", "zkCli.sh"):
         (archive,) = dist.glob(f"{name}-linux-aarch64.tar.gz")
         with tarfile.open(archive) as files:
-            (link,) = (path for path in files.getnames() if path.endswith(f"/bin/{script}"))
-            assert files.extractfile(link).read() == binary
+            (path,) = (path for path in files.getnames() if path.endswith(f"/bin/{script}"))
+            assert files.extractfile(path.removesuffix(script) + "kz").read() == binary
 
 
 def test_every_program_of_the_images_runs_with_their_libraries(arm64_binary, tmp_path):

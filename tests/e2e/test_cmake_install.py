@@ -1,6 +1,5 @@
 """`cmake --install`, as a packager uses it."""
 
-import os
 import pathlib
 
 import pytest
@@ -18,7 +17,7 @@ def test_everything_is_installed_below_destdir(kz, tmp_path):
     for name, *other_names in commands:
         assert (usr / f"share/man/man1/kz-{name}.1").is_file()
         for script in (other for other in other_names if other.endswith(".sh")):
-            assert os.readlink(usr / "bin" / script) == "kz"
+            assert (usr / "bin" / script).read_text().startswith("#!/bin/sh\n")
             assert (usr / "share/bash-completion/completions" / script).is_file()
             assert (usr / f"share/fish/vendor_completions.d/{script}.fish").is_file()
     assert "--bootstrap-server" in kzlib.run(usr / "bin/kafka-topics.sh", "--help", check=0).stdout

@@ -1,5 +1,5 @@
-"""make install: Kafka and ZooKeeper home directories whose scripts are relative links to the kz binary, and daemons
-started from them."""
+"""make install: Kafka and ZooKeeper home directories with scripts that run the kz binary, and daemons started
+from them."""
 
 import os
 import shutil
@@ -27,7 +27,7 @@ def test_each_home_directory_is_self_contained(home, tmp_path):
         kzlib.run(tmp_path / name / "bin" / script, "--version" if name == "kafka" else "print-cmd", check=0)
 
 
-def test_links_are_relative_and_complete(home):
+def test_homes_are_complete(home):
     for name in (
         "kafka-topics.sh",
         "kafka-console-producer.sh",
@@ -38,7 +38,7 @@ def test_links_are_relative_and_complete(home):
         "zookeeper-server-stop.sh",
         "zookeeper-shell.sh",
     ):
-        assert not os.path.isabs(os.readlink(home / "kafka/bin" / name)), name
+        assert os.access(home / "kafka/bin" / name, os.X_OK), name
     for name in (
         "zkServer.sh",
         "zkServer-initialize.sh",
@@ -49,7 +49,7 @@ def test_links_are_relative_and_complete(home):
         "zkSnapshotComparer.sh",
         "zkSnapshotRecursiveSummaryToolkit.sh",
     ):
-        assert not os.path.isabs(os.readlink(home / "zookeeper/bin" / name)), name
+        assert os.access(home / "zookeeper/bin" / name, os.X_OK), name
     assert (home / "kafka/config/server.properties").exists()
     assert (home / "zookeeper/conf/zoo_sample.cfg").exists()
     assert (home / "share/man/man1/kz-topics.1").exists()
@@ -182,7 +182,7 @@ def test_apache_scripts_are_moved_aside_and_restored(kz, tmp_path):
         kzlib.run(kafka / "bin/kafka-run-class.sh", "-name", "c", connect, "x", check=0).stdout
         == f"java -name c {connect} x\n"
     )
-    # a second install must not replace the saved script with a link
+    # a second install must not replace the saved script with kz's
     assert "moved aside: " not in kzlib.run(install, kz, *where, check=0).stdout
     assert (kafka / "bin/kafka-topics.sh.before-kz").read_text() == "Apache's kafka-topics.sh"
     kzlib.run(install, "--remove", *where, check=0)

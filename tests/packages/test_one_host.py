@@ -13,6 +13,7 @@ from kzlib.system import systemd_hosts
 SERVERS = ["kz-zookeeper", "kz-kafka"]
 UNITS = [*SERVERS, "kz-ui"]
 EDIT = "num.partitions=7"
+SCRIPT, SCRIPT_EDIT = "/usr/bin/kafka-server-start.sh", "export JMX_PORT=9999"
 
 
 class Installation:
@@ -157,10 +158,11 @@ def test_servers_start_after_a_reboot(host):
 
 
 def test_upgrade_keeps_configuration_data_and_processes(package, host, newer):
-    host.sh(f"echo {EDIT} >> /etc/kz/server.properties")
+    host.sh(f"echo {EDIT} >> /etc/kz/server.properties; sed -i '1a {SCRIPT_EDIT}' {SCRIPT}")
     pids = [host.unit(name)["MainPID"] for name in SERVERS]
     assert "still run the previous version" in package.install(newer)
     assert package.version().endswith("-2")
+    assert SCRIPT_EDIT in host.sh(f"cat {SCRIPT}")
     assert [host.unit(name)["MainPID"] for name in SERVERS] == pids
     assert [host.unit(name)["UnitFileState"] for name in UNITS] == ["enabled", "enabled", "disabled"]
     assert host.sh("stat -c '%G %a' /etc/kz") == "_kz 750\n"
@@ -180,9 +182,13 @@ def test_removal_stops_the_servers_and_keeps_data(package, host, newer):
     assert listening(host) == set() and not host.exists("/usr/bin/kz")
     assert "Failed with result" not in host.journal("--boot")
     assert EDIT in host.sh("cat /etc/kz/server.properties" + (".rpmsave" if package.kind == "rpm" else ""))
+    (kept,) = host.sh("find /usr/bin -name 'kafka-*'").split()
+    assert kept == SCRIPT + (".rpmsave" if package.kind == "rpm" else ".kz-edited") and SCRIPT_EDIT in host.sh(
+        f"cat {kept}"
+    )
     if package.kind == "deb":
         assert "/var/lib/kz was kept" in host.sh("dpkg --purge kz")
-        assert not host.exists("/etc/kz")
+        assert not host.exists("/etc/kz") and not host.exists(kept)
     assert host.sh("find /etc/systemd -name 'kz-*'") == ""
 
     package.install(newer)

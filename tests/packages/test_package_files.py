@@ -44,11 +44,13 @@ def test_deb_states_its_installed_size(dist, binary):
 def test_rpm_installs_into_a_root_directory(dist, binary, tmp_path):
     rpm = ["rpm", "--root", tmp_path]
     kzlib.run(*rpm, "--install", "--nodeps", "--noscripts", dist.file("*.rpm"), check=0)
-    assert (tmp_path / "usr/bin/kafka-topics.sh").read_bytes() == binary.read_bytes()
+    assert (tmp_path / "usr/bin/kz").read_bytes() == binary.read_bytes()
+    kzlib.run(tmp_path / "usr/bin/kafka-topics.sh", "--version", check=0)
     files = kzlib.run(*rpm, "--query", "kz", "--queryformat", "[%{FILENAMES} %{FILEFLAGS:fflags}\n]", check=0).stdout
     flags = dict(line.split(" ") for line in files.splitlines())
     noreplace = {path for path, flag in flags.items() if flag == "cn"}
-    assert noreplace == {"/etc/kz/server.properties", "/etc/kz/ui.toml", "/etc/kz/zoo.cfg"}
+    scripts = {f"/usr/bin/{name}" for name in (kzlib.REPO / "packaging/script-names.txt").read_text().split()}
+    assert noreplace == {"/etc/kz/server.properties", "/etc/kz/ui.toml", "/etc/kz/zoo.cfg"} | scripts
     assert {
         "/usr/share/doc/kz/LICENSE",
         "/usr/share/doc/kz/THIRD-PARTY-NOTICES",

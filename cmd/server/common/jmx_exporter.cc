@@ -264,6 +264,11 @@ std::expected<std::unique_ptr<JmxExporter>, std::string> JmxExporter::start(cons
   std::vector<std::string> warnings;
   KZ_TRY(auto option, find_exporter(launch, warnings));
   for (const std::string& warning : warnings) log::Logger("io.prometheus.jmx.JavaAgent").warn("{}", warning);
+  // Nearly every installation sets a heap size, so this is not a warning.
+  auto heap = cmd::load_jvm_options(launch.launcher, launch.variable).value_or(std::vector<std::string>());
+  std::erase_if(heap, [](const std::string& word) { return !word.starts_with("-Xm"); });
+  if (!launch.variable("ZK_SERVER_HEAP").empty()) heap.emplace_back("ZK_SERVER_HEAP");
+  if (!heap.empty()) log::Logger("kz").info("Ignoring {}, because kz has no Java heap", join(heap, " "));
   if (!option) return nullptr;
   auto impl = std::make_unique<Impl>(std::move(*option), launch.example_mbeans);
   KZ_RETURN_IF_ERROR(impl->open());

@@ -1,0 +1,83 @@
+#!/bin/sh
+# Writes Apache's scripts from script.sh.in into a directory that has the kz binary. It never loses a file:
+# - A script that kz wrote and somebody has edited is kept. A checksum in its last line reveals the edit.
+# - Any other file, such as Apache's script, is renamed to NAME.before-kz. --remove restores it.
+# usage: install-scripts.sh DIRECTORY NAME...
+#        install-scripts.sh --remove DIRECTORY
+set -eu
+template=$(dirname "$0")/script.sh.in
+stamp='# kz checksum, by which an upgrade recognizes an edited script:'
+
+exists() { [ -e "$1" ] || [ -L "$1" ]; }
+
+# Prints "ours", "edited" or "foreign".
+origin() {
+  if [ -L "$1" ]; then
+    # kz 0.1.0 installed links to the binary.
+    case $(readlink "$1") in kz | */kz) echo ours ;; *) echo foreign ;; esac
+  elif ! grep -sIq -e "^$stamp" -e '^exec .* --script "' "$1"; then
+    echo foreign
+  elif [ "$(tail -n 1 "$1")" = "$stamp $(sed '$d' "$1" | cksum)" ]; then
+    echo ours
+  else
+    echo edited
+  fi
+}
+
+# A line of the template that starts with @KIND@ is only for that kind of script.
+render() { # NAME
+  case $1 in
+    zk*) kind=zk program=kz ;;
+    kafka-run-class*) kind=run-class program=kz ;;
+    # As in Apache's release, an edit of kafka-run-class.sh applies to all of Kafka's scripts.
+    *.sh) kind=kafka program=kafka-run-class.sh ;;
+    *) kind=kafka program=kafka-run-class ;;
+  esac
+  sed "s/@NAME@/$1/; s/@PROGRAM@/$program/; s/^@$kind@//; /^@/d" "$template"
+}
+
+if [ "$1" = --remove ]; then
+  for file in "$2"/*.sh; do
+    exists "$file" || continue
+    case $(origin "$file") in
+      ours) rm "$file" ;;
+      edited)
+        # Apache's scripts need each other, so the original gets its name back.
+        if exists "$file.before-kz"; then mv --backup=numbered "$file" "$file.kz-edited" && file=$file.kz-edited; fi
+        echo "kept: $file"
+        ;;
+    esac
+  done
+  for old in "$2"/*.before-kz; do
+    exists "$old" || continue
+    file=${old%.before-kz}
+    if exists "$file"; then
+      echo "kept: $old, because a newer $file exists"
+    else
+      mv "$old" "$file"
+      echo "restored: $file"
+    fi
+  done
+  exit
+fi
+
+directory=$1
+shift
+mkdir -p "$directory"
+for name; do
+  file=$directory/$name
+  if exists "$file"; then
+    case $(origin "$file") in
+      ours) rm "$file" ;; # writing through a link would destroy the binary
+      edited) echo "kept: $file, because it was edited" && continue ;;
+      foreign)
+        # Apache's scripts may have been upgraded since the last installation. Keep the older backup as NAME.before-kz.~1~.
+        mv --backup=numbered "$file" "$file.before-kz"
+        echo "moved aside: $file.before-kz"
+        ;;
+    esac
+  fi
+  text=$(render "$name")
+  printf '%s\n' "$text" "$stamp $(printf '%s\n' "$text" | cksum)" > "$file"
+  chmod 755 "$file"
+done
