@@ -24,7 +24,7 @@ int exit_status_of(int wait_status) {
 
 Supervisor::Supervisor() {
   ::sigemptyset(&signals_);
-  for (const int signal : {SIGTERM, SIGINT, SIGHUP, SIGCHLD}) ::sigaddset(&signals_, signal);
+  for (const int signal : {SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGCHLD}) ::sigaddset(&signals_, signal);
   std::signal(SIGCHLD, SIG_DFL);  // if it was ignored, there would be no exit statuses
   ::sigprocmask(SIG_BLOCK, &signals_, &original_mask_);
   // Under a start script or an init process, this is not process 1.
@@ -51,7 +51,7 @@ pid_t Supervisor::spawn(const Body& body) {
 bool Supervisor::handle_signal(const timespec* timeout) {
   const int signal = ::sigtimedwait(&signals_, nullptr, timeout);
   if (signal < 0) return errno == EINTR;
-  if (signal != SIGCHLD) stop_signal_ = signal;
+  if (signal != SIGCHLD && signal != SIGQUIT) stop_signal_ = signal;  // a JVM survives SIGQUIT
   int wait_status = 0;
   pid_t pid = 0;
   while ((pid = ::waitpid(-1, &wait_status, WNOHANG)) > 0) {

@@ -27,6 +27,7 @@
 #include "cmd/process/session_watchdog.h"
 #include "cmd/process/shutdown_deadline.h"
 #include "cmd/server/common/jmx_exporter.h"
+#include "cmd/server/common/jps_entry.h"
 #include "cmd/server/embedded_zookeeper.h"
 #include "cmd/server/kafka/broker.h"
 #include "cmd/server/kafka/broker_config.h"
@@ -181,7 +182,7 @@ std::expected<std::unique_ptr<RunningServers>, std::string> start_servers(
   return out;
 }
 
-int serve(BrokerSetup setup, ServerLog logging, Daemon* daemon) {
+int serve(const Invocation& invocation, BrokerSetup setup, ServerLog logging, Daemon* daemon) {
   server::BrokerOptions options = std::move(setup.options);
   std::unique_ptr<SessionWatchdog> watchdog;
   // An embedded ZooKeeper ends with the broker, and closes the old session at its next start.
@@ -202,6 +203,9 @@ int serve(BrokerSetup setup, ServerLog logging, Daemon* daemon) {
   const log::Logger log("kafka.server.KafkaServer");
   if (daemon != nullptr) logging.out_file = daemon->out_file();
   start_server_logging(logging);
+  const server::JpsEntry jps("kafka.Kafka",
+                             {invocation.args.begin() + (daemon != nullptr ? 1 : 0), invocation.args.end()},
+                             Launcher::kKafkaServer);
   if (const config::ConfigMap variables = config::config_from_environment(setup.environment); !variables.empty()) {
     log.info("Configuration keys set by KAFKA_* environment variables: {}",
              join(variables, ", ", [](const auto& variable) { return variable.first; }));
@@ -279,7 +283,7 @@ int start(const Invocation& invocation, const Parsed&) {
   const auto created = files ? storage::posix_fs().create_directories(directory) : Status{};
   ServerLog logging{.broker_directory = files ? directory : ""};
   load_kafka_log4j(invocation.called_path, logging.broker_directory, LoggingServer::kBroker, logging);
-  if (!arguments->daemon) return serve(std::move(*setup), std::move(logging), nullptr);
+  if (!arguments->daemon) return serve(invocation, std::move(*setup), std::move(logging), nullptr);
   const std::string out = directory + "/kafkaServer.out";
   const auto cannot_log = [](const std::string& path, const Error& error) {
     std::fprintf(stderr, "kafka-server-start: %s: %s\n", path.c_str(), error_text(error).c_str());
@@ -289,7 +293,7 @@ int start(const Invocation& invocation, const Parsed&) {
   if (!created) return cannot_log(directory, created.error());
   auto daemon = Daemon::fork_off(out);
   if (!daemon) return cannot_log(out, daemon.error());
-  if (daemon->is_daemon()) return serve(std::move(*setup), std::move(logging), &*daemon);
+  if (daemon->is_daemon()) return serve(invocation, std::move(*setup), std::move(logging), &*daemon);
   // Apache's script always returns 0 immediately. kz waits, so that it can report a failed start.
   switch (daemon->wait(kDaemonStartMs, kDaemonWaitMs)) {
     case Daemon::State::kServing:

@@ -18,6 +18,7 @@
 
 #include "cmd/process/end_signal.h"
 #include "cmd/process/idle_memory.h"
+#include "core/base/log.h"
 #include "core/text/number.h"
 #include "storage/fs.h"
 
@@ -33,6 +34,8 @@ sigset_t stop_signals() {
   ::sigaddset(&set, SIGTERM);
   ::sigaddset(&set, SIGINT);
   if (stops_on_hangup()) ::sigaddset(&set, SIGHUP);
+  // Held like the others, but only logged. A JVM survives it, so operators and the JDK's tools send it to servers.
+  ::sigaddset(&set, SIGQUIT);
   return set;
 }
 
@@ -221,8 +224,14 @@ int wait_for_stop_signal() {
   IdleMemory memory;
   while (true) {
     const int signal = ::sigtimedwait(&set, nullptr, &kTrimInterval);
-    if (signal > 0) return signal;
-    if (errno == EAGAIN) memory.trim_if_idle();
+    if (signal == SIGQUIT) {
+      log::Logger("kz").warn(
+          "Ignoring SIGQUIT: kz has no JVM, so there is no thread dump. SIGTERM or Ctrl-C stops the server");
+    } else if (signal > 0) {
+      return signal;
+    } else if (errno == EAGAIN) {
+      memory.trim_if_idle();
+    }
   }
 }
 

@@ -73,7 +73,8 @@ std::vector<pid_t> find_processes(const std::vector<std::string>& words);
 bool wait_for_exit(pid_t pid, int timeout_ms);
 
 // Blocks SIGTERM, SIGINT and SIGHUP in this thread and in the threads that it starts, so that wait_for_stop_signal()
-// receives them. SIGHUP stays ignored in daemons and under nohup. Also ignores SIGPIPE.
+// receives them. SIGHUP stays ignored in daemons and under nohup. Also ignores SIGPIPE, and blocks SIGQUIT, which
+// wait_for_stop_signal() only logs.
 void hold_stop_signals();
 // Blocks until a stop signal arrives and returns its number. While waiting, periodically returns free memory to the
 // system.

@@ -11,6 +11,7 @@
 #include "cmd/process/service_notifier.h"
 #include "cmd/process/shutdown_deadline.h"
 #include "cmd/server/common/jmx_exporter.h"
+#include "cmd/server/common/jps_entry.h"
 #include "cmd/server/common/zookeeper_environment.h"
 #include "cmd/server/zookeeper/quorum_zookeeper.h"
 #include "cmd/server/zookeeper/zookeeper.h"
@@ -209,6 +210,7 @@ int run_zookeeper(const std::string& config_file, zk::ZooConfig config, Launcher
   if (myid) log.myid = std::to_string(*myid);
   if (daemon != nullptr) log.out_file = daemon->out_file();
   start_server_logging(log);
+  const server::JpsEntry jps("org.apache.zookeeper.server.quorum.QuorumPeerMain", {config_file}, launcher, variable);
   const log::Logger logger("org.apache.zookeeper.server.ZooKeeperServerMain");
   logger.info("Reading configuration from: {}", config_file);
   for (const auto& notice : config.notices) logger.warn("{}", notice);

@@ -702,6 +702,8 @@ def test_everything_in_one(kz, box):
         assert any(metric.startswith(domain) for metric, _ in jmx.series(exporters[name]))
     assert "kz has no JVM" not in one.log() and "KAFKA_JMX_OPTS" not in one.log()
     servers = kzlib.run("pgrep", "--parent", one.init(), check=0).stdout.split()
+    kzlib.run("kill", "-QUIT", one.init(), *servers, check=0)  # asks a JVM for a thread dump
+    one.wait_for("the warnings", lambda: one.log().count("Ignoring SIGQUIT") == len(servers))
     kzlib.run("kill", "-STOP", *servers, check=0)
     frozen = one.run("kz container live").stdout
     kzlib.run("kill", "-CONT", *servers, check=0)
