@@ -72,7 +72,7 @@ sanitize: asan tsan ## Run tests under ASan and UBSan (make asan), and under TSa
 asan tsan: packages-clang
 	@scripts/test.sh $@
 
-test-release: packages-test packages-release release ## Run the end-to-end tests on the static binary, and test its archive
+test-release: packages-test-release release ## Run the end-to-end tests on the static binary, and test its archive
 	@scripts/test.sh release
 
 test-packages: packages-systemd release ## Test the deb, the rpm and the archives on hosts with systemd

@@ -11,6 +11,7 @@
 #include <string>
 
 #include "cmd/process/close_session.h"
+#include "cmd/process/inherited_files.h"
 #include "cmd/process/process_title.h"
 
 namespace kz::cmd {
@@ -33,7 +34,7 @@ struct WatchdogMessage {
   const int null = ::open("/dev/null", O_RDWR);
   for (const int fd : {0, 1, 2}) ::dup2(null, fd);
   if (socket != 3) ::dup2(socket, 3);
-  ::close_range(4, ~0U, 0);
+  close_inherited_files(4, CloseTime::kNow);
   set_title("kz: ZooKeeper session watchdog of broker process " + std::to_string(broker));
   WatchdogMessage last;
   WatchdogMessage message;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <linux/magic.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -116,7 +117,11 @@ std::string nearest_existing_path(std::string path) {
 
 bool account_can_access(const Account& account, const std::string& path, int access_mode) {
   const ActingAs acting(account);
-  return ::faccessat(AT_FDCWD, path.c_str(), access_mode, AT_EACCESS) == 0;
+  if (::syscall(SYS_faccessat2, AT_FDCWD, path.c_str(), access_mode, AT_EACCESS) == 0) return true;
+  if (errno != ENOSYS) return false;
+  // Before Linux 5.8, glibc's faccessat() ignores AT_EACCESS and would answer for root. euidaccess() compares the
+  // file's mode, and knows neither ACLs nor read-only mounts.
+  return (::access(path.c_str(), access_mode) == 0 || errno != EROFS) && ::euidaccess(path.c_str(), access_mode) == 0;
 }
 
 std::string replaceable_part(const std::string& path, const Account& account) {

@@ -27,6 +27,7 @@
 
 #include "cmd/deploy/system/files.h"
 #include "cmd/process/daemon.h"
+#include "cmd/process/inherited_files.h"
 #include "core/base/result.h"
 #include "core/text/join.h"
 #include "core/text/number.h"
@@ -70,7 +71,7 @@ bool set_up_child(const Program& program, int null_device) {
     if (::dup2(fd < 0 ? null_device : fd, stream++) < 0) return false;
   }
   // A daemon must not keep open what this process has inherited, such as a pipe whose reader waits for its end.
-  ::close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
+  cmd::close_inherited_files(STDERR_FILENO + 1, cmd::CloseTime::kAtExec);
   if (const auto& account = program.account; account && ::geteuid() == 0 && account->uid != 0) {
     if (::setgroups(account->groups.size(), account->groups.data()) != 0 || ::setgid(account->gid) != 0 ||
         ::setuid(account->uid) != 0) {
@@ -159,6 +160,10 @@ void Subprocess::terminate() {
 
 DeployResult<CapturedOutput> CapturedOutput::create() {
   FileDescriptor file(::memfd_create("kz-output", MFD_CLOEXEC));
+  if (!file && errno == ENOSYS) {
+    return failure("kz deploy needs Linux 3.17 or later, and this kernel lacks memfd_create()",
+                   "upgrade the kernel, or start the servers with their scripts");
+  }
   if (!file || ::fcntl(file.get(), F_SETFL, O_APPEND) != 0) return file_failure("create", "a file in memory", errno);
   return CapturedOutput(std::move(file));
 }
