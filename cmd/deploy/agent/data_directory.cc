@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
+#include <cstring>
 #include <filesystem>
 #include <optional>
 #include <string_view>
@@ -21,6 +22,7 @@
 #include "cmd/deploy/planning/topology.h"
 #include "cmd/deploy/system/files.h"
 #include "core/base/result.h"
+#include "core/text/escape.h"
 #include "core/text/number.h"
 #include "core/text/text.h"
 #include "storage/fs.h"
@@ -83,16 +85,30 @@ std::optional<int32_t> read_stored_myid(const std::string& data_dir) {
 }
 
 void read_stored_identity(Role role, DataDirFacts& facts) {
+  const std::string name = role == Role::kZooKeeper ? "myid" : storage::kMetaPropertiesName;
+  if (!path_exists(facts.path + "/" + name)) return;
+  const auto unchecked = [&](std::string cause) { facts.unchecked["the id in " + name] = std::move(cause); };
+  const auto text = read_text(facts.path + "/" + name, 65536);
+  if (!text) return unchecked("it is not a small, readable file");
   if (role == Role::kZooKeeper) {
-    facts.stored_id = read_stored_myid(facts.path);
-    return;
-  }
-  const auto text = read_text(facts.path + "/" + storage::kMetaPropertiesName, 65536);
-  if (!text) return;
-  if (const auto meta = storage::parse_meta_properties(*text); meta && *meta) {
+    facts.stored_id = leading_integer<int32_t>(*text);
+    if (!facts.stored_id) unchecked("the file does not start with a number");
+  } else if (const auto meta = storage::parse_meta_properties(*text); !meta) {
+    unchecked(escape_controls(meta.error()));
+  } else if (*meta) {
     facts.stored_id = (*meta)->broker_id;
     facts.stored_cluster_id = (*meta)->cluster_id;
   }
+}
+
+// The file has no name, so that checking a host leaves nothing behind. NFS, for example, does not support O_TMPFILE.
+FileDescriptor open_unnamed_file(const std::string& directory) {
+  FileDescriptor file(::open(directory.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600));
+  if (file) return file;
+  std::string path = directory + "/.kz_check.XXXXXX";
+  file = FileDescriptor(::mkostemp(path.data(), O_CLOEXEC));
+  if (file) ::unlink(path.c_str());
+  return file;
 }
 
 bool contains_server_data(const std::string& path, Role role) {
@@ -146,11 +162,14 @@ DataDirFacts inspect_data_directory(const std::string& path, Role role, const Ac
   if (struct statfs info{}; ::statfs(existing.c_str(), &info) == 0) {
     if (info.f_type == TMPFS_MAGIC) facts.file_system = "tmpfs";
     if (info.f_type == NFS_SUPER_MAGIC) facts.file_system = "nfs";
+  } else {
+    facts.unchecked["the file system and its free space"] = std::strerror(errno);
   }
   if (const auto space = storage::posix_fs().space(existing)) {
     facts.total_bytes = space->first;
     facts.free_bytes = space->second;
   }
+  if (facts.exists && ::access(path.c_str(), R_OK) != 0) facts.unchecked["the contents"] = std::strerror(errno);
   facts.has_data = contains_server_data(path, role);
   facts.has_version_dir = path_exists(path + "/" + kZooKeeperVersionDirectory);
   read_stored_identity(role, facts);
@@ -166,17 +185,20 @@ DataDirFacts inspect_data_directory(const std::string& path, Role role, const Ac
   return facts;
 }
 
-int64_t measure_fsync_ms(const std::string& path) {
-  // The file has no name, so that checking a host leaves nothing behind.
-  const FileDescriptor file(::open(nearest_existing_path(path).c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600));
-  std::optional<int64_t> fastest_ms;
-  for (int attempt = 0; attempt < 3 && file && fastest_ms != 0; ++attempt) {
+void measure_fsync(const Account& account, DataDirFacts& facts) {
+  const std::string directory = nearest_existing_path(facts.path);
+  std::optional<ActingAs> acting;
+  if (account_can_access(account, directory, W_OK | X_OK)) acting.emplace(account);
+  const FileDescriptor file = open_unnamed_file(directory);
+  for (int attempt = 0; attempt < 3 && (attempt == 0 || facts.fsync_ms > 0); ++attempt) {
     const auto started = std::chrono::steady_clock::now();
-    if (::write(file.get(), "kz", 2) != 2 || ::fdatasync(file.get()) != 0) break;
+    if (!file || ::write(file.get(), "kz", 2) != 2 || ::fdatasync(file.get()) != 0) {
+      facts.unchecked["the time of an fsync"] = std::strerror(errno);
+      return;
+    }
     const int64_t elapsed_ms = (std::chrono::steady_clock::now() - started) / std::chrono::milliseconds(1);
-    fastest_ms = std::min(elapsed_ms, fastest_ms.value_or(elapsed_ms));
+    facts.fsync_ms = attempt == 0 ? elapsed_ms : std::min(elapsed_ms, facts.fsync_ms);
   }
-  return fastest_ms.value_or(0);
 }
 
 DeployResult<bool> provide_data_directory(const std::string& path, const Account& account) {

@@ -21,8 +21,8 @@ std::string replaceable_part(const std::string& path, const Account& account);
 
 // With `thorough`, `writable` also covers the files in the directory, which takes a while if there are many.
 DataDirFacts inspect_data_directory(const std::string& path, Role role, const Account& account, bool thorough);
-// Returns the time of the fastest of a few small durable writes on the file system of `path`, or 0 if it is unknown.
-int64_t measure_fsync_ms(const std::string& path);
+// Sets `fsync_ms` to the time of the fastest of a few small durable writes on the directory's file system.
+void measure_fsync(const Account& account, DataDirFacts& facts);
 
 // Creates the directory for the account, or gives it an empty one. Returns false if it already was usable.
 DeployResult<bool> provide_data_directory(const std::string& path, const Account& account);

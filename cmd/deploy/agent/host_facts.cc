@@ -35,7 +35,7 @@ void add_directory_facts(const HostSpec& host, Role role, ServerFacts& facts) {
   const Account account = find_account(server_user(host, role)).value_or(Account{.uid = kNobody, .gid = kNobody});
   for (const std::string& path : data_dirs(host, role)) {
     DataDirFacts& directory = facts.dirs.emplace_back(inspect_data_directory(path, role, account, !facts.running()));
-    if (role == Role::kZooKeeper && !facts.current && !facts.running()) directory.fsync_ms = measure_fsync_ms(path);
+    if (role == Role::kZooKeeper && !facts.current && !facts.running()) measure_fsync(account, directory);
   }
 }
 

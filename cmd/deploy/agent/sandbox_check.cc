@@ -47,8 +47,10 @@ std::string sandbox_directives(const std::string& unit_text) {
   return directives;
 }
 
+constexpr std::string_view kEndMark("e\0", 2);
+
 // The script prints each path that it cannot use, after "r" if it needs to be read and after "w" if it needs to be
-// written.
+// written. It prints kEndMark last, with the same programs and options, which proves that they work.
 std::string probe_script(const LocalServer& server, const Release& release) {
   std::string script;
   const auto reads = [&script](const std::string& path) {
@@ -66,10 +68,11 @@ std::string probe_script(const LocalServer& server, const Release& release) {
     reads(nearest_existing_path(dir));
     script += fmt::format("find -L {} -maxdepth 2 ! -writable -printf 'w%p\\0' | head -zn 100\n", shell_quote(dir));
   }
-  return script + "exit 0\n";
+  return script + "find -L / -maxdepth 0 \\( -writable -o -true \\) -printf 'e\\0' | head -zn 1\nexit 0\n";
 }
 
-// Runs the script in a unit of its own, which is removed afterwards. Returns its output.
+// Runs the script in a unit of its own, which is removed afterwards. Returns its output. Fails unless that ends with
+// kEndMark.
 DeployResult<std::string> run_in_unit(const std::string& directives, const std::string& script) {
   const std::string name = fmt::format("kz-check-{}.service", ::getpid());
   const std::string unit = "/run/systemd/system/" + name, directory = "/run/" + name;
@@ -81,8 +84,16 @@ DeployResult<std::string> run_in_unit(const std::string& directives, const std::
                                      "TimeoutStartSec=60\nExecStart=/bin/sh\nStandardInput=file:{1}/in\n"
                                      "StandardOutput=file:{1}/out\nStandardError=null\n",
                                      directives, directory)));
-    KZ_RETURN_IF_ERROR(systemctl({"start", name}));
-    return read_text(directory + "/out").value_or("");
+    if (!systemctl({"start", name})) {
+      return failure(fmt::format("the test unit {} failed", name),
+                     fmt::format("on the host, `journalctl -u {}` shows why; correct the drop-in files of the "
+                                 "server's unit, or set service = \"none\"",
+                                 name));
+    }
+    std::string output = read_text(directory + "/out").value_or("");
+    if (output.ends_with(kEndMark)) return output;
+    return failure("the test did not run to its end",
+                   "the host needs systemd 237 or later, and GNU find and head; or set service = \"none\"");
   };
   DeployResult<std::string> output = run();
   (void)remove_path(unit);
@@ -136,7 +147,11 @@ DeployResult<cmd::Findings> check_sandbox(const LocalServer& server, const Relea
   // A user who has yet to be created will have the permissions of `nobody`.
   DeployResult<Account> account = find_account(release.user);
   if (!account) account = find_account("nobody");
-  if (!account) return findings;
+  const auto unchecked = [](const Failure& cause) {
+    return cmd::Findings{
+        cmd::unchecked_finding("", "the sandbox of the server's unit: " + cause.message, cause.remedy)};
+  };
+  if (!account) return unchecked({.message = account.error().message, .remedy = "create the user " + release.user});
   std::string directives = sandbox_directives(release.unit);
   const std::string unit = std::filesystem::path(unit_path(server)).filename();
   for (const std::string& drop_ins : {unit_path(server) + ".d/", "/run/systemd/system/" + unit + ".d/"}) {
@@ -147,11 +162,7 @@ DeployResult<cmd::Findings> check_sandbox(const LocalServer& server, const Relea
   // RemoveIPC= would act on the user's other processes when this unit ends.
   const auto output =
       run_in_unit(directives + "RemoveIPC=no\nUser=" + account->name + "\n", probe_script(server, release));
-  if (!output) {
-    findings.push_back(
-        {cmd::Level::kWarning, "", "cannot try the sandbox of the server's unit: " + output.error().message, ""});
-    return findings;
-  }
+  if (!output) return unchecked(output.error());
   std::vector<std::string> reported;
   for (const auto entry : std::views::split(*output, '\0')) {
     if (entry.size() < 2 || findings.size() == kFindingsMax) continue;

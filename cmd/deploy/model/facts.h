@@ -27,10 +27,11 @@ struct DataDirFacts {
   // The time of a small write and its fsync. Measured only before a ZooKeeper server is installed.
   int64_t fsync_ms = 0;
   bool has_version_dir = false;  // ZooKeeper's version-2
+  Settings unchecked{};          // the properties that could not be determined, each with the cause
 };
 BOOST_DESCRIBE_STRUCT(DataDirFacts, (),
                       (path, exists, has_data, writable, file_system, free_bytes, total_bytes, stored_id,
-                       stored_cluster_id, fsync_ms, has_version_dir))
+                       stored_cluster_id, fsync_ms, has_version_dir, unchecked))
 
 struct PortFacts {
   uint16_t port = 0;

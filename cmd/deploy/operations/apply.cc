@@ -151,6 +151,12 @@ DeployResult<cmd::Findings> check_cluster(Deployment& deployment) {
   KZ_TRY(ClusterFacts facts, gather_facts_and_binaries(deployment));
   KZ_TRY(cmd::Findings preflight, run_preflight(deployment, facts));
   append_findings(findings, std::move(preflight));
+  // gather_facts() has printed the cause. `apply` goes on, because the change may be the repair.
+  if (!facts.kafka && !running_hosts(deployment.spec(), facts, Role::kBroker).empty()) {
+    findings.push_back(cmd::unchecked_finding("cluster " + deployment.spec().name,
+                                              "its id and its dynamic settings: no running broker responds",
+                                              "see `kz deploy status` and `kz deploy logs`"));
+  }
   if (!deployment.unreachable().empty()) return findings;
   KZ_TRY(Plan plan, wanted_plan(deployment.spec(), facts, false));
   KZ_RETURN_IF_ERROR(add_certificate_plan(deployment, plan));

@@ -25,10 +25,10 @@ struct ReachedHost {
   const HostFacts* facts;
 };
 
-// Cloned virtual machines often share a machine id, but not their addresses.
+// Cloned virtual machines often share a machine id, but not their addresses. A machine may have no id.
 bool on_one_machine(const ReachedHost& a, const ReachedHost& b) {
   return same_destination(*a.spec, *b.spec) ||
-         (!a.facts->machine_id.empty() && a.facts->machine_id == b.facts->machine_id &&
+         (a.facts->machine_id == b.facts->machine_id && !a.facts->local_addresses.empty() &&
           std::ranges::is_permutation(a.facts->local_addresses, b.facts->local_addresses));
 }
 
@@ -212,6 +212,11 @@ void check_network(const ClusterSpec& spec, const ClusterFacts& facts, cmd::Find
   }
   std::map<std::string, std::set<std::string>> explained;
   for (size_t i = 0; i < hosts.size(); ++i) {
+    if (hosts.size() > 1 && !is_local(*hosts[i].spec) && hosts[i].facts->local_addresses.empty()) {
+      out.push_back(cmd::unchecked_finding(
+          hosts[i].spec->name, "which addresses belong to the host: its network interfaces cannot be listed",
+          "make `ip address` work in an ssh session there"));
+    }
     for (size_t k = i + 1; k < hosts.size(); ++k) check_machine_pair(spec, hosts[i], hosts[k], out);
     explained[hosts[i].spec->name] = check_address(spec, hosts[i], hosts, out);
   }

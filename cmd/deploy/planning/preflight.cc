@@ -105,6 +105,12 @@ void check_data_dir(const HostSpec& host, Role role, const ServerFacts& server, 
     report(true, "is not writable by " + (user.empty() ? "the server's user" : user),
            fmt::format("change its owner with `chown -R {} {}`, or set another {}", user.empty() ? "USER" : user,
                        dir.path, key));
+  } else {
+    for (const auto& [property, cause] : dir.unchecked) {
+      out.push_back(cmd::unchecked_finding(server_label(host.name, role),
+                                           fmt::format("{} for {}: {}", property, dir.path, cause),
+                                           "repair the directory or its disk, or set another " + key));
+    }
   }
   if (is_temporary(dir.path) || dir.file_system == "tmpfs") {
     report(!is_local(host) && !is_installed(host, role, server),

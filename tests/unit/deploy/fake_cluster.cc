@@ -98,6 +98,7 @@ class FakeCluster::FakeAgent final : public Agent {
                     .install_dir_writable = true,
                     .install_free_bytes = int64_t{1} << 40,
                     .clock_ms = cluster_.unix_ms(),
+                    .local_addresses = {fmt::format("10.0.0.{}", host_.id)},
                     .members = host_.members,
                     .record = host_.record};
     for (const auto& [role, server] : host_.servers) {

@@ -125,6 +125,13 @@ TEST_CASE("the first apply stages everywhere, starts ZooKeeper before the broker
   CHECK(cluster.hosts["h2"].members == HostNames{"h1", "h2", "h3"});
 }
 
+TEST_CASE("a check does not pass while the running brokers do not respond") {
+  Installed cluster;
+  CHECK(!has_problem(check_cluster(*cluster.connect(cluster.spec)).value()));
+  cluster.kafka_responds = false;
+  CHECK(has_problem(check_cluster(*cluster.connect(cluster.spec)).value()));
+}
+
 TEST_CASE("a second apply changes nothing") {
   Installed cluster;
   CHECK(cluster.apply() == "");

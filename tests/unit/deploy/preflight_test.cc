@@ -148,6 +148,9 @@ TEST_CASE("bare hosts are checked") {
       {"", [](Facts&, HostFacts& c) { c.broker.dirs[0].free_bytes = 0; },
        "problem c broker: /var/lib/kafka has only 0 MiB"},
       {"", [](Facts&, HostFacts& c) { c.zookeeper.dirs[0].fsync_ms = 300; }, "needs 300 ms for an fsync"},
+      {"", [](Facts&, HostFacts& c) { c.zookeeper.dirs[0].unchecked["the time of an fsync"] = "I/O error"; },
+       "problem c zookeeper: could not check the time of an fsync for /var/lib/zookeeper: I/O error"},
+      {"", [](Facts&, HostFacts& c) { c.local_addresses = {}; }, "problem c: could not check which addresses belong"},
       {"", [](Facts&, HostFacts& c) { c.zookeeper.dirs[0].stored_id = 1; },
        "has the id 1 in myid, but zookeeper-id is 3"},
       {"", [](Facts&, HostFacts& c) { c.zookeeper.dirs[0].has_data = true; },
@@ -176,6 +179,8 @@ TEST_CASE("two names for one machine are found by their facts") {
   ClusterFacts facts = bare_hosts(spec);
   facts.hosts["c"].machine_id = facts.hosts["a"].machine_id;
   facts.hosts["c"].local_addresses = facts.hosts["a"].local_addresses;
+  CHECK_CONTAINS_TEXT(finding_lines(check_hosts(spec, facts)), "problem c: port 9092 is also the port of a");
+  facts.hosts["c"].machine_id = facts.hosts["a"].machine_id = "";
   CHECK_CONTAINS_TEXT(finding_lines(check_hosts(spec, facts)), "problem c: port 9092 is also the port of a");
 }
 
