@@ -200,6 +200,7 @@ TlsContext::TlsContext(tls::Settings settings, TlsSide side)
     : settings_(std::move(settings)),
       side_(side),
       context_(SSL_CTX_new(side == TlsSide::kServer ? TLS_server_method() : TLS_client_method())) {
+  if (context_ == nullptr) return;  // make() reports it
   SSL_CTX_set_mode(context_,
                    SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
   // Return to TlsTransport::receive after each message without application data, so that it can limit them.
@@ -220,6 +221,13 @@ std::expected<std::shared_ptr<const TlsContext>, std::string> TlsContext::make(c
   std::string unsupported = jvm_defaults().with([](const tls::JvmDefaults& jvm) { return jvm.unsupported; });
   if (!unsupported.empty()) return std::unexpected(std::move(unsupported));
   std::shared_ptr<TlsContext> created(new TlsContext(settings, side));
+  if (created->context_ == nullptr) {
+    const char* const why = ERR_reason_error_string(ERR_peek_error());
+    ERR_clear_error();
+    return std::unexpected(fmt::format(
+        "OpenSSL cannot be initialized: {}. Check openssl.cnf, and that getrandom() or /dev/urandom is available",
+        why != nullptr ? why : "unknown error"));
+  }
   for (const auto step :
        {&TlsContext::set_protocols, &TlsContext::set_ciphers, &TlsContext::set_key, &TlsContext::set_trust}) {
     if (auto done = (created.get()->*step)(); !done) {

@@ -420,6 +420,14 @@ def test_keys_and_tokens_come_from_a_provider_that_requires_http_1_1(kz, tmp_pat
         )  # a listener with a JWKS endpoint accepts only signed tokens
 
 
+def test_an_openssl_without_random_numbers_is_an_error_and_no_crash(kz, tmp_path):
+    (tmp_path / "openssl.cnf").write_text("openssl_conf=main\n[main]\nrandom=generator\n[generator]\nrandom=none\n")
+    client = secured.client_file(tmp_path / "client", "SSL")
+    env = {"OPENSSL_CONF": str(tmp_path / "openssl.cnf")}
+    failed = run(kz, "topics", "list", "-b", "127.0.0.1:1", "--command-config", client, env=env, check=1)
+    assert "OpenSSL cannot be initialized" in failed.stderr
+
+
 def test_the_admin_server_shows_no_password(kz, tmp_path):
     port = kzlib.free_port()
     server = zklib.ZkServer(
