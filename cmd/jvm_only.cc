@@ -41,6 +41,9 @@ constexpr JvmOnly kJvmOnly[] = {
     {"verifiable-share-consumer", "org.apache.kafka.tools.VerifiableShareConsumer", kShare},
     {"e2e-latency", "kafka.tools.EndToEndLatency", kEndToEnd},
     {"e2e-latency", "org.apache.kafka.tools.EndToEndLatency", kEndToEnd},
+    {"consumer-offset-checker", "kafka.tools.ConsumerOffsetChecker",
+     "Kafka 1.0 removed this tool; use `kafka-consumer-groups.sh --bootstrap-server HOST:9092 --describe --group "
+     "GROUP`"},
     {"jmx", "kafka.tools.JmxTool", kJmx},
     {"jmx", "org.apache.kafka.tools.JmxTool", kJmx},
 };

@@ -22,6 +22,7 @@
 #include "cmd/run_command.h"
 #include "cmd/terminal/output.h"
 #include "core/base/file_descriptors.h"
+#include "core/text/copy_mistakes.h"
 #include "core/text/escape.h"
 #include "core/text/join.h"
 
@@ -70,6 +71,10 @@ void raise_file_limit() {
 int unknown_command(const std::string& name, const std::vector<std::string>& args = {}) {
   if (const std::string_view why = unsupported_program_reason(name); !why.empty()) {
     std::fprintf(stderr, "kz: %.*s\n", static_cast<int>(why.size()), why.data());
+    return 1;
+  }
+  if (const std::string advice = kz::lookalike_advice(name); !advice.empty()) {
+    std::fprintf(stderr, "kz: in the command's name, %s\n", advice.c_str());
     return 1;
   }
   if (name.starts_with('-')) {

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "cmd/cli/argument_advice.h"
 #include "cmd/cli/command_line.h"
 #include "cmd/cli/config_toml.h"
 #include "cmd/cli/help.h"
@@ -133,7 +134,12 @@ int run_command(const Invocation& typed) {
   const bool own_name = typed.by_own_name();
   if (own_name && typed.args == std::vector<std::string>{"-h"}) return print_text(command_help(command));
   const auto translation = translate_arguments(typed);
-  if (!translation) return report_usage_error(typed, translation.error());
+  const std::string advice = argument_advice(typed);
+  const auto reject = [&](const Invocation& rejected, UsageError error) {
+    if (!advice.empty()) error.hint = advice;
+    return report_usage_error(rejected, error);
+  };
+  if (!translation) return reject(typed, translation.error());
   Invocation invocation = typed;
   invocation.args = translation->args;
   invocation.verb = translation->verb;
@@ -144,15 +150,22 @@ int run_command(const Invocation& typed) {
   }
   const bool context_has_address = has_address(*configured);
   const ParseOutcome outcome = parse_invocation(invocation, *configured);
-  if (!outcome.errors.empty()) return report_usage_error(invocation, outcome.errors[0]);
+  if (!outcome.errors.empty()) return reject(invocation, outcome.errors[0]);
   if (outcome.help) return print_text(command_help(command, invocation.args));
   if (outcome.version) return print_text(fmt::format("{} (kz {})\n", kKafkaRelease, KZ_VERSION));
   if (translation->context && !outcome.uses_context) {
     return report_usage_error(invocation, {"--context cannot be combined with the address of a server",
                                            "java.lang.IllegalArgumentException", "keep only one of them"});
   }
-  if (const auto stray = own_name ? unexpected_argument(command, outcome.parsed) : std::nullopt)
-    return report_usage_error(invocation, *stray);
+  const auto stray = unexpected_argument(command, outcome.parsed);
+  if (stray && own_name) return reject(invocation, *stray);
+  if (!advice.empty()) {
+    hint(advice);
+  } else if (stray) {  // the word may be the rest of an unquoted password
+    const std::string position = std::to_string(std::ranges::find(typed.args, stray->option) - typed.args.begin() + 1);
+    hint("argument " + position + " belongs to no option and is ignored; " +
+         (stray->hint.empty() ? "put its option before it, or quote a value that has spaces" : stray->hint));
+  }
   if (const auto error = misplaced_watch(command, outcome.parsed)) return report_usage_error(invocation, *error);
   if (outcome.uses_context) set_client_defaults(*configured);
   if (outcome.uses_context && context_has_address) invocation.context = current_context();

@@ -8,7 +8,7 @@
 #include "cmd/process/four_letter_client.h"
 #include "cmd/process/tool_runtime.h"
 #include "cmd/process/wait_policy.h"
-#include "core/bytes/writer.h"
+#include "core/client/broker_probe.h"
 #include "core/client/peer_probe.h"
 #include "core/text/host_port.h"
 #include "core/text/join.h"
@@ -20,8 +20,6 @@ constexpr Duration kProbeConnectTimeout = ms(3000);
 constexpr Duration kProbeResponseTimeout =
     ms(1000);  // how long to wait for a Kafka response before trying other protocols
 constexpr int kFourLetterTimeoutMs = 3000;
-constexpr int16_t kApiVersions = 18;
-constexpr int32_t kProbeCorrelationId = 1803;
 
 // Sends a ClientHello that offers only the null cipher (RFC 5246, 7.4.1.2). A TLS server rejects it with an alert.
 bool speaks_tls(const HostPort& address) {
@@ -52,13 +50,7 @@ class AddressProbe final : private ConnectionHandler {
  private:
   void on_connected(ConnId conn) override {
     if (!identify_) return finish(PeerService::kUnidentified);
-    // Every broker responds to ApiVersions v0, regardless of its version and the client's permissions.
-    Buffer request;
-    request.i16(kApiVersions);
-    request.i16(0);
-    request.i32(kProbeCorrelationId);
-    request.i16(-1);  // no client id
-    runtime_.connector().send(conn, Chain(request.to_slice()));
+    runtime_.connector().send(conn, client::BrokerProbe::request());
     timer_ = runtime_.executor().after(kProbeResponseTimeout, [this] {
       timer_ = 0;
       runtime_.connector().close(std::exchange(conn_, 0));
@@ -66,10 +58,7 @@ class AddressProbe final : private ConnectionHandler {
     });
   }
   void on_frame(ConnId, Slice frame) override {
-    const Bytes bytes = frame.bytes();
-    Buffer expected;
-    expected.i32(kProbeCorrelationId);
-    if (as_text(bytes).starts_with(as_text(expected.bytes()))) return finish(PeerService::kKafka);
+    if (client::BrokerProbe::is_response(frame)) return finish(PeerService::kKafka);
     runtime_.connector().close(std::exchange(conn_, 0));
     try_other_protocols();
   }

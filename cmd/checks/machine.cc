@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <fstream>
 
@@ -86,6 +87,16 @@ std::optional<Finding> loopback_name_finding(const std::string& host, const std:
       Level::kProblem, where,
       host + " resolves to " + ips.front() + " on this machine, so the server listens where no other host can reach it",
       "give " + host + " the machine's real address in /etc/hosts, and restart the server"};
+}
+
+std::optional<Finding> loopback_member_finding(const zk::ZooConfig& config, ServerId id, const std::string& where) {
+  if (config.quorum_listen_on_all_ips) return std::nullopt;
+  const auto host_of = [](const zk::QuorumServer& server) { return server.addresses.front().election.host; };
+  const auto finding = loopback_name_finding(host_of(config.quorum.servers.at(id)), where);
+  const auto on_loopback = [&](const auto& member) {
+    return std::ranges::any_of(ip_addresses(host_of(member.second)), is_loopback);
+  };
+  return finding && !std::ranges::all_of(config.quorum.servers, on_loopback) ? finding : std::nullopt;
 }
 
 bool is_port_taken(const std::string& host, uint16_t port) { return listen_error(host, port) == Errc::kAddressInUse; }

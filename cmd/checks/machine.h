@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "cmd/checks/finding.h"
+#include "core/zk/config/config.h"
 
 namespace kz::cmd {
 
@@ -16,6 +17,8 @@ std::vector<std::string> ip_addresses(const std::string& host);
 // Returns a finding if `host` is a name other than localhost that resolves to a loopback address, as a Debian host's
 // own name does. A server that listens on that name cannot be reached from other hosts.
 std::optional<Finding> loopback_name_finding(const std::string& host, const std::string& where);
+// The same for the host in this server's server.N line, unless the other servers are on loopback addresses too.
+std::optional<Finding> loopback_member_finding(const zk::ZooConfig& config, ServerId id, const std::string& where);
 bool is_port_taken(const std::string& host, uint16_t port);
 
 // A directory that a server writes to. If it does not exist yet, the disk usage is that of its nearest existing

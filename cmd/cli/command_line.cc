@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include "cmd/cli/argparse.h"
+#include "cmd/cli/argument_advice.h"
 #include "cmd/cli/cli11.h"
 #include "cmd/cli/config_toml.h"
 #include "cmd/cli/help.h"
@@ -13,6 +14,7 @@
 #include "core/text/edit_distance.h"
 #include "core/text/join.h"
 #include "core/text/number.h"
+#include "core/text/text.h"
 
 namespace kz::cmd {
 namespace {
@@ -47,6 +49,21 @@ std::string default_hint(const Invocation& invocation) {
     return "specify the brokers, for example --bootstrap-server localhost:9092";
   }
   return "`kz help " + std::string(command.name) + "` lists the options";
+}
+
+// Follows an error in Apache's format. After a table of options, it repeats the error, which has scrolled away.
+void hint_after_apache_error(const Invocation& invocation, std::string_view hint_text, std::string_view repeated = {}) {
+  const std::string advice = argument_advice(invocation);
+  if (!advice.empty()) return hint(advice);
+  if (hint_text.empty() && !repeated.empty()) {
+    const auto stray =
+        unexpected_argument(*invocation.command, parse_command_line(*invocation.command, invocation.args).parsed);
+    if (stray && !stray->hint.empty()) return hint(stray->message + "; " + stray->hint);
+  }
+  if (!hint_text.empty()) return hint(hint_text);
+  repeated = invocation.args.empty() ? "" : trim(repeated.substr(0, repeated.find('\n')));
+  if (repeated.ends_with('.')) repeated.remove_suffix(1);
+  hint((repeated.empty() ? "" : std::string(repeated) + "; ") + default_hint(invocation));
 }
 
 }  // namespace
@@ -153,7 +170,7 @@ int report_usage_error(const Invocation& invocation, const UsageError& error) {
       std::fprintf(stderr, "kz %s: %s\n", command.name, error.message.c_str());
       break;
   }
-  if (!error.hint.empty()) hint(error.hint);
+  hint_after_apache_error(invocation, error.hint);
   return 1;
 }
 
@@ -161,7 +178,7 @@ int throw_usage_error(const Invocation& invocation, const UsageError& error) {
   if (invocation.by_own_name()) return usage_and_die(invocation, error.message, error.hint);
   std::fprintf(stderr, "Exception in thread \"main\" %s: %s\n", error.exception.c_str(), error.message.c_str());
   if (!error.cause.empty()) std::fprintf(stderr, "Caused by: %s\n", error.cause.c_str());
-  if (!error.hint.empty()) hint(error.hint);
+  hint_after_apache_error(invocation, error.hint);
   return 1;
 }
 
@@ -176,11 +193,11 @@ int usage_and_die(const Invocation& invocation, std::string_view message, std::s
     hint(hint_text.empty() ? default_hint(invocation) : std::string(hint_text));
   } else if (command.grammar == Grammar::kArgparse) {
     std::fputs(argparse_error(command, {std::string(message)}).c_str(), stderr);
-    if (!hint_text.empty()) hint(hint_text);
+    hint_after_apache_error(invocation, hint_text);
   } else {
     const auto length = static_cast<int>(message.size());
     std::fprintf(stderr, "%.*s\n%s", length, message.data(), option_columns(command).c_str());
-    if (!hint_text.empty()) hint(hint_text);
+    hint_after_apache_error(invocation, hint_text, message);
   }
   return 1;
 }

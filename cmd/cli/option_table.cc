@@ -40,26 +40,48 @@ std::string unknown_option_hint(const Command& command, const std::string& name)
   if (name == "zookeeper" && find_option(command, "bootstrap-server") != nullptr) {
     return "this tool connects to the brokers; use --bootstrap-server localhost:9092";
   }
-  // What the tools of other projects call these options.
+  if (name == "new-consumer" || name == "new-producer") return "Kafka 2.0 removed this option; leave it out";
+  // What other projects, other tools and other releases of Kafka call these options.
   struct Synonym {
     const char *name, *option, *value;
   };
   constexpr Synonym kSynonyms[] = {{"broker", "bootstrap-server", ""},
                                    {"brokers", "bootstrap-server", ""},
+                                   {"broker-list", "bootstrap-server", ""},
+                                   {"server", "bootstrap-server", ""},
+                                   {"zookeeper", "server", ""},
+                                   {"bootstrap-server", "server", " with ZooKeeper's address"},
+                                   {"command-config", "consumer.config", ""},
+                                   {"command-config", "producer.config", ""},
+                                   {"consumer.config", "command-config", ""},
+                                   {"producer.config", "command-config", ""},
+                                   {"command-property", "consumer-property", ""},
+                                   {"command-property", "producer-property", ""},
+                                   {"formatter-property", "property", ""},
+                                   {"reader-property", "property", ""},
+                                   {"group-id", "group", ""},
+                                   {"group.id", "group", ""},
+                                   {"replica", "replication-factor", ""},
                                    {"json", "output", " json"},
                                    {"replicas", "replication-factor", ""},
                                    {"retention", "config", " retention.ms=604800000"}};
   for (const Synonym& synonym : kSynonyms) {
     if (name != synonym.name || find_option(command, synonym.option) == nullptr) continue;
-    return std::string("did you mean --") + synonym.option + synonym.value + "?";
+    return "did you mean " + find_option(command, synonym.option)->spelled() + synonym.value + "?";
   }
   std::vector<std::string> names{"help", "version"};
   for (const Option& o : command.options) names.emplace_back(o.name);
-  if (const std::string near = nearest(name, names); !near.empty()) return "did you mean --" + near + "?";
+  if (const std::string near = nearest(name, names); !near.empty()) {
+    const Option* option = find_option(command, near);
+    return "did you mean " + (option != nullptr ? option->spelled() : "--" + near) + "?";
+  }
   std::string text;
   for (const Option& o : command.options) {
-    if (o.kind != ArgKind::kFlag && name.starts_with(o.name)) {
+    if (name.starts_with(o.name) && (o.kind != ArgKind::kFlag || name.contains("--"))) {
       text = "a space is missing: " + o.spelled() + " " + name.substr(std::string_view(o.name).size());
+    } else if (text.empty() && name.size() > 2 &&
+               (std::string_view(o.name).starts_with(name) || std::string_view(o.name).ends_with("-" + name))) {
+      text = "did you mean " + o.spelled() + "?";
     }
   }
   return text;

@@ -19,6 +19,7 @@
 #include "core/admin/cluster.h"
 #include "core/admin/diagnosis.h"
 #include "core/base/error_text.h"
+#include "core/text/copy_mistakes.h"
 #include "core/text/host_port.h"
 #include "core/text/join.h"
 #include "core/text/number.h"
@@ -200,7 +201,9 @@ void check_client_file(const std::string& file, const std::vector<Property>& pro
     const std::string where = file + ":" + std::to_string(p.line);
     const ClientKey* key = find_client_key(p.key);
     if (p.key == "bootstrap.servers") servers = p.value;
-    if (!is_client_property(p.key)) {
+    if (const std::string advice = property_advice(p.key, p.value); !advice.empty()) {
+      out.push_back({Level::kWarning, where, advice, ""});
+    } else if (!is_client_property(p.key)) {
       const std::string near = nearest(p.key, names);
       out.push_back({Level::kWarning, where, p.key + " is not a known key and is ignored",
                      near.empty() ? "" : "did you mean " + near + "?"});
@@ -244,7 +247,8 @@ FileKind kind_of_file(const std::string& path, const std::vector<Property>& prop
   if (is_properties && name.starts_with("server")) return FileKind::kBroker;
   const bool client = std::any_of(properties.begin(), properties.end(),
                                   [](const Property& p) { return find_client_key(p.key) != nullptr; });
-  return client ? FileKind::kClient : FileKind::kLog;
+  return client || (is_properties && !is_ascii(join(properties, "", &Property::key))) ? FileKind::kClient
+                                                                                      : FileKind::kLog;
 }
 
 // Reads at most the last kLogBytesMax bytes, where a log has its most recent errors. Sets `whole` if that is the entire
@@ -267,7 +271,7 @@ void check_repeated(const std::string& path, const std::vector<Property>& proper
   std::map<std::string, const Property*> last;
   for (const Property& p : properties) {
     const Property* before = std::exchange(last[p.key], &p);
-    if (before == nullptr || before->value == p.value) continue;
+    if (before == nullptr || before->value == p.value || !is_ascii(p.key)) continue;
     out.push_back({Level::kWarning, path + ":" + std::to_string(p.line),
                    p.key + " is also set in line " + std::to_string(before->line) + ", and that value is ignored",
                    "remove one of the two lines"});

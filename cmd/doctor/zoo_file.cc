@@ -119,7 +119,7 @@ ZooFileFacts collect_zoo_facts(const std::string& file, zk::ZooConfig config, bo
     const HostPort& election = server.addresses.front().election;
     if (id == facts.id) {
       facts.own_address_is_local = c.quorum_listen_on_all_ips || is_own_address(election.host);
-      if (!c.quorum_listen_on_all_ips) facts.loopback_name = loopback_name_finding(election.host, file);
+      facts.loopback_name = loopback_member_finding(c, id, file);
       const HostPort& quorum = server.addresses.front().quorum;
       if (!facts.running && is_port_taken(quorum.host, quorum.port)) facts.quorum_port_taken = quorum.port;
       continue;
@@ -127,8 +127,6 @@ ZooFileFacts collect_zoo_facts(const std::string& file, zk::ZooConfig config, bo
     ids.push_back(id);
     elections.push_back({election.host, election.port});
   }
-  const auto is_local = [](const HostPort& other) { return is_own_address(other.host); };
-  if (std::ranges::all_of(elections, is_local)) facts.loopback_name.reset();
   facts.offline = offline;
   if (offline) return facts;
   const auto seen = probe_addresses(elections, false);

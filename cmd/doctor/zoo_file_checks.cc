@@ -1,6 +1,7 @@
 // Derives findings from ZooFileFacts, without I/O. See zoo_file.h.
 #include "cmd/checks/cluster_checks.h"
 #include "cmd/doctor/zoo_file.h"
+#include "core/zk/config/mistakes.h"
 
 namespace kz::cmd {
 namespace {
@@ -35,6 +36,8 @@ void check_members(const ZooFileFacts& facts, Findings& out) {
          "dataDir/myid contains " + id + ", but the host of server." + id + " is not an address of this machine",
          "write the number of this host's server.N line to myid, or correct the line on all servers"});
   }
+  if (const std::string shared = facts.id ? zk::shared_client_port(facts.config, *facts.id) : ""; !shared.empty())
+    out.push_back({Level::kProblem, facts.file, shared, ""});
   if (facts.loopback_name) out.push_back(*facts.loopback_name);
   const std::set<ServerId> reachable = reachable_voters(facts);
   const bool has_quorum = facts.offline || quorum.is_quorum(reachable);
@@ -59,6 +62,8 @@ void check_members(const ZooFileFacts& facts, Findings& out) {
 Findings zoo_file_findings(const ZooFileFacts& facts) {
   Findings out;
   for (const std::string& notice : facts.config.notices) out.push_back({Level::kNote, facts.file, notice, {}});
+  for (const std::string& mistake : zk::config_mistakes(facts.file, facts.config.source_text))
+    out.push_back({Level::kWarning, "", mistake, {}});
   check_data_dirs(facts, out);
   if (facts.config.wants_quorum()) check_members(facts, out);
   add_start_findings(facts.start, facts.file, facts.running ? "after a restart, the server" : "the server", out);

@@ -12,6 +12,8 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "cmd/checks/machine.h"
+#include "cmd/cli/argument_advice.h"
 #include "cmd/cli/command.h"
 #include "cmd/cli/help.h"
 #include "cmd/environment/config_providers.h"
@@ -19,6 +21,7 @@
 #include "cmd/environment/system_properties.h"
 #include "cmd/environment/zk_login.h"
 #include "cmd/environment/zk_tls.h"
+#include "cmd/kafka/common/zk_clusters.h"
 #include "cmd/process/container_user.h"
 #include "cmd/process/daemon.h"
 #include "cmd/process/logging.h"
@@ -39,12 +42,14 @@
 #include "core/config/environment.h"
 #include "core/text/join.h"
 #include "storage/fs.h"
+#include "storage/kafka/meta_properties.h"
 
 namespace kz::cmd {
 namespace {
 
 constexpr int kDaemonStartMs = 30000;
-constexpr int kDaemonWaitMs = 5000;  // while the broker waits for another server
+constexpr int kDaemonWaitMs = 5000;   // while the broker waits for another server
+constexpr int kDaemonQuietMs = 1200;  // of that time, before the launcher shows the broker's warnings
 
 struct StartArguments {
   bool daemon = false;
@@ -55,6 +60,7 @@ struct StartArguments {
 
 int usage(const Invocation& invocation) {
   std::printf("USAGE: %s [-daemon] server.properties [--override property=value]*\n", invocation.script_name().c_str());
+  hint("give the broker's file, such as config/server.properties; -daemon comes before it, and --override after it");
   return 1;
 }
 
@@ -182,7 +188,39 @@ std::expected<std::unique_ptr<RunningServers>, std::string> start_servers(
   return out;
 }
 
+// Returns the mistakes that the configuration alone does not show. The broker must have registered.
+std::vector<std::string> placement_mistakes(const config::KafkaConfig& config, const config::ConfigMap& values,
+                                            bool first_start) {
+  std::vector<std::string> out;
+  for (const kafka::Endpoint& endpoint : config.bind_endpoints) {
+    if (const auto name = loopback_name_finding(endpoint.host, "")) out.push_back(name->what + "; " + name->remedy);
+  }
+  if (!first_start) return out;
+  for (const kafka::Endpoint& endpoint : config.advertised) {
+    if (endpoint.host.empty() || !ip_addresses(endpoint.host).empty()) continue;
+    out.push_back(
+        "the advertised name " + endpoint.host +
+        " does not resolve here; add it to /etc/hosts on brokers and clients, or correct advertised.listeners");
+  }
+  // The search is a tool's session. It would replace the process's TLS and Kerberos options by those without
+  // EXTRA_ARGS.
+  if (set_in_environment("EXTRA_ARGS")) return out;
+  ZkProperties properties;
+  add_kafka_properties(values, properties);
+  if (const auto other = other_cluster(*config.zookeeper_connect, properties, 1)) {
+    out.push_back(
+        "this broker is alone in its cluster, but ZooKeeper has another cluster; to join that one, set "
+        "zookeeper.connect=" +
+        *other + " and start again with empty log.dirs");
+  }
+  return out;
+}
+
 int serve(const Invocation& invocation, BrokerSetup setup, ServerLog logging, Daemon* daemon) {
+  const config::KafkaConfig& config = setup.loaded.config;
+  const config::ConfigMap values = setup.options.properties.values;
+  const auto stored = storage::read_meta_properties(storage::posix_fs(), config.data_dirs);
+  const bool first_start = !setup.kraft && stored && stored->cluster_id.empty();
   server::BrokerOptions options = std::move(setup.options);
   std::unique_ptr<SessionWatchdog> watchdog;
   // An embedded ZooKeeper ends with the broker, and closes the old session at its next start.
@@ -229,6 +267,10 @@ int serve(const Invocation& invocation, BrokerSetup setup, ServerLog logging, Da
     stop_logging();
     std::fprintf(stderr, "%s\n", server.error().c_str());
     return 1;
+  }
+  for (const std::string& mistake : placement_mistakes(config, values, first_start)) {
+    log.warn("{}", mistake);
+    if (daemon != nullptr) daemon->report_hint(mistake);
   }
   if (daemon != nullptr) daemon->report_serving();
   notifier.started();
@@ -295,7 +337,18 @@ int start(const Invocation& invocation, const Parsed&) {
   if (!daemon) return cannot_log(out, daemon.error());
   if (daemon->is_daemon()) return serve(invocation, std::move(*setup), std::move(logging), &*daemon);
   // Apache's script always returns 0 immediately. kz waits, so that it can report a failed start.
-  switch (daemon->wait(kDaemonStartMs, kDaemonWaitMs)) {
+  for (const std::string& mistake : setup->loaded.mistakes) hint(mistake);
+  Daemon::State state = daemon->wait(kDaemonStartMs, kDaemonQuietMs);
+  if (state == Daemon::State::kRunning) {
+    if (!daemon->print_warnings("ZooKeeper") && daemon->waiting_for().starts_with("ZooKeeper") &&
+        !daemon->output().contains("Connected.")) {
+      hint("waiting for " + daemon->waiting_for() +
+           "; check that it runs with a quorum, and that no firewall blocks it");
+    }
+    state = daemon->wait(kDaemonWaitMs - kDaemonQuietMs, kDaemonWaitMs);
+  }
+  for (const std::string& mistake : daemon->hints()) hint(mistake);
+  switch (state) {
     case Daemon::State::kServing:
       return 0;
     case Daemon::State::kRunning:
@@ -355,7 +408,7 @@ std::expected<config::ServerProperties, std::string> read_server_properties(cons
   config::ServerProperties out;
   if (!file.empty()) {
     const auto text = storage::posix_fs().read_file(file);
-    if (!text) return std::unexpected(file + ": " + error_text(text.error()));
+    if (!text) return std::unexpected(file + ": " + error_text(text.error()) + unreadable_file_advice(file));
     const auto properties = parse_properties(*text);
     if (!properties) {
       return std::unexpected(file + ":" + std::to_string(properties.error().detail) + ": malformed \\uxxxx escape");

@@ -4,6 +4,7 @@
 
 #include "cmd/process/wait_policy.h"
 #include "core/client/peer_hint.h"
+#include "core/text/copy_mistakes.h"
 
 namespace kz::cmd {
 
@@ -13,10 +14,18 @@ void BlockingZkClient::open(client::ZkClientConfig config) {
     seen_.clear();
     check_waiter_ = nullptr;
     connect_ = config.connect;
-    if (wait_policy().reports && callbacks_.on_hint) check_stall(0, {});
+    if (wait_policy().reports && callbacks_.on_hint) {
+      if (const std::string advice = chroot_advice(connect_); !advice.empty()) callbacks_.on_hint(advice);
+      check_stall(0, {});
+      broker_probe_.emplace(runtime_.connector(), runtime_.executor(), connect_, [this](const std::string& line) {
+        hinted_ = true;
+        callbacks_.on_hint(line);
+      });
+    }
     client_ = std::make_unique<client::ZkClient>(std::move(config), runtime_.connector(), runtime_.executor(),
                                                  runtime_.rng());
     client_->set_listener([this](client::ZkEvent event) {
+      if (event == client::ZkEvent::kConnected) broker_probe_.reset();
       if (callbacks_.on_event) callbacks_.on_event(*client_, event);
       if (std::ranges::count(seen_, event) == 0) seen_.push_back(event);
       if (check_waiter_) check_waiter_();
@@ -77,6 +86,7 @@ void BlockingZkClient::close() {
   runtime_.on_reactor([&] {
     seen_.clear();
     runtime_.executor().cancel(std::exchange(stall_timer_, 0));
+    broker_probe_.reset();
     client_->close(ms(1000));
   });
   wait_for({client::ZkEvent::kClosed}, std::nullopt);

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "cmd/process/tool_runtime.h"
+#include "core/client/broker_probe.h"
 #include "core/client/zk/zk_client.h"
 
 namespace kz::cmd {
@@ -76,7 +77,8 @@ class BlockingZkClient {
   bool accepted_ = false, hinted_ = false;
   TimerId stall_timer_ = 0;
   std::unique_ptr<client::ZkClient> client_;
-  std::vector<client::ZkEvent> seen_;  // without duplicates, in order of first occurrence
+  std::optional<client::BrokerProbe> broker_probe_;  // until the session is established
+  std::vector<client::ZkEvent> seen_;                // without duplicates, in order of first occurrence
   std::function<void()> check_waiter_;
 };
 

@@ -5,6 +5,8 @@
 #include <cstdio>
 #include <cstring>
 
+#include "cmd/checks/machine.h"
+#include "cmd/cli/argument_advice.h"
 #include "cmd/process/container_user.h"
 #include "cmd/process/memory_limits.h"
 #include "cmd/process/process_title.h"
@@ -19,6 +21,7 @@
 #include "core/text/join.h"
 #include "core/text/properties.h"
 #include "core/text/trailing_comment.h"
+#include "core/zk/config/mistakes.h"
 #include "core/zk/config/sasl_config.h"
 #include "core/zk/monitoring/monitor.h"
 #include "core/zk/pipeline/audit.h"
@@ -141,12 +144,19 @@ std::string commented_directories(const std::string& file, std::string_view text
 std::expected<zk::ZooConfig, ZkConfigFailure> load_zoo_config(const std::string& file,
                                                               const zk::SystemProperties& properties) {
   auto text = storage::posix_fs().read_file(file);
-  if (!text) return config_failure("Error processing " + file + ": " + errno_text(text.error()));
+  if (!text) {
+    return config_failure("Error processing " + file + ": " + errno_text(text.error()) + unreadable_file_advice(file));
+  }
   zk::ConfigSource source;
   source.file = file;
   source.text = std::move(*text);
   source.jvm_flags = zk::to_jvm_flags(properties);
   auto config = zk::parse_zoo_config(source);
+  if (!config) {  // the causes precede the errors that follow from them
+    std::vector<std::string> lines = zk::config_mistakes(file, source.text);
+    lines.push_back(config.error().message);
+    config.error().message = join(lines, "\n");
+  }
   if (const std::string directories = commented_directories(file, source.text); !directories.empty()) {
     return config_failure(config ? directories : config.error().message + "\n" + directories);
   }
@@ -176,8 +186,9 @@ std::expected<zk::ZooConfig, ZkConfigFailure> load_zoo_config(const std::string&
     if (!id) return myid_failure(id.error());
     if (!config->quorum.servers.contains(*id)) {
       return myid_failure(
-          fmt::format("My id {} not in the peer list: the id comes from {}/myid, but {} has no server.{} line", *id,
-                      config->data_dir, file, *id));
+          fmt::format("My id {} not in the peer list: the id comes from {}/myid, but {} has no server.{} line; write "
+                      "the N of this server's server.N line to myid",
+                      *id, config->data_dir, file, *id));
     }
     if (std::string problem = check_own_line(*config, *id); !problem.empty())
       return config_failure(file + ": " + problem);
@@ -194,9 +205,42 @@ std::expected<zk::ZooConfig, ZkConfigFailure> load_zoo_config(const std::string&
     if (client.host != "0.0.0.0") config->client_port_address = client.host;
   }
   if (!config->client_port && config->secure_client_port.value_or(0) == 0) {
-    return config_failure(file + ": clientPort is not set");
+    std::vector<std::string> problems = zk::config_mistakes(file, source.text);
+    problems.push_back(file + ": clientPort is not set; add clientPort=2181");
+    return config_failure(join(problems, "\n"));
   }
   return std::move(*config);
+}
+
+std::vector<std::string> note_zoo_mistakes(const std::string& file, zk::ZooConfig& config) {
+  std::vector<std::string> out = zk::config_mistakes(file, config.source_text);
+  const auto id = server::read_myid(storage::posix_fs(), config.data_dir);
+  if (id && config.wants_quorum()) {
+    const auto add = [&](const std::string& text) { out.push_back(file + ": " + text); };
+    if (const std::string shared = zk::shared_client_port(config, *id); !shared.empty()) add(shared);
+    if (const auto name = loopback_member_finding(config, *id, file)) add(name->what + "; " + name->remedy);
+    const HostPort& election = config.quorum.servers.at(*id).addresses.front().election;
+    if (ip_addresses(election.host).empty()) {
+      add(election.host + " does not resolve; add it to /etc/hosts on each server, or write its IP address");
+    } else if (!config.quorum_listen_on_all_ips && !is_own_address(election.host)) {
+      add(
+          fmt::format("{}/myid makes this machine server.{}, which is another host; write the N of this machine's "
+                      "server.N line there, or correct the line",
+                      config.data_dir, *id));
+    } else if (is_port_taken(election.host, election.port)) {
+      add(
+          fmt::format("the election port {} of server.{} is in use; if another server has the same myid, write this "
+                      "server's own number to {}/myid",
+                      election.port, *id, config.data_dir));
+    }
+  }
+  config.notices.insert(config.notices.end(), out.begin(), out.end());
+  return out;
+}
+
+void print_zoo_mistakes(const std::vector<std::string>& mistakes, const Daemon& daemon) {
+  for (const std::string& mistake : mistakes) hint(mistake);
+  if (daemon.print_warnings("Unknown host")) hint("add these names to /etc/hosts, or correct the server.N lines");
 }
 
 int run_zookeeper(const std::string& config_file, zk::ZooConfig config, Launcher launcher, VariableLookup variable,

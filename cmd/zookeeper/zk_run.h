@@ -4,6 +4,7 @@
 #pragma once
 #include <expected>
 #include <string>
+#include <vector>
 
 #include "cmd/environment/system_properties.h"
 #include "cmd/process/daemon.h"
@@ -25,6 +26,13 @@ struct ZkConfigFailure {
 // `properties` comes from load_system_properties().
 std::expected<zk::ZooConfig, ZkConfigFailure> load_zoo_config(const std::string& file,
                                                               const zk::SystemProperties& properties);
+
+// Returns the probable mistakes in a loaded configuration, also those that depend on this machine, and adds them to the
+// notices that the server logs. None prevents the start. A launcher prints them, because its user does not see the log.
+std::vector<std::string> note_zoo_mistakes(const std::string& file, zk::ZooConfig& config);
+
+// In the launcher, after wait_for_start(): prints those mistakes, and the names of other servers that do not resolve.
+void print_zoo_mistakes(const std::vector<std::string>& mistakes, const Daemon& daemon);
 
 // Returns an error line for dataDir and for dataLogDir if its value includes a trailing comment and no such directory
 // exists. The server would otherwise create a directory with the comment in its name. `text` is the content of `file`.

@@ -1,6 +1,7 @@
 // kz zk-server (zkServer.sh): start, start-foreground, stop, restart, status, version and print-cmd.
 // Source: bin/zkServer.sh @ 3.8.0. The messages, output streams and exit statuses match the script.
 #include "cmd/zookeeper/zk_server.h"
+#include "cmd/cli/command_line.h"
 #include "cmd/environment/log4j.h"
 #include "cmd/environment/system_properties.h"
 
@@ -96,6 +97,11 @@ struct Script {
 int zk_server_usage(const Script& script) {
   err("Usage: {} [--config <conf-dir>] {{start|start-foreground|stop|version|restart|status|print-cmd}}\n",
       script.called);
+  const auto& args = script.env.args;
+  const std::string near = nearest(args.empty() ? "" : lower(args[0].substr(args[0].starts_with("--") ? 2 : 0)),
+                                   {"start", "start-foreground", "stop", "version", "restart", "status", "print-cmd"});
+  hint(near.empty() ? "the subcommand comes first, and the file after it: `" + script.called + " start [FILE]`"
+                    : "did you mean " + near + "?");
   return 0;
 }
 
@@ -170,6 +176,7 @@ int start(const Script& script) {
   out("Starting zookeeper ... ");
   if (const auto pid = read_pid_file(script.pid_file); pid && process_alive(*pid) && is_zookeeper(*pid)) {
     out("already running as process {}.\n", *pid);
+    hint("use restart to apply a change; a second server on this machine needs its own dataDir and ports");
     return 1;
   }
   // Load the configuration before forking, so that errors appear on the terminal and not only in the .out file.
@@ -179,6 +186,7 @@ int start(const Script& script) {
     err("{}\n", config.error().message);
     return script.config_readable && config.error().unsupported ? kExitBadConfig : 1;
   }
+  const std::vector<std::string> mistakes = note_zoo_mistakes(script.env.config_file, *config);
   std::fflush(stdout);
   // Before the pid file and the .out file are written, which the server's user could have replaced with links.
   if (!drop_root_in_image({config->data_dir, config->data_log_dir, script.env.log_dir})) return 1;
@@ -195,16 +203,15 @@ int start(const Script& script) {
   if (const Status written = write_pid_file(script.pid_file, daemon->pid()); !written) {
     out("FAILED TO WRITE PID\n");
     err("{}: {}\n", script.pid_file, std::strerror(static_cast<int>(written.error().detail)));
+    hint("dataDir must be a directory that you can write to; the server's number belongs in the file myid inside it");
     return 1;
   }
-  if (wait_for_start(*daemon) == Daemon::State::kExited) {
-    out("FAILED TO START\n");
-    err("{}\n", daemon->last_line());
-    hint("for details, see " + script.env.out_file);
-    return 1;
-  }
-  out("STARTED\n");
-  return 0;
+  const bool failed = wait_for_start(*daemon) == Daemon::State::kExited;
+  out("{}\n", failed ? "FAILED TO START" : "STARTED");
+  if (failed) err("{}\n", daemon->last_line());
+  print_zoo_mistakes(mistakes, *daemon);
+  if (failed) hint("for details, see " + script.env.out_file);
+  return failed ? 1 : 0;
 }
 
 int start_foreground(const Script& script) {
@@ -213,6 +220,7 @@ int start_foreground(const Script& script) {
     err("{}\nInvalid config, exiting abnormally\n", config.error().message);
     return config.error().exit_status;
   }
+  note_zoo_mistakes(script.env.config_file, *config);
   if (!drop_root_in_image({config->data_dir, config->data_log_dir})) return 1;
   create_pid_and_log_directories(script);
   return run_script_server(script.env, std::move(*config), nullptr);
@@ -321,6 +329,8 @@ int status(const Script& script) {
     }
     if (lacks_quorum(*response)) {
       out("Error contacting service. It is running, but serves no requests: it has no quorum of servers yet.\n");
+      hint("start more than half of the servers; `kz doctor " + script.env.config_file +
+           "` shows which cannot be reached, and why");
       return 1;
     }
   }
@@ -339,6 +349,7 @@ int status(const Script& script) {
         address->port);
   }
   out("Error contacting service. It is probably not running.\n");
+  hint("start it with the subcommand start; if it has stopped by itself, " + script.env.out_file + " says why");
   return 1;
 }
 

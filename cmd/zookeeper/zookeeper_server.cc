@@ -45,6 +45,7 @@ int start_script(const Invocation& invocation, const Parsed&) {
   if (background) args.erase(args.begin());
   if (args.size() != 1) {
     std::fprintf(stderr, "Invalid config, exiting abnormally: one configuration file is expected\n");
+    hint("the arguments are [-daemon] FILE, in this order");
     return kExitBadConfig;
   }
   const auto properties = load_system_properties(Launcher::kKafkaServer);
@@ -54,6 +55,7 @@ int start_script(const Invocation& invocation, const Parsed&) {
     std::fprintf(stderr, "%s\nInvalid config, exiting abnormally\n", config.error().message.c_str());
     return config.error().exit_status;
   }
+  const std::vector<std::string> mistakes = note_zoo_mistakes(args[0], *config);
   ServerLog log;
   const bool as_script = background || !invocation.by_own_name();
   load_kafka_log4j(invocation.called_path, as_script ? kafka_log_dir(invocation) : "", LoggingServer::kZooKeeper, log);
@@ -70,7 +72,9 @@ int start_script(const Invocation& invocation, const Parsed&) {
   }
   if (daemon->is_daemon()) return run(&*daemon);
   // Apache's script does not wait. kz waits, so that it can report a failed start.
-  if (wait_for_start(*daemon) != Daemon::State::kExited) return 0;
+  const bool failed = wait_for_start(*daemon) == Daemon::State::kExited;
+  print_zoo_mistakes(mistakes, *daemon);
+  if (!failed) return 0;
   std::fprintf(stderr, "The ZooKeeper server did not start: %s\n", daemon->last_line().c_str());
   hint("for details, see " + out);
   return 1;

@@ -39,7 +39,10 @@ std::string zookeeper_peer_hint(const std::string& host_port, const Error& why, 
   if (why.code == Errc::kPermission) return host_port + ": " + why.what;
   if (why.code == Errc::kResolve)
     return host_port + ": this name does not resolve; check its spelling, DNS and /etc/hosts";
-  if (why.code == Errc::kRefused) return host_port + ": connection refused; no server listens there";
+  if (why.code == Errc::kRefused)
+    return host_port + ": connection refused; no server listens there; start ZooKeeper, or correct the address";
+  if (why.code == Errc::kUnreachable)
+    return host_port + ": no route to the host; correct the address, or open the port in its firewall";
   // A Kafka broker parses a ZooKeeper connect request as a produce request with acks=0, so it never responds.
   const bool brokers_port = host_port.size() > 5 && host_port.compare(host_port.size() - 5, 4, ":909") == 0;
   if (why.code == Errc::kTimeout && brokers_port) {

@@ -4,6 +4,7 @@
 
 #include "core/config/dynamic_config.h"
 #include "core/config/kraft_config.h"
+#include "core/text/copy_mistakes.h"
 #include "core/text/join.h"
 
 namespace kz::config {
@@ -92,9 +93,14 @@ std::vector<std::string> warnings_of(const ServerProperties& properties, std::ve
       std::string line = name + location_of(properties, name) + " was removed in Kafka " +
                          std::string(removed->version) + " and is ignored";
       if (!removed->instead.empty()) line += "; use " + std::string(removed->instead);
+      if (!removed->instead.empty()) mistakes.push_back(line);
       out.push_back(std::move(line));
     } else {
-      out.push_back(name + location_of(properties, name) + " is not a known key and is ignored");
+      std::vector<std::string> names;
+      for (const ConfigKey& known : broker_config_keys()) names.emplace_back(known.name);
+      const std::string meant = similar_key(name, names);
+      out.push_back(name + location_of(properties, name) + " is not a known key and is ignored" +
+                    (meant.empty() ? "" : "; did you mean " + meant + "?"));
       mistakes.push_back(out.back());
     }
   }

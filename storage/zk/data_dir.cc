@@ -96,8 +96,9 @@ DataDirResult<std::unique_ptr<DataDir>> DataDir::open(FileSystem& fs, DataDirOpt
   KZ_RETURN_IF_ERROR(dir->make_directory(dir->snapshot_dir_, "snap"));
   auto lock = fs.lock(dir->options_.data_dir + kLockFile);
   if (!lock && lock.error().code == Errc::kLocked)
-    return directory_failure(lock.error(),
-                             fmt::format("Data directory {} is in use by another server", dir->options_.data_dir));
+    return directory_failure(
+        lock.error(), fmt::format("Data directory {} is in use by another server; stop it, or use another dataDir",
+                                  dir->options_.data_dir));
   if (!lock)
     return directory_failure(lock.error(), fmt::format("Cannot write to snap directory {}: {}", dir->snapshot_dir_,
                                                        error_text(lock.error())));

@@ -218,6 +218,7 @@ def test_usage_version_print_cmd(home):
     assert (p.returncode, p.stdout) == (0, "")
     assert p.stderr.endswith(
         f"Usage: {home.script} [--config <conf-dir>] {{start|start-foreground|stop|version|restart|status|print-cmd}}\n"
+        f"hint: the subcommand comes first, and the file after it: `{home.script} start [FILE]`\n"
     )
     assert home("version").stdout.startswith("Apache ZooKeeper, version 3.9.4")
     assert f'> "{home.dir}/bin/../logs/zookeeper-tester-server-' in home("print-cmd").stdout
@@ -409,7 +410,7 @@ def test_failures_to_start(home, tmp_path):
     assert p.returncode == 1 and "tickTime" in p.stderr
     bad.write_text(f"dataDir={tmp_path}/d\n")
     p = home("start", bad)
-    assert p.returncode == 1 and p.stderr.endswith(f"\n{bad}: clientPort is not set\n")
+    assert p.returncode == 1 and p.stderr.endswith(f"\n{bad}: clientPort is not set; add clientPort=2181\n")
     # The server's own address is not local, as behind NAT.
     (tmp_path / "d").mkdir(exist_ok=True)
     (tmp_path / "d/myid").write_text("1\n")

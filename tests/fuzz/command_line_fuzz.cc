@@ -3,6 +3,7 @@
 #include <ranges>
 #include <string>
 
+#include "cmd/cli/argument_advice.h"
 #include "cmd/cli/command_line.h"
 #include "cmd/cli/config_toml.h"
 #include "cmd/cli/own_syntax.h"
@@ -30,6 +31,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     format_string_problem(word);
     plain_config_value("retention.bytes", word);
   }
+  argument_advice(invocation);
   const auto translation = translate_arguments(invocation);
   if (!translation) return 0;
   // Apache's syntax is passed on as it is.

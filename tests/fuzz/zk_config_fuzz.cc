@@ -4,6 +4,7 @@
 #include "core/text/properties.h"
 #include "core/zk/config/config.h"
 #include "core/zk/config/dynamic_config.h"
+#include "core/zk/config/mistakes.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
 
@@ -12,6 +13,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string text(reinterpret_cast<const char*>(data), size);
   const auto config = parse_zoo_config({"zoo.cfg", text, text, "dynamic", text});
   if (!config) KZ_ASSERT(!config.error().message.empty());
+  config_mistakes("zoo.cfg", text);
   if (const auto before = kz::parse_properties(text)) {
     const auto after = kz::parse_properties(static_config_text(text, "/d", true));
     KZ_ASSERT(after.has_value() && !after->empty() && after->back().value == "/d");

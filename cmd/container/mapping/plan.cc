@@ -25,8 +25,8 @@ std::string describe_settings(const Settings& settings) {
   std::string out;
   for (const auto& [key, setting] : settings) {
     const bool provider_parameter = key.starts_with("config.providers.") && key.contains(".param.");
-    const bool secret = provider_parameter || config::password_key(key) || zk::is_secret_key(key) ||
-                        (key == kJvmFlags && zk::is_secret_key(setting.value));
+    const bool secret = provider_parameter || config::password_key(key) || is_secret_key(key) ||
+                        (key == kJvmFlags && is_secret_key(setting.value));
     const std::string value = secret ? zk::kHiddenValue : escape_property(setting.value, false);
     out += fmt::format("{:<{}}  # {}\n", key + "=" + value, kSourceColumn, setting.source);
   }

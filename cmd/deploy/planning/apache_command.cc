@@ -220,8 +220,8 @@ Variables replacement_variables(const ApacheLaunch& launch) {
 Settings without_secrets(Settings values) {
   for (auto& [name, value] : values) {
     // A variable holds options such as -Djavax.net.ssl.keyStorePassword=VALUE, so its value is searched too.
-    if (config::password_key(name) || zk::is_secret_key(name) || zk::is_secret_key(value) ||
-        lower(value).contains("token") || lower(value).contains("key=")) {
+    if (config::password_key(name) || is_secret_key(name) || is_secret_key(value) || lower(value).contains("token") ||
+        lower(value).contains("key=")) {
       value = kSecretOnHost;
     }
   }

@@ -20,7 +20,7 @@ namespace {
 
 Difference masked_difference(const std::string& key, std::optional<std::string> from, std::optional<std::string> to,
                              bool live = false) {
-  if (config::password_key(key) || zk::is_secret_key(key)) {
+  if (config::password_key(key) || is_secret_key(key)) {
     if (from) from = zk::kHiddenValue;
     if (to) to = zk::kHiddenValue;
   }

@@ -6,6 +6,7 @@
 
 #include "cmd/kafka/access/acls.h"
 #include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/zk_clusters.h"
 #include "cmd/kafka/common/znodes.h"
 #include "core/broker/security/acl.h"
 #include "core/text/text.h"
@@ -148,7 +149,7 @@ std::expected<std::unique_ptr<AclStore>, ToolError> acls_in_zookeeper(const Pars
   std::optional<bool> secure;
   if (const std::string value = properties["zookeeper.set.acl"]; !value.empty())
     secure = equals_ignore_case(value, "true");
-  auto znodes = Znodes::open(connect, std::move(tls), secure);
+  auto znodes = open_cluster_znodes(connect, std::move(tls), secure);
   if (!znodes) return std::unexpected(znodes.error());
   return std::make_unique<ZnodeAcls>(std::move(*znodes));
 }

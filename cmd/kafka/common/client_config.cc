@@ -17,6 +17,7 @@
 #include "core/base/log.h"
 #include "core/client/stall.h"
 #include "core/sasl/builtin_classes.h"
+#include "core/text/copy_mistakes.h"
 #include "core/text/host_port.h"
 #include "core/text/join.h"
 #include "core/text/number.h"
@@ -111,7 +112,9 @@ std::expected<void, JavaException> ClientConfig::load(const std::string& path) {
   if (!properties) return std::unexpected(properties.error());
   if (auto ok = resolve_variables(*properties); !ok)
     return std::unexpected(config_exception(path + ": " + ok.error(), ""));
-  for (const auto& [key, value] : *properties) values_[key] = value;
+  for (const auto& [key, value] : *properties) {
+    if (is_ascii(key)) values_[key] = value;  // check() would log the others, which may include a secret
+  }
   return {};
 }
 

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include "cmd/kafka/common/grant_hint.h"
+#include "cmd/process/wait_policy.h"
 
 namespace kz::cmd {
 namespace {
@@ -72,8 +73,11 @@ std::string mistake_hint(kafka::ErrorCode error) {
     case kafka::ErrorCode::kInvalidPartitions:
       return "a topic needs at least one partition and can only gain more; for fewer, copy it to a new topic";
     case kafka::ErrorCode::kInvalidConfig:
-      return "`kz config KEY` explains a key; a topic's keys and values look like retention.ms=7d or "
-             "retention.bytes=1.5GB";
+      return "`kz config KEY` explains a key; a topic's keys and values look like " +
+             std::string(wait_policy().apache_messages ? "retention.ms=604800000"
+                                                       : "retention.ms=7d or retention.bytes=1.5GB");
+    case kafka::ErrorCode::kInvalidTopicException:
+      return "choose another name, of ASCII letters, digits, '-', and either '.' or '_'";
     case kafka::ErrorCode::kNonEmptyGroup:
       return "stop the group's consumers first; `kz lag GROUP` lists them";
     default:
@@ -83,6 +87,8 @@ std::string mistake_hint(kafka::ErrorCode error) {
 
 std::string rejection_hint(const client::Rejection& rejection) {
   if (rejection.message.starts_with("Kerberos: ")) return {};  // the message has the remedy
+  if (rejection.exception.ends_with("IllegalSaslStateException"))
+    return "this listener does not use SASL; use the port of a SASL listener, or remove security.protocol";
   if (rejection.message.ends_with("mechanism GSSAPI")) return "the broker's log has the reason";
   return rejection.exception.ends_with("SslAuthenticationException")
              ? "check security.protocol, ssl.truststore.location and ssl.keystore.location in the client's properties"

@@ -43,6 +43,9 @@ PeerWatch::PeerWatch(client::KafkaClient& client, Connector& connector, PeerProb
       const client::ConnectionState state = connections.state(-1 - static_cast<BrokerId>(i));
       if (state.open && !state.logging_in) return probe(state.address);
     }
+    // A console producer has no operation that could stall until a line is typed.
+    if (!wait_policy().reports || ended_ || connections.any_ready() || !client_.waits({}).empty()) return;
+    if (const client::Stall stall = client_.explain({}); stall.hopeless) hint(stall.with_remedy(stall.cause));
   });
   if (wait_policy().reports) check_stalls();
 }

@@ -114,7 +114,7 @@ std::string Tool::with_suggestion(std::string hint_text) {
     }
   }
   // A broker lists only the topics that the user may describe.
-  if (!groups && invocation.by_own_name() && !typed.empty()) {
+  if (!groups && !typed.empty()) {
     const auto named = session.run(admin::describe_topics, typed);
     if (!named && named.error().kafka_error == kafka::ErrorCode::kTopicAuthorizationFailed)
       return acl_hint(kafka::ErrorCode::kTopicAuthorizationFailed);
@@ -193,10 +193,6 @@ int run_steps(const Invocation& invocation, const Parsed& options, const std::st
   }
   ToolError& error = result.error();
   error.hint = tool.with_suggestion(std::move(error.hint));
-  if (error.hint.empty() && invocation.by_own_name()) {
-    if (error.admin_error) error.hint = mistake_hint(error.admin_error->kafka_error);
-    if (error.code == ToolErrc::kInvalidConfig) error.hint = mistake_hint(kafka::ErrorCode::kInvalidConfig);
-  }
   if (!peer.empty() && error.is_caused_by(admin::AdminErrc::kTimeout) && invocation.by_own_name()) {
     error = message_only_error(peer);
   } else if (error.hint.empty()) {
@@ -204,8 +200,8 @@ int run_steps(const Invocation& invocation, const Parsed& options, const std::st
   }
   // Some of Java's messages only say that no broker was found; the authentication error is more useful.
   const auto rejection = (*session)->peer_problem().rejection;
-  if (rejection && invocation.by_own_name()) {
-    error.message = rejection->message;
+  if (rejection) {
+    if (invocation.by_own_name()) error.message = rejection->message;
     error.hint = rejection_hint(*rejection);
   }
   session->reset();  // so that the client logs nothing after the error
@@ -233,12 +229,15 @@ std::string Tool::item_error(const admin::AdminError& error) {
 
 int end_with_error(const Invocation& invocation, Output& out, Format format, const ToolError& error,
                    const PrintError& print_error) {
+  std::string advice = error.hint;
+  if (advice.empty() && error.admin_error) advice = mistake_hint(error.admin_error->kafka_error);
+  if (advice.empty() && error.code == ToolErrc::kInvalidConfig) advice = mistake_hint(kafka::ErrorCode::kInvalidConfig);
   if (!uses_apache_error_format(invocation, format)) {
     out.flush();
-    return report_plain_error(invocation, error.exception, error.message, error.hint);
+    return report_plain_error(invocation, error.exception, error.message, advice);
   }
   const int status = print_error(out, error);
-  if (!error.hint.empty()) hint(error.hint);
+  if (!advice.empty()) hint(advice);
   return status;
 }
 

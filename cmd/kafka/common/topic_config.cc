@@ -1,6 +1,9 @@
 #include "cmd/kafka/common/topic_config.h"
 
+#include <algorithm>
+
 #include "cmd/cli/command_line.h"
+#include "cmd/kafka/common/error_hints.h"
 
 namespace kz::cmd {
 
@@ -19,6 +22,12 @@ std::string misspelled_key_hint(const std::vector<std::string>& keys, std::span<
   std::vector<std::string> names;
   for (const config::ConfigKey& key : known) names.emplace_back(key.name);
   for (const std::string& key : keys) {
+    // Only the broker's keys start with log. and have other units of time.
+    std::string topic_key = key.substr(key.starts_with("log.") ? 4 : 0);
+    if (key.ends_with(".hours") || key.ends_with(".minutes"))
+      topic_key = topic_key.substr(0, topic_key.rfind('.')) + ".ms";
+    if (topic_key != key && std::ranges::count(names, topic_key) > 0)
+      return "did you mean " + topic_key + "? " + mistake_hint(kafka::ErrorCode::kInvalidConfig);
     if (const std::string near = nearest(key, names); !near.empty() && near != key) return "did you mean " + near + "?";
   }
   return {};

@@ -6,6 +6,7 @@
 
 #include "cmd/kafka/common/java_text.h"
 #include "core/base/error_text.h"
+#include "core/text/copy_mistakes.h"
 #include "storage/fs.h"
 
 namespace kz::cmd {
@@ -90,6 +91,8 @@ std::expected<UserJson, ToolError> UserJson::parse(std::string name, std::string
   if (parse_error) {
     not_json.hint = document.position(std::min(end, document.text_.size())) + ": " +
                     (parse_error == json::error::incomplete ? "unexpected end of file" : parse_error.message());
+    const std::string_view rest = std::string_view(document.text_).substr(std::min(end, document.text_.size()), 3);
+    if (!is_ascii(rest) && !lookalike_advice(rest).empty()) not_json.hint += "; from there, " + lookalike_advice(rest);
     return std::unexpected(std::move(not_json));
   }
   document.root_ = std::make_shared<const json::value>(parser.release());

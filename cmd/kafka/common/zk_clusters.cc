@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <deque>
 
+#include "cmd/cli/command.h"
 #include "core/kafka/znode/paths.h"
 
 namespace kz::cmd {
@@ -49,6 +50,32 @@ std::expected<std::vector<ZkCluster>, ToolError> find_clusters(Znodes& root) {
     }
   }
   return out;
+}
+
+std::optional<std::string> other_cluster(const std::string& connect, ZkProperties properties, size_t brokers_max) {
+  const std::string servers = connect.substr(0, connect.find('/')), chroot = client::parse_zk_connect(connect)->chroot;
+  const auto root = open_zookeeper(servers, std::move(properties), false);
+  const auto here = root ? read_cluster(**root, chroot) : std::unexpected(root.error());
+  if (!here || here->brokers.size() > brokers_max) return std::nullopt;
+  std::vector<ZkCluster> others = find_clusters(**root).value_or(std::vector<ZkCluster>());
+  std::erase_if(others,
+                [&](const ZkCluster& c) { return c.chroot == chroot || (c.brokers.empty() && !here->id.empty()); });
+  if (others.empty()) return std::nullopt;
+  return servers + std::ranges::max_element(others, {}, [](const ZkCluster& c) { return c.brokers.size(); })->chroot;
+}
+
+std::expected<std::unique_ptr<Znodes>, ToolError> open_cluster_znodes(const std::string& connect,
+                                                                      ZkProperties properties,
+                                                                      std::optional<bool> secure) {
+  KZ_TRY(auto znodes, Znodes::open(connect, properties, secure));
+  if (const auto brokers = znodes->children(zkpath::kBrokerIds); !brokers || !brokers->empty()) return znodes;
+  if (const auto other = other_cluster(connect, std::move(properties), 0)) {
+    hint("no broker is registered at " + connect + ", but there is a cluster at " + *other +
+         "; use the same chroot as the brokers' zookeeper.connect");
+  } else {
+    hint("no broker is registered at " + connect + "; start one, or use the address in the brokers' zookeeper.connect");
+  }
+  return znodes;
 }
 
 }  // namespace kz::cmd

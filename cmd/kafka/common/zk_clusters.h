@@ -24,5 +24,12 @@ std::expected<std::unique_ptr<Znodes>, ToolError> open_zookeeper(const std::stri
 std::expected<ZkCluster, ToolError> read_cluster(Znodes& root, const std::string& chroot);
 // Searches the root and two levels below it, a few hundred znodes at most. Skips znodes that it may not read.
 std::expected<std::vector<ZkCluster>, ToolError> find_clusters(Znodes& root);
+// If at most `brokers_max` brokers are registered at `connect`, returns the connect string of a cluster under another
+// chroot that is more probably the intended one: it has brokers, or `connect` has no cluster at all.
+std::optional<std::string> other_cluster(const std::string& connect, ZkProperties properties, size_t brokers_max);
+// Znodes::open() for a tool that reads or writes what brokers use. Prints a hint if no broker looks at this chroot.
+std::expected<std::unique_ptr<Znodes>, ToolError> open_cluster_znodes(const std::string& connect,
+                                                                      ZkProperties properties = {},
+                                                                      std::optional<bool> secure = std::nullopt);
 
 }  // namespace kz::cmd

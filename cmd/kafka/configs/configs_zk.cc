@@ -6,6 +6,7 @@
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/scram_salt.h"
 #include "cmd/kafka/common/topic_config.h"
+#include "cmd/kafka/common/zk_clusters.h"
 #include "cmd/kafka/common/znodes.h"
 #include "cmd/kafka/configs/configs.h"
 #include "cmd/kafka/configs/stored_secrets.h"
@@ -229,7 +230,7 @@ std::expected<int, ToolError> configs_in_zookeeper(CommandContext& context, cons
       return std::unexpected(illegal_argument(added.error()));
     }
   }
-  auto znodes = Znodes::open(parsed.get("zookeeper"), std::move(tls));
+  auto znodes = open_cluster_znodes(parsed.get("zookeeper"), std::move(tls));
   if (!znodes) return std::unexpected(znodes.error());
   ZkConfigs configs(**znodes, request, context);
   const Done done = parsed.has("alter") ? configs.alter(parsed.has("dry-run")) : configs.describe();

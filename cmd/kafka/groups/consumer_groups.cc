@@ -169,8 +169,9 @@ int run_consumer_groups(const Invocation& invocation, const Parsed& given) {
         stderr);
   }
   if (const std::string problem = reset_usage_problem(parsed); !problem.empty()) {
-    if (invocation.by_own_name() && lacks_reset_target(parsed)) {
-      return usage_and_die(invocation, "the new position is missing", std::string("add --to with ") + kResetTargets);
+    if (lacks_reset_target(parsed)) {
+      return usage_and_die(invocation, invocation.by_own_name() ? "the new position is missing" : problem,
+                           std::string("add --to with ") + kResetTargets);
     }
     return usage_and_die(invocation, problem);
   }

@@ -117,7 +117,7 @@ std::expected<int, ToolError> delete_groups(GroupTool& t) {
       const bool plain = t.tool.invocation.by_own_name();
       t.tool.out.line("* Group '" + group + "' could not be deleted due to: " +
                       (plain ? result.error().message : execution_exception(result.error()).to_string()));
-      if (!plain || result.error().kafka_error != ErrorCode::kNonEmptyGroup) continue;
+      if (result.error().kafka_error != ErrorCode::kNonEmptyGroup) continue;
       t.tool.out.flush();
       hint("stop its consumers first; `kz lag " + group + "` lists them");
     }

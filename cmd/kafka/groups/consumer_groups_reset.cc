@@ -95,10 +95,8 @@ void print_reset_notices(GroupTool& t, const std::string& group, const admin::Gr
   if (reset.skip == Skip::kActive) {
     notice("Error: Assignments can only be reset if the group '" + group + "' is inactive, but the current state is " +
            reset.state + ".");
-    if (t.tool.invocation.by_own_name()) {
-      t.tool.out.flush();
-      hint(mistake_hint(kafka::ErrorCode::kNonEmptyGroup));
-    }
+    t.tool.out.flush();
+    hint(mistake_hint(kafka::ErrorCode::kNonEmptyGroup));
   } else if (reset.skip == Skip::kNotListed) {
     notice("Error: No reset plan for group " + group + " found");
   } else if (reset.skip == Skip::kNoSuchGroup) {

@@ -5,6 +5,7 @@
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
+#include "cmd/kafka/common/zk_clusters.h"
 #include "cmd/kafka/common/znodes.h"
 #include "cmd/process/logging.h"
 #include "core/admin/offline_partitions.h"
@@ -273,7 +274,7 @@ Done elect_preferred_through_zookeeper(const Parsed& parsed, Output& out) {
   out.line("Use --bootstrap-server instead to specify a broker to connect to.");
   const auto requested = preferred_partitions(parsed);
   if (!requested) return std::unexpected(requested.error());
-  auto znodes = Znodes::open(parsed.get("zookeeper"));
+  auto znodes = open_cluster_znodes(parsed.get("zookeeper"));
   if (!znodes) return std::unexpected(znodes.error());
   std::vector<TopicPartition> existing;
   KZ_TRY(const auto names, (*znodes)->children(zkpath::kTopics));

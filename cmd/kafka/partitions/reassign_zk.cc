@@ -1,6 +1,7 @@
 // kz reassign-partitions --zookeeper: reads and writes the reassignment and throttle znodes directly, as the tool of
 // Kafka 2.x did. Source: ReassignPartitionsCommand.scala @ 2.7.1.
 #include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/zk_clusters.h"
 #include "cmd/kafka/common/znodes.h"
 #include "cmd/kafka/partitions/reassign_partitions.h"
 #include "core/kafka/znode/paths.h"
@@ -177,7 +178,7 @@ std::expected<int, ToolError> reassign_through_zookeeper(CommandContext& context
                                      "You must specify --bootstrap-server when using \"[" + std::string(name) + "]\""));
   }
   context.out.line("Warning: --zookeeper is deprecated, and will be removed in a future version of Kafka.");
-  auto znodes = Znodes::open(context.options.get("zookeeper"));
+  auto znodes = open_cluster_znodes(context.options.get("zookeeper"));
   if (!znodes) return std::unexpected(znodes.error());
   ZkReassignments reassignments(**znodes, context);
   if (action == "generate") return status_of(reassignments.generate());

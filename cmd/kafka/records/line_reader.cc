@@ -21,8 +21,11 @@ std::expected<std::optional<std::string_view>, JavaException> read_field(const L
   const size_t at = line.find(delimiter, from);
   if (at != std::string_view::npos) return line.substr(from, at - from);
   if (o.ignore_error) return std::nullopt;
-  return std::unexpected(kafka_exception("No " + std::string(name) + " found on line number " + std::to_string(number) +
-                                         ": '" + std::string(line) + "'"));
+  JavaException error = kafka_exception("No " + std::string(name) + " found on line number " + std::to_string(number) +
+                                        ": '" + std::string(line) + "'");
+  error.hint = "each line needs " + (delimiter == "\t" ? "a tab" : "'" + delimiter + "'") + " as the " + name +
+               "; add it, or choose another with --property";
+  return std::unexpected(std::move(error));
 }
 
 }  // namespace

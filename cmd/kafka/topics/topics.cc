@@ -201,8 +201,9 @@ int run_topics(const Invocation& invocation, const Parsed& parsed) {
   }
   if (std::string problem = topic_usage_problem(parsed, brokers.empty()); !problem.empty()) {
     const bool configs = parsed.has("alter") && parsed.has("config");
-    if (parsed.has("alter") && parsed.has("replication-factor") && invocation.by_own_name()) {
-      return usage_and_die(invocation, "--alter cannot change the replication factor",
+    if (parsed.has("alter") && parsed.has("replication-factor")) {
+      return usage_and_die(invocation,
+                           invocation.by_own_name() ? "--alter cannot change the replication factor" : problem,
                            "use `kz rebalance --topic " + parsed.get("topic") + " --replication-factor " +
                                parsed.get("replication-factor") + "`");
     }

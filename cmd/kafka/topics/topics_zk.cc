@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cmd/kafka/common/topic_config.h"
+#include "cmd/kafka/common/zk_clusters.h"
 #include "cmd/kafka/common/znodes.h"
 #include "cmd/kafka/topics/topics.h"
 #include "core/broker/admin/topic_rules.h"
@@ -304,7 +305,7 @@ class ZkTopics {
 
 std::expected<int, ToolError> run_topics_zk(const std::string& connect, const std::string& action,
                                             const TopicOptions& options, CommandContext& context) {
-  auto znodes = Znodes::open(connect);
+  auto znodes = open_cluster_znodes(connect);
   if (!znodes) return std::unexpected(znodes.error());
   ZkTopics topics(**znodes, options, context);
   if (action == "alter") return topics.alter();

@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "core/client/zk/zk_client.h"
+#include "core/text/copy_mistakes.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
 #include "core/text/trailing_comment.h"
@@ -19,6 +20,8 @@ using config::ConfigProblem;
 using config::ServerProperties;
 
 constexpr const char* kZkConnectKey = "zookeeper.connect";
+constexpr const char* kListenersExample =
+    " (a valid example: listeners=PLAINTEXT://0.0.0.0:9092 with advertised.listeners=PLAINTEXT://kafka1:9092)";
 
 // Whether a value of this key can contain "#" by design.
 bool is_free_text(const ConfigKey& key) {
@@ -53,14 +56,19 @@ class ConfigValidator {
   ConfigValidator(const ServerProperties& given, storage::FileSystem& fs) : given_(given), repaired_(given), fs_(fs) {}
 
   std::expected<config::LoadedConfig, std::vector<ConfigProblem>> run() {
-    for (const auto& [name, value] : given_.values) check_comment(name, value);
+    for (const auto& [name, value] : given_.values) {
+      check_copying(name, value);
+      check_comment(name, value);
+    }
     check_zk_connect();
     auto loaded = load_dropping_bad_keys();
     if (problems_.empty()) {
+      for (const ConfigProblem& advice : advice_) warnings_.push_back(advice.to_string());
       loaded->warnings.insert(loaded->warnings.begin(), warnings_.begin(), warnings_.end());
       loaded->mistakes.insert(loaded->mistakes.end(), warnings_.begin(), warnings_.end());
       return std::move(*loaded);
     }
+    problems_.insert(problems_.begin(), advice_.begin(), advice_.end());
     std::ranges::stable_sort(problems_, {}, [](const ConfigProblem& p) { return std::tie(p.file, p.line); });
     return std::unexpected(std::move(problems_));
   }
@@ -70,6 +78,27 @@ class ConfigValidator {
     ConfigProblem out{"", 0, name, config::password_key(name) ? "***" : given_.values.at(name), std::string(message)};
     if (const auto at = given_.origin.find(name); at != given_.origin.end()) std::tie(out.file, out.line) = at->second;
     return out;
+  }
+
+  // Omits the key and the value, which may hold a secret under a misspelled name.
+  void advise(const std::string& name, std::string_view message) {
+    if (message.empty()) return;
+    advice_.push_back(problem_at(name, message));
+    advice_.back().key.clear();
+  }
+
+  void check_copying(const std::string& name, const std::string& value) {
+    const std::string advice = property_advice(name, value);
+    advise(name, advice);
+    if (!is_ascii(name)) repaired_.values.erase(name);
+    if (name == kZkConnectKey && advice.empty() && !find_trailing_comment(value))
+      advise(name, chroot_advice(trim(value)));
+    if (given_.values.contains(kZkConnectKey)) return;
+    if (!similar_key(name, {kZkConnectKey}).empty()) advise(name, "this key is misspelled; write zookeeper.connect");
+    if (name == "dataDir" || name == "bootstrap.servers") {
+      advise(name, fmt::format("this file configures {}; give the broker server.properties",
+                               name == "dataDir" ? "ZooKeeper, which zookeeper-server-start.sh starts" : "a client"));
+    }
   }
 
   void check_comment(const std::string& name, const std::string& value) {
@@ -109,7 +138,12 @@ class ConfigValidator {
       const ConfigProblem& problem = loaded.error();
       // A conflict with the default of a dropped key is not the user's mistake.
       const bool consequence = std::ranges::find_first_of(problem.related_keys, dropped) != problem.related_keys.end();
-      if (!consequence) problems_.push_back(problem);
+      if (!consequence) {
+        problems_.push_back(problem);
+        if (problem.key.ends_with("listeners")) problems_.back().message += kListenersExample;
+        if (problem.key.empty() && !repaired_.values.contains(kZkConnectKey))
+          problems_.back().message += " Add a line such as zookeeper.connect=localhost:2181";
+      }
       if (repaired_.values.erase(problem.key) == 0) return std::nullopt;
       dropped.push_back(problem.key);
     }
@@ -119,6 +153,7 @@ class ConfigValidator {
   ServerProperties repaired_;
   storage::FileSystem& fs_;
   std::vector<ConfigProblem> problems_;
+  std::vector<ConfigProblem> advice_;  // warnings, which also explain the problems if there are any
   std::vector<std::string> warnings_;
 };
 

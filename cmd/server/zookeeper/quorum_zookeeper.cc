@@ -4,6 +4,7 @@
 
 #include "cmd/server/zookeeper/quorum_zookeeper_impl.h"
 #include "core/base/error_text.h"
+#include "core/text/copy_mistakes.h"
 #include "core/text/number.h"
 
 namespace kz::server {
@@ -29,7 +30,10 @@ std::expected<ServerId, std::string> read_myid(storage::FileSystem& fs, const st
   std::string word = begin == std::string::npos ? "" : text->substr(begin, end - begin);
   while (!word.empty() && (word.back() == ' ' || word.back() == '\t')) word.pop_back();
   if (const auto id = parse_integer<ServerId>(word)) return *id;
-  return std::unexpected(fmt::format("{}: serverid {} is not a number", path, word));
+  const std::string advice = lookalike_advice(word);
+  return std::unexpected(fmt::format(
+      "{}: serverid {} is not a number: the file must contain only the N of this server's server.N line, such as 1{}",
+      path, word, advice.empty() ? "" : "; " + advice));
 }
 
 QuorumZooKeeperServer::Impl::Impl(storage::FileSystem& fs, net::Reactor& reactor, ZooKeeperOptions options)

@@ -9,6 +9,7 @@
 #include <iostream>
 
 #include "cmd/cli/help.h"
+#include "cmd/cli/option_table.h"
 #include "cmd/environment/system_properties.h"
 #include "cmd/environment/zk_login.h"
 #include "cmd/environment/zk_tls.h"
@@ -92,7 +93,8 @@ std::optional<int> parse_options(const std::vector<std::string>& args, bool kafk
     } else if (name == "waitforconnection") {
       out.wait = true;
     } else {
-      hint(args[i] + " is not a zk-cli option; `kz help zk-cli` lists the options");
+      const std::string near = unknown_option_hint(kZkCliCommand, std::string(name));
+      hint(args[i] + " is not a zk-cli option; " + (near.empty() ? "`kz help zk-cli` lists the options" : near));
     }
   }
   out.command.assign(args.begin() + static_cast<std::ptrdiff_t>(i), args.end());
@@ -290,6 +292,9 @@ int run_kafka_shell(const Invocation& invocation, const Parsed& parsed) {
   if (words.empty()) {
     fmt::print("USAGE: {} zookeeper_host:port[/path] [-zk-tls-config-file file] [args...]\n", invocation.script_name());
     return 1;
+  }
+  if (words[0] != "--help" && (words[0].starts_with('-') || find_zk_command(words[0]) != nullptr)) {
+    hint("the first argument is ZooKeeper's address, without an option before it, such as localhost:2181");
   }
   if (words[0] != "--help") words.insert(words.begin(), "-server");
   return run_with(invocation, words, true, "");

@@ -1,6 +1,14 @@
 #include "cmd/zookeeper/shell/zk_cli_shell.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <ranges>
+
+#include "cmd/cli/command_line.h"
+#include "cmd/process/wait_policy.h"
+#include "core/text/copy_mistakes.h"
+#include "core/text/host_port.h"
 
 namespace kz::cmd {
 namespace {
@@ -28,6 +36,46 @@ bool is_shell_command(std::string_view name) {
                      [&](const auto& c) { return name == c.name; });
 }
 
+// Returns a hint for a command that has failed, or "". Data and credentials are not examined.
+std::string failure_hint(CliSession& session, const Words& words) {
+  const auto path = std::ranges::find_if(words, [](const std::string& word) { return word.starts_with('/'); });
+  for (auto word = words.begin(); word != path && word - words.begin() < 3 && words[0] != "addauth"; ++word) {
+    if (const std::string advice = lookalike_advice(*word); !advice.empty())
+      return fmt::format("in word {}, {}", word - words.begin() + 1, advice);
+  }
+  if (!usages().contains(words[0])) {
+    if (parse_host_port(words[0])) return "an address needs -server before it: -server " + words[0];
+    if (parse_port(words[0])) return "a colon joins the host and the port: -server localhost:" + words[0];
+    std::vector<std::string> names;
+    for (const auto& [name, usage] : usages()) names.push_back(name);
+    const std::string near = words[0] == "help" ? "" : nearest(words[0], names);
+    return near.empty() ? "" : "did you mean " + near + "?";
+  }
+  if (path == words.end()) return {};
+  if (const std::string advice = value_advice(*path); !advice.empty()) return "in the path, " + advice;
+  if (path->size() > 1 && path->ends_with('/')) return "remove the / at the end of the path";
+  const auto exists = [&](const std::string& node) {
+    return admin::znode_code(session.run(admin::get_znode_acl, node)) != zk::KeeperCode::kNoNode;
+  };
+  if (!session.connected()) return {};
+  if (const std::string parent = path->substr(0, path->rfind('/'));
+      words[0] == "create" && !parent.empty() && !exists(parent)) {
+    return "create the parent " + parent + " first";
+  }
+  const auto children = [&](std::string node) {
+    return session.run(admin::list_znode_children, node).value_or(Words());
+  };
+  if (words[0] == "delete" && !children(*path).empty()) return "deleteall also deletes the children of a znode";
+  const std::string top = path->substr(0, path->find('/', 1));
+  const bool of_kafka = top == "/brokers" || top == "/controller" || top == "/config" || top == "/cluster";
+  if (!of_kafka || exists("/brokers/ids")) return {};
+  const auto names = children("/");
+  for (const std::string& name : names | std::views::take(100)) {
+    if (exists("/" + name + "/brokers/ids")) return "the brokers use the chroot /" + name + "; write /" + name + *path;
+  }
+  return "no broker has used this ZooKeeper yet; start one, or use the address in the brokers' zookeeper.connect";
+}
+
 }  // namespace
 
 void print_zk_usage(ZkConsole& console) {
@@ -50,6 +98,7 @@ void ZkShell::execute(const Words& words) {
   status_ = outcome ? 0 : outcome.error().status;
   if (!outcome) session_.console().error(outcome.error().message);
   session_.console().flush();
+  if (const std::string advice = outcome ? "" : failure_hint(session_, words); !advice.empty()) hint(advice);
 }
 
 CliStatus ZkShell::run(const Words& words) {
@@ -67,7 +116,7 @@ CliStatus ZkShell::run(const Words& words) {
   }
   const ZkCommand* command = find_zk_command(name);
   if (command == nullptr && !is_shell_command(name)) {
-    print_zk_usage(console);
+    if (wait_policy().apache_messages || failure_hint(session_, words).empty()) print_zk_usage(console);
     return std::unexpected(CliError{"Command not found: Command not found " + name, kNotFoundStatus});
   }
   if (name == "quit") {

@@ -4,7 +4,9 @@
 
 #include <algorithm>
 #include <cctype>
+#include <utility>
 
+#include "core/text/copy_mistakes.h"
 #include "core/text/join.h"
 #include "core/text/number.h"
 #include "core/text/properties.h"
@@ -14,6 +16,7 @@
 #include "core/zk/config/config_keys.h"
 #include "core/zk/config/dynamic_config.h"
 #include "core/zk/config/jvm_flags.h"
+#include "core/zk/config/mistakes.h"
 #include "core/zk/config/sasl_config.h"
 
 namespace kz::zk {
@@ -259,7 +262,7 @@ void store_checking_comment(ZooConfig& config, Assignment a, std::vector<std::st
 }
 
 std::string check(ZooConfig& c) {
-  if (c.data_dir.empty()) return "dataDir is not set";
+  if (c.data_dir.empty()) return "dataDir is not set; add a line such as dataDir=/var/lib/zookeeper";
   for (const std::string& dir : {c.data_dir, c.data_log_dir}) {
     // With a relative path, a server started from another directory would find no data.
     if (dir.empty() || dir.starts_with('/') || dir.starts_with("./")) continue;
@@ -304,7 +307,8 @@ std::string check(ZooConfig& c) {
 }
 
 std::string check_server_lines(const ZooConfig& c) {
-  if (std::string problem = c.quorum.conflict(); !problem.empty()) return problem;
+  if (std::string problem = c.quorum.conflict(); !problem.empty())
+    return problem + "; servers on one host need different ports, such as 2888:3888 and 2889:3889";
   for (const auto& [id, server] : c.quorum.servers) {
     if (server.addresses.size() > 1 && !c.multi_address_enabled) {
       return fmt::format("Multiple address feature is disabled, but multiple addresses were specified for sid {}", id);
@@ -326,12 +330,51 @@ std::string check_ensemble(ZooConfig& c) {
     c.notices.push_back("Invalid configuration, only one server specified (ignoring)");
     return {};
   }
-  if (c.init_limit == 0) return "initLimit is not set";
-  if (c.sync_limit == 0) return "syncLimit is not set";
+  if (c.init_limit == 0) return "initLimit is not set; add initLimit=10";
+  if (c.sync_limit == 0) return "syncLimit is not set; add syncLimit=5";
   return {};
 }
 
 }  // namespace
+
+std::vector<std::string> config_mistakes(const std::string& file, std::string_view text) {
+  std::vector<std::string> out, names;
+  std::map<std::string, int> lines;
+  for (const KeyRow& row : key_table()) names.emplace_back(row.name);
+  for (const Property& p : parse_properties(text).value_or(std::vector<Property>())) {
+    std::string advice = property_advice(p.key, p.value);
+    if (advice.empty() && row_of(canonical(p.key)) == nullptr) {
+      const size_t id = p.key.find_first_of("0123456789");
+      std::string meant = similar_key(p.key, names);
+      if (id != std::string::npos && !similar_key(p.key.substr(0, id), {"server."}).empty())
+        meant = "server." + p.key.substr(id);
+      if (!meant.empty()) advice = fmt::format("{} is ignored; did you mean {}?", p.key, meant);
+    }
+    if (const int earlier = std::exchange(lines[p.key], p.line); earlier > 0 && p.key.starts_with("server.")) {
+      if (advice.empty()) advice = fmt::format("{} replaces line {}; give each server its own number", p.key, earlier);
+    }
+    if (!advice.empty()) out.push_back(fmt::format("{}:{}: {}", file, p.line, advice));
+  }
+  if (!lines.contains("dataDir") && (lines.contains("zookeeper.connect") || lines.contains("log.dirs"))) {
+    return {file + " configures a Kafka broker; start it with kafka-server-start.sh, and give ZooKeeper zoo.cfg or " +
+            "zookeeper.properties"};
+  }
+  return out;
+}
+
+std::string shared_client_port(const ZooConfig& config, ServerId id) {
+  const QuorumServer& self = config.quorum.servers.at(id);
+  const HostPort client = self.client.value_or(HostPort{config.client_port_address, config.client_port.value_or(0)});
+  for (const auto& [quorum, election] : self.addresses) {
+    if (!client.host.empty() && client.host != "0.0.0.0" && client.host != quorum.host) continue;
+    if (client.port != quorum.port && client.port != election.port) continue;
+    return fmt::format(
+        "port {} is both the client port and the {} port of server.{}; the server.N lines need two other ports on all "
+        "servers, such as {}:2888:3888",
+        client.port, client.port == quorum.port ? "quorum" : "election", id, quorum.host);
+  }
+  return {};
+}
 
 bool ZooConfig::wants_quorum() const {
   const size_t voters = quorum.voters().size();
@@ -393,7 +436,7 @@ std::expected<ZooConfig, ConfigError> parse_zoo_config(const ConfigSource& sourc
     const std::string key = canonical(a.key);
     if (const KeyRow* row = row_of(key)) {
       note(config, *row, a, quorum);
-    } else if (key != "version") {
+    } else if (key != "version" && is_ascii(key)) {  // config_mistakes() reports the others without quoting them
       config.notices.push_back(fmt::format("{}: {}: unknown key, ignored", a.where, a.key));
     }
   }

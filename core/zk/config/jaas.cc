@@ -6,6 +6,7 @@
 #include <set>
 
 #include "core/base/result.h"
+#include "core/text/copy_mistakes.h"
 #include "core/text/number.h"
 #include "core/text/text.h"
 #include "core/text/unicode.h"
@@ -219,7 +220,15 @@ std::expected<const std::vector<JaasEntry>*, std::string> password_modules(const
 
 std::expected<JaasFile, std::string> parse_jaas(std::string_view text, const SystemProperties& properties) {
   KZ_TRY(auto tokens, JaasTokenizer(text, JaasSyntax::kFile).tokens());
-  return JaasParser(std::move(tokens), &properties).file();
+  auto file = JaasParser(std::move(tokens), &properties).file();
+  for (int line = 1; !file && !text.empty(); ++line) {
+    const size_t end = std::min(text.find('\n'), text.size());
+    const std::string_view row = text.substr(0, end);
+    const std::string advice = jaas_advice(row.substr(0, std::min(row.find("//"), row.find('\r'))));
+    if (!advice.empty()) return std::unexpected(fmt::format("{}; in line {}, {}", file.error(), line, advice));
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  return file;
 }
 
 std::expected<JaasEntry, std::string> parse_jaas_config(std::string_view text) {

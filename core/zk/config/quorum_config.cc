@@ -16,7 +16,8 @@ namespace {
 
 constexpr const char* kForm =
     "not a server line (allowed: host:port:port or host:port:port:role, several joined by '|', then optionally "
-    ";port or ;host:port; role is participant or observer)";
+    ";port or ;host:port; role is participant or observer); write the quorum and the election port, such as "
+    "zk1:2888:3888";
 
 std::vector<std::string_view> split(std::string_view s, char separator) {
   std::vector<std::string_view> parts;

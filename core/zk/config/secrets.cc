@@ -3,15 +3,11 @@
 #include <algorithm>
 #include <map>
 
+#include "core/text/copy_mistakes.h"
 #include "core/text/properties.h"
 #include "core/text/text.h"
 
 namespace kz::zk {
-
-bool is_secret_key(std::string_view key) {
-  constexpr std::string_view kWords[] = {"passw", "secret", "superdigest", "credential", "jaas.config"};
-  return std::ranges::any_of(kWords, [name = lower(key)](std::string_view word) { return name.contains(word); });
-}
 
 std::string hide_secrets(std::string_view text) {
   const auto properties = parse_properties(text);

@@ -3,12 +3,11 @@
 #include <string>
 #include <string_view>
 
+#include "core/text/copy_mistakes.h"
+
 namespace kz::zk {
 
 inline constexpr const char* kHiddenValue = "***";
-
-// Matches substrings of the key, so that misspelled and unknown keys are covered too.
-bool is_secret_key(std::string_view key);
 
 // Replaces each secret value in a properties file with kHiddenValue, and removes comments that mention a secret.
 std::string hide_secrets(std::string_view properties_text);

@@ -28,7 +28,7 @@ TEST_CASE("data dir: a second server cannot lock the directory") {
   auto second = open(disk);
   REQUIRE_FALSE(second.has_value());
   CHECK(second.error().error.code == Errc::kLocked);
-  CHECK(second.error().message == "Data directory /data is in use by another server");
+  CHECK(second.error().message == "Data directory /data is in use by another server; stop it, or use another dataDir");
   CHECK(second.error().directory);
   first->reset();
   CHECK(open(disk).has_value());

@@ -47,7 +47,7 @@ TEST_CASE("errors name file, line, key, value and what is allowed") {
   CHECK(error(kBase + "peerType=boss\n") ==
         "zoo.cfg:3: peerType=boss: not one of the choices (allowed: participant or observer)");
   CHECK(error(kBase + "electionAlg=1\n") == "zoo.cfg:3: electionAlg=1: out of range (allowed: 3)");
-  CHECK(error("clientPort=2181\n") == "zoo.cfg: dataDir is not set");
+  CHECK(error("clientPort=2181\n").starts_with("zoo.cfg: dataDir is not set; add"));
   CHECK(error("dataDir=/d\nclientPortAddress=::1\n") == "zoo.cfg: clientPortAddress is set but clientPort is not set");
   CHECK(error(kBase + "minSessionTimeout=9\nmaxSessionTimeout=8\n") ==
         "zoo.cfg: minSessionTimeout (9) must not be larger than maxSessionTimeout (8)");
@@ -220,7 +220,8 @@ TEST_CASE("server lines parse in all forms and invalid ones are rejected") {
   }
   CHECK(error(kBase + "server.x=h:1:2\n") == "zoo.cfg:3: server.x=h:1:2: 'x' is not a number");
   CHECK(error(kBase + "server.1=h:1:2\nserver.2=h:1:3\ninitLimit=1\nsyncLimit=1\n") ==
-        "zoo.cfg: server.1 and server.2 share the address h:1");
+        "zoo.cfg: server.1 and server.2 share the address h:1; servers on one host need different ports, such as "
+        "2888:3888 and 2889:3889");
 }
 
 TEST_CASE("the last line of a repeated key applies even if earlier ones are invalid") {
@@ -245,7 +246,8 @@ TEST_CASE("server lines and standaloneEnabled select standalone or quorum mode")
   CHECK(one->notices == std::vector<std::string>{"Invalid configuration, only one server specified (ignoring)"});
   CHECK(parse(kBase + limits + "server.1=a:1:2\nstandaloneEnabled=false\n")->wants_quorum());
   CHECK(parse(kBase + limits + "server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2:observer\n")->wants_quorum());
-  CHECK(error(kBase + "server.1=a:1:2\nserver.2=b:1:2\nsyncLimit=2\n") == "zoo.cfg: initLimit is not set");
+  CHECK(error(kBase + "server.1=a:1:2\nserver.2=b:1:2\nsyncLimit=2\n") ==
+        "zoo.cfg: initLimit is not set; add initLimit=10");
   CHECK(error(kBase + "server.1=a:1:2:observer\n") ==
         "zoo.cfg: Observers w/o participants is an invalid configuration");
   CHECK(error(kBase + "server.1=a:1:2:observer\nserver.2=b:1:2\n") ==

@@ -1,0 +1,16 @@
+// Finds probable mistakes in zoo.cfg that Apache ZooKeeper accepts, or reports only by their consequence.
+#pragma once
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/zk/config/config.h"
+
+namespace kz::zk {
+
+// Returns one line for each mistake in the text, with its place, cause and remedy. The text need not be valid.
+std::vector<std::string> config_mistakes(const std::string& file, std::string_view text);
+// Returns the cause and the remedy if this server's line also uses its client port, and otherwise "".
+std::string shared_client_port(const ZooConfig& config, ServerId id);
+
+}  // namespace kz::zk
