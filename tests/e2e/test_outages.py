@@ -50,6 +50,13 @@ def test_a_replica_that_was_out_of_sync_does_not_lead(play):
     assert (outcome.offline, outcome.lost) == (only_2_runs | only_0_is_down, set())
 
 
+def test_only_a_member_that_was_not_awaited_excuses_a_partition(kz, tmp_path):
+    script = "poweroff 0 1 2; tail 0; start 2 0; check; poweroff 0; start 1; check"
+    outcome = outages.play(kz, tmp_path, script, election_s=outages.PATIENCE_S)
+    assert outcome.excused_lost == writes([0, 1], ["t2[0,1]", "t2[1,0]"])
+    assert outcome.excused_offline == outcome.offline == {(2, "t2[0,1]"), (2, "t2[1,0]")}
+
+
 def test_only_what_apache_serves_or_keeps_counts_against_kz():
     ours = outages.OutageOutcome(offline={(1, "a"), (1, "b")}, lost=writes([0], "abc"), acknowledged=writes([0], "abc"))
     apaches = outages.OutageOutcome(offline={(1, "a"), (2, "b")}, lost=writes([0], "a"), acknowledged=writes([0], "ab"))

@@ -124,7 +124,7 @@ inline ghost(by_apache, unclean) {
 #endif
   :: else
   fi;
-#ifdef LIMIT_APACHE_WAITS_FOR_ONE_MEMBER
+#if defined(LIMIT_APACHE_WAITS_FOR_ONE_MEMBER) || defined(LIMIT_ELECTED_MEMBER_IS_NEEDED_AGAIN)
   apache_isr = BIT(FIRST(apache_isr)); /* of those that failed together; otherwise it is the first to return */
 #endif
   apache_isr = (serving != 0 -> serving : (by_apache -> BIT(FIRST(apache_isr)) : apache_isr))
@@ -133,7 +133,12 @@ inline ghost(by_apache, unclean) {
 /* After a controller's step. From an election on, the ghost is an Apache cluster that elected the same leader. */
 inline check_rule_2() {
   if
+#ifdef LIMIT_ELECTED_MEMBER_IS_NEEDED_AGAIN
+  :: leader != NONE && serving == 0 /* Apache still waits for its member, and will serve when that one returns */
+  :: leader != NONE && serving != 0 ->
+#else
   :: leader != NONE ->
+#endif
     EACH(b) { assert(!HAS(isr, b) || CONTAINS(logs[b], kept)) } /* rule 2 */
     intersect(committed, isr);
     acknowledged = acknowledged & committed; kept = committed; serving = serving | isr; apache_isr = serving

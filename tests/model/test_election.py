@@ -62,3 +62,8 @@ def test_every_rule_is_needed(tmp_path, bug):
 @pytest.mark.parametrize("limit", macros_of("LIMIT_"))
 def test_every_limit_is_real(tmp_path, limit):
     assert "assertion violated" in verify(tmp_path, KZ | {limit: 1})
+
+
+def test_electing_another_member_than_apache_can_break_rule_1(tmp_path):
+    output = verify(tmp_path, KZ | {"RECORDS": 0, "LIMIT_ELECTED_MEMBER_IS_NEEDED_AGAIN": 1})
+    assert re.search(r"assertion violated .*overdue", output)

@@ -68,9 +68,8 @@ def disadvantages(ours, apaches):
             names[number].append(name)
         return "; ".join(f"{what} {number} of {' '.join(names[number])}" for number in names) or "none"
 
-    offline = ours.offline - apaches.offline
-    excused = {name for name, _ in ours.not_awaited}  # one of the limits in docs/reference/restarts.md
-    lost = {write for write in ours.lost & (apaches.acknowledged - apaches.lost) if write[1] not in excused}
+    offline = ours.offline - ours.excused_offline - apaches.offline
+    lost = (ours.lost - ours.excused_lost) & (apaches.acknowledged - apaches.lost)
     return f"offline: {describe('check', offline)}. lost: {describe('write', lost)}" if offline or lost else ""
 
 

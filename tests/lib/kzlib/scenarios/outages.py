@@ -96,9 +96,10 @@ class OutageOutcome:
     offline: set = dataclasses.field(default_factory=set)  # (check, partition name), if one of its replicas was running
     acknowledged: set = dataclasses.field(default_factory=set)  # (write, partition name)
     lost: set = dataclasses.field(default_factory=set)  # acknowledged, but not returned in some check
-    # (partition name, broker id): the whole ISR was down under a running controller, and a leader was then elected
-    # before this member was back. Apache's controller waits for one arbitrary member, which may be this one.
-    not_awaited: set = dataclasses.field(default_factory=set)
+    # One of the limits in docs/reference/restarts.md: the whole ISR was down under a running controller, which then
+    # elected a leader before some member was back. Apache's controller waits for one member, which may be that one.
+    excused_offline: set = dataclasses.field(default_factory=set)  # that member runs, and has not been in the ISR since
+    excused_lost: set = dataclasses.field(default_factory=set)  # the writes before that election
 
 
 def record_value(write):
@@ -124,7 +125,8 @@ class OutageRun:
             broker.jvm = jvm
         self.running = set()
         self.unsynced = {i: [] for i in BROKERS}  # {segment: size} before each write since the broker's start
-        self.failed_isrs = {}  # by partition; see OutageOutcome.not_awaited
+        self.failed_isrs = {}  # by partition; see OutageOutcome.excused_offline
+        self.not_awaited = collections.defaultdict(set)  # the members of those that were absent at the election
         self.checks = self.writes = 0
         self.outcome = OutageOutcome()
         self.began = time.monotonic()
@@ -235,6 +237,9 @@ class OutageRun:
             self.outcome.lost |= missing & self.outcome.acknowledged
         offline = [str(p) for p in PARTITIONS if p not in served and self.running & set(p.replicas)]
         self.outcome.offline |= {(self.checks, name) for name in offline}
+        self.outcome.excused_offline |= {
+            (self.checks, str(p)) for p in PARTITIONS if self.not_awaited[p] & self.running
+        }
         self._log(f"  check {self.checks}: {len(self.outcome.lost)} writes lost so far; offline: {' '.join(offline)}")
         assert self.checks > 0 or not (offline or self.outcome.lost), "the cluster does not work before the outage"
         if self.cluster.apache() == self.running == set(BROKERS):
@@ -301,8 +306,9 @@ class OutageRun:
             if len(isr) > 1 and registered and not isr & registered:
                 self.failed_isrs[partition] = isr
             elif leader in registered:
-                absent = self.failed_isrs.pop(partition, set()) - registered
-                self.outcome.not_awaited |= {(str(partition), broker) for broker in absent}
+                if absent := self.failed_isrs.pop(partition, set()) - registered:
+                    self.outcome.excused_lost |= {(write, str(partition)) for write in range(self.writes)}
+                self.not_awaited[partition] = (self.not_awaited[partition] | absent) - isr
         return states
 
     def _registered(self):
