@@ -9,7 +9,6 @@ import shutil
 import signal
 import struct
 import threading
-import time
 
 import kzlib
 from kzlib.zookeeper import zklib
@@ -116,6 +115,14 @@ def changing_znodes(port):
     return out
 
 
+def wait_for_container_check(port):
+    with contextlib.closing(ZkConnection(port)) as connection:
+        container = ("createContainer", create("/probe", b"", acls((31, "world", "anyone")), CONTAINER))
+        emptied = [container, ("create", create("/probe/child")), ("delete", path_int("/probe/child"))]
+        assert {error for error, _ in pipeline(connection, emptied)} == {0}
+        kzlib.wait_for("the container check", lambda: pipeline(connection, [("exists", path_watch("/probe"))])[0][0])
+
+
 def has_no_digest_mismatch(port):
     return "zk_digest_mismatches_count\t0\n" in kzlib.four_letter(port, "mntr")
 
@@ -135,7 +142,8 @@ def test_recovery_from_each_snapshot_written_under_load(kz, tmp_path):
 
         def without_empty_containers():
             before = changing_znodes(apache.port)
-            time.sleep(2)
+            for _ in range(2):  # the first round may have begun earlier
+                wait_for_container_check(apache.port)
             return before if before == changing_znodes(apache.port) else None
 
         expected = kzlib.wait_for("the deletion of the empty containers", without_empty_containers)
