@@ -98,6 +98,11 @@ bool Isr::is_caught_up(const Follower& f, Offset leader_end, TimePoint now, Dura
   return f.log_end == leader_end || (caught_up && now - *caught_up <= lag_max);
 }
 
+bool Isr::is_caught_up(BrokerId follower, Offset leader_end, TimePoint now, Duration lag_max) const {
+  const auto f = std::ranges::find(followers_, follower, &Follower::id);
+  return f != followers_.end() && is_caught_up(*f, leader_end, now, lag_max);
+}
+
 Offset Isr::replicated_offset(Offset leader_end, TimePoint now, Duration lag_max) const {
   Offset lowest = leader_end;
   for (const Follower& f : followers_) {
@@ -136,10 +141,7 @@ std::optional<std::vector<BrokerId>> Isr::shrink(Offset leader_end, TimePoint no
   }
   if (pending_ || committed_.size() < 2) return std::nullopt;
   std::vector<BrokerId> remaining = committed_;
-  std::erase_if(remaining, [&](BrokerId id) {
-    const auto f = std::ranges::find(followers_, id, &Follower::id);
-    return f == followers_.end() ? id != self_ : !is_caught_up(*f, leader_end, now, lag_max);
-  });
+  std::erase_if(remaining, [&](BrokerId id) { return id != self_ && !is_caught_up(id, leader_end, now, lag_max); });
   if (remaining.size() == committed_.size()) return std::nullopt;
   pending_ = std::move(remaining);
   return pending_;

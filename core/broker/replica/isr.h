@@ -53,6 +53,8 @@ class Isr {
   // Returns the lowest log end offset among the maximal ISR and the caught-up followers. The high watermark may advance
   // to this offset. Returns -1 if one of those followers has not fetched yet.
   Offset replicated_offset(Offset leader_end, TimePoint now, Duration lag_max) const;
+  // Whether `follower` has been at the leader's log end offset within lag_max.
+  bool is_caught_up(BrokerId follower, Offset leader_end, TimePoint now, Duration lag_max) const;
   // Whether every follower in the maximal ISR has the records below `offset`.
   bool has_reached(Offset offset) const;
   // Returns the positions of all followers, or only of those in the committed ISR.

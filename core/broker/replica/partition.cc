@@ -287,7 +287,11 @@ KafkaResult<FollowerProgress> Partition::follower_fetched(LeaderEpoch read_epoch
     if (!update) return std::unexpected(ErrorCode::kUnknownLeaderEpoch);
     if (update->start_moved) wake_log_start_waiters(s);
     std::optional<IsrChange> change;
-    if (s.followers.expand(follower, log_->high_watermark(), s.leader_epoch_start_offset)) change = make_isr_change(s);
+    // A stopped high watermark can be far behind the records that were acknowledged with acks=1.
+    const bool lags =
+        s.high_watermark_stopped() && !s.followers.is_caught_up(follower, log_->log_end_offset(), now, lag_max_);
+    if (!lags && s.followers.expand(follower, log_->high_watermark(), s.leader_epoch_start_offset))
+      change = make_isr_change(s);
     advance_high_watermark(s, now);
     // A follower outside the ISR holds back the high watermark only for a time, so the others must keep reporting.
     const bool in_sync = std::ranges::count(s.isr, follower) > 0 && log_->high_watermark() >= offset;

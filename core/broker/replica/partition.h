@@ -201,8 +201,10 @@ class Partition : public std::enable_shared_from_this<Partition> {
       return cap_min_insync_replicas ? capped_min_isr() : static_cast<size_t>(min_insync_replicas);
     }
     // Whether the ISR is too small to commit records (KAFKA-15583). The cap always applies here, because no release of
-    // Apache Kafka hides the records of a partition whose replicas are all in sync.
-    bool high_watermark_stopped() const { return isr.size() < capped_min_isr(); }
+    // Apache Kafka hides the records of a partition whose replicas are all in sync. Moving it does not change that.
+    bool high_watermark_stopped() const {
+      return isr.size() < capped_min_isr() && isr.size() + adding < replicas.size();
+    }
 
     LeaderEpoch first_leader_epoch = -1;  // start of the current uninterrupted leadership
     LeaderEpoch log_leader_epoch = -1;    // latest epoch passed to the log; set before leader_epoch

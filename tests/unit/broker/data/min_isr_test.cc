@@ -56,17 +56,34 @@ TEST_CASE("the high watermark stops below min.insync.replicas") {
     CHECK(f.high_watermark() == 0);
     f.commit(expansion);
   }
-  SUBCASE("until a follower that has joined at the high watermark has the record") {
-    f.commit(f.fetch(8, 0));
-    CHECK(f.high_watermark() == 0);
-    f.fetch(8, 1);
-  }
   SUBCASE("until the setting is lowered") { f.broker->set_topic_overrides("t", {{"min.insync.replicas", "1"}}); }
   SUBCASE("until a reassignment has removed the other replicas") {
     f.lead({7});
     CHECK(f.high_watermark() == 0);
     f.lead({7}, {7});
   }
+  CHECK(f.high_watermark() == 1);
+}
+
+TEST_CASE("a follower that has only reached a stopped high watermark does not join the ISR") {
+  MinIsrFixture f(2);
+  f.lead({7});
+  f.write(1);
+  f.write(1);
+  CHECK(!f.fetch(8, 0));
+  CHECK(!f.fetch(8, 1));
+  f.write(1);
+  f.commit(f.fetch(8, 2));  // the log end offset at its previous fetch
+  CHECK(f.high_watermark() == 2);
+}
+
+TEST_CASE("moving a partition with fewer replicas than min.insync.replicas does not stop the high watermark") {
+  MinIsrFixture f(2);
+  LeaderAndIsrPartition moving{{"t", 0}, {1, 2}, 0, DataFixture::kSelf, ++f.epoch, {7}, 0, {8, 7}};
+  moving.adding = {8};
+  REQUIRE(f.partition->make_leader(moving));
+  f.reactor.run();
+  f.write(1);
   CHECK(f.high_watermark() == 1);
 }
 
