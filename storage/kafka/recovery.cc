@@ -297,15 +297,24 @@ class LogLoader {
     return marker == out_.roll_markers.end() ? torn : position < marker->bytes;
   }
 
-  // Recovers unflushed segments and those with a corrupt index. If an unflushed segment has lost records, all later
-  // segments are deleted.
+  // Recovery turns the lost end of such a segment into a gap, which only an uncompacted log can notice and fill.
+  bool ends_inside_batch(Segment& segment) const {
+    if (options_.config.compact) return false;
+    const Result<Offset> end = segment.read_next_offset();
+    segment.offset_index().file().release_memory();
+    segment.file().close();
+    return !end && is_corruption(end.error());
+  }
+
+  // Recovers unflushed segments and those with a corrupt index or end. If an unflushed segment has lost records, all
+  // later segments are deleted.
   Status recover_segments() {
     bool producers_ready = false;  // the producer state is at the end of the previous segment
     for (auto it = out_.segments.begin(); it != out_.segments.end(); ++it) {
       const bool last = std::next(it) == out_.segments.end();
       const Offset next_base = last ? INT64_MAX : std::next(it)->first;
       const bool unflushed = !clean_ && (last || next_base > recovery_point_);
-      if (!unflushed && !corrupt_indexes_.contains(it->first)) {
+      if (!unflushed && !corrupt_indexes_.contains(it->first) && (last || !ends_inside_batch(*it->second))) {
         producers_ready = false;
         continue;
       }

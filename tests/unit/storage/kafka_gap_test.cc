@@ -68,6 +68,10 @@ TEST_CASE("a gap is filled in place, with its aborted transactions") {
     f.disk.put(f.path(3), f.batches[3]);
     first = 4;
   }
+  SUBCASE("cut inside a batch") {
+    f.disk.put(f.path(3), f.batches[3] + f.batches[4].substr(0, 65));
+    first = 4;
+  }
   REQUIRE(f.disk.remove(f.path(6)));
   f.log = f.load(true);
   REQUIRE(f.log->gaps() == std::vector<LogGap>{{first, 9}});

@@ -38,6 +38,7 @@ def lose_segments(cluster):
     segments[1].unlink()
     segments[2].unlink()
     segments[4].write_bytes(b"")
+    segments[6].write_bytes(segments[6].read_bytes()[:256])  # inside the second batch
     cluster.brokers[1].start()
     cluster.wait_in_sync("gap")
     logs = cluster.logs("gap", 0)
