@@ -444,8 +444,14 @@ void ClusterMember::on_reregistered(const RegistrationResult<void>& registered) 
     log_.error("Failed to register the broker again: {}. It registers when the cause is removed", error);
   admin_.set_registration_error(error);
   broker_.set_unregistered(!registered);
+  id_taken_attempts_ = registration_.id_was_taken() ? id_taken_attempts_ + 1 : 0;
   // A restore of ZooKeeper ends the session. A retry could join a cluster whose znodes are only partly copied.
-  if (!registered && !cluster_lost_) retry_registration_later();
+  if (registered || cluster_lost_) return;
+  // A process that keeps the id is a replacement. This one must not take over with its old logs when that one restarts.
+  constexpr int kIdTakenAttemptsMax = 30;
+  if (id_taken_attempts_ < kIdTakenAttemptsMax) return retry_registration_later();
+  log_.error("Another process has had broker id {} for five minutes. This broker stays out until it is restarted",
+             node_.id);
 }
 
 void ClusterMember::retry_registration_later() {

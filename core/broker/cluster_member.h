@@ -143,6 +143,7 @@ class ClusterMember : private ZkPort::Listener {
   bool awaiting_roles_ = false;     // set when the registration is lost; cleared by LeaderAndIsr after re-registering
   bool cluster_lost_ = false;       // at the last registration, ZooKeeper did not have this broker's cluster id
   std::string registration_error_;  // as last logged
+  int id_taken_attempts_ = 0;       // consecutive registrations that have found the id taken
   TimerId registration_timer_ = 0;
   TimerId replication_timer_ = 0;
   bool old_passwords_ = false;  // some dynamic passwords are still encrypted with password.encoder.old.secret

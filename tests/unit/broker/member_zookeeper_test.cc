@@ -96,11 +96,19 @@ TEST_CASE("a broker registers when its id is free again, and gives up what the o
   CHECK_FALSE(n.member->registered());
   CHECK(text(n.create("u").error_message).starts_with("Broker id 7 is taken"));
 
-  clone.close();
-  n.data.reactor.advance(ms(10'000));
-  CHECK(n.member->registered());
-  CHECK(n.create("u").error_code == ErrorCode::kNone);
-  CHECK(read_state().leader != DataFixture::kSelf);
+  SUBCASE("the clone is stopped") {
+    clone.close();
+    n.data.reactor.advance(ms(10'000));
+    CHECK(n.member->registered());
+    CHECK(n.create("u").error_code == ErrorCode::kNone);
+    CHECK(read_state().leader != DataFixture::kSelf);
+  }
+  SUBCASE("but not if the clone has replaced it, and restarts much later") {
+    for (int i = 0; i < 30; ++i) n.data.reactor.advance(ms(10'000));
+    clone.close();
+    n.data.reactor.advance(ms(10'000));
+    CHECK_FALSE(n.member->registered());
+  }
 }
 
 TEST_CASE("recreating a topic whose znodes were removed by hand explains the problem") {
