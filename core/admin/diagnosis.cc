@@ -229,7 +229,7 @@ void diagnose_partitions(const ClusterStatus& s, std::vector<Diagnosis>& out) {
   const std::string isr_advice = restore_isr_advice(s);
   if (!under_min_isr.empty()) {
     out.push_back({partitions_message(under_min_isr, "under min ISR (min.insync.replicas)") +
-                       "; writes with acks=all are rejected",
+                       "; writes with acks=all are rejected, and consumers do not see other new records",
                    isr_advice});
   }
   if (!under_replicated.empty()) out.push_back({partitions_message(under_replicated, "under-replicated"), isr_advice});

@@ -105,6 +105,10 @@ void explain_error(const Wait& wait, const Cluster& cluster, const std::string& 
     case ErrorCode::kNotEnoughReplicas:
     case ErrorCode::kNotEnoughReplicasAfterAppend:
       return explain_too_few_replicas(tp, cluster.find(tp), out);
+    case ErrorCode::kOffsetNotAvailable:
+      return set_cause(out,
+                       fmt::format("the new leader of {} has too few in-sync replicas to commit its log", tp.text()),
+                       fmt::format("start the brokers that are down, or lower min.insync.replicas of {}", tp.topic));
     case ErrorCode::kKafkaStorageError:
       return set_cause(out, fmt::format("the disk of {} is full or has failed", who),
                        "free space on it or replace it; `kz status` shows the disks", true);

@@ -24,6 +24,18 @@ def test_a_follower_replaces_other_records_of_the_same_leader_epoch(cluster, fir
     replica_repair.replace_records(cluster, first, end)
 
 
+def test_tools_name_min_insync_replicas_when_a_new_leader_cannot_commit_its_log(cluster):
+    leader = cluster.brokers[0]
+    replica_repair.write_and_stop_follower(cluster, "t", 1000)
+    cluster.tool("configs", "set", "t", "min.insync.replicas=2", check=0)
+    cluster.tool("console-producer", "--topic", "t", "--request-required-acks", "1", input="hidden\n", check=0)
+    leader.stop()
+    leader.start()
+    assert "lower min.insync.replicas of t" in cluster.tool("consume", "t", "--timeout", "2s").stderr
+    cluster.tool("configs", "set", "t", "min.insync.replicas=1", check=0)
+    assert "hidden" in cluster.tool("consume", "t", check=0).stdout
+
+
 def test_a_gap_that_no_replica_can_fill_is_reported_and_costs_no_other_record(cluster):
     leader, follower = cluster.brokers
     segments = replica_repair.write_and_stop_follower(cluster, "t", 1000)

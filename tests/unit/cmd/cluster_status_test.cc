@@ -46,7 +46,8 @@ TEST_CASE("each problem comes with advice") {
                     "ZooKeeper at z2:2181 does not respond", "broker 2 is down",
                     "the disk of log directory /data on broker 1 is 95% full",
                     "log directory /more on broker 1 is offline", "1 partition is offline (no leader): t-1",
-                    "1 partition is under min ISR (min.insync.replicas): u-0; writes with acks=all are rejected",
+                    "1 partition is under min ISR (min.insync.replicas): u-0; writes with acks=all are rejected, "
+                    "and consumers do not see other new records",
                     "1 partition is under-replicated: t-0"});
   CHECK(find_problems(s)[4].advice.starts_with("start broker 2; no replica is available"));
   s.topics["t"].partitions[1] = partition_of(-1, {1, 2, 3}, {2});
