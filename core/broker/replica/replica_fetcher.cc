@@ -296,8 +296,6 @@ void ReplicaFetcher::continue_repair(const TopicPartition& tp, PartitionFetchSta
   if (!f.repair->done()) return add_to_session(tp, f);
   const std::optional<Offset> divergence = f.repair->divergence();
   if (!divergence) return end_repair(tp, f);
-  log_.warn("Broker {} has other records in {}-{} from offset {} on, although the leader epochs do not show it",
-            leader_, tp.topic, tp.partition, *divergence);
   truncate(tp, f, *divergence);
 }
 
