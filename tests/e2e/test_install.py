@@ -311,6 +311,7 @@ def test_failed_daemon_start_shows_complete_log_lines(home, tmp_path, isolated, 
     output = isolated.run(
         tmp_path / "kafka/bin/kafka-server-start.sh", "-daemon", tmp_path / "server.properties", check=1
     ).stderr
-    shown, written = output.splitlines()[1:], (tmp_path / "kafka/logs/kafkaServer.out").read_text().splitlines()
+    _, *shown = (line for line in output.splitlines() if not line.startswith("hint: "))
+    written = (tmp_path / "kafka/logs/kafkaServer.out").read_text().splitlines()
     assert "Broker id 0 is taken" in output
     assert len(shown) < len(written) and shown == written[-len(shown) :]
