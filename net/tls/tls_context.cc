@@ -180,17 +180,25 @@ int choose_client_key(SSL* ssl, void* argument) {
   return 1;
 }
 
+// OpenSSL 3.0 checks the signatures of this side's own certificates, but 3.5 does not.
+bool has_weak_signature(const tls::Certificate& certificate) {
+  constexpr int kSecurityBitsMin = 80;  // of OpenSSL's security level 1
+  int digest = NID_undef, bits = 0;
+  return (X509_get_extension_flags(certificate.get()) & EXFLAG_SS) == 0 &&
+         X509_get_signature_info(certificate.get(), &digest, nullptr, &bits, nullptr) == 1 && bits < kSecurityBitsMin &&
+         !(digest == NID_sha1 && allows_sha1());
+}
+
 // Replaces the context's key of the same type. The error is a one-line message.
 std::expected<void, std::string> use_key(SSL_CTX* context, const tls::KeyEntry& entry) {
+  if (std::ranges::any_of(entry.chain, has_weak_signature))
+    return std::unexpected(tls::verify_error_text(X509_V_ERR_CA_MD_TOO_WEAK));
   bool usable = SSL_CTX_use_certificate(context, entry.chain[0].get()) == 1 &&
                 SSL_CTX_use_PrivateKey(context, entry.key.get()) == 1 && SSL_CTX_clear_chain_certs(context) == 1;
   for (size_t i = 1; usable && i < entry.chain.size(); ++i)
     usable = SSL_CTX_add1_chain_cert(context, entry.chain[i].get()) == 1;
   if (usable) return {};
-  const unsigned long error = ERR_peek_last_error();
-  if (ERR_GET_REASON(error) == SSL_R_CA_MD_TOO_WEAK)
-    return std::unexpected(tls::verify_error_text(X509_V_ERR_CA_MD_TOO_WEAK));
-  const char* const why = ERR_reason_error_string(error);
+  const char* const why = ERR_reason_error_string(ERR_peek_last_error());
   return std::unexpected(why ? why : "unusable key");
 }
 
