@@ -10,7 +10,8 @@ from kzlib.system import old_kernel
 
 # Source: systemd.exec(5) of systemd 237, "Currently predefined system call sets".
 GROUPS_OF_SYSTEMD_237 = """aio basic-io chown clock cpu-emulation debug default file-system io-event ipc keyring
-memlock module mount network-io obsolete privileged process raw-io reboot resources setuid signal swap sync timer""".split()
+memlock module mount network-io obsolete privileged process raw-io reboot resources setuid signal swap sync
+timer""".split()
 
 
 @pytest.fixture(scope="module")

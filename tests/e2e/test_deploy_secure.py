@@ -281,8 +281,8 @@ def test_apply_renews_only_the_certificate_that_is_due(cluster):
         "openssl", "x509", "-x509toreq", "-in", store, "-key", store, "-copy_extensions", "copy", check=0
     ).stdout
     expired = kzlib.run(
-        "openssl", "x509", "-req", "-CA", authority, "-CAkey", authority, "-copy_extensions", "copy", "-set_serial", 7,
-        "-days", -1, input=request, check=0,
+        "faketime", "-f", "-2d", "openssl", "x509", "-req", "-CA", authority, "-CAkey", authority,
+        "-copy_extensions", "copy", "-set_serial", 7, "-days", 1, input=request, check=0,
     ).stdout  # fmt: skip
     store.write_text(store.read_text().split("-----BEGIN CERTIFICATE")[0] + expired)
     assert "node3: issue a certificate (it has expired)\n" in cluster.deploy("plan", check=2).stdout

@@ -80,7 +80,8 @@ def test_servers_use_sasl_over_tls(kz, authority, keys, tmp_path, kinds):
         e.start(1)
         leader = e.wait_serving()
         write(e, "/one")
-        assert tls_version(authority, election_port(e[3])) == "TLSv1.2"
+        version = tls_version(authority, election_port(e[3]))
+        assert version == "TLSv1.2" or (kinds[3], version) == ("apache", "TLSv1.3")  # 3.8 and 3.9 differ
         # The restarted member has missed more transactions than the leader keeps in memory.
         e[1].kill()
         c = zklib.client(e[leader].address, timeout=20)

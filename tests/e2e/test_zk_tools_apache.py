@@ -10,6 +10,7 @@ import pytest
 
 import kzlib
 from kzlib import run
+from kzlib.apache import with_java_17_times
 from kzlib.zookeeper import zklib
 
 JAVA = [
@@ -24,7 +25,7 @@ ENV = {"TZ": "UTC"}
 
 
 def java(name, *args, **kw):
-    return run(*JAVA, f"org.apache.zookeeper.server.{name}", *args, env=ENV, **kw)
+    return with_java_17_times(run(*JAVA, f"org.apache.zookeeper.server.{name}", *args, env=ENV, **kw))
 
 
 def without_stack_traces(text):

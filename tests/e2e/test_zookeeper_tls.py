@@ -169,6 +169,8 @@ def test_each_failed_handshake_is_logged_once(server, ca, tmp_path):
 
 def test_apaches_shell(server, ca):
     settings = certs.flags(certs.java_keys(ca.store("alice", "jks"), ca.trust("jks")))
+    # kz's default. With its own default, ZooKeeper 3.9.3 offers only TLS 1.3: see docs/reference/differences.md.
+    settings = [*settings, "-Dzookeeper.ssl.protocol=TLSv1.2"]
     p = run(
         *JAVA, *NETTY, *settings, *MAIN, "-server", f"localhost:{server.secure}", "create", "/by-java", "hello", check=0
     )

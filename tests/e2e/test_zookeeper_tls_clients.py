@@ -39,9 +39,9 @@ def ours(kz, ca, tmp_path_factory):
 @pytest.fixture(scope="module")
 def apache(ca, tmp_path_factory):
     secure = kzlib.free_port()
-    server = kzlib.ApacheZooKeeper(
-        tmp_path_factory.mktemp("apache"), extra=f"secureClientPort={secure}\n{NETTY}{server_keys(ca)}"
-    ).wait_ready()
+    # kz's default. With its own default, ZooKeeper 3.9.3 accepts only TLS 1.3: see docs/reference/differences.md.
+    extra = f"secureClientPort={secure}\nssl.protocol=TLSv1.2\n{NETTY}{server_keys(ca)}"
+    server = kzlib.ApacheZooKeeper(tmp_path_factory.mktemp("apache"), extra=extra).wait_ready()
     server.secure = secure
     yield server
     server.stop()

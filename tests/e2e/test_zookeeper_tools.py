@@ -5,6 +5,7 @@ import shutil
 import pytest
 
 from kzlib import run
+from kzlib.apache import with_java_17_times
 from kzlib.zookeeper import zklib
 
 JAVA = [
@@ -17,7 +18,7 @@ JAVA = [
 
 
 def java_toolkit(*args):
-    return run(*JAVA, "org.apache.zookeeper.server.persistence.TxnLogToolkit", *args)
+    return with_java_17_times(run(*JAVA, "org.apache.zookeeper.server.persistence.TxnLogToolkit", *args))
 
 
 @pytest.fixture(scope="module")

@@ -3,6 +3,7 @@
 import base64
 import os
 import pathlib
+import re
 import shlex
 import subprocess
 
@@ -238,3 +239,9 @@ class KraftBroker(JavaBroker):
             ["sh", "-c", f"{formatted} && exec {shlex.join([*java, 'kafka.Kafka', str(properties)])}"],
             directory / "kraft.log",
         )
+
+
+def with_java_17_times(result):
+    """Changes the output of run(). From Java 20 on, a narrow no-break space precedes AM and PM, or "?" in ASCII."""
+    result.stdout = re.sub(r"(?<=\d)[\u202f?](?=[AP]M\b)", " ", result.stdout)
+    return result

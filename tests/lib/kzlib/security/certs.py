@@ -20,6 +20,7 @@ class Authority:
         self._openssl(
             "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
             "-keyout", self.dir / "ca.key", "-out", self.pem, "-subj", f"/CN={name}", "-days", 30,
+            "-addext", "keyUsage=critical,digitalSignature,keyCertSign,cRLSign",  # Python 3.13 requires it
         )  # fmt: skip
 
     def _openssl(self, *args):
@@ -39,9 +40,12 @@ class Authority:
             "req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", key, "-out", request,
             "-utf8", "-subj", subject or f"/CN={name}",
         )  # fmt: skip
-        self._openssl(
-            "x509", "-req", "-in", request, "-CA", self.pem, "-CAkey", self.dir / "ca.key", "-out", certificate,
-            "-set_serial", self.serial, "-days", days, "-extfile", extensions,
+        # OpenSSL 3.5 rejects a negative number of days, and 3.0 has no option for the start date.
+        earlier = ["faketime", "-f", f"{days - 1}d"] if days < 0 else []
+        kzlib.run(
+            *earlier, "openssl", "x509", "-req", "-in", request, "-CA", self.pem, "-CAkey", self.dir / "ca.key",
+            "-out", certificate, "-set_serial", self.serial, "-days", 1 if earlier else days, "-extfile", extensions,
+            check=0,
         )  # fmt: skip
         both.write_text(key.read_text() + certificate.read_text() + self.pem.read_text())
         return both
