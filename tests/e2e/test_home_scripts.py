@@ -73,9 +73,18 @@ def test_scripts_find_their_home(pristine, tmp_path, shell):
     assert "script is not a recognized option" in kzlib.run(*shell, start, "x", "--script", "zkCli.sh", check=1).stderr
 
 
+def test_source_works_as_in_apaches_bash_scripts(homes):
+    (homes / "profile").write_text("export ZOOCFG=sourced.cfg\n")
+    (homes / "bashrc").write_text("array=(a b)\n")  # dash cannot parse this, but the script continues
+    add_lines(homes / "zookeeper/bin/zkServer.sh", f"source {homes}/bashrc", f"source {homes}/profile")
+    assert "/sourced.cfg" in kzlib.run("dash", homes / "zookeeper/bin/zkServer.sh", "print-cmd").stderr
+
+
 def test_a_script_without_its_binary_names_the_remedy(homes):
     shutil.copy(homes / "zookeeper/bin/zkCli.sh", homes)
-    assert "link to this script" in kzlib.run(homes / "zkCli.sh", check=127).stderr
+    assert (
+        "Run chmod +x on it, copy it there, or link to this script" in kzlib.run(homes / "zkCli.sh", check=127).stderr
+    )
     # `cp` of new scripts over the links of 0.1.0 has this result. The script must not start itself forever.
     (homes / "zkCli.sh").rename(homes / "kz")
     (homes / "zkCli.sh").symlink_to("kz")
