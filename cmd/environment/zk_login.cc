@@ -2,10 +2,12 @@
 
 #include <fmt/format.h>
 
+#include <atomic>
 #include <cstring>
 
 #include "cmd/environment/system_properties.h"
 #include "core/text/text.h"
+#include "core/zk/config/mistakes.h"
 #include "net/kerberos/kerberos.h"
 #include "storage/fs.h"
 
@@ -45,6 +47,9 @@ std::expected<zk::JaasFile, std::string> load_jaas_file(const zk::SystemProperti
   }
   auto file = zk::parse_jaas(*text, properties);
   if (!file) return std::unexpected(path + ": " + file.error());
+  static std::atomic_flag hinted;  // the file is loaded for each kind of login
+  if (const std::string advice = zk::jaas_file_advice(*text); !advice.empty() && !hinted.test_and_set())
+    fmt::print(stderr, "hint: {}: {}\n", path, advice);
   return file;
 }
 

@@ -60,6 +60,7 @@ struct StartArguments {
 
 int usage(const Invocation& invocation) {
   std::printf("USAGE: %s [-daemon] server.properties [--override property=value]*\n", invocation.script_name().c_str());
+  if (!argument_advice(invocation).empty()) return 1;  // run_command() has named the cause
   hint("give the broker's file, such as config/server.properties; -daemon comes before it, and --override after it");
   return 1;
 }
@@ -209,7 +210,7 @@ std::vector<std::string> placement_mistakes(const config::KafkaConfig& config, c
   add_kafka_properties(values, properties);
   if (const auto other = other_cluster(*config.zookeeper_connect, properties, 1)) {
     out.push_back(
-        "this broker is alone in its cluster, but ZooKeeper has another cluster; to join that one, set "
+        "this broker has started a new cluster, and ZooKeeper already has one; if it should join that one, set "
         "zookeeper.connect=" +
         *other + " and start again with empty log.dirs");
   }

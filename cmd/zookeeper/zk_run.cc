@@ -214,6 +214,9 @@ std::expected<zk::ZooConfig, ZkConfigFailure> load_zoo_config(const std::string&
 
 std::vector<std::string> note_zoo_mistakes(const std::string& file, zk::ZooConfig& config) {
   std::vector<std::string> out = zk::config_mistakes(file, config.source_text);
+  const std::string jaas = config.jaas_file.empty() ? "" : storage::posix_fs().read_file(config.jaas_file).value_or("");
+  if (const std::string advice = zk::jaas_file_advice(jaas); !advice.empty())
+    out.push_back(config.jaas_file + ": " + advice);
   const auto id = server::read_myid(storage::posix_fs(), config.data_dir);
   if (id && config.wants_quorum()) {
     const auto add = [&](const std::string& text) { out.push_back(file + ": " + text); };

@@ -195,6 +195,7 @@ int start(const Script& script) {
   if (!daemon) {
     out("SERVER DID NOT START\n");
     err("{}: {}\n", script.env.out_file, std::strerror(static_cast<int>(daemon.error().detail)));
+    hint("start it as the user who started it before, or use chown -R to take over this file's directory and dataDir");
     return 1;
   }
   if (daemon->is_daemon()) {

@@ -93,6 +93,63 @@ def test_valid_text_causes_no_hint(shell, chrooted, tmp_path):
         assert "hint" not in shell(line, check=0).stderr
 
 
+def test_a_specific_hint_is_the_only_one(shell, chrooted):
+    for line in (
+        f"kafka-topics.sh --bootstrap-server {chrooted[1]} --create --topic “t”",
+        "kafka-server-start.sh –daemon f",
+    ):
+        assert shell(line, check=1).stderr.count("hint: ") == 1
+
+
+def test_users_can_be_added_before_the_first_broker(kz, shell, tmp_path):
+    port = kzlib.free_port()
+    write_zoo_cfg(tmp_path, f"clientPort={port}")
+    zookeeper = kzlib.Process([kz, "zookeeper-server-start", tmp_path / "zoo.cfg"], tmp_path / "zk.out")
+    try:
+        kzlib.wait_for("ZooKeeper", lambda: "Serving clients" in zookeeper.output())
+        line = f"kafka-configs.sh --zookeeper 127.0.0.1:{port} --alter --user a --add-config SCRAM-SHA-256=[password=a]"
+        assert "hint" not in shell(line, check=0).stderr
+    finally:
+        zookeeper.stop()
+
+
+def test_topic_names_in_the_console_clients(kz, shell, chrooted):
+    p = kzlib.run(kz, "console-producer", "--bootstrap-server", chrooted[1], "--topic", "测试", input="a\n")
+    assert "hint: choose another name" in p.stderr
+    consume = f"kafka-console-consumer.sh --bootstrap-server {chrooted[1]} --topic frist --partition 0 --timeout-ms 500"
+    assert shell(consume).stderr.count("Topic frist is new and empty") == 1
+    assert "is new" not in shell(consume).stderr
+
+
+def test_curly_quotes_in_a_jaas_file_that_parses(shell, tmp_path, monkeypatch):
+    monkeypatch.setenv("KAFKA_OPTS", f"-Djava.security.auth.login.config={tmp_path}/jaas")
+    monkeypatch.setenv("SERVER_JVMFLAGS", os.environ["KAFKA_OPTS"])
+    write_zoo_cfg(tmp_path, f"clientPort={kzlib.free_port()}")
+    module = "org.apache.zookeeper.server.auth.DigestLoginModule required"
+    for value, hints in (f"“{SECRET}”", 1), (f'"“{SECRET}”"', 0):
+        (tmp_path / "jaas").write_text(f"/* 用户： */\nServer {{ {module}\nuser_a={value}; }};")
+        tool = shell("kz topics --zookeeper localhost:1 --list --timeout 1ms")
+        start = shell("zkServer.sh start ./zoo.cfg")
+        shell("zkServer.sh stop ./zoo.cfg")
+        for p in tool, start:
+            assert p.stderr.count("jaas: in line") == p.stderr.count("3, character 8 is a curly quote") == hints
+
+
+def test_sasl_listener_without_a_jaas_file(shell, tmp_path):
+    (tmp_path / "s").write_text(
+        "zookeeper.connect=localhost:1\nlog.dirs=data\nlisteners=SASL_PLAINTEXT://127.0.0.1:0\n"
+        "security.inter.broker.protocol=SASL_PLAINTEXT\nsasl.enabled.mechanisms=PLAIN\n"
+        "sasl.mechanism.inter.broker.protocol=PLAIN\n"
+    )
+    assert "no JAAS file is loaded, so export KAFKA_OPTS=" in shell("kafka-server-start.sh s", check=1).stderr
+
+
+def test_zookeeper_cannot_write_its_output(shell, tmp_path):
+    write_zoo_cfg(tmp_path, "clientPort=1")
+    (tmp_path / "logs").touch()  # also stops root
+    assert "chown -R" in shell("zkServer.sh start ./zoo.cfg", check=1).stderr
+
+
 def test_client_properties(shell, chrooted, tmp_path):
     (tmp_path / "client.properties").write_text(
         f"\ufeffclient.id=a\nssl.key.password＝{SECRET}\nsasl.jaas.config=M required password=“{SECRET}”;\n"
@@ -123,8 +180,13 @@ def test_zookeeper_shell(shell, chrooted):
 
 def test_jaas_file_and_jvm_options(kz, tmp_path):
     (tmp_path / "jaas").write_text(f'Client {{\nM required password="{SECRET}，"；\n}};')
-    for options, advice in (f"-Djava.security.auth.login.config={tmp_path}/jaas", "line 2, character 31"), ("“-Da”", "curly"):
-        p = kzlib.run(kz, "topics", "--zookeeper", "localhost:1", "--list", "--timeout", "1ms", env={"KAFKA_OPTS": options})
+    for options, advice in (
+        (f"-Djava.security.auth.login.config={tmp_path}/jaas", "line 2, character 31"),
+        ("“-Da”", "curly"),
+    ):
+        p = kzlib.run(
+            kz, "topics", "--zookeeper", "localhost:1", "--list", "--timeout", "1ms", env={"KAFKA_OPTS": options}
+        )
         assert advice in p.stderr and SECRET not in p.stderr
 
 

@@ -10,6 +10,7 @@
 #include <iostream>
 #include <thread>
 
+#include "cmd/cli/argument_advice.h"
 #include "cmd/cli/command_line.h"
 #include "cmd/cli/hint_target.h"
 #include "cmd/cli/option_table.h"
@@ -230,8 +231,10 @@ std::string Tool::item_error(const admin::AdminError& error) {
 int end_with_error(const Invocation& invocation, Output& out, Format format, const ToolError& error,
                    const PrintError& print_error) {
   std::string advice = error.hint;
-  if (advice.empty() && error.admin_error) advice = mistake_hint(error.admin_error->kafka_error);
-  if (advice.empty() && error.code == ToolErrc::kInvalidConfig) advice = mistake_hint(kafka::ErrorCode::kInvalidConfig);
+  if (advice.empty() && argument_advice(invocation).empty()) {  // otherwise, run_command() has named the cause
+    if (error.admin_error) advice = mistake_hint(error.admin_error->kafka_error);
+    if (error.code == ToolErrc::kInvalidConfig) advice = mistake_hint(kafka::ErrorCode::kInvalidConfig);
+  }
   if (!uses_apache_error_format(invocation, format)) {
     out.flush();
     return report_plain_error(invocation, error.exception, error.message, advice);

@@ -72,8 +72,6 @@ std::expected<std::unique_ptr<Znodes>, ToolError> open_cluster_znodes(const std:
   if (const auto other = other_cluster(connect, std::move(properties), 0)) {
     hint("no broker is registered at " + connect + ", but there is a cluster at " + *other +
          "; use the same chroot as the brokers' zookeeper.connect");
-  } else {
-    hint("no broker is registered at " + connect + "; start one, or use the address in the brokers' zookeeper.connect");
   }
   return znodes;
 }

@@ -27,7 +27,7 @@ std::expected<std::vector<ZkCluster>, ToolError> find_clusters(Znodes& root);
 // If at most `brokers_max` brokers are registered at `connect`, returns the connect string of a cluster under another
 // chroot that is more probably the intended one: it has brokers, or `connect` has no cluster at all.
 std::optional<std::string> other_cluster(const std::string& connect, ZkProperties properties, size_t brokers_max);
-// Znodes::open() for a tool that reads or writes what brokers use. Prints a hint if no broker looks at this chroot.
+// Znodes::open() for a tool that reads or writes what brokers use. Prints a hint if they use another chroot.
 std::expected<std::unique_ptr<Znodes>, ToolError> open_cluster_znodes(const std::string& connect,
                                                                       ZkProperties properties = {},
                                                                       std::optional<bool> secure = std::nullopt);

@@ -167,7 +167,9 @@ class ProducerFeed {
     if (d.ok()) return;
     failed_ = true;
     last_error_ = d.exception + ": " + d.message;
-    last_hint_ = acl_hint(d.error, "--producer --topic " + topic_);
+    last_hint_ = d.error == kafka::ErrorCode::kInvalidTopicException
+                     ? mistake_hint(d.error)
+                     : acl_hint(d.error, "--producer --topic " + topic_);
     if (error_log_suppressed_) return;
     static const log::Logger logger("org.apache.kafka.clients.producer.internals.ErrorLoggingCallback");
     const auto bytes = [](int32_t n) { return n < 0 ? std::string("null") : std::to_string(n) + " bytes"; };

@@ -287,8 +287,11 @@ std::expected<PeerLogin, std::string> peer_login(const BrokerConfigs& configs, c
                            " to a file with this broker's token (file:///...) or to the provider's address");
   }
   if (!has_own_login(out.login)) {
-    return std::unexpected(key + ": the login module of listener " + endpoint->listener +
-                           " has no username and password for inter-broker authentication");
+    return std::unexpected(
+        key + ": listener " + endpoint->listener + " has no username and password for inter-broker authentication; " +
+        (jaas.empty() && out.login.module.empty()
+             ? "no JAAS file is loaded, so export KAFKA_OPTS=-Djava.security.auth.login.config=FILE"
+             : "add both to its login module, in the JAAS section KafkaServer or in sasl.jaas.config"));
   }
   return out;
 }

@@ -61,6 +61,9 @@ void Consumer::check_topics() {
   for (const auto& [name, info] : client_.cluster().topics) {
     std::string why = rejection(name, info.error);
     if (!why.empty()) return fail(info.error, std::move(why));
+    const bool being_created = info.error == ErrorCode::kLeaderNotAvailable && info.partitions.empty();
+    if (being_created && !std::exchange(new_topic_logged_, true))
+      log_.warn("Topic {} is new and empty: the broker is creating it. If you expected records, check its name", name);
   }
   for (const auto& [tp, p] : partitions_) {
     const TopicInfo* topic = client_.cluster().topic(tp.topic);

@@ -137,6 +137,7 @@ class Consumer {
   bool closing_ = false;
   bool failed_ = false;
   bool missing_partition_logged_ = false;  // the warning about a nonexistent partition has been logged
+  bool new_topic_logged_ = false;
   bool subscribed_ = false;
   uint64_t next_generation_ = 1;
   TimerId timer_ = 0;

@@ -10,6 +10,7 @@
 #include "core/text/number.h"
 #include "core/text/text.h"
 #include "core/text/unicode.h"
+#include "core/zk/config/mistakes.h"
 
 namespace kz::zk {
 namespace {
@@ -20,6 +21,7 @@ struct JaasToken {
   std::string text;
   bool punctuation = false;  // one of { } ; =
   int line = 0;
+  bool quoted = false;
 };
 
 class JaasTokenizer {
@@ -45,7 +47,7 @@ class JaasTokenizer {
         skip(1);
       } else if (c == '"' || (c == '\'' && !file_)) {
         KZ_TRY(std::string text, quoted());
-        out.push_back({std::move(text), false, line_});
+        out.push_back({std::move(text), false, line_, true});
       } else if (starts_word(c)) {
         const auto size = std::ranges::find_if_not(rest_, [this](char next) { return continues_word(next); });
         out.push_back({std::string(rest_.begin(), size), false, line_});
@@ -218,16 +220,26 @@ std::expected<const std::vector<JaasEntry>*, std::string> password_modules(const
 
 }  // namespace
 
+std::string jaas_file_advice(std::string_view text) {
+  std::set<int> lines;  // with other characters than ASCII outside of comments and quotes
+  for (const JaasToken& token : JaasTokenizer(text, JaasSyntax::kFile).tokens().value_or(std::vector<JaasToken>())) {
+    if (!token.quoted && !is_ascii(token.text)) lines.insert(token.line);
+  }
+  for (int line = 1; !text.empty(); ++line) {
+    const std::string_view row = text.substr(0, text.find('\n'));
+    text.remove_prefix(std::min(row.size() + 1, text.size()));
+    if (!lines.contains(line)) continue;
+    const std::string advice = jaas_advice(row.substr(0, std::min(row.find("//"), row.find('\r'))));
+    if (!advice.empty()) return fmt::format("in line {}, {}", line, advice);
+  }
+  return {};
+}
+
 std::expected<JaasFile, std::string> parse_jaas(std::string_view text, const SystemProperties& properties) {
   KZ_TRY(auto tokens, JaasTokenizer(text, JaasSyntax::kFile).tokens());
   auto file = JaasParser(std::move(tokens), &properties).file();
-  for (int line = 1; !file && !text.empty(); ++line) {
-    const size_t end = std::min(text.find('\n'), text.size());
-    const std::string_view row = text.substr(0, end);
-    const std::string advice = jaas_advice(row.substr(0, std::min(row.find("//"), row.find('\r'))));
-    if (!advice.empty()) return std::unexpected(fmt::format("{}; in line {}, {}", file.error(), line, advice));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
+  const std::string advice = file ? "" : jaas_file_advice(text);
+  if (!advice.empty()) return std::unexpected(file.error() + "; " + advice);
   return file;
 }
 

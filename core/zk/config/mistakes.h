@@ -12,5 +12,8 @@ namespace kz::zk {
 std::vector<std::string> config_mistakes(const std::string& file, std::string_view text);
 // Returns the cause and the remedy if this server's line also uses its client port, and otherwise "".
 std::string shared_client_port(const ZooConfig& config, ServerId id);
+// Describes the first curly quote or similar character of a JAAS file, or returns "". Such a file may still parse: the
+// quotes then become part of the password.
+std::string jaas_file_advice(std::string_view text);
 
 }  // namespace kz::zk
