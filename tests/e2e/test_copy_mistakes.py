@@ -3,6 +3,7 @@ Apache's. What Apache accepts still works, valid non-ASCII text causes no hint, 
 
 import os
 import shlex
+import time
 
 import pytest
 
@@ -148,6 +149,24 @@ def test_zookeeper_cannot_write_its_output(shell, tmp_path):
     write_zoo_cfg(tmp_path, "clientPort=1")
     (tmp_path / "logs").touch()  # also stops root
     assert "chown -R" in shell("zkServer.sh start ./zoo.cfg", check=1).stderr
+
+
+def test_failing_elections_slow_down(kz, tmp_path):
+    """Each quorum port is the server's client port, which accepts a follower's connection and closes it."""
+    ports = {n: kzlib.free_port() for n in (1, 2)}
+    lines = [f"server.{n}=127.0.0.1:{port}:{kzlib.free_port()}" for n, port in ports.items()]
+    servers = []
+    try:
+        for n, port in ports.items():
+            write_zoo_cfg(tmp_path, f"clientPort={port}", *lines, name=f"z{n}")
+            (tmp_path / f"z{n}/myid").write_text(f"{n}\n")
+            servers.append(kzlib.Process([kz, "zookeeper-server-start", tmp_path / f"z{n}.cfg"], tmp_path / f"{n}.out"))
+        began = time.monotonic()
+        kzlib.wait_for("12 elections", lambda: servers[0].output().count("Leaving the role") >= 12)
+        assert servers[0].output().count("Leaving the role") <= 6 + (time.monotonic() - began + 0.2) / 0.2
+    finally:
+        for server in servers:
+            server.stop()
 
 
 def test_client_properties(shell, chrooted, tmp_path):

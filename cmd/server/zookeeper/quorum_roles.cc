@@ -14,6 +14,10 @@ namespace kz::server {
 namespace {
 
 constexpr Duration kBindRetry = ms(200);
+// Roles can fail at once, as when another service has the leader's quorum port. After this many in a row, each election
+// is delayed by as long as Apache's waits for further votes.
+constexpr int kPromptElectionsMax = 5;
+constexpr Duration kElectionPause = ms(200);
 constexpr Duration kReadOnlyGraceMin = ms(2000);  // a normal election finishes within this time
 
 const char* state_name(election::ServerState state) {
@@ -35,6 +39,7 @@ const char* state_name(election::ServerState state) {
 void QuorumZooKeeperServer::Impl::execute_effect(zab::StartServing& e) {
   KZ_ASSERT_MSG(!pipeline_ && database_, "the previous pipeline has returned the database");
   leading_ = peer_->state() == election::ServerState::kLeading;
+  elections_since_serving_ = 0;
   if (leading_) database_->tree.set_last_zxid(zab::make_zxid(e.epoch, 0));
   database_->exact_from(e.exact_from);
   const zk::QuorumConfig& members = options_.config.quorum;
@@ -161,9 +166,11 @@ void QuorumZooKeeperServer::Impl::finish_leaving() {
   };
   // An observer waits, so that the voters can finish their election first.
   const int64_t delay_ms = options_.config.observer_election_delay_ms;
-  if (!peer_->observer() || delay_ms == 0) return start_election();
-  observer_timer_ =
-      reactor_.after(ms(static_cast<int64_t>(rng_.below(static_cast<uint64_t>(delay_ms)))), start_election);
+  Duration delay = ++elections_since_serving_ > kPromptElectionsMax ? kElectionPause : Duration{};
+  if (peer_->observer() && delay_ms != 0)
+    delay += ms(static_cast<int64_t>(rng_.below(static_cast<uint64_t>(delay_ms))));
+  if (delay == Duration{}) return start_election();
+  observer_timer_ = reactor_.after(delay, start_election);
 }
 
 void QuorumZooKeeperServer::Impl::execute_effect(zab::StateChanged& e) {

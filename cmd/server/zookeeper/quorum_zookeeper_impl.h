@@ -279,6 +279,7 @@ class QuorumZooKeeperServer::Impl final : public net::ZkConnectionHandler,
   bool log_is_behind_ = false;     // transactions were applied and not logged (syncEnabled)
   int disk_jobs_ = 0;              // in flight
   bool leaving_ = false;
+  int64_t elections_since_serving_ = 0;
   RestoreDone restore_done_;  // set between install() and end_restore()
   Zxid restored_zxid_ = 0;
   TimerId peer_timer_ = 0;
