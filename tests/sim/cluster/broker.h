@@ -82,6 +82,7 @@ class SimBroker {
     BrokerId advertised_by = -1;      // the controller that it came from
     bool isr_change_pending = false;  // an ISR change is in flight
     std::string directory{};
+    bool offline = false;
   };
   StoredLog stored(const TopicPartition& tp);
   // Runs a fault that removes data from the disk, and reports the batches that it destroyed.
