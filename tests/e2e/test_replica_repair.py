@@ -36,6 +36,18 @@ def test_tools_name_min_insync_replicas_when_a_new_leader_cannot_commit_its_log(
     assert "hidden" in cluster.tool("consume", "t", check=0).stdout
 
 
+def test_a_throttle_does_not_keep_a_follower_out_of_an_isr_below_its_minimum(cluster):
+    replica_repair.write_and_stop_follower(cluster, "t", 1 << 20)
+    cluster.tool("configs", "set", "t", "min.insync.replicas=2", "leader.replication.throttled.replicas=*", check=0)
+    rate = "--add-config=leader.replication.throttled.rate=1"
+    cluster.tool("configs", "--alter", "--entity-type=brokers", "--entity-name=0", rate, check=0)
+    records = ("x" * 1000 + "\n") * 3000  # several fetches, each of which uses up the quota
+    cluster.tool("console-producer", "--topic", "t", "--request-required-acks", "1", input=records, check=0)
+    cluster.brokers[1].extra += "replica.fetch.max.bytes=50000\n"
+    cluster.brokers[1].start()
+    cluster.wait_in_sync("t")
+
+
 def test_a_gap_that_no_replica_can_fill_is_reported_and_costs_no_other_record(cluster):
     leader, follower = cluster.brokers
     segments = replica_repair.write_and_stop_follower(cluster, "t", 1000)

@@ -155,10 +155,12 @@ std::optional<BrokerId> FetchOperation::preferred_read_replica(const Slot& slot)
                              context_.connection().listener);
 }
 
-// In-sync followers are never throttled. Source: ReplicaManager.shouldLeaderThrottle.
+// In-sync followers are never throttled. Source: ReplicaManager.shouldLeaderThrottle. Neither is a follower that has
+// reached the high watermark, which would be in Apache's ISR.
 bool FetchOperation::should_throttle(const Slot& slot) const {
   if (!from_follower() || !slot.partition->throttled_as_leader()) return false;
   if (!broker_.replicas().leader_quota().exceeded(executor().now().mono)) return false;
+  if (slot.entry->params.fetch_offset >= slot.partition->log().high_watermark()) return false;
   const auto in_sync = slot.partition->followers(true);
   return in_sync && std::ranges::find(*in_sync, options_.replica_id, &FollowerPosition::id) == in_sync->end();
 }

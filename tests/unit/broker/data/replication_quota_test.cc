@@ -45,18 +45,20 @@ TEST_CASE("a leader throttles only followers that are not in the ISR") {
   LeaderAndIsrUpdate smaller;
   smaller.partitions.push_back({{"t", 0}, {1, 2}, 0, 7, 1, {7, 8}, 1, {7, 8, 9}, false});
   REQUIRE(f.broker->become_leader_or_follower(smaller).partitions.at(0).code == kafka::ErrorCode::kNone);
-  const auto bytes = [&](int32_t follower) {
+  const auto bytes = [&](int32_t follower, Offset offset = 0) {
     kafka::FetchRequest request;
     request.replica_id = follower;
     request.max_wait_ms = 0;
     request.max_bytes = 1 << 20;
     kafka::FetchRequest::FetchPartition p;
     p.partition_max_bytes = 1 << 20;
+    p.fetch_offset = offset;
     request.topics.push_back({"t", {1, 2}, {p}});
     const auto response = f.call<kafka::FetchResponse>(request, 11, "follower", follower);
     return response.responses.at(0).partitions.at(0).records.size();
   };
-  CHECK(bytes(9) > 0);  // nothing was sent yet
+  CHECK(bytes(8, 2) == 0);  // advances the high watermark
+  CHECK(bytes(9) > 0);      // nothing was sent yet
   CHECK(bytes(9) == 0);
   CHECK(bytes(8) > 0);
   f.broker->set_dynamic_broker_config(true, {});
