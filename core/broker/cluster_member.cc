@@ -12,6 +12,8 @@
 namespace kz::broker {
 namespace {
 
+constexpr int kIdTakenAttemptsMax = 30;  // one for each kReadRetryDelay
+
 // The controller's channel to the broker in the same process.
 class OwnChannel final : public BrokerChannel {
  public:
@@ -374,6 +376,11 @@ void ClusterMember::register_again(std::move_only_function<void(RegistrationResu
     }
     // Even if the registration fails, the broker must notice changes such as a deleted user.
     if (!found->empty()) changes_.follow();
+    // This broker must not take over with its old logs when its replacement restarts.
+    if (id_taken_attempts_ >= kIdTakenAttemptsMax) {
+      return d(std::unexpected(fmt::format(
+          "Another process has had broker id {} for five minutes. Restart this one if it should return", node_.id)));
+    }
     register_now(std::move(d), [this, session = zk_.session_id()](Done prepared) {
       if (session != zk_.session_id()) return prepared(std::unexpected("the ZooKeeper session has expired"));
       if (!registration_.id_was_taken()) return prepared({});
@@ -446,12 +453,7 @@ void ClusterMember::on_reregistered(const RegistrationResult<void>& registered) 
   broker_.set_unregistered(!registered);
   id_taken_attempts_ = registration_.id_was_taken() ? id_taken_attempts_ + 1 : 0;
   // A restore of ZooKeeper ends the session. A retry could join a cluster whose znodes are only partly copied.
-  if (registered || cluster_lost_) return;
-  // A process that keeps the id is a replacement. This one must not take over with its old logs when that one restarts.
-  constexpr int kIdTakenAttemptsMax = 30;
-  if (id_taken_attempts_ < kIdTakenAttemptsMax) return retry_registration_later();
-  log_.error("Another process has had broker id {} for five minutes. This broker stays out until it is restarted",
-             node_.id);
+  if (!registered && !cluster_lost_ && id_taken_attempts_ <= kIdTakenAttemptsMax) retry_registration_later();
 }
 
 void ClusterMember::retry_registration_later() {

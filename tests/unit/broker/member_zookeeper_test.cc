@@ -108,6 +108,7 @@ TEST_CASE("a broker registers when its id is free again, and gives up what the o
     clone.close();
     n.data.reactor.advance(ms(10'000));
     CHECK_FALSE(n.member->registered());
+    CHECK(text(n.create("u").error_message).contains("Restart this one"));
   }
 }
 
