@@ -57,13 +57,13 @@ void find_timestamp_stalls(const Log& log, int64_t now_ms, std::vector<StalledWo
 
 void find_lost_records(const Log& log, std::vector<StalledWork>& out) {
   const TopicPartition& tp = log.topic_partition();
-  const char* replay = kafka::is_internal_topic(tp.topic) ? "" : "--replay to produce them again or ";
+  const char* replay = kafka::is_internal_topic(tp.topic) ? "" : "`--replay` to produce them again or ";
   for (const std::string& path : log.committed_set_aside()) {
     out.push_back({StalledWork::Kind::kReplay, tp,
                    fmt::format("{} lacks records that may have been acknowledged; they are saved in {}",
                                partition_directory(tp), path),
                    fmt::format("on that broker's host, list them with `kz set-aside {} --missing`, then use {}"
-                               "--dismiss to accept the loss",
+                               "`--dismiss` to accept the loss",
                                path, replay)});
   }
   if (const std::vector<LogGap> gaps = log.gaps(); !gaps.empty()) {
