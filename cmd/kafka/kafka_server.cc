@@ -11,6 +11,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <future>
 
 #include "cmd/checks/machine.h"
 #include "cmd/cli/argument_advice.h"
@@ -269,9 +270,14 @@ int serve(const Invocation& invocation, BrokerSetup setup, ServerLog logging, Da
     std::fprintf(stderr, "%s\n", server.error().c_str());
     return 1;
   }
-  for (const std::string& mistake : placement_mistakes(config, values, first_start)) {
-    log.warn("{}", mistake);
-    if (daemon != nullptr) daemon->report_hint(mistake);
+  // A name server or a ZooKeeper that hangs must not delay the start, or the reaction to a signal.
+  auto mistakes = std::async(std::launch::async, [&] {
+    const std::vector<std::string> found = placement_mistakes(config, values, first_start);
+    for (const std::string& mistake : found) log.warn("{}", mistake);
+    return found;
+  });
+  if (daemon != nullptr && mistakes.wait_for(ms(kDaemonQuietMs)) == std::future_status::ready) {
+    for (const std::string& mistake : mistakes.get()) daemon->report_hint(mistake);
   }
   if (daemon != nullptr) daemon->report_serving();
   notifier.started();
@@ -289,6 +295,7 @@ int serve(const Invocation& invocation, BrokerSetup setup, ServerLog logging, Da
         "The next start recovers the logs. If the disks need more time, raise kz.shutdown.timeout.ms");
     (*server)->broker->stop();
     server->reset();
+    if (mistakes.valid()) mistakes.wait();
   }
   stop_logging();
   return failed ? 1 : kSignalStatus + signal;
