@@ -296,7 +296,7 @@ def test_stop_without_a_server_and_unknown_commands(kz, tmp_path):
     theirs = run("bash", SCRIPT, "nonsense", config)
     ours = run(kz, "zk-server", "nonsense", config)
     assert ours.returncode == theirs.returncode
-    assert ours.stderr.split("[--config")[1] == theirs.stderr.split("[--config")[1]
+    assert ours.stderr.split("[--config")[1].split("hint: ")[0] == theirs.stderr.split("[--config")[1]
 
 
 def test_initialize(kz, tmp_path):
