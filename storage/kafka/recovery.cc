@@ -303,7 +303,8 @@ class LogLoader {
     const Result<Offset> end = segment.read_next_offset();
     segment.offset_index().file().release_memory();
     segment.file().close();
-    return !end && is_corruption(end.error());
+    // After a corrupt header, the index may still lead to valid batches.
+    return !end && std::string_view(end.error().what) == "partial batch";
   }
 
   // Recovers unflushed segments and those with a corrupt index or end. If an unflushed segment has lost records, all
