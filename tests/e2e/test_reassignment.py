@@ -121,6 +121,16 @@ def test_target_broker_fails_during_a_reassignment(cluster, topic):
     writer.check(cluster.bootstrap)
 
 
+def test_a_move_completes_when_an_election_puts_its_target_into_the_isr(cluster, topic):
+    source, target = (b for b in cluster.brokers if b.id != controller_of(cluster))
+    create(cluster, topic, str(source.id))
+    source.kill()
+    kzlib.wait_for("the partition to go offline", lambda: cluster.partitions(topic)[0][0] == -1)
+    assert reassign(cluster, topic, p0=[target.id]) == {0: (0, None)}
+    source.start()
+    wait_in_place(cluster, topic, {0: [target.id]})
+
+
 def test_moves_while_brokers_die(cluster, topic):
     """Reassignments are started, replaced and canceled at random while brokers are killed, including the controller."""
     create(cluster, topic, "0:1,1:2,2:0")

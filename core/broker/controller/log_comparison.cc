@@ -25,6 +25,17 @@ std::vector<TopicPartition> take_needing_reports(PartitionErrors& results) {
   return out;
 }
 
+// An election by reports puts all equal logs into the ISR. No AlterPartition follows that would complete a
+// reassignment.
+std::vector<TopicPartition> elected_by_reports(ControllerContext& context, const auto& reports) {
+  std::vector<TopicPartition> out;
+  for (const auto& [tp, collected] : reports) {
+    const ControllerContext::Partition* p = context.partition(tp);
+    if (p && p->leadership && p->leadership->leader >= 0) out.push_back(tp);
+  }
+  return out;
+}
+
 }  // namespace
 
 void Controller::collect_log_reports(const std::vector<TopicPartition>& partitions, Duration delay, WithReports next) {
@@ -89,6 +100,7 @@ Task<> Controller::elect_offline_partitions(std::vector<TopicPartition> partitio
   });
   PartitionErrors results = co_await elect_partitions(std::move(partitions), ElectionKind::kOffline, false, &reports);
   track_waits(results);
+  co_await complete_reassignments(elected_by_reports(context_, reports));
   for (auto& [tp, code] : results) {  // a wait may have ended while the replicas were asked
     const ControllerContext::Partition* p = context_.partition(tp);
     const int64_t until_ms = p && p->leadership ? p->leadership->wait_until_ms.value_or(INT64_MAX) : INT64_MAX;
@@ -160,6 +172,7 @@ Task<> Controller::do_elect_leaders(RequestedElection request, LogReports report
     RequestedElections planned = plan_requested_elections(context_, request.partitions, request.all, request.unclean);
     const ElectionKind kind = request.unclean ? ElectionKind::kOffline : ElectionKind::kPreferred;
     PartitionErrors results = co_await elect_partitions(std::move(planned.partitions), kind, request.unclean, &reports);
+    co_await complete_reassignments(elected_by_reports(context_, reports));
     request.partitions = take_needing_reports(results);
     request.all = false;
     request.results.merge(results);
