@@ -6,7 +6,6 @@ released, and the blocked request completes."""
 
 import concurrent.futures
 import contextlib
-import pathlib
 import signal
 import time
 
@@ -138,8 +137,7 @@ def wait_until_blocked(cluster):
     """Waits until a thread of broker 0 stays in uninterruptible sleep."""
 
     def sleeping():
-        tasks = pathlib.Path(f"/proc/{cluster.brokers[0].process.pid}/task").iterdir()
-        return {task for task in tasks if (task / "stat").read_text().rpartition(")")[2].split()[0] == "D"}
+        return {thread for thread, state in cluster.brokers[0].process.thread_states().items() if state == "D"}
 
     def blocked():
         before = sleeping()
@@ -311,8 +309,7 @@ def test_a_healthy_disk_accepts_more_batches_than_its_queue_holds(live, backgrou
 
 def test_blocked_appends_do_not_hold_the_request_workers(cluster, live, background, topic):
     """A worker thread validates a batch that is this large after decompression. Each worker gets one."""
-    tasks = pathlib.Path(f"/proc/{live.leader.process.pid}/task")
-    workers = sum(name.read_text().strip() == "request-worker" for name in tasks.glob("*/comm"))
+    workers = list(live.leader.process.threads().values()).count("request-worker")
     frozen = [CheckedPartition(cluster, f"{topic}-{i}", on_loop_device=True) for i in range(workers)]
     frozen[0].append(32)  # the broker considers the disk fast again
     batch = compressed_zeros(4_000_000)

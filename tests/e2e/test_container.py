@@ -434,7 +434,10 @@ def test_no_server_keeps_the_privileges_of_root(box, zookeeper, command, user):
     node.start(command.format(port=port, other=kzlib.free_port()), env, healthy=False, user=0, volumes="/data")
     node.wait_for("the port", lambda: kzlib.can_connect(port))
     for task in pathlib.Path(f"/proc/{node.init()}/task").iterdir():
-        status = {line.split()[0]: set(line.split()[1:]) for line in (task / "status").read_text().splitlines()}
+        try:
+            status = {line.split()[0]: set(line.split()[1:]) for line in (task / "status").read_text().splitlines()}
+        except (FileNotFoundError, ProcessLookupError):  # a thread of the startup has ended
+            continue
         assert status["Uid:"] == status["Gid:"] == {str(user)} and (
             status["Groups:"] == {"6"} if "groups" in command else "0" not in status["Groups:"] or user == 0
         )

@@ -2,7 +2,6 @@
 a restart."""
 
 import contextlib
-import pathlib
 
 import kzlib
 from kzlib.kafka.cluster import Cluster
@@ -34,7 +33,6 @@ def test_dynamic_threads(kz, tmp_path):
 
         follower.kill()
         follower.start()
-        threads = [comm.read_text() for comm in pathlib.Path(f"/proc/{follower.process.pid}/task").glob("*/comm")]
-        assert threads.count("kafka-log-sync\n") == 2
+        assert list(follower.process.threads().values()).count("kafka-log-sync") == 2
         assert "Loaded 4 of 4 logs" in follower.process.output()
         assert "replica fetcher pool to 2 per leader" in follower.process.output()

@@ -472,8 +472,7 @@ def test_live_and_ready_report_a_stuck_thread(broker):
         except urllib.error.HTTPError as error:
             return error.code, error.read().decode()
 
-    tasks = pathlib.Path(f"/proc/{broker.process.pid}/task").iterdir()
-    thread = next(int(task.name) for task in tasks if (task / "comm").read_text() == "network-0\n")
+    thread = next(thread for thread, name in broker.process.threads().items() if name == "network-0")
     seize, interrupt, detach, all_children = 0x4206, 0x4207, 17, 0x40000000
     ptrace = ctypes.CDLL(None).ptrace
     if ptrace(seize, thread, None, None) != 0:

@@ -192,13 +192,18 @@ class Process:
             return
         os.kill(self.pid, sig)
         if sig == signal.SIGSTOP:  # the threads do not stop atomically
-            tasks = pathlib.Path(f"/proc/{self.pid}/task")
-            wait_for(
-                "all threads to stop",
-                lambda: all(
-                    (task / "stat").read_text().rpartition(")")[2].split()[0] == "T" for task in tasks.iterdir()
-                ),
-            )
+            wait_for("all threads to stop", lambda: set(self.thread_states().values()) == {"T"})
+
+    def threads(self, file="comm"):
+        """Returns {thread id: the text of its `file` in /proc}, without the threads that end meanwhile."""
+        found = {}
+        for task in pathlib.Path(f"/proc/{self.pid}/task").iterdir():
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+                found[int(task.name)] = (task / file).read_text().strip()
+        return found
+
+    def thread_states(self):
+        return {thread: stat.rpartition(")")[2].split()[0] for thread, stat in self.threads("stat").items()}
 
     def wait_for_exit(self):
         """Waits for the process to exit and returns its exit status."""
