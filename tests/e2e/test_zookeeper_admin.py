@@ -113,7 +113,7 @@ def test_each_command_as_apache(both, command):
     for kind in ("apache", "kz"):
         status, content_type, texts[kind] = get(both[kind], f"/commands/{command}")
         assert (status, content_type) == (200, "application/json")
-    texts["kz"] = without_3_9(texts["kz"])
+    texts = {kind: without_3_9(text) for kind, text in texts.items()}
     a, b = json.loads(texts["apache"]), json.loads(texts["kz"])
     sids = {kind: str(c.client_id[0]) for kind, c in zip(("apache", "kz"), both["clients"])}
     if command in ("dump", "watches"):
@@ -165,9 +165,9 @@ def test_each_command_as_apache(both, command):
 
 def test_index_aliases_errors(both):
     for path in ("/commands", "/commands/"):
-        theirs, (*head, page) = (get(both[kind], path) for kind in ("apache", "kz"))
-        page, added = re.subn(r'<a href="/commands/(restore|snapshot)">\1</a>\n<br/>\n', "", page)  # since 3.9
-        assert (*head, page) == theirs and added == 2
+        (*their_head, their_page), (*head, page) = (get(both[kind], path) for kind in ("apache", "kz"))
+        since_3_9 = re.compile(r'<a href="/commands/(restore|snapshot)">\1</a>\n<br/>\n')
+        assert head == their_head and since_3_9.subn("", page) == (since_3_9.sub("", their_page), 2)
     for path in (
         "/commands/nosuch",
         "/commands/a/b",
