@@ -99,7 +99,7 @@ def test_idle_and_after_traffic(both):
     text = {kind: s.ask("mntr") for kind, s in both.items()}
     assert len(mntr(text["kz"])) == 485 + 9
     lines = {kind: mntr(without_3_9(t)) for kind, t in text.items()}
-    assert list(lines["kz"]) == list(lines["apache"])
+    assert lines["kz"].keys() == lines["apache"].keys()
     assert len(lines["kz"]) == 485
     # Integers must stay integers, and averages must have a decimal point.
     for key, value in lines["apache"].items():
@@ -111,7 +111,7 @@ def test_idle_and_after_traffic(both):
             assert s.ask("srst") == "Server stats reset.\n"
             clients.append(traffic(s.port))
         lines = {kind: mntr(without_3_9(s.ask("mntr"))) for kind, s in both.items()}
-        assert list(lines["kz"]) == list(lines["apache"])
+        assert lines["kz"].keys() == lines["apache"].keys()
         different = {
             k: (v, lines["kz"][k])
             for k, v in lines["apache"].items()
