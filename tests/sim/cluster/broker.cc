@@ -115,6 +115,7 @@ void SimBroker::check(broker::Partition& partition) {
   Seen& seen = seen_[tp];
   if (seen.partition.lock().get() != &partition) seen = {partition.weak_from_this(), log.topic_id()};
   seen.offline = log.offline();
+  if (seen.loaded_high_watermark < 0) seen.loaded_high_watermark = log.high_watermark();
   const Offset start = log.log_start_offset(), end = log.log_end_offset();
   const Offset upper = std::min(log.high_watermark(), end);
   if (!committed_.is_current(tp.topic, seen.topic_id)) {

@@ -83,6 +83,7 @@ class SimBroker {
     bool isr_change_pending = false;  // an ISR change is in flight
     std::string directory{};
     bool offline = false;
+    Offset loaded_high_watermark = -1;  // the first one that was observed
   };
   StoredLog stored(const TopicPartition& tp);
   // Runs a fault that removes data from the disk, and reports the batches that it destroyed.

@@ -37,6 +37,7 @@ void SimBroker::lose_unsynced_data() {
   for (const auto& [tp, seen] : seen_) {
     // A leader's high watermark does not wait for its own flush, and its successor may acknowledge a retry.
     if (seen.led >= 0 && (disk_has_hung_ || seen.offline)) continue;
+    if (seen.high_watermark <= seen.loaded_high_watermark) continue;  // it may have led before it was killed
     if (scenario_.flush_messages == 0 || !committed_.is_current(tp.topic, seen.topic_id)) continue;
     const Offset acknowledged = std::min({seen.high_watermark, committed_.acknowledged_end(tp), held(tp)});
     synced[tp] = acknowledged - (scenario_.flush_messages - 1);
