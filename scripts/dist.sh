@@ -55,20 +55,13 @@ run_cpack() {  # GENERATOR
   } > "$stage/log" 2>&1 || { cat "$stage/log" >&2; exit 1; }
 }
 
-deb() {
-  run_cpack DEB
-  # CPack's Installed-Size counts the binary again for each link to it, so apt would announce more than a gigabyte.
-  dpkg-deb --raw-extract "$stage"/DEB/*.deb "$stage/deb"
-  kib=$(find "$stage/deb" -printf '%s %y\n' | awk '{ kib += $2 == "f" ? int(($1 + 1023) / 1024) : 1 } END { print kib }')
-  sed -i "s/^Installed-Size:.*/Installed-Size: $kib/" "$stage/deb/DEBIAN/control"
-  find "$stage/deb" -exec touch --no-dereference --date="@$SOURCE_DATE_EPOCH" {} +
-  dpkg-deb --root-owner-group -Zgzip -z6 --build "$stage/deb" "$out" > /dev/null
-}
-
 for format; do
   case $format in
     tar) archives ;;
-    deb) deb ;;
+    deb)
+      run_cpack DEB
+      mv "$stage"/DEB/*.deb "$out"
+      ;;
     rpm)
       run_cpack RPM
       mv "$stage"/RPM/*.rpm "$out"

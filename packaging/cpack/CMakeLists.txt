@@ -42,7 +42,7 @@ if(KZ_FORMAT STREQUAL DEB)
   endif()
   set(CPACK_DEBIAN_PACKAGE_RELEASE ${KZ_RELEASE})
   set(CPACK_DEBIAN_PACKAGE_DESCRIPTION ${description})
-  set(CPACK_DEBIAN_COMPRESSION_TYPE none)  # scripts/dist.sh repacks it
+  set(CPACK_DEBIAN_COMPRESSION_TYPE gzip)
   set(CPACK_DEBIAN_PACKAGE_SECTION net)
   set(CPACK_DEBIAN_PACKAGE_DEPENDS adduser)
   set(CPACK_DEBIAN_PACKAGE_SUGGESTS "bash-completion, ca-certificates")
