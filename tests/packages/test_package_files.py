@@ -1,5 +1,6 @@
 """The release files themselves: checksums, reproducibility, lintian, and the contents of the packages."""
 
+import os
 import re
 import tarfile
 
@@ -39,6 +40,23 @@ def test_lintian_reports_no_error(dist):
 def test_deb_states_its_installed_size(dist, binary):
     kib = int(kzlib.run("dpkg-deb", "--field", dist.file("*.deb"), "Installed-Size", check=0).stdout)
     assert binary.stat().st_size < kib * 1024 < 2 * binary.stat().st_size
+
+
+def test_an_upgrade_on_a_full_disk_keeps_an_edited_script(tmp_path):
+    """dpkg runs prerm a second time if it fails, and then postinst."""
+    script, query = tmp_path / "usr/bin/zkCli.sh", tmp_path / "dpkg-query"
+    script.parent.mkdir(parents=True)
+    script.write_text("edited")
+    query.write_text("#!/bin/sh\necho '0  usr/bin/zkCli.sh'\n")
+    query.chmod(0o755)
+    deb = kzlib.REPO / "packaging/cpack/deb"
+    env = {"DPKG_ROOT": str(tmp_path), "PATH": f"{tmp_path}:{os.environ['PATH']}"}
+    attempts = [
+        kzlib.run("sh", "-c", 'trap "" XFSZ; ulimit -f 0; sh "$@"', "sh", deb / "prerm", action, env=env)
+        for action in ("upgrade", "failed-upgrade")
+    ]
+    kzlib.run("sh", deb / "postinst", "abort-upgrade", env=env, check=0)
+    assert script.read_text() == "edited" and [attempt.returncode for attempt in attempts] == [1, 1]
 
 
 def test_rpm_installs_into_a_root_directory(dist, binary, tmp_path):
