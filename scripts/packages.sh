@@ -92,7 +92,7 @@ resolve() {
 
 as_root() {
   if [ "$(id -u)" = 0 ]; then "$@"; return; fi
-  command -v sudo > /dev/null || { echo "Packages are missing, and sudo is not available. Run this as root: scripts/packages.sh $task" >&2; exit 1; }
+  command -v sudo > /dev/null || { echo "sudo is not available. Run this as root: scripts/packages.sh $task" >&2; exit 1; }
   sudo "$@"
 }
 
@@ -111,15 +111,26 @@ use_conda() {  # REASON
 if ! command -v apt-get > /dev/null || ! command -v dpkg-query > /dev/null; then use_conda "This system has no apt"; fi
 resolve
 # The lists of a new system are empty, and those of others may name versions that the mirrors no longer have. If the lists have only
-# older versions of Boost, an update does not help.
-if [ -n "$missing$absent" ] && { [ -n "$boost" ] || ! has "$offered" libboost-dev; }; then
-  as_root apt-get update -qq
+# older versions of Boost, an update does not help. apt also offers the installed packages, even without lists.
+if [ -n "$missing$absent" ] && { [ -n "$boost" ] || ! echo "$offered" | grep ^libboost | grep -qvxF "$installed"; }; then
+  [ "$(id -u)" = 0 ] || echo "Packages are missing. Updating apt's package lists with sudo."
+  # One broken repository of a third party is enough for an error.
+  as_root apt-get update -qq || echo "apt-get update failed. Continuing with the lists that apt has." >&2
   resolve
 fi
 [ -n "$boost" ] || [ "$task" = lint ] || use_conda "apt offers no Boost $boost_min or later"
 
 if [ -n "$missing" ]; then
   say "Installing packages:$missing"
+  # shellcheck disable=SC2086
+  removed=$(apt-get --simulate install --no-install-recommends $missing | awk '$1 == "Remv" { print $2 }')
+  if [ -n "$removed" ]; then
+    say "apt removes these packages, which conflict with them: $removed"
+    if [ -t 0 ]; then
+      printf 'Continue? [y/N] ' && read -r answer
+      case $answer in [yY]*) ;; *) exit 1 ;; esac
+    fi
+  fi
   # shellcheck disable=SC2086
   as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $missing > /dev/null
 fi

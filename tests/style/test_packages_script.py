@@ -1,5 +1,6 @@
 """scripts/packages.sh on imitated systems. The programs of apt and conda are scripts that record their arguments."""
 
+import os
 import pathlib
 import re
 import shutil
@@ -18,7 +19,9 @@ UNVERSIONED = {
 APT = {
     "apt-cache": 'cat "$SYSTEM/lists"',
     "dpkg-query": "sed 's/^/installed /' \"$SYSTEM/installed\"",
-    "apt-get": 'echo "apt-get $*" >> "$SYSTEM/log"; [ "$1" != update ] || cp "$SYSTEM/mirror" "$SYSTEM/lists"',
+    "apt-get": """[ "$1" != --simulate ] || { echo "$SIMULATION"; exit; }
+        echo "apt-get $*" >> "$SYSTEM/log"
+        [ "$1" != update ] || { cp "$SYSTEM/mirror" "$SYSTEM/lists"; exit "${UPDATE_STATUS:-0}"; }""",
 }
 CONDA = 'echo "${0##*/} $*" >> "$SYSTEM/log"; mkdir -p build/environment/bin; exit "${CONDA_STATUS:-0}"'
 
@@ -48,12 +51,14 @@ class ImitatedSystem:
         for name, packages in ("mirror", offered), ("lists", installed), ("installed", installed):
             (self.dir / name).write_text("".join(f"{package}\n" for package in packages))
 
-    def run(self, script="packages.sh", *arguments, status=0, **variables):
+    def run(self, script="packages.sh", *arguments, status=0, stdin=subprocess.DEVNULL, **variables):
         """Returns the script's output, and the recorded commands."""
         (self.dir / "log").write_text("")
         environment = {"PATH": str(self.dir / "bin"), "SYSTEM": str(self.dir)} | variables
         argv = [self.dir / "scripts" / script, *(arguments or ["build"])]
-        result = subprocess.run(argv, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        result = subprocess.run(
+            argv, env=environment, stdin=stdin, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
+        )
         assert result.returncode == status, result.stdout
         return result.stdout, (self.dir / "log").read_text()
 
@@ -71,8 +76,9 @@ def system(tmp_path):
         (["1.74", "1.83"], [14, 18], [], "libboost1.83-dev libboost-json1.83-dev"),
         (["1.90", "1.100"], [21, 20], [], "clang-20 lld-20 libboost1.90-dev libboost-json1.90-dev"),
         (["1.83", "1.88"], [19], ["libboost1.88-dev"], "clang-19 lld-19 libboost-json1.88-dev"),
+        (["1.74", "1.81"], [], ["libboost-dev", "libboost1.74-dev"], "libboost1.81-dev libboost-json1.81-dev"),
     ],
-    ids=["Debian 12", "Debian 13", "only GCC", "future", "newer Boost is installed"],
+    ids=["Debian 12", "Debian 13", "only GCC", "future", "newer Boost is installed", "older Boost is installed"],
 )
 def test_the_versions_are_those_that_apt_offers(system, boosts, clangs, installed, expected):
     system.add_apt(boosts, clangs, installed)
@@ -93,6 +99,36 @@ def test_a_package_that_apt_lacks_is_named_and_the_others_are_installed(system):
     assert " kcat " in commands and " spin " not in commands
 
 
+def test_one_broken_repository_does_not_stop_the_installation(system):
+    system.add_apt(["1.83"], [19])
+    output, commands = system.run(UPDATE_STATUS="100")
+    assert "apt-get update failed" in output and " libboost1.83-dev " in commands
+
+
+def test_a_user_learns_why_sudo_asks_for_a_password(system):
+    system.add_apt(["1.83"], [19])
+    system.add_program("id", "echo 1000")
+    output, commands = system.run(status=1)
+    assert "Run this as root: scripts/packages.sh build" in output and commands == ""
+    system.add_program("sudo", 'echo "Password:"; exec "$@"')
+    output, commands = system.run()
+    assert output.startswith("Packages are missing") and "Password:" in output and " libboost1.83-dev " in commands
+
+
+@pytest.mark.parametrize("answer", [None, "y", ""], ids=["no terminal", "yes", "default"])
+def test_packages_are_not_removed_in_silence(system, answer):
+    system.add_apt(["1.74", "1.81"], [19], ["libboost-dev", "libboost1.74-dev"])
+    simulation = "Remv libboost-dev [1.74.0.3]\nRemv libboost1.74-dev [1.74.0]\nInst libboost1.81-dev (1.81.0)"
+    keyboard, terminal = os.openpty()
+    os.write(keyboard, f"{answer}\n".encode())
+    stdin = subprocess.DEVNULL if answer is None else terminal
+    output, commands = system.run(status=int(answer == ""), stdin=stdin, SIMULATION=simulation)
+    os.close(keyboard)
+    os.close(terminal)
+    assert "conflict with them: libboost-dev libboost1.74-dev" in " ".join(output.split())
+    assert ("apt-get install" in commands) == (answer != "")
+
+
 @pytest.mark.parametrize("old_apt", [False, True])
 def test_one_line_says_that_conda_is_missing(system, old_apt):
     if old_apt:
@@ -100,6 +136,7 @@ def test_one_line_says_that_conda_is_missing(system, old_apt):
     output, commands = system.run()
     assert len(output.splitlines()) == 1 and "micromamba are missing" in output
     assert "install" not in commands
+    assert system.run()[1] == ""  # a second update would not help
 
 
 @pytest.mark.parametrize("conda", ["conda", "mamba", "micromamba"])
