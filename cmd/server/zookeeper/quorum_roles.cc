@@ -68,14 +68,14 @@ void QuorumZooKeeperServer::Impl::execute_effect(zab::SendVote& e) { election_po
 void QuorumZooKeeperServer::Impl::execute_effect(zab::ConnectVoters&) { election_port_->connect_all(); }
 void QuorumZooKeeperServer::Impl::execute_effect(zab::ConnectToLeader& e) {
   const auto connect = [this, leader = e.leader] {
-    observer_timer_ = 0;
+    rejoin_timer_ = 0;
     quorum_port_->connect(learner_master(leader));
   };
   // After all masters have been tried, wait a random time so that the observers do not all reconnect at once.
   const int64_t delay_ms = options_.config.observer_reconnect_delay_ms;
   const bool again = next_observer_master_ >= observer_masters_.size() && next_observer_master_ > 0;
   if (!peer_->observer() || delay_ms == 0 || !again) return connect();
-  observer_timer_ = reactor_.after(ms(static_cast<int64_t>(rng_.below(static_cast<uint64_t>(delay_ms)))), connect);
+  rejoin_timer_ = reactor_.after(ms(static_cast<int64_t>(rng_.below(static_cast<uint64_t>(delay_ms)))), connect);
 }
 
 bool QuorumZooKeeperServer::Impl::serves_observers() const { return peer_->observer_master() != nullptr; }
@@ -139,7 +139,7 @@ void QuorumZooKeeperServer::Impl::execute_effect(zab::LeaveRole& e) {
   logger_.warn("Leaving the role: {}", e.reason);
   role_monitor_.role_left();
   reactor_.cancel(std::exchange(port_timer_, 0));
-  reactor_.cancel(std::exchange(observer_timer_, 0));
+  reactor_.cancel(std::exchange(rejoin_timer_, 0));
   flush_all();
   sync_sender_->clear();
   incoming_.reset();
@@ -161,7 +161,7 @@ void QuorumZooKeeperServer::Impl::finish_leaving() {
   if (durable_ < appended_) return;
   leaving_ = false;
   const auto start_election = [this] {
-    observer_timer_ = 0;
+    rejoin_timer_ = 0;
     peer_step([&](TimePoint now, zab::Effects& out) { peer_->on_role_left(now, out); });
   };
   // An observer waits, so that the voters can finish their election first.
@@ -170,7 +170,7 @@ void QuorumZooKeeperServer::Impl::finish_leaving() {
   if (peer_->observer() && delay_ms != 0)
     delay += ms(static_cast<int64_t>(rng_.below(static_cast<uint64_t>(delay_ms))));
   if (delay == Duration{}) return start_election();
-  observer_timer_ = reactor_.after(delay, start_election);
+  rejoin_timer_ = reactor_.after(delay, start_election);
 }
 
 void QuorumZooKeeperServer::Impl::execute_effect(zab::StateChanged& e) {

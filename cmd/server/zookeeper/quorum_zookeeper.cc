@@ -50,7 +50,7 @@ void QuorumZooKeeperServer::Impl::shut_down() {
   if (stopped_) return;
   stopped_ = true;
   lifetime_.end();
-  for (const TimerId timer : {peer_timer_, client_timer_, port_timer_, read_only_timer_, observer_timer_})
+  for (const TimerId timer : {peer_timer_, client_timer_, port_timer_, read_only_timer_, rejoin_timer_})
     reactor_.cancel(timer);
   monitoring_.close();
   if (client_link_) client_link_->stop_accepting();

@@ -288,7 +288,7 @@ class QuorumZooKeeperServer::Impl final : public net::ZkConnectionHandler,
   TimePoint client_timer_at_;
   TimerId port_timer_ = 0;
   TimerId read_only_timer_ = 0;
-  TimerId observer_timer_ = 0;  // delays an observer's next election or reconnection
+  TimerId rejoin_timer_ = 0;  // delays the next election, or an observer's reconnection
   std::vector<ServerId> observer_masters_;
   size_t next_observer_master_ = 0;
 
