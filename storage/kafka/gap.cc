@@ -28,15 +28,13 @@ bool has_every_offset(Segment& segment, Offset end) {
 }  // namespace
 
 std::vector<LogGap> find_gaps(FileSystem& fs, const std::string& dir, const TopicPartition& tp,
-                              const SegmentMap& segments) {
+                              const SegmentMap& segments, const std::map<Offset, Offset>& ends) {
   std::vector<LogGap> gaps;
   std::optional<log_state::OffsetCheckpoint> cleaned_to;
   for (auto it = segments.begin(); std::next(it) != segments.end(); ++it) {
     Segment& segment = *it->second;
     const Offset next_base = std::next(it)->first;
-    const Offset end = segment.read_next_offset().value_or(next_base);
-    segment.offset_index().file().release_memory();
-    segment.file().close();
+    const Offset end = ends.contains(it->first) ? ends.at(it->first) : next_base;
     if (end < segment.base() || end >= next_base) continue;
     if (!cleaned_to)
       cleaned_to =

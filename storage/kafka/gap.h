@@ -4,6 +4,7 @@
 // A follower fills a gap with new segments. It does not truncate the log there, because the records after the gap may
 // be the only copy, now or before it has fetched them again.
 #pragma once
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -13,10 +14,10 @@
 namespace kz::storage {
 
 // Returns the gaps between the segments of the log in `dir`, oldest first. Leaves out those that an earlier compaction
-// may have made: below the cleaner's checkpoint, or after a segment that lacks other offsets too. Segments that cannot
-// be read are skipped.
+// may have made: below the cleaner's checkpoint, or after a segment that lacks other offsets too. `ends` maps a base
+// offset to the offset after that segment's last batch. Segments without an entry are skipped.
 std::vector<LogGap> find_gaps(FileSystem& fs, const std::string& dir, const TopicPartition& tp,
-                              const SegmentMap& segments);
+                              const SegmentMap& segments, const std::map<Offset, Offset>& ends);
 
 // Builds the segments that fill one gap. Only the log's writer may use it.
 class GapWriter {

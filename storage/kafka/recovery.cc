@@ -1,6 +1,7 @@
 #include "storage/kafka/recovery.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "core/base/check.h"
@@ -196,7 +197,7 @@ class LogLoader {
     KZ_RETURN_IF_ERROR(remove_obsolete_roll_markers());
     derive_offsets();
     KZ_RETURN_IF_ERROR(load_producers());
-    if (!options_.config.compact) out_.gaps = find_gaps(fs_, dir_, out_.tp, out_.segments);
+    out_.gaps = find_gaps(fs_, dir_, out_.tp, out_.segments, ends_);
     for (const LogGap& gap : out_.gaps) {
       if (gap.end <= out_.log_start_offset) continue;
       loader_log().warn("The log in {} has a gap from offset {} to {}; as a follower, this broker fetches it again",
@@ -297,14 +298,16 @@ class LogLoader {
     return marker == out_.roll_markers.end() ? torn : position < marker->bytes;
   }
 
-  // Recovery turns the lost end of such a segment into a gap, which only an uncompacted log can notice and fill.
-  bool ends_inside_batch(Segment& segment) const {
-    if (options_.config.compact) return false;
+  // Stores the end of an inactive segment for find_gaps(). Returns false if the segment ends inside a batch. Recovery
+  // turns that into a gap, which only an uncompacted log can notice and fill.
+  bool read_end(Segment& segment) {
+    if (options_.config.compact || segment.base() == out_.segments.rbegin()->first) return true;
     const Result<Offset> end = segment.read_next_offset();
     segment.offset_index().file().release_memory();
     segment.file().close();
+    if (end) ends_[segment.base()] = *end;
     // After a corrupt header, the index may still lead to valid batches.
-    return !end && std::string_view(end.error().what) == "partial batch";
+    return end || end.error().code != Errc::kTruncated;
   }
 
   // Recovers unflushed segments and those with a corrupt index or end. If an unflushed segment has lost records, all
@@ -315,7 +318,7 @@ class LogLoader {
       const bool last = std::next(it) == out_.segments.end();
       const Offset next_base = last ? INT64_MAX : std::next(it)->first;
       const bool unflushed = !clean_ && (last || next_base > recovery_point_);
-      if (!unflushed && !corrupt_indexes_.contains(it->first) && (last || !ends_inside_batch(*it->second))) {
+      if (!unflushed && !corrupt_indexes_.contains(it->first) && read_end(*it->second)) {
         producers_ready = false;
         continue;
       }
@@ -344,6 +347,7 @@ class LogLoader {
             "broker again",
             dir_, out_.producers.end_offset(), next_base - 1);
       }
+      read_end(*it->second);
     }
     return {};
   }
@@ -419,7 +423,7 @@ class LogLoader {
   Result<Offset> end_of(Segment& last) {
     auto end = last.read_next_offset();
     const bool possible = end && *end >= last.base() && (*end == last.base() || last.fits(*end - 1));
-    if (end ? possible : end.error().code != Errc::kCorrupt) return end;
+    if (end ? possible : !is_corruption(end.error())) return end;
     loader_log().warn("The end of {} is corrupt; recovering the segment", last.file().path());
     clean_ = false;
     KZ_RETURN_IF_ERROR(replay_until(last.base()));
@@ -475,6 +479,7 @@ class LogLoader {
   LogState out_;
   std::set<std::string> names_;       // file names in the directory
   std::set<Offset> corrupt_indexes_;  // segments without a usable index
+  std::map<Offset, Offset> ends_;     // see read_end()
   log_state::EpochCache epochs_on_disk_;
   bool epochs_corrupt_ = false;
   bool had_snapshots_ = false;

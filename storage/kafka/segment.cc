@@ -170,7 +170,7 @@ Result<Offset> Segment::read_next_offset() {
     next = batch->last_offset + 1;
   }
   if (scan.position() < size() && !planted_bugs.keep_torn_batch)
-    return fail(Errc::kCorrupt, "partial batch", scan.position());
+    return fail(Errc::kTruncated, "partial batch", scan.position());
   return next;
 }
 

@@ -53,7 +53,8 @@ class Segment {
   Result<OffsetPosition> last_boundary(int64_t from, int64_t position, DiskWait wait);
   // Returns the bytes [position, position + size) of the file, without copying them if possible.
   Result<Chain> slice(int64_t position, int64_t size, DiskWait wait);
-  // Returns the offset after the last complete batch, or the base offset if the segment is empty.
+  // Returns the offset after the last batch, or the base offset if the segment is empty. Fails with kTruncated if the
+  // file ends inside a batch, and with kCorrupt at an invalid header.
   Result<Offset> read_next_offset();
   // Returns the first record with a timestamp >= `timestamp` and an offset >= `from`.
   Result<std::optional<TimestampOffset>> find_by_timestamp(int64_t timestamp, Offset from, int64_t limit);
