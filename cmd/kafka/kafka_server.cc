@@ -204,14 +204,12 @@ std::vector<std::string> placement_mistakes(const config::KafkaConfig& config, c
         "the advertised name " + endpoint.host +
         " does not resolve here; add it to /etc/hosts on brokers and clients, or correct advertised.listeners");
   }
-  // The search is a tool's session. It would replace the process's TLS and Kerberos options by those without
-  // EXTRA_ARGS.
-  if (set_in_environment("EXTRA_ARGS")) return out;
+  // The broker's own session cannot see beyond its chroot.
   ZkProperties properties;
   add_kafka_properties(values, properties);
-  if (const auto other = other_cluster(*config.zookeeper_connect, properties, 1)) {
+  if (const auto other = other_cluster(*config.zookeeper_connect, properties, Launcher::kKafkaServer)) {
     out.push_back(
-        "this broker has started a new cluster, and ZooKeeper already has one; if it should join that one, set "
+        "this broker is alone in its cluster, and ZooKeeper has another one; if it should join that one, set "
         "zookeeper.connect=" +
         *other + " and start again with empty log.dirs");
   }
@@ -277,7 +275,7 @@ int serve(const Invocation& invocation, BrokerSetup setup, ServerLog logging, Da
     return found;
   });
   if (daemon != nullptr && mistakes.wait_for(ms(kDaemonQuietMs)) == std::future_status::ready) {
-    for (const std::string& mistake : mistakes.get()) daemon->report_hint(mistake);
+    for (const std::string& mistake : mistakes.get()) hint(mistake);  // the launcher copies these
   }
   if (daemon != nullptr) daemon->report_serving();
   notifier.started();
@@ -348,16 +346,16 @@ int start(const Invocation& invocation, const Parsed&) {
   for (const std::string& mistake : setup->loaded.mistakes) hint(mistake);
   Daemon::State state = daemon->wait(kDaemonStartMs, kDaemonQuietMs);
   if (state == Daemon::State::kRunning) {
-    if (!daemon->print_warnings("ZooKeeper") && daemon->waiting_for().starts_with("ZooKeeper") &&
+    if (!daemon->print_lines(" WARN ", "ZooKeeper") && daemon->waiting_for().starts_with("ZooKeeper") &&
         !daemon->output().contains("Connected.")) {
       hint("waiting for " + daemon->waiting_for() +
            "; check that it runs with a quorum, and that no firewall blocks it");
     }
     state = daemon->wait(kDaemonWaitMs - kDaemonQuietMs, kDaemonWaitMs);
   }
-  for (const std::string& mistake : daemon->hints()) hint(mistake);
   switch (state) {
     case Daemon::State::kServing:
+      daemon->print_lines("hint: ");
       return 0;
     case Daemon::State::kRunning:
       std::fprintf(stderr, "kafka-server-start: the broker (process %d) is not ready yet%s%s\n", daemon->pid(),

@@ -29,7 +29,6 @@ namespace {
 
 constexpr auto kPollInterval = std::chrono::milliseconds(5);
 constexpr char kServingMarker = '\x04';
-constexpr char kHintMarker = '\x07';
 
 sigset_t stop_signals() {
   sigset_t set;
@@ -102,21 +101,17 @@ Daemon::Daemon(Daemon&& o) noexcept
       fd_(std::exchange(o.fd_, -1)),
       out_file_(std::move(o.out_file_)),
       out_start_(o.out_start_),
-      waiting_for_(std::move(o.waiting_for_)),
-      hints_(std::move(o.hints_)) {}
+      waiting_for_(std::move(o.waiting_for_)) {}
 
 Daemon::~Daemon() {
   if (fd_ >= 0) ::close(fd_);
 }
 
 // The pipe carries the process id, then any number of NUL-terminated dependency descriptions, then kServingMarker.
-// A description that starts with kHintMarker is a hint.
 void Daemon::report_waiting(const std::string& what) {
   // A write error only means that the launcher has already exited.
   if (fd_ >= 0) (void)write_whole(fd_, what.c_str(), what.size() + 1);
 }
-
-void Daemon::report_hint(const std::string& text) { report_waiting(kHintMarker + text); }
 
 void Daemon::report_serving() {
   if (fd_ >= 0) (void)write_whole(fd_, &kServingMarker, 1);
@@ -138,10 +133,6 @@ Daemon::State Daemon::wait(int starting_ms, int waiting_ms) {
     if (n <= 0) return State::kExited;
     received.append(bytes.data(), static_cast<size_t>(n));
     for (size_t end; (end = received.find('\0')) != std::string::npos; received.erase(0, end + 1)) {
-      if (received[0] == kHintMarker) {
-        hints_.push_back(received.substr(1, end - 1));
-        continue;
-      }
       if (waiting_for_.empty()) {
         until = std::min(until, std::chrono::steady_clock::now() + std::chrono::milliseconds(waiting_ms));
       }
@@ -156,11 +147,11 @@ std::string Daemon::output() const {
   return text.substr(std::min(out_start_, text.size()));
 }
 
-bool Daemon::print_warnings(std::string_view text) const {
+bool Daemon::print_lines(std::string_view kind, std::string_view text) const {
   std::string found;
   std::istringstream lines(output());
   for (std::string line; std::getline(lines, line);) {
-    if (line.contains(" WARN ") && line.contains(text)) found += line + "\n";
+    if (line.contains(kind) && line.contains(text)) found += line + "\n";
   }
   std::fputs(found.c_str(), stderr);
   return !found.empty();

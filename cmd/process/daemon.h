@@ -31,8 +31,6 @@ class Daemon {
 
   // In the daemon: reports a dependency that may block startup for a long time, e.g. "ZooKeeper at localhost:2181".
   void report_waiting(const std::string& what);
-  // In the daemon: reports a probable mistake, which the launcher should show.
-  void report_hint(const std::string& text);
   // In the daemon: reports that startup is complete.
   void report_serving();
 
@@ -46,12 +44,11 @@ class Daemon {
   State wait(int starting_ms, int waiting_ms);
   // In the launcher, after wait(): the dependency that the daemon last reported, or empty.
   const std::string& waiting_for() const { return waiting_for_; }
-  const std::vector<std::string>& hints() const { return hints_; }
   // In the launcher: everything written to `out_file` since the daemon started.
   std::string output() const;
-  // In the launcher: copies the warnings in output() that contain `text` to standard error. Returns whether there are
-  // any.
-  bool print_warnings(std::string_view text) const;
+  // In the launcher: copies the lines of output() that contain both `kind`, such as " WARN ", and `text` to standard
+  // error. Returns whether there are any.
+  bool print_lines(std::string_view kind, std::string_view text = "") const;
   // In the launcher: the last line of output(), which explains why a failed daemon exited.
   std::string last_line() const;
 
@@ -64,7 +61,6 @@ class Daemon {
   std::string out_file_;
   size_t out_start_;  // file position where this daemon's output starts; the file may be shared
   std::string waiting_for_;
-  std::vector<std::string> hints_;
 };
 
 // Returns the process id in a pid file, or nullopt if the file is missing or does not contain one.

@@ -243,7 +243,8 @@ std::vector<std::string> note_zoo_mistakes(const std::string& file, zk::ZooConfi
 
 void print_zoo_mistakes(const std::vector<std::string>& mistakes, const Daemon& daemon) {
   for (const std::string& mistake : mistakes) hint(mistake);
-  if (daemon.print_warnings("Unknown host")) hint("add these names to /etc/hosts, or correct the server.N lines");
+  if (daemon.print_lines(" WARN ", "Unknown host"))
+    hint("add these names to /etc/hosts, or correct the server.N lines");
 }
 
 int run_zookeeper(const std::string& config_file, zk::ZooConfig config, Launcher launcher, VariableLookup variable,

@@ -217,7 +217,8 @@ def test_broker_port_as_zookeeper(shell, chrooted, tmp_path):
     assert cause in shell("kafka-server-start.sh -daemon s").stderr
 
 
-def test_broker_starts_with_hints(shell, chrooted, tmp_path):
+def test_broker_starts_with_hints(shell, chrooted, tmp_path, monkeypatch):
+    monkeypatch.setenv("EXTRA_ARGS", "-name kafkaServer -loggc")
     zookeeper, _ = chrooted
     (tmp_path / "server.properties").write_text(
         f"\ufeffbroker.id=1\nlog.dirs=~/data\nlisteners=PLAINTEXT://127.0.0.1:0\nssl.key.password＝{SECRET}\n"

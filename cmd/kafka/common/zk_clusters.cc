@@ -9,9 +9,9 @@
 namespace kz::cmd {
 
 std::expected<std::unique_ptr<Znodes>, ToolError> open_zookeeper(const std::string& connect, ZkProperties properties,
-                                                                 std::optional<bool> secure) {
+                                                                 std::optional<bool> secure, Launcher launcher) {
   constexpr int32_t kConnectTimeoutMs = 5000, kSessionTimeoutMs = 10000;
-  return Znodes::open(connect, std::move(properties), secure, kSessionTimeoutMs, kConnectTimeoutMs);
+  return Znodes::open(connect, std::move(properties), secure, kSessionTimeoutMs, kConnectTimeoutMs, launcher);
 }
 
 std::expected<ZkCluster, ToolError> read_cluster(Znodes& root, const std::string& chroot) {
@@ -52,11 +52,11 @@ std::expected<std::vector<ZkCluster>, ToolError> find_clusters(Znodes& root) {
   return out;
 }
 
-std::optional<std::string> other_cluster(const std::string& connect, ZkProperties properties, size_t brokers_max) {
+std::optional<std::string> other_cluster(const std::string& connect, ZkProperties properties, Launcher caller) {
   const std::string servers = connect.substr(0, connect.find('/')), chroot = client::parse_zk_connect(connect)->chroot;
-  const auto root = open_zookeeper(servers, std::move(properties), false);
+  const auto root = open_zookeeper(servers, std::move(properties), false, caller);
   const auto here = root ? read_cluster(**root, chroot) : std::unexpected(root.error());
-  if (!here || here->brokers.size() > brokers_max) return std::nullopt;
+  if (!here || here->brokers.size() > (caller == Launcher::kKafkaServer ? 1U : 0U)) return std::nullopt;
   std::vector<ZkCluster> others = find_clusters(**root).value_or(std::vector<ZkCluster>());
   std::erase_if(others,
                 [&](const ZkCluster& c) { return c.chroot == chroot || (c.brokers.empty() && !here->id.empty()); });
@@ -69,7 +69,7 @@ std::expected<std::unique_ptr<Znodes>, ToolError> open_cluster_znodes(const std:
                                                                       std::optional<bool> secure) {
   KZ_TRY(auto znodes, Znodes::open(connect, properties, secure));
   if (const auto brokers = znodes->children(zkpath::kBrokerIds); !brokers || !brokers->empty()) return znodes;
-  if (const auto other = other_cluster(connect, std::move(properties), 0)) {
+  if (const auto other = other_cluster(connect, std::move(properties), Launcher::kKafkaTool)) {
     hint("no broker is registered at " + connect + ", but there is a cluster at " + *other +
          "; use the same chroot as the brokers' zookeeper.connect");
   }
