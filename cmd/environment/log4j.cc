@@ -43,8 +43,8 @@ std::optional<int64_t> log4j_size(std::string text) {
 
 class Log4jReader {
  public:
-  Log4jReader(std::map<std::string, std::string> keys, const zk::SystemProperties& properties)
-      : keys_(std::move(keys)), properties_(properties) {}
+  Log4jReader(std::map<std::string, std::string> keys, const zk::SystemProperties& properties, bool tool)
+      : keys_(std::move(keys)), properties_(properties), tool_(tool) {}
 
   LogRouting read() {
     LogRouting out;
@@ -118,7 +118,7 @@ class Log4jReader {
     const bool file =
         by_size || type == "org.apache.log4j.DailyRollingFileAppender" || type == "org.apache.log4j.FileAppender";
     if (type == "org.apache.log4j.varia.NullAppender") return LogAppender{.threshold = log::Level::kOff};
-    if (!console && !file) return ignore_value(key), std::nullopt;
+    if (!console && (!file || tool_)) return ignore_value(key), std::nullopt;
     LogAppender out;
     if (by_size) out.policy = kLog4jRollingDefaults;
     const std::string prefix = key + ".";
@@ -131,7 +131,7 @@ class Log4jReader {
   }
 
   // Returns false if the option has no effect.
-  static bool read_option(const std::string& option, const std::string& text, LogAppender& out) {
+  bool read_option(const std::string& option, const std::string& text, LogAppender& out) const {
     const auto assign = [](auto& field, const auto& parsed) {
       if (parsed) field = *parsed;
       return parsed.has_value();
@@ -142,7 +142,7 @@ class Log4jReader {
     if (option == "maxbackupindex") return assign(out.policy.backups, parse_integer_in<int>(text, 0, kLog4jBackupsMax));
     if (option == "layout") return text == "org.apache.log4j.PatternLayout";
     if (option == "layout.conversionpattern") return std::ranges::count(kLog4jPatterns, std::string_view(text)) > 0;
-    if (option == "target") return text == "System.out";
+    if (option == "target") return text == (tool_ ? "System.err" : "System.out");
     if (option == "append" || option == "immediateflush") return equals_ignore_case(text, "true");
     if (option == "encoding") return equals_ignore_case(text, "UTF-8");
     // Kafka's own file has this pattern. The server logs that it rolls by size instead.
@@ -151,6 +151,7 @@ class Log4jReader {
 
   const std::map<std::string, std::string> keys_;
   const zk::SystemProperties& properties_;
+  const bool tool_;  // a tool logs only to standard error
   std::set<std::string> ignored_;
 };
 
@@ -177,10 +178,6 @@ std::string not_log4j_properties(const std::string& file) {
                      kLogLevelVariable);
 }
 
-std::string ignored_log4j_settings(const std::string& file, const std::set<std::string>& settings) {
-  return fmt::format("Ignoring log4j settings in {} that kz cannot apply: {}", file, fmt::join(settings, ", "));
-}
-
 }  // namespace
 
 void apply_log4j(const std::string& file, std::string_view text, const zk::SystemProperties& properties,
@@ -188,11 +185,13 @@ void apply_log4j(const std::string& file, std::string_view text, const zk::Syste
   const auto keys = parse_properties(text);
   const auto is_log4j_key = [](const Property& p) { return p.key.starts_with("log4j."); };
   if (!keys || std::ranges::none_of(*keys, is_log4j_key)) return log.warnings.push_back(not_log4j_properties(file));
-  Log4jReader reader(to_map(*keys), properties);
+  Log4jReader reader(to_map(*keys), properties, server == LoggingServer::kTool);
   log.log4j = reader.read();
   log.log4j->source = file;
   if (server == LoggingServer::kZooKeeper) adapt_to_zookeeper(*log.log4j, log);
-  if (!reader.ignored().empty()) log.warnings.push_back(ignored_log4j_settings(file, reader.ignored()));
+  if (reader.ignored().empty()) return;
+  log.warnings.push_back(
+      fmt::format("Ignoring log4j settings in {} that kz cannot apply: {}", file, fmt::join(reader.ignored(), ", ")));
 }
 
 void load_log4j(const std::string& config_dir, const zk::SystemProperties& properties, LoggingServer server,
@@ -231,23 +230,13 @@ void load_tools_log4j(const std::string& script) {
   const std::string file = storage::parent_directory(script) + "/../config/tools-log4j.properties";
   const auto text = storage::posix_fs().read_file(file);
   if (!text) return;
+  ServerLog log;
+  apply_log4j(file, *text, {}, LoggingServer::kTool, log);
   ToolLogSettings& settings = tool_log_settings();
-  const auto keys = parse_properties(*text);
-  if (!keys) return void(settings.warning = not_log4j_properties(file));
-  const zk::SystemProperties no_properties;
-  Log4jReader reader(to_map(*keys), no_properties);
-  const LogRouting routing = reader.read();
-  settings.levels = routing.levels;
+  if (!log.warnings.empty()) settings.warning = log.warnings.front();
+  if (log.log4j) settings.levels = log.log4j->levels;
   // This is the level that Kafka ships. Some tools choose a higher one.
   std::erase(settings.levels, LogLevels::value_type(log::kRootLogger, log::Level::kWarn));
-  std::set<std::string> ignored = reader.ignored();
-  std::erase_if(ignored, [](const std::string& setting) { return setting.ends_with("=System.err"); });
-  for (const auto& [logger, appenders] : routing.appenders) {
-    for (const LogAppender& appender : appenders) {
-      if (!appender.file.empty()) ignored.insert("File=" + appender.file);
-    }
-  }
-  if (!ignored.empty()) settings.warning = ignored_log4j_settings(file, ignored);
 }
 
 }  // namespace kz::cmd

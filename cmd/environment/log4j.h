@@ -11,7 +11,7 @@
 
 namespace kz::cmd {
 
-enum class LoggingServer : uint8_t { kBroker, kZooKeeper };
+enum class LoggingServer : uint8_t { kBroker, kZooKeeper, kTool };
 
 // Parses `text` into `log.log4j`, and adds to `log.warnings`. `file` is for messages. ${name} is a system property, or
 // else a key of the file. A pure function.

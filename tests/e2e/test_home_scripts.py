@@ -171,7 +171,7 @@ def test_tools_read_their_log4j_file(homes, dev):
     file.write_text(shipped.replace("=WARN", "=ERROR"))
     assert warnings() == ""
     file.write_text(shipped.replace("ConsoleAppender", "FileAppender") + "log4j.appender.stderr.File=/tools.log\n")
-    assert "tools-log4j.properties that kz cannot apply: File=/tools.log" in warnings()
+    assert "tools-log4j.properties that kz cannot apply: log4j.appender.stderr=org" in warnings()
 
 
 def test_upgrade_replaces_links_and_old_scripts_but_keeps_edited_ones(kz, homes):
