@@ -12,7 +12,9 @@
 namespace kz::broker {
 namespace {
 
-constexpr int kIdTakenAttemptsMax = 30;  // one for each kReadRetryDelay
+constexpr Duration kReplacedAfter = ms(300'000);
+constexpr const char* kReplacedMessage =
+    "Another process took this broker's id more than five minutes ago. Restart this one if it should return";
 
 // The controller's channel to the broker in the same process.
 class OwnChannel final : public BrokerChannel {
@@ -376,14 +378,11 @@ void ClusterMember::register_again(std::move_only_function<void(RegistrationResu
     }
     // Even if the registration fails, the broker must notice changes such as a deleted user.
     if (!found->empty()) changes_.follow();
-    // This broker must not take over with its old logs when its replacement restarts.
-    if (id_taken_attempts_ >= kIdTakenAttemptsMax) {
-      return d(std::unexpected(fmt::format(
-          "Another process has had broker id {} for five minutes. Restart this one if it should return", node_.id)));
-    }
     register_now(std::move(d), [this, session = zk_.session_id()](Done prepared) {
       if (session != zk_.session_id()) return prepared(std::unexpected("the ZooKeeper session has expired"));
-      if (!registration_.id_was_taken()) return prepared({});
+      if (!registration_.id_taken_since()) return prepared({});
+      // This broker must not take over with its old logs when its replacement restarts.
+      if (replaced()) return prepared(std::unexpected(kReplacedMessage));
       // The other process may have led or joined ISRs, which a controller must revoke first.
       restart_fence_.run(expiry_wait(), std::move(prepared));
     });
@@ -445,15 +444,21 @@ void ClusterMember::registration_deleted() {
   register_again([this](const RegistrationResult<void>& registered) { on_reregistered(registered); });
 }
 
+bool ClusterMember::replaced() const {
+  const std::optional<TimePoint> since = registration_.id_taken_since();
+  return since && executor_.now().mono - *since >= kReplacedAfter;
+}
+
 void ClusterMember::on_reregistered(const RegistrationResult<void>& registered) {
-  const std::string error = registered ? std::string() : registered.error();
+  const bool gives_up = replaced();
+  const std::string error = registered ? "" : gives_up ? kReplacedMessage : registered.error();
   if (std::exchange(registration_error_, error) != error && !registered)
-    log_.error("Failed to register the broker again: {}. It registers when the cause is removed", error);
+    log_.error("Failed to register the broker again: {}{}", error,
+               gives_up ? "" : ". It registers when the cause is removed");
   admin_.set_registration_error(error);
   broker_.set_unregistered(!registered);
-  id_taken_attempts_ = registration_.id_was_taken() ? id_taken_attempts_ + 1 : 0;
   // A restore of ZooKeeper ends the session. A retry could join a cluster whose znodes are only partly copied.
-  if (!registered && !cluster_lost_ && id_taken_attempts_ <= kIdTakenAttemptsMax) retry_registration_later();
+  if (!registered && !cluster_lost_ && !gives_up) retry_registration_later();
 }
 
 void ClusterMember::retry_registration_later() {

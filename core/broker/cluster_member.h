@@ -111,6 +111,8 @@ class ClusterMember : private ZkPort::Listener {
   void watch_registration();
   void registration_deleted();
   void on_reregistered(const RegistrationResult<void>& registered);
+  // Whether another process took this broker's id so long ago that it counts as a replacement.
+  bool replaced() const;
   void retry_registration_later();
   void register_now(std::move_only_function<void(RegistrationResult<void>)> done, Registration::Prepare prepare = {});
   Duration expiry_wait() const;
@@ -143,7 +145,6 @@ class ClusterMember : private ZkPort::Listener {
   bool awaiting_roles_ = false;     // set when the registration is lost; cleared by LeaderAndIsr after re-registering
   bool cluster_lost_ = false;       // at the last registration, ZooKeeper did not have this broker's cluster id
   std::string registration_error_;  // as last logged
-  int id_taken_attempts_ = 0;       // consecutive registrations that have found the id taken
   TimerId registration_timer_ = 0;
   TimerId replication_timer_ = 0;
   bool old_passwords_ = false;  // some dynamic passwords are still encrypted with password.encoder.old.secret

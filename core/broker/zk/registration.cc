@@ -195,7 +195,7 @@ void Registration::create_node(std::shared_ptr<Attempt> attempt) {
   zk_.multi(std::move(ops), lifetime_.guard([this, attempt](const ZkResult& r) mutable {
     if (r.ok()) {
       last_session_ = zk_.session_id();
-      id_was_taken_ = false;
+      id_taken_since_.reset();
       const int64_t epoch = r.results[1].stat.czxid;
       const std::string addresses = join(attempt->node.endpoints, ",", zkdata::endpoint_url);
       log_.info("Registered broker {} at path {} with addresses: {}, czxid (broker epoch): {}", attempt->node.id,
@@ -229,7 +229,7 @@ void Registration::inspect(std::shared_ptr<Attempt> attempt) {
     const SessionId owner = r.stat.ephemeral_owner;
     if (owner == zk_.session_id()) {  // our own multi succeeded, but its response was lost
       last_session_ = owner;
-      id_was_taken_ = false;
+      id_taken_since_.reset();
       attempt->done(r.stat.czxid);
       return;
     }
@@ -246,7 +246,7 @@ void Registration::inspect(std::shared_ptr<Attempt> attempt) {
       }));
       return;
     }
-    id_was_taken_ = true;
+    if (!id_taken_since_) id_taken_since_ = executor_.now().mono;
     const auto existing = zkdata::decode_broker(attempt->node.id, r.data);
     const bool predecessor = existing && existing->endpoints == attempt->node.endpoints;
     if (predecessor && executor_.now().mono < attempt->deadline) {

@@ -5,6 +5,7 @@
 #include <expected>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -56,8 +57,8 @@ class Registration {
   using Prepare = std::function<void(std::move_only_function<void(RegistrationResult<void>)> done)>;
   void register_broker(zkdata::BrokerNode node, int64_t wait_ms,
                        std::move_only_function<void(RegistrationResult<int64_t>)> done, Prepare prepare = {});
-  // Whether an attempt since the last successful one has found the id registered by another process.
-  bool id_was_taken() const { return id_was_taken_; }
+  // When an attempt since the last successful one first found the id registered by another process.
+  std::optional<TimePoint> id_taken_since() const { return id_taken_since_; }
 
  private:
   using Registered = std::move_only_function<void(RegistrationResult<int64_t>)>;
@@ -79,7 +80,7 @@ class Registration {
   Rng& rng_;
   log::Logger log_;
   SessionId last_session_ = 0;  // session of this process's previous registration
-  bool id_was_taken_ = false;
+  std::optional<TimePoint> id_taken_since_;
   Lifetime lifetime_;
 };
 

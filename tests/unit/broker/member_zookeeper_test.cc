@@ -78,6 +78,7 @@ TEST_CASE("a broker registers when its id is free again, and gives up what the o
   clone.create(zkpath::kClusterId, zkdata::encode_cluster_id(n.data.broker->cluster_id()), ZkMode::kPersistent,
                succeeds);
   n.data.reactor.run();
+  const std::string own_registration = n.zk.data(path);
   n.session->expire();
   clone.create(path, "{}", ZkMode::kEphemeral, succeeds);
   n.data.reactor.run();
@@ -104,6 +105,8 @@ TEST_CASE("a broker registers when its id is free again, and gives up what the o
     CHECK(read_state().leader != DataFixture::kSelf);
   }
   SUBCASE("but not if the clone has replaced it, and restarts much later") {
+    SUBCASE("at another address") {}
+    SUBCASE("at the same address, where each attempt waits") { clone.set(path, own_registration, -1, succeeds); }
     for (int i = 0; i < 30; ++i) n.data.reactor.advance(ms(10'000));
     clone.close();
     n.data.reactor.advance(ms(10'000));
