@@ -158,14 +158,14 @@ void DevServer::Impl::close_old_sessions() const {
   }
 }
 
-// Waits until every broker's metadata lists all running brokers. A broker serves as soon as it has registered, but the
-// controller notices it slightly later and until then rejects replication factors that need it.
+// Waits until every broker's metadata lists a controller and all running brokers. A broker serves as soon as it has
+// registered, but the controller notices it slightly later and until then rejects replication factors that need it.
 void DevServer::Impl::wait_for_metadata() const {
-  if (members.size() == 1) return;
   const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(10);
   const auto knows_all = [this](const Member& observer) {
     const broker::MetadataImagePtr image = observer.server->broker()->image();
-    return std::ranges::all_of(members, [&](const Member& m) { return !m.running || image->brokers().contains(m.id); });
+    return image->controller_id() >= 0 &&
+           std::ranges::all_of(members, [&](const Member& m) { return !m.running || image->brokers().contains(m.id); });
   };
   for (const Member& member : members | std::views::filter(&Member::running)) {
     while (!knows_all(member) && std::chrono::steady_clock::now() < until) {

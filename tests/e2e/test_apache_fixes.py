@@ -15,7 +15,6 @@ INVALID_REQUEST = 42
 def test_creating_the_kraft_metadata_topic_is_an_invalid_request(dev):
     """KAFKA-16975"""
     with secured.connect(dev.port) as c:
-        kzlib.wait_for("the controller", lambda: c.ask("Metadata", 1, Topics=[])["ControllerId"] >= 0)
         topic = dict(Name="__cluster_metadata", NumPartitions=1, ReplicationFactor=1)
         result = c.ask("CreateTopics", 7, Topics=[topic], timeoutMs=60000)["Topics"][0]
     assert result["ErrorCode"] == INVALID_REQUEST
