@@ -62,7 +62,8 @@ LeaderSearch::LeaderSearch(Client& client, std::vector<TopicPartition> partition
       pending_(std::move(partitions)),
       topics_(std::move(metadata)),
       api_deadline_(client.now().mono + client.api_timeout()),
-      retries_(client, std::min(client.api_timeout(), kElectionTimeout)) {}
+      // The last round needs time for its response. Otherwise a timeout would hide the cause of the retries.
+      retries_(client, std::min(client.api_timeout() * 4 / 5, kElectionTimeout)) {}
 
 Task<AnyResponses> LeaderSearch::send(const char* name, int16_t min_version, const Round& round,
                                       std::map<BrokerId, AnyRequest> requests) {

@@ -121,10 +121,6 @@ void print_lag_summaries(Tool& tool, LagTrends& trends, std::vector<admin::Group
   LagRows rows(tool, trends, {{"group"}, {"state"}, {"members"}, {"topics"}, {"partitions"}, {"uncommitted"}}, {});
   for (const admin::GroupRecordLag& group : groups) rows.add(group.group, boost::json::value_from(group), group.lag);
   rows.print();
-  if (groups.empty() || groups.front().lag.records || tool.options.has("watch")) return;
-  tool.out.flush();
-  hint("the lag is unknown if a partition is offline or the group has not committed yet; `kz lag " +
-       groups.front().group + "` shows each partition");
 }
 
 void print_partition_lags(Tool& tool, LagTrends& trends, const admin::GroupRecordLag& group) {
@@ -211,7 +207,13 @@ std::expected<int, ToolError> show_lag(Tool& tool, LagTrends& trends) {
   if (named.empty()) KZ_RETURN_IF_ERROR(check_coordinators(cluster));
   KZ_RETURN_IF_ERROR(check_lag_permissions(tool.session, measured));
   if (!tool.options.has("watch")) left_out.report(tool, *lags);
-  return left_out.any() ? 1 : 0;
+  if (left_out.any()) return 1;
+  if (named.empty() && !measured.empty() && !measured.front().lag.records && !tool.options.has("watch")) {
+    tool.out.flush();
+    hint("the lag is unknown if a partition is offline or the group has not committed yet; `kz lag " +
+         measured.front().group + "` shows each partition");
+  }
+  return 0;
 }
 
 int run_lag(const Invocation& invocation, const Parsed& given) {
