@@ -248,7 +248,11 @@ DeployResult<cmd::Findings> find_migration_obstacles(Deployment& deployment, con
   KZ_RETURN_IF_ERROR(require_adoption(deployment.spec()));
   KZ_TRY(const ClusterFacts facts, facts_with_binaries(deployment));
   KZ_TRY(const Targets targets, adopted_targets(deployment.spec(), facts, options, Implementation::kKz));
-  return migration_findings(deployment, facts, targets);
+  // migrate() skips this check, because it may continue a run whose last broker is still starting.
+  cmd::Findings findings = check_brokers_respond(deployment.spec(), facts);
+  KZ_TRY(cmd::Findings others, migration_findings(deployment, facts, targets));
+  std::ranges::move(others, std::back_inserter(findings));
+  return findings;
 }
 
 DeployResult<void> migrate(Deployment& deployment, const MigrationOptions& options) {

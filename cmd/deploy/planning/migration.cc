@@ -186,6 +186,18 @@ cmd::Findings check_migration(const ClusterSpec& spec, const ClusterFacts& facts
   return merge_findings(std::move(findings));
 }
 
+cmd::Findings check_brokers_respond(const ClusterSpec& spec, const ClusterFacts& facts) {
+  cmd::Findings findings;
+  for (const HostSpec* host : hosts_with(spec, Role::kBroker)) {
+    if (!facts.hosts.at(host->name).broker.running()) continue;
+    if (facts.kafka && std::ranges::count(facts.kafka->brokers, host->broker->id, &BrokerState::id) > 0) continue;
+    findings.push_back(cmd::unchecked_finding(server_label(host->name, Role::kBroker),
+                                              "the dynamic settings: the broker runs, but does not respond",
+                                              "see `kz deploy status` and `kz deploy logs`"));
+  }
+  return merge_findings(std::move(findings));
+}
+
 std::vector<std::string> zookeeper_backup_files(const std::vector<std::string>& names) {
   std::map<int64_t, std::string> snapshots, logs;
   std::vector<std::string> others;

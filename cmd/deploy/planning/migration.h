@@ -12,6 +12,9 @@ namespace kz::deploy {
 // something that is lost. Equal findings of several servers are merged.
 cmd::Findings check_migration(const ClusterSpec& spec, const ClusterFacts& facts, const Targets& targets);
 
+// Reports the brokers that run but have not responded, because their dynamic settings are then unchecked.
+cmd::Findings check_brokers_respond(const ClusterSpec& spec, const ClusterFacts& facts);
+
 // Selects from the names in ZooKeeper's version-2 directories those that a backup needs: the two newest snapshots, the
 // logs that they need, and all files of other kinds. The snapshots come first, because the logs of a running server
 // must be copied after them.

@@ -417,6 +417,18 @@ TEST_CASE("migrate: the check compares the brokers, and names the monitoring tha
         "h2 broker: the Java agent /jolokia.jar will not run\n");
 }
 
+TEST_CASE("migrate: the check does not pass for a running broker that has not responded") {
+  AdoptedCluster cluster;
+  const auto problems = [&] {
+    return apache_findings_text(check_brokers_respond(cluster.spec, cluster.facts), cmd::Level::kProblem);
+  };
+  CHECK(problems().starts_with("h1 broker, h2 broker, h3 broker: could not check"));
+  cluster.facts.kafka = KafkaState{.brokers = {{.id = 1}, {.id = 3}}};
+  CHECK(problems().starts_with("h2 broker: could not check"));
+  cluster.of({"h2", Role::kBroker}).started.reset();
+  CHECK(problems().empty());
+}
+
 TEST_CASE("migrate: kz gets the JMX exporter's option, with absolute paths") {
   AdoptedCluster cluster;
   cluster.of({"h2", Role::kBroker}).apache_launch.jvm_options = {"-javaagent:libs/exporter.jar=7071:config/r.yml"};
