@@ -98,3 +98,22 @@ def test_recovers_when_the_cluster_and_the_console_return(kz, tmp_path, open_tab
         expect(ui.main.get_by_role("alert")).to_have_count(0)
     finally:
         dev.stop()
+
+
+def test_an_offline_coordinator_is_not_shown_as_no_groups(kz, tmp_path, open_tab):
+    port = kzlib.free_port()
+    config = "offsets.topic.num.partitions=2\noffsets.topic.replication.factor=1\n"
+    dev = kzlib.Dev(kz, tmp_path, ["--brokers", 2, "--ui-port", port], config)
+    dev.port = kzlib.free_port(2)
+    try:
+        dev.start().create_topic("orders")
+        dev.tool("consumer-groups", "--describe", "--group", "none")  # creates __consumer_offsets
+        ui = open_tab(f"http://127.0.0.1:{port}/")
+        ui.requests_may_fail = True
+        expect(ui.open("groups").main).to_contain_text("No consumer groups")
+        kzlib.run(kz, "dev", "stop", 1, "--data-dir", dev.data, check=0)
+        for page in "groups", "overview", "topics/orders/groups":
+            expect(ui.open(page).main).to_contain_text("A group coordinator is offline")
+            expect(ui.main).not_to_contain_text("A group appears")
+    finally:
+        dev.stop()

@@ -2,6 +2,7 @@
 export const zh = {
   "A group appears when a consumer joins it or commits an offset.":
     "消费者加入消费组或提交偏移量后，该组会显示在这里。",
+  "A group coordinator is offline": "有消费组协调器离线",
   "A point in time": "指定时间",
   "A specific offset": "指定偏移量",
   "A throttle stays in effect after its reassignment has ended.": "重分配结束后，限流设置仍然生效。",
@@ -214,6 +215,7 @@ export const zh = {
   "Item": "对象",
   "Iterations": "迭代次数",
   "Its ISR would be below min.insync.replicas={min}.": "ISR 将少于 min.insync.replicas={min}。",
+  "Its groups are not shown until it returns.": "在它恢复之前，不会显示它的消费组。",
   "Key": "键",
   "Key schema": "键的 Schema",
   "Kill": "强制终止",

@@ -9,6 +9,7 @@ import { Table } from "../components/table";
 import { t } from "../i18n";
 import { formatByteRate, formatBytes, formatCompact, formatCount, NONE } from "../lib/format";
 import { groupColumns } from "./groups/columns";
+import { NoGroups } from "./groups/empty";
 import { ThroughputCharts, useThroughput } from "./throughput";
 
 const ROWS_MAX = 5;
@@ -112,13 +113,7 @@ export function OverviewPage() {
                 label={t("Groups with the most lag")}
                 rows={[...groups].sort((a, b) => Number(b.lag) - Number(a.lag)).slice(0, ROWS_MAX)}
                 rowKey={(row) => row.group}
-                empty={
-                  <Empty
-                    icon="group"
-                    title={t("No consumer groups")}
-                    text={t("A group appears when a consumer joins it or commits an offset.")}
-                  />
-                }
+                empty={<NoGroups title={t("No consumer groups")} />}
                 columns={[
                   groupColumns().group,
                   groupColumns().state,

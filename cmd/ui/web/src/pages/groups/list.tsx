@@ -6,13 +6,14 @@ import { Button } from "../../components/button";
 import { Badge, Notice } from "../../components/display";
 import { SearchBox, Segmented } from "../../components/form";
 import { PageHeader } from "../../components/page";
-import { EmptyList, FailureNotice, Loaded, Panel } from "../../components/panel";
+import { FailureNotice, Loaded, Panel } from "../../components/panel";
 import { Table } from "../../components/table";
 import { t } from "../../i18n";
 import { formatCount, formatDuration } from "../../lib/format";
 import { useParameter } from "../../lib/router";
 import { groupColumns } from "./columns";
 import { deleteGroups } from "./dialogs";
+import { NoGroups } from "./empty";
 
 export function GroupsPage() {
   const [state, setState] = useParameter("state");
@@ -66,14 +67,7 @@ export function GroupsPage() {
               rowKey={(row) => row.group}
               remote={{ total, paging }}
               selection={can("admin") ? { keys: selected, onChange: setSelected } : undefined}
-              empty={
-                <EmptyList
-                  filter={filter}
-                  icon="group"
-                  title={t("No consumer groups")}
-                  text={t("A group appears when a consumer joins it or commits an offset.")}
-                />
-              }
+              empty={<NoGroups title={t("No consumer groups")} filter={filter} />}
               columns={[
                 { ...columns.group, remoteSort: "name" },
                 columns.state,

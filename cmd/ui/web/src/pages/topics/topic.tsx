@@ -5,13 +5,14 @@ import { Button } from "../../components/button";
 import { openDialog } from "../../components/dialog";
 import { PartitionHealth } from "../../components/kafka";
 import { PageHeader, Tabs } from "../../components/page";
-import { Empty, Loaded, Panel } from "../../components/panel";
+import { Loaded, Panel } from "../../components/panel";
 import { Table } from "../../components/table";
 import { t } from "../../i18n";
 import { formatBytes, formatCount } from "../../lib/format";
 import { navigate, pageHref } from "../../lib/router";
 import { ConfigPanel } from "../config";
 import { groupColumns } from "../groups/columns";
+import { NoGroups } from "../groups/empty";
 import { Produce } from "../records/produce";
 import { RecordsTab } from "../records/tab";
 import { deleteTopics } from "./dialogs";
@@ -28,13 +29,7 @@ function GroupsTab({ topic }: { topic: string }) {
             label={t("Consumer groups")}
             rows={rows}
             rowKey={(row) => row.group}
-            empty={
-              <Empty
-                icon="group"
-                title={t("No group reads this topic")}
-                text={t("A group appears when a consumer joins it or commits an offset.")}
-              />
-            }
+            empty={<NoGroups title={t("No group reads this topic")} />}
             columns={[columns.group, columns.state, columns.members, columns.lag]}
           />
         )}
