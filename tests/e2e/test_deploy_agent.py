@@ -542,6 +542,9 @@ def test_uninstall_deletes_only_the_servers_own_files(host):
     assert "still running" in host.agent.fails("uninstall", **host.uninstall_request("kBroker"))["message"]
     host.step("kStop")
     assert "data of another server" in host.agent.fails("uninstall", **host.uninstall_request("kBroker"))["message"]
+    (data / "meta.properties").write_text("version=1\nnode.id=2\ncluster.id=of-kraft\n")
+    assert "could not check the id" in host.agent.fails("uninstall", **host.uninstall_request("kBroker"))["message"]
+    assert all((data / name).exists() for name in own)
     (data / "meta.properties").write_text("version=0\nbroker.id=1\n")
     assert host.agent.call("uninstall", **host.uninstall_request("kBroker"))["changed"]
     assert sorted(path.name for path in data.iterdir()) == ["backup-2024", "link-0", "notes.txt"]

@@ -116,6 +116,11 @@ DeployResult<void> delete_data_of(const LocalServer& server, const std::string& 
   const std::vector<std::string> directories = data_dirs(host, server.role);
   for (const std::string& path : directories) {
     const DataDirFacts facts = inspect_data_directory(path, server.role, *account, false);
+    if (!facts.unchecked.empty()) {
+      const auto& [property, cause] = *facts.unchecked.begin();
+      return failure(fmt::format("could not check {} for {}, so its data stays: {}", property, path, cause),
+                     "check the directories in cluster.toml; if the data is this server's, delete it by hand");
+    }
     const bool other_cluster =
         !cluster_id.empty() && !facts.stored_cluster_id.empty() && facts.stored_cluster_id != cluster_id;
     if (other_cluster || (facts.stored_id && *facts.stored_id != server_id(host, server.role))) {
