@@ -95,3 +95,6 @@ def test_a_cluster_starts_with_the_system_calls_of_ubuntu_18_04(hosts, operator)
     operator.deploy("apply")
     filters = host.sh("grep -h ^SystemCallFilter= /etc/systemd/system/kz-*.service")
     assert set(re.findall(r"@(\S+)", filters)) <= set(GROUPS_OF_SYSTEMD_237)
+    # systemd 237 ignores ProtectKernelLogs=, so the filter itself must deny reading the kernel's log.
+    denied = host.sh("cd /etc/systemd/system; systemctl show --value -p SystemCallFilter kz-*.service")
+    assert "syslog" in denied.split()
