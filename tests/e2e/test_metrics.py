@@ -416,6 +416,12 @@ def test_metrics_add_up_across_brokers(kz, tmp_path):
         wait_for_total(21, "kafka_consumergroup_current_offset", consumergroup="all")
         wait_for_total(5, "kafka_consumergroup_lag", consumergroup="all", topic="spread")
         wait_for_total(3, "kafka_consumergroup_lag", consumergroup="all", topic="spread", partition=4)
+        # Each broker follows the two partitions of "safe" that it does not lead.
+        for own, port in ports.items():
+            fetchers = re.findall(
+                r'consumerlag{clientId="ReplicaFetcherThread-0-(.)",topic="(?:safe|spread)"', get(port, "/metrics")[1]
+            )
+            assert sorted(map(int, fetchers)) == sorted(set(ports) - {own})
         replicated = "kafka_server_brokertopicmetrics_replicationbytes"
         assert 0 < total(replicated + "in_total") <= total(replicated + "out_total")
         for port in ports.values():

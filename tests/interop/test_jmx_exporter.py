@@ -64,6 +64,8 @@ def shapes(found):
         if labels.get("client_id", "a:b").strip('"') != "a:b":
             continue  # Apache also measures the clients that have no quota
         text = name + str(sorted(labels.items()))
+        if "fetcherlag" in text.lower():  # each broker follows the other's partition
+            text = re.sub(r"(?<=Thread[-_]0[-_])[01]|(?<='partition', ')[01]", "*", text)
         out.add(re.sub(r"(?<=port)\d+|0x[0-9a-f]+", "*", text))
     return out
 

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "core/broker/api/table.h"
+#include "core/broker/replica/fetcher_index.h"
 #include "core/jmx/mbean.h"
 #include "core/text/join.h"
 #include "core/text/prometheus.h"
@@ -18,7 +19,7 @@ std::string partition_labels(const std::string& label, int32_t partition) {
   return fmt::format("{},partition=\"{}\"", label, partition);
 }
 
-void gather_replicas(ReplicaManager& replicas, BrokerMetrics& out) {
+void gather_replicas(ReplicaManager& replicas, int32_t fetchers, BrokerMetrics& out) {
   const auto all = replicas.all();
   out.replicas.reserve(all.size());
   std::string topic;
@@ -35,7 +36,9 @@ void gather_replicas(ReplicaManager& replicas, BrokerMetrics& out) {
           counted.counts[i] = traffic->count(static_cast<TopicMetric>(i));
       }
     }
-    out.replicas.push_back({partition->metrics(), tags.with("partition", std::to_string(tp.partition))});
+    const BrokerId leader = partition->state().leader;
+    out.replicas.push_back({partition->metrics(), tags.with("partition", std::to_string(tp.partition)),
+                            leader == out.id ? -1 : leader, fetcher_index(tp, fetchers)});
   }
   if (const BrokerTopicStats* traffic = replicas.traffic()) {
     for (size_t i = 0; i < kTopicMetricCount; ++i) out.traffic[i] = traffic->sum(static_cast<TopicMetric>(i));
@@ -101,7 +104,7 @@ BrokerMetrics collect_metrics(Broker& broker, ClusterMember& member, TimePoint n
   BrokerMetrics out;
   out.id = broker.id();
   out.cluster_id = broker.cluster_id();
-  gather_replicas(broker.replicas(), out);
+  gather_replicas(broker.replicas(), broker.configs().current()->num_replica_fetchers, out);
   if (broker.request_times()) out.requests = broker.request_times()->metrics();
   gather_directories(broker.replicas().store(), out);
   out.fetch_sessions = broker.fetch_sessions().size();
@@ -134,7 +137,7 @@ BrokerMetrics example_metrics() {
   out.cluster_id = "cluster";
   BrokerMetrics::Topic& topic = out.topics.emplace_back(MetricTags().with("topic", "topic"));
   topic.counts.fill(1);
-  out.replicas.push_back({{}, topic.tags.with("partition", "0")});
+  out.replicas.push_back({{}, topic.tags.with("partition", "0"), 1});
   RequestMetrics request;
   request.kind = RequestTimes::kFollowerFetch;
   request.completed[0] = 1;

@@ -36,7 +36,9 @@ struct MetricTags {
 
 struct BrokerMetrics {
   struct Replica : PartitionMetrics {
-    MetricTags tags;  // topic and partition
+    MetricTags tags;         // topic and partition
+    BrokerId followed = -1;  // the leader, if it is another broker
+    int32_t fetcher = 0;     // see fetcher_index()
   };
   struct Topic {
     MetricTags tags;

@@ -665,6 +665,13 @@ void MetricsWriter::add_partitions() {
            return true;
          }});
   }
+  add_each(MBeanType{"kafka.server", "FetcherLagMetrics"}.gauge("ConsumerLag"),
+           "Lag, in records, of a follower replica on this broker.", snapshot_.replicas, [this](const Replica& r) {
+             if (r.followed < 0) return;
+             const MetricTags thread =
+                 tag("clientId", fmt::format("ReplicaFetcherThread-{}-{}", r.fetcher, r.followed));
+             gauge({thread.labels + "," + r.tags.labels, thread.keys + r.tags.keys}, r.behind);
+           });
   add_each({"kafka_topic_partition_leader"}, "Broker id of the partition leader.", snapshot_.replicas,
            [this](const Replica& r) {
              if (r.leads) gauge(r.tags, int64_t{snapshot_.id});

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/broker/replica/fetcher_index.h"
 #include "core/text/host_port.h"
 #include "core/text/number.h"
 
@@ -51,7 +52,7 @@ void ReplicaFetcherManager::set_fetchers(int32_t count) {
 }
 
 ReplicaFetcherManager::Key ReplicaFetcherManager::key_of(const TopicPartition& tp, BrokerId leader) const {
-  return {leader, static_cast<int32_t>(TopicPartitionHash{}(tp) % static_cast<size_t>(config_.fetchers))};
+  return {leader, fetcher_index(tp, config_.fetchers)};
 }
 
 // This ignores dynamic changes of num.replica.fetchers. A partition must move to another thread only with a new leader

@@ -77,6 +77,8 @@ TEST_CASE("metrics are written in the Prometheus text format") {
   BrokerMetrics::Replica follows{{}, topic.with("partition", "1")};
   follows.log_end = 5;
   follows.behind = 40;
+  follows.followed = 2;
+  follows.fetcher = 1;
   f.replicas = {leads, follows};
   f.directories = {{"/da\"ta\\x", true}};
   f.process.network_idle = 0.25;
@@ -92,6 +94,8 @@ TEST_CASE("metrics are written in the Prometheus text format") {
   CHECK(page["kafka_server_replicamanager_underminisrpartitioncount"] == "0");
   CHECK(page["kafka_server_replicamanager_atminisrpartitioncount"] == "1");
   CHECK(page["kafka_server_replicafetchermanager_maxlag{clientId=\"Replica\"}"] == "40");
+  CHECK(page["kafka_server_fetcherlagmetrics_consumerlag"
+             "{clientId=\"ReplicaFetcherThread-1-2\",topic=\"a\",partition=\"1\"}"] == "40");
   CHECK(page["kafka_cluster_partition_underreplicated{topic=\"a\",partition=\"0\"}"] == "1");
   CHECK(page["kafka_cluster_partition_underreplicated{topic=\"a\",partition=\"1\"}"] == "0");
   CHECK(page["kafka_cluster_partition_laststableoffsetlag{topic=\"a\",partition=\"0\"}"] == "6");
