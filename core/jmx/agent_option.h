@@ -9,6 +9,11 @@
 
 namespace kz::jmx {
 
+// For messages about a JMX port.
+inline constexpr std::string_view kSidecarRemedy =
+    "if a JMX exporter reads that port, remove the exporter and give the server its port and rules with "
+    "-javaagent:jmx_prometheus_javaagent-VERSION.jar=PORT:FILE";
+
 inline constexpr std::string_view kJavaAgent = "-javaagent:";
 
 struct AgentOption {

@@ -74,7 +74,7 @@ def test_server_serves_the_port_and_names_what_has_no_effect(
         assert f"2 of 3 rules match no MBean that kz has, so their metrics are missing: {unmatched}, line 5" in text
         assert "line 6: pattern: " in text and "skipping the rule" in text
         assert "these keys have no effect: startDelaySeconds" in text
-        assert "The JMX port 9999 is not opened" in text
+        assert "The JMX port 9999 is not opened" in text and "javaagent-VERSION.jar=PORT:FILE" in text
         assert "The Java agent -javaagent:/jolokia.jar does not run" in text and "secret" not in text
 
 
@@ -98,6 +98,16 @@ def test_unusable_file_or_port_stops_the_start(kz, files, rules, command):
         assert f"{rules}: {error}" in last_line()
     env = {"KAFKA_OPTS": jmx.agent(port, rules)}
     assert "the file is larger than" in kzlib.run(kz, "doctor", "--offline", files[command], env=env, check=1).stdout
+
+
+def test_the_file_of_a_sidecar_works_as_it_is(kz, files, rules):
+    rules.write_text(
+        "jmxUrl: service:jmx:rmi:///jndi/rmi://127.0.0.1:5555/jmxrmi\nssl: false\npassword: secret\n" + RULES
+    )
+    port = kzlib.free_port()
+    with serving(kz, files, "zookeeper-server-start", {"KAFKA_OPTS": jmx.agent(port, rules)}) as process:
+        assert jmx.total(jmx.series(port), "nodes") == 5
+    assert "no effect: jmxUrl, password, ssl" in process.output() and "secret" not in process.output()
 
 
 def test_changed_rules_apply_and_broken_ones_do_not(kz, files, rules):

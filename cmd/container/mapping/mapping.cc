@@ -23,7 +23,8 @@ namespace {
 // Variables that mean nothing to kz. The first match applies.
 constexpr std::pair<const char*, const char*> kWithoutEffect[] = {
     {"KAFKA_JMX_* JMX_* JMXPORT JMXHOST JMXDISABLE ZOOKEEPER_JMX_*",
-     "kz has no JMX port; KAFKA_KZ_METRICS_PORT and ZOO_ENABLE_PROMETHEUS_METRICS serve metrics"},
+     "kz has no JMX port; KAFKA_KZ_METRICS_PORT and ZOO_ENABLE_PROMETHEUS_METRICS serve metrics, and "
+     "-javaagent:jmx_prometheus_javaagent-VERSION.jar=PORT:FILE in KAFKA_OPTS replaces a JMX exporter sidecar"},
     {"KAFKA_HEAP_OPTS KAFKA_JVM_PERFORMANCE_OPTS KAFKA_GC_LOG_OPTS HEAP_OPTS JAVA_OPTS ZOO_HEAP_SIZE ZK_SERVER_HEAP "
      "KAFKA_DEBUG",
      "kz has no JVM"},

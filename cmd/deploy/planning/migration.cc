@@ -124,7 +124,8 @@ void check_jvm_monitoring(const ApacheLaunch& launch, MigrationReport& report) {
   constexpr std::string_view kJmxPort = "-Dcom.sun.management.jmxremote.port=";
   for (const std::string_view option : launch.jvm_options) {
     if (option.starts_with(kJmxPort)) {
-      report.warning(fmt::format("JMX on port {} will be gone", option.substr(kJmxPort.size())), kRemedy);
+      report.warning(fmt::format("JMX on port {} will be gone", option.substr(kJmxPort.size())),
+                     fmt::format("{}; otherwise {}", jmx::kSidecarRemedy, kRemedy));
     } else if (option.starts_with(jmx::kJavaAgent) && is_jvm_only_option(option)) {
       // The agent's arguments may contain a password. kz doctor checks the JMX exporter's rules.
       const std::string_view agent = option.substr(jmx::kJavaAgent.size());

@@ -50,9 +50,8 @@ std::expected<std::optional<jmx::AgentOption>, std::string> find_exporter(const 
     }
   }
   if (!jmx_port.empty()) {
-    warnings.push_back(fmt::format(
-        "The JMX port {} is not opened, because kz has no JVM. Use Prometheus metrics; see docs/monitoring.md",
-        jmx_port));
+    warnings.push_back(fmt::format("The JMX port {} is not opened, because kz has no JVM; {} (see docs/monitoring.md)",
+                                   jmx_port, jmx::kSidecarRemedy));
   }
   return exporter;
 }
