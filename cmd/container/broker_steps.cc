@@ -38,7 +38,7 @@ std::expected<std::unique_ptr<Znodes>, ToolError> open_zookeeper(const std::stri
   ZkProperties properties;
   add_kafka_properties(values, properties);
   constexpr int32_t kSessionMs = 18000;
-  return Znodes::open(connect, std::move(properties), lower(values["zookeeper.set.acl"]) == "true", kSessionMs,
+  return Znodes::open(connect, std::move(properties), lower(trim(values["zookeeper.set.acl"])) == "true", kSessionMs,
                       kStepTimeoutMs);
 }
 

@@ -56,7 +56,8 @@ std::expected<zk::JaasFile, std::string> load_jaas_file(const zk::SystemProperti
 std::expected<std::optional<zk::SaslLogin>, std::string> zk_client_login(const zk::SystemProperties& properties) {
   const auto value = [&](const char* name) { return property_or(properties, name, ""); };
   const std::string path = value(kJaasFileProperty), section = value("zookeeper.sasl.clientconfig");
-  if (path.empty() || equals_ignore_case(value("zookeeper.sasl.client"), "false")) return std::nullopt;
+  if (path.empty() || !equals_ignore_case(property_or(properties, "zookeeper.sasl.client", "true"), "true"))
+    return std::nullopt;
   KZ_TRY(const zk::JaasFile file, load_jaas_file(properties));
   const std::string name = section.empty() ? "Client" : section;
   const auto kerberos = zk::jaas_kerberos(file, name);

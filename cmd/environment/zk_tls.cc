@@ -2,10 +2,14 @@
 
 #include <fmt/format.h>
 
+#include <set>
+
 #include "core/base/error_text.h"
+#include "core/base/guarded.h"
 #include "core/text/number.h"
 #include "core/text/properties.h"
 #include "core/text/text.h"
+#include "core/zk/config/boolean_properties.h"
 #include "net/tls/tls_reload.h"
 #include "storage/fs.h"
 
@@ -32,6 +36,12 @@ constexpr std::pair<const char*, const char*> kKafkaNames[] = {
     {"zookeeper.ssl.ocsp.enable", "zookeeper.ssl.ocsp"},
 };
 
+// A process may read its settings for each of several clients.
+void hint_once(const std::string& text) {
+  static Guarded<std::set<std::string>> printed;
+  if (printed.with([&](auto& all) { return all.insert(text).second; })) fmt::print(stderr, "hint: {}\n", text);
+}
+
 }  // namespace
 
 size_t zk_frame_max(const ZkProperties& properties, size_t default_bytes) {
@@ -50,6 +60,8 @@ void add_kafka_properties(const std::map<std::string, std::string>& kafka, ZkPro
     if (it == kafka.end()) continue;
     const std::string_view value = trim(it->second);
     const bool https = equals_ignore_case(value, "https");
+    if (kafka_key == kKafkaHostnameVerification && !https && !value.empty())
+      hint_once(fmt::format("{}={} turns off host name verification; only HTTPS turns it on", kafka_key, value));
     properties[zookeeper_key] = kafka_key == kKafkaHostnameVerification ? https ? "true" : "false" : value;
   }
 }
@@ -64,6 +76,10 @@ std::expected<void, std::string> add_kafka_tls_file(const std::string& file, ZkP
 }
 
 std::expected<net::TlsConfig, std::string> zk_client_tls(const ZkProperties& properties) {
+  for (const auto& [key, value] : properties) {
+    const std::string warning = zk::misread_boolean(key, value);
+    if (key.starts_with("zookeeper.") && !warning.empty()) hint_once(warning);
+  }
   const auto secure = properties.find("zookeeper.client.secure");
   if (secure == properties.end() || !equals_ignore_case(trim(secure->second), "true")) return net::TlsConfig{};
   const auto settings = tls::read_settings("zookeeper.ssl.", [&](const std::string& key) -> std::optional<std::string> {

@@ -9,6 +9,7 @@
 #include "cmd/kafka/common/zk_clusters.h"
 #include "cmd/kafka/common/znodes.h"
 #include "core/broker/security/acl.h"
+#include "core/config/config_table.h"
 #include "core/text/text.h"
 
 namespace kz::cmd {
@@ -141,6 +142,11 @@ std::expected<std::unique_ptr<AclStore>, ToolError> acls_in_zookeeper(const Pars
     return std::unexpected(illegal_argument("Missing value for key zookeeper.connect",
                                             "for example --authorizer-properties zookeeper.connect=localhost:2181"));
   }
+  for (const char* key : {"zookeeper.set.acl", "zookeeper.ssl.client.enable"}) {
+    if (!properties.contains(key)) continue;
+    if (const auto value = config::parse_config(*config::find_broker_key(key), properties[key]); !value)
+      return std::unexpected(ToolError("org.apache.kafka.common.config.ConfigException", value.error()));
+  }
   ZkProperties tls;
   add_kafka_properties(properties, tls);
   if (const std::string file = parsed.get("zk-tls-config-file"); !file.empty()) {
@@ -148,7 +154,7 @@ std::expected<std::unique_ptr<AclStore>, ToolError> acls_in_zookeeper(const Pars
   }
   std::optional<bool> secure;
   if (const std::string value = properties["zookeeper.set.acl"]; !value.empty())
-    secure = equals_ignore_case(value, "true");
+    secure = equals_ignore_case(trim(value), "true");
   auto znodes = open_cluster_znodes(connect, std::move(tls), secure);
   if (!znodes) return std::unexpected(znodes.error());
   return std::make_unique<ZnodeAcls>(std::move(*znodes));

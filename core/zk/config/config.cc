@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <set>
 #include <utility>
 
 #include "core/text/copy_mistakes.h"
@@ -13,6 +14,7 @@
 #include "core/text/text.h"
 #include "core/text/trailing_comment.h"
 #include "core/tls/settings.h"
+#include "core/zk/config/boolean_properties.h"
 #include "core/zk/config/config_keys.h"
 #include "core/zk/config/dynamic_config.h"
 #include "core/zk/config/jvm_flags.h"
@@ -93,9 +95,10 @@ void store(ZooConfig& config, const KeyRow& row, const T& value) {
 std::string apply(ZooConfig& config, const KeyRow& row, const Assignment& a) {
   const std::string_view value = a.value;
   switch (row.kind) {
-    case ValueKind::kBool: {
-      const std::string text = lower(value);
-      if (text != "true" && text != "false") {
+    case ValueKind::kBool:
+    case ValueKind::kLowerCaseBool: {
+      const std::string text = row.kind == ValueKind::kBool ? lower(value) : a.value;
+      if (text != "true" && lower(text) != "false") {
         if (needs_valid_value(row)) return invalid_value(a, "not a boolean", row);
         // Like Java's Boolean.parseBoolean. The default may be true: db.autocreate=no must not create a database.
         config.notices.push_back(invalid_value(a, "not a boolean", row) + "; using false");
@@ -174,6 +177,8 @@ void note(ZooConfig& config, const KeyRow& row, const Assignment& a, bool quorum
                     : row.use == KeyUse::kJava ? row.why
                                                : nullptr;
   if (why) config.notices.push_back(fmt::format("{}: {}: {}", a.where, a.key, why));
+  if (const std::string warning = misread_boolean(a.key, a.value); !warning.empty())
+    config.notices.push_back(fmt::format("{}: {}", a.where, warning));
 }
 
 std::vector<Assignment> jvm_assignments(std::string_view flags) {
@@ -190,20 +195,40 @@ std::string canonical(std::string_view key) {
   return std::string(key.starts_with(kPrefix) ? key.substr(kPrefix.size()) : key);
 }
 
-// Drops security-relaxing settings that Apache would ignore, so that they do not grant access in kz. Apache requires
-// the "zookeeper." prefix in a -D flag, and no prefix in zoo.cfg.
-void drop_misspelled_grants(std::vector<Assignment>& all, bool flags, std::vector<std::string>& notices) {
-  std::erase_if(all, [&](const Assignment& a) {
-    const std::string key = canonical(a.key), value = lower(a.value);
-    const bool grants = key.contains("superUser") || key.ends_with(".superDigest") || key.ends_with(".superPassword") ||
-                        key == "letAnySaslUserDoX" || (key == "skipACL" && value == "yes") ||
-                        ((key == "allowSaslFailedClients" || key.ends_with(".usexforwardedfor")) && value == "true") ||
-                        (key.ends_with(".clientAuth") && value != "need") ||
-                        (key.ends_with("ostnameVerification") && value != "true");
-    if (!grants || (key != a.key) == flags) return false;
-    notices.push_back(fmt::format("{}: {}: ignored, as in Apache ZooKeeper; write {}{}", a.where, a.key,
-                                  flags ? "-Dzookeeper." : "", key));
+// Whether the assignment allows more than the key's default does, or changes a client's identity.
+bool grants_access(const std::string& key, const std::string& value) {
+  if (key.contains("superUser") || key.ends_with(".superDigest") || key.ends_with(".superPassword") ||
+      key == "letAnySaslUserDoX" || key == "security.auth_to_local" || key == "4lw.commands.whitelist") {
     return true;
+  }
+  if (key == "allowSaslFailedClients" || key == "reconfigEnabled" || key == "quorumListenOnAllIPs" ||
+      key.starts_with("kerberos.remove") || key.ends_with("ortUnification") || key.ends_with(".usexforwardedfor")) {
+    return value == "true";
+  }
+  return (key == "skipACL" && value == "yes") || (key.ends_with(".clientAuth") && value != "need") ||
+         (key.ends_with("ostnameVerification") && value != "true");
+}
+
+// Apache requires the "zookeeper." prefix in a -D flag, and no prefix in zoo.cfg. kz also accepts the other spellings,
+// unless they would grant access or override a spelling that Apache reads.
+void drop_misspelled_grants(std::vector<Assignment>& flags, std::vector<Assignment>& file,
+                            std::vector<std::string>& notices) {
+  const auto ignore = [&](const Assignment& a, const std::string& spelling) {
+    notices.push_back(fmt::format("{}: {}: ignored, as in Apache ZooKeeper; write {}", a.where, a.key, spelling));
+    return true;
+  };
+  std::erase_if(flags, [&](const Assignment& a) {
+    const std::string key = canonical(a.key);
+    if (!grants_access(key, lower(a.value))) return false;
+    const bool file_only = key == "reconfigEnabled" || key == "portUnification" || key == "quorumListenOnAllIPs";
+    return file_only ? ignore(a, key + " in zoo.cfg") : key == a.key && ignore(a, "-Dzookeeper." + key);
+  });
+  std::set<std::string> effective;
+  for (const Assignment& a : flags) effective.insert(a.key);
+  for (const Assignment& a : file) effective.insert("zookeeper." + a.key);
+  std::erase_if(file, [&](const Assignment& a) {
+    const std::string key = canonical(a.key);
+    return key != a.key && (effective.contains(a.key) || grants_access(key, lower(a.value))) && ignore(a, key);
   });
 }
 
@@ -390,8 +415,9 @@ std::expected<ZooConfig, ConfigError> parse_zoo_config(const ConfigSource& sourc
   std::vector<Assignment> all = jvm_assignments(source.jvm_flags);
   // Use only the flags that are in the key table or start with "zookeeper.".
   std::erase_if(all, [](const Assignment& a) { return !a.key.starts_with("zookeeper.") && row_of(a.key) == nullptr; });
-  drop_misspelled_grants(all, true, config.notices);
-  drop_misspelled_grants(*from_file, false, config.notices);
+  // No flag adds a member. A client's -Dzookeeper.server.principal may be among the flags.
+  std::erase_if(all, [](const Assignment& a) { return quorum_key(canonical(a.key)); });
+  drop_misspelled_grants(all, *from_file, config.notices);
   std::move(from_file->begin(), from_file->end(), std::back_inserter(all));
   const bool dynamic =
       std::any_of(all.begin(), all.end(), [](const Assignment& a) { return a.key == "dynamicConfigFile"; });

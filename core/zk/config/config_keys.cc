@@ -211,8 +211,8 @@ const KeyRow kTable[] = {
     {"enforce.auth.schemes", kList, kHonored, &Z::enforce_auth_schemes},
     {"ensembleAuthName", kList, kHonored, &Z::ensemble_auth_names},
     {"allowSaslFailedClients", kBool, kHonored, &Z::sasl_failed_clients_allowed},
-    {"kerberos.removeHostFromPrincipal", kBool, kHonored, &Z::kerberos_remove_host},
-    {"kerberos.removeRealmFromPrincipal", kBool, kHonored, &Z::kerberos_remove_realm},
+    {"kerberos.removeHostFromPrincipal", kLowerCaseBool, kHonored, &Z::kerberos_remove_host},
+    {"kerberos.removeRealmFromPrincipal", kLowerCaseBool, kHonored, &Z::kerberos_remove_realm},
     {"kerberos.canonicalizeHostNames", kBool, kEnsemble, &Z::kerberos_canonical_hosts},
     {"jaasLoginRenew", kText, kJava, {}, 0, 0, "text"},
     {"security.auth_to_local", kText, kHonored, &Z::auth_to_local, 0, 0, "rules, separated by spaces"},
@@ -247,6 +247,8 @@ std::string allowed_text(const KeyRow& row) {
   switch (row.kind) {
     case kBool:
       return "true or false";
+    case kLowerCaseBool:
+      return "true or false, in lower case";
     case kYesNo:
       return "yes or no";
     case kNumber:

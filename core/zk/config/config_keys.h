@@ -11,7 +11,8 @@
 
 namespace kz::zk {
 
-enum class ValueKind : uint8_t { kBool, kYesNo, kNumber, kReal, kText, kList, kChoice };
+// kLowerCaseBool: Apache compares the value with "true", so "True" is false.
+enum class ValueKind : uint8_t { kBool, kLowerCaseBool, kYesNo, kNumber, kReal, kText, kList, kChoice };
 
 enum class KeyUse : uint8_t {
   kHonored,   // applies to every server

@@ -90,6 +90,40 @@ TEST_CASE("a spelling that Apache ignores grants no access, and an unknown ssl k
   CHECK(c->notices[2].ends_with("ssl.clientauth: unknown key, ignored"));
 }
 
+TEST_CASE("no spelling of a switch grants more than in Apache") {
+  const auto file = parse(kBase +
+                              "zookeeper.kerberos.removeHostFromPrincipal=true\nzookeeper.4lw.commands.whitelist=*\n"
+                              "zookeeper.client.portUnification=true\nzookeeper.security.auth_to_local=RULE:[1:x]\n"
+                              "admin.enableServer=false\nzookeeper.admin.enableServer=true\n"
+                              "zookeeper.audit.enable=false\nzookeeper.snapCount=7\n",
+                          "-Dzookeeper.audit.enable=true");
+  const auto flags = parse(kBase + "admin.enableServer=false\naudit.enable=true\n",
+                           "-Dkerberos.removeHostFromPrincipal=true -D4lw.commands.whitelist=* -DsnapCount=7 "
+                           "-Dzookeeper.reconfigEnabled=true -Dzookeeper.portUnification=true "
+                           "-Dzookeeper.quorumListenOnAllIPs=true -Dsecurity.auth_to_local=RULE:[1:x]");
+  for (const auto& c : {file, flags}) {
+    REQUIRE(c.has_value());
+    CHECK_FALSE((c->kerberos_remove_host || c->client_port_unification || c->admin_enabled || c->reconfig_enabled));
+    CHECK_FALSE((c->quorum_port_unification || c->quorum_listen_on_all_ips));
+    CHECK((c->audit_enabled && c->auth_to_local == "DEFAULT" && c->snap_count == 7));
+    CHECK(c->four_letter_whitelist == std::vector<std::string>{"srvr"});
+    CHECK(c->notices.size() == 6);
+  }
+  CHECK(flags->notices.back().ends_with("write reconfigEnabled in zoo.cfg"));
+}
+
+TEST_CASE("a value that Apache reads as false is false, with a notice") {
+  const auto c = parse(kBase +
+                       "kerberos.removeHostFromPrincipal=True\nkerberos.removeRealmFromPrincipal=False\n"
+                       "ssl.hostnameVerification=yes\nssl.quorum.hostnameVerification=TRUE\n");
+  REQUIRE(c.has_value());
+  CHECK_FALSE((c->kerberos_remove_host || c->kerberos_remove_realm));
+  REQUIRE(c->notices.size() == 2);
+  CHECK(c->notices[0].ends_with("=True: not a boolean (allowed: true or false, in lower case); using false"));
+  CHECK(c->notices[1] ==
+        "zoo.cfg:5: ssl.hostnameVerification=yes: not a boolean (allowed: true or false); using false");
+}
+
 TEST_CASE("values are trimmed and later lines override earlier lines and JVM flags") {
   const auto c =
       parse(kBase + "tickTime = 100 \ntickTime=200\nmaxClientCnxns=5\n4lw.commands.whitelist= stat, ruok ,\n",
