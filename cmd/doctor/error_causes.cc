@@ -212,6 +212,9 @@ constexpr KnownError kKnownErrors[] = {
     {"not found in Kerberos database", "Client", Level::kProblem,
      "Kerberos: the KDC does not know the client's principal",
      "correct the principal in the JAAS configuration, or create it in the KDC"},
+    {"only RC4 keys|KDC has no support for encryption type|Cannot find key of appropriate type", "", Level::kProblem,
+     "Kerberos: the keytab has no key of the encryption type that the KDC uses, as when it has only RC4 keys",
+     "export a keytab with AES keys, and check it with `klist -ke KEYTAB`"},
     {"Specified version of key is not available|keytab is likely out of date|Checksum failed|"
      "cannot decrypt ticket|Preauthentication failed|Pre-authentication information was invalid",
      "", Level::kProblem, "Kerberos: the keytab and the KDC have different key versions, as after a second ktadd",

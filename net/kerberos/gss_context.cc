@@ -170,18 +170,20 @@ class ServerContext final : public MitContext {
     // Given a principal, the library would use only the key with the ticket's version number. Java also accepts the
     // right key under another number, as ktutil stores it. So the library gets this principal's keys, and may try them
     // all.
-    KZ_TRY(const auto keytab, session.own_keys(login_));
+    KZ_TRY(const auto own, session.own_keys(login_));
     GssCredentials keys;
     KZ_RETURN_IF_ERROR(acquire_credentials("use the keys of " + login_.principal, "", GSS_C_ACCEPT,
-                                           {{"keytab", keytab->c_str()}, {"rcache", replay_cache().c_str()}}, keys));
+                                           {{"keytab", own->keytab.c_str()}, {"rcache", replay_cache().c_str()}},
+                                           keys));
     gss_buffer_desc in = gss_input(token);
     GssBuffer out;
     GssName client;
-    KZ_TRY(const OM_uint32 status, gss_call("accept a ticket for " + login_.principal, [&](OM_uint32* minor) {
-             return gss_accept_sec_context(minor, &context_.value, keys.value, &in, GSS_C_NO_CHANNEL_BINDINGS,
-                                           &client.value, nullptr, &out.value, nullptr, nullptr, nullptr);
-           }));
-    KZ_RETURN_IF_ERROR(set_status(status, client));
+    const auto status = gss_call("accept a ticket for " + login_.principal, [&](OM_uint32* minor) {
+      return gss_accept_sec_context(minor, &context_.value, keys.value, &in, GSS_C_NO_CHANNEL_BINDINGS, &client.value,
+                                    nullptr, &out.value, nullptr, nullptr, nullptr);
+    });
+    if (!status) return std::unexpected(own->explain(status.error()));
+    KZ_RETURN_IF_ERROR(set_status(*status, client));
     return out.text();
   }
 

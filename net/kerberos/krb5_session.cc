@@ -6,16 +6,21 @@
 #include <algorithm>
 #include <cstdlib>
 #include <ctime>
+#include <fstream>
+#include <ranges>
 
 #include "core/base/assert_may_block.h"
 #include "core/base/guarded.h"
 #include "core/base/result.h"
+#include "core/sasl/krb5_conf.h"
 #include "core/text/escape.h"
+#include "core/text/text.h"
 
 namespace kz::net {
 namespace {
 
 constexpr size_t kReasonBytesMax = 300;
+constexpr size_t kConfigBytesMax = 256 * 1024;  // searched for a line to name
 
 // An object of the library, which needs its context to be released.
 template <class T, auto kRelease>
@@ -83,14 +88,55 @@ const char* kerberos_remedy(krb5_error_code code) {
   }
 }
 
+// Returns "; FILE:LINE: ..." if a line of krb5.conf may have caused the error, and otherwise "".
+std::string config_advice(krb5_error_code code) {
+  constexpr krb5_error_code kCodes[] = {EINVAL,
+                                        PROF_BAD_INTEGER,
+                                        PROF_BAD_BOOLEAN,
+                                        KRB5_DELTAT_BADFORMAT,
+                                        KRB5_KDC_UNREACH,
+                                        KRB5_REALM_UNKNOWN,
+                                        KRB5_REALM_CANT_RESOLVE,
+                                        KRB5_CONFIG_BADFORMAT,
+                                        KRB5_CONFIG_NODEFREALM};
+  if (std::ranges::count(kCodes, code) == 0) return {};
+  assert_may_block("krb5.conf");
+  const char* const paths = std::getenv("KRB5_CONFIG");
+  for (const auto part : std::views::split(std::string_view(paths == nullptr ? "/etc/krb5.conf" : paths), ':')) {
+    const std::string path(part.begin(), part.end());
+    std::string text(kConfigBytesMax, '\0');
+    text.resize(static_cast<size_t>(std::ifstream(path).read(text.data(), kConfigBytesMax).gcount()));
+    const std::string advice = sasl::krb5_conf_advice(text);
+    if (!advice.empty()) return fmt::format("; {}:{}", escape_controls(path), advice);
+  }
+  return {};
+}
+
+bool same_name_ignoring_case(krb5_context context, krb5_principal a, krb5_principal b) {
+  Krb5Object<char*, krb5_free_unparsed_name> first(context), second(context);
+  return krb5_unparse_name(context, a, &first.value) == 0 && krb5_unparse_name(context, b, &second.value) == 0 &&
+         equals_ignore_case(first.value, second.value);
+}
+
 }  // namespace
+
+KerberosError OwnKeys::explain(KerberosError error) const {
+  constexpr krb5_error_code kCodes[] = {KRB5_KT_NOTFOUND,         KRB5_PREAUTH_FAILED,  KRB5KDC_ERR_PREAUTH_FAILED,
+                                        KRB5KRB_AP_ERR_BADKEYVER, KRB5KRB_AP_ERR_NOKEY, KRB5KDC_ERR_ETYPE_NOSUPP};
+  if (!only_rc4 || std::ranges::count(kCodes, error.code) == 0) return error;
+  if (kerberos_remedy(error.code) != nullptr) error.message.resize(error.message.rfind("; "));
+  error.message +=
+      "; the keytab has only RC4 keys for this principal, and KDCs now use AES: export a keytab with AES keys, and "
+      "check it with `klist -ke KEYTAB`";
+  return error;
+}
 
 std::unexpected<KerberosError> kerberos_error(std::string_view action, krb5_error_code code, std::string_view reason) {
   std::string message =
       fmt::format("Kerberos: cannot {}: {}", action, escape_controls(reason.substr(0, kReasonBytesMax)));
   std::ranges::replace(message, '\n', ' ');
   if (const char* remedy = kerberos_remedy(code)) message += std::string("; ") + remedy;
-  return std::unexpected(KerberosError{code, std::move(message)});
+  return std::unexpected(KerberosError{code, message + config_advice(code)});
 }
 
 void set_krb5_config(const std::string& path, std::string error) {
@@ -147,51 +193,52 @@ std::string Krb5Session::keytab_name(const sasl::KerberosLogin& login) const {
 }
 
 KerberosResult<> Krb5Session::check_keytab(const sasl::KerberosLogin& login) const {
-  krb5_context context = context_.get();
-  const std::string name = keytab_name(login), action = "read the keytab " + name;
-  Krb5Keytab keytab(context);
-  KZ_RETURN_IF_ERROR(checked(action, krb5_kt_resolve(context, name.c_str(), &keytab.value)));
-  krb5_kt_cursor cursor{};
-  KZ_RETURN_IF_ERROR(checked(action, krb5_kt_start_seq_get(context, keytab.value, &cursor)));
-  krb5_kt_end_seq_get(context, keytab.value, &cursor);
-  if (login.principal == "*") return {};
-  Krb5Principal principal(context);
-  KZ_RETURN_IF_ERROR(checked("use the principal " + login.principal,
-                             krb5_parse_name(context, login.principal.c_str(), &principal.value)));
-  krb5_keytab_entry entry{};
-  KZ_RETURN_IF_ERROR(checked(action, krb5_kt_get_entry(context, keytab.value, principal.value, 0, 0, &entry)));
-  krb5_free_keytab_entry_contents(context, &entry);
+  KZ_RETURN_IF_ERROR(own_keys(login));
   return {};
 }
 
-KerberosResult<std::shared_ptr<const std::string>> Krb5Session::own_keys(const sasl::KerberosLogin& login) const {
+KerberosResult<std::shared_ptr<const OwnKeys>> Krb5Session::own_keys(const sasl::KerberosLogin& login) const {
   struct Copy {
     Krb5Session session;  // outlives the keytab
     Krb5Keytab keytab;
-    std::string name{};
+    OwnKeys keys{};
   };
-  KZ_RETURN_IF_ERROR(check_keytab(login));
   krb5_context context = context_.get();
   const std::string name = keytab_name(login), action = "read the keytab " + name;
   const std::shared_ptr<Copy> copy(new Copy{*this, Krb5Keytab(context)});
-  copy->name = fmt::format("MEMORY:kz-{}", static_cast<const void*>(copy.get()));
+  OwnKeys& keys = copy->keys;
+  keys.keytab = fmt::format("MEMORY:kz-{}", static_cast<const void*>(copy.get()));
   Krb5Keytab file(context);
   Krb5Principal principal(context);
-  krb5_kt_cursor cursor{};
-  if (login.principal != "*")
-    KZ_RETURN_IF_ERROR(checked(action, krb5_parse_name(context, login.principal.c_str(), &principal.value)));
-  KZ_RETURN_IF_ERROR(checked(action, krb5_kt_resolve(context, copy->name.c_str(), &copy->keytab.value)));
+  KZ_RETURN_IF_ERROR(checked(action, krb5_kt_resolve(context, keys.keytab.c_str(), &copy->keytab.value)));
   KZ_RETURN_IF_ERROR(checked(action, krb5_kt_resolve(context, name.c_str(), &file.value)));
+  KerberosResult<> found;
+  if (login.principal != "*") {
+    KZ_RETURN_IF_ERROR(checked("use the principal " + login.principal,
+                               krb5_parse_name(context, login.principal.c_str(), &principal.value)));
+    krb5_keytab_entry entry{};
+    found = checked(action, krb5_kt_get_entry(context, file.value, principal.value, 0, 0, &entry));
+    if (found) krb5_free_keytab_entry_contents(context, &entry);
+    keys.other_case = !found;
+  }
+  krb5_kt_cursor cursor{};
   KZ_RETURN_IF_ERROR(checked(action, krb5_kt_start_seq_get(context, file.value, &cursor)));
   krb5_error_code code = 0;
   for (krb5_keytab_entry entry{}; code == 0 && krb5_kt_next_entry(context, file.value, &entry, &cursor) == 0;) {
-    if (principal.value == nullptr || krb5_principal_compare(context, entry.principal, principal.value) != 0)
-      code = krb5_kt_add_entry(context, copy->keytab.value, &entry);
+    krb5_keytab_entry own = entry;
+    if (keys.other_case && same_name_ignoring_case(context, entry.principal, principal.value))
+      own.principal = principal.value;
+    if (principal.value == nullptr || krb5_principal_compare(context, own.principal, principal.value) != 0) {
+      code = krb5_kt_add_entry(context, copy->keytab.value, &own);
+      keys.only_rc4 &= own.key.enctype == ENCTYPE_ARCFOUR_HMAC;
+      found = {};
+    }
     krb5_free_keytab_entry_contents(context, &entry);
   }
   krb5_kt_end_seq_get(context, file.value, &cursor);
   KZ_RETURN_IF_ERROR(checked(action, code));
-  return std::shared_ptr<const std::string>(copy, &copy->name);
+  KZ_RETURN_IF_ERROR(found);
+  return std::shared_ptr<const OwnKeys>(copy, &keys);
 }
 
 KerberosResult<> Krb5Session::check_cache(const sasl::KerberosLogin& login) const {
@@ -222,10 +269,11 @@ KerberosResult<> Krb5Session::check_cache(const sasl::KerberosLogin& login) cons
 }
 
 KerberosResult<int64_t> Krb5Session::log_in(const sasl::KerberosLogin& login, const std::string& cache_name) const {
-  KZ_RETURN_IF_ERROR(check_keytab(login));
+  KZ_TRY(const auto keys, own_keys(login));
   krb5_context context = context_.get();
-  const std::string name = keytab_name(login);
-  const std::string action = fmt::format("log in as {} with the keytab {}", login.principal, name);
+  // Only a file handles key versions that have wrapped around.
+  const std::string name = keys->other_case ? keys->keytab : keytab_name(login);
+  const std::string action = fmt::format("log in as {} with the keytab {}", login.principal, keytab_name(login));
   Krb5Principal principal(context);
   Krb5Keytab keytab(context);
   Krb5Cache cache(context);
@@ -236,8 +284,9 @@ KerberosResult<int64_t> Krb5Session::log_in(const sasl::KerberosLogin& login, co
   KZ_RETURN_IF_ERROR(checked(action, krb5_get_init_creds_opt_alloc(context, &options.value)));
   KZ_RETURN_IF_ERROR(checked(action, krb5_get_init_creds_opt_set_out_ccache(context, options.value, cache.value)));
   krb5_creds ticket{};
-  KZ_RETURN_IF_ERROR(checked(
-      action, krb5_get_init_creds_keytab(context, &ticket, principal.value, keytab.value, 0, nullptr, options.value)));
+  const auto granted = checked(
+      action, krb5_get_init_creds_keytab(context, &ticket, principal.value, keytab.value, 0, nullptr, options.value));
+  if (!granted) return std::unexpected(keys->explain(granted.error()));
   // The library's timestamps are unsigned.
   const int64_t ahead = int64_t{static_cast<uint32_t>(ticket.times.authtime)} - std::time(nullptr);
   krb5_free_cred_contents(context, &ticket);

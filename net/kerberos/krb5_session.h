@@ -22,6 +22,15 @@ using KerberosResult = std::expected<T, KerberosError>;
 // `action` completes "cannot ...". `reason` may hold names that a peer chose.
 std::unexpected<KerberosError> kerberos_error(std::string_view action, krb5_error_code code, std::string_view reason);
 
+// The keys of a login. The keytab exists while this object does.
+struct OwnKeys {
+  std::string keytab;       // the name of a keytab in memory
+  bool other_case = false;  // the file has the principal only in another case
+  bool only_rc4 = true;
+  // Replaces the remedy if the type of these keys is the probable cause.
+  KerberosError explain(KerberosError error) const;
+};
+
 class Krb5Session {
  public:
   static KerberosResult<Krb5Session> open();
@@ -33,9 +42,9 @@ class Krb5Session {
 
   // Checks that the keytab has a key for the login's principal.
   KerberosResult<> check_keytab(const sasl::KerberosLogin& login) const;
-  // Copies the keys of the login's principal, or all keys for "*", to a keytab in memory. The keytab exists while the
-  // result does, which is its name.
-  KerberosResult<std::shared_ptr<const std::string>> own_keys(const sasl::KerberosLogin& login) const;
+  // Copies the keys of the login's principal, or all keys for "*", to a keytab in memory. Like Java, it ignores the
+  // case of the principal, but only if no entry matches exactly.
+  KerberosResult<std::shared_ptr<const OwnKeys>> own_keys(const sasl::KerberosLogin& login) const;
   // Checks that the login's ticket cache belongs to its principal, and has a ticket that has not expired.
   KerberosResult<> check_cache(const sasl::KerberosLogin& login) const;
   // Replaces the content of `cache` with a ticket-granting ticket from the KDC. Returns how many seconds the KDC's

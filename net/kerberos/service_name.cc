@@ -8,15 +8,33 @@
 #include "net/socket.h"
 
 namespace kz::net {
+namespace {
+
+std::string confirmed_name(const Address& address, const std::string& otherwise) {
+  char name[NI_MAXHOST] = "";
+  if (::getnameinfo(address.get(), address.size, name, sizeof name, nullptr, 0, NI_NAMEREQD) != 0) return otherwise;
+  const auto confirmed = resolve(name, 0).value_or(std::vector<Address>());
+  return std::ranges::count(confirmed, address.ip(), &Address::ip) > 0 ? name : otherwise;
+}
+
+}  // namespace
 
 std::string canonical_host_name(const std::string& host) {
   const auto addresses = resolve(host, 0);
-  if (!addresses || addresses->empty()) return host;
-  const Address& address = addresses->front();
-  char name[NI_MAXHOST] = "";
-  if (::getnameinfo(address.get(), address.size, name, sizeof name, nullptr, 0, NI_NAMEREQD) != 0) return host;
-  const auto confirmed = resolve(name, 0).value_or(std::vector<Address>());
-  return std::ranges::count(confirmed, address.ip(), &Address::ip) > 0 ? name : host;
+  return !addresses || addresses->empty() ? host : confirmed_name(addresses->front(), host);
+}
+
+std::vector<HostPort> canonical_servers(const std::vector<HostPort>& servers) {
+  std::vector<HostPort> out;
+  for (const HostPort& server : servers) {
+    const auto addresses = resolve(server.host, 0).value_or(std::vector<Address>());
+    if (addresses.empty()) out.push_back(server);
+    for (const Address& address : addresses) {
+      HostPort canonical{confirmed_name(address, address.ip()), server.port};
+      if (std::ranges::count(out, canonical) == 0) out.push_back(std::move(canonical));
+    }
+  }
+  return out;
 }
 
 std::string service_host(const sasl::KerberosService& service, const std::string& server, bool complete_short_name) {

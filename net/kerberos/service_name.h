@@ -3,13 +3,19 @@
 // Source: sun.security.krb5.PrincipalName (OpenJDK 17); SaslServerPrincipal (ZooKeeper 3.9.5).
 #pragma once
 #include <string>
+#include <vector>
 
 #include "core/sasl/kerberos_login.h"
+#include "core/text/host_port.h"
 
 namespace kz::net {
 
 // The name from a reverse lookup of the host's address, if that name resolves to the address. Otherwise `host`.
 std::string canonical_host_name(const std::string& host);
+
+// Replaces each server that resolves with the canonical names of all its addresses (KIP-235). An address without such a
+// name stands for itself.
+std::vector<HostPort> canonical_servers(const std::vector<HostPort>& servers);
 
 // `server` is the name or address that the client connects to. With `complete_short_name`, a name is replaced with a
 // canonical name that starts with it. The result is in lower case.

@@ -161,9 +161,16 @@ def test_zookeeper_stores_the_ids_that_apache_does(servers):
     servers.shell("alice", "create", "/brokers/ids/9", check=1)
 
 
-@pytest.mark.parametrize("part, id", [("Host", "kafka@KZ.TEST"), ("Realm", "kafka/localhost")])
-def test_zookeeper_removes_parts_of_the_id(kz, servers, tmp_path, part, id):
-    server = zklib.ZkServer(kz, tmp_path, f"{kerberos.ZOOKEEPER_PROVIDER}kerberos.remove{part}FromPrincipal=true\n")
+@pytest.mark.parametrize(
+    "part, value, id",
+    [
+        ("Host", "true", "kafka@KZ.TEST"),
+        ("Realm", "true", "kafka/localhost"),
+        ("Host", "True", "kafka/localhost@KZ.TEST"),
+    ],
+)
+def test_zookeeper_removes_parts_of_the_id(kz, servers, tmp_path, part, value, id):
+    server = zklib.ZkServer(kz, tmp_path, f"{kerberos.ZOOKEEPER_PROVIDER}kerberos.remove{part}FromPrincipal={value}\n")
     try:
         assert f"sasl: {id}\n" in run(kz, "zk-cli", "-server", server.start().address, "whoami", check=0).stdout
     finally:
@@ -234,12 +241,60 @@ def test_tokens_of_48_kb_work(servers, initiator):
         assert exchange(initiator("alice", "zookeeper/localhost"), large(zookeeper_sender(connection))) is None
 
 
+def typed_keytab(realm, directory, name, spelling, key_type):
+    """Creates a principal with AES keys of version 2, and with ktutil a keytab that has one key of version 1."""
+    realm.kadmin("addprinc", "-pw", "secret", "-kvno", 2, name)
+    keytab = realm.keytabs[name] = directory / (name.replace("/", "_") + ".keytab")
+    salt = kerberos.NAME + name.replace("/", "")
+    run("ktutil", input=f"addent -password -p {spelling} -k 1 -e {key_type} -s {salt}\nsecret\nwkt {keytab}\n", check=0)
+
+
+def whoami(kz, realm, directory, client, server):
+    """Starts a ZooKeeper server and logs in to it. Returns the outputs of the shell and of the server."""
+    flags = realm.jaas(directory / "jaas", Server=server, Client=client) + f" -Dzookeeper.server.principal={server}"
+    zookeeper = zklib.ZkServer(kz, directory, env={"SERVER_JVMFLAGS": flags}).start()
+    try:
+        shell = run(kz, "zk-cli", "-server", zookeeper.address, "whoami", env={"CLIENT_JVMFLAGS": flags})
+    finally:
+        zookeeper.stop()
+    return shell.stdout + shell.stderr, zookeeper.process.output()
+
+
+def test_a_keytab_entry_is_found_in_any_case_but_an_exact_one_wins(kz, servers, tmp_path):
+    realm, aes = servers.realm, "aes256-cts"
+    typed_keytab(realm, tmp_path, "jsmith", "JSmith@kz.test", aes)
+    typed_keytab(realm, tmp_path, "zk/case", "ZK/Case", aes)
+    assert "sasl: jsmith@KZ.TEST" in whoami(kz, realm, tmp_path, "jsmith", "zk/case")[0]
+
+    # MIT's KDC has two principals here. The server must not accept the tickets of the other.
+    shared = realm.keytab("zk/twin")
+    realm.kadmin("addprinc", "-randkey", "ZK/twin")
+    realm.rotate("ZK/twin", shared)
+    server = zklib.ZkServer(kz, tmp_path, env={"SERVER_JVMFLAGS": realm.jaas(tmp_path / "jaas", Server="zk/twin")})
+    try:
+        flags = realm.jaas(tmp_path / "client", Client="alice") + " -Dzookeeper.server.principal=ZK/twin"
+        shell = run(kz, "zk-cli", "-server", server.start().address, "whoami", env={"CLIENT_JVMFLAGS": flags}, check=1)
+        assert "the server rejected the Kerberos login" in shell.stdout + shell.stderr
+    finally:
+        server.kill()
+
+
+def test_a_keytab_with_only_rc4_keys_is_named_as_the_cause(kz, servers, tmp_path):
+    for name in "legacy", "zk/legacy":
+        typed_keytab(servers.realm, tmp_path, name, name, "rc4-hmac")
+    for output in (
+        whoami(kz, servers.realm, tmp_path, "legacy", "zookeeper/localhost")[0],
+        whoami(kz, servers.realm, tmp_path, "alice", "zk/legacy")[1],
+    ):
+        (line, *_) = [line for line in output.splitlines() if "only RC4 keys" in line]
+        explained = " ".join(run(kz, "doctor", line).stdout.split())
+        assert "no key of the encryption type" in explained and "key versions" not in line + explained
+
+
 def test_the_right_key_under_another_version_number_works(kz, servers, initiator, tmp_path):
     """ktutil stores the number that it is given, and Java does not insist on it."""
     realm, name = servers.realm, "zookeeper/from-password"
-    realm.kadmin("addprinc", "-pw", "secret", "-kvno", 2, name)
-    realm.keytabs[name] = tmp_path / "keytab"
-    run("ktutil", input=f"addent -password -p {name} -k 1 -e aes256-cts\nsecret\nwkt {tmp_path}/keytab\n", check=0)
+    typed_keytab(realm, tmp_path, name, name, "aes256-cts")
     server = zklib.ZkServer(kz, tmp_path, env={"SERVER_JVMFLAGS": realm.jaas(tmp_path / "jaas", Server=name)}).start()
     try:
         with contextlib.closing(zkwire.ZkConnection(server.port)) as connection:
@@ -268,6 +323,19 @@ def test_the_brokers_principal_has_the_host_that_java_would_use(servers, tmp_pat
         env={"KAFKA_OPTS": f"-Djava.security.krb5.conf={conf}"}, check=1,
     )  # fmt: skip
     assert f"cannot get a ticket for kafka/{host}@KZ.TEST" in failed.stderr
+
+
+@pytest.mark.skipif(not hosts.possible(), reason="requires root for a private /etc/hosts")
+def test_a_tool_bootstraps_through_an_alias(servers, tmp_path):
+    (tmp_path / "hosts").write_text("127.0.0.1 localhost alias\n")
+    file = servers.realm.client_file(
+        tmp_path / "c", "alice", "client.dns.lookup=resolve_canonical_bootstrap_servers_only"
+    )
+    listed = run(
+        "unshare", "-m", "sh", "-c", f'mount --bind {tmp_path}/hosts /etc/hosts && exec "$@"', "sh",
+        servers.kz, "topics", "--list", "-b", f"alias:{servers.broker.port}", "--command-config", file, check=0,
+    )  # fmt: skip
+    assert "no effect" not in listed.stderr
 
 
 def test_a_quorum_uses_the_addresses_in_its_configuration_as_they_are(kz, servers, tmp_path, monkeypatch):
@@ -415,6 +483,27 @@ def test_only_the_principals_of_members_join_the_quorum(kz, servers, tmp_path, l
 def test_a_tool_names_the_mistake(servers, tmp_path, more, message):
     file = servers.realm.client_file(tmp_path / "client.properties", "alice", more)
     assert message in servers.tool("topics", "--list", file=file, check=1).stderr
+
+
+@pytest.mark.parametrize(
+    "old, new, message",
+    [
+        ("\nkdc = ", "\nkdc = 127.0.0.1:1 ", "10: unlike in Java, a line cannot list several KDCs"),
+        ("\nkdc = ", "\nkdc = 127.0.0.1:1,", "10: unlike in Java, a line cannot list several KDCs"),
+        ("\n}", " # primary\n}", "10: unlike in Java, the comment"),
+        ("limit = 1", "limit = 1 # TCP", "7: unlike in Java, the comment"),
+        ("limit = 1", "limit = '1'", "7: unlike in Java, single quotes"),
+        (" = {\n", " =\n{\nadmin_server =\n", "11: unlike in Java, a value cannot be empty"),
+        ("udp_", "udp ", "7: unlike in Java, a name cannot contain a space"),
+        ("[", "  [", "1: unlike in Java, an indented first section"),
+        ("[realms]", "[Realms]", "8: unlike in Java, a section with capital letters"),
+    ],
+)
+def test_a_line_of_krb5_conf_that_only_java_accepts_is_named(servers, tmp_path, old, new, message):
+    conf = tmp_path / "krb5.conf"
+    conf.write_text(servers.realm.conf.read_text().replace(old, new))
+    failed = servers.tool("topics", "--list", env={"KAFKA_OPTS": f"-Djava.security.krb5.conf={conf}"}, check=1)
+    assert f"{conf}:{message}" in failed.stderr
 
 
 def doctor(servers, directory, principal, more=""):

@@ -8,6 +8,7 @@ import pytest
 
 import kzlib
 from kzlib import run
+from kzlib.kafka import kafkawire
 from kzlib.kafka.cluster import Cluster
 from kzlib.security import certs, secured
 from kzlib.security.oauth import Provider
@@ -446,3 +447,43 @@ def test_the_admin_server_shows_no_password(kz, tmp_path):
             assert "HIDDEN" not in page and "ssl.keyStore.password" in page and "77" in page, page
     finally:
         server.stop()
+
+
+def test_a_broker_starts_if_gssapi_is_listed_but_unused(kz, tmp_path, zookeeper):
+    port, other = kzlib.free_port(), kzlib.free_port()
+    file = broker_file(
+        tmp_path, zookeeper, port, SASL.format(port=port, other=other) + "sasl.enabled.mechanisms=GSSAPI,PLAIN\n"
+    )
+    with running_broker(kz, file, {"KAFKA_OPTS": jaas(tmp_path, f'KafkaServer {{ {PLAIN} user_a="b"; }};')}) as broker:
+        assert "does not offer GSSAPI" in broker.output()
+        config = secured.client_file(tmp_path / "client.properties", "SASL_PLAINTEXT", None, "PLAIN", "a", "b")
+        run(kz, "topics", "-b", f"localhost:{other}", "--command-config", config, "--list", check=0)
+        with contextlib.closing(kafkawire.Connection(other)) as connection:
+            assert connection.ask("SaslHandshake", 1, Mechanism="GSSAPI")["Mechanisms"] == ["PLAIN"]
+
+
+@pytest.mark.parametrize("value, logs_in", [("True", True), ("no", False)])
+def test_only_true_enables_the_login_to_zookeeper(kz, tmp_path, value, logs_in):
+    login = jaas(tmp_path, f'Server {{ {PLAIN} user_a="b"; }}; Client {{ {PLAIN} username="a" password="b"; }};')
+    server = zklib.ZkServer(kz, tmp_path, SASL_PROVIDER, env={"SERVER_JVMFLAGS": login}).start()
+    try:
+        env = {"CLIENT_JVMFLAGS": f"{login} -Dzookeeper.sasl.client={value}"}
+        shell = run(kz, "zk-cli", "-server", server.address, "whoami", env=env, check=0)
+    finally:
+        server.kill()
+    assert ("sasl: a" in shell.stdout) == logs_in
+    assert (f"zookeeper.sasl.client={value}: not a boolean" in shell.stderr) != logs_in
+
+
+@pytest.mark.parametrize(
+    "setting, status, message",
+    [
+        ("zookeeper.set.acl=yes", 1, "Invalid value yes for configuration zookeeper.set.acl"),
+        ("zookeeper.ssl.client.enable=1", 1, "Invalid value 1 for configuration zookeeper.ssl.client.enable"),
+        ("zookeeper.ssl.endpoint.identification.algorithm=true", 0, "turns off host name verification"),
+    ],
+)
+def test_acls_does_not_take_a_misspelled_protection_for_false_in_silence(kz, dev, setting, status, message):
+    option = "--authorizer-properties"
+    listed = run(kz, "acls", option, f"zookeeper.connect={dev.zookeeper}", option, setting, "--list", check=status)
+    assert message in listed.stdout + listed.stderr

@@ -1,10 +1,11 @@
 // Fuzzes the framing of SASL GSSAPI on both sides, and the rules that map principals. The input is a list of lines:
-// the tokens of an exchange, and also a principal followed by rules.
+// the tokens of an exchange, a principal followed by rules, and a krb5.conf.
 #include <ranges>
 
 #include "core/base/check.h"
 #include "core/sasl/gssapi.h"
 #include "core/sasl/kerberos_rules.h"
+#include "core/sasl/krb5_conf.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
 
@@ -60,6 +61,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   for (const auto line : std::views::split(std::string_view(reinterpret_cast<const char*>(data), size), '\n'))
     lines.emplace_back(line.begin(), line.end());
   if (lines.empty()) return 0;
+  (void)krb5_conf_advice({reinterpret_cast<const char*>(data), size});
 
   if (const size_t steps = run_exchange(GssapiServer(std::make_unique<FakeContext>()), lines)) {
     KZ_ASSERT(steps == (lines[0].ends_with('T') ? 2 : 3));

@@ -23,6 +23,7 @@
 #include "core/text/number.h"
 #include "core/text/text.h"
 #include "net/kerberos/kerberos.h"
+#include "net/kerberos/service_name.h"
 #include "net/socket.h"
 
 namespace kz::cmd {
@@ -282,7 +283,8 @@ std::string ClientConfig::log_prefix() const {
 
 client::KafkaClientConfig ClientConfig::client_config(std::vector<HostPort> bootstrap) const {
   client::KafkaClientConfig c;
-  c.bootstrap = std::move(bootstrap);
+  const bool canonical = text("client.dns.lookup") == "resolve_canonical_bootstrap_servers_only";
+  c.bootstrap = canonical ? net::canonical_servers(bootstrap) : std::move(bootstrap);
   c.client_id = text("client.id");
   c.log_prefix = log_prefix();
   c.request_timeout_ms = number32("request.timeout.ms");

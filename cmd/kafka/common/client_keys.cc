@@ -27,7 +27,7 @@ constexpr auto kPw = ConfigType::kPassword;
 constexpr ClientKey kKeys[] = {
     key("bootstrap.servers", kLi, "", kAll, true),
     key("client.id", kS, "", kAll, true),
-    key("client.dns.lookup", kS, "use_all_dns_ips", kAll, false,
+    key("client.dns.lookup", kS, "use_all_dns_ips", kAll, true,
         Constraint::one_of("default,use_all_dns_ips,resolve_canonical_bootstrap_servers_only")),
     key("metadata.max.age.ms", kL, "300000", kAll, true, Constraint::at_least(0)),
     key("send.buffer.bytes", kI, "131072", kAll, true, Constraint::at_least(-1)),

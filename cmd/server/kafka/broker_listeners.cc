@@ -92,7 +92,14 @@ std::string bind_failure(const kafka::Endpoint& endpoint, const Error& error) {
 
 // Names the SASL settings that Apache Kafka starts with, but that let no client in.
 void warn_of_unused_logins(const log::Logger& log, const std::string& listener, const broker::ListenerSecurity& clients,
-                           const zk::JaasFile& jaas) {
+                           const config::BrokerConfigs& configs, const zk::JaasFile& jaas) {
+  const std::string enabled = configs.listener_value(listener, "sasl.enabled.mechanisms").value_or(sasl::kGssapi);
+  if (clients.sasl && !clients.kerberos && enabled.contains(sasl::kGssapi)) {
+    log.warn(
+        "Listener {} does not offer GSSAPI, because its JAAS configuration has no Krb5LoginModule. Add one, or remove "
+        "GSSAPI from sasl.enabled.mechanisms",
+        listener);
+  }
   const auto is_user = [](const auto& option) { return option.first.starts_with("user_"); };
   const auto* plain = clients.mechanism(broker::kPlain);
   if (plain != nullptr && std::ranges::none_of(plain->login.options, is_user)) {
@@ -186,7 +193,7 @@ void BrokerListeners::configure_security(const std::string& listener, const Load
         "sasl.oauthbearer.jwks.endpoint.url",
         listener);
   }
-  warn_of_unused_logins(log_, listener, loaded.clients, security.jaas);
+  warn_of_unused_logins(log_, listener, loaded.clients, broker_.configs(), security.jaas);
   security.set_listener(listener, loaded.clients);
   loaded_[listener] = loaded;
 }

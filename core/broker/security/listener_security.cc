@@ -192,7 +192,13 @@ std::expected<ListenerSecurity, std::string> listener_security(const BrokerConfi
     return out;
   }
   const auto enabled = configs.listener_value(endpoint.listener, "sasl.enabled.mechanisms").value_or("GSSAPI");
-  for (std::string& name : comma_list(enabled)) {
+  const std::vector<std::string> names = comma_list(enabled);
+  if (names.empty()) return std::unexpected("listener " + endpoint.listener + ": sasl.enabled.mechanisms is empty");
+  // Apache starts with any KafkaServer section and a service name, and then fails every Kerberos login.
+  const bool may_lack_kerberos =
+      (jaas.contains("KafkaServer") || jaas.contains(lower(endpoint.listener) + ".KafkaServer")) &&
+      (names.size() > 1 || configs.listener_value(endpoint.listener, "sasl.kerberos.service.name"));
+  for (std::string name : names) {
     if (!is_supported_mechanism(name)) {
       return std::unexpected("listener " + endpoint.listener + ": sasl.enabled.mechanisms=" + enabled + ": " + name +
                              " is not supported (allowed: " + std::string(kSupportedMechanisms) + ")");
@@ -209,15 +215,13 @@ std::expected<ListenerSecurity, std::string> listener_security(const BrokerConfi
       KZ_TRY(out.issuer, token_issuer(configs, endpoint));
       out.issuer->options = login->options;
     } else if (name == sasl::kGssapi) {
+      if (may_lack_kerberos && login->module != sasl::kKerberosLoginModule) continue;
       KZ_TRY(out.kerberos, listener_kerberos(configs, endpoint, *login));
     }
     const auto lifetime = configs.listener_value(endpoint.listener, prefix + "connections.max.reauth.ms");
     const auto of_all = configs.listener_value(endpoint.listener, "connections.max.reauth.ms");
     const std::string reauth = lifetime ? *lifetime : of_all.value_or("0");
     out.mechanisms.push_back({std::move(name), std::move(*login), leading_integer<int64_t>(reauth).value_or(0)});
-  }
-  if (out.mechanisms.empty()) {
-    return std::unexpected("listener " + endpoint.listener + ": sasl.enabled.mechanisms is empty");
   }
   return out;
 }
