@@ -47,7 +47,7 @@ void FetchOperation::run(std::shared_ptr<FetchOperation> operation) {
   if (none_resolved || op.is_satisfied() || op.has_many_duplicates()) return op.complete();
   op.waiting_ = true;
   op.context_.park_evictable(op.held_bytes());
-  op.set_wanted_bytes(op.options_.min_bytes - op.readable_bytes_);
+  op.set_wanted_bytes(op.options_.min_bytes - op.available_bytes_);
   session.set_waiter(&op);
   op.context_.session().add_pending(operation);
   op.count_as_waiting(op.broker_.replicas().traffic(), TopicMetric::kDelayedFetches);
@@ -204,7 +204,7 @@ void FetchOperation::prefetch(Slot& slot, BytesByDirectory& prefetched) {
 
 void FetchOperation::read_all() {
   BytesByDirectory prefetched;
-  readable_bytes_ = 0;
+  readable_bytes_ = available_bytes_ = 0;
   must_respond_ = false;
   const bool needs_disk_before = std::exchange(needs_disk_, false);  // then each finished prefetch causes a pass
   for (Slot& slot : slots_) {
@@ -220,7 +220,9 @@ void FetchOperation::read_all() {
       read(slot, std::max<int64_t>(0, options_.max_bytes - readable_bytes_), readable_bytes_ == 0);
     }
     if (result.needs_prefetch) prefetch(slot, prefetched);
-    readable_bytes_ += static_cast<int64_t>(result.records.size());
+    const auto bytes = static_cast<int64_t>(result.records.size());
+    readable_bytes_ += bytes;
+    available_bytes_ += result.limited && readable_bytes_ > 0 ? std::max(bytes, read_request(slot).max_bytes) : bytes;
     must_respond_ =
         must_respond_ || result.code != ErrorCode::kNone || result.diverging_epoch || result.preferred_replica >= 0;
   }
@@ -231,7 +233,7 @@ bool FetchOperation::is_satisfied() const {
     // Apache Kafka reads from the disk before it responds, so clients may take an empty result for the end of the log.
     if (!is_long_poll() || (readable_bytes_ == 0 && !must_respond_ && !from_follower())) return false;
   }
-  return max_wait_over_ || must_respond_ || readable_bytes_ >= options_.min_bytes;
+  return max_wait_over_ || must_respond_ || available_bytes_ >= options_.min_bytes;
 }
 
 bool FetchOperation::try_complete(bool timed_out) {
@@ -252,7 +254,7 @@ bool FetchOperation::try_complete(bool timed_out) {
     return true;
   }
   if (timed_out) set_timer(disk_deadline_ - executor().now().mono);
-  set_wanted_bytes(max_wait_over_ ? 1 : options_.min_bytes - readable_bytes_);
+  set_wanted_bytes(max_wait_over_ ? 1 : options_.min_bytes - available_bytes_);
   return false;
 }
 
@@ -264,8 +266,9 @@ void FetchOperation::unregister() {
 void FetchOperation::complete() {
   if (context_.version() < kFirstVersionReadAsStored) {
     for (Slot& slot : slots_) {
-      const ErrorCode code =
-          slot.partition ? check_down_conversion(*slot.partition, context_.version()) : ErrorCode::kNone;
+      const ErrorCode code = slot.partition
+                                 ? check_down_conversion(*slot.partition, context_.version(), from_follower())
+                                 : ErrorCode::kNone;
       if (code != ErrorCode::kNone) set_converted(slot, std::unexpected(code));
     }
   }
@@ -275,7 +278,7 @@ void FetchOperation::complete() {
 
 void FetchOperation::set_converted(Slot& slot, std::expected<Slice, ErrorCode> converted) {
   if (converted) {
-    slot.result.records = Chain(std::move(*converted));
+    slot.result.records = Chain(converted->empty() && slot.result.limited ? partial_message() : std::move(*converted));
   } else {
     slot.result = {};
     slot.result.code = converted.error();
@@ -286,8 +289,10 @@ void FetchOperation::set_converted(Slot& slot, std::expected<Slice, ErrorCode> c
 // budget covers. The client gets the rest with its next fetch.
 FetchOperation::Slot* FetchOperation::down_convert() {
   CodecBudget budget = broker_.resources().reactor_budget(static_cast<size_t>(readable_bytes_));
-  // Old clients list their partitions in a fixed order. A varying start keeps the last ones from starving.
-  const size_t start = Rng(static_cast<uint64_t>(context_.correlation_id()))() % std::max<size_t>(slots_.size(), 1);
+  // Old clients list their partitions in a fixed order. A varying start keeps the last ones from starving. A client
+  // may use one correlation id for all requests.
+  const int64_t seed = context_.correlation_id() + executor().now().wall_ms;
+  const size_t start = Rng(static_cast<uint64_t>(seed))() % std::max<size_t>(slots_.size(), 1);
   Slot* expensive = nullptr;
   bool any = false;
   for (size_t i = 0; i < slots_.size(); ++i) {

@@ -28,11 +28,18 @@ Chain first_bytes_of(const Chain& records, size_t bytes) {
 
 }  // namespace
 
-ErrorCode check_down_conversion(const Partition& partition, int16_t fetch_version) {
+ErrorCode check_down_conversion(const Partition& partition, int16_t fetch_version, bool from_follower) {
   const LogConfig config = partition.log().config();
   if (config.compression_type == "zstd") return ErrorCode::kUnsupportedCompressionType;
-  if (fetch_version < kFirstVersionWithBatches && !config.message_downconversion) return ErrorCode::kUnsupportedVersion;
-  return ErrorCode::kNone;
+  const bool served = fetch_version >= kFirstVersionWithBatches || config.message_downconversion || from_follower;
+  return served ? ErrorCode::kNone : ErrorCode::kUnsupportedVersion;
+}
+
+Slice partial_message() {
+  Buffer out;
+  out.i64(-1);  // the offset
+  out.i32(static_cast<int32_t>(kafka::kBatchHeaderSize));
+  return out.to_slice();
 }
 
 std::expected<Slice, ErrorCode> down_convert_records(const Chain& records, TopicStats* traffic, const LogStore& store,

@@ -14,8 +14,13 @@ constexpr int16_t kFirstVersionWithBatches = 4;
 constexpr int16_t kFirstVersionReadAsStored = 10;
 
 // Returns the error for a fetch at `fetch_version` if the topic's configuration rules that version out, otherwise
-// kNone.
-kafka::ErrorCode check_down_conversion(const Partition& partition, int16_t fetch_version);
+// kNone. message.downconversion.enable applies only to consumers.
+kafka::ErrorCode check_down_conversion(const Partition& partition, int16_t fetch_version, bool from_follower);
+
+// The start of a message, which tells an old consumer to fetch more bytes. It stands in for batches that convert to
+// nothing, such as a transaction marker. Without it, the consumer would repeat the same fetch forever.
+// Source: LazyDownConversionRecordsSend.buildOverflowBatch @ 3.4.0.
+Slice partial_message();
 
 // Down-converts batches from the start of `records` for a fetch below version 4. Stops after `enough` bytes of output
 // or when `budget` is used up, and deducts the work from `budget`. Returns kMessageTooLarge if the budget does not

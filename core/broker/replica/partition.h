@@ -43,6 +43,7 @@ struct PartitionRead {
   BrokerId preferred_replica = -1;          // KIP-392: nothing was read; fetch from this replica instead
   LeaderEpoch read_epoch = -1;              // epoch of the read; -1 for a follower's fetch while becoming leader
   bool at_end = false;                      // there is nothing to read until the partition changes
+  bool limited = false;                     // the size limit or the end of a segment has left out readable records
   bool needs_prefetch = false;              // nothing was read, because the records are not in the page cache
 };
 

@@ -92,6 +92,9 @@ PartitionRead Partition::read(const PartitionReadRequest& request) const {
     return out;
   }
   out.records = std::move(read->records);
+  out.limited = out.records.empty() ? !request.at_least_one
+                                    : static_cast<int64_t>(out.records.size()) > max_bytes ||
+                                          (read->end_offset >= 0 && read->end_offset < upper);
   if (committed) out.aborted = std::move(read->aborted);
   return out;
 }
