@@ -1608,7 +1608,7 @@ components:
         bytes_per_second: {type: [number, 'null']}
     Replicas:
       type: object
-      required: [controller, brokers, total, partitions]
+      required: [controller, brokers, total, partitions, changes, changes_since_ms]
       additionalProperties: false
       properties:
         controller: {type: integer}
@@ -1626,6 +1626,21 @@ components:
               leader: {type: [integer, 'null']}
               replicas: {type: array, items: {type: integer}}
               isr: {type: array, items: {type: integer}}
+        changes:
+          type: array
+          description: The last 30 changes in all topics, regardless of the parameters. Newest first.
+          items: {$ref: '#/components/schemas/ReplicaChange'}
+        changes_since_ms: {type: integer, description: When the console began to watch the cluster.}
+    ReplicaChange:
+      type: object
+      required: [id, time_ms, kind, broker, partitions]
+      additionalProperties: false
+      properties:
+        id: {type: integer}
+        time_ms: {type: integer, description: When the console noticed it.}
+        kind: {enum: [up, down, left_isr, joined_isr, elected, offline]}
+        broker: {type: integer, description: -1 for offline.}
+        partitions: {type: integer, description: 0 for up and down.}
     LogDir:
       type: object
       required: [broker, log_dir, error, total_bytes, usable_bytes, size_bytes, replicas]
@@ -1679,6 +1694,10 @@ components:
         under_replicated: {type: integer}
         offline: {type: integer}
         size_bytes: {type: [integer, 'null'], description: 'With details: bytes in all replicas.'}
+        size_complete: {type: boolean, description: 'With details: false if size_bytes lacks a replica, as when its broker is down.'}
+        replica_size_bytes:
+          type: [integer, 'null']
+          description: 'With details: bytes in the largest replica of a partition, averaged over the partitions whose size is known.'
         records:
           type: [integer, 'null']
           description: 'With details: end minus start offsets. An estimate, because it includes markers and compacted records.'

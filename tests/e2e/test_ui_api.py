@@ -394,6 +394,30 @@ def test_a_failover_is_streamed(api, change, topic):
         next(view for view in views if leader in view["isr"])
 
 
+def test_sizes_and_changes_while_a_broker_is_down(api, topic):
+    create(api, topic, 2, values=["x" * 3000])
+
+    def row():
+        return api.get("topics", filter=topic, details=True)["items"][0]
+
+    size = kzlib.wait_for("the followers", lambda: (r := row())["size_bytes"] > 9000 and r)["size_bytes"] // 3
+    assert (row()["replica_size_bytes"], row()["size_complete"]) == (size // 2, True)
+    broker, began = partitions(api, topic, "leader")[0], time.time() * 1000
+    api.post(f"/api/dev/brokers/{broker}", {"action": "stop"})
+    try:
+        down = kzlib.wait_for("the failover", lambda: (r := row())["under_replicated"] == 2 and r)
+        assert (down["size_bytes"], down["replica_size_bytes"], down["size_complete"]) == (2 * size, size // 2, False)
+        assert "at least" in json.dumps(api.post("delete-topics", {"topics": [topic]}, dry_run=True))
+        kzlib.wait_for("the broker to be down", lambda: api.get("brokers")[-1]["state"] == "down")
+    finally:
+        api.post(f"/api/dev/brokers/{broker}", {"action": "start"})
+    kzlib.wait_for("the replicas", lambda: row()["under_replicated"] == 0)
+    with api.events("replicas") as stream:
+        changes = [c for c in next(stream)[1]["changes"] if c["time_ms"] >= began - 1]
+    assert {c["kind"] for c in changes if c["broker"] == broker} >= {"down", "left_isr", "up", "joined_isr"}
+    assert any(c["kind"] == "elected" and c["broker"] != broker for c in changes)
+
+
 def test_records_stay_readable_while_brokers_crash_and_return(api, topic):
     create(api, topic, 3, values=["a"])
     for broker in range(3):

@@ -2,6 +2,7 @@
 
 import json
 import re
+import time
 
 from playwright.sync_api import expect
 
@@ -73,6 +74,33 @@ def test_failover_is_shown_as_it_happens(ui, cluster):
     ui.change("Elect preferred leaders")
     expect(of_broker(1, "Leader")).to_have_count(1)
     kzlib.wait_for("the preferred leaders", lambda: sorted(leaders()) == [0, 1, 2])
+
+
+def test_an_outage_is_shown_to_a_page_that_opens_later(kz, tmp_path, open_tab):
+    port = kzlib.free_port()
+    dev = kzlib.Dev(kz, tmp_path, ["--brokers", 3, "--ui-port", port])
+    dev.port = kzlib.free_port(3)
+    try:
+        dev.start().tool("topics", "create", "orders", "--replica-assignment", "1:2:0", check=0)
+        dev.tool("produce", "orders", input="x" * 3000 + "\n", check=0)
+        ui = open_tab(f"http://127.0.0.1:{port}/")
+        ui.requests_may_fail = True
+        sizes = ui.open("topics").row("Topics", "orders")
+        expect(sizes).to_contain_text(re.compile(r"9\.\d+ kB3\.\d+ kB"))
+        ui.set_hidden(True)  # no page sends requests
+        kzlib.run(kz, "dev", "stop", 1, "--data-dir", dev.data, check=0)
+        time.sleep(5 * kzlib.SLOW)  # the console looks every three seconds
+        kzlib.run(kz, "dev", "start", 1, "--data-dir", dev.data, check=0)
+        ui.set_hidden(False)
+        for text in "Broker 1 is down", "Broker 2 became the leader of 1 partition", "Broker 1 is up":
+            expect(ui.open("replicas").panel("Recent changes")).to_contain_text(text)
+        ui.review("recent-changes")
+        kzlib.run(kz, "dev", "stop", 1, "--data-dir", dev.data, check=0)
+        ui.open("topics")
+        expect(sizes).to_contain_text(re.compile(r"≥ 6\.\d+ kB3\.\d+ kB"))
+        ui.review("sizes-while-down")
+    finally:
+        dev.stop()
 
 
 def test_recovers_when_the_cluster_and_the_console_return(kz, tmp_path, open_tab):

@@ -23,6 +23,7 @@ constexpr Duration kSampleInterval = ms(1000);
 constexpr Duration kSampleAgeMax = ms(15'000);  // an older sample is from before a pause in which nobody watched
 // The pause between samples of the history. It doubles from kSampleInterval, so that a new chart soon has a line.
 constexpr Duration kHistoryPause = ms(15'000), kHistoryPauseMax = ms(120'000);
+constexpr Duration kChangesPause = ms(3000);
 constexpr int kHistoryPauseFactor = 10;  // a pause is at least this many times as long as the sample before it
 
 // A topic's rate is unknown if a leader has not reported its end offset, and then so is the sum.
@@ -138,6 +139,7 @@ Task<ApiResult<bool>> Cluster::probe() {
 
 Task<ApiResult<void>> Cluster::connect() {
   KZ_CO_RETURN_IF_ERROR(co_await reachable_.get());
+  if (!watching_) watching_.emplace(watch_changes()).start();
   co_return ApiResult<void>();
 }
 
@@ -156,6 +158,7 @@ Task<ApiResult<admin::ClusterStatus>> Cluster::fetch_metadata() {
   out.id = read_kafka_.cluster().id;
   out.controller = read_kafka_.cluster().controller;
   out.brokers = reader_.brokers();
+  changes_.observe(out, reactor_.now().wall_ms);
   co_return std::move(out);
 }
 
@@ -258,6 +261,17 @@ Task<void> Cluster::record_history() {
     before = std::move(sample);
     pause = ExponentialBackoff{kSampleInterval, before ? kHistoryPause : kHistoryPauseMax}.next(pause);
     co_await quick_.sleep(std::clamp<Duration>(kHistoryPauseFactor * (now.mono - start), pause, kHistoryPauseMax));
+  }
+}
+
+// It bypasses the shared result, which would make the next request see older metadata.
+Task<void> Cluster::watch_changes() {
+  for (Duration pause{};;) {
+    const TimePoint start = reactor_.now().mono;
+    const bool fetched = (co_await fetch_metadata()).has_value();
+    const Duration took = reactor_.now().mono - start;
+    pause = ExponentialBackoff{kChangesPause, fetched ? kChangesPause : kHistoryPauseMax}.next(pause);
+    co_await quick_.sleep(std::clamp<Duration>(kHistoryPauseFactor * took, pause, kHistoryPauseMax));
   }
 }
 

@@ -13,6 +13,7 @@
 #include "cmd/ui/api/common/fair_workers.h"
 #include "cmd/ui/api/common/history.h"
 #include "cmd/ui/api/common/rebalancer.h"
+#include "cmd/ui/api/common/replica_changes.h"
 #include "cmd/ui/api/common/shell_command.h"
 #include "cmd/ui/api/common/workers.h"
 #include "core/admin/health.h"
@@ -78,6 +79,8 @@ class Cluster {
   void close_idle_session();
   // The first call starts the sampling, which continues until the console stops.
   const ClusterHistory& history();
+  // Recorded from the first successful connect() until the console stops.
+  const ReplicaChanges& changes() const { return changes_; }
 
   // The three clients differ in their timeouts. quick() is for information that a response can do without.
   admin::Client& quick() { return quick_; }
@@ -100,6 +103,7 @@ class Cluster {
   Task<ApiResult<std::string>> fetch_zookeeper_connect();
   Task<ApiResult<Ensemble>> fetch_ensemble();
   Task<void> record_history();
+  Task<void> watch_changes();
 
   net::Reactor& reactor_;
   Workers& workers_;
@@ -131,7 +135,8 @@ class Cluster {
 
  private:
   ClusterHistory history_;
-  std::optional<Task<void>> recording_;  // last, because it uses the other members
+  ReplicaChanges changes_;
+  std::optional<Task<void>> recording_, watching_;  // last, because they use the other members
 };
 
 }  // namespace kz::cmd::ui

@@ -65,7 +65,8 @@ struct ReplicaSelection {
   size_t limit;
 };
 
-json::value replicas_event(const admin::ClusterStatus& metadata, const ReplicaSelection& selection) {
+json::value replicas_event(const admin::ClusterStatus& metadata, const ReplicaSelection& selection,
+                           const ReplicaChanges& changes) {
   size_t total = 0;
   json::array partitions;
   for (const auto& [name, topic] : metadata.topics) {
@@ -80,10 +81,20 @@ json::value replicas_event(const admin::ClusterStatus& metadata, const ReplicaSe
                                         {"isr", json::array(p.isr.begin(), p.isr.end())}});
     }
   }
+  json::array recent;
+  for (const ReplicaChanges::Change& change : changes.recent()) {
+    recent.push_back(json::object{{"id", change.id},
+                                  {"time_ms", change.time_ms},
+                                  {"kind", change.kind},
+                                  {"broker", change.broker},
+                                  {"partitions", change.partitions}});
+  }
   return json::object{{"controller", metadata.controller},
                       {"brokers", broker_rows(metadata)},
                       {"total", total},
-                      {"partitions", std::move(partitions)}};
+                      {"partitions", std::move(partitions)},
+                      {"changes", std::move(recent)},
+                      {"changes_since_ms", changes.since_ms()}};
 }
 
 Task<void> report_and_pause(Call& call, ApiError error) {
@@ -220,7 +231,8 @@ Response watch_replicas(Call& call) {
     }
     // Metadata is expensive in a large cluster. A stalled client must not keep its copy alive.
     const Duration pause = kReplicaPollInterval + ms(std::ssize((*metadata)->topics) / 4);
-    std::string event = Call::event_text("replicas", replicas_event(*std::exchange(*metadata, nullptr), selection));
+    std::string event = Call::event_text(
+        "replicas", replicas_event(*std::exchange(*metadata, nullptr), selection, call.cluster->changes()));
     if (event != sent) {
       sent = event;
       co_await call.write(std::move(event));

@@ -83,16 +83,27 @@ Task<TopicUsage> fetch_usage(admin::Client& client, admin::Topics topics) {
 
 json::object detailed_topic_row(const TopicEntry& topic, TopicUsage& usage) {
   std::optional<int64_t> size, records = 0;
+  int64_t largest_sum = 0, measured_partitions = 0;
+  bool complete = true;
   for (const auto& p : topic.second.partitions) {
     const TopicPartition tp{topic.first, p.first};
-    for (const auto& replica : usage.sizes[tp])
+    const std::map<BrokerId, int64_t>& sizes = usage.sizes[tp];
+    int64_t largest = 0;
+    for (const auto& replica : sizes) {
       size = saturating_add(size.value_or(0), std::max<int64_t>(replica.second, 0));
+      largest = std::max(largest, replica.second);
+    }
+    largest_sum = saturating_add(largest_sum, largest);
+    measured_partitions += sizes.empty() ? 0 : 1;
+    complete = complete && std::ranges::all_of(p.second.replicas, [&](BrokerId id) { return sizes.contains(id); });
     const auto start = known_offset(usage.start, tp), end = known_offset(usage.end, tp);
     records = records && start && end ? std::optional(saturating_add(*records, std::max<int64_t>(*end - *start, 0)))
                                       : std::nullopt;
   }
   json::object row = topic_row(topic);
   row["size_bytes"] = json::value_from(size);
+  row["size_complete"] = complete;
+  row["replica_size_bytes"] = measured_partitions > 0 ? json::value(largest_sum / measured_partitions) : json::value();
   row["records"] = json::value_from(records);
   const auto& configs = usage.configs[topic.first];
   row["cleanup_policy"] = configs && !configs->empty() ? json::value_from(configs->front().value) : json::value();
@@ -125,7 +136,7 @@ std::string topic_contents_text(const TopicEntry& topic, TopicUsage& usage) {
   std::string text = counted_partitions(topic.second.partitions.size());
   if (const int64_t* records = row.at("records").if_int64()) text += fmt::format(", about {} records", *records);
   if (const int64_t* size = row.at("size_bytes").if_int64())
-    text += ", " + format_byte_size(*size) + " in all replicas";
+    text += (row.at("size_complete").as_bool() ? ", " : ", at least ") + format_byte_size(*size) + " in all replicas";
   return text;
 }
 

@@ -225,7 +225,8 @@ export const zh = {
   "Latency min/avg/max": "延迟（最小/平均/最大）",
   "Latest offset": "最新偏移量",
   "Leader": "Leader",
-  "Leader elections and ISR changes appear here as they happen.": "Leader 选举和 ISR 变化会实时显示在这里。",
+  "The console has watched leaders and ISRs since {time}, also those of internal topics.":
+    "控制台自 {time} 起记录 Leader 和 ISR 的变化（含内部主题）。",
   "Leaders": "Leader 数",
   "Left out: {reason}": "已跳过：{reason}",
   "Light theme": "浅色模式",

@@ -24,6 +24,10 @@ export function formatBytes(value: Optional): string {
   return `${threeDigits.format(scaled)} ${units[0]}`;
 }
 
+/** A sum of sizes, which is a lower bound unless it is complete. */
+export const formatByteSum = (value: Optional, complete?: boolean) =>
+  (value == null || complete ? "" : "≥ ") + formatBytes(value);
+
 export const formatByteRate = (value: Optional) => (value == null ? NONE : `${formatBytes(value)}/s`);
 
 const DURATION_UNITS = [
@@ -46,6 +50,7 @@ export function formatTime(ms: Optional): string {
   return isNaN(local.getTime()) ? String(ms) : local.toISOString().slice(0, -1).replace("T", " ");
 }
 
+export const formatSecond = (ms: Optional) => formatTime(ms).slice(0, 19);
 export const formatClock = (ms: number) => formatTime(ms).slice(11, 19);
 
 /** Whether one of the texts contains the filter, ignoring case. */

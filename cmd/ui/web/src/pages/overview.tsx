@@ -7,7 +7,7 @@ import { PageHeader } from "../components/page";
 import { Empty, Loaded, Panel } from "../components/panel";
 import { Table } from "../components/table";
 import { t } from "../i18n";
-import { formatByteRate, formatBytes, formatCompact, formatCount, NONE } from "../lib/format";
+import { formatByteRate, formatByteSum, formatCompact, formatCount, NONE } from "../lib/format";
 import { groupColumns } from "./groups/columns";
 import { NoGroups } from "./groups/empty";
 import { ThroughputCharts, useThroughput } from "./throughput";
@@ -93,7 +93,7 @@ export function OverviewPage() {
           {formatCount(cluster?.offline)}
         </Stat>
         <Stat label={t("Data")} scope={t("Without internal topics and replicas")}>
-          {throughput.failure ? NONE : formatBytes(throughput.data?.at(-1)?.size_bytes)}
+          {throughput.failure ? NONE : formatByteSum(throughput.data?.at(-1)?.size_bytes, !cluster?.offline)}
         </Stat>
       </Stats>
       {findings.length > 0 && (

@@ -12,19 +12,15 @@ import { ReplicaLegend } from "../../components/kafka";
 import { PageHeader } from "../../components/page";
 import { EmptyList, Loaded, Panel } from "../../components/panel";
 import { t } from "../../i18n";
-import { formatClock, formatCount } from "../../lib/format";
+import { formatCount, formatSecond } from "../../lib/format";
 import { useParameter } from "../../lib/router";
 import { StoppedBrokers } from "./dev";
-import { compareReplicas, type ClusterEvent } from "./events";
+import { describeChange, newlyLed } from "./events";
 import { ReplicaMap } from "./map";
-
-const EVENTS_MAX = 30;
 
 interface Picture {
   replicas?: Schema<"Replicas">;
   elected: Set<string>;
-  /** Newest first. */
-  events: ClusterEvent[];
 }
 
 /** Keeps each broker in its column. The server lists those that are down last, and only if they have replicas. */
@@ -37,19 +33,15 @@ function withStableBrokers(old: Schema<"Broker">[], next: Schema<"Replicas">): S
 
 function advance(old: Picture, next: Schema<"Replicas">): Picture {
   const replicas = withStableBrokers(old.replicas?.brokers ?? [], next);
-  const { events, elected } = compareReplicas(old.replicas ?? replicas, replicas, Date.now());
-  return {
-    replicas,
-    elected: elected.size ? elected : old.elected,
-    events: [...events.reverse(), ...old.events].slice(0, EVENTS_MAX),
-  };
+  const elected = newlyLed(old.replicas ?? replicas, replicas);
+  return { replicas, elected: elected.size ? elected : old.elected };
 }
 
 export function ReplicasPage() {
   const [text, setText] = useParameter("filter");
   const [internal, setInternal] = useParameter("internal");
   const filter = useDebounced(text.trim());
-  const [{ replicas, elected, events }, setPicture] = useState<Picture>({ elected: new Set(), events: [] });
+  const [{ replicas, elected }, setPicture] = useState<Picture>({ elected: new Set() });
   const url = urlOf("/replicas", { filter, internal: internal !== "" });
   const failure = useStream(url, () => url, {
     replicas: (next: Schema<"Replicas">) => setPicture((old) => advance(old, next)),
@@ -119,16 +111,23 @@ export function ReplicasPage() {
       <Panel title={t("Recent changes")}>
         <div role="log">
           <ul class="events">
-            {events.map((event) => (
-              <li key={event} class={event.tone}>
-                <time>{formatClock(event.time)}</time>
-                {event.text()}
-              </li>
-            ))}
+            {replicas?.changes.map((entry) => {
+              const [tone, description] = describeChange(entry);
+              return (
+                <li key={entry.id} class={tone}>
+                  <time>{formatSecond(entry.time_ms)}</time>
+                  {description}
+                </li>
+              );
+            })}
           </ul>
         </div>
-        {!events.length && (
-          <p class="padded muted">{t("Leader elections and ISR changes appear here as they happen.")}</p>
+        {replicas && (
+          <p class="padded muted">
+            {t("The console has watched leaders and ISRs since {time}, also those of internal topics.", {
+              time: formatSecond(replicas.changes_since_ms),
+            })}
+          </p>
         )}
       </Panel>
     </>

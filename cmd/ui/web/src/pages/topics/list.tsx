@@ -11,7 +11,7 @@ import { PageHeader } from "../../components/page";
 import { EmptyList, Loaded, Panel } from "../../components/panel";
 import { Table } from "../../components/table";
 import { t } from "../../i18n";
-import { formatBytes, formatCount } from "../../lib/format";
+import { formatBytes, formatByteSum, formatCount } from "../../lib/format";
 import { useParameter } from "../../lib/router";
 import { CreateTopic, deleteTopics } from "./dialogs";
 
@@ -98,16 +98,12 @@ export function TopicsPage() {
                 { title: t("Records (est.)"), number: (row) => row.records },
                 {
                   title: t("Size (all replicas)"),
-                  number: (row) => row.size_bytes,
-                  format: formatBytes,
+                  class: "numeric",
+                  sort: (row) => row.size_bytes,
+                  cell: (row) => formatByteSum(row.size_bytes, row.size_complete),
                   remoteSort: "size",
                 },
-                {
-                  title: t("Per replica"),
-                  number: (row) =>
-                    row.size_bytes && Math.round(Number(row.size_bytes) / row.partitions / row.replication_factor),
-                  format: formatBytes,
-                },
+                { title: t("Per replica"), number: (row) => row.replica_size_bytes, format: formatBytes },
               ]}
             />
           )}

@@ -8,7 +8,7 @@ import { PageHeader, Tabs } from "../../components/page";
 import { Loaded, Panel } from "../../components/panel";
 import { Table } from "../../components/table";
 import { t } from "../../i18n";
-import { formatBytes, formatCount } from "../../lib/format";
+import { formatByteSum, formatCount } from "../../lib/format";
 import { navigate, pageHref } from "../../lib/router";
 import { ConfigPanel } from "../config";
 import { groupColumns } from "../groups/columns";
@@ -51,7 +51,8 @@ export function TopicPage({ topic, tab }: { topic: string; tab?: string }) {
     t("{count} {count|partition|partitions}", { count: summary.partitions }),
     t("{count} {count|replica|replicas}", { count: summary.replication_factor }),
     summary.records != null && t("about {count} {count|record|records}", { count: formatCount(summary.records) }),
-    summary.size_bytes != null && t("{size} in all replicas", { size: formatBytes(summary.size_bytes) }),
+    summary.size_bytes != null &&
+      t("{size} in all replicas", { size: formatByteSum(summary.size_bytes, summary.size_complete) }),
     summary.cleanup_policy && t("cleanup policy: {policy}", { policy: summary.cleanup_policy }),
   ];
   return (
