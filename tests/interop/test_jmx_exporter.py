@@ -65,7 +65,7 @@ def shapes(found):
             continue  # Apache also measures the clients that have no quota
         text = name + str(sorted(labels.items()))
         if "fetcherlag" in text.lower():  # each broker follows the other's partition
-            text = re.sub(r"(?<=Thread[-_]0[-_])[01]|(?<='partition', ')[01]", "*", text)
+            text = re.sub(r"(?<=[Tt]hread[-_]0[-_])[01]|(?<='partition', ')[01]", "*", text)
         out.add(re.sub(r"(?<=port)\d+|0x[0-9a-f]+", "*", text))
     return out
 
