@@ -37,7 +37,7 @@ using Suspects = std::map<std::string, std::map<TopicPartition, Suspect>>;  // b
 std::optional<int64_t> committed_offset(const GroupOffsets& offsets, const TopicPartition& tp) {
   const auto at = std::lower_bound(offsets.begin(), offsets.end(), tp,
                                    [](const auto& entry, const TopicPartition& key) { return entry.first < key; });
-  return at == offsets.end() || at->first != tp ? std::nullopt : std::optional(at->second);
+  return at == offsets.end() || at->first != tp ? std::nullopt : committed_position(at->second);
 }
 
 // ConsumerGroupDescribe requires Describe on all of a group's topics. Without that, the offsets of the other topics are
@@ -65,7 +65,7 @@ std::vector<PartitionLag> consumed_partitions(const GroupDescription& group, con
     }
   }
   for (const auto& [tp, offset] : committed) {
-    if (!assigned.contains(tp)) out.push_back({tp, offset, std::nullopt, std::nullopt});
+    if (!assigned.contains(tp)) out.push_back({tp, committed_position(offset), std::nullopt, std::nullopt});
   }
   return out;
 }

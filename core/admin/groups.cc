@@ -308,7 +308,7 @@ GroupOffsets committed_offsets_in(const ResponseTopics& topics) {
     sorted = sorted && (out.empty() || out.back().first.topic < topic.name);
     int32_t previous = -1;
     for (const auto& p : topic.partitions) {
-      if (p.error_code != ErrorCode::kNone || p.committed_offset < 0) continue;
+      if (p.error_code != ErrorCode::kNone) continue;
       sorted = sorted && std::exchange(previous, p.partition_index) < p.partition_index;
       out.emplace_back(TopicPartition{topic.name, p.partition_index}, p.committed_offset);
     }

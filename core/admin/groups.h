@@ -111,7 +111,14 @@ void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const Mem
 
 using GroupOffsets = std::vector<std::pair<TopicPartition, int64_t>>;
 
-// Returns each group's committed offsets, sorted by partition. Brokers before Kafka 3.0 need one request per group.
+// Returns nullopt for a negative committed offset, which is no position in the log. KafkaJS commits -2 (earliest) or -1
+// (latest) to reset a group.
+inline std::optional<int64_t> committed_position(int64_t offset) {
+  return offset < 0 ? std::nullopt : std::optional(offset);
+}
+
+// Returns each group's committed offsets, including negative ones, sorted by partition. Brokers before Kafka 3.0 need
+// one request per group.
 Task<ByGroup<GroupOffsets>> fetch_committed_offsets(Client& client, GroupSet groups);
 // Overwrites committed offsets. The coordinator rejects this if the group has members. After an error, some of the
 // offsets may have been committed.

@@ -93,6 +93,9 @@ class OffsetResolver {
     const ResetKind kind = options_.target.kind;
     KZ_ADMIN_TRY(const auto committed, current_group_offsets(client_, options_.group, options_.coordinator));
     std::map<TopicPartition, int64_t> positions(committed.begin(), committed.end());
+    // kCurrent keeps a negative offset, because the log end offset would make the group skip records.
+    if (kind != ResetKind::kCurrent)
+      std::erase_if(positions, [](const auto& entry) { return !committed_position(entry.second); });
     std::vector<TopicPartition> uncommitted;
     for (const TopicPartition& tp : options_.partitions) {
       if (!positions.contains(tp)) uncommitted.push_back(tp);

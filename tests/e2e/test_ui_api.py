@@ -1,6 +1,7 @@
 """The API of the web console that `kz dev` starts, against three brokers."""
 
 import base64
+import contextlib
 import json
 import os
 import socket
@@ -10,6 +11,7 @@ import confluent_kafka
 import pytest
 
 import kzlib
+from kzlib.kafka import kafkawire
 from kzlib.kafka.cluster import wait_for_same_metadata
 from kzlib.tools import console
 
@@ -237,6 +239,36 @@ def test_groups(api, change, topic):
     change("delete-offsets", {"group": group, "topic": topic + "-b"}, topics, [topic])
     change("delete-groups", {"groups": [group]}, lags, [])
     assert api.error("group", group=group)["code"] == "not_found"
+
+
+def test_partitions_with_negative_committed_offsets_are_listed_and_reset(api, cluster, topic):
+    """KafkaJS commits -2 (earliest) or -1 (latest) to reset a group."""
+    create(api, topic, partitions=2, values=["a", "b", "c"])
+    api.post("reset-offsets", {"group": topic, "topic": topic, "to": "earliest"})
+    with contextlib.closing(kafkawire.Connection(cluster.port)) as any_broker:
+        port = any_broker.ask("FindCoordinator", 1, Key=topic)["Port"]
+    with contextlib.closing(kafkawire.Connection(port)) as coordinator:
+        negative = [dict(PartitionIndex=0, CommittedOffset=-2), dict(PartitionIndex=1, CommittedOffset=-1)]
+        coordinator.ask("OffsetCommit", 2, GroupId=topic, Topics=[dict(Name=topic, Partitions=negative)])
+
+    def offsets(rows):
+        return [(row["current_offset"], row["log_end_offset"], row["lag"]) for row in rows]
+
+    def groups(*words, check=0):
+        return cluster.tool("consumer-groups", "--group", topic, "-o", "json", *words, check=check)
+
+    def reset(*target):
+        return [row["new_offset"] for row in json.loads(groups("--reset-offsets", "--all-topics", *target).stdout)]
+
+    unknown = [(None, 3, None), (None, 0, None)]
+    assert offsets(json.loads(groups("--describe").stdout)) == unknown
+    assert offsets(json.loads(cluster.tool("lag", topic, "-o", "json", check=0).stdout)) == unknown
+    assert offsets(api.get("group", group=topic)["partitions"]) == unknown
+    assert len(api.post("delete-offsets", {"group": topic, "topic": topic}, dry_run=True)["changes"]) == 2
+    shifted = groups("--reset-offsets", "--all-topics", "--shift-by", 3, "--execute", check=1)
+    assert "there is no current committed offset" in shifted.stderr
+    assert reset("--to-current", "--dry-run") == [-2, -1]
+    assert reset("--to-latest", "--execute") == [3, 0]
 
 
 def test_a_group_with_members_is_not_changed(api, cluster, topic):

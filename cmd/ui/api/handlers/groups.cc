@@ -67,7 +67,7 @@ Response other_group_detail(Call& call, admin::ListedGroup listed) {
     const auto ends = co_await admin::list_offsets(call.client(), std::move(lookup));
     admin::GroupLag offsets{group.group, group.description, {}};
     for (const auto& [tp, offset] : *committed[listed.id]) {
-      admin::PartitionLag p{tp, offset, std::nullopt, std::nullopt};
+      admin::PartitionLag p{tp, admin::committed_position(offset), std::nullopt, std::nullopt};
       if (const auto end = ends.find(tp); end != ends.end() && end->second) p.end = *end->second;
       offsets.partitions.push_back(p);
       group.partitions.push_back(
