@@ -246,6 +246,19 @@ def test_dry_run_does_not_remove_group_members(dev, topic, tmp_path):
         assert json.loads(p.stdout) == [] and "is inactive" in p.stderr
 
 
+def test_a_reset_plan_may_have_spaces_after_its_commas(dev, topic, tmp_path):
+    dev.create_topic(topic)
+
+    def reset(line, check=0):
+        (tmp_path / "plan").write_text(line + "\n")
+        words = "--reset-offsets", "--group", "g", "--from-file", tmp_path / "plan", "--dry-run", "-o", "json"
+        return dev.tool("consumer-groups", *words, check=check)
+
+    for line in f"{topic}, 0, 0 ", f"g, {topic}, 0, 0":
+        assert json.loads(reset(line).stdout) == [dict(group="g", topic=topic, partition=0, new_offset=0)]
+    assert "is not TOPIC,PARTITION,OFFSET" in reset(f"{topic}, 0, 1 2", check=1).stderr
+
+
 def test_dry_runs_check_that_their_targets_exist(dev, topic, tmp_path):
     dev.create_topic(topic)
     dev.tool(

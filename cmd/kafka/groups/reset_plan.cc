@@ -8,6 +8,7 @@
 #include "cmd/kafka/groups/java_time.h"
 #include "cmd/process/wall_clock.h"
 #include "core/text/number.h"
+#include "core/text/text.h"
 
 namespace kz::cmd {
 namespace {
@@ -55,10 +56,11 @@ std::optional<PlanLine> plan_line(std::string_view line, const std::string& grou
   auto fields = csv_fields(line);
   if (fields && !group.empty()) fields->insert(fields->begin(), group);
   if (!fields || fields->size() != 4) return std::nullopt;
-  const auto partition = parse_integer<int32_t>((*fields)[2]);
-  const auto offset = parse_integer<int64_t>((*fields)[3]);
+  const auto partition = parse_java_integer<int32_t>(trim((*fields)[2]));
+  const auto offset = parse_java_integer<int64_t>(trim((*fields)[3]));
   if (!partition || !offset) return std::nullopt;
-  return PlanLine{(*fields)[0], {(*fields)[1], *partition}, *offset};
+  // Only a group's id can contain spaces.
+  return PlanLine{(*fields)[0], {std::string(trim((*fields)[1])), *partition}, *offset};
 }
 
 }  // namespace
@@ -83,7 +85,8 @@ std::expected<ResetPlan, ToolError> read_reset_plan(const std::string& text, con
   }
   while (!lines.empty() && lines.back().empty()) lines.pop_back();
   // With a single group, the first line determines whether the file has a GROUP column.
-  const std::string implied = !lines.empty() && plan_line(lines[0], group) ? group : "";
+  const auto first = csv_fields(lines.empty() ? "" : lines[0]);
+  const std::string implied = first && first->size() == 4 ? "" : group;
   ResetPlan plan;
   std::map<std::string, std::map<TopicPartition, size_t>>
       indexes;  // a later line for a partition overrides an earlier one
