@@ -23,7 +23,6 @@
 #include "cmd/zookeeper/common/zk_script_env.h"
 #include "cmd/zookeeper/zk_run.h"
 #include "core/text/host_port.h"
-#include "core/text/number.h"
 #include "core/text/text.h"
 #include "storage/fs.h"
 
@@ -320,9 +319,15 @@ int status(const Script& script) {
   properties["zookeeper.client.secure"] = address->secure ? "true" : "false";
   const auto tls = zk_client_tls(properties);
   if (!tls) hint(tls.error());
-  const uint16_t port = leading_integer<uint16_t>(address->port).value_or(0);
+  const auto port = parse_port(trim(address->port));
+  if (!port) {
+    out("Error contacting service. It is probably not running.\n");
+    hint("the client port " + address->port + " is not a number from 1 to 65535; correct it in " +
+         script.env.config_file);
+    return 1;
+  }
   const auto response =
-      tls ? send_four_letter_word(address->host, port, "srvr", *tls) : Result<std::string>(fail(net::kTlsRejected));
+      tls ? send_four_letter_word(address->host, *port, "srvr", *tls) : Result<std::string>(fail(net::kTlsRejected));
   if (response) {
     if (const size_t at = response->find("Mode"); at != std::string::npos) {
       out("{}\n", response->substr(at, response->find('\n', at) - at));

@@ -24,6 +24,30 @@ def test_bad_number(kz):
     assert "Cannot parse argument 'abc' of option partitions" in p.stderr
 
 
+def test_a_timeout_that_overflows_is_not_taken_for_0(kz):
+    words = "--bootstrap-server", "x:1", "--topic", "t", "--messages", 1, "--timeout", 2**64
+    assert f"'{2**64}'" in kzlib.run(kz, "consumer-perf-test", *words, check=1).stderr
+
+
+@pytest.mark.parametrize(
+    "line, error",
+    [
+        ("listeners=C://h:90x3", "Unable to parse C://h:90x3 to a broker endpoint"),
+        ("advertised.listeners=C://h:65536", "Unable to parse C://h:65536 to a broker endpoint"),
+        ("advertised.listeners=C://h", "Unable to parse C://h to a broker endpoint"),
+        ("node.id=3x", "node.id is not a number in configuration file: 3x"),
+    ],
+)
+def test_add_controller_rejects_invalid_numbers(kz, tmp_path, line, error):
+    config = tmp_path / "controller.properties"
+    config.write_text(
+        f"node.id=3\nprocess.roles=controller\nlog.dirs={tmp_path}\ncontroller.listener.names=C\n"
+        f"listeners=C://h:9093\n{line}\n"
+    )
+    words = "--bootstrap-server", "127.0.0.1:9", "--command-config", config, "add-controller", "--dry-run"
+    assert error in kzlib.run(kz, "metadata-quorum", *words, check=1).stderr
+
+
 def test_help_goes_to_stdout_and_exits_0(kz):
     for name in kzlib.run(kz, "help", "--names", check=0).stdout.split("\n"):
         if name:

@@ -149,6 +149,13 @@ def test_real_server_runs_from_the_agents_own_binary(bare):
     assert not (bare.dir / "zookeeper").exists()
 
 
+def test_myid_is_read_as_the_server_reads_it(bare):
+    bare.connect().call("prepare", members=["node1"])
+    for text, expected in ("1x\n", None), (" 1 \r\nx", 1):
+        (bare.dir / "zookeeper" / "myid").write_text(text)
+        assert bare.facts("zookeeper")["dirs"][0].get("stored_id") == expected
+
+
 def test_repeated_requests_change_nothing(host):
     pid = host.facts()["pid"]
     assert not host.agent.call("prepare", members=["node1"])["changed"]

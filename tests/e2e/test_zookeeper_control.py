@@ -97,6 +97,12 @@ def test_start_status_stop(kz, home):
     assert p.stdout.endswith("Error contacting service. It is probably not running.\n")
 
 
+def test_status_does_not_take_the_start_of_an_invalid_port_for_the_port(home):
+    home.config.write_text(f"dataDir={home.data}\nsecureClientPort={home.port}x1\n")
+    p = home("status")
+    assert p.returncode == 1 and f"the client port {home.port}x1 is not a number from 1 to 65535" in p.stderr
+
+
 def test_restart_waits_for_the_old_process(home):
     """It does not sleep for three seconds as Apache's script does."""
     home("start")

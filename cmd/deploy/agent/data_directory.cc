@@ -80,8 +80,10 @@ bool is_unused_directory(const std::string& path) {
   return std::ranges::all_of(list_directory(path), [](const std::string& name) { return name == "lost+found"; });
 }
 
-std::optional<int32_t> read_stored_myid(const std::string& data_dir) {
-  return leading_integer<int32_t>(read_text(data_dir + "/myid", 4096).value_or(""));
+// Like the server, reads only the first line.
+std::optional<int32_t> parse_myid(std::string_view text) {
+  text = trim(text);
+  return parse_java_integer<int32_t>(trim(text.substr(0, text.find_first_of("\r\n"))));
 }
 
 void read_stored_identity(Role role, DataDirFacts& facts) {
@@ -91,8 +93,8 @@ void read_stored_identity(Role role, DataDirFacts& facts) {
   const auto text = read_text(facts.path + "/" + name, 65536);
   if (!text) return unchecked("it is not a small, readable file");
   if (role == Role::kZooKeeper) {
-    facts.stored_id = leading_integer<int32_t>(*text);
-    if (!facts.stored_id) unchecked("the file does not start with a number");
+    facts.stored_id = parse_myid(*text);
+    if (!facts.stored_id) unchecked("its first line is not a number");
   } else if (const auto meta = storage::parse_meta_properties(*text); !meta) {
     unchecked(escape_controls(meta.error()));
   } else if (*meta) {
@@ -227,7 +229,7 @@ DeployResult<bool> provide_myid(const std::string& data_dir, int32_t id, const A
   const ActingAs acting(account);
   const std::string path = data_dir + "/myid";
   if (!path_exists(path)) return write_text(path, fmt::format("{}\n", id));
-  if (read_stored_myid(data_dir) == id) return false;
+  if (parse_myid(read_text(path, 4096).value_or("")) == id) return false;
   return failure(fmt::format("{} does not contain this server's id, {}", path, id),
                  "correct `zookeeper-id` or `zookeeper-dir` in cluster.toml");
 }

@@ -4,9 +4,9 @@
 #include "cmd/kafka/common/properties_file.h"
 #include "core/admin/cluster.h"
 #include "core/admin/quorum.h"
+#include "core/config/parse_endpoint.h"
 #include "core/text/host_port.h"
 #include "core/text/join.h"
-#include "core/text/number.h"
 #include "core/text/text.h"
 
 namespace kz::cmd {
@@ -21,21 +21,6 @@ std::unexpected<ToolError> voter_error(std::string message) {
 std::string value_of(const std::map<std::string, std::string>& properties, const char* key) {
   const auto found = properties.find(key);
   return found == properties.end() ? "" : found->second;
-}
-
-// Parses a list such as "CONTROLLER://host:9093,..." into `out`, keyed by the lowercase listener name.
-void read_listeners(const std::string& text, std::map<std::string, kafka::Endpoint>& out) {
-  for (const std::string& item : java_split(text)) {
-    const std::string_view listener = trim(item);
-    const size_t scheme = listener.find("://");
-    if (scheme == std::string_view::npos) continue;
-    const HostPortParts parts = split_host_port(listener.substr(scheme + 3));
-    if (!parts.port) continue;
-    kafka::Endpoint e{std::string(listener.substr(0, scheme)), "", "", 0};
-    e.host = parts.host.empty() ? "localhost" : parts.host;
-    e.port = parse_java_integer<uint16_t>(*parts.port).value_or(0);
-    out[lower(e.listener)] = std::move(e);
-  }
 }
 
 std::expected<kafka::Uuid, ToolError> directory_id(const std::string& directory) {
@@ -58,7 +43,10 @@ std::expected<NewVoter, ToolError> read_new_voter(const std::map<std::string, st
   NewVoter out;
   if (!properties.contains("node.id"))
     return voter_error(std::string("node.id not found in configuration file.") + kCheckConfigFile);
-  out.id = java_int(value_of(properties, "node.id")).value_or(-1);
+  const std::string id_text = value_of(properties, "node.id");
+  const auto id = java_int(id_text);
+  if (!id) return voter_error("node.id is not a number in configuration file: " + id_text);
+  out.id = *id;
   if (out.id < 0) return voter_error(std::string("node.id was negative in configuration file.") + kCheckConfigFile);
   if (value_of(properties, "process.roles").find("controller") == std::string::npos) {
     return voter_error(std::string("process.roles did not contain 'controller' in configuration file.") +
@@ -72,13 +60,19 @@ std::expected<NewVoter, ToolError> read_new_voter(const std::map<std::string, st
   if (out.directory.empty())
     return voter_error(std::string("Neither metadata.log.dir nor log.dirs were found.") + kCheckConfigFile);
   std::map<std::string, kafka::Endpoint> listeners;
-  read_listeners(value_of(properties, "listeners"), listeners);
-  read_listeners(value_of(properties, "advertised.listeners"), listeners);
+  for (const char* key : {"listeners", "advertised.listeners"}) {
+    for (const std::string& item : comma_list(value_of(properties, key))) {
+      auto endpoint = config::parse_endpoint(item);
+      if (!endpoint) return voter_error(std::move(endpoint.error()));
+      if (endpoint->host.empty()) endpoint->host = "localhost";
+      listeners[endpoint->listener] = *endpoint;
+    }
+  }
   if (!properties.contains("controller.listener.names")) {
     return voter_error(std::string("controller.listener.names was not found.") + kCheckConfigFile);
   }
   for (const std::string& name : java_split(value_of(properties, "controller.listener.names"))) {
-    const auto found = listeners.find(lower(trim(name)));
+    const auto found = listeners.find(upper(trim(name)));
     if (found == listeners.end()) {
       return voter_error("Cannot find information about controller listener name: " + std::string(trim(name)));
     }

@@ -13,6 +13,7 @@
 #include "cmd/kafka/records/shared_options.h"
 #include "cmd/process/logging.h"
 #include "core/text/java_regex.h"
+#include "core/text/number.h"
 
 namespace kz::cmd {
 namespace {
@@ -127,7 +128,8 @@ std::expected<ConsumerPerfPlan, int> consumer_perf_plan(const Invocation& invoca
   plan.records = parsed.number("messages");
   plan.interval_ms = parsed.number("reporting-interval");
   const std::string timeout = parsed.get("timeout");
-  if (timeout.find_first_not_of("0123456789") != std::string::npos) {
+  const auto timeout_ms = parse_integer_in<int64_t>(timeout.empty() ? "10000" : timeout, 0);
+  if (!timeout_ms) {
     return std::unexpected(report_usage_error(invocation, {"Cannot parse argument '" + timeout + "' of option timeout",
                                                            "joptsimple.OptionArgumentConversionException",
                                                            "--timeout takes a number of milliseconds",
@@ -136,7 +138,7 @@ std::expected<ConsumerPerfPlan, int> consumer_perf_plan(const Invocation& invoca
                                                            {},
                                                            number_format_cause(timeout)}));
   }
-  plan.timeout_ms = timeout.empty() ? 10000 : parsed.number("timeout");
+  plan.timeout_ms = *timeout_ms;
   plan.date_format = parsed.get("date-format");
   plan.detailed = parsed.has("show-detailed-stats");
   if (const auto include = JavaRegex::compile(parsed.get("include")); !include) {
