@@ -100,6 +100,7 @@ BrokerMemory divide_memory(int64_t available, size_t network_threads) {
   // Handling a request takes up to five times the weight of its entries.
   out.requests.client_requests = bytes / 16;
   out.requests.inter_broker_requests = bytes / 8;
+  out.requests.responses = bytes / 8;
   out.requests.group_members = bytes / 16;
   out.requests.offsets = bytes / 8;
   out.requests.transactions = bytes / 16;

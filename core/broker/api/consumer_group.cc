@@ -1,7 +1,7 @@
 // Handles ConsumerGroupHeartbeat and ConsumerGroupDescribe.
 // Source: KafkaApis.handleConsumerGroupHeartbeat, handleConsumerGroupDescribe @ 4.4.0; KIP-848.
-#include "core/broker/api/duplicate_entry_limit.h"
 #include "core/broker/api/handlers.h"
+#include "core/broker/api/response_size_limit.h"
 #include "core/broker/authorized_operations.h"
 #include "core/broker/group/consumer_protocol_gate.h"
 #include "core/broker/group/coordinator.h"
@@ -84,7 +84,7 @@ void handle(const Services& services, RequestContext& context, kafka::ConsumerGr
   const auto rejection = services.consumer_protocol->rejection();
   const bool unsupported = rejection && rejection->code == ErrorCode::kUnsupportedVersion;
   kafka::ConsumerGroupDescribeResponse response;
-  DuplicateEntryLimit duplicate_limit(context);
+  ResponseSizeLimit size_limit(context);
   for (const std::string& id : request.group_ids) {
     auto& out = response.groups.emplace_back(services.groups->describe_consumer_group(id));
     // Existing groups stay visible. For the others, both codes make a client try DescribeGroups.
@@ -92,7 +92,7 @@ void handle(const Services& services, RequestContext& context, kafka::ConsumerGr
       out.error_code = rejection->code;
       out.error_message = rejection->message;
     }
-    if (!duplicate_limit.allow(id, out)) return;
+    if (!size_limit.allow(id, out)) return;
     if (request.include_authorized_operations && out.error_code == ErrorCode::kNone) {
       out.authorized_operations = kGroupOperations;
     }

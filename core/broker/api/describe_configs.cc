@@ -9,8 +9,8 @@
 #include "core/base/log_levels.h"
 #include "core/broker/admin/admin_manager.h"
 #include "core/broker/admin/logger_levels.h"
-#include "core/broker/api/duplicate_entry_limit.h"
 #include "core/broker/api/handlers.h"
+#include "core/broker/api/response_size_limit.h"
 #include "core/broker/api_error.h"
 #include "core/broker/topic_name.h"
 #include "core/kafka/config_resource.h"
@@ -102,9 +102,11 @@ std::expected<std::vector<config::ConfigEntry>, ApiError> entries_of(Broker& bro
 
 void fill_configs(ResourceResult& result, std::vector<config::ConfigEntry> entries,
                   const DescribeConfigsRequest& request, const std::optional<std::vector<std::string>>& keys) {
+  // An empty list selects all keys, like null (KAFKA-9839).
+  if (keys && !keys->empty())
+    std::erase_if(entries, [&](const auto& entry) { return std::ranges::find(*keys, entry.name) == keys->end(); });
+  result.configs.reserve(entries.size());
   for (config::ConfigEntry& entry : entries) {
-    // An empty list selects all keys, like null (KAFKA-9839).
-    if (keys && !keys->empty() && std::ranges::find(*keys, entry.name) == keys->end()) continue;
     auto& out = result.configs.emplace_back();
     out.name = std::move(entry.name);
     out.value = std::move(entry.value);
@@ -126,7 +128,7 @@ void fill_configs(ResourceResult& result, std::vector<config::ConfigEntry> entri
 void respond_with_configs(Broker& broker, RequestContext& context, const DescribeConfigsRequest& request,
                           const AdminManager::TopicConfigs& read) {
   DescribeConfigsResponse response;
-  DuplicateEntryLimit duplicate_limit(context);
+  ResponseSizeLimit size_limit(context);
   for (const auto& resource : request.resources) {
     ResourceResult& result = response.results.emplace_back();
     result.resource_type = resource.resource_type;
@@ -140,7 +142,7 @@ void respond_with_configs(Broker& broker, RequestContext& context, const Describ
     fill_configs(result, std::move(*entries), request, resource.configuration_keys);
     // All broker resources share one name, because "7", "07" and "007" are the same broker.
     const bool topic = resource.resource_type == kafka::config_resource::kTopic;
-    if (!duplicate_limit.allow(topic ? resource.resource_name : "", result)) return;
+    if (!size_limit.allow(topic ? resource.resource_name : "", result)) return;
   }
   context.respond(response);
 }

@@ -1,8 +1,8 @@
 // Handles DescribeGroups. Source: KafkaApis.handleDescribeGroupRequest @ 3.4.0.
 #include "core/kafka/message/describe_groups.h"
 
-#include "core/broker/api/duplicate_entry_limit.h"
 #include "core/broker/api/handlers.h"
+#include "core/broker/api/response_size_limit.h"
 #include "core/broker/authorized_operations.h"
 #include "core/broker/group/coordinator.h"
 
@@ -10,7 +10,7 @@ namespace kz::broker {
 
 void handle(const Services& services, RequestContext& context, kafka::DescribeGroupsRequest&& request) {
   kafka::DescribeGroupsResponse response;
-  DuplicateEntryLimit duplicate_limit(context);
+  ResponseSizeLimit size_limit(context);
   for (std::string& id : request.groups) {
     GroupCoordinator::Description described = services.groups->describe(id);
     auto& out = response.groups.emplace_back();
@@ -23,7 +23,7 @@ void handle(const Services& services, RequestContext& context, kafka::DescribeGr
       out.members.push_back({std::move(m.id), std::move(m.instance_id), std::move(m.client_id),
                              std::move(m.client_host), std::move(m.metadata), std::move(m.assignment)});
     }
-    if (!duplicate_limit.allow(out.group_id, out)) return;
+    if (!size_limit.allow(out.group_id, out)) return;
     if (request.include_authorized_operations && out.error_code == kafka::ErrorCode::kNone) {
       out.authorized_operations = kGroupOperations;
     }

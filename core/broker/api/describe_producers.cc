@@ -4,8 +4,8 @@
 
 #include <utility>
 
-#include "core/broker/api/duplicate_entry_limit.h"
 #include "core/broker/api/handlers.h"
+#include "core/broker/api/response_size_limit.h"
 #include "core/broker/topic_name.h"
 
 namespace kz::broker {
@@ -14,7 +14,7 @@ using kafka::ErrorCode;
 
 void handle(const Services& services, RequestContext& context, kafka::DescribeProducersRequest&& request) {
   kafka::DescribeProducersResponse response;
-  DuplicateEntryLimit duplicate_limit(context);
+  ResponseSizeLimit size_limit(context);
   for (auto& topic : request.topics) {
     auto& out = response.topics.emplace_back();
     const auto problem = topic_name_problem(topic.name);
@@ -37,7 +37,7 @@ void handle(const Services& services, RequestContext& context, kafka::DescribePr
         p.active_producers.push_back({entry.producer_id, entry.producer_epoch, entry.last_sequence,
                                       entry.last_timestamp, entry.coordinator_epoch, entry.current_txn_start_offset});
       }
-      if (!duplicate_limit.allow(topic.name + "-" + std::to_string(number), p)) return;
+      if (!size_limit.allow(topic.name + "-" + std::to_string(number), p)) return;
     }
     out.name = std::move(topic.name);
   }

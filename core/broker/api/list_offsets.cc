@@ -7,8 +7,8 @@
 #include <set>
 #include <utility>
 
-#include "core/broker/api/duplicate_entry_limit.h"
 #include "core/broker/api/handlers.h"
+#include "core/broker/api/response_size_limit.h"
 
 namespace kz::broker {
 
@@ -110,7 +110,7 @@ struct TimestampSearches {
       return true;
     }
     look_up_by_segment(*search.partition, isolation.has_value(), search.requested, context.now().wall_ms, out);
-    return duplicate_limit.allow(topic.name + "-" + std::to_string(out.partition_index), out);
+    return size_limit.allow(topic.name + "-" + std::to_string(out.partition_index), out);
   }
 
   const LogStore& store;
@@ -118,7 +118,7 @@ struct TimestampSearches {
   kafka::ListOffsetsResponse response;
   std::vector<TimestampSearch> remaining;
   std::optional<FetchIsolation> isolation;
-  DuplicateEntryLimit duplicate_limit{context};
+  ResponseSizeLimit size_limit{context};
 };
 
 void submit_searches(std::unique_ptr<TimestampSearches> searches) {

@@ -3,8 +3,8 @@
 // (multiple groups, v8).
 #include "core/kafka/message/offset_fetch.h"
 
-#include "core/broker/api/duplicate_entry_limit.h"
 #include "core/broker/api/handlers.h"
+#include "core/broker/api/response_size_limit.h"
 #include "core/broker/group/coordinator.h"
 #include "core/broker/group/zk_offset_store.h"
 
@@ -73,7 +73,7 @@ void handle(const Services& services, RequestContext& context, OffsetFetchReques
   const int16_t version = context.version();
   if (version == 0) return fetch_from_zookeeper(services, context, request);
   if (version >= 8) {
-    DuplicateEntryLimit duplicate_limit(context);
+    ResponseSizeLimit size_limit(context);
     for (auto& group : request.groups) {
       Fetched fetched;
       auto& out = response.groups.emplace_back();
@@ -84,7 +84,7 @@ void handle(const Services& services, RequestContext& context, OffsetFetchReques
       if (out.error_code == ErrorCode::kNone) {
         out.topics = to_response_topics<OffsetFetchResponse::OffsetFetchResponseTopics>(fetched);
       }
-      if (!duplicate_limit.allow(out.group_id, out)) return;
+      if (!size_limit.allow(out.group_id, out)) return;
     }
     context.respond(response);
     return;

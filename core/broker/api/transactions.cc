@@ -5,8 +5,8 @@
 #include <set>
 
 #include "core/broker/admin/topic_rules.h"
-#include "core/broker/api/duplicate_entry_limit.h"
 #include "core/broker/api/handlers.h"
+#include "core/broker/api/response_size_limit.h"
 #include "core/broker/group/coordinator.h"
 #include "core/broker/txn/coordinator.h"
 #include "core/kafka/internal_topics.h"
@@ -80,7 +80,7 @@ void handle(const Services& services, RequestContext& context, kafka::ListTransa
 
 void handle(const Services& services, RequestContext& context, kafka::DescribeTransactionsRequest&& request) {
   kafka::DescribeTransactionsResponse response;
-  DuplicateEntryLimit duplicate_limit(context);
+  ResponseSizeLimit size_limit(context);
   for (std::string& id : request.transactional_ids) {
     auto& out = response.transaction_states.emplace_back();
     if (const auto found = services.transactions->describe(id)) {
@@ -97,7 +97,7 @@ void handle(const Services& services, RequestContext& context, kafka::DescribeTr
       out.error_code = found.error();
     }
     out.transactional_id = std::move(id);
-    if (!duplicate_limit.allow(out.transactional_id, out)) return;
+    if (!size_limit.allow(out.transactional_id, out)) return;
   }
   context.respond(response);
 }

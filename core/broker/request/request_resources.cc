@@ -9,6 +9,7 @@ RequestResources::RequestResources(const RequestLimits& limits, Submit submit)
     : limits_(limits),
       client_requests_(limits.client_requests),
       inter_broker_requests_(limits.inter_broker_requests),
+      responses_(limits.responses),
       submit_(std::move(submit)) {}
 
 CodecBudget RequestResources::reactor_budget(size_t bytes) const {

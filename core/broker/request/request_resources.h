@@ -1,5 +1,5 @@
 // RequestResources: limits the memory and CPU time that requests use after they are read. The network layer limits
-// request frames and responses. Thread-safe.
+// request frames and unsent responses. Thread-safe.
 #pragma once
 #include <atomic>
 #include <cstddef>
@@ -15,6 +15,7 @@ namespace kz::broker {
 struct RequestLimits {
   size_t client_requests = MemoryBudget::kUnlimited;        // decoded client requests that are in flight
   size_t inter_broker_requests = MemoryBudget::kUnlimited;  // the same for brokers and the controller
+  size_t responses = MemoryBudget::kUnlimited;              // large responses while they are built
   size_t group_members = MemoryBudget::kUnlimited;          // member metadata held by the group coordinator
   size_t offsets = MemoryBudget::kUnlimited;                // groups and their committed offsets
   size_t transactions = MemoryBudget::kUnlimited;           // transactional ids; the same again for their partitions
@@ -35,6 +36,7 @@ class RequestResources {
   MemoryBudget& requests(TrafficClass traffic) {
     return traffic == TrafficClass::kInterBroker ? inter_broker_requests_ : client_requests_;
   }
+  MemoryBudget& responses() { return responses_; }
   const RequestLimits& limits() const { return limits_; }
 
   // Return the decompression budget of a request with `bytes` of records. The reactor budget allows milliseconds of CPU
@@ -51,7 +53,7 @@ class RequestResources {
 
  private:
   const RequestLimits limits_;
-  MemoryBudget client_requests_, inter_broker_requests_;
+  MemoryBudget client_requests_, inter_broker_requests_, responses_;
   const Submit submit_;
   std::atomic<bool> stopped_{false};
 };

@@ -1,6 +1,7 @@
-// DuplicateEntryLimit: bounds the response size caused by duplicate entries in a request. Like Apache Kafka, the broker
-// returns a result for every duplicate, so a few request bytes can cause another copy of a large result. First
-// occurrences are not counted, because the broker's own state bounds them.
+// ResponseSizeLimit: bounds a response that has a result from the broker's state for each entry of the request. Such a
+// result can be much larger than that state: a topic's lists every configuration key. Large responses therefore share a
+// budget while they are built. The network layer limits them after that. Like Apache Kafka, the broker returns a result
+// for every duplicate entry, so these have a lower limit.
 #pragma once
 #include <optional>
 #include <string>
@@ -12,20 +13,23 @@
 
 namespace kz::broker {
 
-// A handler creates one for each response that it builds.
-class DuplicateEntryLimit {
+// A handler creates one for each response that it builds, and keeps it until it has responded.
+class ResponseSizeLimit {
  public:
-  explicit DuplicateEntryLimit(RequestContext& context) : context_(context) {}
+  explicit ResponseSizeLimit(RequestContext& context) : context_(context) {}
 
-  // Accounts for `part`, the result for the entry `name`. If the limit is exceeded, closes the connection and returns
+  // Accounts for `part`, the result for the entry `name`. If a limit is exceeded, closes the connection and returns
   // false, and the handler must return.
   template <class Part>
   [[nodiscard]] bool allow(std::string name, const Part& part) {
-    return seen_.insert(std::move(name)).second || allow_copy(size_of(part));
+    const size_t bytes = size_of(part);
+    return (seen_.insert(std::move(name)).second || allow_copy(bytes)) && reserve(sizeof(Part) + bytes);
   }
 
  private:
   bool allow_copy(size_t bytes);
+  bool reserve(size_t bytes);
+  void close(const std::string& why);
 
   static size_t size_of(const std::string& text) { return text.size(); }
   static size_t size_of(const kafka::Uuid& id) { return sizeof id; }
@@ -50,6 +54,8 @@ class DuplicateEntryLimit {
   RequestContext& context_;
   std::unordered_set<std::string> seen_;
   size_t copied_bytes_ = 0;
+  size_t unreserved_bytes_ = 0;
+  std::vector<MemoryBudget::Reservation> reservations_;
 };
 
 }  // namespace kz::broker
