@@ -1,12 +1,15 @@
 """Replication and leader failover in a cluster of three brokers. No acknowledged record may be lost, duplicated or
 reordered."""
 
+import contextlib
+import os
 import random
 import time
 
 import pytest
 
 import kzlib
+from kzlib.kafka import kafkawire
 from kzlib.kafka.cluster import Cluster
 from kzlib.kafka.load import Load
 
@@ -39,6 +42,25 @@ def test_replicas_are_identical(cluster, topic):
     assert sorted(map(int, read.split())) == list(range(3000))
     equal_logs(cluster, topic, 6)
     assert any(cluster.logs(topic, p)[0] for p in range(6))
+
+
+@pytest.mark.parametrize("version", [0, 6])
+def test_a_follower_lists_its_offsets_only_for_the_debugging_replica(cluster, topic, version):
+    cluster.create_topic(topic)
+    kzlib.run("kcat", "-b", cluster.bootstrap, "-P", "-t", topic, "-X", "acks=all", input="a\nb\nc\n", check=0)
+    follower = cluster.brokers[cluster.partitions(topic)[0][0] - 1]
+    with contextlib.closing(kafkawire.Connection(follower.port)) as connection:
+
+        def ask(replica, timestamp):
+            partitions = [dict(Timestamp=timestamp, MaxNumOffsets=1)]
+            topics = [dict(Name=topic, Partitions=partitions)]
+            response = connection.ask("ListOffsets", version, ReplicaId=replica, Topics=topics)
+            found = response["Topics"][0]["Partitions"][0]
+            return found["ErrorCode"], found["OldStyleOffsets"] if version == 0 else [found["Offset"]]
+
+        assert [ask(-2, -2), ask(-2, -1)] == [(0, [0]), (0, [3])]
+        not_leader_or_follower = 6
+        assert ask(-1, -1)[0] == ask(1, -1)[0] == not_leader_or_follower
 
 
 def test_any_broker_auto_creates_topics(cluster, topic):

@@ -10,8 +10,6 @@
 namespace kz::broker {
 
 namespace {
-// DebuggingConsumerId in Request.scala: a client that may read any replica up to its log end offset.
-constexpr int32_t kDebuggingReplica = -2;
 constexpr int16_t kFirstWithRack = 11;
 }  // namespace
 

@@ -21,18 +21,24 @@ namespace {
 
 constexpr int32_t kConsumerReplica = -1;
 
+// What the sender of a request may see.
+struct OffsetVisibility {
+  std::optional<FetchIsolation> isolation;  // nullopt: up to the log end offset
+  bool any_replica = false;
+};
+
 // Version 0 uses segment modification times instead of record timestamps. It returns the base offsets of the segments
 // last modified before the requested time, newest first. The log end offset is treated as a segment modified now.
 // Source: UnifiedLog.legacyFetchOffsetsBefore, Partition.legacyFetchOffsetsForTimestamp.
-void look_up_by_segment(const Partition& partition, bool from_consumer, const RequestPartition& requested,
-                        int64_t now_ms, ResponsePartition& out) {
-  out.error_code = partition.check_leader(-1);
+void look_up_by_segment(const Partition& partition, const OffsetVisibility& visibility,
+                        const RequestPartition& requested, int64_t now_ms, ResponsePartition& out) {
+  out.error_code = partition.check_leader(-1, visibility.any_replica);
   if (out.error_code == ErrorCode::kNone && partition.log().offline()) out.error_code = ErrorCode::kKafkaStorageError;
   if (out.error_code != ErrorCode::kNone) return;
   std::vector<SegmentTime> known = partition.log().segment_times();
   const Offset end = partition.log().log_end_offset();
   if (known.back().first_offset < end) known.push_back({end, now_ms});
-  const Offset limit = from_consumer ? partition.log().high_watermark() : end;
+  const Offset limit = visibility.isolation ? partition.log().high_watermark() : end;
   const bool by_time =
       requested.timestamp != ListOffsetsRequest::kLatest && requested.timestamp != ListOffsetsRequest::kEarliest;
   if (requested.timestamp == ListOffsetsRequest::kEarliest) known.resize(1);
@@ -45,9 +51,9 @@ void look_up_by_segment(const Partition& partition, bool from_consumer, const Re
   }
 }
 
-std::optional<FetchIsolation> isolation_of(const ListOffsetsRequest& request) {
-  if (request.replica_id != kConsumerReplica) return std::nullopt;
-  return request.isolation_level == 1 ? FetchIsolation::kCommitted : FetchIsolation::kHighWatermark;
+OffsetVisibility visibility_of(const ListOffsetsRequest& request) {
+  if (request.replica_id != kConsumerReplica) return {std::nullopt, request.replica_id == kDebuggingReplica};
+  return {request.isolation_level == 1 ? FetchIsolation::kCommitted : FetchIsolation::kHighWatermark};
 }
 
 // Whether this version of the request can have this timestamp.
@@ -65,16 +71,17 @@ bool supports_timestamp(int16_t version, int64_t timestamp) {
   }
 }
 
-void look_up(const Partition& partition, std::optional<FetchIsolation> isolation, const RequestPartition& requested,
+void look_up(const Partition& partition, const OffsetVisibility& visibility, const RequestPartition& requested,
              int16_t version, ResponsePartition& out) {
   // Without tiered storage, all records are local and there is no tiered offset.
   if (requested.timestamp == ListOffsetsRequest::kLatestTiered) {
-    out.error_code = partition.check_leader(requested.current_leader_epoch);
+    out.error_code = partition.check_leader(requested.current_leader_epoch, visibility.any_replica);
     return;
   }
   const bool earliest_local = requested.timestamp == ListOffsetsRequest::kEarliestLocal;
   const int64_t timestamp = earliest_local ? ListOffsetsRequest::kEarliest : requested.timestamp;
-  const auto found = partition.offset_for_timestamp(timestamp, isolation, requested.current_leader_epoch);
+  const auto found = partition.offset_for_timestamp(timestamp, visibility.isolation, requested.current_leader_epoch,
+                                                    visibility.any_replica);
   if (!found) {
     out.error_code = found.error();
     if (found.error() == ErrorCode::kOffsetNotAvailable && version < 5) out.error_code = ErrorCode::kLeaderNotAvailable;
@@ -106,10 +113,10 @@ struct TimestampSearches {
     auto& topic = response.topics[search.topic_index];
     ResponsePartition& out = topic.partitions[search.partition_index];
     if (context.version() > 0) {
-      look_up(*search.partition, isolation, search.requested, context.version(), out);
+      look_up(*search.partition, visibility, search.requested, context.version(), out);
       return true;
     }
-    look_up_by_segment(*search.partition, isolation.has_value(), search.requested, context.now().wall_ms, out);
+    look_up_by_segment(*search.partition, visibility, search.requested, context.now().wall_ms, out);
     return size_limit.allow(topic.name + "-" + std::to_string(out.partition_index), out);
   }
 
@@ -117,7 +124,7 @@ struct TimestampSearches {
   RequestContext context;
   kafka::ListOffsetsResponse response;
   std::vector<TimestampSearch> remaining;
-  std::optional<FetchIsolation> isolation;
+  OffsetVisibility visibility;
   ResponseSizeLimit size_limit{context};
 };
 
@@ -167,7 +174,7 @@ void handle(const Services& services, RequestContext& context, kafka::ListOffset
       }
       if (context.version() > 0 && requested.timestamp < 0 &&
           requested.timestamp != ListOffsetsRequest::kMaxTimestamp) {
-        look_up(**partition, isolation_of(request), requested, context.version(), p);
+        look_up(**partition, visibility_of(request), requested, context.version(), p);
       } else {
         searches.push_back({*partition, requested, response.topics.size() - 1, out.partitions.size() - 1});
       }
@@ -178,7 +185,7 @@ void handle(const Services& services, RequestContext& context, kafka::ListOffset
   auto all = std::make_unique<TimestampSearches>(services.broker.replicas().store(), context.respond_later());
   all->response = std::move(response);
   all->remaining = std::move(searches);
-  all->isolation = isolation_of(request);
+  all->visibility = visibility_of(request);
   submit_searches(std::move(all));
 }
 

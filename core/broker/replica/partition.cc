@@ -214,8 +214,8 @@ ErrorCode Partition::check_leader(const Inner& s, LeaderEpoch current_leader_epo
   return s.is_leader || (any_replica && s.leader >= 0) ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower;
 }
 
-ErrorCode Partition::check_leader(LeaderEpoch current_leader_epoch) const {
-  return guarded_.with([&](const Inner& s) { return check_leader(s, current_leader_epoch); });
+ErrorCode Partition::check_leader(LeaderEpoch current_leader_epoch, bool any_replica) const {
+  return guarded_.with([&](const Inner& s) { return check_leader(s, current_leader_epoch, any_replica); });
 }
 
 KafkaResult<Offset> Partition::delete_records_before(Offset offset) {

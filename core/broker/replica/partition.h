@@ -29,6 +29,9 @@ namespace kz::broker {
 template <class T>
 using KafkaResult = std::expected<T, kafka::ErrorCode>;
 
+// The replica id of a client that may read any replica up to its log end offset (DebuggingConsumerId in Request.scala).
+constexpr int32_t kDebuggingReplica = -2;
+
 // Upper bound of a read: the log end offset, the high watermark or the last stable offset.
 enum class FetchIsolation : uint8_t { kLogEnd, kHighWatermark, kCommitted };
 
@@ -159,13 +162,14 @@ class Partition : public std::enable_shared_from_this<Partition> {
   // Starts loading the records of a read that returned needs_prefetch. The listeners are notified afterwards.
   void prefetch(const PartitionReadRequest& request);
   // Returns kFencedLeaderEpoch or kUnknownLeaderEpoch if the request's epoch (-1: none) is older or newer than ours,
-  // and kNotLeaderOrFollower if this broker is not the leader.
-  kafka::ErrorCode check_leader(LeaderEpoch current_leader_epoch) const;
+  // and kNotLeaderOrFollower if this broker is not the leader. With `any_replica`, a follower passes too.
+  kafka::ErrorCode check_leader(LeaderEpoch current_leader_epoch, bool any_replica = false) const;
   // ListOffsets. Without `isolation`, the caller is a replica or a debugging consumer and sees up to the log end
   // offset.
   KafkaResult<std::optional<TimestampOffset>> offset_for_timestamp(int64_t timestamp,
                                                                    std::optional<FetchIsolation> isolation,
-                                                                   LeaderEpoch current_leader_epoch) const;
+                                                                   LeaderEpoch current_leader_epoch,
+                                                                   bool any_replica) const;
   KafkaResult<EpochEnd> end_offset_for_epoch(LeaderEpoch current_leader_epoch, LeaderEpoch epoch) const;
   // DeleteRecords: advances the log start offset to `offset` (-1: the high watermark) and returns the resolved offset.
   KafkaResult<Offset> delete_records_before(Offset offset);

@@ -101,9 +101,11 @@ PartitionRead Partition::read(const PartitionReadRequest& request) const {
 
 KafkaResult<std::optional<TimestampOffset>> Partition::offset_for_timestamp(int64_t timestamp,
                                                                             std::optional<FetchIsolation> isolation,
-                                                                            LeaderEpoch current_leader_epoch) const {
+                                                                            LeaderEpoch current_leader_epoch,
+                                                                            bool any_replica) const {
   const State s = state();
-  if (const ErrorCode code = check_leader(current_leader_epoch); code != ErrorCode::kNone) return std::unexpected(code);
+  if (const ErrorCode code = check_leader(current_leader_epoch, any_replica); code != ErrorCode::kNone)
+    return std::unexpected(code);
   if (log_->offline()) return std::unexpected(ErrorCode::kKafkaStorageError);
 
   Offset limit = log_->log_end_offset();
