@@ -31,6 +31,21 @@ bool readable_version(int16_t version) {
   return version >= Request::kMinVersion && version <= Request::kMaxVersion;
 }
 
+// Returns ILLEGAL_SASL_STATE for a request of the login that comes out of order, and nothing for other requests.
+Chain illegal_state_response(kafka::RequestHeader header) {
+  const auto encode = [&header](auto response) {
+    response.error_code = ErrorCode::kIllegalSaslState;
+    return encode_sasl_response(header, response);
+  };
+  if (header.api_key == kafka::ApiVersionsRequest::kApiKey) {
+    if (!readable_version<kafka::ApiVersionsRequest>(header.api_version)) header.api_version = 0;  // KIP-511
+    return encode(kafka::ApiVersionsResponse());
+  }
+  const bool handshake = header.api_key == kafka::SaslHandshakeRequest::kApiKey &&
+                         readable_version<kafka::SaslHandshakeRequest>(header.api_version);
+  return handshake ? encode(kafka::SaslHandshakeResponse()) : Chain();
+}
+
 }  // namespace
 
 std::string Authenticator::invalid_credentials() const {
@@ -70,13 +85,15 @@ Authenticator::Verdict Authenticator::take(const Slice& frame, Now now) {
   if (!header) return reject("malformed request before authentication: does the client use SASL?");
   if (state_ == State::kAuthenticating) {
     if (header->api_key == kafka::SaslAuthenticateRequest::kApiKey) return authenticate(*header, reader, now);
-  } else {
-    if (header->api_key == kafka::ApiVersionsRequest::kApiKey) {
-      if (++api_versions_requests_ <= kApiVersionsRequestsMax) return {};
-      return reject("too many ApiVersions requests before authentication");
-    }
-    if (header->api_key == kafka::SaslHandshakeRequest::kApiKey) return handshake(*header, reader, now);
+    return reject("request " + std::string(kafka::api_name(header->api_key)) +
+                      " after SaslHandshake: the client has to send SaslAuthenticate next",
+                  illegal_state_response(*header));
   }
+  if (header->api_key == kafka::ApiVersionsRequest::kApiKey) {
+    if (++api_versions_requests_ <= kApiVersionsRequestsMax) return {};
+    return reject("too many ApiVersions requests before authentication");
+  }
+  if (header->api_key == kafka::SaslHandshakeRequest::kApiKey) return handshake(*header, reader, now);
   return reject("request " + std::string(kafka::api_name(header->api_key)) +
                 " before authentication: the client has to use SASL on this listener");
 }

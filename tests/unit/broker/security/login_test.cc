@@ -116,6 +116,18 @@ TEST_CASE("other requests before authentication close the connection") {
   CHECK(f.session(1).frame_max(100'000'000) == 524'288);
 }
 
+TEST_CASE("ApiVersions or SaslHandshake after the handshake gets ILLEGAL_SASL_STATE and closes the connection") {
+  LoginFixture f;
+  CHECK(f.handshake("PLAIN") == ErrorCode::kNone);
+  ErrorCode code = ErrorCode::kNone;
+  SUBCASE("ApiVersions") { code = f.rejected<kafka::ApiVersionsResponse>(kafka::ApiVersionsRequest{}, 3).error_code; }
+  SUBCASE("SaslHandshake") {
+    code = f.rejected<kafka::SaslHandshakeResponse>(kafka::SaslHandshakeRequest{"PLAIN"}, 1).error_code;
+  }
+  CHECK(code == ErrorCode::kIllegalSaslState);
+  CHECK(f.principal() == "User:ANONYMOUS");
+}
+
 TEST_CASE("after SaslHandshake v0 clients send raw SASL tokens") {
   LoginFixture f;
   CHECK(f.call<kafka::SaslHandshakeResponse>(kafka::SaslHandshakeRequest{"PLAIN"}, 0).error_code == ErrorCode::kNone);
