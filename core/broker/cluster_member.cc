@@ -501,6 +501,10 @@ void ClusterMember::attempt_controlled_shutdown(int tries, std::move_only_functi
         if (code == kafka::ErrorCode::kNone) {
           log_.warn("Controlled shutdown: {} partitions have no other replica in sync, such as {}-{}", remaining.size(),
                     remaining.front().topic, remaining.front().partition);
+        } else if (code == kafka::ErrorCode::kNetworkException) {  // the request got no response
+          const BrokerId id = broker_.image()->controller_id();
+          log_.warn("Controlled shutdown: the controller could not be reached ({})",
+                    id < 0 ? "none is known" : fmt::format("broker {}", id));
         } else {
           log_.warn("Controlled shutdown: the controller returned {}", kafka::error_name(code));
         }

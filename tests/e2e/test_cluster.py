@@ -4,6 +4,7 @@ reordered."""
 import contextlib
 import os
 import random
+import signal
 import time
 
 import pytest
@@ -127,6 +128,21 @@ def test_controlled_shutdown_of_an_idle_leader_does_not_block_acks_all(cluster, 
     )  # fmt: skip
     broker.start()
     cluster.wait_in_sync(topic)
+
+
+def test_controlled_shutdown_reports_an_unreachable_controller(kz, tmp_path):
+    extra = "controller.socket.timeout.ms=500\ncontrolled.shutdown.max.retries=0\nzookeeper.session.timeout.ms=60000\n"
+    with contextlib.closing(Cluster(kz, tmp_path, ("kz", "kz"), extra)) as cluster:
+        with contextlib.closing(kafkawire.Connection(cluster.brokers[0].port)) as connection:
+            controller = cluster.brokers[connection.ask("Metadata", 1, Topics=[])["ControllerId"]]
+        other = cluster.brokers[1 - controller.id]
+        os.kill(controller.process.pid, signal.SIGSTOP)
+        try:
+            other.stop()
+        finally:
+            os.kill(controller.process.pid, signal.SIGCONT)
+        assert f"the controller could not be reached (broker {controller.id})" in other.process.output()
+        assert "the controller returned" not in other.process.output()
 
 
 def test_killed_broker_is_deregistered_immediately(cluster, topic):

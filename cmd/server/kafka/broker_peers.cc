@@ -266,7 +266,7 @@ void BrokerPeers::send_controlled_shutdown(int64_t broker_epoch, broker::Control
   request.broker_epoch = broker_epoch;
   control_link_->send<kafka::ControlledShutdownRequest, kafka::ControlledShutdownResponse>(
       request, {}, [done = std::move(done)](Result<kafka::ControlledShutdownResponse> response, int16_t) mutable {
-        if (!response) return done(kafka::ErrorCode::kCoordinatorNotAvailable, {});
+        if (!response) return done(kafka::ErrorCode::kNetworkException, {});
         std::vector<TopicPartition> remaining;
         for (const auto& p : response->remaining_partitions) remaining.push_back({p.topic_name, p.partition_index});
         done(response->error_code, std::move(remaining));
