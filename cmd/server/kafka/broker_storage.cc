@@ -95,6 +95,7 @@ class BrokerStorage::Impl {
     const int64_t pause_ms = std::max(cleaner_backoff_ms_.load(), kPauseMin);
     cleaner_timer_ = executor_->after(ms(pause_ms), lifetime_.guard([this] {
       cleaner_->wake_workers();
+      logs_.schedule(storage::Maintenance::kStallCheck, executor_->now());  // reports the logs that the cleaner skips
       schedule_cleaner();
     }));
   }
