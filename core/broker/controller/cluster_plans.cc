@@ -77,8 +77,7 @@ std::vector<TopicPartition> plan_rebalance(const ControllerContext& context, int
       if (!p.leadership || p.leadership->leader == preferred) continue;
       ++load.led_by_others;
       const bool in_sync = std::ranges::find(p.leadership->isr, preferred) != p.leadership->isr.end();
-      const bool can = in_sync && !p.assignment.being_reassigned() && context.replica_online(preferred, {name, index});
-      if (can) load.movable.push_back({name, index});
+      if (in_sync && context.replica_online(preferred, {name, index})) load.movable.push_back({name, index});
     }
   }
   std::vector<TopicPartition> out;

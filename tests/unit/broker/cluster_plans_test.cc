@@ -77,6 +77,10 @@ TEST_CASE("preferred leaders are elected when a broker's imbalance exceeds the t
   // A partition whose preferred leader is out of sync adds to the imbalance but cannot move.
   lead(c, {"t", 1}, {1, 2}, 2, {2});
   CHECK(plan_rebalance(c, 10) == std::vector<TopicPartition>{{"t", 0}});
+  // A reassignment can take days, and does not delay the election.
+  lead(c, {"t", 0}, {1, 2, 3}, 2, {1, 2});
+  c.topics["t"].partitions[0].assignment.adding = {3};
+  CHECK(plan_rebalance(c, 10) == std::vector<TopicPartition>{{"t", 0}});
 }
 
 TEST_CASE("a topic's znodes are deleted after all its replicas, and before other deletions start") {
