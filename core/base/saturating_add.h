@@ -1,12 +1,13 @@
-// Overflow-safe addition for timestamps. Clients and administrators use Long.MaxValue as a period to mean "forever".
+// Overflow-safe addition for values that clients and administrators set. They use Long.MaxValue to mean "forever".
 #pragma once
 #include <cstdint>
 
 namespace kz {
 
-// Returns then_ms + period_ms, or INT64_MAX if the sum would exceed it.
-constexpr int64_t saturating_add(int64_t then_ms, int64_t period_ms) {
-  return period_ms > 0 && then_ms > INT64_MAX - period_ms ? INT64_MAX : then_ms + period_ms;
+// Returns a + b, or the nearest limit of int64_t if the sum is out of range.
+constexpr int64_t saturating_add(int64_t a, int64_t b) {
+  if (b > 0) return a > INT64_MAX - b ? INT64_MAX : a + b;
+  return a < INT64_MIN - b ? INT64_MIN : a + b;
 }
 
 }  // namespace kz

@@ -10,8 +10,10 @@ from kazoo.security import make_acl
 
 import kzlib
 from kzlib.zookeeper import zklib
+from kzlib.zookeeper.differential import create
 from kzlib.zookeeper.dynamic import Dynamic, administrator
 from kzlib.zookeeper.ensemble import Ensemble
+from kzlib.zookeeper.zkwire import ZkConnection
 
 
 @pytest.fixture
@@ -93,6 +95,31 @@ def test_audit_log_matches_apache(server, tmp_path):
         theirs.pop()
     assert ours == theirs
     assert "Slf4jAuditLogger" not in server.process.output()
+
+
+# ---- enforceQuota ----
+
+
+@pytest.mark.parametrize("server", ["enforceQuota=true\n"], indirect=True)
+def test_quota_counters_do_not_overflow(server):
+    c = zklib.client(server.address)
+    highest, lowest = (f"count={n},bytes={n}".encode() for n in (2**63 - 1, -(2**63)))
+    for root, limits in ("/q/soft", "count=1,bytes=1"), ("/q/hard", "count=-1,bytes=-1=;countHardLimit=5"):
+        c.create(root, makepath=True)
+        c.create(f"/zookeeper/quota{root}/zookeeper_limits", limits.encode(), makepath=True)
+        c.create(f"/zookeeper/quota{root}/zookeeper_stats")
+        c.set(f"/zookeeper/quota{root}/zookeeper_stats", highest)
+    raw = ZkConnection(server.port)  # kazoo does not know this error
+    assert raw.call("create", create("/q/hard/a"))[2] == -125  # QuotaExceeded
+    raw.close()
+    stats = "/zookeeper/quota/q/soft/zookeeper_stats"
+    c.create("/q/soft/a", b"data")
+    assert c.get(stats)[0] == highest
+    assert f"zk_q_quota_count_usage_per_namespace\t{2**63 - 1}\n" in kzlib.four_letter(server.port, "mntr")
+    c.set(stats, lowest)
+    c.delete("/q/soft/a")
+    assert c.get(stats)[0] == lowest
+    c.stop()
 
 
 # ---- flushDelay ----

@@ -5,6 +5,7 @@
 #include <array>
 #include <cmath>
 
+#include "core/base/saturating_add.h"
 #include "core/text/join.h"
 #include "core/zk/protocol/path.h"
 #include "core/zk/tree/quota.h"
@@ -324,7 +325,7 @@ std::vector<std::pair<std::string, int64_t>> quota_gauges(const DataTree& tree) 
     const std::string base = std::string(kQuotaPrefix) + std::string(root) + "/";
     const std::string_view space = top_namespace(root);
     const auto add = [&](size_t gauge, int64_t value) {
-      if (int64_t* sum = sums[gauge].at(space)) *sum += value;
+      if (int64_t* sum = sums[gauge].at(space)) *sum = saturating_add(*sum, value);
     };
     if (const Node* limits = tree.find(base + std::string(kLimitsNode))) {
       const QuotaStats q = QuotaStats::parse(as_text(limits->data()));

@@ -1,6 +1,7 @@
 #include "core/zk/tree/quota.h"
 
 #include "core/base/log.h"
+#include "core/base/saturating_add.h"
 #include "core/text/number.h"
 #include "core/zk/protocol/path.h"
 #include "core/zk/tree/tree.h"
@@ -74,8 +75,9 @@ KeeperCode check_quota(const DataTree& tree, std::string_view root, int64_t byte
   const QuotaStats stats = QuotaStats::parse(as_text(now->data()));
   const auto exceeded = [&](const char* what, int64_t diff, int64_t current, int64_t soft, int64_t hard) {
     const int64_t bound = hard > -1 ? hard : soft;
-    if (diff == 0 || bound < 0 || current + diff <= bound) return false;
-    log.exceeded(root, what, current + diff, hard > -1, bound, wall_ms);
+    const int64_t next = saturating_add(current, diff);
+    if (diff == 0 || bound < 0 || next <= bound) return false;
+    log.exceeded(root, what, next, hard > -1, bound, wall_ms);
     return hard > -1;
   };
   if (exceeded("count", count_diff, stats.count, limit.count, limit.count_hard_limit) ||

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/saturating_add.h"
 #include "core/zk/protocol/path.h"
 #include "core/zk/tree/tree.h"
 
@@ -223,8 +224,9 @@ void DataTree::quota_changed(std::string_view path, int64_t bytes_diff, int64_t 
   Node* node = find(std::string(kQuotaPrefix) + std::string(root) + "/" + std::string(kStatsNode));
   if (!node) return;
   QuotaStats stats = QuotaStats::parse(as_text(node->data()));
-  stats.count += count_diff;
-  stats.bytes += bytes_diff;
+  // A client can write any number into this node.
+  stats.count = saturating_add(stats.count, count_diff);
+  stats.bytes = saturating_add(stats.bytes, bytes_diff);
   set_data_unversioned(*node, stats.text());
 }
 
