@@ -10,7 +10,7 @@ from kazoo.security import make_acl
 
 import kzlib
 from kzlib.zookeeper import zklib
-from kzlib.zookeeper.differential import create
+from kzlib.zookeeper.differential import create, create_ttl
 from kzlib.zookeeper.dynamic import Dynamic, administrator
 from kzlib.zookeeper.ensemble import Ensemble
 from kzlib.zookeeper.zkwire import ZkConnection
@@ -95,6 +95,20 @@ def test_audit_log_matches_apache(server, tmp_path):
         theirs.pop()
     assert ours == theirs
     assert "Slf4jAuditLogger" not in server.process.output()
+
+
+@pytest.mark.parametrize("server", ["audit.enable=true\nextendedTypesEnabled=true\n"], indirect=True)
+def test_creates_with_a_ttl_are_audited(server, tmp_path):
+    c = ZkConnection(server.port)
+    for path, flags in ("/lease", 5), ("/lease", 5), ("/lease-", 6):
+        c.call("createTTL", create_ttl(path, 60000, flags))
+    c.close()
+    server.stop()
+    assert re.findall(r"operation=create\t(.*)", (tmp_path / "zookeeper_audit.log").read_text()) == [
+        "znode=/lease\tznode_type=persistent_with_ttl\tresult=success",
+        "znode=/lease\tznode_type=persistent_with_ttl\tresult=failure",
+        "znode=/lease-0000000001\tznode_type=persistent_sequential_with_ttl\tresult=success",
+    ]
 
 
 # ---- enforceQuota ----

@@ -45,6 +45,7 @@ bool audited(OpCode op) {
   switch (op) {
     case OpCode::kCreate:
     case OpCode::kCreate2:
+    case OpCode::kCreateTtl:  // its request begins like a CreateRequest
     case OpCode::kCreateContainer:
     case OpCode::kDelete:
     case OpCode::kSetData:
