@@ -7,6 +7,8 @@ import pytest
 from kzlib import run
 from kzlib.apache import with_java_17_times
 from kzlib.zookeeper import zklib
+from kzlib.zookeeper.differential import create_ttl
+from kzlib.zookeeper.zkwire import ZkConnection
 
 JAVA = [
     "java",
@@ -144,3 +146,12 @@ def test_cleanup(kz, tmp_path):
     for tool in ([kz, "zk-cleanup"], [*JAVA, "org.apache.zookeeper.server.PurgeTxnLog"]):
         p = run(*tool, tmp_path / "k", tmp_path / "logs", "-n", "3", check=1)
         assert "has snapshot files. Check if dataLogDir and dataDir configuration is correct." in p.stderr
+
+
+def test_a_create_with_a_ttl_has_the_name_that_3_9_gives_it(kz, tmp_path):
+    server = zklib.ZkServer(kz, tmp_path, "extendedTypesEnabled=true\n").start()
+    c = ZkConnection(server.port)
+    c.call("createTTL", create_ttl("/lease", 60000))
+    c.close()
+    server.stop()
+    assert " createTTL /lease," in run(kz, "zk-txn-log-toolkit", server.logs()[0], check=0).stdout

@@ -48,38 +48,8 @@ std::string text_of(const zk::NullableBytes& data) {
 }
 
 const char* op_name(int32_t type) {
-  switch (static_cast<zk::OpCode>(type)) {
-    case zk::OpCode::kCreate:
-      return "create";
-    case zk::OpCode::kCreate2:
-      return "create2";
-    case zk::OpCode::kDelete:
-      return "delete";
-    case zk::OpCode::kSetData:
-      return "setData";
-    case zk::OpCode::kSetAcl:
-      return "setACL";
-    case zk::OpCode::kCheck:
-      return "check";
-    case zk::OpCode::kMulti:
-      return "multi";
-    case zk::OpCode::kReconfig:
-      return "reconfig";
-    case zk::OpCode::kCreateContainer:
-      return "createContainer";
-    case zk::OpCode::kDeleteContainer:
-      return "deleteContainer";
-    case zk::OpCode::kCreateTtl:
-      return "createTtl";
-    case zk::OpCode::kCreateSession:
-      return "createSession";
-    case zk::OpCode::kCloseSession:
-      return "closeSession";
-    case zk::OpCode::kError:
-      return "error";
-    default:
-      return "unknown";
-  }
+  const char* const name = zk::op_name(static_cast<zk::OpCode>(type));
+  return name != nullptr ? name : "unknown";
 }
 
 struct BodyText {

@@ -45,7 +45,7 @@ const char* op_name(OpCode op) {
     case OpCode::kDeleteContainer:
       return "deleteContainer";
     case OpCode::kCreateTtl:
-      return "createTtl";
+      return "createTTL";
     case OpCode::kMultiRead:
       return "multiRead";
     case OpCode::kAuth:
