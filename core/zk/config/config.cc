@@ -390,8 +390,9 @@ std::vector<std::string> config_mistakes(const std::string& file, std::string_vi
 std::string shared_client_port(const ZooConfig& config, ServerId id) {
   const QuorumServer& self = config.quorum.servers.at(id);
   const HostPort client = self.client.value_or(HostPort{config.client_port_address, config.client_port.value_or(0)});
+  const auto wildcard = [](const std::string& host) { return host.empty() || host == "0.0.0.0" || host == "::"; };
   for (const auto& [quorum, election] : self.addresses) {
-    if (!client.host.empty() && client.host != "0.0.0.0" && client.host != quorum.host) continue;
+    if (!wildcard(client.host) && !wildcard(quorum.host) && client.host != quorum.host) continue;
     if (client.port != quorum.port && client.port != election.port) continue;
     return fmt::format(
         "port {} is both the client port and the {} port of server.{}; the server.N lines need two other ports on all "

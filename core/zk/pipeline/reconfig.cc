@@ -9,6 +9,7 @@
 #include "core/text/text.h"
 #include "core/zk/config/config.h"
 #include "core/zk/config/dynamic_config.h"
+#include "core/zk/config/mistakes.h"
 
 namespace kz::zk {
 namespace {
@@ -130,7 +131,7 @@ std::expected<QuorumConfig, KeeperCode> incremental_reconfig(const ReconfigReque
 
 // Every server writes the new configuration to a file, so one that cannot be loaded would stop the whole ensemble at
 // its next restart. Loads it as a starting server does. Returns an error message, or an empty string.
-std::string restart_problem(const QuorumConfig& config) {
+std::string restart_problem(const QuorumConfig& config, const QuorumConfig& last) {
   const std::string text = config.text();
   if (text.size() > kTextBytesMax) return fmt::format("it has {} bytes; the limit is {}", text.size(), kTextBytesMax);
   ConfigSource source;
@@ -143,6 +144,11 @@ std::string restart_problem(const QuorumConfig& config) {
   const auto loaded = parse_zoo_config(source);
   if (!loaded) return loaded.error().message;
   if (loaded->quorum.text() != text) return "a host contains characters that the file cannot hold";
+  for (const auto& [id, server] : config.servers) {
+    // A line that is already wrong stops only its own server, and must not block other changes.
+    if (const auto before = last.servers.find(id); before != last.servers.end() && before->second == server) continue;
+    if (std::string problem = shared_client_port(*loaded, id); !problem.empty()) return problem;
+  }
   return {};
 }
 
@@ -178,7 +184,7 @@ std::expected<QuorumConfig, KeeperCode> reconfigured(const ReconfigRequest& requ
                   rules.standalone_enabled ? 2 : 1);
     return std::unexpected(KeeperCode::kBadArguments);
   }
-  if (const std::string problem = restart_problem(*next); !problem.empty()) {
+  if (const std::string problem = restart_problem(*next, last); !problem.empty()) {
     logger().warn("Reconfiguration failed, because the servers could not restart with the new configuration: {}",
                   problem);
     return std::unexpected(KeeperCode::kBadArguments);

@@ -97,6 +97,19 @@ TEST_CASE("a configuration with which the servers could not restart is rejected"
   CHECK(reconfig_outcome(members, adding("server.4=zürich:1:2;3")).contains("server.4=zürich:"));
 }
 
+TEST_CASE("a server's client port cannot become its own quorum or election port") {
+  const Members members(kThree);
+  for (const std::string line :
+       {"b:1:2;2", "b:1:2;1", "b:1:3;3", "b:1:2;b:2", "b:1:2;[::]:2", "0.0.0.0:1:2;b:2", "b:1:2:observer;2"}) {
+    CAPTURE(line);
+    CHECK(reconfig_outcome(members, adding("server.2=" + line)) == "BadArguments");
+    CHECK(reconfig_outcome(members, replacing("server.1=a:1:2;3,server.3=c:1:2;3,server.2=" + line)) == "BadArguments");
+  }
+  CHECK(reconfig_outcome(members, adding("server.2=b:1:2;other:2")).contains(";other:2"));
+  // A line that already has this mistake does not block other changes.
+  CHECK(reconfig_outcome(Members(kThree + "\nserver.4=d:1:2:observer;2"), removing("3")).contains("server.4="));
+}
+
 TEST_CASE("non-incremental reconfig accepts groups and both separators and rejects unknown keys") {
   Members members(kThree);
   const std::string groups =
