@@ -246,7 +246,8 @@ def typed_keytab(realm, directory, name, spelling, key_type):
     realm.kadmin("addprinc", "-pw", "secret", "-kvno", 2, name)
     keytab = realm.keytabs[name] = directory / (name.replace("/", "_") + ".keytab")
     salt = kerberos.NAME + name.replace("/", "")
-    run("ktutil", input=f"addent -password -p {spelling} -k 1 -e {key_type} -s {salt}\nsecret\nwkt {keytab}\n", check=0)
+    commands = f"addent -password -p {spelling} -k 1 -e {key_type} -s {salt}\nsecret\nwkt {keytab}\n"
+    run("ktutil", input=commands, env=realm.env, check=0)
 
 
 def whoami(kz, realm, directory, client, server):
