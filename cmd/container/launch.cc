@@ -186,7 +186,10 @@ int launch(const Plan& plan) {
   if (!written) print_message(log::Level::kWarn, "The health check will use the default ports. " + written.error());
   for (const std::string& directory : std::set(directories.begin(), directories.end())) {
     if (SystemHost().is_mounted(directory)) continue;
-    print_message(log::Level::kInfo, directory + " is not on a volume, so its data is removed with the container");
+    const char* fate = SystemHost().storage_of(directory) == Storage::kContainer
+                           ? " is not on a volume, so its data is removed with the container"
+                           : " is on an anonymous volume. Its data survives `docker compose up`, but not `down`";
+    print_message(log::Level::kInfo, directory + fate);
   }
   const auto warn = [](const std::string& text) { print_message(log::Level::kWarn, text); };
   std::vector<std::string> files = generated_files();

@@ -20,6 +20,42 @@
 #include "storage/fs.h"
 
 namespace kz::cmd::container {
+namespace {
+
+// The VOLUME lines of packaging/image/Containerfile.
+constexpr std::string_view kImageVolumes[] = {"/var/lib/kafka", "/kafka",     "/var/lib/zookeeper",        "/data",
+                                              "/datalog",       "/zookeeper", "/opt/zookeeper-3.4.13/data"};
+
+// An anonymous volume is named by 64 hexadecimal digits. Docker and podman keep it in NAME/_data, and containerd in
+// volumes/NAME. `source` is the mounted directory's path in its file system.
+bool is_anonymous_volume(const std::string& source) {
+  constexpr size_t kNameLength = 64;
+  const std::vector<std::string> names = split_list(source, "/");
+  if (names.size() < 2) return false;
+  const std::string &last = names.back(), &parent = names[names.size() - 2];
+  const std::string name = last == "_data" ? parent : parent == "volumes" ? last : "";
+  return name.size() == kNameLength && name.find_first_not_of("0123456789abcdef") == std::string::npos;
+}
+
+}  // namespace
+
+// Source: proc_pid_mountinfo(5).
+//   line = id parent-id device source mount-point options optional-field* "-" type ...
+std::vector<MountPoint> mount_points() {
+  constexpr size_t kSource = 3, kMountPoint = 4;
+  std::vector<MountPoint> out;
+  std::ifstream mounts("/proc/self/mountinfo");
+  for (std::string line; std::getline(mounts, line);) {
+    const std::vector<std::string> fields = split_list(line, " ");
+    if (fields.size() <= kMountPoint || fields[kMountPoint] == "/") continue;
+    MountPoint& mount = out.emplace_back(MountPoint{fields[kMountPoint], Storage::kMount});
+    if (std::ranges::count(kImageVolumes, mount.path) != 0) mount.storage = Storage::kMountOnVolume;
+    if (is_anonymous_volume(fields[kSource])) mount.storage = Storage::kAnonymousVolume;
+    // Runtimes mount /tmp on their own when the root is read-only.
+    if (mount.path == "/tmp" && line.contains(" - tmpfs ")) mount.storage = Storage::kContainer;
+  }
+  return out;
+}
 
 bool SystemHost::exists(const std::string& path) const { return storage::posix_fs().exists(path); }
 
@@ -39,15 +75,13 @@ std::vector<std::string> SystemHost::list(const std::string& directory) const {
   return names;
 }
 
-bool SystemHost::is_mounted(const std::string& path) const {
-  std::ifstream mounts("/proc/self/mounts");
-  for (std::string line; std::getline(mounts, line);) {
-    const std::vector<std::string> fields = split_list(line, " ");
-    // Runtimes mount /tmp on their own when the root is read-only.
-    if (fields.size() < 2 || fields[1] == "/" || fields[1] == "/tmp") continue;
-    if (path == fields[1] || path.starts_with(fields[1] + "/")) return true;
+Storage SystemHost::storage_of(const std::string& path) const {
+  MountPoint innermost{"", Storage::kContainer};
+  for (const MountPoint& mount : mount_points()) {
+    const bool applies = mount.path == "/tmp" ? path == "/tmp" : is_within(path, mount.path);
+    if (applies && mount.path.size() >= innermost.path.size()) innermost = mount;
   }
-  return false;
+  return innermost.storage;
 }
 
 bool SystemHost::is_locked(const std::string& path) const {

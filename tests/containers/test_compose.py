@@ -49,6 +49,87 @@ def test_data_survives_down_and_up(compose, client, file, port):
     assert kcat.consume() == "read after"
 
 
+def project_of(compose, tmp_path, zookeeper, kafka):
+    """Writes a file with the usual two services and these additions, and runs `up`. A service whose text has changed is
+    recreated."""
+    kafka = {"image": "kz-kafka", "ports": ["9092:9092"], "depends_on": ["zookeeper"], **kafka}
+    kafka["environment"] = {
+        "KAFKA_ZOOKEEPER_CONNECT": "zookeeper:2181",
+        "KAFKA_ADVERTISED_LISTENERS": "PLAINTEXT://localhost:9092",
+        "KAFKA_GROUP_INITIAL_REBALANCE_DELAY_MS": 0,
+        "KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS": 1,
+        **kafka.get("environment", {}),
+    }
+    services = {"zookeeper": {"image": "kz-zookeeper", **zookeeper}, "kafka": kafka}
+    (tmp_path / "compose.yml").write_text(yaml.safe_dump({"services": services}))
+    project = compose(tmp_path / "compose.yml").up()
+    project.wait_until_healthy("zookeeper", "kafka")
+    return project
+
+
+UNPRIVILEGED = {"user": "1001:1001", "read_only": True}
+
+
+@pytest.mark.parametrize(
+    "zookeeper, kafka",
+    [
+        pytest.param({}, {}, id="defaults"),
+        pytest.param(UNPRIVILEGED, UNPRIVILEGED, id="unprivileged"),
+        pytest.param(
+            {"environment": {"ZOO_DATA_DIR": "/data", "ZOO_DATA_LOG_DIR": "/datalog"}},
+            {"environment": {"KAFKA_LOG_DIRS": "/kafka/logs"}},
+            id="official-and-wurstmeister",
+        ),
+        pytest.param(
+            {"environment": {"ZOOKEEPER_DATA_DIR": "/tmp/zookeeper"}},
+            {"environment": {"KAFKA_LOG_DIRS": "/var/lib/kafka/data"}, "read_only": True},
+            id="confluent",
+        ),
+        pytest.param({}, {"image": "kz", "environment": {"KAFKA_ZOOKEEPER_CONNECT": ""}}, id="all-in-one"),
+    ],
+)
+def test_data_survives_an_edit_of_the_file(compose, client, tmp_path, zookeeper, kafka):
+    project_of(compose, tmp_path, zookeeper, kafka)
+    kcat = client("localhost:9092")
+    kcat.check_round_trip("read before")
+    kcat.produce("read after")
+    edit = {"labels": {"edited": "yes"}}
+    project = project_of(compose, tmp_path, zookeeper | edit, kafka | edit)
+    assert kcat.consume() == "read after"
+    assert all("is on an anonymous volume" in project.logs(service) for service in ("zookeeper", "kafka"))
+
+
+@pytest.mark.parametrize(
+    "zookeeper, kafka",
+    [
+        pytest.param("/var/lib/zookeeper", "/var/lib/kafka", id="parents"),
+        pytest.param("/var/lib/zookeeper/log", "/kafka/data", id="children"),
+        pytest.param("/bitnami", "/tmp/kraft-combined-logs", id="elsewhere"),
+    ],
+)
+def test_a_mount_overrides_the_anonymous_volumes(compose, client, tmp_path, zookeeper, kafka):
+    mounts = [{"volumes": [f"{tmp_path}/{name}:{path}"]} for name, path in (("z", zookeeper), ("k", kafka))]
+    project_of(compose, tmp_path, {}, {})
+    project, kcat = project_of(compose, tmp_path, *mounts), client("localhost:9092")
+    kcat.produce("kept")
+    project.run("down", "--volumes")
+    project.up().wait_until_healthy("kafka")
+    assert kcat.consume() == "kept"
+
+
+def test_the_anonymous_volumes_of_confluents_images_are_taken_over(engine, compose, client, tmp_path):
+    """The stand-ins declare Confluent's volumes. docs/containers.md has the lines that keep them."""
+    volumes = {"zookeeper": ["/var/lib/zookeeper/data", "/var/lib/zookeeper/log"], "kafka": ["/var/lib/kafka/data"]}
+    for name, paths in volumes.items():
+        (tmp_path / "Dockerfile").write_text(f"FROM kz-{name}\nVOLUME {' '.join(paths)}\n")
+        engine.run(engine.name, "build", f"--tag=old-{name}", tmp_path, env={"BUILDAH_FORMAT": "docker"}, check=0)
+    project_of(compose, tmp_path, *({"image": f"old-{name}"} for name in volumes))
+    kcat = client("localhost:9092")
+    kcat.produce("kept")
+    project_of(compose, tmp_path, *({"volumes": paths} for paths in volumes.values()))
+    assert kcat.consume() == "kept"
+
+
 def test_host_directories_and_a_container_with_tools(engine, compose, client, tmp_path):
     project = compose("host-directories.yml", env={"DATA": str(tmp_path)})
     if engine.name == "docker":

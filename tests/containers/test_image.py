@@ -10,6 +10,10 @@ import yaml
 import kzlib
 
 ROLES = {"kz-kafka": "kafka", "kz-zookeeper": "zookeeper", "kz-ui": "ui", "kz": "all"}
+# Where the original images keep data in a VOLUME.
+BROKER_VOLUMES = ["/var/lib/kafka/data", "/kafka", "/kafka/data"]
+ZOOKEEPER_VOLUMES = ["/var/lib/zookeeper/data", "/var/lib/zookeeper/log", "/data", "/datalog", "/zookeeper/data",
+                     "/zookeeper/txns", "/opt/zookeeper-3.4.13/data"]  # fmt: skip
 
 
 def test_images_share_their_files_and_have_a_health_check(kz, engine):
@@ -23,6 +27,19 @@ def test_images_share_their_files_and_have_a_health_check(kz, engine):
             image["Config"]["Labels"]["org.opencontainers.image.version"]
             == kzlib.run(kz, "--version").stdout.split()[1]
         )
+
+
+def test_volumes_cover_those_of_the_original_images(engine):
+    for name, paths in (
+        ("kz-kafka", BROKER_VOLUMES),
+        ("kz-kafka:7.6.0", BROKER_VOLUMES),
+        ("kz-zookeeper", ZOOKEEPER_VOLUMES),
+        ("kz", BROKER_VOLUMES + ZOOKEEPER_VOLUMES),
+    ):
+        declared = json.loads(engine.run(engine.name, "image", "inspect", name).stdout)[0]["Config"]["Volumes"]
+        assert [path for path in paths if not any(f"{path}/".startswith(f"{top}/") for top in declared)] == []
+        # Kubernetes would put an empty directory over the data in the Helm chart's volumes.
+        assert not [path for path in declared if path.startswith(("/var/lib/kafka/", "/var/lib/zookeeper/"))]
 
 
 def test_a_finished_binary_is_packed_from_a_clean_tree(kz, tmp_path):

@@ -20,7 +20,7 @@ BITNAMI_CHECK = "/opt/bitnami/scripts/zookeeper/healthcheck.sh"
 ENTER = """root=$1; shift
 mount --rbind /usr $root/usr; mount --rbind /dev $root/dev; mount -t proc proc $root/proc
 mount --bind $KZ $root/kz-bin/kz
-for volume in $VOLUMES; do mount --bind $root$volume $root$volume; done
+for volume in $VOLUMES; do mount --bind $root${volume%:*} $root${volume#*:}; done
 for path in $READ_ONLY; do mount --bind -o ro $root$path $root$path; done
 exec chroot "$@"
 """
@@ -483,6 +483,22 @@ def test_reconfiguration_can_write_beside_a_mounted_file(box):
     node.write("/conf/zoo.cfg", "\n".join([*settings.split(), "admin.enableServer=false", member]))
     assert node.start("start-zk.sh", {"ZOO_MY_ID": 1}, user=0).stop() == 143
     assert list((node.root / "conf").glob("zoo.cfg.dynamic*"))
+
+
+def test_a_mount_overrides_the_anonymous_volumes(box):
+    node = box()
+    docker, containerd = f"/volumes/{'0a' * 32}/_data", f"/containers/1/volumes/{'1b' * 32}"
+    for path in f"{docker}/data/meta.properties", f"{containerd}/.keep", "/tmp/kafka-logs/.keep":
+        node.write(path, "")
+
+    def directory(volumes):
+        return re.search(r"log.dirs=(\S+)", node.run("kz container print", volumes=volumes, check=0).stdout)[1]
+
+    assert directory(f"{docker}:/var/lib/kafka {containerd}:/kafka /tmp") == "/var/lib/kafka/data"
+    assert directory(f"{docker}:/var/lib/kafka /kafka").startswith("/kafka/kafka-logs-")
+    assert directory(f"{containerd}:/var/lib/kafka /kafka").startswith("/kafka/kafka-logs-")
+    # Another engine's anonymous volumes may look like mounts.
+    assert directory("/var/lib/kafka /kafka /tmp/kafka-logs") == "/tmp/kafka-logs"
 
 
 def test_unreadable_init_scripts_stop_the_start(box):

@@ -16,6 +16,16 @@ bool has_broker_data(const Host& host, const std::string& directory) {
   return host.exists(directory + "/meta.properties");
 }
 
+// Returns whether the user's mount overrides the data in `directory`, and warns if it does.
+bool yields_to_mount(Mapper& mapper, const std::string& directory, Storage storage, const std::string& mounted) {
+  if (storage != Storage::kAnonymousVolume) return false;
+  mapper.warn(
+      "Ignoring the data in the anonymous volume at {0}, because {1} is mounted. To keep that data, stop the container "
+      "and copy it to {1}, or remove the mount",
+      directory, mounted);
+  return true;
+}
+
 // wurstmeister's and Debezium's images use one subdirectory per host name or broker id, so several brokers can share a
 // volume. The host name changes when a container is recreated. Returns the subdirectories that may be this broker's.
 std::vector<std::string> own_subdirectories(const Host& host, const std::string& parent, const std::string& prefix,
@@ -47,8 +57,8 @@ bool has_zookeeper_data(const Host& host, const std::string& directory) {
   return has_zookeeper_file(host, directory, "log.") || has_zookeeper_file(host, directory, "snapshot.");
 }
 
-// The other images declare both directories as volumes, and kz's images declare none. If the user mounts only one, it
-// must hold both the snapshots and the transaction log, or recreating the container would lose half of the data.
+// If the user mounts only one directory, it must hold both the snapshots and the transaction log. Otherwise removing
+// the container would lose half of the data.
 ZooKeeperLayout keep_together(const Host& host, const ZooKeeperLayout& layout) {
   const auto in_use = [&](const std::string& directory) {
     return has_zookeeper_data(host, directory) || host.is_mounted(directory);
@@ -106,17 +116,21 @@ void choose_broker_directory(Mapper& mapper, Settings& config) {
   std::ranges::move(own_subdirectories(host, "/kafka/data", "", by_id, id), std::back_inserter(with_data));
   std::ranges::copy_if(candidates, std::back_inserter(with_data),
                        [&](const std::string& directory) { return has_broker_data(host, directory); });
+
+  candidates.insert(candidates.begin() + 2, {"/kafka/" + by_host, "/kafka/data/" + by_id});
+  if (!single.empty()) candidates.insert(candidates.begin(), single);
+  const std::string best =
+      *std::ranges::max_element(candidates, {}, [&](const std::string& path) { return host.storage_of(path); });
+  const bool is_mounted = host.is_mounted(best);
+  std::erase_if(with_data, [&](const std::string& directory) {
+    return is_mounted && yields_to_mount(mapper, directory, host.storage_of(directory), best);
+  });
   if (with_data.size() > 1) {
     mapper.reject("Several directories have a broker's data: {}. Choose one with KAFKA_LOG_DIRS",
                   fmt::join(with_data, ", "));
   }
   if (!with_data.empty()) return choose(with_data[0], kHasData);
-
-  candidates.insert(candidates.begin() + 2, {"/kafka/" + by_host, "/kafka/data/" + by_id});
-  if (!single.empty()) candidates.insert(candidates.begin(), single);
-  const auto mounted = std::ranges::find_if(candidates, [&](const std::string& path) { return host.is_mounted(path); });
-  if (mounted != candidates.end()) return choose(*mounted, kIsMounted);
-  choose(candidates[0], kDefaultSource);
+  choose(best, is_mounted ? kIsMounted : single.empty() ? kDefaultSource : "the directory is on a volume");
 }
 
 void choose_zookeeper_directories(Mapper& mapper, Settings& config, bool binding) {
@@ -132,10 +146,8 @@ void choose_zookeeper_directories(Mapper& mapper, Settings& config, bool binding
   const auto given = [&](const char* key) -> std::string {
     const std::string directory = value_of(config, key);
     if (directory.empty() || config.at(key).source.starts_with("ZOO_")) return directory;
-    // is_mounted() does not report a volume on /tmp.
-    return host.is_mounted(directory) || directory.starts_with("/tmp/") || has_zookeeper_data(host, directory)
-               ? directory
-               : "";
+    const bool is_mounted = host.is_mounted(directory) || (directory.starts_with("/tmp/") && host.is_mounted("/tmp"));
+    return is_mounted || has_zookeeper_data(host, directory) ? directory : "";
   };
   const std::string given_log = given("dataLogDir");
   const std::string given_data = given("dataDir").empty() && config.contains("dataDir") ? given_log : given("dataDir");
@@ -147,17 +159,21 @@ void choose_zookeeper_directories(Mapper& mapper, Settings& config, bool binding
     layouts.insert(layouts.begin(), chosen);
   }
 
-  std::string source = kDefaultSource;
+  const auto storage_of = [&](const ZooKeeperLayout& layout) {
+    return std::max(host.storage_of(layout.data), host.storage_of(layout.log));
+  };
+  const ZooKeeperLayout best = *std::ranges::max_element(layouts, {}, storage_of);
+  const bool is_mounted = host.is_mounted(best.data) || host.is_mounted(best.log);
+  if (is_mounted) chosen = best;
+  std::string source = is_mounted ? kIsMounted : kDefaultSource;
   std::vector<std::string> with_data;
   for (const ZooKeeperLayout& layout : layouts) {
-    if (has_zookeeper_data(host, layout.data) || has_zookeeper_data(host, layout.log)) {
-      with_data.push_back(layout.data);
-      chosen = layout;
-      source = kHasData;
-    } else if (source == kDefaultSource && (host.is_mounted(layout.data) || host.is_mounted(layout.log))) {
-      chosen = layout;
-      source = kIsMounted;
-    }
+    if (!has_zookeeper_data(host, layout.data) && !has_zookeeper_data(host, layout.log)) continue;
+    if (is_mounted && yields_to_mount(mapper, layout.data, storage_of(layout), keep_together(host, best).data))
+      continue;
+    with_data.push_back(layout.data);
+    chosen = layout;
+    source = kHasData;
   }
   if (with_data.size() > 1) {
     mapper.reject("Several directories have ZooKeeper's data: {}. Choose one with ZOO_DATA_DIR and ZOO_DATA_LOG_DIR",
@@ -177,7 +193,7 @@ void choose_zookeeper_directories(Mapper& mapper, Settings& config, bool binding
     if (value_of(config, key) == directory) continue;
     if (config.contains(key)) {
       mapper.warn("Ignoring {} and using {}: {}", config.at(key).source, directory,
-                  source == kDefaultSource ? value_of(config, key) + " is not on a volume" : source);
+                  source == kDefaultSource ? value_of(config, key) + " is not mounted" : source);
     }
     config[key] = {directory, source};
   }

@@ -1,5 +1,5 @@
 // Chooses the data directories among those of the images that kz replaces: the one that has data, or else one that is
-// mounted, or else Confluent's. Data in two of them is an error.
+// mounted, or else Confluent's. Data in two of them is an error. A user's mount overrides data in an anonymous volume.
 #pragma once
 #include "cmd/container/mapping/mapper.h"
 

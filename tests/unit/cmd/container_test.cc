@@ -352,10 +352,40 @@ TEST_CASE("container: ZooKeeper's data directories") {
     {"two with data", "/data/version-2/log.1\n/bitnami/zookeeper/data/version-2/log.1", "error: Several directories"},
     {"chosen", "ZOO_DATA_DIR=/x\n/data/version-2/log.1", "dataDir=/x\ndataLogDir=/x"},
     {"paths that do not exist", "ZOOKEEPER_DATA_DIR=/x\nZOOKEEPER_DATA_LOG_DIR=/y",
-     "dataDir=/var/lib/zookeeper/data\ndataLogDir=/var/lib/zookeeper/data\nwarning: Ignoring ZOOKEEPER_DATA_DIR and using /var/lib/zookeeper/data: /x is not on"},
+     "dataDir=/var/lib/zookeeper/data\ndataLogDir=/var/lib/zookeeper/data\nwarning: Ignoring ZOOKEEPER_DATA_DIR and using /var/lib/zookeeper/data: /x is not mounted"},
     {"one of them is mounted", "ZOOKEEPER_DATA_DIR=/x\nZOOKEEPER_DATA_LOG_DIR=/y\nmount /y", "dataDir=/y\ndataLogDir=/y\nwarning: Ignoring ZOOKEEPER_DATA_DIR"},
     {"both are mounted", "ZOOKEEPER_DATA_DIR=/x\nZOOKEEPER_DATA_LOG_DIR=/y\nmount /x\nmount /y", "dataDir=/x\ndataLogDir=/y"},
     {"a name that Confluent ignores", "ZOOKEEPER_DATA_DIR=/x\nmount /var/lib/zookeeper", "dataDir=/var/lib/zookeeper/data\nwarning: Ignoring ZOOKEEPER_DATA_DIR"},
+  });
+}
+
+TEST_CASE("container: the anonymous volumes of the images") {
+  check_mapping(Role::kKafka, std::string(kWithZooKeeper) + "\nanonymous /var/lib/kafka\nanonymous /kafka", {
+    {"no mount", "", "log.dirs=/var/lib/kafka/data <- default"},
+    {"Bitnami's mount", "mount /bitnami", "log.dirs=/bitnami/kafka/data"},
+    {"a mount on the volume", "mount /kafka", "log.dirs=/kafka/kafka-logs-box"},
+    {"a mount below the volume", "mount /kafka/data", "log.dirs=/kafka/data/1"},
+    {"the last candidate", "mount /tmp/kafka-logs", "log.dirs=/tmp/kafka-logs"},
+    {"the volume of wurstmeister's image", "/kafka/kafka-logs-old/meta.properties", "log.dirs=/kafka/kafka-logs-old"},
+    {"a mount added later", "mount /bitnami\n/var/lib/kafka/data/meta.properties",
+     "log.dirs=/bitnami/kafka/data\nwarning: Ignoring the data in the anonymous volume at /var/lib/kafka/data, because /bitnami/kafka/data"},
+    {"its next start", "mount /bitnami\n/var/lib/kafka/data/meta.properties\n/bitnami/kafka/data/meta.properties",
+     "log.dirs=/bitnami/kafka/data\nwarning: Ignoring the data"},
+    {"log.dir, which Confluent's image overrides", "KAFKA_CFG_LOG_DIR=/x", "log.dirs=/var/lib/kafka/data\nwarning: Ignoring KAFKA_CFG_LOG_DIR"},
+    {"explicit", "KAFKA_LOG_DIRS=/tmp/kraft-combined-logs", "log.dirs=/tmp/kraft-combined-logs"},
+  });
+  check_mapping(Role::kZooKeeper, "anonymous /var/lib/zookeeper\nanonymous /data\nanonymous /datalog", {
+    {"no mount", "", "dataDir=/var/lib/zookeeper/data\ndataLogDir=/var/lib/zookeeper/data"},
+    {"Bitnami's mount", "mount /bitnami", "dataDir=/bitnami/zookeeper/data"},
+    {"one of two", "mount /data", "dataDir=/data\ndataLogDir=/data"},
+    {"a mount below the volume", "mount /var/lib/zookeeper/log", "dataDir=/var/lib/zookeeper/log\ndataLogDir=/var/lib/zookeeper/log"},
+    {"the official image's volumes", "/data/version-2/snapshot.0\n/datalog/version-2/log.1", "dataDir=/data\ndataLogDir=/datalog"},
+    {"its log beside a mount", "mount /data\n/data/version-2/snapshot.0\n/datalog/version-2/log.1", "dataDir=/data\ndataLogDir=/datalog"},
+    {"that log is gone", "mount /data\n/data/version-2/snapshot.4", "error: /data has snapshots, but no transaction log"},
+    {"a mount added later", "mount /data\n/var/lib/zookeeper/data/version-2/log.1",
+     "dataDir=/data\nwarning: Ignoring the data in the anonymous volume at /var/lib/zookeeper/data"},
+    {"/tmp, which Confluent's image ignores", "ZOOKEEPER_DATA_DIR=/tmp/zk", "dataDir=/var/lib/zookeeper/data\nwarning: Ignoring ZOOKEEPER_DATA_DIR"},
+    {"a mount on /tmp", "ZOOKEEPER_DATA_DIR=/tmp/zk\nmount /tmp", "dataDir=/tmp/zk"},
   });
 }
 

@@ -24,8 +24,12 @@ class MemoryHost final : public Host {
     }
     return {names.begin(), names.end()};
   }
-  bool is_mounted(const std::string& path) const override {
-    return std::ranges::any_of(mounts, [&](const std::string& mount) { return (path + "/").starts_with(mount + "/"); });
+  Storage storage_of(const std::string& path) const override {
+    Storage innermost = Storage::kContainer;
+    for (const auto& [mount, storage] : mounts) {
+      if (mount == "/tmp" ? path == mount : (path + "/").starts_with(mount + "/")) innermost = storage;
+    }
+    return innermost;
   }
   bool is_locked(const std::string& path) const override { return read(path) == "locked"; }
   std::expected<std::string, std::string> output_of(const std::string& command) const override {
@@ -35,10 +39,12 @@ class MemoryHost final : public Host {
   std::string hostname() const override { return "box"; }
   std::string generated_path(const std::string& name) const override { return "/etc/kafka/" + name; }
 
-  // Reads one line of a test case: "/PATH=CONTENT" with | for a newline, or "mount /PATH". Returns false for others.
+  // Reads one line of a test case: "/PATH=CONTENT" with | for a newline, "mount /PATH" or "anonymous /PATH". Returns
+  // false for others.
   bool add(const std::string& line) {
-    if (line.starts_with("mount ")) {
-      mounts.insert(line.substr(line.find(' ') + 1));
+    if (line.starts_with("mount ") || line.starts_with("anonymous ")) {
+      mounts[line.substr(line.find(' ') + 1)] =
+          line.starts_with("mount ") ? Storage::kMount : Storage::kAnonymousVolume;
       return true;
     }
     if (!line.starts_with('/')) return false;
@@ -49,7 +55,7 @@ class MemoryHost final : public Host {
   }
 
   std::map<std::string, std::string> files;
-  std::set<std::string> mounts;
+  std::map<std::string, Storage> mounts;
 };
 
 }  // namespace kz::cmd::container
