@@ -17,6 +17,7 @@
 #include "cmd/cli/own_syntax.h"
 #include "cmd/complete.h"
 #include "cmd/config_reference.h"
+#include "cmd/container/root_step.h"
 #include "cmd/environment/log4j.h"
 #include "cmd/process/process_title.h"
 #include "cmd/run_command.h"
@@ -179,6 +180,14 @@ int dispatch(int argc, char** argv) {
     if (!unsupported_program_reason(invocation.called_as).empty()) return unknown_command(invocation.called_as);
     if (args.size() > 1 && args[0] == "--script") return exec_as_script(argv);
     move_command_first(args);
+  }
+  // Nothing before this may open a file.
+  const bool is_named = invocation.command == nullptr && !args.empty();
+  if (!container::drop_root(is_named ? find_command(args[0]) : invocation.command,
+                            {args.begin() + (is_named ? 1 : 0), args.end()})) {
+    return 1;
+  }
+  if (invocation.command == nullptr) {
     if (args.empty()) {
       std::fputs(overview().c_str(), stderr);
       return 1;

@@ -20,10 +20,10 @@ data_files=(/etc/ssl/certs/ca-certificates.crt /usr/share/zoneinfo /lib/terminfo
 data_packages=(base-files ca-certificates ncurses-base tzdata)
 
 # The servers' user owns these trees. A new named volume inherits the owner of its mount point.
-writable=(bitnami data datalog kafka/data opt/zookeeper-3.4.13/data tmp/kafka-logs tmp/kraft-combined-logs
-  var/{lib,log}/{kafka,zookeeper} zookeeper)
+writable=(bitnami conf data datalog home/appuser/{.config,.local/{share,state}}/kz kafka/data opt/zookeeper-3.4.13/data
+  tmp/kafka-logs tmp/kraft-combined-logs var/{lib,log}/{kafka,zookeeper} zookeeper)
 # Root runs or reads what is in these trees, so only group 0 can write to them, which the servers leave.
-editable=(conf etc/{confluent,kafka} home/appuser mnt/shared opt)
+editable=(etc/{confluent,kafka} home/appuser mnt/shared opt)
 directories=(bitnami/{kafka,zookeeper}/data etc/kafka/secrets mnt/shared/config opt/{,bitnami/}kafka/config
   var/lib/kafka/data var/lib/zookeeper/{data,log} zookeeper/{data,txns})
 homes=(opt/kafka opt/bitnami/{kafka,zookeeper} kafka opt/zookeeper-3.4.13)

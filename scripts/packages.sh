@@ -16,7 +16,7 @@ test="$build doctest-dev python3 python3-pytest python3-pytest-xdist python3-kaf
 python3-jsonschema python3-yaml
 python3-confluent-kafka python3-prometheus-client python3-snappy python3-lz4 python3-zstandard kcat zookeeper zookeeper-bin
 librdkafka-dev libzookeeper-mt-dev default-jre-headless openssl netcat-openbsd procps time zsh fish iproute2 util-linux tzdata curl
-e2fsprogs mount spin krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit python3-gssapi faketime"
+e2fsprogs mount spin krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit python3-gssapi faketime strace"
 interop="$test python3-pip default-jdk-headless maven golang-go python3-pygal"
 image="$release busybox-static netcat-openbsd ca-certificates tzdata"
 sysroot=

@@ -12,6 +12,7 @@
 #include "cmd/container/launch.h"
 #include "cmd/container/mapping/mapping.h"
 #include "cmd/container/messages.h"
+#include "cmd/container/root_step.h"
 #include "cmd/container/supervisor.h"
 #include "cmd/container/system_host.h"
 #include "cmd/environment/system_properties.h"
@@ -30,7 +31,11 @@ constexpr std::pair<std::string_view, Role> kRoles[] = {
 Plan map_this_container(Role role) {
   std::vector<std::string> environment;
   for (char** variable = environ; *variable != nullptr; ++variable) environment.emplace_back(*variable);
-  return map_container(role, environment, SystemHost());
+  Plan plan = map_container(role, environment, SystemHost());
+  for (const std::string& variable : environment) {
+    if (variable.starts_with(kSecretVariablePrefix)) ::unsetenv(variable.substr(0, variable.find('=')).c_str());
+  }
+  return plan;
 }
 
 int print_plan(const Plan& plan) {
@@ -130,10 +135,9 @@ const Command kContainerCommand{
         "variables that have no effect. It changes nothing, but runs commands such as HOSTNAME_COMMAND.\n\n"
         "configure writes /etc/kafka/kafka.properties or zookeeper.properties, or uses a temporary directory if "
         "/etc/kafka is not writable. launch starts the server from that "
-        "file. run does both. Started as root, it gives each data directory that is empty or has a server's data to "
-        "user 1000 and becomes that user, "
-        "unless "
-        "KZ_KEEP_ROOT is true. All output goes to standard output. SIGTERM triggers a controlled shutdown, after which "
+        "file. run does both. Started as root, it first gives the data directories to user 1000. Like every command in "
+        "an image, it then becomes that user, unless KZ_KEEP_ROOT is true. All output goes to standard output. SIGTERM "
+        "triggers a controlled shutdown, after which "
         "the exit status is 143, or 0 for the console.\n\n"
         "health exits with status 0 if the servers of this container are ready, and otherwise with 1. It needs no "
         "credentials, even if all listeners use TLS or SASL. Without a role argument, it also succeeds in a container "

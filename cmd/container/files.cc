@@ -9,7 +9,6 @@
 #include <cstring>
 
 #include "cmd/container/system_host.h"
-#include "cmd/process/container_user.h"
 #include "core/base/result.h"
 #include "core/config/environment.h"
 #include "core/text/properties.h"
@@ -40,9 +39,8 @@ std::expected<void, std::string> create_generated_directory() {
   if (directory == kConfigDirectory || ::mkdir(directory.c_str(), 0755) == 0) return {};
   struct stat status{};
   if (errno != EEXIST || ::lstat(directory.c_str(), &status) != 0) return cannot_write(directory, errno);
-  // Its owner could replace the configuration. An earlier start as root has given it to the image's user.
-  if (S_ISDIR(status.st_mode) && (status.st_uid == ::geteuid() || (::geteuid() == 0 && status.st_uid == kImageUser)))
-    return {};
+  // Its owner could replace the configuration.
+  if (S_ISDIR(status.st_mode) && status.st_uid == ::geteuid()) return {};
   return std::unexpected(
       fmt::format("{} is not a directory of user {}. Remove it, or set TMPDIR", directory, ::geteuid()));
 }
@@ -96,17 +94,6 @@ std::expected<ServerPlan, std::string> read_server_plan(const std::string& name)
   if (!settings) return std::unexpected(settings.error() + ". Run `kz container configure` first");
   // A start script may have written the configuration itself.
   return ServerPlan{std::move(*settings), read_settings_file(launch_file_of(name)).value_or(Settings())};
-}
-
-std::vector<std::string> generated_files() {
-  const std::string directory = generated_directory();
-  std::vector<std::string> paths;
-  for (const std::string& name : SystemHost().list(directory)) {
-    if (name.starts_with("kz-") || name == kBrokerFile || name == kZooKeeperFile)
-      paths.push_back(directory + "/" + name);
-  }
-  if (directory != kConfigDirectory) paths.push_back(directory);
-  return paths;
 }
 
 }  // namespace kz::cmd::container

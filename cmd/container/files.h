@@ -25,8 +25,6 @@ std::string server_file(const std::string& name);
 std::expected<void, std::string> write_plan(const Plan& plan);
 // Reads back a server's part, including later edits. `name` is kBrokerFile or kZooKeeperFile.
 std::expected<ServerPlan, std::string> read_server_plan(const std::string& name);
-// The paths of the files that write_plan() may have written, and of their directory if it is a temporary one.
-std::vector<std::string> generated_files();
 
 std::expected<Settings, std::string> read_settings_file(const std::string& path);
 std::expected<void, std::string> write_generated_file(const std::string& path, const std::string& text,

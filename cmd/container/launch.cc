@@ -192,13 +192,7 @@ int launch(const Plan& plan) {
     print_message(log::Level::kInfo, directory + fate);
   }
   const auto warn = [](const std::string& text) { print_message(log::Level::kWarn, text); };
-  std::vector<std::string> files = generated_files();
-  // With reconfiguration, the server writes its dynamic configuration beside the mounted file. An earlier server may
-  // have edited this setting, so it cannot name any directory.
-  const std::string mounted = plan.zookeeper ? value_of(plan.zookeeper->launch, kMountedFile) : "";
-  if (mounted.ends_with("/conf/zoo.cfg") && value_of(plan.zookeeper->config, "reconfigEnabled") == "true")
-    files.push_back(storage::parent_directory(mounted));
-  if (const auto ready = become_server_user(directories, files, warn); !ready) return print_failure(ready.error());
+  if (const auto ready = prepare_data_directories(directories, warn); !ready) return print_failure(ready.error());
 
   if (plan.zookeeper) {
     supervisor.start_server([&] {

@@ -14,8 +14,8 @@
 #include <fstream>
 
 #include "cmd/container/mapping/plan.h"
+#include "cmd/container/root_step.h"
 #include "cmd/environment/system_properties.h"
-#include "cmd/process/container_user.h"
 #include "core/base/error_text.h"
 #include "storage/fs.h"
 
@@ -60,11 +60,10 @@ std::vector<MountPoint> mount_points() {
 bool SystemHost::exists(const std::string& path) const { return storage::posix_fs().exists(path); }
 
 std::expected<std::string, std::string> SystemHost::read(const std::string& path) const {
-  std::optional<ServerUserAccess> access;
-  if (!path.starts_with("/run/secrets/") || path.contains("..")) access.emplace();  // no server can write there
+  if (const char* secret = std::getenv((kSecretVariablePrefix + path).c_str())) return secret;
   auto text = storage::posix_fs().read_file(path);
-  if (!text && text.error().detail == EACCES && ::geteuid() == 0)
-    return std::unexpected(fmt::format("{} for the servers' user, {}", error_text(text.error()), kImageUser));
+  if (!text && text.error().detail == EACCES)
+    return std::unexpected(fmt::format("{} for the servers' user, {}", error_text(text.error()), ::geteuid()));
   if (!text) return std::unexpected(error_text(text.error()));
   return std::move(*text);
 }
@@ -122,15 +121,11 @@ std::vector<std::string> SystemHost::generated_directories() const {
 }
 
 std::string SystemHost::generated_path(const std::string& name) const {
-  // The choice must not change when the process gives up root.
-  static const std::string kDirectory = [this]() -> std::string {
-    for (const std::string& directory : generated_directories()) {
-      const std::string existing = directory == kConfigDirectory ? directory : storage::parent_directory(directory);
-      if (::access(existing.c_str(), W_OK | X_OK) == 0) return directory;
-    }
-    return kConfigDirectory;
-  }();
-  return kDirectory + "/" + name;
+  for (const std::string& directory : generated_directories()) {
+    const std::string existing = directory == kConfigDirectory ? directory : storage::parent_directory(directory);
+    if (::access(existing.c_str(), W_OK | X_OK) == 0) return directory + "/" + name;
+  }
+  return fmt::format("{}/{}", kConfigDirectory, name);
 }
 
 }  // namespace kz::cmd::container

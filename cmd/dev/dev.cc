@@ -206,7 +206,7 @@ int run_dev(const Invocation& invocation, const Parsed& parsed) {
   };
   options.give_up = stop_requested;
 
-  if (!drop_root_in_image({options.data_dir})) return 1;
+  if (!prepare_server_in_image({options.data_dir})) return 1;
   hold_stop_signals();
   std::string log;
   if (!parsed.has("verbose")) {

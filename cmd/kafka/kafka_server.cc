@@ -321,7 +321,7 @@ int start(const Invocation& invocation, const Parsed&) {
   // Report an invalid configuration as a plain message, before any file is created.
   auto setup = read_broker_setup(arguments->file, arguments->overrides);
   if (!setup) return cannot_start(server::config_problems_text(setup.error()));
-  if (!drop_root_in_image(setup->kraft ? setup->kraft->dirs : setup->loaded.config.data_dirs)) return 1;
+  if (!prepare_server_in_image(setup->kraft ? setup->kraft->dirs : setup->loaded.config.data_dirs)) return 1;
   if (setup->kraft) {
     const auto usable = server::check_node_storage(storage::posix_fs(), *setup->kraft);
     if (!usable) return cannot_start(usable.error());

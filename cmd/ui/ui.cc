@@ -52,7 +52,7 @@ int run_ui(const Invocation& invocation, const Parsed& parsed) {
     return report_usage_error(invocation, {"unexpected argument '" + parsed.words().back() + "'", "",
                                            "the only subcommand is hash-password"});
   }
-  if (!drop_root_in_image({})) return 1;
+  if (!prepare_server_in_image({})) return 1;
   hold_stop_signals();
   start_server_logging({.reports_slow_build = false});  // scripts read the URL from the first line
   // `parsed` includes the values of one context, but the console shows all of them.

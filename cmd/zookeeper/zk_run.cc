@@ -249,7 +249,7 @@ void print_zoo_mistakes(const std::vector<std::string>& mistakes, const Daemon& 
 
 int run_zookeeper(const std::string& config_file, zk::ZooConfig config, Launcher launcher, VariableLookup variable,
                   ServerLog log, Daemon* daemon) {
-  if (!drop_root_in_image({config.data_dir, config.data_log_dir})) return 1;
+  if (!prepare_server_in_image({config.data_dir, config.data_log_dir})) return 1;
   add_to_title(kZooKeeperTitle);
   hold_stop_signals();
   const bool ensemble = config.wants_quorum();

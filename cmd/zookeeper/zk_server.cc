@@ -17,7 +17,6 @@
 
 #include "cmd/cli/help.h"
 #include "cmd/environment/zk_tls.h"
-#include "cmd/process/container_user.h"
 #include "cmd/process/daemon.h"
 #include "cmd/process/four_letter_client.h"
 #include "cmd/zookeeper/common/zk_script_env.h"
@@ -187,8 +186,6 @@ int start(const Script& script) {
   }
   const std::vector<std::string> mistakes = note_zoo_mistakes(script.env.config_file, *config);
   std::fflush(stdout);
-  // Before the pid file and the .out file are written, which the server's user could have replaced with links.
-  if (!drop_root_in_image({config->data_dir, config->data_log_dir, script.env.log_dir})) return 1;
   create_pid_and_log_directories(script);
   auto daemon = Daemon::fork_off(script.env.out_file);
   if (!daemon) {
@@ -221,7 +218,6 @@ int start_foreground(const Script& script) {
     return config.error().exit_status;
   }
   note_zoo_mistakes(script.env.config_file, *config);
-  if (!drop_root_in_image({config->data_dir, config->data_log_dir})) return 1;
   create_pid_and_log_directories(script);
   return run_script_server(script.env, std::move(*config), nullptr);
 }

@@ -103,9 +103,22 @@ def test_a_server_cannot_change_what_root_runs(engine):
         done
         for path in /kafka/bin /etc/kafka/docker; do ! mv $path $path.old 2> /dev/null || echo $path; done"""
     assert engine.docker("run", "--rm", "--network=none", "--user=1000:1000", "kz", "bash", "-c", script).stdout == ""
-    # A server could leave a configuration that names such a directory for the next start.
     engine.docker("run", "--detach", "--name=server", "--network=none", "-eZOO_DATA_DIR=/home/appuser", "kz-zookeeper")
     kzlib.wait_for("the error", lambda: "does not take it over" in engine.logs("server"))
+
+
+def test_commands_of_root_run_as_the_servers_user(engine):
+    engine.docker("run", "--detach", "--name=server", "--network=none", "kz-zookeeper")
+    engine.wait_until_healthy("server")
+    engine.docker("exec", "--user=1000:1000", "server", "sh", "-c", "echo 'id -u > /tmp/user' > /conf/zookeeper-env.sh")
+    script = """
+        env -i /usr/bin/zkServer.sh --config /conf status || true
+        [ "$(cat /tmp/user)" = 1000 ]
+        zkCli.sh ls / | grep zookeeper
+        kz context add other --bootstrap-server other:9092
+        kz dev --zookeeper-port 2182 > /dev/null &
+        cub kafka-ready -b localhost:9092 1 60"""
+    engine.docker("exec", "server", "bash", "-exc", script)
 
 
 # The servers' user, and the options of `docker run`. Docker creates the host directories, as root.

@@ -52,7 +52,17 @@ class Box:
             (root / name).mkdir(parents=True, exist_ok=True)
         self.write("/etc/hosts", f"127.0.0.1 localhost {os.uname().nodename}\n")
         kzlib.run("chown", "-hR", "1000:0", root, check=0)
+        os.chown(root, 0, 0)
         (root / "tmp").chmod(0o1777)
+
+    def owned_by_root(self):
+        """Gives all files to root, as in the image with host directories that Docker has created."""
+        kzlib.run("chown", "-hR", "0:0", self.root, check=0)
+        (self.root / "etc/kafka").chmod(0o1777)
+        return self
+
+    def owners(self, *paths):
+        return [(self.root / path).stat().st_uid for path in paths]
 
     def write(self, path, text):
         file = self.root / path.lstrip("/")
@@ -379,11 +389,11 @@ def test_generated_files_move_if_etc_kafka_is_not_writable(box, user, read_only)
 
     (directory,) = (node.root / "tmp").glob("kz-*")
     os.chown(directory, 1002, 1002)
-    assert f"is not a directory of user {user}" in node.run("start-zk.sh", env, check=1, **options).stdout
+    assert f"is not a directory of user {user or 1000}" in node.run("start-zk.sh", env, check=1, **options).stdout
 
 
 def test_root_hands_over_only_the_servers_files(box):
-    node = box()
+    node = box().owned_by_root()
     for path in "/data/version-2/acceptedEpoch", "/data/photos/a", "/other/version-2/acceptedEpoch":
         node.write(path, "0")
     (node.root / "link").symlink_to("other")
@@ -391,24 +401,120 @@ def test_root_hands_over_only_the_servers_files(box):
     node.write("/pictures/holiday-2024/a", "")
     (node.root / "data/version-2/link").symlink_to("/other")
     os.link(node.root / "data/photos/a", node.root / "data/version-2/hard-link")
-    for directory, why in (
-        ("/link", "link is a symbolic link"),
-        ("/link/new", "link is a symbolic link"),
-        ("/pictures", "it is not empty and has no data of a server"),
-        ("/etc/new", "it is in /etc or /usr"),
-        ("/pictures/version-2", "does not take it over"),  # it would make /pictures look like a data directory
-    ):
-        os.chown(node.root / "etc", 0, 0)
-        assert why in node.run("start-zk.sh", {**env, "ZOO_DATA_DIR": directory}, user=0, check=1).stdout
-    assert not (node.root / "other/new").exists() and not (node.root / "etc/new").exists()
+    for directory in "/link", "/link/new", "/pictures":
+        result = node.run("start-zk.sh", {**env, "ZOO_DATA_DIR": directory}, user=0, check=1)
+        assert "does not take it over" in result.stdout
+    assert not (node.root / "other/new").exists()
     # The second start finds a snapshot without a transaction log.
+    (node.root / "scripts").mkdir()
     for user in 0, 1000:
-        assert node.start("start-zk.sh", env, user=user, volumes="/data").stop() == 143
-    owners = [
-        (node.root / path).stat().st_uid
-        for path in ("data/version-2/acceptedEpoch", "data/photos", "data/photos/a", "other/version-2", "pictures")
-    ]
-    assert owners == [1000, 0, 0, 0, 0]
+        assert node.start("start-zk.sh", env, user=user, volumes="/data /scripts").stop() == 143
+    assert node.owners("data/version-2/acceptedEpoch") == [1000]
+    assert node.owners("data/photos", "data/photos/a", "other/version-2", "pictures", "scripts") == [0] * 5
+
+
+def test_root_hands_over_nothing_that_a_server_has_chosen(box):
+    node = box().owned_by_root()
+    # A server has edited the files of the next start, renamed a private directory, and marked a shared one as its own.
+    for path in "/conf/zoo.cfg", "/etc/kafka/zookeeper.properties":
+        node.write(path, "dataDir=/usr-local\ndataLogDir=/created\nclientPort=1\nreconfigEnabled=true\n")
+    for path in "/data/version-2/key", "/shared/version-2/.keep", "/shared/.lock":
+        node.write(path, "")
+    for path in "usr-local", "root":
+        (node.root / path).mkdir()
+    for path in "data", "conf/zoo.cfg":
+        os.chown(node.root / path, 1000, 1000)
+    (node.root / "data/version-2").chmod(0o700)
+    (node.root / "shared").chmod(0o1777)
+    for command in "start-zk.sh", "kz container launch zookeeper", "zkServer.sh start-foreground /conf/zoo.cfg":
+        result = node.run(command, user=0, volumes="/conf /data /shared /root", check=1)
+        assert "does not take it over" in result.stdout + result.stderr
+    assert node.owners("usr-local", "conf", "data/version-2", "data/version-2/key", "shared/.lock", "root") == [0] * 6
+    assert not (node.root / "created").exists()
+
+
+@pytest.mark.parametrize(
+    "command, env, volume, data",
+    [
+        ("kz container configure kafka", {}, "/bitnami", "bitnami/kafka/data"),
+        ("kz container configure kafka", {}, "/kafka", "kafka/kafka-logs-old"),
+        ("kz container configure kafka", {"KAFKA_LOG_DIRS": "/a,/disk/logs"}, "/disk", "disk/logs"),
+        ("kafka-storage format", {}, "/disk", "disk/logs"),
+        ("kz kafka-run-class kafka.Kafka", {}, "/disk", "disk"),
+        ("kz kafka-server-start", {}, "/var/lib/kafka", "var/lib/kafka"),
+    ],
+)
+def test_root_hands_over_the_data_of_another_user(box, command, env, volume, data):
+    node = box().owned_by_root()
+    for name in "meta.properties", "t-0/0.log":
+        node.write(f"{data}/{name}", "")
+    kzlib.run("chown", "-R", "1001", f"{node.root}{volume}", check=0)
+    (node.root / volume[1:]).chmod(0o777)
+    node.run("kz container health", env, user=0, volumes=volume)
+    assert node.owners(f"{data}/t-0/0.log") == [1001]
+    node.run(command, env, user=0, volumes=volume)
+    assert node.owners(f"{data}/t-0", f"{data}/t-0/0.log") == [1000] * 2
+
+
+def test_every_command_drops_root_before_it_opens_a_file(box):
+    node = box().owned_by_root()
+    commands = ["kz container health", "kz container configure", "kz help --complete topics", "kz context list"]
+    commands += ["zkServer.sh status", "kafka-storage format -c /a", "kz --script /kz-bin/kafka-topics.sh --version"]
+    node.write("/all", "".join(f"{command}\n" for command in commands))
+    calls = "--trace=execve,setresuid,open,openat"
+    kzlib.require("strace")
+    node.run(f"strace --follow-forks --seccomp-bpf {calls} --output=/trace sh /all", user=0)
+    as_root, opened, dropped = set(), set(), 0
+    for pid, call in re.findall(r"^(\d+) +(.*)", (node.root / "trace").read_text(), re.M):
+        if call.startswith('execve("/kz-bin/'):
+            as_root.add(pid)
+        elif call.startswith("setresuid(1000, 1000, 1000"):
+            as_root.remove(pid)
+            dropped += 1
+        elif pid in as_root and call.startswith("open") and "O_PATH" not in call:
+            opened.add(call.split('"')[1])
+    assert dropped == len(commands)
+    assert {path for path in opened if not re.search(r"\.so\b|^/proc/|^/sys/", path)} == set()
+
+
+def test_root_runs_no_script_of_a_server(box):
+    node = box().owned_by_root()
+    node.write("/conf/zookeeper-env.sh", "id -u >> /tmp/users; id -G >> /tmp/users")
+    node.run("zkServer.sh --config /conf status", user=0)
+    env = {"CUSTOM_INIT_SCRIPT": "id -u >> /tmp/users", "RACK_COMMAND": "id -u | tee -a /tmp/users"}
+    node.run("kz container configure", env, user=0, check=0)
+    node.run("zkServer.sh --config /conf status", {"KZ_KEEP_ROOT": "true"}, user=0)
+    assert (node.root / "tmp/users").read_text().split() == ["1000"] * 4 + ["0"] * 2
+
+
+def test_root_reads_a_secret_unless_a_server_can_replace_it(box):
+    node = box().owned_by_root()
+    node.write("/run/secrets/rack", "hush\n")
+    (node.root / "run/secrets/rack").chmod(0o400)
+    env = {"KAFKA_BROKER_RACK_FILE": "/run/secrets/rack"}
+    for more in {}, {"CUSTOM_INIT_SCRIPT": "true"}:
+        node.run("kz container configure", env | more, user=0, check=0)
+        assert "broker.rack=hush\n" in (node.root / "etc/kafka/kafka.properties").read_text()
+    os.chown(node.root / "run/secrets", 1000, 1000)
+    assert "cannot read /run/secrets/rack" in node.run("kz container print", env, user=0, check=1).stderr
+    assert "broker.rack=hush" in node.run("kz container print", env, user=0, read_only="/run/secrets").stdout
+
+
+def test_roots_scripts_can_pass_pipes_and_edit_the_generated_file(box):
+    node, port = box().owned_by_root(), kzlib.free_port()
+    node.write(
+        "/start",
+        f"""set -e
+        echo r1 | KAFKA_BROKER_RACK_FILE=/dev/stdin kz container print kafka | grep rack=r1
+        {CONFLUENT}/configure
+        # With fs.protected_regular, root cannot append to another user's file in this directory.
+        [ "$(stat -c %u:%a /etc/kafka/zookeeper.properties)" = 0:660 ]
+        echo 4lw.commands.whitelist=envi >> /etc/kafka/zookeeper.properties
+        exec {CONFLUENT}/launch""",
+    )
+    node.start("sh /start", {"KZ_ROLE": "zookeeper", "ZOO_PORT": port, "ZOO_ADMINSERVER_ENABLED": "false"}, user=0)
+    assert kzlib.four_letter(port, "envi").startswith("Environment")
+    assert node.owners("etc/kafka/zookeeper.properties") == [1000] and node.stop() == 143
 
 
 @pytest.mark.parametrize(
@@ -423,9 +529,7 @@ def test_root_hands_over_only_the_servers_files(box):
     ],
 )
 def test_no_server_keeps_the_privileges_of_root(box, zookeeper, command, user):
-    node, port = box(), kzlib.free_port()
-    for path in "data", "etc/kafka":
-        os.chown(node.root / path, 0, 0)
+    node, port = box().owned_by_root(), kzlib.free_port()
     node.write("/zoo.cfg", f"dataDir=/data\nclientPort={port}\nadmin.enableServer=false\n")
     node.write(
         "/server.properties", f"log.dirs=/data\nlisteners=PLAINTEXT://:{port}\nzookeeper.connect={zookeeper}/direct\n"
@@ -457,10 +561,10 @@ def test_root_follows_no_link_that_the_server_left(box):
 
     (node.root / "conf/zoo.cfg").unlink()
     (node.root / "data/myid").symlink_to("/secret")
-    for mode, reason in (0o600, "Permission denied"), (0o640, "it does not hold a number"):
+    for mode in 0o600, 0o640:
         (node.root / "secret").chmod(mode)
         result = node.run("kz container print", {**env, "ZOO_DATA_DIR": "/data", "ZOO_MY_ID": 1}, user=0, check=1)
-        assert reason.lower() in result.stderr.lower() and "hunter2" not in result.stdout + result.stderr
+        assert "permission denied" in result.stderr.lower() and "hunter2" not in result.stdout + result.stderr
     (node.root / "data/myid").unlink()
 
     node.write("/scripts/run.sh", "")
@@ -477,11 +581,11 @@ def test_root_follows_no_link_that_the_server_left(box):
 
 
 def test_reconfiguration_can_write_beside_a_mounted_file(box):
-    node, ports = box(), [kzlib.free_port() for _ in range(3)]
+    node, ports = box().owned_by_root(), [kzlib.free_port() for _ in range(3)]
     member = "server.1=127.0.0.1:{}:{};{}".format(*ports)
     settings = "dataDir=/data tickTime=200 initLimit=50 syncLimit=10 reconfigEnabled=true standaloneEnabled=false"
     node.write("/conf/zoo.cfg", "\n".join([*settings.split(), "admin.enableServer=false", member]))
-    assert node.start("start-zk.sh", {"ZOO_MY_ID": 1}, user=0).stop() == 143
+    assert node.start("start-zk.sh", {"ZOO_MY_ID": 1}, user=0, volumes="/conf").stop() == 143
     assert list((node.root / "conf").glob("zoo.cfg.dynamic*"))
 
 

@@ -96,8 +96,7 @@ void choose_broker_directory(Mapper& mapper, Settings& config) {
   std::string id = value_of(config, config.contains("broker.id") ? "broker.id" : "node.id");
   if (id == "-1") id.clear();
   const std::string by_host = "kafka-logs-" + host.hostname(), by_id = id.empty() ? "1" : id;
-  std::vector<std::string> candidates{"/var/lib/kafka/data", "/bitnami/kafka/data", "/tmp/kraft-combined-logs",
-                                      "/tmp/kafka-logs"};
+  std::vector<std::string> candidates(std::begin(kBrokerDirectories), std::end(kBrokerDirectories));
 
   if (!single.empty() && std::ranges::count(candidates, single) == 0) candidates.push_back(single);
   // Apache's image takes this variable for log.dir. For the others, it is the directory of the server's log.
@@ -135,12 +134,8 @@ void choose_broker_directory(Mapper& mapper, Settings& config) {
 
 void choose_zookeeper_directories(Mapper& mapper, Settings& config, bool binding) {
   const Host& host = mapper.host;
-  std::vector<ZooKeeperLayout> layouts{{"/var/lib/zookeeper/data", "/var/lib/zookeeper/log"},
-                                       {"/data", "/datalog"},
-                                       {"/bitnami/zookeeper/data", "/bitnami/zookeeper/data"},
-                                       {"/opt/zookeeper-3.4.13/data", "/opt/zookeeper-3.4.13/data"},
-                                       {"/opt/zookeeper-3.4.6/data", "/opt/zookeeper-3.4.6/data"},
-                                       {"/zookeeper/data", "/zookeeper/txns"}};
+  std::vector<ZooKeeperLayout> layouts;
+  for (const auto& [data, log] : kZooKeeperDirectories) layouts.push_back({data, log});
   ZooKeeperLayout chosen = layouts[0];
   // Confluent's image ignores ZOOKEEPER_DATA_DIR and ZOOKEEPER_DATA_LOG_DIR, so they may name any path.
   const auto given = [&](const char* key) -> std::string {

@@ -5,6 +5,18 @@
 
 namespace kz::cmd::container {
 
+// The broker's directories, besides those in /kafka. The first is the default.
+inline constexpr const char* kBrokerDirectories[] = {"/var/lib/kafka/data", "/bitnami/kafka/data",
+                                                     "/tmp/kraft-combined-logs", "/tmp/kafka-logs"};
+// ZooKeeper's dataDir and dataLogDir. The first pair is the default.
+inline constexpr std::pair<const char*, const char*> kZooKeeperDirectories[] = {
+    {"/var/lib/zookeeper/data", "/var/lib/zookeeper/log"},
+    {"/data", "/datalog"},
+    {"/bitnami/zookeeper/data", "/bitnami/zookeeper/data"},
+    {"/opt/zookeeper-3.4.13/data", "/opt/zookeeper-3.4.13/data"},
+    {"/opt/zookeeper-3.4.6/data", "/opt/zookeeper-3.4.6/data"},
+    {"/zookeeper/data", "/zookeeper/txns"}};
+
 // An empty file in a dataDir that also holds the transaction log, even if no transaction has been written yet.
 inline constexpr const char* kSingleDirectoryMark = ".kz_holds_transaction_log";
 

@@ -1,7 +1,6 @@
 #include "cmd/container/mapping/mapping.h"
 
 #include <fmt/ranges.h>
-#include <fnmatch.h>
 
 #include <algorithm>
 #include <array>
@@ -53,12 +52,6 @@ constexpr std::pair<const char*, const char*> kWithoutEffect[] = {
 constexpr const char* kReported = "KAFKA_* ZOO_* ZOOKEEPER_* KZ_UI_*";
 // The servers read these themselves.
 constexpr const char* kPassedOn = "KAFKA_OPTS KAFKA_HOME";
-
-bool matches_any(const std::string& name, const char* patterns) {
-  return std::ranges::any_of(split_list(patterns, " "), [&](const std::string& pattern) {
-    return ::fnmatch(pattern.c_str(), name.c_str(), 0) == 0;
-  });
-}
 
 // A service named kafka gives every pod KAFKA_PORT=tcp://10.0.0.1:9092 and more.
 void dismiss_service_links(Mapper& mapper) {

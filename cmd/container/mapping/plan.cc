@@ -1,6 +1,7 @@
 #include "cmd/container/mapping/plan.h"
 
 #include <fmt/format.h>
+#include <fnmatch.h>
 
 #include <algorithm>
 
@@ -40,6 +41,12 @@ std::vector<std::string> split_list(std::string_view text, std::string_view sepa
     if (const std::string_view item = trim(text.substr(from, to - from)); !item.empty()) out.emplace_back(item);
   }
   return out;
+}
+
+bool matches_any(const std::string& name, const char* patterns) {
+  return std::ranges::any_of(split_list(patterns, " "), [&](const std::string& pattern) {
+    return ::fnmatch(pattern.c_str(), name.c_str(), 0) == 0;
+  });
 }
 
 std::optional<int32_t> parse_count(std::string_view text) { return parse_integer_in<int32_t>(text, 0); }

@@ -57,6 +57,8 @@ std::string describe_settings(const Settings& settings);
 
 // Splits at any of the separators and trims each item. Empty items are dropped.
 std::vector<std::string> split_list(std::string_view text, std::string_view separators);
+// Whether the name matches one of the shell patterns, which are separated by spaces.
+bool matches_any(const std::string& name, const char* patterns);
 // Parses a decimal number from 0 to 2^31 - 1.
 std::optional<int32_t> parse_count(std::string_view text);
 

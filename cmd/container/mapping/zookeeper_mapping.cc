@@ -237,7 +237,6 @@ std::string choose_myid(Mapper& mapper, ServerPlan& server, const std::optional<
   const bool overwrites = given && given->source == "ZOOKEEPER_SERVER_ID";
   const bool is_usable = content && stored.find_first_not_of("0123456789") == std::string::npos;
   if (!is_usable && !overwrites && mapper.host.exists(path)) {
-    // The content is not printed, because the file may be a link to a secret.
     mapper.reject("Cannot use {}: {}. Correct the file, or overwrite it with ZOOKEEPER_SERVER_ID", path,
                   content ? "it does not hold a number" : content.error());
     return "1";

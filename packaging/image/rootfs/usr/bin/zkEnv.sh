@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2034
 # zkServer.sh sources this file. Unless the caller names a directory, it selects the one in which `kz container` generated its files.
-# No file from there is sourced, because the server can write to it, and a health check may run as root.
+# No file from there is sourced, because the server can write to it, and root's own scripts may source this file.
 ZOO_LOG_DIR=${ZOO_LOG_DIR:-/var/log/zookeeper}
 [ -z "${ZOOCFGDIR:-}" ] || return 0
 for ZOOCFGDIR in /etc/kafka {"${TMPDIR:-/tmp}",/tmp,/dev/shm}/"kz-${KZ_ROLE:-}-$HOSTNAME" /etc/kafka; do
