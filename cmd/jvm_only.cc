@@ -21,8 +21,6 @@ constexpr const char* kTrogdor =
 constexpr const char* kShare =
     "share groups and streams groups exist only in Kafka 4; list them with `kz groups --list`, and use the script from "
     "the cluster's Apache Kafka release for anything else";
-constexpr const char* kEndToEnd =
-    "kz has no end-to-end latency tool; `kz producer-perf-test -o json` reports produce latencies";
 constexpr const char* kJmx = "JMX requires a JVM; kz servers expose metrics through `mntr` and HTTP instead";
 constexpr JvmOnly kJvmOnly[] = {
     {"connect-distributed", "org.apache.kafka.connect.cli.ConnectDistributed", kConnect},
@@ -39,8 +37,6 @@ constexpr JvmOnly kJvmOnly[] = {
     {"share-consumer-perf-test", "org.apache.kafka.tools.ShareConsumerPerformance", kShare},
     {"console-share-consumer", "org.apache.kafka.tools.consumer.ConsoleShareConsumer", kShare},
     {"verifiable-share-consumer", "org.apache.kafka.tools.VerifiableShareConsumer", kShare},
-    {"e2e-latency", "kafka.tools.EndToEndLatency", kEndToEnd},
-    {"e2e-latency", "org.apache.kafka.tools.EndToEndLatency", kEndToEnd},
     {"consumer-offset-checker", "kafka.tools.ConsumerOffsetChecker",
      "Kafka 1.0 removed this tool; use `kafka-consumer-groups.sh --bootstrap-server HOST:9092 --describe --group "
      "GROUP`"},

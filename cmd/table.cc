@@ -37,6 +37,7 @@
 #include "cmd/kafka/records/console_producer.h"
 #include "cmd/kafka/records/consume.h"
 #include "cmd/kafka/records/consumer_perf.h"
+#include "cmd/kafka/records/e2e_latency.h"
 #include "cmd/kafka/records/mirror_maker.h"
 #include "cmd/kafka/records/produce.h"
 #include "cmd/kafka/records/producer_perf.h"
@@ -71,7 +72,7 @@ std::span<const CommandGroup> command_groups() {
        {&kDoctorCommand, &kLogDirsCommand, &kDumpLogCommand, &kSetAsideCommand, &kReplicaVerificationCommand,
         &kBrokerApiVersionsCommand}},
       {"Testing and benchmarks",
-       {&kProducerPerfTestCommand, &kConsumerPerfTestCommand, &kVerifiableProducerCommand,
+       {&kProducerPerfTestCommand, &kConsumerPerfTestCommand, &kE2eLatencyCommand, &kVerifiableProducerCommand,
         &kVerifiableConsumerCommand}},
       {"Running servers",
        {&kDeployCommand, &kKafkaServerStartCommand, &kKafkaServerStopCommand, &kStorageCommand, &kZkServerCommand,

@@ -1,4 +1,4 @@
-"""The load tools: producer-perf-test, consumer-perf-test, verifiable-producer, verifiable-consumer and mirror-maker."""
+"""The load tools: the performance tests, e2e-latency, verifiable-producer, verifiable-consumer and mirror-maker."""
 
 import json
 import re
@@ -237,6 +237,57 @@ def test_mirror_maker_reports_errors(dev, tmp_path):
         "java.lang.RuntimeException: [a is an invalid regex.",
     ]
     mirror("--include", "a", "--num.streams", "0", status=0)
+
+
+def test_e2e_latency(dev, topic, tmp_path):
+    """The lines and the records are those of Apache's tool: 3.9.1 with arguments, and 4.4.0 with options."""
+    summary = "Avg latency: N ms\nPercentiles: Nth = N, Nth = N, Nth = N\n"
+    p = kzlib.run(dev.kz, "kafka-e2e-latency.sh", dev.bootstrap, topic, 3, 1, 2, check=0)
+    created, _, rest = p.stdout.partition("\n")
+    assert (
+        created == f'Topic "{topic}" does not exist. Will create topic with 1 partition(s) and replication factor = 1'
+    )
+    assert (shape(rest), rest[:2], p.stderr) == ("N\tN\n" + summary, "0\t", "")
+
+    dev.tool("topics", "--alter", "--topic", topic, "--partitions", 3, check=0)
+    p = kzlib.run(
+        dev.kz, "kafka-e2e-latency.sh", "--bootstrap-server", dev.bootstrap, "--topic", topic, "--num-records", 2,
+        "--producer-acks", "all", "--record-size", 5, "--record-key-size", 3, "--num-headers", 2,
+        "--record-header-key-size", 2, "--record-header-size", 4, check=0,
+    )  # fmt: skip
+    assert shape(p.stdout) == "N\tN\n" + summary
+    records = [json.loads(line) for line in dev.tool("consume", topic, "-o", "jsonl", check=0).stdout.splitlines()]
+    assert sorted((r["value"], r["key"], [h["key"] + h["value"] for h in r["headers"]]) for r in records) == [
+        ("PPPPP", "HHH", ["DDQQQQ", "DDXXXX"]),
+        ("SS", None, []),
+        ("SS", None, []),
+        ("SSSSS", "SSS", ["XXVVVV", "NNJJJJ"]),
+        ("XX", None, []),
+    ]
+
+    (tmp_path / "small").write_text("max.request.size=200\n")
+    for args, error in [
+        ([], "USAGE: java org.apache.kafka.tools.EndToEndLatency broker_list topic num_messages"),
+        ([1, 0, 2], "Latency testing requires synchronous acknowledgement. Please use 1 or all\njava.lang.Illegal"),
+        (["x", 1, 2], 'For input string: "x"\njava.lang.NumberFormatException'),
+        ([0, 1, 2], "num-records must be at least 1: 0"),
+        ([1, 1, 300, tmp_path / "small"], "RecordTooLargeException"),
+    ]:
+        assert error in kzlib.run(dev.kz, "kafka-e2e-latency.sh", dev.bootstrap, topic, *args, check=1).stderr
+    assert "is not an option" in kzlib.run(dev.kz, "e2e-latency", dev.bootstrap, topic, 1, 1, 2, check=1).stderr
+
+
+def test_e2e_latency_notices_another_producer(dev, topic, tmp_path):
+    dev.create_topic(topic)
+    args = ["e2e-latency", "-b", dev.bootstrap, "--topic", topic, "--num-records", 10**9]
+    tool = kzlib.Process([dev.kz, *args], tmp_path / "tool.log")
+    try:
+        kzlib.wait_for("the first latency", lambda: "0\t" in tool.output())
+        dev.tool("produce", topic, input="other\n", check=0)
+        assert tool.wait_for_exit() == 1
+        assert "hint: use a topic that no other producer writes to" in tool.output()
+    finally:
+        tool.stop()
 
 
 def mirror_usage(kz):

@@ -36,6 +36,7 @@ KAFKA_COMMANDS = {
     "delegation-tokens": f"--describe {ADMIN}",
     "delete-records": f"--offset-json-file {{d}}/offsets.json {ADMIN}",
     "doctor": ADMIN,
+    "e2e-latency": f"--topic t --num-records 1 {ADMIN}",
     "features": f"describe {ADMIN}",
     "get-offsets": f"--topic t {ADMIN}",
     "groups": f"list {ADMIN}",
@@ -65,7 +66,7 @@ ZOOKEEPER_COMMANDS = {
 }
 # These connect only with a directory that a broker has set aside, and only with a JAAS file.
 WITHOUT_SERVER = {"set-aside", "zookeeper-security-migration"}
-PRODUCERS = {"produce", "console-producer", "producer-perf-test", "verifiable-producer"}
+PRODUCERS = {"produce", "console-producer", "e2e-latency", "producer-perf-test", "verifiable-producer"}
 # These keep running by design while a part of the cluster works.
 PATIENT = {"console-consumer", "consumer-perf-test", "verifiable-consumer"}
 

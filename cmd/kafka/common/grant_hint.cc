@@ -33,6 +33,7 @@ constexpr NeededOperations kNeededOperations[] = {
     {.command = "consumer-groups", .action = "reset-offsets", .topic = "Read", .group = "Read"},
     {.command = "decommission", .action = "", .topic = "Describe AlterConfigs", .cluster = "Alter AlterConfigs"},
     {.command = "delete-records", .action = "", .topic = "Delete"},
+    {.command = "e2e-latency", .action = "", .topic = "Create Read Write"},
     {.command = "features", .action = "", .cluster = "Alter"},
     {.command = "lag", .action = "", .argument = "group"},
     {.command = "leader-election", .action = "", .cluster = "Alter"},

@@ -41,7 +41,7 @@ bool wait_for_refresh(Output& out) {
 }
 
 bool uses_apache_error_format(const Invocation& invocation, Format format) {
-  return format == Format::kClassic && invocation.command->grammar != Grammar::kPlain && !invocation.by_own_name();
+  return format == Format::kClassic && !invocation.by_own_name();
 }
 
 std::string peer_hint(const Command& command, AdminSession& session) {
