@@ -172,8 +172,17 @@ Result<size_t> TlsTransport::flush() {
   if (socket_.unsent() == 0) return size_t{0};
   if (failed_) return std::unexpected(failure_);
   auto left = socket_.push();
-  if (!left) return std::unexpected(broken(left.error()));
-  return left;
+  if (left) return left;
+  // A TLS 1.3 client sends before the server has checked its certificate. An unread alert then has the real cause.
+  if (!SSL_is_server(ssl_) && SSL_is_init_finished(ssl_)) {
+    char byte = 0;
+    ERR_clear_error();
+    if (const int result = SSL_peek(ssl_, &byte, 1); result <= 0) {
+      if (const Error why = error_of(SSL_get_error(ssl_, result)); why.code == kTlsRejected)
+        return std::unexpected(why);
+    }
+  }
+  return std::unexpected(broken(left.error()));
 }
 
 Result<size_t> TlsTransport::send_file(int, int64_t, size_t) {
