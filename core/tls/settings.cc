@@ -44,7 +44,8 @@ std::expected<Settings, std::string> read_settings(const std::string& prefix, co
     return std::unexpected(
         fmt::format("{}{}.type={}: unsupported store type; expected JKS, PKCS12 or PEM", prefix, name, s->type));
   }
-  if (auto protocol = text("protocol"); !protocol.empty()) out.protocol = std::move(protocol);
+  // By default, Apache's clients and client ports speak only TLS 1.2 up to 3.9.1, and only TLS 1.3 since 3.9.2.
+  out.protocol = text("protocol").empty() ? "TLS" : text("protocol");
   out.enabled_protocols = comma_list(text("enabledProtocols"));
   out.cipher_suites = comma_list(text("ciphersuites"));
   if (const auto auth = text("clientAuth"); !auth.empty()) {

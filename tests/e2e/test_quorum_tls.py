@@ -81,7 +81,7 @@ def test_servers_use_sasl_over_tls(kz, authority, keys, tmp_path, kinds):
         leader = e.wait_serving()
         write(e, "/one")
         version = tls_version(authority, election_port(e[3]))
-        assert version == "TLSv1.2" or (kinds[3], version) == ("apache", "TLSv1.3")  # 3.8 and 3.9 differ
+        assert version == "TLSv1.3" or (kinds[3], version) == ("apache", "TLSv1.2")  # 3.8 and 3.9 differ
         # The restarted member has missed more transactions than the leader keeps in memory.
         e[1].kill()
         c = zklib.client(e[leader].address, timeout=20)
@@ -232,7 +232,7 @@ def test_renewed_certificates_are_used_without_a_restart(kz, authority, tmp_path
         shutil.copy(new.pem, trust)
         for m in e.members.values():
             wait_for("the new certificates", lambda m=m: lines_of(m, "stores have changed"))
-        assert tls_version(new, election_port(e[1])) == "TLSv1.2"
+        assert tls_version(new, election_port(e[1])) == "TLSv1.3"
         e[2].stop()
         e[2].start()
         wait_for("the server to rejoin", lambda: e[2].mode() in ("follower", "leader"))

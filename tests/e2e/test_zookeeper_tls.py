@@ -62,8 +62,10 @@ def client(port, ca, who):
     return c
 
 
-def tls(port, ca, who=None):
+def tls(port, ca, who=None, version=None):
     context = ssl.create_default_context(cafile=str(ca.pem))
+    if version:
+        context.minimum_version = context.maximum_version = version
     if who:
         context.load_cert_chain(ca.dir / f"{who}.pem")
     return context.wrap_socket(
@@ -107,6 +109,11 @@ def test_client_certificate_is_an_x509_identity(server, ca):
         for c in (alice, super_user):
             c.stop()
             c.close()
+
+
+@pytest.mark.parametrize("version", [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3], ids=["3.8", "3.9"])
+def test_the_default_serves_the_tls_version_of_each_java_client(server, ca, version):
+    assert four_letter_word(tls(server.secure, ca, "alice", version), "ruok") == "imok"
 
 
 def test_four_letter_words(server, ca):
@@ -169,8 +176,6 @@ def test_each_failed_handshake_is_logged_once(server, ca, tmp_path):
 
 def test_apaches_shell(server, ca):
     settings = certs.flags(certs.java_keys(ca.store("alice", "jks"), ca.trust("jks")))
-    # kz's default. With its own default, ZooKeeper 3.9.3 offers only TLS 1.3: see docs/reference/differences.md.
-    settings = [*settings, "-Dzookeeper.ssl.protocol=TLSv1.2"]
     p = run(
         *JAVA, *NETTY, *settings, *MAIN, "-server", f"localhost:{server.secure}", "create", "/by-java", "hello", check=0
     )

@@ -29,8 +29,10 @@ def server_keys(ca, name="server"):
 
 @pytest.fixture(scope="module")
 def ours(kz, ca, tmp_path_factory):
+    """Accepts only TLS 1.3, like Apache ZooKeeper 3.9 by default. Apache 3.8 accepts only TLS 1.2."""
     secure = kzlib.free_port()
-    server = zklib.ZkServer(kz, tmp_path_factory.mktemp("zk"), f"secureClientPort={secure}\n" + server_keys(ca)).start()
+    extra = f"secureClientPort={secure}\nssl.enabledProtocols=TLSv1.3\n{server_keys(ca)}"
+    server = zklib.ZkServer(kz, tmp_path_factory.mktemp("zk"), extra).start()
     server.secure = secure
     yield server
     server.stop()
@@ -39,8 +41,7 @@ def ours(kz, ca, tmp_path_factory):
 @pytest.fixture(scope="module")
 def apache(ca, tmp_path_factory):
     secure = kzlib.free_port()
-    # kz's default. With its own default, ZooKeeper 3.9.3 accepts only TLS 1.3: see docs/reference/differences.md.
-    extra = f"secureClientPort={secure}\nssl.protocol=TLSv1.2\n{NETTY}{server_keys(ca)}"
+    extra = f"secureClientPort={secure}\n{NETTY}{server_keys(ca)}"
     server = kzlib.ApacheZooKeeper(tmp_path_factory.mktemp("apache"), extra=extra).wait_ready()
     server.secure = secure
     yield server
@@ -91,6 +92,10 @@ def test_zk_cli_over_tls(kz, ca, which, request, tmp_path):
         check=0,
     )
     # Failures report their cause.
+    stranger = certs.Authority(tmp_path, "another authority").issue("stranger")
+    flags = " ".join(["-Dzookeeper.client.secure=true", *certs.flags(certs.java_keys(stranger, ca.pem))])
+    p = cli("get", "/shell", flags=flags, status=1)
+    assert "certificate" in p.stderr or which == "apache", p.stderr
     p = cli("get", "/shell", flags="", status=1)
     assert "uses TLS" in p.stderr or which == "apache", p.stderr
     p = cli("get", "/shell", flags=client_flags(ca).replace(str(ca.trust("jks")), "/none.jks"), status=1)
@@ -202,9 +207,11 @@ def test_admin_server_over_https(kz, ca, tmp_path, key, plain_works):
     server.start()
     try:
         context = ssl.create_default_context(cafile=str(ca.pem))
-        with urllib.request.urlopen(f"https://localhost:{admin}/commands/ruok", context=context) as response:
-            assert response.headers["Strict-Transport-Security"] == "max-age=86400; includeSubDomains"
-            assert b'"ruok"' in response.read()
+        for version in ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3:
+            context.minimum_version = context.maximum_version = version
+            with urllib.request.urlopen(f"https://localhost:{admin}/commands/ruok", context=context) as response:
+                assert response.headers["Strict-Transport-Security"] == "max-age=86400; includeSubDomains"
+                assert b'"ruok"' in response.read()
         if plain_works:
             assert b'"ruok"' in urllib.request.urlopen(f"http://localhost:{admin}/commands/ruok").read()
             mntr = kzlib.four_letter(server.port, "mntr")

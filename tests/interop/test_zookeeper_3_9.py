@@ -1,5 +1,6 @@
-"""What is new in Apache ZooKeeper 3.9: watches, create2 in a multi, the snapshot and restore commands, and the summary
-tool. test_older_releases.py exchanges data directories and forms ensembles with 3.9 too."""
+"""What is new in Apache ZooKeeper 3.9: watches, create2 in a multi, TLS 1.3, the shell, the snapshot and restore
+commands, and the summary tool. test_older_releases.py exchanges data directories and forms ensembles with 3.9
+too."""
 
 import contextlib
 import gzip
@@ -9,6 +10,7 @@ import signal
 import pytest
 
 import kzlib
+from kzlib.security import certs
 from kzlib.zookeeper import zklib
 from kzlib.zookeeper.admin import contents, enable, fill, request, restore, snapshot
 from kzlib.zookeeper.differential import (
@@ -170,3 +172,34 @@ def test_create2_in_a_multi_and_a_restore_in_a_mixed_ensemble(kz, tmp_path, kind
             e.wait_serving()
             assert contents(e[1].address) == contents(e[2].address) == before
         assert all("zk_digest_mismatches_count\t0\n" in kzlib.four_letter(m.port, "mntr") for m in e.members.values())
+
+
+def test_tls_with_default_settings(kz, tmp_path):
+    """Each shell connects to the other implementation, and a broker to Apache's member of a mixed ensemble."""
+    ca = certs.Authority(tmp_path / "ca")
+    key = ca.issue("server", names=certs.HERE)
+    flags = ["-Dzookeeper.client.secure=true", *certs.flags(certs.java_keys(key, ca.pem))]
+    extra = "sslQuorum=true\nserverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory\n" + "".join(
+        certs.lines(certs.java_keys(key, ca.pem, prefix)) for prefix in ("ssl.", "ssl.quorum.")
+    )
+    with Ensemble(kz, tmp_path / "e", {1: "kz", 2: APACHE}, extra=extra, tick_ms=1000) as e:
+        ports = {sid: kzlib.free_port() for sid in e.members}
+        for sid, m in e.members.items():
+            m.config.write_text(m.config.read_text() + f"secureClientPort={ports[sid]}\n")
+        e.start().wait_serving()
+        netty = "-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty"
+        main = "org.apache.zookeeper.ZooKeeperMain"
+        java(netty, *flags, main, "-server", f"localhost:{ports[1]}", "create", "/a", "hello", check=0)
+        env = {"CLIENT_JVMFLAGS": " ".join(flags)}
+        assert "hello" in kzlib.run(kz, "zk-cli", "-server", f"localhost:{ports[2]}", "get", "/a", env=env).stdout
+        port, properties = kzlib.free_port(), tmp_path / "server.properties"
+        properties.write_text(
+            f"broker.id=0\nlisteners=PLAINTEXT://127.0.0.1:{port}\nlog.dirs={tmp_path}/logs\n"
+            f"zookeeper.connect=localhost:{ports[2]}\nzookeeper.ssl.client.enable=true\n"
+            f"zookeeper.ssl.keystore.location={key}\nzookeeper.ssl.truststore.location={ca.pem}\n"
+        )
+        broker = kzlib.Process([kz, "kafka-server-start", properties], tmp_path / "broker.log")
+        try:
+            kzlib.wait_for("the broker to register", lambda: "/brokers/ids/0" in contents(e[1].address))
+        finally:
+            broker.stop()

@@ -99,7 +99,7 @@ TEST_CASE("a wrong password and a corrupt store give different errors") {
 TEST_CASE("ssl.* keys are parsed into settings, with Java's defaults") {
   const auto none = settings("ssl.", {});
   REQUIRE(none);
-  CHECK(none->protocol == "TLSv1.2");
+  CHECK(none->protocol == "TLS");
   CHECK(none->client_auth == ClientAuth::kNeed);
   CHECK(none->verify_server_name);
   CHECK(!none->verify_client_name);
