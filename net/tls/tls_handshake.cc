@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <netdb.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <optional>
@@ -16,6 +17,7 @@
 #include "core/base/mutex.h"
 #include "core/tls/certificate_rules.h"
 #include "net/file_job.h"
+#include "net/socket.h"
 #include "net/tls/tls_reload.h"
 #include "net/watch.h"
 
@@ -45,7 +47,11 @@ bool matches_host(const TlsConfig& config, X509* certificate, const std::string&
 std::string reverse_lookup(const Address& address) {
   std::array<char, NI_MAXHOST> name{};
   const int error = ::getnameinfo(address.get(), address.size, name.data(), name.size(), nullptr, 0, NI_NAMEREQD);
-  return error == 0 ? name.data() : "";
+  if (error != 0) return "";
+  // The owner of an address controls its reverse DNS name. As in Java, the name must resolve to the address again.
+  const auto forward = resolve(name.data(), 0);
+  const auto same = [&](const Address& found) { return found.ip() == address.ip(); };
+  return forward && std::ranges::any_of(*forward, same) ? name.data() : "";
 }
 
 }  // namespace

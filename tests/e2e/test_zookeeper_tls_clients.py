@@ -1,6 +1,7 @@
 """kz's ZooKeeper clients over TLS, against kz and Apache ZooKeeper: zk-cli, zookeeper-shell, topics, the broker and
 zk-server status."""
 
+import os
 import ssl
 import urllib.request
 
@@ -138,6 +139,24 @@ def test_certificate_for_another_host_is_rejected(kz, ca, tmp_path):
         p = run(
             kz, "zookeeper-shell", f"localhost:{secure}", "-zk-tls-config-file", file, "-timeout", 4000, "ls", "/",
             check=1,
+        )  # fmt: skip
+        assert "the certificate does not match the host name" in p.stderr
+    finally:
+        server.stop()
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs a mount namespace")
+def test_a_reverse_dns_name_must_resolve_to_the_address(kz, ca, tmp_path):
+    """The server has the certificate of another address, and gives that address as its reverse DNS name."""
+    ca.issue("other", names="IP:192.0.2.1")
+    (tmp_path / "hosts").write_text("127.0.0.1 192.0.2.1\n")
+    secure = kzlib.free_port()
+    server = zklib.ZkServer(kz, tmp_path, f"secureClientPort={secure}\n" + server_keys(ca, "other")).start()
+    try:
+        p = run(
+            "unshare", "-m", "sh", "-c", f'mount --bind {tmp_path}/hosts /etc/hosts && exec "$@"', "sh",
+            kz, "zk-cli", "-server", f"127.0.0.1:{secure}", "-timeout", 4000, "ls", "/",
+            env={"CLIENT_JVMFLAGS": client_flags(ca)}, check=1,
         )  # fmt: skip
         assert "the certificate does not match the host name" in p.stderr
     finally:
