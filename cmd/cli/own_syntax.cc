@@ -87,8 +87,8 @@ class Translator {
     bool in_command = false;
     while (next_ < args_.size() && args_[next_] != "--") {
       const std::string& word = args_[next_++];
-      // These are the data of a zk-cli command.
-      const bool is_data = in_command && (!own_name_ || word == "-y");
+      // These are the data or the options of a zk-cli command.
+      const bool is_data = in_command && (!own_name_ || word == "-y" || word.starts_with("-b"));
       if (starts_with_dash(word) && !is_data) {
         KZ_RETURN_IF_ERROR(add_option(own_name_ ? with_separate_value(word) : word));
       } else {

@@ -289,6 +289,7 @@ def normalized(text):
     text = re.sub(r"0x1[0-9a-f]{14,15}\b", "SESSION", text)
     text = re.sub(r"(?m)^ZooKeeper CLI version: .*$", "VERSION", text)
     text = re.sub(r"(?m)^hint: .*\n", "", text)  # only kz prints hints
+    text = re.sub(r"(?m)^(\t?[gs]et) (\[-s\]|path data) .*$", r"\1 USAGE", text)  # 3.9.3 has added options
     return text.replace("\r", "")
 
 

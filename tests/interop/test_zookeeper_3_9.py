@@ -2,6 +2,7 @@
 commands, and the summary tool. test_older_releases.py exchanges data directories and forms ensembles with 3.9
 too."""
 
+import base64
 import contextlib
 import gzip
 import json
@@ -172,6 +173,19 @@ def test_create2_in_a_multi_and_a_restore_in_a_mixed_ensemble(kz, tmp_path, kind
             e.wait_serving()
             assert contents(e[1].address) == contents(e[2].address) == before
         assert all("zk_digest_mismatches_count\t0\n" in kzlib.four_letter(m.port, "mntr") for m in e.members.values())
+
+
+def test_binary_data_and_deleteall_in_zk_cli(kz, tmp_path):
+    script = (
+        "create /a\nget -b /a\nget -x /a\nset /a ''\nget -b /a\nget -x /a\n"
+        f"set -b /a {base64.b64encode(bytes(range(256))).decode()}\nget -b -x /a\nset /a /gA -b\nget -b /a\n"
+        "create /a/b\ncreate /a/b/c\nsetAcl /a world:anyone:r\ndeleteall /a -b 0\nls -R /a\n"
+    )
+    with pair(kz, tmp_path) as (apache, ours):
+        theirs = java("org.apache.zookeeper.ZooKeeperMain", "-server", apache.address, input=script)
+        mine = kzlib.run(kz, "zk-cli", "-server", ours.address, input=script)
+    assert mine.stdout.partition("bnVsbA==\n")[2] == theirs.stdout.partition("bnVsbA==\n")[2] != ""
+    assert "Insufficient permission : /a/b\n" in mine.stderr and "Insufficient permission : /a/b\n" in theirs.stderr
 
 
 def test_tls_with_default_settings(kz, tmp_path):

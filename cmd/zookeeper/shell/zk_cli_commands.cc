@@ -20,7 +20,7 @@ constexpr ZkCommand kZkCommands[] = {
     {"delete", "[-v version] path", zk_delete},
     {"deleteall", "path [-b batch size]", zk_deleteall},
     {"delquota", "[-n|-b|-N|-B] path", zk_del_quota},
-    {"get", "[-s] [-w] path", zk_get},
+    {"get", "[-s] [-w] [-b] [-x] path", zk_get},
     {"getAcl", "[-s] path", zk_get_acl},
     {"getAllChildrenNumber", "path", zk_all_children},
     {"getEphemerals", "path", zk_ephemerals},
@@ -31,7 +31,7 @@ constexpr ZkCommand kZkCommands[] = {
      "[-add serverId=host:port1:port2;port3[,...]]* [-remove serverId[,...]*]",
      zk_reconfig},
     {"removewatches", "path [-c|-d|-a] [-l]", zk_remove_watches},
-    {"set", "[-s] [-v version] path data", zk_set},
+    {"set", "path data [-s] [-v version] [-b]", zk_set},
     {"setAcl", "[-s] [-v version] [-R] path acl", zk_set_acl},
     {"setquota", "-n|-b|-N|-B val path", zk_set_quota},
     {"stat", "[-w] path", zk_stat},
@@ -81,7 +81,7 @@ std::expected<ZkArgs, CliError> parse_with_old_watch(const ZkCommand& command, W
   // Like Apache's shell, replace the third word as typed, even if it is an option.
   words[2] = "-w";
   std::fprintf(stderr, "'%s path [watch]' has been deprecated. Please use '%s %s' instead.\n", command.name,
-               command.name, command.name == std::string_view("ls") ? "[-w] path" : command.usage);
+               command.name, command.name == std::string_view("get") ? "[-s] [-w] path" : "[-w] path");
   return parse_command(command, words, options, words_min);
 }
 

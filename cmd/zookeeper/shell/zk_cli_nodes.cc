@@ -1,10 +1,13 @@
 // zk-cli's commands on nodes. Source: CreateCommand, DeleteCommand, DeleteAllCommand, GetCommand, GetAclCommand,
-// LsCommand, SetCommand, SetAclCommand, StatCommand, ZKUtil @ release-3.8.0.
+// LsCommand, SetCommand, SetAclCommand, StatCommand, ZKUtil @ release-3.9.5.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
 #include "cmd/zookeeper/common/zk_cli_text.h"
 #include "cmd/zookeeper/shell/zk_cli_commands.h"
+#include "core/bytes/base64.h"
 #include "core/text/join.h"
 #include "core/text/number.h"
 
@@ -35,6 +38,33 @@ void print_names(ZkConsole& console, std::vector<std::string> names) {
   console.print("[" + join(names, ", ") + "]\n");
 }
 
+// The table of Netty's ByteBufUtil.prettyHexDump, without a final newline. Empty data has no table.
+std::string hex_dump(std::string_view data) {
+  if (data.empty()) return {};
+  constexpr size_t kRowBytes = 16;
+  const std::string rule = fmt::format("+{0:-<8}+{0:-<49}+{0:-<16}+", "");
+  std::string out = fmt::format("{0:9}+{0:-<49}+\n{0:9}|", "");
+  for (size_t column = 0; column < kRowBytes; ++column) out += fmt::format("{:3x}", column);
+  out += " |\n" + rule + "\n";
+  for (size_t position = 0; position < data.size(); position += kRowBytes) {
+    std::string digits, text;
+    for (const char c : data.substr(position, kRowBytes)) {
+      digits += fmt::format(" {:02x}", static_cast<uint8_t>(c));
+      text += c >= ' ' && c <= '~' ? c : '.';
+    }
+    out += fmt::format("|{:08x}|{:49}|{:16}|\n", position, digits, text);
+  }
+  return out + rule;
+}
+
+// Like Java's decoder, accepts text without padding.
+std::expected<std::string, CliError> decode_base64_argument(std::string text) {
+  if (!text.contains('=')) text.append((4 - text.size() % 4) % 4, '=');
+  auto data = from_base64(text);
+  if (!data) return cli_error("set -b: the data is not valid Base64; encode it with `base64 -w0`");
+  return std::move(*data);
+}
+
 // Deletes `paths` in reverse order, with `batch` deletes per multi transaction. If a batch fails, starts no further
 // batches and returns false.
 bool delete_in_batches(CliSession& session, const std::vector<std::string>& paths, size_t batch) {
@@ -50,7 +80,7 @@ bool delete_in_batches(CliSession& session, const std::vector<std::string>& path
       const auto self = weak.lock();
       while (run->ok && run->next > 0 && run->in_flight < kBatchesInFlightMax) {
         std::vector<client::ZkClient::Op> ops;
-        while (run->next > 0 && (ops.empty() || ops.size() != batch)) {
+        while (run->next > 0 && ops.size() < batch) {
           ops.push_back(client::ZkClient::Op::remove(paths[--run->next]));
         }
         ++run->in_flight;
@@ -156,20 +186,23 @@ CliStatus zk_deleteall(CliSession& session, const Words& words) {
     KZ_TRY(const auto children, session.run(admin::get_znode_children, tree[i], false));
     for (const auto& name : children.names) tree.push_back(admin::child_path(tree[i], name));
   }
-  // A batch size of zero or less puts all deletes into one transaction.
-  if (!delete_in_batches(session, tree, batch > 0 ? static_cast<size_t>(batch) : 0))
+  if (batch <= 0) {
+    for (; !tree.empty(); tree.pop_back()) KZ_RETURN_IF_ERROR(session.run(admin::delete_znode, tree.back(), -1));
+  } else if (!delete_in_batches(session, tree, static_cast<size_t>(batch))) {
     session.console().error("Failed to delete some node(s) in the subtree!");
+  }
   return {};
 }
 
 CliStatus zk_get(CliSession& session, const Words& words) {
-  static constexpr ZkOption kOptions[] = {{"s"}, {"w"}};
+  static constexpr ZkOption kOptions[] = {{"s"}, {"w"}, {"b"}, {"x"}};
   const auto a = parse_with_old_watch(*find_zk_command("get"), words, kOptions);
   if (!a) return std::unexpected(a.error());
   const std::string& path = a->words[1];
   KZ_RETURN_IF_ERROR(check_path(path));
   KZ_TRY(const auto r, session.run(admin::get_znode, path, a->has("w")));
-  session.console().print(r.data.value_or("null"));
+  const std::string data = r.data.value_or("null");  // Apache's shell encodes this word too
+  session.console().print(a->has("x") ? hex_dump(data) : a->has("b") ? to_base64(data) : data);
   session.console().print("\n");
   if (a->has("s")) session.console().print(format_stat(r.stat));
   return {};
@@ -212,14 +245,15 @@ CliStatus zk_ls(CliSession& session, const Words& words) {
 }
 
 CliStatus zk_set(CliSession& session, const Words& words) {
-  static constexpr ZkOption kOptions[] = {{"s"}, {"v", true}};
+  static constexpr ZkOption kOptions[] = {{"s"}, {"v", true}, {"b"}};
   const auto a = parse_command(*find_zk_command("set"), words, kOptions, 3);
   if (!a) return std::unexpected(a.error());
   const std::string& path = a->words[1];
   const auto version = version_of(*a);
   if (!version) return std::unexpected(version.error());
   KZ_RETURN_IF_ERROR(check_path(path));
-  KZ_TRY(const zk::Stat stat, session.run(admin::set_znode, path, a->words[2], *version));
+  KZ_TRY(const std::string data, a->has("b") ? decode_base64_argument(a->words[2]) : a->words[2]);
+  KZ_TRY(const zk::Stat stat, session.run(admin::set_znode, path, data, *version));
   if (a->has("s")) session.console().print(format_stat(stat));
   return {};
 }
