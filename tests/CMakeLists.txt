@@ -25,7 +25,7 @@ if(KZ_SANITIZE STREQUAL thread)  # these cases take minutes and have only one th
   set(arguments_storage "--source-file-exclude=*failed_operations*,*power_loss*,*losses*,*zk_snapshot*")
 endif()
 if(CMAKE_CROSSCOMPILING_EMULATOR)  # qemu 7.2 leaks 280 KB for each thread, and these cases start so many that 23 GB are not enough
-  set(arguments_deploy "--test-case-exclude=*kill* at any *")
+  set(arguments_deploy "--test-case-exclude=*kill* at any *" "--source-file-exclude=*host_states*")
 endif()
 kz_unit(base kz_bytes)
 kz_unit(jmx kz_jmx)

@@ -23,6 +23,7 @@
 #include "cmd/deploy/replace_verb.h"
 #include "cmd/deploy/secure_verbs.h"
 #include "cmd/deploy/terminal_frontend.h"
+#include "cmd/deploy/transport/connect.h"
 #include "cmd/deploy/verb.h"
 #include "cmd/process/end_signal.h"
 #include "core/text/join.h"
@@ -293,7 +294,8 @@ int run_deploy(const cmd::Invocation& invocation, const cmd::Parsed& parsed) {
   const cmd::Format format = cmd::format_of(parsed.get("output"));
   cmd::Output out;
   TerminalFrontend frontend(format == cmd::Format::kClassic ? STDOUT_FILENO : STDERR_FILENO, parsed.has("yes"));
-  const DeployResult<int> status = verb->run({verb->name, arguments, parsed, format, out, frontend});
+  const DeployResult<int> status =
+      verb->run({verb->name, arguments, parsed, format, out, frontend, {connect_agent, select_binary}});
   frontend.clear_progress();
   if (status) return cmd::finish_output(out, *status);
   out.flush();

@@ -38,10 +38,8 @@ class HostReplacement {
     // The replicas move first, because no broker can restart while the partitions lack one.
     KZ_TRY(spec, call_.load_valid_spec());
     if (host_named(spec, old_)->broker) {
-      if (!zookeeper_installed_) {
-        spec = without_zookeeper(std::move(spec));
-        KZ_RETURN_IF_ERROR(apply(spec, {.only_host = new_}));
-      }
+      if (!zookeeper_installed_) spec = without_zookeeper(std::move(spec));
+      if (!zookeeper_installed_ || !broker_running_) KZ_RETURN_IF_ERROR(apply(spec, {.only_host = new_}));
       KZ_RETURN_IF_ERROR(remove(spec, Role::kBroker));
       KZ_TRY(spec, call_.load_valid_spec());
     }
@@ -68,6 +66,7 @@ class HostReplacement {
   DeployResult<void> apply(const ClusterSpec& spec, ApplyOptions options,
                            std::vector<Role> roles = {Role::kZooKeeper, Role::kBroker}) const {
     options.lock_owner = options_.lock_owner;
+    options.new_host = new_;
     options.run = options_.run;
     options.run.role_order = std::move(roles);
     KZ_RETURN_IF_ERROR(apply_cluster(*call_.connect(spec), options));
@@ -95,7 +94,7 @@ class HostReplacement {
   DeployResult<void> show_other_changes(Deployment& deployment, ClusterFacts facts) const {
     ClusterSpec before = deployment.spec();
     const HostFacts& added = facts.hosts.at(new_);
-    if (!added.zookeeper.current && !added.broker.current) {
+    if (added.returned || (!added.zookeeper.current && !added.broker.current)) {
       std::erase_if(before.hosts, [this](const HostSpec& host) { return host.name == new_; });
       facts.hosts.erase(new_);
       for (auto& entry : facts.hosts) std::erase(entry.second.members, new_);
@@ -166,7 +165,9 @@ class HostReplacement {
     const std::unique_ptr<Deployment> deployment = call_.connect(spec);
     KZ_TRY(facts, gather_facts(*deployment));
     KZ_RETURN_IF_ERROR(check_hosts_allow(*deployment, facts));
-    zookeeper_installed_ = facts.hosts.at(new_).zookeeper.current.has_value();
+    const HostFacts& added = facts.hosts.at(new_);
+    broker_running_ = added.broker.running();
+    zookeeper_installed_ = added.zookeeper.current && !added.returned && deployment->host(new_).zookeeper;
     zookeeper_joined_ = zookeeper_installed_ &&
                         std::ranges::all_of(deployment->reachable(Role::kZooKeeper), [&](const std::string& name) {
                           return name == old_ || server_membership(spec, facts, deployment->host(name))
@@ -174,6 +175,7 @@ class HostReplacement {
                         });
     KZ_RETURN_IF_ERROR(show_other_changes(*deployment, facts));
 
+    if (added.returned) call_.frontend.print("The earlier servers of " + new_ + " are uninstalled; their data stays.");
     const HostSpec& old_host = deployment->host(old_);
     for (const Role role : {Role::kBroker, Role::kZooKeeper}) {
       if (!old_host.has(role)) continue;
@@ -195,7 +197,8 @@ class HostReplacement {
   const VerbCall& call_;
   const std::string old_, new_;
   RemoveOptions options_;
-  // What an earlier run has done for the ZooKeeper server of the new host.
+  // What an earlier run has done on the new host.
+  bool broker_running_ = false;
   bool zookeeper_installed_ = false;
   bool zookeeper_joined_ = false;
 };

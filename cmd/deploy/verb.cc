@@ -15,7 +15,6 @@
 #include "cmd/deploy/planning/topology.h"
 #include "cmd/deploy/spec_file.h"
 #include "cmd/deploy/system/account.h"
-#include "cmd/deploy/transport/connect.h"
 #include "core/base/result.h"
 #include "core/text/text.h"
 
@@ -57,9 +56,9 @@ DeployResult<ClusterSpec> VerbCall::load_valid_spec() const {
 }
 
 std::unique_ptr<Deployment> VerbCall::connect(ClusterSpec spec) const {
-  const auto save = std::bind_front(record_top_level_key, spec_path());
-  auto deployment =
-      std::make_unique<Deployment>(std::move(spec), Transport{connect_agent, select_binary, save}, frontend);
+  Transport functions = transport;
+  functions.save = std::bind_front(record_top_level_key, spec_path());
+  auto deployment = std::make_unique<Deployment>(std::move(spec), std::move(functions), frontend);
   deployment->new_disks = host_option(options, "new-disk");
   return deployment;
 }

@@ -19,9 +19,10 @@ struct VerbCall {
   std::string verb;
   std::vector<std::string> arguments;  // the words after the verb
   const cmd::Parsed& options;
-  cmd::Format format;  // kClassic without --output
-  cmd::Output& out;    // for results; flush it before the frontend is used again
-  Frontend& frontend;  // writes to standard error if there is an --output
+  cmd::Format format;   // kClassic without --output
+  cmd::Output& out;     // for results; flush it before the frontend is used again
+  Frontend& frontend;   // writes to standard error if there is an --output
+  Transport transport;  // connect() adds `save`
 
   std::string spec_path() const { return options.get("file"); }
   // Reads the file of --file. Fails if it is invalid or has no host that --host or --except names.
@@ -29,7 +30,7 @@ struct VerbCall {
   // Also fails, after printing the findings, if check_spec() finds a problem.
   DeployResult<ClusterSpec> load_valid_spec() const;
   DeployResult<void> require_host(const ClusterSpec& spec, const std::string& name) const;
-  // Connects to the hosts through ssh.
+  // Connects to the hosts.
   std::unique_ptr<Deployment> connect(ClusterSpec spec) const;
   // For advice, such as "kz deploy apply -f prod.toml".
   std::string command_line(const std::string& other_verb) const;

@@ -674,6 +674,16 @@ std::expected<void, std::string> LogManager::open() {
     if (!seen.insert(path).second) return std::unexpected(fmt::format("Duplicate log directory found: {}", path));
     auto directory = std::make_unique<Directory>();
     directory->path = path;
+    if (!options_.owner_file.empty() && !fs_.exists(path + "/" + options_.owner_file)) {
+      log_.error(
+          "Log directory {} is offline, because it lacks the file {}. Mount its disk and start the broker again, or "
+          "run `kz deploy status`",
+          path, options_.owner_file);
+      append_separated(reasons, ", ", fmt::format("{} lacks {}", path, options_.owner_file));
+      directory->offline = true;
+      directories_.push_back(std::move(directory));
+      continue;
+    }
     Status ok;
     if (!fs_.exists(path)) {
       log_.info("Log directory {} not found, creating it.", path);
@@ -712,8 +722,10 @@ std::expected<void, std::string> LogManager::open() {
     const std::string list = join(options_.dirs, ", ");
     return std::unexpected(
         fmt::format("Shutdown broker because none of the specified log dirs from {} can be created or validated ({}). "
-                    "Set log.dirs to directories that the broker's user can write to",
-                    list, reasons));
+                    "{}",
+                    list, reasons,
+                    options_.owner_file.empty() ? "Set log.dirs to directories that the broker's user can write to"
+                                                : "Mount the disks, or run `kz deploy status`"));
   }
   return {};
 }

@@ -31,6 +31,7 @@ struct LogManagerOptions {
   Duration change_wait_max = ms(3000);  // for the creation or removal of one log; see LogStore
   DeferWrite defer_write{};             // optional; its writes must have finished before drain() or shutdown()
   std::function<void(Duration took)> on_flush{};  // see LogEnvironment
+  std::string owner_file{};                       // if set, a directory without a file of this name is offline
 };
 
 // Thread counts per log directory. They are not part of LogManagerOptions because they may come from dynamic

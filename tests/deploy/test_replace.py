@@ -1,4 +1,4 @@
-"""A host dies, is replaced, and returns."""
+"""A host dies, is replaced, returns, and is used again."""
 
 import re
 
@@ -42,3 +42,25 @@ def test_a_dead_host_is_replaced_under_load_and_cannot_rejoin(binary):
             cluster.deploy("status")
             load.history.allow_failover()
             load.verify()
+
+
+def test_a_repaired_host_replaces_its_successor(binary):
+    """tests/unit/deploy/host_states_test.cc has the other states of such a host."""
+    with ssh_hosts.SshHosts(binary, 4) as hosts:
+        cluster = deployed_cluster.Deployment(hosts)
+        cluster.deploy("init", *HOSTS)
+        cluster.deploy("apply")
+        cluster.tool("topics", "create", "orders")
+        cluster.tool("produce", "orders", input="kept\n")
+        hosts["kafka3"].crash()
+        cluster.deploy("replace", "kafka3", "kafka4", "--yes")
+        hosts["kafka3"].boot()
+        hosts["kafka4"].crash()
+        for directory in "/var/lib/kafka", "/var/lib/zookeeper":
+            rejected = cluster.deploy("replace", "kafka4", "kafka3", "--yes", check=1).output
+            assert directory in rejected and "move the old data away" in rejected
+            hosts["kafka3"].run("mv", directory, directory + ".old")
+        cluster.deploy("replace", "kafka4", "kafka3", "--yes")
+        cluster.deploy("status")
+        assert cluster.replica_brokers() == {1, 2, 5}
+        assert cluster.tool("consume", "orders") == "kept\n"

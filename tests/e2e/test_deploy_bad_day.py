@@ -13,6 +13,8 @@ import pytest
 import kzlib
 from kzlib.deploy.pseudo_cluster import PATIENT_PRODUCER, RECORDS, PseudoCluster
 
+OWNER_FILES = "hosts/*/*/kz-deploy-kafka.id"
+
 
 @contextlib.contextmanager
 def running(kz, directory, count, *options):
@@ -69,12 +71,60 @@ def test_no_command_touches_the_host_of_another_cluster(single, other_id):
 
 def test_a_cluster_without_records_gets_its_id_from_the_next_apply(single):
     record = single.dir / "hosts/node1/kz/host.json"
-    record.unlink()
+    owner_files = list(single.dir.glob(OWNER_FILES))
+    for path in record, *owner_files:
+        path.unlink()
     single.file.write_text(re.sub(r"(?m)^deploy-id.*\n", "", single.file.read_text()))
     pids = single.pids()
     single.deploy("apply")
-    assert f'deploy-id = "{json.loads(record.read_text())["deploy_id"]}"' in single.file.read_text()
+    deploy_id = json.loads(record.read_text())["deploy_id"]
+    assert f'deploy-id = "{deploy_id}"' in single.file.read_text()
+    assert [path.read_text() for path in owner_files] == [deploy_id + "\n"] * 2
     assert single.pids() == pids
+
+
+def test_another_file_does_not_take_over_a_stopped_cluster(single):
+    def other_install_dir(text):
+        return text.replace('node1/kz"', 'node1/stage"')
+
+    def copied(text):
+        return other_install_dir(text).replace('name = "kafka"', 'name = "stage"')
+
+    def new(text):
+        return re.sub(r"(?m)^(cluster|deploy)-id.*", "", other_install_dir(text))
+
+    def rejects(change, command, message):
+        with edited(single.file, change):
+            assert message in output(single.deploy(*command.split(), check=1))
+
+    single.deploy("stop", "--yes")
+    for change in copied, new:
+        for command in "apply -y", "destroy --data -y":
+            rejects(change, command, "belongs to the cluster kafka")
+    for path in single.dir.glob(OWNER_FILES):  # as 0.1.0 left it
+        path.unlink()
+    rejects(new, "apply -y", "the file has no cluster-id")
+    rejects(copied, "apply", "--yes")
+    for change in copied, new, str:
+        rejects(change, "destroy --data -y", "kz has no record")
+    single.deploy("start")
+    assert len(list(single.dir.glob(OWNER_FILES))) == 2
+    single.assert_records()
+
+
+def test_the_broker_of_a_unit_does_not_use_a_directory_without_the_owner_file(single, tmp_path):
+    single.deploy("stop", "--role", "broker", "--yes")
+    host = single.dir / "hosts/node1"
+    argv = [single.kz, "kafka-server-start", host / "kz/broker/current/server.properties", "--override"]
+    env = {**os.environ, "KZ_LOG_DIR_OWNER_FILE": "kz-deploy-kafka.id"}
+    assert f"{tmp_path} lacks kz-deploy-kafka.id" in output(kzlib.run(*argv, f"log.dirs={tmp_path}", env=env, check=1))
+    with subprocess.Popen([*argv, f"log.dirs={host}/kafka,{tmp_path}"], env=env, stdout=subprocess.DEVNULL) as broker:
+        try:
+            single.assert_records()
+        finally:
+            broker.terminate()
+    assert not list(tmp_path.iterdir())
+    single.deploy("start")
 
 
 @pytest.mark.parametrize("uninstalled", [False, True])

@@ -28,8 +28,9 @@ Handlers decoding_handlers() {
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  static const Handlers kHandlers = decoding_handlers<LockHost, Listen, Connect, PrepareHost, StageRelease, BeginStep,
-                                                      AwaitStep, ReadLog, Uninstall, UploadBinary, WriteRecord>();
+  static const Handlers kHandlers =
+      decoding_handlers<LockHost, Listen, Connect, PrepareHost, StageRelease, BeginStep, AwaitStep, ReadLog, Uninstall,
+                        UploadBinary, WriteRecord, ClaimData>();
   AgentSession session;
   for (const auto line : std::views::split(std::string_view(reinterpret_cast<const char*>(data), size), '\n')) {
     const std::string response = dispatch_request(kHandlers, session, std::string_view(line.begin(), line.end()));

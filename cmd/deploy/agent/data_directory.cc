@@ -19,6 +19,7 @@
 
 #include "cmd/checks/machine.h"
 #include "cmd/deploy/model/backup_requests.h"
+#include "cmd/deploy/model/layout.h"
 #include "cmd/deploy/planning/topology.h"
 #include "cmd/deploy/system/files.h"
 #include "core/base/result.h"
@@ -66,9 +67,14 @@ bool is_data_file(Role role, std::string_view name) {
          name == storage::kMovingName;
 }
 
+bool is_owner_file(std::string_view name) {
+  return name.starts_with(kOwnerFilePrefix) && name.ends_with(kOwnerFileSuffix);
+}
+
 // Whether a file at the top of a data directory is the server's.
 bool is_bookkeeping_file(Role role, std::string_view name) {
   name = without_tmp_suffix(name);
+  if (is_owner_file(name)) return true;
   if (role == Role::kZooKeeper) return name == "myid" || name == "initialize" || name == ".kz-lock";
   return name == storage::kMetaPropertiesName || name == storage::kLockName || name == storage::kCleanShutdownName ||
          name == storage::kRecoveryPointCheckpoint || name == storage::kLogStartCheckpoint ||
@@ -201,6 +207,17 @@ void measure_fsync(const Account& account, DataDirFacts& facts) {
     const int64_t elapsed_ms = (std::chrono::steady_clock::now() - started) / std::chrono::milliseconds(1);
     facts.fsync_ms = attempt == 0 ? elapsed_ms : std::min(elapsed_ms, facts.fsync_ms);
   }
+}
+
+Settings read_owners(const std::string& path) {
+  Settings owners;
+  for (const std::string& name : list_directory(path)) {
+    if (!is_owner_file(name)) continue;
+    const std::string cluster =
+        name.substr(kOwnerFilePrefix.size(), name.size() - kOwnerFilePrefix.size() - kOwnerFileSuffix.size());
+    owners[cluster] = trim(read_text(fmt::format("{}/{}", path, name), 256).value_or(""));
+  }
+  return owners;
 }
 
 DeployResult<bool> provide_data_directory(const std::string& path, const Account& account) {

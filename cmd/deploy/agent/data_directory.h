@@ -24,6 +24,9 @@ DataDirFacts inspect_data_directory(const std::string& path, Role role, const Ac
 // Sets `fsync_ms` to the time of the fastest of a few small durable writes on the directory's file system.
 void measure_fsync(const Account& account, DataDirFacts& facts);
 
+// Returns the deploy-id in each of the directory's owner files, by the name of the cluster.
+Settings read_owners(const std::string& path);
+
 // Creates the directory for the account, or gives it an empty one. Returns false if it already was usable.
 DeployResult<bool> provide_data_directory(const std::string& path, const Account& account);
 // Fails if myid exists with another id. Returns false if it exists.

@@ -19,6 +19,7 @@
 #include "cmd/deploy/agent/release_store.h"
 #include "cmd/deploy/agent/step.h"
 #include "cmd/deploy/agent/systemd.h"
+#include "cmd/deploy/model/layout.h"
 #include "cmd/deploy/planning/topology.h"
 #include "cmd/deploy/system/files.h"
 #include "cmd/process/wall_clock.h"
@@ -29,12 +30,13 @@
 namespace kz::deploy {
 namespace {
 
-void add_directory_facts(const HostSpec& host, Role role, ServerFacts& facts) {
+void add_directory_facts(const std::string& cluster, const HostSpec& host, Role role, ServerFacts& facts) {
   // A user who has yet to be created will have the permissions of `nobody`.
   constexpr uid_t kNobody = 65534;
   const Account account = find_account(server_user(host, role)).value_or(Account{.uid = kNobody, .gid = kNobody});
   for (const std::string& path : data_dirs(host, role)) {
     DataDirFacts& directory = facts.dirs.emplace_back(inspect_data_directory(path, role, account, !facts.running()));
+    directory.owned = path_exists(path + "/" + owner_file_name(cluster));
     if (role == Role::kZooKeeper && !facts.current && !facts.running()) measure_fsync(account, directory);
   }
 }
@@ -70,7 +72,7 @@ DeployResult<ServerFacts> gather_server_facts(const AgentSession& session, Role 
     facts.apache_copies = copied_apache_files(host, role);
     if (facts.previous && facts.previous->apache) facts.previous->version = facts.apache_launch.version;
   }
-  add_directory_facts(host, role, facts);
+  add_directory_facts(session.cluster.name, host, role, facts);
   std::vector<uint16_t> ports;
   for (const ServerPort& port : server_ports(session.cluster, host, role)) ports.push_back(port.port);
   facts.ports = inspect_ports(ports);

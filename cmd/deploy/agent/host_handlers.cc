@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "cmd/deploy/agent/data_directory.h"
 #include "cmd/deploy/agent/dispatch.h"
 #include "cmd/deploy/agent/host_facts.h"
 #include "cmd/deploy/agent/host_network.h"
@@ -47,7 +48,23 @@ DeployResult<Done> done_if(const DeployResult<bool>& changed) {
 
 DeployResult<void> check_own_record(const AgentSession& session) {
   KZ_TRY(const HostRecord record, read_record(session.host));
-  return check_identity(session.cluster, session.host, record);
+  KZ_RETURN_IF_ERROR(check_identity(session.cluster, session.host, record));
+  for (const Role role : kRoles) {
+    if (!session.host.has(role)) continue;
+    for (const std::string& dir : data_dirs(session.host, role))
+      KZ_RETURN_IF_ERROR(check_data_owner(session.cluster, dir, read_owners(dir)));
+  }
+  return {};
+}
+
+DeployResult<Done> write_owner_files(const AgentSession& session, const ClaimData& request) {
+  // The first `apply` has created the id after it opened the session.
+  KZ_TRY(const HostRecord record, read_record(session.host));
+  KZ_TRY(const Account account, find_account(server_user(session.host, request.role)));
+  const ActingAs acting(account);
+  for (const std::string& dir : request.dirs)
+    KZ_RETURN_IF_ERROR(write_text(dir + "/" + owner_file_name(session.cluster.name), record.deploy_id + "\n"));
+  return Done{.changed = true};
 }
 
 DeployResult<BinaryStatus> install_without_upload(const HostSpec& host, const std::string& sha256) {
@@ -137,6 +154,7 @@ void add_installation_handlers(Handlers& handlers, Channel& channel, const std::
   handlers.add<WriteRecord>(Access::kChange, [](AgentSession& session, const WriteRecord& request) {
     return done_if(write_record(session.host, request.record));
   });
+  handlers.add<ClaimData>(Access::kChange, write_owner_files);
   handlers.add<InstallBinary>(Access::kChange, [state](AgentSession& session, const InstallBinary& request) {
     state->provided.insert(request.sha256);
     return install_without_upload(session.host, request.sha256);

@@ -28,10 +28,11 @@ struct DataDirFacts {
   int64_t fsync_ms = 0;
   bool has_version_dir = false;  // ZooKeeper's version-2
   Settings unchecked{};          // the properties that could not be determined, each with the cause
+  bool owned = false;            // it has this cluster's owner file
 };
 BOOST_DESCRIBE_STRUCT(DataDirFacts, (),
                       (path, exists, has_data, writable, file_system, free_bytes, total_bytes, stored_id,
-                       stored_cluster_id, fsync_ms, has_version_dir, unchecked))
+                       stored_cluster_id, fsync_ms, has_version_dir, unchecked, owned))
 
 struct PortFacts {
   uint16_t port = 0;
@@ -87,6 +88,7 @@ struct HostFacts {
   ServerFacts broker{};
   HostRecord record{};
   bool had_data = false;  // according to another host; set by the caller
+  bool returned = false;  // see has_returned(); set by the caller
   bool new_disk = false;  // the operator says that missing data is expected; set by the caller
 
   const ServerFacts& server(Role role) const { return role == Role::kBroker ? broker : zookeeper; }

@@ -33,7 +33,7 @@ struct HostRecord {
   // The spec_fingerprint() of the last files that were applied. The last one is the current revision.
   std::vector<std::string> revisions{};
   std::vector<RemovedHost> removed{};
-  std::vector<std::string> data_dirs{};        // those in which a server of this cluster has run
+  std::vector<std::string> data_dirs{};        // those in which a server has run; no proof of ownership
   std::vector<std::string> hosts_with_data{};  // all hosts on which a server has run
   bool operator==(const HostRecord&) const = default;
 };

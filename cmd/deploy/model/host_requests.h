@@ -16,7 +16,7 @@ BOOST_DESCRIBE_STRUCT(Finding, (), (level, where, what, remedy))
 namespace kz::deploy {
 
 // The first request of every connection. The other requests apply to this host of this cluster. Fails with kForeign
-// if the host's record says otherwise.
+// if the host's record or an owner file says otherwise.
 struct OpenSession {
   static constexpr const char* kName = "open";
   using Response = Done;
@@ -72,6 +72,15 @@ struct WriteRecord {
   HostRecord record{};
 };
 BOOST_DESCRIBE_STRUCT(WriteRecord, (), (record))
+
+// Writes the owner file into data directories of a server, with the deploy-id of the host's record.
+struct ClaimData {
+  static constexpr const char* kName = "claim-data";
+  using Response = Done;
+  Role role = Role::kBroker;
+  std::vector<std::string> dirs{};
+};
+BOOST_DESCRIBE_STRUCT(ClaimData, (), (role, dirs))
 
 // Writes a release without using it, and restores its files if they were edited. Its binary must be installed. Nothing
 // is left behind if the disk is full.

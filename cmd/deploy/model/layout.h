@@ -1,4 +1,4 @@
-// The files of `kz deploy` on a host, below HostSpec::install_dir. They are its only state.
+// The files of `kz deploy` on a host, below HostSpec::install_dir. They and the owner files are its only state.
 //
 //   lock                     locked by the agent of the operator who is changing the cluster; contains the owner's name
 //   members.json             the names of all hosts of the last `apply`
@@ -15,6 +15,7 @@
 // Releases and links are replaced by a rename, so a crash leaves the old or the new version.
 #pragma once
 #include <string>
+#include <string_view>
 
 #include "cmd/deploy/model/release.h"
 
@@ -27,6 +28,13 @@ inline std::string current_binary(const HostSpec& host, Role role) { return curr
 inline std::string apache_copies_dir(const HostSpec& host, Role role) { return role_dir(host, role) + "/from-apache"; }
 inline std::string record_path(const HostSpec& host) { return host.install_dir + "/host.json"; }
 inline std::string tls_dir(const HostSpec& host) { return host.install_dir + "/tls"; }
+
+// The owner file is in each data directory. Its name has the cluster's name, and its content is the deploy-id. It is
+// not hidden, so that `cp DIR/*` and `rm DIR/*` treat it like the data. Apache's servers ignore it.
+inline constexpr std::string_view kOwnerFilePrefix = "kz-deploy-", kOwnerFileSuffix = ".id";
+inline std::string owner_file_name(const std::string& cluster) {
+  return std::string(kOwnerFilePrefix).append(cluster).append(kOwnerFileSuffix);
+}
 
 // Includes the host's name, because several hosts may share a machine.
 inline std::string unit_name(const std::string& cluster, const HostSpec& host, Role role) {

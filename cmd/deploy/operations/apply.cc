@@ -12,6 +12,7 @@
 #include "cmd/deploy/operations/ensemble.h"
 #include "cmd/deploy/operations/lifecycle.h"
 #include "cmd/deploy/operations/records.h"
+#include "cmd/deploy/operations/steps.h"
 #include "cmd/deploy/operations/survey.h"
 #include "cmd/deploy/planning/identity.h"
 #include "cmd/deploy/planning/preflight.h"
@@ -116,6 +117,31 @@ DeployResult<void> allow_retired_ids(const Deployment& deployment, const Cluster
   return {};
 }
 
+// Leaves a host that was removed while it was down as `remove` leaves a reachable one, so that it can join as a new
+// one.
+DeployResult<void> uninstall_returned_hosts(Deployment& deployment, const ApplyOptions& options, ClusterFacts& facts) {
+  // Such a host may still list another one as a member, so the facts are gathered again after each.
+  for (size_t left = facts.hosts.size(); left > 0; --left) {
+    const auto found = std::ranges::find_if(facts.hosts, [](const auto& entry) { return entry.second.returned; });
+    if (found == facts.hosts.end()) break;
+    const std::string name = found->first;
+    if (!options.run.confirmed) {
+      KZ_RETURN_IF_ERROR(deployment.frontend().confirm(
+          name + " was removed from the cluster. Uninstall its earlier servers, and keep their data?", ""));
+    }
+    for (const Role role : {Role::kBroker, Role::kZooKeeper}) {
+      const BeginStep stop{.role = role, .action = StepAction::kStop, .kill = options.run.kill};
+      if (found->second.server(role).current)
+        KZ_RETURN_IF_ERROR(run_steps(deployment, {{name, stop}}, options.run.stall_timeout_ms));
+      KZ_RETURN_IF_ERROR(deployment.call(name, Uninstall{.role = role, .leaves_cluster = true}));
+    }
+    deployment.frontend().completed("Uninstalled the earlier servers of " + name + "; their data stays");
+    KZ_RETURN_IF_ERROR(deployment.reconnect(name, options.lock_owner));
+    KZ_TRY(facts, gather_facts(deployment));
+  }
+  return {};
+}
+
 DeployResult<void> check_rollback_keeps_members(const ClusterSpec& spec, const ClusterFacts& facts,
                                                 const Targets& targets) {
   for (const auto& [server, target] : targets) {
@@ -198,6 +224,7 @@ DeployResult<ApplyResult> apply_cluster(Deployment& deployment, const ApplyOptio
   deployment.may_claim = true;
   KZ_TRY(ClusterFacts facts, lock_and_gather_facts(deployment, options.lock_owner, options.run.stall_timeout_ms));
   if (!may_leave_out_hosts(deployment, facts)) KZ_RETURN_IF_ERROR(deployment.require_all_hosts());
+  KZ_RETURN_IF_ERROR(uninstall_returned_hosts(deployment, options, facts));
   KZ_RETURN_IF_ERROR(select_binaries(deployment, facts));
   KZ_TRY(Plan plan, wanted_plan(spec, facts, options.overwrite_edits));
   KZ_RETURN_IF_ERROR(add_certificate_plan(deployment, plan));
@@ -213,7 +240,7 @@ DeployResult<ApplyResult> apply_cluster(Deployment& deployment, const ApplyOptio
   }
   KZ_RETURN_IF_ERROR(reject_problems(frontend, findings));
   if (!options.run.accept_older_file) {
-    append_findings(plan.findings, older_file_findings(spec, facts, plan, cmd::Level::kProblem));
+    append_findings(plan.findings, older_file_findings(spec, facts, plan, cmd::Level::kProblem, options.new_host));
   }
   KZ_RETURN_IF_ERROR(check_restarts_without_hosts(deployment, facts, plan));
   KZ_RETURN_IF_ERROR(confirm_plan(deployment, facts, plan, options.run));

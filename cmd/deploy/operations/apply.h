@@ -25,6 +25,7 @@ struct ApplyOptions {
   bool overwrite_edits = false;
   RunOptions run{};
   std::optional<std::string> only_host{};  // leaves the servers of the other hosts as they are, and verifies nothing
+  std::string new_host{};                  // see older_file_findings()
 };
 
 struct ApplyResult {
@@ -35,7 +36,7 @@ struct ApplyResult {
 };
 
 // Takes the cluster to the state of the spec, and verifies it. Asks before it changes an installed server. Leaves
-// out the members that are unreachable, if that is safe.
+// out the members that are unreachable, if that is safe. First uninstalls the hosts that has_returned() names.
 DeployResult<ApplyResult> apply_cluster(Deployment& deployment, const ApplyOptions& options);
 
 // Returns the servers to the releases that they had before the last change. Returns false if there is none to undo.

@@ -120,6 +120,14 @@ DeployResult<void> Deployment::lock(const std::string& owner) {
   return {};
 }
 
+DeployResult<void> Deployment::reconnect(const std::string& name, const std::string& owner) {
+  agents_.erase(name);
+  KZ_TRY(std::unique_ptr<Agent> connection, transport_.connect(spec_, host(name)));
+  agents_.emplace(name, std::move(connection));
+  KZ_RETURN_IF_ERROR(call(name, LockHost{owner}));
+  return {};
+}
+
 DeployResult<Agent*> Deployment::agent(const std::string& name) const {
   if (const auto found = agents_.find(name); found != agents_.end()) return found->second.get();
   const auto reason = unreachable_.find(name);

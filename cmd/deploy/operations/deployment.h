@@ -58,6 +58,8 @@ class Deployment {
   // Calls require_no_foreign_host(). Then takes the lock of each connected host, until this object is destroyed.
   // `owner` is shown to other operators. From then on, the frontend defers Ctrl-C.
   DeployResult<void> lock(const std::string& owner);
+  // Replaces the connection to a host by a new one that has the lock. Uninstall may have deleted the lock's file.
+  DeployResult<void> reconnect(const std::string& name, const std::string& owner);
 
   // The connected hosts that have a broker. Those given to prefer_for_kafka() come first.
   HostNames kafka_hosts() const;

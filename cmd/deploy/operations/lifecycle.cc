@@ -173,15 +173,14 @@ bool may_be_uninstalled(const ClusterFacts& facts, const ServerFacts& found, boo
   return std::ranges::none_of(found.dirs, [](const DataDirFacts& dir) { return dir.has_data || dir.stored_id; });
 }
 
-// Only a release or the host's record shows that the data is this cluster's.
+// Only the owner file shows that the data is this cluster's.
 DeployResult<void> check_data_is_own(const std::string& server, const HostFacts& host, const ServerFacts& found) {
-  std::vector<std::string> own = host.record.data_dirs;
-  if (found.current) std::ranges::copy(release_data_dirs(*found.current), std::back_inserter(own));
   for (const DataDirFacts& dir : found.dirs) {
-    const bool prepared = !host.record.deploy_id.empty() && !dir.has_data;  // it has only the myid of a failed `apply`
-    if ((!dir.has_data && !dir.stored_id) || prepared || std::ranges::count(own, dir.path) > 0) continue;
+    // An interrupted `apply` or `destroy` may have left only the server's id.
+    if (dir.owned || (!dir.has_data && (!dir.stored_id || !host.record.deploy_id.empty()))) continue;
     return failure(fmt::format("kz has no record that {} is the data of {}", dir.path, server),
-                   "check the hosts and directories in the file; delete data that kz did not write by hand");
+                   "check the hosts and directories in the file. If they are right, run `kz deploy apply` first, or "
+                   "leave out --data and delete the data by hand");
   }
   return {};
 }
@@ -193,7 +192,6 @@ DeployResult<void> check_destroy(const ClusterSpec& spec, const ClusterFacts& fa
                    "add its host to the file, or stop that broker first");
   }
   for (const auto& [name, host] : facts.hosts) {
-    if (delete_data) KZ_RETURN_IF_ERROR(require_claimed(name, host));
     for (const std::string& member : host.members) {
       if (host_named(spec, member) != nullptr) continue;
       return failure(fmt::format("{} is in a cluster with {}, which is missing from the file", name, member),

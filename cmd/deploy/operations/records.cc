@@ -1,5 +1,7 @@
 #include "cmd/deploy/operations/records.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <functional>
 
@@ -27,12 +29,34 @@ DeployResult<void> update_records(const Deployment& deployment, ClusterFacts& fa
   return {};
 }
 
+bool has_owned_dir(const HostFacts& host) {
+  return std::ranges::any_of(
+      kRoles, [&host](Role role) { return std::ranges::any_of(host.server(role).dirs, &DataDirFacts::owned); });
+}
+
+// Returns a directory that a new server would take over from an unknown owner, or "".
+std::string unknown_data_dir(const HostSpec& host, const HostFacts& facts) {
+  for (const Role role : kRoles) {
+    if (!host.has(role) || apache_install(host, role) != nullptr || facts.server(role).current) continue;
+    for (const DataDirFacts& dir : facts.server(role).dirs) {
+      if (dir.has_data && !dir.owned && facts.record.deploy_id.empty()) return dir.path;
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 DeployResult<void> claim_hosts(Deployment& deployment, ClusterFacts& facts) {
   const ClusterSpec& spec = deployment.spec();
-  const auto claimed = [](const auto& entry) { return !entry.second.record.deploy_id.empty(); };
+  const auto claimed = [&spec](const auto& entry) {
+    return !entry.second.record.deploy_id.empty() || (!spec.deploy_id.empty() && has_owned_dir(entry.second));
+  };
   for (const auto& [name, host] : facts.hosts) {
+    if (const std::string dir = unknown_data_dir(deployment.host(name), host); !dir.empty()) {
+      KZ_RETURN_IF_ERROR(deployment.frontend().confirm(
+          fmt::format("{} on {} has data, but no record of its cluster. Does it belong to this one?", dir, name), ""));
+    }
     if (spec.deploy_id.empty() || require_claimed(name, host)) continue;
     KZ_RETURN_IF_ERROR(deployment.frontend().confirm(
         name + " has servers, but no record of their cluster. Do they belong to this one?", ""));
@@ -47,6 +71,27 @@ DeployResult<void> claim_hosts(Deployment& deployment, ClusterFacts& facts) {
     if (!record.deploy_id.empty()) return record;
     return HostRecord{.deploy_id = spec.deploy_id, .cluster = spec.name, .host = host.name, .removed = removed};
   });
+}
+
+DeployResult<void> claim_data_dirs(const Deployment& deployment, const ClusterFacts& facts, const Plan& plan) {
+  for (const Role role : kRoles) {
+    for (const std::string& name : deployment.reachable(role)) {
+      const HostFacts& host = facts.hosts.at(name);
+      const auto change = std::ranges::find(plan.changes, ServerName{name, role}, &ServerChange::server);
+      const bool staged = change != plan.changes.end() && !change->target.id.empty();
+      if (!staged && !host.server(role).current) continue;
+      const Release& release = staged ? change->target : *host.server(role).current;
+      const ClaimData request{role, unclaimed_data_dirs(deployment.host(name), release, host)};
+      if (request.dirs.empty()) continue;
+      const DeployResult<Done> claimed = deployment.call(name, request);
+      if (claimed) continue;
+      if (staged || claimed.error().kind == FailureKind::kUnreachable) return std::unexpected(claimed.error());
+      // A full disk must not block the start of a release that needs no owner file, or changes to other servers.
+      deployment.frontend().print_findings(
+          {{cmd::Level::kWarning, "", claimed.error().message, claimed.error().remedy}});
+    }
+  }
+  return {};
 }
 
 DeployResult<void> record_apply(const Deployment& deployment, ClusterFacts& facts) {

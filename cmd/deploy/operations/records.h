@@ -3,12 +3,17 @@
 #include <vector>
 
 #include "cmd/deploy/operations/deployment.h"
+#include "cmd/deploy/planning/plan.h"
 
 namespace kz::deploy {
 
-// Gives each connected host without a record the cluster's id. If no host has one, it first saves a new id in
-// cluster.toml: an id that is already there may have been copied from the file of another cluster.
+// Gives each connected host without a record the cluster's id. If neither a host nor a data directory has it, it
+// first saves a new id in cluster.toml: an id that is already there may have been copied from the file of another
+// cluster.
 DeployResult<void> claim_hosts(Deployment& deployment, ClusterFacts& facts);
+
+// Writes the owner files that the installed servers and the plan's staged releases lack.
+DeployResult<void> claim_data_dirs(const Deployment& deployment, const ClusterFacts& facts, const Plan& plan);
 
 // Records that the spec has been applied.
 DeployResult<void> record_apply(const Deployment& deployment, ClusterFacts& facts);

@@ -11,6 +11,7 @@
 #include <map>
 #include "cmd/deploy/model/cluster_requests.h"
 #include "cmd/deploy/operations/broker_roll.h"
+#include "cmd/deploy/operations/records.h"
 #include "cmd/deploy/operations/roll.h"
 #include "cmd/deploy/operations/survey.h"
 #include "cmd/deploy/operations/zookeeper_roll.h"
@@ -59,6 +60,7 @@ DeployResult<void> require_data(const Deployment& deployment, const ClusterFacts
   cmd::Findings findings;
   for (const ServerChange& change : plan.changes) {
     const auto& [host, role] = change.server;
+    if (facts.hosts.at(host).returned) return reject_problems(deployment.frontend(), {returned_host_finding(host)});
     std::ranges::move(missing_data_findings(deployment.host(host), role, facts.hosts.at(host)),
                       std::back_inserter(findings));
   }
@@ -199,6 +201,7 @@ DeployResult<RunResult> run_plan(Deployment& deployment, const ClusterFacts& fac
   KZ_RETURN_IF_ERROR(check_interrupt(deployment.frontend()));
   KZ_RETURN_IF_ERROR(require_data(deployment, facts, plan));
   KZ_RETURN_IF_ERROR(stage_plan(deployment, facts, plan));
+  KZ_RETURN_IF_ERROR(claim_data_dirs(deployment, facts, plan));
   if (options.after_staging) KZ_RETURN_IF_ERROR(options.after_staging());
   ClusterFacts observed = facts;
   RunResult result;

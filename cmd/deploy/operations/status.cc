@@ -6,6 +6,7 @@
 #include <iterator>
 #include <utility>
 
+#include "cmd/deploy/model/layout.h"
 #include "cmd/deploy/operations/apply.h"
 #include "cmd/deploy/operations/certificates.h"
 #include "cmd/deploy/operations/lifecycle.h"
@@ -102,6 +103,21 @@ DeployResult<void> add_certificate_status(Deployment& deployment, DeploymentStat
   return {};
 }
 
+void add_data_findings(const ClusterSpec& spec, const ServerName& server, const HostFacts& facts, cmd::Findings& out) {
+  const HostSpec& host = *host_named(spec, server.host);
+  std::ranges::move(missing_data_findings(host, server.role, facts), std::back_inserter(out));
+  const std::optional<Release>& current = facts.server(server.role).current;
+  if (!current) return;
+  const std::string file = owner_file_name(spec.name);
+  const bool needed = current->unit.contains(file);
+  for (const std::string& dir : unclaimed_data_dirs(host, *current, facts)) {
+    out.push_back({needed ? cmd::Level::kProblem : cmd::Level::kWarning, server_label(host.name, server.role),
+                   fmt::format("{} lacks the file {}, so {}", dir, file,
+                               needed ? "the unit does not use it after a reboot" : "another cluster can take it over"),
+                   "run `kz deploy apply`"});
+  }
+}
+
 // A host is only asked to try the addresses in its own record.
 DeployResult<void> add_returned_hosts(const Deployment& deployment, const ClusterFacts& facts, cmd::Findings& out) {
   constexpr int64_t kWatchedForMs = 30 * kCertificateDayMs;
@@ -164,8 +180,7 @@ DeployResult<DeploymentStatus> query_status(Deployment& deployment) {
       if (deployment.unreachable().at(server.host).kind == FailureKind::kForeign) row.state = "foreign";
       continue;
     }
-    std::ranges::move(missing_data_findings(deployment.host(server.host), server.role, facts.hosts.at(server.host)),
-                      std::back_inserter(status.findings));
+    add_data_findings(deployment.spec(), server, facts.hosts.at(server.host), status.findings);
     if (plan) {
       const auto change = std::ranges::find(plan->changes, server, &ServerChange::server);
       row.drift = change == plan->changes.end() ? "none" : drift_name(change->kind);

@@ -28,6 +28,18 @@ DeployResult<HostFacts> gather_host_facts(const Deployment& deployment, const st
   return facts;
 }
 
+DeployResult<void> add_kafka_state(const Deployment& deployment, ClusterFacts& facts) {
+  DeployResult<KafkaState> kafka = deployment.call_kafka(QueryKafka{});
+  if (kafka) {
+    facts.kafka = std::move(*kafka);
+  } else if (kafka.error().kind == FailureKind::kUnreachable) {
+    return std::unexpected(kafka.error());
+  } else {
+    deployment.frontend().print_findings({{cmd::Level::kWarning, "", kafka.error().message, kafka.error().remedy}});
+  }
+  return {};
+}
+
 DeployResult<void> listen_on_all_ports(const Deployment& deployment, ClusterFacts& facts) {
   // The entries are created first, because the hosts fill them concurrently.
   for (const std::string& name : deployment.reachable()) facts.listen_failures[name];
@@ -111,15 +123,8 @@ DeployResult<ClusterFacts> gather_facts(Deployment& deployment) {
   }
   const HostNames brokers = running_hosts(deployment.spec(), facts, Role::kBroker);
   deployment.prefer_for_kafka(brokers);
-  if (brokers.empty()) return facts;
-  DeployResult<KafkaState> kafka = deployment.call_kafka(QueryKafka{});
-  if (kafka) {
-    facts.kafka = std::move(*kafka);
-  } else if (kafka.error().kind == FailureKind::kUnreachable) {
-    return std::unexpected(kafka.error());
-  } else {
-    deployment.frontend().print_findings({{cmd::Level::kWarning, "", kafka.error().message, kafka.error().remedy}});
-  }
+  if (!brokers.empty()) KZ_RETURN_IF_ERROR(add_kafka_state(deployment, facts));
+  for (auto& [name, host] : facts.hosts) host.returned = has_returned(name, facts);
   return facts;
 }
 

@@ -9,6 +9,7 @@
 
 #include "cmd/deploy/model/layout.h"
 #include "cmd/deploy/planning/apache_config.h"
+#include "cmd/deploy/planning/identity.h"
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/secure_settings.h"
 #include "cmd/deploy/planning/topology.h"
@@ -198,6 +199,10 @@ void check_membership(const ClusterSpec& spec, const ClusterFacts& facts, cmd::F
   }
   std::set<std::string> unlisted;
   for (const auto& [name, host] : facts.hosts) {
+    if (host.returned) {
+      out.push_back(returned_host_finding(name));
+      continue;
+    }
     std::ranges::copy_if(host.members, std::inserter(unlisted, unlisted.end()),
                          [&](const std::string& member) { return host_named(spec, member) == nullptr; });
     const HostSpec* listed = host_named(spec, name);

@@ -10,6 +10,7 @@
 
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
+#include "core/text/escape.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
 
@@ -55,9 +56,24 @@ bool weakens_security(const Difference& change) {
   });
 }
 
+// An entry with a broker's id stays until that id is used again, because the id is retired until then.
 bool brings_back(const HostSpec& host, const RemovedHost& removed) {
-  return host.name == removed.name || (host.broker && host.broker->id == removed.broker_id) ||
-         (host.zookeeper && host.zookeeper->id == removed.zookeeper_id);
+  if (removed.broker_id) return host.broker && host.broker->id == removed.broker_id;
+  return host.name == removed.name || (host.zookeeper && host.zookeeper->id == removed.zookeeper_id);
+}
+
+// According to another host.
+bool is_member(const std::string& host, const ClusterFacts& facts) {
+  return std::ranges::any_of(facts.hosts, [&host](const auto& other) {
+    return other.first != host && std::ranges::count(other.second.members, host) > 0;
+  });
+}
+
+bool has_registered_broker(const HostFacts& host, const ClusterFacts& facts) {
+  if (!facts.kafka || !host.broker.running()) return false;
+  const std::optional<std::string> id = setting_value(release_settings(*host.broker.started), "broker.id");
+  return std::ranges::any_of(facts.kafka->brokers,
+                             [&id](const BrokerState& broker) { return std::to_string(broker.id) == id; });
 }
 
 }  // namespace
@@ -75,6 +91,20 @@ DeployResult<void> check_identity(const ClusterSpec& spec, const HostSpec& host,
   return failure(
       fmt::format("{} was installed as host {} of the cluster {}", host.install_dir, record.host, record.cluster),
       "restore these names in the file, or correct the host's address", FailureKind::kForeign);
+}
+
+DeployResult<void> check_data_owner(const ClusterSpec& spec, const std::string& dir, const Settings& owners) {
+  if (spec.deploy_id == kAnyDeployment) return {};
+  for (const auto& [cluster, id] : owners) {
+    if (cluster == spec.name && (id.empty() || id == spec.deploy_id)) continue;
+    return failure(fmt::format("{} belongs to the cluster {} with deploy-id {}, but the file describes {} with {}", dir,
+                               escape_controls(cluster), escape_controls(id), spec.name,
+                               spec.deploy_id.empty() ? "none" : spec.deploy_id),
+                   "check the hosts and directories in the file. Only if it does describe that cluster, restore its "
+                   "name and deploy-id. If that cluster no longer uses the directory, move the old data away",
+                   FailureKind::kForeign);
+  }
+  return {};
 }
 
 DeployResult<void> require_claimed(const std::string& host, const HostFacts& facts) {
@@ -103,6 +133,21 @@ std::vector<RemovedHost> removed_hosts(const ClusterFacts& facts) {
   return all;
 }
 
+bool has_returned(const std::string& host, const ClusterFacts& facts) {
+  const HostFacts& found = facts.hosts.at(host);
+  // A host that was added again is a member before any of its servers is installed.
+  if (is_member(host, facts) || has_registered_broker(found, facts)) return false;
+  return std::ranges::any_of(removed_hosts(facts), [&](const RemovedHost& removed) {
+    const bool older_record = !found.record.deploy_id.empty() && std::ranges::count(found.record.removed, removed) == 0;
+    return removed.name == host && (found.broker.current || found.zookeeper.current || older_record);
+  });
+}
+
+cmd::Finding returned_host_finding(const std::string& host) {
+  return {cmd::Level::kProblem, host, "the host was removed from the cluster, but still has its earlier installation",
+          "run `kz deploy apply`, which uninstalls it and then adds the host as a new one"};
+}
+
 HostRecord record_after_apply(const ClusterSpec& spec, const HostSpec& host, const ClusterFacts& facts) {
   HostRecord record = facts.hosts.at(host.name).record;
   const std::string fingerprint = spec_fingerprint(spec);
@@ -129,7 +174,7 @@ HostRecord record_after_apply(const ClusterSpec& spec, const HostSpec& host, con
 }
 
 cmd::Findings older_file_findings(const ClusterSpec& spec, const ClusterFacts& facts, const Plan& plan,
-                                  cmd::Level level) {
+                                  cmd::Level level, const std::string& new_host) {
   constexpr const char* kRemedy = "use the latest cluster.toml; to go back on purpose, add --accept-older-file";
   cmd::Findings out;
   if (plan.changes.empty()) return out;
@@ -146,11 +191,16 @@ cmd::Findings older_file_findings(const ClusterSpec& spec, const ClusterFacts& f
   }
   const std::vector<RemovedHost> removed = removed_hosts(facts);
   for (const HostSpec& host : spec.hosts) {
-    const auto entry = std::ranges::find_if(removed, [&](const RemovedHost& each) { return brings_back(host, each); });
-    const bool installs = std::ranges::any_of(plan.changes, [&host](const ServerChange& change) {
-      return change.server.host == host.name && change.kind == ChangeKind::kInstall;
+    const bool expected = host.name == new_host || is_member(host.name, facts);
+    const auto entry = std::ranges::find_if(removed, [&](const RemovedHost& each) {
+      return std::ranges::any_of(plan.changes, [&](const ServerChange& change) {
+        if (change.server.host != host.name || change.kind != ChangeKind::kInstall) return false;
+        const Role role = change.server.role;
+        return server_id(host, role) == (role == Role::kBroker ? each.broker_id : each.zookeeper_id) ||
+               (each.name == host.name && !expected);
+      });
     });
-    if (entry == removed.end() || !installs) continue;
+    if (entry == removed.end()) continue;
     out.push_back({level, host.name,
                    entry->name == host.name
                        ? "the host was removed from the cluster, and this file would install it again"
@@ -184,26 +234,50 @@ std::vector<std::string> release_data_dirs(const Release& release) {
   return dirs;
 }
 
-cmd::Findings missing_data_findings(const HostSpec& host, Role role, const HostFacts& facts) {
+std::vector<std::string> missing_data_dirs(const HostSpec& host, Role role, const HostFacts& facts) {
   const ServerFacts& server = facts.server(role);
-  cmd::Findings out;
-  if (facts.new_disk || server.step_running) return out;
-  std::vector<std::string> used = facts.record.data_dirs;
+  std::vector<std::string> used = facts.record.data_dirs, missing;
+  if (facts.returned || server.step_running) return missing;
   // The record was on the same disk, or the machine was installed again.
   if (facts.had_data && facts.record.deploy_id.empty()) used = data_dirs(host, role);
   if (server.current) std::ranges::copy(release_data_dirs(*server.current), std::back_inserter(used));
   for (const DataDirFacts& dir : server.dirs) {
-    if (dir.stored_id || dir.has_data || std::ranges::count(used, dir.path) == 0) continue;
+    if (dir.has_data || std::ranges::count(used, dir.path) == 0) continue;
+    // PrepareHost writes myid even into an empty mount point.
+    if (dir.stored_id && (role == Role::kBroker || dir.owned || dir.has_version_dir)) continue;
     // ZooKeeper's dataLogDir has no myid, and no log before the first transaction.
     const bool is_log_dir = role == Role::kZooKeeper && dir.path != host.zookeeper->data_dir;
-    if (is_log_dir && dir.has_version_dir) continue;
+    if (!is_log_dir || !dir.has_version_dir) missing.push_back(dir.path);
+  }
+  return missing;
+}
+
+cmd::Findings missing_data_findings(const HostSpec& host, Role role, const HostFacts& facts) {
+  cmd::Findings out;
+  if (facts.new_disk) return out;
+  for (const std::string& dir : missing_data_dirs(host, role, facts)) {
     out.push_back({cmd::Level::kProblem, server_label(host.name, role),
-                   "the server has run here, but its data in " + dir.path + " is missing",
+                   "the server has run here, but its data in " + dir + " is missing",
                    fmt::format("mount the disk. If the disk is new, run `kz deploy apply --new-disk {}`; partitions "
                                "without another replica then start empty",
                                host.name)});
   }
   return out;
+}
+
+std::vector<std::string> unclaimed_data_dirs(const HostSpec& host, const Release& release, const HostFacts& facts) {
+  const ServerFacts& server = facts.server(release.role);
+  std::vector<std::string> unclaimed;
+  if (release.apache || facts.returned || server.step_running) return unclaimed;
+  // An adopted server's file may spell the directories differently. check_location() has compared them.
+  const bool adopted = apache_install(host, release.role) != nullptr;
+  const std::vector<std::string> used = adopted ? data_dirs(host, release.role) : release_data_dirs(release);
+  const std::vector<std::string> missing = missing_data_dirs(host, release.role, facts);
+  for (const DataDirFacts& dir : server.dirs) {
+    if (dir.owned || std::ranges::count(used, dir.path) == 0) continue;
+    if (facts.new_disk || std::ranges::count(missing, dir.path) == 0) unclaimed.push_back(dir.path);
+  }
+  return unclaimed;
 }
 
 }  // namespace kz::deploy

@@ -14,6 +14,10 @@ namespace kz::deploy {
 // Fails with kForeign if the record belongs to another cluster or to another host of it.
 DeployResult<void> check_identity(const ClusterSpec& spec, const HostSpec& host, const HostRecord& record);
 
+// Fails with kForeign if one of the directory's owner files names another cluster. `owners` has their deploy-ids, by
+// the name of the cluster.
+DeployResult<void> check_data_owner(const ClusterSpec& spec, const std::string& dir, const Settings& owners);
+
 // Fails if servers are installed on a host that has no record. They may be those of another cluster that was deployed
 // before hosts had records.
 DeployResult<void> require_claimed(const std::string& host, const HostFacts& facts);
@@ -28,16 +32,28 @@ HostRecord record_after_apply(const ClusterSpec& spec, const HostSpec& host, con
 // The entries of all hosts' records, without repetitions.
 std::vector<RemovedHost> removed_hosts(const ClusterFacts& facts);
 
-// Reports that a later file has been applied, and the removed hosts that the plan would bring back.
+// Whether the host was removed from the cluster, and still has the servers or the record from before that.
+bool has_returned(const std::string& host, const ClusterFacts& facts);
+// The problem to report for such a host.
+cmd::Finding returned_host_finding(const std::string& host);
+
+// Reports that a later file has been applied, and the removed hosts that the plan would bring back. The operator has
+// asked for `new_host` by name, so only its ids are checked.
 cmd::Findings older_file_findings(const ClusterSpec& spec, const ClusterFacts& facts, const Plan& plan,
-                                  cmd::Level level);
+                                  cmd::Level level, const std::string& new_host = {});
 
 // Reports the changes that turn authentication, authorization or encryption off.
 cmd::Findings security_loss_findings(const ClusterSpec& spec, const ClusterFacts& facts, const Plan& plan,
                                      cmd::Level level);
 
-// Reports each directory in which the server has run and which is empty now, unless HostFacts::new_disk is set.
+// The directories in which the server has run and which are empty now.
+std::vector<std::string> missing_data_dirs(const HostSpec& host, Role role, const HostFacts& facts);
+// Reports them, unless HostFacts::new_disk is set.
 cmd::Findings missing_data_findings(const HostSpec& host, Role role, const HostFacts& facts);
+
+// The directories of the release that lack the owner file and may get one. One whose data is missing may not, unless
+// HostFacts::new_disk is set.
+std::vector<std::string> unclaimed_data_dirs(const HostSpec& host, const Release& release, const HostFacts& facts);
 
 // The data directories in the release's configuration.
 std::vector<std::string> release_data_dirs(const Release& release);

@@ -9,6 +9,7 @@
 
 #include "cmd/deploy/planning/apache_release.h"
 #include "cmd/deploy/planning/change_checks.h"
+#include "cmd/deploy/planning/identity.h"
 #include "cmd/deploy/planning/live_settings.h"
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
@@ -136,6 +137,11 @@ std::optional<ServerChange> plan_server(const HostSpec& host, const ServerFacts&
   };
   append(process_differences(started, target));
   append(hand_edits(where, server, overwrite_edits, findings));
+  // A directory that is offline stays so until the server restarts.
+  if (const HostFacts& found = facts.hosts.at(host.name); found.new_disk && server.running()) {
+    for (const std::string& dir : missing_data_dirs(host, target.role, found))
+      change.differences.push_back({dir, "missing", "new disk"});
+  }
 
   const Settings wanted = release_settings(target);
   DynamicSettings dynamic;
@@ -193,6 +199,7 @@ Plan plan_changes(const ClusterSpec& spec, const ClusterFacts& facts, const Targ
             cmd::unchecked_finding(server_label(host->name, role), "the server: its host is unreachable", ""));
         continue;
       }
+      if (host_facts->second.returned) continue;  // check_membership() has reported it
       const ServerFacts& server = host_facts->second.server(role);
       if (server.step_running) {
         plan.findings.push_back({cmd::Level::kWarning, server_label(host->name, role),

@@ -221,6 +221,16 @@ void check_stored_cluster_ids(const ClusterSpec& spec, const ClusterFacts& facts
   for (const StoredDir& stored : stored_dirs(spec, facts, Role::kBroker)) {
     const std::string& id = stored.dir->stored_cluster_id;
     if (id.empty()) continue;
+    // Nothing ties the data to this file. It may be that of a stopped cluster from before there were owner files.
+    const bool unknown = !stored.dir->owned && facts.hosts.at(stored.host->name).record.deploy_id.empty() &&
+                         !is_installed(*stored.host, Role::kBroker, *stored.server);
+    if (expected.empty() && unknown && !empty_zookeeper) {
+      out.push_back({cmd::Level::kProblem, server_label(stored.host->name, Role::kBroker),
+                     fmt::format("{} has data of cluster {}, but the file has no cluster-id", stored.dir->path, id),
+                     "check the hosts and directories in the file, or move the old data away. Only if the file "
+                     "describes that cluster, set its cluster-id"});
+      continue;
+    }
     if (expected.empty()) expected = id;
     if (id == expected && !empty_zookeeper) continue;
     out.push_back({cmd::Level::kProblem, server_label(stored.host->name, Role::kBroker),

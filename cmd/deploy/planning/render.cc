@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 #include <set>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include "cmd/deploy/planning/extra_listeners.h"
 #include "cmd/deploy/planning/secure_settings.h"
 #include "cmd/deploy/planning/topology.h"
+#include "cmd/server/kafka/owner_file.h"
 #include "core/bytes/siphash.h"
 #include "core/config/variables.h"
 #include "core/text/host_port.h"
@@ -130,6 +132,21 @@ std::string unit_words(const std::vector<std::string>& words, const std::string&
   return join(words, " ", [&](const std::string& word) { return unit_word(prefix + word); });
 }
 
+// The names of the units that may mount the directories or their parents. Source: systemd.unit(5), "String Escaping".
+std::set<std::string> mount_units(const std::vector<std::string>& dirs) {
+  std::set<std::string> units;
+  for (const std::string& dir : dirs) {
+    std::string name;
+    for (const char c : dir.substr(1) + "/") {
+      const auto byte = static_cast<unsigned char>(c);
+      const bool plain = std::isalnum(byte) != 0 || c == '_' || c == ':' || (c == '.' && !name.empty());
+      if (c == '/') units.insert(name + ".mount");
+      name += c == '/' ? "-" : plain ? std::string(1, c) : fmt::format("\\x{:02x}", byte);
+    }
+  }
+  return units;
+}
+
 // The sandbox hides home directories and /tmp, unless the server needs a file there.
 std::string visibility_directives(const HostSpec& host, const Release& release) {
   std::string paths = host.install_dir + "/\n" + release.directory + "/\n";
@@ -208,7 +225,7 @@ std::string environment_file_text(const Settings& variables) {
   return out;
 }
 
-std::string unit_text(const ClusterSpec& spec, const HostSpec& host, const Release& release) {
+std::string unit_text(const ClusterSpec& spec, const HostSpec& host, const Release& release, bool needs_owner_file) {
   const bool broker = release.role == Role::kBroker;
   const std::string name = unit_name(spec.name, host, release.role);
   const std::vector<std::string> dirs = data_dirs(host, release.role);
@@ -218,7 +235,10 @@ std::string unit_text(const ClusterSpec& spec, const HostSpec& host, const Relea
   out += "Wants=network-online.target\nAfter=network-online.target\n";
   // Only an ordering: restarting the local ZooKeeper server must not restart the broker.
   if (broker) out += "After=" + unit_name(spec.name, host, Role::kZooKeeper) + "\n";
-  out += "RequiresMountsFor=" + unit_words(dirs) + "\n";
+  // A broker with several disks only waits for them, because it can do without one that has failed.
+  const bool jbod = needs_owner_file && broker && dirs.size() > 1;
+  out += (jbod ? "After=" + join(mount_units(dirs), " ") : "RequiresMountsFor=" + unit_words(dirs)) + "\n";
+  if (needs_owner_file && !broker) out += "AssertPathExists=" + dirs.front() + "/" + owner_file_name(spec.name) + "\n";
   if (apache_install(host, release.role) != nullptr) {
     // During a switch, Apache's unit is enabled too, with the opposite condition.
     const std::string binary = current_binary(host, release.role);
@@ -227,6 +247,8 @@ std::string unit_text(const ClusterSpec& spec, const HostSpec& host, const Relea
   out += "StartLimitIntervalSec=0\n\n[Service]\nType=notify\n";
   out += "ExecStart=" + unit_words(server_command(release.role, current_dir(host, release.role))) + "\n";
   out += "SyslogIdentifier=" + name.substr(0, name.rfind('.')) + "\n";
+  if (needs_owner_file && broker)
+    out += fmt::format("Environment={}={}\n", server::kOwnerFileVariable, owner_file_name(spec.name));
   if (!release.user.empty()) out += "User=" + release.user + "\n";
   if (!release.directory.empty()) out += "WorkingDirectory=" + release.directory + "\n";
   if (release.files.contains(kEnvironmentFileName)) {
@@ -279,10 +301,12 @@ DeployResult<std::map<std::string, std::string>> rendered_files(const ClusterSpe
                                    server_label(host.name, role), apache->config),
                        "`kz deploy plan` shows the changes to an adopted server");
       }
-      const Release release = render_release(spec, host, role, {}, host.service != ServiceManager::kNone);
+      const Release release = render_release(spec, host, role, {}, false);
       for (const auto& [name, text] : release.files) out[host.name + current_dir(host, role) + "/" + name] = text;
-      if (!release.unit.empty()) {
-        out[host.name + "/etc/systemd/system/" + unit_name(spec.name, host, role)] = release.unit;
+      // Only the agent writes owner files.
+      if (host.service != ServiceManager::kNone) {
+        out[host.name + "/etc/systemd/system/" + unit_name(spec.name, host, role)] =
+            unit_text(spec, host, release, false);
       }
     }
     if (host.zookeeper) out[host.name + host.zookeeper->data_dir + "/myid"] = std::to_string(host.zookeeper->id) + "\n";

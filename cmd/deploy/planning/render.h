@@ -32,7 +32,9 @@ bool uses_systemd(const HostSpec& host, const HostFacts& facts);
 inline constexpr const char* kEnvironmentFileName = "environment";
 std::string environment_file_text(const Settings& variables);
 // The unit that runs the `current` release, with the user, the directory and the environment file of `release`.
-std::string unit_text(const ClusterSpec& spec, const HostSpec& host, const Release& release);
+// With `needs_owner_file`, the server does not use a data directory that lacks the cluster's owner file.
+std::string unit_text(const ClusterSpec& spec, const HostSpec& host, const Release& release,
+                      bool needs_owner_file = true);
 
 // Returns the release that runs kz with the spec's configuration. It is not sealed and has no revision.
 Release render_release(const ClusterSpec& spec, const HostSpec& host, Role role, const Binary& binary, bool systemd);

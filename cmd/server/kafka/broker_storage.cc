@@ -1,6 +1,9 @@
 #include "cmd/server/kafka/broker_storage.h"
 
+#include <cstdlib>
+
 #include "cmd/process/wall_clock.h"
+#include "cmd/server/kafka/owner_file.h"
 #include "cmd/server/kafka/session_file.h"
 #include "core/base/age_clock.h"
 #include "core/base/error_text.h"
@@ -152,6 +155,7 @@ class BrokerStorage::Impl {
     storage::LogManagerOptions options;
     // Absolute, as clients name them when they move replicas.
     for (const std::string& dir : config.data_dirs) options.dirs.push_back(storage::absolute_path(dir));
+    if (const char* name = std::getenv(kOwnerFileVariable)) options.owner_file = name;
     options.defaults = config::effective_log_config(config, {});
     options.producer_expiration_ms = config.producer_id_expiration_ms;
     // Hashed, because directory names are visible and must not reveal the seed of the cleaner's hash keys.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cmd/deploy/model/cluster_requests.h"
+#include "cmd/deploy/planning/identity.h"
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/base/result.h"
@@ -32,8 +33,8 @@ std::optional<Release> staged_release(const FakeServer& server, const std::strin
 
 class FakeCluster::FakeAgent final : public Agent {
  public:
-  FakeAgent(FakeCluster& owner, std::string name)
-      : cluster_(owner), name_(std::move(name)), host_(owner.hosts.at(name_)) {}
+  FakeAgent(FakeCluster& owner, HostSpec host)
+      : cluster_(owner), spec_(std::move(host)), name_(spec_.name), host_(owner.hosts.at(name_)) {}
   ~FakeAgent() override {
     const std::lock_guard lock(cluster_.mutex_);
     if (locked_) host_.lock_owner.clear();
@@ -46,7 +47,7 @@ class FakeCluster::FakeAgent final : public Agent {
     return dispatch<LockHost, GatherFacts, Listen, Connect, PrepareHost, StageRelease, BeginStep, AwaitStep, ReadLog,
                     Uninstall, QueryZooKeeper, QueryKafka, CheckBrokerStop, RecordIsr, CheckBrokerRecovery,
                     SetOverrides, RunCanary, PlanDrain, BeginDrain, AwaitDrain, ReadRestartMark, WriteRestartMark,
-                    ListConsumerProtocolGroups, WriteRecord, RetireBroker, CheckSandbox>(name, body);
+                    ListConsumerProtocolGroups, WriteRecord, RetireBroker, CheckSandbox, ClaimData>(name, body);
   }
 
   DeployResult<Done> install_binary(const std::string&, const std::string&) override {
@@ -112,17 +113,40 @@ class FakeCluster::FakeAgent final : public Agent {
     const FakeServer& own = host_.servers.at(Role::kBroker);
     facts.broker.undone = staged_release(own, own.undone);
     if (host_.reports_broker_data) facts.broker.dirs = {{.path = "/data/kafka", .has_data = true}};
+    for (const auto& [role, disk] : host_.disks) {
+      if (!cluster_.has_disks || !spec_.has(role)) continue;
+      const bool is_broker = role == Role::kBroker;
+      (is_broker ? facts.broker : facts.zookeeper).dirs = {
+          {.path = data_dirs(spec_, role).front(),
+           .has_data = disk.has_data,
+           .writable = true,
+           .stored_id = disk.stored_id,
+           .stored_cluster_id = is_broker && disk.stored_id ? "the-id" : "",
+           .owned = disk.owners.contains("test")}};
+    }
     return facts;
   }
 
-  static std::vector<ListenFailure> handle(const Listen&) { return {}; }
-  static std::vector<ConnectionFacts> handle(const Connect& request) { return request.targets; }
+  std::vector<ListenFailure> handle(const Listen& request) {
+    host_.listening = !request.ports.empty();
+    return {};
+  }
+  std::vector<ConnectionFacts> handle(Connect request) {
+    for (ConnectionFacts& target : request.targets) {
+      const FakeHost& to = cluster_.hosts.at(target.to);
+      const auto is_running = [](const auto& entry) { return entry.second.started.has_value(); };
+      if (!to.listening && std::ranges::none_of(to.servers, is_running)) target.error = "refused";
+    }
+    return request.targets;
+  }
   static LogChunk handle(const ReadLog&) { return {.text = "the last line of the log\n"}; }
   static IsrRecord handle(const RecordIsr&) { return {}; }
 
   static cmd::Findings handle(const CheckSandbox&) { return {}; }
   Done handle(const PrepareHost& request) {
     host_.members = request.members;
+    if (FakeDisk& disk = host_.disks.at(Role::kZooKeeper); spec_.zookeeper && !disk.stored_id)
+      disk.stored_id = host_.id;
     return change("prepare " + name_);
   }
 
@@ -131,7 +155,13 @@ class FakeCluster::FakeAgent final : public Agent {
     cluster_.changed_ = true;
     return {};
   }
+  Done handle(const ClaimData& request) {
+    host_.disks.at(request.role).owners["test"] = host_.record.deploy_id;
+    return change("claim " + server_label(name_, request.role));
+  }
   Done handle(const RetireBroker& request) {
+    cluster_.retired_brokers.erase(request.broker);
+    if (request.retired) cluster_.retired_brokers.insert(request.broker);
     return change((request.retired ? "retire " : "allow ") + cluster_.host_of(request.broker));
   }
 
@@ -160,6 +190,11 @@ class FakeCluster::FakeAgent final : public Agent {
     FakeServer& server = host_.servers.at(request.role);
     if (server.started) return failure(name_ + ": the server is running");
     server = {.replica_count = server.replica_count};
+    const auto is_installed = [](const auto& entry) { return !entry.second.staged.empty(); };
+    if (request.leaves_cluster && std::ranges::none_of(host_.servers, is_installed)) {
+      host_.record = {};
+      host_.members.clear();
+    }
     return change((request.delete_data ? "delete " : "uninstall ") + server_label(name_, request.role));
   }
 
@@ -215,7 +250,12 @@ class FakeCluster::FakeAgent final : public Agent {
   }
 
   Done handle(const RunCanary&) { return change("canary"); }
-  DrainStatus handle(const PlanDrain& request) { return {.partitions_total = broker(request.broker).replica_count}; }
+  DeployResult<DrainStatus> handle(const PlanDrain& request) {
+    KZ_TRY(const KafkaState state, handle(QueryKafka{}));
+    const auto others = std::ssize(state.brokers) - std::ranges::count(state.brokers, request.broker, &BrokerState::id);
+    if (cluster_.has_disks && others < 3) return failure("orders needs 3 brokers for its replication factor");
+    return DrainStatus{.partitions_total = broker(request.broker).replica_count};
+  }
   static DrainStatus handle(const AwaitDrain&) { return {}; }
   Done handle(const BeginDrain& request) {
     broker(request.target.broker).replica_count = 0;
@@ -229,6 +269,7 @@ class FakeCluster::FakeAgent final : public Agent {
   }
 
   FakeCluster& cluster_;
+  HostSpec spec_;
   std::string name_;
   FakeHost& host_;
   bool locked_ = false;
@@ -251,26 +292,37 @@ ClusterSpec FakeCluster::spec_of(int host_count, int zookeepers) {
   return spec;
 }
 
+Transport FakeCluster::transport() {
+  Transport functions;
+  functions.connect = [this](const ClusterSpec& spec, const HostSpec& host) -> DeployResult<std::unique_ptr<Agent>> {
+    const std::lock_guard lock(mutex_);
+    FakeHost& found = hosts.at(host.name);
+    if (!found.reachable) return failure(host.name + ": no route to host", "", FailureKind::kUnreachable);
+    found.id = server_id(host, host.broker ? Role::kBroker : Role::kZooKeeper);
+    for (const auto& [role, disk] : found.disks) {
+      if (host.has(role)) KZ_RETURN_IF_ERROR(check_data_owner(spec, server_label(host.name, role), disk.owners));
+    }
+    return std::make_unique<FakeAgent>(*this, host);
+  };
+  functions.select_binary = [](const ClusterSpec& cluster, const std::string&) -> DeployResult<Binary> {
+    const std::string path = cluster.binaries.empty() ? "self" : cluster.binaries.begin()->second;
+    return Binary{path, path, "1.0", 1};
+  };
+  return functions;
+}
+
 std::unique_ptr<Deployment> FakeCluster::connect(const ClusterSpec& spec) {
   for (const HostSpec& host : spec.hosts) hosts[host.name].id = std::stoi(host.name.substr(1));
   request_count = 0;
   changed_ = true;
-  Transport transport;
-  transport.connect = [this](const ClusterSpec&, const HostSpec& host) -> DeployResult<std::unique_ptr<Agent>> {
-    if (!hosts.at(host.name).reachable) return failure(host.name + ": no route to host", "", FailureKind::kUnreachable);
-    return std::make_unique<FakeAgent>(*this, host.name);
-  };
-  transport.select_binary = [](const ClusterSpec& cluster, const std::string&) -> DeployResult<Binary> {
-    const std::string path = cluster.binaries.empty() ? "self" : cluster.binaries.begin()->second;
-    return Binary{path, path, "1.0", 1};
-  };
-  transport.save = [this](const std::string&, const std::string& value) -> DeployResult<void> {
+  Transport functions = transport();
+  functions.save = [this](const std::string&, const std::string& value) -> DeployResult<void> {
     deploy_id = value;
     return {};
   };
   ClusterSpec saved = spec;
   saved.deploy_id = deploy_id;
-  return std::make_unique<Deployment>(std::move(saved), std::move(transport), *this);
+  return std::make_unique<Deployment>(std::move(saved), std::move(functions), *this);
 }
 
 std::vector<std::string> FakeCluster::take_events(const std::string& kind) {
@@ -290,7 +342,10 @@ void FakeCluster::record(const std::string& event) {
   if (on_event) on_event(event);
 }
 
-std::string FakeCluster::host_of(int32_t id) const { return "h" + std::to_string(id); }
+std::string FakeCluster::host_of(int32_t id) const {
+  const auto found = std::ranges::find(hosts, id, [](const auto& entry) { return entry.second.id; });
+  return found != hosts.end() ? found->first : "h" + std::to_string(id);
+}
 
 void FakeCluster::check_stop(const std::string& host, const BeginStep& step) {
   const std::string name = server_label(host, step.role);
@@ -351,6 +406,15 @@ void FakeCluster::end_step(const std::string& host, FakeServer& target) {
   }
   if (!starts) return;
   target.started = target.staged.at(target.current);
+  if (has_disks) {
+    FakeHost& machine = hosts.at(host);
+    FakeDisk& disk = machine.disks.at(step.role);
+    const bool retired = step.role == Role::kBroker && retired_brokers.contains(machine.id);
+    if (retired || !disk.owners.contains("test") || disk.stored_id.value_or(machine.id) != machine.id)
+      violations.push_back(server_label(host, step.role) + " cannot start with this id or directory");
+    disk.stored_id = machine.id;
+    disk.has_data = true;
+  }
   target.pid = ++last_pid_;
   target.started_ms = target.step_end_ms;
 }
@@ -429,6 +493,7 @@ void FakeCluster::print(const std::string& text) {
 }
 
 void FakeCluster::print_findings(const cmd::Findings& findings) {
+  printed_findings.insert(printed_findings.end(), findings.begin(), findings.end());
   for (const cmd::Finding& finding : findings) print(finding.where + ": " + finding.what);
 }
 

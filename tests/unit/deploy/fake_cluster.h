@@ -45,16 +45,25 @@ struct FakeServer {
   int64_t replica_count = 0;
 };
 
+// A data directory. See FakeCluster::has_disks.
+struct FakeDisk {
+  std::optional<int32_t> stored_id{};
+  bool has_data = false;
+  Settings owners{};  // see check_data_owner()
+};
+
 struct FakeHost {
   int32_t id = 0;  // of both servers
   bool reachable = true;
   bool disk_full = false;
+  bool listening = false;  // see Listen
   bool reports_broker_data = false;
   bool zookeeper_responds = true;  // to the agent; the server works in either case
   std::string lock_owner{};
   std::vector<std::string> members{};
   HostRecord record{};
   std::map<Role, FakeServer> servers{{Role::kZooKeeper, {}}, {Role::kBroker, {}}};
+  std::map<Role, FakeDisk> disks{{Role::kZooKeeper, {}}, {Role::kBroker, {}}};
 };
 
 class FakeCluster : public Frontend {
@@ -62,6 +71,8 @@ class FakeCluster : public Frontend {
   // The hosts are "h1", "h2" and so on. All have a broker, and the first ones also a ZooKeeper server.
   static ClusterSpec spec_of(int hosts, int zookeepers);
   std::unique_ptr<Deployment> connect(const ClusterSpec& spec);
+  // Reaches the entries of `hosts`.
+  Transport transport();
 
   FakeServer& server(const std::string& host, Role role) { return hosts[host].servers.at(role); }
   // Returns the events since the last call, such as "restart h2 broker", without those of other kinds if one is given.
@@ -77,6 +88,9 @@ class FakeCluster : public Frontend {
   int leaderless_checks = 0;      // so many recovery checks succeed, because no partition has a leader yet
   ConsumerProtocolGroups consumer_protocol_groups;
   std::string deploy_id;  // in cluster.toml
+  // The agents report and check the data directories. A server that starts on the wrong one is a violation.
+  bool has_disks = false;
+  std::set<int32_t> retired_brokers;
   bool confirms = true;
   bool kafka_responds = true;
   bool ctrl_c = false;
@@ -90,6 +104,7 @@ class FakeCluster : public Frontend {
   std::vector<std::string> violations;
   std::vector<std::string> questions;
   std::string output;
+  cmd::Findings printed_findings;
 
   int64_t monotonic_ms() override;
   int64_t unix_ms() override { return 1'700'000'000'000 + monotonic_ms(); }

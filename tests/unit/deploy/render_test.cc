@@ -88,6 +88,17 @@ TEST_CASE("a unit can reach its directories, and quotes its values") {
   CHECK(environment_file_text({{"OPTS", "-Da=\"5%\"\nB=$c\\"}}).ends_with("\nOPTS=\"-Da=\\\"5%\\\"\nB=\\$c\\\\\"\n"));
 }
 
+TEST_CASE("a unit needs the owner file, and a broker with several disks does not need their mounts") {
+  const std::string text = three_hosts("", "zookeeper-dir = '/z'\nlog-dirs = ['/mnt/disk-1/kafka', '/mnt/b']");
+  CHECK_CONTAINS_TEXT(rendered(text, Role::kZooKeeper).unit, "\nAssertPathExists=/z/kz-deploy-prod.id\n");
+  const std::string unit = rendered(text, Role::kBroker).unit;
+  CHECK_CONTAINS_TEXT(unit, "\nEnvironment=KZ_LOG_DIR_OWNER_FILE=kz-deploy-prod.id\n");
+  CHECK_CONTAINS_TEXT(unit, "\nAfter=mnt-b.mount mnt-disk\\x2d1-kafka.mount mnt-disk\\x2d1.mount mnt.mount\n");
+  CHECK(!unit.contains("RequiresMountsFor"));
+  const auto files = rendered_files(parsed_spec(text)).value();
+  for (const auto& [path, content] : files) CHECK(!content.contains("kz-deploy-prod.id"));
+}
+
 TEST_CASE("render puts each file at its path on the host") {
   const auto files = rendered_files(parsed_spec(three_hosts("", "service = 'none'"))).value();
   CHECK(files.size() == 13);
