@@ -133,8 +133,10 @@ int run_zk_security_migration(const Invocation& invocation, const Parsed& parsed
     if (auto read = add_kafka_tls_file(file, tls); !read)
       return migration_failed(invocation, illegal_argument(read.error()));
   }
-  const bool certificate =
-      equals_ignore_case(tls["zookeeper.client.secure"], "true") && !tls["zookeeper.ssl.keyStore.location"].empty();
+  // An entry that the file lacks must not be created, because it would override the system property.
+  const auto in_file = [&](const char* key) { return tls.contains(key) ? tls.at(key) : ""; };
+  const bool certificate = equals_ignore_case(in_file("zookeeper.client.secure"), "true") &&
+                           !in_file("zookeeper.ssl.keyStore.location").empty();
   auto system = load_system_properties(Launcher::kKafkaTool);
   const auto login = system ? zk_client_login(*system) : std::unexpected(system.error());
   if (!login) return migration_failed(invocation, illegal_argument(login.error()));
