@@ -19,10 +19,10 @@ SUITES ?= lint test test-sim test-ui interop test-apps model tidy asan tsan fuzz
         test-arm64 fuzz fuzz-short bench golden docs fmt clean help dev
 
 build: ## Build build/kz with full optimization; installs no packages
-	@scripts/build.sh release kz
+	@scripts/build.sh optimized kz
 
 install: build ## Install [PREFIX= KAFKA_HOME= ZOOKEEPER_HOME= DESTDIR=]
-	@scripts/install.sh build/release/kz "$(DESTDIR)" "$(PREFIX)" "$(KAFKA_HOME)" "$(ZOOKEEPER_HOME)"
+	@scripts/install.sh build/optimized/kz "$(DESTDIR)" "$(PREFIX)" "$(KAFKA_HOME)" "$(ZOOKEEPER_HOME)"
 
 uninstall: ## Undo `make install`, given the same variables
 	@scripts/install.sh --remove "$(DESTDIR)" "$(PREFIX)" "$(KAFKA_HOME)" "$(ZOOKEEPER_HOME)"
@@ -113,8 +113,8 @@ soak: packages-test ## Inject random faults: make soak RUNS=5000 (simulated) MIN
 	@/usr/bin/python3 tests/soak/kafka.py build/soak/kz --minutes $(or $(MINUTES),10) $(if $(SEED),--seed $(SEED))
 
 soak-overload: packages-test ## Check that saturated CPUs and slow disks cause no failover [MINUTES=60]
-	@scripts/build.sh release kz
-	@/usr/bin/python3 tests/soak/overload.py build/release/kz --minutes $(or $(MINUTES),60)
+	@scripts/build.sh optimized kz
+	@/usr/bin/python3 tests/soak/overload.py build/optimized/kz --minutes $(or $(MINUTES),60)
 
 soak-short:
 	@$(MAKE) --no-print-directory soak RUNS=500 MINUTES=5 ARGS=--cluster

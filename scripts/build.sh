@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Configures a CMake preset and builds targets in build/PRESET. The compiler is $CXX, or else that of the conda environment
 # if packages.sh has created one, or else the oldest installed Clang from version 19 on, or else CMake's default.
-# build/kz links to the binary that the dev or release preset built last.
+# build/kz links to the binary that the dev or optimized preset built last.
 # usage: build.sh PRESET TARGET...
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -87,4 +87,4 @@ if [ -t 1 ]; then
 else
   NINJA_STATUS='[%f/%t] ' cmake --build "$tree" -j "$jobs" --target "$@" 2>&1 | tee -a "$log" | show_progress
 fi
-if [[ $preset =~ ^(dev|release)$ && " $* " =~ \ (kz|all)\  ]]; then ln -sf "$preset/kz" build/kz; fi
+if [[ $preset =~ ^(dev|optimized)$ && " $* " =~ \ (kz|all)\  ]]; then ln -sf "$preset/kz" build/kz; fi

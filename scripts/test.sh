@@ -182,8 +182,8 @@ case ${1:?which suite?} in
       scripts/release.sh
       exec /usr/bin/python3 tests/bench/report.py dist/kz
     fi
-    build release kz kz_bench
-    tree=build/release
+    build optimized kz kz_bench
+    tree=build/optimized
     for bench in "run.py $tree" "zk_bench.py $tree" "tools.py $tree --apache" "kafka_cluster.py $tree/kz $tree" "tls.py $tree --apache" \
       "exactly_once.py $tree/kz" "cleaning.py $tree" "idle_partitions.py $tree/kz" "metrics.py $tree/kz" "ui.py $tree/kz" \
       "jmx_scrape.py $tree/kz" "failover.py $tree/kz leader" "failover.py $tree/kz controller" "coordination.py $tree/kz" \

@@ -48,8 +48,8 @@ def test_a_warning_fails_each_run_until_it_is_fixed(run, tmp_path):
 
 def test_the_link_changes_only_if_kz_was_built(run, tmp_path):
     for preset, target, linked in [
-        ("release", "kz", "release"),
-        ("dev", "kz_test_small", "release"),
+        ("optimized", "kz", "optimized"),
+        ("dev", "kz_test_small", "optimized"),
         ("dev", "all", "dev"),
     ]:
         assert run("build.sh", preset, target) == 0
