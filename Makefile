@@ -1,4 +1,4 @@
-# Shortcuts for the CMake presets and the test suites. `make help` lists them.
+# Shortcuts for the CMake presets and the test suites. `make help` lists the first ones to know, and `make help-all` all.
 PREFIX ?= /usr/local
 KAFKA_HOME ?= $(PREFIX)/kafka
 ZOOKEEPER_HOME ?= $(PREFIX)/zookeeper
@@ -16,7 +16,7 @@ SUITES ?= lint test test-sim test-ui interop test-apps model tidy asan tsan fuzz
 .NOTPARALLEL:
 .PHONY: build install uninstall release demo run test test-all test-status test-sim test-ui interop test-apps lint tidy sanitize asan tsan \
         test-release test-packages test-builds test-deploy image test-images test-kubernetes unit sim sim-coverage model soak soak-overload soak-short \
-        test-arm64 fuzz fuzz-short bench golden docs fmt clean help dev
+        test-arm64 fuzz fuzz-short bench golden docs fmt clean help help-all dev
 
 build: ## Build build/kz with full optimization; installs no packages
 	@scripts/build.sh optimized kz
@@ -142,8 +142,15 @@ fmt: packages-lint ## Format the C++, Python and TypeScript sources
 clean: ## Remove build/ and dist/
 	@rm -rf build dist
 
-help: ## List these targets
-	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
+FIRST_TARGETS = demo run build install release test unit lint
+describe = for target in $(1); do sed -nE "s/^($$target):.*\#\# /\1\t/p" Makefile; done | expand -t 16
+
+help:
+	@$(call describe,$(FIRST_TARGETS))
+	@printf '\nmake help-all lists all targets.\n'
+
+help-all:
+	@$(call describe,'[a-z0-9-]+')
 
 dev: packages-build
 	@scripts/build.sh dev kz
