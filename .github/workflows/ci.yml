@@ -12,8 +12,8 @@ permissions:
   contents: read
 
 jobs:
-  make:
-    name: make ${{ matrix.target }}
+  test:
+    name: ${{ matrix.command }}
     runs-on: ubuntu-latest
     timeout-minutes: 120
     container:
@@ -22,8 +22,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # Pull requests get the quick suites. Everything else also gets the long ones.
-        target: ${{ fromJSON(github.event_name == 'pull_request' && '["lint", "test", "test-ui", "interop"]' || '["lint", "test", "test-ui", "interop", "test-sim", "test-apps", "tidy", "sanitize", "test-release", "test-packages", "test-deploy"]') }}
+        # .ci/run defines what must pass before a merge. The other suites run afterwards and every night.
+        command: ${{ fromJSON(github.event_name == 'pull_request' && '[".ci/run"]' || '[".ci/run", "make test-ui", "make interop", "make test-sim", "make test-apps", "make tidy", "make sanitize", "make test-release", "make test-packages", "make test-deploy"]') }}
     steps:
       - run: apt-get update -qq && apt-get install -y -qq git make ca-certificates
       - uses: actions/checkout@v4
@@ -31,6 +31,6 @@ jobs:
       - uses: actions/cache@v4
         with:
           path: ~/.cache/ccache
-          key: ccache-${{ matrix.target }}-${{ github.sha }}
-          restore-keys: ccache-${{ matrix.target }}-
-      - run: make ${{ matrix.target }}
+          key: ccache-${{ matrix.command }}-${{ github.sha }}
+          restore-keys: ccache-${{ matrix.command }}-
+      - run: ${{ matrix.command }}
