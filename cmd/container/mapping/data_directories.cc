@@ -154,6 +154,13 @@ void choose_zookeeper_directories(Mapper& mapper, Settings& config, bool binding
     layouts.insert(layouts.begin(), chosen);
   }
 
+  for (ZooKeeperLayout& layout : layouts) {
+    // dataDir has all data if nothing was mounted at the earlier starts.
+    if (!binding && host.is_mounted(layout.log) && host.exists(layout.data + "/" + kSingleDirectoryMark) &&
+        yields_to_mount(mapper, layout.data, host.storage_of(layout.data), layout.log)) {
+      layout.data = layout.log;
+    }
+  }
   const auto storage_of = [&](const ZooKeeperLayout& layout) {
     return std::max(host.storage_of(layout.data), host.storage_of(layout.log));
   };

@@ -384,6 +384,8 @@ TEST_CASE("container: the anonymous volumes of the images") {
     {"that log is gone", "mount /data\n/data/version-2/snapshot.4", "error: /data has snapshots, but no transaction log"},
     {"a mount added later", "mount /data\n/var/lib/zookeeper/data/version-2/log.1",
      "dataDir=/data\nwarning: Ignoring the data in the anonymous volume at /var/lib/zookeeper/data"},
+    {"a mount for the log added later", "mount /var/lib/zookeeper/log\n/var/lib/zookeeper/data/version-2/log.1\n/var/lib/zookeeper/data/.kz_holds_transaction_log",
+     "dataDir=/var/lib/zookeeper/log\ndataLogDir=/var/lib/zookeeper/log\nwarning: Ignoring the data in the anonymous volume"},
     {"/tmp, which Confluent's image ignores", "ZOOKEEPER_DATA_DIR=/tmp/zk", "dataDir=/var/lib/zookeeper/data\nwarning: Ignoring ZOOKEEPER_DATA_DIR"},
     {"a mount on /tmp", "ZOOKEEPER_DATA_DIR=/tmp/zk\nmount /tmp", "dataDir=/tmp/zk"},
   });
