@@ -68,6 +68,8 @@ def leader(cluster, topic):
         pytest.param(10**6, [10**6], 10_000, id="response-limit"),
         pytest.param(10**6, [7000, 3000], 10**6, id="no-room-for-a-batch"),
         pytest.param(7000, [10**6], 10**6, id="end-of-segment"),
+        pytest.param(7000, [8000], 10**6, id="end-of-segment-and-a-limit-below-min-bytes"),
+        pytest.param(13_000, [4000], 10**6, id="older-segment-and-a-limit-below-min-bytes"),
     ],
 )
 def test_a_backlog_satisfies_min_bytes(leader, segment_bytes, limits, max_bytes):

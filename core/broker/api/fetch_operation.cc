@@ -47,7 +47,7 @@ void FetchOperation::run(std::shared_ptr<FetchOperation> operation) {
   if (none_resolved || op.is_satisfied() || op.has_many_duplicates()) return op.complete();
   op.waiting_ = true;
   op.context_.park_evictable(op.held_bytes());
-  op.set_wanted_bytes(op.options_.min_bytes - op.available_bytes_);
+  op.set_wanted_bytes(op.options_.min_bytes - op.readable_bytes_);
   session.set_waiter(&op);
   op.context_.session().add_pending(operation);
   op.count_as_waiting(op.broker_.replicas().traffic(), TopicMetric::kDelayedFetches);
@@ -204,7 +204,7 @@ void FetchOperation::prefetch(Slot& slot, BytesByDirectory& prefetched) {
 
 void FetchOperation::read_all() {
   BytesByDirectory prefetched;
-  readable_bytes_ = available_bytes_ = 0;
+  readable_bytes_ = 0;
   must_respond_ = false;
   const bool needs_disk_before = std::exchange(needs_disk_, false);  // then each finished prefetch causes a pass
   for (Slot& slot : slots_) {
@@ -220,11 +220,11 @@ void FetchOperation::read_all() {
       read(slot, std::max<int64_t>(0, options_.max_bytes - readable_bytes_), readable_bytes_ == 0);
     }
     if (result.needs_prefetch) prefetch(slot, prefetched);
-    const auto bytes = static_cast<int64_t>(result.records.size());
-    readable_bytes_ += bytes;
-    available_bytes_ += result.limited && readable_bytes_ > 0 ? std::max(bytes, read_request(slot).max_bytes) : bytes;
-    must_respond_ =
-        must_respond_ || result.code != ErrorCode::kNone || result.diverging_epoch || result.preferred_replica >= 0;
+    readable_bytes_ += static_cast<int64_t>(result.records.size());
+    // Waiting for min_bytes would only delay the records that were left out.
+    const bool backlog = result.limited && readable_bytes_ > 0;
+    must_respond_ = must_respond_ || backlog || result.code != ErrorCode::kNone || result.diverging_epoch ||
+                    result.preferred_replica >= 0;
   }
 }
 
@@ -233,7 +233,7 @@ bool FetchOperation::is_satisfied() const {
     // Apache Kafka reads from the disk before it responds, so clients may take an empty result for the end of the log.
     if (!is_long_poll() || (readable_bytes_ == 0 && !must_respond_ && !from_follower())) return false;
   }
-  return max_wait_over_ || must_respond_ || available_bytes_ >= options_.min_bytes;
+  return max_wait_over_ || must_respond_ || readable_bytes_ >= options_.min_bytes;
 }
 
 bool FetchOperation::try_complete(bool timed_out) {
@@ -254,7 +254,7 @@ bool FetchOperation::try_complete(bool timed_out) {
     return true;
   }
   if (timed_out) set_timer(disk_deadline_ - executor().now().mono);
-  set_wanted_bytes(max_wait_over_ ? 1 : options_.min_bytes - available_bytes_);
+  set_wanted_bytes(max_wait_over_ ? 1 : options_.min_bytes - readable_bytes_);
   return false;
 }
 

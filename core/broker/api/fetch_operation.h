@@ -91,9 +91,7 @@ class FetchOperation final : public DelayedOperation {
   TimePoint disk_deadline_;
   std::vector<Slot> slots_;
   int64_t readable_bytes_ = 0;
-  // What counts toward min_bytes. A limited partition counts as full, because whole batches rarely fill it exactly.
-  int64_t available_bytes_ = 0;
-  bool must_respond_ = false;  // a partition has an error, a diverging epoch or a preferred read replica
+  bool must_respond_ = false;  // a partition has a backlog, an error, a diverging epoch or a preferred read replica
   bool needs_disk_ = false;    // a partition has records that are not in the page cache
   bool max_wait_over_ = false;
   bool waiting_ = false;
