@@ -275,6 +275,8 @@ def test_e2e_latency(dev, topic, tmp_path):
     ]:
         assert error in kzlib.run(dev.kz, "kafka-e2e-latency.sh", dev.bootstrap, topic, *args, check=1).stderr
     assert "is not an option" in kzlib.run(dev.kz, "e2e-latency", dev.bootstrap, topic, 1, 1, 2, check=1).stderr
+    without_address = kzlib.run(dev.kz, "e2e-latency", "--topic", topic, "--num-records", 0, check=1)
+    assert "num-records must be at least 1" in without_address.stderr
 
 
 def test_e2e_latency_notices_another_producer(dev, topic, tmp_path):

@@ -272,7 +272,7 @@ int run_e2e_latency(const Invocation& invocation, const Parsed& parsed) {
   Done valid;
   if (words.size() == std::size(kLatencyArguments) || words.size() + 1 == std::size(kLatencyArguments)) {
     for (size_t i = 0; i < words.size(); ++i) options.values_[kLatencyArguments[i]] = {words[i]};
-  } else if (!words.empty() || !parsed.has("topic") || !parsed.has("bootstrap-server")) {
+  } else if (!invocation.by_own_name() && (!words.empty() || !parsed.has("topic") || !parsed.has("bootstrap-server"))) {
     valid = std::unexpected(message_only_error(
         "USAGE: java org.apache.kafka.tools.EndToEndLatency broker_list topic num_messages producer_acks "
         "message_size_bytes [optional] properties_file",
