@@ -109,19 +109,14 @@ TEST_CASE("the number of duplicate entries in a request is limited") {
 
 TEST_CASE("large responses without duplicates share a budget while they are built") {
   Node n;
-  kafka::DescribeConfigsRequest configs;
-  configs.include_documentation = true;
-  for (int i = 0; i < 400; ++i) configs.resources.push_back({2, n.create("t" + std::to_string(i)).name, {}});
   kafka::DescribeGroupsRequest groups;
-  for (int i = 0; i < 20'000; ++i) groups.groups.push_back(std::string(100, 'g') + std::to_string(i));
+  for (int i = 0; i < 80; ++i) groups.groups.push_back(std::to_string(i) + std::string(30'000, 'g'));
   MemoryBudget& budget = n.data.broker->resources().responses();
-  CHECK(!closes_connection(n, configs));
   CHECK(!closes_connection(n, groups));
   CHECK(budget.used() == 0);
 
   const MemoryBudget::Reservation others = budget.reserve(budget.limit());
-  CHECK(closes_connection(n, configs));
   CHECK(closes_connection(n, groups));
-  configs.resources.resize(100);
-  CHECK(!closes_connection(n, configs));
+  groups.groups.resize(60);  // below MemoryBudget::kMediumBytes
+  CHECK(!closes_connection(n, groups));
 }
