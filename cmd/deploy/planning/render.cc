@@ -11,8 +11,8 @@
 #include "cmd/deploy/planning/extra_listeners.h"
 #include "cmd/deploy/planning/secure_settings.h"
 #include "cmd/deploy/planning/topology.h"
-#include "cmd/server/kafka/owner_file.h"
 #include "core/bytes/siphash.h"
+#include "core/config/owner_file.h"
 #include "core/config/variables.h"
 #include "core/text/host_port.h"
 #include "core/text/join.h"
@@ -248,7 +248,7 @@ std::string unit_text(const ClusterSpec& spec, const HostSpec& host, const Relea
   out += "ExecStart=" + unit_words(server_command(release.role, current_dir(host, release.role))) + "\n";
   out += "SyslogIdentifier=" + name.substr(0, name.rfind('.')) + "\n";
   if (needs_owner_file && broker)
-    out += fmt::format("Environment={}={}\n", server::kOwnerFileVariable, owner_file_name(spec.name));
+    out += fmt::format("Environment={}={}\n", kz::config::kOwnerFileVariable, owner_file_name(spec.name));
   if (!release.user.empty()) out += "User=" + release.user + "\n";
   if (!release.directory.empty()) out += "WorkingDirectory=" + release.directory + "\n";
   if (release.files.contains(kEnvironmentFileName)) {

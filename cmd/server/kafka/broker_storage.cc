@@ -3,12 +3,12 @@
 #include <cstdlib>
 
 #include "cmd/process/wall_clock.h"
-#include "cmd/server/kafka/owner_file.h"
 #include "cmd/server/kafka/session_file.h"
 #include "core/base/age_clock.h"
 #include "core/base/error_text.h"
 #include "core/base/lifetime.h"
 #include "core/bytes/siphash.h"
+#include "core/config/owner_file.h"
 #include "core/text/join.h"
 #include "net/reactor.h"
 #include "storage/disk_pool.h"
@@ -155,7 +155,7 @@ class BrokerStorage::Impl {
     storage::LogManagerOptions options;
     // Absolute, as clients name them when they move replicas.
     for (const std::string& dir : config.data_dirs) options.dirs.push_back(storage::absolute_path(dir));
-    if (const char* name = std::getenv(kOwnerFileVariable)) options.owner_file = name;
+    if (const char* name = std::getenv(kz::config::kOwnerFileVariable)) options.owner_file = name;
     options.defaults = config::effective_log_config(config, {});
     options.producer_expiration_ms = config.producer_id_expiration_ms;
     // Hashed, because directory names are visible and must not reveal the seed of the cleaner's hash keys.
