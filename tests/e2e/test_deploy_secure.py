@@ -138,6 +138,8 @@ class SecureCluster:
 @pytest.fixture(scope="module")
 def cluster(kz, tmp_path_factory):
     c = SecureCluster(kz, tmp_path_factory.mktemp("secure"))
+    only_tls_1_3 = '[hosts.node2]\nzookeeper."ssl.enabledProtocols" = "TLSv1.3"\n'
+    c.file.write_text(c.file.read_text().replace("[hosts.node2]\n", only_tls_1_3))
     try:
         c.first_apply = c.deploy("apply").stdout
         c.tool("topics", "--create", "--topic", "orders", "--partitions", 3, "--replication-factor", 3)

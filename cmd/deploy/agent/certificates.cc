@@ -183,6 +183,7 @@ DeployResult<Done> store_password(AgentSession& session, const StoreAdminPasswor
 
 tls::Settings host_tls_settings(const HostSpec& host) {
   tls::Settings settings;
+  settings.protocol = "TLS";  // cluster.toml may enable only one version
   settings.key_store.location = key_store_path(host);
   settings.trust_store.location = trust_store_path(host);
   settings.key_store.type = settings.trust_store.type = "PEM";
