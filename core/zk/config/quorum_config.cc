@@ -142,8 +142,9 @@ bool QuorumConfig::is_quorum(const std::set<ServerId>& acks) const {
   }
   size_t groups_won = 0;
   for (const auto& [group, members] : groups) {
-    int64_t total = 0;
-    int64_t acked = 0;
+    __extension__ typedef __int128 Wide;  // each weight can be as large as INT64_MAX
+    Wide total = 0;
+    Wide acked = 0;
     for (const ServerId id : members) {
       total += weight(id);
       if (acks.contains(id)) acked += weight(id);

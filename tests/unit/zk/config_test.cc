@@ -324,6 +324,10 @@ TEST_CASE("quorums: majorities and groups with weights") {
   CHECK(groups->is_quorum({1, 2, 4, 5}));
   CHECK_FALSE(groups->is_quorum({1, 2, 3}));     // one group of two
   CHECK_FALSE(groups->is_quorum({1, 2, 4, 6}));  // half of group 2's weight is not more than half
+  const auto heavy = parse_quorum_config(text + "group.1=1:2:3:4:5:6\nweight.1=9223372036854775807\nversion=0");
+  REQUIRE(heavy.has_value());
+  CHECK(heavy->is_quorum({1}));
+  CHECK_FALSE(heavy->is_quorum({2, 3, 4, 5, 6}));
   CHECK(groups->text() ==
         "server.1=h1:1:2:participant\nserver.2=h2:1:2:participant\nserver.3=h3:1:2:participant\n"
         "server.4=h4:1:2:participant\nserver.5=h5:1:2:participant\nserver.6=h6:1:2:participant\n"
