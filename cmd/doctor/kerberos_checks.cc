@@ -42,6 +42,11 @@ Findings check_broker_kerberos(const config::BrokerConfigs& configs, const zk::J
   const auto config = configs.current();
   for (const kafka::Endpoint& endpoint : config->advertised) {
     const auto security = broker::listener_security(configs, jaas, endpoint);
+    if (security && security->sasl && security->mechanisms.empty()) {
+      out.push_back({Level::kWarning, file + ", listener " + endpoint.listener,
+                     "no client can log in: the only mechanism is GSSAPI, and the JAAS file has no Krb5LoginModule",
+                     "add that module, or set sasl.enabled.mechanisms to the mechanisms that your clients use"});
+    }
     if (!security || !security->kerberos) continue;
     const sasl::KerberosLogin& login = security->kerberos->login;
     const auto peer = broker::peer_login(configs, jaas, endpoint.listener);

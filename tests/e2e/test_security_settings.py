@@ -462,6 +462,14 @@ def test_a_broker_starts_if_gssapi_is_listed_but_unused(kz, tmp_path, zookeeper)
             assert connection.ask("SaslHandshake", 1, Mechanism="GSSAPI")["Mechanisms"] == ["PLAIN"]
 
 
+def test_doctor_reports_a_listener_that_has_no_mechanism_left(kz, tmp_path, zookeeper):
+    port, other = kzlib.free_port(), kzlib.free_port()
+    settings = SASL.format(port=port, other=other) + "sasl.kerberos.service.name=kafka\n"
+    env = {"KAFKA_OPTS": jaas(tmp_path, f'KafkaServer {{ {PLAIN} user_a="b"; }};')}
+    report = run(kz, "doctor", broker_file(tmp_path, zookeeper, port, settings), env=env, check=None).stdout
+    assert "no client can log in" in report, report
+
+
 @pytest.mark.parametrize("value, logs_in", [("True", True), ("no", False)])
 def test_only_true_enables_the_login_to_zookeeper(kz, tmp_path, value, logs_in):
     login = jaas(tmp_path, f'Server {{ {PLAIN} user_a="b"; }}; Client {{ {PLAIN} username="a" password="b"; }};')
