@@ -212,13 +212,11 @@ std::map<std::string, DataDirectory> possible_data_directories(const ServerStart
   for (const auto& [name, list] : variables_like("KAFKA_*LOG_DIRS KAFKA_*LOG_DIR ZOO*DATA*DIR ZOO_LOG_DIR LOG_DIR")) {
     for (const std::string& directory : comma_list(list)) out[std::filesystem::absolute(directory)].create = true;
   }
-  const SystemHost host;
-  if (!host.exists(kImageMark)) return out;  // another system uses the paths below for something else
   const auto add = [&](const std::string& directory) { out[directory].create |= is_on_mount(mounts, directory); };
   if (start.broker) {
     std::ranges::for_each(kBrokerDirectories, add);
     for (const char* parent : {"/kafka", "/kafka/data"}) out.try_emplace(parent);
-    if (variables_like("KAFKA_*LOG_DIRS").empty()) add("/kafka/kafka-logs-" + host.hostname());
+    if (variables_like("KAFKA_*LOG_DIRS").empty()) add("/kafka/kafka-logs-" + SystemHost().hostname());
     for (const std::string& name : pin_directory(mounts, "/kafka", false)->list()) {
       if (name.starts_with("kafka-logs-")) out.try_emplace("/kafka/" + name);
     }
@@ -228,7 +226,7 @@ std::map<std::string, DataDirectory> possible_data_directories(const ServerStart
   }
   // A configuration file or a script can name any mount point, and root does not read them.
   const auto has_file = [](const MountPoint& mount) {
-    return matches_any(mount.path, "*/server.properties */zoo.cfg */conf */config");
+    return matches_any(mount.path, "*/server.properties */zoo.cfg */conf */config /etc/kafka /etc/kafka/*.properties");
   };
   if (!start.verb.empty() && std::ranges::none_of(mounts, has_file) && process_variable("CUSTOM_INIT_SCRIPT").empty())
     return out;
@@ -270,7 +268,7 @@ void hand_over_mount_points(const ServerStart& start) {
     if (!start.zookeeper || !matches_any(mount.path, "*/conf */conf/zoo.cfg")) continue;
     const std::string directory = mount.path.substr(0, mount.path.rfind("/conf")) + "/conf";
     const auto properties = parse_properties(read_as_root(directory + "/zoo.cfg").value_or(""));
-    if (properties && to_map(*properties)["reconfigEnabled"] == "true")
+    if (properties && lower(trim(to_map(*properties)["reconfigEnabled"])) == "true")
       pin_directory(mounts, directory, false)->change_owner();
   }
 }
@@ -320,18 +318,26 @@ bool switch_to_image_user() {
          ::setresuid(kImageUser, kImageUser, kImageUser) == 0;
 }
 
+// Whether the path is a file that this user cannot read, or a place where it cannot create one.
+bool is_denied(const Path& path) {
+  const auto denies = [](const Path& file, int access) {
+    return file.has_relative_path() && ::access(file.c_str(), access) != 0 && errno == EACCES;
+  };
+  std::error_code ignored;
+  if (!std::filesystem::exists(path, ignored)) return denies(path.parent_path(), W_OK | X_OK) || denies(path, F_OK);
+  return denies(path, std::filesystem::is_directory(path, ignored) ? R_OK | W_OK : R_OK);
+}
+
 }  // namespace
 
 bool drop_root(const Command* command, const std::vector<std::string>& args) {
   if (::geteuid() != 0 || process_variable("KZ_KEEP_ROOT") == "true") return true;
+  // No variable or command may stand in for the mark: on another system, user 1000 is usually a person.
+  if (!SystemHost().exists(kImageMark)) return true;
   const ServerStart start = server_start_of(command, args);
-  const bool starts_server = start.broker || start.zookeeper;
-  // The mark remains when `env -i` or `su -` has cleared the variable.
-  const bool in_image = std::getenv("KZ_ROLE") != nullptr || SystemHost().exists(kImageMark);
-  if (!in_image && !matches_any(start.verb, "run launch")) return true;
   const bool changes_user = can_change_user();
   if (changes_user) {
-    if (starts_server) hand_over_mount_points(start);
+    if (start.broker || start.zookeeper) hand_over_mount_points(start);
     if (matches_any(start.verb, "run configure print")) read_secrets();
     allow_reopening_pipes();
   }
@@ -342,6 +348,17 @@ bool drop_root(const Command* command, const std::vector<std::string>& args) {
   }
   ::setenv(kDroppedRootVariable, "true", 1);
   return true;
+}
+
+void hint_at_dropped_root(const std::vector<std::string>& args) {
+  if (std::getenv(kDroppedRootVariable) == nullptr || ::geteuid() != kImageUser) return;
+  for (const std::string& arg : args) {
+    const std::string path = arg.starts_with("--") ? arg.substr(arg.find('=') + 1) : arg;
+    if (!is_denied(path)) continue;
+    return hint(fmt::format(
+        "in this image, kz runs as user {}, who lacks permissions for {}. Grant them, or set KZ_KEEP_ROOT=true",
+        kImageUser, path));
+  }
 }
 
 }  // namespace kz::cmd::container

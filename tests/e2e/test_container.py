@@ -477,6 +477,45 @@ def test_every_command_drops_root_before_it_opens_a_file(box):
     assert {path for path in opened if not re.search(r"\.so\b|^/proc/|^/sys/", path)} == set()
 
 
+def test_root_stays_root_outside_of_an_image(box):
+    node = box().owned_by_root()
+    (node.root / "etc/kz-image").unlink()
+    env = {"KZ_ROLE": "kafka", "KAFKA_LOG_DIRS": "/data", "CUSTOM_INIT_SCRIPT": "id -u >> /tmp/users; exit"}
+    for verb in "configure", "run":
+        node.run(f"kz container {verb}", env, user=0, check=0)
+    assert (node.root / "tmp/users").read_text().split() == ["0", "0"] and node.owners("data") == [0]
+
+
+def test_a_tool_that_fails_without_root_names_the_remedy(box):
+    node = box().owned_by_root()
+    node.write("/host/client.properties", "")
+    (node.root / "host/client.properties").chmod(0o600)
+    command = "kz topics --list --bootstrap-server 127.0.0.1:1 --command-config"
+    for rest in " /host/client.properties", "=/host/client.properties", " /host/new":
+        hint = f"user 1000, who lacks permissions for {rest[1:]}. Grant them, or set KZ_KEEP_ROOT=true"
+        assert hint in node.run(command + rest, user=0, check=1).stderr
+    assert "KZ_KEEP_ROOT" not in node.run(f"{command} /tmp/missing", user=0, check=1).stderr
+    assert "KZ_KEEP_ROOT" not in node.run(f"{command} /host/client.properties", check=1).stderr
+
+
+def test_root_starts_a_broker_that_has_crashed_as_another_user(box, zookeeper):
+    node, port = box().owned_by_root(), kzlib.free_port()
+    (node.root / "data").chmod(0o777)  # as in a new volume
+    node.write("/data/.kz_zookeeper_session", "")
+    (node.root / "data/.kz_zookeeper_session").chmod(0o600)
+    env = {"KAFKA_LOG_DIRS": "/data", "KAFKA_ZOOKEEPER_CONNECT": f"{zookeeper}/crashed", **advertised(port)}
+    node.start("start-kafka.sh", env, user=0)
+    assert node.owners("data/.kz_zookeeper_session") == [1000] and node.stop() == 143
+
+
+def test_root_hands_over_the_mount_that_a_file_in_etc_kafka_names(box):
+    node = box().owned_by_root()
+    node.write("/etc/kafka/kafka.properties", "log.dirs=/disk\nbroker.id=none\n")
+    (node.root / "disk").mkdir()
+    node.run("kz container launch kafka", user=0, volumes="/disk /etc/kafka/kafka.properties", check=1)
+    assert node.owners("disk") == [1000]
+
+
 def test_root_runs_no_script_of_a_server(box):
     node = box().owned_by_root()
     node.write("/conf/zookeeper-env.sh", "id -u >> /tmp/users; id -G >> /tmp/users")
@@ -583,10 +622,18 @@ def test_root_follows_no_link_that_the_server_left(box):
 def test_reconfiguration_can_write_beside_a_mounted_file(box):
     node, ports = box().owned_by_root(), [kzlib.free_port() for _ in range(3)]
     member = "server.1=127.0.0.1:{}:{};{}".format(*ports)
-    settings = "dataDir=/data tickTime=200 initLimit=50 syncLimit=10 reconfigEnabled=true standaloneEnabled=false"
+    settings = "dataDir=/data tickTime=200 initLimit=50 syncLimit=10 reconfigEnabled=True standaloneEnabled=false"
     node.write("/conf/zoo.cfg", "\n".join([*settings.split(), "admin.enableServer=false", member]))
     assert node.start("start-zk.sh", {"ZOO_MY_ID": 1}, user=0, volumes="/conf").stop() == 143
     assert list((node.root / "conf").glob("zoo.cfg.dynamic*"))
+
+
+def test_a_restart_keeps_the_reconfigured_members_with_any_spelling_of_true(box):
+    node = box()
+    node.write("/etc/kafka/zookeeper.properties", "dynamicConfigFile=/d.1\n")
+    env = {"ZOO_CFG_EXTRA": "reconfigEnabled=True", "ZOO_SERVERS": "server.1=a:1:2"}
+    printed = node.run("kz container print zookeeper", env, check=0).stdout
+    assert "dynamicConfigFile=/d.1" in printed and "server.1" not in printed
 
 
 def test_a_mount_overrides_the_anonymous_volumes(box):

@@ -221,7 +221,7 @@ bool is_member_key(const std::string& key) {
 
 // After a reconfiguration, the server has rewritten its file. A restarted container must not return to the old members.
 void keep_reconfigured_members(const Host& host, Settings& config) {
-  if (value_of(config, "reconfigEnabled") != "true") return;
+  if (lower(value_of(config, "reconfigEnabled")) != "true") return;
   auto previous = to_map(
       parse_properties(host.read(host.generated_path(kZooKeeperFile)).value_or("")).value_or(std::vector<Property>()));
   if (!previous.contains("dynamicConfigFile")) return;

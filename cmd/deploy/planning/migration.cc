@@ -107,7 +107,7 @@ void check_zookeeper_migration(const ServerFacts& server, const Settings& settin
     report.warning(fmt::format("kz is not tested with ZooKeeper {}", release),
                    "rehearse the migration on another cluster");
   }
-  if (setting_or(settings, "reconfigEnabled") == "true") {
+  if (lower(trim(setting_or(settings, "reconfigEnabled"))) == "true") {
     report.problem(
         "reconfigEnabled=true: a server that kz deploy runs cannot rewrite its configuration",
         "set it to false in Apache's file and restart the servers, or migrate only the brokers with --role broker");
