@@ -12,12 +12,15 @@ bool read_op(Reader& r, MultiOp& op, const JuteLimits& limits) {
   return jute::read(r, op.request.emplace<T>(), limits);
 }
 
+// Other flags make the whole request malformed. Source: MultiOperationRecord.deserialize @ 3.9.4.
+bool is_mode_without_ttl(int32_t flags) { return flags >= 0 && flags <= static_cast<int32_t>(CreateMode::kContainer); }
+
 bool read_request(Reader& r, MultiOp& op, const JuteLimits& limits) {
   switch (op.type) {
     case OpCode::kCreate:
     case OpCode::kCreate2:
     case OpCode::kCreateContainer:
-      return read_op<CreateRequest>(r, op, limits);
+      return read_op<CreateRequest>(r, op, limits) && is_mode_without_ttl(std::get<CreateRequest>(op.request).flags);
     case OpCode::kCreateTtl:
       return read_op<CreateTtlRequest>(r, op, limits);
     case OpCode::kDelete:
