@@ -1,62 +1,61 @@
 // The names of ZooKeeper's metrics, in the order of mntr. That is the iteration order of Apache's hash tables, which is
-// the same in every 3.8 server. Source: ServerMetrics, DefaultMetricsProvider @ 3.8.0.
-// The metrics of the snapshot and restore commands (3.9) come last in their lists.
+// the same in every server of one release. Source: ServerMetrics, DefaultMetricsProvider @ 3.9.4.
 // Some metrics describe internals of the Java server: jvm_pause, netty_queued_buffer, dead_watcher*,
 // response_packet_cache, om_*, and the commit and prep processor queues. They stay 0 and exist for dashboards.
 #pragma once
 
 #define KZ_ZK_COUNTERS(X)                                                                    \
-  X(kProposalCount, "proposal_count")                                                        \
   X(kWatchBytes, "watch_bytes")                                                              \
-  X(kOutstandingChangesRemoved, "outstanding_changes_removed")                               \
-  X(kThrottledOps, "throttled_ops")                                                          \
   X(kStaleRequestsDropped, "stale_requests_dropped")                                         \
-  X(kLargeRequestsRejected, "large_requests_rejected")                                       \
+  X(kThrottledOps, "throttled_ops")                                                          \
   X(kInsecureAdminCount, "insecure_admin_count")                                             \
   X(kConnectionRejected, "connection_rejected")                                              \
-  X(kCnxnClosedWithoutZkServerRunning, "cnxn_closed_without_zk_server_running")              \
   X(kSessionlessConnectionsExpired, "sessionless_connections_expired")                       \
-  X(kLookingCount, "looking_count")                                                          \
   X(kDeadWatchersQueued, "dead_watchers_queued")                                             \
   X(kStaleRequests, "stale_requests")                                                        \
   X(kConnectionDropCount, "connection_drop_count")                                           \
-  X(kLearnerProposalReceivedCount, "learner_proposal_received_count")                        \
-  X(kDigestMismatchesCount, "digest_mismatches_count")                                       \
-  X(kDeadWatchersCleared, "dead_watchers_cleared")                                           \
   X(kResponsePacketCacheHits, "response_packet_cache_hits")                                  \
   X(kBytesReceivedCount, "bytes_received_count")                                             \
   X(kAddDeadWatcherStallTime, "add_dead_watcher_stall_time")                                 \
   X(kRequestThrottleWaitCount, "request_throttle_wait_count")                                \
   X(kRequestsNotForwardedToCommitProcessor, "requests_not_forwarded_to_commit_processor")    \
   X(kResponsePacketCacheMisses, "response_packet_cache_misses")                              \
-  X(kEnsembleAuthSuccess, "ensemble_auth_success")                                           \
   X(kPrepProcessorRequestQueued, "prep_processor_request_queued")                            \
-  X(kLearnerCommitReceivedCount, "learner_commit_received_count")                            \
   X(kStaleReplies, "stale_replies")                                                          \
-  X(kConnectionRequestCount, "connection_request_count")                                     \
   X(kResponseBytes, "response_bytes")                                                        \
   X(kEnsembleAuthFail, "ensemble_auth_fail")                                                 \
   X(kDiffCount, "diff_count")                                                                \
-  X(kResponsePacketGetChildrenCacheMisses, "response_packet_get_children_cache_misses")      \
   X(kConnectionRevalidateCount, "connection_revalidate_count")                               \
   X(kQuitLeadingDueToDisloyalVoter, "quit_leading_due_to_disloyal_voter")                    \
-  X(kSnapCount, "snap_count")                                                                \
   X(kUnrecoverableErrorCount, "unrecoverable_error_count")                                   \
   X(kUnsuccessfulHandshake, "unsuccessful_handshake")                                        \
   X(kCommitCount, "commit_count")                                                            \
-  X(kStaleSessionsExpired, "stale_sessions_expired")                                         \
-  X(kResponsePacketGetChildrenCacheHits, "response_packet_get_children_cache_hits")          \
-  X(kSyncProcessorRequestQueued, "sync_processor_request_queued")                            \
   X(kOutstandingChangesQueued, "outstanding_changes_queued")                                 \
   X(kRequestCommitQueued, "request_commit_queued")                                           \
   X(kEnsembleAuthSkip, "ensemble_auth_skip")                                                 \
   X(kSkipLearnerRequestToNextProcessorCount, "skip_learner_request_to_next_processor_count") \
-  X(kTlsHandshakeExceeded, "tls_handshake_exceeded")                                         \
-  X(kRevalidateCount, "revalidate_count")                                                    \
-  X(kSnapshotErrorCount, "snapshot_error_count")                                             \
-  X(kSnapshotRateLimitedCount, "snapshot_rate_limited_count")                                \
+  X(kProposalCount, "proposal_count")                                                        \
+  X(kLargeRequestsRejected, "large_requests_rejected")                                       \
+  X(kOutstandingChangesRemoved, "outstanding_changes_removed")                               \
   X(kRestoreErrorCount, "restore_error_count")                                               \
-  X(kRestoreRateLimitedCount, "restore_rate_limited_count")
+  X(kCnxnClosedWithoutZkServerRunning, "cnxn_closed_without_zk_server_running")              \
+  X(kLookingCount, "looking_count")                                                          \
+  X(kSnapshotRateLimitedCount, "snapshot_rate_limited_count")                                \
+  X(kLearnerProposalReceivedCount, "learner_proposal_received_count")                        \
+  X(kDigestMismatchesCount, "digest_mismatches_count")                                       \
+  X(kDeadWatchersCleared, "dead_watchers_cleared")                                           \
+  X(kEnsembleAuthSuccess, "ensemble_auth_success")                                           \
+  X(kLearnerCommitReceivedCount, "learner_commit_received_count")                            \
+  X(kSnapshotErrorCount, "snapshot_error_count")                                             \
+  X(kConnectionRequestCount, "connection_request_count")                                     \
+  X(kResponsePacketGetChildrenCacheMisses, "response_packet_get_children_cache_misses")      \
+  X(kSnapCount, "snap_count")                                                                \
+  X(kStaleSessionsExpired, "stale_sessions_expired")                                         \
+  X(kRestoreRateLimitedCount, "restore_rate_limited_count")                                  \
+  X(kResponsePacketGetChildrenCacheHits, "response_packet_get_children_cache_hits")          \
+  X(kSyncProcessorRequestQueued, "sync_processor_request_queued")                            \
+  X(kTlsHandshakeExceeded, "tls_handshake_exceeded")                                         \
+  X(kRevalidateCount, "revalidate_count")
 
 #define KZ_ZK_BASIC_SUMMARIES(X)                                                                         \
   X(kSocketClosingTime, "socket_closing_time")                                                           \
@@ -75,6 +74,7 @@
   X(kFsyncTime, "fsynctime")                                                                             \
   X(kInflightSnapCount, "inflight_snap_count")                                                           \
   X(kReadsIssuedFromSessionQueue, "reads_issued_from_session_queue")                                     \
+  X(kRestoreTime, "restore_time")                                                                        \
   X(kLearnerRequestProcessorQueueSize, "learner_request_processor_queue_size")                           \
   X(kSnapshotTime, "snapshottime")                                                                       \
   X(kUnavailableTime, "unavailable_time")                                                                \
@@ -99,8 +99,7 @@
   X(kObserverSyncTime, "observer_sync_time")                                                             \
   X(kNodeChangedWatchCount, "node_changed_watch_count")                                                  \
   X(kSyncProcessTime, "sync_process_time")                                                               \
-  X(kStartupSnapLoadTime, "startup_snap_load_time")                                                      \
-  X(kRestoreTime, "restore_time")
+  X(kStartupSnapLoadTime, "startup_snap_load_time")
 
 #define KZ_ZK_PERCENTILE_SUMMARIES(X)                                            \
   X(kPrepProcessorQueueTimeMs, "prep_processor_queue_time_ms")                   \

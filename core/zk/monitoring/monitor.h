@@ -1,4 +1,4 @@
-// Builds the output of mntr, in the order of 3.8, the Prometheus endpoint and the MBeans.
+// Builds the output of mntr, in the order of 3.9, the Prometheus endpoint and the MBeans.
 // Source: MonitorCommand, ZooKeeperServer.registerMetrics, LeaderZooKeeperServer, PrometheusMetricsProvider @ 3.8.0.
 #pragma once
 #include <string>
