@@ -228,7 +228,7 @@ def test_zk_cli_from_standard_input(dev):
     p = kzlib.run(dev.kz, "zk-cli", "-server", dev.zookeeper, input=script)
     assert p.returncode == 1  # the status of the last command before quit, as in Apache's zkCli
     assert p.stdout.startswith(f"Connecting to {dev.zookeeper}\n")
-    assert "\nWATCHER::\n\nWatchedEvent state:SyncConnected type:None path:null\n" in p.stdout
+    assert "\nWATCHER::\n\nWatchedEvent state:SyncConnected type:None path:null zxid: -1\n" in p.stdout
     assert [l for l in p.stdout.splitlines() if l in ("two words", "/cli")] == ["two words", "/cli"]
     assert p.stderr.splitlines() == ["Created /cli", "version No is not valid : /cli", "Node does not exist: /cli"]
     assert kzlib.run(dev.kz, "zk-cli", "-server", dev.zookeeper, "get", "/nope").returncode == 1

@@ -127,7 +127,9 @@ def test_watch_event_does_not_garble_the_input_line(terminal, server):
     terminal.type("get /brokers/i")
     terminal.expect("get /brokers/i")
     c.set("/watched", b"x")
-    terminal.expect(r"WATCHER::\r\n\r\nWatchedEvent state:SyncConnected type:NodeDataChanged path:/watched\r\n")
+    terminal.expect(
+        r"WATCHER::\r\n\r\nWatchedEvent state:SyncConnected type:NodeDataChanged path:/watched zxid: \d+\r\n"
+    )
     terminal.expect(r"\(CONNECTED\) 1\] get /brokers/i")
     terminal.type("ds/1\r")
     terminal.expect("data of /brokers/ids/1\r\n")
@@ -135,7 +137,7 @@ def test_watch_event_does_not_garble_the_input_line(terminal, server):
     terminal.type("create /long " + "y" * 120)
     terminal.expect("y{10}")
     c.delete("/watched")
-    terminal.expect(r"type:NodeDeleted path:/watched\r\n")
+    terminal.expect(r"type:NodeDeleted path:/watched zxid: \d+\r\n")
     terminal.expect(r"\(CONNECTED\) 2\] create /long y")
     terminal.type("\r")
     terminal.expect("Created /long\r\n")

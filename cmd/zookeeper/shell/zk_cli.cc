@@ -247,7 +247,7 @@ int run_with(const Invocation& invocation, const std::vector<std::string>& words
   };
   // Before the session starts, so that its connection event cannot come first.
   if (!rows && options.command.empty() && !options.wait) welcome();
-  CliSession session(runtime, console, options.client);
+  CliSession session(runtime, console, options.client, /*print_zxids=*/!kafka);
   if (options.wait && !session.wait_for_connection(session.timeout_ms())) {
     console.error(
         "Exception in thread \"main\" java.io.IOException: "

@@ -20,7 +20,9 @@ constexpr ZkCommand kZkCommands[] = {
     {"delete", "[-v version] path", zk_delete},
     {"deleteall", "path [-b batch size]", zk_deleteall},
     {"delquota", "[-n|-b|-N|-B] path", zk_del_quota},
-    {"get", "[-s] [-w] [-b] [-x] path", zk_get},
+    {"get", "[-s] [-w] [-b] [-x] path", zk_get,
+     "\n -b   Output data in base64 format\n -s   Print znode stats additionally\n"
+     " -w   Watch for changes on the znode\n -x   Output data in hexdump format\n"},
     {"getAcl", "[-s] path", zk_get_acl},
     {"getAllChildrenNumber", "path", zk_all_children},
     {"getEphemerals", "path", zk_ephemerals},
@@ -31,7 +33,9 @@ constexpr ZkCommand kZkCommands[] = {
      "[-add serverId=host:port1:port2;port3[,...]]* [-remove serverId[,...]*]",
      zk_reconfig},
     {"removewatches", "path [-c|-d|-a] [-l]", zk_remove_watches},
-    {"set", "path data [-s] [-v version] [-b]", zk_set},
+    {"set", "path data [-s] [-v version] [-b]", zk_set,
+     "\n -b         Supply data in base64 format\n -s         Print znode stats additionally\n"
+     " -v <arg>   Set with an expected version\n"},
     {"setAcl", "[-s] [-v version] [-R] path acl", zk_set_acl},
     {"setquota", "-n|-b|-N|-B val path", zk_set_quota},
     {"stat", "[-w] path", zk_stat},

@@ -38,7 +38,8 @@ struct ZkCommand {
   const char* name;
   const char* usage;  // after the name
   CliStatus (*run)(CliSession& session, const Words& words);
-  std::string usage_line() const { return std::string(name) + " " + usage; }
+  const char* options_help = "";  // follows the usage if arguments are missing
+  std::string usage_line() const { return std::string(name) + " " + usage + options_help; }
 };
 // find_zk_command returns null for an unknown name.
 std::span<const ZkCommand> zk_commands();

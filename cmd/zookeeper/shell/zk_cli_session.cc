@@ -34,9 +34,10 @@ const char* event_name(zk::EventType type) {
 
 }  // namespace
 
-CliSession::CliSession(ToolRuntime& runtime, ZkConsole& console, client::ZkClientConfig config)
+CliSession::CliSession(ToolRuntime& runtime, ZkConsole& console, client::ZkClientConfig config, bool print_zxids)
     : console_(console),
       config_(std::move(config)),
+      print_zxids_(print_zxids),
       zookeeper_(runtime, {.on_event = std::bind_front(&CliSession::on_event, this),
                            .on_watch = std::bind_front(&CliSession::on_watch, this),
                            .on_hint = hint}) {
@@ -128,12 +129,13 @@ void CliSession::on_event(const client::ZkClient& client, client::ZkEvent e) {
 }
 
 void CliSession::on_watch(const client::ZkClient& client, const client::ZkWatchEvent& e) {
-  event_lines(client.connected() ? "SyncConnected" : "Disconnected", event_name(e.type), e.path);
+  event_lines(client.connected() ? "SyncConnected" : "Disconnected", event_name(e.type), e.path, e.zxid);
 }
 
-void CliSession::event_lines(const std::string& state, const std::string& type, const std::string& path) {
+void CliSession::event_lines(const std::string& state, const std::string& type, const std::string& path, int64_t zxid) {
   if (!print_watches_) return;
-  console_.event("\nWATCHER::\n\nWatchedEvent state:" + state + " type:" + type + " path:" + path + "\n");
+  const std::string end = print_zxids_ ? " zxid: " + std::to_string(zxid) + "\n" : "\n";
+  console_.event("\nWATCHER::\n\nWatchedEvent state:" + state + " type:" + type + " path:" + path + end);
 }
 
 }  // namespace kz::cmd

@@ -18,8 +18,9 @@ namespace kz::cmd {
 
 class CliSession {
  public:
-  // Connects to config.connect. The other settings also apply to later connect() calls.
-  CliSession(ToolRuntime& runtime, ZkConsole& console, client::ZkClientConfig config);
+  // Connects to config.connect. The other settings also apply to later connect() calls. With `print_zxids`, events are
+  // printed as by the shell of 3.9, otherwise as by that of 3.8, which Kafka ships.
+  CliSession(ToolRuntime& runtime, ZkConsole& console, client::ZkClientConfig config, bool print_zxids);
 
   // Closes the current session and opens a new one. Returns false, and changes nothing, if the connect string is
   // invalid.
@@ -71,10 +72,11 @@ class CliSession {
  private:
   void on_event(const client::ZkClient& client, client::ZkEvent e);
   void on_watch(const client::ZkClient& client, const client::ZkWatchEvent& e);
-  void event_lines(const std::string& state, const std::string& type, const std::string& path);
+  void event_lines(const std::string& state, const std::string& type, const std::string& path, int64_t zxid = -1);
 
   ZkConsole& console_;
   client::ZkClientConfig config_;
+  const bool print_zxids_;
   std::string chroot_;
   std::atomic<bool> print_watches_ = true;
   std::atomic<bool> auth_failed_ = false;

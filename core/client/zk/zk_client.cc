@@ -366,8 +366,8 @@ void ZkClient::submit(ZkSession::Request request) {
 ZkWatches::Watcher ZkClient::wrap(Watcher watcher) {
   if (!watcher) return {};
   return std::make_shared<ZkWatches::WatchFn>(
-      [this, watcher = std::move(watcher)](zk::EventType type, const std::string& path) mutable {
-        watcher(ZkWatchEvent{type, strip(path)});
+      [this, watcher = std::move(watcher)](zk::EventType type, const std::string& path, int64_t zxid) mutable {
+        watcher(ZkWatchEvent{type, strip(path), zxid});
       });
 }
 

@@ -66,6 +66,7 @@ enum class ZkEvent : uint8_t {
 struct ZkWatchEvent {
   zk::EventType type = zk::EventType::kNone;
   std::string path;
+  int64_t zxid = -1;  // of the change; -1 from servers before 3.9, and if no transaction caused the event
 };
 
 class ZkClient final : private ConnectionHandler {

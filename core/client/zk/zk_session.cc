@@ -119,7 +119,7 @@ void ZkSession::on_frame(const Slice& bytes, TimePoint now, Output& out) {
     ping_outstanding_ = false;
     return;
   }
-  if (xid == zk::kXidNotification) return on_event(bytes.sub(r.position()), out);
+  if (xid == zk::kXidNotification) return on_event(bytes.sub(r.position()), zxid, out);
   if (xid == zk::kXidSetWatches) return;
   if (xid == zk::kXidAuth) {
     std::move_only_function<void(zk::KeeperCode)> done;
@@ -263,13 +263,13 @@ void ZkSession::rearm_watches(TimePoint now, Output& out) {
   flush();
 }
 
-void ZkSession::notify_watchers(std::vector<ZkWatches::Event>& events, Output& out) {
+void ZkSession::notify_watchers(std::vector<ZkWatches::Event>& events, int64_t zxid, Output& out) {
   for (auto& e : events) {
-    out.calls.emplace_back([e = std::move(e)] { (*e.watcher)(e.type, e.path); });
+    out.calls.emplace_back([e = std::move(e), zxid] { (*e.watcher)(e.type, e.path, zxid); });
   }
 }
 
-void ZkSession::on_event(const Slice& body, Output& out) {
+void ZkSession::on_event(const Slice& body, int64_t zxid, Output& out) {
   const auto decoded = zk::jute::decode<zk::WatcherEvent>(body);
   if (!decoded) {
     out.happened = SessionEvent::kBroken;
@@ -278,7 +278,7 @@ void ZkSession::on_event(const Slice& body, Output& out) {
   }
   std::vector<ZkWatches::Event> events;
   watches_.fire(static_cast<zk::EventType>(decoded->type), decoded->path, events);
-  notify_watchers(events, out);
+  notify_watchers(events, zxid, out);
 }
 
 void ZkSession::finish(Request& request, zk::KeeperCode err, Slice body, Output& out) {
@@ -307,7 +307,7 @@ void ZkSession::finish(Request& request, zk::KeeperCode err, Slice body, Output&
     case WatchKind::kRemove: {
       std::vector<ZkWatches::Event> events;
       err = watches_.remove(request.path, request.remove_type, request.remove_local, err, events);
-      notify_watchers(events, out);
+      notify_watchers(events, -1, out);
       break;
     }
   }

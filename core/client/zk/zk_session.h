@@ -117,7 +117,7 @@ class ZkSession {
   void begin_gssapi(TimePoint now, Output& out);
   void on_gssapi_response(zk::KeeperCode err, const Slice& body, Output& out);
   void established(TimePoint now, Output& out);
-  void on_event(const Slice& body, Output& out);
+  void on_event(const Slice& body, int64_t zxid, Output& out);
   void on_reply(int32_t xid, zk::KeeperCode err, Slice body, Output& out);
   void transmit(TimePoint now, Output& out);
   void frame(int32_t xid, zk::OpCode type, Bytes body, TimePoint now, Output& out);
@@ -126,7 +126,7 @@ class ZkSession {
   void end(zk::KeeperCode code, SessionEvent happened, Output& out);
   // Fails the largest request if the server appears to reject it for its size.
   void fail_oversized_request(std::deque<Request>& kept, Output& out);
-  static void notify_watchers(std::vector<ZkWatches::Event>& events, Output& out);
+  static void notify_watchers(std::vector<ZkWatches::Event>& events, int64_t zxid, Output& out);
   // Completes a request, and registers or removes its watch depending on the result.
   void finish(Request& request, zk::KeeperCode err, Slice body, Output& out);
 

@@ -19,7 +19,7 @@ namespace kz::client {
 
 class ZkWatches {
  public:
-  using WatchFn = std::move_only_function<void(zk::EventType type, const std::string& full_path)>;
+  using WatchFn = std::move_only_function<void(zk::EventType type, const std::string& full_path, int64_t zxid)>;
   using Watcher = std::shared_ptr<WatchFn>;  // null = no watch
   // kData, kExists and kChild fire once. The persistent kinds stay until they are removed.
   enum class Kind : uint8_t { kData, kExists, kChild, kPersistent, kRecursive };

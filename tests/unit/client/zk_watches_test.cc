@@ -13,8 +13,8 @@ using zk::WatcherType;
 
 struct ZkWatchesFixture {
   ZkWatches watches;
-  ZkWatches::Watcher one = std::make_shared<ZkWatches::WatchFn>([](EventType, const std::string&) {});
-  ZkWatches::Watcher two = std::make_shared<ZkWatches::WatchFn>([](EventType, const std::string&) {});
+  ZkWatches::Watcher one = std::make_shared<ZkWatches::WatchFn>([](auto&&...) {});
+  ZkWatches::Watcher two = std::make_shared<ZkWatches::WatchFn>([](auto&&...) {});
 
   // Returns "1" for each event delivered to `one`, and "2" for each delivered to `two`.
   std::string fire(EventType type, const std::string& path) {
