@@ -101,8 +101,12 @@ def test_a_server_cannot_change_what_root_runs(engine):
             path=${path%/*}
           done
         done
-        for path in /kafka/bin /etc/kafka/docker; do ! mv $path $path.old 2> /dev/null || echo $path; done"""
-    assert engine.docker("run", "--rm", "--network=none", "--user=1000:1000", "kz", "bash", "-c", script).stdout == ""
+        for path in /kafka/bin /etc/kafka/docker /bitnami/kafka/config; do
+          ! mv $path $path.old 2> /dev/null || echo $path
+        done"""
+    # At a restart, the engine would follow a link in place of the mount's parent.
+    options = "--rm", "--network=none", "--user=1000:1000", "--tmpfs=/bitnami/kafka/config/certs"
+    assert engine.docker("run", *options, "kz", "bash", "-c", script).stdout == ""
     engine.docker("run", "--detach", "--name=server", "--network=none", "-eZOO_DATA_DIR=/home/appuser", "kz-zookeeper")
     kzlib.wait_for("the error", lambda: "does not take it over" in engine.logs("server"))
 
