@@ -205,7 +205,9 @@ int dispatch(int argc, char** argv) {
   }
   invocation.args = std::move(args);
   escape_stderr_on_terminal();
-  return run_command(invocation);
+  const int status = run_command(invocation);
+  if (status != 0) container::hint_at_dropped_root(invocation.args);
+  return status;
 }
 
 }  // namespace

@@ -135,10 +135,9 @@ const Command kContainerCommand{
         "variables that have no effect. It changes nothing, but runs commands such as HOSTNAME_COMMAND.\n\n"
         "configure writes /etc/kafka/kafka.properties or zookeeper.properties, or uses a temporary directory if "
         "/etc/kafka is not writable. launch starts the server from that "
-        "file. run does both. Started as root, it first gives the data directories to user 1000. Like every command in "
-        "an image, it then becomes that user, unless KZ_KEEP_ROOT is true. All output goes to standard output. SIGTERM "
-        "triggers a controlled shutdown, after which "
-        "the exit status is 143, or 0 for the console.\n\n"
+        "file. run does both. Started as root in an image, it first gives the data directories to user 1000. Like "
+        "every command there, it then becomes that user, unless KZ_KEEP_ROOT is true. All output goes to standard "
+        "output. SIGTERM triggers a controlled shutdown, after which the exit status is 143, or 0 for the console.\n\n"
         "health exits with status 0 if the servers of this container are ready, and otherwise with 1. It needs no "
         "credentials, even if all listeners use TLS or SASL. Without a role argument, it also succeeds in a container "
         "that runs no server. live only checks that the servers respond, so it succeeds without a quorum.",

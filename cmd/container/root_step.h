@@ -17,6 +17,9 @@ namespace kz::cmd::container {
 // failure.
 bool drop_root(const Command* command, const std::vector<std::string>& args);
 
+// Call this after a command has failed. Prints a hint if an argument names a file that needs root's permissions.
+void hint_at_dropped_root(const std::vector<std::string>& args);
+
 // With a path appended, the variable that has the content of a file in /run/secrets that root has read.
 inline constexpr const char* kSecretVariablePrefix = "KZ_SECRET:";
 

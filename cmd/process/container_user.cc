@@ -50,6 +50,8 @@ std::expected<void, std::string> prepare_data_directory(const std::string& direc
   const bool of_broker = std::ranges::count(names, storage::kMetaPropertiesName) != 0;
   for (const std::string& name : names) {
     const std::string path = directory + "/" + name;
+    // A crash leaves the private session file, which root may not hand over. The broker replaces it.
+    if (name.starts_with(".kz_")) continue;
     if (is_server_entry(name, of_broker) && !std::filesystem::is_symlink(path, ignored))
       KZ_RETURN_IF_ERROR(check_writable(path, directory));
   }
