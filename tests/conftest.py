@@ -35,11 +35,13 @@ def pytest_collection_modifyitems(config, items):
 
 def pytest_collectstart(collector):
     kzlib.apache.current_test_file = collector.path
+    kzlib.apache.current_test_has_jvm_marker = False
 
 
 @pytest.hookimpl(tryfirst=True)  # must run before the fixtures
 def pytest_runtest_setup(item):
     kzlib.apache.current_test_file = item.path
+    kzlib.apache.current_test_has_jvm_marker = item.get_closest_marker("jvm") is not None
 
 
 @pytest.fixture(scope="session")

@@ -23,13 +23,8 @@ import time
 import kzlib
 from kzlib.zookeeper.ensemble import Ensemble, free_ports
 
-APACHE = [
-    "-Dzookeeper.admin.enableServer=false",
-    "-Dzookeeper.4lw.commands.whitelist=*",
-    "-cp",
-    "/usr/share/java/*",
-    "org.apache.zookeeper.server.quorum.QuorumPeerMain",
-]
+APACHE = ["-Dzookeeper.admin.enableServer=false", "-Dzookeeper.4lw.commands.whitelist=*"]
+MAIN = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
 SNAPSHOTS = 7
 
 
@@ -55,7 +50,7 @@ class BenchZooKeeper:
         if self.kind == "kz":
             argv = [self.bench.kz, "zk-server", "start-foreground", self.config]
         else:
-            argv = ["java", f"-Xmx{self.heap}", *APACHE, self.config]
+            argv = ["java", f"-Xmx{self.heap}", *APACHE, "-cp", kzlib.zookeeper_classpath(), MAIN, self.config]
         self.log = open(self.dir / "log", "ab")
         began = time.monotonic()
         self.p = subprocess.Popen([str(a) for a in argv], stdin=subprocess.DEVNULL, stdout=self.log, stderr=self.log)

@@ -10,9 +10,9 @@ from kzlib.zookeeper import zklib
 from kzlib.zookeeper.ensemble import Ensemble
 
 MIXED = [
-    ({1: "kz", 2: "kz", 3: "kz"}, "kz"),
-    ({1: "apache", 2: "kz", 3: "kz"}, "Apache follows kz"),
-    ({1: "kz", 2: "kz", 3: "apache"}, "kz follows Apache"),
+    pytest.param({1: "kz", 2: "kz", 3: "kz"}, id="kz"),
+    pytest.param({1: "apache", 2: "kz", 3: "kz"}, id="Apache follows kz", marks=pytest.mark.jvm),
+    pytest.param({1: "kz", 2: "kz", 3: "apache"}, id="kz follows Apache", marks=pytest.mark.jvm),
 ]
 
 
@@ -36,7 +36,7 @@ def nodes_of(member, parent):
         c.close()
 
 
-@pytest.mark.parametrize("kinds", [k for k, _ in MIXED], ids=[n for _, n in MIXED])
+@pytest.mark.parametrize("kinds", MIXED)
 def test_follower_catches_up_from_the_log_on_disk(kz, tmp_path, kinds):
     """Server 1 misses 1,200 transactions on a tree of 8,000 znodes. That is more than the 500 that the leader keeps in
     memory, but less than a third of the snapshot size."""

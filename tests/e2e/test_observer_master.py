@@ -83,7 +83,14 @@ def exercise(e, observer, prefix):
     close(other)
 
 
-@pytest.mark.parametrize("voters,observer", [("kz", "kz"), ("kz", "apache"), ("apache", "kz")])
+@pytest.mark.parametrize(
+    "voters,observer",
+    [
+        ("kz", "kz"),
+        pytest.param("kz", "apache", marks=pytest.mark.jvm),
+        pytest.param("apache", "kz", marks=pytest.mark.jvm),
+    ],
+)
 def test_an_observer_of_a_follower(kz, tmp_path, voters, observer):
     with ensemble(
         kz, tmp_path, {1: voters, 2: voters, 3: voters, 4: observer}, (4,), tick_ms=500 if voters == "kz" else 1000

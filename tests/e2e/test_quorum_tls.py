@@ -9,6 +9,7 @@ import pytest
 
 import kzlib
 from kzlib import wait_for
+from kzlib.apache import ALLOW_DIGEST_MD5
 from kzlib.security import certs
 from kzlib.zookeeper import zklib
 from kzlib.zookeeper.ensemble import Ensemble, free_ports
@@ -61,7 +62,11 @@ def write(ensemble, path):
 
 @pytest.mark.parametrize(
     "kinds",
-    [{1: "kz", 2: "kz", 3: "kz"}, {1: "kz", 2: "apache", 3: "kz"}, {1: "apache", 2: "kz", 3: "apache"}],
+    [
+        {1: "kz", 2: "kz", 3: "kz"},
+        pytest.param({1: "kz", 2: "apache", 3: "kz"}, marks=pytest.mark.jvm),
+        pytest.param({1: "apache", 2: "kz", 3: "apache"}, marks=pytest.mark.jvm),
+    ],
     ids=["kz", "mostly kz", "mostly Apache"],
 )
 def test_servers_use_sasl_over_tls(kz, authority, keys, tmp_path, kinds):
@@ -74,14 +79,18 @@ def test_servers_use_sasl_over_tls(kz, authority, keys, tmp_path, kinds):
     sasl = "".join(f"quorum.auth.{key}=true\n" for key in ("enableSasl", "learnerRequireSasl", "serverRequireSasl"))
     login = f"java.security.auth.login.config={jaas}"
     with Ensemble(
-        kz, tmp_path / "e", kinds, extra=TLS + keys + sasl + login + "\n", jvm=["-D" + login], tick_ms=1000
+        kz,
+        tmp_path / "e",
+        kinds,
+        extra=TLS + keys + sasl + login + "\n",
+        jvm=["-D" + login, ALLOW_DIGEST_MD5],
+        tick_ms=1000,
     ) as e:
         e.start(2, 3).wait_serving()
         e.start(1)
         leader = e.wait_serving()
         write(e, "/one")
-        version = tls_version(authority, election_port(e[3]))
-        assert version == "TLSv1.3" or (kinds[3], version) == ("apache", "TLSv1.2")  # 3.8 and 3.9 differ
+        assert tls_version(authority, election_port(e[3])) == "TLSv1.3"
         # The restarted member has missed more transactions than the leader keeps in memory.
         e[1].kill()
         c = zklib.client(e[leader].address, timeout=20)
@@ -114,6 +123,7 @@ def test_observer_master_connections_use_tls(kz, authority, tmp_path):
         c.close()
 
 
+@pytest.mark.jvm
 def test_rolling_upgrade_to_tls_under_load(kz, tmp_path):
     """Follows "Upgrading existing non-TLS cluster with no downtime" in the ZooKeeper Administrator's Guide, including
     its key stores."""
@@ -141,9 +151,9 @@ def test_rolling_upgrade_to_tls_under_load(kz, tmp_path):
     with Ensemble(kz, tmp_path / "e", {1: "kz", 2: "apache", 3: "kz"}, tick_ms=1000) as e:
         plain = {sid: m.config.read_text() for sid, m in e.members.items()}
         e.start().wait_serving()
-        load = ZkLoad(e.addresses)
+        load = ZkLoad(e.addresses, pause=0.05)  # a faster load only slows down the start of each JVM
         try:
-            load.wait_for_progress(100)
+            load.wait_for_progress()
             for step in steps:
                 for sid, m in e.members.items():
                     m.process.stop()
@@ -154,7 +164,7 @@ def test_rolling_upgrade_to_tls_under_load(kz, tmp_path):
                         f"server {sid} to serve after {step.split()}", lambda m=m: m.mode() in ("follower", "leader")
                     )
                     e.wait_serving()
-                    load.wait_for_progress(50)
+                    load.wait_for_progress()
         finally:
             load.stopping.set()
         load.stop()

@@ -93,9 +93,7 @@ def test_read_only_mode_is_off_by_default(kz, tmp_path):
         assert connect(e[1].port, True) is None
 
 
+@pytest.mark.jvm
 def test_apache_zkcli_in_read_only_mode(isolated):
-    p = kzlib.run(
-        "java", "-cp", "/usr/share/java/*", "org.apache.zookeeper.ZooKeeperMain", "-r", "-server", isolated[1].address,
-        "get", "/x",
-    )  # fmt: skip
+    p = kzlib.run(*kzlib.zookeeper_tool("ZooKeeperMain"), "-r", "-server", isolated[1].address, "get", "/x")
     assert "data" in p.stdout.splitlines(), p.stdout + p.stderr

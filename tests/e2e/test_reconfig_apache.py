@@ -1,17 +1,14 @@
-"""Dynamic reconfiguration of mixed ensembles: kz and Apache ZooKeeper 3.8 leading, following, joining and leaving."""
-
-import os
-import subprocess
+"""Dynamic reconfiguration of mixed ensembles: kz and Apache ZooKeeper leading, following, joining and leaving."""
 
 import pytest
 
 import kzlib
 from kzlib.zookeeper import zklib
 from kzlib.zookeeper.dynamic import Dynamic, administrator, close, members_of
-from kzlib.zookeeper.ensemble import free_ports, have_apache
+from kzlib.zookeeper.ensemble import free_ports
 from kzlib.zookeeper.load import ZkLoad
 
-pytestmark = pytest.mark.skipif(not have_apache(), reason="needs default-jre-headless and libzookeeper-java")
+pytestmark = pytest.mark.jvm
 
 
 def configs(e):
@@ -115,17 +112,13 @@ def test_a_mixed_ensemble_moves_ports(kz, tmp_path, kinds):
 
 def zk_cli(address, *words):
     """Runs the commands in Apache's zkCli and returns its output."""
-    r = subprocess.run(
-        [
-            "java", "-Xmx128m", "-XX:TieredStopAtLevel=1", "-cp", "/usr/share/java/*",
-            "org.apache.zookeeper.ZooKeeperMain", "-server", address,
-        ],
+    r = kzlib.run(
+        *kzlib.zookeeper_tool("ZooKeeperMain"),
+        "-server",
+        address,
         input="\n".join(words) + "\nquit\n",
-        capture_output=True,
-        text=True,
         timeout=2 * kzlib.LIMIT,
-        env=os.environ,
-    )  # fmt: skip
+    )
     return r.stdout + r.stderr
 
 

@@ -9,10 +9,6 @@ import kzlib
 from kzlib import run
 from kzlib.zookeeper import zklib
 
-JAVA = [
-    "java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Duser.timezone=UTC",
-    "-cp", "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-nop.jar", "org.apache.zookeeper.ZooKeeperMain",
-]  # fmt: skip
 ENV = {"TZ": "UTC"}
 
 NODES = """
@@ -284,12 +280,15 @@ config -w
 """
 
 
+def shells(kz):
+    return kzlib.zookeeper_tool("ZooKeeperMain", "-Duser.timezone=UTC"), [kz, "zk-cli"]
+
+
 def normalized(text):
     text = re.sub(r"(?m)^(c|m)time = .*$", r"\1time = T", text)
     text = re.sub(r"0x1[0-9a-f]{14,15}\b", "SESSION", text)
     text = re.sub(r"(?m)^ZooKeeper CLI version: .*$", "VERSION", text)
     text = re.sub(r"(?m)^hint: .*\n", "", text)  # only kz prints hints
-    text = re.sub(r"(?m)^(\t?[gs]et) (\[-s\]|path data) .*$", r"\1 USAGE", text)  # 3.9.3 has added options
     return text.replace("\r", "")
 
 
@@ -330,7 +329,7 @@ class Pair:
         text = "create /mark @@@@\n" + "".join(f"{line}\nget /mark\n" for line in lines)
         out = []
         self.errors = []
-        for server, tool in zip(self.servers, (JAVA, [self.kz, "zk-cli"])):
+        for server, tool in zip(self.servers, shells(self.kz)):
             p = run(
                 "sh", "-c", f'exec "$0" "$@" {redirect}', *tool, "-server", server.address, input=text, env=ENV,
                 timeout=2 * kzlib.LIMIT,
@@ -349,7 +348,7 @@ class Pair:
             assert b == a, f"{line}\n--- Apache's\n{a}--- ours\n{b}"
         assert len(ours) == len(theirs)
         # Apache's event thread races with the next command, which turns the printing of events on again.
-        assert events_of[1] == [event for event in events_of[0] if not event.endswith("path:/quiet")]
+        assert events_of[1] == [event for event in events_of[0] if "path:/quiet " not in event]
         assert self.errors[1] == self.errors[0]
 
 
@@ -358,39 +357,43 @@ def kind(request):
     return request.param
 
 
+@pytest.fixture
+def pair(kz, kind, tmp_path):
+    servers = Pair(kz, kind, tmp_path)
+    yield servers
+    servers.stop()
+
+
 def lines_of(text):
     return [line for line in text.splitlines() if line]
 
 
+@pytest.mark.jvm
 @pytest.mark.parametrize("what", [NODES, QUOTA], ids=["nodes", "quota"])
-def test_piped_commands(kz, kind, what, tmp_path):
-    pair = Pair(kz, kind, tmp_path)
+def test_piped_commands(pair, what):
     pair.same(lines_of(what))
-    pair.stop()
 
 
-def test_watches(kz, kind, tmp_path):
+@pytest.mark.jvm
+def test_watches(pair):
     """Standard error is compared separately, because events would interleave with it."""
-    pair = Pair(kz, kind, tmp_path)
     pair.same(lines_of(WATCHES), "")
-    pair.stop()
 
 
-def test_session_commands(kz, kind, tmp_path):
+@pytest.mark.jvm
+def test_session_commands(kz, pair):
     """The commands from `close` on run without markers, which need a session."""
-    pair = Pair(kz, kind, tmp_path)
     lines = lines_of(SESSION)
     at = lines.index("close")
     pair.same(lines[:at])
     tail = "\n".join(lines[:3] + lines[at:]) + "\n"
     out = []
-    for server, tool in zip(pair.servers, (JAVA, [kz, "zk-cli"])):
+    for server, tool in zip(pair.servers, shells(kz)):
         p = run(*tool, "-server", server.address, input=tail, env=ENV)
         out.append(
             (p.returncode, without_events(normalized(p.stdout.replace(server.address, "A"))), normalized(p.stderr))
         )
     assert out[1] == out[0]
-    pair.stop()
 
 
 def test_auth_without_credentials(kz, tmp_path):
@@ -417,12 +420,12 @@ ONE_SHOT = [
 ]
 
 
-def test_one_shot(kz, kind, tmp_path):
+@pytest.mark.jvm
+def test_one_shot(kz, pair):
     """Commands given as arguments. Compares standard output, standard error and the exit status."""
-    pair = Pair(kz, kind, tmp_path)
     for words in ONE_SHOT:
         out = []
-        for server, tool in zip(pair.servers, (JAVA, [kz, "zk-cli"])):
+        for server, tool in zip(pair.servers, shells(kz)):
             p = run(*tool, "-server", server.address, *words, env=ENV)
             out.append(
                 (
@@ -432,9 +435,9 @@ def test_one_shot(kz, kind, tmp_path):
                 )
             )
         assert out[1] == out[0], words
-    pair.stop()
 
 
+@pytest.mark.jvm
 def test_without_a_server(kz):
     port = kzlib.free_port()
     for words in (
@@ -444,16 +447,16 @@ def test_without_a_server(kz):
         ["-waitforconnection", "-timeout", "500", "ls", "/"],
     ):
         out = []
-        for tool in (JAVA, [kz, "zk-cli"]):
+        for tool in shells(kz):
             p = run(*tool, "-server", f"127.0.0.1:{port}", *words, env=ENV)
             out.append((p.returncode, without_events(p.stdout), without_stack_traces(p.stderr)))
         assert out[1] == out[0], words
 
 
-def test_chroot(kz, kind, tmp_path):
-    pair = Pair(kz, kind, tmp_path)
+@pytest.mark.jvm
+def test_chroot(kz, pair):
     out = []
-    for server, tool in zip(pair.servers, (JAVA, [kz, "zk-cli"])):
+    for server, tool in zip(pair.servers, shells(kz)):
         text = "create /deep\ncreate /deep/root\nquit\n"
         run(*tool, "-server", server.address, input=text, env=ENV, check=0)
         text = (
@@ -468,9 +471,9 @@ def test_chroot(kz, kind, tmp_path):
         shown = normalized(p.stdout.replace(server.address, "A"))
         out.append((without_events(shown), events(shown)))
     assert out[1] == out[0]
-    pair.stop()
 
 
+@pytest.mark.jvm
 def test_config_and_reconfig(kz, kind, tmp_path):
     """Uses single-server ensembles that any client may reconfigure."""
     servers = []
@@ -491,7 +494,7 @@ def test_config_and_reconfig(kz, kind, tmp_path):
             kzlib.wait_for("a leader", lambda s=servers[-1][0]: s.srvr("Mode") == "leader")
     file = tmp_path / "members.dynamic"
     out = []
-    for (server, ports), tool in zip(servers, (JAVA, [kz, "zk-cli"])):
+    for (server, ports), tool in zip(servers, shells(kz)):
         file.write_text(
             f"server.1=127.0.0.1:{ports[0]}:{ports[1]}:participant;127.0.0.1:{server.port}\n"
             "server.7=127.0.0.1:7:8:observer;9\n"
@@ -517,7 +520,7 @@ def test_config_and_reconfig(kz, kind, tmp_path):
             "sh", "-c", 'exec "$0" "$@" 2>&1', *tool, "-server", server.address, input="\n".join(lines) + "\n", env=ENV,
             check=0,
         )  # fmt: skip
-        shown = normalized(p.stdout).replace("commmitted", "committed")  # Debian's package fixes this typo of Apache's
+        shown = normalized(p.stdout)
         for name, port in (("CLIENT", server.port), ("QUORUM", ports[0]), ("ELECTION", ports[1])):
             shown = shown.replace(f":{port}", f":{name}")
         out.append(without_events(shown))
@@ -527,6 +530,7 @@ def test_config_and_reconfig(kz, kind, tmp_path):
         server.stop()
 
 
+@pytest.mark.jvm
 def test_read_only_server(kz, tmp_path):
     """One server of three runs, in read-only mode. The client connects only with -r."""
     (tmp_path / "data").mkdir()
@@ -542,9 +546,9 @@ def test_read_only_server(kz, tmp_path):
         (["ls", "/"], ""),
     ):
         out = []
-        for tool in (JAVA, [kz, "zk-cli"]):
+        for tool in shells(kz):
             p = run(*tool, "-server", server.address, *words, input=text, env=ENV)
             out.append((p.returncode, without_events(p.stdout), events(p.stdout), without_stack_traces(p.stderr)))
         assert out[1] == out[0], words
-        assert ("state:ConnectedReadOnly type:None path:null" in out[1][2]) == ("-r" in words)
+        assert ("state:ConnectedReadOnly type:None path:null zxid: -1" in out[1][2]) == ("-r" in words)
     server.stop()

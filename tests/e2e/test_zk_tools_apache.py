@@ -1,6 +1,5 @@
 """Compares the offline tools (zkSnapShotToolkit.sh, zkSnapshotComparer.sh, zkTxnLogToolkit.sh) with Apache's, on
-snapshots and logs from both servers in every compression format. Also compares the output of zkServer.sh with Debian's
-script."""
+snapshots and logs from both servers in every compression format. Also checks the output of zkServer.sh."""
 
 import json
 import pathlib
@@ -13,19 +12,12 @@ from kzlib import run
 from kzlib.apache import with_java_17_times
 from kzlib.zookeeper import zklib
 
-JAVA = [
-    "java",
-    "-XX:+UseSerialGC",
-    "-XX:TieredStopAtLevel=1",
-    "-Duser.timezone=UTC",
-    "-cp",
-    "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-nop.jar",
-]
 ENV = {"TZ": "UTC"}
 
 
 def java(name, *args, **kw):
-    return with_java_17_times(run(*JAVA, f"org.apache.zookeeper.server.{name}", *args, env=ENV, **kw))
+    tool = kzlib.zookeeper_tool(f"server.{name}", "-Duser.timezone=UTC")
+    return with_java_17_times(run(*tool, *args, env=ENV, **kw))
 
 
 def without_stack_traces(text):
@@ -78,6 +70,7 @@ def files(request, kz, tmp_path_factory):
     return out
 
 
+@pytest.mark.jvm
 def test_snapshot_toolkit(kz, files, tmp_path):
     snapshot = files[1]["snapshot"]
     for options in ([], ["-d"]):
@@ -98,6 +91,7 @@ def test_snapshot_toolkit(kz, files, tmp_path):
     assert "checksum mismatch" in ours.stderr
 
 
+@pytest.mark.jvm
 def test_snapshot_toolkit_json(kz, files):
     snapshot = files[0]["snapshot"]
     theirs = java("SnapshotFormatter", "-json", snapshot)
@@ -107,6 +101,7 @@ def test_snapshot_toolkit_json(kz, files):
     assert json.loads(ours.stdout)[3][0]["name"] == "/"
 
 
+@pytest.mark.jvm
 def test_snapshot_comparer(kz, files):
     left, right = files[0]["snapshot"], files[1]["snapshot"]
     seconds = re.compile(r"in [0-9.]+ seconds")
@@ -124,6 +119,7 @@ def test_snapshot_comparer(kz, files):
     assert "All layers compared." in ours.stdout
 
 
+@pytest.mark.jvm
 def test_txn_log_toolkit(kz, files):
     log = files[0]["log"]
     theirs = java("persistence.TxnLogToolkit", log)
@@ -132,6 +128,7 @@ def test_txn_log_toolkit(kz, files):
     assert "createSession" in ours.stdout
 
 
+@pytest.mark.jvm
 def test_errors(kz, tmp_path):
     (tmp_path / "text").write_text("this is no snapshot, and quite long enough to be told apart\n")
     for args in (
@@ -197,6 +194,7 @@ TOOLKIT = [
 ]
 
 
+@pytest.mark.jvm
 def test_txn_log_toolkit_on_good_and_bad_logs(kz, tmp_path):
     server = zklib.ZkServer(kz, tmp_path / "zk").start()
     c = fill(server.address)
@@ -238,19 +236,48 @@ def test_txn_log_toolkit_on_good_and_bad_logs(kz, tmp_path):
         assert results[1] == results[0], args
 
 
-SCRIPT = "/usr/share/zookeeper/bin/zkServer.sh"
+# The expected output is that of bin/zkServer.sh @ 3.9.4, which Maven Central does not have.
+RUNNING = "Client port found: {port}. Client address: %s. Client SSL: false.\nMode: standalone\n"
+NO_CONTACT = "Error contacting service. It is probably not running.\n"
+STOPPED = "Client port found: {closed}. Client address: %s. Client SSL: false.\n" + NO_CONTACT
+NOT_STATIC = "Client port not found in static config file. Looking in dynamic config file.\n"
+NO_MYID = "myid could not be determined, will not able to locate clientPort in the server configs.\n"
+NO_PLAIN_PORT = "Client port not found. Looking for secureClientPort in the static config.\n"
+NO_PORT = NO_PLAIN_PORT + "Unable to find either secure or unsecure client port in any configs. Terminating.\n"
+SECURE_STOPPED = f"""{NO_MYID}{NO_PLAIN_PORT}Client port found: {{closed}}. Client address: %s. Client SSL: true.
+\x20
+Note: We used secureClientPort ({{closed}}) to establish connection, but we failed. The 'status'
+  command establishes a client connection to the server to execute diagnostic commands. Please make sure you
+  provided all the Client SSL connection related parameters in the CLIENT_JVMFLAGS environment variable! E.g.:
+  CLIENT_JVMFLAGS="-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty
+  -Dzookeeper.ssl.trustStore.location=/tmp/clienttrust.jks -Dzookeeper.ssl.trustStore.password=password
+  -Dzookeeper.ssl.keyStore.location=/tmp/client.jks -Dzookeeper.ssl.keyStore.password=password
+  -Dzookeeper.client.secure=true" ./zkServer.sh status
+\x20
+{NO_CONTACT}"""
+JMX = "ZooKeeper JMX enabled by default\n"
+# {name: (zoo.cfg, standard output of `status`)}
 CONFIGS = {
-    "no-server": "dataDir={data}\nclientPort={closed}\n",
-    "address": "dataDir={data}\nclientPort={closed}\nclientPortAddress=127.0.0.1\n",
-    "running": "dataDir={data}\nclientPort={port}\n",
-    "running-indented": "  dataDir={data}\n  clientPort={port}\n",
-    "static": "dataDir={data}\nserver.3=127.0.0.1:1:2;{port}\nserver.4=127.0.0.1:3:4;{closed}\n",
-    "static-address": "dataDir={data}\nserver.3=127.0.0.1:1:2:participant;127.0.0.1:{port}\n",
-    "dynamic": "dataDir={data}\ndynamicConfigFile={dynamic}\n",
-    "no-port": "dataDir={data}\nserver.3=127.0.0.1:1:2\n",
-    "no-myid": "dataDir={empty}\nserver.3=127.0.0.1:1:2;{port}\n",
-    "secure": "dataDir={empty}\nsecureClientPort={closed}\n",
-    "secure-address": "dataDir={empty}\nsecureClientPort={closed}\nsecureClientPortAddress=127.0.0.1\n",
+    "no-server": ("dataDir={data}\nclientPort={closed}\n", STOPPED % "localhost"),
+    "address": ("dataDir={data}\nclientPort={closed}\nclientPortAddress=127.0.0.1\n", STOPPED % "127.0.0.1"),
+    "running": ("dataDir={data}\nclientPort={port}\n", RUNNING % "localhost"),
+    "running-indented": ("  dataDir={data}\n  clientPort={port}\n", RUNNING % "localhost"),
+    "static": (
+        "dataDir={data}\nserver.3=127.0.0.1:1:2;{port}\nserver.4=127.0.0.1:3:4;{closed}\n",
+        RUNNING % "localhost",
+    ),
+    "static-address": ("dataDir={data}\nserver.3=127.0.0.1:1:2:participant;127.0.0.1:{port}\n", RUNNING % "127.0.0.1"),
+    "dynamic": ("dataDir={data}\ndynamicConfigFile={dynamic}\n", NOT_STATIC + RUNNING % "127.0.0.1"),
+    "no-port": (
+        "dataDir={data}\nserver.3=127.0.0.1:1:2\n",
+        NOT_STATIC + "Client port not found in the server configs\n" + NO_PORT,
+    ),
+    "no-myid": ("dataDir={empty}\nserver.3=127.0.0.1:1:2;{port}\n", NO_MYID + NO_PORT),
+    "secure": ("dataDir={empty}\nsecureClientPort={closed}\n", SECURE_STOPPED % "localhost"),
+    "secure-address": (
+        "dataDir={empty}\nsecureClientPort={closed}\nsecureClientPortAddress=127.0.0.1\n",
+        SECURE_STOPPED % "127.0.0.1",
+    ),
 }
 
 
@@ -270,33 +297,37 @@ def test_status(kz, server, tmp_path, name):
     dynamic = tmp_path / "zoo.cfg.dynamic"
     dynamic.write_text(f"server.3=127.0.0.1:1:2;127.0.0.1:{server.port}\n")
     config = tmp_path / "zoo.cfg"
-    config.write_text(
-        CONFIGS[name].format(data=data, empty=empty, port=server.port, closed=kzlib.free_port(), dynamic=dynamic)
-    )
-    theirs = run("bash", SCRIPT, "status", config)
-    ours = run(kz, "zk-server", "status", config)
-    assert (ours.returncode, ours.stdout) == (theirs.returncode, theirs.stdout)
-    head = "ZooKeeper JMX enabled by default\n"
-    if name != "dynamic":  # here the script's grep prints its own error about the missing clientPort
-        assert ours.stderr.startswith(head) and theirs.stderr.startswith(head)
+    values = {"data": data, "empty": empty, "port": server.port, "closed": kzlib.free_port(), "dynamic": dynamic}
+    settings, expected = (text.format(**values) for text in CONFIGS[name])
+    config.write_text(settings)
+    p = run(kz, "zk-server", "status", config)
+    assert (p.returncode, p.stdout) == (0 if "Mode:" in expected else 1, expected)
+    assert p.stderr.startswith(JMX)
 
 
 def test_stop_without_a_server_and_unknown_commands(kz, tmp_path):
-    config = tmp_path / "zoo.cfg"
-    config.write_text(f"dataDir={tmp_path}/data\nclientPort=1\n")
-    for env in (
-        {},
-        {"JMXDISABLE": "true"},
-        {"JMXPORT": "12345", "JMXHOSTNAME": "h"},
-        {"ZOO_DATADIR_AUTOCREATE_DISABLE": "1"},
+    config, data = tmp_path / "zoo.cfg", tmp_path / "data"
+    config.write_text(f"dataDir={data}\nclientPort=1\n")
+    no_server = f"Stopping zookeeper ... no zookeeper to stop (could not find file {data}/zookeeper_server.pid)\n"
+    no_directory = f"ZooKeeper data directory is missing at {data} fix the path or run initialize\n"
+    remote = (
+        "Port set to 12345",
+        "authenticate set to false",
+        "ssl set to false",
+        "log4j set to true",
+        "Hostname set to h",
+    )
+    remote_jmx = JMX + "".join(f"ZooKeeper remote JMX {line}\n" for line in remote)
+    for env, status, out, err in (
+        ({}, 0, no_server, JMX),
+        ({"JMXDISABLE": "true"}, 0, no_server, "JMX disabled by user request\n"),
+        ({"JMXPORT": "12345", "JMXHOSTNAME": "h"}, 0, no_server, remote_jmx),
+        ({"ZOO_DATADIR_AUTOCREATE_DISABLE": "1"}, 1, no_directory, JMX),
     ):
-        theirs = run("bash", SCRIPT, "stop", config, env=env)
-        ours = run(kz, "zk-server", "stop", config, env=env)
-        assert (ours.returncode, ours.stdout, ours.stderr) == (theirs.returncode, theirs.stdout, theirs.stderr), env
-    theirs = run("bash", SCRIPT, "nonsense", config)
-    ours = run(kz, "zk-server", "nonsense", config)
-    assert ours.returncode == theirs.returncode
-    assert ours.stderr.split("[--config")[1].split("hint: ")[0] == theirs.stderr.split("[--config")[1]
+        p = run(kz, "zk-server", "stop", config, env=env)
+        assert (p.returncode, p.stdout, p.stderr) == (status, out, f"{err}Using config: {config}\n"), env
+    usage = " [--config <conf-dir>] {start|start-foreground|stop|version|restart|status|print-cmd}\n"
+    assert run(kz, "zk-server", "nonsense", config, check=0).stderr.split("hint: ")[0].endswith(usage)
 
 
 def test_initialize(kz, tmp_path):

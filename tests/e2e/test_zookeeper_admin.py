@@ -1,5 +1,5 @@
-"""The AdminServer and the Prometheus endpoint. Compares the structure and values of kz's responses with Debian's Apache
-ZooKeeper 3.8."""
+"""The AdminServer and the Prometheus endpoint. Compares the structure and values of kz's responses with Apache
+ZooKeeper."""
 
 import http.client
 import json
@@ -9,10 +9,8 @@ import socket
 import pytest
 
 import kzlib
-from kzlib.zookeeper.ensemble import free_ports, have_apache
-from test_zookeeper_four_letter_words import traffic, without_3_9
-
-assert have_apache(), "install the Debian packages zookeeper and default-jre-headless"
+from kzlib.zookeeper.ensemble import free_ports
+from test_zookeeper_four_letter_words import traffic
 
 COMMANDS = (
     "configuration connections dirs dump environment get_trace_mask hash initial_configuration is_read_only "
@@ -54,19 +52,11 @@ def get(port, path, method="GET", headers=None):
 
 
 def apache(directory, port, admin):
-    """Debian's package needs servlet-api.jar on the class path for its admin server."""
     directory.mkdir()
     cfg = directory / "zoo.cfg"
     cfg.write_text(f"tickTime=2000\ndataDir={directory}/data\nclientPort={port}\n4lw.commands.whitelist=*\n")
-    return kzlib.Process(
-        [
-            "java", "-Xmx256M", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", f"-Dzookeeper.admin.serverPort={admin}",
-            "-Dzookeeper.admin.serverAddress=127.0.0.1",
-            "-cp", "/usr/share/java/zookeeper.jar:/usr/share/java/servlet-api.jar",
-            "org.apache.zookeeper.server.quorum.QuorumPeerMain", cfg,
-        ],
-        directory / "apache.log",
-    )  # fmt: skip
+    flags = f"-Dzookeeper.admin.serverPort={admin}", "-Dzookeeper.admin.serverAddress=127.0.0.1"
+    return kzlib.Process([*kzlib.zookeeper_tool("server.quorum.QuorumPeerMain", *flags), cfg], directory / "apache.log")
 
 
 def ours(kz, directory, port, admin, extra=""):
@@ -107,13 +97,13 @@ def keys(value):
     return [keys(value[0])] if isinstance(value, list) and value else type(value).__name__
 
 
+@pytest.mark.jvm
 @pytest.mark.parametrize("command", COMMANDS)
 def test_each_command_as_apache(both, command):
     texts = {}
     for kind in ("apache", "kz"):
         status, content_type, texts[kind] = get(both[kind], f"/commands/{command}")
         assert (status, content_type) == (200, "application/json")
-    texts = {kind: without_3_9(text) for kind, text in texts.items()}
     a, b = json.loads(texts["apache"]), json.loads(texts["kz"])
     sids = {kind: str(c.client_id[0]) for kind, c in zip(("apache", "kz"), both["clients"])}
     if command in ("dump", "watches"):
@@ -125,8 +115,6 @@ def test_each_command_as_apache(both, command):
         assert b["command"] == command
         return
     assert keys(b) == keys(a)
-    if command == "monitor":
-        return  # its order is that of a hash table, which differs between releases
     assert list(b) == list(a)
     equal = {
         "connections": [],
@@ -165,12 +153,11 @@ def test_each_command_as_apache(both, command):
     assert shape[0] == shape[1]
 
 
+@pytest.mark.jvm
 def test_index_aliases_errors(both):
-    for path in ("/commands", "/commands/"):
-        (*their_head, their_page), (*head, page) = (get(both[kind], path) for kind in ("apache", "kz"))
-        since_3_9 = re.compile(r'<a href="/commands/(restore|snapshot)">\1</a>\n<br/>\n')
-        assert head == their_head and since_3_9.subn("", page) == (since_3_9.sub("", their_page), 2)
     for path in (
+        "/commands",
+        "/commands/",
         "/commands/nosuch",
         "/commands/a/b",
         "/commands/stmk",
@@ -189,20 +176,30 @@ def test_index_aliases_errors(both):
         ("/", "GET"),
         ("/other", "GET"),
         ("/commandsx", "GET"),
-        ("/commands/ruok", "POST"),
         ("/commands/ruok", "DELETE"),
         ("/commands/ruok", "TRACE"),
         ("/commands/ruok", "HEAD"),
     ):
         statuses = [get(both[kind], path, method)[0] for kind in ("apache", "kz")]
-        assert statuses[0] == statuses[1] or (method, statuses) == ("POST", [500, 405]), (path, method)  # 500 in 3.9
+        assert statuses[0] == statuses[1], (path, method)
+    # Apache fails with a NullPointerException.
+    assert [get(both[kind], "/commands/ruok", "POST")[0] for kind in ("apache", "kz")] == [500, 405]
     assert get(both["kz"], "/commands/ruok", "HEAD")[2] == ""
     assert "Started AdminServer on address 127.0.0.1, port" in both["log"].output()
 
 
-def test_one_connection_many_requests(both):
+@pytest.fixture
+def admin_port(kz, tmp_path):
+    port, admin = free_ports(2)
+    server = ours(kz, tmp_path / "kz", port, admin)
+    kzlib.wait_for("the admin server", lambda: get(admin, "/commands/ruok")[0] == 200)
+    yield admin
+    server.stop()
+
+
+def test_one_connection_many_requests(admin_port):
     """Keep-alive and pipelining work. An invalid request gets a 4xx response or none, and the connection is closed."""
-    with socket.create_connection(("127.0.0.1", both["kz"]), timeout=kzlib.LIMIT) as s:
+    with socket.create_connection(("127.0.0.1", admin_port), timeout=kzlib.LIMIT) as s:
         s.sendall(
             b"GET /commands/ruok HTTP/1.1\r\nHost: x\r\n\r\n" * 3
             + b"GET /commands/isro HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"
@@ -212,7 +209,7 @@ def test_one_connection_many_requests(both):
             out += chunk
     assert out.count(b"HTTP/1.1 200 OK") == 4 and out.count(b'"ruok"') == 3 and out.endswith(b"}")
     for bad in (b"\x00\x01\x02\x03\r\n\r\n", b"GET /" + b"x" * 20000 + b" HTTP/1.1\r\n\r\n", b"GET / HTTP/9.9\r\n\r\n"):
-        with socket.create_connection(("127.0.0.1", both["kz"]), timeout=kzlib.LIMIT) as s:
+        with socket.create_connection(("127.0.0.1", admin_port), timeout=kzlib.LIMIT) as s:
             s.sendall(bad)
             out = b""
             try:
@@ -221,7 +218,7 @@ def test_one_connection_many_requests(both):
             except ConnectionResetError:
                 pass
         assert re.match(rb"HTTP/1.1 4\d\d ", out) or out == b"", (bad[:10], out[:60])
-    assert get(both["kz"], "/commands/ruok")[0] == 200
+    assert get(admin_port, "/commands/ruok")[0] == 200
 
 
 def test_admin_server_port_in_use_disabled_or_relocated(kz, tmp_path):

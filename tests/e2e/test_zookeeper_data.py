@@ -1,5 +1,4 @@
-"""ZooKeeper's persistence: SIGKILL, torn writes, corruption, and exchanging data directories with Apache ZooKeeper
-3.8."""
+"""ZooKeeper's persistence: SIGKILL, torn writes, corruption, and exchanging data directories with Apache ZooKeeper."""
 
 import pathlib
 import random
@@ -272,7 +271,7 @@ def test_separate_log_directory_and_swapped_directories(kz, tmp_path):
     assert "Check if dataLogDir and dataDir configuration is correct" in swapped.process.output()
 
 
-# ---- Apache ZooKeeper 3.8 (Debian's package) ----
+# ---- Apache ZooKeeper ----
 
 # Log messages of either server that indicate corrupt or inconsistent data.
 BAD = re.compile(
@@ -280,18 +279,17 @@ BAD = re.compile(
     r"\(highestZxid\)|are missing before byte",
     re.I,
 )
-# Apache writes a snapshot under its final name, so SIGKILL can leave a partial one. Both servers skip it with this
-# message.
-HALF_A_SNAPSHOT = re.compile(r".*problem reading snap.*", re.I)
 
 
 def apache(tmp_path, data, extra=""):
-    server = kzlib.ApacheZooKeeper(
-        tmp_path, data=data, extra=SETTINGS.replace("autopurge.purgeInterval=1\n", "") + extra
-    )
-    return server.wait_ready()
+    """Takes a snapshot only when it starts. One that Apache takes in the middle of a transaction has a wrong digest,
+    about which both servers warn. tests/interop/test_zookeeper_fuzzy_snapshots.py covers snapshots under load."""
+    settings = SETTINGS.replace("snapCount=60\nautopurge.purgeInterval=1\n", "")
+    assert "snapCount" not in settings
+    return kzlib.ApacheZooKeeper(tmp_path, data=data, extra=settings + extra).wait_ready()
 
 
+@pytest.mark.jvm
 @pytest.mark.parametrize(
     "how, compression",
     [(signal.SIGTERM, "none"), (signal.SIGKILL, "none"), (signal.SIGKILL, "gz"), (signal.SIGTERM, "snappy")],
@@ -326,14 +324,12 @@ def test_data_directory_alternates_between_kz_and_apache(kz, tmp_path, how, comp
     server.kill() if how == signal.SIGKILL else server.stop()
     c.stop()
     c.close()
-    if how == signal.SIGKILL:
-        log = HALF_A_SNAPSHOT.sub("", log)
     assert not BAD.search(log), BAD.search(log)
 
     theirs = apache(tmp_path / "apache2", server.data, extra)
     assert contents(theirs.address) == after
     theirs.stop()
-    log = HALF_A_SNAPSHOT.sub("", theirs.output()) if how == signal.SIGKILL else theirs.output()
+    log = theirs.output()
     assert not BAD.search(log), BAD.search(log)
     if compression != "none":
         assert {p.suffix for p in server.snapshots()} == {"." + compression}

@@ -5,6 +5,8 @@ import hashlib
 import re
 import shutil
 
+import pytest
+
 from kzlib.zookeeper.differential import (
     Apache,
     Kz,
@@ -19,6 +21,8 @@ from kzlib.zookeeper.differential import (
     transcript,
 )
 from kzlib.zookeeper.zkwire import OPEN, Closed, acls, buf, digest, i32, multi
+
+pytestmark = pytest.mark.jvm
 
 ACL_NODES = {
     "none": acls((1, "digest", digest("alice:secret"))),

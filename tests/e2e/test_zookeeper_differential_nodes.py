@@ -1,6 +1,8 @@
 """Differential tests against Apache ZooKeeper (see tests/lib/kzlib/zookeeper/differential.py): paths, create modes,
 versions, container and TTL znodes, and watches."""
 
+import pytest
+
 import kzlib
 from kzlib.zookeeper.differential import (
     compare,
@@ -14,6 +16,8 @@ from kzlib.zookeeper.differential import (
 )
 from kzlib.zookeeper.differential_scripts import versions, watches
 from kzlib.zookeeper.zkwire import OPEN, ZkConnection, acls, buf, i32, multi
+
+pytestmark = pytest.mark.jvm
 
 PATHS = [
     "", "/", "//", "a", "a/b", "/p/", "/p//c", "/./p", "/p/.", "/p/..", "/../p", "/p/.../x", "/...", "/..a", "/a..",

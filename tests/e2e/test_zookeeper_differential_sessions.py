@@ -4,7 +4,7 @@ sessions, and all scripts through a follower."""
 import pytest
 
 from kzlib.zookeeper.differential import (
-    ThreeServers,
+    FollowerAndLeader,
     compare,
     create,
     create_ttl,
@@ -20,6 +20,8 @@ from kzlib.zookeeper.differential_scripts import versions, watches
 from kzlib.zookeeper.zkwire import OPEN, Closed, ZkConnection, acls, buf, i32, i64, multi, vec
 from test_zookeeper_differential_access import SUPER, permissions, quotas
 from test_zookeeper_differential_nodes import creations, paths
+
+pytestmark = pytest.mark.jvm
 
 
 def malformed(recorder):
@@ -52,11 +54,12 @@ def malformed(recorder):
         "setWatches2": i64(0) + vec([]) * 5,
     }
     for op, body in bodies.items():
+        send_malformed = s.malformed_write if op.startswith(("create", "delete", "setData", "setACL")) else s
         for n in range(len(body)):
-            s(op, body[:n])
+            send_malformed(op, body[:n])
         s(op, body + b"trailing")
-        s(op, b"\xff\xff\xff\xfe" + body[4:])
-        s(op, b"\x7f\xff\xff\xff" + body[4:])
+        send_malformed(op, b"\xff\xff\xff\xfe" + body[4:])
+        send_malformed(op, b"\x7f\xff\xff\xff" + body[4:])
         s("delete", path_int("/t/c"))
         s("delete", path_int("/t/k"))
         s("delete", path_int("/t/ttl"))
@@ -125,21 +128,22 @@ def test_sessions(kz, tmp_path):
     compare(kz, tmp_path, sessions, lasting="")
 
 
-def everything(recorder):
-    for script in (paths, creations, versions, watches, permissions, quotas, malformed, sessions):
-        script(recorder)
+def quotas_in_an_ensemble(recorder):
+    """Apache's leader checks a write against the quota statistics that it has applied. A follower can respond to the
+    previous write before that."""
+    usual, recorder.after_response = recorder.after_response, recorder.server.wait_for_leader
+    quotas(recorder)
+    recorder.after_response = usual
 
 
-@pytest.mark.parametrize("extra", ["", "enableEagerACLCheck=true\n"], ids=["", "eager"])
-def test_through_a_follower(kz, tmp_path, extra):
+@pytest.mark.parametrize("eager", [False, True], ids=["", "eager"])
+def test_through_a_follower(kz, tmp_path, eager):
     """The same scripts on ensembles: every write is forwarded to the leader."""
-    extra += SUPER + "extendedTypesEnabled=true\nenforceQuota=true\n"
-    mine = transcript(ThreeServers(kz, tmp_path / "kz", "kz", extra), everything)
-    for attempt in range(4):
-        # Under load, Apache 3.8.0 sometimes never responds to a write, or checks it against quota statistics that lack
-        # the previous write. Retry, so that only a repeatable difference fails the test.
-        try:
-            return same(transcript(ThreeServers(kz, tmp_path / f"apache{attempt}", "apache", extra), everything), mine)
-        except (TimeoutError, AssertionError):
-            if attempt == 3:
-                raise
+    extra = f"enableEagerACLCheck={str(eager).lower()}\n{SUPER}extendedTypesEnabled=true\nenforceQuota=true\n"
+    watch_scripts = [] if eager else [watches]  # the longest script, in which no ACL denies a write
+
+    def script(recorder):
+        for part in paths, creations, versions, *watch_scripts, permissions, quotas_in_an_ensemble, malformed, sessions:
+            part(recorder)
+
+    same(*(transcript(FollowerAndLeader(kz, tmp_path / kind, kind, extra), script) for kind in ("apache", "kz")))

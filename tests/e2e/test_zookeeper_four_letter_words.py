@@ -1,5 +1,5 @@
-"""Four-letter words and metrics in every server role. Compares their structure and values with Debian's Apache
-ZooKeeper 3.8."""
+"""Four-letter words and metrics in every server role. Compares their structure and values with Apache
+ZooKeeper."""
 
 import re
 import socket
@@ -9,9 +9,7 @@ import pytest
 
 import kzlib
 from kzlib.zookeeper import zklib
-from kzlib.zookeeper.ensemble import Ensemble, have_apache
-
-assert have_apache(), "install the Debian packages zookeeper and default-jre-headless"
+from kzlib.zookeeper.ensemble import Ensemble
 
 WORDS = "conf cons dirs dump envi gtmk hash isro mntr ruok srvr stat wchs wchc wchp crst srst".split()
 
@@ -56,11 +54,6 @@ def mntr(text):
     return dict(lines)
 
 
-def without_3_9(text):
-    """Removes the lines of the metrics that 3.8 lacks from the output of mntr or the monitor command."""
-    return re.sub(r"(?m)^.*(restore_time|(snapshot|restore)_(error|rate_limited)_count)\b.*\n", "", text)
-
-
 def traffic(port):
     """Sends the same requests to each server, so that the counters must be equal."""
     c = zklib.client(f"127.0.0.1:{port}", timeout=600)
@@ -95,12 +88,11 @@ NOT_COMPARED = re.compile(
 )
 
 
+@pytest.mark.jvm
 def test_idle_and_after_traffic(both):
-    text = {kind: s.ask("mntr") for kind, s in both.items()}
-    assert len(mntr(text["kz"])) == 485 + 9
-    lines = {kind: mntr(without_3_9(t)) for kind, t in text.items()}
-    assert lines["kz"].keys() == lines["apache"].keys()
-    assert len(lines["kz"]) == 485
+    lines = {kind: mntr(s.ask("mntr")) for kind, s in both.items()}
+    assert list(lines["kz"]) == list(lines["apache"])
+    assert len(lines["kz"]) == 494
     # Integers must stay integers, and averages must have a decimal point.
     for key, value in lines["apache"].items():
         if key not in ("zk_version", "zk_server_state"):
@@ -110,8 +102,8 @@ def test_idle_and_after_traffic(both):
         for s in both.values():
             assert s.ask("srst") == "Server stats reset.\n"
             clients.append(traffic(s.port))
-        lines = {kind: mntr(without_3_9(s.ask("mntr"))) for kind, s in both.items()}
-        assert lines["kz"].keys() == lines["apache"].keys()
+        lines = {kind: mntr(s.ask("mntr")) for kind, s in both.items()}
+        assert list(lines["kz"]) == list(lines["apache"])
         different = {
             k: (v, lines["kz"][k])
             for k, v in lines["apache"].items()
@@ -182,6 +174,7 @@ def compare_words(both):
     assert re.fullmatch(r"([0-9a-f]+: -?\d+\n)+", digests)
 
 
+@pytest.mark.jvm
 def test_the_trace_mask_is_kept(both):
     for s in both.values():
         assert s.ask("gtmk") == "306"
@@ -193,6 +186,7 @@ def test_the_trace_mask_is_kept(both):
         assert s.ask("stmk") == ""  # without a mask, the connection is closed
 
 
+@pytest.mark.jvm
 def test_fragmented_and_unknown_words(both):
     for s in both.values():
         with socket.create_connection(("127.0.0.1", s.port), timeout=kzlib.LIMIT) as c:
@@ -240,6 +234,7 @@ def dump_with_sessions(port, count):
     return kzlib.wait_for(f"a dump with {count} sessions", complete_dump)
 
 
+@pytest.mark.jvm
 def test_in_an_ensemble(kz, tmp_path):
     """Compares the leader, a follower, an observer and a member without a leader with their Apache counterparts."""
     found = {}
@@ -336,6 +331,7 @@ def test_in_an_ensemble(kz, tmp_path):
         assert shape[0] == shape[1], role
 
 
+@pytest.mark.jvm
 def test_in_read_only_mode(kz, tmp_path):
     """One member without a quorum."""
     found = {}
@@ -353,7 +349,7 @@ def test_in_read_only_mode(kz, tmp_path):
                 w: normalized(kzlib.four_letter(e[1].port, w), []) for w in ("srvr", "conf", "dump", "wchs", "mntr")
             }
     ours, theirs = found["kz"], found["apache"]
-    keys = [{k for k in mntr(without_3_9(t["mntr"])) if "_per_namespace" not in k} for t in (ours, theirs)]
+    keys = [{k for k in mntr(t["mntr"]) if "_per_namespace" not in k} for t in (ours, theirs)]
     assert keys[0] == keys[1]
     shape = [
         re.sub(

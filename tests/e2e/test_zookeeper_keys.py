@@ -1,4 +1,4 @@
-"""zoo.cfg keys that change the server's internal behavior. Where Apache ZooKeeper 3.8 has observable output, kz is
+"""zoo.cfg keys that change the server's internal behavior. Where Apache ZooKeeper has observable output, kz is
 compared with it."""
 
 import re
@@ -74,6 +74,7 @@ def audited(text, logger):
     return out
 
 
+@pytest.mark.jvm
 @pytest.mark.parametrize("server", ["audit.enable=true\n"], indirect=True)
 def test_audit_log_matches_apache(server, tmp_path):
     apache = kzlib.ApacheZooKeeper(tmp_path / "apache", extra="audit.enable=true\n").wait_ready()
@@ -200,7 +201,7 @@ def test_server_exits_after_election_port_bind_retries(kz, tmp_path):
         assert f"Cannot listen on the election port {port} of server.2 (127.0.0.1): address already in use" in log
 
 
-@pytest.mark.parametrize("kinds", [{1: "kz", 2: "kz"}, {1: "kz", 2: "apache"}])
+@pytest.mark.parametrize("kinds", [{1: "kz", 2: "kz"}, pytest.param({1: "kz", 2: "apache"}, marks=pytest.mark.jvm)])
 def test_oracle_lets_one_of_two_servers_continue(kz, tmp_path, kinds):
     with Ensemble(kz, tmp_path, kinds) as e:
         for sid, m in e.members.items():

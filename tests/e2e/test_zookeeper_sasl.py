@@ -2,12 +2,12 @@
 and quorum authentication."""
 
 import pathlib
-import subprocess
 
 import pytest
 
 import kzlib
 from kzlib import run, wait_for
+from kzlib.apache import ALLOW_DIGEST_MD5
 from kzlib.zookeeper import zklib
 from kzlib.zookeeper.ensemble import Ensemble
 
@@ -35,7 +35,7 @@ def cli(kz, address, *command, flags="", check=0):
     return run(kz, "zk-cli", "-server", address, *command, env={"CLIENT_JVMFLAGS": flags}, check=check)
 
 
-@pytest.mark.parametrize("which", ["ours", "apache"])
+@pytest.mark.parametrize("which", ["ours", pytest.param("apache", marks=pytest.mark.jvm)])
 def test_zk_cli_authenticates(kz, jaas, which, request, tmp_path):
     address = request.getfixturevalue(which).address
     cli(kz, address, "create", "/shell", "data", "sasl:bob:cdrwa", flags=jaas["client"])
@@ -95,19 +95,10 @@ def test_kazoo_logs_in(ours):
             c.close()
 
 
+@pytest.mark.jvm
 def test_apaches_shell_logs_in(ours, jaas):
     def shell(flags, *command):
-        return subprocess.run(
-            [
-                "java", "-Xmx128M", "-XX:TieredStopAtLevel=1", *flags,
-                "-cp", "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar",
-                "org.apache.zookeeper.ZooKeeperMain", "-server", ours.address, *command,
-            ],
-            capture_output=True,
-            text=True,
-            timeout=kzlib.LIMIT,
-            check=False,
-        )  # fmt: skip
+        return run(*kzlib.zookeeper_tool("ZooKeeperMain", ALLOW_DIGEST_MD5, *flags), "-server", ours.address, *command)
 
     created = shell([jaas["client"]], "create", "/apache", "data", "sasl:bob:cdrwa")
     assert "Created /apache" in created.stderr + created.stdout, created.stderr
@@ -190,7 +181,11 @@ def test_invalid_jaas_files_are_reported(kz, tmp_path):
 
 @pytest.mark.parametrize(
     "kinds",
-    [{1: "kz", 2: "kz", 3: "kz"}, {1: "kz", 2: "apache", 3: "apache"}, {1: "apache", 2: "kz", 3: "kz"}],
+    [
+        {1: "kz", 2: "kz", 3: "kz"},
+        pytest.param({1: "kz", 2: "apache", 3: "apache"}, marks=pytest.mark.jvm),
+        pytest.param({1: "apache", 2: "kz", 3: "kz"}, marks=pytest.mark.jvm),
+    ],
     ids=["kz", "kz follows Apache", "Apache follows kz"],
 )
 def test_sasl_users_on_an_ensemble(kz, jaas, tmp_path, kinds):
@@ -224,12 +219,16 @@ QUORUM = "quorum.auth.enableSasl=true\nquorum.auth.learnerRequireSasl=true\nquor
 
 @pytest.mark.parametrize(
     "kinds",
-    [{1: "kz", 2: "kz", 3: "kz"}, {1: "kz", 2: "apache", 3: "kz"}, {1: "apache", 2: "kz", 3: "apache"}],
+    [
+        {1: "kz", 2: "kz", 3: "kz"},
+        pytest.param({1: "kz", 2: "apache", 3: "kz"}, marks=pytest.mark.jvm),
+        pytest.param({1: "apache", 2: "kz", 3: "apache"}, marks=pytest.mark.jvm),
+    ],
     ids=["kz", "mostly kz", "mostly Apache"],
 )
 def test_servers_authenticate_to_each_other(kz, jaas, tmp_path, kinds):
     settings = QUORUM + f"java.security.auth.login.config={jaas['server'].split('=')[1]}\n"
-    with Ensemble(kz, tmp_path / "e", kinds, extra=settings, jvm=[jaas["server"]]) as ensemble:
+    with Ensemble(kz, tmp_path / "e", kinds, extra=settings, jvm=[jaas["server"], ALLOW_DIGEST_MD5]) as ensemble:
         leader = ensemble.start().wait_serving()
         c = zklib.client(ensemble.addresses)
         try:

@@ -17,8 +17,6 @@ from kzlib.security import certs
 from kzlib.zookeeper import zklib
 
 NETTY = ["-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty", "-Dzookeeper.client.secure=true"]
-JAVA = ["java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"]
-MAIN = ["-cp", kzlib.zookeeper_classpath(), "org.apache.zookeeper.ZooKeeperMain"]
 
 
 @pytest.fixture(scope="module")
@@ -174,18 +172,13 @@ def test_each_failed_handshake_is_logged_once(server, ca, tmp_path):
     assert kzlib.four_letter(server.port, "ruok") == "imok"
 
 
+@pytest.mark.jvm
 def test_apaches_shell(server, ca):
     settings = certs.flags(certs.java_keys(ca.store("alice", "jks"), ca.trust("jks")))
-    p = run(
-        *JAVA, *NETTY, *settings, *MAIN, "-server", f"localhost:{server.secure}", "create", "/by-java", "hello", check=0
-    )
+    shell = [*kzlib.zookeeper_tool("ZooKeeperMain", *NETTY, *settings), "-server", f"localhost:{server.secure}"]
+    p = run(*shell, "create", "/by-java", "hello", check=0)
     assert "Created /by-java" in p.stdout + p.stderr
-    assert (
-        "hello"
-        in run(
-            *JAVA, *NETTY, *settings, *MAIN, "-server", f"localhost:{server.secure}", "get", "/by-java", check=0
-        ).stdout
-    )
+    assert "hello" in run(*shell, "get", "/by-java", check=0).stdout
 
 
 def test_port_unification(kz, ca, tmp_path):

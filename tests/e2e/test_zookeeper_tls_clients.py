@@ -30,7 +30,7 @@ def server_keys(ca, name="server"):
 
 @pytest.fixture(scope="module")
 def ours(kz, ca, tmp_path_factory):
-    """Accepts only TLS 1.3, like Apache ZooKeeper 3.9 by default. Apache 3.8 accepts only TLS 1.2."""
+    """Accepts only TLS 1.3, like Apache ZooKeeper 3.9 by default."""
     secure = kzlib.free_port()
     extra = f"secureClientPort={secure}\nssl.enabledProtocols=TLSv1.3\n{server_keys(ca)}"
     server = zklib.ZkServer(kz, tmp_path_factory.mktemp("zk"), extra).start()
@@ -59,7 +59,7 @@ def client_flags(ca, kind="jks", **more):
     )
 
 
-@pytest.mark.parametrize("which", ["ours", "apache"])
+@pytest.mark.parametrize("which", ["ours", pytest.param("apache", marks=pytest.mark.jvm)])
 def test_zk_cli_over_tls(kz, ca, which, request, tmp_path):
     server = request.getfixturevalue(which)
 
@@ -163,7 +163,7 @@ def test_a_reverse_dns_name_must_resolve_to_the_address(kz, ca, tmp_path):
         server.stop()
 
 
-@pytest.mark.parametrize("which", ["ours", "apache"])
+@pytest.mark.parametrize("which", ["ours", pytest.param("apache", marks=pytest.mark.jvm)])
 def test_broker_connects_to_zookeeper_over_tls(kz, ca, which, request, tmp_path):
     server = request.getfixturevalue(which)
     port = kzlib.free_port()

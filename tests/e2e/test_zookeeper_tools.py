@@ -4,23 +4,15 @@ import shutil
 
 import pytest
 
-from kzlib import run
+from kzlib import run, zookeeper_tool
 from kzlib.apache import with_java_17_times
 from kzlib.zookeeper import zklib
 from kzlib.zookeeper.differential import create_ttl
 from kzlib.zookeeper.zkwire import ZkConnection
 
-JAVA = [
-    "java",
-    "-XX:+UseSerialGC",
-    "-XX:TieredStopAtLevel=1",
-    "-cp",
-    "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-nop.jar",
-]
-
 
 def java_toolkit(*args):
-    return with_java_17_times(run(*JAVA, "org.apache.zookeeper.server.persistence.TxnLogToolkit", *args))
+    return with_java_17_times(run(*zookeeper_tool("server.persistence.TxnLogToolkit"), *args))
 
 
 @pytest.fixture(scope="module")
@@ -58,12 +50,14 @@ def corrupted(log, directory):
     return copy
 
 
+@pytest.mark.jvm
 def test_dump(kz, log):
     ours, theirs = run(kz, "zk-txn-log-toolkit", "-d", log), java_toolkit("-d", log)
     assert (ours.returncode, ours.stdout) == (theirs.returncode, theirs.stdout)
     assert "EOF reached after" in ours.stdout
 
 
+@pytest.mark.jvm
 def test_corruption_is_shown_and_repaired(kz, log, tmp_path):
     (tmp_path / "k").mkdir()
     (tmp_path / "j").mkdir()
@@ -78,6 +72,7 @@ def test_corruption_is_shown_and_repaired(kz, log, tmp_path):
     assert "already exists" in run(kz, "zk-txn-log-toolkit", "-r", ours).stderr
 
 
+@pytest.mark.jvm
 def test_chop(kz, log, tmp_path):
     shutil.copy(log, tmp_path / "k")
     shutil.copy(log, tmp_path / "j")
@@ -119,6 +114,7 @@ def test_errors(kz, tmp_path):
     assert "Unrecognized option: -q" in run(kz, "zk-txn-log-toolkit", "-q", "x").stderr
 
 
+@pytest.mark.jvm
 def test_cleanup(kz, tmp_path):
     for name in ("k", "j"):
         version_2 = tmp_path / name / "version-2"
@@ -129,7 +125,7 @@ def test_cleanup(kz, tmp_path):
     (tmp_path / "conf").mkdir()
     (tmp_path / "conf/zoo.cfg").write_text(f"dataDir={tmp_path}/k\n")
     a = run(kz, "zk-cleanup", "--config", tmp_path / "conf", "-n", "3", check=0)
-    b = run(*JAVA, "org.apache.zookeeper.server.PurgeTxnLog", tmp_path / "j", "-n", "3")
+    b = run(*zookeeper_tool("server.PurgeTxnLog"), tmp_path / "j", "-n", "3")
     assert b.returncode == 0
 
     def removed(text):
@@ -143,7 +139,7 @@ def test_cleanup(kz, tmp_path):
         assert p.returncode == 1 and p.stdout.startswith("Usage:\nPurgeTxnLog dataLogDir [snapDir] -n count\n")
     # If the two directories are swapped, both tools fail.
     (tmp_path / "logs/version-2").mkdir(parents=True)
-    for tool in ([kz, "zk-cleanup"], [*JAVA, "org.apache.zookeeper.server.PurgeTxnLog"]):
+    for tool in ([kz, "zk-cleanup"], zookeeper_tool("server.PurgeTxnLog")):
         p = run(*tool, tmp_path / "k", tmp_path / "logs", "-n", "3", check=1)
         assert "has snapshot files. Check if dataLogDir and dataDir configuration is correct." in p.stderr
 

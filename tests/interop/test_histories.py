@@ -17,7 +17,6 @@ import pytest
 
 import kzlib
 from kzlib.system import hosts
-from kzlib.zookeeper.ensemble import have_apache
 
 SECONDS = float(os.environ.get("KZ_HISTORY_SECONDS", "15"))
 SEED = int(os.environ.get("KZ_HISTORY_SEED", "1"))
@@ -63,7 +62,7 @@ class Servers:
         if self.kinds[sid] == "apache":
             argv = [
                 "java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-Dzookeeper.admin.enableServer=false",
-                "-cp", "/usr/share/java/*", "org.apache.zookeeper.server.quorum.QuorumPeerMain", config,
+                "-cp", kzlib.zookeeper_classpath(), "org.apache.zookeeper.server.quorum.QuorumPeerMain", config,
             ]  # fmt: skip
         self.running[sid] = self.host(sid).start(*argv, log=self.dir / f"server{sid}-{self.starts}.log")
 
@@ -165,9 +164,6 @@ def check_order(records):
 
 @pytest.mark.parametrize("kinds", [{1: "kz", 2: "kz", 3: "kz"}, {1: "kz", 2: "apache", 3: "kz"}], ids=["kz", "mixed"])
 def test_histories_are_linearizable(kz, tmp_path, checker, kinds):
-    assert "apache" not in kinds.values() or have_apache(), (
-        "install the Debian packages zookeeper and default-jre-headless"
-    )
     servers = Servers(kz, tmp_path, kinds)
     history = tmp_path / "history.json"
     recorder = None

@@ -1,13 +1,11 @@
-"""Mixed ensembles of kz and Apache ZooKeeper 3.8, with either implementation as the leader."""
+"""Mixed ensembles of kz and Apache ZooKeeper, with either implementation as the leader."""
 
 import pytest
 
 import kzlib
 from kzlib.zookeeper import zklib
-from kzlib.zookeeper.ensemble import Ensemble, have_apache
+from kzlib.zookeeper.ensemble import Ensemble
 from kzlib.zookeeper.load import ZkLoad
-
-assert have_apache(), "install the Debian packages zookeeper and default-jre-headless"
 
 
 def write_some(ensemble, prefix, n=50):
@@ -90,9 +88,9 @@ def test_observers_of_the_other_implementation(kz, tmp_path, voter, observer):
 
 
 def test_an_apache_follower_joins_a_kz_leader_under_load(kz, tmp_path):
-    """An Apache 3.8.0 follower fails on a COMMIT between NEWLEADER and UPTODATE (ZOOKEEPER-4394), so kz must not send
+    """An Apache 3.8 follower fails on a COMMIT between NEWLEADER and UPTODATE (ZOOKEEPER-4394), so kz must not send
     one."""
-    with Ensemble(kz, tmp_path, {1: "apache", 2: "kz", 3: "kz"}, tick_ms=1000) as e:
+    with Ensemble(kz, tmp_path, {1: "apache-3.8.4", 2: "kz", 3: "kz"}, tick_ms=1000) as e:
         assert e.start(2, 3).wait_serving() == 3
         load = ZkLoad(
             f"{e[2].address},{e[3].address}", writers=8, pause=0.02

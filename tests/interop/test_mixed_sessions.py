@@ -5,10 +5,9 @@ import pytest
 
 import kzlib
 from kzlib.zookeeper import zklib
-from kzlib.zookeeper.ensemble import Ensemble, have_apache
+from kzlib.zookeeper.ensemble import Ensemble
 from kzlib.zookeeper.sessions import Raw
 
-assert have_apache(), "install the Debian packages zookeeper and default-jre-headless"
 LOCAL = "localSessionsEnabled=true\nlocalSessionsUpgradingEnabled=true\n"
 
 

@@ -1,4 +1,4 @@
-"""Compatibility with Apache ZooKeeper 3.5, 3.6, 3.7 and 3.9: exchanging data directories with live sessions, and mixed
+"""Compatibility with Apache ZooKeeper 3.5 to 3.9: exchanging data directories with live sessions, and mixed
 ensembles with either implementation as the leader."""
 
 import signal
@@ -10,7 +10,7 @@ from kzlib.zookeeper import zklib, zkwire
 from kzlib.zookeeper.ensemble import Ensemble
 from test_mixed_ensemble import equal_trees, write_some
 
-RELEASES = ["apache-3.5.7", "apache-3.6.3", "apache-3.7.1", "apache-3.9.4"]
+RELEASES = ["apache-3.5.7", "apache-3.6.3", "apache-3.7.1", "apache-3.8.4", "apache"]
 HOUR_MS = 3600 * 1000
 SETTINGS = f"snapCount=60\npreAllocSize=512\nextendedTypesEnabled=true\nmaxSessionTimeout={HOUR_MS}\n"
 

@@ -1,4 +1,4 @@
-"""Runs kz's tools against Apache Kafka 3.4.0 and 2.7.1 and Apache ZooKeeper 3.8, and compares them with Apache's
+"""Runs kz's tools against Apache Kafka 3.4.0 and 2.7.1 and Apache ZooKeeper, and compares them with Apache's
 tools."""
 
 import json

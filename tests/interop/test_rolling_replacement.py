@@ -9,10 +9,8 @@ import pytest
 
 import kzlib
 from kzlib.zookeeper import zklib
-from kzlib.zookeeper.ensemble import Ensemble, have_apache
+from kzlib.zookeeper.ensemble import Ensemble
 from kzlib.zookeeper.load import ZkLoad, equal_trees
-
-assert have_apache(), "install the Debian packages zookeeper and default-jre-headless"
 
 
 def digests(member):

@@ -14,24 +14,12 @@ import kzlib
 from kzlib.security import certs
 from kzlib.zookeeper import zklib
 from kzlib.zookeeper.admin import contents, enable, fill, request, restore, snapshot
-from kzlib.zookeeper.differential import (
-    LONG_SESSIONS,
-    NO_CONTAINER_CHECKS,
-    Apache,
-    Kz,
-    create,
-    path_int,
-    same,
-    transcript,
-)
-from kzlib.zookeeper.differential_scripts import versions, watches
+from kzlib.zookeeper.differential import create
 from kzlib.zookeeper.ensemble import Ensemble
 from kzlib.zookeeper.zkwire import ZkConnection, digest, multi
 
-APACHE = "apache-3.9.4"
 
-
-def java(*args, kind=APACHE, **options):
+def java(*args, kind="apache", **options):
     return kzlib.run(
         *kzlib.Jvm.command("256M"),
         "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",
@@ -50,7 +38,6 @@ def pair(kz, directory, extra=""):
     admin = kzlib.free_port()
     theirs = kzlib.ApacheZooKeeper(
         directory / "apache",
-        kind=APACHE,
         extra=(
             f"admin.enableServer=true\nadmin.serverPort={admin}\n"
             f"DigestAuthenticationProvider.superDigest={digest('root:secret')}\n{extra}"
@@ -63,19 +50,6 @@ def pair(kz, directory, extra=""):
     finally:
         theirs.stop(signal.SIGKILL)
         ours.stop()
-
-
-def test_responses_and_events_are_the_same(kz, tmp_path):
-    def script(recorder):
-        watches(recorder)
-        versions(recorder)
-        s = recorder.session()
-        s("check", path_int("/"))
-        s.expect_close()
-
-    settings = LONG_SESSIONS, [NO_CONTAINER_CHECKS]
-    theirs = transcript(Apache(tmp_path / "apache", *settings, APACHE), script, since_3_9=True)
-    same(theirs, transcript(Kz(kz, tmp_path / "kz", *settings), script, since_3_9=True))
 
 
 def test_watches_of_java_clients_and_zk_cli(kz, tmp_path):
@@ -155,7 +129,7 @@ def test_each_restores_the_snapshot_of_the_other(kz, tmp_path, extra):
             assert (mine.returncode, mine.stdout, mine.stderr) == (theirs.returncode, theirs.stdout, theirs.stderr)
 
 
-@pytest.mark.parametrize("kinds", [{1: "kz", 2: APACHE}, {1: APACHE, 2: "kz"}], ids=["apache leads", "kz leads"])
+@pytest.mark.parametrize("kinds", [{1: "kz", 2: "apache"}, {1: "apache", 2: "kz"}], ids=["apache leads", "kz leads"])
 def test_create2_in_a_multi_and_a_restore_in_a_mixed_ensemble(kz, tmp_path, kinds):
     with Ensemble(kz, tmp_path, kinds, tick_ms=1000) as e:
         admin = enable(e[2].config, kzlib.free_port()) if kinds[2] == "kz" else None
@@ -196,7 +170,7 @@ def test_tls_with_default_settings(kz, tmp_path):
     extra = "sslQuorum=true\nserverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory\n" + "".join(
         certs.lines(certs.java_keys(key, ca.pem, prefix)) for prefix in ("ssl.", "ssl.quorum.")
     )
-    with Ensemble(kz, tmp_path / "e", {1: "kz", 2: APACHE}, extra=extra, tick_ms=1000) as e:
+    with Ensemble(kz, tmp_path / "e", {1: "kz", 2: "apache"}, extra=extra, tick_ms=1000) as e:
         ports = {sid: kzlib.free_port() for sid in e.members}
         for sid, m in e.members.items():
             m.config.write_text(m.config.read_text() + f"secureClientPort={ports[sid]}\n")

@@ -1,4 +1,4 @@
-"""The suites of `make test` must not depend on the downloads of tests/tools/peers.sh."""
+"""Only tests with the marker jvm, which `make test` deselects, may use the downloads of tests/tools/peers.sh."""
 
 import re
 
@@ -11,9 +11,14 @@ IMPORTED_AS = kzlib.apache.current_test_file
 
 def test_helpers_reject_the_use_of_downloads():
     assert IMPORTED_AS.samefile(__file__)
-    for use in kzlib.peers, lambda: kzlib.kafka_classpath("3.4.0"), lambda: kzlib.zookeeper_classpath("apache-3.5.7"):
+    for use in kzlib.peers, lambda: kzlib.kafka_classpath("3.4.0"), kzlib.zookeeper_classpath:
         with pytest.raises(AssertionError, match="does not download"):
             use()
+
+
+@pytest.mark.jvm
+def test_the_marker_allows_downloads():
+    assert kzlib.peers().name == "peers"
 
 
 def test_only_kzlib_names_the_directory():

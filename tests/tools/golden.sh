@@ -17,7 +17,7 @@ work=$(mktemp -d)
 trap 'kill $(jobs -p) 2> /dev/null || true; rm -rf "$work"' EXIT
 port=$((20000 + RANDOM % 20000))
 printf 'tickTime=2000\ndataDir=%s/zk\nclientPort=%s\nadmin.enableServer=false\n4lw.commands.whitelist=*\n' "$work" $port > "$work/zoo.cfg"
-java -Xmx256M -cp '/usr/share/java/*' org.apache.zookeeper.server.quorum.QuorumPeerMain "$work/zoo.cfg" > "$work/zk.log" 2>&1 &
+java -Xmx256M -cp 'build/peers/zookeeper-3.9.4/libs/*' org.apache.zookeeper.server.quorum.QuorumPeerMain "$work/zoo.cfg" > "$work/zk.log" 2>&1 &
 broker=$((port + 1))
 printf '%s\n' broker.id=0 "listeners=PLAINTEXT://127.0.0.1:$broker" "log.dirs=$work/kafka" "zookeeper.connect=127.0.0.1:$port" \
   log.segment.bytes=1073741824 log.retention.hours=100 num.network.threads=3 offsets.topic.replication.factor=1 \

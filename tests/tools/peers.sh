@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Downloads the third-party servers and clients that Debian does not package into build/peers. Does nothing if they are present.
-# Maven Central: Apache Kafka 2.7.1, 3.4.0, 3.9.1 and 4.4.0 (with Kafka Streams), Apache ZooKeeper 3.5 to 3.7 and 3.9, Curator, Avro,
+# Maven Central: Apache Kafka 2.7.1, 3.4.0, 3.9.1 and 4.4.0 (with Kafka Streams), Apache ZooKeeper 3.5 to 3.9, Curator, Avro,
 # the Prometheus JMX exporter.
 # npm: kafkajs, node-zookeeper-client. PyPI: kazoo's sources and tests, confluent-kafka and its serializers. Debian: promtool, etcd.
 set -euo pipefail
@@ -16,7 +16,9 @@ for release in 3.5.7 3.6.3 3.7.1; do
   maven zookeeper-$release org.apache.zookeeper:zookeeper:$release commons-cli:commons-cli:1.4 io.dropwizard.metrics:metrics-core:4.1.12.1 \
     org.xerial.snappy:snappy-java:1.1.7.7
 done
-# With Jetty and Jackson, for the admin server.
+exclude=logback-core,logback-classic maven zookeeper-3.8.4 org.apache.zookeeper:zookeeper:3.8.4 commons-cli:commons-cli:1.5.0 \
+  io.dropwizard.metrics:metrics-core:4.1.12.1 org.xerial.snappy:snappy-java:1.1.10.5 org.slf4j:slf4j-simple:1.7.36
+# The release that the tests compare kz with. With Jetty and Jackson, for the admin server.
 exclude=logback-core,logback-classic maven zookeeper-3.9.4 org.apache.zookeeper:zookeeper:3.9.4 commons-cli:commons-cli:1.5.0 \
   io.dropwizard.metrics:metrics-core:4.1.12.1 org.xerial.snappy:snappy-java:1.1.10.5 org.slf4j:slf4j-simple:2.0.13 \
   org.eclipse.jetty:jetty-servlet:9.4.57.v20241219 com.fasterxml.jackson.core:jackson-databind:2.15.2

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Records Apache ZooKeeper's responses and on-disk data as golden data for the ZooKeeper unit tests.
 
-Starts the installed server (Debian's zookeeper package, or ZOOKEEPER_JAR), sends raw frames one request at a time, and
-writes FILE:
+Starts the server from the class path ZOOKEEPER_JAR (default: 3.8.4 in build/peers), sends raw frames one request at a
+time, and writes FILE:
   > conn hex   a frame sent to the server, without its length prefix
   < conn hex   a frame received from the server
   x conn       the server closed the connection
@@ -24,7 +24,7 @@ import tempfile
 import time
 import zlib
 
-JAR = os.environ.get("ZOOKEEPER_JAR", "/usr/share/java/zookeeper.jar")
+JAR = os.environ.get("ZOOKEEPER_JAR", "build/peers/zookeeper-3.8.4/libs/*")
 SUPER = "super:" + base64.b64encode(hashlib.sha1(b"super:secret").digest()).decode()
 out = []
 

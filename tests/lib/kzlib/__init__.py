@@ -13,6 +13,7 @@ from kzlib.apache import (
     log4j_jars,
     peers,
     zookeeper_classpath,
+    zookeeper_tool,
 )
 from kzlib.dev import Dev
 from kzlib.process import (

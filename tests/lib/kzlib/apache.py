@@ -11,6 +11,9 @@ from kzlib.process import LIMIT, REPO, Process, can_connect, four_letter, free_p
 
 SUITES_WITHOUT_DOWNLOADS = [REPO / "tests" / name for name in ("cli", "e2e", "style")]  # those of `make test`
 current_test_file = REPO  # the file that pytest is importing or running; set by conftest.py
+current_test_has_jvm_marker = False  # set by conftest.py; False during imports
+ZOOKEEPER_RELEASE = "3.9.4"  # the release that kz reports and is compared with
+ALLOW_DIGEST_MD5 = "-Dzookeeper.fips-mode=false"  # for the clients and learners of Apache ZooKeeper 3.9.4
 
 
 class Jvm:
@@ -32,10 +35,12 @@ class Jvm:
 
 
 def peers():
-    """Returns the directory of tests/tools/peers.sh's downloads. Fails in the suites that run without them, even if
-    they exist."""
-    assert not any(map(current_test_file.resolve().is_relative_to, SUITES_WITHOUT_DOWNLOADS)), (
-        f"{current_test_file} uses build/peers, which `make test` does not download; move the test to tests/interop"
+    """Returns the directory of tests/tools/peers.sh's downloads. Fails in the tests that `make test` runs, even if
+    the downloads exist."""
+    in_make_test = any(map(current_test_file.resolve().is_relative_to, SUITES_WITHOUT_DOWNLOADS))
+    assert current_test_has_jvm_marker or not in_make_test, (
+        f"{current_test_file} uses build/peers, which `make test` does not download; "
+        "mark the test with @pytest.mark.jvm, and use nothing from there during the import"
     )
     return REPO / "build" / "peers"
 
@@ -117,17 +122,18 @@ class JavaTools:
 
 
 def zookeeper_classpath(kind="apache"):
-    """Returns the class path for "apache" (Debian's 3.8) or for a release fetched by tests/tools/peers.sh, such as
-    "apache-3.5.7"."""
-    release = kind.removeprefix("apache").removeprefix("-")
-    if not release:
-        # slf4j-simple logs to stderr, where tests look for digest warnings. The jar's manifest omits two Netty jars
-        # that TLS needs.
-        jars = "zookeeper netty-codec netty-resolver slf4j-simple".split()
-        return ":".join(f"/usr/share/java/{jar}.jar" for jar in jars)
+    """Returns the class path for "apache" (ZOOKEEPER_RELEASE) or for an older release, such as "apache-3.5.7"."""
+    release = kind.removeprefix("apache").removeprefix("-") or ZOOKEEPER_RELEASE
     libs = peers() / f"zookeeper-{release}" / "libs"
     assert libs.is_dir(), f"Apache ZooKeeper {release} is missing; run tests/tools/peers.sh"
     return f"{log4j('zookeeper-log4j', 'INFO', 'err', '[%t] %p %c{1} - %m').parent}:{libs}/*"
+
+
+def zookeeper_tool(main_class, *jvm):
+    """Returns the command line for a class in org.apache.zookeeper, without log output. `jvm` has additional JVM
+    flags."""
+    quiet = "-Dorg.slf4j.simpleLogger.defaultLogLevel=off"
+    return [*Jvm.command("256M"), quiet, *jvm, "-cp", zookeeper_classpath(), f"org.apache.zookeeper.{main_class}"]
 
 
 class ApacheZooKeeper(Process):

@@ -1,5 +1,5 @@
-"""Differential testing: sends the same requests to Apache ZooKeeper 3.8 (Debian's) and to kz, and compares the
-responses byte for byte.
+"""Differential testing: sends the same requests to Apache ZooKeeper and to kz, and compares the responses
+byte for byte.
 
 Session ids, session passwords and wall clock times are masked. Lists in Java hash set order are sorted. Everything else
 must match: error codes, zxids (including whether a rejected write consumes one), stats, versions, watch events and
@@ -11,9 +11,6 @@ Intentional differences, which the scripts avoid:
 - An attempt to resume a session with a wrong password does not affect the session's connection. Apache closes it.
 - kz accepts IPv6 addresses in `ip` ACL entries.
 - TTL and quota znodes that crash Apache's server are rejected or harmless in kz.
-
-kz follows 3.9 where that differs from 3.8. A script makes such requests only if `recorder.since_3_9` is set, and only
-then are the zxids of watch events compared. tests/interop/test_zookeeper_3_9.py runs the scripts that way.
 """
 
 import re
@@ -30,6 +27,7 @@ from kzlib.zookeeper.zkwire import OPEN, Closed, ZkConnection, buf, i32, i64
 LONG_MS = 3_600_000
 LONG_SESSIONS = f"maxSessionTimeout={LONG_MS}\n"
 NO_CONTAINER_CHECKS = f"-Dznode.container.checkIntervalMs={LONG_MS}"
+MARSHALLING_ERROR = -5
 
 
 class Session:
@@ -55,18 +53,30 @@ class Session:
             self.recorder.note(self.name, what, "closed")
             return None
         self.events(what)
+        self.recorder.after_response(zxid)
         if listed and err == 0:
             reply = sort_strings(reply, 2 if listed == "pairs" else 1)
         self.recorder.note(self.name, what, xid, zxid, err, reply)
         return reply
+
+    def malformed_write(self, op, body):
+        """Sends a write that cannot be parsed, other than a multi. kz gives it a zxid, like every other failed write.
+
+        Apache 3.9 reuses the previous zxid, so another failed write follows to keep the zxids equal. In an ensemble,
+        Apache never responds, so that write replaces the malformed one."""
+        server, before = self.recorder.server, self.c.ping()[1]
+        if server.kind == "kz":
+            assert self.c.call(op, body, xid=1) == (1, before + 1, MARSHALLING_ERROR, b""), (op, body)
+            return
+        if isinstance(server, Apache):
+            assert self.c.call(op, body, xid=1) == (1, before, MARSHALLING_ERROR, b""), (op, body)
+        assert self.c.call("delete", path_int("/missing"), xid=1)[1] == before + 1
 
     def auth(self, scheme, data):
         return self("auth", i32(0) + buf(scheme) + buf(data), xid=-4)
 
     def events(self, what=""):
         for frame in self.c.take_events():
-            if not self.recorder.since_3_9:
-                frame = frame[:4] + i64(-1) + frame[12:]
             self.recorder.note(self.name, "event before the response to " + what, frame)
 
     def ping(self):
@@ -99,12 +109,12 @@ def sort_strings(reply, width):
 
 
 class Transcript:
-    def __init__(self, server, since_3_9=False):
-        self.since_3_9 = since_3_9
+    def __init__(self, server):
         self.server = server
         self.port = server.port
         self.sessions = {}
         self.lines = []
+        self.after_response = lambda zxid: None
 
     def session(self, name="a", **options):
         return Session(self, name, **options)
@@ -130,8 +140,10 @@ class Transcript:
 
 
 class Apache:
-    def __init__(self, directory, extra, jvm, kind="apache"):
-        self.arguments = {"directory": directory, "extra": "tickTime=2000\n" + extra, "jvm": jvm, "kind": kind}
+    kind = "apache"
+
+    def __init__(self, directory, extra, jvm):
+        self.arguments = {"directory": directory, "extra": "tickTime=2000\n" + extra, "jvm": jvm}
         self.server = kzlib.ApacheZooKeeper(**self.arguments).wait_ready()
         self.port = self.server.port
 
@@ -144,6 +156,8 @@ class Apache:
 
 
 class Kz:
+    kind = "kz"
+
     def __init__(self, kz, directory, extra, jvm):
         self.server = zklib.ZkServer(
             kz, directory, "tickTime=2000\n" + extra, env={"SERVER_JVMFLAGS": " ".join(jvm)}
@@ -158,31 +172,32 @@ class Kz:
         self.server.stop()
 
 
-class ThreeServers:
-    """A three-server ensemble. Clients connect to follower 1; server 3 is the leader."""
+class FollowerAndLeader:
+    """An ensemble of two servers. Clients connect to the follower."""
 
     def __init__(self, kz, directory, kind, extra):
+        self.kind = kind
         self.ensemble = Ensemble(
             kz,
             directory,
-            {1: kind, 2: kind, 3: kind},
+            {1: kind, 2: kind},
             extra=LONG_SESSIONS + extra + f"znode.container.checkIntervalMs={LONG_MS}\n",
             tick_ms=2000,
             jvm=[NO_CONTAINER_CHECKS],
         )
-        self.ensemble.start(2, 3)
-        assert self.ensemble.wait_serving() == 3
-        self.ensemble.start(1)
-        self.ensemble.wait_serving()
+        assert self.ensemble.start().wait_serving() == 2
         self.port = self.ensemble[1].port
+
+    def wait_for_leader(self, zxid):
+        kzlib.wait_for(f"the leader to apply {zxid:#x}", lambda: int(self.ensemble[2].srvr("Zxid"), 16) >= zxid)
 
     def stop(self):
         self.ensemble.__exit__()
 
 
-def transcript(server, script, since_3_9=False):
+def transcript(server, script):
     try:
-        recorder = Transcript(server, since_3_9)
+        recorder = Transcript(server)
         script(recorder)
         assert len(recorder.lines) > 3
         return recorder.lines
@@ -190,18 +205,8 @@ def transcript(server, script, since_3_9=False):
         server.stop()
 
 
-def later_release(theirs, mine):
-    """Tolerates one difference: `exists` requires READ permission in kz and since ZooKeeper 3.8.4, but not in the 3.8.0
-    under test."""
-    return " exists " in theirs and " exists " in mine and mine.endswith(" -102 b''")
-
-
 def same(theirs, mine):
-    differences = [
-        f"line {n}\n  Apache: {a}\n  kz:     {b}"
-        for n, (a, b) in enumerate(zip(theirs, mine))
-        if a != b and not later_release(a, b)
-    ]
+    differences = [f"line {n}\n  Apache: {a}\n  kz:     {b}" for n, (a, b) in enumerate(zip(theirs, mine)) if a != b]
     if len(theirs) != len(mine):
         differences.append(f"Apache has {len(theirs)} lines, kz {len(mine)}")
     assert not differences, f"{len(differences)} differences:\n" + "\n".join(differences[:40])

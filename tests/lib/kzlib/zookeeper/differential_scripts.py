@@ -1,4 +1,4 @@
-"""Scripts for differential.compare() that both tests/e2e and tests/interop run."""
+"""Scripts for differential.compare() that several test files run."""
 
 import struct
 
@@ -23,8 +23,6 @@ def versions(recorder):
     s("setACL", set_acl("/v/none", acls()))
     read_znode(s, "/v")
     # multis
-    create2 = "create2" if recorder.since_3_9 else "create"  # 3.8 returns no stat
-    invalid_flags = [] if recorder.since_3_9 else [(("create", create("/m9", flags=9)),)]  # kz responds like 3.8
     for ops in (
         (),
         (
@@ -33,12 +31,21 @@ def versions(recorder):
             ("setData", set_data("/m1", b"q")),
             ("delete", path_int("/m1/a")),
         ),
-        ((create2, create("/m2")), ("createContainer", create("/m3", flags=4)), ("createTTL", create_ttl("/m4", 1000))),
-        (("create", create("/m5-", flags=2)), ("create", create("/m5-", flags=3)), (create2, create("/m5-", flags=2))),
+        (
+            ("create2", create("/m2")),
+            ("createContainer", create("/m3", flags=4)),
+            ("createTTL", create_ttl("/m4", 1000)),
+        ),
+        (
+            ("create", create("/m5-", flags=2)),
+            ("create", create("/m5-", flags=3)),
+            ("create2", create("/m5-", flags=2)),
+        ),
         (("create", create("/m6")), ("create", create("/m6"))),
         (("check", path_int("/v", 99)), ("create", create("/m7"))),
         (("create", create("/m8")), ("delete", path_int("/none")), ("check", path_int("/v"))),
-        *invalid_flags,
+        (("create", create("/m9", flags=9)),),
+        (("create", create("/m9", flags=5)),),
         (("setACL", set_acl("/v", OPEN)),),
         (("sync", buf("/v")),),
         ((99, b""),),
@@ -71,17 +78,13 @@ def versions(recorder):
     s("whoAmI", listed="pairs")
     s("getEphemerals")
     s("reconfig", buf("server.1=x:1:2;3") + buf(None) + buf(None) + i64(-1))
+    s("check", path_int("/"))
+    s.expect_close()
 
 
 def watches(recorder):
     w, s = recorder.session("watcher"), recorder.session("writer")
     s("create", create("/w"))
-    # In 3.8, a watch replaces those of other modes on its path, and the types 1 and 2 select every mode.
-    modes_coexist = recorder.since_3_9
-
-    def unless_modes_coexist_remove(path):
-        if not modes_coexist:
-            w("removeWatches", path_int(path, 3))
 
     def step(op, body):
         s(op, body)
@@ -119,14 +122,13 @@ def watches(recorder):
     for mode in (0, 1, 2, -1):
         for path in ("/w", "/w/a", "/", "/w/a/b/c", "/zookeeper"):
             w("addWatch", path_int(path, mode))
-            for kind in (1, 2, 3, 0, 4, 5, 6) if modes_coexist else (3, 0, 6):
+            for kind in (1, 2, 3, 0, 4, 5, 6):
                 w("checkWatches", path_int(path, kind))
                 w("checkWatches", path_int(path.rstrip("/") + "/below", kind))
             run_changes()
-            if modes_coexist or path != "/w":
-                w("exists", path_watch("/w", True))
+            w("exists", path_watch("/w", True))
             run_changes()
-            for kind in (1, 1, 2, 2, 5 - mode, 4 + mode, 4 + mode, 3, 0) if modes_coexist else (3, 3, 0):
+            for kind in (1, 1, 2, 2, 5 - mode, 4 + mode, 4 + mode, 3, 0):
                 w("removeWatches", path_int(path, kind))
             run_changes()
     # Several watches at once, on one znode and on its ancestors.
@@ -134,11 +136,9 @@ def watches(recorder):
     w("addWatch", path_int("/w/a", 0))
     w("addWatch", path_int("/", 1))
     run_changes()
-    unless_modes_coexist_remove("/w")
     w("addWatch", path_int("/w", 0))
     run_changes()
     w("removeWatches", path_int("/", 3))
-    unless_modes_coexist_remove("/w")
     w("getData", path_watch("/w", True))
     w("getChildren", path_watch("/w", True), listed="names")
     w("removeWatches", path_int("/w", 2))

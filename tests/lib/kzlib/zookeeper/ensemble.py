@@ -1,7 +1,6 @@
 """Test ensembles of kz servers, Apache ZooKeeper servers, or a mix of both."""
 
 import pathlib
-import shutil
 import signal
 
 import kzlib
@@ -72,7 +71,7 @@ class Member:
 class Ensemble:
     """A ZooKeeper ensemble on this machine.
 
-    kinds: {server id: "kz", "apache" (Debian's 3.8) or a release such as "apache-3.5.7"}.
+    kinds: {server id: "kz", "apache", or an older release such as "apache-3.5.7"}.
     observers: the ids of the servers that are observers.
     jvm: additional JVM flags for Apache servers.
     hosts: {server id: address}, for servers that do not use 127.0.0.1."""
@@ -147,7 +146,3 @@ class Ensemble:
             return len(zxids) == 1 and None not in zxids
 
         kzlib.wait_for("equal zxids on all servers", equal)
-
-
-def have_apache():
-    return shutil.which("java") is not None and pathlib.Path("/usr/share/java/zookeeper.jar").exists()
