@@ -144,7 +144,11 @@ def test_the_data_of_a_stale_zookeeper_server_is_not_taken_for_later(cluster, tm
 def test_a_cluster_without_any_data_starts_with_empty_topics(cluster):
     cluster.deploy("destroy", "--data", "--yes")
     assert not list(cluster.dir.glob("hosts/*/zookeeper/*"))
+    cluster.file.write_text(re.sub(r'(?m)^name = ".*"', 'name = "renamed"', cluster.file.read_text()))
     assert "no broker has the records of 3 partitions" in cluster.deploy("restore", cluster.backup, "--yes").stdout
+    new_id = re.search(r'deploy-id = "(.*)"', cluster.file.read_text())[1]
+    owners = [(path.name, path.read_text()) for path in cluster.dir.glob("hosts/*/*/kz-deploy-*")]
+    assert owners == [("kz-deploy-renamed.id", new_id + "\n")] * 6
     cluster.tool("console-producer", "--topic", "t", *PATIENT_PRODUCER, input="\n".join(RECORDS))
     cluster.assert_records()
     cluster.deploy("status")

@@ -96,7 +96,7 @@ std::optional<Setting> take_log_levels(Mapper& mapper) {
 // With the role all, the broker is a client of the ZooKeeper server in the same container.
 void check_own_zookeeper_login(Mapper& mapper) {
   const Plan& plan = mapper.plan;
-  if (!plan.zookeeper || value_of(plan.zookeeper->config, "sessionRequireClientSASLAuth") != "true") return;
+  if (!plan.zookeeper || lower(value_of(plan.zookeeper->config, "sessionRequireClientSASLAuth")) != "true") return;
   if (plan.broker->config.at("zookeeper.connect").source != kDefaultSource) return;
   const auto flags = mapper.system_properties({"KAFKA_OPTS", "EXTRA_ARGS", "JAVA_TOOL_OPTIONS"});
   if (plan.broker->launch.contains(kJvmFlags) || flags.contains("java.security.auth.login.config")) return;

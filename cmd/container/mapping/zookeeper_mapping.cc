@@ -343,7 +343,7 @@ ServerPlan map_zookeeper(Mapper& mapper, bool beside_console) {
   unless_flag("4lw.commands.whitelist", no_variables ? "*" : "srvr,ruok,mntr,isro");
   if (no_variables) unless_flag("autopurge.purgeInterval", "1");
   if (no_variables || beside_console) unless_flag("admin.enableServer", "false");
-  if (value_of(config, "standaloneEnabled") == "false" &&
+  if (lower(value_of(config, "standaloneEnabled")) == "false" &&
       std::ranges::none_of(config, [](const auto& entry) { return is_member_key(entry.first); })) {
     set_default(config, "server." + id, "localhost:2888:3888");
   }

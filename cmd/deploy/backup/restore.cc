@@ -23,6 +23,7 @@
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/base/result.h"
+#include "core/text/text.h"
 
 namespace kz::deploy {
 namespace {
@@ -181,7 +182,7 @@ class Restore {
            "set it again when the replicas are in sync");
     }
     const auto enables = [&](const HostSpec* host) {
-      return setting_or(broker_settings(*host), kUncleanElectionKey) == "true";
+      return lower(setting_or(broker_settings(*host), kUncleanElectionKey)) == "true";
     };
     if (std::ranges::any_of(hosts_with(spec_, Role::kBroker), enables)) {
       warn(fmt::format("with {}=true, the first broker to start leads, whatever records it lacks", kUncleanElectionKey),

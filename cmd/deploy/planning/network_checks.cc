@@ -13,6 +13,7 @@
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/text/host_port.h"
+#include "core/text/text.h"
 
 namespace kz::deploy {
 namespace {
@@ -53,7 +54,9 @@ bool owns_any(const ReachedHost& host, const std::set<std::string>& ips) {
 // The servers bind all interfaces, so a host may resolve its own name to a loopback address, as Debian does.
 void check_own_loopback(const ClusterSpec& spec, const HostSpec& host, cmd::Findings& out) {
   if (!host.zookeeper || host.zookeeper->apache || is_loopback(host.address)) return;
-  if (setting_value(server_settings(spec, host, Role::kZooKeeper), "quorumListenOnAllIPs") != "false") return;
+  if (lower(setting_value(server_settings(spec, host, Role::kZooKeeper), "quorumListenOnAllIPs").value_or("")) !=
+      "false")
+    return;
   out.push_back(
       {cmd::Level::kProblem, host.name,
        fmt::format("{} resolves to a loopback address on the host itself, so ZooKeeper would listen only there",

@@ -306,7 +306,7 @@ TEST_CASE("container: ZooKeeper") {
      "launch jvm.flags\nlaunch log.levels=WARN"},
     {"official 3.4", "ZOO_PORT=2182\nZOO_SERVERS=server.1=a:2888:3888 server.2=b:2888:3888\nZOO_MY_ID=1", "clientPort=2182"},
     {"a stored id", "ZOO_MY_ID=3\n/var/lib/zookeeper/data/myid=1|", "!launch myid\nwarning: Ignoring ZOO_MY_ID=3"},
-    {"an ensemble of one", "ZOO_STANDALONE_ENABLED=false", "server.1=localhost:2888:3888"},
+    {"an ensemble of one", "ZOO_STANDALONE_ENABLED=False", "server.1=localhost:2888:3888"},
     {"Bitnami", "ALLOW_ANONYMOUS_LOGIN=yes\nZOO_SERVER_ID=7\nZOO_SERVERS=a:2888:3888::5,[::1]:2888:3888::7\nZOO_RECONFIG_ENABLED=no\nZOO_PORT_NUMBER=1",
      "server.5=a:2888:3888\nserver.7=[::1]:2888:3888\nreconfigEnabled=false\nclientPort=1\nlaunch myid=7"},
     {"Bitnami's users", "ZOO_ENABLE_AUTH=yes\nZOO_SERVER_USERS=u\nZOO_SERVER_PASSWORDS=p",

@@ -97,7 +97,7 @@ TEST_CASE("bare hosts are checked") {
   const Case cases[] = {
       {"", [](Facts&, HostFacts&) {}, ""},
       {"", [](Facts&, HostFacts& c) { c.resolved["c"] = {"127.0.1.1"}; }, ""},
-      {"zookeeper.quorumListenOnAllIPs = false", [](Facts&, HostFacts& c) { c.resolved["c"] = {"127.0.1.1"}; },
+      {"zookeeper.quorumListenOnAllIPs = \"False\"", [](Facts&, HostFacts& c) { c.resolved["c"] = {"127.0.1.1"}; },
        "problem c: c resolves to a loopback address on the host itself"},
       {"", [](Facts&, HostFacts& c) { c.local_addresses = {"192.168.0.3"}; }, ""},  // NAT
       {"", [](Facts&, HostFacts& c) { c.resolved["a"] = {"127.0.0.1"}; },
