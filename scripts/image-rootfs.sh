@@ -20,11 +20,11 @@ data_files=(/etc/ssl/certs/ca-certificates.crt /usr/share/zoneinfo /lib/terminfo
 data_packages=(base-files ca-certificates ncurses-base tzdata)
 
 # The servers' user owns these trees. A new named volume inherits the owner of its mount point.
-writable=(bitnami/{kafka,zookeeper}/data conf data datalog home/appuser/{.config,.local/{share,state}}/kz kafka/data
-  opt/zookeeper-3.4.13/data tmp/kafka-logs tmp/kraft-combined-logs var/{lib,log}/{kafka,zookeeper} zookeeper)
+writable=(bitnami conf data datalog home/appuser/{.config,.local/{share,state}}/kz kafka/data opt/zookeeper-3.4.13/data
+  tmp/kafka-logs tmp/kraft-combined-logs var/{lib,log}/{kafka,zookeeper} zookeeper)
 # Root runs or reads what is in these trees, so only group 0 can write to them, which the servers leave.
 editable=(etc/{confluent,kafka} home/appuser mnt/shared opt)
-directories=(etc/kafka/secrets mnt/shared/config opt/{,bitnami/}kafka/config
+directories=(bitnami/{kafka,zookeeper}/data etc/kafka/secrets mnt/shared/config opt/{,bitnami/}kafka/config
   var/lib/kafka/data var/lib/zookeeper/{data,log} zookeeper/{data,txns})
 homes=(opt/kafka opt/bitnami/{kafka,zookeeper} kafka opt/zookeeper-3.4.13)
 
@@ -86,8 +86,7 @@ chmod -R u=rwX,go=rX .
 chmod -R g+w "${writable[@]}" "${editable[@]}"
 # Any user can run a server without a volume, or on a new named volume.
 chmod -R o+w "${writable[@]}"
-# A server that can rename the parent of a mount point can leave a link there, which moves the mount to /usr/bin at the next start.
-chmod 1777 tmp kafka etc/kafka bitnami{,/kafka,/zookeeper}
+chmod 1777 tmp kafka etc/kafka
 options=(--sort=name --numeric-owner --group=0 --mtime="@$epoch" --file="$archive")
 tar --create "${options[@]}" --owner=0 --anchored "${writable[@]/#/--exclude=}" -- *
 tar --append "${options[@]}" --owner=1000 "${writable[@]}"

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <grp.h>
 #include <linux/capability.h>
 #include <sys/prctl.h>
@@ -15,6 +16,7 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
+#include <fstream>
 #include <map>
 #include <memory>
 
@@ -56,9 +58,15 @@ bool server_can_write(const struct stat& file) {
 
 bool is_sticky(const struct stat& file) { return S_ISDIR(file.st_mode) && (file.st_mode & S_ISVTX) != 0; }
 
-// For a directory: whether a server can replace the entries of other users.
+// Whether PinnedFile::protect() has taken the directory from the servers.
+bool is_protected(const struct stat& file) { return is_sticky(file) && file.st_uid == 0 && file.st_gid == kImageGroup; }
+
+// Whether the directory is like /tmp.
+bool is_shared(const struct stat& file) { return is_sticky(file) && !is_protected(file); }
+
+// For a directory: whether a server can replace the entries of other users, or could before it was protected.
 bool server_can_change(const struct stat& file) {
-  return file.st_uid == kImageUser || (server_can_write(file) && !is_sticky(file));
+  return file.st_uid == kImageUser || (server_can_write(file) && !is_shared(file));
 }
 
 bool is_out_of_servers_reach(Path path) {
@@ -113,7 +121,12 @@ class PinnedFile {
 
   // A failure is left to the later check, because some file systems have no owners and are writable for everyone.
   bool change_owner(uid_t user = kImageUser, gid_t group = static_cast<gid_t>(-1)) const {
-    return is_eligible() && ::fchownat(fd_, "", user, group, AT_EMPTY_PATH) == 0;
+    return is_eligible() && !is_protected(status_) && ::fchownat(fd_, "", user, group, AT_EMPTY_PATH) == 0;
+  }
+
+  // Afterwards, a server can still create entries in the directory, but can rename only its own.
+  bool protect() const {
+    return change_owner(0, kImageGroup) && ::chmod(path().c_str(), (status_.st_mode & ALLPERMS) | S_ISVTX | 0770) == 0;
   }
 
  private:
@@ -146,7 +159,7 @@ bool has_data_mark(const EntryNames& names) {
 
 // The data may be in subdirectories, as in /kafka/data/1.
 bool is_empty_or_has_server_data(const PinnedFile& directory, int depth_left) {
-  if (!directory.is_directory() || !directory.is_eligible() || is_sticky(directory.status())) return false;
+  if (!directory.is_directory() || !directory.is_eligible() || is_shared(directory.status())) return false;
   const EntryNames names = directory.list();
   return has_data_mark(names) || std::ranges::all_of(names, [&](const std::string& name) {
            return is_server_entry(name, false) || matches_any(name, "myid lost+found .git[ik]* .keep .DS_Store") ||
@@ -273,6 +286,54 @@ void hand_over_mount_points(const ServerStart& start) {
   }
 }
 
+// Whether the directory is in the image or on a volume of the engine. Any other mount may be a user's own directory.
+bool belongs_to_engine(const std::vector<MountPoint>& mounts, const std::string& directory) {
+  MountPoint innermost{"", Storage::kContainer};
+  for (const MountPoint& mount : mounts) {
+    if (is_within(directory, mount.path) && mount.path.size() >= innermost.path.size()) innermost = mount;
+  }
+  if (innermost.path.empty() || innermost.storage == Storage::kAnonymousVolume) return true;
+  std::string source;
+  std::ifstream table("/proc/self/mountinfo");
+  for (std::string skipped, root, path; table >> skipped >> skipped >> skipped >> root >> path;) {
+    if (path == innermost.path) source = root;
+    std::getline(table, skipped);
+  }
+  return matches_any(source, "*/volumes/*/_data */volumes/kubernetes.io~empty-dir/*");
+}
+
+// Keeps a server from renaming the directory. Returns false if it still can.
+bool prevent_renaming(const std::vector<MountPoint>& mounts, const Path& path) {
+  if (std::ranges::count(mounts, path.string(), &MountPoint::path) != 0) return true;
+  const auto parent = pin_directory(mounts, path.parent_path(), false);
+  const PinnedFile directory(*parent, path.filename());
+  const bool by_parent = server_can_change(parent->status()) && !is_protected(parent->status());
+  const bool by_owner = directory.status().st_uid == kImageUser && server_can_write(parent->status());
+  if (!directory.is_directory() || (!by_parent && !by_owner)) return true;
+  if (struct statvfs system{}; ::fstatvfs(parent->fd(), &system) == 0 && (system.f_flag & ST_RDONLY) != 0) return true;
+  return belongs_to_engine(mounts, path) && (!by_parent || parent->protect()) && (!by_owner || directory.protect());
+}
+
+// A server cannot rename a mount point, but it could replace an ancestor with a link. At a restart, the engine would
+// follow the link and mount the server's files over root's programs.
+void protect_mount_points(const ServerStart& start) {
+  const std::vector<MountPoint> mounts = mount_points();
+  std::vector<std::string> exposed;
+  for (const MountPoint& mount : mounts) {
+    bool is_safe = true;
+    Path ancestor = "/";
+    for (const Path& name : Path(mount.path).parent_path().relative_path())
+      is_safe &= prevent_renaming(mounts, ancestor /= name);
+    if (!is_safe) exposed.push_back(mount.path);
+  }
+  const bool starts = start.verb.empty() ? start.broker || start.zookeeper : matches_any(start.verb, "run launch");
+  if (exposed.empty() || !starts) return;
+  fmt::print(stderr,
+             "kz: warning: a compromised server could move the mount at {} and become root at the next restart. "
+             "Set `user: \"1000\"`, or `runAsUser: 1000` in Kubernetes\n",
+             fmt::join(exposed, ", "));
+}
+
 // Compose keeps the owner and the mode of a secret's file, so often only root can read it.
 void read_secrets() {
   constexpr size_t kBytesMax = 64 * 1024;  // execve() limits the size of a variable
@@ -338,6 +399,7 @@ bool drop_root(const Command* command, const std::vector<std::string>& args) {
   const bool changes_user = can_change_user();
   if (changes_user) {
     if (start.broker || start.zookeeper) hand_over_mount_points(start);
+    protect_mount_points(start);
     if (matches_any(start.verb, "run configure print")) read_secrets();
     allow_reopening_pipes();
   }

@@ -49,6 +49,7 @@ std::vector<MountPoint> mount_points() {
     const std::vector<std::string> fields = split_list(line, " ");
     if (fields.size() <= kMountPoint || fields[kMountPoint] == "/") continue;
     MountPoint& mount = out.emplace_back(MountPoint{fields[kMountPoint], Storage::kMount});
+    for (size_t at = 0; (at = mount.path.find("\\040", at)) != std::string::npos;) mount.path.replace(at, 4, " ");
     if (std::ranges::count(kImageVolumes, mount.path) != 0) mount.storage = Storage::kMountOnVolume;
     if (is_anonymous_volume(fields[kSource])) mount.storage = Storage::kAnonymousVolume;
     // Runtimes mount /tmp on their own when the root is read-only.

@@ -101,14 +101,25 @@ def test_a_server_cannot_change_what_root_runs(engine):
             path=${path%/*}
           done
         done
-        for path in /kafka/bin /etc/kafka/docker /bitnami/kafka/config; do
-          ! mv $path $path.old 2> /dev/null || echo $path
-        done"""
-    # At a restart, the engine would follow a link in place of the mount's parent.
-    options = "--rm", "--network=none", "--user=1000:1000", "--tmpfs=/bitnami/kafka/config/certs"
-    assert engine.docker("run", *options, "kz", "bash", "-c", script).stdout == ""
+        for path in /kafka/bin /etc/kafka/docker; do ! mv $path $path.old 2> /dev/null || echo $path; done"""
+    assert engine.docker("run", "--rm", "--network=none", "--user=1000:1000", "kz", "bash", "-c", script).stdout == ""
     engine.docker("run", "--detach", "--name=server", "--network=none", "-eZOO_DATA_DIR=/home/appuser", "kz-zookeeper")
     kzlib.wait_for("the error", lambda: "does not take it over" in engine.logs("server"))
+
+
+@pytest.mark.parametrize("options", [[], ["--volume=named:/var/lib/kafka", "--volume=other:/bitnami"]])
+def test_a_server_cannot_move_a_mount(engine, tmp_path, options):
+    """At a restart, the engine would follow a link in place of the mount's parent."""
+    mounts = "/var/lib/kafka/data/1", "/kafka/data/1", "/bitnami/kafka/config/certs", "/home/appuser/a/b"
+    options = options + [f"--volume={tmp_path}/{n}:{path}" for n, path in enumerate(mounts)]
+    engine.docker("run", "--detach", "--name=kz", f"-eKAFKA_LOG_DIRS={mounts[0]}", *options, "kz")
+    script = 'for d; do while d=${d%/*}; [ -n "$d" ]; do ! mv $d $d.old 2> /dev/null || echo $d; done; done'
+    for restart in True, False:
+        engine.wait_until_healthy("kz")
+        assert engine.docker("exec", "--user=1000:1000", "kz", "bash", "-c", script, "-", *mounts).stdout == ""
+        if restart:
+            engine.docker("restart", "kz")
+    assert "could move the mount" not in engine.logs("kz")
 
 
 def test_commands_of_root_run_as_the_servers_user(engine):

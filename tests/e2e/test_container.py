@@ -456,6 +456,31 @@ def test_root_hands_over_the_data_of_another_user(box, command, env, volume, dat
     assert node.owners(f"{data}/t-0", f"{data}/t-0/0.log") == [1000] * 2
 
 
+@pytest.mark.parametrize("source", ["", "/volumes/named/_data", f"/volumes/{'0a' * 32}", "/project"])
+def test_a_server_cannot_rename_the_parent_of_a_mount_point(box, source):
+    node, top = box().owned_by_root(), source or "/var/lib/kafka"
+    for path in f"{top}/data/1", "/disk", "/kafka/data/1":
+        (node.root / path[1:]).mkdir(parents=True, exist_ok=True)
+    kzlib.run("chown", "-R", "1000", f"{node.root}{top}", node.root / "kafka/data", check=0)
+    (node.root / "kafka").chmod(0o1777)
+    volumes = f"{source and source + ':/var/lib/kafka'} /disk:/var/lib/kafka/data/1 /disk:/kafka/data/1"
+    script = """for d in /var/lib/kafka/data /kafka/data; do
+        touch $d/new && rm $d/new && echo writable; mv $d $d.old && mv $d.old $d && echo moved $d; done; exit 1"""
+    node.write("/attack", script)
+    env = {"KZ_ROLE": "kafka", "CUSTOM_INIT_SCRIPT": "sh /attack; exit 1"}
+    is_users = source == "/project"
+    for _ in range(2):
+        result = node.run("kz container run", env, user=0, volumes=volumes, check=1)
+        assert result.stdout.count("writable") == 2
+        assert re.findall("moved (.*)", result.stdout) == ["/var/lib/kafka/data"] * is_users
+        assert re.findall(r'mount at (\S+) .*user: "1000"', result.stderr) == ["/var/lib/kafka/data/1"] * is_users
+        assert node.owners(top[1:], f"{top[1:]}/data") == [1000 * is_users] * 2
+    # The hand-over still enters a protected directory.
+    node.write(f"{top}/data/meta.properties", "")
+    node.run("kz container run", env, user=0, volumes=volumes, check=1)
+    assert node.owners(f"{top[1:]}/data/meta.properties") == [1000]
+
+
 def test_every_command_drops_root_before_it_opens_a_file(box):
     node = box().owned_by_root()
     commands = ["kz container health", "kz container configure", "kz help --complete topics", "kz context list"]
