@@ -37,12 +37,12 @@ class HostReplacement {
     options_.run.confirmed = true;
     // The replicas move first, because no broker can restart while the partitions lack one.
     KZ_TRY(spec, call_.load_valid_spec());
-    if (host_named(spec, old_)->broker) {
-      if (!zookeeper_installed_) spec = without_zookeeper(std::move(spec));
-      if (!zookeeper_installed_ || !broker_running_) KZ_RETURN_IF_ERROR(apply(spec, {.only_host = new_}));
-      KZ_RETURN_IF_ERROR(remove(spec, Role::kBroker));
-      KZ_TRY(spec, call_.load_valid_spec());
-    }
+    const bool moves_replicas = host_named(spec, old_)->broker.has_value();
+    if (!zookeeper_added_) spec = without_zookeeper(std::move(spec));
+    if ((moves_replicas && !zookeeper_added_) || (host_named(spec, new_)->broker && !broker_running_))
+      KZ_RETURN_IF_ERROR(apply(spec, {.only_host = new_}));
+    if (moves_replicas) KZ_RETURN_IF_ERROR(remove(spec, Role::kBroker));
+    KZ_TRY(spec, call_.load_valid_spec());
     if (host_named(spec, old_) != nullptr) {
       // The brokers restart only once, when the ensemble has its final members.
       if (!zookeeper_joined_) KZ_RETURN_IF_ERROR(apply(spec, {}, {Role::kZooKeeper}));
@@ -136,9 +136,8 @@ class HostReplacement {
 
   DeployResult<void> check_hosts_allow(Deployment& deployment, const ClusterFacts& facts) const {
     const ClusterSpec& spec = deployment.spec();
-    for (const auto& [name, reason] : deployment.unreachable()) {
-      if (name != old_ || reason.kind == FailureKind::kForeign) return std::unexpected(reason);
-    }
+    KZ_RETURN_IF_ERROR(deployment.require_no_foreign_host());
+    KZ_RETURN_IF_ERROR(require_other_hosts(deployment, old_));
     if (facts.hosts.contains(old_)) KZ_RETURN_IF_ERROR(check_keeps_authority(deployment, old_));
     const HostSpec& old_host = deployment.host(old_);
     for (const Role role : kRoles) {
@@ -167,12 +166,16 @@ class HostReplacement {
     KZ_RETURN_IF_ERROR(check_hosts_allow(*deployment, facts));
     const HostFacts& added = facts.hosts.at(new_);
     broker_running_ = added.broker.running();
-    zookeeper_installed_ = added.zookeeper.current && !added.returned && deployment->host(new_).zookeeper;
-    zookeeper_joined_ = zookeeper_installed_ &&
-                        std::ranges::all_of(deployment->reachable(Role::kZooKeeper), [&](const std::string& name) {
-                          return name == old_ || server_membership(spec, facts, deployment->host(name))
-                                                     .servers.contains(deployment->host(new_).zookeeper->id);
-                        });
+    if (deployment->host(new_).zookeeper && !added.returned) {
+      HostNames members = deployment->reachable(Role::kZooKeeper);
+      std::erase(members, old_);
+      const auto lists_new = [&](const std::string& name) {
+        return server_membership(spec, facts, deployment->host(name))
+            .servers.contains(deployment->host(new_).zookeeper->id);
+      };
+      zookeeper_added_ = added.zookeeper.current || std::ranges::any_of(members, lists_new);
+      zookeeper_joined_ = std::ranges::all_of(members, lists_new);
+    }
     KZ_RETURN_IF_ERROR(show_other_changes(*deployment, facts));
 
     if (added.returned) call_.frontend.print("The earlier servers of " + new_ + " are uninstalled; their data stays.");
@@ -199,7 +202,7 @@ class HostReplacement {
   RemoveOptions options_;
   // What an earlier run has done on the new host.
   bool broker_running_ = false;
-  bool zookeeper_installed_ = false;
+  bool zookeeper_added_ = false;  // some server lists it as a member
   bool zookeeper_joined_ = false;
 };
 

@@ -43,6 +43,10 @@ def test_no_server_starts_on_an_empty_mount_point(binary):
         assert "var-lib-disk" in host.unit(unit_name("kafka1", "broker"))["After"]
         boot_without("/var/lib/disk-2")
         await_record()
+        assert "disk-2 is missing" in cluster.deploy("apply").output
+        cluster.deploy("restart", "--role", "broker", "--yes", "--accept-outage")
+        cluster.set("kafka", "socket.request.max.bytes", 50_000_000)
+        cluster.deploy("apply", "--yes", "--accept-outage")
         assert not host.sh("ls -A /var/lib/disk-2")
         assert "--new-disk kafka1" in cluster.deploy("status", check=1).output
         cluster.deploy("apply", "--new-disk", "kafka1", "--yes", "--accept-outage")

@@ -89,10 +89,26 @@ bool may_leave_out_hosts(const Deployment& deployment, const ClusterFacts& facts
          });
 }
 
+// The roll of the brokers warns of a log directory that a broker can do without.
+void drop_offline_dir_findings(const Deployment& deployment, const ClusterFacts& facts, cmd::Findings& findings) {
+  for (const std::string& name : deployment.reachable(Role::kBroker)) {
+    const HostFacts& host = facts.hosts.at(name);
+    if (!serves_without_missing_data(deployment.host(name), host.broker.current, host)) continue;
+    for (const cmd::Finding& missing : missing_data_findings(deployment.host(name), Role::kBroker, host)) {
+      std::erase_if(findings,
+                    [&](const cmd::Finding& each) { return each.where == missing.where && each.what == missing.what; });
+    }
+  }
+}
+
 // A restart would wait in vain for the replicas on a host that is down.
 DeployResult<void> check_restarts_without_hosts(const Deployment& deployment, const ClusterFacts& facts,
                                                 const Plan& plan) {
-  if (deployment.unreachable().empty() || !facts.kafka || facts.kafka->down_brokers.empty()) return {};
+  if (deployment.unreachable().empty() || !facts.kafka) return {};
+  // The plan starts the brokers on the reachable hosts first.
+  const std::vector<int32_t> ids = reachable_broker_ids(deployment);
+  if (std::ranges::all_of(facts.kafka->down_brokers, [&ids](int32_t id) { return std::ranges::count(ids, id) > 0; }))
+    return {};
   for (const ServerChange& change : plan.changes) {
     if (change.server.role != Role::kBroker || change.kind != ChangeKind::kRestart) continue;
     const CheckBrokerStop request{.broker = deployment.host(change.server.host).broker->id, .recheck = false};
@@ -238,6 +254,7 @@ DeployResult<ApplyResult> apply_cluster(Deployment& deployment, const ApplyOptio
     if (is_other(server.host))
       std::erase_if(findings, [&](const cmd::Finding& finding) { return finding.where == label; });
   }
+  drop_offline_dir_findings(deployment, facts, findings);
   KZ_RETURN_IF_ERROR(reject_problems(frontend, findings));
   if (!options.run.accept_older_file) {
     append_findings(plan.findings, older_file_findings(spec, facts, plan, cmd::Level::kProblem, options.new_host));

@@ -9,6 +9,7 @@
 
 #include "cmd/deploy/model/cluster_requests.h"
 #include "cmd/deploy/operations/steps.h"
+#include "cmd/deploy/planning/identity.h"
 #include "cmd/deploy/planning/live_settings.h"
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
@@ -51,7 +52,20 @@ class BrokerRoll {
     return retry_while_unavailable(frontend_, options, [&] { return deployment_.call_kafka(body); });
   }
 
+  // The replicas in an offline directory never rejoin their ISRs. await_safe_stop() still protects their partitions.
+  DeployResult<void> await_degraded(const std::string& host) {
+    KZ_TRY(const bool registered, await_registration(host));
+    if (!registered) return failure(roll_.name(host) + " has exited");
+    if (!recovered_.insert(host).second) return {};
+    cmd::Findings findings = missing_data_findings(deployment_.host(host), Role::kBroker, roll_.facts.hosts.at(host));
+    for (cmd::Finding& finding : findings) finding.level = cmd::Level::kWarning;
+    frontend_.print_findings(findings);
+    return {};
+  }
+
   DeployResult<void> await_recovery(const std::string& host, const IsrRecord& before, const WaitOptions& options) {
+    const HostFacts& found = roll_.facts.hosts.at(host);
+    if (serves_without_missing_data(deployment_.host(host), found.broker.current, found)) return await_degraded(host);
     const auto poll = [&]() -> DeployResult<Poll> {
       const DeployResult<Recovery> recovery = deployment_.call_kafka(CheckBrokerRecovery{id(host), before});
       if (!recovery || !recovery->done) {

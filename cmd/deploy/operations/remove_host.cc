@@ -19,6 +19,7 @@
 #include "cmd/deploy/planning/topology.h"
 #include "core/base/result.h"
 #include "core/kafka/znode/paths.h"
+#include "core/text/join.h"
 
 namespace kz::deploy {
 namespace {
@@ -78,9 +79,7 @@ class HostRemoval {
       if (!removes(role) || !hosts_with(remaining_, role).empty()) continue;
       return failure(name(role) + " is the only server with its role", "`kz deploy destroy` removes the whole cluster");
     }
-    for (const auto& [host, reason] : deployment_.unreachable()) {
-      if (host != host_.name) return failure(reason.message, reason.remedy, FailureKind::kUnreachable);
-    }
+    KZ_RETURN_IF_ERROR(require_other_hosts(deployment_, host_.name));
     if (!reachable_ && !removes_host() && removes(Role::kZooKeeper)) return deployment_.require_all_hosts();
     if (reject_only_problems(frontend_, check_spec(remaining_))) return {};
     return failure(fmt::format("the cluster cannot do without {}", host_.name));
@@ -302,6 +301,21 @@ class HostRemoval {
 };
 
 }  // namespace
+
+DeployResult<void> require_other_hosts(const Deployment& deployment, const std::string& leaving) {
+  for (const auto& [host, reason] : deployment.unreachable()) {
+    if (host == leaving) continue;
+    Failure down = reason;
+    down.kind = FailureKind::kUnreachable;
+    if (deployment.unreachable().size() > 1) {
+      append_separated(down.remedy, "\n",
+                       "only the host that leaves may be down. If the new host of an unfinished `replace` is lost, set "
+                       "`ssh` in its table to another machine, and run that `replace` again");
+    }
+    return std::unexpected(down);
+  }
+  return {};
+}
 
 DeployResult<void> remove_host(Deployment& deployment, const RemoveOptions& options) {
   return HostRemoval(deployment, options).run();

@@ -17,6 +17,9 @@ struct RemoveOptions {
   RunOptions run{};
 };
 
+// Fails if a host other than `leaving` is unreachable.
+DeployResult<void> require_other_hosts(const Deployment& deployment, const std::string& leaving);
+
 // Moves the broker's replicas to the others and stops it. Then takes the ZooKeeper server out of the ensemble and out
 // of the brokers' zookeeper.connect. Uninstalls the servers and keeps their data. The caller then edits the file; until
 // it has, calling this again finishes or repeats the removal.

@@ -60,9 +60,11 @@ DeployResult<void> require_data(const Deployment& deployment, const ClusterFacts
   cmd::Findings findings;
   for (const ServerChange& change : plan.changes) {
     const auto& [host, role] = change.server;
-    if (facts.hosts.at(host).returned) return reject_problems(deployment.frontend(), {returned_host_finding(host)});
-    std::ranges::move(missing_data_findings(deployment.host(host), role, facts.hosts.at(host)),
-                      std::back_inserter(findings));
+    const HostFacts& found = facts.hosts.at(host);
+    if (found.returned) return reject_problems(deployment.frontend(), {returned_host_finding(host)});
+    const std::optional<Release> release = change.target.id.empty() ? found.server(role).current : change.target;
+    if (serves_without_missing_data(deployment.host(host), release, found)) continue;
+    std::ranges::move(missing_data_findings(deployment.host(host), role, found), std::back_inserter(findings));
   }
   return reject_only_problems(deployment.frontend(), findings);
 }

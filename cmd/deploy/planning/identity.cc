@@ -10,6 +10,7 @@
 
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
+#include "core/config/owner_file.h"
 #include "core/text/escape.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
@@ -263,6 +264,16 @@ cmd::Findings missing_data_findings(const HostSpec& host, Role role, const HostF
                                host.name)});
   }
   return out;
+}
+
+bool serves_without_missing_data(const HostSpec& host, const std::optional<Release>& release, const HostFacts& facts) {
+  if (facts.new_disk || !release || !release->unit.contains(kz::config::kOwnerFileVariable)) return false;
+  const std::vector<std::string> missing = missing_data_dirs(host, Role::kBroker, facts);
+  const auto owned_but_empty = [&missing](const DataDirFacts& dir) {
+    return dir.owned && std::ranges::count(missing, dir.path) > 0;
+  };
+  return !missing.empty() && std::ranges::any_of(facts.broker.dirs, &DataDirFacts::owned) &&
+         std::ranges::none_of(facts.broker.dirs, owned_but_empty);
 }
 
 std::vector<std::string> unclaimed_data_dirs(const HostSpec& host, const Release& release, const HostFacts& facts) {

@@ -50,6 +50,8 @@ cmd::Findings security_loss_findings(const ClusterSpec& spec, const ClusterFacts
 std::vector<std::string> missing_data_dirs(const HostSpec& host, Role role, const HostFacts& facts);
 // Reports them, unless HostFacts::new_disk is set.
 cmd::Findings missing_data_findings(const HostSpec& host, Role role, const HostFacts& facts);
+// Whether data is missing, and a broker with this release leaves those directories offline and serves from others.
+bool serves_without_missing_data(const HostSpec& host, const std::optional<Release>& release, const HostFacts& facts);
 
 // The directories of the release that lack the owner file and may get one. One whose data is missing may not, unless
 // HostFacts::new_disk is set.

@@ -123,6 +123,10 @@ class FakeCluster::FakeAgent final : public Agent {
            .stored_id = disk.stored_id,
            .stored_cluster_id = is_broker && disk.stored_id ? "the-id" : "",
            .owned = disk.owners.contains("test")}};
+      if (!is_broker || spec_.broker->log_dirs.size() == 1) continue;
+      const bool works = !host_.second_disk_failed;
+      facts.broker.dirs.push_back(
+          {.path = spec_.broker->log_dirs[1], .has_data = works, .writable = true, .owned = works});
     }
     return facts;
   }
@@ -233,7 +237,8 @@ class FakeCluster::FakeAgent final : public Agent {
       return Recovery{true, 0, ""};
     }
     const int64_t left_ms = cluster_.recovery_left_ms(cluster_.host_of(request.broker));
-    return Recovery{left_ms == 0, left_ms, "orders-0 waits for broker " + std::to_string(request.broker)};
+    const bool offline = cluster_.hosts.at(cluster_.host_of(request.broker)).second_disk_failed;
+    return Recovery{left_ms == 0 && !offline, left_ms, "orders-0 waits for broker " + std::to_string(request.broker)};
   }
 
   Done handle(const SetOverrides& request) {
@@ -249,7 +254,12 @@ class FakeCluster::FakeAgent final : public Agent {
     return cluster_.consumer_protocol_groups;
   }
 
-  Done handle(const RunCanary&) { return change("canary"); }
+  DeployResult<Done> handle(const RunCanary& request) {
+    for (const int32_t id : request.brokers) {
+      if (cluster_.has_disks && !broker(id).started) return failure(fmt::format("broker {} is down", id));
+    }
+    return change("canary");
+  }
   DeployResult<DrainStatus> handle(const PlanDrain& request) {
     KZ_TRY(const KafkaState state, handle(QueryKafka{}));
     const auto others = std::ssize(state.brokers) - std::ranges::count(state.brokers, request.broker, &BrokerState::id);

@@ -56,7 +56,8 @@ struct FakeHost {
   int32_t id = 0;  // of both servers
   bool reachable = true;
   bool disk_full = false;
-  bool listening = false;  // see Listen
+  bool second_disk_failed = false;  // the broker's second log directory is an empty mount point
+  bool listening = false;           // see Listen
   bool reports_broker_data = false;
   bool zookeeper_responds = true;  // to the agent; the server works in either case
   std::string lock_owner{};

@@ -69,8 +69,11 @@ struct Operator : FakeCluster {
     }
     cmd::Output out;
     const VerbCall call{verb, arguments, options, cmd::Format::kClassic, out, *this, transport()};
-    const std::map<std::string, DeployResult<int> (*)(const VerbCall&)> verbs{
-        {"apply", run_apply}, {"replace", run_replace}, {"remove", run_remove}, {"start", run_start}};
+    const std::map<std::string, DeployResult<int> (*)(const VerbCall&)> verbs{{"apply", run_apply},
+                                                                              {"replace", run_replace},
+                                                                              {"remove", run_remove},
+                                                                              {"start", run_start},
+                                                                              {"restart", run_restart}};
     printed_findings.clear();
     output.clear();
     const DeployResult<int> result = verb == "status" ? check_status(call) : verbs.at(verb)(call);
@@ -95,6 +98,17 @@ struct Operator : FakeCluster {
         hosts.at("h3").disks.at(subject.contains("h3 broker") ? Role::kBroker : Role::kZooKeeper) = {};
       } else if (remedy.contains("add --accept-older-file")) {
         command += " --accept-older-file=";
+      } else if (remedy.contains("`kz deploy apply --new-disk h4`")) {
+        follow("apply --new-disk=h4");
+      } else if (remedy.contains("--accept-outage") || remedy.contains("to restart without an outage")) {
+        command += " --accept-outage=";
+      } else if (remedy.contains("set `ssh` in its table to another machine")) {
+        std::string edited = text();
+        write(edited.insert(edited.find("[hosts.h4]\n") + 11, "ssh = \"h9\"\n"));
+        hosts.at("h4") = {.id = 4, .servers = {{Role::kZooKeeper, {}}, {Role::kBroker, {.replica_count = 5}}}};
+        command = "replace h3 h4";
+      } else if (remedy.contains("replace h3 NEW-HOST")) {
+        command = "replace h3 h4";
       } else if (remedy.contains("`kz deploy apply --new-disk h3`")) {
         follow("apply --new-disk=h3");
       } else if (remedy.contains("replace h4 NEW-HOST")) {
@@ -147,7 +161,7 @@ struct Operator : FakeCluster {
   }
 };
 
-TEST_CASE("a member that was repaired serves again, or can be replaced") {
+TEST_CASE("a member that was repaired serves again, or can be replaced" * doctest::test_suite("slow")) {
   Operator cluster;
   cluster.crash("h3");
   for (const char* command : {"status", "start", "replace h3 h4"}) {
@@ -156,7 +170,7 @@ TEST_CASE("a member that was repaired serves again, or can be replaced") {
   }
 }
 
-TEST_CASE("a host that returns during its replacement is still replaced") {
+TEST_CASE("a host that returns during its replacement is still replaced" * doctest::test_suite("slow")) {
   Operator cluster;
   cluster.crash("h3");
   cluster.on_event = [&](const std::string& event) {
@@ -171,7 +185,45 @@ TEST_CASE("a host that returns during its replacement is still replaced") {
   });
 }
 
-TEST_CASE("a host that was replaced can be used again") {
+TEST_CASE("a replacement finishes on another machine if the new host dies too" * doctest::test_suite("slow")) {
+  for (const std::string last :
+       {"start h4 broker", "drain h3", "start h4 zookeeper", "restart h2 zookeeper", "canary"}) {
+    CAPTURE(last);
+    Operator cluster;
+    cluster.crash("h3");
+    cluster.on_event = [&](const std::string& event) {
+      if (event == last) cluster.killed_at_request = 1;
+    };
+    REQUIRE(!cluster.run("replace h3 h4"));
+    cluster.on_event = {};
+    cluster.killed_at_request = 0;
+    cluster.crash("h4");
+    cluster.remedies_left = 5;
+    cluster.follow("remove h4");
+    CHECK_MESSAGE(cluster.run("status"), cluster.transcript);
+    CHECK(!cluster.text().contains("h3"));
+  }
+}
+
+TEST_CASE("a broker with a failed disk starts and restarts, unless it would write to the mount point") {
+  Operator cluster;
+  cluster.write(cluster.text() + "log-dirs = [\"/var/lib/kafka\", \"/var/lib/disk-2\"]\n");
+  REQUIRE_MESSAGE(cluster.run("apply"), cluster.transcript);
+  cluster.hosts.at("h3").second_disk_failed = true;
+  cluster.take_events();
+  for (const char* command : {"start", "restart --host=h3", "apply"}) {
+    if (!std::string(command).starts_with("restart")) cluster.server("h3", Role::kBroker).started.reset();
+    CHECK_MESSAGE(cluster.run(command), cluster.transcript);
+    CHECK(cluster.output.contains("/var/lib/disk-2 is missing"));
+  }
+  CHECK(cluster.take_events("claim").empty());
+  CHECK(!cluster.run("status"));
+  cluster.write(cluster.text() + "service = \"none\"\n");  // only the unit names the owner file
+  CHECK(!cluster.run("apply"));
+  CHECK(cluster.output.contains("/var/lib/disk-2 is missing"));
+}
+
+TEST_CASE("a host that was replaced can be used again" * doctest::test_suite("slow")) {
   Operator cluster;
   const std::optional<Release> zookeeper = cluster.server("h3", Role::kZooKeeper).started;
   bool was_dead = true, successor_dies = true;

@@ -687,7 +687,7 @@ TEST_CASE("destroy finishes after a kill at any request, also in a cluster that 
   }
 }
 
-TEST_CASE("killed at any request, the same command finishes the job safely") {
+TEST_CASE("killed at any request, the same command finishes the job safely" * doctest::test_suite("slow")) {
   const auto apply = [](Installed& cluster) { return cluster.apply(); };
   SUBCASE("installation") {
     const auto bare = [](Installed& cluster) {
