@@ -12,13 +12,18 @@ set_target_properties(kz_test_main PROPERTIES UNITY_BUILD OFF)
 # The simulated disk, network and clock.
 kz_library(kz_simlib FOLDERS sim/lib LINKS kz_storage kz_zab)
 
-# kz_unit(FOLDER LIBRARY...): one test program from every .cc file below unit/FOLDER.
+# kz_unit(FOLDER LIBRARY...): one test program from every .cc file below unit/FOLDER. Its cases in the test suite
+# "slow" are a test of their own, which `make test` leaves to `make test-long`.
+add_custom_target(kz_unit_tests)
 function(kz_unit name)
   add_executable(kz_test_${name})
   kz_sources(kz_test_${name} unit/${name})
   target_link_libraries(kz_test_${name} PRIVATE kz_test_main ${ARGN})
   target_precompile_headers(kz_test_${name} REUSE_FROM kz_test_main)
-  add_test(NAME unit_${name} COMMAND kz_test_${name} ${arguments_${name}} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+  add_dependencies(kz_unit_tests kz_test_${name})
+  set(command kz_test_${name} ${arguments_${name}})
+  add_test(NAME unit_${name} COMMAND ${command} --test-suite-exclude=slow WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+  add_test(NAME unit_${name}_slow COMMAND ${command} --test-suite=slow WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 endfunction()
 
 if(KZ_SANITIZE STREQUAL thread)  # these cases take minutes and have only one thread
@@ -62,7 +67,7 @@ if(KZ_PLANTED_BUGS)
   target_link_libraries(kz_sim PRIVATE kz_simulator)
   kz_unit(ensemble kz_simulator)
   kz_unit(cluster kz_simulator)
-  set_tests_properties(unit_cluster PROPERTIES COST 100)  # start the longest test first
+  set_tests_properties(unit_cluster_slow unit_ensemble_slow PROPERTIES COST 100)  # start the longest tests first
 endif()
 
 add_subdirectory(fuzz)

@@ -33,7 +33,7 @@ struct FlappingCoordinator {
 };
 
 // The next load would mistake a leftover group for the stored one and drop the stored offsets.
-TEST_CASE("no group remains after resignation, even if it was created concurrently") {
+TEST_CASE("no group remains after resignation, even if it was created concurrently" * doctest::test_suite("slow")) {
   FlappingCoordinator c;
   GroupCoordinator& groups = *c.groups;
 
@@ -67,7 +67,7 @@ TEST_CASE("no group remains after resignation, even if it was created concurrent
 }
 
 // A consumer that is told that it has no committed offset resets its position.
-TEST_CASE("OffsetFetch never reports a committed offset as missing during resignation") {
+TEST_CASE("OffsetFetch never reports a committed offset as missing during resignation" * doctest::test_suite("slow")) {
   FlappingCoordinator c;
   GroupCoordinator& groups = *c.groups;
   const TopicPartition tp{"t", 0};

@@ -294,7 +294,7 @@ TEST_CASE("random clusters end within 10%, and copy little more than the lower b
   }
 }
 
-TEST_CASE("a cluster with 100,000 partitions") {
+TEST_CASE("a cluster with 100,000 partitions" * doctest::test_suite("slow")) {
   std::string racks;
   for (int i = 0; i < 12; ++i) racks += "abc";
   ClusterSnapshot snapshot = with_brokers(racks);

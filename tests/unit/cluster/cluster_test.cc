@@ -39,7 +39,8 @@ TEST_CASE("replication invariants hold under faults") {
   CHECK((std::min({outages, disk_faults, operations}) > seeds(60) || kSanitized));
 }
 
-TEST_CASE("replication invariants hold with hung disks, bad sectors, invalid requests and edited znodes") {
+TEST_CASE("replication invariants hold with hung disks, bad sectors, invalid requests and edited znodes" *
+          doctest::test_suite("slow")) {
   size_t faults = 0, probes = 0, edits = 0;
   for (uint64_t seed = 1; seed <= seeds(20); ++seed) {
     ClusterScenario scenario = ClusterScenario::from_seed(seed);
@@ -57,7 +58,7 @@ TEST_CASE("replication invariants hold with hung disks, bad sectors, invalid req
   CHECK(std::min({faults, probes, edits}) > seeds(20));
 }
 
-TEST_CASE("transactions are atomic under faults") {
+TEST_CASE("transactions are atomic under faults" * doctest::test_suite("slow")) {
   size_t transactions = 0;
   size_t late_writes = 0;
   for (uint64_t seed = 1; seed <= seeds(40); ++seed) {
@@ -71,7 +72,7 @@ TEST_CASE("transactions are atomic under faults") {
   CHECK(late_writes > seeds(40));
 }
 
-TEST_CASE("committed offsets never move backward under faults") {
+TEST_CASE("committed offsets never move backward under faults" * doctest::test_suite("slow")) {
   size_t offsets = 0;
   for (uint64_t seed = 1; seed <= seeds(30); ++seed) {
     ClusterScenario scenario = ClusterScenario::from_seed(seed);
@@ -85,7 +86,8 @@ TEST_CASE("committed offsets never move backward under faults") {
   CHECK(offsets > seeds(30) * 50);
 }
 
-TEST_CASE("in the consumer protocol, no partition has two owners and every group converges under faults") {
+TEST_CASE("in the consumer protocol, no partition has two owners and every group converges under faults" *
+          doctest::test_suite("slow")) {
   size_t periods = 0;
   for (uint64_t seed = 1; seed <= seeds(20); ++seed) {
     ClusterScenario scenario = ClusterScenario::from_seed(seed);
@@ -99,7 +101,7 @@ TEST_CASE("in the consumer protocol, no partition has two owners and every group
   CHECK(periods > seeds(20) * 20);
 }
 
-TEST_CASE("replication invariants hold when links between brokers are cut") {
+TEST_CASE("replication invariants hold when links between brokers are cut" * doctest::test_suite("slow")) {
   size_t cut = 0;
   for (uint64_t seed = 1; needs_seed(seed, 20, cut); ++seed) {
     ClusterScenario scenario = ClusterScenario::from_seed(seed);
@@ -112,14 +114,14 @@ TEST_CASE("replication invariants hold when links between brokers are cut") {
   CHECK(cut > seeds(20));
 }
 
-TEST_CASE("every partition accepts records while one of three hosts is silent") {
+TEST_CASE("every partition accepts records while one of three hosts is silent" * doctest::test_suite("slow")) {
   for (uint64_t seed = 1; seed <= seeds(12); ++seed) {
     const auto violation = ClusterSim(seed, ClusterScenario::with_host_losses(seed)).run();
     CHECK_MESSAGE(!violation, "seed " << seed << ": " << violation.value_or(""));
   }
 }
 
-TEST_CASE("no committed record is lost when a broker restarts with missing data") {
+TEST_CASE("no committed record is lost when a broker restarts with missing data" * doctest::test_suite("slow")) {
   size_t restarts = 0;
   for (uint64_t seed = 1; needs_seed(seed, 40, restarts); ++seed) {
     ClusterScenario scenario =
@@ -133,7 +135,7 @@ TEST_CASE("no committed record is lost when a broker restarts with missing data"
   CHECK(restarts > seeds(40));
 }
 
-TEST_CASE("replication invariants hold while replicas move between log directories") {
+TEST_CASE("replication invariants hold while replicas move between log directories" * doctest::test_suite("slow")) {
   size_t moved = 0;
   for (uint64_t seed = 1; seed <= seeds(25); ++seed) {
     ClusterScenario scenario = ClusterScenario::from_seed(seed);
@@ -146,7 +148,8 @@ TEST_CASE("replication invariants hold while replicas move between log directori
   CHECK(moved > seeds(25) * 5);
 }
 
-TEST_CASE("compaction keeps the last value of each key and preserves duplicate detection") {
+TEST_CASE("compaction keeps the last value of each key and preserves duplicate detection" *
+          doctest::test_suite("slow")) {
   size_t compacted = 0;
   for (uint64_t seed = 1; seed <= seeds(20); ++seed) {
     ClusterScenario scenario = ClusterScenario::from_seed(seed);
@@ -179,7 +182,8 @@ TEST_CASE("a cluster simulation is deterministic") {
   CHECK(first.find("LEADS") != std::string::npos);
 }
 
-TEST_CASE("every bug planted in a cluster is found within its number of seeds" * doctest::skip(kSanitized)) {
+TEST_CASE("every bug planted in a cluster is found within its number of seeds" * doctest::test_suite("slow") *
+          doctest::skip(kSanitized)) {
   for (const ClusterBug& bug : cluster_bugs()) {
     if (!searches_for_bug(bug.seeds)) continue;
     uint64_t found = 0;

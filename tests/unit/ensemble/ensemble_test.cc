@@ -39,7 +39,8 @@ TEST_CASE("an ensemble simulation is deterministic") {
   CHECK(first.find("SERVING") != std::string::npos);
 }
 
-TEST_CASE("every planted bug is found within its number of seeds" * doctest::skip(kSanitized)) {
+TEST_CASE("every planted bug is found within its number of seeds" * doctest::test_suite("slow") *
+          doctest::skip(kSanitized)) {
   for (const PlantedBug& bug : ensemble_bugs()) {
     if (!searches_for_bug(bug.seeds)) continue;
     uint64_t found = 0;

@@ -59,7 +59,7 @@ uint64_t found_after(const PlantedBugs& bugs, uint64_t seeds) {
 
 // accept_stale_epoch is not planted here. It needs a leader that dies between two phases and a successor with fewer
 // acceptors, which random runs rarely produce. learner_test.cc and ensemble_test.cc cover it.
-TEST_CASE("planted bugs are found within 100 seeds" * doctest::skip(kSanitized)) {
+TEST_CASE("planted bugs are found within 100 seeds" * doctest::test_suite("slow") * doctest::skip(kSanitized)) {
   CHECK(found_after({.ack_before_sync = true}, 100) > 0);
   CHECK(found_after({.order_votes_by_id = true}, 100) > 0);
   CHECK(found_after({.skip_trunc = true}, 100) > 0);

@@ -91,7 +91,8 @@ struct FuzzySync {
 
 }  // namespace
 
-TEST_CASE("every kind of transaction is replayed correctly over Apache's fuzzy snapshot") {
+TEST_CASE("every kind of transaction is replayed correctly over Apache's fuzzy snapshot" *
+          doctest::test_suite("slow")) {
   size_t restored_acls = 0;
   for (uint64_t seed = 1; seed <= 400; ++seed) {
     CAPTURE(seed);
