@@ -7,7 +7,7 @@ else()
   target_link_libraries(kz_web_assets PRIVATE kz_options)
 endif()
 kz_library(kz_cmd FOLDERS cli terminal kafka zookeeper dev checks container deploy doctor ui/api ui/security
-  LINKS kz_server kz_admin kz_schema kz_web_assets CLI11::CLI11 PkgConfig::libedit)
+  LINKS kz_server kz_admin kz_record_schema kz_web_assets CLI11::CLI11 PkgConfig::libedit)
 # Not a folder above, because that would include the assets and the front end.
 file(GLOB ui_sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ui/*.cc)
 kz_unity_sources(kz_cmd ${ui_sources} complete.cc config_reference.cc context.cc jvm_only.cc run_class.cc run_command.cc table.cc)

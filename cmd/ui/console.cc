@@ -13,7 +13,7 @@
 #include "core/base/largest_holder.h"
 #include "core/base/log.h"
 #include "core/broker/topic_name.h"
-#include "core/schema/exact_json.h"
+#include "core/record_schema/exact_json.h"
 #include "core/text/host_port.h"
 #include "net/http/http_server.h"
 

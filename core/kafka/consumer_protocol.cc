@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/kafka/schema/describe.h"
+#include "core/kafka/message_schema/describe.h"
 
 namespace kz::kafka {
 

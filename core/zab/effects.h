@@ -6,10 +6,10 @@
 #include <variant>
 #include <vector>
 
-#include "core/election/notification.h"
 #include "core/zab/committed_log.h"
 #include "core/zk/config/quorum_config.h"
 #include "core/zk/pipeline/broadcast.h"
+#include "core/zk_election/notification.h"
 
 namespace kz::zab {
 

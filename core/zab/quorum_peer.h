@@ -6,10 +6,10 @@
 #include <memory>
 #include <optional>
 
-#include "core/election/fle.h"
 #include "core/zab/leader.h"
 #include "core/zab/learner.h"
 #include "core/zab/observer_master.h"
+#include "core/zk_election/fle.h"
 
 namespace kz::zab {
 

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "core/base/lifetime.h"
-#include "core/election/notification.h"
+#include "core/zk_election/notification.h"
 #include "net/zk/quorum_cnx.h"
 
 namespace kz::net {

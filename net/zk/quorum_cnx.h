@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "core/election/notification.h"
 #include "core/zk/config/quorum_config.h"
+#include "core/zk_election/notification.h"
 #include "net/reactor.h"
 #include "net/zk/quorum_handshake.h"
 #include "net/zk/quorum_tls.h"

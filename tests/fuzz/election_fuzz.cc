@@ -6,7 +6,7 @@
 
 #include "core/base/check.h"
 #include "core/bytes/reader.h"
-#include "core/election/fle.h"
+#include "core/zk_election/fle.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
 

@@ -1,11 +1,11 @@
 // Fuzzes the parsers of Avro, Protobuf and JSON schemas, and their decoders and encoders. The input is a schema, a line
 // break, and the data or JSON. Decoded text must be JSON, and encoded data must decode.
 #include "core/base/check.h"
-#include "core/schema/avro.h"
-#include "core/schema/exact_json.h"
-#include "core/schema/json_schema.h"
-#include "core/schema/protobuf.h"
-#include "core/schema/protobuf_wire.h"
+#include "core/record_schema/avro.h"
+#include "core/record_schema/exact_json.h"
+#include "core/record_schema/json_schema.h"
+#include "core/record_schema/protobuf.h"
+#include "core/record_schema/protobuf_wire.h"
 
 namespace {
 

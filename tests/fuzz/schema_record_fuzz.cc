@@ -3,8 +3,8 @@
 #include <array>
 
 #include "core/base/check.h"
-#include "core/schema/fields.h"
-#include "core/schema/record_codec.h"
+#include "core/record_schema/fields.h"
+#include "core/record_schema/record_codec.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
 

@@ -29,13 +29,13 @@ LAYERS = {
     "core/tls": ["core/bytes"],
     "core/sasl": ["core/bytes"],
     "core/kafka": ["core/bytes"],
-    "core/schema": ["core/kafka"],
+    "core/record_schema": ["core/kafka"],
     "core/ports": ["core/kafka"],
     "core/log_state": ["core/ports"],
     "core/config": ["core/ports"],
     "core/zk": ["core/tls", "core/sasl", "core/jmx"],
-    "core/election": ["core/zk"],
-    "core/zab": ["core/election"],
+    "core/zk_election": ["core/zk"],
+    "core/zab": ["core/zk_election"],
     "core/client": ["core/ports", "core/zk"],
     "core/admin": ["core/client", "core/config"],
     "core/admin/browse": ["core/admin"],
@@ -43,7 +43,7 @@ LAYERS = {
     "core/broker": ["core/client", "core/config", "core/log_state"],
     "storage": ["core/log_state", "core/zk"],
     "net": ["core/ports", "core/zab"],
-    "cmd": ["core/admin/browse", "core/admin/partitions", "core/broker", "core/schema", "storage", "net"],
+    "cmd": ["core/admin/browse", "core/admin/partitions", "core/broker", "core/record_schema", "storage", "net"],
 }
 
 # The folders of kz deploy that each of them may include. Its command line, in cmd/deploy itself, may include all.
@@ -65,7 +65,7 @@ HEAVY_HEADERS = {
     "spdlog/": "cmd/process/logging.cc",
     "CLI/": "cmd/cli/",
     "toml++/": ("cmd/cli/", "cmd/deploy/spec_file.cc"),
-    "google/protobuf/": "core/schema/protobuf",
+    "google/protobuf/": "core/record_schema/protobuf",
     "re2/": (
         "core/admin/browse/record_filter.cc",
         "core/broker/group/consumer/regex_resolver.cc",

@@ -7,8 +7,8 @@
 
 #include "core/admin/browse/record.h"
 #include "core/admin/browse/record_filter.h"
-#include "core/schema/fields.h"
-#include "core/schema/record_codec.h"
+#include "core/record_schema/fields.h"
+#include "core/record_schema/record_codec.h"
 
 namespace kz::cmd {
 

@@ -7,10 +7,10 @@
 
 #include "cmd/process/wall_clock.h"
 #include "core/base/error_text.h"
-#include "core/schema/avro.h"
-#include "core/schema/exact_json.h"
-#include "core/schema/json_schema.h"
-#include "core/schema/protobuf.h"
+#include "core/record_schema/avro.h"
+#include "core/record_schema/exact_json.h"
+#include "core/record_schema/json_schema.h"
+#include "core/record_schema/protobuf.h"
 #include "core/text/number.h"
 #include "storage/fs.h"
 

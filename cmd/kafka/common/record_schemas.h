@@ -9,7 +9,7 @@
 
 #include "cmd/kafka/common/schema_store.h"
 #include "core/admin/browse/record.h"
-#include "core/schema/record_codec.h"
+#include "core/record_schema/record_codec.h"
 
 namespace kz::cmd {
 

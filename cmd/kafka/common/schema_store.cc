@@ -5,7 +5,7 @@
 
 #include "core/admin/browse/record_scan.h"
 #include "core/admin/browse/topic_offsets.h"
-#include "core/schema/exact_json.h"
+#include "core/record_schema/exact_json.h"
 #include "core/text/byte_size.h"
 #include "core/text/join.h"
 #include "core/text/number.h"

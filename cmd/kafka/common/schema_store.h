@@ -12,7 +12,7 @@
 #include "cmd/kafka/common/schema_registry.h"
 #include "core/admin/browse/record_selection.h"
 #include "core/admin/client.h"
-#include "core/schema/catalog.h"
+#include "core/record_schema/catalog.h"
 
 namespace kz::cmd {
 

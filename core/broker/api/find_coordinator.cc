@@ -5,7 +5,7 @@
 #include "core/broker/admin/topic_admin.h"
 #include "core/broker/admin/topic_rules.h"
 #include "core/broker/api/handlers.h"
-#include "core/broker/coordinator/coordinator_log.h"
+#include "core/broker/coordinator_runtime/coordinator_log.h"
 #include "core/kafka/internal_topics.h"
 
 namespace kz::broker {

@@ -5,7 +5,7 @@
 #pragma once
 #include "core/broker/api/services.h"
 #include "core/broker/broker.h"
-#include "core/broker/coordinator/caller.h"
+#include "core/broker/coordinator_runtime/caller.h"
 #include "core/broker/request/request_context.h"
 #include "core/kafka/api.h"
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "core/broker/controller/context.h"
-#include "core/broker/election/leader_election.h"
+#include "core/broker/partition_election/leader_election.h"
 #include "core/broker/zk/zk_port.h"
 #include "core/kafka/error.h"
 

@@ -10,7 +10,7 @@
 
 #include "core/base/ids.h"
 #include "core/base/topic_partition.h"
-#include "core/broker/coordinator/client_budget.h"
+#include "core/broker/coordinator_runtime/client_budget.h"
 
 namespace kz::broker {
 

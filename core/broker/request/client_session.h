@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "core/base/log.h"
-#include "core/broker/coordinator/client_budget.h"
+#include "core/broker/coordinator_runtime/client_budget.h"
 #include "core/broker/metrics/client_software.h"
 #include "core/broker/quota/client_quotas.h"
 #include "core/broker/replica/delayed_operation.h"

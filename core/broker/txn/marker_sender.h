@@ -12,7 +12,7 @@
 #include "core/base/executor.h"
 #include "core/base/lifetime.h"
 #include "core/base/log.h"
-#include "core/broker/coordinator/coordinator_log.h"
+#include "core/broker/coordinator_runtime/coordinator_log.h"
 #include "core/broker/txn/transaction.h"
 #include "core/kafka/message/write_txn_markers.h"
 

@@ -17,8 +17,8 @@
 #include <vector>
 
 #include "core/base/time.h"
-#include "core/broker/coordinator/client_budget.h"
-#include "core/broker/coordinator/txn_producer.h"
+#include "core/broker/coordinator_runtime/client_budget.h"
+#include "core/broker/coordinator_runtime/txn_producer.h"
 #include "core/kafka/error.h"
 #include "core/kafka/storage_format/transaction_records.h"
 #include "core/ports/log.h"

@@ -1,6 +1,6 @@
 #include "core/kafka/message/metadata.h"
 
-#include "core/kafka/schema/describe.h"
+#include "core/kafka/message_schema/describe.h"
 
 namespace kz::kafka {
 

@@ -1,6 +1,6 @@
 #include "core/kafka/storage_format/consumer_group_records.h"
 
-#include "core/kafka/schema/describe.h"
+#include "core/kafka/message_schema/describe.h"
 
 namespace kz::kafka {
 

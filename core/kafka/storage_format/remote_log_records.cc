@@ -3,7 +3,7 @@
 #include <map>
 #include <span>
 
-#include "core/kafka/schema/describe.h"
+#include "core/kafka/message_schema/describe.h"
 #include "core/text/join.h"
 
 namespace kz::kafka {

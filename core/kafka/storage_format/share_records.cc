@@ -1,6 +1,6 @@
 #include "core/kafka/storage_format/share_records.h"
 
-#include "core/kafka/schema/describe.h"
+#include "core/kafka/message_schema/describe.h"
 #include "core/text/join.h"
 
 namespace kz::kafka {

@@ -1,5 +1,5 @@
 // Coordinators also load state that an older broker wrote in message format v0 or v1.
-#include "core/broker/coordinator/coordinator_log.h"
+#include "core/broker/coordinator_runtime/coordinator_log.h"
 
 #include <doctest/doctest.h>
 

@@ -1,5 +1,5 @@
 // Tests FastLeaderElection, both step by step and in a small seeded network.
-#include "core/election/fle.h"
+#include "core/zk_election/fle.h"
 
 #include <doctest/doctest.h>
 

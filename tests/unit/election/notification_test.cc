@@ -1,4 +1,4 @@
-#include "core/election/notification.h"
+#include "core/zk_election/notification.h"
 
 #include <doctest/doctest.h>
 

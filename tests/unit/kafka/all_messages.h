@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "core/kafka/schema/schema.h"
+#include "core/kafka/message_schema/schema.h"
 
 namespace kz::kafka::test {
 

@@ -6,7 +6,7 @@
 
 #include "core/base/broker_ids.h"
 #include "core/base/rng.h"
-#include "core/kafka/schema/schema.h"
+#include "core/kafka/message_schema/schema.h"
 
 namespace kz::kafka::test {
 

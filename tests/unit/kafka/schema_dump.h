@@ -5,7 +5,7 @@
 #include <limits>
 
 #include "core/kafka/json_text.h"
-#include "core/kafka/schema/schema.h"
+#include "core/kafka/message_schema/schema.h"
 
 namespace kz::kafka::schema::golden {
 

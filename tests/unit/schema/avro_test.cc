@@ -1,8 +1,8 @@
 // Tests the Avro codec with the examples of the specification, the edges of each type, and hostile input.
 // tests/interop/test_schema_serializers.py compares it with other implementations.
-#include "core/schema/avro.h"
+#include "core/record_schema/avro.h"
 
-#include "core/schema/guarded_codec.h"
+#include "core/record_schema/guarded_codec.h"
 #include "tests/unit/schema/schema_test_helpers.h"
 
 namespace kz::schema {

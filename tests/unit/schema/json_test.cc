@@ -1,6 +1,6 @@
 // Tests the JSON Schema codec, and paths and conditions on fields.
-#include "core/schema/fields.h"
-#include "core/schema/json_schema.h"
+#include "core/record_schema/fields.h"
+#include "core/record_schema/json_schema.h"
 #include "tests/unit/schema/schema_test_helpers.h"
 
 namespace kz::schema {

@@ -1,8 +1,8 @@
 // Tests the Protobuf codec, and decoding by field number.
-#include "core/schema/protobuf.h"
+#include "core/record_schema/protobuf.h"
 
 #include "core/bytes/base64.h"
-#include "core/schema/protobuf_wire.h"
+#include "core/record_schema/protobuf_wire.h"
 #include "tests/unit/schema/schema_test_helpers.h"
 
 namespace kz::schema {

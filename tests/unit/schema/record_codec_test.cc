@@ -1,9 +1,9 @@
 // Tests the wire format and the catalog through decode_record() and encode_part().
-#include "core/schema/record_codec.h"
+#include "core/record_schema/record_codec.h"
 
 #include <fmt/format.h>
 
-#include "core/schema/avro.h"
+#include "core/record_schema/avro.h"
 #include "tests/unit/schema/schema_test_helpers.h"
 
 namespace kz::schema {

@@ -1,8 +1,9 @@
-// Shorthands for the tests of core/schema. An error is returned as "error: MESSAGE", so that one CHECK shows either.
+// Shorthands for the tests of core/record_schema. An error is returned as "error: MESSAGE", so that one CHECK shows
+// either.
 #pragma once
 #include <doctest/doctest.h>
 
-#include "core/schema/codec.h"
+#include "core/record_schema/codec.h"
 #include "core/text/number.h"
 #include "core/text/text.h"
 

@@ -17,7 +17,7 @@
 #include "cmd/ui/security/logins.h"
 #include "cmd/ui/security/proxy_login.h"
 #include "core/kafka/acl.h"
-#include "core/schema/record_codec.h"
+#include "core/record_schema/record_codec.h"
 #include "core/text/join.h"
 #include "net/http/async_http_server.h"
 

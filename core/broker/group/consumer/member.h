@@ -8,7 +8,7 @@
 #include <string>
 
 #include "core/base/time.h"
-#include "core/broker/coordinator/client_budget.h"
+#include "core/broker/coordinator_runtime/client_budget.h"
 #include "core/broker/group/consumer/partition_id.h"
 #include "core/kafka/storage_format/consumer_group_records.h"
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/base/time.h"
-#include "core/broker/coordinator/client_budget.h"
+#include "core/broker/coordinator_runtime/client_budget.h"
 #include "core/broker/group/consumer/member.h"
 #include "core/broker/group/consumer/regex_resolver.h"
 #include "core/broker/metadata_image.h"

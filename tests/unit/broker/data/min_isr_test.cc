@@ -1,5 +1,5 @@
 // A partition whose ISR is below min.insync.replicas. Source: Partition.maybeIncrementLeaderHW @ 3.9.1.
-#include "core/broker/coordinator/coordinator_log.h"
+#include "core/broker/coordinator_runtime/coordinator_log.h"
 #include "tests/unit/broker/data/data_fixture.h"
 
 namespace kz::broker::test {

@@ -7,7 +7,7 @@
 #include "core/broker/api/table.h"
 #include "core/kafka/api.h"
 #include "core/kafka/message/all.h"
-#include "core/kafka/schema/schema.h"
+#include "core/kafka/message_schema/schema.h"
 
 namespace kz::broker::test {
 

@@ -1,0 +1,297 @@
+#include "core/broker/coordinator_runtime/coordinator_log.h"
+
+#include <algorithm>
+#include <numeric>
+#include <utility>
+
+#include "core/base/check.h"
+#include "core/base/corruption.h"
+#include "core/base/error_text.h"
+#include "core/base/planted_bugs.h"
+#include "core/kafka/record/builder.h"
+#include "core/kafka/record/legacy.h"
+#include "core/text/utf8.h"
+
+namespace kz::broker {
+
+using kafka::ErrorCode;
+
+namespace {
+
+bool found_corruption(const Result<LogReadInfo>& read) { return !read && is_corruption(read.error()); }
+
+// Returns the first offset after `corrupt` at which `log` can be read again, or `end`. That is at the next index entry
+// or segment, which may be billions of offsets away in a compacted log.
+Offset next_readable_offset(PartitionLog& log, Offset corrupt, Offset end) {
+  const auto readable = [&](Offset offset) {
+    return offset == end || !found_corruption(log.read(offset, 1, end, true));
+  };
+  Offset next = corrupt + 1;
+  for (Offset step = 2; !readable(next); step *= 2) corrupt = std::exchange(next, next + std::min(step, end - next));
+  while (next - corrupt > 1) {
+    const Offset middle = std::midpoint(corrupt, next);
+    (readable(middle) ? next : corrupt) = middle;
+  }
+  return next;
+}
+
+}  // namespace
+
+ErrorCode coordinator_error(kafka::ErrorCode code) {
+  switch (code) {
+    case ErrorCode::kUnknownTopicOrPartition:
+    case ErrorCode::kNotEnoughReplicas:
+    case ErrorCode::kNotEnoughReplicasAfterAppend:
+      return ErrorCode::kCoordinatorNotAvailable;
+    case ErrorCode::kNotLeaderOrFollower:
+    case ErrorCode::kKafkaStorageError:
+      return ErrorCode::kNotCoordinator;
+    default:
+      return code;
+  }
+}
+
+CoordinatorLog::CoordinatorLog(std::string_view topic, int32_t partitions, ReplicaManager& replicas, Run run)
+    : topic_(topic), partitions_(partitions), replicas_(replicas), run_(std::move(run)) {}
+
+int32_t CoordinatorLog::partition_of(std::string_view key) const {
+  const MetadataImagePtr image = replicas_.image();
+  const TopicInfo* topic = image->topic(topic_);
+  return coordinator_partition(key, topic ? topic->partition_count() : partitions_);
+}
+
+KafkaResult<CoordinatorEpochPtr> CoordinatorLog::coordinator_epoch(int32_t partition) const {
+  return owned_.with([&](const auto& all) -> KafkaResult<CoordinatorEpochPtr> {
+    const auto it = all.find(partition);
+    if (it == all.end() || !it->second.coordinator_epoch) return std::unexpected(ErrorCode::kNotCoordinator);
+    if (it->second.loading) return std::unexpected(ErrorCode::kCoordinatorLoadInProgress);
+    KZ_ASSERT(it->second.coordinator_epoch->partition == partition && !it->second.coordinator_epoch->resigned);
+    return it->second.coordinator_epoch;
+  });
+}
+
+bool CoordinatorLog::loading() const {
+  return owned_.with(
+      [](const auto& all) { return std::ranges::any_of(all, [](const auto& p) { return p.second.loading; }); });
+}
+
+std::vector<CoordinatorLog::ElectedPartition> CoordinatorLog::on_election(
+    const ReplicaManager::LeadershipChange& change) {
+  std::vector<ElectedPartition> out;
+  owned_.with([&](auto& all) {
+    for (auto& [number, owned] : all) {
+      if (owned.deferred) out.push_back({std::exchange(owned.deferred, nullptr), owned.coordinator_epoch});
+    }
+  });
+  for (const auto& partition : change.leaders) {
+    const TopicPartition& tp = partition->topic_partition();
+    if (tp.topic != topic_) continue;
+    const LeaderEpoch epoch = partition->state().leader_epoch;
+    const CoordinatorEpochPtr coordinator_epoch = owned_.with([&](auto& all) -> CoordinatorEpochPtr {
+      Owned& owned = all[tp.partition];
+      if (owned.coordinator_epoch) return nullptr;  // already the coordinator; only the leader epoch changed
+      owned = {std::make_shared<CoordinatorEpoch>(tp.partition, epoch), true};
+      return owned.coordinator_epoch;
+    });
+    if (coordinator_epoch) out.push_back({partition, coordinator_epoch});
+  }
+  return out;
+}
+
+template <class Update>
+void CoordinatorLog::update_owned(const CoordinatorEpoch& coordinator_epoch, Update update) {
+  owned_.with([&](auto& all) {
+    Owned& owned = all[coordinator_epoch.partition];
+    if (owned.coordinator_epoch.get() == &coordinator_epoch) update(owned);
+  });
+}
+
+void CoordinatorLog::loaded(const CoordinatorEpoch& coordinator_epoch) {
+  update_owned(coordinator_epoch, [](Owned& owned) { owned = {owned.coordinator_epoch, false}; });
+}
+
+void CoordinatorLog::record_deleted_topics(const std::vector<std::string>& topics) {
+  owned_.with([&](auto& all) {
+    for (auto& [number, owned] : all) {
+      if (owned.loading) owned.deleted_topics.insert(owned.deleted_topics.end(), topics.begin(), topics.end());
+    }
+  });
+}
+
+std::vector<std::string> CoordinatorLog::deleted_while_loading(const CoordinatorEpoch& coordinator_epoch) const {
+  return owned_.with([&](const auto& all) { return all.at(coordinator_epoch.partition).deleted_topics; });
+}
+
+std::vector<CoordinatorEpochPtr> CoordinatorLog::on_resignation(const ReplicaManager::LeadershipChange& change) {
+  std::vector<CoordinatorEpochPtr> out;
+  for (const TopicPartition& tp : change.resigned) {
+    if (tp.topic != topic_) continue;
+    CoordinatorEpochPtr coordinator_epoch =
+        owned_.with([&](auto& all) { return std::exchange(all[tp.partition], Owned()).coordinator_epoch; });
+    if (!coordinator_epoch) continue;
+    KZ_ASSERT_MSG(!coordinator_epoch->resigned, "a coordinator epoch ends once");
+    coordinator_epoch->resigned = true;
+    out.push_back(std::move(coordinator_epoch));
+  }
+  return out;
+}
+
+void CoordinatorLog::defer_load(const ElectedPartition& elected) {
+  update_owned(*elected.coordinator_epoch, [&](Owned& owned) { owned.deferred = elected.partition; });
+}
+
+void CoordinatorLog::schedule_load(const ElectedPartition& elected, Job job) {
+  const TopicPartition& tp = elected.partition->topic_partition();
+  schedule(tp.partition, {replicas_.store().directory_of(tp), std::move(job)});
+}
+
+void CoordinatorLog::schedule_unload(const CoordinatorEpoch& ended, Job job) {
+  schedule(ended.partition, {{}, std::move(job)});
+}
+
+void CoordinatorLog::schedule(int32_t partition, QueuedJob queued) {
+  if (!run_) return queued.job();
+  const bool idle = jobs_.with([&](auto& all) {
+    all[partition].push_back(std::move(queued));
+    return all[partition].size() == 1;
+  });
+  if (idle) start_next_job(partition);
+}
+
+void CoordinatorLog::start_next_job(int32_t partition) {
+  QueuedJob next = jobs_.with([&](auto& all) { return std::move(all.at(partition).front()); });
+  run_(next.directory, [this, partition, job = std::move(next.job)]() mutable {
+    if (stopped_) return;
+    job();
+    const bool more = jobs_.with([&](auto& all) {
+      all.at(partition).pop_front();
+      return !all.at(partition).empty();
+    });
+    if (more) start_next_job(partition);
+  });
+}
+
+bool CoordinatorLog::load_records(const ElectedPartition& elected, int32_t buffer_bytes, size_t& skipped,
+                                  const Replay& each) {
+  PartitionLog& log = elected.partition->log();
+  // Records above the high watermark may have been acknowledged by the previous leader, so they must be loaded. They
+  // may also be missing on the next leader, so the coordinator must not act on them before the whole ISR has them.
+  // It does not wait for the high watermark itself, which stops below min.insync.replicas.
+  const Partition& partition = *elected.partition;
+  if (planted_bugs.load_to_high_watermark ? partition.state().becoming_leader : !partition.isr_has_whole_log()) {
+    defer_load(elected);
+    return false;
+  }
+  const Status read = replay(elected, buffer_bytes, skipped, each);
+  if (abandoned(elected)) return false;  // a follower's log may have been truncated during the replay
+  if (read) return true;
+  const int32_t number = elected.coordinator_epoch->partition;
+  const std::string reason = fmt::format("Error loading {}-{}: {}", topic_, number, error_text(read.error()));
+  if (is_corruption(read.error())) {
+    log_.error("{}; serving the state loaded so far", reason);
+    return true;
+  }
+  const bool start_moved = read.error().code == Errc::kOutOfRange;
+  if (!start_moved && !log.offline()) log.storage_failed(read.error(), "loading coordinator state");
+  if (log.offline()) {
+    // No control request removes an offline partition. Resign here, so that clients look for another coordinator.
+    update_owned(*elected.coordinator_epoch, [](Owned& owned) { owned = {}; });
+    return false;
+  }
+  defer_load(elected);
+  bool first = false;
+  update_owned(*elected.coordinator_epoch, [&](Owned& owned) { first = !std::exchange(owned.warned, true); });
+  if (first) log_.warn("{}; retrying", reason);
+  return false;
+}
+
+Status CoordinatorLog::replay(const ElectedPartition& elected, int32_t buffer_bytes, size_t& skipped,
+                              const Replay& each) const {
+  PartitionLog& log = elected.partition->log();
+  kafka::Decompressor decompressor;
+  const auto replay_batch = [&](const Slice& batch) {
+    const kafka::BatchView view(batch.bytes());
+    const auto body = kafka::uncompressed_body(batch, decompressor, static_cast<size_t>(INT32_MAX));
+    if (!body) {
+      ++skipped;
+      return;
+    }
+    kafka::RecordIterator records(view, body->bytes());
+    kafka::RecordView record;
+    while (records.next(record)) each(view, record);
+  };
+  // Brokers with log.message.format.version below 0.11 wrote legacy messages. Each is replayed as a separate batch.
+  kafka::Decompressor outer;
+  const auto replay_message = [&](const Slice& message) {
+    const auto replay_one = [&](const kafka::LegacyRecord& r) {
+      const auto field = [](bool there, Bytes bytes) { return there ? std::optional(bytes) : std::nullopt; };
+      kafka::BatchBuilder one(kafka::BatchOptions{.base_offset = r.offset});
+      one.append(r.timestamp, field(r.has_key, r.key), field(r.has_value, r.value));
+      replay_batch(one.finish());
+      return true;
+    };
+    if (!kafka::for_each_legacy_record(message.bytes(), outer, static_cast<size_t>(INT32_MAX), replay_one)) ++skipped;
+  };
+  Offset at = log.log_start_offset();
+  const Offset end = planted_bugs.load_to_high_watermark ? log.high_watermark() : log.log_end_offset();
+  // Later records supersede earlier ones, so stopping at corruption would serve outdated state after every load.
+  const auto skip_corruption = [&](Offset from) {
+    at = next_readable_offset(log, from, end);
+    log_.error("Skipping offsets {} to {} of {}-{}, which are corrupt", from, at - 1, topic_,
+               elected.coordinator_epoch->partition);
+  };
+  while (at < end && !abandoned(elected)) {
+    Result<LogReadInfo> found = log.read(at, buffer_bytes, end, true);
+    if (found_corruption(found)) found = log.read(at, 1, end, true);  // the corrupt batch may be a later one
+    if (found_corruption(found)) {
+      skip_corruption(at);
+      continue;
+    }
+    KZ_TRY(const LogReadInfo read, std::move(found));
+    if (read.records.empty()) break;
+    const Result<Slice> bytes = replicas_.store().load(read.records);
+    if (!bytes) return std::unexpected(bytes.error());
+    const Offset before = at;
+    size_t position = 0;
+    while (const auto size = kafka::batch_size_at(bytes->bytes().subspan(position))) {
+      if (static_cast<size_t>(*size) > bytes->size() - position) break;
+      const Slice batch = bytes->sub(position, static_cast<size_t>(*size));
+      position += static_cast<size_t>(*size);
+      if (kafka::magic_at(batch.bytes()) != 2) {
+        at = kafka::detail::load_be<int64_t>(batch.bytes().data()) + 1;  // a wrapper has its last message's offset
+        replay_message(batch);
+        continue;
+      }
+      at = kafka::BatchView(batch.bytes()).last_offset() + 1;
+      replay_batch(batch);
+      if (position == bytes->size()) break;
+    }
+    if (at <= before) skip_corruption(before);
+  }
+  return {};
+}
+
+void CoordinatorLog::append(const CoordinatorEpochPtr& coordinator_epoch, Slice records, int16_t acks, Duration timeout,
+                            Caller caller, Appended done, const std::optional<TxnGuard>& guard) {
+  AppendOptions options;
+  options.acks = acks;
+  options.timeout = timeout;
+  options.origin = AppendOrigin::kCoordinator;
+  options.internal_topics_allowed = true;
+  std::vector<AppendEntry> entries;
+  AppendEntry& entry = entries.emplace_back();
+  entry.topic = topic_;
+  entry.partition = coordinator_epoch->partition;
+  entry.records = std::move(records);
+  entry.resigned = &coordinator_epoch->resigned;
+  entry.guard = guard;
+  const auto begin = [&](auto appended) {
+    replicas_.append(*caller.executor, options, std::move(entries), caller.now,
+                     [appended = std::move(appended)](std::vector<AppendOutcome> outcomes) mutable {
+                       appended(std::move(outcomes.at(0)));
+                     });
+  };
+  begin_then<AppendOutcome>(caller, lifetime_.token(), begin, std::move(done));
+}
+
+}  // namespace kz::broker

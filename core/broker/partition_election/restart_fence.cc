@@ -1,0 +1,213 @@
+#include "core/broker/partition_election/restart_fence.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/backoff.h"
+#include "core/base/planted_bugs.h"
+#include "core/broker/replica/leadership.h"
+#include "core/broker/zk/zk_reads.h"
+#include "core/kafka/znode/paths.h"
+#include "core/kafka/znode/payloads.h"
+
+namespace kz::broker {
+namespace {
+
+constexpr ExponentialBackoff kFenceBackoff{.initial = ms(5), .max = ms(250)};  // a controller usually needs only 5 ms
+constexpr Duration kFenceReportEvery = ms(5000);
+
+bool lists_broker(const ZkResult& ids, BrokerId id) {
+  return std::ranges::find(ids.children, std::to_string(id)) != ids.children.end();
+}
+
+// The highest leader epoch that the replica has seen. Without topic ids, it may be that of a deleted topic.
+LeaderEpoch epoch_of(const std::shared_ptr<PartitionLog>& log) {
+  constexpr LeaderEpoch kPlausibleMax = 1'000'000'000;  // a higher one is corrupt, and would make the state invalid
+  const LeaderEpoch seen =
+      log && !log->topic_id().is_zero() ? std::max(log->latest_epoch(), log->complete_epoch()) : -1;
+  return seen > kPlausibleMax ? -1 : seen;
+}
+
+// Moves /latest_producer_id_block past the producer ids in `logs`. It is behind them after ZooKeeper was restored from
+// a backup. A new producer would then get the id of an old one, and its batches would be acknowledged as duplicates.
+Task<> skip_used_producer_ids(BrokerId self, const LogStore& logs, ZkPort& zk, const log::Logger& logger) {
+  constexpr int64_t kMarginIds = 1'000'000;  // for the ids that only other brokers have seen
+  // A client can put any id into a batch, and must not be able to use up the ids that way.
+  constexpr int64_t kSkippedIdsMax = int64_t{1} << 36;
+  std::vector<int64_t> used;
+  for (const auto& replica : logs.all()) {
+    for (const ProducerEntry& producer : replica->producers()) used.push_back(producer.producer_id);
+  }
+  while (!used.empty()) {
+    ZkRequest read = ZkRequest::get(zkpath::kProducerIdBlock);
+    const ZkResult node = co_await zk_send(zk, std::move(read));
+    if (read_failed(node)) co_return logger.warn("Cannot check the producer ids: {}", read_failure(node));
+    const auto next = zkdata::next_producer_id_block(node.data, self);
+    if (!next || next->start > INT64_MAX / 2) co_return;  // ProducerIds reports a corrupt znode
+    std::erase_if(used, [&](int64_t id) { return id < next->start || id - next->start > kSkippedIdsMax; });
+    if (used.empty()) break;
+    const int64_t highest = std::ranges::max(used);
+    // Only the end is used. The block has the usual size, because Apache Kafka cannot read one of 2^31 ids or more.
+    const int64_t end = highest + kMarginIds;
+    const std::string block = zkdata::encode_producer_id_block({self, end - zkdata::kProducerIdBlockSize + 1, end});
+    ZkRequest write = node.ok() ? ZkRequest::set(zkpath::kProducerIdBlock, block, node.stat.version)
+                                : ZkRequest::create(zkpath::kProducerIdBlock, block);
+    const ZkResult written = co_await zk_send(zk, std::move(write));
+    if (written.code == ZkCode::kBadVersion || written.code == ZkCode::kNodeExists) continue;
+    co_return logger.warn(
+        "This broker's logs have producer id {}, which ZooKeeper has not issued, as after a restore from a backup. {}",
+        highest,
+        written.ok() ? fmt::format("New producers get ids above {}", end)
+                     : fmt::format("Cannot update {}: {}", zkpath::kProducerIdBlock, zk_code_name(written.code)));
+  }
+}
+
+}  // namespace
+
+RestartFence::RestartFence(BrokerId self, const LogStore& logs, ZkPort& zk, Executor& executor)
+    : self_(self),
+      logs_(logs),
+      zk_(zk),
+      executor_(executor),
+      log_("kafka.server.KafkaServer", fmt::format("KafkaServer id={}", self)) {}
+
+void RestartFence::run(Duration wait_max, std::move_only_function<void(Step)> done) {
+  if (planted_bugs.skip_restart_fence) return done({});
+  task_ = run_steps(wait_max, std::move(done));
+  task_.start();
+}
+
+Task<> RestartFence::run_steps(Duration wait_max, std::move_only_function<void(Step)> done) {
+  const TimePoint deadline = executor_.now().mono + wait_max;
+  TimePoint next_report = executor_.now().mono + ms(1000);
+  co_await skip_used_producer_ids(self_, logs_, zk_, log_);
+  Step step = co_await find_replicas();
+  for (Duration pause = kFenceBackoff.initial; step && !pending_.empty(); pause = kFenceBackoff.next(pause)) {
+    step = co_await resolve_pending(executor_.now().mono < deadline);
+    if (!step || pending_.empty()) break;
+    if (executor_.now().mono >= next_report) {
+      next_report = executor_.now().mono + kFenceReportEvery;
+      const TopicPartition& first = pending_.begin()->first;
+      log_.info(
+          "Waiting until a controller has handled this broker's restart, or the sessions of dead brokers have expired "
+          "({} partitions, such as {}-{})",
+          pending_.size(), first.topic, first.partition);
+    }
+    Future<bool> paused;
+    executor_.after(pause, [resume = paused.callback()] { resume(true); });
+    co_await paused;
+  }
+  if (!epoch_raised_.empty()) {
+    log_.warn(
+        "ZooKeeper is older than this broker's logs, as after a restore from a backup: raised the leader epochs of {} "
+        "partitions, such as {}",
+        epoch_raised_.size(), epoch_raised_.begin()->text());
+  }
+  done(std::move(step));
+}
+
+// An unreadable znode affects only its own topic, as in the controller.
+RestartFence::Step RestartFence::check_read(const ZkResult& result) const {
+  if (session_ended(result)) return std::unexpected(read_failure(result));
+  if (read_failed(result)) log_.warn("Cannot check whether this broker is still in sync: {}", read_failure(result));
+  return {};
+}
+
+// Finds this broker's partitions whose state may need a change. Topics being deleted are skipped, because the
+// controller does not maintain their ISRs.
+Task<RestartFence::Step> RestartFence::find_replicas() {
+  std::vector<ZkRequest> listings;
+  listings.push_back(ZkRequest::children(zkpath::kTopics));
+  listings.push_back(ZkRequest::children(zkpath::kDeleteTopics));
+  const std::vector<ZkResult> listed = co_await zk_send(zk_, std::move(listings));
+  for (const ZkResult& listing : listed) {
+    if (Step read = check_read(listing); !read) co_return read;
+  }
+  const std::set<std::string> deleting(listed[1].children.begin(), listed[1].children.end());
+  std::vector<ZkRequest> reads;
+  for (const std::string& topic : listed[0].children) {
+    if (!deleting.contains(topic)) reads.push_back(ZkRequest::get(zkpath::topic(topic)));
+  }
+  const std::vector<ZkResult> topics = co_await zk_send(zk_, std::move(reads));
+  for (const ZkResult& result : topics) {
+    if (Step read = check_read(result); !read) co_return read;
+    const auto topic = result.ok() ? zkdata::decode_topic(result.data) : fail(Errc::kNotFound);
+    if (!topic) continue;
+    for (const auto& [partition, assignment] : topic->partitions) {
+      const std::vector<BrokerId>& replicas = assignment.replicas;
+      if (std::ranges::find(replicas, self_) == replicas.end()) continue;
+      const TopicPartition tp{std::string(zkpath::base_name(result.path)), partition};
+      Replica replica{.log = logs_.find(tp), .replicated = replicas.size() > 1};
+      if (replica.log && is_other_topic(replica.log->topic_id(), topic->topic_id)) replica.log = nullptr;
+      if (replica.replicated || epoch_of(replica.log) > 0) pending_[tp] = std::move(replica);
+    }
+  }
+  co_return Step();
+}
+
+// Reads the pending states once. Partitions that must wait, or whose epoch is raised, stay pending.
+Task<RestartFence::Step> RestartFence::resolve_pending(bool may_wait) {
+  std::vector<TopicPartition> partitions;
+  std::vector<ZkRequest> reads;
+  for (const auto& [tp, replica] : pending_) {
+    partitions.push_back(tp);
+    reads.push_back(ZkRequest::get(zkpath::state(tp)));
+  }
+  reads.push_back(ZkRequest::children(zkpath::kBrokerIds));
+  const std::vector<ZkResult> states = co_await zk_send(zk_, std::move(reads));
+  const ZkResult& ids = states.back();
+  if (read_failed(ids)) co_return std::unexpected(read_failure(ids));
+  if (lists_broker(ids, self_)) {
+    co_return std::unexpected(fmt::format(
+        "Another process has just registered broker id {}: stop it, or give this one another broker.id", self_));
+  }
+
+  std::vector<TopicPartition> written;
+  std::vector<ZkRequest> writes;
+  for (size_t i = 0; i < partitions.size(); ++i) {
+    const TopicPartition& tp = partitions[i];
+    if (Step read = check_read(states[i]); !read) co_return read;
+    auto state =
+        states[i].ok() ? zkdata::decode_partition_state(states[i].data, states[i].stat.version) : fail(Errc::kNotFound);
+    if (!state) {
+      pending_.erase(tp);
+      continue;
+    }
+    const Replica& replica = pending_.at(tp);
+    const bool other_leads = lists_broker(ids, state->leader);
+    if (const LeaderEpoch seen = epoch_of(replica.log); seen > state->leader_epoch) {
+      // With a step of one, this replica would count as complete, although the restored ISR proves nothing.
+      state->lossy_epoch = state->leader_epoch = seen + 2;
+      if (replica.replicated && !other_leads) state->leader = kNoLeader;
+      written.push_back(tp);
+      writes.push_back(
+          ZkRequest::set(zkpath::state(tp), zkdata::encode_partition_state(*state), state->partition_epoch));
+      continue;
+    }
+    // Any controller soon removes this broker from the ISR, or removes the leader. Without brokers there is none.
+    const bool others_wait =
+        state->wait_until_ms && std::ranges::any_of(state->isr, [&](BrokerId id) { return lists_broker(ids, id); });
+    const bool unnoticed = (state->leader != kNoLeader || others_wait) && std::ranges::count(state->isr, self_) > 0;
+    if (replica.replicated && unnoticed && may_wait && !ids.children.empty()) continue;
+    // Apache's controller does not tell whether the leader that it elects after an outage may lack records.
+    if (replica.log && !other_leads) replica.log->distrust_high_watermark(true);
+    pending_.erase(tp);
+  }
+
+  const std::vector<ZkResult> results = co_await zk_send(zk_, std::move(writes));
+  for (size_t i = 0; i < results.size(); ++i) {
+    if (results[i].ok()) {
+      epoch_raised_.insert(written[i]);
+    } else if (results[i].code != ZkCode::kBadVersion && results[i].code != ZkCode::kNoNode) {
+      co_return std::unexpected(fmt::format(
+          "Cannot raise the leader epoch in {} above that of the log: ZooKeeper returned {}. Check the znode's ACL, or "
+          "start the broker again if its session expired",
+          zkpath::state(written[i]), zk_code_name(results[i].code)));
+    }
+  }
+  co_return Step();
+}
+
+}  // namespace kz::broker

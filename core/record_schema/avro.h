@@ -1,0 +1,13 @@
+// The Codec for Avro. avro_decoder.h and avro_encoder.h describe its JSON.
+#pragma once
+#include <memory>
+#include <span>
+
+#include "core/record_schema/codec.h"
+
+namespace kz::schema {
+
+// Each reference may use the types of those before it.
+SchemaResult<std::unique_ptr<Codec>> compile_avro(std::string_view text, std::span<const NamedSchema> references = {});
+
+}  // namespace kz::schema

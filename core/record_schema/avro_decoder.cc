@@ -1,0 +1,166 @@
+#include "core/record_schema/avro_decoder.h"
+
+#include <fmt/format.h>
+
+#include <bit>
+
+#include "core/bytes/reader.h"
+#include "core/kafka/json_text.h"
+#include "core/record_schema/work_budget.h"
+
+namespace kz::schema {
+namespace {
+
+// The methods return false after they have set error_.
+class AvroDecoder {
+ public:
+  explicit AvroDecoder(std::string_view data) : in_(as_bytes(data)) {
+    out_.reserve(64 + 3 * std::min(data.size(), kReserveMax));
+  }
+
+  SchemaResult<std::string> run(const AvroType& type) {
+    if (!value(type, 0)) return std::unexpected(error_.text());
+    if (!in_.at_end()) return std::unexpected(fmt::format("{} bytes remain after the value", in_.remaining()));
+    return std::move(out_);
+  }
+
+ private:
+  static constexpr size_t kReserveMax = 1 << 16;
+
+  bool reject(std::string message) {
+    error_.message = std::move(message);
+    return false;
+  }
+  bool reject_size() { return reject(fmt::format("more than {} bytes of JSON", kJsonBytesMax)); }
+  bool check_input() { return in_.ok() || reject("the data is truncated or corrupt"); }
+
+  bool value(const AvroType& type, int depth) {
+    if (depth > kDepthMax) return reject(fmt::format("nested more than {} levels deep", kDepthMax));
+    if (++items_ > kItemsMax) return reject(fmt::format("more than {} values", kItemsMax));
+    if (out_.size() > kJsonBytesMax) return reject_size();  // the names on the way here may be long
+    if (!content(type, depth) || !check_input()) return false;
+    return out_.size() <= kJsonBytesMax || reject_size();
+  }
+
+  bool content(const AvroType& type, int depth) {
+    using enum AvroType::Kind;
+    switch (type.kind) {
+      case kNull:
+        out_ += "null";
+        return true;
+      case kBoolean: {
+        const uint8_t byte = in_.u8();
+        out_ += byte == 0 ? "false" : "true";
+        return byte <= 1 || reject(fmt::format("{} is not a boolean", byte));
+      }
+      case kInt:
+      case kLong:
+        integer(type, type.kind == kInt ? in_.varint() : in_.varlong());
+        return true;
+      case kFloat:
+        append_json_float(out_, std::bit_cast<float>(std::byteswap(in_.u32())));
+        return true;
+      case kDouble:
+        append_json_float(out_, std::bit_cast<double>(std::byteswap(in_.u64())));
+        return true;
+      case kString:
+        return append_json_string(out_, as_text(sized_bytes())) || reject_size();
+      case kBytes:
+        return bytes(type, sized_bytes());
+      case kFixed:
+        return bytes(type, in_.raw(type.fixed_bytes));
+      case kRecord:
+        return record(type, depth);
+      case kArray:
+      case kMap:
+        return blocks(type, depth);
+      case kEnum:
+      case kUnion:
+        return choice(type, depth);
+    }
+    return false;
+  }
+
+  // A negative length converts to a size that the reader rejects.
+  Bytes sized_bytes() { return in_.raw(static_cast<size_t>(in_.varlong())); }
+
+  void integer(const AvroType& type, int64_t number) {
+    const auto text = type.time ? time_text(*type.time, number) : std::nullopt;
+    if (!text) return kafka::json_number(out_, number);
+    out_.append(1, '"').append(*text).append(1, '"');
+  }
+
+  bool bytes(const AvroType& type, Bytes data) {
+    if (!check_input()) return false;
+    if (type.decimal) {
+      const auto text = decimal_text(as_text(data), type.decimal->scale);
+      if (!text) return reject(fmt::format("a decimal cannot have {} bytes", data.size()));
+      if (!budget_.spend(2 * data.size() * data.size())) return reject(WorkBudget::kError);
+      kafka::json_string(out_, *text);
+    } else if (type.fixed_uuid) {
+      kafka::json_string(out_, uuid_text(as_text(data)));
+    } else {
+      kafka::json_bytes(out_, data);
+    }
+    return true;
+  }
+
+  bool choice(const AvroType& type, int depth) {
+    const bool is_enum = type.kind == AvroType::Kind::kEnum;
+    const int64_t index = in_.varlong();
+    if (!check_input()) return false;
+    if (index < 0 || index >= (is_enum ? std::ssize(type.symbols) : std::ssize(type.children))) {
+      return reject(fmt::format("{} has no index {}", is_enum ? type.name : "the union", index));
+    }
+    if (!is_enum) return content(*type.children[static_cast<size_t>(index)], depth);
+    kafka::json_string(out_, type.symbols[static_cast<size_t>(index)]);
+    return true;
+  }
+
+  bool record(const AvroType& type, int depth) {
+    out_ += '{';
+    for (const AvroType::Field& field : type.fields) {
+      append_json_comma(out_);
+      out_ += field.json_key;
+      if (!value(*field.type, depth + 1)) return error_.in_member(field.name);
+    }
+    out_ += '}';
+    return true;
+  }
+
+  bool blocks(const AvroType& type, int depth) {
+    const bool is_map = type.kind == AvroType::Kind::kMap;
+    out_ += is_map ? '{' : '[';
+    size_t index = 0;
+    while (const int64_t count = in_.varlong()) {
+      const uint64_t size = count < 0 ? -static_cast<uint64_t>(count) : static_cast<uint64_t>(count);
+      if (size > kItemsMax) return reject(fmt::format("more than {} values", kItemsMax));
+      if (count < 0) in_.varlong();  // the block's size in bytes
+      for (const size_t end = index + size; index < end; ++index) {
+        append_json_comma(out_);
+        const std::string_view key = is_map ? as_text(sized_bytes()) : "";
+        if (is_map) {
+          if (!append_json_string(out_, key)) return reject_size();
+          out_ += ':';
+        }
+        if (!value(*type.children[0], depth + 1)) return is_map ? error_.in_member(key) : error_.in_element(index);
+      }
+    }
+    out_ += is_map ? '}' : ']';
+    return true;
+  }
+
+  Reader in_;
+  std::string out_;
+  size_t items_ = 0;
+  WorkBudget budget_;
+  FieldError error_;
+};
+
+}  // namespace
+
+SchemaResult<std::string> decode_avro(const AvroType& type, std::string_view data) {
+  return AvroDecoder(data).run(type);
+}
+
+}  // namespace kz::schema

@@ -1,0 +1,187 @@
+#include "core/record_schema/exact_json.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json/basic_parser_impl.hpp>
+#include <charconv>
+#include <cmath>
+#include <utility>
+
+#include "core/kafka/json_text.h"
+
+namespace kz::schema {
+namespace {
+
+// The handler of Boost.JSON's parser.
+class JsonBuilder {
+ public:
+  using Text = boost::json::string_view;
+  using Code = boost::system::error_code;
+  static constexpr size_t max_array_size = kItemsMax, max_object_size = kItemsMax;
+  static constexpr size_t max_string_size = SIZE_MAX, max_key_size = SIZE_MAX;
+
+  Json take_root() { return std::move(open_.front().items.front()); }
+
+  bool on_document_begin(Code&) { return true; }
+  bool on_document_end(Code&) { return true; }
+  bool on_array_begin(Code&) { return open(Json::Kind::kArray); }
+  bool on_object_begin(Code&) { return open(Json::Kind::kObject); }
+  bool on_array_end(size_t, Code& code) { return close(code); }
+  bool on_object_end(size_t, Code& code) { return close(code); }
+  bool on_key_part(Text part, size_t, Code&) { return append(name_, part); }
+  bool on_key(Text part, size_t, Code&) { return append(name_, part); }
+  bool on_string_part(Text part, size_t, Code&) { return append(text_, part); }
+  bool on_string(Text part, size_t, Code& code) { return scalar(Json::Kind::kString, part, code); }
+  bool on_number_part(Text part, Code&) { return append(text_, part); }
+  bool on_int64(int64_t, Text part, Code& code) { return scalar(Json::Kind::kNumber, part, code); }
+  bool on_uint64(uint64_t, Text part, Code& code) { return scalar(Json::Kind::kNumber, part, code); }
+  bool on_double(double, Text part, Code& code) { return scalar(Json::Kind::kNumber, part, code); }
+  bool on_bool(bool value, Code& code) { return scalar(Json::Kind::kBoolean, value ? "true" : "false", code); }
+  bool on_null(Code& code) { return scalar(Json::Kind::kNull, "null", code); }
+  bool on_comment_part(Text, Code&) { return true; }
+  bool on_comment(Text, Code&) { return true; }
+
+ private:
+  static bool append(std::string& to, Text part) {
+    to.append(part.data(), part.size());
+    return true;
+  }
+  bool open(Json::Kind kind) {
+    open_.push_back({kind, std::exchange(name_, {})});
+    return true;
+  }
+  bool close(Code& code) {
+    Json value = std::move(open_.back());
+    open_.pop_back();
+    return add(std::move(value), code);
+  }
+  bool scalar(Json::Kind kind, Text part, Code& code) {
+    append(text_, part);
+    return add({kind, std::exchange(name_, {}), std::exchange(text_, {})}, code);
+  }
+  bool add(Json value, Code& code) {
+    open_.back().items.push_back(std::move(value));
+    if (++count_ > kItemsMax) code = boost::json::error::array_too_large;
+    return !code;
+  }
+
+  std::vector<Json> open_{1};  // a holder of the root, then the arrays and objects that have not ended
+  std::string name_, text_;
+  size_t count_ = 0;
+};
+
+void append_json(std::string& out, const Json& value) {
+  const bool object = value.is(Json::Kind::kObject);
+  if (value.is(Json::Kind::kString)) return kafka::json_string(out, value.text);
+  if (!object && !value.is(Json::Kind::kArray)) {
+    out += value.text;
+    return;
+  }
+  out += object ? '{' : '[';
+  for (const Json& item : value.items) {
+    append_json_comma(out);
+    if (object) {
+      kafka::json_string(out, item.name);
+      out += ':';
+    }
+    append_json(out, item);
+  }
+  out += object ? '}' : ']';
+}
+
+template <class Float>
+void append_shortest(std::string& out, Float value) {
+  if (!std::isfinite(value)) return kafka::json_number(out, static_cast<double>(value));
+  char text[32];
+  out.append(text, std::to_chars(text, text + sizeof text, value).ptr);
+}
+
+bool prepend_step(FieldError& error, const std::string& step) {
+  constexpr size_t kPathBytesMax = 600;
+  ++error.depth;
+  if (error.path.size() <= kPathBytesMax) {
+    error.path.insert(0, step);
+  } else if (!error.path.starts_with("....")) {
+    error.path.insert(0, "....");  // text() removes one dot
+  }
+  return false;
+}
+
+}  // namespace
+
+SchemaResult<Json> Json::parse(std::string_view text) {
+  boost::json::parse_options options;
+  options.max_depth = 3 * kDepthMax;
+  boost::json::basic_parser<JsonBuilder> parser(options);
+  boost::system::error_code code;
+  const size_t used = parser.write_some(false, text.data(), text.size(), code);
+  if (!code && used < text.size()) code = boost::json::error::extra_data;
+  if (code) return std::unexpected("invalid JSON: " + code.message());
+  return parser.handler().take_root();
+}
+
+const Json* Json::find(std::string_view member) const {
+  if (kind != Kind::kObject) return nullptr;
+  const auto found = std::ranges::find(items, member, &Json::name);
+  return found == items.end() ? nullptr : &*found;
+}
+
+std::string_view Json::text_of(std::string_view member) const {
+  const Json* value = find(member);
+  return value == nullptr || value->is(Kind::kNull) ? std::string_view() : value->text;
+}
+
+const std::vector<Json>& Json::items_of(std::string_view member) const {
+  static const std::vector<Json> kNone;
+  const Json* value = find(member);
+  return value == nullptr ? kNone : value->items;
+}
+
+std::string Json::serialize() const {
+  std::string out;
+  append_json(out, *this);
+  return out;
+}
+
+std::string Json::describe() const {
+  constexpr size_t kShownBytesMax = 60;
+  if (kind == Kind::kArray) return "an array";
+  if (kind == Kind::kObject) return "an object";
+  return Json{kind, {}, shortened(text, kShownBytesMax)}.serialize();
+}
+
+void append_json_float(std::string& out, float value) { append_shortest(out, value); }
+void append_json_float(std::string& out, double value) { append_shortest(out, value); }
+
+bool append_json_string(std::string& out, std::string_view text) {
+  // Each of these characters takes six bytes.
+  const auto controls = std::ranges::count_if(text, [](uint8_t c) { return c < '\b' || (c > '\r' && c < ' '); });
+  if (out.size() + text.size() + 5 * static_cast<size_t>(controls) > kJsonBytesMax) return false;
+  kafka::json_string(out, text);
+  return out.size() <= kJsonBytesMax;
+}
+
+void append_json_comma(std::string& out) {
+  if (out.back() != '{' && out.back() != '[') out += ',';
+}
+
+std::string shortened(std::string_view text, size_t bytes_max) {
+  if (text.size() <= bytes_max) return std::string(text);
+  while (bytes_max > 0 && (text[bytes_max] & 0xC0) == 0x80) --bytes_max;
+  return std::string(text.substr(0, bytes_max)) + "...";
+}
+
+bool FieldError::in_member(std::string_view name) {
+  constexpr size_t kNameBytesMax = 100;
+  return prepend_step(*this, "." + shortened(name, kNameBytesMax));
+}
+
+bool FieldError::in_element(size_t index) { return prepend_step(*this, "[" + std::to_string(index) + "]"); }
+
+std::string FieldError::text() const {
+  if (path.empty()) return message;
+  return fmt::format("field {}: {}", path.substr(path.starts_with('.') ? 1 : 0), message);
+}
+
+}  // namespace kz::schema

@@ -1,0 +1,139 @@
+#include "core/record_schema/fields.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include "core/base/result.h"
+#include "core/text/join.h"
+#include "core/text/number.h"
+#include "core/text/text.h"
+
+namespace kz::schema {
+namespace {
+
+constexpr std::string_view kComparisons[] = {"!=", "<=", ">=", "==", "=", "<", ">", "~"};
+
+std::string_view take_field_name(std::string_view& rest) {
+  const std::string_view name = rest.substr(0, rest.find_first_of(".[]=!<>~ \t"));
+  rest.remove_prefix(name.size());
+  return name;
+}
+
+void collect_members(const Json& value, std::string_view name, std::vector<const Json*>& found) {
+  if (const Json* member = value.find(name)) found.push_back(member);
+  if (!value.is(Json::Kind::kArray)) return;
+  for (const Json& element : value.items) collect_members(element, name, found);
+}
+
+}  // namespace
+
+const Json& RecordFields::root(bool of_key) {
+  auto& [text, json] = of_key ? key_ : value_;
+  if (json) return *json;
+  auto parsed = Json::parse(text.value_or("null"));
+  return json.emplace(parsed ? std::move(*parsed) : Json{Json::Kind::kString, {}, std::string(*text)});
+}
+
+SchemaResult<FieldPath> FieldPath::take(std::string_view& rest) {
+  const auto invalid = std::unexpected<std::string>("expected a field such as customer.id or items[0].price");
+  FieldPath path;
+  const std::string_view first = take_field_name(rest);
+  if (first.empty() && !rest.starts_with('[')) return invalid;
+  path.of_key_ = first == "@key";
+  if (!first.empty() && !path.of_key_ && first != "@value") path.steps_.emplace_back(std::string(first));
+  while (rest.starts_with('.') || rest.starts_with('[')) {
+    const bool is_name = rest.starts_with('.');
+    rest.remove_prefix(1);
+    if (is_name) {
+      const std::string_view name = take_field_name(rest);
+      if (name.empty()) return invalid;
+      path.steps_.emplace_back(std::string(name));
+      continue;
+    }
+    const size_t end = rest.starts_with('"') ? rest.find("\"]", 1) + 1 : rest.find(']');
+    const auto inside = end == std::string_view::npos ? invalid : Json::parse(rest.substr(0, end));
+    const auto index = inside ? parse_integer<uint32_t>(inside->text) : std::nullopt;
+    if (inside && inside->is(Json::Kind::kString)) {
+      path.steps_.emplace_back(inside->text);
+    } else if (index) {
+      path.steps_.emplace_back(size_t{*index});
+    } else {
+      return invalid;
+    }
+    rest.remove_prefix(end + 1);
+  }
+  return path;
+}
+
+SchemaResult<FieldPath> FieldPath::parse(std::string_view text) {
+  KZ_TRY(FieldPath path, take(text));
+  if (!text.empty()) return std::unexpected("unexpected '" + std::string(text) + "' after the field");
+  return path;
+}
+
+std::vector<const Json*> FieldPath::select(RecordFields& record) const {
+  std::vector<const Json*> values{&record.root(of_key_)};
+  for (const auto& step : steps_) {
+    std::vector<const Json*> next;
+    for (const Json* value : values) {
+      if (const auto* name = std::get_if<std::string>(&step)) {
+        collect_members(*value, *name, next);
+      } else if (value->is(Json::Kind::kArray) && std::get<size_t>(step) < value->items.size()) {
+        next.push_back(&value->items[std::get<size_t>(step)]);
+      }
+    }
+    values = std::move(next);
+  }
+  return values;
+}
+
+std::string FieldPath::text(RecordFields& record) const {
+  const std::vector<const Json*> values = select(record);
+  if (values.size() == 1 && values[0]->is(Json::Kind::kString)) return values[0]->text;
+  const std::string list = join(values, ",", &Json::serialize);
+  return values.size() > 1 ? "[" + list + "]" : list;
+}
+
+SchemaResult<FieldCondition> FieldCondition::parse(std::string_view text) {
+  FieldCondition condition;
+  text = trim(text);
+  KZ_TRY(condition.path_, FieldPath::take(text));
+  text = trim(text);
+  const auto comparison = std::ranges::find_if(kComparisons, [&](std::string_view c) { return text.starts_with(c); });
+  if (comparison == std::end(kComparisons)) return std::unexpected("expected =, !=, <, <=, >, >= or ~ after the field");
+  condition.comparison_ = *comparison;
+  text = trim(text.substr(comparison->size()));
+  if (text.empty()) return std::unexpected("the value is missing; write \"\" for an empty string");
+  if (text.starts_with('"')) {
+    KZ_TRY(const Json quoted, Json::parse(text));
+    condition.text_ = quoted.text;
+    return condition;
+  }
+  if (text.find_first_of(" \t=<>~'") != std::string_view::npos) {
+    return std::unexpected("put a value with spaces or operators in double quotes, and give each condition separately");
+  }
+  condition.text_ = text;
+  condition.number_ = Decimal::parse(text);
+  condition.is_null_ = text == "null";
+  return condition;
+}
+
+bool FieldCondition::matches(const Json& value) const {
+  if (value.is(Json::Kind::kArray)) return std::ranges::any_of(value.items, [&](const Json& v) { return matches(v); });
+  if (value.is(Json::Kind::kObject) || value.is(Json::Kind::kNull) != is_null_) return false;
+  // Unlike std::string::find, memmem takes linear time.
+  if (comparison_ == "~") return memmem(value.text.data(), value.text.size(), text_.data(), text_.size()) != nullptr;
+  const auto number = number_ ? Decimal::parse(value.text) : std::nullopt;
+  if (number_ && !number) return false;
+  const std::strong_ordering order = number ? *number <=> *number_ : value.text <=> text_;
+  return comparison_.contains(order < 0 ? '<' : order > 0 ? '>' : '=');
+}
+
+bool FieldCondition::accepts(RecordFields& record) const {
+  const std::vector<const Json*> values = path_.select(record);
+  const bool found = values.empty() ? is_null_ && comparison_.contains('=')
+                                    : std::ranges::any_of(values, [&](const Json* v) { return matches(*v); });
+  return found != (comparison_ == "!=");
+}
+
+}  // namespace kz::schema

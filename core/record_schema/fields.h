@@ -1,0 +1,68 @@
+// Selects and compares the fields of a record's JSON, whether it was decoded or produced as JSON. Pure functions.
+//
+//   path      := ["@key" | "@value"] step...    the value by default; the first step has no dot
+//   step      := "." name | "[" index "]" | "[" json-string "]"
+//   condition := path ("=" | "!=" | "<" | "<=" | ">" | ">=" | "~") (word | json-string)
+//
+// A name that is applied to an array is applied to each element, so a path may select several values.
+#pragma once
+#include <optional>
+#include <variant>
+
+#include "core/record_schema/exact_json.h"
+#include "core/record_schema/logical_types.h"
+
+namespace kz::schema {
+
+// The key and value of one record, parsed when a path first needs them. Text that is not JSON is one string. The texts
+// must outlive this object.
+class RecordFields {
+ public:
+  RecordFields(std::optional<std::string_view> key, std::optional<std::string_view> value) : key_{key}, value_{value} {}
+  const Json& root(bool of_key);
+
+ private:
+  struct Part {
+    std::optional<std::string_view> text;
+    std::optional<Json> json{};
+  };
+  Part key_, value_;
+};
+
+class FieldPath {
+ public:
+  static SchemaResult<FieldPath> parse(std::string_view text);
+  // Like parse(), for the path at the start of `rest`, which it removes.
+  static SchemaResult<FieldPath> take(std::string_view& rest);
+
+  bool of_key() const { return of_key_; }
+  // The results point into `record`.
+  std::vector<const Json*> select(RecordFields& record) const;
+  // For a column: a string without quotes, other values as JSON, several values as an array, and none as "".
+  std::string text(RecordFields& record) const;
+
+ private:
+  bool of_key_ = false;
+  std::vector<std::variant<std::string, size_t>> steps_;
+};
+
+// A condition such as `customer.id = 7`. It holds if any selected value or array element satisfies it, and `!=` holds
+// if `=` does not. An unquoted number is compared exactly with numbers, and with strings that hold one, such as
+// decimals. `null` also equals a missing field. Anything else is compared as text, and `~` means "contains".
+class FieldCondition {
+ public:
+  static SchemaResult<FieldCondition> parse(std::string_view text);
+  bool accepts(RecordFields& record) const;
+  const FieldPath& path() const { return path_; }
+
+ private:
+  bool matches(const Json& value) const;
+
+  FieldPath path_;
+  std::string_view comparison_;  // a static string
+  std::string text_;
+  std::optional<Decimal> number_;
+  bool is_null_ = false;
+};
+
+}  // namespace kz::schema
