@@ -57,9 +57,8 @@ Task<AdminResult<Acls>> describe_acls(Client& client, std::vector<AclResource> f
     kafka::DescribeAclsRequest request{
         static_cast<int8_t>(filter.type), {}, static_cast<int8_t>(filter.pattern), {}, {}, kAclAny, kAclAny};
     if (!all) request.resource_name_filter = filter.name;
-    KZ_ADMIN_TRY(const auto response,
-                 client.send<kafka::DescribeAclsResponse>("describeAcls", Route::any(), acl_min_version(filter.type),
-                                                          std::move(request)));
+    KZ_CO_TRY(const auto response, co_await client.send<kafka::DescribeAclsResponse>(
+                                       "describeAcls", Route::any(), acl_min_version(filter.type), std::move(request)));
     if (response.body.error_code != kafka::ErrorCode::kNone) co_return error_of(response.body);
     collect_acls(response.body, out);
   }
@@ -69,9 +68,9 @@ Task<AdminResult<Acls>> describe_acls(Client& client, std::vector<AclResource> f
 Task<AdminResult<void>> create_acls(Client& client, AclChange change) {
   kafka::CreateAclsRequest request;
   add_acl_bindings(request.creations, change);
-  KZ_ADMIN_TRY(const auto response,
-               client.send<kafka::CreateAclsResponse>("createAcls", Route::any(), acl_min_version(change.resource.type),
-                                                      std::move(request)));
+  KZ_CO_TRY(const auto response,
+            co_await client.send<kafka::CreateAclsResponse>("createAcls", Route::any(),
+                                                            acl_min_version(change.resource.type), std::move(request)));
   co_return first_entry_error(response.body.results);
 }
 
@@ -83,8 +82,8 @@ Task<AdminResult<void>> delete_acls(Client& client, AclChange change) {
     request.filters.push_back(
         {static_cast<int8_t>(filter.type), filter.name, static_cast<int8_t>(filter.pattern), {}, {}, kAclAny, kAclAny});
   }
-  KZ_ADMIN_TRY(const auto response, client.send<kafka::DeleteAclsResponse>(
-                                        "deleteAcls", Route::any(), acl_min_version(filter.type), std::move(request)));
+  KZ_CO_TRY(const auto response, co_await client.send<kafka::DeleteAclsResponse>(
+                                     "deleteAcls", Route::any(), acl_min_version(filter.type), std::move(request)));
   for (const auto& result : response.body.filter_results) {
     if (auto deleted = first_entry_error(result.matching_acls); !deleted) co_return std::move(deleted);
   }

@@ -23,12 +23,12 @@ Task<AdminResult<std::vector<NodeEndpoint>>> list_endpoints(Client& client, List
   if (options.include_fenced) {
     kafka::DescribeClusterRequest request;
     request.include_fenced_brokers = true;
-    KZ_ADMIN_TRY(const auto response,
-                 client.send<kafka::DescribeClusterResponse>("listNodes", Route::any(), 2, request));
+    KZ_CO_TRY(const auto response,
+              co_await client.send<kafka::DescribeClusterResponse>("listNodes", Route::any(), 2, request));
     if (response.body.error_code != ErrorCode::kNone) co_return error_of(response.body);
     for (const auto& b : response.body.brokers) out.push_back({b.broker_id, b.host, b.port, b.rack, b.is_fenced});
   } else {
-    KZ_ADMIN_TRY(const auto cluster, describe_cluster(client));
+    KZ_CO_TRY(const auto cluster, co_await describe_cluster(client));
     for (const auto& node : cluster.nodes) out.push_back({node.id, node.host, node.port, node.rack, false});
   }
   std::ranges::sort(out, {}, &NodeEndpoint::id);
@@ -44,14 +44,14 @@ void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const End
 
 Task<AdminResult<void>> unregister_broker(Client& client, BrokerId id) {
   kafka::UnregisterBrokerRequest request{id};
-  KZ_ADMIN_TRY(const auto response,
-               client.send<kafka::UnregisterBrokerResponse>("unregisterBroker", Route::any(), 0, request));
+  KZ_CO_TRY(const auto response,
+            co_await client.send<kafka::UnregisterBrokerResponse>("unregisterBroker", Route::any(), 0, request));
   if (response.body.error_code != ErrorCode::kNone) co_return std::unexpected(AdminError::of(response.body.error_code));
   co_return AdminResult<void>();
 }
 
 Task<AdminResult<std::vector<BrokerApis>>> describe_api_versions(Client& client) {
-  KZ_ADMIN_TRY(const auto cluster, describe_cluster(client));
+  KZ_CO_TRY(const auto cluster, co_await describe_cluster(client));
   std::map<BrokerId, kafka::ApiVersionsRequest> requests;
   for (const auto& node : cluster.nodes) {
     kafka::ApiVersionsRequest& request = requests[node.id];

@@ -18,13 +18,6 @@
 #include "core/base/result.h"
 #include "core/base/task.h"
 
-// KZ_ADMIN_TRY(auto x, task): awaits the task and assigns its value, or returns its error from the coroutine.
-#define KZ_ADMIN_TRY(decl, ...)                                                     \
-  auto KZ_CONCAT(kz_awaited_, __LINE__) = co_await __VA_ARGS__;                     \
-  if (!KZ_CONCAT(kz_awaited_, __LINE__))                                            \
-    co_return std::unexpected(std::move(KZ_CONCAT(kz_awaited_, __LINE__).error())); \
-  decl = std::move(*KZ_CONCAT(kz_awaited_, __LINE__))
-
 namespace kz::admin {
 
 // In the send methods, `name` is the call's name in Java's admin client and appears in timeout messages. A request is
@@ -58,7 +51,7 @@ class Client {
   template <class Resp, class Req>
   Task<AdminResult<BrokerResponses<Resp>>> send_all(const char* name, int16_t min_version, Req request) {
     AnyRequest erased = erase_type<Resp>(std::move(request));
-    KZ_ADMIN_TRY(auto responses, send_all_erased(name, min_version, std::move(erased)));
+    KZ_CO_TRY(auto responses, co_await send_all_erased(name, min_version, std::move(erased)));
     co_return typed<Resp>(std::move(responses));
   }
 

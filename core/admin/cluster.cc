@@ -23,7 +23,7 @@ Task<AdminResult<ClusterDescription>> describe_cluster(Client& client) {
   // Metadata has the same information as DescribeCluster, which Kafka 2.7 lacks.
   Future<AdminResult<TypedResponse<kafka::MetadataResponse>>> pending;
   client.calls().fetch_nodes("listNodes", pending.callback());
-  KZ_ADMIN_TRY(const auto response, pending);
+  KZ_CO_TRY(const auto response, co_await pending);
   ClusterDescription out{response.body.cluster_id.value_or(""), response.body.controller_id, {}};
   for (const auto& b : response.body.brokers) {
     out.nodes.push_back({b.node_id, b.host, static_cast<uint16_t>(b.port), b.rack});
@@ -34,7 +34,7 @@ Task<AdminResult<ClusterDescription>> describe_cluster(Client& client) {
 Task<AdminResult<ClusterDescription>> find_cluster(Client& client) {
   Future<AdminResult<TypedResponse<kafka::MetadataResponse>>> pending;
   client.calls().find_informed_broker(pending.callback());
-  KZ_ADMIN_TRY(auto best, pending);
+  KZ_CO_TRY(auto best, co_await pending);
   if (best.body.controller_id >= 0 && best.body.brokers.size() > 1) {
     kafka::MetadataRequest request;
     auto direct =

@@ -196,12 +196,12 @@ bool is_dynamic_config(int8_t resource_type, const std::string& resource_name, c
 
 Task<AdminResult<std::vector<std::string>>> list_config_resources(Client& client, int8_t resource_type) {
   if (resource_type == kafka::config_resource::kTopic) {
-    KZ_ADMIN_TRY(const Topics topics, list_topics(client));
+    KZ_CO_TRY(const Topics topics, co_await list_topics(client));
     co_return topic_names(topics);
   }
   std::vector<std::string> names;
   if (resource_type == kafka::config_resource::kBroker || resource_type == kafka::config_resource::kBrokerLogger) {
-    KZ_ADMIN_TRY(const auto cluster, describe_cluster(client));
+    KZ_CO_TRY(const auto cluster, co_await describe_cluster(client));
     for (const client::ClusterNode& node : cluster.nodes) names.push_back(std::to_string(node.id));
     names.emplace_back();
     co_return std::move(names);
@@ -209,8 +209,8 @@ Task<AdminResult<std::vector<std::string>>> list_config_resources(Client& client
   // Version 0 lists only client metrics.
   const int16_t min_version = resource_type == kafka::config_resource::kClientMetrics ? 0 : 1;
   kafka::ListConfigResourcesRequest request{{resource_type}};
-  KZ_ADMIN_TRY(const auto response, client.send<kafka::ListConfigResourcesResponse>("listConfigResources", Route::any(),
-                                                                                    min_version, std::move(request)));
+  KZ_CO_TRY(const auto response, co_await client.send<kafka::ListConfigResourcesResponse>(
+                                     "listConfigResources", Route::any(), min_version, std::move(request)));
   if (response.body.error_code != kafka::ErrorCode::kNone)
     co_return std::unexpected(AdminError::of(response.body.error_code));
   for (const auto& resource : response.body.config_resources) names.push_back(resource.resource_name);
@@ -225,13 +225,13 @@ Task<AdminResult<void>> incremental_alter_configs(Client& client, AlterConfigsOp
   for (const auto& [name, changes] : options.resources)
     add_config_changes(request, options.resource_type, name, changes, options.operation);
   Route route = config_route(options.resource_type, options.resources.begin()->first);
-  KZ_ADMIN_TRY(const auto response, client.send<kafka::IncrementalAlterConfigsResponse>(
-                                        kIncrementalAlterCall, std::move(route), 0, std::move(request)));
+  KZ_CO_TRY(const auto response, co_await client.send<kafka::IncrementalAlterConfigsResponse>(
+                                     kIncrementalAlterCall, std::move(route), 0, std::move(request)));
   co_return first_entry_error(response.body.responses);
 }
 
 Task<AdminResult<void>> alter_broker_configs(Client& client, std::map<BrokerId, ConfigChanges> brokers) {
-  KZ_ADMIN_TRY(const auto cluster, describe_cluster(client));
+  KZ_CO_TRY(const auto cluster, co_await describe_cluster(client));
   std::map<BrokerId, kafka::IncrementalAlterConfigsRequest> requests;
   ErrorDetails skipped;
   for (const auto& [id, changes] : brokers) {

@@ -31,7 +31,7 @@ DelegationToken token_from(const Fields& fields) {
 template <class Request, class Response>
 Task<AdminResult<int64_t>> change_token_expiry(Client& client, const char* name, TokenExpiryOptions options) {
   Request request{Slice::copy_of(options.hmac), options.period_ms};
-  KZ_ADMIN_TRY(const auto response, client.send<Response>(name, Route::any(), 0, std::move(request)));
+  KZ_CO_TRY(const auto response, co_await client.send<Response>(name, Route::any(), 0, std::move(request)));
   if (response.body.error_code != ErrorCode::kNone) co_return std::unexpected(AdminError::of(response.body.error_code));
   co_return response.body.expiry_timestamp_ms;
 }
@@ -49,8 +49,8 @@ void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const Scr
 Task<AdminResult<std::vector<ScramUser>>> describe_scram_users(Client& client, std::vector<std::string> names) {
   kafka::DescribeUserScramCredentialsRequest request;
   for (const std::string& name : names) request.users->push_back({name});
-  KZ_ADMIN_TRY(const auto response, client.send<kafka::DescribeUserScramCredentialsResponse>(
-                                        "describeUserScramCredentials", Route::any(), 0, std::move(request)));
+  KZ_CO_TRY(const auto response, co_await client.send<kafka::DescribeUserScramCredentialsResponse>(
+                                     "describeUserScramCredentials", Route::any(), 0, std::move(request)));
   if (response.body.error_code != ErrorCode::kNone) co_return error_of(response.body);
   std::vector<ScramUser> users;
   for (const auto& result : response.body.results) {
@@ -78,8 +78,8 @@ Task<AdminResult<void>> alter_scram_credentials(Client& client, AlterScramOption
     upsertion.salt = Slice::copy_of(c.salt);
     upsertion.salted_password = Slice::copy_of(sasl::salted_password(c.mechanism, c.password, c.salt, c.iterations));
   }
-  KZ_ADMIN_TRY(const auto response, client.send<kafka::AlterUserScramCredentialsResponse>(
-                                        "alterUserScramCredentials", Route::controller(), 0, std::move(request)));
+  KZ_CO_TRY(const auto response, co_await client.send<kafka::AlterUserScramCredentialsResponse>(
+                                     "alterUserScramCredentials", Route::controller(), 0, std::move(request)));
   co_return first_entry_error(response.body.results);
 }
 
@@ -92,8 +92,8 @@ Task<AdminResult<DelegationToken>> create_delegation_token(Client& client, Creat
   }
   request.max_lifetime_ms = options.max_lifetime_ms;
   const int16_t min_version = options.owner ? 3 : 0;
-  KZ_ADMIN_TRY(const auto response, client.send<kafka::CreateDelegationTokenResponse>(
-                                        "createDelegationToken", Route::any(), min_version, std::move(request)));
+  KZ_CO_TRY(const auto response, co_await client.send<kafka::CreateDelegationTokenResponse>(
+                                     "createDelegationToken", Route::any(), min_version, std::move(request)));
   if (response.body.error_code != ErrorCode::kNone) co_return std::unexpected(AdminError::of(response.body.error_code));
   DelegationToken token = token_from(response.body);
   token.renewers = std::move(options.renewers);
@@ -108,8 +108,8 @@ Task<AdminResult<std::vector<DelegationToken>>> describe_delegation_tokens(Clien
   kafka::DescribeDelegationTokenRequest request;
   if (owners.empty()) request.owners.reset();
   for (const TokenPrincipal& owner : owners) request.owners->push_back({owner.type, owner.name});
-  KZ_ADMIN_TRY(const auto response, client.send<kafka::DescribeDelegationTokenResponse>(
-                                        "describeDelegationToken", Route::any(), 0, std::move(request)));
+  KZ_CO_TRY(const auto response, co_await client.send<kafka::DescribeDelegationTokenResponse>(
+                                     "describeDelegationToken", Route::any(), 0, std::move(request)));
   if (response.body.error_code != ErrorCode::kNone) co_return std::unexpected(AdminError::of(response.body.error_code));
   std::vector<DelegationToken> tokens;
   for (const auto& described : response.body.tokens) {

@@ -108,14 +108,14 @@ Task<AdminResult<std::vector<FeatureDescription>>> describe_features(Client& cli
   kafka::ApiVersionsRequest request;
   request.client_software_name = "kz";
   request.client_software_version = KZ_VERSION;
-  KZ_ADMIN_TRY(const auto response,
-               client.send<kafka::ApiVersionsResponse>("describeFeatures", std::move(route), 0, std::move(request)));
+  KZ_CO_TRY(const auto response, co_await client.send<kafka::ApiVersionsResponse>("describeFeatures", std::move(route),
+                                                                                  0, std::move(request)));
   co_return read_features(response.body);
 }
 
 Task<AdminResult<FeatureLevels>> keep_supported_features(Client& client, FeatureLevels levels) {
   Route route = Route::any();
-  KZ_ADMIN_TRY(const auto supported, describe_features(client, std::move(route)));
+  KZ_CO_TRY(const auto supported, co_await describe_features(client, std::move(route)));
   std::erase_if(levels, [&](const auto& entry) {
     return std::ranges::count(supported, entry.first, &FeatureDescription::name) == 0;
   });

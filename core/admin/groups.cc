@@ -340,8 +340,8 @@ Task<AdminResult<GroupOffsets>> fetch_offsets_of_group(Client& client, std::stri
     return request;
   };
   auto request = AnyRequest::of<kafka::OffsetFetchRequest, kafka::OffsetFetchResponse>(std::move(make));
-  KZ_ADMIN_TRY(const auto response, client.send<kafka::OffsetFetchResponse>("listConsumerGroupOffsets",
-                                                                            Route::group(id), 2, std::move(request)));
+  KZ_CO_TRY(const auto response, co_await client.send<kafka::OffsetFetchResponse>(
+                                     "listConsumerGroupOffsets", Route::group(id), 2, std::move(request)));
   const bool batched = !response.body.groups.empty();
   const ErrorCode code = batched ? response.body.groups[0].error_code : response.body.error_code;
   if (code != ErrorCode::kNone) co_return std::unexpected(AdminError::of(code));
@@ -436,21 +436,21 @@ Task<AdminResult<std::vector<ListedGroup>>> list_groups(Client& client) {
 
 Task<AdminResult<std::vector<ListedGroup>>> list_consumer_groups(Client& client, ListConsumerGroupsOptions options) {
   if (options.include_types) {
-    KZ_ADMIN_TRY(auto all, list_groups(client));
+    KZ_CO_TRY(auto all, co_await list_groups(client));
     filter_typed_groups(all, options);
     co_return std::move(all);
   }
   kafka::ListGroupsRequest request;
   request.states_filter = options.states;
   const int16_t min_version = options.states.empty() ? 0 : 4;
-  KZ_ADMIN_TRY(auto groups, list_groups_with(client, min_version, std::move(request), options.left_out));
+  KZ_CO_TRY(auto groups, co_await list_groups_with(client, min_version, std::move(request), options.left_out));
   std::erase_if(groups, [](const ListedGroup& group) { return !is_consumer_protocol(group.protocol); });
   co_return std::move(groups);
 }
 
 Task<AdminResult<GroupSet>> all_consumer_groups(Client& client) {
   ListConsumerGroupsOptions options;
-  KZ_ADMIN_TRY(auto groups, list_consumer_groups(client, std::move(options)));
+  KZ_CO_TRY(auto groups, co_await list_consumer_groups(client, std::move(options)));
   GroupSet out;
   for (ListedGroup& group : groups) out.emplace_hint(out.end(), std::move(group.id), group.coordinator);
   co_return std::move(out);
@@ -493,8 +493,8 @@ Task<ByGroup<GroupOffsets>> fetch_committed_offsets(Client& client, GroupSet gro
 
 Task<AdminResult<void>> commit_offsets(Client& client, std::string group, GroupOffsets offsets) {
   kafka::OffsetCommitRequest request = admin_commit_request(group, std::move(offsets));
-  KZ_ADMIN_TRY(const auto response,
-               client.send<kafka::OffsetCommitResponse>("commitOffsets", Route::group(group), 0, std::move(request)));
+  KZ_CO_TRY(const auto response, co_await client.send<kafka::OffsetCommitResponse>("commitOffsets", Route::group(group),
+                                                                                   0, std::move(request)));
   std::vector<std::string> failed;
   ErrorCode first_error = ErrorCode::kNone;
   for (const auto& topic : response.body.topics) {
@@ -546,8 +546,8 @@ Task<AdminResult<void>> remove_group_members(Client& client, std::string group, 
       identity.group_instance_id = member.instance_id;
     }
   }
-  KZ_ADMIN_TRY(const auto response, client.send<kafka::LeaveGroupResponse>("removeMembersFromConsumerGroup",
-                                                                           Route::group(group), 3, std::move(request)));
+  KZ_CO_TRY(const auto response, co_await client.send<kafka::LeaveGroupResponse>(
+                                     "removeMembersFromConsumerGroup", Route::group(group), 3, std::move(request)));
   for (const auto& member : response.body.members) {
     if (member.error_code != ErrorCode::kNone) co_return std::unexpected(AdminError::of(member.error_code));
   }

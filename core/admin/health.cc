@@ -207,7 +207,7 @@ Task<AdminResult<ClusterStatus>> fetch_cluster_status(Client& client, ClusterSta
   // Reassignments are listed before and after the topics, to cover one that starts or ends in between.
   bool controller_responds = false;
   if (status.controller >= 0) controller_responds = co_await check_controller(client, status);
-  KZ_ADMIN_TRY(status.topics, list_topics(client));
+  KZ_CO_TRY(status.topics, co_await list_topics(client));
   status.brokers = client.brokers();
   if (controller_responds) co_await check_controller(client, status);
   status.offline_partitions = co_await describe_offline_partitions(client, status.topics);

@@ -103,15 +103,15 @@ Task<std::vector<OfflinePartition>> describe_offline_partitions(Client& client, 
 }
 
 Task<AdminResult<std::vector<OfflinePartition>>> find_offline_partitions(Client& client) {
-  KZ_ADMIN_TRY(const Topics topics, list_topics(client));
+  KZ_CO_TRY(const Topics topics, co_await list_topics(client));
   co_return co_await describe_offline_partitions(client, topics);
 }
 
 Task<AdminResult<bool>> controller_compares_logs(Client& client, TopicPartition tp) {
   kafka::OffsetForLeaderEpochRequest request = kafka::log_end_request({tp});
   Route route = Route::controller();
-  KZ_ADMIN_TRY(const auto response, client.send<kafka::OffsetForLeaderEpochResponse>(
-                                        "describeLogEnds", std::move(route), 1, std::move(request)));
+  KZ_CO_TRY(const auto response, co_await client.send<kafka::OffsetForLeaderEpochResponse>(
+                                     "describeLogEnds", std::move(route), 1, std::move(request)));
   // Only Apache's brokers respond that they cannot report.
   const kafka::BrokerLogReports reports = kafka::read_log_reports(response.body);
   co_return !reports.contains(tp) || reports.at(tp).has_value();

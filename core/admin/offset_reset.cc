@@ -31,10 +31,10 @@ class OffsetResolver {
 
   Task<AdminResult<GroupReset>> resolve() {
     const ResetKind kind = options_.target.kind;
-    KZ_ADMIN_TRY(reset_.offsets, requested_offsets());
+    KZ_CO_TRY(reset_.offsets, co_await requested_offsets());
     if (kind == ResetKind::kOffset || kind == ResetKind::kShift || kind == ResetKind::kShiftOrFromEnd ||
         kind == ResetKind::kListed) {
-      KZ_ADMIN_TRY(reset_.offsets, clamp_to_log(std::move(reset_.offsets)));
+      KZ_CO_TRY(reset_.offsets, co_await clamp_to_log(std::move(reset_.offsets)));
     }
     co_return std::move(reset_);
   }
@@ -77,11 +77,11 @@ class OffsetResolver {
   }
 
   Task<AdminResult<GroupOffsets>> offsets_by_time() {
-    KZ_ADMIN_TRY(auto out, offsets_at(options_.partitions, options_.target.value));
+    KZ_CO_TRY(auto out, co_await offsets_at(options_.partitions, options_.target.value));
     for (const auto& entry : out) {
       if (entry.second < 0) reset_.without_record.push_back(entry.first);
     }
-    KZ_ADMIN_TRY(const auto ends, offsets_at(reset_.without_record, offset_spec::kLatest));
+    KZ_CO_TRY(const auto ends, co_await offsets_at(reset_.without_record, offset_spec::kLatest));
     auto end = ends.begin();
     for (auto& entry : out) {
       if (entry.second < 0) entry.second = (end++)->second;
@@ -91,7 +91,7 @@ class OffsetResolver {
 
   Task<AdminResult<GroupOffsets>> relative_offsets() {
     const ResetKind kind = options_.target.kind;
-    KZ_ADMIN_TRY(const auto committed, current_group_offsets(client_, options_.group, options_.coordinator));
+    KZ_CO_TRY(const auto committed, co_await current_group_offsets(client_, options_.group, options_.coordinator));
     std::map<TopicPartition, int64_t> positions(committed.begin(), committed.end());
     // kCurrent keeps a negative offset, because the log end offset would make the group skip records.
     if (kind != ResetKind::kCurrent)
@@ -106,7 +106,7 @@ class OffsetResolver {
       error.kafka_error = kafka::ErrorCode::kOffsetNotAvailable;
       co_return std::unexpected(std::move(error));
     }
-    KZ_ADMIN_TRY(const auto ends, offsets_at(std::move(uncommitted), offset_spec::kLatest));
+    KZ_CO_TRY(const auto ends, co_await offsets_at(std::move(uncommitted), offset_spec::kLatest));
     GroupOffsets out;
     if (kind == ResetKind::kCurrent) {
       // Apache's tool prints the partitions with a committed offset first.
@@ -123,8 +123,8 @@ class OffsetResolver {
 
   Task<AdminResult<GroupOffsets>> clamp_to_log(GroupOffsets offsets) {
     const std::vector<TopicPartition> partitions = partitions_with_offset(offsets);
-    KZ_ADMIN_TRY(const auto starts, offsets_at(partitions, offset_spec::kEarliest));
-    KZ_ADMIN_TRY(const auto ends, offsets_at(partitions, offset_spec::kLatest));
+    KZ_CO_TRY(const auto starts, co_await offsets_at(partitions, offset_spec::kEarliest));
+    KZ_CO_TRY(const auto ends, co_await offsets_at(partitions, offset_spec::kLatest));
     for (size_t i = 0; i < offsets.size(); ++i) {
       const int64_t requested = offsets[i].second, start = starts[i].second, end = ends[i].second;
       if (requested > start && requested < end) continue;
@@ -143,7 +143,7 @@ class OffsetResolver {
 Task<AdminResult<std::vector<TopicPartition>>> expand_reset_selection(Client& client, TopicsAndPartitions selection) {
   std::vector<TopicPartition> out = std::move(selection.partitions);
   if (!selection.topics.empty()) {
-    KZ_ADMIN_TRY(const auto metadata, describe_topics(client, std::move(selection.topics)));
+    KZ_CO_TRY(const auto metadata, co_await describe_topics(client, std::move(selection.topics)));
     for (const auto& topic : metadata) {
       for (const auto& partition : topic.second.partitions) out.push_back({topic.first, partition.first});
     }
@@ -164,12 +164,12 @@ Task<AdminResult<GroupReset>> plan_group_reset(Client& client, const ResetOffset
     if (listed == options.target.listed.end()) co_return std::move(skipped);
     resolve.target.listed.insert(*listed);
   } else if (options.all_topics) {
-    KZ_ADMIN_TRY(const auto committed, current_group_offsets(client, group, description.coordinator.id));
+    KZ_CO_TRY(const auto committed, co_await current_group_offsets(client, group, description.coordinator.id));
     resolve.partitions = partitions_with_offset(committed);
   } else {
-    KZ_ADMIN_TRY(resolve.partitions, expand_reset_selection(client, options.selection));
+    KZ_CO_TRY(resolve.partitions, co_await expand_reset_selection(client, options.selection));
   }
-  KZ_ADMIN_TRY(auto reset, resolve_offsets(client, std::move(resolve)));
+  KZ_CO_TRY(auto reset, co_await resolve_offsets(client, std::move(resolve)));
   reset.state = description.state;
   if (options.all_topics && !description.exists() && reset.offsets.empty()) reset.skip = GroupReset::Skip::kNoSuchGroup;
   co_return std::move(reset);

@@ -51,7 +51,7 @@ AdminResult<QuorumDescription> read_quorum(const kafka::DescribeQuorumResponse& 
 
 template <class Response, class Request>
 Task<AdminResult<void>> send_quorum_change(Client& client, const char* name, Request request) {
-  KZ_ADMIN_TRY(const auto response, client.send<Response>(name, Route::any(), 0, std::move(request)));
+  KZ_CO_TRY(const auto response, co_await client.send<Response>(name, Route::any(), 0, std::move(request)));
   if (response.body.error_code != ErrorCode::kNone) co_return error_of(response.body);
   co_return AdminResult<void>();
 }
@@ -63,8 +63,8 @@ Task<AdminResult<QuorumDescription>> describe_quorum(Client& client) {
   auto& topic = request.topics.emplace_back();
   topic.topic_name = "__cluster_metadata";
   topic.partitions.emplace_back().partition_index = 0;
-  KZ_ADMIN_TRY(const auto response, client.send<kafka::DescribeQuorumResponse>("describeMetadataQuorum", Route::any(),
-                                                                               0, std::move(request)));
+  KZ_CO_TRY(const auto response, co_await client.send<kafka::DescribeQuorumResponse>(
+                                     "describeMetadataQuorum", Route::any(), 0, std::move(request)));
   co_return read_quorum(response.body);
 }
 

@@ -23,8 +23,8 @@ Task<AdminResult<void>> send_quota_change(Client& client, QuotaChange change, bo
   for (const QuotaEntityPart& part : change.entity) entry.entity.push_back({part.type, part.name});
   for (const auto& [key, value] : change.set) entry.ops.push_back({key, value, false});
   for (const std::string& key : change.remove) entry.ops.push_back({key, 0, true});
-  KZ_ADMIN_TRY(const auto response,
-               client.send<kafka::AlterClientQuotasResponse>("alterClientQuotas", Route::any(), 0, std::move(request)));
+  KZ_CO_TRY(const auto response, co_await client.send<kafka::AlterClientQuotasResponse>(
+                                     "alterClientQuotas", Route::any(), 0, std::move(request)));
   co_return first_entry_error(response.body.entries);
 }
 
@@ -50,8 +50,8 @@ Task<AdminResult<std::vector<ClientQuotas>>> describe_client_quotas(Client& clie
   }
   for (const std::string& type : options.wildcard_types)
     request.components.push_back({type, kQuotaMatchAny, std::nullopt});
-  KZ_ADMIN_TRY(auto response, client.send<kafka::DescribeClientQuotasResponse>("describeClientQuotas", Route::any(), 0,
-                                                                               std::move(request)));
+  KZ_CO_TRY(auto response, co_await client.send<kafka::DescribeClientQuotasResponse>(
+                               "describeClientQuotas", Route::any(), 0, std::move(request)));
   if (response.body.error_code != kafka::ErrorCode::kNone) co_return error_of(response.body);
   std::vector<ClientQuotas> out;
   if (!response.body.entries) co_return std::move(out);
@@ -66,7 +66,7 @@ Task<AdminResult<std::vector<ClientQuotas>>> describe_client_quotas(Client& clie
 Task<AdminResult<QuotaChangePlan>> plan_quota_change(Client& client, QuotaChange change) {
   DescribeQuotasOptions describe;
   describe.entity = change.entity;
-  KZ_ADMIN_TRY(auto described, describe_client_quotas(client, std::move(describe)));
+  KZ_CO_TRY(auto described, co_await describe_client_quotas(client, std::move(describe)));
   QuotaChangePlan plan;
   plan.change = std::move(change);
   if (!described.empty()) plan.current = std::move(described.front().values);

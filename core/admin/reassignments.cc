@@ -91,8 +91,8 @@ Task<AdminResult<Reassignments>> list_reassignments(Client& client, ListReassign
     auto& topics = request.topics.emplace();
     for (const auto& tp : *options.partitions) topic_entry(topics, tp.topic).partition_indexes.push_back(tp.partition);
   }
-  KZ_ADMIN_TRY(const auto response, client.send<kafka::ListPartitionReassignmentsResponse>(
-                                        "listPartitionReassignments", Route::controller(), 0, std::move(request)));
+  KZ_CO_TRY(const auto response, co_await client.send<kafka::ListPartitionReassignmentsResponse>(
+                                     "listPartitionReassignments", Route::controller(), 0, std::move(request)));
   if (response.body.error_code != kafka::ErrorCode::kNone) co_return error_of(response.body);
   Reassignments out;
   for (const auto& t : response.body.topics) {
@@ -171,7 +171,7 @@ Task<RejectedPartitions> alter_reassignments(Client& client, ReassignmentTargets
 Task<AdminResult<CanceledReassignments>> cancel_reassignments(Client& client, std::set<TopicPartition> partitions) {
   ListReassignmentsOptions list;
   list.partitions = std::move(partitions);
-  KZ_ADMIN_TRY(const Reassignments in_progress, list_reassignments(client, std::move(list)));
+  KZ_CO_TRY(const Reassignments in_progress, co_await list_reassignments(client, std::move(list)));
   CanceledReassignments out;
   ReassignmentTargets targets;
   for (const auto& [tp, r] : in_progress) {
@@ -250,8 +250,8 @@ Task<AdminResult<Elections>> elect_leaders(Client& client, ElectLeadersOptions o
     request.topic_partitions.reset();
   }
   const int16_t min_version = options.type == ElectionType::kUnclean ? 1 : 0;
-  KZ_ADMIN_TRY(const auto response, client.send<kafka::ElectLeadersResponse>("electLeaders", Route::controller(),
-                                                                             min_version, std::move(request)));
+  KZ_CO_TRY(const auto response, co_await client.send<kafka::ElectLeadersResponse>("electLeaders", Route::controller(),
+                                                                                   min_version, std::move(request)));
   if (response.body.error_code != ErrorCode::kNone) co_return std::unexpected(AdminError::of(response.body.error_code));
   Elections out;
   for (const auto& t : response.body.replica_election_results) {

@@ -68,8 +68,8 @@ Task<AdminResult<void>> send_create_partitions(Client& client, AddPartitionsPlan
       t.assignments.reset();
     }
   }
-  KZ_ADMIN_TRY(const auto response, client.send<kafka::CreatePartitionsResponse>(
-                                        "createPartitions", Route::controller(), 0, std::move(request)));
+  KZ_CO_TRY(const auto response, co_await client.send<kafka::CreatePartitionsResponse>(
+                                     "createPartitions", Route::controller(), 0, std::move(request)));
   const ErrorCode ambiguous = response.retried ? ErrorCode::kInvalidPartitions : ErrorCode::kNone;
   co_return first_topic_error(response.body.results, !validate_only, ambiguous);
 }
@@ -88,7 +88,7 @@ Task<AdminResult<void>> add_topic_configs(Client& client, std::vector<TopicDescr
     const size_t end = std::min(first + kBatchSize, topics.size());
     std::vector<std::string> names;
     for (size_t i = first; i < end; ++i) names.push_back(topics[i].name);
-    KZ_ADMIN_TRY(auto configs, describe_topic_configs(client, std::move(names)));
+    KZ_CO_TRY(auto configs, co_await describe_topic_configs(client, std::move(names)));
     for (size_t i = first; i < end; ++i) keep_overrides(configs[topics[i].name], topics[i]);
   }
   co_return AdminResult<void>();
@@ -99,14 +99,15 @@ Task<AdminResult<void>> add_topic_configs(Client& client, std::vector<TopicDescr
 Task<AdminResult<Topics>> list_topics(Client& client) {
   kafka::MetadataRequest request;
   request.topics.reset();
-  KZ_ADMIN_TRY(auto response, client.send<kafka::MetadataResponse>("listTopics", Route::any(), 1, std::move(request)));
+  KZ_CO_TRY(auto response,
+            co_await client.send<kafka::MetadataResponse>("listTopics", Route::any(), 1, std::move(request)));
   co_return client::topics_from(take_topics(client, std::move(response.body)));
 }
 
 Task<AdminResult<Topics>> describe_topics(Client& client, std::vector<std::string> names) {
   kafka::MetadataRequest request = metadata_request(names);
-  KZ_ADMIN_TRY(auto response, client.send<kafka::MetadataResponse>("describeTopics", Route::any(),
-                                                                   kMetadataWithoutAutoCreation, std::move(request)));
+  KZ_CO_TRY(auto response, co_await client.send<kafka::MetadataResponse>(
+                               "describeTopics", Route::any(), kMetadataWithoutAutoCreation, std::move(request)));
   auto topics = take_topics(client, std::move(response.body));
   for (const auto& t : topics) {
     if (t.error_code != ErrorCode::kNone) co_return std::unexpected(AdminError::of(t.error_code));
@@ -116,13 +117,13 @@ Task<AdminResult<Topics>> describe_topics(Client& client, std::vector<std::strin
 
 Task<AdminResult<Topics>> find_topics(Client& client, std::set<std::string> names) {
   kafka::MetadataRequest request = metadata_request(names);
-  KZ_ADMIN_TRY(auto response, client.send<kafka::MetadataResponse>("describeTopics", Route::any(),
-                                                                   kMetadataWithoutAutoCreation, std::move(request)));
+  KZ_CO_TRY(auto response, co_await client.send<kafka::MetadataResponse>(
+                               "describeTopics", Route::any(), kMetadataWithoutAutoCreation, std::move(request)));
   co_return client::topics_from(std::move(response.body.topics));
 }
 
 Task<AdminResult<Topics>> select_topics(Client& client, SelectTopicsOptions options) {
-  KZ_ADMIN_TRY(Topics topics, list_topics(client));
+  KZ_CO_TRY(Topics topics, co_await list_topics(client));
   const auto filter = TopicFilter::parse(options.pattern);
   if (!filter) co_return std::unexpected(filter.error());
   std::erase_if(topics, [&](const auto& topic) { return !filter->allows(topic.first, options.exclude_internal); });
@@ -150,7 +151,7 @@ std::vector<TopicPartition> select_partitions(const Topics& topics, const Partit
 Task<AdminResult<void>> verify_partitions(Client& client, std::vector<TopicPartition> partitions) {
   std::set<std::string> names;
   for (const TopicPartition& tp : partitions) names.insert(tp.topic);
-  KZ_ADMIN_TRY(Topics topics, find_topics(client, std::move(names)));
+  KZ_CO_TRY(Topics topics, co_await find_topics(client, std::move(names)));
   for (const TopicPartition& tp : partitions) {
     const client::TopicInfo& topic = topics[tp.topic];
     if (topic.error == ErrorCode::kTopicAuthorizationFailed) co_return std::unexpected(AdminError::of(topic.error));
@@ -227,7 +228,7 @@ Task<AdminResult<TopicDetails>> describe_topic_details(Client& client, Topics to
   topics.clear();
   const auto configured = co_await add_topic_configs(client, out.topics);
   if (!configured) co_return std::unexpected(configured.error());
-  KZ_ADMIN_TRY(const auto cluster, describe_cluster(client));
+  KZ_CO_TRY(const auto cluster, co_await describe_cluster(client));
   for (const client::ClusterNode& node : cluster.nodes) out.live_brokers.insert(node.id);
 
   ListReassignmentsOptions all_partitions;
@@ -262,8 +263,8 @@ Task<AdminResult<void>> create_topic(Client& client, NewTopic topic) {
 
   const bool uses_defaults = topic.assignment.empty() && (topic.partitions < 0 || topic.replication_factor < 0);
   const int16_t min_version = uses_defaults ? 4 : topic.validate_only ? 1 : 0;
-  KZ_ADMIN_TRY(const auto response, client.send<kafka::CreateTopicsResponse>("createTopics", Route::controller(),
-                                                                             min_version, std::move(request)));
+  KZ_CO_TRY(const auto response, co_await client.send<kafka::CreateTopicsResponse>("createTopics", Route::controller(),
+                                                                                   min_version, std::move(request)));
   const ErrorCode ambiguous = response.retried ? ErrorCode::kTopicAlreadyExists : ErrorCode::kNone;
   co_return first_topic_error(response.body.topics, true, ambiguous);
 }
@@ -279,8 +280,8 @@ Task<AdminResult<void>> delete_topics(Client& client, std::vector<std::string> n
         }
         return versioned;
       });
-  KZ_ADMIN_TRY(auto response,
-               client.send<kafka::DeleteTopicsResponse>("deleteTopics", Route::controller(), 1, std::move(request)));
+  KZ_CO_TRY(auto response, co_await client.send<kafka::DeleteTopicsResponse>("deleteTopics", Route::controller(), 1,
+                                                                             std::move(request)));
   for (auto& result : response.body.responses) {
     // An earlier attempt may have deleted the topic.
     if (response.retried && result.error_code == ErrorCode::kUnknownTopicOrPartition) {
@@ -294,7 +295,7 @@ Task<AdminResult<AddPartitionsPlan>> plan_add_partitions(Client& client, AddPart
   AddPartitionsPlan plan;
   for (const std::string& name : options.topics) plan.push_back({name, options.total});
   if (options.assignment.empty()) co_return std::move(plan);
-  KZ_ADMIN_TRY(Topics current, describe_topics(client, std::move(options.topics)));
+  KZ_CO_TRY(Topics current, co_await describe_topics(client, std::move(options.topics)));
   for (NewPartitions& topic : plan) {
     auto& added = topic.assignment.emplace();
     const auto first_new = static_cast<int32_t>(current[topic.topic].partitions.size());

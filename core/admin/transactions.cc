@@ -41,8 +41,8 @@ Task<AdminResult<TransactionListings>> list_on_coordinators(Client& client, std:
   for (int attempt = 1;; ++attempt) {
     kafka::ListTransactionsRequest request;
     request.producer_id_filters = producer_ids;
-    KZ_ADMIN_TRY(auto responses,
-                 client.send_all<kafka::ListTransactionsResponse>("listTransactions", 0, std::move(request)));
+    KZ_CO_TRY(auto responses,
+              co_await client.send_all<kafka::ListTransactionsResponse>("listTransactions", 0, std::move(request)));
     if (left_out != nullptr) *left_out = take_silent_brokers(responses);
     TransactionListings out;
     bool loading = false;
@@ -188,7 +188,7 @@ std::unexpected<AdminError> abort_marker_failed(ErrorCode code, const AbortTrans
 }  // namespace
 
 Task<AdminResult<TransactionListings>> list_transactions(Client& client, ListTransactionsOptions options) {
-  KZ_ADMIN_TRY(auto listed, list_on_coordinators(client, std::move(options.producer_ids), options.left_out));
+  KZ_CO_TRY(auto listed, co_await list_on_coordinators(client, std::move(options.producer_ids), options.left_out));
   if (options.id_pattern) {
     const auto regex = JavaRegex::compile(*options.id_pattern);
     if (!regex) {
@@ -252,8 +252,8 @@ Task<AdminResult<void>> force_terminate_transaction(Client& client, std::string 
     request.transactional_id = transactional_id;
     request.transaction_timeout_ms = kTransactionTimeoutMs;
     Route route = Route::transaction(transactional_id);
-    KZ_ADMIN_TRY(const auto response,
-                 client.send<kafka::InitProducerIdResponse>("fenceProducer", std::move(route), 0, std::move(request)));
+    KZ_CO_TRY(const auto response, co_await client.send<kafka::InitProducerIdResponse>(
+                                       "fenceProducer", std::move(route), 0, std::move(request)));
     const ErrorCode code = response.body.error_code;
     if (code == ErrorCode::kNone) co_return AdminResult<void>();
     // The coordinator returns CONCURRENT_TRANSACTIONS until it has written the abort markers.
@@ -292,11 +292,11 @@ Task<AdminResult<std::vector<TopicPartition>>> partitions_to_search(Client& clie
 Task<AdminResult<HangingTransactions>> find_hanging_transactions(Client& client, FindHangingOptions options) {
   // A broker without partitions may not exist, and a request to it would only time out.
   if (options.partitions.empty()) co_return HangingTransactions();
-  KZ_ADMIN_TRY(auto candidates, find_idle_transactions(client, std::move(options)));
+  KZ_CO_TRY(auto candidates, co_await find_idle_transactions(client, std::move(options)));
   if (candidates.empty()) co_return std::move(candidates);
   std::set<int64_t> producer_ids;
   for (const HangingTransaction& t : candidates) producer_ids.insert(t.producer.producer_id);
-  KZ_ADMIN_TRY(const auto registered, registered_txn_partitions(client, std::move(producer_ids)));
+  KZ_CO_TRY(const auto registered, co_await registered_txn_partitions(client, std::move(producer_ids)));
   std::erase_if(candidates, [&](const HangingTransaction& t) {
     const auto found = registered.find(t.producer.producer_id);
     return found != registered.end() && found->second.contains(t.partition);

@@ -109,7 +109,7 @@ Task<ZnodeResult<void>> sync_znode(client::ZkClient& zookeeper, std::string path
 }
 
 Task<ZnodeResult<std::vector<std::string>>> list_znode_children(client::ZkClient& zookeeper, std::string path) {
-  KZ_ADMIN_TRY(auto children, get_znode_children(zookeeper, path, false));
+  KZ_CO_TRY(auto children, co_await get_znode_children(zookeeper, path, false));
   std::ranges::sort(children.names);
   co_return std::move(children.names);
 }
@@ -137,7 +137,7 @@ Task<ZnodeResult<std::vector<std::string>>> list_znode_subtree(client::ZkClient&
                                                                size_t count_max) {
   std::vector<std::string> paths(1, path);
   for (size_t i = 0; i < paths.size() && paths.size() <= count_max; ++i) {
-    KZ_ADMIN_TRY(const auto names, list_znode_children(zookeeper, paths[i]));
+    KZ_CO_TRY(const auto names, co_await list_znode_children(zookeeper, paths[i]));
     for (const std::string& name : names) paths.push_back(child_path(paths[i], name));
   }
   co_return std::move(paths);

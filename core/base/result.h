@@ -40,3 +40,13 @@ using Status = Result<void>;
   do {                                                                                     \
     if (auto kz_status_ = (expr); !kz_status_) return std::unexpected(kz_status_.error()); \
   } while (false)
+// The same in a coroutine: KZ_CO_TRY(auto x, co_await task).
+#define KZ_CO_TRY(decl, ...)                                                                                     \
+  auto KZ_CONCAT(kz_try_, __LINE__) = __VA_ARGS__;                                                               \
+  if (!KZ_CONCAT(kz_try_, __LINE__)) co_return std::unexpected(std::move(KZ_CONCAT(kz_try_, __LINE__).error())); \
+  decl = std::move(*KZ_CONCAT(kz_try_, __LINE__))
+#define KZ_CO_RETURN_IF_ERROR(...)                                             \
+  do {                                                                         \
+    auto kz_status_ = __VA_ARGS__;                                             \
+    if (!kz_status_) co_return std::unexpected(std::move(kz_status_.error())); \
+  } while (false)

@@ -61,7 +61,7 @@ Task<Fetched<std::string>> SchemaStore::request(std::string path) {
 
 Task<admin::AdminResult<std::shared_ptr<SchemaStore::Known>>> SchemaStore::apply_new_records() {
   const std::string topic(schema::kSchemasTopic);
-  KZ_ADMIN_TRY(const admin::Topics metadata, admin::require_topic(client_, topic, {}));
+  KZ_CO_TRY(const admin::Topics metadata, co_await admin::require_topic(client_, topic, {}));
   std::shared_ptr<Known> known = known_;
   const Offset resumed = known->next_offset;
   admin::ScanOptions options{.selection = {.topic = topic,
@@ -70,12 +70,12 @@ Task<admin::AdminResult<std::shared_ptr<SchemaStore::Known>>> SchemaStore::apply
                                            .skip_oversized = true,
                                            .run_slice = options_.run_slice},
                              .start = admin::LogPosition::offset(resumed)};
-  KZ_ADMIN_TRY(auto scan, admin::RecordScan::open(client_, options));
+  KZ_CO_TRY(auto scan, co_await admin::RecordScan::open(client_, options));
   // The scan starts elsewhere if the log was truncated, or if records that were not read have been deleted.
   if (scan->start_offsets().at(0) != resumed || known->topic_id != metadata.at(topic).id ||
       reactor_.now().mono >= known->rebuild) {
     options.start.reset();
-    KZ_ADMIN_TRY(scan, admin::RecordScan::open(client_, options));
+    KZ_CO_TRY(scan, co_await admin::RecordScan::open(client_, options));
     known = known_ = std::make_shared<Known>(Known{.rebuild = reactor_.now().mono + kRebuildInterval,
                                                    .topic_id = metadata.at(topic).id,
                                                    .next_offset = scan->start_offsets().at(0)});
@@ -85,7 +85,7 @@ Task<admin::AdminResult<std::shared_ptr<SchemaStore::Known>>> SchemaStore::apply
     if (known->bytes > kKnownBytesMax)
       co_return std::unexpected(
           admin::AdminError::illegal_state("its schemas take more than " + format_byte_size(kKnownBytesMax)));
-    KZ_ADMIN_TRY(auto records, scan->next(limits));
+    KZ_CO_TRY(auto records, co_await scan->next(limits));
     const auto changes = std::make_shared<std::map<Offset, schema::SubjectChange>>();
     const std::function<void()> parse = [changes, records = std::move(records)] {
       for (const admin::Record& r : records)
@@ -137,12 +137,12 @@ Task<Fetched<schema::RegisteredSchema>> SchemaStore::get(schema::SchemaKey key) 
 
 Task<Fetched<schema::RegisteredSchema>> SchemaStore::fetch(schema::SchemaKey key) {
   if (options_.registries.empty()) {
-    KZ_ADMIN_TRY(const auto known, read_topic());
+    KZ_CO_TRY(const auto known, co_await read_topic());
     const schema::RegisteredSchema* found = known->catalog.find(key);
     if (found == nullptr) co_return not_in_topic();
     co_return *found;
   }
-  KZ_ADMIN_TRY(const std::string body, request(key.registry_path()));
+  KZ_CO_TRY(const std::string body, co_await request(key.registry_path()));
   auto parsed = schema::RegisteredSchema::from_response(key, body);
   if (!parsed) co_return schema_failure(std::move(parsed.error()));
   if (known_->bytes > kKnownBytesMax) known_ = std::make_shared<Known>();
@@ -154,11 +154,11 @@ Task<Fetched<schema::RegisteredSchema>> SchemaStore::fetch(schema::SchemaKey key
 Task<Fetched<std::vector<std::string>>> SchemaStore::subjects() {
   std::vector<std::string> names;
   if (options_.registries.empty()) {
-    KZ_ADMIN_TRY(const auto known, read_topic());
+    KZ_CO_TRY(const auto known, co_await read_topic());
     for (const auto& subject : known->catalog.subjects()) names.push_back(subject.first);
     co_return std::move(names);
   }
-  KZ_ADMIN_TRY(const std::string body, request("/subjects"));
+  KZ_CO_TRY(const std::string body, co_await request("/subjects"));
   const auto items = parse_list(body);
   if (!items) co_return std::unexpected(items.error());
   for (const schema::Json& item : *items) names.push_back(item.text);
@@ -169,13 +169,13 @@ Task<Fetched<std::vector<std::string>>> SchemaStore::subjects() {
 Task<Fetched<std::vector<int32_t>>> SchemaStore::versions(std::string subject) {
   std::vector<int32_t> numbers;
   if (options_.registries.empty()) {
-    KZ_ADMIN_TRY(const auto known, read_topic());
+    KZ_CO_TRY(const auto known, co_await read_topic());
     const auto found = known->catalog.subjects().find(subject);
     if (found == known->catalog.subjects().end()) co_return not_in_topic();
     for (const auto& version : found->second) numbers.push_back(version.first);
     co_return std::move(numbers);
   }
-  KZ_ADMIN_TRY(const std::string body, request("/subjects/" + url_encode(subject) + "/versions"));
+  KZ_CO_TRY(const std::string body, co_await request("/subjects/" + url_encode(subject) + "/versions"));
   const auto items = parse_list(body);
   if (!items) co_return std::unexpected(items.error());
   for (const schema::Json& item : *items) {

@@ -48,7 +48,7 @@ void read_fetched_partition(const kafka::FetchResponse::PartitionData& data, boo
 Task<AdminResult<void>> PartitionFetcher::refresh() {
   const auto cluster = co_await describe_cluster(client_);  // updates the addresses of the brokers
   if (!cluster) co_return std::unexpected(cluster.error());
-  KZ_ADMIN_TRY(Topics fresh, find_topics(client_, stale_));
+  KZ_CO_TRY(Topics fresh, co_await find_topics(client_, stale_));
   for (auto& entry : fresh) topics_[entry.first] = std::move(entry.second);
   stale_.clear();
   co_return AdminResult<void>();

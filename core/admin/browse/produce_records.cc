@@ -27,8 +27,8 @@ Task<AdminResult<ProducedRecord>> produce_one(Client& client, TopicPartition tp,
   const int64_t timestamp_ms = record.timestamp_ms.value_or(client.now().wall_ms);
   kafka::ProduceRequest request = produce_request(tp, record, timestamp_ms);
   Route route = Route::leader_of(tp);
-  KZ_ADMIN_TRY(const auto response, client.send<kafka::ProduceResponse>("produce", std::move(route),
-                                                                        kProduceWithBatches, std::move(request)));
+  KZ_CO_TRY(const auto response, co_await client.send<kafka::ProduceResponse>("produce", std::move(route),
+                                                                              kProduceWithBatches, std::move(request)));
   const auto& topics = response.body.responses;
   if (topics.empty() || topics[0].partition_responses.empty()) {
     co_return std::unexpected(AdminError::of(kafka::ErrorCode::kUnknownServerError, "the produce response is empty"));
@@ -50,7 +50,7 @@ Task<AdminResult<std::vector<ProducedRecord>>> produce_records(Client& client, P
   for (const NewRecord& record : options.records) {
     if (record.partition) named.push_back(*record.partition);
   }
-  KZ_ADMIN_TRY(const Topics metadata, await_topic(client, options.topic, std::move(named)));
+  KZ_CO_TRY(const Topics metadata, co_await await_topic(client, options.topic, std::move(named)));
   const client::Partitions& partitions = metadata.at(options.topic).partitions;
   const auto count = static_cast<int32_t>(partitions.size());
   std::vector<int32_t> available;

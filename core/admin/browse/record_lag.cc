@@ -209,7 +209,7 @@ Task<std::vector<GroupRecordLag>> measure_fetched_lag(Client& client, const Grou
 }
 
 Task<AdminResult<std::vector<GroupRecordLag>>> measure_lag(Client& client, LagOptions options) {
-  KZ_ADMIN_TRY(const GroupLags lags, fetch_group_lags(client, std::move(options.groups)));
+  KZ_CO_TRY(const GroupLags lags, co_await fetch_group_lags(client, std::move(options.groups)));
   std::vector<GroupRecordLag> groups = co_await measure_fetched_lag(client, lags, options.with_partitions);
   co_return std::move(groups);
 }

@@ -26,7 +26,7 @@ Task<AdminResult<RecordPage>> read_page(Client& client, PageOptions options) {
                            .start = options.start,
                            .skip_unavailable = options.skip_unavailable};
   if (options.cursor) scan_options.start = LogPosition::at(options.cursor->offsets);
-  KZ_ADMIN_TRY(const auto scan, RecordScan::open(client, std::move(scan_options)));
+  KZ_CO_TRY(const auto scan, co_await RecordScan::open(client, std::move(scan_options)));
 
   RecordPage page;
   RecordLimits left{std::max<size_t>(options.limits.records, 1), std::max<size_t>(options.limits.bytes, 1)};
@@ -37,7 +37,7 @@ Task<AdminResult<RecordPage>> read_page(Client& client, PageOptions options) {
     const ScanProgress progress = scan->progress();
     const bool advanced = round >= kPageRoundsMin && progress.offsets_done > 0;
     if (filtered && advanced && progress.bytes_scanned >= options.scanned_bytes_max) break;
-    KZ_ADMIN_TRY(std::vector<Record> records, scan->next(left));
+    KZ_CO_TRY(std::vector<Record> records, co_await scan->next(left));
     for (Record& record : records) {
       --left.records;
       left.bytes -= std::min(left.bytes, record.bytes());

@@ -123,7 +123,7 @@ Task<AdminResult<OffsetsByPartition>> RecordScan::Impl::resolve(LogPosition posi
   using enum LogPosition::Kind;
   if (position.kind == kTime) {
     const int64_t timestamp = std::max<int64_t>(position.value, 0);  // negative values have special meanings
-    KZ_ADMIN_TRY(position.offsets, look_up(std::move(partitions), timestamp, options_.selection.read_committed));
+    KZ_CO_TRY(position.offsets, co_await look_up(std::move(partitions), timestamp, options_.selection.read_committed));
   }
   OffsetsByPartition offsets;
   for (const auto& entry : end) {
@@ -152,16 +152,16 @@ Task<AdminResult<void>> RecordScan::Impl::find_ranges() {
   }
   const TimePoint began = client_.now().mono;
   // The high watermark is read first, so that records that arrive meanwhile do not count as held back.
-  KZ_ADMIN_TRY(const OffsetsByPartition first, look_up(all, offset_spec::kEarliest, false));
-  KZ_ADMIN_TRY(const OffsetsByPartition high_watermarks, look_up(all, offset_spec::kLatest, false));
+  KZ_CO_TRY(const OffsetsByPartition first, co_await look_up(all, offset_spec::kEarliest, false));
+  KZ_CO_TRY(const OffsetsByPartition high_watermarks, co_await look_up(all, offset_spec::kLatest, false));
   OffsetsByPartition end = high_watermarks;
   if (selection.read_committed) {
-    KZ_ADMIN_TRY(end, look_up(all, offset_spec::kLatest, true));
+    KZ_CO_TRY(end, co_await look_up(all, offset_spec::kLatest, true));
   }
   LogPosition from = options_.start.value_or(forward() ? LogPosition::beginning() : LogPosition::end());
   LogPosition to = options_.stop.value_or(forward() ? LogPosition::end() : LogPosition::beginning());
-  KZ_ADMIN_TRY(const OffsetsByPartition start, resolve(std::move(from), all, first, end));
-  KZ_ADMIN_TRY(const OffsetsByPartition stop, resolve(std::move(to), all, first, end));
+  KZ_CO_TRY(const OffsetsByPartition start, co_await resolve(std::move(from), all, first, end));
+  KZ_CO_TRY(const OffsetsByPartition stop, co_await resolve(std::move(to), all, first, end));
   if (client_.now().mono - began >= kSlowLookupTime) fetcher_.invalidate(selection.topic);
   for (const TopicPartition& tp : all) {
     const int32_t p = tp.partition;
@@ -267,7 +267,7 @@ Task<AdminResult<void>> RecordScan::Impl::fetch_round() {
   std::erase_if(wanted, [&](const PartitionScan* p) { return p->has_record() || (p->deferred() && p != blocking); });
   std::vector<FetchTarget> targets;
   for (PartitionScan* partition : wanted) targets.push_back(partition->next_fetch());
-  KZ_ADMIN_TRY(std::vector<FetchOutcome> outcomes, fetcher_.fetch(std::move(targets), options_.buffer_bytes));
+  KZ_CO_TRY(std::vector<FetchOutcome> outcomes, co_await fetcher_.fetch(std::move(targets), options_.buffer_bytes));
 
   size_t buffered = 0;
   for (const PartitionScan& partition : partitions_) buffered += partition.buffered_bytes();
@@ -306,7 +306,7 @@ Task<AdminResult<void>> RecordScan::Impl::fetch_round() {
   }
   if (!out_of_range.empty()) {
     const TopicPartition tp = out_of_range.front()->partition();
-    KZ_ADMIN_TRY(const bool skipped, skip_expired(std::move(out_of_range)));
+    KZ_CO_TRY(const bool skipped, co_await skip_expired(std::move(out_of_range)));
     if (!skipped) {
       co_return std::unexpected(read_error(
           tp, AdminError::of(kafka::ErrorCode::kOffsetOutOfRange, "the log was truncated or the topic was recreated")));
@@ -347,7 +347,7 @@ Task<AdminResult<void>> RecordScan::Impl::decode(PartitionScan& partition, clien
 Task<AdminResult<bool>> RecordScan::Impl::skip_expired(std::vector<PartitionScan*> partitions) {
   std::vector<TopicPartition> names;
   for (const PartitionScan* partition : partitions) names.push_back(partition->partition());
-  KZ_ADMIN_TRY(const OffsetsByPartition first, look_up(std::move(names), offset_spec::kEarliest, false));
+  KZ_CO_TRY(const OffsetsByPartition first, co_await look_up(std::move(names), offset_spec::kEarliest, false));
   bool explained = true;
   for (PartitionScan* partition : partitions) {
     const int64_t skipped = partition->skip_expired(first.at(partition->partition().partition));
@@ -388,7 +388,7 @@ Task<AdminResult<std::unique_ptr<RecordScan>>> RecordScan::open(Client& client, 
   if (options.follow && (options.direction != Direction::kForward || options.stop)) {
     co_return std::unexpected(AdminError::invalid_argument("only a forward scan without an end can follow a topic"));
   }
-  KZ_ADMIN_TRY(Topics metadata, await_topic(client, options.selection.topic, options.selection.partitions));
+  KZ_CO_TRY(Topics metadata, co_await await_topic(client, options.selection.topic, options.selection.partitions));
   auto impl = std::make_unique<Impl>(client, std::move(options), std::move(metadata));
   const auto found = co_await impl->find_ranges();
   if (!found) co_return std::unexpected(found.error());

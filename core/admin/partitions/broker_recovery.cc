@@ -121,7 +121,7 @@ StateBeforeStop state_before_stop(const ClusterSnapshot& snapshot, BrokerId brok
 
 Task<AdminResult<StateBeforeStop>> record_state_before_stop(Client& client, BrokerId broker) {
   Route controller = Route::controller();
-  KZ_ADMIN_TRY(const ClusterSnapshot snapshot, fetch_metadata_of(client, std::move(controller)));
+  KZ_CO_TRY(const ClusterSnapshot snapshot, co_await fetch_metadata_of(client, std::move(controller)));
   co_return state_before_stop(snapshot, broker);
 }
 

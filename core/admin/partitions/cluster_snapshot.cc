@@ -99,7 +99,7 @@ Task<AdminResult<ClusterSnapshot>> fetch_snapshot(Client& client, SnapshotOption
   Reassignments in_progress;
   if (options.reassignments) {
     ListReassignmentsOptions all_partitions;
-    KZ_ADMIN_TRY(in_progress, list_reassignments(client, std::move(all_partitions)));
+    KZ_CO_TRY(in_progress, co_await list_reassignments(client, std::move(all_partitions)));
   }
   kafka::MetadataRequest request;
   request.allow_auto_topic_creation = false;
@@ -108,8 +108,9 @@ Task<AdminResult<ClusterSnapshot>> fetch_snapshot(Client& client, SnapshotOption
   } else {
     request.topics.reset();
   }
-  KZ_ADMIN_TRY(auto response, client.send<kafka::MetadataResponse>("describeTopics", std::move(options.route),
-                                                                   kMetadataWithOfflineReplicas, std::move(request)));
+  KZ_CO_TRY(auto response,
+            co_await client.send<kafka::MetadataResponse>("describeTopics", std::move(options.route),
+                                                          kMetadataWithOfflineReplicas, std::move(request)));
   Topics topics = client::topics_from(std::exchange(response.body.topics, {}));
   client::Cluster cluster = client::cluster_from(response.body);
   cluster.topics = std::move(topics);
@@ -157,7 +158,7 @@ Task<AdminResult<ClusterSnapshot>> add_sizes(Client& client, ClusterSnapshot sna
   }
   if (unlisted.empty()) co_return std::move(snapshot);
   // These topics are new, deleted or hidden from the user. A request by name tells which.
-  KZ_ADMIN_TRY(const Topics topics, find_topics(client, std::move(unlisted)));
+  KZ_CO_TRY(const Topics topics, co_await find_topics(client, std::move(unlisted)));
   for (const auto& [name, topic] : topics) {
     if (topic.error != kafka::ErrorCode::kTopicAuthorizationFailed) continue;
     co_return std::unexpected(AdminError::of(topic.error, "not authorized to describe topic " + name));

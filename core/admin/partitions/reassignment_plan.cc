@@ -42,7 +42,7 @@ std::map<std::string, std::string> throttled_replicas(const PartitionMoves& move
 Task<AdminResult<ReplicaMap>> fetch_replica_map(Client& client, std::set<std::string> names) {
   ReplicaMap out;
   if (names.empty()) co_return std::move(out);
-  KZ_ADMIN_TRY(const Topics topics, find_topics(client, std::move(names)));
+  KZ_CO_TRY(const Topics topics, co_await find_topics(client, std::move(names)));
   for (const auto& [name, topic] : topics) {
     if (topic.error == ErrorCode::kUnknownTopicOrPartition) {
       co_return std::unexpected(AdminError::of(topic.error, "Topic " + name + " not found."));
@@ -88,8 +88,8 @@ bool brokers_can_append(Client& client) {
 Task<AdminResult<Placement>> describe_placement(Client& client, PlacementOptions options) {
   Placement out;
   std::set<std::string> topics(options.topics.begin(), options.topics.end());
-  KZ_ADMIN_TRY(out.current, fetch_replica_map(client, std::move(topics)));
-  KZ_ADMIN_TRY(const auto cluster, describe_cluster(client));
+  KZ_CO_TRY(out.current, co_await fetch_replica_map(client, std::move(topics)));
+  KZ_CO_TRY(const auto cluster, co_await describe_cluster(client));
   size_t with_rack = 0;
   for (const client::ClusterNode& node : cluster.nodes) {
     if (std::ranges::count(options.brokers, node.id) == 0) continue;
@@ -157,16 +157,16 @@ Task<AdminResult<ReassignmentPlan>> plan_reassignment(Client& client, PlanReassi
   plan.proposed = options.spec.replicas();
   plan.log_dirs = std::move(options.spec.log_dirs);
   ListReassignmentsOptions all_partitions;
-  KZ_ADMIN_TRY(plan.in_progress, list_reassignments(client, std::move(all_partitions)));
+  KZ_CO_TRY(plan.in_progress, co_await list_reassignments(client, std::move(all_partitions)));
   if (!options.additional && !plan.in_progress.empty()) {
     co_return reassignment_conflict(ErrorCode::kReassignmentInProgress,
                                     "Another partition reassignment is in progress.");
   }
-  KZ_ADMIN_TRY(const auto cluster, describe_cluster(client));
+  KZ_CO_TRY(const auto cluster, co_await describe_cluster(client));
   if (const auto live = check_target_brokers(plan.proposed, cluster.broker_ids()); !live)
     co_return std::unexpected(live.error());
   std::set<std::string> topics = options.spec.topics();
-  KZ_ADMIN_TRY(plan.current, fetch_replica_map(client, std::move(topics)));
+  KZ_CO_TRY(plan.current, co_await fetch_replica_map(client, std::move(topics)));
   std::erase_if(plan.current, [&](const auto& entry) { return !plan.proposed.contains(entry.first); });
   if (!options.allow_replication_factor_change) {
     // Controllers before Kafka 4 cannot check this, so the client does. It rejects the whole plan, whereas a Kafka 4
@@ -259,14 +259,14 @@ Task<AdminResult<AlterConfigsOptions>> plan_throttled_replicas(Client& client,
 
 Task<AdminResult<void>> throttle_replication(Client& client, PartitionMoves moves, int64_t bytes_per_second,
                                              bool replace_lists) {
-  KZ_ADMIN_TRY(const auto cluster, describe_cluster(client));
+  KZ_CO_TRY(const auto cluster, co_await describe_cluster(client));
   AlterConfigsOptions topics;
   for (const auto& [topic, list] : leader_throttles(moves))
     topics.resources[topic].emplace_back(kLeaderThrottledReplicas, list);
   for (const auto& [topic, list] : follower_throttles(moves))
     topics.resources[topic].emplace_back(kFollowerThrottledReplicas, list);
   if (!replace_lists) {
-    KZ_ADMIN_TRY(topics, plan_throttled_replicas(client, std::move(topics.resources)));
+    KZ_CO_TRY(topics, co_await plan_throttled_replicas(client, std::move(topics.resources)));
   }
   auto altered = co_await incremental_alter_configs(client, std::move(topics));
   if (!altered) co_return std::move(altered);
@@ -288,7 +288,7 @@ Task<AdminResult<void>> throttle_log_dir_moves(Client& client, LogDirTargets tar
 }
 
 Task<AdminResult<std::set<BrokerId>>> find_throttled_brokers(Client& client, ReassignmentSpec spec) {
-  KZ_ADMIN_TRY(const auto cluster, describe_cluster(client));
+  KZ_CO_TRY(const auto cluster, co_await describe_cluster(client));
   std::set<BrokerId> ids;
   for (const client::ClusterNode& node : cluster.nodes) ids.insert(node.id);
   for (const auto& [tp, replicas] : spec.partitions) ids.insert(replicas.begin(), replicas.end());
@@ -346,14 +346,14 @@ void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const Par
 
 Task<AdminResult<ReassignmentStatus>> verify_reassignment(Client& client, ReassignmentSpec spec) {
   ListReassignmentsOptions all_partitions;
-  KZ_ADMIN_TRY(const Reassignments in_progress, list_reassignments(client, std::move(all_partitions)));
+  KZ_CO_TRY(const Reassignments in_progress, co_await list_reassignments(client, std::move(all_partitions)));
   std::set<std::string> idle_topics;
   for (const auto& [tp, target] : spec.partitions) {
     if (!in_progress.contains(tp)) idle_topics.insert(tp.topic);
   }
   Topics topics;
   if (!idle_topics.empty()) {
-    KZ_ADMIN_TRY(topics, find_topics(client, std::move(idle_topics)));
+    KZ_CO_TRY(topics, co_await find_topics(client, std::move(idle_topics)));
   }
   ReassignmentStatus status;
   for (const auto& [tp, target] : spec.partitions) {
@@ -364,7 +364,7 @@ Task<AdminResult<ReassignmentStatus>> verify_reassignment(Client& client, Reassi
       status.partitions[tp] = {topics[tp.topic].partitions[tp.partition].replicas, target, true};
     }
   }
-  KZ_ADMIN_TRY(status.log_dirs, describe_log_dir_moves(client, std::move(spec.log_dirs)));
+  KZ_CO_TRY(status.log_dirs, co_await describe_log_dir_moves(client, std::move(spec.log_dirs)));
   status.in_progress = !in_progress.empty();
   for (const auto& [replica, state] : status.log_dirs) status.in_progress = status.in_progress || !state.done();
   co_return std::move(status);

@@ -36,7 +36,7 @@ Task<AdminResult<void>> check_lowered_factors(Client& client, const ClusterSnaps
     if (move.target.size() >= move.current.size() || !checked.insert(move.partition.topic).second) continue;
     ClusterSnapshot sample;
     sample.partitions.push_back(*snapshot.find(move.partition));
-    KZ_ADMIN_TRY(sample, add_min_isr(client, std::move(sample), move.current.front()));
+    KZ_CO_TRY(sample, co_await add_min_isr(client, std::move(sample), move.current.front()));
     const int32_t min_isr = sample.partitions.front().min_isr;
     if (std::ssize(move.target) >= min_isr) continue;
     co_return std::unexpected(AdminError::illegal_state(
@@ -84,7 +84,7 @@ class RebalanceRun {
     }
     Duration pause = kMovePollBackoff.initial;
     while (!scheduler_.done()) {
-      KZ_ADMIN_TRY(const bool superseded, throttles_.is_superseded());
+      KZ_CO_TRY(const bool superseded, co_await throttles_.is_superseded());
       if (superseded) co_return taken_over();
       result_.canceled = options_.should_cancel && options_.should_cancel();
       if (result_.canceled) break;
@@ -121,7 +121,7 @@ class RebalanceRun {
   Task<AdminResult<void>> start_moves() {
     ReplicaMap targets;
     if (scheduler_.select_moves()) {
-      KZ_ADMIN_TRY(const ClusterSnapshot snapshot, fetch_moving_topics());
+      KZ_CO_TRY(const ClusterSnapshot snapshot, co_await fetch_moving_topics());
       live_brokers_ = snapshot.broker_ids();
       auto confirmed = scheduler_.confirm_selected(snapshot);
       if (!confirmed) co_return std::unexpected(std::move(confirmed.error()));
@@ -144,7 +144,7 @@ class RebalanceRun {
   }
 
   Task<AdminResult<void>> poll_moves() {
-    KZ_ADMIN_TRY(const ClusterSnapshot snapshot, fetch_moving_topics());
+    KZ_CO_TRY(const ClusterSnapshot snapshot, co_await fetch_moving_topics());
     live_brokers_ = snapshot.broker_ids();
     auto elections = scheduler_.observe(snapshot, client_.now().mono);
     if (!elections) co_return std::unexpected(std::move(elections.error()));
@@ -179,7 +179,7 @@ class RebalanceRun {
   Task<AdminResult<void>> clean_up() {
     std::set<TopicPartition> in_flight = scheduler_.revertible();
     if (!in_flight.empty()) {
-      KZ_ADMIN_TRY(const CanceledReassignments canceled, cancel_reassignments(client_, std::move(in_flight)));
+      KZ_CO_TRY(const CanceledReassignments canceled, co_await cancel_reassignments(client_, std::move(in_flight)));
       for (const auto& [tp, error] : canceled.rejected) {
         const bool ended =
             error.kafka_error == kafka::ErrorCode::kNoReassignmentInProgress || error.code == AdminErrc::kNotFound;
@@ -188,7 +188,7 @@ class RebalanceRun {
       result_.partitions_reverted = std::ssize(canceled.active) - std::ssize(canceled.rejected);
     }
     result_.progress.partitions_moving = 0;
-    KZ_ADMIN_TRY(result_.unrestored_brokers, throttles_.finish());
+    KZ_CO_TRY(result_.unrestored_brokers, co_await throttles_.finish());
     co_return AdminResult<void>();
   }
 
@@ -196,7 +196,7 @@ class RebalanceRun {
   Task<AdminResult<void>> check_decommissioned() {
     if (decommission_.empty()) co_return AdminResult<void>();
     SnapshotOptions all_topics;
-    KZ_ADMIN_TRY(const ClusterSnapshot snapshot, fetch_snapshot(client_, std::move(all_topics)));
+    KZ_CO_TRY(const ClusterSnapshot snapshot, co_await fetch_snapshot(client_, std::move(all_topics)));
     for (const BrokerId id : decommission_) {
       const auto is_hosted = [id](const PartitionSnapshot& p) { return has_broker(p.replicas, id); };
       const auto example = std::ranges::find_if(snapshot.partitions, is_hosted);
@@ -226,14 +226,14 @@ class RebalanceRun {
 
 Task<AdminResult<RebalancePlan>> plan_rebalance(Client& client, RebalanceOptions options) {
   SnapshotOptions all_topics;
-  KZ_ADMIN_TRY(ClusterSnapshot snapshot, fetch_snapshot(client, std::move(all_topics)));
-  KZ_ADMIN_TRY(const RebalanceRecords records, fetch_rebalance_records(client));
+  KZ_CO_TRY(ClusterSnapshot snapshot, co_await fetch_snapshot(client, std::move(all_topics)));
+  KZ_CO_TRY(const RebalanceRecords records, co_await fetch_rebalance_records(client));
   const auto moving = std::ranges::find(snapshot.partitions, true, &PartitionSnapshot::reassigning);
   if (moving != snapshot.partitions.end() && !records.run_id) {
     co_return rebalance_conflict(fmt::format("another tool is reassigning partition {}", moving->partition.text()));
   }
   std::vector<BrokerId> live = snapshot.broker_ids();
-  KZ_ADMIN_TRY(snapshot, add_sizes(client, std::move(snapshot), std::move(live)));
+  KZ_CO_TRY(snapshot, co_await add_sizes(client, std::move(snapshot), std::move(live)));
   AdminResult<RebalancePlan> plan = compute_rebalance_plan(snapshot, options);
   if (plan && options.replication_factor) {
     const auto writable = co_await check_lowered_factors(client, snapshot, *plan);

@@ -87,7 +87,7 @@ std::vector<std::string> added_items(const std::optional<std::string>& earlier,
 
 Task<AdminResult<ThrottleValues>> read_broker_rates(Client& client, BrokerId id) {
   std::vector<std::string> names(1, std::to_string(id));
-  KZ_ADMIN_TRY(ThrottlesByName rates, read_throttles(client, kBrokerThrottleKeys, std::move(names)));
+  KZ_CO_TRY(ThrottlesByName rates, co_await read_throttles(client, kBrokerThrottleKeys, std::move(names)));
   co_return std::move(rates[std::to_string(id)]);
 }
 
@@ -101,7 +101,7 @@ Task<AdminResult<void>> write_broker_rates(Client& client, BrokerId id, Throttle
   if (!written) co_return std::move(written);
   const TimePoint deadline = client.now().mono + client.api_timeout();
   while (client.now().mono < deadline) {
-    KZ_ADMIN_TRY(const ThrottleValues reported, read_broker_rates(client, id));
+    KZ_CO_TRY(const ThrottleValues reported, co_await read_broker_rates(client, id));
     if (reported == rates) co_return AdminResult<void>();
     co_await client.sleep(kRateCheckInterval);
   }
@@ -131,7 +131,7 @@ Task<AdminResult<void>> write_rate_backup(Client& client, BrokerId id, const Thr
 Task<AdminResult<RebalanceRecords>> fetch_rebalance_records(Client& client) {
   DescribeQuotasOptions options;
   options.wildcard_types.emplace_back(kClientIdEntity);
-  KZ_ADMIN_TRY(const auto quotas, describe_client_quotas(client, std::move(options)));
+  KZ_CO_TRY(const auto quotas, co_await describe_client_quotas(client, std::move(options)));
   RebalanceRecords records;
   for (const ClientQuotas& entry : quotas) {
     const auto quota = std::ranges::find(entry.values, std::string_view(kThrottleBackupQuotaKey), &QuotaValue::key);
@@ -148,19 +148,19 @@ Task<AdminResult<RebalanceRecords>> fetch_rebalance_records(Client& client) {
 }
 
 Task<AdminResult<void>> RebalanceThrottles::begin() {
-  KZ_ADMIN_TRY(RebalanceRecords records, fetch_rebalance_records(client_));
+  KZ_CO_TRY(RebalanceRecords records, co_await fetch_rebalance_records(client_));
   run_id_ = std::max(client_.now().wall_ms, records.run_id.value_or(0) + 1);
   earlier_rates_ = std::move(records.earlier_rates);
   auto written = co_await write_rebalance_record(client_, kRebalanceRunClientId, run_id_);
   if (!written || (!records.run_id && earlier_rates_.empty())) co_return std::move(written);
-  KZ_ADMIN_TRY(const Topics all, list_topics(client_));
+  KZ_CO_TRY(const Topics all, co_await list_topics(client_));
   std::vector<std::string> names = topic_names(all);
   co_return co_await load_topics(std::move(names));
 }
 
 Task<AdminResult<bool>> RebalanceThrottles::is_superseded() {
   if (superseded_) co_return true;
-  KZ_ADMIN_TRY(const RebalanceRecords records, fetch_rebalance_records(client_));
+  KZ_CO_TRY(const RebalanceRecords records, co_await fetch_rebalance_records(client_));
   // A broker may not know this run's record yet. Once it has been seen, only a later run that has finished removes it.
   if (records.run_id == run_id_) saw_own_record_ = true;
   superseded_ = records.run_id ? *records.run_id > run_id_ : saw_own_record_;
@@ -168,7 +168,7 @@ Task<AdminResult<bool>> RebalanceThrottles::is_superseded() {
 }
 
 Task<AdminResult<void>> RebalanceThrottles::load_topics(std::vector<std::string> names) {
-  KZ_ADMIN_TRY(const ThrottlesByName found, read_throttles(client_, kTopicThrottleKeys, std::move(names)));
+  KZ_CO_TRY(const ThrottlesByName found, co_await read_throttles(client_, kTopicThrottleKeys, std::move(names)));
   for (const auto& [name, current] : found) {
     for (const auto& [key, value] : {std::pair(kLeaderThrottledReplicas, current.leader),
                                      std::pair(kFollowerThrottledReplicas, current.follower)}) {
@@ -209,7 +209,7 @@ Task<AdminResult<void>> RebalanceThrottles::throttle_topics(PartitionMoves moves
       list.ever_added.insert(wanted.begin(), wanted.end());
     }
   }
-  KZ_ADMIN_TRY(AlterConfigsOptions appending, plan_throttled_replicas(client_, std::move(additions)));
+  KZ_CO_TRY(AlterConfigsOptions appending, co_await plan_throttled_replicas(client_, std::move(additions)));
   auto written = co_await alter_existing_topics(client_, std::move(appending));
   if (!written) co_return std::move(written);
 
@@ -218,7 +218,7 @@ Task<AdminResult<void>> RebalanceThrottles::throttle_topics(PartitionMoves moves
   for (const auto& entry : removals.resources) {
     if (!leaders.contains(entry.first)) finished.push_back(entry.first);
   }
-  KZ_ADMIN_TRY(const ThrottlesByName found, read_throttles(client_, kTopicThrottleKeys, std::move(finished)));
+  KZ_CO_TRY(const ThrottlesByName found, co_await read_throttles(client_, kTopicThrottleKeys, std::move(finished)));
   for (const auto& [name, current] : found) {
     for (auto& [key, items] : removals.resources[name]) {
       const ThrottledList& list = topics_[name][key];
@@ -235,7 +235,7 @@ Task<AdminResult<void>> RebalanceThrottles::throttle_topics(PartitionMoves moves
 
 Task<AdminResult<void>> RebalanceThrottles::back_up_broker(BrokerId id) {
   if (!earlier_rates_.contains(id)) {
-    KZ_ADMIN_TRY(ThrottleValues rates, read_broker_rates(client_, id));
+    KZ_CO_TRY(ThrottleValues rates, co_await read_broker_rates(client_, id));
     earlier_rates_.emplace(id, std::move(rates));
   }
   co_return co_await write_rate_backup(client_, id, earlier_rates_.at(id), true);
@@ -263,7 +263,7 @@ Task<AdminResult<std::vector<BrokerId>>> RebalanceThrottles::restore() {
   PartitionMoves none;
   auto done = co_await throttle_topics(std::move(none));
   if (!done) co_return std::unexpected(std::move(done.error()));
-  KZ_ADMIN_TRY(const ClusterDescription cluster, describe_cluster(client_));
+  KZ_CO_TRY(const ClusterDescription cluster, co_await describe_cluster(client_));
   for (const BrokerId id : cluster.broker_ids()) {
     if (!earlier_rates_.contains(id)) continue;
     done = co_await write_broker_rates(client_, id, earlier_rates_.at(id));
@@ -278,7 +278,7 @@ Task<AdminResult<std::vector<BrokerId>>> RebalanceThrottles::restore() {
 }
 
 Task<AdminResult<std::vector<BrokerId>>> RebalanceThrottles::finish() {
-  KZ_ADMIN_TRY(std::vector<BrokerId> down, restore());
+  KZ_CO_TRY(std::vector<BrokerId> down, co_await restore());
   auto removed = co_await write_rebalance_record(client_, kRebalanceRunClientId, std::nullopt);
   if (!removed) co_return std::unexpected(std::move(removed.error()));
   co_return std::move(down);

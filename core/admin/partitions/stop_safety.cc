@@ -25,9 +25,9 @@ std::optional<StopRisk> stop_risk_of(const PartitionSnapshot& p, const Replicas&
 
 Task<AdminResult<StopSafety>> read_stop_safety(Client& client, BrokerId broker, bool check_permissions) {
   SnapshotOptions all_topics;
-  KZ_ADMIN_TRY(ClusterSnapshot snapshot, fetch_snapshot(client, std::move(all_topics)));
+  KZ_CO_TRY(ClusterSnapshot snapshot, co_await fetch_snapshot(client, std::move(all_topics)));
   if (!snapshot.brokers.contains(broker)) co_return evaluate_stop_safety(snapshot, broker);
-  KZ_ADMIN_TRY(snapshot, add_min_isr(client, std::move(snapshot), broker));
+  KZ_CO_TRY(snapshot, co_await add_min_isr(client, std::move(snapshot), broker));
   StopSafety safety = evaluate_stop_safety(snapshot, broker);
   if (!check_permissions || !safety.blocking.empty()) co_return std::move(safety);
   // Only the broker's log directories reveal topics that the user may not describe. A broker that does not respond is
@@ -124,7 +124,7 @@ StopSafety evaluate_stop_safety(const ClusterSnapshot& snapshot, BrokerId broker
 }
 
 Task<AdminResult<StopSafety>> check_stop_safety(Client& client, StopSafetyOptions options) {
-  KZ_ADMIN_TRY(StopSafety first, read_stop_safety(client, options.broker, true));
+  KZ_CO_TRY(StopSafety first, co_await read_stop_safety(client, options.broker, true));
   if (!first.blocking.empty() || options.recheck_delay == Duration::zero()) co_return std::move(first);
   co_await client.sleep(options.recheck_delay);
   co_return co_await read_stop_safety(client, options.broker, false);

@@ -41,7 +41,7 @@ struct MissingAcl {
 
 struct ApiError {
   ApiError(ApiErrc error_code, std::string text, std::string hint_text = {});
-  // Implicit, so that KZ_ADMIN_TRY works in handlers.
+  // Implicit, so that KZ_CO_TRY works in handlers.
   ApiError(const admin::AdminError& error);  // NOLINT(google-explicit-constructor)
   ApiError(const admin::ZnodeError& error);  // NOLINT(google-explicit-constructor)
 
@@ -60,12 +60,5 @@ template <class T>
 using ApiResult = std::expected<T, ApiError>;
 
 std::unexpected<ApiError> api_failure(ApiErrc code, std::string message, std::string hint = {});
-
-// Returns the error of a failed std::expected from the enclosing coroutine.
-#define KZ_CO_RETURN_IF_ERROR(...)                                               \
-  do {                                                                           \
-    auto kz_checked_ = __VA_ARGS__;                                              \
-    if (!kz_checked_) co_return std::unexpected(std::move(kz_checked_.error())); \
-  } while (false)
 
 }  // namespace kz::cmd::ui

@@ -154,7 +154,7 @@ void Cluster::invalidate() {
 Task<ApiResult<admin::ClusterStatus>> Cluster::fetch_metadata() {
   KZ_CO_RETURN_IF_ERROR(co_await connect());
   admin::ClusterStatus out;
-  KZ_ADMIN_TRY(out.topics, admin::list_topics(reader_));
+  KZ_CO_TRY(out.topics, co_await admin::list_topics(reader_));
   out.id = read_kafka_.cluster().id;
   out.controller = read_kafka_.cluster().controller;
   out.brokers = reader_.brokers();
@@ -165,8 +165,8 @@ Task<ApiResult<admin::ClusterStatus>> Cluster::fetch_metadata() {
 Task<ApiResult<admin::ClusterStatus>> Cluster::fetch_status() {
   KZ_CO_RETURN_IF_ERROR(co_await connect());
   admin::ClusterStatusOptions options;
-  KZ_ADMIN_TRY(options.cluster, admin::find_usable_cluster(reader_));
-  KZ_ADMIN_TRY(auto out, admin::fetch_cluster_status(reader_, std::move(options)));
+  KZ_CO_TRY(options.cluster, co_await admin::find_usable_cluster(reader_));
+  KZ_CO_TRY(auto out, co_await admin::fetch_cluster_status(reader_, std::move(options)));
   const auto queried = co_await ensemble.get();
   if (queried) {
     for (const ZooKeeperServer& each : (*queried)->servers) out.zookeeper.push_back({each.address, each.mode});
@@ -187,7 +187,7 @@ Task<ApiResult<Findings>> Cluster::fetch_findings() {
     for (const auto& node : facts.status.brokers) addresses.push_back({node.second.host, node.second.port});
   }
   std::function<std::vector<AddressFacts>()> job = [addresses] { return probe_addresses(addresses); };
-  KZ_ADMIN_TRY(const auto probed, workers_.run(std::move(job)));
+  KZ_CO_TRY(const auto probed, co_await workers_.run(std::move(job)));
   if (!connected) co_return unreachable_findings(connected.error(), probed);
 
   std::optional<BrokerId> reached;
@@ -217,7 +217,7 @@ Task<ApiResult<std::vector<admin::ListedGroup>>> Cluster::fetch_groups() {
 
 Task<ApiResult<admin::GroupLags>> Cluster::fetch_lags() {
   KZ_CO_RETURN_IF_ERROR(co_await connect());
-  KZ_ADMIN_TRY(auto all, admin::all_consumer_groups(reader_));
+  KZ_CO_TRY(auto all, co_await admin::all_consumer_groups(reader_));
   co_return co_await admin::fetch_group_lags(reader_, std::move(all));
 }
 
@@ -227,7 +227,7 @@ Task<ApiResult<Throughput>> Cluster::fetch_throughput() {
   while (true) {
     if (last_sample_ && reactor_.now().mono - last_sample_->time.mono > kSampleAgeMax) last_sample_.reset();
     if (last_sample_) co_await quick_.sleep(kSampleInterval + ms(std::ssize(last_sample_->topics) / 4));
-    KZ_ADMIN_TRY(const auto current, metadata.get());
+    KZ_CO_TRY(const auto current, co_await metadata.get());
     admin::LogSample sample = co_await admin::sample_logs(quick_, current->topics);
     const std::optional<admin::LogSample> before = std::exchange(last_sample_, std::move(sample));
     if (before) co_return Throughput{last_sample_->time.wall_ms, admin::write_rates(*before, *last_sample_)};
@@ -293,7 +293,7 @@ Task<ApiResult<std::string>> Cluster::fetch_zookeeper_connect() {
 }
 
 Task<ApiResult<Ensemble>> Cluster::fetch_ensemble() {
-  KZ_ADMIN_TRY(const auto address, zookeeper_connect_.get());
+  KZ_CO_TRY(const auto address, co_await zookeeper_connect_.get());
   std::function<Ensemble()> job = [address, tls = settings.zookeeper_connector.tls] {
     Ensemble out{*address};
     const auto parsed = client::parse_zk_connect(*address);
@@ -306,7 +306,7 @@ Task<ApiResult<Ensemble>> Cluster::fetch_ensemble() {
 }
 
 Task<ApiResult<std::shared_ptr<client::ZkClient>>> Cluster::zookeeper() {
-  KZ_ADMIN_TRY(const auto address, zookeeper_connect_.get());
+  KZ_CO_TRY(const auto address, co_await zookeeper_connect_.get());
   // Only this class destroys a client, because a request ends inside the client's callback.
   if (zookeeper_.use_count() == 1 && (zookeeper_->over() || session_connect_ != *address)) zookeeper_.reset();
   if (!zookeeper_) {

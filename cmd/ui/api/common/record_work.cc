@@ -196,8 +196,8 @@ Task<ApiResult<schema::ChosenSchema>> RecordWork::choose(std::string part, PartE
 
 Task<ApiResult<std::vector<admin::NewRecord>>> RecordWork::encode(std::vector<admin::NewRecord> records,
                                                                   PartEncoding key, PartEncoding value) {
-  KZ_ADMIN_TRY(const auto key_schema, choose("key", key));
-  KZ_ADMIN_TRY(const auto value_schema, choose("value", value));
+  KZ_CO_TRY(const auto key_schema, co_await choose("key", key));
+  KZ_CO_TRY(const auto value_schema, co_await choose("value", value));
   if (key_schema.codec == nullptr && value_schema.codec == nullptr) co_return std::move(records);
   struct Encoding {
     admin::NewRecord record;

@@ -72,7 +72,7 @@ Response change_acls(Call& call, bool create) {
   for (const auto& wanted : acls) {
     const admin::AclChange change{wanted.first, wanted.second};
     std::vector<kafka::AclResource> filters(1, wanted.first);
-    KZ_ADMIN_TRY(const auto existing, admin::describe_acls(call.client(), std::move(filters)));
+    KZ_CO_TRY(const auto existing, co_await admin::describe_acls(call.client(), std::move(filters)));
     admin::Acls plan = create ? admin::plan_create_acls(change, existing) : admin::plan_delete_acls(change, existing);
     const kafka::AclSet& entries = plan[wanted.first];
     for (const kafka::AclEntry& entry : entries) describe_acl_change(call, wanted.first, entry, create);
@@ -112,7 +112,7 @@ Response change_credential(Call& call, bool remove) {
   call.change.summary = (remove ? "Delete the " : "Set the ") + key + " password of user " + options.user;
   call.needs(AclOperation::kAlter, ResourceType::kCluster);
   std::vector<std::string> names(1, options.user);
-  KZ_ADMIN_TRY(const auto users, admin::describe_scram_users(call.client(), std::move(names)));
+  KZ_CO_TRY(const auto users, co_await admin::describe_scram_users(call.client(), std::move(names)));
   for (const admin::ScramUser& user : users) {
     for (const admin::ScramCredentialInfo& credential : user.credentials) {
       if (credential.mechanism == key) before = fmt::format("iterations={}", credential.iterations);
@@ -161,7 +161,7 @@ Response get_acls(Call& call) {
   const Page page(call.query);
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
   std::vector<kafka::AclResource> all;
-  KZ_ADMIN_TRY(const auto acls, admin::describe_acls(call.client(), std::move(all)));
+  KZ_CO_TRY(const auto acls, co_await admin::describe_acls(call.client(), std::move(all)));
   std::vector<json::value> rows;
   for (const auto& resource : acls) {
     for (const kafka::AclEntry& entry : resource.second) {
@@ -180,7 +180,7 @@ Response get_users(Call& call) {
   const Page page(call.query);
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
   std::vector<std::string> all;
-  KZ_ADMIN_TRY(auto users, admin::describe_scram_users(call.client(), std::move(all)));
+  KZ_CO_TRY(auto users, co_await admin::describe_scram_users(call.client(), std::move(all)));
   std::ranges::sort(users, {}, &admin::ScramUser::name);
   std::vector<json::value> rows;
   for (const admin::ScramUser& user : users) {
@@ -229,7 +229,7 @@ Response change_quotas(Call& call) {
   for (const admin::QuotaEntityPart& part : change.entity)
     call.change.summary += " " + part.type + " " + part.name.value_or(kDefaultEntity);
   call.needs(AclOperation::kAlterConfigs, ResourceType::kCluster);  // AlterConfigs implies DescribeConfigs
-  KZ_ADMIN_TRY(auto plan, admin::plan_quota_change(call.client(), change));
+  KZ_CO_TRY(auto plan, co_await admin::plan_quota_change(call.client(), change));
   std::map<std::string, std::optional<std::string>> current;
   for (const admin::QuotaValue& quota : plan.current) current[quota.key] = quota_text(quota.value);
   std::vector<std::string> assignments;

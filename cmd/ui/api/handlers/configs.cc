@@ -186,7 +186,7 @@ Response change_config(Call& call) {
       "Change the configuration of " +
       (resource.name.empty() ? "all brokers" : (resource.is_topic ? "topic " : "broker ") + resource.name);
   resource.state_need(call, kafka::AclOperation::kDescribeConfigs);
-  KZ_ADMIN_TRY(auto plan, admin::plan_config_change(call.client(), options));
+  KZ_CO_TRY(auto plan, co_await admin::plan_config_change(call.client(), options));
   for (const auto& entry : plan.changes) describe_config_change(resource, plan, entry.first, entry.second, call.change);
   const auto retention = options.set.find("retention.ms");
   if (call.dry_run && resource.is_topic && retention != options.set.end() && !call.change.warnings.empty()) {

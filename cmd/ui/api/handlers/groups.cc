@@ -118,13 +118,13 @@ Response get_groups(Call& call) {
   const bool by_lag = call.query.maybe_choice("sort", {"name", "lag"}) == 1;
   const bool descending = call.query.flag("descending");
   KZ_CO_RETURN_IF_ERROR(call.check_input());
-  KZ_ADMIN_TRY(const auto groups, call.cluster->groups.get());
+  KZ_CO_TRY(const auto groups, co_await call.cluster->groups.get());
   std::vector<const admin::ListedGroup*> matching;
   for (const admin::ListedGroup& group : *groups) {
     if (page.matches(group.id) && (!state || equals_ignore_case(*state, group.state))) matching.push_back(&group);
   }
   if (by_lag) {
-    KZ_ADMIN_TRY(const auto all, call.cluster->lags.get());
+    KZ_CO_TRY(const auto all, co_await call.cluster->lags.get());
     std::map<std::string, std::optional<int64_t>> totals;
     all->for_each([&totals](const admin::GroupLag& group) { totals[group.group] = group.total(); });
     std::ranges::stable_sort(matching, {}, [&totals](const admin::ListedGroup* group) { return totals[group->id]; });
@@ -159,7 +159,7 @@ Response get_group(Call& call) {
   admin::LagOptions options{admin::group_set({group}), true};
   const auto lags = co_await admin::measure_lag(call.client(), std::move(options));
   if (!lags && lags.error().code == admin::AdminErrc::kInvalidArgument) {
-    KZ_ADMIN_TRY(const auto all, call.cluster->groups.get());
+    KZ_CO_TRY(const auto all, co_await call.cluster->groups.get());
     const auto listed = std::ranges::find(*all, group, &admin::ListedGroup::id);
     if (listed != all->end()) co_return co_await other_group_detail(call, *listed);
   }
@@ -179,14 +179,14 @@ Response get_lag_history(Call& call) {
 
 Response get_topic_groups(Call& call) {
   KZ_CO_RETURN_IF_ERROR(call.check_input());
-  KZ_ADMIN_TRY(const auto all, call.cluster->lags.get());
+  KZ_CO_TRY(const auto all, co_await call.cluster->lags.get());
   admin::LagOptions options;
   options.with_partitions = true;
   const auto on_topic = [&call](const auto& p) { return p.partition.topic == call.topic; };
   all->for_each([&](const admin::GroupLag& group) {
     if (std::ranges::any_of(group.partitions, on_topic)) options.groups[group.group] = group.description.coordinator.id;
   });
-  KZ_ADMIN_TRY(const auto lags, admin::measure_lag(call.client(), std::move(options)));
+  KZ_CO_TRY(const auto lags, co_await admin::measure_lag(call.client(), std::move(options)));
   json::array rows;
   for (const admin::GroupRecordLag& group : lags) {
     std::optional<int64_t> lag;

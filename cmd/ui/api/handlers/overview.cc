@@ -127,7 +127,7 @@ Response get_clusters(Call& call) {
 
 Response get_cluster(Call& call) {
   KZ_CO_RETURN_IF_ERROR(call.check_input());
-  KZ_ADMIN_TRY(const auto metadata, call.cluster->metadata.get());
+  KZ_CO_TRY(const auto metadata, co_await call.cluster->metadata.get());
   admin::ClusterDescription description{metadata->id, metadata->controller, {}};
   for (const auto& node : metadata->brokers) description.nodes.push_back(node.second);
   int64_t under_replicated = 0, offline = 0;
@@ -147,7 +147,7 @@ Response get_cluster(Call& call) {
 
 Response get_status(Call& call) {
   KZ_CO_RETURN_IF_ERROR(call.check_input());
-  KZ_ADMIN_TRY(const auto status, call.cluster->status.get());
+  KZ_CO_TRY(const auto status, co_await call.cluster->status.get());
   json::object out = json::value_from(*status).as_object();
   out["groups"].as_array().resize(std::min(status->groups.size(), kStatusGroupsMax));
   out["group_count"] = status->groups.size();
@@ -156,7 +156,7 @@ Response get_status(Call& call) {
 
 Response get_findings(Call& call) {
   KZ_CO_RETURN_IF_ERROR(call.check_input());
-  KZ_ADMIN_TRY(const auto findings, call.cluster->findings.get());
+  KZ_CO_TRY(const auto findings, co_await call.cluster->findings.get());
   json::array rows;
   for (const Finding& f : *findings)
     rows.push_back(
@@ -166,7 +166,7 @@ Response get_findings(Call& call) {
 
 Response get_brokers(Call& call) {
   KZ_CO_RETURN_IF_ERROR(call.check_input());
-  KZ_ADMIN_TRY(const auto metadata, call.cluster->metadata.get());
+  KZ_CO_TRY(const auto metadata, co_await call.cluster->metadata.get());
   co_return broker_rows(*metadata);
 }
 
@@ -242,7 +242,7 @@ Response watch_replicas(Call& call) {
 }
 
 Response get_dev_brokers(Call& call) {
-  KZ_ADMIN_TRY(const auto brokers, list_dev_brokers(call));
+  KZ_CO_TRY(const auto brokers, co_await list_dev_brokers(call));
   json::array rows;
   for (const DevBrokers::Broker& b : brokers)
     rows.push_back(json::object{{"broker", b.id}, {"port", b.port}, {"state", b.running ? "running" : "stopped"}});
@@ -254,7 +254,7 @@ Response control_dev_broker(Call& call) {
       {"stop", "Stop"}, {"kill", "Kill"}, {"start", "Start"}};
   const auto& chosen = kActions[call.body.choice("action", {"stop", "kill", "start"})];
   const std::string action = chosen.first;
-  KZ_ADMIN_TRY(const auto brokers, list_dev_brokers(call));
+  KZ_CO_TRY(const auto brokers, co_await list_dev_brokers(call));
   const auto found = std::ranges::find(brokers, call.broker, [](const auto& b) { return std::to_string(b.id); });
   if (found == brokers.end()) co_return api_failure(ApiErrc::kNotFound, "There is no broker " + call.broker);
   const DevBrokers& dev = *call.services.dev;
@@ -267,7 +267,7 @@ Response control_dev_broker(Call& call) {
   std::function<std::expected<std::string, std::string>()> job = [run = dev.run, action, id = found->id] {
     return run(action, id);
   };
-  KZ_ADMIN_TRY(const auto result, call.services.workers.run(std::move(job)));
+  KZ_CO_TRY(const auto result, co_await call.services.workers.run(std::move(job)));
   if (!result) co_return api_failure(ApiErrc::kRejected, result.error());
   co_return call.change_result();
 }

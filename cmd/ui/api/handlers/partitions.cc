@@ -46,7 +46,7 @@ void need_throttle_permissions(Call& call) {
 
 Response get_reassignments(Call& call) {
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
-  KZ_ADMIN_TRY(const auto active, all_reassignments(call));
+  KZ_CO_TRY(const auto active, co_await all_reassignments(call));
   const auto copied = co_await admin::reassignment_progress(call.cluster->quick(), active);
   json::array rows;
   for (const auto& entry : active) {
@@ -62,7 +62,7 @@ Response propose_reassignment(Call& call) {
                                   call.query.flag("rack_aware", true)};
   call.query.require(!options.brokers.empty(), "brokers", "is required");
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
-  KZ_ADMIN_TRY(auto placement, admin::describe_placement(call.client(), std::move(options)));
+  KZ_CO_TRY(auto placement, co_await admin::describe_placement(call.client(), std::move(options)));
   const auto proposed = admin::propose_assignment(placement, call.cluster->rng());
   if (!proposed) co_return std::unexpected(proposed.error());
   json::array rows;
@@ -81,7 +81,7 @@ Response start_reassignment(Call& call) {
   call.change.summary = fmt::format("Reassign {} partition(s)", options.spec.partitions.size());
   KZ_CO_RETURN_IF_ERROR(call.cluster->rebalancer().check_idle());
   call.needs(kafka::AclOperation::kAlter, kafka::ResourceType::kCluster);
-  KZ_ADMIN_TRY(const auto plan, admin::plan_reassignment(call.client(), std::move(options)));
+  KZ_CO_TRY(const auto plan, co_await admin::plan_reassignment(call.client(), std::move(options)));
   for (const auto& entry : plan.proposed) {
     const auto current = plan.current.find(entry.first);
     if (current == plan.current.end()) co_return std::unexpected(admin::AdminError::no_such_partition(entry.first));
@@ -118,7 +118,7 @@ Response cancel_reassignments(Call& call) {
   call.change.summary = "Cancel reassignments";
   KZ_CO_RETURN_IF_ERROR(call.cluster->rebalancer().check_idle());
   call.needs(kafka::AclOperation::kAlter, kafka::ResourceType::kCluster);
-  KZ_ADMIN_TRY(const auto active, all_reassignments(call));
+  KZ_CO_TRY(const auto active, co_await all_reassignments(call));
   admin::ReplicaMap original;
   for (const auto& entry : active) {
     if (!partitions.contains(entry.first)) continue;
@@ -129,7 +129,7 @@ Response cancel_reassignments(Call& call) {
   if (original.empty()) co_return api_failure(ApiErrc::kConflict, "None of these partitions is being reassigned");
   call.change.add_command(reassign_command(call, "--cancel", original).word("--preserve-throttles"));
   if (call.dry_run) co_return call.change_result();
-  KZ_ADMIN_TRY(const auto canceled, admin::cancel_reassignments(call.client(), partitions));
+  KZ_CO_TRY(const auto canceled, co_await admin::cancel_reassignments(call.client(), partitions));
   KZ_CO_RETURN_IF_ERROR(first_rejection(canceled.rejected, canceled.active.size()));
   co_return call.change_result();
 }
@@ -139,18 +139,18 @@ Response clear_throttles(Call& call) {
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
   call.change.summary = "Remove the replication throttles of all brokers and of " + name_or_count(names, "topic");
   KZ_CO_RETURN_IF_ERROR(call.cluster->rebalancer().check_idle());
-  KZ_ADMIN_TRY(const auto active, all_reassignments(call));
+  KZ_CO_TRY(const auto active, co_await all_reassignments(call));
   if (!active.empty())
     co_return api_failure(ApiErrc::kConflict, "A reassignment is in progress and needs the throttles",
                           "wait for it or cancel it");
-  KZ_ADMIN_TRY(const auto topics, admin::describe_topics(call.client(), names));
+  KZ_CO_TRY(const auto topics, co_await admin::describe_topics(call.client(), names));
   admin::ReassignmentSpec spec;
   for (const auto& topic : topics) {
     for (const auto& p : topic.second.partitions)
       spec.partitions.emplace_back(TopicPartition{topic.first, p.first}, p.second.replicas);
     call.change.add("topic " + topic.first, "any throttled replicas", std::nullopt);
   }
-  KZ_ADMIN_TRY(const auto brokers, admin::find_throttled_brokers(call.client(), spec));
+  KZ_CO_TRY(const auto brokers, co_await admin::find_throttled_brokers(call.client(), spec));
   for (const BrokerId id : brokers) call.change.add(fmt::format("broker {}", id), "any throttled rates", std::nullopt);
   call.change.add_command(reassign_command(call, "--verify", spec.replicas()));
   if (call.dry_run) co_return call.change_result();
@@ -166,7 +166,7 @@ Response elect_leaders(Call& call) {
   call.change.summary = "Move leadership to the preferred replicas";
   std::vector<TopicPartition> named(selected.begin(), selected.end());
   if (!named.empty()) KZ_CO_RETURN_IF_ERROR(co_await admin::verify_partitions(call.client(), std::move(named)));
-  KZ_ADMIN_TRY(const auto topics, admin::list_topics(call.client()));
+  KZ_CO_TRY(const auto topics, co_await admin::list_topics(call.client()));
   admin::ElectLeadersOptions options;
   options.partitions.emplace();
   json::array listed;
@@ -200,7 +200,7 @@ Response elect_leaders(Call& call) {
   }
   if (call.dry_run || listed.empty()) co_return call.change_result();
   call.needs(kafka::AclOperation::kAlter, kafka::ResourceType::kCluster);
-  KZ_ADMIN_TRY(const auto elections, admin::elect_leaders(call.client(), std::move(options)));
+  KZ_CO_TRY(const auto elections, co_await admin::elect_leaders(call.client(), std::move(options)));
   admin::RejectedPartitions rejected;
   for (const auto& entry : elections) {
     if (admin::ElectionRow{entry.first, entry.second, ""}.failed()) rejected.emplace(entry.first, *entry.second);
@@ -213,7 +213,7 @@ Response get_transactions(Call& call) {
   const Page page(call.query);
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
   admin::ListTransactionsOptions options;
-  KZ_ADMIN_TRY(auto transactions, admin::list_transactions(call.client(), std::move(options)));
+  KZ_CO_TRY(auto transactions, co_await admin::list_transactions(call.client(), std::move(options)));
   std::erase_if(transactions, [&page](const auto& transaction) { return !page.matches(transaction.transactional_id); });
   std::ranges::sort(transactions, {}, &admin::TransactionListing::transactional_id);
   json::array rows;
@@ -226,7 +226,7 @@ Response get_transaction(Call& call) {
   const std::string id = call.query.text("id");
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
   call.needs(kafka::AclOperation::kDescribe, kafka::ResourceType::kTransactionalId, id);
-  KZ_ADMIN_TRY(const auto transaction, admin::describe_transaction(call.client(), id));
+  KZ_CO_TRY(const auto transaction, co_await admin::describe_transaction(call.client(), id));
   co_return json::value_from(transaction);
 }
 
@@ -236,8 +236,8 @@ Response get_hanging_transactions(Call& call) {
   options.idle_minutes_min = call.query.maybe_integer("minutes", 0, INT32_MAX).value_or(options.idle_minutes_min);
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
   call.needs(kafka::AclOperation::kRead, kafka::ResourceType::kTopic, scope.topic.value_or("*"));
-  KZ_ADMIN_TRY(options.partitions, admin::partitions_to_search(call.client(), std::move(scope)));
-  KZ_ADMIN_TRY(const auto hanging, admin::find_hanging_transactions(call.client(), std::move(options)));
+  KZ_CO_TRY(options.partitions, co_await admin::partitions_to_search(call.client(), std::move(scope)));
+  KZ_CO_TRY(const auto hanging, co_await admin::find_hanging_transactions(call.client(), std::move(options)));
   co_return json::value_from(hanging);
 }
 
@@ -247,7 +247,7 @@ Response abort_transaction(Call& call) {
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
   call.change.summary = fmt::format("Abort the transaction at offset {} of {}", options.start_offset, tp.text());
   call.needs(kafka::AclOperation::kRead, kafka::ResourceType::kTopic, tp.topic);
-  KZ_ADMIN_TRY(auto spec, admin::plan_abort_transaction(call.client(), options));
+  KZ_CO_TRY(auto spec, co_await admin::plan_abort_transaction(call.client(), options));
   call.change.add(fmt::format("transaction of producer {}", spec.producer_id), "open", "aborted");
   call.change.warnings.emplace_back("This bypasses the coordinator. Use it only for a hanging transaction.");
   call.change.add_command(call.cluster->command("transactions")

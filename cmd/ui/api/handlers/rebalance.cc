@@ -134,11 +134,11 @@ Response get_stop_safety_counts(Call& call) {
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
   call.needs(kafka::AclOperation::kDescribeConfigs, kafka::ResourceType::kTopic);
   admin::SnapshotOptions options;
-  KZ_ADMIN_TRY(admin::ClusterSnapshot snapshot, admin::fetch_snapshot(call.client(), std::move(options)));
+  KZ_CO_TRY(admin::ClusterSnapshot snapshot, co_await admin::fetch_snapshot(call.client(), std::move(options)));
   const std::vector<BrokerId> ids = snapshot.broker_ids();
   json::array rows;
   for (const BrokerId id : ids) {
-    KZ_ADMIN_TRY(snapshot, admin::add_min_isr(call.client(), std::move(snapshot), id));
+    KZ_CO_TRY(snapshot, co_await admin::add_min_isr(call.client(), std::move(snapshot), id));
     const admin::StopSafety safety = admin::evaluate_stop_safety(snapshot, id);
     rows.push_back(
         json::object{{"broker", id}, {"blocking", safety.blocking.size()}, {"outages", safety.outages.size()}});
@@ -157,7 +157,7 @@ Response get_stop_safety(Call& call) {
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
   call.needs(kafka::AclOperation::kDescribeConfigs, kafka::ResourceType::kTopic);
   const admin::StopSafetyOptions options{.broker = *id, .recheck_delay = Duration()};
-  KZ_ADMIN_TRY(const auto safety, admin::check_stop_safety(call.client(), options));
+  KZ_CO_TRY(const auto safety, co_await admin::check_stop_safety(call.client(), options));
   json::object out = json::value_from(safety).as_object();
   out["command"] = call.cluster->command("can-stop").word(std::to_string(*id)).text();
   co_return std::move(out);

@@ -130,7 +130,7 @@ Response get_records(Call& call) {
   options.skip_unavailable = options.selection.skip_oversized = true;
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
   need_read(call);
-  KZ_ADMIN_TRY(auto page, admin::read_page(call.client(), std::move(options)));
+  KZ_CO_TRY(auto page, co_await admin::read_page(call.client(), std::move(options)));
   json::array shown = co_await work.to_json(std::exchange(page.records, {}));
   page.progress = work.with_notes(std::move(page.progress));
   json::value result = json::value_from(page);
@@ -149,9 +149,9 @@ Response get_record(Call& call) {
   options.selection.read_committed = false;
   options.start = admin::LogPosition::offset(offset);
   options.stop = admin::LogPosition::offset(saturating_add(offset, int64_t{1}));
-  KZ_ADMIN_TRY(const auto scan, open_scan(call, std::move(options)));
+  KZ_CO_TRY(const auto scan, co_await open_scan(call, std::move(options)));
   while (!scan->done()) {
-    KZ_ADMIN_TRY(auto records, scan->next(kEventLimits));
+    KZ_CO_TRY(auto records, co_await scan->next(kEventLimits));
     if (records.empty() || records[0].offset != offset) continue;
     json::array shown = co_await work.to_json(std::move(records));
     co_return std::move(shown[0]);
@@ -165,11 +165,11 @@ Response search_records(Call& call) {
   admin::ScanOptions options = read_scan(call, work);
   options.skip_unavailable = options.selection.skip_oversized = true;
   int64_t remaining = call.query.maybe_integer("limit", 1, 10'000).value_or(500);
-  KZ_ADMIN_TRY(const auto scan, open_scan(call, std::move(options)));
+  KZ_CO_TRY(const auto scan, co_await open_scan(call, std::move(options)));
   TimePoint next_report;
   while (!scan->done() && remaining > 0) {
     const admin::RecordLimits limits = next_limits(remaining);
-    KZ_ADMIN_TRY(auto records, scan->next(limits));
+    KZ_CO_TRY(auto records, co_await scan->next(limits));
     remaining -= std::ssize(records);
     const TimePoint now = call.client().now().mono;
     if (records.empty() && now < next_report) continue;
@@ -190,14 +190,14 @@ Response tail_records(Call& call) {
   options.start = cursor ? admin::LogPosition::at(cursor->offsets) : admin::LogPosition::end();
   options.follow = options.skip_unavailable = options.selection.skip_oversized = true;
   options.buffer_bytes = kTailBufferBytes;
-  KZ_ADMIN_TRY(const auto scan, open_scan(call, std::move(options)));
+  KZ_CO_TRY(const auto scan, co_await open_scan(call, std::move(options)));
   for (std::vector<admin::Record> records;;) {
     const int64_t reported = scan->progress().offsets_done;
     std::string event = co_await records_event(*scan, work, std::exchange(records, {}));
     co_await call.write(std::move(event));
     co_await call.client().sleep(kTailPause);
     while (records.empty() && scan->progress().offsets_done == reported) {
-      KZ_ADMIN_TRY(records, scan->next(kEventLimits));
+      KZ_CO_TRY(records, co_await scan->next(kEventLimits));
     }
   }
 }
@@ -207,13 +207,13 @@ Response download_records(Call& call) {
   RecordWork work(call);
   admin::ScanOptions options = read_scan(call, work);
   int64_t remaining = call.query.maybe_integer("limit", 1).value_or(INT64_MAX);
-  KZ_ADMIN_TRY(const auto scan, open_scan(call, std::move(options)));
+  KZ_CO_TRY(const auto scan, co_await open_scan(call, std::move(options)));
   // The end is not audited if the client disconnects.
   call.change.summary = "Download records of topic " + call.topic;
   call.services.audit_log.record(call.audit_entry(), "started");
   do {
     const admin::RecordLimits limits = next_limits(remaining);
-    KZ_ADMIN_TRY(const auto records, scan->next(limits));
+    KZ_CO_TRY(const auto records, co_await scan->next(limits));
     KZ_CO_RETURN_IF_ERROR(work.check_complete());
     remaining -= std::ssize(records);
     // The response starts after the first fetch, so that a missing ACL is an error and not a broken file.
@@ -249,7 +249,7 @@ Response produce_records(Call& call) {
     options.records.push_back(std::move(*record));
   }
   RecordWork work(call);
-  KZ_ADMIN_TRY(options.records, work.encode(std::move(options.records), key, value));
+  KZ_CO_TRY(options.records, co_await work.encode(std::move(options.records), key, value));
   for (const admin::NewRecord& record : options.records) {
     // Only sizes, because the audit log must not contain records.
     call.change.add(record.partition ? TopicPartition{call.topic, *record.partition}.text() : call.topic, std::nullopt,
@@ -259,7 +259,7 @@ Response produce_records(Call& call) {
   call.needs(kafka::AclOperation::kWrite, kafka::ResourceType::kTopic, call.topic);
   KZ_CO_RETURN_IF_ERROR(co_await admin::verify_partitions(call.client(), std::move(partitions)));
   if (call.dry_run) co_return call.change_result();
-  KZ_ADMIN_TRY(const auto produced, admin::produce_records(call.client(), std::move(options)));
+  KZ_CO_TRY(const auto produced, co_await admin::produce_records(call.client(), std::move(options)));
   json::value result = call.change_result();
   result.get_object()["produced"] = json::value_from(produced);
   co_return std::move(result);

@@ -82,7 +82,7 @@ Response log_in(Call& call) {
   std::function<bool()> job = [hash, password] { return hash.matches(password); };
   // Unauthenticated clients can saturate the hashing pool, so a known user and address bypass it.
   Workers& workers = services.throttle.is_familiar(ip, name) ? services.workers : services.hashers;
-  KZ_ADMIN_TRY(const bool matches, workers.run(std::move(job)));
+  KZ_CO_TRY(const bool matches, co_await workers.run(std::move(job)));
   if (!known || !matches) co_return api_failure(ApiErrc::kLoginFailed, "The user name or the password is wrong");
   services.throttle.succeeded(ip, name);
   services.sessions.close(call.token);

@@ -197,7 +197,7 @@ Response get_topics(Call& call) {
           .value_or(0);
   const bool descending = call.query.flag("descending");
   KZ_CO_RETURN_IF_ERROR(call.check_input());
-  KZ_ADMIN_TRY(const auto metadata, call.cluster->metadata.get());
+  KZ_CO_TRY(const auto metadata, co_await call.cluster->metadata.get());
   std::map<std::string, int64_t> sizes;
   if (sort == kBySize) sizes = co_await fetch_topic_sizes(call.cluster->quick());
   std::vector<std::pair<int64_t, const TopicEntry*>> matching;
@@ -223,7 +223,7 @@ Response get_topics(Call& call) {
 
 Response get_topic(Call& call) {
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
-  KZ_ADMIN_TRY(admin::Topics topics, describe_route_topic(call));
+  KZ_CO_TRY(admin::Topics topics, co_await describe_route_topic(call));
   const TopicEntry topic(call.topic, topics[call.topic]);
   admin::TopicDescription description{call.topic, topic.second.id, topic.second.partitions, {}, {}, {}};
   admin::ListReassignmentsOptions all;
@@ -274,7 +274,7 @@ Response delete_topics(Call& call) {
   call.change.summary = "Delete " + name_or_count(names, "topic");
   const std::string resource = names.size() == 1 ? names[0] : "*";
   call.needs(AclOperation::kDescribe, ResourceType::kTopic, resource);
-  KZ_ADMIN_TRY(const auto topics, admin::describe_topics(call.client(), names));
+  KZ_CO_TRY(const auto topics, co_await admin::describe_topics(call.client(), names));
   TopicUsage usage = co_await fetch_usage(call.cluster->quick(), call.dry_run ? topics : admin::Topics());
   for (const TopicEntry& topic : topics) {
     if (topic.second.internal)
@@ -299,8 +299,8 @@ Response add_partitions(Call& call) {
   const int32_t total = options.total;
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
   call.change.summary = "Add partitions to topic " + call.topic;
-  KZ_ADMIN_TRY(auto topics, describe_route_topic(call));
-  KZ_ADMIN_TRY(auto plan, admin::plan_add_partitions(call.client(), std::move(options)));
+  KZ_CO_TRY(auto topics, co_await describe_route_topic(call));
+  KZ_CO_TRY(auto plan, co_await admin::plan_add_partitions(call.client(), std::move(options)));
   call.change.add("partitions", std::to_string(topics[call.topic].partitions.size()), std::to_string(total));
   call.change.warnings.emplace_back("Partitions cannot be removed again, and keys will map to other partitions.");
   call.change.add_command(call.cluster->command("topics")

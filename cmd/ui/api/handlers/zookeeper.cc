@@ -79,7 +79,7 @@ std::unexpected<admin::ZnodeError> znode_error(zk::KeeperCode code, const std::s
 
 Task<admin::ZnodeResult<zk::Stat>> stat_readable_znode(client::ZkClient& zookeeper, std::string path) {
   std::vector<std::string> paths(1, path);
-  KZ_ADMIN_TRY(const auto found, admin::stat_znodes(zookeeper, std::move(paths)));
+  KZ_CO_TRY(const auto found, co_await admin::stat_znodes(zookeeper, std::move(paths)));
   if (found.empty()) co_return znode_error(zk::KeeperCode::kNoNode, path);
   co_return found[0].stat;
 }
@@ -97,7 +97,7 @@ bool is_kafka_metadata(const std::string& path) {
 
 Response get_ensemble(Call& call) {
   KZ_CO_RETURN_IF_ERROR(call.check_input());
-  KZ_ADMIN_TRY(const auto ensemble, call.cluster->ensemble.get());
+  KZ_CO_TRY(const auto ensemble, co_await call.cluster->ensemble.get());
   json::array servers;
   for (const ZooKeeperServer& each : ensemble->servers) {
     servers.push_back(json::object{{"address", each.address},
@@ -111,21 +111,21 @@ Response get_ensemble(Call& call) {
 Response get_znode_children(Call& call) {
   const std::string path = read_path(call.query);
   const Page page(call.query);
-  KZ_ADMIN_TRY(const auto zookeeper, connect_to_zookeeper(call));
+  KZ_CO_TRY(const auto zookeeper, co_await connect_to_zookeeper(call));
   call.needs_on_znode("READ", path);
-  KZ_ADMIN_TRY(auto names, admin::list_znode_children(*zookeeper, path));
+  KZ_CO_TRY(auto names, co_await admin::list_znode_children(*zookeeper, path));
   std::erase_if(names, [&page](const std::string& name) { return !page.matches(name); });
   std::vector<std::string> paths;
   for (const std::string& name : page.slice(names)) paths.push_back(admin::child_path(path, name));
-  KZ_ADMIN_TRY(const auto stats, admin::stat_znodes(*zookeeper, std::move(paths)));
+  KZ_CO_TRY(const auto stats, co_await admin::stat_znodes(*zookeeper, std::move(paths)));
   co_return Page::result(names.size(), json::value_from(stats).as_array());
 }
 
 Response get_znode(Call& call) {
   const std::string path = read_path(call.query);
-  KZ_ADMIN_TRY(const auto zookeeper, connect_to_zookeeper(call));
+  KZ_CO_TRY(const auto zookeeper, co_await connect_to_zookeeper(call));
   call.needs_on_znode("READ", path);
-  KZ_ADMIN_TRY(auto node, admin::get_znode(*zookeeper, path, false));
+  KZ_CO_TRY(auto node, co_await admin::get_znode(*zookeeper, path, false));
   const auto acl = co_await admin::get_znode_acl(*zookeeper, path);
   const bool secret = admin::znode_holds_secrets(zookeeper->full(path));
   if (secret) node.data.reset();
@@ -141,7 +141,7 @@ Response get_znode(Call& call) {
 
 Response create_znode(Call& call) {
   const std::string path = read_path(call.body), data = read_znode_data(call.body, false);
-  KZ_ADMIN_TRY(const auto zookeeper, connect_to_zookeeper(call));
+  KZ_CO_TRY(const auto zookeeper, co_await connect_to_zookeeper(call));
   call.change.summary = "Create znode " + path;
   KZ_CO_RETURN_IF_ERROR(check_not_secret(*zookeeper, path));
   KZ_CO_RETURN_IF_ERROR(co_await stat_readable_znode(*zookeeper, parent_of(path)));
@@ -164,10 +164,10 @@ Response create_znode(Call& call) {
 Response set_znode(Call& call) {
   const std::string path = read_path(call.body), data = read_znode_data(call.body, true);
   const int32_t version = call.body.id("version");
-  KZ_ADMIN_TRY(const auto zookeeper, connect_to_zookeeper(call));
+  KZ_CO_TRY(const auto zookeeper, co_await connect_to_zookeeper(call));
   call.change.summary = "Set the data of znode " + path;
   KZ_CO_RETURN_IF_ERROR(check_not_secret(*zookeeper, path));
-  KZ_ADMIN_TRY(const zk::Stat stat, stat_readable_znode(*zookeeper, path));
+  KZ_CO_TRY(const zk::Stat stat, co_await stat_readable_znode(*zookeeper, path));
   if (stat.version != version) co_return znode_error(zk::KeeperCode::kBadVersion, path);
   call.change.add(path, size_text(static_cast<size_t>(stat.data_length)), size_text(data.size()));
   ShellCommand command = call.cluster->zookeeper_command().word("set").option("-v", std::to_string(version)).word(path);
@@ -182,17 +182,17 @@ Response delete_znode(Call& call) {
   const std::string path = read_path(call.body);
   const auto version = static_cast<int32_t>(call.body.maybe_integer("version", 0, INT32_MAX).value_or(-1));
   const bool recursive = call.body.flag("recursive");
-  KZ_ADMIN_TRY(const auto zookeeper, connect_to_zookeeper(call));
+  KZ_CO_TRY(const auto zookeeper, co_await connect_to_zookeeper(call));
   call.change.summary = "Delete znode " + path;
   if (path == "/" || zk::special_path(zookeeper->full(path)))
     co_return api_failure(ApiErrc::kInvalidRequest, path + " cannot be deleted");
-  KZ_ADMIN_TRY(const zk::Stat stat, stat_readable_znode(*zookeeper, path));
+  KZ_CO_TRY(const zk::Stat stat, co_await stat_readable_znode(*zookeeper, path));
   if (version >= 0 && stat.version != version) co_return znode_error(zk::KeeperCode::kBadVersion, path);
   if (!recursive && stat.num_children > 0) co_return znode_error(zk::KeeperCode::kNotEmpty, path);
   std::vector<std::string> paths(1, path);
   if (recursive) {
     call.needs_on_znode("READ", path);
-    KZ_ADMIN_TRY(paths, admin::list_znode_subtree(*zookeeper, path, kDeletedZnodesMax));
+    KZ_CO_TRY(paths, co_await admin::list_znode_subtree(*zookeeper, path, kDeletedZnodesMax));
   }
   if (paths.size() > kDeletedZnodesMax) {
     co_return api_failure(ApiErrc::kInvalidRequest,
