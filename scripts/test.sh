@@ -58,8 +58,8 @@ case ${1:?which suite?} in
     ;;
   sim)
     step "Simulation tests with all their seeds"
-    build soak kz_test_{cluster,ensemble,zab,storage,client}
-    ctest --test-dir build/soak --output-on-failure -j "$JOBS" -R 'unit_(cluster|ensemble|zab|storage|client)$'
+    build soak kz_test_{cluster,ensemble,zab,storage,client,admin}
+    ctest --test-dir build/soak --output-on-failure -j "$JOBS" -R 'unit_(cluster|ensemble|zab|storage|client|admin)$'
     ;;
   lint)
     step "clang-format, ruff and shellcheck"
@@ -111,9 +111,9 @@ case ${1:?which suite?} in
     ;;
   tsan)
     step ThreadSanitizer
-    build tsan kz kz_test_base kz_test_net kz_test_storage kz_test_server
+    build tsan kz kz_test_base kz_test_bytes kz_test_net kz_test_storage kz_test_server
     export TSAN_OPTIONS="suppressions=$PWD/tests/tools/tsan.supp exitcode=66 halt_on_error=1"
-    ctest --test-dir build/tsan --output-on-failure -j "$JOBS" --timeout 900 -R 'unit_(base|net|storage|server)$'
+    ctest --test-dir build/tsan --output-on-failure -j "$JOBS" --timeout 900 -R 'unit_(base|bytes|net|storage|server)$'
     KZ_SANITIZER=tsan pytest_parallel build/tsan/kz tests/e2e/test_{kcat,robustness,faults_under_load,blocked_disk}.py
     ;;
   release)
@@ -161,9 +161,7 @@ case ${1:?which suite?} in
   arm64)
     [ "$(uname -m)" != aarch64 ] || { echo "Nothing to emulate: on this machine, all other suites test arm64."; exit; }
     step "The release for arm64"
-    # `cluster` and `ensemble` need the simulator of whole servers, which is not in a release build.
-    mapfile -t units < <(find tests/unit -mindepth 1 -maxdepth 1 -type d ! -name cluster ! -name ensemble -printf 'kz_test_%f\n')
-    build arm64 kz kz_null_broker "${units[@]}"
+    build arm64 kz kz_null_broker kz_unit_tests
     scripts/release.sh arm64
     step "Unit tests under qemu"
     ctest --test-dir build/arm64 --output-on-failure -j "$JOBS" --timeout 3600 -R '^unit_'

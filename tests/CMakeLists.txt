@@ -12,12 +12,16 @@ set_target_properties(kz_test_main PROPERTIES UNITY_BUILD OFF)
 # The simulated disk, network and clock.
 kz_library(kz_simlib FOLDERS sim/lib LINKS kz_storage kz_zab)
 
-# kz_unit(FOLDER LIBRARY...): one test program from every .cc file below unit/FOLDER. Its cases in the test suite
-# "slow" are a test of their own, which `make test` leaves to `make test-long`.
+# kz_unit(FOLDER LIBRARY...): one test program, with the folder's last name, from the .cc files below it that no earlier
+# program has. Its cases in the test suite "slow" are a test of their own, which `make test` leaves to `make test-long`.
 add_custom_target(kz_unit_tests)
-function(kz_unit name)
+function(kz_unit folder)
+  cmake_path(GET folder FILENAME name)
   add_executable(kz_test_${name})
-  kz_sources(kz_test_${name} unit/${name})
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${folder}/*.cc)
+  list(REMOVE_ITEM sources ${used_sources})
+  set(used_sources ${used_sources} ${sources} PARENT_SCOPE)
+  kz_unity_sources(kz_test_${name} ${sources})
   target_link_libraries(kz_test_${name} PRIVATE kz_test_main ${ARGN})
   target_precompile_headers(kz_test_${name} REUSE_FROM kz_test_main)
   add_dependencies(kz_unit_tests kz_test_${name})
@@ -27,29 +31,32 @@ function(kz_unit name)
 endfunction()
 
 if(KZ_SANITIZE STREQUAL thread)  # these cases take minutes and have only one thread
-  set(arguments_storage "--source-file-exclude=*failed_operations*,*power_loss*,*losses*,*zk_snapshot*")
+  set(arguments_storage "--source-file-exclude=*failed_operations*,*power_loss*,*losses*,*zk/snapshot*")
 endif()
 if(CMAKE_CROSSCOMPILING_EMULATOR)  # qemu 7.2 leaks 280 KB for each thread, and these cases start so many that 23 GB are not enough
   set(arguments_deploy "--test-case-exclude=*kill* at any *" "--source-file-exclude=*host_states*")
 endif()
-kz_unit(base kz_bytes)
-kz_unit(jmx kz_jmx)
-kz_unit(tls kz_tls)
-kz_unit(sasl kz_sasl)
-kz_unit(kafka kz_kafka)
-kz_unit(schema kz_record_schema)
-kz_unit(log kz_log_state)
-kz_unit(zk kz_simlib)
-kz_unit(election kz_zk_election)
-kz_unit(zab kz_simlib)
+kz_unit(unit/core/base kz_bytes)
+kz_unit(unit/core/text kz_base)
+kz_unit(unit/core/bytes kz_bytes)
+kz_unit(unit/core/jmx kz_jmx)
+kz_unit(unit/core/tls kz_tls)
+kz_unit(unit/core/sasl kz_sasl)
+kz_unit(unit/core/kafka kz_kafka)
+kz_unit(unit/core/record_schema kz_record_schema)
+kz_unit(unit/core/log_state kz_log_state)
+kz_unit(unit/core/zk kz_simlib)
+kz_unit(unit/core/zk_election kz_zk_election)
+kz_unit(unit/core/zab kz_simlib)
 set_target_properties(kz_test_zab PROPERTIES UNITY_BUILD OFF)  # its files import namespaces that share names
-kz_unit(storage kz_simlib)
-kz_unit(net kz_net)
-kz_unit(client kz_admin)
-kz_unit(broker kz_broker kz_simlib)
-kz_unit(server kz_server kz_simlib)
-kz_unit(cmd kz_cmd)
-kz_unit(deploy kz_cmd)
+kz_unit(unit/storage kz_simlib)
+kz_unit(unit/net kz_net)
+kz_unit(unit/core/client kz_admin)
+kz_unit(unit/core/admin kz_admin)
+kz_unit(unit/core/broker kz_broker kz_simlib)
+kz_unit(unit/cmd/server kz_server kz_simlib)
+kz_unit(unit/cmd/deploy kz_cmd)
+kz_unit(unit/cmd kz_cmd)
 
 # Whole servers on simulated hosts. The linker replaces the reactor, the disk threads, the socket calls and the clocks by
 # the simulator's, which is why this is an object library.
@@ -65,8 +72,8 @@ if(KZ_PLANTED_BUGS)
 
   add_executable(kz_sim sim/main.cc)
   target_link_libraries(kz_sim PRIVATE kz_simulator)
-  kz_unit(ensemble kz_simulator)
-  kz_unit(cluster kz_simulator)
+  kz_unit(sim/cases/ensemble kz_simulator)
+  kz_unit(sim/cases/cluster kz_simulator)
   set_tests_properties(unit_cluster_slow unit_ensemble_slow PROPERTIES COST 100)  # start the longest tests first
 endif()
 

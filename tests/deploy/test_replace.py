@@ -45,7 +45,7 @@ def test_a_dead_host_is_replaced_under_load_and_cannot_rejoin(binary):
 
 
 def test_a_repaired_host_replaces_its_successor(binary):
-    """tests/unit/deploy/host_states_test.cc has the other states of such a host."""
+    """tests/unit/cmd/deploy/host_states_test.cc has the other states of such a host."""
     with ssh_hosts.SshHosts(binary, 4) as hosts:
         cluster = deployed_cluster.Deployment(hosts)
         cluster.deploy("init", *HOSTS)

@@ -1,7 +1,7 @@
 """Every verb of `kz deploy`, on a pseudo cluster. The tests share the cluster, run in order, and each leaves it
 healthy.
 
-tests/deploy has the tests with ssh and systemd, and tests/unit/deploy those that end a run at each of its requests."""
+tests/deploy has the tests with ssh and systemd, and tests/unit/cmd/deploy those that end a run at each of its requests."""
 
 import json
 import os

@@ -6,7 +6,7 @@
 #include <ranges>
 
 #include "core/base/check.h"
-#include "tests/unit/broker/consumer_group_driver.h"
+#include "tests/unit/core/broker/group/consumer_group_driver.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
 

@@ -18,10 +18,10 @@
 #include "storage/kafka/log_manager.h"
 #include "storage/read_chain.h"
 #include "tests/sim/lib/sim_disk.h"
-#include "tests/unit/broker/fake_zk.h"
-#include "tests/unit/broker/manual_executor.h"
-#include "tests/unit/broker/random/any_message.h"
-#include "tests/unit/broker/random/likely_values.h"
+#include "tests/unit/core/broker/api/any_message.h"
+#include "tests/unit/core/broker/api/likely_values.h"
+#include "tests/unit/core/broker/fake_zk.h"
+#include "tests/unit/core/broker/manual_executor.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
 

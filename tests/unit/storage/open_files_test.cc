@@ -10,7 +10,7 @@
 #include "storage/kafka/log_manager.h"
 #include "storage/kafka/names.h"
 #include "storage/open_files.h"
-#include "tests/unit/storage/kafka_log_fixture.h"
+#include "tests/unit/storage/kafka/log_fixture.h"
 #include "tests/unit/temp_dir.h"
 
 using namespace kz;

@@ -1,0 +1,783 @@
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "cmd/deploy/operations/apply.h"
+#include "cmd/deploy/operations/ensemble.h"
+#include "cmd/deploy/operations/lifecycle.h"
+#include "cmd/deploy/operations/remove_host.h"
+#include "cmd/deploy/operations/status.h"
+#include "cmd/deploy/operations/steps.h"
+#include "cmd/deploy/operations/survey.h"
+#include "cmd/deploy/planning/render.h"
+#include "cmd/deploy/planning/topology.h"
+#include "tests/unit/cmd/deploy/fake_cluster.h"
+
+namespace kz::deploy::fake {
+namespace {
+
+constexpr const char* kStaticKey = "offset.metadata.max.bytes";
+
+// An installed cluster. Each operation returns "" or its failure, and uses new connections like a new process.
+struct Installed : FakeCluster {
+  ClusterSpec spec;
+  RunOptions run;
+
+  explicit Installed(int host_count = 3, int zookeepers = 3) : spec(spec_of(host_count, zookeepers)) {
+    REQUIRE(apply() == "");
+    spec.cluster_id = "the-id";
+    for (auto& entry : hosts) entry.second.servers.at(Role::kBroker).replica_count = 5;
+    settle();
+    take_events();
+    leader = controller = "h1";  // the servers start on parallel threads, so any of them could have won
+  }
+
+  template <class T>
+  std::string text_of(const DeployResult<T>& result) const {
+    return result ? "" : result.error().message + "\n" + result.error().remedy + "\n" + output;
+  }
+  std::string apply() { return text_of(apply_cluster(*connect(spec), {.lock_owner = "me", .run = run})); }
+  std::string rollback() { return text_of(roll_back_cluster(*connect(spec), {.lock_owner = "me", .run = run})); }
+  std::string start(const ServerFilter& filter = {}) {
+    return text_of(start_servers(*connect(spec), "me", filter, run));
+  }
+  std::string stop(const ServerFilter& filter = {}) { return text_of(stop_servers(*connect(spec), "me", filter, run)); }
+  std::string restart(const ServerFilter& filter = {}) {
+    return text_of(restart_servers(*connect(spec), "me", filter, run));
+  }
+  std::string destroy(bool data) { return text_of(destroy_cluster(*connect(spec), "me", data, run)); }
+  std::string remove(const std::string& host) {
+    return text_of(remove_host(*connect(spec), {.lock_owner = "me", .host = host, .run = run}));
+  }
+  DeploymentStatus status() { return query_status(*connect(spec)).value(); }
+
+  void set(Role role, const std::string& key, const std::string& value) {
+    for (HostSpec& host : spec.hosts) {
+      if (host.has(role)) (role == Role::kBroker ? host.broker->settings : host.zookeeper->settings)[key] = value;
+    }
+  }
+  void grow(int host_count, int zookeepers) { spec.hosts = spec_of(host_count, zookeepers).hosts; }
+  std::string events(const std::string& kind = "") { return fmt::format("{}", fmt::join(take_events(kind), ", ")); }
+  std::string violated() const { return fmt::format("{}", fmt::join(violations, "; ")); }
+  std::string started_value(const std::string& host, Role role, const std::string& key) {
+    return release_settings(server(host, role).started.value())[key];
+  }
+  bool matches_spec() { return plan_cluster(*connect(spec), false).value().changes.empty(); }
+};
+
+// Runs the operation once for each state that it passes through: kills it there, runs it again, and checks the result.
+void for_each_kill_point(int hosts, int zookeepers, const std::function<void(Installed&)>& prepare,
+                         const std::function<std::string(Installed&)>& operation,
+                         const std::function<void(Installed&)>& verify) {
+  Installed base(hosts, zookeepers);
+  base.recovery_ms = 60;
+  prepare(base);
+  const auto hosts_before = base.hosts;
+  const std::string leader = base.leader, controller = base.controller;
+  for (int64_t request = 1;; ++request) {
+    CAPTURE(request);
+    base.settle();
+    base.hosts = hosts_before;
+    base.leader = leader;
+    base.controller = controller;
+    base.take_events();
+    base.output.clear();
+    base.killed_at_request = request;
+    const bool finished = operation(base).empty();
+    base.killed_at_request = 0;
+    if (!finished) REQUIRE(operation(base) == "");
+    REQUIRE(base.violated() == "");
+    verify(base);
+    if (finished) {
+      REQUIRE(request > 6);
+      return;
+    }
+  }
+}
+
+void require_each_restarted_once(Installed& cluster, size_t count) {
+  std::vector<std::string> restarts = cluster.take_events("restart");
+  std::ranges::sort(restarts);
+  REQUIRE(restarts.size() == count);
+  REQUIRE((std::ranges::adjacent_find(restarts) == restarts.end()));
+}
+
+TEST_CASE("the first apply stages everywhere, starts ZooKeeper before the brokers, verifies, and does not ask") {
+  FakeCluster cluster;
+  const auto result = apply_cluster(*cluster.connect(FakeCluster::spec_of(3, 3)), {.lock_owner = "me"});
+  REQUIRE(result.has_value());
+  CHECK(result->cluster_id == "the-id");
+  CHECK(cluster.questions.empty());
+  std::string phases;
+  for (const std::string& event : cluster.take_events()) {
+    const char phase = event == "canary"             ? 'c'
+                       : !event.starts_with("start") ? 's'
+                       : event.ends_with("broker")   ? 'b'
+                                                     : 'z';
+    if (!phases.ends_with(phase)) phases += phase;
+  }
+  CHECK(phases == "szbc");
+  CHECK(cluster.hosts["h2"].members == HostNames{"h1", "h2", "h3"});
+}
+
+TEST_CASE("a check does not pass while the running brokers do not respond") {
+  Installed cluster;
+  CHECK(!has_problem(check_cluster(*cluster.connect(cluster.spec)).value()));
+  cluster.kafka_responds = false;
+  CHECK(has_problem(check_cluster(*cluster.connect(cluster.spec)).value()));
+}
+
+TEST_CASE("a second apply changes nothing") {
+  Installed cluster;
+  CHECK(cluster.apply() == "");
+  CHECK(cluster.events() == "");
+  CHECK(cluster.questions.empty());
+}
+
+TEST_CASE("a roll takes the observers, the followers, the leader, and then the brokers with the controller last") {
+  Installed cluster(4, 3);
+  cluster.spec.hosts[3].zookeeper = ZooKeeperSpec{.id = 4, .observer = true, .data_dir = "/data/zookeeper"};
+  REQUIRE(cluster.apply() == "");
+  cluster.settle();
+  cluster.take_events();
+  cluster.leader = "h2";
+  cluster.controller = "h1";
+  cluster.spec.binaries[""] = "new";
+  CHECK(cluster.apply() == "");
+  const std::vector<std::string> restarts = cluster.take_events("restart");
+  CHECK(fmt::format("{}", fmt::join(restarts, ", ")) ==
+        "restart h4 zookeeper, restart h1 zookeeper, restart h3 zookeeper, restart h2 zookeeper, "
+        "restart h2 broker, restart h3 broker, restart h4 broker, restart h1 broker");
+  CHECK(cluster.violated() == "");
+}
+
+TEST_CASE("the controller is looked up again before each restart") {
+  Installed cluster;
+  cluster.controller = "h3";
+  cluster.on_event = [&](const std::string& event) {
+    if (event == "restart h1 broker") cluster.controller = "h2";
+  };
+  CHECK(cluster.restart({.role = Role::kBroker}) == "");
+  CHECK(cluster.events("restart") == "restart h1 broker, restart h3 broker, restart h2 broker");
+}
+
+TEST_CASE("a broker that is down starts before any other stops") {
+  Installed cluster;
+  cluster.server("h3", Role::kBroker).started.reset();
+  cluster.controller = "h1";
+  cluster.run.stall_timeout_ms = 5000;
+  CHECK(cluster.restart({.hosts = {"h1"}, .role = Role::kBroker}).contains("orders-0 waits for broker 3"));
+  CHECK(cluster.events("restart") == "");
+  CHECK(cluster.restart({.role = Role::kBroker}) == "");
+  CHECK(cluster.events().contains("start h3 broker, mark h1, restart h2 broker, mark h1, restart h1 broker"));
+  CHECK(cluster.violated() == "");
+}
+
+TEST_CASE("a ZooKeeper server stops only if the others are a quorum") {
+  Installed cluster;
+  cluster.server("h3", Role::kZooKeeper).started.reset();
+  CHECK(cluster.restart({.hosts = {"h2"}, .role = Role::kZooKeeper}).contains("no quorum"));
+  CHECK(cluster.stop({.hosts = {"h2"}, .role = Role::kZooKeeper}).contains("would lose its quorum"));
+  CHECK(cluster.events() == "");
+}
+
+TEST_CASE("a ZooKeeper server that is running but not in sync does not count toward the quorum") {
+  for (const int voters : {3, 5}) {
+    Installed cluster(voters, voters);
+    cluster.leader = "h1";
+    cluster.server("h3", Role::kZooKeeper).started_ms = INT32_MAX;
+    cluster.run.stall_timeout_ms = 60'000;
+    const std::string failed = cluster.restart({.hosts = {"h2"}, .role = Role::kZooKeeper});
+    CHECK(failed.contains("not in sync with the leader: ZooKeeper 3") == (voters == 3));
+    CHECK(cluster.events("restart") == (voters == 3 ? "" : "restart h2 zookeeper"));
+  }
+}
+
+TEST_CASE("a leader that does not respond to the agent does not cause a restart of the whole ensemble") {
+  Installed cluster;
+  cluster.hosts[cluster.leader].zookeeper_responds = false;
+  cluster.run.stall_timeout_ms = 20'000;
+  CHECK(cluster.restart({.role = Role::kZooKeeper}).contains("ZooKeeper has no leader"));
+  CHECK(cluster.events("restart") == "");
+}
+
+TEST_CASE("an outage by design is listed before the first restart, and must be accepted") {
+  Installed single(1, 1);
+  CHECK(single.restart().contains("--accept-outage"));
+  CHECK(single.events() == "");
+  single.run.accept_outage = true;
+  CHECK(single.restart() == "");
+  CHECK(single.events("restart") == "restart h1 zookeeper, restart h1 broker");
+
+  Installed cluster;
+  cluster.outage_partitions = 1;
+  CHECK(cluster.restart().contains("single-0 has one replica"));
+  CHECK(cluster.events() == "");
+  CHECK(cluster.questions.empty());
+}
+
+TEST_CASE("Apache's brokers do not come back while groups use the consumer protocol") {
+  Installed cluster;
+  const auto deployment = cluster.connect(cluster.spec);
+  ClusterFacts facts = gather_facts(*deployment).value();
+  Plan plan{.changes = {{.server = {"h1", Role::kBroker}, .target = {.apache = ApacheInstall{}}}}};
+  const auto passes = [&](bool accept_outage) {
+    cluster.output.clear();
+    return check_outages(*deployment, facts, plan, {.accept_outage = accept_outage}).has_value();
+  };
+  CHECK(passes(false));
+  CHECK(!cluster.output.contains("group.protocol"));
+
+  cluster.consumer_protocol_groups.empty = {1, {"nightly"}};
+  CHECK(passes(false));
+  CHECK(cluster.output.contains("the last members of 1 group (nightly)"));
+
+  cluster.consumer_protocol_groups.active = {3, {"billing", "search"}};
+  CHECK(!passes(false));
+  CHECK(cluster.output.contains("3 groups (billing, search, ...) would fail"));
+  CHECK(passes(true));
+  CHECK(cluster.output.contains("would fail"));
+
+  SUBCASE("a failed listing does not prevent the rollback") {
+    cluster.kafka_responds = false;
+    CHECK(passes(false));
+    CHECK(cluster.output.contains("could not check for groups"));
+  }
+  SUBCASE("a rollback of stopped brokers warns that it cannot check") {
+    REQUIRE(facts.kafka);
+    facts.kafka.reset();
+    for (auto& entry : facts.hosts) entry.second.broker.started.reset();
+    cluster.kafka_responds = false;
+    CHECK(passes(false));
+    CHECK(cluster.output.contains("could not check for groups"));
+
+    for (auto& entry : facts.hosts) entry.second.broker.current.reset();  // as before a migration
+    CHECK(passes(false));
+    CHECK(cluster.output == "");
+  }
+  SUBCASE("a rollback to another release of kz is not affected") {
+    plan.changes[0].target.apache.reset();
+    CHECK(passes(false));
+  }
+  SUBCASE("neither is a restart of Apache's broker") {
+    facts.hosts.at("h1").broker.started->apache = ApacheInstall{};
+    CHECK(passes(false));
+  }
+}
+
+TEST_CASE("a follower has caught up at the leader's zxid, or at any zxid before the first write of an epoch") {
+  CHECK(has_caught_up({"follower", 0x200000005}, 0x200000005));
+  CHECK(!has_caught_up({"follower", 0x200000004}, 0x200000005));
+  CHECK(has_caught_up({"follower", 0x100000009}, 0x200000000));
+  CHECK(!has_caught_up({"", 0x200000005}, 0x200000005));
+}
+
+TEST_CASE("a recovery may take any time while it makes progress") {
+  Installed cluster;
+  cluster.run.stall_timeout_ms = 2000;
+  cluster.recovery_ms = 30'000;
+  cluster.settle();
+  CHECK(cluster.restart({.role = Role::kBroker}) == "");
+  CHECK(cluster.violated() == "");
+}
+
+TEST_CASE("a live change does not wait for a broker that is behind") {
+  Installed cluster;
+  cluster.on_event = [&](const std::string& event) { cluster.ctrl_c |= event == "select h3 broker"; };
+  const int64_t started_ms = cluster.monotonic_ms();
+  cluster.set(Role::kBroker, "num.replica.fetchers", "2");
+  cluster.recovery_ms = 60'000;
+  CHECK(cluster.apply().starts_with("interrupted"));
+  CHECK(cluster.take_events("override").size() == 3);
+  CHECK(cluster.monotonic_ms() - started_ms < 10'000);
+}
+
+TEST_CASE("a server that fails is put back, its log is shown, and no other is touched") {
+  struct Case {
+    Role role;
+    const char* fault;
+    const char* message;
+    size_t restarts;
+  };
+  for (const Case& each : {Case{Role::kBroker, kExitsAtStartup, "| java.net.BindException", 1},
+                           Case{Role::kBroker, kHangsAtStartup, "no progress", 1},
+                           Case{Role::kBroker, kNeverRecovers, "no progress for 20 s: orders-0 waits for broker", 2},
+                           Case{Role::kBroker, kExitsLater, "has exited\nthe last output of", 2},
+                           Case{Role::kZooKeeper, kExitsAtStartup, "| java.net.BindException", 1},
+                           Case{Role::kZooKeeper, kNeverRecovers, "| the last line of the log", 2},
+                           Case{Role::kZooKeeper, kExitsLater, "has exited", 2}}) {
+    CAPTURE(std::string(each.message));
+    Installed cluster;
+    cluster.run.stall_timeout_ms = 20'000;
+    const ClusterSpec good = cluster.spec;
+    cluster.set(each.role, each.role == Role::kBroker ? kFaultKey : kZooKeeperFaultKey, each.fault);
+    const std::string failed = cluster.apply();
+    CHECK_MESSAGE(failed.contains(each.message), failed);
+    CHECK(failed.contains("was put back as it was"));
+    const std::vector<std::string> restarts = cluster.take_events("restart");
+    REQUIRE(restarts.size() == each.restarts);
+    CHECK(restarts.front() == restarts.back());
+    cluster.spec = good;
+    CHECK(cluster.matches_spec());
+    CHECK(cluster.rollback() == "");
+    CHECK(cluster.events() == "");
+  }
+}
+
+TEST_CASE("the log of a failed server cannot control the operator's terminal") {
+  CHECK(with_server_output({}, "broker 1", "a\x1b[2Jb\n").message.ends_with("| a\\u001b[2Jb"));
+}
+
+TEST_CASE("a failure of the extra check puts the server back, and restarts_max ends a run early") {
+  Installed cluster;
+  cluster.set(Role::kBroker, kStaticKey, "1");
+  const auto run_with = [&](const RunOptions& options) {
+    const auto deployment = cluster.connect(cluster.spec);
+    const ClusterFacts facts = begin_change(*deployment, "me").value();
+    return run_plan(*deployment, facts, wanted_plan(cluster.spec, facts, false).value(), options);
+  };
+  CHECK(!run_with({.check_server = [](const ServerChange&) -> DeployResult<void> { return failure("bad"); }}));
+  CHECK(cluster.take_events("restart").size() == 2);
+  CHECK(run_with({.restarts_max = 1}).value().remaining == 2);
+  CHECK(cluster.take_events("restart").size() == 1);
+}
+
+TEST_CASE("a broker that replaces a stopped one of Apache gets the extra check, and is put back") {
+  Installed cluster;
+  FakeServer& broker = cluster.server("h3", Role::kBroker);
+  Plan plan;
+  plan.changes.push_back({.server = {"h3", Role::kBroker}, .kind = ChangeKind::kStart, .target = *broker.started});
+  broker = {};
+  cluster.spec.hosts[2].broker->apache.emplace();
+  const auto deployment = cluster.connect(cluster.spec);
+  const ClusterFacts facts = begin_change(*deployment, "me").value();
+  cluster.run.check_server = [](const ServerChange&) -> DeployResult<void> { return failure("bad"); };
+  CHECK(cluster.text_of(run_plan(*deployment, facts, plan, cluster.run)).contains("was put back"));
+  CHECK(cluster.events().ends_with("start h3 broker, stop h3 broker, select h3 broker"));
+}
+
+TEST_CASE("nothing restarts after a full disk, a declined question, a held lock or an unreachable host") {
+  Installed cluster;
+  cluster.set(Role::kBroker, kStaticKey, "1");
+  std::string expected;
+  SUBCASE("full disk") { cluster.hosts["h3"].disk_full = true, expected = "h3: no space"; }
+  SUBCASE("declined") { cluster.confirms = false, expected = "not confirmed"; }
+  SUBCASE("locked") { cluster.hosts["h2"].lock_owner = "ana", expected = "locked by ana"; }
+  SUBCASE("a dead host whose replicas are needed") {
+    cluster.hosts["h2"].reachable = false, expected = "without h2, broker 1 on h1 cannot restart";
+    cluster.server("h2", Role::kBroker).started.reset();
+  }
+  SUBCASE("an unreachable new host") {
+    cluster.grow(4, 3);
+    cluster.hosts["h4"].reachable = false, expected = "h4: no route";
+  }
+  SUBCASE("another cluster") { cluster.spec.cluster_id = "other", expected = "cluster-id = \"other\""; }
+  CHECK(cluster.apply().contains(expected));
+  CHECK(cluster.events("restart") == "");
+}
+
+TEST_CASE("Ctrl-C ends a roll when the current server is back, and the same command continues") {
+  Installed cluster;
+  cluster.on_event = [&](const std::string& event) { cluster.ctrl_c |= event.starts_with("restart"); };
+  CHECK(cluster.restart({.role = Role::kBroker}).starts_with("interrupted"));
+  const std::string first = cluster.events("restart");
+  CHECK(cluster.output.contains("Restarted broker"));
+  CHECK(cluster.status().unfinished == "restart");
+  cluster.on_event = {};
+  cluster.ctrl_c = false;
+  CHECK(cluster.restart({.role = Role::kBroker}) == "");
+  CHECK(cluster.take_events("restart").size() == 2);
+  CHECK(cluster.status().unfinished == "");
+  CHECK(cluster.restart({.role = Role::kBroker}) == "");
+  CHECK(cluster.events("restart").contains(first));
+}
+
+TEST_CASE("an unfinished restart is not resumed after something else has restarted a server") {
+  Installed cluster;
+  cluster.controller = "h3";
+  cluster.on_event = [&](const std::string& event) {
+    if (event == "restart h2 broker") cluster.killed_at_request = 1;
+  };
+  REQUIRE(cluster.restart({.role = Role::kBroker}).contains("connection lost"));
+  cluster.on_event = {};
+  cluster.killed_at_request = 0;
+  cluster.settle();
+  SUBCASE("a reboot of a finished host") { cluster.server("h1", Role::kBroker).pid = 7; }
+  SUBCASE("a reboot of a remaining host") { cluster.server("h3", Role::kBroker).pid = 7; }
+  SUBCASE("an apply") {
+    cluster.set(Role::kBroker, kStaticKey, "1");
+    REQUIRE(cluster.apply() == "");
+  }
+  cluster.take_events();
+  CHECK(cluster.restart({.role = Role::kBroker}) == "");
+  require_each_restarted_once(cluster, 3);
+}
+
+TEST_CASE("--pause waits between restarts") {
+  Installed cluster;
+  cluster.run.pause_ms = 60'000;
+  const int64_t started_ms = cluster.monotonic_ms();
+  CHECK(cluster.restart({.role = Role::kZooKeeper}) == "");
+  CHECK((cluster.monotonic_ms() - started_ms) / 60'000 == 2);
+}
+
+TEST_CASE("stop takes ZooKeeper down after the last broker, and not at all if a broker's host is unreachable") {
+  Installed cluster(4, 3);
+  cluster.hosts["h4"].reachable = false;
+  CHECK(cluster.stop().contains("ZooKeeper keeps running"));
+  CHECK(cluster.take_events("stop").size() == 3);
+  CHECK(cluster.leader != "");
+  cluster.hosts["h4"].reachable = true;
+  CHECK(cluster.stop() == "");
+  CHECK(cluster.violated() == "");
+  CHECK(cluster.leader == "");
+  CHECK(cluster.start({.role = Role::kBroker}).contains("ZooKeeper has no quorum"));
+  CHECK(cluster.start() == "");
+  CHECK(cluster.status().healthy());
+}
+
+TEST_CASE("start waits for the partitions that had no leader when their broker was first checked") {
+  Installed cluster;
+  CHECK(cluster.stop() == "");
+  cluster.recovery_ms = 60'000;
+  cluster.leaderless_checks = 3;
+  const int64_t before_ms = cluster.monotonic_ms();
+  CHECK(cluster.start() == "");
+  CHECK(cluster.monotonic_ms() - before_ms >= cluster.recovery_ms);
+}
+
+TEST_CASE("stopping one host requires that the others can do without it") {
+  Installed cluster;
+  CHECK(cluster.stop({.hosts = {"h1"}}) == "");
+  CHECK(cluster.events() == "stop h1 broker, stop h1 zookeeper");
+  CHECK(cluster.stop({.hosts = {"h2"}, .role = Role::kBroker}).contains("orders-0 waits for broker 1"));
+  CHECK(cluster.events() == "");
+}
+
+TEST_CASE("a part of the cluster is not stopped if the checks cannot be made") {
+  Installed cluster;
+  cluster.leader = "h1";
+  cluster.hosts["h1"].zookeeper_responds = false;
+  CHECK(cluster.stop({.hosts = {"h2", "h3"}, .role = Role::kZooKeeper}).contains("would lose its quorum"));
+  cluster.kafka_responds = false;
+  CHECK(cluster.stop({.hosts = {"h2"}, .role = Role::kBroker}).contains("cannot check whether"));
+  CHECK(cluster.events() == "");
+  CHECK(cluster.stop() == "");
+}
+
+TEST_CASE("ZooKeeper is neither stopped nor destroyed under a broker that is missing from the file") {
+  Installed cluster(4, 3);
+  cluster.spec.hosts.pop_back();
+  CHECK(cluster.stop().contains("while brokers are running"));
+  CHECK(cluster.destroy(true).contains("broker 4 uses this cluster"));
+  CHECK(cluster.events() == "");
+}
+
+TEST_CASE("destroy rejects a file that lacks a host, and leaves a dead host out only on request") {
+  Installed cluster(4, 3);
+  CHECK(cluster.stop() == "");
+  cluster.take_events();
+  cluster.spec.hosts.pop_back();
+  CHECK(cluster.destroy(true).contains("h4, which is missing from the file"));
+  cluster.grow(4, 3);
+  cluster.hosts["h4"].reachable = false;
+  CHECK(cluster.destroy(true).contains("--except h4"));
+  CHECK(cluster.events() == "");
+  CHECK(destroy_cluster(*cluster.connect(cluster.spec), "me", true, {}, {"h4"}));
+  CHECK(cluster.take_events("delete").size() == 6);
+}
+
+TEST_CASE("destroy and remove leave servers alone that have no record of this cluster") {
+  Installed cluster(4, 3);
+  cluster.hosts["h4"].record = {};
+  CHECK(cluster.destroy(true).contains("h4 has servers, but no record"));
+  CHECK(cluster.remove("h4").contains("h4 has servers, but no record"));
+  CHECK(cluster.events() == "");
+  CHECK(cluster.apply() == "");
+  CHECK(cluster.hosts["h4"].record.deploy_id == cluster.deploy_id);
+}
+
+TEST_CASE("a live change and a new host are applied while a host is dead") {
+  Installed cluster;
+  cluster.hosts["h3"].reachable = false;
+  for (const Role role : kRoles) cluster.server("h3", role).started.reset();
+  cluster.grow(4, 3);
+  cluster.set(Role::kBroker, "message.max.bytes", "5000");
+  CHECK(cluster.apply() == "");
+  CHECK(cluster.events("start") == "start h4 broker");
+  CHECK(cluster.server("h1", Role::kBroker).overrides.size() == 1);
+}
+
+TEST_CASE("an older file, a removed host and a loss of security need consent") {
+  Installed cluster(4, 3);
+  const ClusterSpec older = cluster.spec;
+  std::string expected;
+  SUBCASE("an older file") {
+    cluster.set(Role::kBroker, kStaticKey, "1");
+    REQUIRE(cluster.apply() == "");
+    cluster.spec = older, expected = "this file is outdated";
+  }
+  SUBCASE("a removed host in an edited file") {
+    REQUIRE(cluster.remove("h4") == "");
+    cluster.set(Role::kBroker, "message.max.bytes", "5000");
+    expected = "would install it again";
+  }
+  SUBCASE("no authorizer") {
+    cluster.set(Role::kBroker, "authorizer.class.name", "kafka.security.authorizer.AclAuthorizer");
+    REQUIRE(cluster.apply() == "");
+    REQUIRE(cluster.stop() == "");
+    cluster.spec = older, cluster.run.accept_older_file = true, expected = "weakens the cluster's security";
+  }
+  cluster.take_events();
+  CHECK(cluster.apply().contains(expected));
+  CHECK(cluster.events() == "");
+  cluster.run.accept_older_file = cluster.run.accept_insecure = true;
+  cluster.questions.clear();
+  CHECK(cluster.apply() == "");
+  CHECK(cluster.questions.size() == 1);
+}
+
+TEST_CASE("remove does not carry out a loss of security that apply would reject") {
+  Installed cluster(4, 4);
+  const ClusterSpec open = cluster.spec;
+  cluster.set(Role::kBroker, "authorizer.class.name", "kafka.security.authorizer.AclAuthorizer");
+  REQUIRE(cluster.apply() == "");
+  cluster.take_events();
+  cluster.spec = open;
+  CHECK(cluster.remove("h4").contains("this file is outdated"));
+  cluster.run.accept_older_file = true;
+  CHECK(cluster.remove("h4").contains("weakens the cluster's security"));
+  CHECK(cluster.events() == "");
+}
+
+TEST_CASE("one rollback undoes a change that a host has caught up with") {
+  Installed cluster;
+  cluster.set(Role::kBroker, "message.max.bytes", "5000");
+  for (const bool reachable : {false, true}) {
+    cluster.hosts["h3"].reachable = reachable;
+    REQUIRE(cluster.apply() == "");
+  }
+  CHECK(cluster.rollback() == "");
+  for (const char* host : {"h1", "h2", "h3"}) CHECK(cluster.server(host, Role::kBroker).overrides.empty());
+}
+
+TEST_CASE("a restart deletes the dynamic settings of earlier live changes") {
+  Installed cluster;
+  cluster.set(Role::kBroker, "log.retention.ms", "5");
+  REQUIRE(cluster.apply() == "");
+  REQUIRE(!cluster.server("h2", Role::kBroker).overrides.empty());
+  CHECK(cluster.restart({.role = Role::kBroker}) == "");
+  CHECK(cluster.server("h2", Role::kBroker).overrides.empty());
+  CHECK(cluster.matches_spec());
+}
+
+TEST_CASE("status reports drift, an unfinished run and a host that is down") {
+  Installed cluster;
+  cluster.set(Role::kBroker, kStaticKey, "1");
+  CHECK(cluster.status().servers.back().drift == "restart");
+  CHECK(cluster.status().unfinished == "");
+  cluster.on_event = [&](const std::string& event) { cluster.ctrl_c |= event.starts_with("restart"); };
+  CHECK(cluster.apply() != "");
+  CHECK(cluster.status().unfinished == "apply");
+  CHECK(cluster.status().healthy());
+  cluster.hosts["h3"].reachable = false;
+  CHECK(cluster.status().servers.back().state == "unreachable");
+  CHECK(cluster.status().servers.front().state == "running");
+  CHECK(cluster.status().servers.front().drift == "none");
+  CHECK(!cluster.status().healthy());
+}
+
+TEST_CASE("ZooKeeper grows by one voter at a time, and the brokers follow") {
+  Installed cluster;
+  cluster.grow(5, 5);
+  const auto result = apply_cluster(*cluster.connect(cluster.spec), {.lock_owner = "me"});
+  REQUIRE(cluster.text_of(result) == "");
+  CHECK(result->empty_brokers == std::vector<int32_t>{4, 5});
+  std::string order;
+  for (const std::string& event : cluster.take_events()) {
+    if (event.starts_with("start") && event.ends_with("zookeeper")) order += event[7];
+    if (event.starts_with("restart")) order += event.ends_with("broker") ? 'b' : 'z';
+  }
+  CHECK(order == "4zzz5zzzzbbb");
+  CHECK(cluster.violated() == "");
+  CHECK(cluster.rollback().contains("a rollback cannot undo"));
+}
+
+TEST_CASE("remove drains first, takes the leadership away, and uninstalls last") {
+  Installed cluster(4, 4);
+  cluster.leader = "h4";
+  CHECK(cluster.remove("h4") == "");
+  const std::string events = cluster.events();
+  CHECK(events.starts_with("drain h4, stop h4 broker, stop h4 zookeeper"));
+  CHECK(events.contains("restart h1 zookeeper, stop h4 zookeeper, restart h2 broker"));
+  CHECK(events.contains("uninstall h4 broker, uninstall h4 zookeeper"));
+  CHECK(cluster.violated() == "");
+}
+
+TEST_CASE("remove works for a dead host, but not while its broker is registered") {
+  Installed cluster(5, 5);
+  cluster.hosts["h5"].reachable = false;
+  CHECK(cluster.remove("h5").contains("still registered"));
+  CHECK(cluster.events() == "");
+  for (const Role role : kRoles) cluster.server("h5", role).started.reset();
+  CHECK(cluster.remove("h5") == "");
+  CHECK(cluster.events("retire") == "retire h5");
+  CHECK(cluster.violated() == "");
+  cluster.spec.hosts.pop_back();
+  CHECK(cluster.matches_spec());
+}
+
+TEST_CASE("destroy asks for the name, and deletes data only on request") {
+  Installed cluster;
+  CHECK(cluster.destroy(false) == "");
+  CHECK(cluster.questions == std::vector<std::string>{"Destroy the cluster test?test"});
+  CHECK(cluster.take_events("uninstall").size() == 6);
+  CHECK(cluster.violated() == "");
+  CHECK(cluster.destroy(true) == "");
+  CHECK(cluster.take_events("delete").size() == 6);
+}
+
+TEST_CASE("destroy rejects a server of Apache") {
+  Installed cluster;
+  cluster.spec.hosts[0].broker->apache = ApacheInstall{};
+  FakeServer& broker = cluster.server("h1", Role::kBroker);
+  bool data = false;
+  SUBCASE("that is stopped while others run") { broker = {}; }
+  SUBCASE("whose data it would delete") {
+    REQUIRE(cluster.stop() == "");
+    cluster.take_events();
+    broker = {};
+    data = cluster.hosts["h1"].reports_broker_data = true;
+  }
+  SUBCASE("in a stopped cluster that was never migrated") {
+    for (auto& entry : cluster.hosts) entry.second = {};
+  }
+  SUBCASE("that a rollback has brought back") {
+    REQUIRE(cluster.stop() == "");
+    cluster.take_events();
+    broker.staged.at(broker.current).apache = ApacheInstall{};
+  }
+  CHECK(cluster.destroy(data).contains("is Apache's server"));
+  CHECK(cluster.events() == "");
+}
+
+TEST_CASE("destroy finishes after a kill at any request, also in a cluster that was migrated") {
+  for (const bool migrated : {false, true}) {
+    for (const bool data : {false, true}) {
+      CAPTURE(migrated);
+      CAPTURE(data);
+      const auto prepare = [migrated](Installed& cluster) {
+        if (!migrated) return;
+        for (HostSpec& host : cluster.spec.hosts) host.broker->apache = host.zookeeper->apache = ApacheInstall{};
+      };
+      for_each_kill_point(
+          3, 3, prepare, [data](Installed& cluster) { return cluster.destroy(data); },
+          [data](Installed& cluster) {
+            REQUIRE(cluster.take_events(data ? "uninstall" : "delete").empty());
+            for (const auto& host : cluster.hosts) {
+              for (const auto& server : host.second.servers) REQUIRE(server.second.staged.empty());
+            }
+          });
+    }
+  }
+}
+
+TEST_CASE("killed at any request, the same command finishes the job safely" * doctest::test_suite("slow")) {
+  const auto apply = [](Installed& cluster) { return cluster.apply(); };
+  SUBCASE("installation") {
+    const auto bare = [](Installed& cluster) {
+      cluster.spec.cluster_id.clear();
+      for (auto& entry : cluster.hosts) entry.second = {};
+      cluster.settle();
+    };
+    for_each_kill_point(3, 3, bare, apply, [](Installed& cluster) {
+      REQUIRE(cluster.take_events("start").size() == 6);
+      REQUIRE(cluster.questions.empty());
+    });
+  }
+  SUBCASE("upgrade") {
+    for_each_kill_point(
+        3, 3, [](Installed& cluster) { cluster.spec.binaries[""] = "new"; }, apply,
+        [](Installed& cluster) {
+          require_each_restarted_once(cluster, 6);
+          REQUIRE(cluster.matches_spec());
+        });
+  }
+  SUBCASE("live change") {
+    const auto change = [](Installed& cluster) { cluster.set(Role::kBroker, "message.max.bytes", "5000"); };
+    for_each_kill_point(3, 1, change, apply, [](Installed& cluster) {
+      REQUIRE(cluster.events("restart") == "");
+      REQUIRE(cluster.server("h2", Role::kBroker).overrides == Settings{{"message.max.bytes", "5000"}});
+      REQUIRE(cluster.matches_spec());
+    });
+  }
+  SUBCASE("rollback") {
+    const auto change = [](Installed& cluster) {
+      cluster.set(Role::kBroker, kStaticKey, "1");
+      REQUIRE(cluster.apply() == "");
+    };
+    for_each_kill_point(
+        3, 1, change, [](Installed& cluster) { return cluster.rollback(); },
+        [](Installed& cluster) {
+          require_each_restarted_once(cluster, 3);
+          REQUIRE(cluster.started_value("h1", Role::kBroker, kStaticKey) == "");
+        });
+  }
+  SUBCASE("rollback of a live change after a restart") {
+    const auto change = [](Installed& cluster) {
+      cluster.set(Role::kBroker, "log.retention.ms", "5");
+      REQUIRE(cluster.apply() == "");
+      REQUIRE(cluster.restart({.role = Role::kBroker}) == "");
+    };
+    for_each_kill_point(
+        2, 1, change, [](Installed& cluster) { return cluster.rollback(); },
+        [](Installed& cluster) {
+          for (const char* host : {"h1", "h2"}) REQUIRE(cluster.server(host, Role::kBroker).overrides.empty());
+        });
+  }
+  SUBCASE("rollback of a live change on a stopped broker") {
+    const auto change = [](Installed& cluster) {
+      cluster.set(Role::kBroker, "log.retention.ms", "5");
+      REQUIRE(cluster.apply() == "");
+      cluster.server("h2", Role::kBroker).overrides["message.max.bytes"] = "7";  // someone else's
+      cluster.server("h2", Role::kBroker).started.reset();
+    };
+    for_each_kill_point(
+        2, 1, change, [](Installed& cluster) { return cluster.rollback(); },
+        [](Installed& cluster) {
+          REQUIRE(cluster.server("h2", Role::kBroker).overrides == Settings{{"message.max.bytes", "7"}});
+        });
+  }
+  SUBCASE("restart") {
+    const auto restart = [](Installed& cluster) { return cluster.restart({.role = Role::kBroker}); };
+    for_each_kill_point(
+        3, 1, [](Installed&) {}, restart, [](Installed& cluster) { require_each_restarted_once(cluster, 3); });
+  }
+  SUBCASE("two more voters") {
+    for_each_kill_point(
+        3, 3, [](Installed& cluster) { cluster.grow(5, 5); }, apply,
+        [](Installed& cluster) {
+          REQUIRE(cluster.take_events("restart").size() == 10);
+          REQUIRE(cluster.matches_spec());
+        });
+  }
+  SUBCASE("removal of the leader") {
+    const auto remove = [](Installed& cluster) { return cluster.remove("h4"); };
+    for_each_kill_point(
+        4, 4, [](Installed& cluster) { cluster.leader = "h4"; }, remove,
+        [](Installed& cluster) {
+          require_each_restarted_once(cluster, 6);
+          REQUIRE(cluster.hosts["h1"].members == HostNames{"h1", "h2", "h3"});
+          REQUIRE(cluster.server("h4", Role::kZooKeeper).current == "");
+          REQUIRE(cluster.started_value("h1", Role::kBroker, "zookeeper.connect") == "h1:2181,h2:2181,h3:2181");
+        });
+  }
+}
+
+}  // namespace
+}  // namespace kz::deploy::fake

@@ -1,0 +1,205 @@
+// Partition reassignment by request and by znode, including replacement, cancellation and controller failover.
+#include "tests/unit/core/broker/controller/controller_cluster.h"
+
+using namespace kz;
+using namespace kz::broker;
+using namespace kz::broker::test;
+
+namespace {
+
+using Moved = std::vector<BrokerId>;
+const TopicPartition kT{"t", 0};
+
+struct Moving : Cluster {
+  Moving() {
+    for (const BrokerId id : {1, 2, 3, 4}) start(id);
+    create_topic("t", {{1, 2}, {1}});
+  }
+  Controller& controller() {
+    const BrokerId id = zkdata::decode_controller(zk.data(zkpath::kController))->broker;
+    return *members.at(id)->controller;
+  }
+  kafka::ErrorCode reassign(std::optional<Moved> replicas) {
+    std::optional<ReassignmentErrors> results;
+    controller().alter_reassignments({{kT, std::move(replicas)}}, [&](auto r) { results = std::move(r); });
+    executor.run();
+    REQUIRE(results);
+    return results->at(kT).code;
+  }
+  zkdata::ReplicaAssignment assignment() { return zkdata::decode_topic(zk.data(zkpath::topic("t")))->partitions.at(0); }
+  // Sends an AlterPartition request with this ISR on behalf of the leader.
+  void join(Moved isr) {
+    const zkdata::PartitionStateNode now = state("t", 0);
+    kafka::AlterPartitionRequest request;
+    request.broker_id = now.leader;
+    request.broker_epoch = members[now.leader]->epoch;
+    auto& topic = request.topics.emplace_back();
+    topic.topic_id = zkdata::decode_topic(zk.data(zkpath::topic("t")))->topic_id;
+    auto& p = topic.partitions.emplace_back();
+    p.leader_epoch = now.leader_epoch;
+    p.new_isr = std::move(isr);
+    p.partition_epoch = now.partition_epoch;
+    std::optional<kafka::AlterPartitionResponse> response;
+    controller().alter_partitions(request, 2, [&](auto r) { response = std::move(r); });
+    executor.run();
+    REQUIRE(response);
+    CHECK(response->topics.at(0).partitions.at(0).error_code == kafka::ErrorCode::kNone);
+  }
+  bool log_deleted(BrokerId id) {
+    for (const StopReplicaUpdate& stop : received[id].all<StopReplicaUpdate>()) {
+      for (const StopReplicaPartition& p : stop.partitions) {
+        if (p.tp == kT && p.delete_partition) return true;
+      }
+    }
+    return false;
+  }
+};
+
+}  // namespace
+
+TEST_CASE("a reassignment starts the new replicas, moves the leader and deletes the old replicas") {
+  Moving c;
+  CHECK(c.reassign(Moved{3, 4}) == kafka::ErrorCode::kNone);
+  CHECK(c.assignment() == zkdata::ReplicaAssignment{{3, 4, 1, 2}, {3, 4}, {1, 2}});
+  CHECK(c.state("t", 0).leader == 1);
+  const LeaderAndIsrPartition started = c.received[3].all<LeaderAndIsrUpdate>().back().partitions.at(0);
+  CHECK(started.is_new);
+  CHECK(started.adding == Moved{3, 4});
+  CHECK(started.leader_epoch == c.state("t", 0).leader_epoch);
+  CHECK(!c.received[1].all<LeaderAndIsrUpdate>().back().partitions.at(0).is_new);
+
+  c.join({1, 2, 3});
+  CHECK(c.assignment().being_reassigned());
+  c.join({1, 2, 3, 4});
+  CHECK(c.assignment() == zkdata::ReplicaAssignment{{3, 4}, {}, {}});
+  CHECK(c.state("t", 0).leader == 3);
+  CHECK(c.state("t", 0).isr == Moved{3, 4});
+  CHECK(c.log_deleted(1));
+  CHECK(c.log_deleted(2));
+  CHECK(!c.log_deleted(3));
+  const MetadataUpdate seen = c.received[2].all<MetadataUpdate>().back();
+  CHECK(seen.topics.at(0).partitions.at(0).second.replicas == Moved{3, 4});
+  // The topic's other partition is unchanged.
+  CHECK(zkdata::decode_topic(c.zk.data(zkpath::topic("t")))->partitions.at(1).replicas == Moved{1});
+}
+
+TEST_CASE("a reassignment can be replaced and canceled") {
+  Moving c;
+  CHECK(c.reassign(std::nullopt) == kafka::ErrorCode::kNoReassignmentInProgress);
+  c.reassign(Moved{3, 2});
+  c.join({1, 2, 3});
+  CHECK(c.assignment().replicas == Moved{3, 2});
+
+  c.reassign(Moved{4, 2});
+  c.reassign(Moved{1, 2});
+  CHECK(c.assignment() == zkdata::ReplicaAssignment{{1, 2, 3}, {1}, {3}});
+  CHECK(c.log_deleted(4));
+  CHECK(c.reassign(std::nullopt) == kafka::ErrorCode::kNone);
+  CHECK(c.assignment() == zkdata::ReplicaAssignment{{2, 3}, {}, {}});
+  CHECK(!c.log_deleted(3));
+  CHECK(c.state("t", 0).leader >= 2);
+}
+
+TEST_CASE("canceling a reassignment moves leadership off the added replica") {
+  Moving c;
+  c.reassign(Moved{3, 2});
+  // Simulate a failure and restart of the old leader.
+  zkdata::PartitionStateNode s = c.state("t", 0);
+  s.isr = {1, 3, 2};
+  s.leader = 3;
+  ++s.leader_epoch;
+  c.admin.set(zkpath::state(kT), zkdata::encode_partition_state(s), -1, [](const ZkResult&) {});
+  c.executor.run();
+  CHECK(c.reassign(std::nullopt) == kafka::ErrorCode::kNone);
+  CHECK(c.assignment() == zkdata::ReplicaAssignment{{2, 1}, {}, {}});
+  CHECK(c.state("t", 0).leader == 2);
+  CHECK(c.state("t", 0).isr == Moved{1, 2});
+  CHECK(c.log_deleted(3));
+}
+
+TEST_CASE("a new controller resumes a reassignment") {
+  Moving c;
+  c.reassign(Moved{3, 2});
+  const LeaderEpoch epoch = c.state("t", 0).leader_epoch;
+  c.members[1]->session.abandon();
+  c.members[1]->session.close();
+  c.executor.run();
+  CHECK(c.controller().epoch() == 2);
+  CHECK(c.assignment() == zkdata::ReplicaAssignment{{3, 2, 1}, {3}, {1}});
+  CHECK(c.state("t", 0).leader == 2);
+  CHECK(c.state("t", 0).leader_epoch > epoch);
+  c.join({2, 3});
+  CHECK(c.assignment() == zkdata::ReplicaAssignment{{3, 2}, {}, {}});
+  CHECK(c.state("t", 0).leader == 2);
+}
+
+TEST_CASE("a broker that was down during a reassignment deletes its old replica when it returns") {
+  Moving c;
+  c.reassign(Moved{3, 1});
+  c.members[2]->session.abandon();
+  c.members[2]->session.close();
+  c.executor.run();
+  c.join({1, 3});
+  CHECK(c.assignment() == zkdata::ReplicaAssignment{{3, 1}, {}, {}});
+  CHECK(!c.log_deleted(2));
+  c.start(2);
+  CHECK(c.log_deleted(2));
+  c.received[2] = {};
+  c.members[2]->session.abandon();
+  c.members[2]->session.close();
+  c.start(2);
+  CHECK(!c.log_deleted(2));
+}
+
+TEST_CASE("/admin/reassign_partitions shrinks as reassignments complete and is then deleted") {
+  Moving c;
+  const TopicPartition second{"t", 1};
+  c.put(zkpath::kReassign, zkdata::encode_reassignment({{kT, {3, 2}}, {second, {4}}, {{"nope", 0}, {1}}}));
+  CHECK(*zkdata::decode_reassignment(c.zk.data(zkpath::kReassign)) == ListedReplicas{{kT, {3, 2}}, {second, {4}}});
+  CHECK(c.assignment().adding == Moved{3});
+  c.join({1, 2, 3});
+  CHECK(c.assignment() == zkdata::ReplicaAssignment{{3, 2}, {}, {}});
+  CHECK(*zkdata::decode_reassignment(c.zk.data(zkpath::kReassign)) == ListedReplicas{{second, {4}}});
+  // A reassignment request overrides the entry in the znode.
+  std::optional<ReassignmentErrors> results;
+  c.controller().alter_reassignments({{second, std::nullopt}}, [&](auto r) { results = std::move(r); });
+  c.executor.run();
+  CHECK(results->at(second).ok());
+  CHECK(!c.zk.has(zkpath::kReassign));
+  // The znode is watched again, and is deleted if it is malformed.
+  c.put(zkpath::kReassign, "{");
+  CHECK(!c.zk.has(zkpath::kReassign));
+  c.put(zkpath::kReassign, zkdata::encode_reassignment({{kT, {2, 3}}}));
+  CHECK(c.assignment() == zkdata::ReplicaAssignment{{2, 3}, {}, {}});
+  CHECK(!c.zk.has(zkpath::kReassign));
+}
+
+TEST_CASE("a topic can be deleted during a reassignment") {
+  Moving c;
+  const TopicPartition other{"u", 0};
+  c.create_topic("u", {{1}});
+  c.put(zkpath::kReassign, zkdata::encode_reassignment({{kT, {3}}, {other, {2}}}));
+  c.put(zkpath::delete_topic("t"));
+  CHECK(!c.zk.has(zkpath::topic("t")));
+  for (const BrokerId id : {1, 2, 3}) CHECK(c.log_deleted(id));
+  CHECK(*zkdata::decode_reassignment(c.zk.data(zkpath::kReassign)) == ListedReplicas{{other, {2}}});
+}
+
+TEST_CASE("reassignments are paused while the topic's deletion waits for a broker") {
+  Moving c;
+  c.reassign(Moved{3});
+  c.members[2]->session.abandon();
+  c.members[2]->session.close();
+  c.executor.run();
+  c.put(zkpath::delete_topic("t"));
+  CHECK(c.zk.has(zkpath::topic("t")));
+  CHECK(c.reassign(Moved{4}) == kafka::ErrorCode::kUnknownTopicOrPartition);
+  // The same holds after controller failover.
+  c.members[1]->session.abandon();
+  c.members[1]->session.close();
+  c.executor.run();
+  CHECK(c.assignment().being_reassigned());
+  c.start(1);
+  c.start(2);
+  CHECK(!c.zk.has(zkpath::topic("t")));
+}

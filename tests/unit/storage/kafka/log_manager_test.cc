@@ -1,0 +1,362 @@
+// LogManager: directories, locks, clean and unclean stops, checkpoints, deletion, failing directories; meta.properties.
+#include <unistd.h>
+
+#include <filesystem>
+
+#include "storage/kafka/clean_shutdown.h"
+#include "storage/kafka/meta_properties.h"
+#include "storage/kafka/names.h"
+#include "storage/kafka/partition_metadata.h"
+#include "tests/unit/storage/kafka/manager_fixture.h"
+#include "tests/unit/temp_dir.h"
+
+using namespace kz;
+using namespace kz::test;
+using namespace kz::storage;
+
+TEST_CASE("logs are spread across directories and reloaded after a clean shutdown") {
+  ManagerFixture f;
+  {
+    auto m = f.started();
+    CHECK(!m->find({"t", 0}));
+    for (int i = 0; i < 4; ++i) REQUIRE(append(*make(*m, {"t", i}), batch_of(i + 1)));
+    CHECK(m->directory_of({"t", 0}) != m->directory_of({"t", 1}));
+    m->find({"t", 3})->set_high_watermark(3);
+    m->shutdown();
+  }
+  for (const char* dir : {"/a", "/b"}) {
+    CHECK(f.disk.present(std::string(dir) + "/.kafka_cleanshutdown"));
+    CHECK(f.disk.present(std::string(dir) + "/.lock"));
+  }
+  CHECK(f.disk.contents("/a/t-0/partition.metadata") == "version: 0\ntopic_id: AAAAAAAAAAEAAAAAAAAAAg");
+  CHECK(f.disk.contents("/a/recovery-point-offset-checkpoint") == "0\n2\nt 0 1\nt 2 3\n");
+  CHECK(f.disk.contents("/b/replication-offset-checkpoint") == "0\n2\nt 1 0\nt 3 3\n");
+  CHECK(f.disk.contents("/a/log-start-offset-checkpoint") == "0\n0\n");
+  {
+    auto m = f.started();
+    CHECK(m->was_clean());
+    CHECK(!f.disk.present("/a/.kafka_cleanshutdown"));
+    CHECK(m->all().size() == 4);
+    CHECK(m->find({"t", 2})->log_end_offset() == 3);
+    CHECK(m->find({"t", 3})->high_watermark() == 3);
+    CHECK(m->find({"t", 2})->topic_id() == kId);
+  }
+  // The last manager did not shut down, so there is no clean shutdown marker.
+  auto m = f.started();
+  CHECK(!m->was_clean());
+  CHECK(m->find({"t", 2})->log_end_offset() == 3);
+}
+
+TEST_CASE("a log stays complete only across a clean shutdown, and only if it ends where it did") {
+  ManagerFixture f;
+  {
+    auto m = f.started();
+    for (int i = 0; i < 2; ++i) {
+      REQUIRE(append(*make(*m, {"t", i}), batch_of(3)));
+      m->find({"t", i})->set_complete_epoch(42);
+    }
+    m->shutdown();
+  }
+  CHECK(*f.disk.read_file("/a/.kafka_cleanshutdown") == R"({"version":0,"brokerEpoch":-1,"kzLogs":{"t-0":[42,3]}})");
+  f.started()->shutdown();  // a startup that fails
+  LeaderEpoch expected = kMayHaveLostRecords;
+  SUBCASE("unchanged") { expected = 42; }
+  SUBCASE("a crash, and then a startup that fails") {
+    f.started();
+    f.started()->shutdown();
+  }
+  SUBCASE("the log is shorter") { REQUIRE(f.disk.replace_file("/b/t-1/00000000000000000000.log", "")); }
+  SUBCASE("Apache's marker") { REQUIRE(f.disk.replace_file("/b/.kafka_cleanshutdown", "")); }
+  SUBCASE("an invalid marker") {
+    REQUIRE(f.disk.replace_file("/b/.kafka_cleanshutdown", R"({"kzLogs":{"a":1,"b":[],"t-1":[4294967338,3]}})"));
+  }
+  CHECK(f.started()->find({"t", 1})->complete_epoch() == expected);
+}
+
+TEST_CASE("locked, duplicate or unusable log directories are rejected") {
+  ManagerFixture f;
+  auto m = f.started();
+  auto other = f.manager({"/b"});
+  const auto locked = other->open();
+  REQUIRE(!locked);
+  CHECK(locked.error() ==
+        "Failed to acquire lock on file .lock in /b. A Kafka instance in another process or thread is using this "
+        "directory. Stop it, or give this broker different log.dirs");
+  CHECK(f.manager({"/c", "/c"})->open().error() == "Duplicate log directory found: /c");
+  f.disk.fail_paths("/d");
+  CHECK(f.manager({"/d"})->open().error() ==
+        "Shutdown broker because none of the specified log dirs from /d can be created or validated (/d: Input/output "
+        "error). Set log.dirs to directories that the broker's user can write to");
+}
+
+TEST_CASE("a new log does not inherit the checkpoints of an earlier log with its name") {
+  for (const bool removed_by_hand : {false, true}) {
+    ManagerFixture f;
+    const TopicPartition tp{"t", 0};
+    auto m = f.started({"/a"});
+    const auto crash = [&] {
+      f.disk.end();
+      m.reset();
+      f.disk.begin();
+    };
+    REQUIRE(append(*make(*m, tp), batch_of(10)));
+    m->find(tp)->set_high_watermark(10);
+    m->write_checkpoints();
+    if (removed_by_hand) {
+      crash();
+      REQUIRE(f.disk.remove_tree("/a/t-0"));
+      m = f.started({"/a"});
+    } else {
+      REQUIRE(m->remove(tp));
+    }
+    REQUIRE(append(*make(*m, tp), batch_of(3)));
+    crash();
+    m = f.started({"/a"});
+    CHECK(m->find(tp)->log_end_offset() == 3);
+    CHECK(m->find(tp)->high_watermark() == 0);
+  }
+}
+
+TEST_CASE("a power failure neither empties the topic id of a flushed log nor brings back a deleted log") {
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    ManagerFixture f{.disk = sim::SimDisk(seed), .failed = {}};
+    auto m = f.started({"/a"});
+    for (int i = 0; i < 2; ++i) {
+      const auto log = make(*m, {"t", i});
+      REQUIRE(append(*log, batch_of(3)));
+      REQUIRE(log->flush());
+    }
+    REQUIRE(m->remove({"t", 1}));
+    f.disk.end();
+    m.reset();
+    f.disk.power_loss();
+    m = f.started({"/a"});
+    CHECK(m->find({"t", 0})->topic_id() == kId);
+    CHECK_FALSE(m->find({"t", 1}));
+  }
+}
+
+TEST_CASE("deletion renames the log immediately and removes it after the delay even across a restart") {
+  ManagerFixture f;
+  std::string renamed;
+  const TopicPartition tp{std::string(249, 'x'), 7};
+  {
+    auto m = f.started({"/a"});
+    auto log = make(*m, tp);
+    REQUIRE(append(*log, batch_of(3)));
+    REQUIRE(m->remove(tp));
+    CHECK(!m->find(tp));
+    CHECK(m->remove(tp).error().code == Errc::kNotFound);
+    const auto names = f.disk.list("/a");
+    for (const auto& name : *names)
+      if (name.ends_with("-delete")) renamed = name;
+    CHECK(renamed.size() == 255);
+    CHECK(renamed.starts_with(std::string(200, 'x')));
+    // Reads still succeed; appends are rejected.
+    CHECK(log->read(0, 1, INT64_MAX, true).has_value());
+    CHECK(append(*log, batch_of(1)).error().code == kafka::ErrorCode::kNotLeaderOrFollower);
+    m->remove_due(kTime + 59'999);
+    CHECK(f.disk.present("/a/" + renamed));
+    // The same name can be used at once.
+    CHECK(make(*m, tp)->log_end_offset() == 0);
+  }
+  auto m = f.started({"/a"});
+  CHECK(m->all().size() == 1);
+  CHECK(f.disk.present("/a/" + renamed));
+  m->enforce_retention(at(kTime + 60'000));
+  CHECK(!f.disk.present("/a/" + renamed));
+}
+
+TEST_CASE("a failed directory takes its logs offline and is reported once") {
+  ManagerFixture f;
+  auto m = f.started();
+  auto log = make(*m, {"t", 0});
+  auto other = make(*m, {"t", 1});
+  REQUIRE(m->directory_of({"t", 0}) == "/a");
+  f.disk.fail_paths("/a/t-0/00000000000000000000.log");
+  CHECK(!append(*log, batch_of(1)));
+  CHECK(f.failed == std::vector<std::string>{"/a"});
+  CHECK(log->offline());
+  CHECK(!other->offline());
+  f.disk.fail_paths("");
+  CHECK(append(*other, batch_of(1)));
+  CHECK(!m->get_or_create({"u", 0}, {}, kId, false));
+  REQUIRE(m->get_or_create({"u", 0}, {}, kId, true));
+  CHECK(m->directory_of({"u", 0}) == "/b");
+  CHECK(m->directories()[0].offline);
+  m->write_checkpoints();
+  m->shutdown();
+  CHECK(!f.disk.present("/a/.kafka_cleanshutdown"));
+  CHECK(f.disk.present("/b/.kafka_cleanshutdown"));
+}
+
+TEST_CASE("flush.ms flushes a log only after the interval has passed") {
+  ManagerFixture f;
+  auto m = f.started({"/a"});
+  LogConfig config;
+  config.flush_ms = 1000;
+  REQUIRE(m->get_or_create({"t", 0}, config, {}, true));
+  auto log = m->find_log({"t", 0});
+  REQUIRE(append(*log, batch_of(2)));
+  m->flush_dirty(at(kTime));
+  CHECK(log->recovery_point() == 0);
+  m->flush_dirty(at(kTime + 1000));
+  CHECK(log->recovery_point() == 2);
+}
+
+TEST_CASE("flush.messages acknowledges an append only after the fsync") {
+  ManagerFixture f;
+  auto m = f.started({"/a"});
+  LogConfig config;
+  config.flush_messages = 1;
+  REQUIRE(m->get_or_create({"t", 0}, config, {}, true));
+  auto log = m->find_log({"t", 0});
+  const int64_t before = f.disk.syncs();
+  REQUIRE(append(*log, batch_of(2)));
+  CHECK(log->recovery_point() == 2);
+  CHECK(f.disk.syncs() > before);
+  f.disk.power_loss();
+  m.reset();
+  auto again = f.started({"/a"});
+  CHECK(again->find({"t", 0})->log_end_offset() == 2);
+}
+
+TEST_CASE("a recreated topic does not inherit the old log start offset") {
+  ManagerFixture f;
+  {
+    auto m = f.started({"/a"});
+    auto log = make(*m, {"t", 0});
+    REQUIRE(append(*log, batch_of(6)));
+    log->set_high_watermark(6);
+    REQUIRE(log->set_log_start_offset(4));
+    m->write_checkpoints();
+    REQUIRE(m->remove({"t", 0}));
+    REQUIRE(append(*make(*m, {"t", 0}), batch_of(2)));
+  }  // a crash before the next checkpoints
+  auto m = f.started({"/a"});
+  CHECK(m->find_log({"t", 0})->log_start_offset() == 0);
+  CHECK(m->find_log({"t", 0})->log_end_offset() == 2);
+}
+
+TEST_CASE("a checkpointed log start offset survives a crash") {
+  ManagerFixture f;
+  {
+    auto m = f.started({"/a"});
+    auto log = make(*m, {"t", 0});
+    for (int i = 0; i < 3; ++i) REQUIRE(append(*log, batch_of(2)));
+    log->set_high_watermark(6);
+    REQUIRE(log->set_log_start_offset(3));
+    m->write_checkpoints();
+    CHECK(f.disk.contents("/a/log-start-offset-checkpoint") == "0\n1\nt 0 3\n");
+  }
+  auto m = f.started({"/a"});
+  CHECK(m->find({"t", 0})->log_start_offset() == 3);
+}
+
+TEST_CASE("directories that are not partitions are ignored") {
+  ManagerFixture f;
+  f.disk.put("/a/lost+found/x", "1");
+  f.disk.put("/a/notapartition/x", "1");
+  f.disk.put("/a/topic-with-dashes-12/00000000000000000000.log", "");
+  auto m = f.started({"/a"});
+  CHECK(m->all().size() == 1);
+  CHECK(m->find({"topic-with-dashes", 12}));
+  CHECK(f.disk.present("/a/lost+found/x"));
+}
+
+TEST_CASE("real files: reads are file slices that outlive the segment's deletion") {
+  const TempDir dir;
+  const std::string& root = dir.path;
+  {
+    LogManagerOptions options;
+    options.dirs = {root};
+    options.defaults.file_delete_delay_ms = 0;
+    LogManager m(posix_fs(), options);
+    REQUIRE(m.open());
+    REQUIRE(m.load({.recovery = 2}));
+    LogConfig config = options.defaults;
+    config.segment_bytes = 4000;
+    for (int p = 0; p < 3; ++p) REQUIRE(m.get_or_create({"t", p}, config, kId, true));
+    auto log = m.find_log({"t", 1});
+    for (int i = 0; i < 100; ++i) REQUIRE(append(*log, batch_of(2, kTime + i, {}, 100)));
+    CHECK(log->segment_count() > 5);
+    auto r = log->read(0, 1000, INT64_MAX, true);
+    REQUIRE(r);
+    REQUIRE(r->records.pieces().size() == 1);
+    const auto slice = std::get<FileSlice>(r->records.pieces()[0]);
+    log->set_high_watermark(200);
+    REQUIRE(log->set_log_start_offset(100));
+    CHECK(delete_old_segments(*log, kTime) > 0);
+    m.remove_due(INT64_MAX);
+    std::string bytes(static_cast<size_t>(slice.size), 0);
+    CHECK(::pread(slice.fd, bytes.data(), bytes.size(), slice.position) == slice.size);
+    CHECK(BatchView(as_bytes(bytes)).base_offset() == 0);
+    CHECK(BatchView(as_bytes(bytes)).crc_ok());
+    m.shutdown();
+    CHECK(std::filesystem::file_size(root + "/t-1/" + segment_file_name(200, ".snapshot")) == 10);
+  }
+  LogManagerOptions options;
+  options.dirs = {root};
+  LogManager m(posix_fs(), options);
+  REQUIRE(m.open());
+  REQUIRE(m.load({.recovery = 2}));
+  CHECK(m.was_clean());
+  CHECK(m.find({"t", 1})->log_end_offset() == 200);
+}
+
+TEST_CASE("meta.properties is compatible with Kafka and mismatches use its error messages") {
+  sim::SimDisk disk(1);
+  disk.put("/a/meta.properties", "#\n#Sun Nov 22 10:00:00 UTC 2026\ncluster.id=abc\nversion=0\nbroker.id=4\n");
+  disk.put("/b/x", "");
+  const auto read = read_meta_properties(disk, {"/a", "/b"});
+  REQUIRE(read);
+  CHECK(read->broker_id == 4);
+  CHECK(read->cluster_id == "abc");
+  const std::string file = "/a/meta.properties";
+  CHECK(check_meta_properties(*read, 4, "abc", file));
+  CHECK(check_meta_properties(*read, -1, "", file));
+  const std::string other_id = check_meta_properties(*read, 5, "abc", file).error();
+  CHECK(other_id.starts_with("Configured broker.id 5 doesn't match stored broker.id Some(4) in meta.properties."));
+  CHECK(
+      other_id.ends_with("The data belongs to broker 4 according to /a/meta.properties: set broker.id=4. "
+                         "For a new broker, point log.dirs at an empty directory"));
+  const std::string other_cluster = check_meta_properties(*read, 4, "xyz", file).error();
+  CHECK(other_cluster.starts_with("The Cluster ID xyz doesn't match stored clusterId Some(abc) in meta.properties."));
+  CHECK(other_cluster.find("according to /a/meta.properties: correct zookeeper.connect") != std::string::npos);
+  REQUIRE(write_meta_properties(disk, {"/a", "/b"}, *read, kTime));
+  CHECK(disk.contents("/b/meta.properties") ==
+        "#\n#Tue Nov 14 22:13:20 UTC 2023\ncluster.id=abc\nbroker.id=4\nversion=0\n");
+  CHECK(disk.contents("/a/meta.properties").starts_with("#\n#Sun Nov 22"));  // not rewritten
+  disk.put("/b/meta.properties", "version=0\nbroker.id=5\ncluster.id=abc\n");
+  const std::string differ = read_meta_properties(disk, {"/a", "/b"}).error();
+  CHECK(differ.starts_with("BrokerMetadata is not consistent across log.dirs"));
+  CHECK(
+      differ.ends_with("- /b -> {broker.id=5, cluster.id=abc, version=0}\nRemove the directories of other "
+                       "brokers from log.dirs"));
+  disk.put("/b/meta.properties", "version=1\nnode.id=5\ncluster.id=abc\n");
+  CHECK(read_meta_properties(disk, {"/b"}).error().find("KRaft") != std::string::npos);
+}
+
+TEST_CASE("partition directory names, segment names and partition.metadata are parsed") {
+  CHECK(parse_partition_directory("a-b-3") == TopicPartition{"a-b", 3});
+  CHECK(!parse_partition_directory("a-"));
+  CHECK(!parse_partition_directory("-3"));
+  CHECK(!parse_partition_directory("a-3x"));
+  CHECK(!parse_partition_directory("plain"));
+  CHECK(segment_file_name(42, ".log") == "00000000000000000042.log");
+  CHECK(offset_of_file("00000000000000000042.index") == 42);
+  CHECK(!offset_of_file("leader-epoch-checkpoint"));
+  CHECK(parse_partition_metadata("version: 0\ntopic_id:   AAAAAAAAAAEAAAAAAAAAAg\n") == kId);
+  CHECK(!parse_partition_metadata("version: 1\ntopic_id: AAAAAAAAAAEAAAAAAAAAAg"));
+  CHECK(!parse_partition_metadata(""));
+}
+
+TEST_CASE("a partition whose directory name is too long is rejected without failing the log directory") {
+  ManagerFixture f;
+  const auto m = f.started();
+  const std::string topic(249, 't');
+  f.disk.fail_paths("-100000", Errc::kInvalidArgument, ENAMETOOLONG);
+  CHECK(!m->get_or_create({topic, 100'000}, {}, kId, true));
+  CHECK(m->get_or_create({topic, 99'999}, {}, kId, true));
+  CHECK(f.failed.empty());
+}

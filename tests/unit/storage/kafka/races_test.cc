@@ -1,0 +1,159 @@
+// Tests races between a log's file operations and another thread. A WatchedFs hook plays the other thread.
+#include <thread>
+
+#include "storage/kafka/names.h"
+#include "tests/unit/storage/kafka/cleaner_fixture.h"
+#include "tests/unit/storage/kafka/manager_fixture.h"
+
+using namespace kz;
+using namespace kz::test;
+using namespace kz::storage;
+
+namespace {
+
+struct Raced : CleanerFixture {
+  Raced() {
+    fs = &watched;
+    start();
+    write(40);
+  }
+  ~Raced() { crash(); }  // close the files before `watched` is destroyed
+  void remove_deleted() {
+    logs->remove_due(INT64_MAX);
+    watched.open_files().close_idle(SIZE_MAX);
+  }
+  void delete_sealed() {
+    REQUIRE(log->set_log_start_offset(active_base()));
+    REQUIRE(delete_old_segments(*log, kTime) > 0);
+    remove_deleted();
+  }
+  WatchedFs watched{disk};
+};
+
+}  // namespace
+
+TEST_CASE("races: retention deletes segments during compaction") {
+  Raced f;
+  once(f.watched.after_read, [&] { f.delete_sealed(); });
+  f.cleaner->wake_workers();
+  REQUIRE(f.failures.empty());
+  f.write(20);
+  f.cleaner->wake_workers();
+  CHECK(f.checkpoint() == f.entry(f.active_base()));
+}
+
+TEST_CASE("races: a missing file of a live segment fails the directory") {
+  Raced f;
+  REQUIRE(f.disk.remove("/a/t-0/" + segment_file_name(0, kLogSuffix)));
+  f.remove_deleted();
+  CHECK(f.log->read(0, 100, INT64_MAX, true).error().code == Errc::kNotFound);
+  f.cleaner->wake_workers();
+  CHECK(f.failures.size() == 1);
+}
+
+TEST_CASE("races: compaction and a read start during a truncation") {
+  Raced f;
+  once(f.watched.before_sync, [&] {
+    f.remove_deleted();
+    f.cleaner->wake_workers();
+    const auto read = f.log->read(40, 100, INT64_MAX, true);
+    REQUIRE(!read);
+    f.log->storage_failed(read.error(), "reading");
+  });
+  REQUIRE(restart(*f.log, 0));
+  CHECK(f.failures.empty());
+}
+
+TEST_CASE("races: a reader of a deleted log does not fail the directory") {
+  Raced f;
+  REQUIRE(f.logs->remove(kCompacted));
+  f.remove_deleted();
+  const auto read = f.log->read(0, 100, INT64_MAX, true);
+  REQUIRE(!read);
+  f.log->storage_failed(read.error(), "reading");
+  CHECK(f.failures.empty());
+}
+
+TEST_CASE("races: a reader whose segment is replaced reads the new one") {
+  Raced f;
+  once(f.watched.after_read, [&] {
+    f.cleaner->wake_workers();
+    f.remove_deleted();
+  });
+  SUBCASE("fetch") { CHECK(f.log->read(0, 100, INT64_MAX, true)); }
+  SUBCASE("committed") { CHECK(f.log->read_committed(0, 100, INT64_MAX, true)); }
+  SUBCASE("by time") { CHECK(f.log->find_by_timestamp(kTime)); }
+}
+
+TEST_CASE("races: retention deletes segments during a flush") {
+  Raced f;
+  f.crash();
+  f.start();  // recovery leaves the rebuilt indexes unsynced
+  // Make a segment file sync first, because an index is locked during its own sync.
+  const Slice batch = batch_of(1);
+  const auto segment = f.log->view().segments.front();
+  const storage::BatchInfo info{.position = segment->size(), .size = std::ssize(batch.bytes()), .max_timestamp = kTime};
+  REQUIRE(segment->append(batch.bytes(), {&info, 1}, INT64_MAX));
+  once(f.watched.before_sync, [&] { f.delete_sealed(); });
+  CHECK(f.log->flush());
+  CHECK(f.failures.empty());
+}
+
+TEST_CASE("races: a read does not cache a position from before a truncation") {
+  WatchedManagerFixture f;
+  const auto m = f.started();
+  const auto log = make(*m, {"t", 0});
+  for (int i = 0; i < 2; ++i) REQUIRE(append(*log, batch_of(1)));
+  once(f.watched.after_read, [&] { REQUIRE(truncate(*log, 1)); });
+  REQUIRE(log->read(0, INT64_MAX, INT64_MAX, true));
+  for (int i = 0; i < 2; ++i) REQUIRE(append(*log, batch_of(1, kTime, {}, 50)));
+  CHECK(read_bases(*log, 2) == std::vector<Offset>{2});
+}
+
+TEST_CASE("races: an index does not cache a block from before a truncation") {
+  WatchedManagerFixture f;
+  OffsetIndex index(f.watched, "/index", 0);
+  REQUIRE(index.create(true));
+  const auto fill = [&](int64_t batch_bytes) {
+    REQUIRE(index.truncate_to(0));
+    for (Offset o = 1; o < 4; ++o) REQUIRE(index.append(o, o * batch_bytes));
+    REQUIRE(index.file().flush(false));
+  };
+  fill(100);
+  once(f.watched.after_read, [&] { fill(70); });
+  (void)index.lookup(2);
+  CHECK(index.lookup(2).position == 140);
+}
+
+TEST_CASE("races: shutdown waits for all disk threads including those of a failed directory") {
+  ManagerFixture f;
+  f.threads = true;
+  std::atomic<int> completions{0};
+  const auto slowly = [&](Result<int>) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    ++completions;
+  };
+  const auto m = f.started();
+  const auto log = make(*m, {"t", 0});
+  log->storage_failed(fail(Errc::kIo).error(), "testing");
+  log->delete_old_segments(at(kTime), slowly);
+  m->shutdown();
+  CHECK(completions == 1);
+  log->delete_old_segments(at(kTime), slowly);
+  CHECK(completions == 2);
+}
+
+TEST_CASE("races: no log moves into a directory that is being closed") {
+  WatchedManagerFixture f;
+  const auto m = f.started();
+  const TopicPartition tp{"t", 1};
+  REQUIRE(append(*make(*m, {"t", 0}), batch_of(1)));
+  REQUIRE(append(*make(*m, tp), batch_of(1)));
+  const auto log = m->find_log(tp);
+  REQUIRE(m->directory_of(tp) == "/b");
+  REQUIRE(m->move_to(tp, "/a"));
+  once(f.watched.before_sync, [&] { m->complete_move(tp, INT64_MAX, [](Result<bool>) {}); });
+  m->shutdown();
+  CHECK(f.disk.present("/a/.kafka_cleanshutdown"));
+  CHECK(log->is_closed_or_offline());
+}

@@ -1,0 +1,171 @@
+// Committed records that a follower must truncate, and logs of deleted topics, are kept for the operator.
+#include <doctest/doctest.h>
+
+#include "storage/kafka/names.h"
+#include "tests/unit/storage/kafka/manager_fixture.h"
+
+using namespace kz;
+using namespace kz::test;
+
+namespace {
+
+// Offsets 0 to 9 in segments of their own; 0 to 7 are committed.
+struct CommittedLogFixture : LogFixture {
+  CommittedLogFixture() {
+    config.segment_bytes = 100;
+    log = create();
+    for (int i = 0; i < 10; ++i) REQUIRE(append(*log, batch_of(1)));
+    log->set_high_watermark(8);
+    REQUIRE(log->segment_count() == 10);
+  }
+  std::string segments_in(const std::string& directory, Offset from) const {
+    std::string bytes;
+    for (Offset base = from; base < 10; ++base)
+      bytes += disk.contents(directory + "/" + storage::segment_file_name(base, storage::kLogSuffix));
+    return bytes;
+  }
+  std::shared_ptr<Log> log;
+  const std::string saved = dir + "/set-aside-offsets-3-10";
+};
+
+}  // namespace
+
+TEST_CASE("a truncation below the high watermark saves the records until they are dismissed") {
+  CommittedLogFixture f;
+  const std::string before = f.segments_in(f.dir, 3);
+  REQUIRE(f.log->flush());
+  REQUIRE(truncate(*f.log, 3));
+  CHECK(f.log->log_end_offset() == 3);
+  CHECK(f.log->has_set_aside_records());
+
+  f.log.reset();
+  f.disk.power_loss();
+  f.log = f.load(false);
+  CHECK(f.segments_in(f.saved, 3) == before);
+  REQUIRE(f.disk.set_modified(f.saved, kTime));
+  delete_old_segments(*f.log, kTime + f.config.retention_ms + 1);
+  CHECK(f.log->committed_set_aside() == std::vector{f.saved});
+
+  const std::string tail = storage::dismiss_set_aside(f.disk, f.saved).value();
+  f.log->refresh_set_aside();
+  delete_old_segments(*f.log, kTime + f.config.retention_ms);
+  CHECK_FALSE(f.log->has_set_aside_records());
+  CHECK(f.segments_in(tail, 3) == before);
+  REQUIRE(f.disk.set_modified(tail, kTime));
+  delete_old_segments(*f.log, kTime + f.config.retention_ms + 1);
+  CHECK_FALSE(f.disk.present(tail));
+}
+
+TEST_CASE("a tail is saved without an alert above the high watermark, or where the topic allows unclean elections") {
+  CommittedLogFixture f;
+  const std::string tail = f.segments_in(f.dir, 8);
+  REQUIRE(truncate(*f.log, 8));
+  CHECK(f.segments_in(f.dir + "/set-aside-tail-8-10", 8) == tail);
+  f.config.unclean_leader_election = true;
+  f.config.del = false;
+  f.log->set_config(f.config);
+  REQUIRE(truncate(*f.log, 3));
+  CHECK_FALSE(f.log->has_set_aside_records());
+  REQUIRE(f.disk.set_modified(f.dir + "/set-aside-tail-3-8", kTime));
+  delete_old_segments(*f.log, kTime + 1000);
+  CHECK_FALSE(f.disk.present(f.dir + "/set-aside-tail-8-10"));
+  CHECK(f.disk.present(f.dir + "/set-aside-tail-3-8"));
+}
+
+TEST_CASE("a tail counts as committed while the high watermark is distrusted") {
+  CommittedLogFixture f;
+  f.log->distrust_high_watermark(true);
+  bool reported = false;
+  SUBCASE("nothing has happened since") { reported = true; }
+  SUBCASE("the log has appended") { REQUIRE(append(*f.log, batch_of(1))); }
+  SUBCASE("the replica has led") {
+    f.log->begin_leader_epoch(0, {});
+    f.log->fence(0, {});
+  }
+  REQUIRE(truncate(*f.log, 8));
+  CHECK(f.log->has_set_aside_records() == reported);
+}
+
+TEST_CASE("recovery saves the valid batches after a corrupt one, wherever the corruption is") {
+  const size_t size = batch_of(1).size();
+  for (const size_t corrupt_byte : {9, 16, 70}) {  // in the length, the magic and a record
+    for (const bool flushed : {false, true}) {
+      LogFixture f;
+      f.config.segment_bytes = static_cast<int64_t>(4 * size);
+      const auto log = f.create();
+      for (int i = 0; i < 6; ++i) REQUIRE(append(*log, batch_of(1)));
+      const std::string first = "/00000000000000000000.log";
+      const std::string second = "/00000000000000000004.log";
+      const std::string rest = f.disk.contents(f.dir + first).substr(2 * size);
+      const std::string later = f.disk.contents(f.dir + second);
+      f.disk.flip_bit(f.dir + first, static_cast<int64_t>(size + corrupt_byte), 3);
+      REQUIRE(f.disk.remove(f.dir + "/00000000000000000000.index"));
+      CHECK(f.load(false, flushed ? 6 : 0)->log_end_offset() == (flushed ? 6 : 1));
+      f.disk.power_loss();
+      const std::string saved = f.dir + (flushed ? "/set-aside-tail-2-4" : "/set-aside-tail-2-6");
+      CHECK(f.disk.contents(saved + first) == rest);
+      if (!flushed) CHECK(f.disk.contents(saved + second) == later);
+    }
+  }
+}
+
+TEST_CASE("a log is not truncated while its committed records cannot be saved") {
+  CommittedLogFixture f;
+  f.disk.fail_paths("00000000000000000007.log", Errc::kDiskFull);
+  CHECK_FALSE(truncate(*f.log, 3));
+  CHECK(f.log->log_end_offset() == 10);
+  CHECK_FALSE(f.disk.present(f.saved));
+  f.disk.fail_paths("");
+  CHECK(truncate(*f.log, 3));
+  CHECK(f.disk.present(f.saved));
+}
+
+TEST_CASE("setting records aside does not take the last free space of the disk") {
+  LogFixture f;
+  const auto log = f.create();
+  const Slice batch = batch_of(1, kTime, {}, 100'000);
+  REQUIRE(append(*log, batch));
+  const auto copy_bytes = static_cast<int64_t>(batch.size());
+  f.disk.set_capacity(f.disk.used_bytes() + copy_bytes * 3 / 2);
+  CHECK_FALSE(truncate(*log, 0));
+  CHECK(log->log_end_offset() == 1);
+  f.disk.set_capacity(f.disk.used_bytes() + copy_bytes * 2);
+  CHECK(truncate(*log, 0));
+}
+
+TEST_CASE("retention.bytes deletes the oldest tails, but not the newest one or committed records") {
+  CommittedLogFixture f;
+  for (const Offset offset : {9, 8, 3}) REQUIRE(truncate(*f.log, offset));
+  const std::string older = f.dir + "/set-aside-tail-9-10";
+  const std::string newer = f.dir + "/set-aside-tail-8-9";
+  REQUIRE(f.disk.set_modified(older, kTime));
+  REQUIRE(f.disk.set_modified(newer, kTime + 1));
+  f.config.retention_ms = -1;
+  for (const int batches : {2, 0}) {
+    f.config.retention_bytes = batches * static_cast<int64_t>(batch_of(1).size());
+    f.log->set_config(f.config);
+    delete_old_segments(*f.log, kTime + 2);
+    CHECK(f.disk.present(older) == (batches == 2));
+    CHECK(f.disk.present(newer));
+    CHECK(f.log->has_set_aside_records());
+  }
+}
+
+TEST_CASE("the log of a deleted topic is moved into the directory of the new topic's log") {
+  ManagerFixture f;
+  const TopicPartition tp{"t", 0};
+  const kafka::Uuid new_id{7, 7};
+  auto manager = f.started({"/a"});
+  REQUIRE(append(*make(*manager, tp), batch_of(5)));
+  const std::string first = "/00000000000000000000.log";
+  const std::string records = f.disk.contents("/a/t-0" + first);
+  REQUIRE(manager->replace_stale(tp, new_id));
+  manager->shutdown();
+  manager.reset();
+
+  manager = f.started({"/a"});
+  CHECK(manager->find(tp)->topic_id() == new_id);
+  CHECK(manager->find(tp)->log_end_offset() == 0);
+  CHECK_FALSE(manager->find(tp)->has_set_aside_records());  // no loss to report
+  CHECK(f.disk.contents("/a/t-0/set-aside-topic-" + kId.to_string() + first) == records);
+}
