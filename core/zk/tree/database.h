@@ -1,6 +1,6 @@
 // Database holds a server's replicated state: the data tree and the sessions with their timeouts. Both replayed and
 // newly committed transactions go through apply(). Source: ZKDatabase, FileTxnSnapLog.processTransaction @ 3.8.0.
-// Owned by the pipeline (or by a tool); not thread-safe.
+// Owned by the server (or by a tool); not thread-safe.
 #pragma once
 #include "core/zk/protocol/txn.h"
 #include "core/zk/tree/snapshot_codec.h"

@@ -1,7 +1,7 @@
 // DataTree holds the znodes, their ACLs, and the indexes of ephemeral, container and TTL nodes. It updates the tree
 // digest (3.6+) incrementally. Transactions are idempotent, so replaying the log over a fuzzy snapshot gives the
 // correct tree.
-// Source: DataTree, ReferenceCountedACLCache, DigestCalculator @ 3.8.0. Owned by the pipeline; not thread-safe.
+// Source: DataTree, ReferenceCountedACLCache, DigestCalculator @ 3.8.0. Owned by a Database; not thread-safe.
 #pragma once
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <boost/unordered/unordered_flat_set.hpp>
