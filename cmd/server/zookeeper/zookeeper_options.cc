@@ -17,8 +17,10 @@ storage::zk::DataDirOptions data_dir_options(const zk::ZooConfig& config) {
 }
 
 zk::TreeOptions tree_options(const zk::ZooConfig& config) {
-  return {config.digest_enabled, config.extended_types_enabled, config.emulate_353_ttl_nodes,
-          config.serialize_last_zxid};
+  return {.digest_enabled = config.digest_enabled,
+          .extended_types = config.extended_types_enabled,
+          .emulate_353_ttl = config.emulate_353_ttl_nodes,
+          .serialize_last_zxid = config.serialize_last_zxid};
 }
 
 std::expected<tls::Settings, std::string> tls_settings(const zk::ZooConfig& config, const std::string& prefix) {

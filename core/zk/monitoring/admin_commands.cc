@@ -303,10 +303,10 @@ struct Command {
   const char* word = "";
 };
 
-constexpr InfoNeeds kConnections{true, false, false, false};
-constexpr InfoNeeds kDump{false, true, false, false};
-constexpr InfoNeeds kWatches{false, false, true, false};
-constexpr InfoNeeds kQuotas{false, false, false, true};
+constexpr InfoNeeds kConnections{.connections = true};
+constexpr InfoNeeds kDump{.dump = true};
+constexpr InfoNeeds kWatches{.watches = true};
+constexpr InfoNeeds kQuotas{.quotas = true};
 
 const Command kCommands[] = {
     {"configuration", "conf config", true, configuration, AdminAction::kNone, {}, "conf"},

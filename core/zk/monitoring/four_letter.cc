@@ -172,8 +172,10 @@ bool four_letter_enabled(std::string_view word, const ZooConfig& config) {
 }
 
 InfoNeeds four_letter_needs(std::string_view word) {
-  return {word == "cons" || word == "stat" || word == "dump", word == "dump", word == "wchc" || word == "wchp",
-          word == "mntr"};
+  return {.connections = word == "cons" || word == "stat" || word == "dump",
+          .dump = word == "dump",
+          .watches = word == "wchc" || word == "wchp",
+          .quotas = word == "mntr"};
 }
 
 std::string four_letter_response(std::string_view word, const ServerInfo& info) {

@@ -22,17 +22,17 @@ struct WatchSelection {
 WatchSelection watch_selection(WatcherType type) {
   switch (type) {
     case WatcherType::kChildren:
-      return {false, true, WatchMode::kStandard};
+      return {.data = false, .child = true, .mode = WatchMode::kStandard};
     case WatcherType::kData:
-      return {true, false, WatchMode::kStandard};
+      return {.data = true, .child = false, .mode = WatchMode::kStandard};
     case WatcherType::kPersistent:
-      return {true, true, WatchMode::kPersistent};
+      return {.data = true, .child = true, .mode = WatchMode::kPersistent};
     case WatcherType::kPersistentRecursive:
-      return {true, false, WatchMode::kPersistentRecursive};
+      return {.data = true, .child = false, .mode = WatchMode::kPersistentRecursive};
     case WatcherType::kAny:
       break;
   }
-  return {true, true, WatchMode::kAny};
+  return {.data = true, .child = true, .mode = WatchMode::kAny};
 }
 
 }  // namespace
