@@ -47,8 +47,9 @@ void CatchUp::send(LinkId link, const SyncPlan& plan, Effects& out) const {
   const auto packet = [&](PacketType type, Zxid zxid, zk::NullableBytes data) {
     out.emplace_back(SendPacket{link, QuorumPacket{type, zxid, std::move(data), std::nullopt}});
   };
-  const bool diff = plan.kind == SyncPlan::Kind::kDiff || planted_bugs.skip_trunc;
-  packet(diff ? PacketType::kDiff : PacketType::kTrunc, plan.zxid, std::nullopt);
+  PacketType first = plan.kind == SyncPlan::Kind::kDiff ? PacketType::kDiff : PacketType::kTrunc;
+  if (planted_bugs.skip_trunc) first = PacketType::kDiff;
+  packet(first, plan.zxid, std::nullopt);
   if (plan.log_before > 0) out.emplace_back(SendLog{link, plan.log_after, plan.log_before});
   for (const LoggedTxn& txn : plan.txns) {
     packet(PacketType::kProposal, txn.zxid, txn.payload);

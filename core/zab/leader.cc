@@ -9,6 +9,7 @@
 #include "core/base/planted_bugs.h"
 #include "core/bytes/reader.h"
 #include "core/bytes/writer.h"
+#include "core/text/host_port.h"
 #include "core/zk/pipeline/reconfig.h"
 
 namespace kz::zab {
@@ -19,7 +20,7 @@ Leader::Leader(LeaderOptions options, zk::QuorumConfig config, int64_t accepted_
       config_(std::move(config)),
       last_seen_(last_seen ? std::move(*last_seen) : config_),
       committed_(committed),
-      catch_up_({options.force_snapshot_sync, options.log_sync}, committed),
+      catch_up_({.force_snapshot = options.force_snapshot_sync, .log_sync = options.log_sync}, committed),
       accepted_epoch_(accepted_epoch),
       current_epoch_(current_epoch),
       last_zxid_(last_zxid),
@@ -151,6 +152,7 @@ void Leader::try_epoch(TimePoint, Effects& out) {
   if (phase_ != Phase::kDiscovery) return;
   if (!has_quorum_or_oracle(followers_where([](const Learner&) { return true; }), false)) return;
   epoch_ = accepted_epoch_ + 1;
+  KZ_ASSERT(epoch_ > current_epoch_);
   enter_phase(Phase::kWritingAccepted);
   out.emplace_back(WriteAcceptedEpoch{epoch_});
 }
@@ -239,6 +241,7 @@ void Leader::on_ack(LinkId link, Learner& learner, Zxid zxid, TimePoint now, Eff
 
 // Acks arrive in proposal order, so each one implies all earlier ones.
 void Leader::count_acks(const Learner& learner, Zxid up_to) {
+  KZ_ASSERT_MSG(learner.acked_leader, "only a learner that has this epoch on disk counts toward a quorum");
   if (learner.observer) return;
   for (Outstanding& o : proposals_) {
     if (o.txn.zxid > up_to) return;
@@ -291,10 +294,7 @@ void Leader::propose(Zxid zxid, const Slice& payload, Effects& out) {
     l.unacked.emplace_back(zxid, next_tick_);
     send(link, PacketType::kProposal, zxid, payload, out);
   }
-  if (planted_bugs.commit_without_quorum) {
-    proposals_.back().acks.insert(options_.self);
-    commit_ready(out);
-  }
+  if (planted_bugs.commit_without_quorum) commit_first(out);
 }
 
 void Leader::on_durable(Zxid zxid, TimePoint, Effects& out) {
@@ -310,48 +310,53 @@ void Leader::on_durable(Zxid zxid, TimePoint, Effects& out) {
 void Leader::commit_ready(Effects& out) {
   std::optional<bool> oracle_allows;  // the oracle is queried at most once per call
   const auto without_quorum = [&](const Outstanding& o) {
-    if (planted_bugs.commit_without_quorum) return !o.acks.empty();
     if (!o.acks.contains(options_.self)) return false;
     if (!oracle_allows) oracle_allows = oracle_allows_leading();
     return *oracle_allows;
   };
   while (!proposals_.empty() && !handing_over_) {
-    Outstanding& o = proposals_.front();
+    const Outstanding& o = proposals_.front();
     if (!is_quorum(o.acks, o.joint) && !without_quorum(o)) return;
-    const Zxid zxid = o.txn.zxid;
-    KZ_ASSERT(serving());
-    KZ_ASSERT(last_committed_ < zxid && zxid <= last_proposed_);
-    complete_syncs_before(zxid, out);
-    last_committed_ = zxid;
-    ServerId designated = options_.self;
-    if (o.config) {
-      designated = designate(*o.config, o.acks);
-      activate(*o.config, designated, out);
-    }
-    for (auto& [link, l] : learners_) {
-      if (!l.forwarding) continue;
-      QuorumPacket packet{l.observer ? PacketType::kInform : PacketType::kCommit, zxid, std::nullopt, std::nullopt};
-      if (l.observer) packet.data = o.txn.payload;
-      if (o.config) {
-        packet.type = l.observer ? PacketType::kInformAndActivate : PacketType::kCommitAndActivate;
-        Buffer b;
-        b.i64(designated);
-        if (l.observer) b.raw(o.txn.payload.bytes());
-        packet.data = b.to_slice();
-      }
-      // An Apache 3.8.0 follower fails if it gets a COMMIT between NEWLEADER and UPTODATE for a proposal that it
-      // received before NEWLEADER (ZOOKEEPER-4394).
-      if (l.observer || l.up_to_date) {
-        out.emplace_back(SendPacket{link, std::move(packet)});
-      } else {
-        l.commits.push_back(std::move(packet));
-      }
-    }
-    committed_.add(zxid, o.txn.payload);
-    proposals_.pop_front();
-    out.emplace_back(Committed{zxid});
-    complete_syncs(out);
+    commit_first(out);
   }
+}
+
+void Leader::commit_first(Effects& out) {
+  const Outstanding& o = proposals_.front();
+  const Zxid zxid = o.txn.zxid;
+  KZ_ASSERT(serving());
+  KZ_ASSERT(last_committed_ < zxid && zxid <= last_proposed_);
+  KZ_ASSERT_MSG(zxid == last_committed_ + 1 || counter_of(last_committed_) == 0, "no proposal is skipped");
+  complete_syncs_before(zxid, out);
+  last_committed_ = zxid;
+  ServerId designated = options_.self;
+  if (o.config) {
+    designated = designate(*o.config, o.acks);
+    activate(*o.config, designated, out);
+  }
+  for (auto& [link, l] : learners_) {
+    if (!l.forwarding) continue;
+    QuorumPacket packet{l.observer ? PacketType::kInform : PacketType::kCommit, zxid, std::nullopt, std::nullopt};
+    if (l.observer) packet.data = o.txn.payload;
+    if (o.config) {
+      packet.type = l.observer ? PacketType::kInformAndActivate : PacketType::kCommitAndActivate;
+      Buffer b;
+      b.i64(designated);
+      if (l.observer) b.raw(o.txn.payload.bytes());
+      packet.data = b.to_slice();
+    }
+    // An Apache 3.8.0 follower fails if it gets a COMMIT between NEWLEADER and UPTODATE for a proposal that it
+    // received before NEWLEADER (ZOOKEEPER-4394).
+    if (l.observer || l.up_to_date) {
+      out.emplace_back(SendPacket{link, std::move(packet)});
+    } else {
+      l.commits.push_back(std::move(packet));
+    }
+  }
+  committed_.add(zxid, o.txn.payload);
+  proposals_.pop_front();
+  out.emplace_back(Committed{zxid});
+  complete_syncs(out);
 }
 
 void Leader::respond_to_revalidate(LinkId link, SessionId session, bool valid, Effects& out) {
@@ -423,5 +428,179 @@ size_t Leader::synced_observers() const {
       std::ranges::count_if(learners_, [](const auto& l) { return l.second.up_to_date && l.second.observer; }));
 }
 size_t Leader::pending_syncs() const { return syncs_.size(); }
+
+// ---- synchronization of a learner (catch_up.h) ----
+// Source: LearnerHandler.syncFollower, Leader.startForwarding @ 3.8.0. Apache starts initLimit after its blocking
+// snapshot writes. Here initLimit restarts whenever the learner receives more data.
+
+void Leader::synchronize(LinkId link, Learner& learner, TimePoint now, Effects& out) {
+  KZ_ASSERT(learner.acked_epoch && (phase_ == Phase::kSync || phase_ == Phase::kServing));
+  // The learner may have to truncate proposals that it acknowledged on an earlier link, so it must ack them again.
+  for (Outstanding& o : proposals_) o.acks.erase(learner.info.sid);
+  if (const auto plan = catch_up_.begin(link, learner.last_zxid, last_committed_, out))
+    send_sync_plan(link, learner, *plan, now, out);
+}
+
+void Leader::on_log_found(LinkId link, std::optional<Zxid> common, TimePoint now, Effects& out) {
+  const auto it = learners_.find(link);
+  const auto plan = catch_up_.on_search_result(link, common, durable_);
+  if (it == learners_.end() || phase_ == Phase::kOver || !plan) return;
+  it->second.progress = now;
+  send_sync_plan(link, it->second, *plan, now, out);
+}
+
+void Leader::on_log_unreadable(LinkId link, Effects& out) {
+  catch_up_.disable_log_sync();
+  drop(link, "cannot read the transaction log; the learner will get a snapshot when it reconnects", out);
+}
+
+void Leader::on_progress(LinkId link, TimePoint now) {
+  const auto it = learners_.find(link);
+  if (it == learners_.end() || it->second.acked_leader) return;
+  it->second.progress = now;
+  if (phase_ == Phase::kSync && !it->second.observer) started_ = now;
+}
+
+void Leader::send_sync_plan(LinkId link, Learner& learner, const SyncPlan& plan, TimePoint now, Effects& out) {
+  KZ_ASSERT_MSG(!learner.forwarding, "a learner is synchronized once per link");
+  const bool snapshot = plan.kind == SyncPlan::Kind::kSnap;
+  const auto in_progress = std::ranges::count_if(learners_, [&](const auto& other) {
+    const Learner& l = other.second;
+    return l.forwarding && !l.acked_leader && (l.sync == SyncPlan::Kind::kSnap) == snapshot;
+  });
+  if (learner.observer && !options_.sync_limits.admit(plan.kind, in_progress)) {
+    return drop(link, snapshot ? "too many concurrent snapshot syncs" : "too many concurrent diff syncs", out);
+  }
+  learner.sync = plan.kind;
+  catch_up_.send(link, plan, out);
+  learner.forwarding = true;
+  // A follower also needs the outstanding proposals. An observer receives them when they are committed.
+  if (!learner.observer) {
+    for (const Outstanding& o : proposals_) {
+      send(link, PacketType::kProposal, o.txn.zxid, o.txn.payload, out);
+      learner.unacked.emplace_back(o.txn.zxid, now);
+    }
+  }
+  // The learner treats this configuration as committed. That is correct for one proposed in an earlier epoch, which the
+  // NEWLEADER acks commit. It is wrong for one proposed by this leader, although Apache sends that too.
+  const zk::QuorumConfig& config = serving() ? config_ : last_seen_;
+  send(link, PacketType::kNewLeader, make_zxid(epoch_, 0), Slice::copy_of(config.text()), out);
+}
+
+// ---- quorums and reconfiguration ----
+// Source: Leader.getDesignatedLeader, tryToCommit, startZkServer, QuorumOracleMaj @ 3.8.0.
+
+bool Leader::is_quorum(const std::set<ServerId>& acks, bool joint) const {
+  return config_.is_quorum(acks) && (!joint || !pending_config() || last_seen_.is_quorum(acks));
+}
+
+bool Leader::has_quorum_or_oracle(const std::set<ServerId>& acks, bool joint) const {
+  return is_quorum(acks, joint) || (acks.contains(options_.self) && oracle_allows_leading());
+}
+
+bool Leader::oracle_allows_leading() const {
+  if (!options_.oracle || !config_.pair() || (pending_config() && !last_seen_.pair())) {
+    return false;
+  }
+  // The oracle is not consulted while the other server is synced.
+  const auto followers = followers_where([](const Learner& l) { return l.acked_leader; });
+  return followers.size() == 1 && options_.oracle();
+}
+
+bool Leader::quorum_synced(const zk::QuorumConfig& config) const {
+  return config.is_quorum(followers_where([](const Learner& l) { return l.acked_leader; }));
+}
+
+// Chooses the leader of a new configuration. This server stays leader if it is still a voter with the same quorum
+// address. Otherwise the choice is the voter in `acks` that has acknowledged the most later proposals.
+ServerId Leader::designate(const zk::QuorumConfig& next, const std::set<ServerId>& acks) const {
+  const auto quorum_ports = [this](const zk::QuorumConfig& config) {
+    std::set<HostPort> out;
+    if (const auto it = config.servers.find(options_.self); it != config.servers.end()) {
+      for (const auto& a : it->second.addresses) out.insert(a.quorum);
+    }
+    return out;
+  };
+  if (next.is_voter(options_.self) && quorum_ports(next) == quorum_ports(config_)) return options_.self;
+  std::set<ServerId> candidates;
+  for (const ServerId id : acks) {
+    if (id != options_.self && next.is_voter(id)) candidates.insert(id);
+  }
+  if (candidates.empty()) return options_.self;
+  for (size_t i = 1; i < proposals_.size() && candidates.size() > 1; ++i) {
+    std::set<ServerId> better;
+    for (const ServerId id : candidates) {
+      if (proposals_[i].acks.contains(id)) better.insert(id);
+    }
+    if (better.empty()) break;
+    candidates = std::move(better);
+  }
+  return *candidates.begin();
+}
+
+void Leader::activate(const zk::QuorumConfig& config, ServerId designated, Effects& out) {
+  static const log::Logger kLog("Leader");
+  config_ = config;
+  if (last_seen_.version < config_.version) last_seen_ = config_;
+  handing_over_ = designated != options_.self;
+  if (handing_over_) kLog.info("Committing a reconfiguration; this leader is not the designated leader anymore");
+  out.emplace_back(CommitConfig{config_, designated});
+}
+
+// ---- sync requests of clients ----
+// Apache's leader responds at once if no proposal is outstanding. A paused or partitioned leader may have been replaced
+// by then, so a read after the sync can be stale. This leader first confirms its leadership: a quorum must respond to a
+// ping, or acknowledge a proposal, that was sent after the sync arrived. Learners echo the zxid of a ping (Learner.ping
+// @ 3.8.0), which identifies the round.
+// As in Apache, the response follows the commits of earlier proposals and precedes those of later ones, because
+// learners match responses to requests by order.
+
+void Leader::begin_sync(WaitingSync sync, Effects& out) {
+  // A ping round already in flight was sent before this sync and cannot confirm it.
+  const bool idle = syncs_.empty();
+  sync.after_zxid = last_proposed_;
+  sync.round = round_ + 1;
+  KZ_ASSERT(idle || syncs_.back().round <= sync.round);
+  syncs_.push_back(sync);
+  if (idle) ping_followers(out);
+}
+
+void Leader::ping_followers(Effects& out) {
+  ++round_;
+  for (const auto& [link, l] : learners_) {
+    if (l.acked_leader && !l.observer) send(link, PacketType::kPing, round_, std::nullopt, out);
+  }
+  complete_syncs(out);  // the leader may be a quorum by itself
+}
+
+void Leader::on_ping_response(Learner& learner, int64_t round, Effects& out) {
+  if (round <= round_) learner.last_ping_round = std::max(learner.last_ping_round, round);
+  complete_syncs(out);
+}
+
+void Leader::complete_syncs(Effects& out) {
+  while (!syncs_.empty()) {
+    const WaitingSync& first = syncs_.front();
+    if (first.round > round_) return ping_followers(out);
+    const auto responders = followers_where([&](const Learner& l) { return l.last_ping_round >= first.round; });
+    const bool committed = proposals_.empty() || proposals_.front().txn.zxid > first.after_zxid;
+    if (!committed || !has_quorum_or_oracle(responders, true)) return;
+    complete_first_sync(out);
+  }
+}
+
+void Leader::complete_syncs_before(Zxid proposal, Effects& out) {
+  while (!syncs_.empty() && syncs_.front().after_zxid < proposal) complete_first_sync(out);
+}
+
+void Leader::complete_first_sync(Effects& out) {
+  const WaitingSync first = syncs_.front();
+  syncs_.pop_front();
+  if (first.link == 0) {
+    out.emplace_back(Synced{first.session, first.cxid});
+  } else {
+    send(first.link, PacketType::kSync, 0, std::nullopt, out);
+  }
+}
 
 }  // namespace kz::zab

@@ -59,7 +59,7 @@ class Leader {
 
   // Proposes a transaction from the pipeline. Requires serving() and consecutive zxids.
   void propose(Zxid zxid, const Slice& payload, Effects& out);
-  // Handles a local client's sync request. Completion: Synced (see leader_sync_requests.cc).
+  // Handles a local client's sync request. Completion: Synced.
   void sync(SessionId session, int32_t cxid, Effects& out) { begin_sync({0, session, cxid}, out); }
   // Handles a learner's sync request. Call it in order with the learner's other requests.
   void sync_learner_request(LinkId link, Effects& out) { begin_sync({link, 0, 0}, out); }
@@ -134,6 +134,7 @@ class Leader {
   void send_sync_plan(LinkId link, Learner& learner, const SyncPlan& plan, TimePoint now, Effects& out);
   void up_to_date(LinkId link, Learner& learner, Effects& out);
   void commit_ready(Effects& out);
+  void commit_first(Effects& out);
   void begin_sync(WaitingSync sync, Effects& out);
   void on_ping_response(Learner& learner, int64_t round, Effects& out);
   void ping_followers(Effects& out);

@@ -118,9 +118,8 @@ void Learner::on_leader_info(const QuorumPacket& packet, Effects& out) {
     // This epoch was accepted before, possibly from the same leader, and must not count toward a quorum twice.
     counts_for_quorum_ = false;
     ack_epoch(out);
-  } else if (planted_bugs.accept_stale_epoch) {
-    ack_epoch(out);
   } else {
+    if (planted_bugs.accept_stale_epoch) return ack_epoch(out);
     quit(fmt::format("the leader's epoch {} is older than the accepted epoch {}", epoch_, accepted_epoch_), out);
   }
 }
@@ -313,10 +312,13 @@ void Learner::flush_before_ack(Effects& out) {
   std::deque<InFlight> early;
   early.swap(early_);
   for (InFlight& f : early) append(std::move(f.txn), out);
-  if (appended_ <= durable_ || planted_bugs.ack_before_sync) {
-    enter_phase(Phase::kWritingCurrent);
-    out.emplace_back(WriteCurrentEpoch{epoch_});
-  }
+  if (appended_ <= durable_) write_current_epoch(out);
+}
+
+void Learner::write_current_epoch(Effects& out) {
+  KZ_ASSERT_MSG(early_.empty() && !apply_at_once_ && appended_ <= durable_, "the leader's history is on disk");
+  enter_phase(Phase::kWritingCurrent);
+  out.emplace_back(WriteCurrentEpoch{epoch_});
 }
 
 void Learner::append(LoggedTxn txn, Effects& out) {
@@ -326,18 +328,17 @@ void Learner::append(LoggedTxn txn, Effects& out) {
   out.emplace_back(AppendTxn{txn.zxid, txn.payload});
   if (!options_.observer) unacked_.push_back(txn.zxid);
   logged_.push_back(std::move(txn));
-  if (planted_bugs.ack_before_sync && (phase_ == Phase::kAcked || phase_ == Phase::kServing))
-    acknowledge(appended_, out);
+  if (planted_bugs.ack_before_sync) mark_durable(appended_, out);
+}
+
+void Learner::mark_durable(Zxid zxid, Effects& out) {
+  durable_ = std::max(durable_, zxid);
+  if (phase_ == Phase::kAcked || phase_ == Phase::kServing) acknowledge(durable_, out);
 }
 
 void Learner::on_durable(Zxid zxid, TimePoint, Effects& out) {
-  durable_ = std::max(durable_, zxid);
-  if (phase_ == Phase::kFlushing && appended_ <= durable_) {
-    enter_phase(Phase::kWritingCurrent);
-    out.emplace_back(WriteCurrentEpoch{epoch_});
-  } else if (phase_ == Phase::kAcked || phase_ == Phase::kServing) {
-    acknowledge(durable_, out);
-  }
+  mark_durable(zxid, out);
+  if (phase_ == Phase::kFlushing && appended_ <= durable_) write_current_epoch(out);
 }
 
 void Learner::acknowledge_leader(Effects& out) {
@@ -352,7 +353,7 @@ void Learner::acknowledge_leader(Effects& out) {
 // Sends one ACK per proposal, because an Apache leader does not treat acks as cumulative.
 void Learner::acknowledge(Zxid up_to, Effects& out) {
   KZ_ASSERT_MSG(phase_ == Phase::kAcked || phase_ == Phase::kServing, "NEWLEADER is acknowledged first");
-  KZ_ASSERT(up_to <= durable_ || planted_bugs.ack_before_sync);
+  KZ_ASSERT(up_to <= durable_);
   while (!unacked_.empty() && unacked_.front() <= up_to) {
     send(PacketType::kAck, unacked_.front(), std::nullopt, out);
     unacked_.pop_front();

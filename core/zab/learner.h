@@ -95,10 +95,12 @@ class Learner {
   void activate(const Slice& payload, std::optional<ServerId> designated, Effects& out);
   void on_new_leader(const QuorumPacket& packet, Effects& out);
   void flush_before_ack(Effects& out);
+  void write_current_epoch(Effects& out);
   void acknowledge_leader(Effects& out);
   void on_up_to_date(Effects& out);
   bool proposed_by_leader(const zk::QuorumConfig& config) const;
   void append(LoggedTxn txn, Effects& out);
+  void mark_durable(Zxid zxid, Effects& out);
   void acknowledge(Zxid up_to, Effects& out);
   void quit(std::string reason, Effects& out, bool want_snapshot = false);
 

@@ -13,7 +13,7 @@ ObserverMaster::ObserverMaster(ObserverMasterOptions options, Learner& follower,
     : options_(options),
       follower_(follower),
       committed_(committed),
-      catch_up_({options.force_snapshot_sync, options.log_sync}, committed),
+      catch_up_({.force_snapshot = options.force_snapshot_sync, .log_sync = options.log_sync}, committed),
       config_(config),
       last_sent_(committed.empty() ? make_zxid(follower.epoch(), 0) : committed.max()),
       next_tick_(now + options.tick / 2) {}

@@ -7,7 +7,7 @@ namespace {
 
 constexpr size_t kAuthIdsMax = 1024;
 constexpr size_t kAuthTextBytesMax = 64 * 1024;
-// For all ids of a packet. core/zk/pipeline/pipeline_auth.cc keeps clients below this limit.
+// For all ids of a packet. core/zk/pipeline/authentication_helper.cc keeps clients below this limit.
 constexpr size_t kAuthBytesMax = 256 * 1024;
 
 // Returns the int32 at position `at`, or nullopt if it has not been received yet.

@@ -29,6 +29,7 @@ QuorumPeer::QuorumPeer(PeerOptions options, zk::QuorumConfig config, Durable dur
       durable_(durable),
       committed_(committed),
       fle_(election_options(options_), config_) {
+  KZ_ASSERT(epoch_of(durable.last_zxid) <= durable.current_epoch && durable.current_epoch <= durable.accepted_epoch);
   fle_.set_config(config_, last_seen_);
   update_role();
 }
@@ -44,6 +45,8 @@ const zk::QuorumServer* QuorumPeer::server(ServerId id) const {
 }
 
 void QuorumPeer::start_election(TimePoint now, Effects& out) {
+  KZ_ASSERT_MSG(!leader_ && !learner_ && !leaving_, "a server does not vote while its log can change");
+  KZ_ASSERT_MSG(to_apply_.empty(), "the tree contains all logged transactions");
   state_ = election::ServerState::kLooking;
   designated_.reset();
   out.emplace_back(StateChanged{state_, -1});
@@ -60,6 +63,7 @@ void QuorumPeer::run_election(election::ElectionEffects& effects, TimePoint now,
     } else if (std::get_if<election::ConnectAll>(&effect)) {
       out.emplace_back(ConnectVoters{});
     } else if (auto* elected = std::get_if<election::Elected>(&effect)) {
+      KZ_ASSERT(state_ == election::ServerState::kLooking && elected->vote.election_epoch == fle_.round());
       state_ = elected->state;
       take_role(elected->vote.leader, now, out);
     } else if (auto* newer = std::get_if<election::NewerConfig>(&effect)) {
@@ -77,7 +81,8 @@ void QuorumPeer::run_election(election::ElectionEffects& effects, TimePoint now,
 }
 
 void QuorumPeer::take_role(ServerId leader, TimePoint now, Effects& out) {
-  KZ_ASSERT(state_ != election::ServerState::kLooking);
+  KZ_ASSERT(state_ != election::ServerState::kLooking && state_ == fle_.state());
+  KZ_ASSERT((state_ == election::ServerState::kLeading) == (leader == options_.self));
   KZ_ASSERT_MSG(!leader_ && !learner_ && !observer_master_, "the previous role has ended");
   out.emplace_back(StateChanged{state_, leader});
   if (state_ != election::ServerState::kLeading) {
@@ -192,9 +197,12 @@ void QuorumPeer::forward_effects(Effects& role, TimePoint now, Effects& out) {
       fle_.update_peer_epoch(serving->epoch);
       if (learning && !options_.observer && options_.observer_master) {
         observer_master_ = std::make_unique<ObserverMaster>(
-            ObserverMasterOptions{options_.tick, options_.init_limit, options_.sync_limit,
-                                  options_.leader.force_snapshot_sync, options_.leader.sync_limits,
-                                  options_.leader.log_sync},
+            ObserverMasterOptions{.tick = options_.tick,
+                                  .init_limit = options_.init_limit,
+                                  .sync_limit = options_.sync_limit,
+                                  .force_snapshot_sync = options_.leader.force_snapshot_sync,
+                                  .sync_limits = options_.leader.sync_limits,
+                                  .log_sync = options_.leader.log_sync},
             *learner_, committed_, config_, now);
       }
     } else if (auto* seen = std::get_if<SeenConfig>(&effect)) {
@@ -279,10 +287,9 @@ void QuorumPeer::on_link_open(LinkId link, TimePoint now, Effects& out) {
   forward_effects(role, now, out);
 }
 
-void QuorumPeer::on_leader_unreachable(TimePoint now, Effects& out) {
+void QuorumPeer::on_leader_unreachable(TimePoint, Effects& out) {
   const bool learning = state_ == election::ServerState::kFollowing || state_ == election::ServerState::kObserving;
   if (!learning || learner_ || leaving_) return;
-  (void)now;
   leave("the elected leader cannot be reached", out);
 }
 
@@ -311,6 +318,8 @@ void QuorumPeer::on_link_closed(LinkId link, TimePoint now, Effects& out) {
 }
 
 void QuorumPeer::on_epoch_written(int64_t accepted, int64_t current, TimePoint now, Effects& out) {
+  KZ_ASSERT_MSG(accepted < 0 || accepted >= durable_.accepted_epoch, "acceptedEpoch never decreases");
+  KZ_ASSERT(current <= std::max(accepted, durable_.accepted_epoch));
   if (accepted >= 0) durable_.accepted_epoch = accepted;
   if (current >= 0) durable_.current_epoch = current;
   Effects role;

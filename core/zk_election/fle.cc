@@ -24,7 +24,7 @@ bool FastLeaderElection::is_voter(ServerId server) const {
 bool FastLeaderElection::better(const Vote& a, const Vote& b) const {
   // Without groups, any voter is eligible, including a voter of the proposed configuration.
   if (config_.hierarchical() ? config_.weight(a.leader) == 0 : !is_voter(a.leader)) return false;
-  if (planted_bugs.order_votes_by_id && a.leader != b.leader) return a.leader > b.leader;
+  if (planted_bugs.order_votes_by_id) return a.leader != b.leader ? a.leader > b.leader : supersedes(a, b);
   return supersedes(a, b);
 }
 
@@ -48,6 +48,8 @@ void FastLeaderElection::propose_own() {
 }
 
 void FastLeaderElection::adopt(const Notification& n) {
+  KZ_ASSERT_MSG(n.vote.election_epoch == round_ && better(n.vote, proposal_), "within a round, a vote only improves");
+  KZ_ASSERT_MSG(n.vote.zxid != -1, "a candidate trusts its database");
   proposal_ = n.vote;
   proposed_config_ = n.proposed_config;
 }
@@ -109,6 +111,7 @@ Notification FastLeaderElection::own_notification() const {
 }
 
 void FastLeaderElection::broadcast(ElectionEffects& out) {
+  KZ_ASSERT(looking() && proposal_.election_epoch == round_);
   const Notification n = own_notification();
   std::set<ServerId> targets;
   for (ServerId s : config_.voters()) targets.insert(s);
@@ -168,6 +171,7 @@ bool FastLeaderElection::newer_config(const Notification& n, ElectionEffects& ou
 }
 
 void FastLeaderElection::accept_designated_leader(ServerId leader, Zxid last_zxid, ServerState state) {
+  KZ_ASSERT(state != ServerState::kLooking && (state == ServerState::kLeading) == (leader == options_.self));
   current_.leader = leader;
   current_.zxid = last_zxid;
   current_.election_epoch = round_;
@@ -252,6 +256,7 @@ void FastLeaderElection::on_established_peer(ServerId from, const Notification& 
 
 void FastLeaderElection::try_finish(TimePoint now, ElectionEffects& out) {
   if (!looking()) return;
+  for (const auto& [server, received] : received_) KZ_ASSERT(received.vote.election_epoch == round_);
   const bool may_lead = proposal_.leader == options_.self && last_zxid_ != -1;
   const bool decided = is_voter(proposal_.leader) && has_quorum(received_, {proposal_, ServerState::kLooking, 2});
   if (!decided && !(may_lead && pair_with_oracle() && options_.oracle())) {
@@ -266,7 +271,7 @@ void FastLeaderElection::try_finish(TimePoint now, ElectionEffects& out) {
 }
 
 void FastLeaderElection::finish(const Vote& vote, ElectionEffects& out) {
-  KZ_ASSERT(looking());
+  KZ_ASSERT(looking() && vote.election_epoch == round_);
   current_ = vote;
   state_ = vote.leader == options_.self ? ServerState::kLeading
            : options_.observer          ? ServerState::kObserving
