@@ -10,7 +10,7 @@
 #include "cmd/doctor/jvm_monitoring.h"
 #include "cmd/doctor/kerberos_checks.h"
 #include "cmd/environment/system_properties.h"
-#include "cmd/server/zookeeper/quorum_zookeeper.h"
+#include "cmd/server/zookeeper/zookeeper.h"
 #include "cmd/zookeeper/common/zk_script_env.h"
 #include "cmd/zookeeper/zk_run.h"
 #include "core/text/host_port.h"
@@ -37,7 +37,6 @@ zk::ZooConfig without_ports_and_data(zk::ZooConfig config) {
   return config;
 }
 
-template <class Server>
 std::vector<std::string> dry_run_zookeeper(const ZooFileFacts& facts) {
   server::ZooKeeperOptions options;
   options.config = facts.running ? without_ports_and_data(facts.config) : facts.config;
@@ -48,7 +47,7 @@ std::vector<std::string> dry_run_zookeeper(const ZooFileFacts& facts) {
   net::Reactor reactor("kz-zk");
   reactor.start_thread();
   std::vector<std::string> errors;
-  if (const auto started = Server::start(*fs, reactor, std::move(options)); !started) {
+  if (const auto started = server::ZooKeeperServer::start(*fs, reactor, std::move(options)); !started) {
     errors.push_back(started.error().message);
   }
   reactor.stop();
@@ -106,10 +105,7 @@ ZooFileFacts collect_zoo_facts(const std::string& file, zk::ZooConfig config, bo
     if (id && c.quorum.servers.contains(*id)) facts.id = *id;
   }
   find_running_server(facts);
-  facts.start = report_start([&] {
-    return c.wants_quorum() ? dry_run_zookeeper<server::QuorumZooKeeperServer>(facts)
-                            : dry_run_zookeeper<server::ZooKeeperServer>(facts);
-  });
+  facts.start = report_start([&] { return dry_run_zookeeper(facts); });
   if (!offline && facts.start.errors.empty()) facts.kerberos = check_zookeeper_kerberos(c, facts.id, file);
   if (!c.wants_quorum()) return facts;
   std::vector<HostPort> elections;

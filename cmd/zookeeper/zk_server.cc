@@ -103,27 +103,41 @@ int zk_server_usage(const Script& script) {
   return 0;
 }
 
+void print_jmx_settings(const ZkScriptEnv& env) {
+  const std::string jmx = env.variable("JMXDISABLE");
+  if (!jmx.empty() && jmx != "false") return err("JMX disabled by user request\n");
+  err("ZooKeeper JMX enabled by default\n");
+  const std::string port = env.variable("JMXPORT");
+  if (port.empty()) return;
+  const auto or_else = [&](const char* name, const char* otherwise) {
+    const std::string value = env.variable(name);
+    return value.empty() ? std::string(otherwise) : value;
+  };
+  err("ZooKeeper remote JMX Port set to {}\n", port);
+  err("ZooKeeper remote JMX authenticate set to {}\n", or_else("JMXAUTH", "false"));
+  err("ZooKeeper remote JMX ssl set to {}\n", or_else("JMXSSL", "false"));
+  err("ZooKeeper remote JMX log4j set to {}\n", or_else("JMXLOG4J", "true"));
+  if (const std::string host = env.variable("JMXHOSTNAME"); !host.empty())
+    err("ZooKeeper remote JMX Hostname set to {}\n", host);
+}
+
+void hint_at_config_file(const ZkScriptEnv& env) {
+  const std::string sample = env.config_dir + "/zoo_sample.cfg";
+  if (env.args.size() > 1) {
+    hint(
+        "a plain file name is looked up in the configuration directory; pass a path (./zoo.cfg), or set the "
+        "directory with --config");
+  } else if (storage::posix_fs().exists(sample)) {
+    hint(fmt::format("to start with the sample configuration, run: cp {} {}", sample, env.config_file));
+  } else {
+    hint("pass the path of zoo.cfg after the subcommand, or its directory with --config");
+  }
+}
+
 // Runs the part of the script that precedes the subcommand. Returns an exit status if that part fails.
 std::optional<int> prepare(Script& script) {
   const auto& env = script.env;
-  const std::string jmx = env.variable("JMXDISABLE");
-  if (jmx.empty() || jmx == "false") {
-    err("ZooKeeper JMX enabled by default\n");
-    if (const std::string port = env.variable("JMXPORT"); !port.empty()) {
-      const auto or_else = [&](const char* name, const char* otherwise) {
-        const std::string value = env.variable(name);
-        return value.empty() ? std::string(otherwise) : value;
-      };
-      err("ZooKeeper remote JMX Port set to {}\n", port);
-      err("ZooKeeper remote JMX authenticate set to {}\n", or_else("JMXAUTH", "false"));
-      err("ZooKeeper remote JMX ssl set to {}\n", or_else("JMXSSL", "false"));
-      err("ZooKeeper remote JMX log4j set to {}\n", or_else("JMXLOG4J", "true"));
-      if (const std::string host = env.variable("JMXHOSTNAME"); !host.empty())
-        err("ZooKeeper remote JMX Hostname set to {}\n", host);
-    }
-  } else {
-    err("JMX disabled by user request\n");
-  }
+  print_jmx_settings(env);
   err("Using config: {}\n", env.config_file);
   if (!env.log_problem.empty()) err("{}\n", env.log_problem);
   auto& fs = storage::posix_fs();
@@ -132,16 +146,7 @@ std::optional<int> prepare(Script& script) {
     script.config_readable = true;
   } else {
     err("grep: {}: {}\n", env.config_file, std::strerror(static_cast<int>(text.error().detail)));
-    const std::string sample = env.config_dir + "/zoo_sample.cfg";
-    if (env.args.size() > 1) {
-      hint(
-          "a plain file name is looked up in the configuration directory; pass a path (./zoo.cfg), or set the "
-          "directory with --config");
-    } else if (fs.exists(sample)) {
-      hint(fmt::format("to start with the sample configuration, run: cp {} {}", sample, env.config_file));
-    } else {
-      hint("pass the path of zoo.cfg after the subcommand, or its directory with --config");
-    }
+    hint_at_config_file(env);
   }
   script.data_dir = config_value(script.config_text, "dataDir");
   if (!env.variable("ZOO_DATADIR_AUTOCREATE_DISABLE").empty()) {
@@ -257,6 +262,23 @@ struct ClientAddress {
   bool secure = false;
 };
 
+// Returns what follows the semicolon in the server.N line of the static or the dynamic file; empty if nothing does.
+std::string client_part_of_server_line(const std::string& text, const std::string& myid) {
+  const auto of_server = [&](std::string_view config) {
+    const std::string line = config_value(config, "server." + myid);
+    const size_t semicolon = line.rfind(';');
+    return semicolon == std::string::npos ? "" : line.substr(semicolon + 1);
+  };
+  std::string found = of_server(text);
+  if (found.empty()) {
+    out("Client port not found in static config file. Looking in dynamic config file.\n");
+    const std::string dynamic = config_value(text, "dynamicConfigFile");
+    found = of_server(storage::posix_fs().read_file(dynamic).value_or(""));
+  }
+  if (found.empty()) out("Client port not found in the server configs\n");
+  return found;
+}
+
 // Finds the address that `status` connects to, printing the same progress messages as the script. Returns nullopt if no
 // port is configured.
 std::optional<ClientAddress> client_address(const Script& script) {
@@ -274,18 +296,7 @@ std::optional<ClientAddress> client_address(const Script& script) {
     if (!digits(myid)) {
       out("myid could not be determined, will not able to locate clientPort in the server configs.\n");
     } else {
-      const auto of_server = [&](std::string_view config) {
-        const std::string line = config_value(config, "server." + myid);
-        const size_t semicolon = line.rfind(';');
-        return semicolon == std::string::npos ? "" : line.substr(semicolon + 1);
-      };
-      std::string found = of_server(text);
-      if (found.empty()) {
-        out("Client port not found in static config file. Looking in dynamic config file.\n");
-        const std::string dynamic = config_value(text, "dynamicConfigFile");
-        found = of_server(storage::posix_fs().read_file(dynamic).value_or(""));
-      }
-      if (found.empty()) out("Client port not found in the server configs\n");
+      const std::string found = client_part_of_server_line(text, myid);
       const HostPortParts parts = split_host_port(found);
       if (parts.port) address.host = parts.host;
       address.port = parts.port.value_or(found);

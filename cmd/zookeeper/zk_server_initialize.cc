@@ -6,8 +6,8 @@
 #include <cstring>
 
 #include "cmd/zookeeper/common/zk_script_env.h"
-#include "cmd/zookeeper/zk_run.h"
 #include "cmd/zookeeper/zk_server.h"
+#include "cmd/zookeeper/zoo_config_file.h"
 #include "storage/fs.h"
 
 namespace kz::cmd {

@@ -11,7 +11,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       {"zoo.cfg", "dataDir=/x\nextendedTypesEnabled=true\nenforceQuota=true\n4lw.commands.whitelist=*\n", "", "", ""});
   const Now now{{1'000'000'000}, 1'600'000'000'000};
   LogBroadcast broadcast;
-  Pipeline pipeline(config, 0, std::make_unique<Database>(TreeOptions{true, true, false}), broadcast, now);
+  Database database({.extended_types = true});
+  Metrics metrics;
+  Pipeline pipeline(config, 0, database, broadcast, metrics, now);
   Effects out;
   pipeline.start(now, out);
   pipeline.on_open(1, "127.0.0.1", 1, now, out);

@@ -1,260 +1,479 @@
 #include "cmd/server/zookeeper/quorum_zookeeper.h"
 
-#include <random>
+#include <algorithm>
+#include <array>
 
-#include "cmd/server/zookeeper/quorum_zookeeper_impl.h"
+#include "cmd/server/zookeeper/quorum_security.h"
 #include "core/base/error_text.h"
-#include "core/text/copy_mistakes.h"
-#include "core/text/number.h"
+#include "core/zk/protocol/path.h"
+#include "net/socket.h"
+#include "storage/zk/epoch_files.h"
 
 namespace kz::server {
 namespace {
 
-constexpr uint64_t kNoSeed = 0;
+constexpr int kExitElectionPort = 14;  // ExitCode.UNABLE_TO_BIND_QUORUM_PORT
+constexpr int kExitBadConfig = 2;
+// The session owner id of a learner is kOwnerBase + link, which avoids the reserved values 0 and SessionTracker::kHere.
+constexpr uint64_t kOwnerBase = uint64_t{1} << 32;
+// Roles can fail at once, as when another service has the leader's quorum port. After this many in a row, each election
+// is delayed by as long as Apache's waits for further votes.
+constexpr int kPromptElectionsMax = 5;
+constexpr Duration kElectionPause = ms(200);
+constexpr Duration kReadOnlyGraceMin = ms(2000);  // a normal election finishes within this time
+
+template <class Part, class Effect>
+concept Executes = requires(Part& part, Effect& effect) { part.execute(effect); };
+
+using QuorumTlsPtr = std::shared_ptr<const net::QuorumTls>;
+
+net::LearnerLinkOptions quorum_port_options(const zk::ZooConfig& config, const QuorumTlsPtr& tls,
+                                            const net::QuorumSasl& sasl) {
+  net::LearnerLinkOptions options;
+  options.tls = tls;
+  options.sasl = sasl;
+  if (config.connect_to_learner_limit > 0) {
+    options.give_up = ms(int64_t{config.connect_to_learner_limit} * config.tick_time_ms);
+  }
+  options.retry = ms(std::max(config.leader_connect_delay_ms, 1));
+  options.packet_max = static_cast<size_t>(config.jute.item_max()) + 65536;
+  options.stagger = ms(config.address_stagger_ms());
+  return options;
+}
+
+net::QuorumCnxOptions election_port_options(const zk::ZooConfig& config, ServerId self, const QuorumTlsPtr& tls,
+                                            const net::QuorumSasl& sasl) {
+  net::QuorumCnxOptions options;
+  options.self = self;
+  options.tls = tls;
+  options.sasl = sasl;
+  options.listen_on_all_ips = config.quorum_listen_on_all_ips;
+  options.multi_address = config.multi_address_enabled;
+  options.connect_timeout = ms(config.cnx_timeout_ms);
+  options.handshake_timeout = ms(config.quorum_cnxn_timeout_ms > 0 ? config.quorum_cnxn_timeout_ms
+                                                                   : int64_t{config.tick_time_ms} * config.sync_limit);
+  options.keep_alive = config.tcp_keep_alive;
+  options.bind_attempts = config.election_port_bind_retry;
+  options.stagger = ms(config.address_stagger_ms());
+  return options;
+}
+
+zab::PeerOptions peer_options(const ServerContext& context, const zk::DataTree& tree) {
+  const zk::ZooConfig& config = context.config;
+  const zk::QuorumServer* self = context.self();
+  zab::PeerOptions peer;
+  peer.self = context.options.server_id;
+  peer.observer = self && self->observer;
+  peer.reconfig_enabled = config.reconfig_enabled;
+  if (const zk::Node* node = tree.find(zk::kConfigNode)) {
+    const auto seen = zk::parse_quorum_config(as_text(node->data()));
+    peer.election.known_config_version = seen ? seen->version : 0;
+  }
+  peer.tick = ms(config.tick_time_ms);
+  peer.init_limit = config.init_limit;
+  peer.sync_limit = config.sync_limit;
+  peer.election.notification_interval_min = ms(config.fle_min_notification_ms);
+  peer.election.notification_interval_max = ms(config.fle_max_notification_ms);
+  peer.leader.force_snapshot_sync = config.force_snapshot_sync;
+  peer.leader.sync_limits = {config.snapshot_syncs_max, config.diff_syncs_max};
+  peer.leader.epoch_wait_max = ms(config.epoch_wait_max_ms);
+  if (!config.oracle_path.empty()) {
+    context.logger.info("Oracle is set to {}", config.oracle_path);
+    peer.leader.oracle = peer.election.oracle = [&context] {
+      std::byte first_byte{};  // read one byte, because a device file has no size
+      const auto file = context.fs.open(context.config.oracle_path, storage::OpenMode::kRead);
+      return file && (*file)->pread(std::span(&first_byte, 1), 0).value_or(0) == 1 && first_byte == std::byte{'1'};
+    };
+  }
+  peer.observer_master = config.observer_master_port != 0;
+  peer.leader.initial_counter = zab::counter_of(config.initial_zxid.value_or(0));
+  peer.leader.log_sync = config.snapshot_size_factor >= 0;
+  return peer;
+}
+
+const char* state_name(election::ServerState state) {
+  static constexpr std::array kNames{"LOOKING", "FOLLOWING", "LEADING", "OBSERVING"};
+  return kNames.at(static_cast<size_t>(state));
+}
 
 }  // namespace
 
-std::expected<ServerId, std::string> read_myid(storage::FileSystem& fs, const std::string& data_dir) {
-  const std::string path = data_dir + "/myid";
-  const auto text = fs.read_file(path);
-  if (!text && text.error().code != Errc::kNotFound) {
-    return std::unexpected(fmt::format("{} cannot be read: {}", path, error_text(text.error())));
+// ---- start and stop ----
+
+QuorumZooKeeperServer::QuorumZooKeeperServer(storage::FileSystem& fs, net::Reactor& reactor, ZooKeeperOptions options)
+    : context_(fs, reactor, std::move(options), "QuorumPeer"),
+      driver_(context_, monitor_,
+              [this](zab::Effect& effect) { std::visit([this](auto& e) { dispatch(e); }, effect); }),
+      clients_(context_, db_,
+               ClientService::Ensemble{.monitor = monitor_,
+                                       .info = [this] { return ensemble_info(); },
+                                       .on_output = [this] { schedule_flush(); },
+                                       .on_step = [this] { driver_.run_effects(); }}) {}
+
+std::expected<void, StartFailure> QuorumZooKeeperServer::open() {
+  const zk::ZooConfig& config = context_.config;
+  const auto tls = quorum_tls(context_.reactor, config);
+  if (!tls) return std::unexpected(StartFailure{tls.error(), kExitBadConfig});
+  const auto sasl = quorum_sasl(config, [this] {
+    return std::vector<const zk::QuorumConfig*>{&context_.config.quorum, &driver_.peer().last_seen()};
+  });
+  if (!sasl) return std::unexpected(StartFailure{sasl.error(), kExitBadConfig});
+  if (const auto loaded = clients_.load_kerberos(); !loaded)
+    return std::unexpected(StartFailure{loaded.error(), kExitBadConfig});
+  KZ_TRY(const auto durable, storage_.recover());
+  // Send the proposals before the reactor blocks on the local disk.
+  db_.commit().before_write([this] { flush_all(); });
+  KZ_TRY(auto last_seen, read_last_seen_config());
+
+  KZ_RETURN_IF_ERROR(clients_.open(backup_server()));
+  quorum_port_ = std::make_unique<QuorumPort>(context_, db_, storage_, driver_, monitor_,
+                                              quorum_port_options(config, *tls, *sasl), [this] { schedule_flush(); });
+  election_port_ = std::make_unique<net::QuorumCnx>(
+      context_.reactor, election_port_options(config, context_.options.server_id, *tls, *sasl), config.quorum, *this);
+  KZ_RETURN_IF_ERROR(listen_for_votes());
+  if (context_.options.dry_run) {
+    shut_down();
+    return {};
   }
-  if (!text) {
-    return std::unexpected(fmt::format(
-        "{} file is missing: it must contain the N of this server's server.N line, e.g. `echo 1 > {}` for server.1",
-        path, path));
-  }
-  const size_t begin = text->find_first_not_of(" \t\r\n");
-  const size_t end = text->find_first_of("\r\n", begin == std::string::npos ? 0 : begin);
-  std::string word = begin == std::string::npos ? "" : text->substr(begin, end - begin);
-  while (!word.empty() && (word.back() == ' ' || word.back() == '\t')) word.pop_back();
-  if (const auto id = parse_integer<ServerId>(word)) return *id;
-  const std::string advice = lookalike_advice(word);
-  return std::unexpected(fmt::format(
-      "{}: serverid {} is not a number: the file must contain only the N of this server's server.N line, such as 1{}",
-      path, word, advice.empty() ? "" : "; " + advice));
+
+  driver_.set_peer(std::make_unique<zab::QuorumPeer>(peer_options(context_, db_.state().tree), config.quorum, durable,
+                                                     storage_.committed(), std::move(last_seen)));
+  // The voters of a proposed configuration take part in the election too.
+  election_port_->set_config(config.quorum, driver_.peer().last_seen());
+  db_.snapshots().start_purging();
+  context_.logger.info("Starting quorum peer, myid={}, {} voters, last zxid 0x{:x}", context_.options.server_id,
+                       config.quorum.voters().size(), static_cast<uint64_t>(durable.last_zxid));
+  if (context_.options.on_waiting) context_.options.on_waiting();
+  driver_.step(&zab::QuorumPeer::start);
+  return {};
 }
 
-QuorumZooKeeperServer::Impl::Impl(storage::FileSystem& fs, net::Reactor& reactor, ZooKeeperOptions options)
-    : fs_(fs),
-      reactor_(reactor),
-      options_(std::move(options)),
-      monitoring_(fs, options_.config),
-      role_monitor_(monitoring_.metrics(), options_.server_id),
-      rng_(options_.seed != kNoSeed ? options_.seed : std::random_device{}()),
-      committed_(static_cast<size_t>(std::max<int64_t>(options_.config.commit_log_count, 1))),
-      config_files_(std::make_unique<DynamicConfigFiles>(fs, options_.config_file)) {}
-
-void QuorumZooKeeperServer::Impl::shut_down() {
-  if (stopped_) return;
-  stopped_ = true;
+void QuorumZooKeeperServer::shut_down() {
+  if (!context_.stop()) return;
   lifetime_.end();
-  for (const TimerId timer : {peer_timer_, client_timer_, port_timer_, read_only_timer_, rejoin_timer_})
-    reactor_.cancel(timer);
-  monitoring_.close();
-  if (client_link_) client_link_->stop_accepting();
-  if (pipeline_) {
-    zk::Effects out;
-    pipeline_->close_all(out);
-    run(out);
-  }
-  flush_all();
-  sync_sender_.reset();
+  driver_.close();
+  context_.reactor.cancel(read_only_timer_);
+  context_.reactor.cancel(rejoin_timer_);
+  clients_.stop_serving();
+  if (quorum_port_) flush_all();
   quorum_port_.reset();
   election_port_.reset();
-  client_link_.reset();
-  if (snapshots_) snapshots_->stop();
-  disk_thread_.reset();
-  if (commit_) commit_->stop();
-  if (peer_) logger_.info("QuorumPeer main thread exited");
+  clients_.close();
+  storage_.close();
+  db_.close();
+  if (driver_.has_peer()) context_.logger.info("QuorumPeer main thread exited");
 }
 
-const zk::ServerEnvironment& QuorumZooKeeperServer::Impl::environment_of(std::string_view word) {
-  const auto queued = [this](LinkId link) { return static_cast<int64_t>(quorum_port_->bytes_to_send(link)); };
-  monitoring_.environment().ensemble =
-      &role_monitor_.info(options_.config.quorum, leading_ ? peer_->leader() : nullptr,
-                          peer_ ? peer_->observer_master() : nullptr, queued, reactor_.now());
-  return monitoring_.refresh(word, *data_dir_, *commit_, *client_link_, port_);
+const zk::EnsembleInfo* QuorumZooKeeperServer::ensemble_info() {
+  const auto queued = [this](ConnId link) { return quorum_port_->bytes_to_send(link); };
+  return &monitor_.info(context_.config.quorum, driver_.leading() ? driver_.peer().leader() : nullptr,
+                        driver_.peer().observer_master(), queued, context_.reactor.now());
 }
 
-zk::ServerInfo QuorumZooKeeperServer::Impl::info_of(zk::InfoNeeds needs, std::string_view word) {
-  const zk::ServerEnvironment& environment = environment_of(word);
-  if (pipeline_) return pipeline_->info(environment, needs, reactor_.now());
-  zk::ServerInfo info;
-  info.config = &options_.config;
-  info.environment = &environment;
-  info.metrics = &monitoring_.metrics();
-  info.serving = false;
-  info.server_id = options_.server_id;
-  return info;
-}
-
-Monitoring::Source QuorumZooKeeperServer::Impl::monitoring_source() {
-  return {[this](zk::InfoNeeds needs, std::string_view word) { return info_of(needs, word); },
-          [this](zk::AdminAction action) {
-            if (action == zk::AdminAction::kResetServer) pipeline_->reset_server_stats();
-            if (action == zk::AdminAction::kResetConnections) pipeline_->reset_connection_stats();
-            if (action == zk::AdminAction::kResetObservers) role_monitor_.reset_observer_stats();
-          }};
-}
-
-void QuorumZooKeeperServer::Impl::on_election_port_lost(Error why) {
-  const StartFailure failure = election_port_failure(why);
-  fatal(failure.message, failure.exit_status);
-}
-
-// ---- clients ----
-
-void QuorumZooKeeperServer::Impl::on_accept(ConnId conn, const std::string& ip, uint16_t port) {
-  client_step([&](Now now, zk::Effects& out) { pipeline_->on_open(conn, ip, port, now, out); });
-  if (pipeline_) return;
-  // No pipeline tracks this connection, so it needs its own timeout.
-  reactor_.after(ms(options_.config.session_less_timeout_ms), lifetime_.guard([this, conn] {
-    if (!pipeline_ || !pipeline_->has_connection(conn)) client_link_->close(conn);
-  }));
-}
-
-void QuorumZooKeeperServer::Impl::on_secured(ConnId conn, const std::string& subject) {
-  if (pipeline_) pipeline_->on_secured(conn, subject);
-}
-
-void QuorumZooKeeperServer::Impl::on_four_letter(ConnId conn, const std::string& word, const std::string& args) {
-  if (!monitoring_.take_arguments(word, args) || zk::four_letter_word(word).empty()) {
-    client_step([&](Now now, zk::Effects& out) { pipeline_->on_closed(conn, now, out); });
-    return client_link_->close(conn);
-  }
-  if (pipeline_) {
-    if (word == "srst" && zk::four_letter_enabled(word, options_.config)) role_monitor_.reset_proposal_sizes();
-    return client_step(
-        [&](Now now, zk::Effects& out) { pipeline_->on_four_letter(conn, word, environment_of(word), now, out); });
-  }
-  client_link_->send_text_and_close(conn, zk::four_letter_response(word, info_of({}, word)));
-}
-
-void QuorumZooKeeperServer::Impl::on_frame(ConnId conn, Slice frame) {
-  // There is no leader, or there was none when the client connected. The client must try another server.
-  if (!pipeline_ || !pipeline_->has_connection(conn)) {
-    monitoring_.metrics().add(zk::Counter::kCnxnClosedWithoutZkServerRunning);
-    return client_link_->close(conn);
-  }
-  if (leading_ && !options_.config.leader_serves) {
-    client_step([&](Now now, zk::Effects& out) { pipeline_->on_closed(conn, now, out); });
-    return client_link_->close(conn);
-  }
-  client_step([&](Now now, zk::Effects& out) { pipeline_->on_frame(conn, std::move(frame), now, out); });
-}
-
-void QuorumZooKeeperServer::Impl::on_closed(ConnId conn, Error) {
-  client_step([&](Now now, zk::Effects& out) { pipeline_->on_closed(conn, now, out); });
-}
-
-void QuorumZooKeeperServer::Impl::run(zk::Effects& effects) {
-  for (auto& effect : effects) {
-    std::visit([this](auto& e) { execute_effect(e); }, effect);
-  }
-  effects.clear();
-  if (!outgoing_.empty()) schedule_flush();
-}
-
-void QuorumZooKeeperServer::Impl::schedule_flush() {
-  if (flush_scheduled_ || stopped_) return;
-  flush_scheduled_ = true;
-  reactor_.post(lifetime_.guard([this] {
+void QuorumZooKeeperServer::schedule_flush() {
+  if (!context_.running() || std::exchange(flush_scheduled_, true)) return;
+  context_.reactor.post(lifetime_.guard([this] {
     flush_scheduled_ = false;
     flush_all();
   }));
 }
 
-void QuorumZooKeeperServer::Impl::flush_all() {
-  if (quorum_port_) {
-    for (auto& [link, packets] : outgoing_packets_) quorum_port_->send(link, packets.take());
-    role_monitor_.flushed(reactor_.now());
-  }
-  outgoing_packets_.clear();
-  if (client_link_) {
-    for (auto& [conn, out] : outgoing_) client_link_->send(conn, std::move(out));
-  }
-  outgoing_.clear();
+void QuorumZooKeeperServer::flush_all() {
+  quorum_port_->flush();
+  clients_.flush();
 }
 
-void QuorumZooKeeperServer::Impl::execute_effect(zk::Send& e) {
-  Chain& out = outgoing_[e.conn];
-  out.append(std::move(e.bytes));
-  // Flush large batches early: backpressure on a slow client starts only when the socket layer has the responses.
-  constexpr size_t kGatheredBytesMax = 256 << 10;
-  if (out.size() < kGatheredBytesMax) return;
-  client_link_->send(e.conn, std::move(out));
-  outgoing_.erase(e.conn);
-}
-
-void QuorumZooKeeperServer::Impl::execute_effect(zk::Close& e) {
-  if (const auto it = outgoing_.find(e.conn); it != outgoing_.end()) {
-    client_link_->send(e.conn, std::move(it->second));
-    outgoing_.erase(it);
+template <class Effect>
+void QuorumZooKeeperServer::dispatch(Effect& e) {
+  if constexpr (Executes<QuorumStorage, Effect>) {
+    storage_.execute(e);
+  } else if constexpr (Executes<QuorumPort, Effect>) {
+    quorum_port_->execute(e);
+  } else {
+    execute(e);
   }
-  client_link_->close_after_send(e.conn);
 }
 
-// Keeps an earlier timer, because a spurious wake-up is cheaper than canceling the timer each time.
-void QuorumZooKeeperServer::Impl::rearm_clients() {
-  if (!pipeline_ || stopped_) return;
-  const TimePoint due = pipeline_->deadline();
-  if (client_timer_ != 0 && client_timer_at_ <= due) return;
-  reactor_.cancel(std::exchange(client_timer_, 0));
-  if (due == TimePoint::max()) return;
-  client_timer_at_ = due;
-  client_timer_ = reactor_.at(due, [this] {
-    client_timer_ = 0;
-    client_step([this](Now now, zk::Effects& out) { pipeline_->on_tick(now, out); });
+// ---- the election port ----
+
+std::expected<void, StartFailure> QuorumZooKeeperServer::listen_for_votes() {
+  // Retry the bind only if electionPortBindRetry is set explicitly. Otherwise fail at once with the reason.
+  const Status listening = election_port_->listen();
+  if (!listening && !context_.config.values.contains("electionPortBindRetry")) {
+    return std::unexpected(election_port_failure(listening.error()));
+  }
+  if (const zk::QuorumServer* self = context_.self(); listening && self) {
+    for (const auto& address : self->addresses) {
+      context_.logger.info("{} is accepting connections now, my election bind port: {}", context_.options.server_id,
+                           address.election.text());
+    }
+  }
+  return {};
+}
+
+StartFailure QuorumZooKeeperServer::election_port_failure(const Error& why) const {
+  const zk::QuorumServer* self = context_.self();
+  const bool not_local = why.code == Errc::kNotFound;
+  return {fmt::format("Cannot listen on the election port {} of server.{} ({}): {}{}", why.detail,
+                      context_.options.server_id, self ? self->addresses[0].election.host : "",
+                      net::listen_error_text(why), not_local ? " (behind NAT, set quorumListenOnAllIPs=true)" : ""),
+          kExitElectionPort};
+}
+
+void QuorumZooKeeperServer::on_election_port_lost(Error why) {
+  const StartFailure failure = election_port_failure(why);
+  context_.fatal(failure.message, failure.exit_status);
+}
+
+void QuorumZooKeeperServer::on_notification(ServerId from, election::Notification n) {
+  driver_.step(&zab::QuorumPeer::on_notification, from, n);
+}
+
+void QuorumZooKeeperServer::on_peer_reachable(ServerId peer) { driver_.peer().on_voter_reachable(peer); }
+
+void QuorumZooKeeperServer::on_peer_unreachable(ServerId peer) {
+  driver_.step(&zab::QuorumPeer::on_voter_unreachable, peer);
+}
+
+// ---- roles (QuorumPeer.run, ReadOnlyZooKeeperServer @ 3.8.0) ----
+
+void QuorumZooKeeperServer::execute(zab::StateChanged& e) {
+  monitor_.state_changed(e.state, e.leader, context_.reactor.now());
+  if (e.leader >= 0) {
+    context_.logger.info("{}, leader {}", state_name(e.state), e.leader);
+  } else {
+    context_.logger.info("{}", state_name(e.state));
+  }
+  context_.reactor.cancel(std::exchange(read_only_timer_, 0));
+  if (clients_.pipeline()) {
+    clients_.stop_serving();
+    db_.snapshots().cancel();  // the admin server may have requested one
+    context_.logger.info("Read-only server stopped");
+  }
+  if (e.leader >= 0 && e.leader != context_.options.server_id) end_restore(false);
+  if (e.state != election::ServerState::kLooking || !context_.config.read_only_mode_enabled) return;
+  const Duration grace = std::max(kReadOnlyGraceMin, Duration(ms(context_.config.tick_time_ms)));
+  read_only_timer_ = context_.reactor.after(grace, [this] {
+    if (!context_.running()) return;
+    KZ_ASSERT(driver_.peer().state() == election::ServerState::kLooking);
+    clients_.start_serving(driver_, {.read_only = true});
+    context_.logger.info("Read-only server started");
   });
 }
 
-void QuorumZooKeeperServer::Impl::rearm_peer() {
-  if (stopped_ || failed_) return;
-  const TimePoint due = peer_->deadline();
-  if (peer_timer_ != 0 && peer_timer_at_ <= due) return;
-  reactor_.cancel(std::exchange(peer_timer_, 0));
-  if (due == TimePoint::max()) return;
-  peer_timer_at_ = due;
-  peer_timer_ = reactor_.at(due, [this] {
-    peer_timer_ = 0;
-    peer_step([this](TimePoint now, zab::Effects& out) { peer_->on_tick(now, out); });
-  });
+void QuorumZooKeeperServer::execute(zab::StartServing& e) {
+  KZ_ASSERT_MSG(e.epoch == driver_.peer().durable().current_epoch, "the epoch is on disk before it is served");
+  elections_since_serving_ = 0;
+  ClientService::Role role{.mode = driver_.leading() ? "leader" : driver_.peer().observer() ? "observer" : "follower"};
+  if (driver_.leading()) {
+    db_.state().tree.set_last_zxid(zab::make_zxid(e.epoch, 0));
+    role.propose_after = zab::make_zxid(e.epoch, zab::counter_of(context_.config.initial_zxid.value_or(0)));
+    role.accepts_sessions = context_.config.leader_serves;
+  }
+  db_.state().exact_from(e.exact_from);
+  const zk::QuorumConfig& members = context_.config.quorum;
+  db_.state().tree.set_config(members.text(), members.version, context_.reactor.now().wall_ms);
+  monitor_.serving(context_.reactor.now());
+  context_.monitoring.metrics().add(zk::BasicSet::kWritePerNamespace, "zookeeper",
+                                    std::ssize(std::string_view("/zookeeper/config")) + std::ssize(members.text()));
+  context_.logger.info("Serving clients as {}, epoch {}", role.mode, e.epoch);
+  clients_.start_serving(driver_, role);
+  if (driver_.peer().observer_master()) {
+    context_.logger.info("Starting ObserverMaster");
+    quorum_port_->listen();
+  }
+  end_restore(driver_.leading());
+  if (const auto callback = std::exchange(context_.options.on_serving, nullptr)) callback();
 }
 
-void QuorumZooKeeperServer::Impl::fatal(const std::string& why, int exit_status) {
-  if (failed_) return;
-  failed_ = true;
-  logger_.error("Severe unrecoverable error, exiting: {}", why);
-  if (options_.on_fatal) options_.on_fatal({why, exit_status});
+void QuorumZooKeeperServer::execute(zab::LeaveRole& e) {
+  context_.logger.warn("Leaving the role: {}", e.reason);
+  monitor_.role_left();
+  flush_all();
+  quorum_port_->close_all();
+  clients_.stop_serving();
+  // The transactions applied next may be truncated later, so they must not get into a snapshot of an earlier zxid.
+  db_.snapshots().cancel();
+  // The next election uses the last logged zxid.
+  storage_.make_durable([this] { rejoin(); });
 }
 
-QuorumZooKeeperServer::QuorumZooKeeperServer(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
-
-std::expected<std::unique_ptr<QuorumZooKeeperServer>, StartFailure> QuorumZooKeeperServer::start(
-    storage::FileSystem& fs, net::Reactor& reactor, ZooKeeperOptions options) {
-  std::unique_ptr<QuorumZooKeeperServer> server(
-      new QuorumZooKeeperServer(std::make_unique<Impl>(fs, reactor, std::move(options))));
-  std::expected<void, StartFailure> opened;
-  reactor.run_sync([&] {
-    opened = server->impl_->open();
-    if (!opened) server->impl_->shut_down();
-  });
-  if (!opened) return std::unexpected(opened.error());
-  return server;
+void QuorumZooKeeperServer::rejoin() {
+  const auto start_election = [this] { driver_.step(&zab::QuorumPeer::on_role_left); };
+  // An observer waits, so that the voters can finish their election first.
+  const int64_t delay_ms = context_.config.observer_election_delay_ms;
+  Duration delay = ++elections_since_serving_ > kPromptElectionsMax ? kElectionPause : Duration{};
+  if (driver_.peer().observer() && delay_ms != 0)
+    delay += ms(static_cast<int64_t>(context_.rng.below(static_cast<uint64_t>(delay_ms))));
+  if (delay == Duration{}) return start_election();
+  rejoin_timer_ = context_.reactor.after(delay, start_election);
 }
 
-QuorumZooKeeperServer::~QuorumZooKeeperServer() { stop(); }
+// ---- transactions and sessions ----
 
-void QuorumZooKeeperServer::stop() {
-  impl_->reactor().run_sync([this] { impl_->shut_down(); });
+void QuorumZooKeeperServer::execute(zab::Committed& e) {
+  KZ_ASSERT(driver_.leading() && clients_.pipeline() && e.zxid <= clients_.pipeline()->last_proposed());
+  monitor_.committed(e.zxid, context_.reactor.now());
+  clients_.step(&zk::Pipeline::on_committed, e.zxid);
 }
 
-uint16_t QuorumZooKeeperServer::port() const { return impl_->port(); }
+void QuorumZooKeeperServer::execute(zab::DeliverTxn& e) {
+  KZ_ASSERT(!driver_.leading() && clients_.pipeline());
+  const auto txn = zk::decode_txn(e.txn.payload);
+  if (!txn) return context_.fatal(fmt::format("transaction 0x{:x} cannot be read", static_cast<uint64_t>(e.txn.zxid)));
+  clients_.step(&zk::Pipeline::on_committed_txn, *txn);
+}
 
-zk::ServerInfo QuorumZooKeeperServer::info(zk::InfoNeeds needs, std::string_view word) {
-  return impl_->info_of(needs, word);
+void QuorumZooKeeperServer::execute(zab::LearnerRequest& e) {
+  if (e.request.type == zk::OpCode::kSync) {
+    if (driver_.peer().leader()) driver_.peer().leader()->sync_learner_request(e.link, driver_.effects());
+    return;
+  }
+  e.request.owner = kOwnerBase + e.link;
+  clients_.step(&zk::Pipeline::on_forwarded, e.request);
+}
+
+void QuorumZooKeeperServer::execute(zab::TouchSession& e) {
+  if (!clients_.pipeline()) return;
+  if (!driver_.leading()) return clients_.pipeline()->touch_for_observer(e.session, e.timeout_ms);
+  clients_.pipeline()->sessions().touch(e.session, e.timeout_ms, context_.reactor.now());
+}
+
+void QuorumZooKeeperServer::execute(zab::RevalidateSession& e) {
+  if (!clients_.pipeline() || !driver_.peer().leader()) return;
+  zk::SessionTracker& sessions = clients_.pipeline()->sessions();
+  // A local session cannot be resumed on another server.
+  const bool valid = sessions.is_global(e.session) && sessions.touch(e.session, e.timeout_ms, context_.reactor.now());
+  if (valid) sessions.set_owner(e.session, kOwnerBase + e.link);
+  driver_.peer().leader()->respond_to_revalidate(e.link, e.session, valid, driver_.effects());
+}
+
+void QuorumZooKeeperServer::execute(zab::Synced& e) { clients_.step(&zk::Pipeline::on_synced, e.session, e.cxid); }
+
+void QuorumZooKeeperServer::execute(zab::Revalidated& e) {
+  clients_.step(&zk::Pipeline::on_revalidated, e.session, e.valid);
+}
+
+void QuorumZooKeeperServer::execute(zab::CollectTouches& e) {
+  std::vector<std::pair<SessionId, int32_t>> touched;
+  if (clients_.pipeline()) touched = clients_.pipeline()->take_touched();
+  if (driver_.peer().learner()) driver_.peer().learner()->on_touched(e.round, touched, driver_.effects());
+}
+
+// ---- reconfiguration (QuorumPeer.processReconfig @ 3.8.0) ----
+
+std::expected<std::optional<zk::QuorumConfig>, StartFailure> QuorumZooKeeperServer::read_last_seen_config() {
+  const zk::ZooConfig& config = context_.config;
+  if (!config.reconfig_enabled) return std::nullopt;
+  if (config.dynamic_config_file.empty()) {
+    if (const auto kept = config_files_.back_up(); !kept) {
+      context_.logger.warn("Cannot write {}.bak: {}", context_.options.config_file, error_text(kept.error()));
+    }
+    return std::nullopt;
+  }
+  auto next = config_files_.read_next();
+  if (!next) {
+    return std::unexpected(StartFailure{
+        fmt::format("{}.dynamic.next cannot be read: {}", context_.options.config_file, error_text(next.error())), 1});
+  }
+  return std::move(*next);
+}
+
+void QuorumZooKeeperServer::execute(zab::SeenConfig& e) {
+  storage_.catch_up_log();  // the proposal may have turned this observer into a follower
+  // If the proposal was abandoned, remove its file.
+  const Status written = e.config.version > context_.config.quorum.version ? config_files_.write_next(e.config)
+                                                                           : config_files_.remove_next();
+  if (!written) {
+    return context_.fatal(
+        fmt::format("cannot write {}.dynamic.next: {}", context_.options.config_file, error_text(written.error())));
+  }
+  election_port_->set_config(context_.config.quorum, e.config);
+}
+
+void QuorumZooKeeperServer::execute(zab::CommitConfig& e) {
+  storage_.catch_up_log();
+  const zk::QuorumConfig before = std::exchange(context_.options.config.quorum, e.config);
+  const zk::QuorumConfig& now = context_.config.quorum;
+  context_.logger.info("Configuration {:x} is committed: {} voters, {} observers", static_cast<uint64_t>(now.version),
+                       now.voters().size(), now.observers().size());
+  const auto self = now.servers.find(context_.options.server_id);
+  const bool names_client = self != now.servers.end() && self->second.client;
+  if (const Status written = config_files_.write(now, names_client); !written) {
+    return context_.fatal(fmt::format("cannot write the dynamic configuration of {}: {}", context_.options.config_file,
+                                      error_text(written.error())));
+  }
+  if (driver_.peer().last_seen().version == now.version) {
+    if (const Status gone = config_files_.remove_next(); !gone) {
+      context_.logger.warn("Cannot remove {}.dynamic.next: {}", context_.options.config_file, error_text(gone.error()));
+    }
+  }
+  election_port_->set_config(now, driver_.peer().last_seen());
+  if (names_client) clients_.move_port(*self->second.client);
+  // If this follower is new or its address changed, rebind the observer master port.
+  const auto was = before.servers.find(context_.options.server_id);
+  const bool moved =
+      self != now.servers.end() && (was == before.servers.end() || was->second.addresses != self->second.addresses);
+  if (moved && driver_.peer().observer_master()) quorum_port_->listen();
+}
+
+// ---- the admin server's restore command ----
+// Apache replaces the database of one server without telling the others. Here the leader replaces its database under
+// its next zxid and starts an election, which that zxid lets it win. The other servers then get the new database as a
+// snapshot. See QuorumPeer::on_database_replaced.
+
+BackupCommands::Server QuorumZooKeeperServer::backup_server() {
+  // A read-only server may have a gap in its log, which a new snapshot would hide.
+  const auto served = [this] {
+    return clients_.pipeline() && context_.running() && driver_.peer().durable().last_zxid >= 0 ? &db_.state()
+                                                                                                : nullptr;
+  };
+  return {db_.data_dir(), db_.snapshots(), served, [this] { return restore_obstacle(); },
+          [this](StagedRestore& staged, RestoreDone done) { install(staged, std::move(done)); }};
+}
+
+std::string QuorumZooKeeperServer::restore_obstacle() {
+  if (!driver_.leading() || !driver_.peer().leader())
+    return "This server is not the leader; a restore on the leader restores all servers";
+  if (driver_.peer().last_seen().version > driver_.peer().config().version) return "A reconfiguration is in progress";
+  if (zab::counter_of(clients_.pipeline()->last_proposed()) + 1 >= zab::kCounterMax)
+    return "A leader election is about to start";
+  return {};
+}
+
+// Blocks the reactor for up to three syncs, so that no proposal can follow the chosen zxid. All clients are about to be
+// disconnected anyway.
+void QuorumZooKeeperServer::install(StagedRestore& staged, RestoreDone done) {
+  const Zxid zxid = clients_.pipeline()->last_proposed() + 1;
+  const std::string& dir = db_.data_dir().snapshot_dir();
+  // The next epoch must exceed those in the snapshot, or new nodes would get lower zxids than restored ones.
+  const int64_t accepted =
+      std::max(driver_.peer().durable().accepted_epoch, zab::epoch_of(staged.database->last_zxid()));
+  Status status;
+  if (accepted > driver_.peer().durable().accepted_epoch) {
+    status = storage::zk::write_epoch(context_.fs, dir, storage::zk::kAcceptedEpoch, accepted);
+  }
+  if (status) status = staged.file->publish(zxid);
+  if (!status) {
+    const std::string why = fmt::format("cannot write the restored data in {}: {}", dir, error_text(status.error()));
+    if (status.error().code != Errc::kNotFound) context_.fatal(why);
+    return done(std::unexpected(why));
+  }
+  // These refer to the old database.
+  quorum_port_->cancel_streams();
+  clients_.stop_serving();
+  storage_.restore(staged, zxid);
+  restored_zxid_ = zxid;
+  restore_done_ = std::move(done);
+  driver_.peer().on_database_replaced(zxid, accepted, driver_.effects());
+  driver_.run_effects();
+}
+
+void QuorumZooKeeperServer::end_restore(bool leading) {
+  const RestoreDone done = std::exchange(restore_done_, nullptr);
+  if (!done) return;
+  if (leading) return done(restored_zxid_);
+  done(std::unexpected("Another server was elected, and may have discarded the restore; repeat it on the new leader"));
 }
 
 }  // namespace kz::server

@@ -1,5 +1,5 @@
-// ZooKeeperServer is a standalone server. It combines the data directory, the pipeline, the client ports and the disk
-// threads. All protocol logic runs on one reactor. Transactions are written and synced in batches (see GroupCommit).
+// ZooKeeperServer is a standalone server or one server of an ensemble, as its configuration says. All protocol logic
+// runs on one reactor. Transactions are written and synced in batches (see GroupCommit).
 // Source: ZooKeeperServerMain, SyncRequestProcessor, DatadirCleanupManager @ 3.8.0.
 #pragma once
 #include <cstdint>
@@ -14,7 +14,14 @@
 #include "net/reactor.h"
 #include "storage/fs.h"
 
+namespace kz::sim {
+class ServerView;
+}
+
 namespace kz::server {
+
+class ClientService;
+class ServerContext;
 
 // A one-line reason why a server failed to start or had to stop, and the process exit status.
 struct StartFailure {
@@ -29,8 +36,8 @@ inline constexpr int kExitDataDir = 3;  // as ZooKeeper's ExitCode.UNABLE_TO_ACC
 struct ZooKeeperOptions {
   zk::ZooConfig config;     // client_port 0: any free port
   std::string config_file;  // the path of zoo.cfg, which a reconfiguration rewrites; may be empty
-  ServerId server_id = 0;
-  uint64_t seed = 0;  // seeds the snapCount jitter; 0: a random seed
+  ServerId server_id = 0;   // the myid
+  uint64_t seed = 0;        // seeds the snapCount jitter; 0: a random seed
   // For `kz doctor`: start() recovers and binds as usual, then stops before it accepts a connection or sends a vote.
   bool dry_run = false;
   // Standalone only: close the recovered sessions at startup, because their clients ran in the server's own process.
@@ -46,8 +53,8 @@ struct ZooKeeperOptions {
 
 class ZooKeeperServer {
  public:
-  // Recovers the data and starts serving. Call it on the reactor's thread, or on any thread while the reactor is
-  // running. `fs` and `reactor` must outlive the server.
+  // Recovers the data and starts serving or, in an ensemble, leader election. Call it on the reactor's thread, or on
+  // any thread while the reactor is running. `fs` and `reactor` must outlive the server.
   static std::expected<std::unique_ptr<ZooKeeperServer>, StartFailure> start(storage::FileSystem& fs,
                                                                              net::Reactor& reactor,
                                                                              ZooKeeperOptions options);
@@ -65,10 +72,23 @@ class ZooKeeperServer {
   // Returns a non-blocking socket that is connected to this server without a port. The caller owns it. Any thread.
   Result<int> connect_locally();
 
+  // One of the two kinds of server. open() and shut_down() run on the reactor.
+  class Impl {
+   public:
+    virtual ~Impl() = default;
+    virtual std::expected<void, StartFailure> open() = 0;
+    virtual void shut_down() = 0;  // may be repeated, and may follow a failed open()
+    virtual ServerContext& context() = 0;
+    virtual ClientService& clients() = 0;
+  };
+
  private:
-  class Impl;
+  friend class sim::ServerView;  // the simulator compares the state of the servers
   explicit ZooKeeperServer(std::unique_ptr<Impl> impl);
   std::unique_ptr<Impl> impl_;
 };
+
+// Reads the server id from <dataDir>/myid. The error is one line for the operator.
+std::expected<ServerId, std::string> read_myid(storage::FileSystem& fs, const std::string& data_dir);
 
 }  // namespace kz::server

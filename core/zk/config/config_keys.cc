@@ -188,7 +188,7 @@ const KeyRow kTable[] = {
     {"sslQuorum", kBool, kEnsemble, &Z::quorum_tls},
     {"portUnification", kBool, kEnsemble, &Z::quorum_port_unification},
     {"client.portUnification", kBool, kHonored, &Z::client_port_unification},
-    {"client.certReload", kBool, kHonored},  // since ZooKeeper 3.9.0; cmd/server/zookeeper/client_ports.cc reads it
+    {"client.certReload", kBool, kHonored},  // since ZooKeeper 3.9.0; cmd/server/zookeeper/client_service.cc reads it
     {"sslQuorumReloadCertFiles", kBool, kEnsemble, &Z::quorum_tls_reload},
     {"fips-mode", kBool, kJava, {}, 0, 0, "", kNoFipsMode},
     {"ssl.sslProvider", kText, kJava, {}, 0, 0, "text", "ignored: kz always uses OpenSSL"},

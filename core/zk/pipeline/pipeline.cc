@@ -1,25 +1,22 @@
-// Pipeline: connections, request dispatch, and applying committed transactions.
 #include "core/zk/pipeline/pipeline.h"
 
 #include <algorithm>
 
-#include "core/zk/pipeline/connection.h"
+#include "core/text/escape.h"
+#include "core/zk/monitoring/monitor.h"
 #include "core/zk/protocol/multi.h"
 
 namespace kz::zk {
 namespace {
 
-SessionTracker::Role role_of(const ZooConfig& config, const Broadcast& broadcast) {
-  if (!broadcast.assigns_zxids()) return SessionTracker::Role::kLearner;
-  return config.wants_quorum() ? SessionTracker::Role::kLeader : SessionTracker::Role::kStandalone;
-}
-
 constexpr size_t kEarlyFramesMax = 64;  // requests that wait for the session or for a GSSAPI step
+constexpr RequestHeader kCreateSessionHeader{0, static_cast<int32_t>(OpCode::kCreateSession)};
 
-}  // namespace
+// As in Request.isValid. createSession and deleteContainer are internal, so they are invalid from a client. So is
+// check outside a multi (since 3.9.3).
+enum class OpKind : uint8_t { kRead, kWrite, kInvalid };
 
 OpKind kind_of(OpCode op) {
-  using Kind = OpKind;
   switch (op) {
     case OpCode::kCreate:
     case OpCode::kCreate2:
@@ -31,7 +28,7 @@ OpKind kind_of(OpCode op) {
     case OpCode::kReconfig:
     case OpCode::kMulti:
     case OpCode::kCloseSession:
-      return Kind::kWrite;
+      return OpKind::kWrite;
     case OpCode::kExists:
     case OpCode::kGetData:
     case OpCode::kGetAcl:
@@ -47,120 +44,91 @@ OpKind kind_of(OpCode op) {
     case OpCode::kAddWatch:
     case OpCode::kWhoAmI:
     case OpCode::kSync:
-      return Kind::kRead;
+      return OpKind::kRead;
     default:
-      return Kind::kInvalid;
+      return OpKind::kInvalid;
   }
 }
 
-Pipeline::Pipeline(const ZooConfig& config, ServerId server_id, std::unique_ptr<Database> database,
-                   Broadcast& broadcast, Now now, Metrics* metrics)
+SessionTracker::Role role_of(const ZooConfig& config, const Broadcast& broadcast) {
+  if (!broadcast.assigns_zxids()) return SessionTracker::Role::kLearner;
+  return config.wants_quorum() ? SessionTracker::Role::kLeader : SessionTracker::Role::kStandalone;
+}
+
+bool creates_ephemeral(int32_t flags) {
+  const auto mode = static_cast<CreateMode>(flags);
+  return mode == CreateMode::kEphemeral || mode == CreateMode::kEphemeralSequential;
+}
+
+}  // namespace
+
+Pipeline::Pipeline(const ZooConfig& config, ServerId server_id, Database& database, Broadcast& broadcast,
+                   Metrics& metrics, Now now)
     : config_(config),
       server_id_(server_id),
-      database_(std::move(database)),
+      database_(database),
       broadcast_(broadcast),
-      auth_(config),
+      metrics_(metrics),
       // Apache's standalone server generates session ids with server id 1, regardless of myid.
       sessions_(config.wants_quorum() ? server_id : 1, config.tick_time_ms, now, role_of(config, broadcast),
                 config.local_sessions_enabled),
-      prep_(config, database_->tree, sessions_, auth_, &broadcast_),
-      audit_(config),
       connection_throttle_(config, static_cast<uint64_t>(now.wall_ms), now.mono),
-      ensemble_(config.wants_quorum()),
-      own_metrics_(metrics ? nullptr : std::make_unique<Metrics>()),
-      metrics_(metrics ? *metrics : *own_metrics_),
       started_(now.mono),
-      next_container_check_(now.mono + ms(config.container_check_interval_ms)),
-      log_("org.apache.zookeeper.server.ZooKeeperServer") {}
-
-Pipeline::~Pipeline() = default;
-
-Pipeline::Connection* Pipeline::find(ConnId conn) const {
-  const auto it = connections_.find(conn);
-  return it == connections_.end() ? nullptr : it->second.get();
-}
+      next_container_check_(now.mono + ms(config.container_check_interval_ms)) {}
 
 void Pipeline::start(Now now, Effects&) {
-  for (const auto& [session, timeout_ms] : database_->sessions) sessions_.track(session, timeout_ms, now);
-  database_->delete_orphaned_ephemerals();
-  database_->warn_of_missing_acls();
+  for (const auto& [session, timeout_ms] : database_.sessions) sessions_.track(session, timeout_ms, now);
+  database_.delete_orphaned_ephemerals();
+  database_.warn_of_missing_acls();
 }
 
-void Pipeline::on_open(ConnId conn, std::string ip, uint16_t port, Now now, Effects& out) {
-  const int32_t from_ip = per_ip_[ip];
-  const bool too_many = config_.max_cnxns > 0 && connections_.size() >= static_cast<size_t>(config_.max_cnxns);
-  if (too_many || (config_.max_client_cnxns > 0 && from_ip >= config_.max_client_cnxns)) {
-    if (from_ip == 0) per_ip_.erase(ip);
-    metrics_.add(Counter::kConnectionRejected);
-    log_.warn("Too many connections{} - max is {}", too_many ? std::string() : " from /" + ip,
-              too_many ? config_.max_cnxns : config_.max_client_cnxns);
-    out.emplace_back(Close{conn});
-    return;
-  }
-  ++per_ip_[ip];
-  auto c = std::make_unique<Connection>();
-  c->id = conn;
-  c->auth.push_back({"ip", ip});
-  c->stats.ip = std::move(ip);
-  c->stats.port = port;
-  c->stats.established_ms = now.wall_ms;
-  c->touched = now.mono;
-  connections_.emplace(conn, std::move(c));
-  sessionless_.emplace_back(now.mono + ms(config_.session_less_timeout_ms), conn);
+void Pipeline::set_read_only() {
+  read_only_ = true;
+  mode_ = "read-only";
 }
+
+// ---- requests ----
 
 void Pipeline::on_closed(ConnId conn, Now, Effects&) {
-  Connection* c = find(conn);
+  ServerCnxn* c = cnxns_.find(conn);
   if (!c) return;
   metrics_.add(Counter::kConnectionDropCount);
-  if (!throttled_.empty()) orphan_throttled(*c);
-  forget(*c);
-}
-
-void Pipeline::forget(Connection& c) {
-  watches_.remove_all(c.id);
-  for (const Entry& entry : c.queue) finished(entry);
-  if (const auto it = per_ip_.find(c.stats.ip); it != per_ip_.end() && --it->second <= 0) per_ip_.erase(it);
-  if (const auto it = conn_of_session_.find(c.session); it != conn_of_session_.end() && it->second == c.id) {
-    conn_of_session_.erase(it);
-  }
-  connections_.erase(c.id);
-}
-
-void Pipeline::drop(Connection& c, Effects& out) {
-  out.emplace_back(Close{c.id});
-  forget(c);
-}
-
-void Pipeline::close_all(Effects& out) {
-  for (const auto& [id, c] : connections_) out.emplace_back(Close{id});
-  while (!connections_.empty()) forget(*connections_.begin()->second);
+  throttler_.on_closed(*c);
+  cnxns_.forget(*c);
 }
 
 void Pipeline::on_frame(ConnId conn, Slice frame, Now now, Effects& out) {
-  Connection* c = find(conn);
+  ServerCnxn* c = cnxns_.find(conn);
   if (!c) return;
-  ++stats_.packets_received;
+  ++cnxns_.stats().packets_received;
   metrics_.add(Counter::kBytesReceivedCount, 4 + static_cast<int64_t>(frame.size()));
   ++c->stats.received;
   c->touched = now.mono;
-  if (c->state == Connection::State::kClosing) return;  // ignore requests after closeSession
-  if (c->state == Connection::State::kConnecting || c->gssapi_xid) {
-    if (c->early.size() >= kEarlyFramesMax) return drop(*c, out);
+  if (c->state == ServerCnxn::State::kClosing) return;  // ignore requests after closeSession
+  if (c->state == ServerCnxn::State::kConnecting || c->gssapi_xid) {
+    if (c->early.size() >= kEarlyFramesMax) return cnxns_.drop(*c, out);
     return c->early.push_back(std::move(frame));
   }
-  if (c->state == Connection::State::kNew) {
+  if (c->state == ServerCnxn::State::kNew) {
     connect(*c, frame, now, out);
   } else {
     if (c->idle()) c->round = {};
     request(*c, frame, now, out);
   }
-  if (!throttled_.empty()) release_throttled(now, out);
+  release_throttled(now, out);
+}
+
+void Pipeline::on_gssapi_step(ConnId conn, sasl::GssapiStep step, Now now, Effects& out) {
+  ServerCnxn* c = cnxns_.find(conn);
+  if (!c || !c->gssapi_xid) return;
+  authentication_.on_gssapi_step(*c, std::move(step), out);
+  process_early(conn, now, out);
+  if (c = cnxns_.find(conn); c) cnxns_.resume_if_room(*c, out);
 }
 
 // Processes the requests that the client sent without waiting for a response. Any of them may close the connection.
 void Pipeline::process_early(ConnId conn, Now now, Effects& out) {
-  for (Connection* c = find(conn); c && c->state == Connection::State::kOpen; c = find(conn)) {
+  for (ServerCnxn* c = cnxns_.find(conn); c && c->state == ServerCnxn::State::kOpen; c = cnxns_.find(conn)) {
     if (c->early.empty() || c->gssapi_xid) return;
     const Slice frame = std::move(c->early.front());
     c->early.erase(c->early.begin());
@@ -168,43 +136,39 @@ void Pipeline::process_early(ConnId conn, Now now, Effects& out) {
   }
 }
 
-void Pipeline::request(Connection& c, const Slice& frame, Now now, Effects& out) {
+void Pipeline::request(ServerCnxn& c, const Slice& frame, Now now, Effects& out) {
   Reader r(frame);
   RequestHeader header;
   if (!jute::read(r, header)) {
     log_.warn("Closing a connection from /{}: incomplete request header", c.stats.ip);
-    return drop(c, out);
+    return cnxns_.drop(c, out);
   }
   const auto op = static_cast<OpCode>(header.type);
-  if (op == OpCode::kAuth) return authenticate(c, header, r, now, out);
-  if (op == OpCode::kSasl) return sasl_request(c, header, r, now, out);
+  if (op == OpCode::kAuth || op == OpCode::kSasl) sessions_.touch(c.session, c.timeout_ms, now);
+  if (op == OpCode::kAuth) return authentication_.on_auth_packet(c, header, r, out);
+  if (op == OpCode::kSasl) return authentication_.on_sasl_packet(c, header, r, out);
   if (!auth_.enforced_schemes_met(c.auth)) {
-    reply_header(c, {header.xid, 0, static_cast<int32_t>(KeeperCode::kSessionClosedRequireSaslAuth)}, out);
-    return drop(c, out);
+    cnxns_.reply_header(c, {header.xid, 0, static_cast<int32_t>(KeeperCode::kSessionClosedRequireSaslAuth)}, out);
+    return cnxns_.drop(c, out);
   }
   ThrottledRequest held{c.id, header, frame, now.mono, 0};
-  if (config_.large_request_threshold != -1) {
-    if (!admit_large(static_cast<int64_t>(frame.size()))) {
-      log_.warn("Closing a connection from /{}: too many large requests", c.stats.ip);
-      metrics_.add(Counter::kLargeRequestsRejected);
-      return drop(c, out);
-    }
-    const auto body_bytes = static_cast<int32_t>(frame.size() - kRequestHeaderBytes);
-    if (body_bytes > config_.large_request_threshold) held.large_bytes = body_bytes;
+  if (!throttler_.admit_size(held)) {
+    log_.warn("Closing a connection from /{}: too many large requests", c.stats.ip);
+    metrics_.add(Counter::kLargeRequestsRejected);
+    return cnxns_.drop(c, out);
   }
-  account_request(c, op, r, out);
-  if (must_throttle()) {
-    ++c.held;
-    large_bytes_ += held.large_bytes;
-    metrics_.add(Counter::kRequestThrottleWaitCount);
-    throttled_.push_back(std::move(held));
-    return;
+  const OpKind kind = kind_of(op);
+  if (kind == OpKind::kWrite) {
+    c.round.written += r.remaining();
+    c.round.written_max = std::max(c.round.written_max, r.remaining());
   }
-  process(c, held, false, now, out);
+  const bool throttled = throttler_.must_throttle();
+  if (throttled || (kind == OpKind::kRead && !c.queue.empty())) final_.expect_response(c, op, r, out);
+  if (throttled) return throttler_.hold(c, std::move(held));
+  process(c, held, now, out);
 }
 
-// `throttled` means that the request waited longer than throttled_op_wait_time and must fail with ThrottledOp.
-void Pipeline::process(Connection& c, const ThrottledRequest& held, bool throttled, Now now, Effects& out) {
+void Pipeline::process(ServerCnxn& c, const ThrottledRequest& held, Now now, Effects& out) {
   const RequestHeader& header = held.header;
   const auto op = static_cast<OpCode>(header.type);
   // The session has expired. The connection is closed when the closeSession transaction is applied.
@@ -213,37 +177,38 @@ void Pipeline::process(Connection& c, const ThrottledRequest& held, bool throttl
   const bool local = sessions_.is_local(c.session);
   if (!broadcast_.assigns_zxids() && !local) touched_[c.session] = c.timeout_ms;
   if (op == OpCode::kPing) {
-    scratch_.clear();
-    return reply(c, {kXidPing, header.type}, KeeperCode::kOk, held.received, now, out);
+    return final_.reply_without_body(c, {kXidPing, header.type}, KeeperCode::kOk, held.received, now, out);
   }
-  Entry entry{
-      header, false, held.frame, held.received, KeeperCode::kOk, held.large_bytes, std::ssize(held.frame.bytes())};
+  QueuedRequest entry{.header = header,
+                      .frame = held.frame,
+                      .received = held.received,
+                      .large_bytes = held.large_bytes,
+                      .frame_bytes = std::ssize(held.frame.bytes())};
   const auto in_order = [&] {
-    if (!c.queue.empty()) return enqueue(c, std::move(entry), out);
-    reply_to_read(c, entry, now, out);
+    if (!c.queue.empty()) return cnxns_.enqueue(c, std::move(entry), out);
+    final_.reply_to_read(c, entry, now, out);
   };
-  if (throttled && kind_of(op) != OpKind::kInvalid) {
+  if (held.late && kind_of(op) != OpKind::kInvalid) {
     entry.error = KeeperCode::kThrottledOp;
     return in_order();
   }
   switch (kind_of(op)) {
     case OpKind::kInvalid:
       log_.warn("Received packet at server of unknown type {} from /{}", header.type, c.stats.ip);
-      reply_header(c, {header.xid, -1, static_cast<int32_t>(KeeperCode::kUnimplemented)}, out);
-      return drop(c, out);
+      cnxns_.reply_header(c, {header.xid, -1, static_cast<int32_t>(KeeperCode::kUnimplemented)}, out);
+      return cnxns_.drop(c, out);
     case OpKind::kWrite: {
       if (op == OpCode::kCloseSession) {
-        c.state = Connection::State::kClosing;
+        c.state = ServerCnxn::State::kClosing;
         // Closing a local session needs no transaction. It only waits for the earlier requests.
         if (local) return in_order();
       }
       if (read_only_) {
-        scratch_.clear();
-        return reply(c, header, KeeperCode::kNotReadOnly, held.received, now, out);
+        return final_.reply_without_body(c, header, KeeperCode::kNotReadOnly, held.received, now, out);
       }
       const Slice body = held.frame.sub(kRequestHeaderBytes);
       if (config_.eager_acl_check && config_.wants_quorum()) {
-        entry.error = eager_acl_check(c, op, body);
+        entry.error = prep_.eager_acl_check(op, body, c.auth);
         if (entry.error != KeeperCode::kOk) return in_order();
       }
       if (local && needs_global_session(op, body)) {
@@ -255,27 +220,45 @@ void Pipeline::process(Connection& c, const ThrottledRequest& held, bool throttl
       }
       entry.write = true;
       if (op != OpCode::kMulti || !may_contain_create2(body.bytes())) entry.frame = {};
-      enqueue(c, std::move(entry), out);
+      cnxns_.enqueue(c, std::move(entry), out);
       audit_.on_request(c.session, header.xid, op, body, c.auth, c.stats.ip);
       return write(c.id, c.session, c.auth, header, body, now, out);
     }
     case OpKind::kRead: {
       if (read_only_ && op == OpCode::kSync) {
-        scratch_.clear();
-        return reply(c, header, KeeperCode::kNotReadOnly, held.received, now, out);
+        return final_.reply_without_body(c, header, KeeperCode::kNotReadOnly, held.received, now, out);
       }
       // A sync is queued like a write, so that its response keeps its position among the writes.
       entry.write = op == OpCode::kSync && !broadcast_.sync(c.session, header.xid, out);
-      if (entry.write) return enqueue(c, std::move(entry), out);
+      if (entry.write) return cnxns_.enqueue(c, std::move(entry), out);
       // The read runs immediately unless the connection has outstanding requests.
       return in_order();
     }
   }
 }
 
-void Pipeline::set_read_only() {
-  read_only_ = true;
-  mode_ = "read-only";
+void Pipeline::release_throttled(Now now, Effects& out) {
+  while (const auto held = throttler_.release(now, out)) {
+    if (ServerCnxn* c = cnxns_.find(held->conn)) {
+      process(*c, *held, now, out);
+      if (cnxns_.find(held->conn)) cnxns_.resume_if_room(*c, out);
+    } else {
+      process_orphan(*held, now, out);
+    }
+  }
+}
+
+void Pipeline::process_orphan(const ThrottledRequest& held, Now now, Effects& out) {
+  const Orphan& from = *held.orphan;
+  const auto op = static_cast<OpCode>(held.header.type);
+  const Slice body = held.frame.sub(kRequestHeaderBytes);
+  if (kind_of(op) != OpKind::kWrite || read_only_ || !sessions_.touch(from.session, from.timeout_ms, now)) return;
+  if (sessions_.is_local(from.session)) {
+    if (op == OpCode::kCloseSession) return sessions_.remove(from.session);
+    if (needs_global_session(op, body)) return;
+  }
+  audit_.on_request(from.session, held.header.xid, op, body, from.auth, from.ip);
+  write(0, from.session, from.auth, held.header, body, now, out);
 }
 
 void Pipeline::write(ConnId conn, SessionId session, const Ids& ids, const RequestHeader& header, const Slice& body,
@@ -308,6 +291,8 @@ void Pipeline::on_forwarded(const ForwardedRequest& request, Now now, Effects& o
   propose({request.session, request.cxid, request.type, request.body, &request.auth, request.owner}, 0, now, out);
 }
 
+// ---- commits ----
+
 void Pipeline::on_committed(Zxid zxid, Now now, Effects& out) {
   int64_t applied = 0;
   while (!pending_.empty() && pending_.front().txn.header.zxid <= zxid) {
@@ -320,16 +305,14 @@ void Pipeline::on_committed(Zxid zxid, Now now, Effects& out) {
     metrics_.add(Basic::kCommitCommitProcReqQueued, applied);
     metrics_.add(Basic::kWriteCommitProcIssued, applied);
   }
-  if (!throttled_.empty()) release_throttled(now, out);
+  release_throttled(now, out);
 }
 
 void Pipeline::on_committed_txn(const Txn& txn, Now now, Effects& out) {
   Pending pending{txn, 0};
-  const auto it = conn_of_session_.find(txn.header.client_id);
-  if (it != conn_of_session_.end()) {
-    const Connection* c = find(it->second);
+  if (const ServerCnxn* c = cnxns_.of_session(txn.header.client_id)) {
     const auto type = static_cast<OpCode>(txn.header.type);
-    const bool creating = c->state == Connection::State::kConnecting && type == OpCode::kCreateSession;
+    const bool creating = c->state == ServerCnxn::State::kConnecting && type == OpCode::kCreateSession;
     const auto own_write = [&] {
       if (c->queue.empty() || !c->queue.front().write || c->queue.front().header.xid != txn.header.cxid) return false;
       if (type == OpCode::kCreateSession) return false;  // a session upgrade is not a client request
@@ -340,43 +323,32 @@ void Pipeline::on_committed_txn(const Txn& txn, Now now, Effects& out) {
     if (creating || own_write()) pending.conn = c->id;
   }
   apply(pending, now, out);
-  if (!throttled_.empty()) release_throttled(now, out);
+  release_throttled(now, out);
 }
 
 void Pipeline::apply(Pending& pending, Now now, Effects& out) {
   const TxnHeader& header = pending.txn.header;
-  events_out_ = &out;
-  applying_ = header.zxid;
-  const uint64_t mismatches = database_->digest_mismatches;
   std::vector<std::string> ephemerals;  // deleted with the session; for the audit log
   if (audit_.enabled() && static_cast<OpCode>(header.type) == OpCode::kCloseSession) {
-    ephemerals = database_->tree.ephemerals_of(header.client_id);
+    ephemerals = database_.tree.ephemerals_of(header.client_id);
   }
-  TxnResult result = database_->apply(pending.txn, watches_.empty() ? nullptr : this);
+  TxnResult result = final_.apply(pending.txn, out);
   if (audit_.enabled()) audit_.applied(pending.txn, result, ephemerals);
-  metrics_.add(Counter::kDigestMismatchesCount, static_cast<int64_t>(database_->digest_mismatches - mismatches));
   if (ensemble_) metrics_.add(Counter::kRequestCommitQueued);
-  events_out_ = nullptr;
-  count_watches();
-  count_write(header.type, pending.txn.body);
   const size_t outstanding = prep_.delta().size();
   prep_.applied(header.zxid);
   metrics_.add(Counter::kOutstandingChangesRemoved,
                static_cast<int64_t>(outstanding) - static_cast<int64_t>(prep_.delta().size()));
   if (now.wall_ms >= header.time_ms) metrics_.add(Percentile::kPropagationLatency, now.wall_ms - header.time_ms);
-  if (header.zxid % 128 == 0 && config_.digest_enabled) {  // DataTree.DIGEST_LOG_INTERVAL and _LIMIT
-    digest_log_.emplace_back(header.zxid, database_->tree.digest());
-    if (digest_log_.size() > 1024) digest_log_.pop_front();
-  }
   const auto type = static_cast<OpCode>(header.type);
-  Connection* c = pending.conn == 0 ? nullptr : find(pending.conn);
+  ServerCnxn* c = pending.conn == 0 ? nullptr : cnxns_.find(pending.conn);
   if (type == OpCode::kCreateSession) {
     // Track sessions created on other servers, because their clients may reconnect here.
     if (const auto* created = std::get_if<CreateSessionTxn>(&pending.txn.body); created && !broadcast_.assigns_zxids())
       sessions_.track(header.client_id, created->timeout_ms, now);
     if (c) {
       const int64_t latency_ms = (now.mono - c->touched).count() / 1'000'000;
-      stats_.latency.add(latency_ms);
+      cnxns_.stats().latency.add(latency_ms);
       c->stats.latency.add(latency_ms);
       metrics_.add(Percentile::kUpdateLatency, latency_ms);
       finish_session(*c, true, now, out);
@@ -385,12 +357,11 @@ void Pipeline::apply(Pending& pending, Now now, Effects& out) {
   }
   if (type == OpCode::kCloseSession) {
     sessions_.remove(header.client_id);
-    const auto it = conn_of_session_.find(header.client_id);
-    if (!c && it != conn_of_session_.end()) return drop(*find(it->second), out);
+    if (ServerCnxn* expired = cnxns_.of_session(header.client_id); expired && !c) return cnxns_.drop(*expired, out);
   }
   if (!c) return;
   KZ_ASSERT(!c->queue.empty() && c->queue.front().write);
-  const Entry entry = std::move(c->queue.front());
+  const QueuedRequest& entry = c->queue.front();
   if (type == OpCode::kError && entry.error != KeeperCode::kOk) result.err = entry.error;
   if (ensemble_) {
     metrics_.add(Basic::kRequestsInSessionQueue, static_cast<int64_t>(c->queue.size()));
@@ -400,52 +371,265 @@ void Pipeline::apply(Pending& pending, Now now, Effects& out) {
   const bool moved = err == KeeperCode::kSessionMoved ||
                      std::any_of(result.multi.begin(), result.multi.end(),
                                  [](const TxnResult& one) { return one.err == KeeperCode::kSessionMoved; });
-  if (moved) return drop(*c, out);
-  reply_to_write(*c, entry, pending.txn, result, now, out);
-  if (static_cast<OpCode>(entry.header.type) == OpCode::kCloseSession) return drop(*c, out);
+  if (moved) return cnxns_.drop(*c, out);
+  final_.reply_to_write(*c, entry, pending.txn, result, now, out);
+  if (static_cast<OpCode>(entry.header.type) == OpCode::kCloseSession) return cnxns_.drop(*c, out);
   complete_request(*c, now, out);
 }
 
-void Pipeline::complete_request(Connection& c, Now now, Effects& out) {
-  KZ_ASSERT(!c.queue.empty());
+void Pipeline::complete_request(ServerCnxn& c, Now now, Effects& out) {
   const ConnId conn = c.id;
-  const auto pop = [&] {
-    finished(c.queue.front());
-    c.queue.pop_front();
-  };
-  pop();
+  cnxns_.dequeue(c);
   int64_t reads = 0;
   for (; !c.queue.empty() && !c.queue.front().write; ++reads) {
-    const Entry entry = std::move(c.queue.front());
+    const QueuedRequest entry = cnxns_.dequeue(c);
     if (ensemble_) metrics_.add(Percentile::kReadCommitprocTimeMs, (now.mono.ns - entry.received.ns) / 1'000'000);
-    pop();
-    reply_to_read(c, entry, now, out);
-    if (!find(conn)) return;
+    final_.reply_to_read(c, entry, now, out);
+    if (!cnxns_.find(conn)) return;
   }
   if (ensemble_) {
     metrics_.add(Basic::kReadsAfterWriteInSessionQueue, reads);
     metrics_.add(Basic::kReadsIssuedFromSessionQueue, reads);
   }
-  resume_if_room(c, out);
+  cnxns_.resume_if_room(c, out);
 }
 
 void Pipeline::on_synced(SessionId session, int32_t cxid, Now now, Effects& out) {
-  const auto it = conn_of_session_.find(session);
-  if (it == conn_of_session_.end()) return;
-  Connection& c = *find(it->second);
-  if (c.queue.empty() || c.queue.front().header.xid != cxid) return;
-  const ConnId conn = c.id;
-  const Entry entry = std::move(c.queue.front());
-  reply_to_read(c, entry, now, out);
-  if (!find(conn)) return;
-  complete_request(c, now, out);
-  if (!throttled_.empty()) release_throttled(now, out);
+  ServerCnxn* c = cnxns_.of_session(session);
+  if (!c || c->queue.empty() || c->queue.front().header.xid != cxid) return;
+  const ConnId conn = c->id;
+  const QueuedRequest entry = std::move(c->queue.front());
+  final_.reply_to_read(*c, entry, now, out);
+  if (!cnxns_.find(conn)) return;
+  complete_request(*c, now, out);
+  release_throttled(now, out);
+}
+
+// ---- sessions ----
+
+void Pipeline::connect(ServerCnxn& c, const Slice& frame, Now now, Effects& out) {
+  const auto request = decode_connect_request(frame);
+  if (!request) {
+    log_.warn("Closing a connection from /{}: invalid connect request", c.stats.ip);
+    return cnxns_.drop(c, out);
+  }
+  const bool local =
+      read_only_ || (config_.local_sessions_enabled && sessions_.role() != SessionTracker::Role::kStandalone);
+  using Kind = ConnectionThrottle::Session;
+  const Kind kind = request->session_id != 0         ? Kind::kRenewed
+                    : config_.local_sessions_enabled ? Kind::kLocal
+                                                     : Kind::kGlobal;
+  if (!connection_throttle_.admit(kind, now.mono)) {
+    log_.debug("Refusing session request of /{}: connection throttle", c.stats.ip);
+    metrics_.add(Counter::kConnectionRejected);
+    return cnxns_.drop(c, out);
+  }
+  metrics_.add(Basic::kConnectionTokenDeficit, connection_throttle_.deficit());
+  metrics_.add(Counter::kConnectionRequestCount);
+  c.old_client = !request->read_only.has_value();
+  if (read_only_ && !request->read_only.value_or(false)) {
+    log_.info("Refusing session request for not-read-only client /{}:{}", c.stats.ip, c.stats.port);
+    return cnxns_.drop(c, out);
+  }
+  if (request->last_zxid_seen > database_.last_zxid()) {
+    log_.info(
+        "Refusing session request for client /{}:{} as it has seen zxid 0x{:x} our last zxid is 0x{:x} client must try "
+        "another server",
+        c.stats.ip, c.stats.port, static_cast<uint64_t>(request->last_zxid_seen),
+        static_cast<uint64_t>(database_.last_zxid()));
+    return cnxns_.drop(c, out);
+  }
+  c.timeout_ms = std::clamp(request->timeout_ms, config_.min_session_timeout_ms, config_.max_session_timeout_ms);
+  c.state = ServerCnxn::State::kConnecting;
+  if (request->session_id != 0) return resume_session(c, *request, now, out);
+
+  c.session = local ? sessions_.create_local(c.timeout_ms, now) : sessions_.create(c.timeout_ms, now);
+  sessions_.set_owner(c.session, SessionTracker::kHere);
+  cnxns_.bind_session(c, out);
+  if (local) return finish_session(c, true, now, out);
+  write(c.id, c.session, c.auth, kCreateSessionHeader, jute::encode(c.timeout_ms), now, out);
+}
+
+void Pipeline::resume_session(ServerCnxn& c, const ConnectRequest& request, Now now, Effects& out) {
+  // Without a quorum, the server cannot know whether a global session is still valid. Apache reports a session that it
+  // does not know as expired.
+  if (read_only_ && !sessions_.is_local(request.session_id)) {
+    log_.info("Refusing global session reconnection in RO mode /{}:{}", c.stats.ip, c.stats.port);
+    return cnxns_.drop(c, out);
+  }
+  const SessionPassword expected = session_password(request.session_id);
+  const Bytes given = request.password ? request.password->bytes() : Bytes{};
+  c.session = request.session_id;
+  if (!std::equal(given.begin(), given.end(), expected.begin(), expected.end())) {
+    log_.warn("Incorrect password from /{}:{} for session 0x{:x}", c.stats.ip, c.stats.port,
+              static_cast<uint64_t>(c.session));
+    return finish_session(c, false, now, out);
+  }
+  cnxns_.bind_session(c, out);
+  metrics_.add(Counter::kConnectionRevalidateCount);
+  if (read_only_ || sessions_.is_local(c.session) || broadcast_.revalidate(c.session, c.timeout_ms, out)) {
+    const bool valid = sessions_.touch(c.session, c.timeout_ms, now);
+    if (valid) sessions_.set_owner(c.session, SessionTracker::kHere);
+    finish_session(c, valid, now, out);
+  }
+}
+
+void Pipeline::on_revalidated(SessionId session, bool valid, Now now, Effects& out) {
+  ServerCnxn* c = cnxns_.of_session(session);
+  if (!c || c->state != ServerCnxn::State::kConnecting) return;
+  if (valid) sessions_.track(session, c->timeout_ms, now);
+  finish_session(*c, valid, now, out);
+}
+
+void Pipeline::finish_session(ServerCnxn& c, bool valid, Now now, Effects& out) {
+  ConnectResponse response;
+  const SessionPassword password = valid ? session_password(c.session) : SessionPassword{};
+  response.password = Slice::copy_of(Bytes(password));
+  if (valid) {
+    response.timeout_ms = c.timeout_ms;
+    response.session_id = c.session;
+  }
+  if (!c.old_client) response.read_only = read_only_;
+  cnxns_.send(c, encode_connect_response(response), out);
+  if (!valid) {
+    log_.info("Invalid session 0x{:x} for client /{}:{}, probably expired", static_cast<uint64_t>(c.session),
+              c.stats.ip, c.stats.port);
+    return cnxns_.drop(c, out);
+  }
+  c.state = ServerCnxn::State::kOpen;
+  c.stats.session = c.session;
+  c.stats.timeout_ms = c.timeout_ms;
+  c.stats.last_op = "SESS";
+  c.stats.last_response_ms = now.mono.ns / 1'000'000;
+  process_early(c.id, now, out);
+}
+
+// Only a global session can own ephemeral nodes.
+bool Pipeline::needs_global_session(OpCode op, const Slice& body) const {
+  Reader r(body);
+  if (op == OpCode::kCreate || op == OpCode::kCreate2) {
+    CreateRequest request;
+    return jute::read(r, request, config_.jute) && creates_ephemeral(request.flags);
+  }
+  if (op != OpCode::kMulti) return false;
+  const auto ops = decode_multi(r, config_.jute);
+  return ops && std::any_of(ops->begin(), ops->end(), [](const MultiOp& one) {
+           const auto* request = std::get_if<CreateRequest>(&one.request);
+           return request && creates_ephemeral(request->flags);
+         });
+}
+
+void Pipeline::upgrade_session(ServerCnxn& c, Now now, Effects& out) {
+  log_.info("Upgrading session 0x{:x}", static_cast<uint64_t>(c.session));
+  sessions_.upgrade(c.session);
+  write(0, c.session, c.auth, kCreateSessionHeader, jute::encode(c.timeout_ms), now, out);
 }
 
 std::vector<std::pair<SessionId, int32_t>> Pipeline::take_touched() {
   std::vector<std::pair<SessionId, int32_t>> out(touched_.begin(), touched_.end());
   touched_.clear();
   return out;
+}
+
+void Pipeline::expire_sessions(Now now, Effects& out) {
+  for (const SessionId session : sessions_.expire(now)) {
+    log_.info("Expiring session 0x{:x}, timeout of {}ms exceeded", static_cast<uint64_t>(session),
+              sessions_.timeout_ms(session));
+    metrics_.add(Counter::kStaleSessionsExpired);
+    if (!sessions_.is_local(session)) {
+      propose({session, 0, OpCode::kCloseSession, {}, nullptr, 0}, 0, now, out);
+      continue;
+    }
+    sessions_.remove(session);
+    if (ServerCnxn* c = cnxns_.of_session(session)) cnxns_.drop(*c, out);
+  }
+}
+
+void Pipeline::on_tick(Now now, Effects& out) {
+  cnxns_.expire_sessionless(now, out);
+  release_throttled(now, out);
+  expire_sessions(now, out);
+  if (!broadcast_.assigns_zxids()) return;
+  if (now.mono >= next_container_check_) {
+    next_container_check_ = now.mono + ms(config_.container_check_interval_ms);
+    const int64_t limit =
+        int64_t{config_.container_max_per_minute} * std::max(config_.container_check_interval_ms, 1) / 60000;
+    for (const std::string& path : database_.tree.container_candidates(
+             now.wall_ms, config_.container_max_never_used_ms, static_cast<size_t>(std::max<int64_t>(limit, 1)))) {
+      propose({0, 0, OpCode::kDeleteContainer, Slice::copy_of(path), nullptr, 0}, 0, now, out);
+    }
+  }
+}
+
+TimePoint Pipeline::deadline() const {
+  const TimePoint at = std::min({cnxns_.deadline(), throttler_.deadline(), sessions_.deadline()});
+  return broadcast_.assigns_zxids() ? std::min(at, next_container_check_) : at;
+}
+
+// ---- monitoring ----
+
+ServerInfo Pipeline::info(const ServerEnvironment& environment, InfoNeeds needs, Now now) const {
+  const DataTree& tree = database_.tree;
+  ServerInfo info;
+  info.metrics = &metrics_;
+  info.config = &config_;
+  info.environment = &environment;
+  info.mode = mode_;
+  info.drop_probability = connection_throttle_.drop_probability();
+  info.read_only = read_only_;
+  info.server_id = server_id_;
+  info.last_zxid = tree.last_zxid();
+  info.node_count = static_cast<int64_t>(tree.node_count()) + 1;  // Apache counts the root twice, as "" and "/"
+  info.ephemerals_count = static_cast<int64_t>(tree.ephemeral_count());
+  info.data_bytes = tree.data_bytes();
+  info.local_sessions = static_cast<int64_t>(sessions_.local_count());
+  info.global_sessions = static_cast<int64_t>(sessions_.size()) - info.local_sessions;
+  info.uptime_ms = (now.mono - started_).count() / 1'000'000;
+  info.now_wall_ms = now.wall_ms;
+  info.now_mono_ms = now.mono.ns / 1'000'000;
+  info.digest_log.assign(final_.digest_log().begin(), final_.digest_log().end());
+  if (needs.dump) {
+    sessions_.dump(info);
+    for (const SessionId session : tree.sessions_with_ephemerals()) {
+      for (std::string& path : tree.ephemerals_of(session)) info.ephemerals[session].insert(std::move(path));
+    }
+  }
+  if (needs.quotas) info.quota_gauges = quota_gauges(tree);
+  cnxns_.describe(needs, info);
+  return info;
+}
+
+void Pipeline::reset_server_stats() {
+  cnxns_.stats() = {.auth_failed = cnxns_.stats().auth_failed};
+  // Prometheus counters must never decrease.
+  if (provider_of(config_) != Provider::kPrometheus) metrics_.reset();
+}
+
+void Pipeline::on_four_letter(ConnId conn, std::string_view word, const ServerEnvironment& environment, Now now,
+                              Effects& out) {
+  ServerCnxn* c = cnxns_.find(conn);
+  if (!c) return;
+  if (four_letter_word(word).empty()) {
+    log_.warn("Closing a connection from /{}:{}: '{}' is neither a four-letter word nor a valid frame length",
+              c->stats.ip, c->stats.port, word);
+    return cnxns_.drop(*c, out);
+  }
+  ++cnxns_.stats().packets_received;
+  ++c->stats.received;
+  metrics_.add(Counter::kBytesReceivedCount, 4);
+  c->stats.interest_ops = 0;  // the connection is no longer read
+  // As in Apache, a TLS client sees only TLS connections, and a plaintext client only plaintext connections.
+  ServerInfo visible = info(environment, four_letter_needs(word), now);
+  std::erase_if(visible.connections, [&](const ConnectionStats& other) { return other.secure != c->stats.secure; });
+  // Escape control characters: watched paths are not validated, and operators read this output on a terminal.
+  const std::string text = escape_controls(four_letter_response(word, visible));
+  if (four_letter_enabled(word, config_)) {
+    if (word == "srst") reset_server_stats();
+    if (word == "crst") cnxns_.reset_connection_stats();
+  }
+  ++cnxns_.stats().packets_sent;
+  out.emplace_back(Send{conn, Slice::copy_of(text)});
+  cnxns_.drop(*c, out);
 }
 
 }  // namespace kz::zk

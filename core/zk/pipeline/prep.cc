@@ -389,4 +389,44 @@ Prep::PrepResult Prep::close_session(Context& c) {
   return TxnBody(CloseSessionTxn{std::move(paths)});
 }
 
+KeeperCode Prep::eager_acl_check(OpCode op, const Slice& body, const Ids& ids) const {
+  Reader r(body);
+  std::string path;
+  int32_t perm = 0;
+  const auto parent = [](const std::string& child) {
+    const size_t slash = child.rfind('/');
+    const bool odd = slash == std::string::npos || child.find('\0') != std::string::npos || special_path(child);
+    return odd ? std::string() : std::string(shown(parent_path(child)));
+  };
+  int64_t room_bytes = config_.jute.item_max();
+  const auto malformed_acl = [&](const AclList& acl) { return !auth_.fix_up(acl, ids, room_bytes).has_value(); };
+  if (op == OpCode::kCreate || op == OpCode::kCreate2) {
+    CreateRequest q;
+    if (!jute::read(r, q, config_.jute)) return KeeperCode::kOk;
+    if (path = parent(q.path); path.empty()) return KeeperCode::kOk;
+    if (malformed_acl(q.acl)) return KeeperCode::kInvalidAcl;
+    perm = kPermCreate;
+  } else if (op == OpCode::kDelete) {
+    DeleteRequest q;
+    if (!jute::read(r, q, config_.jute)) return KeeperCode::kOk;
+    path = parent(q.path);
+    perm = kPermDelete;
+  } else if (op == OpCode::kSetData) {
+    SetDataRequest q;
+    if (!jute::read(r, q, config_.jute)) return KeeperCode::kOk;
+    path = q.path;
+    perm = kPermWrite;
+  } else if (op == OpCode::kSetAcl) {
+    SetAclRequest q;
+    if (!jute::read(r, q, config_.jute)) return KeeperCode::kOk;
+    if (malformed_acl(q.acl)) return KeeperCode::kInvalidAcl;
+    path = q.path;
+    perm = kPermAdmin;
+  }
+  // Leave malformed requests and missing nodes to the leader.
+  const Node* node = path.empty() ? nullptr : tree_.find(path);
+  if (!node || auth_.allowed(tree_.acl_of(*node), perm, ids)) return KeeperCode::kOk;
+  return KeeperCode::kNoAuth;
+}
+
 }  // namespace kz::zk

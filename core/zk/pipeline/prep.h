@@ -1,6 +1,6 @@
 // Prep converts a write request into a transaction. It validates the request against the tree plus all outstanding
-// changes. A failed write becomes an error transaction and also uses a zxid. Only a leader or standalone server uses
-// it.
+// changes. A failed write becomes an error transaction and also uses a zxid. Only a leader or standalone server
+// prepares requests.
 // Source: PrepRequestProcessor @ 3.8.0. Keep its order of checks, which determines the error that clients see.
 // Owned by the pipeline; not thread-safe.
 #pragma once
@@ -38,6 +38,9 @@ class Prep {
 
   // Prepares the next transaction. A rejected request becomes an error transaction.
   Proposal prepare(const PrepRequest& request, int64_t wall_ms);
+  // Checks a write against the ACLs in the tree, so that any server can reject it before it is proposed.
+  // Source: ZooKeeperServer.authWriteRequest @ 3.8.0.
+  KeeperCode eager_acl_check(OpCode op, const Slice& body, const Ids& ids) const;
   // Discards the outstanding changes up to `zxid`, which have been applied to the tree.
   void applied(Zxid zxid) { delta_.applied(zxid); }
   Zxid last_zxid() const { return last_zxid_; }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/zk/monitoring/server_info.h"
 #include "core/zk/tree/tree.h"
 
 namespace kz::zk {
@@ -200,6 +201,31 @@ std::vector<SessionId> SessionTracker::all() const {
   for (const auto& [id, session] : sessions_) ids.push_back(id);
   std::sort(ids.begin(), ids.end());
   return ids;
+}
+
+void SessionTracker::dump(ServerInfo& info) const {
+  const auto buckets_of = [&](bool local) {
+    ServerInfo::SessionBuckets buckets;
+    for (const auto& [at, ids] : buckets_) {
+      std::vector<SessionId> those;
+      std::copy_if(ids.begin(), ids.end(), std::back_inserter(those),
+                   [&](SessionId id) { return is_local(id) == local; });
+      if (!those.empty()) buckets.emplace_back(at, std::move(those));
+    }
+    return buckets;
+  };
+  if (role_ != Role::kStandalone) {
+    auto local = buckets_of(true);  // a read-only server has local sessions even if they are disabled
+    if (local_sessions_ || !local.empty()) info.local_session_buckets = std::move(local);
+  }
+  if (role_ != Role::kLearner) {
+    info.session_buckets = buckets_of(false);
+    return;
+  }
+  info.global_timeouts_ms.emplace();
+  for (const SessionId id : all()) {
+    if (!is_local(id)) info.global_timeouts_ms->emplace_back(id, timeout_ms(id));
+  }
 }
 
 }  // namespace kz::zk

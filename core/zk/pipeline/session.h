@@ -19,6 +19,8 @@
 
 namespace kz::zk {
 
+struct ServerInfo;
+
 using SessionPassword = std::array<std::byte, 16>;
 // The password of a session is a function of its id, the same on every server of an ensemble.
 SessionPassword session_password(SessionId id);
@@ -62,7 +64,7 @@ class SessionTracker {
   std::vector<SessionId> expire(Now now);
 
   size_t size() const { return sessions_.size(); }
-  // For `dump`: bucket -> sessions.
+  void dump(ServerInfo& info) const;  // fills in the sessions that the `dump` command shows
   const std::map<int64_t, std::set<SessionId>>& buckets() const { return buckets_; }
   std::vector<SessionId> all() const;  // sorted
   bool is_local(SessionId id) const;

@@ -76,7 +76,7 @@ void SimServer::start() {
   options.server_id = id_;
   options.seed = world_.rng() | 1;
   options.on_fatal = [this](const server::StartFailure& why) { failed_ = why.message; };
-  auto started = server::QuorumZooKeeperServer::start(disk_, *reactor_, std::move(options));
+  auto started = server::ZooKeeperServer::start(disk_, *reactor_, std::move(options));
   if (!started) {
     failed_ = started.error().message;
     return;

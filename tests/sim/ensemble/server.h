@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "cmd/server/zookeeper/quorum_zookeeper.h"
+#include "cmd/server/zookeeper/zookeeper.h"
 #include "tests/sim/ensemble/committed_history.h"
 #include "tests/sim/ensemble/scenario.h"
 #include "tests/sim/lib/sim_disk.h"
@@ -62,7 +62,7 @@ class SimServer {
 
   std::shared_ptr<Process> process_;
   std::unique_ptr<net::Reactor> reactor_;
-  std::unique_ptr<server::QuorumZooKeeperServer> server_;
+  std::unique_ptr<server::ZooKeeperServer> server_;
   std::optional<std::string> failed_;
   const void* service_ = nullptr;  // the last observed ServerView::service()
   TimePoint service_since_;

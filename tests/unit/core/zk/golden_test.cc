@@ -88,8 +88,7 @@ TEST_CASE("a recorded run of Apache 3.8.0 gives the same replies, events and log
                 "super:" + Authenticator::digest_id("super:secret").substr(6) + "\n");
   // Session ids come from the clock: start at the recorded one.
   server.now.wall_ms = (expected.front().header.client_id & 0xffffffffffffff) >> 16;
-  server.pipeline = std::make_unique<Pipeline>(server.config, 0, std::make_unique<Database>(server.tree_options()),
-                                               server.broadcast, server.now);
+  server.replace_pipeline(0, std::make_unique<Database>(server.tree_options()), server.broadcast);
   size_t logged = 0;
   Zxid event_zxid = -1;  // of the last request's transaction, if it has one
   for (size_t i = 0; i < trace.lines.size(); ++i) {

@@ -51,8 +51,13 @@ class Server {
   explicit Server(const std::string& extra = "", std::unique_ptr<Database> database = nullptr)
       : config(config_of(extra)), now{{1'000'000'000'000}, 1'600'000'000'000} {
     if (!database) database = std::make_unique<Database>(tree_options());
-    pipeline = std::make_unique<Pipeline>(config, 0, std::move(database), broadcast, now);
+    replace_pipeline(0, std::move(database), broadcast);
     run([&](Effects& out) { pipeline->start(now, out); });
+  }
+  void replace_pipeline(ServerId id, std::unique_ptr<Database> database, Broadcast& writes) {
+    pipeline.reset();
+    served = std::move(database);
+    pipeline = std::make_unique<Pipeline>(config, id, *served, writes, metrics, now);
   }
   TreeOptions tree_options() const {
     return {config.digest_enabled, config.extended_types_enabled, config.emulate_353_ttl_nodes};
@@ -172,6 +177,8 @@ class Server {
   ZooConfig config;
   LogBroadcast broadcast;
   Now now;
+  Metrics metrics;
+  std::unique_ptr<Database> served;
   std::unique_ptr<Pipeline> pipeline;
   std::map<ConnId, Inbox> inbox;
   std::map<ConnId, SessionId> session;

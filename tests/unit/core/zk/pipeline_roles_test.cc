@@ -26,7 +26,7 @@ struct Forwarded : Broadcast {
 TEST_CASE("a learner forwards writes, responds when they commit and applies other sessions' writes") {
   Server s;  // used only to collect effects
   Forwarded leader;
-  s.pipeline = std::make_unique<Pipeline>(s.config, 3, std::make_unique<Database>(), leader, s.now);
+  s.replace_pipeline(3, std::make_unique<Database>(), leader);
   const auto commit = [&](TxnHeader header, TxnBody body) {
     s.run([&](Effects& out) { s.pipeline->on_committed_txn({header, std::move(body), {}}, s.now, out); });
   };
@@ -69,7 +69,7 @@ TEST_CASE("a session that expires during revalidation closes its connection") {
   Forwarded leader;
   auto database = std::make_unique<Database>();
   database->apply({{7, 0, 1, 1, -10}, CreateSessionTxn{5000}, {}});
-  s.pipeline = std::make_unique<Pipeline>(s.config, 3, std::move(database), leader, s.now);
+  s.replace_pipeline(3, std::move(database), leader);
   s.run([&](Effects& out) { s.pipeline->start(s.now, out); });
   ConnectRequest q;
   q.session_id = 7;

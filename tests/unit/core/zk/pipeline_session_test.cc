@@ -152,7 +152,7 @@ TEST_CASE("connections are limited per address and in total and must send a conn
   s.advance(10000);
   CHECK(s.inbox[b].closed);
   CHECK(s.inbox[other].closed);
-  CHECK(s.pipeline->connection_count() == 0);
+  CHECK(s.pipeline->connections().size() == 0);
 }
 
 TEST_CASE("above globalOutstandingLimit reading pauses until responses are sent") {

@@ -33,9 +33,7 @@ struct LeaderInOrder final : Broadcast {
 };
 
 struct LearnerFixture {
-  LearnerFixture() {
-    s.pipeline = std::make_unique<Pipeline>(s.config, 3, std::make_unique<Database>(), leader, s.now);
-  }
+  LearnerFixture() { s.replace_pipeline(3, std::make_unique<Database>(), leader); }
 
   void commit(TxnHeader header, TxnBody body) {
     s.run([&](Effects& out) { s.pipeline->on_committed_txn({header, std::move(body), {}}, s.now, out); });
@@ -98,7 +96,7 @@ TEST_CASE("a sync among pipelined writes is forwarded and completed in order") {
     CHECK(reply->header.xid == i);
     CHECK(reply->header.err == 0);
   }
-  CHECK(f.s.pipeline->outstanding() == 0);
+  CHECK(f.s.pipeline->connections().outstanding() == 0);
 }
 
 TEST_CASE("a read after a sync sees earlier commits and a read before it does not wait") {

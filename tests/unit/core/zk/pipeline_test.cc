@@ -126,13 +126,13 @@ TEST_CASE("closing a connection drops its pending reads but not its writes") {
   s.auto_durable = false;
   s.request(a, 1, OpCode::kCreate, create("/x"));
   s.request(a, 2, OpCode::kGetData, PathRequest{"/x", true});
-  CHECK(s.pipeline->outstanding() == 2);
+  CHECK(s.pipeline->connections().outstanding() == 2);
   s.run([&](Effects& out) { s.pipeline->on_closed(a, s.now, out); });
-  CHECK(s.pipeline->outstanding() == 0);
+  CHECK(s.pipeline->connections().outstanding() == 0);
   s.sync();
   CHECK(s.inbox[a].frames.empty());
   CHECK(s.code(b, OpCode::kExists, PathRequest{"/x", false}) == KeeperCode::kOk);
-  CHECK(s.pipeline->watches().empty());
+  CHECK(s.pipeline->connections().watches().empty());
 }
 
 TEST_CASE("a malformed frame affects only its own connection") {
@@ -265,7 +265,7 @@ TEST_CASE("exists requires READ permission and sets no watch without it") {
   CHECK(s.code(owner, OpCode::kExists, PathRequest{"/secret", true}) == KeeperCode::kOk);
   CHECK(s.code(other, OpCode::kExists, PathRequest{"/secret", true}) == KeeperCode::kNoAuth);
   CHECK(s.code(other, OpCode::kExists, PathRequest{"/nope", true}) == KeeperCode::kNoNode);
-  CHECK(s.pipeline->watches().data.watch_count() == 2);
+  CHECK(s.pipeline->connections().watches().data.watch_count() == 2);
 }
 
 TEST_CASE("a raised jute.maxbuffer applies to create, multi, getData and log replay") {
@@ -431,5 +431,5 @@ TEST_CASE("a connection is closed if another session makes its pending reads hug
   s.sync();
   CHECK(s.inbox[c].closed);
   CHECK(s.inbox[c].frames.size() < 40);
-  CHECK(s.pipeline->outstanding() == 0);
+  CHECK(s.pipeline->connections().outstanding() == 0);
 }

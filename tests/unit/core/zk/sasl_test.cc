@@ -167,7 +167,7 @@ TEST_CASE("the server handles successful, failed, unconfigured and required SASL
   const auto provider = std::string("authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider\n");
   const auto setup = [&](Server& server) {
     server.config.sasl_users = SaslUsers{{"bob", "pw"}};
-    server.pipeline->set_entropy([](size_t n) { return std::string(n, 'x'); });
+    server.pipeline->authentication().set_entropy([](size_t n) { return std::string(n, 'x'); });
   };
   // Returns the error code of the last response.
   const auto log_in = [](Server& server, ConnId conn, const char* password) {

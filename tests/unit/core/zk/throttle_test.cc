@@ -22,7 +22,7 @@ TEST_CASE("requests beyond request_throttle_max_requests wait in order") {
   s.request(b, 2, OpCode::kExists, PathRequest{"/c", false});  // even a read waits for a's create
   s.request(b, kXidPing, OpCode::kPing);                       // pings wait as well
   CHECK(s.log.size() == logged + 2);
-  CHECK(s.pipeline->outstanding() == 2);
+  CHECK(s.pipeline->connections().outstanding() == 2);
   CHECK(s.inbox[b].frames.empty());
   // Closing a connection drops its throttled requests.
   s.request(gone, 1, OpCode::kCreate, create("/gone"));
@@ -226,7 +226,7 @@ TEST_CASE("if watches exceed their budget, the network that has the most loses a
   for (int i = 1; i <= 20; ++i) watch(s.client(10000, "2001:db8::" + std::to_string(i)), 20);
   watch(innocent, 60);
   CHECK_FALSE(s.inbox[innocent].closed);
-  CHECK(s.pipeline->watches().bytes() <= 100'000);
-  s.run([&](Effects& out) { s.pipeline->close_all(out); });
-  CHECK(s.pipeline->watches().bytes() == 0);
+  CHECK(s.pipeline->connections().watches().bytes() <= 100'000);
+  s.run([&](Effects& out) { s.pipeline->connections().close_all(out); });
+  CHECK(s.pipeline->connections().watches().bytes() == 0);
 }

@@ -1,13 +1,17 @@
-// Pipeline: executes reads and builds the responses to reads and applied writes.
-#include <algorithm>
+#include "core/zk/pipeline/final_request_processor.h"
 
-#include "core/zk/pipeline/connection.h"
-#include "core/zk/pipeline/pipeline.h"
+#include <algorithm>
+#include <array>
+
+#include "core/zk/monitoring/monitor.h"
 #include "core/zk/protocol/multi.h"
 #include "core/zk/protocol/path.h"
 
 namespace kz::zk {
 namespace {
+
+constexpr size_t kResponseBytesMax = 8 * kExpectedBytesMax;  // other sessions may enlarge a node after the estimate
+constexpr size_t kResponseOverheadBytes = 100;               // a header and a Stat
 
 // A create2 inside a multi is logged as create (see Prep::sub_op), but its result must include the stat.
 void restore_create2_results(const Slice& request, std::vector<MultiResult>& results) {
@@ -19,8 +23,7 @@ void restore_create2_results(const Slice& request, std::vector<MultiResult>& res
   }
 }
 
-}  // namespace
-
+// Returns the abbreviation of an operation in cons.
 const char* stat_name(OpCode op) {
   switch (op) {
     case OpCode::kPing:
@@ -81,19 +84,68 @@ const char* stat_name(OpCode op) {
   }
 }
 
-void Pipeline::send(Connection& c, Slice bytes, Effects& out) {
-  ++stats_.packets_sent;
-  ++c.stats.sent;
-  out.emplace_back(Send{c.id, std::move(bytes)});
+// Sends the watch events of one transaction.
+class WatchNotifier final : public TreeEvents {
+ public:
+  WatchNotifier(const DataTree& tree, const Authenticator& auth, ServerCnxns& cnxns, Zxid zxid, Effects& out)
+      : tree_(tree), auth_(auth), cnxns_(cnxns), zxid_(zxid), out_(out) {}
+
+  void on_created(std::string_view path) override { cnxns_.watches().created(path, sink_); }
+  void on_deleted(std::string_view path) override { cnxns_.watches().deleted(path, sink_); }
+  void on_data_changed(std::string_view path) override { cnxns_.watches().data_changed(path, sink_); }
+
+  void count_fired(Metrics& metrics) const {
+    const auto count = [&](EventType type, Basic metric) {
+      if (const int64_t n = fired_[static_cast<size_t>(type)]; n > 0) metrics.add(metric, n);
+    };
+    count(EventType::kNodeCreated, Basic::kNodeCreatedWatchCount);
+    count(EventType::kNodeDeleted, Basic::kNodeDeletedWatchCount);
+    count(EventType::kNodeDataChanged, Basic::kNodeChangedWatchCount);
+    count(EventType::kNodeChildrenChanged, Basic::kNodeChildrenWatchCount);
+  }
+
+ private:
+  void fire(const WatchEvent& event) {
+    fired_[static_cast<size_t>(event.type)] += std::ssize(event.conns);
+    const Node* node = tree_.find(event.path);
+    const Slice frame = encode_watch_event(event.type, event.path, zxid_);
+    for (const ConnId conn : event.conns) {
+      ServerCnxn* c = cnxns_.find(conn);
+      if (!c) continue;
+      // Notify only clients with read permission. A recursive watch would otherwise leak the path (CVE-2024-23944).
+      if (!node || auth_.allowed(tree_.acl_of(*node), kPermRead, c->auth)) cnxns_.send_event(*c, frame, out_);
+    }
+  }
+
+  const DataTree& tree_;
+  const Authenticator& auth_;
+  ServerCnxns& cnxns_;
+  Zxid zxid_;
+  Effects& out_;
+  WatchSink sink_ = [this](const WatchEvent& event) { fire(event); };
+  std::array<int64_t, 5> fired_{};  // by EventType
+};
+
+}  // namespace
+
+TxnResult FinalRequestProcessor::apply(const Txn& txn, Effects& out) {
+  const TxnHeader& header = txn.header;
+  const uint64_t mismatches = database_.digest_mismatches;
+  WatchNotifier notifier(database_.tree, auth_, cnxns_, header.zxid, out);
+  TxnResult result = database_.apply(txn, cnxns_.watches().empty() ? nullptr : &notifier);
+  metrics_.add(Counter::kDigestMismatchesCount, static_cast<int64_t>(database_.digest_mismatches - mismatches));
+  notifier.count_fired(metrics_);
+  count_write(header.type, txn.body);
+  if (header.zxid % 128 == 0 && config_.digest_enabled) {  // DataTree.DIGEST_LOG_INTERVAL and _LIMIT
+    digest_log_.emplace_back(header.zxid, database_.tree.digest());
+    if (digest_log_.size() > 1024) digest_log_.pop_front();
+  }
+  return result;
 }
 
-void Pipeline::reply_header(Connection& c, const ReplyHeader& header, Effects& out) {
-  send(c, jute::encode_frame(header), out);
-}
-
-void Pipeline::reply(Connection& c, const RequestHeader& header, KeeperCode err, TimePoint received, Now now,
-                     Effects& out, Percentile latency) {
-  const Zxid zxid = database_->last_zxid();
+void FinalRequestProcessor::reply(ServerCnxn& c, const RequestHeader& header, KeeperCode err, TimePoint received,
+                                  Now now, Effects& out, Percentile latency) {
+  const Zxid zxid = database_.last_zxid();
   const size_t size = 16 + scratch_.size();
   Slice bytes = Slice::allocate(4 + size);
   Writer w(bytes.mutable_bytes());
@@ -103,8 +155,8 @@ void Pipeline::reply(Connection& c, const RequestHeader& header, KeeperCode err,
   w.i32(static_cast<int32_t>(err));
   w.raw(scratch_.bytes());
   const int64_t latency_ms = (now.mono.ns - received.ns) / 1'000'000;
-  stats_.latency.add(latency_ms);
-  stats_.responses.add(static_cast<int64_t>(size));
+  cnxns_.stats().latency.add(latency_ms);
+  cnxns_.stats().responses.add(static_cast<int64_t>(size));
   metrics_.add(latency, latency_ms);
   if (header.xid != kXidPing) metrics_.add(Counter::kResponseBytes, static_cast<int64_t>(size));
   c.stats.latency.add(latency_ms);
@@ -113,11 +165,17 @@ void Pipeline::reply(Connection& c, const RequestHeader& header, KeeperCode err,
   c.stats.last_op = stat_name(static_cast<OpCode>(header.type));
   c.stats.last_zxid = zxid;
   if (header.xid >= 0) c.stats.last_cxid = header.xid;
-  send(c, std::move(bytes), out);
+  cnxns_.send(c, std::move(bytes), out);
 }
 
-void Pipeline::reply_to_write(Connection& c, const Entry& entry, const Txn& txn, const TxnResult& result, Now now,
-                              Effects& out) {
+void FinalRequestProcessor::reply_without_body(ServerCnxn& c, const RequestHeader& header, KeeperCode err,
+                                               TimePoint received, Now now, Effects& out) {
+  scratch_.clear();
+  reply(c, header, err, received, now, out);
+}
+
+void FinalRequestProcessor::reply_to_write(ServerCnxn& c, const QueuedRequest& entry, const Txn& txn,
+                                           const TxnResult& result, Now now, Effects& out) {
   scratch_.clear();
   jute::Encoder e(scratch_);
   KeeperCode err = result.err;
@@ -163,25 +221,24 @@ void Pipeline::reply_to_write(Connection& c, const Entry& entry, const Txn& txn,
   reply(c, entry.header, err, entry.received, now, out, Percentile::kUpdateLatency);
 }
 
-void Pipeline::reply_to_read(Connection& c, const Entry& entry, Now now, Effects& out) {
+void FinalRequestProcessor::reply_to_read(ServerCnxn& c, const QueuedRequest& entry, Now now, Effects& out) {
   if (entry.error == KeeperCode::kNoAuth || entry.error == KeeperCode::kInvalidAcl) {
     // The eager ACL check failed. Apache responds with zxid 0 in this case.
-    return reply_header(c, {entry.header.xid, 0, static_cast<int32_t>(entry.error)}, out);
+    return cnxns_.reply_header(c, {entry.header.xid, 0, static_cast<int32_t>(entry.error)}, out);
   }
-  if (entry.error != KeeperCode::kOk) {
-    scratch_.clear();
-    return reply(c, entry.header, entry.error, entry.received, now, out);
+  if (entry.error != KeeperCode::kOk) return reply_without_body(c, entry.header, entry.error, entry.received, now, out);
+  if (static_cast<OpCode>(entry.header.type) == OpCode::kCloseSession) {  // of a local session
+    reply_without_body(c, entry.header, KeeperCode::kOk, entry.received, now, out);
+    sessions_.remove(c.session);
+    return cnxns_.drop(c, out);
   }
-  if (static_cast<OpCode>(entry.header.type) == OpCode::kCloseSession) {
-    return close_local(c, entry.header, entry.received, now, out);
-  }
-  if (drop_if_responses_too_large(c, out) || drop_if_too_many_watches(c, out)) return;
+  if (drop_if_responses_too_large(c, out) || cnxns_.drop_if_too_many_watches(c, out)) return;
   Reader r(entry.frame);
-  r.skip(8);
+  r.skip(kRequestHeaderBytes);
   scratch_.clear();
   const KeeperCode session = sessions_.check(c.session, SessionTracker::kHere);
   // The session has moved to another server, so this connection must not respond (ZOOKEEPER-710).
-  if (session == KeeperCode::kSessionMoved) return drop(c, out);
+  if (session == KeeperCode::kSessionMoved) return cnxns_.drop(c, out);
   const auto op = static_cast<OpCode>(entry.header.type);
   const KeeperCode err = session == KeeperCode::kOk ? read(c, op, r, out) : session;
   // A multiRead that fails midway returns the earlier results.
@@ -190,10 +247,10 @@ void Pipeline::reply_to_read(Connection& c, const Entry& entry, Now now, Effects
   reply(c, entry.header, err, entry.received, now, out);
 }
 
-KeeperCode Pipeline::read(Connection& c, OpCode op, Reader& r, Effects& out) {
+KeeperCode FinalRequestProcessor::read(ServerCnxn& c, OpCode op, Reader& r, Effects& out) {
   jute::Encoder e(scratch_);
   const JuteLimits& limits = config_.jute;
-  DataTree& tree = database_->tree;
+  DataTree& tree = database_.tree;
   switch (op) {
     case OpCode::kExists:
     case OpCode::kGetData:
@@ -242,7 +299,7 @@ KeeperCode Pipeline::read(Connection& c, OpCode op, Reader& r, Effects& out) {
     case OpCode::kAddWatch: {
       AddWatchRequest q;
       if (!jute::read(r, q, limits) || q.mode < 0 || q.mode > 1) break;
-      watches_.add_persistent(q.path, c.id, q.mode == static_cast<int32_t>(AddWatchMode::kPersistentRecursive));
+      cnxns_.watches().add_persistent(q.path, c.id, q.mode == static_cast<int32_t>(AddWatchMode::kPersistentRecursive));
       e.put(int32_t{0});
       return KeeperCode::kOk;
     }
@@ -252,8 +309,8 @@ KeeperCode Pipeline::read(Connection& c, OpCode op, Reader& r, Effects& out) {
       if (!jute::read(r, q, limits) || q.type < 1 || q.type > static_cast<int32_t>(WatcherType::kPersistentRecursive))
         break;
       const auto type = static_cast<WatcherType>(q.type);
-      const bool found =
-          op == OpCode::kCheckWatches ? watches_.contains(q.path, type, c.id) : watches_.remove(q.path, type, c.id);
+      const bool found = op == OpCode::kCheckWatches ? cnxns_.watches().contains(q.path, type, c.id)
+                                                     : cnxns_.watches().remove(q.path, type, c.id);
       return found ? KeeperCode::kOk : KeeperCode::kNoWatcher;
     }
     case OpCode::kWhoAmI:
@@ -264,18 +321,18 @@ KeeperCode Pipeline::read(Connection& c, OpCode op, Reader& r, Effects& out) {
   return KeeperCode::kMarshallingError;
 }
 
-KeeperCode Pipeline::read_ephemerals(const Connection& c, Reader& r) {
+KeeperCode FinalRequestProcessor::read_ephemerals(const ServerCnxn& c, Reader& r) {
   std::optional<std::string> prefix;
   jute::Decoder(r, config_.jute).get(prefix);
   if (!r.ok()) return KeeperCode::kMarshallingError;
-  std::vector<std::string> paths = database_->tree.ephemerals_of(c.session);
+  std::vector<std::string> paths = database_.tree.ephemerals_of(c.session);
   const bool all = !prefix || prefix->find_first_not_of(" \t\r\n") == std::string::npos || *prefix == "/";
   if (!all) std::erase_if(paths, [&](const std::string& path) { return !path.starts_with(*prefix); });
   jute::Encoder(scratch_).put(paths);
   return KeeperCode::kOk;
 }
 
-KeeperCode Pipeline::who_am_i(const Connection& c) {
+KeeperCode FinalRequestProcessor::who_am_i(const ServerCnxn& c) {
   WhoAmIResponse response;
   Ids ids = c.auth;
   std::sort(ids.begin(), ids.end());  // Apache's order is unspecified; sort for stable output
@@ -284,15 +341,15 @@ KeeperCode Pipeline::who_am_i(const Connection& c) {
   return KeeperCode::kOk;
 }
 
-KeeperCode Pipeline::read_node(Connection& c, OpCode op, const PathRequest& q, Buffer& body) {
-  DataTree& tree = database_->tree;
+KeeperCode FinalRequestProcessor::read_node(ServerCnxn& c, OpCode op, const PathRequest& q, Buffer& body) {
+  DataTree& tree = database_.tree;
   jute::Encoder e(body);
   if (op == OpCode::kExists) {
     if (q.path.find('\0') != std::string::npos) return KeeperCode::kBadArguments;
     const Node* found = tree.find(q.path);
     // exists requires read permission since 3.8.4 (ZOOKEEPER-2590). A denied request sets no watch.
     if (found && !auth_.allowed(tree.acl_of(*found), kPermRead, c.auth)) return KeeperCode::kNoAuth;
-    if (q.watch) watches_.data.add(q.path, c.id, WatchMode::kStandard);
+    if (q.watch) cnxns_.watches().data.add(q.path, c.id, WatchMode::kStandard);
     if (!found) return KeeperCode::kNoNode;
     e.put(tree.stat_of(*found));
     count_read(q.path, 0);
@@ -301,7 +358,8 @@ KeeperCode Pipeline::read_node(Connection& c, OpCode op, const PathRequest& q, B
   const Node* node = tree.find(q.path);
   if (!node) return KeeperCode::kNoNode;
   if (!auth_.allowed(tree.acl_of(*node), kPermRead, c.auth)) return KeeperCode::kNoAuth;
-  if (q.watch) (op == OpCode::kGetData ? watches_.data : watches_.child).add(q.path, c.id, WatchMode::kStandard);
+  if (q.watch)
+    (op == OpCode::kGetData ? cnxns_.watches().data : cnxns_.watches().child).add(q.path, c.id, WatchMode::kStandard);
   if (op == OpCode::kGetData) {
     body.i32(node->has_data() ? node->data_length() : -1);
     body.raw(node->data());
@@ -318,8 +376,8 @@ KeeperCode Pipeline::read_node(Connection& c, OpCode op, const PathRequest& q, B
   return KeeperCode::kOk;
 }
 
-KeeperCode Pipeline::read_acl(const Connection& c, const std::string& path) {
-  DataTree& tree = database_->tree;
+KeeperCode FinalRequestProcessor::read_acl(const ServerCnxn& c, const std::string& path) {
+  DataTree& tree = database_.tree;
   const Node* node = tree.find(path);
   if (!node) return KeeperCode::kNoNode;
   const IndexedAcl& stored = tree.acl_of(*node);
@@ -337,7 +395,7 @@ KeeperCode Pipeline::read_acl(const Connection& c, const std::string& path) {
   return KeeperCode::kOk;
 }
 
-KeeperCode Pipeline::read_many(Connection& c, Reader& r) {
+KeeperCode FinalRequestProcessor::read_many(ServerCnxn& c, Reader& r) {
   const auto ops = decode_multi(r, config_.jute);
   if (!ops) return KeeperCode::kMarshallingError;
   // Limit the response, because each 20-byte op can request another copy of the largest node. The Java client rejects
@@ -371,10 +429,11 @@ KeeperCode Pipeline::read_many(Connection& c, Reader& r) {
   return KeeperCode::kOk;
 }
 
-void Pipeline::set_watches(Connection& c, const SetWatches2& q, Effects& out) {
-  DataTree& tree = database_->tree;
-  events_out_ = &out;
-  const auto fire = [&](EventType type, const std::string& path) { notify(c, encode_watch_event(type, path, -1)); };
+void FinalRequestProcessor::set_watches(ServerCnxn& c, const SetWatches2& q, Effects& out) {
+  DataTree& tree = database_.tree;
+  const auto fire = [&](EventType type, const std::string& path) {
+    cnxns_.send_event(c, encode_watch_event(type, path, -1), out);
+  };
   for (const std::string& path : q.data) {
     const Node* node = tree.find(path);
     if (!node) {
@@ -382,14 +441,14 @@ void Pipeline::set_watches(Connection& c, const SetWatches2& q, Effects& out) {
     } else if (tree.persisted_of(*node).mzxid > q.relative_zxid) {
       fire(EventType::kNodeDataChanged, path);
     } else {
-      watches_.data.add(path, c.id, WatchMode::kStandard);
+      cnxns_.watches().data.add(path, c.id, WatchMode::kStandard);
     }
   }
   for (const std::string& path : q.exist) {
     if (tree.find(path)) {
       fire(EventType::kNodeCreated, path);
     } else {
-      watches_.data.add(path, c.id, WatchMode::kStandard);
+      cnxns_.watches().data.add(path, c.id, WatchMode::kStandard);
     }
   }
   for (const std::string& path : q.child) {
@@ -399,12 +458,107 @@ void Pipeline::set_watches(Connection& c, const SetWatches2& q, Effects& out) {
     } else if (tree.persisted_of(*node).pzxid > q.relative_zxid) {
       fire(EventType::kNodeChildrenChanged, path);
     } else {
-      watches_.child.add(path, c.id, WatchMode::kStandard);
+      cnxns_.watches().child.add(path, c.id, WatchMode::kStandard);
     }
   }
-  for (const std::string& path : q.persistent) watches_.add_persistent(path, c.id, false);
-  for (const std::string& path : q.persistent_recursive) watches_.add_persistent(path, c.id, true);
-  events_out_ = nullptr;
+  for (const std::string& path : q.persistent) cnxns_.watches().add_persistent(path, c.id, false);
+  for (const std::string& path : q.persistent_recursive) cnxns_.watches().add_persistent(path, c.id, true);
+}
+
+void FinalRequestProcessor::expect_response(ServerCnxn& c, OpCode op, Reader& r, Effects& out) {
+  const size_t body_bytes = r.remaining();
+  c.round.expected += kResponseOverheadBytes + body_bytes + estimate_response_bytes(c, op, r, out);
+  if (c.round.expected > kExpectedBytesMax) cnxns_.pause(c, out);
+}
+
+// Estimates the response size from the current tree and the connection's outstanding writes.
+size_t FinalRequestProcessor::estimate_response_bytes(ServerCnxn& c, OpCode op, Reader& r, Effects& out) {
+  switch (op) {
+    case OpCode::kGetData:
+    case OpCode::kGetChildren:
+    case OpCode::kGetChildren2: {
+      PathRequest q;
+      return jute::read(r, q, config_.jute) ? estimate_node_bytes(c, op, q.path) : 0;
+    }
+    case OpCode::kMultiRead: {
+      const auto ops = decode_multi(r, config_.jute);
+      if (!ops) return 0;
+      size_t bytes = 0;
+      for (const MultiOp& one : *ops) {
+        const auto* q = std::get_if<PathRequest>(&one.request);
+        if (!q || bytes > kExpectedBytesMax) break;
+        bytes += kResponseOverheadBytes + estimate_node_bytes(c, one.type, q->path);
+      }
+      return bytes;
+    }
+    case OpCode::kGetAcl:
+    case OpCode::kGetEphemerals:
+    case OpCode::kWhoAmI:
+      // These requests are rare and have no side effects, so run them to measure the response.
+      scratch_.clear();
+      read(c, op, r, out);
+      return scratch_.size() + c.round.written;
+    default:
+      return 0;
+  }
+}
+
+size_t FinalRequestProcessor::estimate_node_bytes(const ServerCnxn& c, OpCode op, std::string_view path) const {
+  const DataTree& tree = database_.tree;
+  const Node* node = tree.find(path);
+  if (op == OpCode::kGetData) return std::max(node ? node->data().size() : 0, c.round.written_max);
+  size_t bytes = c.round.written;
+  if (node) tree.children_of(*node).for_each([&](const Node* child) { bytes += 4 + child->name().size(); });
+  return bytes;
+}
+
+bool FinalRequestProcessor::drop_if_responses_too_large(ServerCnxn& c, Effects& out) {
+  if (c.round.responded <= kResponseBytesMax) return false;
+  log_.warn("Closing a connection from /{}: the responses to its queued reads exceed {} bytes; pipeline fewer requests",
+            c.stats.ip, kResponseBytesMax);
+  cnxns_.drop(c, out);
+  return true;
+}
+
+void FinalRequestProcessor::count_read(std::string_view path, size_t bytes) {
+  constexpr size_t kStatBytes = 68;  // DataTree.STAT_OVERHEAD_BYTES
+  const std::string_view space = top_namespace(path);
+  if (!space.empty()) {
+    metrics_.add(BasicSet::kReadPerNamespace, space, static_cast<int64_t>(path.size() + bytes + kStatBytes));
+  }
+}
+
+void FinalRequestProcessor::count_write(int32_t type, const TxnBody& body) {
+  const auto add = [&](std::string_view path, size_t bytes) {
+    const std::string_view space = top_namespace(path);
+    if (!space.empty()) metrics_.add(BasicSet::kWritePerNamespace, space, static_cast<int64_t>(path.size() + bytes));
+  };
+  const auto size_of = [](const NullableBytes& data) { return data ? data->bytes().size() : 0; };
+  std::visit(
+      [&](const auto& txn) {
+        using T = std::decay_t<decltype(txn)>;
+        if constexpr (requires {
+                        txn.data;
+                        txn.path;
+                      }) {
+          add(txn.path, size_of(txn.data));
+        } else if constexpr (std::is_same_v<T, DeleteTxn>) {
+          add(txn.path, 0);
+        } else if constexpr (std::is_same_v<T, CloseSessionTxn>) {
+          for (const std::string& path : txn.paths) add(path, 0);
+        } else if constexpr (std::is_same_v<T, MultiTxn>) {
+          if (static_cast<OpCode>(type) != OpCode::kMulti) return;
+          const bool failed = std::any_of(txn.txns.begin(), txn.txns.end(), [](const SubTxn& one) {
+            return static_cast<OpCode>(one.type) == OpCode::kError;
+          });
+          for (const SubTxn& one : txn.txns) {
+            if (failed || !one.data) continue;
+            Reader r(*one.data);
+            if (const auto sub = decode_txn_body(one.type, r)) count_write(one.type, *sub);
+          }
+        }
+      },
+      body);
 }
 
 }  // namespace kz::zk

@@ -1,0 +1,253 @@
+#include "cmd/server/zookeeper/client_service.h"
+
+#include <unistd.h>
+
+#include "cmd/process/random_bytes.h"
+#include "cmd/server/zookeeper/zookeeper_options.h"
+#include "core/text/text.h"
+#include "net/kerberos/kerberos.h"
+#include "net/socket.h"
+#include "net/tls/tls_reload.h"
+
+namespace kz::server {
+namespace {
+
+std::expected<std::shared_ptr<const net::TlsContext>, std::string> client_tls(const zk::ZooConfig& config) {
+  const auto settings = tls_settings(config, "ssl.");
+  if (!settings) return std::unexpected(settings.error());
+  if (settings->client_auth != tls::ClientAuth::kNone && settings->trust_store.location.empty()) {
+    return std::unexpected(
+        "ssl.trustStore.location is not set: client certificates cannot be verified (set it, or set "
+        "ssl.clientAuth=none)");
+  }
+  const auto reload = config.values.find("client.certReload");
+  if (reload != config.values.end() && equals_ignore_case(reload->second, "true")) {
+    return net::make_reloading_context(*settings, net::TlsSide::kServer);
+  }
+  return net::TlsContext::make(*settings, net::TlsSide::kServer);
+}
+
+}  // namespace
+
+std::expected<void, std::string> ClientService::load_kerberos() {
+  const zk::ZooConfig& config = context_.config;
+  if (!config.sasl_kerberos) return {};
+  auto acceptor = net::kerberos_acceptor(*config.sasl_kerberos);
+  if (!acceptor)
+    return std::unexpected(fmt::format("{}: section {}: {}", config.jaas_file, config.sasl_section, acceptor.error()));
+  gssapi_ = [this, accept = std::move(*acceptor)](ConnId conn) {
+    return accept(context_.reactor, [this, conn](sasl::GssapiStep result) {
+      step(&zk::Pipeline::on_gssapi_step, conn, std::move(result));
+    });
+  };
+  return {};
+}
+
+std::expected<void, StartFailure> ClientService::open(BackupCommands::Server backup) {
+  const zk::ZooConfig& config = context_.config;
+  if (const zk::QuorumServer* self = context_.self(); ensemble_ && self && self->client) {
+    // The server.N line includes the client port (3.5 and later).
+    address_ = HostPort{config.client_port_address, self->client->port};
+    if (address_->host.empty() && self->client->host != "0.0.0.0") address_->host = self->client->host;
+  } else if (config.client_port) {
+    address_ = HostPort{config.client_port_address, *config.client_port};
+  }
+  link_ = std::make_unique<net::ZkServerConnections>(context_.reactor, *this);
+  const auto reset_stats = [this](zk::AdminAction action) {
+    if (action == zk::AdminAction::kResetServer) pipeline_->reset_server_stats();
+    if (action == zk::AdminAction::kResetConnections) pipeline_->connections().reset_connection_stats();
+    if (action == zk::AdminAction::kResetObservers && ensemble_) ensemble_->monitor.reset_observer_stats();
+  };
+  Monitoring::Source source{std::bind_front(&ClientService::info, this), reset_stats};
+  KZ_RETURN_IF_ERROR(context_.monitoring.open(context_.reactor, std::move(source), std::move(backup), !ensemble_));
+  return bind();
+}
+
+std::expected<void, StartFailure> ClientService::bind() {
+  static const log::Logger kLog("ServerCnxnFactory");
+  const zk::ZooConfig& config = context_.config;
+  net::ZkListenOptions options;
+  options.frame_max = static_cast<size_t>(config.jute.max_buffer);
+  options.max_per_ip = config.max_client_cnxns;
+  options.max_total = config.max_cnxns;
+  options.backlog = config.client_port_listen_backlog > 0 ? config.client_port_listen_backlog : -1;
+  options.keep_alive = config.client_tcp_keep_alive;
+  options.handshakes_max = config.handshake_limit;
+  options.arriving_bytes_max = config.outstanding_bytes_max;
+
+  const uint16_t secure_port = config.secure_client_port.value_or(0);
+  std::shared_ptr<const net::TlsContext> context;
+  if (secure_port != 0 || config.client_port_unification) {
+    auto made = client_tls(config);
+    if (!made) return std::unexpected(StartFailure{std::move(made.error()), 1});
+    context = std::move(*made);
+  }
+  const auto listen = [&](const std::string& host, uint16_t port, const char* key,
+                          net::TlsConfig tls) -> std::expected<uint16_t, StartFailure> {
+    options.host = host;
+    options.port = port;
+    options.tls = std::move(tls);
+    const std::string shown = host.empty() ? "0.0.0.0" : host;
+    const auto bound = link_->listen(options);
+    if (!bound) {
+      const Error& e = bound.error();
+      return std::unexpected(StartFailure{
+          fmt::format("Cannot listen on {}:{}: {}", shown, port, net::listen_error_text(e)), 1,
+          fmt::format("{}{} in zoo.cfg", key, e.code == Errc::kResolve || e.code == Errc::kNotFound ? "Address" : "")});
+    }
+    kLog.info("binding to port {}:{}{}", shown, *bound, options.tls ? " with TLS" : "");
+    return *bound;
+  };
+  if (address_) {
+    const auto tls = config.client_port_unification ? net::TlsConfig{context, true} : net::TlsConfig{};
+    KZ_TRY(port_, listen(address_->host, address_->port, "clientPort", tls));
+  }
+  if (secure_port != 0)
+    KZ_RETURN_IF_ERROR(listen(config.secure_client_port_address, secure_port, "secureClientPort", {context, false}));
+  return {};
+}
+
+void ClientService::move_port(const HostPort& to) {
+  const std::optional<HostPort> from = address_;
+  const auto host_of = [](const HostPort& a) { return a.host.empty() ? std::string("0.0.0.0") : a.host; };
+  if (from && to.port == from->port && host_of(to) == host_of(*from)) return;
+  link_->stop_accepting();
+  address_ = HostPort{to.host == "0.0.0.0" ? "" : to.host, to.port};
+  if (const auto bound = bind(); !bound) {
+    context_.logger.error("Error reconfiguring client port to {}: {}", to.text(), bound.error().message);
+    address_ = from;
+    if (const auto back = bind(); !back) context_.logger.error("{}", back.error().message);
+  }
+}
+
+void ClientService::adopt(int fd) {
+  if (link_) return link_->adopt(fd, static_cast<size_t>(context_.config.jute.max_buffer));
+  ::close(fd);
+}
+
+void ClientService::close() {
+  lifetime_.end();
+  context_.monitoring.close();
+  if (link_) link_->stop_accepting();
+  stop_serving();
+  flush();
+  link_.reset();
+}
+
+void ClientService::start_serving(zk::Broadcast& broadcast, const Role& role) {
+  KZ_ASSERT_MSG(!pipeline_ && !db_.served(), "the previous role has stopped serving");
+  db_.set_served(true);
+  pipeline_ = std::make_unique<zk::Pipeline>(context_.config, context_.options.server_id, db_.state(), broadcast,
+                                             context_.monitoring.metrics(), context_.reactor.now());
+  pipeline_->authentication().set_entropy(random_bytes);
+  pipeline_->authentication().set_gssapi(gssapi_);
+  pipeline_->set_mode(role.mode);
+  if (role.read_only) pipeline_->set_read_only();
+  if (role.propose_after) pipeline_->propose_after(*role.propose_after);
+  accepts_sessions_ = role.accepts_sessions;
+  step(&zk::Pipeline::start);
+}
+
+void ClientService::stop_serving() {
+  if (!pipeline_) return;
+  zk::Effects out;
+  pipeline_->connections().close_all(out);
+  run(std::move(out));
+  timer_.cancel();
+  pipeline_.reset();
+  db_.set_served(false);
+}
+
+const zk::ServerEnvironment& ClientService::environment_of(std::string_view word) {
+  if (ensemble_) context_.monitoring.environment().ensemble = ensemble_->info();
+  return context_.monitoring.refresh(word, db_.data_dir(), db_.commit(), *link_, port_);
+}
+
+zk::ServerInfo ClientService::info(zk::InfoNeeds needs, std::string_view word) {
+  const zk::ServerEnvironment& environment = environment_of(word);
+  if (pipeline_) return pipeline_->info(environment, needs, context_.reactor.now());
+  zk::ServerInfo idle;
+  idle.config = &context_.config;
+  idle.environment = &environment;
+  idle.metrics = &context_.monitoring.metrics();
+  idle.serving = false;
+  idle.server_id = context_.options.server_id;
+  return idle;
+}
+
+void ClientService::on_accept(ConnId conn, const std::string& ip, uint16_t port) {
+  step(&zk::Pipeline::on_open, conn, ip, port);
+  if (pipeline_) return;
+  // No pipeline tracks this connection, so it needs its own timeout.
+  context_.reactor.after(ms(context_.config.session_less_timeout_ms), lifetime_.guard([this, conn] {
+    if (!tracks(conn)) link_->close(conn);
+  }));
+}
+
+void ClientService::on_secured(ConnId conn, const std::string& subject) {
+  if (pipeline_) pipeline_->authentication().on_secured(conn, subject);
+}
+
+void ClientService::on_four_letter(ConnId conn, const std::string& word, const std::string& args) {
+  if (!context_.monitoring.take_arguments(word, args) || (ensemble_ && zk::four_letter_word(word).empty()))
+    return drop(conn);
+  if (!pipeline_) return link_->send_text_and_close(conn, zk::four_letter_response(word, info({}, word)));
+  if (ensemble_ && word == "srst" && zk::four_letter_enabled(word, context_.config))
+    ensemble_->monitor.reset_proposal_sizes();
+  step(&zk::Pipeline::on_four_letter, conn, word, environment_of(word));
+}
+
+void ClientService::on_frame(ConnId conn, Slice frame) {
+  // There is no leader, or there was none when the client connected. The client must try another server.
+  if (ensemble_ && !tracks(conn)) {
+    context_.monitoring.metrics().add(zk::Counter::kCnxnClosedWithoutZkServerRunning);
+    return link_->close(conn);
+  }
+  if (!accepts_sessions_) return drop(conn);
+  step(&zk::Pipeline::on_frame, conn, std::move(frame));
+}
+
+void ClientService::on_closed(ConnId conn, Error) { step(&zk::Pipeline::on_closed, conn); }
+
+void ClientService::drop(ConnId conn) {
+  step(&zk::Pipeline::on_closed, conn);
+  link_->close(conn);
+}
+
+void ClientService::run(zk::Effects effects) {
+  for (auto& effect : effects) std::visit([this](auto& e) { execute(e); }, effect);
+  effects.clear();
+  spare_effects_ = std::move(effects);
+  if (!ensemble_) return flush();
+  if (!outgoing_.empty()) ensemble_->on_output();
+}
+
+void ClientService::flush() {
+  for (auto& [conn, out] : outgoing_) link_->send(conn, std::move(out));
+  outgoing_.clear();
+}
+
+void ClientService::execute(zk::Send& e) {
+  Chain& out = outgoing_[e.conn];
+  out.append(std::move(e.bytes));
+  // Flush large batches early: backpressure on a slow client starts only when the socket layer has the responses.
+  constexpr size_t kGatheredBytesMax = 256 << 10;
+  if (out.size() < kGatheredBytesMax) return;
+  link_->send(e.conn, std::move(out));
+  outgoing_.erase(e.conn);
+}
+
+void ClientService::execute(zk::Close& e) {
+  if (const auto it = outgoing_.find(e.conn); it != outgoing_.end()) {
+    link_->send(e.conn, std::move(it->second));
+    outgoing_.erase(it);
+  }
+  link_->close_after_send(e.conn);
+}
+
+void ClientService::execute(zk::Append& e) {
+  KZ_ASSERT_MSG(!ensemble_, "in an ensemble, only the QuorumPeer appends to the log");
+  db_.append(e.zxid, std::move(e.payload));
+}
+
+}  // namespace kz::server
