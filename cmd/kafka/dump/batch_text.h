@@ -71,7 +71,6 @@ class BatchText {
   std::expected<Bytes, JavaException> body(const kafka::BatchView& batch);
   std::expected<void, JavaException> add_control(const kafka::RecordView& record);
   std::expected<void, JavaException> add_contents(const RecordParts& parts);
-  // Defined in batch_json.cc.
   void add_json(const kafka::BatchView& batch, int64_t position);
   void add_json(const kafka::LegacyRecord& wrapper, Bytes batch, int64_t position);
   std::expected<void, JavaException> add_json(const kafka::RecordView& record, bool control);

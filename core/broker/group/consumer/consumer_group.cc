@@ -4,7 +4,10 @@
 
 #include <algorithm>
 #include <ranges>
+#include <tuple>
+#include <type_traits>
 #include <utility>
+#include <variant>
 
 #include "core/base/check.h"
 
@@ -48,6 +51,60 @@ size_t consumer_member_bytes(const std::string& group_id, const std::string& mem
     if (*field) text += (*field)->size();
   }
   return kMemberBytes + 4 * text + subscribed_topics_bytes(metadata.subscribed_topic_names);
+}
+
+// The limit on the topics of all distinct subscriptions together, which bounds the assignor's time.
+constexpr size_t kDistinctSubscriptionTopicsMax = 1'000'000;
+constexpr Duration kTargetRetryBackoff = ms(10'000);
+
+// Returns nullopt if the subscriptions exceed the limit.
+std::optional<AssignorInput> make_assignor_input(const std::vector<ConsumerMember*>& members,
+                                                 const Subscriptions& subscriptions, const MetadataImage& image) {
+  AssignorInput input;
+  std::map<std::string_view, size_t> topic_indexes;
+  for (const TopicInfo* topic : subscriptions.existing_topics(image)) {
+    topic_indexes.emplace(topic->name, input.topics.size());
+    input.topics.push_back({topic->id, topic->partition_count()});
+  }
+  std::map<std::tuple<const std::vector<std::string>&, const std::string&>, size_t> distinct;
+  size_t total = 0;
+  for (const ConsumerMember* member : members) {
+    const std::vector<std::string>& names = member->metadata.subscribed_topic_names;
+    const std::string& regex = *member->metadata.subscribed_topic_regex;
+    const auto [subscription, added] = distinct.try_emplace(std::tie(names, regex), distinct.size());
+    input.members.push_back({subscription->second, &member->target});
+    if (!added) continue;
+    std::vector<size_t>& topics = input.subscriptions.emplace_back();
+    for (const auto* list : {&names, &subscriptions.matching_topics(regex)}) {
+      total += list->size();
+      if (total > kDistinctSubscriptionTopicsMax) return std::nullopt;
+      for (const std::string& name : *list) {
+        if (const auto index = topic_indexes.find(name); index != topic_indexes.end()) topics.push_back(index->second);
+      }
+    }
+    std::ranges::sort(topics);
+    topics.erase(std::unique(topics.begin(), topics.end()), topics.end());
+  }
+  return input;
+}
+
+void sort_topic_names(std::vector<std::string>& names) {
+  std::ranges::sort(names);
+  names.erase(std::unique(names.begin(), names.end()), names.end());
+}
+
+// Whether the record with this key describes the member, its regular expression or its whole group.
+bool record_concerns(const kafka::ConsumerGroupRecordKey& record_key, const ConsumerMember& member) {
+  const auto concerns = [&](const auto& key) {
+    if constexpr (requires { key.member_id; }) {
+      return key.member_id == member.id;
+    } else if constexpr (requires { key.regular_expression; }) {
+      return key.regular_expression == *member.metadata.subscribed_topic_regex;
+    } else {
+      return true;
+    }
+  };
+  return std::visit(concerns, record_key);
 }
 
 }  // namespace
@@ -461,6 +518,174 @@ ConsumerGroup::Description ConsumerGroup::describe(const MetadataImage& image) c
     described.member_type = 1;
   }
   return out;
+}
+
+// ---- the target assignment ----
+// Source: TargetAssignmentBuilder.java @ 4.4.0.
+
+// The assignor that most members name. The order of group.consumer.assignors breaks a tie.
+Assignor ConsumerGroup::preferred_assignor() const {
+  std::map<Assignor, size_t> votes;
+  for (const auto& [member_id, member] : members_) {
+    if (const auto assignor = config_.enabled_assignor(member.metadata.server_assignor)) ++votes[*assignor];
+  }
+  return *std::ranges::max_element(config_.assignors, {}, [&](Assignor assignor) { return votes[assignor]; });
+}
+
+void ConsumerGroup::compute_target(const HeartbeatEnvironment& environment) {
+  // Static members come first, by instance id. Their ranges then stay the same when they get new member ids.
+  std::vector<ConsumerMember*> ordered;
+  for (const auto& [instance_id, member_id] : static_members_) ordered.push_back(&members_.at(member_id));
+  for (auto& [member_id, member] : members_) {
+    if (!member.metadata.instance_id) ordered.push_back(&member);
+  }
+  next_target_time_ = environment.now.mono + kTargetRetryBackoff;
+  const std::optional<AssignorInput> input = make_assignor_input(ordered, subscriptions_, environment.image);
+  if (!input) {
+    return log_.error(
+        "Cannot assign the partitions of group {}: its distinct subscriptions have more than {} topics in total. Give "
+        "its members the same subscription, or split the group",
+        id_, kDistinctSubscriptionTopicsMax);
+  }
+  size_t bytes = 0;
+  for (const auto& topic : input->topics) bytes += kAssignedPartitionBytes * static_cast<size_t>(topic.partitions);
+  ClientBudget::Reservation memory = environment.memory.reserve(environment.client, bytes, target_memory_);
+  if (!memory) {
+    return log_.error(
+        "Cannot assign the partitions of group {}: they need {} bytes, and the budget for group members is exhausted. "
+        "Look for clients that create many groups, or give the broker more memory",
+        id_, bytes);
+  }
+  target_memory_ = std::move(memory);
+
+  const Assignor assignor = preferred_assignor();
+  std::vector<PartitionIds> targets = assign_partitions(assignor, *input);
+  for (size_t i = 0; i < ordered.size(); ++i) {
+    if (targets[i] == ordered[i]->target) continue;
+    ordered[i]->target = std::move(targets[i]);
+    store_target(*ordered[i]);
+  }
+  target_epoch_ = epoch_;
+  store_target_epoch(environment.now.wall_ms);
+  // Requests on different threads may carry slightly older times, so an interval of 0 needs its own case.
+  const bool batches = config_.assignment_interval_ms > 0;
+  next_target_time_ = batches ? environment.now.mono + ms(config_.assignment_interval_ms) : TimePoint{INT64_MIN};
+  log_.info("Computed a new target assignment for epoch {} of the consumer group {} with the {} assignor: {} members.",
+            epoch_, id_, assignor_name(assignor), members_.size());
+}
+
+// ---- records ----
+// Source: GroupCoordinatorRecordHelpers.java, GroupMetadataManager.replay @ 4.4.0.
+
+void ConsumerGroup::store_metadata(const ConsumerMember& member) {
+  step_records_.push_back(GroupRecord::of(kafka::ConsumerGroupMemberMetadataKey{id_, member.id}, member.metadata));
+}
+
+void ConsumerGroup::store_target(const ConsumerMember& member) {
+  using Topic = kafka::ConsumerGroupTargetAssignmentMemberValue::TopicPartitions;
+  step_records_.push_back(GroupRecord::of(kafka::ConsumerGroupTargetAssignmentMemberKey{id_, member.id},
+                                          {group_by_topic_id<Topic>(member.target)}));
+}
+
+void ConsumerGroup::store_assignment(const ConsumerMember& member) {
+  step_records_.push_back(
+      GroupRecord::of(kafka::ConsumerGroupCurrentMemberAssignmentKey{id_, member.id}, member.assignment_record()));
+}
+
+// Apache Kafka's KRaft coordinator requires this order.
+void ConsumerGroup::store_member_tombstones(const std::string& member_id) {
+  step_records_.push_back(GroupRecord::tombstone(kafka::ConsumerGroupCurrentMemberAssignmentKey{id_, member_id}));
+  step_records_.push_back(GroupRecord::tombstone(kafka::ConsumerGroupTargetAssignmentMemberKey{id_, member_id}));
+  step_records_.push_back(GroupRecord::tombstone(kafka::ConsumerGroupMemberMetadataKey{id_, member_id}));
+}
+
+void ConsumerGroup::store_target_epoch(int64_t timestamp_ms) {
+  step_records_.push_back(
+      GroupRecord::of(kafka::ConsumerGroupTargetAssignmentMetadataKey{id_}, {target_epoch_, timestamp_ms}));
+}
+
+std::vector<GroupRecord> ConsumerGroup::tombstones() const {
+  return {GroupRecord::tombstone(kafka::ConsumerGroupTargetAssignmentMetadataKey{id_}),
+          GroupRecord::tombstone(kafka::ConsumerGroupMetadataKey{id_})};
+}
+
+void ConsumerGroup::finish_step() {
+  // The epoch comes first. If only a part of a large step reaches the log, the next coordinator computes a new target.
+  if (std::exchange(epoch_bumped_, false) || (!stored_ && !step_records_.empty())) {
+    metadata_hash_ = subscriptions_.metadata_hash().value_or(metadata_hash_);
+    queue_.push(GroupRecord::of(kafka::ConsumerGroupMetadataKey{id_}, {epoch_, metadata_hash_}));
+    stored_ = true;
+  }
+  for (GroupRecord& record : std::exchange(step_records_, {})) queue_.push(std::move(record));
+}
+
+void ConsumerGroup::on_appended(kafka::ErrorCode code, Now now, DeferredCalls& out) {
+  const std::optional<GroupRecord> too_large = queue_.on_appended(code, now.mono, out);
+  if (!too_large) return;
+  log_.error("A record of {} bytes for the consumer group {} exceeds max.message.bytes of __consumer_offsets",
+             too_large->bytes(), id_);
+  const auto key = kafka::decode_consumer_group_key(too_large->key);
+  for (auto it = members_.begin(); key && it != members_.end();) {
+    const ConsumerMember& member = (it++)->second;
+    if (!record_concerns(*key, member)) continue;
+    queue_.fail_responses(member.id,
+                          heartbeat_error(kafka::ErrorCode::kUnknownServerError,
+                                          "The member's state exceeds max.message.bytes of __consumer_offsets."),
+                          out);
+    remove_member(member.id, "its state cannot be stored");
+  }
+  finish_step();
+  queue_.skip(out);
+}
+
+void ConsumerGroup::restore(const StoredRecords& records) {
+  stored_ = true;
+  std::vector<ResolvedRegex> regexes;
+  const auto restore_record = [&]<class Key>(const Key& key, const Slice& bytes) {
+    using Value = typename Key::Value;
+    Result<Value> decoded = kafka::decode_versioned<Value>(bytes);
+    if (!decoded) log_.warn("Cannot decode a {} of the consumer group {}; using its defaults", Value::kName, id_);
+    Value value = decoded ? std::move(*decoded) : Value();
+    if constexpr (std::is_same_v<Key, kafka::ConsumerGroupMetadataKey>) {
+      epoch_ = std::max(value.epoch, 1);
+      metadata_hash_ = value.metadata_hash;
+    } else if constexpr (std::is_same_v<Key, kafka::ConsumerGroupTargetAssignmentMetadataKey>) {
+      target_epoch_ = std::max(value.assignment_epoch, 1);
+    } else if constexpr (std::is_same_v<Key, kafka::ConsumerGroupRegularExpressionKey>) {
+      sort_topic_names(value.topics);
+      regexes.push_back({key.regular_expression, std::move(value.topics), {}});
+    } else {
+      // Any one record creates the member, so that its expiration deletes that record.
+      ConsumerMember& member = members_[key.member_id];
+      member.id = key.member_id;
+      if constexpr (std::is_same_v<Key, kafka::ConsumerGroupMemberMetadataKey>) {
+        sort_topic_names(value.subscribed_topic_names);
+        if (!value.subscribed_topic_regex) value.subscribed_topic_regex.emplace();
+        member.metadata = std::move(value);
+      } else if constexpr (std::is_same_v<Key, kafka::ConsumerGroupTargetAssignmentMemberKey>) {
+        member.target = to_partition_ids(value.topic_partitions);
+      } else if (!member.restore_assignment(value, owned_)) {
+        log_.warn("Member {} of the consumer group {} has partitions of another member; it must rejoin", member.id,
+                  id_);
+        member.epoch = member.previous_epoch = 0;
+      }
+    }
+  };
+  for (const auto& record : records) {
+    const auto key = kafka::decode_consumer_group_key(Slice::copy_of(record.first));
+    if (key) std::visit([&](const auto& decoded) { restore_record(decoded, record.second); }, *key);
+  }
+  epoch_ = std::max(epoch_, target_epoch_);
+  for (auto& [member_id, member] : members_) {
+    std::optional<std::string>& instance_id = member.metadata.instance_id;
+    if (instance_id && !static_members_.emplace(*instance_id, member_id).second) instance_id.reset();
+    subscriptions_.add(member.metadata);
+  }
+  for (const ResolvedRegex& resolved : regexes) {
+    subscriptions_.set_resolution(resolved, TimePoint(), nullptr);
+    if (subscriptions_.has_regex(resolved.regex)) continue;
+    queue_.push(GroupRecord::tombstone(kafka::ConsumerGroupRegularExpressionKey{id_, resolved.regex}));
+  }
 }
 
 }  // namespace kz::broker

@@ -101,7 +101,6 @@ class ConsumerGroup {
   template <class T>
   using OrRejection = std::expected<T, ConsumerHeartbeatResponse>;
 
-  // consumer_group.cc
   OrRejection<ConsumerMember*> find_member(const std::string& member_id, const std::optional<std::string>& instance_id);
   // Like find_member(), but also checks the epoch and the size limit. Returns null for a new member. For a returning
   // static member, it returns the member to replace.
@@ -121,11 +120,9 @@ class ConsumerGroup {
   // Increments the group epoch, at most once per step.
   void bump_epoch();
 
-  // consumer_group_target.cc
   Assignor preferred_assignor() const;
   void compute_target(const HeartbeatEnvironment& environment);
 
-  // consumer_group_records.cc
   void store_metadata(const ConsumerMember& member);
   void store_target(const ConsumerMember& member);
   void store_assignment(const ConsumerMember& member);
