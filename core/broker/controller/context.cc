@@ -107,20 +107,6 @@ std::vector<PartitionReplica> ControllerContext::replicas_on(const std::vector<B
   return out;
 }
 
-std::vector<PartitionReplica> ControllerContext::leftovers_on(const std::vector<BrokerId>& brokers) const {
-  std::vector<PartitionReplica> out;
-  for (const BrokerId id : brokers) {
-    const auto logs = leftover_logs.find(id);
-    if (logs == leftover_logs.end()) continue;
-    for (const TopicPartition& tp : logs->second) {
-      const Partition* p = partition(tp);
-      const bool moved_back = p && std::ranges::find(p->assignment.replicas, id) != p->assignment.replicas.end();
-      if (!moved_back) out.push_back({tp, id});
-    }
-  }
-  return out;
-}
-
 std::vector<PartitionReplica> ControllerContext::replicas_of(const std::string& name) const {
   std::vector<PartitionReplica> out;
   const auto topic = topics.find(name);

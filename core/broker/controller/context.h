@@ -51,8 +51,6 @@ class ControllerContext {
   std::map<BrokerId, zkdata::BrokerNode> live;  // includes those shutting down
   std::set<BrokerId> shutting_down;
   std::map<BrokerId, std::set<TopicPartition>> offline_dirs;  // replicas on failed log directories
-  // Replicas removed by a reassignment, kept until their broker confirms that the log is deleted.
-  std::map<BrokerId, std::set<TopicPartition>> leftover_logs;
   std::map<std::string, Topic> topics;
   std::map<kafka::Uuid, std::string> topic_names;  // by id
   std::set<std::string> to_delete;
@@ -60,8 +58,6 @@ class ControllerContext {
   std::set<std::string> deletion_ineligible;
   // These znodes exist, but reading them failed. The read is retried later.
   std::set<std::string> unreadable_topics;
-  std::set<TopicPartition> unreadable_states;
-  std::set<TopicPartition> comparing;  // offline partitions whose replicas are being asked where their logs end
 
   void reset();
   Partition* partition(const TopicPartition& tp);
@@ -83,8 +79,6 @@ class ControllerContext {
   std::vector<TopicPartition> partitions_with_leaders() const;         // not being deleted
   std::vector<TopicPartition> partitions_with_offline_leader() const;  // not being deleted
   std::vector<PartitionReplica> replicas_on(const std::vector<BrokerId>& brokers) const;
-  // Returns the leftover logs on these brokers, except those of replicas that have been assigned to them again.
-  std::vector<PartitionReplica> leftovers_on(const std::vector<BrokerId>& brokers) const;
   std::vector<PartitionReplica> replicas_of(const std::string& topic) const;
   std::vector<PartitionReplica> replicas_in_state(const std::string& topic, ReplicaState state) const;
   bool any_replica_in_state(const std::string& topic, ReplicaState state) const;

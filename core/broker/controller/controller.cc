@@ -1,159 +1,624 @@
-// The controller's lifecycle, its dispatch of watches to events, and its access to ZooKeeper.
-// Source: KafkaController.scala, KafkaZkClient.retryRequestsUntilConnected @ 3.4.0.
 #include "core/broker/controller/controller.h"
 
-#include <algorithm>
+#include <fmt/ranges.h>
 
-#include "core/base/backoff.h"
+#include <algorithm>
+#include <climits>
+#include <iterator>
+#include <utility>
+
+#include "core/base/check.h"
+#include "core/base/completion_guard.h"
 #include "core/broker/zk/zk_reads.h"
 #include "core/kafka/znode/paths.h"
 
 namespace kz::broker {
 
+using kafka::ErrorCode;
+
 Controller::Controller(ControllerConfig config, ZkPort& zk, Executor& executor, Rng& rng, Host host)
     : config_(std::move(config)),
-      zk_(zk),
+      port_(zk),
       executor_(executor),
       rng_(rng),
       host_(std::move(host)),
-      log_("kafka.controller.KafkaController", fmt::format("Controller id={}", config_.broker_id)),
-      state_log_("state.change.logger", fmt::format("Controller id={}", config_.broker_id)),
+      events_(
+          executor, [this] { return active(); }, [this] { batch_.clear(); }),
+      zk_(config_, context_, zk, executor, events_, std::bind_front(&Controller::on_watch, this),
+          [this] {
+            elector_.resign("the controller moved to another broker");
+            elector_.on_znode_changed();
+          }),
+      elector_(config_, zk_, executor, events_, std::bind_front(&Controller::failover, this),
+               [this] { on_resigned(); }),
+      channels_(config_, context_, events_, host_.channels, std::bind_front(&Controller::on_response, this)),
       batch_(context_, config_.broker_id, config_.inter_broker_listener,
-             [this](BrokerId broker, ControlRequest request) { send(broker, std::move(request)); }),
-      events_(executor, [this] { return active(); }, [this] { batch_.clear(); }) {
-  zk_.add_listener(this);
+             std::bind_front(&ControllerChannelManager::send, &channels_)),
+      comparison_(config_, context_, executor, events_, channels_),
+      partitions_(config_, context_, zk_, executor, events_, batch_, comparison_, host_.unclean_by_default,
+                  std::bind_front(&ReassignmentManager::complete, &reassignments_)),
+      replicas_(context_, zk_, batch_, partitions_),
+      reassignments_(config_, context_, zk_, events_, batch_, partitions_, replicas_),
+      deletions_(config_, context_, zk_, events_, batch_, replicas_, reassignments_, host_.on_deletion) {
+  port_.add_listener(this);
 }
 
 Controller::~Controller() {
   executor_.cancel(rebalance_timer_);
-  zk_.remove_listener(this);
+  port_.remove_listener(this);
 }
 
 void Controller::startup() {
-  enqueue({"startup", [this] { return run_for_controller(); }});
+  events_.enqueue({"startup", [this] { return elector_.run(); }});
 }
 
 void Controller::shutdown() {
   events_.stop();
-  if (active()) resign("shutting down");
+  if (active()) elector_.resign("shutting down");
 }
-
-void Controller::post(std::move_only_function<void()> work) { executor_.post(lifetime_.guard(std::move(work))); }
 
 void Controller::on_watch(ZkWatch what, const std::string& path) {
   const std::string_view p = path;
-  if (p == zkpath::kController) {
-    enqueue({"controller-change", [this] { return controller_changed(); }});
-    return;
-  }
+  if (p == zkpath::kController) return elector_.on_znode_changed();
   if (!active()) return;
-  const auto event = [this](std::string key, Task<> (Controller::*step)()) {
-    enqueue({std::move(key), [this, step] { return (this->*step)(); }, true});
+  const auto event = [this](std::string key, std::move_only_function<Task<>()> run) {
+    events_.enqueue({std::move(key), std::move(run), true});
   };
   if (p == zkpath::kBrokerIds) {
-    event("brokers", &Controller::process_broker_change);
+    event("brokers", [this] { return process_broker_change(); });
   } else if (p == zkpath::kTopics) {
-    event("topics", &Controller::process_topic_change);
+    event("topics", [this] { return process_topic_change(); });
   } else if (p == zkpath::kDeleteTopics) {
-    event("deletions", &Controller::process_topic_deletion);
+    event("deletions", [this] { return deletions_.process_requests(); });
   } else if (p == zkpath::kPreferredElection) {
-    event("preferred", &Controller::process_preferred_election);
+    event("preferred", [this] { return process_preferred_election(); });
   } else if (p == zkpath::kReassign) {
-    event("reassignments", &Controller::process_reassignment_node);
+    event("reassignments", [this] { return reassignments_.process_znode(); });
   } else if (p == zkpath::kLogDirNotifications) {
-    event("log-dirs", &Controller::process_log_dir_events);
+    event("log-dirs", [this] { return process_log_dir_events(); });
   } else if (p == zkpath::kIsrNotifications) {
-    event("isr-changes", &Controller::process_isr_changes);
+    event("isr-changes", [this] { return process_isr_changes(); });
   } else if (what == ZkWatch::kDataChanged && p.starts_with("/brokers/ids/")) {
     const auto id = zkpath::broker_id_of(p);
-    if (id) enqueue({"broker-" + std::to_string(*id), [this, id] { return process_broker_modified(*id); }, true});
+    if (id) event("broker-" + std::to_string(*id), [this, id] { return process_broker_modified(*id); });
   } else if (what == ZkWatch::kDataChanged && p.starts_with("/brokers/topics/")) {
-    std::string topic(zkpath::base_name(p));
-    std::string key = "partitions-" + topic;
-    enqueue({std::move(key), [this, topic = std::move(topic)] { return process_partition_change(topic); }, true});
+    const std::string topic(zkpath::base_name(p));
+    event("partitions-" + topic, [this, topic] { return process_partition_change(topic); });
   }
 }
 
 void Controller::on_session_expired() {
   // The current and the queued events belong to the expired session.
   events_.clear();
-  active_controller_ = -1;
-  if (active()) resign("the ZooKeeper session expired");
+  elector_.on_session_expired();
 }
 
 void Controller::on_session_ready() {
-  enqueue({"register", [this] { return register_again(); }});
+  events_.enqueue({"register", [this] { return register_again(); }});
 }
 
-bool Controller::lost_session(const Results& results) {
-  const auto lost = std::ranges::find_if(results, session_ended);
-  if (lost == results.end()) return false;
-  log_.warn("Aborting controller event: ZooKeeper returned {}", zk_code_name(lost->code));
-  events_.abort_current();
-  return true;
-}
-
-Future<Controller::Results> Controller::zk_batch(std::vector<ZkRequest> requests) {
-  Future<Results> future;
-  zk_all(zk_, std::move(requests),
-         lifetime_.guard([this, id = events_.current_id(), done = future.callback()](Results r) mutable {
-           if (id != events_.current_id() || lost_session(r)) return;
-           done(std::move(r));
-         }));
-  return future;
-}
-
-Future<ZkResult> Controller::zk_call(ZkRequest request) {
-  Future<ZkResult> future;
-  std::vector<ZkRequest> one;
-  one.push_back(std::move(request));
-  zk_all(zk_, std::move(one),
-         lifetime_.guard([this, id = events_.current_id(), done = future.callback()](Results r) mutable {
-           if (id != events_.current_id() || lost_session(r)) return;
-           done(std::move(r[0]));
-         }));
-  return future;
-}
-
-Future<Controller::OpResults> Controller::write(std::vector<ZkOp> ops) {
-  std::vector<ZkRequest> requests;
-  requests.reserve(ops.size());
-  for (ZkOp& op : ops) {
-    std::vector<ZkOp> both;
-    both.push_back(ZkOp::check(zkpath::kControllerEpoch, context_.epoch_zk_version));
-    both.push_back(std::move(op));
-    requests.push_back(ZkRequest::multi(std::move(both)));
+Task<> Controller::register_again() {
+  if (host_.reregister) {
+    Future<bool> registered;
+    host_.reregister(registered.callback());
+    const bool free = co_await registered;
+    if (!free) co_return;
   }
-  Future<OpResults> future;
-  zk_all(zk_, std::move(requests),
-         lifetime_.guard([this, id = events_.current_id(), done = future.callback()](Results results) mutable {
-           if (id != events_.current_id() || lost_session(results)) return;
-           OpResults out;
-           out.reserve(results.size());
-           for (ZkResult& r : results) {
-             if (r.results.size() != 2) {
-               out.push_back({r.code, {}, {}});
-               continue;
-             }
-             if (r.results[0].code != ZkCode::kOk && r.results[0].code != ZkCode::kRuntimeInconsistency) {
-               // Another controller has incremented the epoch, so this one must stop writing.
-               events_.abort_current();
-               resign("the controller moved to another broker");
-               enqueue({"controller-change", [this] { return controller_changed(); }});
-               return;
-             }
-             out.push_back(std::move(r.results[1]));
-           }
-           done(std::move(out));
-         }));
-  return future;
+  co_await elector_.run();
 }
 
-Future<bool> Controller::back_off(int tries) {
-  constexpr ExponentialBackoff kBackoff{.initial = ms(10), .max = ms(1000)};
-  Future<bool> future;
-  executor_.after(kBackoff.delay(tries - 1), [done = future.callback()]() mutable { done(true); });
-  return future;
+void Controller::on_resigned() {
+  ready_.store(false, std::memory_order_release);
+  executor_.cancel(rebalance_timer_);
+  rebalance_timer_ = 0;
+  channels_.clear();
+  batch_.clear();
+  context_.reset();
+  events_.post([this] {
+    if (host_.on_active_changed) host_.on_active_changed(false);
+  });
+}
+
+// ---- failover ----
+
+Task<> Controller::failover(int32_t epoch, int32_t version) {
+  context_.reset();
+  context_.epoch = epoch;
+  context_.epoch_zk_version = version;
+  comparison_.reset();
+  partitions_.reset();
+  replicas_.reset();
+  co_await zk_.setup_feature();
+  co_await load();
+  co_await partitions_.reload_states(context_.all_partitions());
+  for (const auto& [id, node] : context_.live) channels_.add(node);
+  co_await start_state_machines();
+  co_await reassignments_.resume(reassignments_to(context_, std::nullopt));
+  co_await reassignments_.process_znode();
+  co_await deletions_.resume();
+  co_await process_preferred_election();
+  log_.info("Ready to serve as the new controller with epoch {}", context_.epoch);
+  ready_.store(true, std::memory_order_release);
+  events_.post([this] {
+    if (active() && host_.on_active_changed) host_.on_active_changed(true);
+  });
+  if (config_.auto_leader_rebalance_enable) schedule_rebalance(ms(5000));
+}
+
+Task<> Controller::load() {
+  std::vector<ZkRequest> reads;
+  reads.push_back(ZkRequest::children(zkpath::kBrokerIds, true));
+  reads.push_back(ZkRequest::children(zkpath::kTopics, true));
+  reads.push_back(ZkRequest::children(zkpath::kDeleteTopics, true));
+  reads.push_back(ZkRequest::children(zkpath::kLogDirNotifications, true));
+  reads.push_back(ZkRequest::children(zkpath::kIsrNotifications, true));
+  reads.push_back(ZkRequest::exists(zkpath::kPreferredElection, true));
+  std::vector<ZkResult> r = co_await zk_.batch(reads);
+  // The controller cannot start without the brokers and topics. The other listings can be retried later.
+  for (int tries = 1; !zk_.check_listing(r[0]) || !zk_.check_listing(r[1]); ++tries) {
+    co_await zk_.back_off(tries);
+    r = co_await zk_.batch(reads);
+  }
+  for (const size_t i : {2U, 3U, 4U}) zk_.check_listing(r[i]);
+  for (std::string& topic : r[1].children) context_.topics.try_emplace(std::move(topic));
+  for (std::string& topic : r[2].children) context_.to_delete.insert(std::move(topic));
+  // Pending notifications are obsolete, because the full state is loaded next.
+  co_await zk_.delete_children(zkpath::kLogDirNotifications, std::move(r[3].children));
+  co_await zk_.delete_children(zkpath::kIsrNotifications, std::move(r[4].children));
+  context_.live = co_await zk_.read_brokers(std::move(r[0].children));
+  std::vector<std::string> names;
+  for (const auto& [name, topic] : context_.topics) names.push_back(name);
+  co_await add_topics(std::move(names));
+}
+
+Task<> Controller::start_state_machines() {
+  co_await deletions_.discard_invalid_requests();
+  // Send UpdateMetadata first: brokers need the live brokers to act on LeaderAndIsr. Include all topics, because a
+  // broker that has just started serves clients from the first metadata that it receives.
+  batch_.add_update_metadata(context_.live_brokers(), context_.partitions_with_leaders());
+  batch_.flush();
+
+  std::vector<PartitionReplica> offline;
+  std::vector<TopicPartition> electable;
+  for (auto& [name, topic] : context_.topics) {
+    for (auto& [index, partition] : topic.partitions) {
+      const TopicPartition tp{name, index};
+      const bool deleting = context_.queued_for_deletion(name);
+      for (const BrokerId id : partition.assignment.replicas) {
+        const bool up = context_.replica_online(id, tp);
+        partition.replicas[id] = up ? ReplicaState::kOnline : ReplicaState::kDeletionIneligible;
+        if (!up) offline.push_back({tp, id});
+        if (!up && deleting) context_.deletion_ineligible.insert(name);
+      }
+      partition.state = PartitionState::kNew;
+      if (!partition.leadership) continue;
+      const std::vector<BrokerId> recipients = partitions_.adopt_state(tp);
+      batch_.add_leader_and_isr_only(recipients, tp, false);
+      if (deleting && !recipients.empty()) batch_.add_update_metadata(context_.live_brokers(), {tp});
+      if (partition.state == PartitionState::kOffline) electable.push_back(tp);
+    }
+  }
+  // The old states go first. A broker may replace the log of a deleted topic only as a follower.
+  batch_.flush();
+  // Clients wait for these elections. Apache Kafka first removes the failed brokers from all ISRs, which takes longer.
+  co_await partitions_.elect_offline(std::move(electable));
+  co_await replicas_.set_offline(std::move(offline));
+  co_await partitions_.trigger_online_state_change(context_.all_partitions());
+}
+
+// ---- brokers ----
+
+Task<> Controller::process_broker_change() {
+  const TimePoint started = executor_.clock();
+  ZkResult list = co_await zk_.call(ZkRequest::children(zkpath::kBrokerIds, true));
+  if (!zk_.check_listing(list)) co_return;
+  const BrokerNodes found = co_await zk_.read_brokers(std::move(list.children));
+  const BrokerChanges changes = compare_brokers(context_.live, found);
+  log_.info("Newly added brokers: {}, deleted brokers: {}, bounced brokers: {}, all live brokers: {}",
+            fmt::join(changes.added, ","), fmt::join(changes.dead, ","), fmt::join(changes.bounced, ","),
+            fmt::join(context_.live_brokers(), ","));
+  if (changes.empty()) co_return;
+  // A bounced broker has failed and started. All failures come first, so that no ISR shrinks to a broker that is gone.
+  std::vector<BrokerId> failed = changes.dead, returned = changes.added;
+  for (auto* ids : {&failed, &returned}) ids->insert(ids->end(), changes.bounced.begin(), changes.bounced.end());
+  for (const BrokerId id : failed) {
+    channels_.remove(id);
+    context_.live.erase(id);
+  }
+  co_await on_broker_failure(std::move(failed));
+  for (const BrokerId id : returned) {
+    context_.live[id] = found.at(id);
+    channels_.add(found.at(id));
+  }
+  co_await on_broker_startup(std::move(returned));
+  broker_changes_.record(executor_.clock() - started, executor_.clock());
+}
+
+Task<> Controller::process_broker_modified(BrokerId id) {
+  const ZkResult r = co_await zk_.call(ZkRequest::get(zkpath::broker(id), true));
+  if (!zk_.check_read(r, zkpath::broker(id), ZkWatch::kDataChanged)) co_return;
+  const auto old = context_.live.find(id);
+  auto node = r.ok() ? zkdata::decode_broker(id, r.data) : fail(Errc::kNotFound);
+  if (!node || old == context_.live.end() || node->endpoints == old->second.endpoints) co_return;
+  node->epoch = r.stat.czxid;
+  log_.info("Updated broker metadata of broker {}", id);
+  old->second = std::move(*node);
+  batch_.add_update_metadata(context_.live_brokers(), {});
+  batch_.flush();
+}
+
+Task<> Controller::on_broker_startup(std::vector<BrokerId> brokers) {
+  if (brokers.empty()) co_return;
+  log_.info("New broker startup callback for {}", fmt::join(brokers, ","));
+  for (const BrokerId id : brokers) context_.offline_dirs.erase(id);
+  std::vector<BrokerId> others = context_.live_brokers();
+  std::erase_if(others, [&](BrokerId id) { return std::ranges::find(brokers, id) != brokers.end(); });
+  batch_.add_update_metadata(others, {});
+  batch_.flush();
+  // New brokers get the full metadata before their first LeaderAndIsr request.
+  batch_.add_update_metadata(brokers, context_.partitions_with_leaders());
+  batch_.flush();
+  const std::vector<PartitionReplica> replicas = context_.replicas_on(brokers);
+  replicas_.set_online(replicas);
+  for (const BrokerId id : brokers) replicas_.delete_leftovers(id);
+  batch_.flush();
+  co_await partitions_.trigger_online_state_change(context_.all_partitions());
+  co_await reassignments_.resume(reassignments_to(context_, brokers));
+  std::vector<std::string> deleting;
+  for (const PartitionReplica& r : replicas) {
+    if (context_.queued_for_deletion(r.first.topic)) deleting.push_back(r.first.topic);
+  }
+  co_await deletions_.resume_topics(std::move(deleting));
+}
+
+Task<> Controller::on_broker_failure(std::vector<BrokerId> brokers) {
+  if (brokers.empty()) co_return;
+  log_.info("Broker failure callback for {}", fmt::join(brokers, ","));
+  for (const BrokerId id : brokers) {
+    KZ_ASSERT_MSG(!context_.live.contains(id), "elections must not choose a broker that has failed");
+    context_.offline_dirs.erase(id);
+    context_.shutting_down.erase(id);
+  }
+  co_await on_replicas_offline(context_.replicas_on(brokers));
+}
+
+Task<> Controller::on_replicas_offline(std::vector<PartitionReplica> replicas) {
+  std::vector<PartitionReplica> kept;
+  std::vector<PartitionReplica> deleting;
+  for (PartitionReplica& r : replicas) {
+    (context_.queued_for_deletion(r.first.topic) ? deleting : kept).push_back(std::move(r));
+  }
+  std::vector<TopicPartition> leaderless = context_.partitions_with_offline_leader();
+  for (const TopicPartition& tp : leaderless) context_.partition(tp)->state = PartitionState::kOffline;
+  co_await partitions_.trigger_online_state_change(std::move(leaderless));
+  co_await replicas_.set_offline(std::move(kept));
+  // Send UpdateMetadata even if no leader changed, so that clients see that the broker is gone.
+  batch_.add_update_metadata(context_.live_brokers(), {});
+  batch_.flush();
+  co_await deletions_.fail_replica_deletion(std::move(deleting));
+}
+
+Task<> Controller::process_log_dir_events() {
+  ZkResult list = co_await zk_.call(ZkRequest::children(zkpath::kLogDirNotifications, true));
+  if (!zk_.check_listing(list)) co_return;
+  const std::vector<ZkResult> events = co_await zk_.read_children(zkpath::kLogDirNotifications, list.children, false);
+  std::vector<BrokerId> brokers;
+  for (const ZkResult& event : events) {
+    const auto id = event.ok() ? zkdata::decode_log_dir_event(event.data) : fail(Errc::kNotFound);
+    if (id && context_.live.contains(*id)) brokers.push_back(*id);
+  }
+  // An unreadable notification may be about any broker.
+  if (std::ranges::any_of(events, read_failed)) brokers = context_.live_brokers();
+  if (!brokers.empty()) log_.info("Handling log directory failure for brokers {}", fmt::join(brokers, ","));
+  // The LeaderAndIsr responses report which replicas are offline.
+  replicas_.set_online(context_.replicas_on(brokers));
+  batch_.flush();
+  co_await zk_.delete_children(zkpath::kLogDirNotifications, std::move(list.children));
+}
+
+Task<> Controller::process_isr_changes() {
+  ZkResult list = co_await zk_.call(ZkRequest::children(zkpath::kIsrNotifications, true));
+  if (!zk_.check_listing(list)) co_return;
+  if (list.children.empty()) co_return;  // triggered by our own deletion of the processed notifications
+  const std::vector<ZkResult> events = co_await zk_.read_children(zkpath::kIsrNotifications, list.children, false);
+  std::set<TopicPartition> changed;
+  for (const ZkResult& event : events) {
+    const auto partitions = event.ok() ? zkdata::decode_partition_list(event.data) : fail(Errc::kNotFound);
+    if (!partitions) continue;
+    for (const TopicPartition& tp : *partitions) {
+      if (context_.partition(tp)) changed.insert(tp);
+    }
+  }
+  std::vector<TopicPartition> partitions(changed.begin(), changed.end());
+  // An unreadable notification may be about any partition.
+  if (std::ranges::any_of(events, read_failed)) partitions = context_.all_partitions();
+  co_await partitions_.reload_states(partitions);
+  batch_.add_update_metadata(context_.live_brokers(), partitions);
+  batch_.flush();
+  co_await reassignments_.complete(partitions);
+  co_await zk_.delete_children(zkpath::kIsrNotifications, std::move(list.children));
+}
+
+Task<> Controller::on_response(ControlResponse response) {
+  if (response.deletions.empty()) return on_leader_and_isr_response(response.broker, std::move(response.result));
+  return deletions_.on_stop_replica_response(response.broker, std::move(response.result),
+                                             std::move(response.deletions));
+}
+
+Task<> Controller::on_leader_and_isr_response(BrokerId broker, LeadershipResult result) {
+  if (result.code != ErrorCode::kNone) co_return;
+  std::set<TopicPartition> offline = std::move(context_.offline_dirs[broker]);
+  std::vector<PartitionReplica> fresh;
+  std::vector<TopicPartition> returned;
+  for (PartitionError& p : result.partitions) {
+    if (p.code == ErrorCode::kNone) {
+      if (offline.erase(p.tp) > 0) returned.push_back(std::move(p.tp));
+    } else if (p.code == ErrorCode::kKafkaStorageError && offline.insert(p.tp).second) {
+      fresh.push_back({std::move(p.tp), broker});
+    }
+  }
+  if (offline.empty()) {
+    context_.offline_dirs.erase(broker);
+  } else {
+    context_.offline_dirs[broker] = std::move(offline);
+  }
+  // A replica returns when a stalled disk has created its log. It may be the only one that can lead.
+  std::vector<std::string> deleting;
+  std::vector<PartitionReplica> stopped;  // by a StopReplica that has followed this request
+  for (const TopicPartition& tp : returned) {
+    if (context_.queued_for_deletion(tp.topic)) {
+      deleting.push_back(tp.topic);
+    } else if (context_.replica_state({tp, broker}) == ReplicaState::kOffline) {
+      stopped.push_back({tp, broker});
+    }
+  }
+  replicas_.set_online(stopped);
+  batch_.flush();
+  if (!returned.empty()) co_await partitions_.trigger_online_state_change(std::move(returned));
+  co_await deletions_.resume_topics(std::move(deleting));
+  if (fresh.empty()) co_return;
+  state_log_.info("Mark {} replicas on broker {} as offline", fresh.size(), broker);
+  // The state of a partition without a leader may not change, but its metadata must list the offline replica.
+  std::vector<TopicPartition> leaderless;
+  for (const auto& [tp, id] : fresh) {
+    const ControllerContext::Partition* p = context_.partition(tp);
+    if (p && p->leadership && p->leadership->leader == kNoLeader) leaderless.push_back(tp);
+  }
+  if (!leaderless.empty()) batch_.add_update_metadata(context_.live_brokers(), leaderless);
+  co_await on_replicas_offline(fresh);
+  // Outside the ISR, a replica may replace the log of a deleted topic. Its response then brings it back online.
+  for (const auto& [tp, id] : fresh) {
+    if (!context_.queued_for_deletion(tp.topic)) batch_.add_leader_and_isr_only({id}, tp, false);
+  }
+  batch_.flush();
+}
+
+// ---- topics ----
+
+Task<> Controller::process_topic_change() {
+  const ZkResult list = co_await zk_.call(ZkRequest::children(zkpath::kTopics, true));
+  if (!zk_.check_listing(list)) co_return;
+  // Unreadable topics are read again below. Requests to delete them were skipped, so process those again too.
+  if (!std::exchange(context_.unreadable_topics, {}).empty())
+    on_watch(ZkWatch::kChildrenChanged, zkpath::kDeleteTopics);
+  const std::set<std::string_view> names(list.children.begin(), list.children.end());
+  std::vector<std::string> deleted;
+  for (const auto& [name, topic] : context_.topics) {
+    if (!names.contains(name)) deleted.push_back(name);
+  }
+  for (const std::string& name : deleted) context_.remove_topic(name);
+  if (!deleted.empty()) {  // a regular deletion removes the topic from the context itself
+    log_.warn(
+        "The znodes of topics [{}] were removed from ZooKeeper without a topic deletion. The brokers keep their logs "
+        "and still list them. {}",
+        fmt::join(deleted, ", "), kHalfDeletedRemedy);
+  }
+  std::vector<std::string> added;
+  for (const std::string& name : list.children) {
+    if (!context_.topics.contains(name)) added.push_back(name);
+  }
+  if (added.empty() && deleted.empty()) co_return;
+  log_.info("New topics: [{}], deleted topics: [{}]", fmt::join(added, ", "), fmt::join(deleted, ", "));
+  co_await add_topics(added);
+  std::vector<TopicPartition> partitions;
+  for (const std::string& name : added) {
+    std::ranges::move(context_.partitions_of(name), std::back_inserter(partitions));
+  }
+  co_await partitions_.create(std::move(partitions));
+}
+
+// Adds topics to the context from their znodes, and assigns an id to each topic that has none.
+Task<> Controller::add_topics(std::vector<std::string> names) {
+  const std::vector<ZkResult> nodes = co_await zk_.read_children(zkpath::kTopics, names, true);
+  std::vector<ZkOp> ops;
+  for (size_t i = 0; i < names.size(); ++i) {
+    if (!zk_.check_read(nodes[i], zkpath::kTopics, ZkWatch::kChildrenChanged))
+      context_.unreadable_topics.insert(names[i]);
+    auto node = nodes[i].ok() ? zkdata::decode_topic(nodes[i].data) : fail(Errc::kNotFound);
+    // Such a name cannot be a directory name, and storing a copy per partition would waste memory.
+    if (names[i].size() > NAME_MAX) node = fail(Errc::kMalformed, "name too long");
+    if (!node) {
+      if (nodes[i].ok())
+        log_.error("The znode of topic {:.255} cannot be read ({}); the topic is ignored", names[i], node.error().what);
+      context_.topics.erase(names[i]);
+      continue;
+    }
+    if (config_.uses_topic_ids && node->topic_id.is_zero()) {
+      node->topic_id = kafka::Uuid::random(rng_);
+      ops.push_back(ZkOp::set(zkpath::topic(names[i]), zkdata::encode_topic(*node)));
+    }
+    ControllerContext::Topic& topic = context_.topics[names[i]];
+    if (config_.uses_topic_ids) {
+      topic.id = node->topic_id;
+      context_.topic_names[topic.id] = names[i];
+    }
+    for (auto& [index, assignment] : node->partitions) topic.partitions[index].assignment = std::move(assignment);
+  }
+  co_await zk_.write(std::move(ops));
+}
+
+Task<> Controller::process_partition_change(std::string topic) {
+  const ZkResult r = co_await zk_.call(ZkRequest::get(zkpath::topic(topic), true));
+  if (!zk_.check_read(r, zkpath::topic(topic), ZkWatch::kDataChanged)) co_return;
+  const auto known = context_.topics.find(topic);
+  auto node = r.ok() ? zkdata::decode_topic(r.data) : fail(Errc::kNotFound);
+  if (!node || known == context_.topics.end()) co_return;
+  std::vector<TopicPartition> added;
+  for (const auto& [index, assignment] : node->partitions) {
+    if (!known->second.partitions.contains(index)) added.push_back({topic, index});
+  }
+  if (added.empty()) co_return;
+  if (context_.queued_for_deletion(topic)) {
+    log_.warn("Skipping adding partitions for topic {} since it is currently being deleted", topic);
+    zkdata::TopicNode restored;
+    restored.topic_id = known->second.id;
+    for (const auto& [index, p] : known->second.partitions) restored.partitions[index] = p.assignment;
+    ZkOp op = ZkOp::set(zkpath::topic(topic), zkdata::encode_topic(restored));
+    co_await zk_.write(std::move(op));
+    co_return;
+  }
+  log_.info("New partitions to be added to topic {}: {}", topic, added.size());
+  for (const TopicPartition& tp : added) {
+    known->second.partitions[tp.partition].assignment = std::move(node->partitions[tp.partition]);
+  }
+  co_await partitions_.create(std::move(added));
+}
+
+// ---- preferred leaders ----
+
+Task<> Controller::process_preferred_election() {
+  const ZkResult r = co_await zk_.call(ZkRequest::get(zkpath::kPreferredElection, true));
+  if (!zk_.check_read(r, zkpath::kPreferredElection, ZkWatch::kDataChanged)) co_return;
+  if (r.ok()) {
+    const auto list = zkdata::decode_partition_list(r.data);
+    if (!list) log_.error("{} cannot be read: {}", zkpath::kPreferredElection, r.data);
+    RequestedElections requested =
+        plan_requested_elections(context_, list ? *list : std::vector<TopicPartition>(), false, false);
+    co_await partitions_.elect(std::move(requested.partitions), ElectionKind::kPreferred, false);
+    ZkOp op = ZkOp::remove(zkpath::kPreferredElection);
+    co_await zk_.write(std::move(op));
+  }
+  // getData sets no watch on a missing znode.
+  co_await zk_.call(ZkRequest::exists(zkpath::kPreferredElection, true));
+}
+
+void Controller::schedule_rebalance(Duration delay) {
+  executor_.cancel(rebalance_timer_);
+  rebalance_timer_ = executor_.after(delay, [this] {
+    rebalance_timer_ = 0;
+    events_.enqueue({"rebalance", [this] { return auto_rebalance(); }, true});
+  });
+}
+
+Task<> Controller::auto_rebalance() {
+  schedule_rebalance(ms(config_.leader_imbalance_check_interval_ms));
+  co_await partitions_.elect(plan_rebalance(context_, config_.leader_imbalance_per_broker_percentage),
+                             ElectionKind::kPreferred, false);
+}
+
+// ---- requests ----
+
+void Controller::controlled_shutdown(BrokerId id, int64_t broker_epoch, ShutdownDone done) {
+  done = guard_completion(executor_, lifetime_.token(), std::move(done), ErrorCode::kNotController, {});
+  events_.submit({{}, [this, id, broker_epoch, e = std::move(done)]() mutable {
+                    return do_controlled_shutdown(id, broker_epoch, std::move(e));
+                  }});
+}
+
+Task<> Controller::do_controlled_shutdown(BrokerId id, int64_t broker_epoch, ShutdownDone done) {
+  const auto live = context_.live.find(id);
+  ErrorCode error = ErrorCode::kNone;
+  if (!active()) {
+    error = ErrorCode::kNotController;
+  } else if (live == context_.live.end()) {
+    error = ErrorCode::kBrokerNotAvailable;
+  } else if (broker_epoch != -1 && broker_epoch < live->second.epoch) {
+    error = ErrorCode::kStaleBrokerEpoch;
+  }
+  if (error != ErrorCode::kNone) {
+    events_.post([d = std::move(done), error]() mutable { d(error, {}); });
+    co_return;
+  }
+  log_.info("Shutting down broker {}", id);
+  context_.shutting_down.insert(id);
+  ShutdownPlan plan = plan_shutdown(context_, id);
+  co_await partitions_.elect(std::move(plan.led), ElectionKind::kControlledShutdown, false);
+  co_await replicas_.set_offline(std::move(plan.followed));
+  events_.post([d = std::move(done), remaining = plan_shutdown(context_, id).led]() mutable {
+    d(ErrorCode::kNone, std::move(remaining));
+  });
+}
+
+void Controller::elect_leaders(bool unclean, std::vector<TopicPartition> partitions, bool all, ElectDone done) {
+  PartitionErrors aborted;
+  for (const TopicPartition& tp : partitions) aborted[tp] = ErrorCode::kNotController;
+  done = guard_completion(executor_, lifetime_.token(), std::move(done), std::move(aborted));
+  PartitionStateMachine::RequestedElection request{
+      .unclean = unclean, .all = all, .partitions = std::move(partitions), .done = std::move(done)};
+  events_.submit(
+      {{}, [this, r = std::move(request)]() mutable { return partitions_.elect_requested(std::move(r), {}); }});
+}
+
+void Controller::unclean_election_enabled(std::string topic) {
+  events_.submit({{},
+                  [this, topic] {
+                    return partitions_.trigger_online_state_change(topic.empty() ? context_.all_partitions()
+                                                                                 : context_.partitions_of(topic));
+                  },
+                  true});
+}
+
+void Controller::alter_reassignments(ReassignmentTargets targets, ReassignmentManager::ReassignDone done) {
+  done = guard_completion(executor_, lifetime_.token(), std::move(done), std::nullopt);
+  events_.submit({{}, [this, t = std::move(targets), d = std::move(done)]() mutable {
+                    return reassignments_.alter(std::move(t), std::move(d));
+                  }});
+}
+
+void Controller::alter_partitions(kafka::AlterPartitionRequest request, int16_t version, AlterDone done) {
+  kafka::AlterPartitionResponse resigned;
+  resigned.error_code = ErrorCode::kNotController;
+  done = guard_completion(executor_, lifetime_.token(), std::move(done), std::move(resigned));
+  events_.submit({{}, [this, r = std::move(request), version, d = std::move(done)]() mutable {
+                    return do_alter_partitions(std::move(r), version, std::move(d));
+                  }});
+}
+
+Task<> Controller::do_alter_partitions(kafka::AlterPartitionRequest request, int16_t version, AlterDone done) {
+  kafka::AlterPartitionResponse response;
+  std::vector<TopicPartition> named;
+  const auto leader = context_.live.find(request.broker_id);
+  if (!active()) {
+    response.error_code = ErrorCode::kNotController;
+  } else if (leader == context_.live.end() || leader->second.epoch != request.broker_epoch) {
+    response.error_code = ErrorCode::kStaleBrokerEpoch;
+  } else {
+    named = co_await partitions_.alter_isrs(request, version, response);
+  }
+  events_.post([d = std::move(done), r = std::move(response)]() mutable { d(std::move(r)); });
+  co_await reassignments_.complete(std::move(named));
+}
+
+void Controller::allocate_producer_ids(BrokerId id, int64_t broker_epoch, ProducerIdsDone done) {
+  done = guard_completion(executor_, lifetime_.token(), std::move(done), std::unexpected(ErrorCode::kNotController));
+  events_.submit({{}, [this, id, broker_epoch, e = std::move(done)]() mutable {
+                    return do_allocate_producer_ids(id, broker_epoch, std::move(e));
+                  }});
+}
+
+Task<> Controller::do_allocate_producer_ids(BrokerId id, int64_t broker_epoch, ProducerIdsDone done) {
+  const auto live = context_.live.find(id);
+  ClaimedProducerIds result;
+  if (!active()) {
+    result = std::unexpected(ErrorCode::kNotController);
+  } else if (live == context_.live.end()) {
+    result = std::unexpected(ErrorCode::kBrokerIdNotRegistered);
+  } else if (live->second.epoch != broker_epoch) {
+    result = std::unexpected(ErrorCode::kStaleBrokerEpoch);
+  } else {
+    result = co_await zk_.claim_producer_ids(id);
+  }
+  events_.post([d = std::move(done), result]() mutable { d(result); });
 }
 
 }  // namespace kz::broker

@@ -18,6 +18,10 @@ void ControllerEventManager::enqueue(Event event) {
   schedule_next();
 }
 
+void ControllerEventManager::submit(Event event) {
+  post([this, e = std::move(event)]() mutable { enqueue(std::move(e)); });
+}
+
 void ControllerEventManager::abort_current() {
   end_current();
   schedule_next();

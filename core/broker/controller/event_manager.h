@@ -1,6 +1,6 @@
 // The controller's event queue. Each event is a coroutine, and the next one starts only when the current one has
 // finished or was aborted. Source: ControllerEventManager.scala @ 3.4.0.
-// Thread rule: all calls on the controller's executor.
+// Thread rule: all calls on the controller's executor, unless noted.
 #pragma once
 
 #include <cstdint>
@@ -30,6 +30,11 @@ class ControllerEventManager {
 
   // Queues the event. It never starts before enqueue() returns.
   void enqueue(Event event);
+  // Like enqueue(), from any thread.
+  void submit(Event event);
+  // Runs `work` on the executor, outside of any event, unless this object is destroyed first. Callable from any thread.
+  void post(std::move_only_function<void()> work);
+  bool is_active() const { return is_active_(); }
   // Destroys the current event at its suspension point. Must not be called from inside that event. The next event
   // starts after this has returned.
   void abort_current();
@@ -43,7 +48,6 @@ class ControllerEventManager {
  private:
   void end_current();
   void schedule_next();
-  void post(std::move_only_function<void()> work);
   void run_next();
   Task<> process(Event event);
 

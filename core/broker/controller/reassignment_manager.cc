@@ -1,12 +1,9 @@
-// Partition reassignment. The topic znode is written before the first step and again after the last one, so a new
-// controller can resume from any point in between. Source: KafkaController.onPartitionReassignment,
-// processZkPartitionReassignment, processApiPartitionReassignment @ 3.4.0; KIP-455.
+#include "core/broker/controller/reassignment_manager.h"
+
 #include <fmt/ranges.h>
 
 #include <algorithm>
 
-#include "core/base/completion_guard.h"
-#include "core/broker/controller/controller.h"
 #include "core/broker/zk/zk_reads.h"
 #include "core/kafka/znode/paths.h"
 
@@ -14,52 +11,42 @@ namespace kz::broker {
 
 using kafka::ErrorCode;
 
-void Controller::alter_reassignments(ReassignmentTargets targets, ReassignDone done) {
-  done = guard_completion(executor_, lifetime_.token(), std::move(done), std::nullopt);
-  post([this, w = std::move(targets), d = std::move(done)]() mutable {
-    enqueue({{}, [this, v = std::move(w), e = std::move(d)]() mutable {
-               return do_alter_reassignments(std::move(v), std::move(e));
-             }});
-  });
-}
-
-Task<> Controller::do_alter_reassignments(ReassignmentTargets targets, ReassignDone done) {
+Task<> ReassignmentManager::alter(ReassignmentTargets targets, ReassignDone done) {
   std::optional<ReassignmentErrors> results;
-  if (active()) {
+  if (events_.is_active()) {
     ReassignmentPlan plan = plan_reassignments(context_, targets, true);
     results = std::move(plan.rejected);
     std::vector<TopicPartition> partitions;
     for (const auto& [tp, assignment] : plan.next) partitions.push_back(tp);
     // This request supersedes /admin/reassign_partitions. Remove the entries, or the next controller would apply them.
-    co_await unlist_reassignments(partitions, true);
+    co_await unlist(partitions, true);
     ReassignmentErrors begun = co_await reassign(std::move(plan.next));
     results->merge(begun);
   }
-  post([d = std::move(done), r = std::move(results)]() mutable { d(std::move(r)); });
+  events_.post([d = std::move(done), r = std::move(results)]() mutable { d(std::move(r)); });
 }
 
 // Reads /admin/reassign_partitions and sets a watch on it.
-Task<ZkResult> Controller::read_reassignment_node() {
-  ZkResult node = co_await zk_call(ZkRequest::get(zkpath::kReassign, true));
+Task<ZkResult> ReassignmentManager::read_znode() {
+  ZkResult node = co_await zk_.call(ZkRequest::get(zkpath::kReassign, true));
   while (node.code == ZkCode::kNoNode) {
     // getData sets no watch on a missing znode.
-    const ZkResult existing = co_await zk_call(ZkRequest::exists(zkpath::kReassign, true));
-    if (!check_read(existing, zkpath::kReassign, ZkWatch::kDataChanged) || !existing.ok()) break;
-    node = co_await zk_call(ZkRequest::get(zkpath::kReassign, true));
+    const ZkResult existing = co_await zk_.call(ZkRequest::exists(zkpath::kReassign, true));
+    if (!zk_.check_read(existing, zkpath::kReassign, ZkWatch::kDataChanged) || !existing.ok()) break;
+    node = co_await zk_.call(ZkRequest::get(zkpath::kReassign, true));
   }
-  check_read(node, zkpath::kReassign, ZkWatch::kDataChanged);
+  zk_.check_read(node, zkpath::kReassign, ZkWatch::kDataChanged);
   co_return node;
 }
 
-Task<> Controller::process_reassignment_node() {
-  const ZkResult node = co_await read_reassignment_node();
+Task<> ReassignmentManager::process_znode() {
+  const ZkResult node = co_await read_znode();
   if (!node.ok()) co_return;
   const auto listed = zkdata::decode_reassignment(node.data);
   if (!listed || listed->empty()) {
     if (!listed) log_.error("Removing {} because it cannot be parsed: {}", zkpath::kReassign, node.data);
-    std::vector<ZkOp> ops;
-    ops.push_back(ZkOp::remove(zkpath::kReassign, node.stat.version));
-    co_await write(std::move(ops));
+    ZkOp op = ZkOp::remove(zkpath::kReassign, node.stat.version);
+    co_await zk_.write(std::move(op));
     co_return;
   }
   ReassignmentPlan plan = plan_reassignments(context_, plan_listed(context_, *listed), false);
@@ -73,26 +60,25 @@ Task<> Controller::process_reassignment_node() {
               kafka::error_name(error.code), error.message);
     partitions.push_back(tp);
   }
-  co_await unlist_reassignments(std::move(partitions), true);
+  co_await unlist(std::move(partitions), true);
 }
 
-Task<> Controller::unlist_reassignments(std::vector<TopicPartition> partitions, bool replaced) {
+Task<> ReassignmentManager::unlist(std::vector<TopicPartition> partitions, bool replaced) {
   for (int tries = 0; !partitions.empty(); ++tries) {
-    if (tries > 0) co_await back_off(tries);
-    const ZkResult node = co_await read_reassignment_node();
+    if (tries > 0) co_await zk_.back_off(tries);
+    const ZkResult node = co_await read_znode();
     const auto listed = node.ok() ? zkdata::decode_reassignment(node.data) : fail(Errc::kNotFound);
     if (!listed) co_return;
     const ListedReplicas left = plan_unlisting(context_, *listed, partitions, replaced);
     if (left.size() == listed->size()) co_return;
-    std::vector<ZkOp> ops;
-    ops.push_back(left.empty() ? ZkOp::remove(zkpath::kReassign, node.stat.version)
-                               : ZkOp::set(zkpath::kReassign, zkdata::encode_reassignment(left), node.stat.version));
-    const OpResults written = co_await write(std::move(ops));
+    ZkOp op = left.empty() ? ZkOp::remove(zkpath::kReassign, node.stat.version)
+                           : ZkOp::set(zkpath::kReassign, zkdata::encode_reassignment(left), node.stat.version);
+    const std::vector<ZkOpResult> written = co_await zk_.write(std::move(op));
     if (written[0].code != ZkCode::kBadVersion) co_return;
   }
 }
 
-Task<ReassignmentErrors> Controller::reassign(PartitionAssignments next) {
+Task<ReassignmentErrors> ReassignmentManager::reassign(PartitionAssignments next) {
   ReassignmentErrors results = co_await store_assignments(next);
   std::erase_if(next, [&](const auto& entry) { return !results[entry.first].ok(); });
   const std::vector<PartitionReplica> dropped = plan_dropped_replicas(context_, next);
@@ -102,49 +88,49 @@ Task<ReassignmentErrors> Controller::reassign(PartitionAssignments next) {
     partitions.push_back(tp);
   }
   // Leaders may have updated their ISRs directly in ZooKeeper.
-  co_await reload_states(partitions);
+  co_await partitions_.reload_states(partitions);
   for (const auto& [tp, id] : dropped) {
     ControllerContext::Partition* p = context_.partition(tp);
     if (p && p->leadership && p->leadership->leader == id) p->state = PartitionState::kOffline;
   }
   // Elect leaders for partitions whose leader was dropped, and for leaderless ones that may now have a live replica.
-  co_await trigger_online_state_change(partitions);
-  co_await delete_replicas(dropped);
+  co_await partitions_.trigger_online_state_change(partitions);
+  co_await replicas_.remove(dropped);
   std::vector<TopicPartition> complete;
   std::vector<TopicPartition> waiting;
   for (const TopicPartition& tp : partitions) {
     (reassignment_complete(context_, tp) ? complete : waiting).push_back(tp);
   }
   co_await renew_leader_epochs(std::move(waiting));
-  co_await finish_reassignments(std::move(complete));
+  co_await finish(std::move(complete));
   co_return results;
 }
 
-Task<> Controller::resume_reassignments(std::vector<TopicPartition> partitions) {
+Task<> ReassignmentManager::resume(std::vector<TopicPartition> partitions) {
   PartitionAssignments unchanged;
   for (const TopicPartition& tp : partitions) unchanged[tp] = context_.partition(tp)->assignment;
   if (!unchanged.empty()) co_await reassign(std::move(unchanged));
 }
 
-Task<> Controller::complete_reassignments(std::vector<TopicPartition> candidates) {
+Task<> ReassignmentManager::complete(std::vector<TopicPartition> candidates) {
   std::erase_if(candidates, [this](const TopicPartition& tp) {
     const ControllerContext::Partition* p = context_.partition(tp);
     return !p || !p->assignment.being_reassigned() || context_.queued_for_deletion(tp.topic) ||
            !reassignment_complete(context_, tp);
   });
-  co_await finish_reassignments(std::move(candidates));
+  co_await finish(std::move(candidates));
 }
 
 // Updates only the given partitions in each topic znode, because partitions may have been added since it was last read.
-Task<ReassignmentErrors> Controller::store_assignments(PartitionAssignments next) {
+Task<ReassignmentErrors> ReassignmentManager::store_assignments(PartitionAssignments next) {
   ReassignmentErrors results;
   std::map<std::string, std::vector<TopicPartition>> topics;
   for (const auto& [tp, assignment] : next) topics[tp.topic].push_back(tp);
   for (int tries = 0; !topics.empty(); ++tries) {
-    if (tries > 0) co_await back_off(tries);
+    if (tries > 0) co_await zk_.back_off(tries);
     std::vector<ZkRequest> reads;
     for (const auto& [name, partitions] : topics) reads.push_back(ZkRequest::get(zkpath::topic(name)));
-    const Results nodes = co_await zk_batch(std::move(reads));
+    const std::vector<ZkResult> nodes = co_await zk_.batch(std::move(reads));
     std::vector<ZkOp> ops;
     std::vector<std::string> written;
     size_t i = 0;
@@ -164,7 +150,7 @@ Task<ReassignmentErrors> Controller::store_assignments(PartitionAssignments next
       ops.push_back(ZkOp::set(zkpath::topic(name), zkdata::encode_topic(*topic), node.stat.version));
       written.push_back(name);
     }
-    const OpResults write_results = co_await write(std::move(ops));
+    const std::vector<ZkOpResult> write_results = co_await zk_.write(std::move(ops));
     std::map<std::string, std::vector<TopicPartition>> stale;
     for (size_t k = 0; k < written.size(); ++k) {
       const ZkCode code = write_results[k].code;
@@ -185,14 +171,14 @@ Task<ReassignmentErrors> Controller::store_assignments(PartitionAssignments next
   co_return results;
 }
 
-Task<> Controller::renew_leader_epochs(std::vector<TopicPartition> partitions) {
+Task<> ReassignmentManager::renew_leader_epochs(std::vector<TopicPartition> partitions) {
   PartitionErrors results;
   for (int tries = 0; !partitions.empty(); ++tries) {
     if (tries > 0) {
-      co_await back_off(tries);
-      co_await reload_states(partitions);
+      co_await zk_.back_off(tries);
+      co_await partitions_.reload_states(partitions);
     }
-    partitions = co_await write_states(plan_new_epochs(context_, partitions), results);
+    partitions = co_await partitions_.write_states(plan_new_epochs(context_, partitions), results);
   }
   for (const auto& [tp, code] : results) {
     ControllerContext::Partition* p = context_.partition(tp);
@@ -204,7 +190,7 @@ Task<> Controller::renew_leader_epochs(std::vector<TopicPartition> partitions) {
   batch_.flush();
 }
 
-Task<> Controller::finish_reassignments(std::vector<TopicPartition> partitions) {
+Task<> ReassignmentManager::finish(std::vector<TopicPartition> partitions) {
   if (partitions.empty()) co_return;
   PartitionAssignments done;
   std::vector<PartitionReplica> arrived;
@@ -223,25 +209,14 @@ Task<> Controller::finish_reassignments(std::vector<TopicPartition> partitions) 
     p.assignment = {replicas, {}, {}};
     done[tp] = p.assignment;
   }
-  replicas_online(arrived);
-  co_await elect_partitions(std::move(leaderless), ElectionKind::kReassign, false);
+  replicas_.set_online(arrived);
+  co_await partitions_.elect(std::move(leaderless), ElectionKind::kReassign, false);
   co_await renew_leader_epochs(std::move(led));
-  co_await delete_replicas(std::move(leaving));
+  co_await replicas_.remove(std::move(leaving));
   // Write the assignment last: until now, the znode must record which replicas remain to be removed.
   co_await store_assignments(std::move(done));
-  co_await unlist_reassignments(partitions, false);
+  co_await unlist(partitions, false);
   batch_.add_update_metadata(context_.live_brokers(), partitions);
-  batch_.flush();
-}
-
-Task<> Controller::delete_replicas(std::vector<PartitionReplica> replicas) {
-  if (replicas.empty()) co_return;
-  co_await replicas_offline(replicas);
-  for (const auto& [tp, id] : replicas) {
-    context_.leftover_logs[id].insert(tp);
-    batch_.add_stop_replica(id, tp, true);
-    if (ControllerContext::Partition* p = context_.partition(tp)) p->replicas.erase(id);
-  }
   batch_.flush();
 }
 

@@ -1,19 +1,17 @@
-// Topic deletion: the controller stops the replicas, deletes them, and then removes the topic's znodes. Deletion also
-// ends any reassignment of the topic. Kafka behaves the same way, because its check for reassignments runs too early to
-// find any. Source: TopicDeletionManager.scala, KafkaController.processTopicDeletion @ 3.4.0.
+#include "core/broker/controller/topic_deletion_manager.h"
+
 #include <fmt/ranges.h>
 
 #include <algorithm>
 #include <iterator>
 
-#include "core/broker/controller/controller.h"
 #include "core/kafka/znode/paths.h"
 
 namespace kz::broker {
 
-Task<> Controller::process_topic_deletion() {
-  ZkResult list = co_await zk_call(ZkRequest::children(zkpath::kDeleteTopics, true));
-  if (!check_listing(list)) co_return;
+Task<> TopicDeletionManager::process_requests() {
+  ZkResult list = co_await zk_.call(ZkRequest::children(zkpath::kDeleteTopics, true));
+  if (!zk_.check_listing(list)) co_return;
   std::vector<std::string> unknown;
   std::vector<std::string> requested;
   for (std::string& name : list.children) {
@@ -26,20 +24,28 @@ Task<> Controller::process_topic_deletion() {
     std::ranges::move(requested, std::back_inserter(unknown));
     requested.clear();
   }
-  co_await delete_children(zkpath::kDeleteTopics, std::move(unknown));
+  co_await zk_.delete_children(zkpath::kDeleteTopics, std::move(unknown));
   if (requested.empty()) co_return;
   log_.info("Starting topic deletion for topics {}", fmt::join(requested, ","));
   std::ranges::move(requested, std::inserter(context_.to_delete, context_.to_delete.end()));
-  co_await resume_deletions();
+  co_await resume();
 }
 
-void Controller::notify_deletion() {
-  post([this] {
-    if (host_.on_deletion) host_.on_deletion();
-  });
+Task<> TopicDeletionManager::discard_invalid_requests() {
+  if (!config_.delete_topic_enable && !context_.to_delete.empty()) {
+    // Topic deletion is disabled, so discard the pending requests.
+    std::vector<std::string> names(context_.to_delete.begin(), context_.to_delete.end());
+    context_.to_delete.clear();
+    co_await zk_.delete_children(zkpath::kDeleteTopics, std::move(names));
+  }
+  std::erase_if(context_.to_delete, [&](const std::string& t) { return !context_.topics.contains(t); });
 }
 
-void Controller::halt_deletion(const std::vector<std::string>& topics, const char* reason) {
+void TopicDeletionManager::notify_deletion() {
+  if (on_progress_) events_.post(on_progress_);
+}
+
+void TopicDeletionManager::halt_deletion(const std::vector<std::string>& topics, const char* reason) {
   for (const std::string& topic : topics) {
     if (!context_.queued_for_deletion(topic)) continue;
     if (context_.deletion_ineligible.insert(topic).second)
@@ -48,23 +54,53 @@ void Controller::halt_deletion(const std::vector<std::string>& topics, const cha
   if (!topics.empty()) notify_deletion();
 }
 
-Task<> Controller::resume_deletion_of(std::vector<std::string> topics) {
-  if (topics.empty()) co_return;
-  for (const std::string& topic : topics) context_.deletion_ineligible.erase(topic);
-  co_await resume_deletions();
+Task<> TopicDeletionManager::fail_replica_deletion(std::vector<PartitionReplica> replicas) {
+  if (replicas.empty()) co_return;
+  std::vector<std::string> topics;
+  for (const PartitionReplica& r : replicas) {
+    context_.set_replica_state(r, ReplicaState::kDeletionIneligible);
+    topics.push_back(r.first.topic);
+  }
+  halt_deletion(topics, "replica deletion failure");
+  co_await resume();
 }
 
-Task<> Controller::resume_deletions() {
+Task<> TopicDeletionManager::on_stop_replica_response(BrokerId broker, LeadershipResult result,
+                                                      std::vector<TopicPartition> requested) {
+  std::map<TopicPartition, kafka::ErrorCode> codes;
+  for (PartitionError& p : result.partitions) codes.emplace(std::move(p.tp), p.code);
+  std::vector<std::string> failed;
+  for (const TopicPartition& tp : requested) {
+    const auto code = codes.find(tp);
+    const bool deleted =
+        result.code == kafka::ErrorCode::kNone && (code == codes.end() || code->second == kafka::ErrorCode::kNone);
+    if (deleted) replicas_.on_log_deleted(broker, tp);
+    if (!context_.queued_for_deletion(tp.topic)) continue;
+    context_.set_replica_state({tp, broker},
+                               deleted ? ReplicaState::kDeletionSuccessful : ReplicaState::kDeletionIneligible);
+    if (!deleted) failed.push_back(tp.topic);
+  }
+  halt_deletion(failed, "replica deletion failure");
+  co_await resume();
+}
+
+Task<> TopicDeletionManager::resume_topics(std::vector<std::string> topics) {
+  if (topics.empty()) co_return;
+  for (const std::string& topic : topics) context_.deletion_ineligible.erase(topic);
+  co_await resume();
+}
+
+Task<> TopicDeletionManager::resume() {
   DeletionPlan plan = plan_deletions(context_);
   while (!plan.finished.empty()) {
     for (const std::string& topic : plan.finished) co_await complete_deletion(topic);
     plan = plan_deletions(context_);
   }
-  co_await replicas_offline(std::move(plan.retry));
+  co_await replicas_.set_offline(std::move(plan.retry));
   co_await start_deletion(std::move(plan.start));
 }
 
-Task<> Controller::start_deletion(std::vector<std::string> topics) {
+Task<> TopicDeletionManager::start_deletion(std::vector<std::string> topics) {
   if (topics.empty()) co_return;
   std::vector<TopicPartition> partitions;
   std::vector<PartitionReplica> alive;
@@ -87,7 +123,7 @@ Task<> Controller::start_deletion(std::vector<std::string> topics) {
   // First send leader -2 to all brokers, so that clients learn that the topic is gone.
   batch_.add_update_metadata(context_.live_brokers(), partitions);
   batch_.flush();
-  co_await replicas_offline(alive);
+  co_await replicas_.set_offline(alive);
   for (const PartitionReplica& r : alive) {
     context_.set_replica_state(r, ReplicaState::kDeletionStarted);
     batch_.add_stop_replica(r.second, r.first, true);
@@ -96,16 +132,8 @@ Task<> Controller::start_deletion(std::vector<std::string> topics) {
 }
 
 // Removes the topic's znodes and its state. The controller ignores later watch events for the topic.
-Task<> Controller::complete_deletion(std::string topic) {
-  Future<ZkResult> listed;
-  zk_list_recursive(zk_, zkpath::topic(topic),
-                    [done = listed.callback()](ZkCode code, std::vector<std::string> paths) mutable {
-                      ZkResult r;
-                      r.code = code;
-                      r.children = std::move(paths);
-                      done(std::move(r));
-                    });
-  const ZkResult existing = co_await listed;
+Task<> TopicDeletionManager::complete_deletion(std::string topic) {
+  const ZkResult existing = co_await zk_.list_recursive(zkpath::topic(topic));
   if (!existing.ok()) {
     log_.warn("Deletion of topic {} failed: ZooKeeper returned {}", topic, zk_code_name(existing.code));
     context_.deletion_ineligible.insert(topic);
@@ -116,9 +144,9 @@ Task<> Controller::complete_deletion(std::string topic) {
   for (auto it = existing.children.rbegin(); it != existing.children.rend(); ++it) ops.push_back(ZkOp::remove(*it));
   ops.push_back(ZkOp::remove(zkpath::config("topics", topic)));
   ops.push_back(ZkOp::remove(zkpath::delete_topic(topic)));
-  co_await write(std::move(ops));
+  co_await zk_.write(std::move(ops));
   // Stale entries in /admin/reassign_partitions would block later reassignments.
-  if (context_.being_reassigned(topic)) co_await unlist_reassignments(context_.partitions_of(topic), true);
+  if (context_.being_reassigned(topic)) co_await reassignments_.unlist(context_.partitions_of(topic), true);
   context_.remove_topic(topic);
   log_.info("Deletion of topic {} successfully completed", topic);
   notify_deletion();

@@ -1,0 +1,37 @@
+#include "core/broker/controller/channel_manager.h"
+
+namespace kz::broker {
+
+void ControllerChannelManager::add(const zkdata::BrokerNode& node) {
+  channels_.erase(node.id);
+  if (!connect_) return;
+  if (auto channel = connect_(node)) channels_[node.id] = std::move(channel);
+}
+
+void ControllerChannelManager::send(BrokerId broker, ControlRequest request) {
+  const auto channel = channels_.find(broker);
+  if (channel == channels_.end()) return;
+  const bool leadership = std::holds_alternative<LeaderAndIsrUpdate>(request.body);
+  std::vector<TopicPartition> deletions;
+  if (const auto* stop = std::get_if<StopReplicaUpdate>(&request.body)) {
+    for (const StopReplicaPartition& p : stop->partitions) {
+      if (p.delete_partition) deletions.push_back(p.tp);
+    }
+  }
+  auto on_response = [this, broker, leadership, epoch = context_.epoch,
+                      deletions = std::move(deletions)](LeadershipResult result) mutable {
+    if (!events_.is_active() || epoch != context_.epoch) return;
+    if (result.code != kafka::ErrorCode::kNone) {
+      state_log_.warn("Received error {} from broker {}", kafka::error_name(result.code), broker);
+    }
+    if (!leadership && deletions.empty()) return;
+    ControlResponse response{broker, std::move(result), std::move(deletions)};
+    events_.enqueue({{}, [this, r = std::move(response)]() mutable { return handle_(std::move(r)); }, true});
+  };
+  channel->second->send(
+      std::move(request), lifetime_.guard([this, then = std::move(on_response)](LeadershipResult result) mutable {
+        events_.post([posted = std::move(then), r = std::move(result)]() mutable { posted(std::move(r)); });
+      }));
+}
+
+}  // namespace kz::broker

@@ -1,0 +1,62 @@
+#include "core/broker/controller/replica_state_machine.h"
+
+#include <algorithm>
+
+namespace kz::broker {
+
+void ReplicaStateMachine::set_online(const std::vector<PartitionReplica>& replicas) {
+  for (const PartitionReplica& r : replicas) {
+    const ReplicaState state = context_.replica_state(r);
+    const bool deleting = state == ReplicaState::kDeletionStarted || state == ReplicaState::kDeletionSuccessful;
+    if (deleting) continue;
+    if (state != ReplicaState::kNew) batch_.add_leader_and_isr({r.second}, r.first, false);
+    context_.set_replica_state(r, ReplicaState::kOnline);
+  }
+}
+
+Task<> ReplicaStateMachine::set_offline(std::vector<PartitionReplica> replicas) {
+  std::vector<PartitionReplica> leaving;
+  for (PartitionReplica& r : replicas) {
+    const ControllerContext::Partition* p = context_.partition(r.first);
+    const ReplicaState state = context_.replica_state(r);
+    if (!p || state == ReplicaState::kDeletionStarted || state == ReplicaState::kDeletionSuccessful) continue;
+    batch_.add_stop_replica(r.second, r.first, false);
+    context_.set_replica_state(r, ReplicaState::kOffline);
+    if (p->leadership) {
+      leaving.push_back(std::move(r));
+    } else {
+      batch_.add_update_metadata(context_.live_brokers(), {r.first});
+    }
+  }
+  PartitionErrors results;
+  for (int tries = 1;; ++tries) {
+    StatePlan plan = plan_isr_removal(context_, leaving);
+    const std::vector<TopicPartition> stale = co_await partitions_.write_states(std::move(plan.changes), results);
+    if (stale.empty()) break;
+    std::erase_if(leaving, [&](const PartitionReplica& r) { return !std::ranges::binary_search(stale, r.first); });
+    co_await zk_.back_off(tries);
+    co_await partitions_.reload_states(stale);
+  }
+  batch_.flush();
+}
+
+Task<> ReplicaStateMachine::remove(std::vector<PartitionReplica> replicas) {
+  if (replicas.empty()) co_return;
+  co_await set_offline(replicas);
+  for (const auto& [tp, id] : replicas) {
+    leftover_logs_[id].insert(tp);
+    batch_.add_stop_replica(id, tp, true);
+    if (ControllerContext::Partition* p = context_.partition(tp)) p->replicas.erase(id);
+  }
+  batch_.flush();
+}
+
+void ReplicaStateMachine::delete_leftovers(BrokerId id) {
+  for (const TopicPartition& tp : leftover_logs_[id]) {
+    const ControllerContext::Partition* p = context_.partition(tp);
+    const bool moved_back = p && std::ranges::count(p->assignment.replicas, id) > 0;
+    if (!moved_back) batch_.add_stop_replica(id, tp, true);
+  }
+}
+
+}  // namespace kz::broker

@@ -1,0 +1,38 @@
+// Starts, stops and removes replicas. Source: ZkReplicaStateMachine @ 3.4.0.
+// Owned by the Controller, whose thread rule applies.
+#pragma once
+#include <map>
+#include <set>
+#include <vector>
+
+#include "core/broker/controller/partition_state_machine.h"
+
+namespace kz::broker {
+
+class ReplicaStateMachine {
+ public:
+  ReplicaStateMachine(ControllerContext& context, ControllerZkClient& zk, RequestBatch& batch,
+                      PartitionStateMachine& partitions)
+      : context_(context), zk_(zk), batch_(batch), partitions_(partitions) {}
+
+  // Forgets the unfinished work of an earlier controller epoch.
+  void reset() { leftover_logs_.clear(); }
+  // Adds the partitions' states to the batch. Like set_offline(), it skips replicas whose deletion has started.
+  void set_online(const std::vector<PartitionReplica>& replicas);
+  // Stops the replicas and removes them from their ISRs.
+  Task<> set_offline(std::vector<PartitionReplica> replicas);
+  // Like set_offline(), and deletes the logs.
+  Task<> remove(std::vector<PartitionReplica> replicas);
+  // Adds the deletions that the broker has not confirmed to the batch, unless it has been assigned the replica again.
+  void delete_leftovers(BrokerId id);
+  void on_log_deleted(BrokerId id, const TopicPartition& tp) { leftover_logs_[id].erase(tp); }
+
+ private:
+  ControllerContext& context_;
+  ControllerZkClient& zk_;
+  RequestBatch& batch_;
+  PartitionStateMachine& partitions_;
+  std::map<BrokerId, std::set<TopicPartition>> leftover_logs_;  // of removed replicas
+};
+
+}  // namespace kz::broker
