@@ -165,17 +165,18 @@ ClusterMember::ClusterMember(Broker& broker, ZkPort& zk, Executor& executor, Rng
           txn_config(broker.config(), broker.resources().limits()), broker.replicas(),
           [this](auto done) { producer_ids_.next(std::move(done)); }, markers_, executor, host.run_load),
       verifier_(broker, transactions_, std::move(host.send_txn_verification)),
-      control_requests_(broker.id(), broker.replicas(), changes_, executor,
-                        {std::move(host.run), [this](const auto& change) { leadership_changed(change); },
-                         [this](const std::vector<std::string>& topics) { groups_.on_topics_deleted(topics); },
-                         [this, notify = host.on_metadata] {
-                           admin_.on_metadata();
-                           consumer_protocol_.on_metadata();
-                           if (notify) notify();
-                         },
-                         [this] {
-                           if (registered_) set_awaiting_roles(false);
-                         }}),
+      control_requests_(
+          broker.id(), broker.replicas(), changes_, executor,
+          {std::move(host.run), [this](const auto& change) { leadership_changed(change); },
+           [this](const std::vector<std::string>& topics) { groups_.metadata().on_topics_deleted(topics); },
+           [this, notify = host.on_metadata] {
+             admin_.on_metadata();
+             consumer_protocol_.on_metadata();
+             if (notify) notify();
+           },
+           [this] {
+             if (registered_) set_awaiting_roles(false);
+           }}),
       controller_(controller_config(broker.config(), broker.id()), zk, executor, rng,
                   controller_host(std::move(host.channels))),
       admin_(broker, controller_, changes_, zk, executor, rng),
@@ -212,7 +213,7 @@ Services ClusterMember::services() {
 }
 
 void ClusterMember::leadership_changed(const ReplicaManager::LeadershipChange& change) {
-  groups_.on_leadership_change(change);
+  groups_.metadata().on_leadership_change(change);
   transactions_.on_leadership_change(change);
   if (groups_.loading() || transactions_.loading()) control_requests_.schedule_load_retry();
   if (!on_roles_ || change.empty()) return;

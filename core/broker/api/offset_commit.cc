@@ -73,8 +73,8 @@ void handle(const Services& services, RequestContext& context, OffsetCommitReque
     for (const auto& [tp, value] : offsets) codes[tp] = ErrorCode::kUnsupportedVersion;
     return respond(codes);
   }
-  services.groups->commit(request.group_id, request.member_id, request.group_instance_id, request.generation_id,
-                          std::move(offsets), from, std::move(respond));
+  services.groups->offsets().commit(request.group_id, request.member_id, request.group_instance_id,
+                                    request.generation_id, std::move(offsets), from, std::move(respond));
 }
 
 }  // namespace kz::broker

@@ -21,7 +21,7 @@ void handle(const Services& services, RequestContext& context, OffsetDeleteReque
   }
   OffsetCodes codes;
   OffsetDeleteResponse response;
-  response.error_code = services.groups->remove_offsets(request.group_id, known, caller_of(context), codes);
+  response.error_code = services.groups->offsets().remove_offsets(request.group_id, known, caller_of(context), codes);
   if (response.error_code == ErrorCode::kNone) {
     for (const auto& topic : request.topics) {
       auto& out = response.topics.emplace_back();

@@ -16,7 +16,7 @@ using kafka::OffsetFetchResponse;
 
 namespace {
 
-using Fetched = std::map<TopicPartition, GroupCoordinator::FetchedOffset>;
+using Fetched = std::map<TopicPartition, OffsetMetadataManager::FetchedOffset>;
 
 // Flattens the topic list of the single-group or the multi-group request. nullopt selects all partitions.
 template <class Topics>
@@ -78,8 +78,8 @@ void handle(const Services& services, RequestContext& context, OffsetFetchReques
       Fetched fetched;
       auto& out = response.groups.emplace_back();
       out.error_code =
-          services.groups->fetch(group.group_id, requested_partitions(group.topics), request.require_stable, fetched,
-                                 group.member_id.value_or(""), group.member_epoch);
+          services.groups->offsets().fetch(group.group_id, requested_partitions(group.topics), request.require_stable,
+                                           fetched, group.member_id.value_or(""), group.member_epoch);
       out.group_id = std::move(group.group_id);
       if (out.error_code == ErrorCode::kNone) {
         out.topics = to_response_topics<OffsetFetchResponse::OffsetFetchResponseTopics>(fetched);
@@ -91,7 +91,8 @@ void handle(const Services& services, RequestContext& context, OffsetFetchReques
   }
   const auto partitions = requested_partitions(request.topics);
   Fetched fetched;
-  const ErrorCode error = services.groups->fetch(request.group_id, partitions, request.require_stable, fetched);
+  const ErrorCode error =
+      services.groups->offsets().fetch(request.group_id, partitions, request.require_stable, fetched);
   if (error != ErrorCode::kNone) {
     // Before v2 the response has no group-level error, so each partition carries it.
     fetched.clear();

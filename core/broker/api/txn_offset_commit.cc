@@ -49,10 +49,10 @@ void store_txn_commit(GroupCoordinator& groups, const std::shared_ptr<PendingTxn
                       const std::optional<TxnGuard>& guard) {
   const kafka::TxnOffsetCommitRequest& request = pending->request;
   Executor& reactor = pending->context.reactor();
-  groups.commit_in_txn(request.group_id, request.member_id, request.group_instance_id, request.generation_id,
-                       {request.producer_id, request.producer_epoch, guard}, std::move(pending->offsets),
-                       {reactor.now(), &reactor, pending->context.session().client_name()},
-                       [pending](const OffsetCodes& codes) { respond_to_txn_commit(*pending, codes); });
+  groups.offsets().commit_in_txn(request.group_id, request.member_id, request.group_instance_id, request.generation_id,
+                                 {request.producer_id, request.producer_epoch, guard}, std::move(pending->offsets),
+                                 {reactor.now(), &reactor, pending->context.session().client_name()},
+                                 [pending](const OffsetCodes& codes) { respond_to_txn_commit(*pending, codes); });
 }
 
 ErrorCode txn_commit_verification_error(ErrorCode code, int16_t version) {
@@ -78,7 +78,7 @@ void handle(const Services& services, RequestContext& context, kafka::TxnOffsetC
   GroupCoordinator& groups = *services.groups;
   if (!services.verifier->enabled()) return store_txn_commit(groups, pending, std::nullopt);
 
-  const auto partition = groups.txn_partition_of(pending->request.group_id);
+  const auto partition = groups.offsets().txn_partition_of(pending->request.group_id);
   if (!partition) return reject_txn_commit(*pending, partition.error());
   TransactionVerifier::Request verification{pending->request.transactional_id,
                                             {pending->request.producer_id, pending->request.producer_epoch},

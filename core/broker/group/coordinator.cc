@@ -2,10 +2,8 @@
 
 #include <algorithm>
 
-#include "core/base/check.h"
-#include "core/broker/group/coordinator_step.h"
 #include "core/kafka/internal_topics.h"
-#include "core/kafka/record/builder.h"
+#include "core/text/text.h"
 
 namespace kz::broker {
 
@@ -13,36 +11,16 @@ using kafka::ErrorCode;
 
 namespace {
 
-// Map an append error to the client's error: commit_error for offsets, store_error for group metadata, and
-// consumer_store_error for the records of the consumer protocol.
-ErrorCode commit_error(ErrorCode code) {
-  switch (code) {
-    case ErrorCode::kMessageTooLarge:
-    case ErrorCode::kRecordListTooLarge:
-    case ErrorCode::kInvalidFetchSize:
-      return ErrorCode::kInvalidCommitOffsetSize;
-    default:
-      return coordinator_error(code);
-  }
+std::set<std::string> list_groups_filter(const std::vector<std::string>& names) {
+  std::set<std::string> out;
+  for (const std::string& name : names) out.insert(upper(trim(name)));
+  return out;
 }
 
-ErrorCode store_error(ErrorCode code) {
-  if (code == ErrorCode::kRequestTimedOut) return ErrorCode::kRebalanceInProgress;
-  const ErrorCode mapped = commit_error(code);
-  return mapped == ErrorCode::kInvalidCommitOffsetSize ? ErrorCode::kUnknownServerError : mapped;
-}
-
-ErrorCode consumer_store_error(ErrorCode code) {
-  const ErrorCode mapped = commit_error(code);
-  if (mapped == ErrorCode::kNone || mapped == ErrorCode::kNotCoordinator) return mapped;
-  return mapped == ErrorCode::kInvalidCommitOffsetSize ? ErrorCode::kMessageTooLarge
-                                                       : ErrorCode::kCoordinatorNotAvailable;
-}
-
-void add_group_records(kafka::BatchBuilder& builder, const std::vector<GroupRecord>& records, int64_t timestamp) {
-  for (const GroupRecord& record : records) {
-    builder.append(timestamp, record.key.bytes(), record.value ? std::optional(record.value->bytes()) : std::nullopt);
-  }
+GroupCoordinator::Overview group_overview(const Group& group) {
+  const ConsumerGroup* consumers = group.consumer_protocol();
+  if (consumers != nullptr) return {group.id(), "consumer", consumer_group_state_name(consumers->state()), "consumer"};
+  return {group.id(), group.protocol_type(), group_state_name(group.state()), "classic"};
 }
 
 }  // namespace
@@ -51,267 +29,242 @@ GroupCoordinator::GroupCoordinator(CoordinatorConfig config, ReplicaManager& rep
                                    uint64_t seed, CoordinatorLog::Run run_load)
     : config_(std::move(config)),
       replicas_(replicas),
-      executor_(executor),
       rng_(seed),
-      log_("kafka.coordinator.group.GroupCoordinator", fmt::format("GroupCoordinator {}", replicas.self())),
-      coordinator_log_(kafka::kOffsetsTopic, config_.partitions, replicas, std::move(run_load)) {}
-
-GroupCoordinator::~GroupCoordinator() { executor_.cancel(expiry_timer_); }
+      groups_(config_, replicas, executor, std::move(run_load)),
+      offsets_(config_, replicas, executor, groups_) {}
 
 void GroupCoordinator::startup() {
-  active_ = true;
-  ages_.read(executor_.now());
-  schedule_expiry();
-  log_.info("Startup complete.");
+  groups_.startup();
+  offsets_.startup();
+  groups_.logger().info("Startup complete.");
 }
 
 void GroupCoordinator::shutdown() {
-  coordinator_log_.stop();
-  active_ = false;
-  executor_.cancel(expiry_timer_);
-  expiry_timer_ = 0;
+  groups_.shutdown();
+  offsets_.shutdown();
 }
 
-void GroupCoordinator::schedule_expiry() {
-  expiry_timer_ = executor_.after(ms(config_.retention_check_interval_ms), lifetime_.guard([this] {
-    if (!active_) return;
-    expire_offsets({executor_.now(), &executor_});
-    schedule_expiry();
-  }));
-}
-
-// ---- group lookup ----
-
-KafkaResult<CoordinatorEpochPtr> GroupCoordinator::check_coordinator(const std::string& group, EmptyId empty) const {
-  if (group.empty() && empty == EmptyId::kRejected) return std::unexpected(ErrorCode::kInvalidGroupId);
-  if (!active_) return std::unexpected(ErrorCode::kCoordinatorNotAvailable);
-  return coordinator_log_.coordinator_epoch_of(group);
-}
-
-KafkaResult<GroupCoordinator::SlotPtr> GroupCoordinator::find(const std::string& group, EmptyId empty) const {
-  const auto coordinator_epoch = check_coordinator(group, empty);
-  if (!coordinator_epoch) return std::unexpected(coordinator_epoch.error());
-  return groups_.find(group, *coordinator_epoch);
-}
-
-GroupCoordinator::SlotPtr GroupCoordinator::find_or_create(const std::string& group, EmptyId empty,
-                                                           const Caller& caller, ErrorCode& status) {
-  for (;;) {
-    const auto coordinator_epoch = check_coordinator(group, empty);
-    if (!coordinator_epoch) {
-      status = coordinator_epoch.error();
-      return nullptr;
-    }
-    status = ErrorCode::kNone;
-    if (SlotPtr found = groups_.find(group)) return found;
-    const ClientBudget::Reservation memory = offset_memory_.reserve(caller.client, group_bytes(group));
-    if (!memory) {
-      status = ErrorCode::kCoordinatorNotAvailable;
-      return nullptr;
-    }
-    const auto make = [&] { return Slot(Group(group, config_.group, caller.now), memory); };
-    if (SlotPtr found = groups_.find_or_create(group, *coordinator_epoch, make)) return found;
+void GroupCoordinator::join(const std::string& group, JoinInput input, size_t member_bytes, Caller caller,
+                            JoinDone done) {
+  const auto reject = [&](ErrorCode code) { done({.error = code, .member_id = input.member_id}); };
+  if (const auto epoch = groups_.check_coordinator(group, EmptyGroupId::kRejected); !epoch)
+    return reject(epoch.error());
+  if (input.session_timeout_ms < config_.group.min_session_timeout_ms ||
+      input.session_timeout_ms > config_.group.max_session_timeout_ms) {
+    return reject(ErrorCode::kInvalidSessionTimeout);
   }
-}
-
-// ---- memory ----
-
-size_t GroupCoordinator::group_bytes(const std::string& group, const std::string& protocol_type) {
-  constexpr size_t kGroupBytes = 2048, kUsualProtocolTypeBytes = 64;
-  return kGroupBytes + 3 * group.size() + std::max(protocol_type.size(), kUsualProtocolTypeBytes);
-}
-
-bool GroupCoordinator::reserve_offset(const Group& group, const TopicPartition& tp, CommittedOffset& value,
-                                      bool transactional, const ClientName& client) {
-  const auto stored = group.offsets().current().find(tp);
-  // Each open transaction keeps a copy of its own, so only one of them shares the stored offset's reservation.
-  const bool replaces =
-      stored != group.offsets().current().end() && (!transactional || stored->second.memory.use_count() == 1);
-  const size_t bytes = committed_offset_bytes(tp, value) + (transactional && !replaces ? group.id().size() : 0);
-  value.memory = offset_memory_.reserve(client, bytes, replaces ? stored->second.memory : nullptr);
-  return value.memory != nullptr;
-}
-
-void GroupCoordinator::charge_restored(const SlotPtr& slot) {
-  slot->with([&](Slot& s) {
-    s.memory = offset_memory_.restore(group_bytes(s.group.id(), s.group.protocol_type()));
-    s.group.charge_restored(member_memory_, offset_memory_);
-  });
-}
-
-// ---- steps, appends, timers ----
-
-// No budget covers a timer, and its weak pointer keeps the slot's memory. So a group has at most one.
-void GroupCoordinator::update_timer(const SlotPtr& slot) {
-  executor_.post(lifetime_.guard([this, slot] {
-    const auto [replaced, when] = slot->with([](Slot& s) {
-      return std::pair(std::exchange(s.timer, 0), s.group.is(GroupState::kDead) ? TimePoint::max() : s.armed);
-    });
-    executor_.cancel(replaced);
-    if (when == TimePoint::max()) return;
-    const TimerId timer = executor_.at(when, [this, weak = std::weak_ptr(slot), alive = lifetime_.token()] {
-      const SlotPtr live = weak.lock();
-      if (alive.expired() || !live) return;
-      const Now now = executor_.now();
-      live->with([](Slot& s) { s.armed = TimePoint::max(); });
-      step(live, {now, &executor_}, [&](Group& group, GroupEffects& out) { group.on_tick(now, out); });
-    });
-    slot->with([&](Slot& s) { s.timer = timer; });
-  }));
-}
-
-void GroupCoordinator::drain(const SlotPtr& slot, Caller caller) {
-  // Only one thread drains at a time, so the group's records reach the log in the order of its state changes.
-  for (;;) {
-    std::string id;
-    std::optional<GroupAppend> item = slot->with([&](Slot& s) -> std::optional<GroupAppend> {
-      KZ_ASSERT(s.draining);
-      if (s.group.outbox().empty()) {
-        s.draining = false;
-        return std::nullopt;
-      }
-      id = s.group.id();
-      GroupAppend front = std::move(s.group.outbox().front());
-      s.group.outbox().pop_front();
-      return front;
-    });
-    if (!item) return;
-    append(slot, id, std::move(*item), caller);
-  }
-}
-
-Slice GroupCoordinator::encode(const std::string& group, const GroupAppend& item, int64_t timestamp) const {
-  KZ_ASSERT_MSG((item.group || !item.records.empty()) == item.offsets.empty(),
-                "a batch holds either group metadata or offsets");
-  kafka::BatchOptions options;
-  options.codec = config_.codec;
-  if (item.producer) {
-    options.producer_id = item.producer->id;
-    options.producer_epoch = item.producer->epoch;
-    options.base_sequence = 0;
-    options.transactional = true;
-  }
-  kafka::BatchBuilder builder(options);
-  add_group_records(builder, item.records, timestamp);
-  if (item.group) {
-    const Slice key = kafka::encode_versioned(kafka::GroupMetadataKey{group}, 2);
-    const Slice value = kafka::encode_versioned(*item.group, config_.group_value_version);
-    builder.append(timestamp, key.bytes(), value.bytes());
-  }
-  for (const auto& [tp, offset] : item.offsets) {
-    const Slice key = kafka::encode_versioned(kafka::OffsetCommitKey{group, tp.topic, tp.partition}, 1);
-    kafka::OffsetCommitValue v;
-    v.offset = offset.offset;
-    v.leader_epoch = offset.leader_epoch;
-    v.metadata = offset.metadata;
-    v.commit_timestamp = offset.commit_ms;
-    v.expire_timestamp = offset.expire_ms;
-    // Only version 1 has an expire timestamp.
-    const int16_t version = offset.expire_ms >= 0 ? int16_t{1} : config_.offset_value_version;
-    const Slice value = kafka::encode_versioned(v, version);
-    builder.append(timestamp, key.bytes(), value.bytes());
-  }
-  return builder.finish();
-}
-
-void GroupCoordinator::append(const SlotPtr& slot, const std::string& group, GroupAppend item, Caller caller) {
-  Slice records = encode(group, item, caller.now.wall_ms);
-  const bool of_consumers = !item.records.empty();
-  ErrorCode (*const client_error)(ErrorCode) = of_consumers ? consumer_store_error
-                                               : item.group ? store_error
-                                                            : commit_error;
-  // A lost assignment could give a partition two owners, so offsets.commit.required.acks does not apply to it.
-  const int16_t acks = of_consumers ? int16_t{-1} : config_.commit_required_acks;
-  // Register the group before the transaction's marker can be written.
-  if (item.producer) in_txn_.with([&](auto& all) { all[item.producer->id].insert(group); });
-  auto finish = [this, slot, client_error, producer = item.producer, done = std::move(item.done)](
-                    const AppendOutcome& outcome, Caller at) mutable {
-    const ErrorCode error = client_error(outcome.code);
-    step(slot, at, [&](Group& g, GroupEffects& out) {
-      done(&g, error, outcome.base_offset, at.now, out);
-      // No reservation covers the registration of a failed commit. That of a dead group may be its successor's.
-      if (!producer || g.offsets().has_txn(producer->id) || g.is(GroupState::kDead)) return;
-      in_txn_.with([&](auto& all) {
-        const auto it = all.find(producer->id);
-        if (it != all.end() && it->second.erase(g.id()) > 0 && it->second.empty()) all.erase(it);
-      });
-    });
+  const auto found = input.member_id.empty() ? groups_.find_or_create(group, EmptyGroupId::kRejected, caller)
+                                             : groups_.find(group, EmptyGroupId::kRejected);
+  const GroupSlotPtr slot = found.value_or(nullptr);
+  if (!slot) return reject(found ? ErrorCode::kUnknownMemberId : found.error());
+  const auto reserve = [&](GroupSlot& s) {
+    auto memory = groups_.offset_memory().reserve(
+        caller.client, GroupMetadataManager::group_bytes(group, input.protocol_type), s.memory);
+    if (!memory) return false;
+    s.memory = std::move(memory);
+    const auto known = s.group.members().find(input.member_id);
+    const bool rejoins = known != s.group.members().end();
+    input.memory =
+        groups_.member_memory().reserve(caller.client, member_bytes, rejoins ? known->second.memory : nullptr);
+    return input.memory != nullptr;
   };
-  coordinator_log_.append(slot->coordinator_epoch, std::move(records), acks, ms(config_.commit_timeout_ms), caller,
-                          std::move(finish), item.producer ? item.producer->guard : std::nullopt);
-}
-
-void GroupCoordinator::write_tombstones(const SlotPtr& slot, const std::vector<TopicPartition>& removed,
-                                        Caller caller) {
-  std::string id;
-  bool dead = false;
-  int32_t generation = 0;
-  std::vector<GroupRecord> consumer_tombstones;
-  slot->with([&](Slot& s) {
-    id = s.group.id();
-    if (s.group.deletable() && s.group.offsets().empty()) s.group.transition_to_dead(caller.now);
-    dead = s.group.is(GroupState::kDead);
-    generation = s.group.generation();
-    if (dead) consumer_tombstones = s.group.drop_consumer_protocol();
+  if (!slot->with(reserve)) return reject(ErrorCode::kCoordinatorNotAvailable);
+  groups_.step(slot, caller, [&](Group& g, GroupEffects& out) {
+    Rng rng(rng_.with([](Rng& r) { return r(); }));
+    g.join(std::move(input), caller.now, rng, std::move(done), out);
   });
-  kafka::BatchBuilder builder;
-  for (const TopicPartition& tp : removed) {
-    const Slice key = kafka::encode_versioned(kafka::OffsetCommitKey{id, tp.topic, tp.partition}, 1);
-    builder.append(caller.now.wall_ms, key.bytes(), std::nullopt);
-  }
-  if (dead) {
-    add_group_records(builder, consumer_tombstones, caller.now.wall_ms);
-    // A group in generation 0 has only stored offsets, so it has no metadata record.
-    if (generation > 0) {
-      const Slice key = kafka::encode_versioned(kafka::GroupMetadataKey{id}, 2);
-      builder.append(caller.now.wall_ms, key.bytes(), std::nullopt);
-    }
-    log_.info("Group {} transitioned to Dead in generation {}", id, generation);
-  }
-  if (!builder.empty()) {
-    // Use acks=0. If tombstones are lost, a later expiration pass writes them again.
-    coordinator_log_.append(slot->coordinator_epoch, builder.finish(), 0, {}, caller,
-                            [](const AppendOutcome&, Caller) {});
-  }
-  if (!dead) return;
-  update_timer(slot);
-  // Erase last, so that the records of a new group with this id follow the tombstones in the log.
-  groups_.erase(id, slot);
 }
 
-void GroupCoordinator::expire_offsets(Caller caller) {
-  const int64_t now_ms = ages_.read(caller.now).now.wall_ms;
-  size_t count = 0;
-  for (const SlotPtr& slot : groups_.all()) {
-    bool empty = false;
-    const auto removed = slot->with([&](Slot& s) {
-      auto expired = s.group.remove_expired(now_ms, config_.offsets_retention_ms);
-      empty = s.group.deletable() && s.group.offsets().empty();
-      return expired;
+void GroupCoordinator::sync(const std::string& group, SyncInput input, Caller caller, SyncDone done) {
+  const auto found = groups_.find(group, EmptyGroupId::kRejected);
+  const GroupSlotPtr slot = found.value_or(nullptr);
+  if (!slot) {
+    const ErrorCode code = found ? ErrorCode::kUnknownMemberId : found.error();
+    // Old clients do not handle COORDINATOR_LOAD_IN_PROGRESS here, and the rebalance must start over anyway.
+    return done({.error = code == ErrorCode::kCoordinatorLoadInProgress ? ErrorCode::kRebalanceInProgress : code});
+  }
+  size_t bytes = 0;
+  for (const auto& [member, assignment] : input.assignment) bytes += assignment.size();
+  if (bytes > 0) {
+    const auto replaced = slot->with([](const GroupSlot& s) { return s.group.assignment_memory(); });
+    input.memory = groups_.member_memory().reserve(caller.client, bytes, replaced);
+    if (!input.memory) return done({.error = ErrorCode::kCoordinatorNotAvailable});
+  }
+  groups_.step(slot, caller,
+               [&](Group& g, GroupEffects& out) { g.sync(std::move(input), caller.now, std::move(done), out); });
+}
+
+ErrorCode GroupCoordinator::heartbeat(const std::string& group, const std::string& member,
+                                      const std::optional<std::string>& instance, int32_t generation, Caller caller) {
+  const auto slot = groups_.find(group, EmptyGroupId::kRejected);
+  if (!slot) return slot.error() == ErrorCode::kCoordinatorLoadInProgress ? ErrorCode::kNone : slot.error();
+  if (!*slot) return ErrorCode::kUnknownMemberId;
+  return (*slot)->with([&](GroupSlot& s) { return s.group.heartbeat(member, instance, generation, caller.now); });
+}
+
+ErrorCode GroupCoordinator::leave(const std::string& group, const std::vector<MemberIdentity>& members, Caller caller,
+                                  std::vector<ErrorCode>& codes) {
+  const auto slot = groups_.find(group, EmptyGroupId::kRejected);
+  if (!slot) return slot.error();
+  if (!*slot) {
+    codes.assign(members.size(), ErrorCode::kUnknownMemberId);
+    return ErrorCode::kNone;
+  }
+  ErrorCode result = ErrorCode::kNone;
+  groups_.step(*slot, caller, [&](Group& g, GroupEffects& out) { result = g.leave(members, caller.now, codes, out); });
+  return result;
+}
+
+std::optional<std::string> GroupCoordinator::consumer_heartbeat(ConsumerHeartbeat& input, uint64_t acls_version,
+                                                                Caller caller, ConsumerHeartbeatDone done) {
+  const auto reject = [&](ErrorCode code, std::string message = {}) {
+    done(heartbeat_error(code, std::move(message)));
+    return std::nullopt;
+  };
+  kafka::ConsumerGroupHeartbeatRequest& request = input.request;
+  auto slot = groups_.find(request.group_id, EmptyGroupId::kRejected);
+  if (!slot) return reject(slot.error());
+  // Before its first UpdateMetadata request, a broker would take all subscribed topics for deleted.
+  const MetadataImagePtr image = replicas_.image();
+  if (image->topic(kafka::kOffsetsTopic) == nullptr) return reject(ErrorCode::kCoordinatorNotAvailable);
+  if (request.member_epoch == kafka::ConsumerGroupHeartbeatRequest::kJoin) {
+    // Resolve first, so that an invalid expression creates no group.
+    const std::optional<std::string>& regex = request.subscribed_topic_regex;
+    if (!*slot && regex && !regex->empty() && !input.resolved) return regex;
+    if (request.member_id.empty()) {
+      request.member_id = rng_.with([](Rng& rng) { return kafka::Uuid::random(rng); }).to_string();
+    }
+    if (!*slot) slot = groups_.find_or_create(request.group_id, EmptyGroupId::kRejected, caller);
+    if (!slot) return reject(slot.error());
+  } else if (!*slot) {
+    return reject(
+        ErrorCode::kGroupIdNotFound,
+        fmt::format("{} {} not found.", request.member_epoch < 0 ? "Group" : "Consumer group", request.group_id));
+  }
+  std::optional<std::string> to_resolve;
+  groups_.step(*slot, caller, [&](Group& group, GroupEffects& out) {
+    const HeartbeatEnvironment environment{caller.now, *image, groups_.member_memory(), acls_version, caller.client};
+    to_resolve = group.consumer_heartbeat(input, config_.consumer, environment, done, out);
+  });
+  return to_resolve;
+}
+
+bool GroupCoordinator::has_consumer_member(const std::string& group, const std::string& member) const {
+  const GroupSlotPtr slot = groups_.cache().find(group);
+  return slot && slot->with([&](const GroupSlot& s) {
+    return s.group.consumer_protocol() != nullptr && s.group.consumer_protocol()->members().contains(member);
+  });
+}
+
+ConsumerGroup::Description GroupCoordinator::describe_consumer_group(const std::string& group) {
+  ConsumerGroup::Description out;
+  out.group_id = group;
+  const auto slot = groups_.find(group, EmptyGroupId::kRejected);
+  if (!slot) {
+    out.error_code = slot.error();
+    return out;
+  }
+  bool classic = false;
+  if (*slot) {
+    const MetadataImagePtr image = replicas_.image();
+    auto described = (*slot)->with([&](const GroupSlot& s) -> std::optional<ConsumerGroup::Description> {
+      classic = !s.group.is(GroupState::kDead);
+      if (!classic || s.group.consumer_protocol() == nullptr) return std::nullopt;
+      return s.group.consumer_protocol()->describe(*image);
     });
-    count += removed.size();
-    if (!removed.empty() || empty) write_tombstones(slot, removed, caller);
+    if (described) return std::move(*described);
   }
-  if (count > 0) log_.info("Removed {} expired offsets", count);
+  out.error_code = *slot ? unless_resigned(*slot, ErrorCode::kGroupIdNotFound) : ErrorCode::kGroupIdNotFound;
+  if (out.error_code == ErrorCode::kGroupIdNotFound) {
+    out.error_message = fmt::format("Group {} {}.", group, classic ? "is not a consumer group" : "not found");
+  }
+  return out;
 }
 
-void GroupCoordinator::on_topics_deleted(const std::vector<std::string>& topics) {
-  // Do this first. A concurrent load then either sees the deletion or has already cached its groups for the loop below.
-  coordinator_log_.record_deleted_topics(topics);
-  for (const SlotPtr& slot : groups_.all()) remove_topic_offsets(slot, topics);
-}
-
-void GroupCoordinator::remove_topic_offsets(const SlotPtr& slot, const std::vector<std::string>& topics) {
-  bool unused = false;  // any deletion removes unused groups, as in GroupMetadataManager.cleanupGroupMetadata
-  const auto removed = slot->with([&](Slot& s) {
-    unused = s.group.deletable() && s.group.offsets().empty();
-    std::vector<TopicPartition> gone;
-    for (const auto& [tp, value] : s.group.offsets().current()) {
-      if (std::ranges::find(topics, tp.topic) != topics.end()) gone.push_back(tp);
+GroupCoordinator::Description GroupCoordinator::describe(const std::string& group) {
+  Description out;
+  const auto slot = groups_.find(group, EmptyGroupId::kAllowed);
+  if (!slot) return {.error = slot.error()};
+  if (!*slot) return {.state = std::string(group_state_name(GroupState::kDead))};
+  (*slot)->with([&](GroupSlot& s) {
+    const Group& g = s.group;
+    // DescribeGroups knows only classic groups.
+    out.state = group_state_name(g.consumer_protocol() != nullptr ? GroupState::kDead : g.state());
+    out.protocol_type = g.protocol_type();
+    const bool stable = g.is(GroupState::kStable);
+    if (stable) out.protocol = g.protocol_name().value_or("");
+    for (const auto& [id, m] : g.members()) {
+      Description::Member& to = out.members.emplace_back();
+      to.id = id;
+      to.instance_id = m.instance_id;
+      to.client_id = m.client_id;
+      to.client_host = m.client_host;
+      if (!stable) continue;
+      if (const Slice* metadata = m.metadata(out.protocol)) to.metadata = *metadata;
+      to.assignment = m.assignment;
     }
-    return s.group.offsets().remove(gone);
   });
-  if (!removed.empty() || unused) write_tombstones(slot, removed, {executor_.now(), &executor_});
+  if ((*slot)->coordinator_epoch->resigned) return {.error = ErrorCode::kNotCoordinator};
+  return out;
+}
+
+ErrorCode GroupCoordinator::list(const std::vector<std::string>& states, const std::vector<std::string>& types,
+                                 std::vector<Overview>& out) {
+  if (!groups_.active()) return ErrorCode::kCoordinatorNotAvailable;
+  const bool loading = groups_.coordinator_log().loading();
+  const std::vector<GroupSlotPtr> all = groups_.cache().all();
+  const std::set<std::string> wanted_states = list_groups_filter(states), wanted_types = list_groups_filter(types);
+  out.reserve(all.size());
+  for (const GroupSlotPtr& slot : all) {
+    Overview one = slot->with([](const GroupSlot& s) { return group_overview(s.group); });
+    if (!states.empty() && !wanted_states.contains(upper(one.state))) continue;
+    if (types.empty() || wanted_types.contains(upper(one.type))) out.push_back(std::move(one));
+  }
+  std::ranges::sort(out, {}, &Overview::id);
+  return loading ? ErrorCode::kCoordinatorLoadInProgress : ErrorCode::kNone;
+}
+
+std::vector<GroupCoordinator::GroupMetrics> GroupCoordinator::metrics() const {
+  std::vector<GroupMetrics> out;
+  for (const GroupSlotPtr& slot : groups_.cache().all()) {
+    out.push_back(slot->with([](const GroupSlot& s) {
+      GroupMetrics one{s.group.id(), s.group.state(), s.group.members().size(), {}};
+      if (const ConsumerGroup* consumers = s.group.consumer_protocol()) {
+        one.members = consumers->members().size();
+        one.consumer_state = consumers->state();
+      }
+      one.committed.reserve(s.group.offsets().current().size());
+      for (const auto& [tp, committed] : s.group.offsets().current()) one.committed.emplace_back(tp, committed.offset);
+      return one;
+    }));
+  }
+  std::ranges::sort(out, {}, &GroupMetrics::id);
+  return out;
+}
+
+ErrorCode GroupCoordinator::remove(const std::string& group, Caller caller) {
+  const auto found = groups_.find(group, EmptyGroupId::kAllowed);
+  if (!found) return found.error();
+  const GroupSlotPtr& slot = *found;
+  if (!slot) return ErrorCode::kGroupIdNotFound;
+  std::vector<TopicPartition> removed;
+  const ErrorCode code = slot->with([&](GroupSlot& s) {
+    if (s.group.is(GroupState::kDead)) return unless_resigned(slot, ErrorCode::kGroupIdNotFound);
+    if (!s.group.is(GroupState::kEmpty)) return ErrorCode::kNonEmptyGroup;
+    if (!s.group.deletable()) {
+      // Clients retry the second code. The removal of the last member is not replicated yet.
+      return !s.group.consumer_protocol()->members().empty() ? ErrorCode::kNonEmptyGroup
+                                                             : ErrorCode::kCoordinatorLoadInProgress;
+    }
+    s.group.transition_to_dead(caller.now);
+    removed = s.group.offsets().remove_all();
+    return ErrorCode::kNone;
+  });
+  if (code != ErrorCode::kNone) return code;
+  groups_.write_tombstones(slot, removed, caller);
+  groups_.logger().info("The following groups were deleted: {}. A total of {} offsets were removed.", group,
+                        removed.size());
+  return ErrorCode::kNone;
 }
 
 }  // namespace kz::broker

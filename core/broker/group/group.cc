@@ -1,6 +1,9 @@
 #include "core/broker/group/group.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
+#include <utility>
 
 #include "core/base/check.h"
 #include "core/kafka/consumer_protocol.h"
@@ -9,25 +12,23 @@ namespace kz::broker {
 
 using kafka::ErrorCode;
 
-std::string_view group_state_name(GroupState state) {
-  switch (state) {
-    case GroupState::kEmpty:
-      return "Empty";
-    case GroupState::kPreparingRebalance:
-      return "PreparingRebalance";
-    case GroupState::kCompletingRebalance:
-      return "CompletingRebalance";
-    case GroupState::kStable:
-      return "Stable";
-    case GroupState::kDead:
-      return "Dead";
-  }
-  return "";
+namespace {
+
+void reject(JoinDone done, GroupEffects& out, std::string member_id, ErrorCode code) {
+  out.respond(std::move(done), JoinResult{.error = code, .member_id = std::move(member_id)});
 }
 
-const Slice* Group::Member::metadata(const std::string& protocol) const {
-  const auto it = std::ranges::find(protocols, protocol, &std::pair<std::string, Slice>::first);
-  return it == protocols.end() ? nullptr : &it->second;
+}  // namespace
+
+std::string_view group_state_name(GroupState state) {
+  constexpr std::string_view kNames[] = {"Empty", "PreparingRebalance", "CompletingRebalance", "Stable", "Dead"};
+  return kNames[std::to_underlying(state)];
+}
+
+OffsetCodes same_code(const OffsetMap& offsets, ErrorCode code) {
+  OffsetCodes codes;
+  for (const auto& [tp, value] : offsets) codes[tp] = code;
+  return codes;
 }
 
 Group::Group(std::string id, const GroupConfig& config, Now now)
@@ -43,29 +44,8 @@ Group Group::from_record(std::string id, const GroupConfig& config, const kafka:
   group.generation_ = value.generation;
   group.protocol_type_ = value.protocol_type;
   group.protocol_name_ = value.protocol;
-  for (const auto& m : value.members) {
-    // Skip duplicates. Any client with the id __admin_client can write such a record.
-    if (group.members_.contains(m.member_id)) continue;
-    if (m.group_instance_id && group.static_members_.contains(*m.group_instance_id)) continue;
-    Member member;
-    member.id = m.member_id;
-    member.instance_id = m.group_instance_id;
-    member.client_id = m.client_id;
-    member.client_host = m.client_host;
-    // Version 0 records have no rebalance timeout.
-    member.rebalance_timeout_ms = m.rebalance_timeout > 0 ? m.rebalance_timeout : m.session_timeout;
-    member.session_timeout_ms = m.session_timeout;
-    member.protocols.emplace_back(value.protocol.value_or(""), m.subscription.detach());
-    member.assignment = m.assignment.detach();
-    if (member.instance_id) group.static_members_[*member.instance_id] = member.id;
-    group.count_protocols(member, 1);
-    group.members_.emplace(member.id, std::move(member));
-  }
-  if (!group.members_.empty()) {
-    const bool known = value.leader && group.members_.contains(*value.leader);
-    group.leader_ = known ? *value.leader : group.members_.begin()->first;
-  }
-  KZ_ASSERT(group.members_.empty() == group.is(GroupState::kEmpty));
+  group.members_.restore(value);
+  KZ_ASSERT(group.members().empty() == group.is(GroupState::kEmpty));
   group.subscribed_ = group.subscribed_topics();
   return group;
 }
@@ -82,113 +62,49 @@ void Group::transition(GroupState state, Now now) {
   state_since_ms_ = now.wall_ms;
 }
 
-ErrorCode Group::check_member(const std::string& member_id, const std::optional<std::string>& instance_id) const {
-  if (instance_id) {
-    const auto it = static_members_.find(*instance_id);
-    if (it == static_members_.end()) return ErrorCode::kUnknownMemberId;
-    if (it->second != member_id) return ErrorCode::kFencedInstanceId;
-  }
-  return members_.contains(member_id) ? ErrorCode::kNone : ErrorCode::kUnknownMemberId;
+ErrorCode Group::check_generation(const std::string& member_id, const std::optional<std::string>& instance_id,
+                                  int32_t generation) const {
+  if (is(GroupState::kDead)) return ErrorCode::kCoordinatorNotAvailable;
+  if (const ErrorCode code = members_.check(member_id, instance_id); code != ErrorCode::kNone) return code;
+  return generation == generation_ ? ErrorCode::kNone : ErrorCode::kIllegalGeneration;
 }
 
-bool Group::supports(const std::string& type, const std::vector<std::pair<std::string, Slice>>& protocols) const {
+bool Group::supports(const std::string& type, const MemberProtocols& protocols) const {
   if (is(GroupState::kEmpty)) return !type.empty() && !protocols.empty();
-  if (protocol_type_ != type) return false;
-  return std::ranges::any_of(protocols, [&](const auto& p) {
-    const auto it = protocol_counts_.find(p.first);
-    return (it == protocol_counts_.end() ? 0 : it->second) == members_.size();
-  });
-}
-
-std::string Group::select_protocol() const {
-  std::map<std::string, size_t> votes;
-  for (const auto& [id, member] : members_) {
-    for (const auto& [name, metadata] : member.protocols) {
-      const auto it = protocol_counts_.find(name);
-      if (it == protocol_counts_.end() || it->second != members_.size()) continue;
-      ++votes[name];
-      break;
-    }
-  }
-  KZ_ASSERT(!votes.empty());
-  return std::ranges::max_element(votes, {}, [](const auto& v) { return v.second; })->first;
-}
-
-void Group::count_protocols(const Member& member, int delta) {
-  std::set<std::string_view> counted;  // count each member once, even if it lists a protocol twice
-  for (const auto& [name, metadata] : member.protocols) {
-    if (!counted.insert(name).second) continue;
-    size_t& count = protocol_counts_[name];
-    KZ_ASSERT(delta > 0 || count > 0);
-    count = delta > 0 ? count + 1 : count - 1;
-    if (count == 0) protocol_counts_.erase(name);
-  }
+  return protocol_type_ == type && members_.share_any(protocols);
 }
 
 void Group::remove_member(const std::string& member_id) {
-  if (const auto it = members_.find(member_id); it != members_.end()) {
-    count_protocols(it->second, -1);
-    if (it->second.instance_id) static_members_.erase(*it->second.instance_id);
-    members_.erase(it);
-  }
-  if (leader_ == member_id) {
-    leader_.reset();
-    if (!members_.empty()) leader_ = members_.begin()->first;
-  }
+  members_.remove(member_id);
   pending_members_.erase(member_id);
   pending_sync_.erase(member_id);
-}
-
-void Group::restart_session(Member& member, Now now) const {
-  member.expires = now.mono + ms(member.session_timeout_ms);
-}
-
-void Group::respond_to_join(Member& member, JoinResult result, GroupEffects& out) {
-  if (!member.join) return;
-  out.calls.push_back([d = std::move(member.join), r = std::move(result)]() mutable { d(std::move(r)); });
-  member.join = nullptr;
-}
-
-bool Group::respond_to_sync(Member& member, SyncResult result, GroupEffects& out) {
-  if (!member.sync) return false;
-  out.calls.push_back([d = std::move(member.sync), r = std::move(result)]() mutable { d(std::move(r)); });
-  member.sync = nullptr;
-  return true;
 }
 
 void Group::propagate(ErrorCode error, Now now, GroupEffects& out) {
   KZ_ASSERT(is(GroupState::kCompletingRebalance));
   for (auto& [id, member] : members_) {
-    SyncResult result;
-    result.error = error;
-    result.assignment = member.assignment;
+    SyncResult result{.error = error, .assignment = member.assignment};
     if (error == ErrorCode::kNone) {
       result.protocol_type = protocol_type_;
       result.protocol_name = protocol_name_;
     }
     // Restart the session, because its expiration was ignored while the member was waiting.
-    if (respond_to_sync(member, std::move(result), out)) restart_session(member, now);
+    if (member.awaits_sync()) member.restart_session(now);
+    out.respond(std::exchange(member.sync, nullptr), std::move(result));
   }
 }
 
 void Group::sync(SyncInput input, Now now, SyncDone done, GroupEffects& out) {
-  const auto reject = [&](ErrorCode code) {
-    SyncResult result;
-    result.error = code;
-    out.calls.push_back([d = std::move(done), r = std::move(result)]() mutable { d(std::move(r)); });
-  };
-  if (is(GroupState::kDead)) return reject(ErrorCode::kCoordinatorNotAvailable);
-  if (const ErrorCode code = check_member(input.member_id, input.instance_id); code != ErrorCode::kNone) {
-    return reject(code);
-  }
-  if (input.generation != generation_) return reject(ErrorCode::kIllegalGeneration);
+  const auto reject = [&](ErrorCode code) { out.respond(std::move(done), SyncResult{.error = code}); };
+  const ErrorCode invalid = check_generation(input.member_id, input.instance_id, input.generation);
+  if (invalid != ErrorCode::kNone) return reject(invalid);
   if (input.protocol_type && *input.protocol_type != protocol_type_) {
     return reject(ErrorCode::kInconsistentGroupProtocol);
   }
   if (input.protocol_name && input.protocol_name != protocol_name_) {
     return reject(ErrorCode::kInconsistentGroupProtocol);
   }
-  Member& member = members_.at(input.member_id);
+  MemberMetadata& member = members_.at(input.member_id);
   switch (state_) {
     case GroupState::kEmpty:
       return reject(ErrorCode::kUnknownMemberId);
@@ -197,14 +113,14 @@ void Group::sync(SyncInput input, Now now, SyncDone done, GroupEffects& out) {
     case GroupState::kCompletingRebalance: {
       member.sync = std::move(done);
       pending_sync_.erase(member.id);
-      if (leader_ != member.id) return;
+      if (members_.leader() != member.id) return;
       log_.info(
           "Assignment received from leader {} for group {} for generation {}. The group has {} members, {} of "
           "which are static.",
-          member.id, id_, generation_, members_.size(), static_members_.size());
+          member.id, id_, generation_, members().size(), members_.by_instance().size());
       assignment_memory_ = std::move(input.memory);
       std::map<std::string, Slice> assignment;
-      for (const auto& [id, m] : members_) {
+      for (const auto& [id, m] : members()) {
         const auto given = input.assignment.find(id);
         assignment[id] = given == input.assignment.end() ? Slice{} : given->second.detach();
       }
@@ -229,12 +145,8 @@ void Group::sync(SyncInput input, Now now, SyncDone done, GroupEffects& out) {
     case GroupState::kStable: {
       pending_sync_.erase(member.id);
       if (pending_sync_.empty()) sync_deadline_ = TimePoint::max();
-      SyncResult result;
-      result.protocol_type = protocol_type_;
-      result.protocol_name = protocol_name_;
-      result.assignment = member.assignment;
-      out.calls.push_back([d = std::move(done), r = std::move(result)]() mutable { d(std::move(r)); });
-      restart_session(member, now);
+      out.respond(std::move(done), SyncResult{ErrorCode::kNone, protocol_type_, protocol_name_, member.assignment});
+      member.restart_session(now);
       return;
     }
     case GroupState::kDead:
@@ -244,11 +156,9 @@ void Group::sync(SyncInput input, Now now, SyncDone done, GroupEffects& out) {
 
 ErrorCode Group::heartbeat(const std::string& member_id, const std::optional<std::string>& instance_id,
                            int32_t generation, Now now) {
-  if (is(GroupState::kDead)) return ErrorCode::kCoordinatorNotAvailable;
-  if (const ErrorCode code = check_member(member_id, instance_id); code != ErrorCode::kNone) return code;
-  if (generation != generation_) return ErrorCode::kIllegalGeneration;
+  if (const auto code = check_generation(member_id, instance_id, generation); code != ErrorCode::kNone) return code;
   if (is(GroupState::kEmpty)) return ErrorCode::kUnknownMemberId;
-  restart_session(members_.at(member_id), now);
+  members_.at(member_id).restart_session(now);
   return is(GroupState::kPreparingRebalance) ? ErrorCode::kRebalanceInProgress : ErrorCode::kNone;
 }
 
@@ -265,8 +175,9 @@ ErrorCode Group::leave(const std::vector<MemberIdentity>& leaving, Now now, std:
     ErrorCode code = ErrorCode::kNone;
     if (member_id.empty()) {
       // An administrator can remove a static member by its group.instance.id.
-      const auto it = identity.instance_id ? static_members_.find(*identity.instance_id) : static_members_.end();
-      if (it == static_members_.end()) {
+      const auto it =
+          identity.instance_id ? members_.by_instance().find(*identity.instance_id) : members_.by_instance().end();
+      if (it == members_.by_instance().end()) {
         codes.push_back(ErrorCode::kUnknownMemberId);
         continue;
       }
@@ -276,7 +187,7 @@ ErrorCode Group::leave(const std::vector<MemberIdentity>& leaving, Now now, std:
       codes.push_back(ErrorCode::kNone);
       continue;
     } else {
-      code = check_member(member_id, identity.instance_id);
+      code = members_.check(member_id, identity.instance_id);
     }
     if (code == ErrorCode::kNone) {
       const std::string reason = identity.reason.value_or("not provided");
@@ -290,14 +201,8 @@ ErrorCode Group::leave(const std::vector<MemberIdentity>& leaving, Now now, std:
 }
 
 void Group::remove_and_update(const std::string& member_id, Now now, GroupEffects& out, const std::string& reason) {
-  Member& member = members_.at(member_id);
   // A member with a waiting JoinGroup may still be alive. This error makes it rejoin.
-  JoinResult unknown;
-  unknown.error = ErrorCode::kUnknownMemberId;
-  respond_to_join(member, std::move(unknown), out);
-  SyncResult gone;
-  gone.error = ErrorCode::kUnknownMemberId;
-  respond_to_sync(member, std::move(gone), out);
+  members_.at(member_id).fail_waiting(ErrorCode::kUnknownMemberId, {}, out);
   remove_member(std::string(member_id));
   if (is(GroupState::kStable) || is(GroupState::kCompletingRebalance)) {
     maybe_prepare_rebalance(now, out, reason);
@@ -315,13 +220,7 @@ void Group::unload(GroupEffects& out) {
   if (consumer_protocol_) consumer_protocol_->unload(out.calls);
   consumer_protocol_.reset();
   for (auto& [id, member] : members_) {
-    JoinResult join;
-    join.error = ErrorCode::kNotCoordinator;
-    join.member_id = id;
-    respond_to_join(member, std::move(join), out);
-    SyncResult sync;
-    sync.error = ErrorCode::kNotCoordinator;
-    respond_to_sync(member, std::move(sync), out);
+    member.fail_waiting(ErrorCode::kNotCoordinator, id, out);
     member.expires = TimePoint::max();
   }
   rebalance_.reset();
@@ -349,8 +248,8 @@ void Group::loaded(Now now, GroupEffects& out) {
     consumer_protocol_->loaded(now);
     return append_consumer_records(now);
   }
-  for (auto& [id, member] : members_) restart_session(member, now);
-  if (members_.size() > static_cast<size_t>(config_.max_size)) {
+  for (auto& [id, member] : members_) member.restart_session(now);
+  if (members().size() > static_cast<size_t>(config_.max_size)) {
     maybe_prepare_rebalance(now, out, "Freshly-loaded group is over capacity");
   }
 }
@@ -359,7 +258,7 @@ TimePoint Group::deadline() const {
   if (consumer_protocol_) return consumer_protocol_->deadline();
   TimePoint first = sync_deadline_;
   if (rebalance_) first = std::min(first, rebalance_->deadline);
-  for (const auto& [id, member] : members_) first = std::min(first, member.expires);
+  for (const auto& [id, member] : members()) first = std::min(first, member.expires);
   for (const auto& [id, pending] : pending_members_) first = std::min(first, pending.expires);
   return first;
 }
@@ -379,7 +278,7 @@ void Group::on_tick(Now now, GroupEffects& out) {
     if (member.is_new || (!member.awaits_join() && !member.awaits_sync())) late.push_back(id);
   }
   for (const std::string& id : late) {
-    if (!members_.contains(id)) continue;
+    if (!members().contains(id)) continue;
     log_.info("Member {} in group {} has failed, removing it from the group", id, id_);
     remove_and_update(id, now, out, "removing member " + id + " on heartbeat expiration");
   }
@@ -413,23 +312,12 @@ void Group::on_tick(Now now, GroupEffects& out) {
   }
 }
 
-bool Group::all_joined() const {
-  return pending_members_.empty() &&
-         std::ranges::all_of(members_, [](const auto& m) { return m.second.awaits_join(); });
-}
-
-int32_t Group::max_rebalance_timeout_ms() const {
-  int32_t out = 0;
-  for (const auto& [id, m] : members_) out = std::max(out, m.rebalance_timeout_ms);
-  return out;
-}
-
 std::optional<std::set<std::string>> Group::subscribed_topics() const {
   if (protocol_type_ != "consumer") return std::nullopt;
   std::set<std::string> topics;
-  if (members_.empty()) return topics;
+  if (members().empty()) return topics;
   if (!protocol_name_) return std::nullopt;
-  for (const auto& [id, member] : members_) {
+  for (const auto& [id, member] : members()) {
     const Slice* metadata = member.metadata(*protocol_name_);
     const auto subscription = metadata ? kafka::decode_subscription(*metadata) : fail(Errc::kMalformed);
     if (!subscription) {
@@ -442,6 +330,477 @@ std::optional<std::set<std::string>> Group::subscribed_topics() const {
     topics.insert(subscription->topics.begin(), subscription->topics.end());
   }
   return topics;
+}
+
+// ---- the join phase ----
+
+bool Group::accepts(const std::string& member_id) const {
+  const auto limit = static_cast<size_t>(config_.max_size);
+  switch (state_) {
+    case GroupState::kEmpty:
+    case GroupState::kDead:
+      return true;
+    case GroupState::kPreparingRebalance: {
+      // Count the members that have rejoined, because the group may exceed a lowered limit. Late members are removed.
+      const auto it = members().find(member_id);
+      if (it != members().end() && it->second.awaits_join()) return true;
+      const auto waiting = std::ranges::count_if(members(), [](const auto& m) { return m.second.awaits_join(); });
+      return static_cast<size_t>(waiting) < limit;
+    }
+    case GroupState::kCompletingRebalance:
+    case GroupState::kStable:
+      return members().contains(member_id) || members().size() < limit;
+  }
+  return false;
+}
+
+void Group::join(JoinInput input, Now now, Rng& rng, JoinDone done, GroupEffects& out) {
+  // Copy the metadata. It outlives the request and must not keep the request's buffer alive.
+  for (auto& [name, metadata] : input.protocols) metadata = metadata.detach();
+  if (consumer_protocol_ && !is(GroupState::kDead)) {
+    const ErrorCode code = convert_to_classic(input);
+    if (code != ErrorCode::kNone) return reject(std::move(done), out, input.member_id, code);
+  }
+  if (!accepts(input.member_id)) {
+    remove_member(input.member_id);
+    reject(std::move(done), out, {}, ErrorCode::kGroupMaxSizeReached);
+  } else if (is(GroupState::kDead)) {
+    reject(std::move(done), out, input.member_id, ErrorCode::kCoordinatorNotAvailable);
+  } else if (!supports(input.protocol_type, input.protocols)) {
+    reject(std::move(done), out, input.member_id, ErrorCode::kInconsistentGroupProtocol);
+  } else if (input.member_id.empty()) {
+    join_new(std::move(input), now, rng, std::move(done), out);
+  } else {
+    join_known(std::move(input), now, std::move(done), out);
+  }
+  if (is(GroupState::kPreparingRebalance)) maybe_complete_join(now, out);
+}
+
+void Group::join_new(JoinInput input, Now now, Rng& rng, JoinDone done, GroupEffects& out) {
+  std::string member_id = new_member_id(input.instance_id.value_or(input.client_id), rng);
+  if (input.instance_id) {
+    const auto known = members_.by_instance().find(*input.instance_id);
+    if (known == members_.by_instance().end()) {
+      log_.info(
+          "Static member with groupInstanceId={} and unknown member id joins group {} in {} state. Created a new "
+          "member id {} for this member and add to the group.",
+          *input.instance_id, id_, group_state_name(state_), member_id);
+      return add_member(std::move(input), std::move(member_id), now, std::move(done), out);
+    }
+    const std::string old_id = known->second;
+    log_.info(
+        "Static member with groupInstanceId={} and unknown member id joins group {} in {} state. Replacing "
+        "previously mapped member {} with this groupInstanceId.",
+        *input.instance_id, id_, group_state_name(state_), old_id);
+    return replace_static(old_id, std::move(member_id), std::move(input), now, std::move(done), out);
+  }
+  if (input.require_known_member_id) {
+    // KIP-394: the member must rejoin with this id, so that a lost response does not leave an orphaned member.
+    log_.info(
+        "Dynamic member with unknown member id joins group {} in {} state. Created a new member id {} and "
+        "request the member to rejoin with this id.",
+        id_, group_state_name(state_), member_id);
+    pending_members_[member_id] = {now.mono + ms(input.session_timeout_ms), std::move(input.memory)};
+    return reject(std::move(done), out, std::move(member_id), ErrorCode::kMemberIdRequired);
+  }
+  log_.info(
+      "Dynamic Member with unknown member id joins group {} in {} state. Created a new member id {} for this "
+      "member and add to the group.",
+      id_, group_state_name(state_), member_id);
+  add_member(std::move(input), std::move(member_id), now, std::move(done), out);
+}
+
+void Group::join_known(JoinInput input, Now now, JoinDone done, GroupEffects& out) {
+  const std::string member_id = input.member_id;
+  if (pending_members_.contains(member_id)) {
+    // Only dynamic members can be pending.
+    if (input.instance_id) return reject(std::move(done), out, member_id, ErrorCode::kUnknownMemberId);
+    return add_member(std::move(input), member_id, now, std::move(done), out);
+  }
+  if (const ErrorCode code = members_.check(member_id, input.instance_id); code != ErrorCode::kNone) {
+    return reject(std::move(done), out, member_id, code);
+  }
+  MemberMetadata& member = members_.at(member_id);
+  const bool same = same_protocols(member.protocols, input.protocols);
+  const bool leads = members_.leader() == member_id;
+  const auto respond_with_current = [&](bool with_members) {
+    out.respond(std::move(done), join_result(member_id, with_members));
+  };
+  switch (state_) {
+    case GroupState::kPreparingRebalance:
+      break;
+    case GroupState::kCompletingRebalance:
+      // The member may not have received the first response.
+      if (same) return respond_with_current(leads);
+      break;
+    case GroupState::kStable:
+      // A rejoining leader triggers a rebalance, for example because partitions were added.
+      if (same && !leads) return respond_with_current(false);
+      break;
+    case GroupState::kEmpty:
+    case GroupState::kDead:
+      return reject(std::move(done), out, member_id, ErrorCode::kUnknownMemberId);
+  }
+  std::string reason =
+      fmt::format("{} {} re-joining group during {}", leads ? "Leader" : "Member", member_id, group_state_name(state_));
+  members_.update(member, input, std::move(done));
+  maybe_prepare_rebalance(now, out, reason);
+}
+
+JoinResult Group::join_result(const std::string& member_id, bool with_members) const {
+  JoinResult result;
+  result.generation = generation_;
+  result.protocol_type = protocol_type_;
+  result.protocol_name = protocol_name_;
+  result.leader = members_.leader().value_or("");
+  result.member_id = member_id;
+  if (!with_members) return result;
+  for (const auto& [id, member] : members()) {
+    const Slice* metadata = member.metadata(protocol_name_.value_or(""));
+    result.members.push_back({id, member.instance_id, metadata ? *metadata : Slice{}});
+  }
+  return result;
+}
+
+void Group::add_member(JoinInput input, std::string member_id, Now now, JoinDone done, GroupEffects& out) {
+  if (is(GroupState::kPreparingRebalance) && generation_ == 0) new_member_added_ = true;
+  if (members().empty()) protocol_type_ = input.protocol_type;
+  pending_members_.erase(member_id);
+  const std::string reason =
+      fmt::format("Adding new member {} with group instance id {}", member_id, input.instance_id.value_or("None"));
+  // A new member cannot send heartbeats before it knows its id.
+  members_.add({.id = std::move(member_id),
+                .instance_id = input.instance_id,
+                .client_id = std::move(input.client_id),
+                .client_host = std::move(input.client_host),
+                .rebalance_timeout_ms = input.rebalance_timeout_ms,
+                .session_timeout_ms = input.session_timeout_ms,
+                .protocols = std::move(input.protocols),
+                .memory = std::move(input.memory),
+                .join = std::move(done),
+                .is_new = true,
+                .expires = now.mono + ms(kNewMemberJoinTimeoutMs)});
+  maybe_prepare_rebalance(now, out, reason);
+}
+
+void Group::maybe_prepare_rebalance(Now now, GroupEffects& out, const std::string& reason) {
+  if (is(GroupState::kStable) || is(GroupState::kCompletingRebalance) || is(GroupState::kEmpty)) {
+    prepare_rebalance(now, out, reason);
+  }
+}
+
+void Group::prepare_rebalance(Now now, GroupEffects& out, const std::string& reason) {
+  KZ_ASSERT_MSG(!rebalance_, "only one rebalance is in progress");
+  if (is(GroupState::kCompletingRebalance)) {
+    // Members that are waiting for an assignment must rejoin.
+    for (auto& [id, m] : members_) m.assignment = {};
+    propagate(ErrorCode::kRebalanceInProgress, now, out);
+  }
+  pending_sync_.clear();
+  sync_deadline_ = TimePoint::max();
+  const int32_t timeout_ms = members_.max_rebalance_timeout_ms();
+  if (is(GroupState::kEmpty)) {
+    const int64_t delay = config_.initial_rebalance_delay_ms;
+    rebalance_ = Rebalance{now.mono + ms(delay), true, delay, std::max<int64_t>(timeout_ms - delay, 0)};
+  } else {
+    rebalance_ = Rebalance{now.mono + ms(timeout_ms), false, timeout_ms, 0};
+  }
+  transition(GroupState::kPreparingRebalance, now);
+  log_.info("Preparing to rebalance group {} in state PreparingRebalance with old generation {} (reason: {})", id_,
+            generation_, reason);
+  maybe_complete_join(now, out);
+}
+
+void Group::maybe_complete_join(Now now, GroupEffects& out) {
+  if (!rebalance_ || rebalance_->initial || !pending_members_.empty()) return;
+  if (std::ranges::all_of(members(), [](const auto& m) { return m.second.awaits_join(); })) complete_join(now, out);
+}
+
+void Group::complete_join(Now now, GroupEffects& out) {
+  KZ_ASSERT(rebalance_ && is(GroupState::kPreparingRebalance));
+  rebalance_.reset();
+  std::vector<std::string> late;
+  for (const auto& [id, member] : members()) {
+    if (!member.awaits_join() && !member.instance_id) late.push_back(id);
+  }
+  if (!late.empty()) {
+    log_.info("Group {} removed dynamic members who haven't joined: {}", id_, fmt::join(late, ", "));
+    for (const std::string& id : late) remove_member(id);
+  }
+  if (!members_.elect_joined_leader(log_) && !members().empty()) {
+    // Only static members remain, and none has rejoined. Wait until they rejoin or their sessions expire.
+    log_.warn("Group {} could not complete rebalance because no members rejoined", id_);
+    // Clients can set a rebalance timeout of zero, so check at most once per second.
+    const int32_t timeout_ms = std::max(members_.max_rebalance_timeout_ms(), 1000);
+    rebalance_ = Rebalance{now.mono + ms(timeout_ms), false, timeout_ms, 0};
+    return;
+  }
+  next_generation(now);
+  if (is(GroupState::kEmpty)) {
+    log_.info("Group {} with generation {} is now empty", id_, generation_);
+    store_group({}, [](Group* group, ErrorCode error, Offset, Now, GroupEffects&) {
+      if (error == ErrorCode::kNone) return;
+      // If the coordinator fails now, its successor loads the previous generation, whose members then expire.
+      group->log_.warn("Failed to write empty metadata for group {}: {}", group->id_, kafka::error_message(error));
+    });
+    return;
+  }
+  log_.info("Stabilized group {} generation {} with {} members", id_, generation_, members().size());
+  for (auto& [id, member] : members_) {
+    out.respond(std::exchange(member.join, nullptr), join_result(id, members_.leader() == id));
+    member.restart_session(now);
+    member.is_new = false;
+    pending_sync_.insert(id);
+  }
+  sync_deadline_ = now.mono + ms(members_.max_rebalance_timeout_ms());
+}
+
+void Group::next_generation(Now now) {
+  generation_ = generation_ == INT32_MAX ? 1 : generation_ + 1;
+  pending_sync_.clear();
+  sync_deadline_ = TimePoint::max();
+  if (members().empty()) {
+    protocol_name_.reset();
+    assignment_memory_.reset();
+    transition(GroupState::kEmpty, now);
+  } else {
+    KZ_ASSERT_MSG(members_.leader() && members().contains(*members_.leader()),
+                  "a generation is led by one of its members");
+    protocol_name_ = members_.select_protocol();
+    transition(GroupState::kCompletingRebalance, now);
+  }
+  subscribed_ = subscribed_topics();
+}
+
+void Group::store_group(const std::map<std::string, Slice>& assignment,
+                        std::move_only_function<void(Group*, ErrorCode, Offset, Now, GroupEffects&)> done) {
+  KZ_ASSERT(!is(GroupState::kPreparingRebalance) && !is(GroupState::kDead));
+  KZ_ASSERT_MSG(members().empty() == is(GroupState::kEmpty), "from_record() derives the state from the members");
+  kafka::GroupMetadataValue value;
+  value.protocol_type = protocol_type_;
+  value.generation = generation_;
+  value.protocol = protocol_name_;
+  value.current_state_timestamp = state_since_ms_;
+  members_.store(assignment, value);
+  outbox_.push_back({.group = std::move(value), .done = std::move(done)});
+}
+
+// ---- static members that rejoin (KIP-345) ----
+
+void Group::replace_static(const std::string& old_id, std::string new_id, JoinInput input, Now now, JoinDone done,
+                           GroupEffects& out) {
+  const std::string instance = *input.instance_id;
+  const MemberMetadata& old = members_.at(old_id);
+  const Replaced before{old_id, members_.leader().value_or(""), old.protocols, old.rebalance_timeout_ms,
+                        old.session_timeout_ms};
+  MemberMetadata& member = members_.rename_static(old_id, new_id);
+  // Requests still waiting under the old id come from a duplicate instance, so fence them.
+  member.fail_waiting(ErrorCode::kFencedInstanceId, old_id, out);
+  if (pending_sync_.erase(old_id) > 0) pending_sync_.insert(new_id);
+  member.restart_session(now);
+
+  const bool skipping = input.supports_skipping;
+  members_.update(member, input, std::move(done));
+  switch (state_) {
+    case GroupState::kStable: {
+      if (protocol_name_ != members_.select_protocol()) {
+        return maybe_prepare_rebalance(
+            now, out,
+            fmt::format("Group's selectedProtocol will change because static member {} with instance id {} joined with "
+                        "change of protocol",
+                        new_id, instance));
+      }
+      log_.info(
+          "Static member which joins during Stable stage and doesn't affect selectProtocol will not trigger "
+          "rebalance.");
+      std::map<std::string, Slice> assignment;
+      for (const auto& [id, m] : members()) assignment[id] = m.assignment;
+      store_group(assignment, [=](Group* group, ErrorCode error, Offset, Now when, GroupEffects& effects) {
+        group->on_static_stored(new_id, before, skipping, error, when, effects);
+      });
+      return;
+    }
+    case GroupState::kCompletingRebalance:
+      // The old id may be in the leader's assignment already.
+      return prepare_rebalance(
+          now, out, fmt::format("Updating metadata for static member {} with instance id {}", new_id, instance));
+    case GroupState::kPreparingRebalance:
+    case GroupState::kEmpty:
+    case GroupState::kDead:
+      return;
+  }
+}
+
+void Group::on_static_stored(const std::string& new_id, const Replaced& before, bool skipping, ErrorCode error, Now now,
+                             GroupEffects& out) {
+  if (!members().contains(new_id)) return;
+  MemberMetadata& member = members_.at(new_id);
+  if (error != ErrorCode::kNone) {
+    // The new id was not persisted, so revert to the old one.
+    JoinResult result = join_result({}, false);
+    result.error = error;
+    result.leader = before.leader;
+    out.respond(std::exchange(member.join, nullptr), std::move(result));
+    // Restore the old protocols only if one is still common to all members. Others may have joined in the meantime.
+    if (supports(protocol_type_, before.protocols)) members_.set_protocols(member, before.protocols);
+    member.rebalance_timeout_ms = before.rebalance_timeout_ms;
+    member.session_timeout_ms = before.session_timeout_ms;
+    members_.rename_static(new_id, before.id).restart_session(now);
+    return;
+  }
+  const bool leads = members_.leader() == new_id;
+  JoinResult result = join_result(new_id, skipping && leads);
+  if (skipping) {
+    // KIP-814: the member learns that it is the leader, but must not compute a new assignment.
+    result.skip_assignment = leads;
+  } else {
+    // Return the old leader id, so that the new member does not act as the leader.
+    result.leader = before.leader;
+  }
+  out.respond(std::exchange(member.join, nullptr), std::move(result));
+}
+
+// ---- offsets (KIP-211) ----
+
+ErrorCode Group::check_commit(const std::string& member_id, const std::optional<std::string>& instance_id,
+                              int32_t generation, Now now) {
+  if (is(GroupState::kDead)) return ErrorCode::kCoordinatorNotAvailable;
+  if (generation < 0 && is(GroupState::kEmpty)) return ErrorCode::kNone;  // admin client or standalone consumer
+  if (generation < 0 && member_id.empty() && !instance_id) return ErrorCode::kUnknownMemberId;
+  if (const auto code = check_generation(member_id, instance_id, generation); code != ErrorCode::kNone) return code;
+  if (is(GroupState::kCompletingRebalance)) return ErrorCode::kRebalanceInProgress;
+  members_.at(member_id).restart_session(now);
+  return ErrorCode::kNone;
+}
+
+void Group::commit(OffsetMap offsets, CommitDone done) {
+  offsets_.prepare_commit(offsets);
+  GroupAppend append;
+  append.offsets = offsets;
+  append.done = [offsets = std::move(offsets), d = std::move(done)](Group* group, ErrorCode error, Offset base, Now,
+                                                                    GroupEffects& out) mutable {
+    if (!group->is(GroupState::kDead)) group->offsets_.complete_commit(offsets, error == ErrorCode::kNone, base);
+    out.respond(std::move(d), same_code(offsets, error));
+  };
+  outbox_.push_back(std::move(append));
+}
+
+ErrorCode Group::check_commit_in_txn(const std::string& member_id, const std::optional<std::string>& instance_id,
+                                     int32_t generation) const {
+  if (is(GroupState::kDead)) return ErrorCode::kCoordinatorNotAvailable;
+  if (generation < 0 && (is(GroupState::kEmpty) || (member_id.empty() && !instance_id))) return ErrorCode::kNone;
+  return check_generation(member_id, instance_id, generation);
+}
+
+void Group::commit_in_txn(VerifiedProducer producer, OffsetMap offsets, CommitDone done) {
+  const auto key = offsets_.prepare_txn_commit(producer.id, offsets);
+  GroupAppend append;
+  append.producer = producer;
+  append.offsets = offsets;
+  append.done = [key, offsets = std::move(offsets), d = std::move(done)](Group* group, ErrorCode error, Offset base,
+                                                                         Now, GroupEffects& out) mutable {
+    group->offsets_.complete_txn_commit(key, error == ErrorCode::kNone, base);
+    out.respond(std::move(d), same_code(offsets, error));
+  };
+  outbox_.push_back(std::move(append));
+}
+
+std::vector<TopicPartition> Group::remove_expired(int64_t now_ms, int64_t retention_ms) {
+  const bool simple = protocol_type_.empty();
+  const bool consumers = consumer_group() && subscribed_ && is(GroupState::kStable);
+  if (!simple && !is(GroupState::kEmpty) && !consumers) return {};
+  return offsets_.remove_expired([&](const TopicPartition& tp, const CommittedOffset& value) {
+    if ((consumers || consumer_protocol_) && subscribed_to(tp.topic)) return false;
+    // For a group that uses group management, retention starts when the group becomes empty.
+    const bool by_state = !simple && is(GroupState::kEmpty) && state_since_ms_ >= 0;
+    const int64_t since = by_state ? state_since_ms_ : value.commit_ms;
+    return value.expire_ms >= 0 ? now_ms >= value.expire_ms : since <= now_ms - retention_ms;
+  });
+}
+
+// ---- the consumer protocol ----
+// Source: GroupMetadataManager.getOrMaybeCreateConsumerGroup, maybeDeleteEmptyConsumerGroup @ 4.4.0.
+
+std::optional<std::string> Group::consumer_heartbeat(const ConsumerHeartbeat& input, const ConsumerGroupConfig& config,
+                                                     const HeartbeatEnvironment& environment,
+                                                     ConsumerHeartbeatDone& done, GroupEffects& out) {
+  const auto reject = [&](ErrorCode code, std::string message) {
+    defer_response(std::move(done), heartbeat_error(code, std::move(message)), out.calls);
+    return std::nullopt;
+  };
+  if (is(GroupState::kDead)) return reject(ErrorCode::kCoordinatorNotAvailable, "");
+  if (consumer_protocol_) {
+    if (auto regex = consumer_protocol_->regex_to_resolve(input, environment)) return regex;
+    consumer_protocol_->heartbeat(input, environment, std::move(done), out.calls);
+  } else if (input.request.member_epoch != kafka::ConsumerGroupHeartbeatRequest::kJoin) {
+    return reject(ErrorCode::kGroupIdNotFound, fmt::format("Group {} is not a consumer group.", id_));
+  } else if (!is(GroupState::kEmpty)) {
+    return reject(
+        ErrorCode::kGroupIdNotFound,
+        fmt::format("Cannot upgrade classic group {} to consumer group because online upgrade is disabled.", id_));
+  } else {
+    std::optional<GroupRecord> tombstone;
+    if (generation_ > 0) tombstone = GroupRecord::tombstone(kafka::GroupMetadataKey{id_});
+    auto converted = std::make_unique<ConsumerGroup>(id_, config, std::move(tombstone));
+    if (auto regex = converted->regex_to_resolve(input, environment)) return regex;
+    converted->heartbeat(input, environment, std::move(done), out.calls);
+    if (converted->members().empty()) return std::nullopt;  // the member was rejected
+    consumer_protocol_ = std::move(converted);
+    generation_ = 0;
+    protocol_type_.clear();
+    protocol_name_.reset();
+    pending_members_.clear();
+  }
+  append_consumer_records(environment.now);
+  return std::nullopt;
+}
+
+ErrorCode Group::convert_to_classic(const JoinInput& input) {
+  if (!consumer_protocol_->members().empty() || !supports(input.protocol_type, input.protocols)) {
+    return ErrorCode::kInconsistentGroupProtocol;
+  }
+  if (!input.member_id.empty()) return ErrorCode::kUnknownMemberId;
+  if (!consumer_protocol_->deletable()) return ErrorCode::kCoordinatorLoadInProgress;
+  append_tombstones(drop_consumer_protocol());
+  return ErrorCode::kNone;
+}
+
+std::vector<GroupRecord> Group::drop_consumer_protocol() {
+  const std::unique_ptr<ConsumerGroup> dropped = std::move(consumer_protocol_);
+  return dropped ? dropped->tombstones() : std::vector<GroupRecord>();
+}
+
+// A failure needs no retry. The next load writes the tombstones again if a classic record follows the old records.
+void Group::append_tombstones(std::vector<GroupRecord> tombstones) {
+  constexpr size_t kBatchBytes = 256 << 10;
+  size_t bytes = kBatchBytes;
+  for (GroupRecord& tombstone : tombstones) {
+    if (bytes >= kBatchBytes) {
+      outbox_.emplace_back().done = [](Group*, ErrorCode, Offset, Now, GroupEffects&) {};
+      bytes = 0;
+    }
+    bytes += tombstone.bytes();
+    outbox_.back().records.push_back(std::move(tombstone));
+  }
+}
+
+void Group::append_consumer_records(Now now) {
+  std::vector<GroupRecord> batch = consumer_protocol_->next_batch(now);
+  if (batch.empty()) return;
+  GroupAppend& append = outbox_.emplace_back();
+  append.records = std::move(batch);
+  append.done = [](Group* group, ErrorCode error, Offset, Now when, GroupEffects& out) {
+    // Only unload() drops a ConsumerGroup that has a batch in flight.
+    if (!group->consumer_protocol_) return;
+    group->consumer_protocol_->on_appended(error, when, out.calls);
+    group->append_consumer_records(when);
+  };
+}
+
+void Group::restore_consumer_protocol(const StoredRecords& records, const ConsumerGroupConfig& config) {
+  KZ_ASSERT(is(GroupState::kEmpty) && generation_ == 0);
+  consumer_protocol_ = std::make_unique<ConsumerGroup>(id_, config);
+  consumer_protocol_->restore(records);
 }
 
 }  // namespace kz::broker

@@ -23,7 +23,7 @@
 #include "core/broker/coordinator_runtime/txn_producer.h"
 #include "core/broker/group/committed_offsets.h"
 #include "core/broker/group/consumer/consumer_group.h"
-#include "core/bytes/slab.h"
+#include "core/broker/group/group_members.h"
 #include "core/kafka/error.h"
 #include "core/kafka/storage_format/group_records.h"
 #include "core/ports/log.h"
@@ -40,68 +40,15 @@ struct GroupConfig {
   int32_t initial_rebalance_delay_ms = 3000;
 };
 
-struct JoinInput {
-  std::string member_id;
-  std::optional<std::string> instance_id;
-  bool require_known_member_id = false;  // v4 and later (KIP-394)
-  bool supports_skipping = false;        // v9 and later (KIP-814)
-  std::string client_id;
-  std::string client_host;  // "/127.0.0.1"
-  int32_t rebalance_timeout_ms = 0;
-  int32_t session_timeout_ms = 0;
-  std::string protocol_type;
-  std::vector<std::pair<std::string, Slice>> protocols;  // in order of preference
-  ClientBudget::Reservation memory;                      // covers all fields above; held while the member exists
-};
-
-struct JoinResult {
-  kafka::ErrorCode error = kafka::ErrorCode::kNone;
-  int32_t generation = -1;
-  std::optional<std::string> protocol_type;
-  std::optional<std::string> protocol_name;
-  std::string leader;
-  std::string member_id;
-  bool skip_assignment = false;
-  struct Member {
-    std::string id;
-    std::optional<std::string> instance_id;
-    Slice metadata;
-  };
-  std::vector<Member> members;  // for the leader only
-};
-using JoinDone = std::move_only_function<void(JoinResult)>;
-
-struct SyncInput {
-  std::string member_id;
-  std::optional<std::string> instance_id;
-  int32_t generation = 0;
-  std::optional<std::string> protocol_type;
-  std::optional<std::string> protocol_name;
-  std::map<std::string, Slice> assignment;  // from the leader, by member id
-  ClientBudget::Reservation memory{};       // covers `assignment`
-};
-struct SyncResult {
-  kafka::ErrorCode error = kafka::ErrorCode::kNone;
-  std::optional<std::string> protocol_type;
-  std::optional<std::string> protocol_name;
-  Slice assignment;
-};
-using SyncDone = std::move_only_function<void(SyncResult)>;
-
-// The memory of a classic member without its metadata. `id_bytes` is the length of its group, client and instance ids.
-inline size_t classic_member_bytes(size_t id_bytes) { return 1024 + 4 * id_bytes; }
 using OffsetCodes = std::map<TopicPartition, kafka::ErrorCode>;
+OffsetCodes same_code(const OffsetMap& offsets, kafka::ErrorCode code);  // for each of the partitions
 
 class Group;
-
-struct GroupEffects {
-  DeferredCalls calls;  // response callbacks, in order
-};
 
 // A batch for the group's partition of __consumer_offsets. Batches are appended in outbox order.
 struct GroupAppend {
   std::optional<kafka::GroupMetadataValue> group;  // the group metadata record
-  OffsetMap offsets;
+  OffsetMap offsets{};
   std::optional<VerifiedProducer> producer{};  // set if the offsets are transactional
   std::vector<GroupRecord> records{};          // of the consumer protocol
   // Called under the group's lock when the append has been replicated or has failed. The Group pointer is never null.
@@ -111,25 +58,6 @@ struct GroupAppend {
 
 class Group {
  public:
-  struct Member {
-    std::string id;
-    std::optional<std::string> instance_id;
-    std::string client_id;
-    std::string client_host;
-    int32_t rebalance_timeout_ms = 0;
-    int32_t session_timeout_ms = 0;
-    std::vector<std::pair<std::string, Slice>> protocols;
-    ClientBudget::Reservation memory;
-    Slice assignment;
-    JoinDone join;
-    SyncDone sync;
-    bool is_new = false;
-    TimePoint expires = TimePoint::max();
-    bool awaits_join() const { return static_cast<bool>(join); }
-    bool awaits_sync() const { return static_cast<bool>(sync); }
-    const Slice* metadata(const std::string& protocol) const;
-  };
-
   Group(std::string id, const GroupConfig& config, Now now);
   // Restores a group from its metadata record. The group is Stable if it has members, otherwise Empty.
   static Group from_record(std::string id, const GroupConfig& config, const kafka::GroupMetadataValue& value, Now now);
@@ -196,13 +124,13 @@ class Group {
   // Whether the group has no members of either protocol.
   bool deletable() const { return is(GroupState::kEmpty) && (!consumer_protocol_ || consumer_protocol_->deletable()); }
   void transition_to_dead(Now now) {
-    KZ_ASSERT(deletable() && members_.empty());
+    KZ_ASSERT(deletable() && members().empty());
     transition(GroupState::kDead, now);
   }
   int32_t generation() const { return generation_; }
   const std::string& protocol_type() const { return protocol_type_; }  // empty: none
   const std::optional<std::string>& protocol_name() const { return protocol_name_; }
-  const std::map<std::string, Member>& members() const { return members_; }
+  const std::map<std::string, MemberMetadata>& members() const { return members_.all(); }
   bool consumer_group() const { return protocol_type_ == "consumer"; }
 
  private:
@@ -214,33 +142,28 @@ class Group {
     int64_t remaining_ms = 0;
   };
 
-  // group_join.cc
   void join_new(JoinInput input, Now now, Rng& rng, JoinDone done, GroupEffects& out);
   void join_known(JoinInput input, Now now, JoinDone done, GroupEffects& out);
   bool accepts(const std::string& member_id) const;
   void add_member(JoinInput input, std::string member_id, Now now, JoinDone done, GroupEffects& out);
-  void update_member(Member& member, JoinInput& input, JoinDone done);
   JoinResult join_result(const std::string& member_id, bool with_members) const;
   void prepare_rebalance(Now now, GroupEffects& out, const std::string& reason);
   void maybe_prepare_rebalance(Now now, GroupEffects& out, const std::string& reason);
   void maybe_complete_join(Now now, GroupEffects& out);
   void complete_join(Now now, GroupEffects& out);
-  bool elect_joined_leader();
   void next_generation(Now now);
   void store_group(const std::map<std::string, Slice>& assignment,
                    std::move_only_function<void(Group*, kafka::ErrorCode, Offset, Now, GroupEffects&)> done);
 
-  // group_consumer.cc
   // Makes an empty group a classic one, or returns the error for the JoinGroup request.
   kafka::ErrorCode convert_to_classic(const JoinInput& input);
   void append_consumer_records(Now now);
 
-  // group_static.cc
   // The state of a static member before it rejoined with a new member id.
   struct Replaced {
     std::string id;
     std::string leader;  // the group's leader at that time
-    std::vector<std::pair<std::string, Slice>> protocols;
+    MemberProtocols protocols;
     int32_t rebalance_timeout_ms = 0;
     int32_t session_timeout_ms = 0;
   };
@@ -249,24 +172,16 @@ class Group {
   // skipping: the member supports being the leader without computing an assignment (KIP-814).
   void on_static_stored(const std::string& new_id, const Replaced& before, bool skipping, kafka::ErrorCode error,
                         Now now, GroupEffects& out);
-  Member& rename_static(const std::string& from, const std::string& to);
 
-  // group.cc
-  kafka::ErrorCode check_member(const std::string& member_id, const std::optional<std::string>& instance_id) const;
-  bool supports(const std::string& type, const std::vector<std::pair<std::string, Slice>>& protocols) const;
-  std::string select_protocol() const;
-  void count_protocols(const Member& member, int delta);
+  kafka::ErrorCode check_generation(const std::string& member_id, const std::optional<std::string>& instance_id,
+                                    int32_t generation) const;
+  bool supports(const std::string& type, const MemberProtocols& protocols) const;
   void remove_member(const std::string& member_id);
   void remove_and_update(const std::string& member_id, Now now, GroupEffects& out, const std::string& reason);
   void remove_pending(const std::string& member_id, Now now, GroupEffects& out);
-  void restart_session(Member& member, Now now) const;
-  void respond_to_join(Member& member, JoinResult result, GroupEffects& out);
-  bool respond_to_sync(Member& member, SyncResult result, GroupEffects& out);
   void propagate(kafka::ErrorCode error, Now now, GroupEffects& out);
   void transition(GroupState state, Now now);
   std::optional<std::set<std::string>> subscribed_topics() const;
-  bool all_joined() const;
-  int32_t max_rebalance_timeout_ms() const;
 
   std::string id_;
   GroupConfig config_;
@@ -274,18 +189,15 @@ class Group {
   int64_t state_since_ms_ = -1;
   std::string protocol_type_;
   std::optional<std::string> protocol_name_;
-  std::optional<std::string> leader_;
   int32_t generation_ = 0;
-  std::map<std::string, Member> members_;
-  ClientBudget::Reservation assignment_memory_;        // covers the assignments of all members
-  std::map<std::string, std::string> static_members_;  // instance id -> member id
+  GroupMembers members_;
+  ClientBudget::Reservation assignment_memory_;  // covers the assignments of all members
   struct PendingMember {
     TimePoint expires;
     ClientBudget::Reservation memory;
   };
   std::map<std::string, PendingMember> pending_members_;  // got a member id but have not rejoined with it
   std::set<std::string> pending_sync_;
-  std::map<std::string, size_t> protocol_counts_;
   std::optional<Rebalance> rebalance_;
   TimePoint sync_deadline_ = TimePoint::max();
   bool new_member_added_ = false;

@@ -83,7 +83,7 @@ void write_txn_markers(ReplicaManager& replicas, GroupCoordinator& groups, kafka
                       const Marking::Written& one = marking->written[i];
                       *one.code = outcomes[i].code;
                       if (outcomes[i].code != ErrorCode::kNone || one.offsets_partition < 0) continue;
-                      groups.end_txn(one.offsets_partition, one.producer_id, one.committed);
+                      groups.metadata().end_txn(one.offsets_partition, one.producer_id, one.committed);
                     }
                     d(std::move(marking->response));
                   });

@@ -52,8 +52,8 @@ struct ConsumerProtocolNode {
     return n.call<kafka::OffsetCommitResponse>(request, version).topics.at(0).partitions.at(0).error_code;
   }
   size_t offsets() {
-    std::map<TopicPartition, GroupCoordinator::FetchedOffset> out;
-    REQUIRE(n.member->groups().fetch("g", std::nullopt, false, out) == ErrorCode::kNone);
+    std::map<TopicPartition, OffsetMetadataManager::FetchedOffset> out;
+    REQUIRE(n.member->groups().offsets().fetch("g", std::nullopt, false, out) == ErrorCode::kNone);
     return out.size();
   }
   ErrorCode delete_group() {

@@ -56,10 +56,10 @@ TEST_CASE("no group remains after resignation, even if it was created concurrent
   size_t left = 0;
   constexpr int64_t kGroups = 20'000;
   for (int rounds = 0; rounds < 2000 || created.load() < kGroups; ++rounds) {
-    groups.on_leadership_change(c.gained);
+    groups.metadata().on_leadership_change(c.gained);
     for (int spin = 0; spin < 50; ++spin) std::this_thread::yield();
-    groups.on_leadership_change(c.lost);
-    left += groups.size();
+    groups.metadata().on_leadership_change(c.lost);
+    left += groups.metadata().cache().size();
   }
   stop = true;
   joiner.join();
@@ -71,13 +71,13 @@ TEST_CASE("OffsetFetch never reports a committed offset as missing during resign
   FlappingCoordinator c;
   GroupCoordinator& groups = *c.groups;
   const TopicPartition tp{"t", 0};
-  groups.on_leadership_change(c.gained);
+  groups.metadata().on_leadership_change(c.gained);
   OffsetMap offsets;
   offsets[tp].offset = 7;
   offsets[tp].commit_ms = c.f.reactor.now().wall_ms;
   kafka::ErrorCode committed = kafka::ErrorCode::kUnknownServerError;
-  groups.commit("g", "", std::nullopt, -1, std::move(offsets), {c.f.reactor.now(), &c.f.reactor},
-                [&](OffsetCodes codes) { committed = codes.at(tp); });
+  groups.offsets().commit("g", "", std::nullopt, -1, std::move(offsets), {c.f.reactor.now(), &c.f.reactor},
+                          [&](OffsetCodes codes) { committed = codes.at(tp); });
   c.f.reactor.run();
   REQUIRE(committed == kafka::ErrorCode::kNone);
 
@@ -86,16 +86,16 @@ TEST_CASE("OffsetFetch never reports a committed offset as missing during resign
   std::atomic<int64_t> missing{0};
   std::thread reader([&] {
     while (!stop.load()) {
-      std::map<TopicPartition, GroupCoordinator::FetchedOffset> out;
-      if (groups.fetch("g", std::vector{tp}, false, out) != kafka::ErrorCode::kNone) continue;
+      std::map<TopicPartition, OffsetMetadataManager::FetchedOffset> out;
+      if (groups.offsets().fetch("g", std::vector{tp}, false, out) != kafka::ErrorCode::kNone) continue;
       ++responses;
       if (out.at(tp).value.offset != 7) ++missing;
     }
   });
   constexpr int64_t kResponses = 20'000;
   for (int rounds = 0; rounds < 2000 || responses.load() < kResponses; ++rounds) {
-    groups.on_leadership_change(c.lost);
-    groups.on_leadership_change(c.gained);
+    groups.metadata().on_leadership_change(c.lost);
+    groups.metadata().on_leadership_change(c.gained);
     for (int spin = 0; spin < 50; ++spin) std::this_thread::yield();
   }
   stop = true;

@@ -24,7 +24,7 @@ struct CoordinatorFixture {
     ReplicaManager::LeadershipChange change;
     change.leaders.push_back(f.broker->replicas().find(kTopic, 0));
     REQUIRE(change.leaders[0] != nullptr);
-    groups->on_leadership_change(change);
+    groups->metadata().on_leadership_change(change);
     f.reactor.run();
   }
   kafka::ErrorCode commit(Offset offset, int64_t commit_ms, const std::string& group = "g", const char* client = "") {
@@ -33,15 +33,15 @@ struct CoordinatorFixture {
     value.offset = offset;
     value.commit_ms = commit_ms;
     kafka::ErrorCode code = kafka::ErrorCode::kUnknownServerError;
-    groups->commit(group, "", std::nullopt, -1, std::move(offsets),
-                   {f.reactor.now(), &f.reactor, std::make_shared<std::string>(client)},
-                   [&](OffsetCodes codes) { code = codes.at(kTp); });
+    groups->offsets().commit(group, "", std::nullopt, -1, std::move(offsets),
+                             {f.reactor.now(), &f.reactor, std::make_shared<std::string>(client)},
+                             [&](OffsetCodes codes) { code = codes.at(kTp); });
     f.reactor.run();
     return code;
   }
   Offset committed() {
-    std::map<TopicPartition, GroupCoordinator::FetchedOffset> out;
-    REQUIRE(groups->fetch("g", std::nullopt, false, out) == kafka::ErrorCode::kNone);
+    std::map<TopicPartition, OffsetMetadataManager::FetchedOffset> out;
+    REQUIRE(groups->offsets().fetch("g", std::nullopt, false, out) == kafka::ErrorCode::kNone);
     const auto it = out.find(kTp);
     return it == out.end() ? -1 : it->second.value.offset;
   }
@@ -62,7 +62,7 @@ TEST_CASE("a commit that races with group expiration is rejected or survives the
     c.f.store.log(kTopic, 0).before_append = nullptr;
     meanwhile = c.commit(9, c.f.reactor.now().wall_ms);
   };
-  c.groups->expire_offsets({c.f.reactor.now(), &c.f.reactor});
+  c.groups->offsets().expire_offsets({c.f.reactor.now(), &c.f.reactor});
   c.f.reactor.run();
   REQUIRE(!c.f.store.log(kTopic, 0).before_append);
   const Offset before = c.committed();
@@ -99,7 +99,7 @@ TEST_CASE("offsets have a budget that leaves room for other clients, and stored 
   CHECK(c.commit(1, now, "new", "alice") == kafka::ErrorCode::kNone);
 
   c.f.reactor.advance(ms(5000));
-  c.groups->expire_offsets({c.f.reactor.now(), &c.f.reactor});
+  c.groups->offsets().expire_offsets({c.f.reactor.now(), &c.f.reactor});
   CHECK(flood() >= accepted / 2 - 1);
 }
 
@@ -125,15 +125,15 @@ TEST_CASE("a group has one timer, and a deleted group has none") {
 TEST_CASE("a transactional commit that fails leaves nothing behind") {
   CoordinatorFixture c;
   const auto commit = [&](int64_t producer_id) {
-    c.groups->commit_in_txn("g", "", std::nullopt, -1, {producer_id, 0, std::nullopt}, {{kTp, {}}},
-                            {c.f.reactor.now(), &c.f.reactor}, [](const OffsetCodes&) {});
+    c.groups->offsets().commit_in_txn("g", "", std::nullopt, -1, {producer_id, 0, std::nullopt}, {{kTp, {}}},
+                                      {c.f.reactor.now(), &c.f.reactor}, [](const OffsetCodes&) {});
     c.f.reactor.run();
   };
   commit(1);
   c.f.broker->replicas().find(kTopic, 0)->stop();
   commit(1);
   commit(2);
-  CHECK(c.groups->txn_producers() == 1);
+  CHECK(c.groups->metadata().txn_producers() == 1);
 }
 
 TEST_CASE("a new coordinator loads only after its last follower append has completed") {
@@ -149,7 +149,7 @@ TEST_CASE("a new coordinator loads only after its last follower append has compl
   CHECK(c.groups->loading());
   log.append_as_follower(last, 1, c.f.reactor.now(), [](const AppendResult&) {});
   log.drain_queue();
-  c.groups->on_leadership_change({});
+  c.groups->metadata().on_leadership_change({});
   CHECK(c.committed() == 7);
 }
 
@@ -163,9 +163,9 @@ TEST_CASE("a load runs after the leadership change and serves nothing if the coo
     jobs.pop_front();
   };
   c.boot([&](const std::string&, CoordinatorLog::Job job) { jobs.push_back(std::move(job)); });
-  c.groups->on_leadership_change({.leaders = {}, .resigned = {{kTopic, 0}}});
+  c.groups->metadata().on_leadership_change({.leaders = {}, .resigned = {{kTopic, 0}}});
   CHECK(c.groups->coordinator_epoch(0).error() == kafka::ErrorCode::kNotCoordinator);
-  c.groups->on_leadership_change({.leaders = {c.f.broker->replicas().find(kTopic, 0)}, .resigned = {}});
+  c.groups->metadata().on_leadership_change({.leaders = {c.f.broker->replicas().find(kTopic, 0)}, .resigned = {}});
   for (const char* job : {"the first load", "the unload", "the second load"}) {
     CAPTURE(job);
     CHECK(c.groups->coordinator_epoch(0).error() == kafka::ErrorCode::kCoordinatorLoadInProgress);
@@ -179,9 +179,9 @@ TEST_CASE("offsets of a topic that was deleted during a delayed load are never s
   REQUIRE(c.commit(7, c.f.reactor.now().wall_ms) == kafka::ErrorCode::kNone);
   c.f.store.log(kTopic, 0).read_error = Errc::kTooManyOpenFiles;
   c.boot();
-  c.groups->on_topics_deleted({kTp.topic});
+  c.groups->metadata().on_topics_deleted({kTp.topic});
   c.f.store.log(kTopic, 0).read_error.reset();
-  c.groups->on_leadership_change({});
+  c.groups->metadata().on_leadership_change({});
   CHECK(c.groups->loading());
   c.f.reactor.run();
   CHECK(c.committed() == -1);

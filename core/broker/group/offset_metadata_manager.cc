@@ -1,0 +1,185 @@
+#include "core/broker/group/offset_metadata_manager.h"
+
+#include "core/kafka/internal_topics.h"
+
+namespace kz::broker {
+
+using kafka::ErrorCode;
+
+namespace {
+
+// A topic that has just been deleted gets the id zero, which no member owns.
+std::vector<PartitionId> committed_partition_ids(const OffsetMap& offsets, const MetadataImage& image) {
+  std::vector<PartitionId> out;
+  for (const auto& [tp, value] : offsets) {
+    const TopicInfo* topic = image.topic(tp.topic);
+    out.push_back({topic != nullptr ? topic->id : kafka::Uuid(), tp.partition});
+  }
+  return out;
+}
+
+}  // namespace
+
+void OffsetMetadataManager::startup() {
+  ages_.read(executor_.now());
+  schedule_expiry();
+}
+
+void OffsetMetadataManager::schedule_expiry() {
+  expiry_timer_ = executor_.after(ms(config_.retention_check_interval_ms), lifetime_.guard([this] {
+    if (!groups_.active()) return;
+    expire_offsets({executor_.now(), &executor_});
+    schedule_expiry();
+  }));
+}
+
+void OffsetMetadataManager::expire_offsets(Caller caller) {
+  const int64_t now_ms = ages_.read(caller.now).now.wall_ms;
+  size_t count = 0;
+  for (const GroupSlotPtr& slot : groups_.cache().all()) {
+    bool empty = false;
+    const auto removed = slot->with([&](GroupSlot& s) {
+      auto expired = s.group.remove_expired(now_ms, config_.offsets_retention_ms);
+      empty = s.group.deletable() && s.group.offsets().empty();
+      return expired;
+    });
+    count += removed.size();
+    if (!removed.empty() || empty) groups_.write_tombstones(slot, removed, caller);
+  }
+  if (count > 0) groups_.logger().info("Removed {} expired offsets", count);
+}
+
+void OffsetMetadataManager::commit(const std::string& group, const std::string& member,
+                                   const std::optional<std::string>& instance, int32_t generation, OffsetMap offsets,
+                                   Caller caller, Group::CommitDone done) {
+  auto slot = groups_.find(group, EmptyGroupId::kAllowed);
+  // A commit without a generation creates a group that only stores offsets. Any other one is from an old generation.
+  if (slot && !*slot && generation < 0) slot = groups_.find_or_create(group, EmptyGroupId::kAllowed, caller);
+  if (!slot || !*slot) return done(same_code(offsets, slot ? ErrorCode::kIllegalGeneration : slot.error()));
+  store(*slot, member, instance, generation, std::nullopt, std::move(offsets), caller, std::move(done));
+}
+
+KafkaResult<TopicPartition> OffsetMetadataManager::txn_partition_of(const std::string& group) const {
+  const auto coordinator_epoch = groups_.check_coordinator(group, EmptyGroupId::kRejected);
+  if (!coordinator_epoch) return std::unexpected(coordinator_epoch.error());
+  return TopicPartition{std::string(kafka::kOffsetsTopic), (*coordinator_epoch)->partition};
+}
+
+void OffsetMetadataManager::commit_in_txn(const std::string& group, const std::string& member,
+                                          const std::optional<std::string>& instance, int32_t generation,
+                                          VerifiedProducer producer, OffsetMap offsets, Caller caller,
+                                          Group::CommitDone done) {
+  const auto slot = groups_.find_or_create(group, EmptyGroupId::kRejected, caller);
+  if (!slot) return done(same_code(offsets, slot.error()));
+  store(*slot, member, instance, generation, producer, std::move(offsets), caller, std::move(done));
+}
+
+void OffsetMetadataManager::store(const GroupSlotPtr& slot, const std::string& member,
+                                  const std::optional<std::string>& instance, int32_t generation,
+                                  std::optional<VerifiedProducer> producer, OffsetMap offsets, Caller caller,
+                                  Group::CommitDone done) {
+  const MetadataImagePtr image = replicas_.image();
+  groups_.step(slot, caller, [&](Group& g, GroupEffects& out) {
+    const ConsumerGroup* consumers = g.is(GroupState::kDead) ? nullptr : g.consumer_protocol();
+    const ErrorCode code = consumers  ? consumers->check_commit(member, instance, generation, producer.has_value(),
+                                                                committed_partition_ids(offsets, *image))
+                           : producer ? g.check_commit_in_txn(member, instance, generation)
+                                      : g.check_commit(member, instance, generation, caller.now);
+    OffsetCodes codes;
+    OffsetMap accepted;
+    for (auto& [tp, value] : offsets) {
+      const bool fits = value.metadata.size() <= static_cast<size_t>(config_.offset_metadata_max_size);
+      codes[tp] = code != ErrorCode::kNone ? code : fits ? ErrorCode::kNone : ErrorCode::kOffsetMetadataTooLarge;
+      if (code != ErrorCode::kNone || !fits) continue;
+      if (reserve_offset(g, tp, value, producer.has_value(), caller.client)) {
+        accepted.emplace(tp, std::move(value));
+      } else {
+        codes[tp] = ErrorCode::kCoordinatorNotAvailable;
+      }
+    }
+    if (accepted.empty()) return out.respond(std::move(done), std::move(codes));
+    auto stored = [d = std::move(done), c = std::move(codes)](const OffsetCodes& now) mutable {
+      for (const auto& [tp, one] : now) c[tp] = one;
+      d(std::move(c));
+    };
+    if (producer) {
+      g.commit_in_txn(*producer, std::move(accepted), std::move(stored));
+    } else {
+      g.commit(std::move(accepted), std::move(stored));
+    }
+  });
+}
+
+bool OffsetMetadataManager::reserve_offset(const Group& group, const TopicPartition& tp, CommittedOffset& value,
+                                           bool transactional, const ClientName& client) {
+  const auto stored = group.offsets().current().find(tp);
+  // Each open transaction keeps a copy of its own, so only one of them shares the stored offset's reservation.
+  const bool replaces =
+      stored != group.offsets().current().end() && (!transactional || stored->second.memory.use_count() == 1);
+  const size_t bytes = committed_offset_bytes(tp, value) + (transactional && !replaces ? group.id().size() : 0);
+  value.memory = groups_.offset_memory().reserve(client, bytes, replaces ? stored->second.memory : nullptr);
+  return value.memory != nullptr;
+}
+
+ErrorCode OffsetMetadataManager::fetch(const std::string& group,
+                                       const std::optional<std::vector<TopicPartition>>& partitions,
+                                       bool require_stable, std::map<TopicPartition, FetchedOffset>& out,
+                                       const std::string& member, int32_t member_epoch) {
+  const auto slot = groups_.find(group, EmptyGroupId::kAllowed);
+  if (!slot) return slot.error();
+  if (partitions) {
+    for (const TopicPartition& tp : *partitions) out[tp] = {};
+  }
+  if (!*slot) return ErrorCode::kNone;
+  ErrorCode code = ErrorCode::kNone;
+  (*slot)->with([&](GroupSlot& s) {
+    if (s.group.is(GroupState::kDead)) return;
+    if (const ConsumerGroup* consumers = s.group.consumer_protocol())
+      code = consumers->check_fetch(member, member_epoch);
+    if (code != ErrorCode::kNone) return;
+    const OffsetMap& offsets = s.group.offsets().current();
+    const auto fill = [&](const TopicPartition& tp, FetchedOffset& fetched, const auto* stored) {
+      if (require_stable && s.group.offsets().has_pending(tp)) {
+        fetched.error = ErrorCode::kUnstableOffsetCommit;
+      } else if (stored != nullptr) {
+        fetched.value = *stored;
+      }
+    };
+    if (!partitions) {  // both maps are sorted, so the insertion hint avoids lookups
+      for (const auto& [tp, value] : offsets) fill(tp, out.try_emplace(out.end(), tp)->second, &value);
+      return;
+    }
+    for (auto& [tp, fetched] : out) {
+      const auto it = offsets.find(tp);
+      fill(tp, fetched, it == offsets.end() ? nullptr : &it->second);
+    }
+  });
+  return unless_resigned(*slot, code);
+}
+
+ErrorCode OffsetMetadataManager::remove_offsets(const std::string& group, const std::vector<TopicPartition>& partitions,
+                                                Caller caller, OffsetCodes& codes) {
+  const auto found = groups_.find(group, EmptyGroupId::kRejected);
+  if (!found) return found.error();
+  const GroupSlotPtr& slot = *found;
+  if (!slot) return ErrorCode::kGroupIdNotFound;
+  std::vector<TopicPartition> removed;
+  const ErrorCode code = slot->with([&](GroupSlot& s) {
+    Group& g = s.group;
+    if (g.is(GroupState::kDead)) return unless_resigned(slot, ErrorCode::kGroupIdNotFound);
+    if (!g.is(GroupState::kEmpty) && !g.consumer_group()) return ErrorCode::kNonEmptyGroup;
+    std::vector<TopicPartition> eligible;
+    for (const TopicPartition& tp : partitions) {
+      const bool used = g.subscribed_to(tp.topic);
+      codes[tp] = used ? ErrorCode::kGroupSubscribedToTopic : ErrorCode::kNone;
+      if (!used) eligible.push_back(tp);
+    }
+    removed = g.offsets().remove(eligible);
+    return ErrorCode::kNone;
+  });
+  if (code != ErrorCode::kNone) return code;
+  groups_.write_tombstones(slot, removed, caller);
+  return ErrorCode::kNone;
+}
+
+}  // namespace kz::broker
