@@ -325,7 +325,7 @@ void ClusterMember::reencrypt_passwords() {
   ConfigAlteration own;
   own.resource_type = kafka::config_resource::kBroker;
   own.resource_name = std::to_string(broker_.id());
-  admin_.alter_configs({std::move(own)}, false, [log = log_](const std::vector<ApiError>& results) {
+  admin_.configs().alter_configs({std::move(own)}, false, [log = log_](const std::vector<ApiError>& results) {
     if (results.front().ok()) {
       log.info("Dynamic passwords are encrypted with password.encoder.secret; the old secret is no longer needed");
     } else {

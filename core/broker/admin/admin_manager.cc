@@ -1,26 +1,144 @@
 #include "core/broker/admin/admin_manager.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
+#include "core/broker/topic_name.h"
 #include "core/broker/zk/zk_batch.h"
 #include "core/broker/zk/zk_reads.h"
+#include "core/config/internal_replication.h"
+#include "core/kafka/internal_topics.h"
+#include "core/kafka/replica_assignment.h"
 #include "core/kafka/znode/paths.h"
 
 namespace kz::broker {
 
 using kafka::ErrorCode;
 
+namespace {
+
+// The time allowed for a topic to leave this broker's metadata after its znodes were deleted.
+constexpr int32_t kDeletionPropagationMs = 10'000;
+constexpr int kTopicWriteTriesMax = 4;
+
+// Returns the error for a new topic that got no leader in time. Kafka accepts an assignment to offline brokers and only
+// reports a timeout; kz adds the cause.
+ApiError leader_timeout_error(const NewTopic& topic, const ControllerContext& context) {
+  for (const auto& [index, replicas] : topic.assignments) {
+    if (std::ranges::any_of(replicas, [&](BrokerId id) { return context.live.contains(id); })) continue;
+    return {
+        ErrorCode::kRequestTimedOut,
+        fmt::format("{} The topic was created, but partition {} has no leader until one of its brokers is online: {}",
+                    kafka::error_message(ErrorCode::kRequestTimedOut), index, fmt::join(replicas, ","))};
+  }
+  return {ErrorCode::kRequestTimedOut, {}};
+}
+
+// `others` are the existing topics whose names may collide with the new one.
+ApiError check_new_topic(const NewTopic& topic, const Assignments& assignments,
+                         const std::vector<std::string>& others) {
+  std::vector<std::string> colliding;
+  for (const std::string& other : others) {
+    if (topic_names_collide(topic.name, other)) colliding.push_back(other);
+  }
+  if (!colliding.empty()) {
+    return {ErrorCode::kInvalidTopicException,
+            fmt::format("Topic '{}' collides with existing topics: {}", topic.name, fmt::join(colliding, ", "))};
+  }
+  if (ApiError bad = check_assignment(assignments); !bad.ok()) return bad;
+  if (auto valid = config::validate_topic_config(topic.configs); !valid) {
+    return {ErrorCode::kInvalidConfig, std::move(valid.error().message)};
+  }
+  return {};
+}
+
+// Returns the assignment of the partitions from `existing` onward: the one in the request, or a computed one. `first`
+// is the replica list of partition 0.
+std::expected<Assignments, ApiError> assign_added(const NewPartitions& wanted, int32_t existing,
+                                                  const std::vector<BrokerId>& first,
+                                                  const std::map<BrokerId, zkdata::BrokerNode>& live, Rng& rng) {
+  const int32_t increment = wanted.count - existing;
+  std::vector<kafka::BrokerRack> brokers;
+  std::vector<BrokerId> ids;
+  for (const auto& [id, broker] : live) {
+    brokers.push_back({id, broker.rack});
+    ids.push_back(id);
+  }
+  if (!wanted.assignments) {
+    const auto at = std::ranges::find_if(ids, [&](BrokerId id) { return !first.empty() && id >= first[0]; });
+    const auto start = at == ids.end() ? 0 : static_cast<int32_t>(at - ids.begin());
+    return kafka::assign_replicas(brokers, increment, static_cast<int32_t>(first.size()), rng, start, existing);
+  }
+  const auto reject = [](std::string text) {
+    return std::unexpected(ApiError{ErrorCode::kInvalidReplicaAssignment, std::move(text)});
+  };
+  std::vector<BrokerId> unknown;
+  for (const auto& replicas : *wanted.assignments) {
+    std::ranges::copy_if(replicas, std::back_inserter(unknown), [&](BrokerId id) { return !live.contains(id); });
+  }
+  if (!unknown.empty()) {
+    return reject(fmt::format("Unknown broker(s) in replica assignment: {}.", fmt::join(unknown, ", ")));
+  }
+  if (wanted.assignments->size() != static_cast<size_t>(increment)) {
+    return reject(fmt::format("Increasing the number of partitions by {} but {} assignments provided.", increment,
+                              wanted.assignments->size()));
+  }
+  Assignments added;
+  for (int32_t i = 0; i < increment; ++i) added[existing + i] = (*wanted.assignments)[static_cast<size_t>(i)];
+  if (ApiError bad = check_added_assignment(added, first.size(), ids); !bad.ok())
+    return std::unexpected(std::move(bad));
+  return added;
+}
+
+// Returns the topic in `znode` if partitions may be added to it. `created` is the number of partitions that the request
+// adds to earlier topics.
+std::expected<zkdata::TopicNode, ApiError> check_growth(const NewPartitions& wanted, const ZkResult& znode,
+                                                        const ControllerContext& context, int32_t created) {
+  const std::string& name = wanted.topic;
+  const auto reject = [](ErrorCode code, std::string text) { return std::unexpected(ApiError{code, std::move(text)}); };
+  if (context.queued_for_deletion(name)) {
+    return reject(ErrorCode::kInvalidTopicException, "The topic is queued for deletion.");
+  }
+  if (read_failed(znode)) return reject(ErrorCode::kUnknownServerError, read_failure(znode));
+  auto topic = znode.ok() ? zkdata::decode_topic(znode.data) : fail(Errc::kNotFound);
+  if (znode.ok() && !topic) return reject(ErrorCode::kUnknownServerError, invalid_assignment_message(znode.path));
+  if (!topic || topic->partitions.empty()) {
+    return reject(ErrorCode::kUnknownTopicOrPartition, fmt::format("The topic '{}' does not exist.", name));
+  }
+  for (const auto& [index, p] : topic->partitions) {
+    if (p.being_reassigned()) {
+      return reject(ErrorCode::kReassignmentInProgress,
+                    fmt::format("A partition reassignment is in progress for the topic '{}'.", name));
+    }
+  }
+  const auto existing = static_cast<int32_t>(topic->partitions.size());
+  if (wanted.count < existing) {
+    return reject(ErrorCode::kInvalidPartitions,
+                  fmt::format("Topic currently has {} partitions, which is higher than the requested {}.", existing,
+                              wanted.count));
+  }
+  if (wanted.count == existing) {
+    return reject(ErrorCode::kInvalidPartitions, fmt::format("Topic already has {} partitions.", existing));
+  }
+  if (ApiError error = check_new_partitions(wanted.count - existing, created); !error.ok()) {
+    return std::unexpected(std::move(error));
+  }
+  return std::move(*topic);
+}
+
+}  // namespace
+
 AdminManager::AdminManager(Broker& broker, Controller& controller, ConfigChanges& changes, ZkPort& zk,
                            Executor& executor, Rng& rng)
     : broker_(broker),
       controller_(controller),
-      changes_(changes),
       zk_(zk),
       executor_(executor),
       rng_(rng),
-      log_("kafka.server.ZkAdminManager", fmt::format("Admin Manager on Broker {}", broker.id())) {}
+      log_("kafka.server.ZkAdminManager", fmt::format("Admin Manager on Broker {}", broker.id())),
+      configs_(broker, changes, zk, executor, log_) {}
 
 AdminManager::~AdminManager() {
   for (Waiter& w : waiters_) executor_.cancel(w.timer);
@@ -38,10 +156,8 @@ void AdminManager::set_registration_error(std::string reason) {
   registration_error_.with([&](std::string& text) { text = std::move(reason); });
 }
 
-void AdminManager::post(std::move_only_function<void()> work) { executor_.post(lifetime_.guard(std::move(work))); }
-
 void AdminManager::read_controller_context(std::move_only_function<void(const ControllerContext&)> read) {
-  post([this, f = std::move(read)]() mutable { f(controller_.context()); });
+  executor_.post(lifetime_.guard([this, f = std::move(read)]() mutable { f(controller_.context()); }));
 }
 
 // ---- waiting for metadata ----
@@ -102,15 +218,6 @@ void AdminManager::on_metadata() {
   for (Waiter& w : ready) w.done({});
 }
 
-// ---- errors ----
-
-// Maps a failed znode write to the error for the client.
-ApiError AdminManager::write_error(ZkCode code) {
-  if (code != ZkCode::kMarshalling) return {ErrorCode::kUnknownServerError, {}};
-  return {ErrorCode::kInvalidRequest,
-          "ZooKeeper rejected a znode of this size: jute.maxbuffer of its servers allows 1 MB by default."};
-}
-
 ApiError AdminManager::quota_error() {
   constexpr ErrorCode kCode = ErrorCode::kThrottlingQuotaExceeded;
   return {kCode, std::string(kafka::error_message(kCode))};
@@ -120,7 +227,7 @@ ApiError AdminManager::quota_error() {
 
 void AdminManager::delete_topics(std::vector<std::string> topics, int32_t timeout_ms, QuotaCheck quota,
                                  TopicErrorsDone done) {
-  spawn(run_deletion(std::move(topics), timeout_ms, std::move(quota)), std::move(done));
+  tasks_.spawn(run_deletion(std::move(topics), timeout_ms, std::move(quota)), std::move(done));
 }
 
 Task<AdminManager::TopicErrors> AdminManager::run_deletion(std::vector<std::string> topics, int32_t timeout_ms,
@@ -161,6 +268,320 @@ Task<AdminManager::TopicErrors> AdminManager::run_deletion(std::vector<std::stri
     if (timeout_ms <= 0 || timed_out.contains(topic)) errors[topic].code = ErrorCode::kRequestTimedOut;
   }
   co_return errors;
+}
+
+// ---- topic creation ----
+// Source: ZkAdminManager.createTopics, AutoTopicCreationManager.scala @ 3.4.0.
+
+void AdminManager::create_topics(std::vector<NewTopic> topics, bool validate_only, int32_t timeout_ms, QuotaCheck quota,
+                                 CreateDone done) {
+  tasks_.spawn(run_creation(std::move(topics), validate_only, timeout_ms, std::move(quota)), std::move(done));
+}
+
+Task<std::vector<CreatedTopic>> AdminManager::run_creation(std::vector<NewTopic> topics, bool validate_only,
+                                                           int32_t timeout_ms, QuotaCheck quota) {
+  const TimePoint deadline = executor_.now().mono + ms(timeout_ms);
+  std::vector<CreatedTopic> results;
+  MetadataCondition condition;
+  int32_t created = 0;
+  for (const NewTopic& topic : topics) {
+    CreatedTopic& result = results.emplace_back();
+    result.name = topic.name;
+    Plan plan = plan_topic(topic, created);
+    if (plan) {
+      auto checking = check_znodes(topic, std::move(*plan), created, deadline);
+      plan = co_await checking;
+    }
+    if (!plan) {
+      result.error = std::move(plan.error());
+      continue;
+    }
+    result.partitions = static_cast<int32_t>(plan->size());
+    result.replication_factor = static_cast<int16_t>(plan->begin()->second.size());
+    created += result.partitions;
+    if (validate_only) continue;
+    if (quota && !quota(result.partitions)) {
+      result.error = quota_error();
+      continue;
+    }
+    if (broker_.config().uses_topic_ids()) result.id = kafka::Uuid::random(rng_);
+    auto writing = write_topic(topic, result.id, std::move(*plan));
+    result.error = co_await writing;
+    if (!result.error.ok()) continue;
+    for (int32_t i = 0; i < result.partitions; ++i) condition.with_leader.push_back({topic.name, i});
+  }
+
+  if (validate_only) co_return results;
+  auto waiting = wait_for(std::move(condition), remaining_ms(deadline));
+  const TopicNames timed_out = co_await waiting;
+  for (size_t i = 0; i < results.size(); ++i) {
+    if (results[i].error.ok() && (timeout_ms <= 0 || timed_out.contains(results[i].name))) {
+      results[i].error = leader_timeout_error(topics[i], controller_.context());
+    }
+  }
+  co_return results;
+}
+
+// Runs the checks that need no ZooKeeper read, and chooses the replicas. The assignment is empty if the topic is in the
+// metadata: only the znodes show whether it still exists, is being deleted or has been deleted.
+AdminManager::Plan AdminManager::plan_topic(const NewTopic& topic, int32_t created) {
+  Plan plan;
+  if (!broker_.image()->topic(topic.name)) plan = assign_topic(topic, created);
+  if (auto problem = topic_name_problem(topic.name); plan && problem) {
+    return std::unexpected(ApiError{ErrorCode::kInvalidTopicException, std::move(*problem)});
+  }
+  return plan;
+}
+
+AdminManager::Plan AdminManager::assign_topic(const NewTopic& topic, int32_t created) {
+  if (!topic.null_configs.empty()) {
+    return std::unexpected(
+        ApiError{ErrorCode::kInvalidConfig,
+                 fmt::format("Null value not supported for topic configs: {}", fmt::join(topic.null_configs, ","))});
+  }
+  if ((topic.partitions != -1 || topic.replication_factor != -1) && !topic.assignments.empty()) {
+    return std::unexpected(ApiError{ErrorCode::kInvalidRequest,
+                                    "Both numPartitions or replicationFactor and replicasAssignments were set. Both "
+                                    "cannot be used at the same time."});
+  }
+  if (!topic.assignments.empty()) return topic.assignments;
+  const auto config = broker_.configs().current();
+  const int32_t partitions = topic.partitions == -1 ? config->num_partitions : topic.partitions;
+  const int32_t factor = topic.replication_factor == -1 ? config->default_replication_factor : topic.replication_factor;
+  if (ApiError error = check_new_partitions(partitions, created); !error.ok()) return std::unexpected(std::move(error));
+  std::vector<kafka::BrokerRack> brokers;
+  if (controller_.ready()) {  // the controller sees a new broker before the metadata image does
+    for (const auto& [id, node] : controller_.context().live) brokers.push_back({id, node.rack});
+  } else {
+    const MetadataImagePtr image = broker_.image();
+    for (const auto& [id, info] : image->brokers()) brokers.push_back({id, info.rack});
+  }
+  return kafka::assign_replicas(brokers, partitions, factor, rng_);
+}
+
+// Checks the topic against ZooKeeper and returns its final assignment. Apache Kafka rejects a topic that is still being
+// deleted. kz waits for the deletion within the request's timeout, and then plans the topic again.
+Task<AdminManager::Plan> AdminManager::check_znodes(const NewTopic& topic, Assignments assignments, int32_t created,
+                                                    TimePoint deadline) {
+  const std::string& name = topic.name;
+  const auto reject = [](ErrorCode code, std::string text) { return std::unexpected(ApiError{code, std::move(text)}); };
+  const bool may_collide = name.find_first_of("._") != std::string::npos;
+  for (bool waited = false;; waited = true) {
+    std::vector<ZkRequest> reads;
+    reads.push_back(ZkRequest::exists(zkpath::delete_topic(name)));
+    reads.push_back(ZkRequest::exists(zkpath::topic(name)));
+    if (may_collide) reads.push_back(ZkRequest::children(zkpath::kTopics));
+    std::vector<ZkResult> znodes = co_await zk_send(zk_, std::move(reads));
+    if (const auto failed = std::ranges::find_if(znodes, read_failed); failed != znodes.end()) {
+      co_return reject(ErrorCode::kUnknownServerError, read_failure(*failed));
+    }
+
+    const bool marked = znodes[0].ok(), exists = znodes[1].ok();
+    const bool only_in_metadata = !exists && assignments.empty();
+    if (!marked && !only_in_metadata) {
+      if (exists) co_return reject(ErrorCode::kTopicAlreadyExists, fmt::format("Topic '{}' already exists.", name));
+      std::vector<std::string> others;
+      if (may_collide) others = std::move(znodes[2].children);
+      ApiError error = check_new_topic(topic, assignments, others);
+      if (!error.ok()) co_return std::unexpected(std::move(error));
+      co_return assignments;
+    }
+    if (waited && marked) {
+      co_return reject(ErrorCode::kTopicAlreadyExists, fmt::format("Topic '{}' is marked for deletion.", name));
+    }
+    if (waited) {
+      co_return reject(
+          ErrorCode::kTopicAlreadyExists,
+          fmt::format("Topic '{}' was removed from ZooKeeper without being deleted. {}", name, kHalfDeletedRemedy));
+    }
+
+    // Without a deletion in progress, the topic may never leave the metadata, so that wait is bounded.
+    const int32_t wait_ms = std::min(remaining_ms(deadline), marked ? INT32_MAX : kDeletionPropagationMs);
+    MetadataCondition condition;
+    condition.deleted.push_back(name);
+    auto waiting = wait_for(std::move(condition), wait_ms);
+    co_await waiting;
+    Plan plan = plan_topic(topic, created);
+    if (!plan) co_return plan;
+    assignments = std::move(*plan);
+  }
+}
+
+// Writes the topic and its configuration in one multi. Of two concurrent creations, only the winner's configuration is
+// stored, and no reader sees the topic without it.
+Task<ApiError> AdminManager::write_topic(const NewTopic& topic, kafka::Uuid id, Assignments assignments) {
+  log_.info("Creating topic {} with configuration {} and initial partition assignment {}", topic.name, topic.configs,
+            assignments);
+  zkdata::TopicNode node;
+  node.topic_id = id;
+  for (auto& [index, replicas] : assignments) node.partitions[index].replicas = std::move(replicas);
+  std::vector<ZkOp> ops;
+  ops.push_back(ZkOp::create(zkpath::topic(topic.name), zkdata::encode_topic(node)));
+  ops.push_back(ZkOp::create(zkpath::config("topics", topic.name), zkdata::encode_config(topic.configs)));
+
+  ZkCode code = ZkCode::kBadVersion;
+  for (int tries = 0; tries < kTopicWriteTriesMax; ++tries) {
+    auto writing = zk_send(zk_, ZkRequest::multi(ops));
+    const ZkResult written = co_await writing;
+    const bool config_failed = !written.ok() && !written.results.empty() && written.results[0].code == ZkCode::kOk;
+    if (!config_failed || (written.code != ZkCode::kNodeExists && written.code != ZkCode::kNoNode)) {
+      code = written.code;
+      break;
+    }
+    // A configuration without a topic is left over from a failed creation, and is overwritten.
+    ops[1].kind = written.code == ZkCode::kNodeExists ? ZkOp::Kind::kSetData : ZkOp::Kind::kCreate;
+  }
+  if (code == ZkCode::kOk) co_return ApiError{};
+  if (code == ZkCode::kNodeExists) {
+    co_return ApiError{ErrorCode::kTopicAlreadyExists, fmt::format("Topic '{}' already exists.", topic.name)};
+  }
+  log_.warn("Creating topic {} failed: ZooKeeper returned {}", topic.name, zk_code_name(code));
+  co_return znode_write_error(code);
+}
+
+void AdminManager::auto_create(std::vector<std::string> topics, Done done) {
+  tasks_.spawn(run_auto_creation(std::move(topics)), std::move(done));
+}
+
+Task<std::vector<ErrorCode>> AdminManager::run_auto_creation(std::vector<std::string> topics) {
+  std::vector<ErrorCode> codes(topics.size(), ErrorCode::kUnknownTopicOrPartition);
+  const size_t brokers = broker_.image()->brokers().size();
+  const bool unregistered = registration_error_.with([](const std::string& text) { return !text.empty(); });
+  // In both cases, this broker has no controller that would elect leaders for a new topic.
+  if (unregistered || brokers == 0) co_return codes;
+
+  std::vector<NewTopic> creatable;
+  std::vector<size_t> code_indexes;  // of the creatable topics
+  for (size_t i = 0; i < topics.size(); ++i) {
+    if (topic_name_problem(topics[i])) {
+      codes[i] = ErrorCode::kInvalidTopicException;
+      continue;
+    }
+    NewTopic topic = auto_topic(topics[i], broker_.config());
+    const int32_t configured_factor = topic.replication_factor;
+    if (kafka::is_internal_topic(topics[i])) {
+      topic = auto_topic(topics[i], config::cap_internal_replication(broker_.config(), static_cast<int32_t>(brokers)));
+    }
+    if (topic.replication_factor > static_cast<int32_t>(brokers)) {
+      codes[i] = ErrorCode::kInvalidReplicationFactor;
+      log_.error(
+          "Number of alive brokers '{}' does not meet the required replication factor '{}' for the topic {} "
+          "(configured via '{}'). This error can be ignored if the cluster is starting up and not all brokers "
+          "are up yet.",
+          brokers, topic.replication_factor, topics[i], auto_replication_key(topics[i]));
+      continue;
+    }
+    if (!auto_creating_.insert(topics[i]).second) continue;
+    if (topic.replication_factor < configured_factor) {
+      log_.warn("Creating {} with replication factor {}, because only {} brokers are live. To wait for more, set {}",
+                topics[i], topic.replication_factor, brokers, auto_replication_key(topics[i]));
+    }
+    creatable.push_back(std::move(topic));
+    code_indexes.push_back(i);
+  }
+
+  auto creating = run_creation(std::move(creatable), false, 0, nullptr);
+  const std::vector<CreatedTopic> created = co_await creating;
+  for (size_t i = 0; i < created.size(); ++i) {
+    auto_creating_.erase(created[i].name);
+    // With a timeout of 0, REQUEST_TIMED_OUT is the result of a successful creation.
+    const ErrorCode code = created[i].error.code;
+    const bool exists = code == ErrorCode::kRequestTimedOut || code == ErrorCode::kTopicAlreadyExists;
+    codes[code_indexes[i]] = exists ? ErrorCode::kNone : code;
+  }
+  co_return codes;
+}
+
+// ---- added partitions ----
+// Source: ZkAdminManager.createPartitions, AdminZkClient.createNewPartitionsAssignment @ 3.4.0; KIP-195.
+
+void AdminManager::create_partitions(std::vector<NewPartitions> topics, bool validate_only, int32_t timeout_ms,
+                                     QuotaCheck quota, TopicErrorsDone done) {
+  tasks_.spawn(run_partition_creation(std::move(topics), validate_only, timeout_ms, std::move(quota)), std::move(done));
+}
+
+Task<AdminManager::TopicErrors> AdminManager::run_partition_creation(std::vector<NewPartitions> topics,
+                                                                     bool validate_only, int32_t timeout_ms,
+                                                                     QuotaCheck quota) {
+  TopicErrors results;
+  MetadataCondition condition;
+  int32_t created = 0;
+  for (const NewPartitions& wanted : topics) {
+    const std::string& name = wanted.topic;
+    ApiError& result = results[name];
+    // Report an illegal name as an unknown topic. Skip the read, because ZooKeeper would reject the path and the client
+    // would get UNKNOWN_SERVER_ERROR.
+    ZkResult znode;
+    znode.code = ZkCode::kNoNode;
+    if (valid_topic_name(name)) {
+      auto reading = zk_send(zk_, ZkRequest::get(zkpath::topic(name)));
+      znode = co_await reading;
+    }
+    auto topic = check_growth(wanted, znode, controller_.context(), created);
+    if (!topic) {
+      result = std::move(topic.error());
+      continue;
+    }
+    const auto existing = static_cast<int32_t>(topic->partitions.size());
+    auto added =
+        assign_added(wanted, existing, topic->partitions.begin()->second.replicas, controller_.context().live, rng_);
+    if (!added) {
+      result = std::move(added.error());
+      continue;
+    }
+    if (!validate_only && quota && !quota(wanted.count - existing)) {
+      result = quota_error();
+      continue;
+    }
+    created += wanted.count - existing;
+    if (validate_only) continue;
+
+    log_.info("Creating {} partitions for '{}' with the following replica assignment: {}.", added->size(), name,
+              *added);
+    for (auto& [index, replicas] : *added) topic->partitions[index].replicas = std::move(replicas);
+    auto writing = zk_send(zk_, ZkRequest::set(zkpath::topic(name), zkdata::encode_topic(*topic), znode.stat.version));
+    const ZkResult written = co_await writing;
+    if (!written.ok()) {
+      log_.warn("Adding partitions to topic {} failed: ZooKeeper returned {}", name, zk_code_name(written.code));
+      result = znode_write_error(written.code);
+      continue;
+    }
+    for (int32_t i = 0; i < wanted.count; ++i) condition.with_leader.push_back({name, i});
+  }
+
+  if (validate_only) co_return results;
+  auto waiting = wait_for(std::move(condition), timeout_ms);
+  const TopicNames timed_out = co_await waiting;
+  for (auto& [name, error] : results) {
+    if (error.ok() && (timeout_ms <= 0 || timed_out.contains(name))) error.code = ErrorCode::kRequestTimedOut;
+  }
+  co_return results;
+}
+
+// ---- leader elections ----
+// Source: ReplicaManager.electLeaders, DelayedElectLeader.scala @ 3.4.0.
+
+void AdminManager::elect_leaders(bool unclean, std::vector<TopicPartition> partitions, bool all, int32_t timeout_ms,
+                                 Controller::ElectDone done) {
+  auto elected = [this, timeout_ms, d = std::move(done)](PartitionErrors results) mutable {
+    MetadataCondition condition;
+    for (const auto& [tp, code] : results) {
+      const ControllerContext::Partition* p = controller_.context().partition(tp);
+      if (code == ErrorCode::kNone && p && p->leadership) condition.min_leader_epochs[tp] = p->leadership->leader_epoch;
+    }
+    tasks_.spawn(wait_for_leaders(std::move(results), std::move(condition), timeout_ms), std::move(d));
+  };
+  controller_.elect_leaders(unclean, std::move(partitions), all, lifetime_.guard(std::move(elected)));
+}
+
+Task<PartitionErrors> AdminManager::wait_for_leaders(PartitionErrors results, MetadataCondition condition,
+                                                     int32_t timeout_ms) {
+  auto waiting = wait_for(std::move(condition), timeout_ms);
+  const TopicNames timed_out = co_await waiting;
+  for (auto& [tp, code] : results) {
+    if (code == ErrorCode::kNone && timed_out.contains(tp.topic)) code = ErrorCode::kRequestTimedOut;
+  }
+  co_return results;
 }
 
 }  // namespace kz::broker

@@ -1,6 +1,6 @@
-// AdminManager: creates and deletes topics, adds partitions, changes configurations and elects leaders. Each operation
+// AdminManager: creates and deletes topics, adds partitions and elects leaders. Each operation
 // validates its request, writes the znodes, and waits until the change is visible on this broker.
-// Source: ZkAdminManager.scala, AdminZkClient.scala, AutoTopicCreationManager.scala, ConfigAdminManager.scala @ 3.4.0.
+// Source: ZkAdminManager.scala, AdminZkClient.scala, AutoTopicCreationManager.scala @ 3.4.0.
 //
 // Thread rule: the public methods may be called from any thread unless noted. Each operation runs as a coroutine on the
 // executor of the ZooKeeper session and calls its callback there. Operations run concurrently; destroying the manager
@@ -21,7 +21,7 @@
 #include "core/base/log.h"
 #include "core/base/rng.h"
 #include "core/base/task.h"
-#include "core/broker/admin/client_configs.h"
+#include "core/broker/admin/config_admin_manager.h"
 #include "core/broker/admin/topic_admin.h"
 #include "core/broker/admin/topic_rules.h"
 #include "core/broker/broker.h"
@@ -45,20 +45,6 @@ struct NewPartitions {
   std::optional<std::vector<std::vector<BrokerId>>> assignments;
 };
 
-// One resource of an AlterConfigs or IncrementalAlterConfigs request.
-struct ConfigAlteration {
-  enum class Op : int8_t { kSet = 0, kDelete = 1, kAppend = 2, kSubtract = 3 };
-  struct Entry {
-    std::string name;
-    Op op = Op::kSet;
-    std::optional<std::string> value;
-  };
-  int8_t resource_type = 0;  // see kafka::config_resource
-  std::string resource_name;
-  bool replace_all = false;  // AlterConfigs: the entries replace the whole configuration
-  std::vector<Entry> entries;
-};
-
 class AdminManager final : public TopicAdmin {
  public:
   // All references outlive the manager.
@@ -72,7 +58,6 @@ class AdminManager final : public TopicAdmin {
   using CreateDone = std::move_only_function<void(std::vector<CreatedTopic>)>;
   using TopicErrors = std::map<std::string, ApiError>;
   using TopicErrorsDone = std::move_only_function<void(TopicErrors)>;
-  using AlterDone = std::move_only_function<void(std::vector<ApiError>)>;
 
   // Completes when every new partition has a leader in this broker's metadata, or after timeout_ms. The results are in
   // request order.
@@ -88,24 +73,7 @@ class AdminManager final : public TopicAdmin {
   // `partitions` is ignored.
   void elect_leaders(bool unclean, std::vector<TopicPartition> partitions, bool all, int32_t timeout_ms,
                      Controller::ElectDone done);
-  // Completes when this broker has applied the changes, so that a following DescribeConfigs returns them.
-  void alter_configs(std::vector<ConfigAlteration> alterations, bool validate_only, AlterDone done);
-
-  // A change to the quotas or credentials of one client entity.
-  struct ClientAlteration {
-    std::string path;  // as in ClientConfigs
-    // Returns the new configuration. Called again if another writer changed the znode concurrently.
-    std::function<std::expected<ConfigMap, ApiError>(const ConfigMap& stored)> change;
-  };
-  // Changes the entities one at a time and notifies all brokers. Completes when this broker has applied the changes.
-  void alter_client_configs(std::vector<ClientAlteration> alterations, bool validate_only, AlterDone done);
-
-  // Reads all user, client and IP entities from ZooKeeper.
-  using StoredClients = std::expected<ClientConfigs, std::string>;
-  void read_client_configs(std::move_only_function<void(const StoredClients&)> done);
-  // Reads topic overrides from ZooKeeper. Each topic has its overrides or an error message.
-  using TopicConfigs = std::map<std::string, std::expected<ConfigMap, std::string>>;
-  void read_topic_configs(std::vector<std::string> topics, std::move_only_function<void(const TopicConfigs&)> done);
+  ConfigAdminManager& configs() { return configs_; }
   // Calls `read` on the executor. The reference is valid only during the call.
   void read_controller_context(std::move_only_function<void(const ControllerContext&)> read);
 
@@ -131,38 +99,18 @@ class AdminManager final : public TopicAdmin {
     std::move_only_function<void(TopicNames)> done;
     TimerId timer = 0;
   };
-  using TaskList = std::list<Task<>>;
   using Plan = std::expected<Assignments, ApiError>;
-
-  void post(std::move_only_function<void()> work);
-  // Starts `task` on the executor and passes its result to `done`. May be called from any thread.
-  template <class T, class Callback>
-  void spawn(Task<T> task, Callback done) {
-    post([this, t = std::move(task), d = std::move(done)]() mutable {
-      const auto slot = tasks_.emplace(tasks_.end());
-      *slot = run_task(std::move(t), std::move(d), slot);
-      slot->start();
-    });
-  }
-  template <class T, class Callback>
-  Task<> run_task(Task<T> task, Callback done, TaskList::iterator slot) {
-    T result = co_await task;
-    done(std::move(result));
-    // A task cannot destroy itself.
-    post([this, slot] { tasks_.erase(slot); });
-  }
 
   // Waits until the condition holds or the timeout passes. Returns the topics for which it does not hold.
   Future<TopicNames> wait_for(MetadataCondition condition, int32_t timeout_ms);
   TopicNames unsatisfied(const MetadataCondition& condition) const;
   int32_t remaining_ms(TimePoint deadline) const;
-  static ApiError write_error(ZkCode code);
   static ApiError quota_error();
 
   // The loops over a request's entries await a subtask only if it goes to ZooKeeper. Without optimization, a subtask
   // that completes synchronously keeps its stack frames, and a request may have any number of invalid entries.
 
-  // admin_creation.cc. `created` is the number of partitions in the request's earlier topics.
+  // `created` is the number of partitions in the request's earlier topics.
   Task<std::vector<CreatedTopic>> run_creation(std::vector<NewTopic> topics, bool validate_only, int32_t timeout_ms,
                                                QuotaCheck quota);
   Task<std::vector<kafka::ErrorCode>> run_auto_creation(std::vector<std::string> topics);
@@ -170,35 +118,13 @@ class AdminManager final : public TopicAdmin {
   Plan assign_topic(const NewTopic& topic, int32_t created);
   Task<Plan> check_znodes(const NewTopic& topic, Assignments assignments, int32_t created, TimePoint deadline);
   Task<ApiError> write_topic(const NewTopic& topic, kafka::Uuid id, Assignments assignments);
-
-  // admin_manager.cc
   Task<TopicErrors> run_deletion(std::vector<std::string> topics, int32_t timeout_ms, QuotaCheck quota);
-
-  // admin_partitions.cc
   Task<TopicErrors> run_partition_creation(std::vector<NewPartitions> topics, bool validate_only, int32_t timeout_ms,
                                            QuotaCheck quota);
-
-  // admin_elections.cc
   Task<PartitionErrors> wait_for_leaders(PartitionErrors results, MetadataCondition condition, int32_t timeout_ms);
-
-  // admin_configs.cc
-  Task<std::vector<ApiError>> run_alteration(std::vector<ConfigAlteration> alterations, bool validate_only);
-  ApiError check_alteration(const ConfigAlteration& alteration) const;
-  std::expected<ConfigMap, ApiError> apply_alteration(const ConfigAlteration& alteration,
-                                                      const ConfigMap& stored) const;
-  Task<ApiError> alter_stored(const ConfigAlteration& alteration, bool validate_only);
-  // Writes a notification to /config/changes and waits until this broker has applied it.
-  Task<ApiError> notify_change(std::string entity_path);
-  Task<TopicConfigs> load_topic_configs(std::vector<std::string> topics);
-  Task<StoredClients> load_client_configs();
-
-  // client_alterations.cc
-  Task<std::vector<ApiError>> run_client_alteration(std::vector<ClientAlteration> alterations, bool validate_only);
-  Task<ApiError> alter_client(const ClientAlteration& alteration, bool validate_only);
 
   Broker& broker_;
   Controller& controller_;
-  ConfigChanges& changes_;
   ZkPort& zk_;
   Executor& executor_;
   Rng& rng_;
@@ -206,7 +132,8 @@ class AdminManager final : public TopicAdmin {
   std::list<Waiter> waiters_;
   TopicNames auto_creating_;
   Guarded<std::string> registration_error_;
-  TaskList tasks_;
+  ConfigAdminManager configs_;
+  TaskSet tasks_{executor_};
   Lifetime lifetime_;
 };
 

@@ -4,7 +4,7 @@
 #include <span>
 #include <string_view>
 
-#include "core/broker/admin/admin_manager.h"
+#include "core/broker/admin/config_admin_manager.h"
 
 namespace kz::broker {
 

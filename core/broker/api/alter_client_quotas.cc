@@ -120,7 +120,7 @@ struct QuotaAlteration {
 
 void alter_quotas(AdminManager& admin, const std::shared_ptr<QuotaAlteration>& all,
                   const std::set<std::string>& unknown) {
-  std::vector<AdminManager::ClientAlteration> alterations;
+  std::vector<ConfigAdminManager::ClientAlteration> alterations;
   std::vector<size_t> result_indexes;  // each alteration's index in the response
   const auto set_result = [all](size_t i, const ApiError& error) {
     auto& result = all->response.entries[i];
@@ -141,7 +141,7 @@ void alter_quotas(AdminManager& admin, const std::shared_ptr<QuotaAlteration>& a
            }});
     }
   }
-  admin.alter_client_configs(
+  admin.configs().alter_client_configs(
       std::move(alterations), all->request.validate_only,
       [all, set_result, result_indexes = std::move(result_indexes)](const std::vector<ApiError>& outcomes) {
         for (size_t i = 0; i < result_indexes.size(); ++i) set_result(result_indexes[i], outcomes[i]);

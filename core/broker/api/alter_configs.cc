@@ -25,7 +25,7 @@ void alter_and_respond(AdminManager& admin, RequestContext& context, Request&& r
     }
     later->respond(response);
   };
-  admin.alter_configs(std::move(alterations), request.validate_only, std::move(done));
+  admin.configs().alter_configs(std::move(alterations), request.validate_only, std::move(done));
 }
 
 }  // namespace

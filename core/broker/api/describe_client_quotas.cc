@@ -65,20 +65,20 @@ void handle(const Services& services, RequestContext& context, DescribeClientQuo
     return;
   }
   auto later = std::make_shared<RequestContext>(context.respond_later());
-  services.admin->read_client_configs(
-      [later, matches = std::move(*matches), strict = request.strict](const AdminManager::StoredClients& configs) {
-        if (!configs) {
-          later->respond(quota_error_response({kafka::ErrorCode::kUnknownServerError, configs.error()}));
-          return;
-        }
-        DescribeClientQuotasResponse response;
-        for (const QuotaEntity& entity : find_quotas(*configs, matches, strict)) {
-          auto& entry = response.entries->emplace_back();
-          for (const auto& [type, name] : entity.parts) entry.entity.push_back({type, name});
-          for (const auto& [key, value] : entity.quotas) entry.values.push_back({key, value});
-        }
-        later->respond(response);
-      });
+  services.admin->configs().read_client_configs([later, matches = std::move(*matches), strict = request.strict](
+                                                    const ConfigAdminManager::StoredClients& configs) {
+    if (!configs) {
+      later->respond(quota_error_response({kafka::ErrorCode::kUnknownServerError, configs.error()}));
+      return;
+    }
+    DescribeClientQuotasResponse response;
+    for (const QuotaEntity& entity : find_quotas(*configs, matches, strict)) {
+      auto& entry = response.entries->emplace_back();
+      for (const auto& [type, name] : entity.parts) entry.entity.push_back({type, name});
+      for (const auto& [key, value] : entity.quotas) entry.values.push_back({key, value});
+    }
+    later->respond(response);
+  });
 }
 
 }  // namespace kz::broker

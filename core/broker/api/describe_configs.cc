@@ -66,7 +66,7 @@ std::vector<std::string> uncached_topics(const Broker& broker, const DescribeCon
 // `read` holds the overrides that were read from ZooKeeper.
 std::expected<std::vector<config::ConfigEntry>, ApiError> entries_of(Broker& broker, int8_t type,
                                                                      const std::string& name,
-                                                                     const AdminManager::TopicConfigs& read) {
+                                                                     const ConfigAdminManager::TopicConfigs& read) {
   if (type == kafka::config_resource::kTopic) {
     if (auto problem = topic_name_problem(name)) {
       return std::unexpected(ApiError{ErrorCode::kInvalidTopicException, std::move(*problem)});
@@ -126,7 +126,7 @@ void fill_configs(ResourceResult& result, std::vector<config::ConfigEntry> entri
 }
 
 void respond_with_configs(Broker& broker, RequestContext& context, const DescribeConfigsRequest& request,
-                          const AdminManager::TopicConfigs& read) {
+                          const ConfigAdminManager::TopicConfigs& read) {
   DescribeConfigsResponse response;
   ResponseSizeLimit size_limit(context);
   for (const auto& resource : request.resources) {
@@ -156,7 +156,7 @@ void handle(const Services& services, RequestContext& context, DescribeConfigsRe
     return;
   }
   auto later = std::make_shared<RequestContext>(context.respond_later());
-  services.admin->read_topic_configs(
+  services.admin->configs().read_topic_configs(
       std::move(uncached), [&broker = services.broker, later, request = std::move(request)](const auto& read) {
         respond_with_configs(broker, *later, request, read);
       });

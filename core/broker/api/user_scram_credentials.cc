@@ -46,7 +46,7 @@ ScramResponse::DescribeUserScramCredentialsResult describe_scram_user(const Scra
 
 void handle(const Services& services, RequestContext& context, kafka::DescribeUserScramCredentialsRequest&& request) {
   auto later = std::make_shared<RequestContext>(context.respond_later());
-  services.admin->read_client_configs([later, users = std::move(request.users)](const auto& configs) {
+  services.admin->configs().read_client_configs([later, users = std::move(request.users)](const auto& configs) {
     ScramResponse response;
     if (!configs) {
       response.error_code = kafka::ErrorCode::kUnknownServerError;
@@ -128,7 +128,7 @@ void handle(const Services& services, RequestContext& context, AlterScramRequest
   for (const auto& deletion : shared_request->deletions) users[deletion.name].deleted.push_back(deletion.mechanism);
   for (const auto& upsertion : shared_request->upsertions) users[upsertion.name].set.push_back(&upsertion);
   kafka::AlterUserScramCredentialsResponse response;
-  std::vector<AdminManager::ClientAlteration> alterations;
+  std::vector<ConfigAdminManager::ClientAlteration> alterations;
   std::vector<size_t> result_indexes;  // each alteration's index in the response
   const auto result_of = [](const std::string& user, const ApiError& error) {
     return kafka::AlterUserScramCredentialsResponse::AlterUserScramCredentialsResult{user, error.code, error.text()};
@@ -147,15 +147,16 @@ void handle(const Services& services, RequestContext& context, AlterScramRequest
     response.results.push_back(result_of(user, problem));
   }
   auto later = std::make_shared<RequestContext>(context.respond_later());
-  services.admin->alter_client_configs(std::move(alterations), false,
-                                       [later, result_of, result_indexes = std::move(result_indexes),
-                                        response = std::move(response)](std::vector<ApiError> outcomes) mutable {
-                                         for (size_t i = 0; i < result_indexes.size(); ++i) {
-                                           auto& result = response.results[result_indexes[i]];
-                                           result = result_of(result.user, outcomes[i]);
-                                         }
-                                         later->respond(response);
-                                       });
+  services.admin->configs().alter_client_configs(
+      std::move(alterations), false,
+      [later, result_of, result_indexes = std::move(result_indexes),
+       response = std::move(response)](std::vector<ApiError> outcomes) mutable {
+        for (size_t i = 0; i < result_indexes.size(); ++i) {
+          auto& result = response.results[result_indexes[i]];
+          result = result_of(result.user, outcomes[i]);
+        }
+        later->respond(response);
+      });
 }
 
 }  // namespace kz::broker

@@ -30,7 +30,8 @@ TEST_CASE("concurrent changes of different configuration keys are both stored") 
   const auto change_both = [&](int8_t type, const std::string& name, const std::string& path, const ConfigMap& keys) {
     for (const auto& [key, value] : keys) {
       ConfigAlteration alteration{type, name, false, {{key, ConfigAlteration::Op::kSet, value}}};
-      n.member->admin().alter_configs({alteration}, false, [](const auto& results) { CHECK(results[0].ok()); });
+      n.member->admin().configs().alter_configs({alteration}, false,
+                                                [](const auto& results) { CHECK(results[0].ok()); });
     }
     n.data.reactor.run();
     CHECK(*zkdata::decode_config(n.zk.data(path)) == keys);
@@ -47,8 +48,8 @@ TEST_CASE("concurrent changes of one user's quotas and credentials are both stor
       stored.insert(entry);
       return stored;
     };
-    n.member->admin().alter_client_configs({{"users/alice", add}}, false,
-                                           [](const auto& results) { CHECK(results[0].ok()); });
+    n.member->admin().configs().alter_client_configs({{"users/alice", add}}, false,
+                                                     [](const auto& results) { CHECK(results[0].ok()); });
   }
   n.data.reactor.run();
   CHECK(*zkdata::decode_config(n.zk.data("/config/users/alice")) == keys);
@@ -57,8 +58,8 @@ TEST_CASE("concurrent changes of one user's quotas and credentials are both stor
 // Starts to replace the configuration of a user or client.
 void replace_client_config(Node& n, const std::string& entity, const ConfigMap& config) {
   const auto replace = [config](const ConfigMap&) -> std::expected<ConfigMap, ApiError> { return config; };
-  n.member->admin().alter_client_configs({{entity, replace}}, false,
-                                         [](const auto& results) { CHECK(results[0].ok()); });
+  n.member->admin().configs().alter_client_configs({{entity, replace}}, false,
+                                                   [](const auto& results) { CHECK(results[0].ok()); });
 }
 
 TEST_CASE("the znodes of an entity without quotas or credentials are removed (KAFKA-14285)") {

@@ -93,8 +93,8 @@ TEST_CASE("unreadable: a user's znode does not affect other users, and is neithe
   const auto quotas = n.call<kafka::DescribeClientQuotasResponse>(kafka::DescribeClientQuotasRequest{});
   CHECK(quotas.error_code == ErrorCode::kUnknownServerError);
   ApiError outcome;
-  n.member->admin().alter_client_configs({{"users/a", [](const ConfigMap& stored) { return stored; }}}, false,
-                                         [&](const std::vector<ApiError>& r) { outcome = r.at(0); });
+  n.member->admin().configs().alter_client_configs({{"users/a", [](const ConfigMap& stored) { return stored; }}}, false,
+                                                   [&](const std::vector<ApiError>& r) { outcome = r.at(0); });
   n.data.reactor.run();
   CHECK(outcome.message.contains("NOAUTH"));
   n.end_failures();

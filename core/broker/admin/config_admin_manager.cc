@@ -1,14 +1,13 @@
-// AdminManager: reading configurations, AlterConfigs and IncrementalAlterConfigs (KIP-226, KIP-339).
-// Source: ZkAdminManager.alterConfigs, incrementalAlterConfigs, ConfigAdminManager.scala @ 3.4.0.
+#include "core/broker/admin/config_admin_manager.h"
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <set>
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string_view>
 
-#include "core/broker/admin/admin_manager.h"
 #include "core/broker/admin/logger_levels.h"
 #include "core/broker/config_types.h"
 #include "core/broker/zk/zk_batch.h"
@@ -108,7 +107,8 @@ ConfigMap without_stored_variables(ConfigMap config, const ConfigAlteration& alt
   return config;
 }
 
-AdminManager::StoredClients clients_in(const std::vector<std::string>& entities, const std::vector<ZkResult>& nodes) {
+ConfigAdminManager::StoredClients clients_in(const std::vector<std::string>& entities,
+                                             const std::vector<ZkResult>& nodes) {
   ClientConfigs found;
   for (size_t i = 0; i < nodes.size(); ++i) {
     KZ_TRY(ConfigMap config, stored_config(nodes[i]));
@@ -117,14 +117,36 @@ AdminManager::StoredClients clients_in(const std::vector<std::string>& entities,
   return found;
 }
 
-}  // namespace
-
-void AdminManager::alter_configs(std::vector<ConfigAlteration> alterations, bool validate_only, AlterDone done) {
-  spawn(run_alteration(std::move(alterations), validate_only), std::move(done));
+// After "users/alice/clients/app" was removed, removes the znodes that only existed as its parents. ZooKeeper does not
+// remove a znode that has children. A failure leaves an empty znode, which has no effect.
+Task<> remove_empty_parents(ZkPort& zk, std::string entity) {
+  const size_t clients = entity.find("/clients/", entity.find('/') + 1);
+  if (clients == std::string::npos) co_return;
+  const std::string user = "/config/" + entity.substr(0, clients);
+  std::vector<ZkRequest> requests;
+  requests.push_back(ZkRequest::remove(user + "/clients"));
+  requests.push_back(ZkRequest::get(user));
+  const std::vector<ZkResult> results = co_await zk_send(zk, std::move(requests));
+  const auto config = stored_config(results[1]);
+  if (!results[0].ok() || !results[1].ok() || !config || !config->empty()) co_return;
+  auto removing = zk_send(zk, ZkRequest::remove(user, results[1].stat.version));
+  co_await removing;
 }
 
-Task<std::vector<ApiError>> AdminManager::run_alteration(std::vector<ConfigAlteration> alterations,
-                                                         bool validate_only) {
+}  // namespace
+
+ApiError znode_write_error(ZkCode code) {
+  if (code != ZkCode::kMarshalling) return {ErrorCode::kUnknownServerError, {}};
+  return {ErrorCode::kInvalidRequest,
+          "ZooKeeper rejected a znode of this size: jute.maxbuffer of its servers allows 1 MB by default."};
+}
+
+void ConfigAdminManager::alter_configs(std::vector<ConfigAlteration> alterations, bool validate_only, AlterDone done) {
+  tasks_.spawn(run_alteration(std::move(alterations), validate_only), std::move(done));
+}
+
+Task<std::vector<ApiError>> ConfigAdminManager::run_alteration(std::vector<ConfigAlteration> alterations,
+                                                               bool validate_only) {
   std::map<std::pair<int8_t, std::string_view>, int> occurrences;
   for (const ConfigAlteration& one : alterations) ++occurrences[{one.resource_type, one.resource_name}];
   std::vector<ApiError> results;
@@ -145,7 +167,7 @@ Task<std::vector<ApiError>> AdminManager::run_alteration(std::vector<ConfigAlter
   co_return results;
 }
 
-ApiError AdminManager::check_alteration(const ConfigAlteration& alteration) const {
+ApiError ConfigAdminManager::check_alteration(const ConfigAlteration& alteration) const {
   std::set<std::string> names;
   std::vector<std::string> nulls;
   for (const ConfigAlteration::Entry& e : alteration.entries) {
@@ -187,8 +209,8 @@ ApiError AdminManager::check_alteration(const ConfigAlteration& alteration) cons
   return {};
 }
 
-std::expected<ConfigMap, ApiError> AdminManager::apply_alteration(const ConfigAlteration& alteration,
-                                                                  const ConfigMap& stored) const {
+std::expected<ConfigMap, ApiError> ConfigAdminManager::apply_alteration(const ConfigAlteration& alteration,
+                                                                        const ConfigMap& stored) const {
   const bool topic = alteration.resource_type == config_resource::kTopic;
   ConfigMap out;
   if (!alteration.replace_all) out = topic ? stored : broker_.passwords().open(stored).config;
@@ -251,7 +273,7 @@ std::expected<ConfigMap, ApiError> AdminManager::apply_alteration(const ConfigAl
   return out;
 }
 
-Task<ApiError> AdminManager::alter_stored(const ConfigAlteration& alteration, bool validate_only) {
+Task<ApiError> ConfigAdminManager::alter_stored(const ConfigAlteration& alteration, bool validate_only) {
   const bool is_topic = alteration.resource_type == config_resource::kTopic;
   const std::string type = is_topic ? "topics" : "brokers";
   std::string entity = alteration.resource_name;
@@ -285,7 +307,8 @@ Task<ApiError> AdminManager::alter_stored(const ConfigAlteration& alteration, bo
     if (written.ok()) break;
     // A conflict means that another writer changed, created or deleted the znode. Retrying preserves its change.
     const ZkCode existence_conflict = znode.ok() ? ZkCode::kNoNode : ZkCode::kNodeExists;
-    if (written.code != ZkCode::kBadVersion && written.code != existence_conflict) co_return write_error(written.code);
+    if (written.code != ZkCode::kBadVersion && written.code != existence_conflict)
+      co_return znode_write_error(written.code);
   }
   auto notifying = notify_change(type + "/" + entity);
   const ApiError notified = co_await notifying;
@@ -297,7 +320,7 @@ Task<ApiError> AdminManager::alter_stored(const ConfigAlteration& alteration, bo
   co_return notified;
 }
 
-Task<ApiError> AdminManager::notify_change(std::string entity_path) {
+Task<ApiError> ConfigAdminManager::notify_change(std::string entity_path) {
   auto creating = zk_send(zk_, ZkRequest::create(zkpath::kConfigChangePrefix, zkdata::encode_config_change(entity_path),
                                                  ZkMode::kPersistentSequential));
   const ZkResult created = co_await creating;
@@ -310,12 +333,12 @@ Task<ApiError> AdminManager::notify_change(std::string entity_path) {
   co_return ApiError{};
 }
 
-void AdminManager::read_topic_configs(std::vector<std::string> topics,
-                                      std::move_only_function<void(const TopicConfigs&)> done) {
-  spawn(load_topic_configs(std::move(topics)), std::move(done));
+void ConfigAdminManager::read_topic_configs(std::vector<std::string> topics,
+                                            std::move_only_function<void(const TopicConfigs&)> done) {
+  tasks_.spawn(load_topic_configs(std::move(topics)), std::move(done));
 }
 
-Task<AdminManager::TopicConfigs> AdminManager::load_topic_configs(std::vector<std::string> topics) {
+Task<ConfigAdminManager::TopicConfigs> ConfigAdminManager::load_topic_configs(std::vector<std::string> topics) {
   std::vector<ZkRequest> reads;
   for (const std::string& topic : topics) reads.push_back(ZkRequest::get(zkpath::config("topics", topic)));
   const std::vector<ZkResult> znodes = co_await zk_send(zk_, std::move(reads));
@@ -324,11 +347,11 @@ Task<AdminManager::TopicConfigs> AdminManager::load_topic_configs(std::vector<st
   co_return found;
 }
 
-void AdminManager::read_client_configs(std::move_only_function<void(const StoredClients&)> done) {
-  spawn(load_client_configs(), std::move(done));
+void ConfigAdminManager::read_client_configs(std::move_only_function<void(const StoredClients&)> done) {
+  tasks_.spawn(load_client_configs(), std::move(done));
 }
 
-Task<AdminManager::StoredClients> AdminManager::load_client_configs() {
+Task<ConfigAdminManager::StoredClients> ConfigAdminManager::load_client_configs() {
   Future<ConfigEntities> listing;
   list_config_entities(zk_, {"users", "clients", "ips"}, listing.callback());
   const ConfigEntities entities = co_await listing;
@@ -337,6 +360,73 @@ Task<AdminManager::StoredClients> AdminManager::load_client_configs() {
   for (const std::string& entity : *entities) reads.push_back(ZkRequest::get("/config/" + entity));
   const std::vector<ZkResult> znodes = co_await zk_send(zk_, std::move(reads));
   co_return clients_in(*entities, znodes);
+}
+
+// ---- SCRAM credentials and client quotas ----
+// Source: AdminZkClient.changeConfigs, KafkaZkClient.setOrCreateEntityConfigs @ 3.4.0.
+
+void ConfigAdminManager::alter_client_configs(std::vector<ClientAlteration> alterations, bool validate_only,
+                                              AlterDone done) {
+  tasks_.spawn(run_client_alteration(std::move(alterations), validate_only), std::move(done));
+}
+
+Task<std::vector<ApiError>> ConfigAdminManager::run_client_alteration(std::vector<ClientAlteration> alterations,
+                                                                      bool validate_only) {
+  std::vector<ApiError> results;
+  for (const ClientAlteration& alteration : alterations) {
+    ApiError result = co_await alter_client(alteration, validate_only);
+    results.push_back(std::move(result));
+  }
+  co_return results;
+}
+
+Task<ApiError> ConfigAdminManager::alter_client(const ClientAlteration& alteration, bool validate_only) {
+  const std::string& entity = alteration.path;
+  const std::string path = "/config/" + entity;
+  for (;;) {
+    auto reading = zk_send(zk_, ZkRequest::get(path));
+    const ZkResult znode = co_await reading;
+    const auto stored = stored_config(znode);
+    if (!stored) co_return ApiError{ErrorCode::kUnknownServerError, stored.error()};
+    auto config = alteration.change(*stored);
+    if (!config) co_return std::move(config.error());
+    if (validate_only) co_return ApiError{};
+
+    if (config->empty()) {  // KAFKA-14285
+      if (!znode.ok()) break;
+      auto removing = zk_send(zk_, ZkRequest::remove(path, znode.stat.version));
+      const ZkResult removed = co_await removing;
+      if (removed.code == ZkCode::kBadVersion) continue;
+      if (removed.ok() || removed.code == ZkCode::kNoNode) {
+        auto cleaning = remove_empty_parents(zk_, entity);
+        co_await cleaning;
+        break;
+      }
+      // The znode has children, or may be written but not removed. It gets an empty configuration instead.
+    }
+
+    // The entity's parents may not exist yet, as for "users/alice/clients/app".
+    std::vector<ZkRequest> writes;
+    for (size_t slash = entity.find('/'); slash != std::string::npos; slash = entity.find('/', slash + 1)) {
+      writes.push_back(ZkRequest::create("/config/" + entity.substr(0, slash)));
+    }
+    writes.push_back(ZkRequest::create(path, zkdata::encode_config({})));
+    writes.push_back(ZkRequest::set(path, zkdata::encode_config(*config), znode.ok() ? znode.stat.version : 0));
+    const std::vector<ZkResult> written = co_await zk_send(zk_, std::move(writes));
+    if (written.back().ok()) break;
+    // BadVersion means that another writer succeeded since the read. Retrying preserves its change.
+    if (written.back().code == ZkCode::kBadVersion) continue;
+    // NoNode means that another writer removed the znode or a parent, unless a create was rejected.
+    const auto rejected = [](const ZkResult& r) {
+      return !r.ok() && r.code != ZkCode::kNodeExists && r.code != ZkCode::kNoNode;
+    };
+    if (const auto failure = std::ranges::find_if(written, rejected); failure != written.end()) {
+      co_return znode_write_error(failure->code);
+    }
+    if (written.front().code == ZkCode::kNoNode) co_return znode_write_error(ZkCode::kNoNode);  // /config is missing
+  }
+  auto notifying = notify_change(entity);
+  co_return co_await notifying;
 }
 
 }  // namespace kz::broker
