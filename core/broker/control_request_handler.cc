@@ -140,7 +140,8 @@ ErrorCode ControlRequestHandler::fence(const ControlRequest& request) {
     }
     return ErrorCode::kStaleBrokerEpoch;
   }
-  if (sender.controller_epoch < controller_epoch_ && !planted_bugs.accept_stale_controller) {
+  if (planted_bugs.accept_stale_controller) controller_epoch_ = sender.controller_epoch;
+  if (sender.controller_epoch < controller_epoch_) {
     if (is_new_rejection(request)) {
       log_.warn("Ignoring a request from controller {} since its epoch {} is old. Latest known controller epoch is {}",
                 sender.controller_id, sender.controller_epoch, controller_epoch_);

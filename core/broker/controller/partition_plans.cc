@@ -79,8 +79,9 @@ bool may_have_restarted_since(const ControllerContext& context, const TopicParti
 // Validates the proposed ISR. The caller has already checked the epochs with check_epochs().
 ErrorCode check_isr(const ControllerContext& context, const IsrProposal& proposal,
                     const zkdata::PartitionStateNode& current) {
-  if (proposal.partition_epoch < current.partition_epoch && !planted_bugs.ignore_isr_version)
-    return ErrorCode::kInvalidUpdateVersion;
+  int32_t based_on = proposal.partition_epoch;
+  if (planted_bugs.ignore_isr_version) based_on = current.partition_epoch;
+  if (based_on < current.partition_epoch) return ErrorCode::kInvalidUpdateVersion;
   if (proposal.isr.empty() || !contains(proposal.isr, proposal.leader) || current.leader != proposal.leader)
     return ErrorCode::kInvalidRequest;
   if (proposal.recovering && (proposal.isr.size() > 1 || !current.recovering)) return ErrorCode::kInvalidRequest;

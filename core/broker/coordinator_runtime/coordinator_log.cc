@@ -177,8 +177,9 @@ bool CoordinatorLog::load_records(const ElectedPartition& elected, int32_t buffe
   // Records above the high watermark may have been acknowledged by the previous leader, so they must be loaded. They
   // may also be missing on the next leader, so the coordinator must not act on them before the whole ISR has them.
   // It does not wait for the high watermark itself, which stops below min.insync.replicas.
-  const Partition& partition = *elected.partition;
-  if (planted_bugs.load_to_high_watermark ? partition.state().becoming_leader : !partition.isr_has_whole_log()) {
+  bool replicated = elected.partition->isr_has_whole_log();
+  if (planted_bugs.load_to_high_watermark) replicated = !elected.partition->state().becoming_leader;
+  if (!replicated) {
     defer_load(elected);
     return false;
   }
@@ -233,7 +234,8 @@ Status CoordinatorLog::replay(const ElectedPartition& elected, int32_t buffer_by
     if (!kafka::for_each_legacy_record(message.bytes(), outer, static_cast<size_t>(INT32_MAX), replay_one)) ++skipped;
   };
   Offset at = log.log_start_offset();
-  const Offset end = planted_bugs.load_to_high_watermark ? log.high_watermark() : log.log_end_offset();
+  Offset end = log.log_end_offset();
+  if (planted_bugs.load_to_high_watermark) end = log.high_watermark();
   // Later records supersede earlier ones, so stopping at corruption would serve outdated state after every load.
   const auto skip_corruption = [&](Offset from) {
     at = next_readable_offset(log, from, end);

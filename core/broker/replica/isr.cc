@@ -53,8 +53,9 @@ void Isr::resign() {
 }
 
 bool Isr::in_maximal_isr(BrokerId id) const {
-  return std::ranges::find(committed_, id) != committed_.end() ||
-         (pending_ && !planted_bugs.commit_with_recorded_isr && std::ranges::find(*pending_, id) != pending_->end());
+  if (std::ranges::find(committed_, id) != committed_.end()) return true;
+  if (planted_bugs.commit_with_recorded_isr) return false;
+  return pending_ && std::ranges::find(*pending_, id) != pending_->end();
 }
 
 size_t Isr::maximal_size() const {

@@ -141,7 +141,9 @@ KafkaResult<bool> Partition::make_follower(const LeaderAndIsrPartition& requeste
     s.replicas = requested.replicas;
     return changed;
   });
-  if (leader_changed && !planted_bugs.append_after_resigning) log_->fence(requested.leader_epoch, {});
+  bool fences = leader_changed.has_value();
+  if (planted_bugs.append_after_resigning) fences = false;
+  if (fences) log_->fence(requested.leader_epoch, {});
   wake_all();
   return leader_changed;
 }
@@ -267,9 +269,9 @@ std::optional<IsrChange> Partition::make_isr_change(const Inner& s) const {
 void Partition::advance_high_watermark(Inner& s, TimePoint now) const {
   if (s.becoming_leader || s.high_watermark_stopped()) return;
   const Offset end = log_->log_end_offset();
-  const bool leader_only = s.followers.leader_only(self_) || planted_bugs.commit_before_isr;
-  const Offset replicated_offset = leader_only ? end : s.followers.replicated_offset(end, now, lag_max_);
+  Offset replicated_offset = s.followers.leader_only(self_) ? end : s.followers.replicated_offset(end, now, lag_max_);
   KZ_ASSERT(s.is_leader && replicated_offset <= end);
+  if (planted_bugs.commit_before_isr) replicated_offset = end;
   if (replicated_offset <= log_->high_watermark()) return;
   log_->set_high_watermark(replicated_offset);
   // The byte count is an upper bound. A waiter that finds too little data keeps waiting.
@@ -435,7 +437,8 @@ void Partition::configure(const LogConfig& config) {
 
 Offset Partition::readable_end(FetchIsolation isolation, Offset high_watermark, Offset last_stable) const {
   if (isolation == FetchIsolation::kLogEnd) return log_->log_end_offset();
-  return isolation == FetchIsolation::kHighWatermark || planted_bugs.expose_undecided ? high_watermark : last_stable;
+  if (planted_bugs.expose_undecided) return high_watermark;
+  return isolation == FetchIsolation::kHighWatermark ? high_watermark : last_stable;
 }
 
 void Partition::prefetch(const PartitionReadRequest& request) {

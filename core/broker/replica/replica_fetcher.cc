@@ -71,7 +71,8 @@ void ReplicaFetcher::follow(const std::shared_ptr<Partition>& partition, LeaderE
       if (!alive.expired()) on_fenced(tp, generation);
     });
   };
-  partition->log().fence(planted_bugs.append_after_resigning ? -1 : epoch, std::move(done));
+  if (planted_bugs.append_after_resigning) epoch = -1;
+  partition->log().fence(epoch, std::move(done));
 }
 
 void ReplicaFetcher::on_fenced(const TopicPartition& tp, uint64_t generation) {

@@ -168,7 +168,8 @@ std::optional<Transaction::Metadata> Transaction::next_epoch(const TxnInit& inpu
   }
   if (exhausted(metadata_.producer.epoch)) return std::nullopt;
   next.last = {metadata_.producer.id, has_expected ? metadata_.producer.epoch : int16_t{-1}};
-  if (!planted_bugs.forget_fence) ++next.producer.epoch;
+  if (planted_bugs.forget_fence) return next;
+  ++next.producer.epoch;
   return next;
 }
 
@@ -202,9 +203,10 @@ void Transaction::init(const TxnInit& input, Now now, InitDone done, TxnEffects&
 void Transaction::fence_and_abort(Now now, Done done, TxnEffects& out) {
   KZ_ASSERT(metadata_.state == TxnState::kOngoing);
   // An ongoing transaction can have the highest epoch only if it was loaded from a record that kz did not write.
-  const bool raise = !fence_failed_ && metadata_.producer.epoch < INT16_MAX;
+  bool raise = !fence_failed_ && metadata_.producer.epoch < INT16_MAX;
+  if (planted_bugs.forget_fence) raise = false;
   // Bump the epoch immediately, so that the producer is fenced while the append is in flight.
-  if (raise && !planted_bugs.forget_fence) ++metadata_.producer.epoch;
+  if (raise) ++metadata_.producer.epoch;
   metadata_.last = {};
   Metadata next = metadata_;
   next.state = TxnState::kPrepareAbort;

@@ -44,7 +44,8 @@ TransactionVerifier::TransactionVerifier(Broker& broker, const TransactionCoordi
       waiting_memory_(broker.resources().requests(TrafficClass::kClient).limit()) {}
 
 bool TransactionVerifier::enabled() const {
-  return broker_.configs().current()->transaction_partition_verification_enable && !planted_bugs.skip_verification;
+  if (planted_bugs.skip_verification) return false;
+  return broker_.configs().current()->transaction_partition_verification_enable;
 }
 
 template <class F>

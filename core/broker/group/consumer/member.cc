@@ -57,7 +57,8 @@ ConsumerMember::Reconciled ConsumerMember::reconcile(int32_t target_epoch, const
   const bool awaited = std::exchange(awaits_partitions, false);
   for (const PartitionId& partition : wanted) {
     if (assigned.contains(partition)) continue;
-    if (owned.insert(partition).second || planted_bugs.assign_unreleased) {
+    if (planted_bugs.assign_unreleased) owned.erase(partition);
+    if (owned.insert(partition).second) {
       assigned.emplace(partition, target_epoch);
       assignment_changed = true;
     } else {
