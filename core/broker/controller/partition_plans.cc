@@ -141,7 +141,17 @@ StatePlan plan_elections(const ControllerContext& context, const std::vector<Top
     }
     ElectionResult result = elect_leader(rules.kind, *input);
     if (result.state && result.state->leader != kNoLeader) {
-      KZ_ASSERT_MSG(context.replica_online(result.state->leader, tp), "the elected leader is online");
+      const BrokerId leader = result.state->leader;
+      const zkdata::PartitionStateNode& before = input->current;
+      KZ_ASSERT_MSG(context.replica_online(leader, tp), "the elected leader is online");
+      KZ_ASSERT_MSG(contains(context.partition(tp)->assignment.replicas, leader), "the elected leader is a replica");
+      KZ_ASSERT_MSG(result.state->leader_epoch > before.leader_epoch, "an election starts a leader epoch");
+      KZ_ASSERT_MSG(!result.unclean || input->unclean_allowed, "an unclean election needs permission");
+      const bool compared = before.leader == kNoLeader && input->reports.contains(leader);
+      KZ_ASSERT_MSG(compared || (contains(before.isr, leader) && context.stayed_up(leader, tp)),
+                    "only an ISR member that stayed up is elected without a report");
+      KZ_ASSERT_MSG(compared || zkdata::without(result.state->isr, before.isr).empty(),
+                    "an election without reports adds no ISR member");
     } else if (result.needs_reports) {
       plan.rejected[tp] = kNeedsLogReports;
     } else {

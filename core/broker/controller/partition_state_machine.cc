@@ -19,6 +19,19 @@ namespace {
 
 constexpr Duration kLogReportRetry = ms(250);
 
+// The stored state may have been edited, so these are rules for the change and not for either state.
+void assert_valid_change(const ControllerContext& context, const StateChange& change) {
+  const zkdata::PartitionStateNode& before = context.partition(change.tp)->leadership.value();
+  const zkdata::PartitionStateNode& after = change.state;
+  KZ_ASSERT_MSG(after.controller_epoch == context.epoch, "a state is written with its writer's epoch");
+  KZ_ASSERT_MSG(after.partition_epoch == before.partition_epoch, "a write is conditional on the known version");
+  KZ_ASSERT_MSG(after.leader_epoch >= before.leader_epoch, "leader epochs never decrease");
+  if (after.leader == before.leader) return;
+  KZ_ASSERT_MSG(after.leader_epoch > before.leader_epoch, "a leader epoch has one leader");
+  KZ_ASSERT_MSG(after.leader == kNoLeader || std::ranges::count(after.isr, after.leader) > 0,
+                "a new leader is in the ISR");
+}
+
 // Removes the partitions that need reports from `results`, and returns them.
 std::vector<TopicPartition> take_needing_reports(PartitionErrors& results) {
   std::vector<TopicPartition> out;
@@ -234,9 +247,7 @@ Task<> PartitionStateMachine::recover_unreadable_states() {
 
 Task<std::vector<TopicPartition>> PartitionStateMachine::write_states(std::vector<StateChange> changes,
                                                                       PartitionErrors& results) {
-  for (const StateChange& change : changes) {
-    KZ_ASSERT_MSG(change.state.controller_epoch == context_.epoch, "a state is written with its writer's epoch");
-  }
+  for (const StateChange& change : changes) assert_valid_change(context_, change);
   const std::vector<ZkOpResult> written = co_await zk_.write(update_ops(changes));
   KZ_ASSERT(written.size() == changes.size());
   std::vector<TopicPartition> stale;
@@ -254,7 +265,6 @@ Task<std::vector<TopicPartition>> PartitionStateMachine::write_states(std::vecto
       results[tp] = ErrorCode::kUnknownServerError;
       continue;
     }
-    KZ_ASSERT_MSG(!p->leadership || state.leader_epoch >= p->leadership->leader_epoch, "leader epochs never decrease");
     if (unclean) ++unclean_elections_;
     state.partition_epoch = written[i].stat.version;
     p->leadership = std::move(state);

@@ -263,7 +263,13 @@ KafkaResult<std::vector<FollowerPosition>> Partition::followers(bool in_sync_onl
 std::optional<IsrChange> Partition::make_isr_change(const Inner& s) const {
   if (!s.followers.pending()) return std::nullopt;
   KZ_ASSERT_MSG(s.is_leader && s.isr == s.followers.committed(), "a proposal is based on the committed ISR");
-  return IsrChange{tp_, log_->topic_id(), s.leader_epoch, s.partition_epoch, *s.followers.pending()};
+  const std::vector<BrokerId>& proposed = *s.followers.pending();
+  // The committed ISR comes from the network, so it may lack the leader.
+  KZ_ASSERT_MSG(std::ranges::count(proposed, self_) == std::ranges::count(s.isr, self_),
+                "a leader never removes itself");
+  KZ_ASSERT_MSG(proposed.size() < s.isr.size() || proposed.size() == s.isr.size() + 1,
+                "a proposal removes replicas or adds one");
+  return IsrChange{tp_, log_->topic_id(), s.leader_epoch, s.partition_epoch, proposed};
 }
 
 void Partition::advance_high_watermark(Inner& s, TimePoint now) const {
@@ -271,6 +277,7 @@ void Partition::advance_high_watermark(Inner& s, TimePoint now) const {
   const Offset end = log_->log_end_offset();
   Offset replicated_offset = s.followers.leader_only(self_) ? end : s.followers.replicated_offset(end, now, lag_max_);
   KZ_ASSERT(s.is_leader && replicated_offset <= end);
+  KZ_ASSERT_MSG(s.followers.has_reached(replicated_offset), "the maximal ISR has every committed record");
   if (planted_bugs.commit_before_isr) replicated_offset = end;
   if (replicated_offset <= log_->high_watermark()) return;
   log_->set_high_watermark(replicated_offset);
