@@ -14,6 +14,11 @@ namespace {
 // Brokers keep the last five batches per producer and partition to detect duplicates.
 constexpr size_t kSequencedInFlightMax = 5;
 
+DeliveredRecord delivered_record(const ProducerRecord& record) {
+  return {record.token, record.key ? static_cast<int32_t>(record.key->size()) : -1,
+          record.value ? static_cast<int32_t>(record.value->size()) : -1};
+}
+
 bool metadata_stale(ErrorCode code) {
   switch (code) {
     case ErrorCode::kUnknownTopicOrPartition:
@@ -95,8 +100,7 @@ void Producer::send(const ProducerRecord& record) {
   Topic& t = topic(record.topic);
   ++outstanding_;
   const size_t size = kafka::BatchBuilder::size_upper_bound(record.key, record.value, record.headers);
-  const DeliveredRecord info{record.token, record.key ? static_cast<int32_t>(record.key->size()) : -1,
-                             record.value ? static_cast<int32_t>(record.value->size()) : -1};
+  const DeliveredRecord info = delivered_record(record);
   if (size > static_cast<size_t>(config_.max_request_size)) {
     fail_records(
         t.name, -1, {info}, ErrorCode::kMessageTooLarge, "org.apache.kafka.common.errors.RecordTooLargeException",
@@ -118,7 +122,7 @@ void Producer::send(const ProducerRecord& record) {
     w.headers.emplace_back(h.key, h.value ? std::optional(std::string(as_text(*h.value))) : std::nullopt);
   }
   w.timestamp_ms = record.timestamp_ms;
-  w.token = record.token;
+  w.info = info;
   w.deadline = now() + ms(config_.max_block_ms);
   w.size = size;
   buffered_bytes_ += size;
@@ -134,8 +138,7 @@ int32_t Producer::choose(Topic& t, const ProducerRecord& record) {
 }
 
 void Producer::append(Topic& t, const ProducerRecord& record) {
-  const DeliveredRecord info{record.token, record.key ? static_cast<int32_t>(record.key->size()) : -1,
-                             record.value ? static_cast<int32_t>(record.value->size()) : -1};
+  const DeliveredRecord info = delivered_record(record);
   const int32_t index = choose(t, record);
   if (index < 0 || static_cast<size_t>(index) >= t.partitions.size()) {
     fail_records(t.name, index, {info}, ErrorCode::kUnknownTopicOrPartition,
@@ -191,8 +194,7 @@ void Producer::release_waiting() {
         std::vector<DeliveredRecord> records;
         size_t bytes = 0;
         for (const Waiting& w : t->waiting) {
-          records.push_back({w.token, w.key ? static_cast<int32_t>(w.key->size()) : -1,
-                             w.value ? static_cast<int32_t>(w.value->size()) : -1});
+          records.push_back(w.info);
           bytes += w.size;
         }
         t->waiting.clear();
@@ -219,7 +221,7 @@ void Producer::release_waiting() {
       if (w.value) record.value = as_bytes(*w.value);
       record.headers = headers;
       record.timestamp_ms = w.timestamp_ms;
-      record.token = w.token;
+      record.token = w.info.token;
       buffered_bytes_ -= w.size;
       append(*t, record);
     }
@@ -232,8 +234,7 @@ void Producer::expire_waiting(Topic& t) {
   size_t bytes = 0;
   while (!t.waiting.empty() && t.waiting.front().deadline <= at) {
     const Waiting& w = t.waiting.front();
-    expired.push_back({w.token, w.key ? static_cast<int32_t>(w.key->size()) : -1,
-                       w.value ? static_cast<int32_t>(w.value->size()) : -1});
+    expired.push_back(w.info);
     bytes += w.size;
     t.waiting.pop_front();
   }
@@ -287,7 +288,7 @@ std::optional<uint64_t> Producer::lowest_outstanding_token() const {
     for (const DeliveredRecord& record : batch->records) note(record.token);
   };
   for (const auto& [name, t] : topics_) {
-    for (const Waiting& record : t->waiting) note(record.token);
+    for (const Waiting& record : t->waiting) note(record.info.token);
     for (const auto& p : t->partitions) {
       std::ranges::for_each(p->in_flight, note_batch);
       std::ranges::for_each(p->queue, note_batch);
@@ -619,35 +620,20 @@ void Producer::end_transaction(bool commit, std::function<void(std::string error
 
 void Producer::on_response(std::vector<std::pair<Partition*, BatchPtr>> sent, Result<kafka::ProduceResponse> response) {
   const auto alive = lifetime_.token();
-  if (!response) {
-    const bool unsupported = response.error().code == Errc::kUnsupportedVersion;
-    for (auto& [p, batch] : sent) {
-      if (unsupported) {
-        finish(*p, batch, ErrorCode::kUnsupportedVersion, "org.apache.kafka.common.errors.UnsupportedVersionException",
-               "The node does not support PRODUCE with the version that is needed", -1);
-      } else {
-        retry_or_fail(*p, batch, ErrorCode::kNetworkException, "");
-      }
-      if (alive.expired()) return;
-    }
-    schedule_pump();
-    return;
-  }
-  if (config_.acks == 0) {
-    for (auto& [p, batch] : sent) {
-      finish(*p, batch, ErrorCode::kNone, "", "", -1);
-      if (alive.expired()) return;
-    }
-    schedule_pump();
-    return;
-  }
   std::map<std::pair<std::string_view, int32_t>, const kafka::ProduceResponse::PartitionProduceResponse*> results;
-  for (const auto& t : response->responses) {
-    for (const auto& p : t.partition_responses) results[{t.name, p.index}] = &p;
+  if (response) {
+    for (const auto& t : response->responses) {
+      for (const auto& p : t.partition_responses) results[{t.name, p.index}] = &p;
+    }
   }
   for (auto& [p, batch] : sent) {
     const auto it = results.find({p->tp.topic, p->tp.partition});
-    if (it == results.end()) {
+    if (!response && response.error().code == Errc::kUnsupportedVersion) {
+      finish(*p, batch, ErrorCode::kUnsupportedVersion, "org.apache.kafka.common.errors.UnsupportedVersionException",
+             "The node does not support PRODUCE with the version that is needed", -1);
+    } else if (response && config_.acks == 0) {
+      finish(*p, batch, ErrorCode::kNone, "", "", -1);
+    } else if (it == results.end()) {
       retry_or_fail(*p, batch, ErrorCode::kNetworkException, "");
     } else {
       complete(*p, batch, *it->second);

@@ -134,7 +134,7 @@ class Producer {
     std::optional<std::string> key, value;
     std::vector<std::pair<std::string, std::optional<std::string>>> headers;
     int64_t timestamp_ms = 0;
-    uint64_t token = 0;
+    DeliveredRecord info;
     TimePoint deadline;
     size_t size = 0;
   };
