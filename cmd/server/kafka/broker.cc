@@ -6,6 +6,7 @@
 #include <map>
 #include <random>
 #include <thread>
+#include <utility>
 
 #include "cmd/process/memory_limits.h"
 #include "cmd/process/random_bytes.h"
@@ -37,6 +38,17 @@
 #include "storage/disk_pool.h"
 
 namespace kz::server {
+namespace {
+
+// Runs a reactor on the calling thread until the steps started by `begin` call `done`.
+template <class F>
+void run_steps(F begin) {
+  net::Reactor home("steps");
+  home.post([&] { begin(home, [&home] { home.stop(); }); });
+  home.run();
+}
+
+}  // namespace
 namespace {
 using Started = BrokerServer::Started;
 }
@@ -558,5 +570,27 @@ std::vector<Listening> BrokerServer::listening() const { return impl_->listening
 broker::Broker* BrokerServer::broker() const { return impl_->broker(); }
 broker::LogDirMoves* BrokerServer::log_dir_moves() const { return impl_->log_dir_moves(); }
 uint16_t BrokerServer::metrics_port() const { return impl_->metrics_port(); }
+
+// ---- the blocking start() and stop(), for the commands ----
+
+std::expected<std::unique_ptr<BrokerServer>, std::string> BrokerServer::start(storage::FileSystem& fs,
+                                                                              BrokerOptions options) {
+  auto server = std::make_unique<BrokerServer>(fs, std::move(options));
+  server->blocking_ = true;
+  Started started;
+  run_steps([&](Executor& home, auto done) {
+    server->start(home, [&started, done](Started result) {
+      started = std::move(result);
+      done();
+    });
+  });
+  if (!started) return std::unexpected(started.error());
+  return server;
+}
+
+void BrokerServer::stop(End end) {
+  if (!std::exchange(blocking_, false)) return;
+  run_steps([this, end](Executor& home, auto done) { stop(home, end, done); });
+}
 
 }  // namespace kz::server
