@@ -14,7 +14,7 @@ using kafka::ErrorCode;
 
 namespace {
 
-void reject(JoinDone done, GroupEffects& out, std::string member_id, ErrorCode code) {
+void reject_join(JoinDone done, GroupEffects& out, std::string member_id, ErrorCode code) {
   out.respond(std::move(done), JoinResult{.error = code, .member_id = std::move(member_id)});
 }
 
@@ -105,59 +105,46 @@ void Group::sync(SyncInput input, Now now, SyncDone done, GroupEffects& out) {
     return reject(ErrorCode::kInconsistentGroupProtocol);
   }
   MemberMetadata& member = members_.at(input.member_id);
-  switch (state_) {
-    case GroupState::kEmpty:
-      return reject(ErrorCode::kUnknownMemberId);
-    case GroupState::kPreparingRebalance:
-      return reject(ErrorCode::kRebalanceInProgress);
-    case GroupState::kCompletingRebalance: {
-      member.sync = std::move(done);
-      pending_sync_.erase(member.id);
-      if (members_.leader() != member.id) return;
-      log_.info(
-          "Assignment received from leader {} for group {} for generation {}. The group has {} members, {} of "
-          "which are static.",
-          member.id, id_, generation_, members().size(), members_.by_instance().size());
-      assignment_memory_ = std::move(input.memory);
-      std::map<std::string, Slice> assignment;
-      for (const auto& [id, m] : members()) {
-        const auto given = input.assignment.find(id);
-        assignment[id] = given == input.assignment.end() ? Slice{} : given->second.detach();
-      }
-      store_group(assignment, [assignment, generation = generation_](Group* group, ErrorCode error, Offset, Now when,
-                                                                     GroupEffects& effects) {
-        // Another member may have joined while the record was written.
-        if (!group->is(GroupState::kCompletingRebalance) || group->generation_ != generation) return;
-        if (error != ErrorCode::kNone) {
-          for (auto& [id, m] : group->members_) m.assignment = {};
-          group->propagate(error, when, effects);
-          group->maybe_prepare_rebalance(when, effects, "Error when storing group assignment during SyncGroup");
-          return;
-        }
-        for (auto& [id, m] : group->members_) {
-          if (const auto a = assignment.find(id); a != assignment.end()) m.assignment = a->second;
-        }
-        group->propagate(ErrorCode::kNone, when, effects);
-        group->transition(GroupState::kStable, when);
-      });
-      return;
-    }
-    case GroupState::kStable: {
-      pending_sync_.erase(member.id);
-      if (pending_sync_.empty()) sync_deadline_ = TimePoint::max();
-      out.respond(std::move(done), SyncResult{ErrorCode::kNone, protocol_type_, protocol_name_, member.assignment});
-      member.restart_session(now);
-      return;
-    }
-    case GroupState::kDead:
-      break;
+  if (is(GroupState::kPreparingRebalance)) return reject(ErrorCode::kRebalanceInProgress);
+  pending_sync_.erase(member.id);
+  if (is(GroupState::kStable)) {
+    if (pending_sync_.empty()) sync_deadline_ = TimePoint::max();
+    out.respond(std::move(done), SyncResult{ErrorCode::kNone, protocol_type_, protocol_name_, member.assignment});
+    return member.restart_session(now);
   }
+  member.sync = std::move(done);
+  if (members_.leader() != member.id) return;
+  log_.info(
+      "Assignment received from leader {} for group {} for generation {}. The group has {} members, {} of "
+      "which are static.",
+      member.id, id_, generation_, members().size(), members_.by_instance().size());
+  assignment_memory_ = std::move(input.memory);
+  std::map<std::string, Slice> assignment;
+  for (const auto& [id, m] : members()) {
+    const auto given = input.assignment.find(id);
+    assignment[id] = given == input.assignment.end() ? Slice{} : given->second.detach();
+  }
+  store_group(assignment, [assignment, generation = generation_](Group* group, ErrorCode error, Offset, Now when,
+                                                                 GroupEffects& effects) {
+    // Another member may have joined while the record was written.
+    if (!group->is(GroupState::kCompletingRebalance) || group->generation_ != generation) return;
+    if (error != ErrorCode::kNone) {
+      for (auto& [id, m] : group->members_) m.assignment = {};
+      group->propagate(error, when, effects);
+      group->maybe_prepare_rebalance(when, effects, "Error when storing group assignment during SyncGroup");
+      return;
+    }
+    for (auto& [id, m] : group->members_) {
+      if (const auto a = assignment.find(id); a != assignment.end()) m.assignment = a->second;
+    }
+    group->propagate(ErrorCode::kNone, when, effects);
+    group->transition(GroupState::kStable, when);
+  });
 }
 
 ErrorCode Group::heartbeat(const std::string& member_id, const std::optional<std::string>& instance_id,
                            int32_t generation, Now now) {
   if (const auto code = check_generation(member_id, instance_id, generation); code != ErrorCode::kNone) return code;
-  if (is(GroupState::kEmpty)) return ErrorCode::kUnknownMemberId;
   members_.at(member_id).restart_session(now);
   return is(GroupState::kPreparingRebalance) ? ErrorCode::kRebalanceInProgress : ErrorCode::kNone;
 }
@@ -213,7 +200,7 @@ void Group::remove_and_update(const std::string& member_id, Now now, GroupEffect
 
 void Group::remove_pending(const std::string& member_id, Now now, GroupEffects& out) {
   remove_member(std::string(member_id));
-  if (is(GroupState::kPreparingRebalance)) maybe_complete_join(now, out);
+  maybe_complete_join(now, out);
 }
 
 void Group::unload(GroupEffects& out) {
@@ -336,22 +323,13 @@ std::optional<std::set<std::string>> Group::subscribed_topics() const {
 
 bool Group::accepts(const std::string& member_id) const {
   const auto limit = static_cast<size_t>(config_.max_size);
-  switch (state_) {
-    case GroupState::kEmpty:
-    case GroupState::kDead:
-      return true;
-    case GroupState::kPreparingRebalance: {
-      // Count the members that have rejoined, because the group may exceed a lowered limit. Late members are removed.
-      const auto it = members().find(member_id);
-      if (it != members().end() && it->second.awaits_join()) return true;
-      const auto waiting = std::ranges::count_if(members(), [](const auto& m) { return m.second.awaits_join(); });
-      return static_cast<size_t>(waiting) < limit;
-    }
-    case GroupState::kCompletingRebalance:
-    case GroupState::kStable:
-      return members().contains(member_id) || members().size() < limit;
-  }
-  return false;
+  if (is(GroupState::kEmpty) || is(GroupState::kDead)) return true;
+  if (!is(GroupState::kPreparingRebalance)) return members().contains(member_id) || members().size() < limit;
+  // Count the members that have rejoined, because the group may exceed a lowered limit. Late members are removed.
+  const auto it = members().find(member_id);
+  if (it != members().end() && it->second.awaits_join()) return true;
+  const auto waiting = std::ranges::count_if(members(), [](const auto& m) { return m.second.awaits_join(); });
+  return static_cast<size_t>(waiting) < limit;
 }
 
 void Group::join(JoinInput input, Now now, Rng& rng, JoinDone done, GroupEffects& out) {
@@ -359,21 +337,21 @@ void Group::join(JoinInput input, Now now, Rng& rng, JoinDone done, GroupEffects
   for (auto& [name, metadata] : input.protocols) metadata = metadata.detach();
   if (consumer_protocol_ && !is(GroupState::kDead)) {
     const ErrorCode code = convert_to_classic(input);
-    if (code != ErrorCode::kNone) return reject(std::move(done), out, input.member_id, code);
+    if (code != ErrorCode::kNone) return reject_join(std::move(done), out, input.member_id, code);
   }
   if (!accepts(input.member_id)) {
     remove_member(input.member_id);
-    reject(std::move(done), out, {}, ErrorCode::kGroupMaxSizeReached);
+    reject_join(std::move(done), out, {}, ErrorCode::kGroupMaxSizeReached);
   } else if (is(GroupState::kDead)) {
-    reject(std::move(done), out, input.member_id, ErrorCode::kCoordinatorNotAvailable);
+    reject_join(std::move(done), out, input.member_id, ErrorCode::kCoordinatorNotAvailable);
   } else if (!supports(input.protocol_type, input.protocols)) {
-    reject(std::move(done), out, input.member_id, ErrorCode::kInconsistentGroupProtocol);
+    reject_join(std::move(done), out, input.member_id, ErrorCode::kInconsistentGroupProtocol);
   } else if (input.member_id.empty()) {
     join_new(std::move(input), now, rng, std::move(done), out);
   } else {
     join_known(std::move(input), now, std::move(done), out);
   }
-  if (is(GroupState::kPreparingRebalance)) maybe_complete_join(now, out);
+  maybe_complete_join(now, out);
 }
 
 void Group::join_new(JoinInput input, Now now, Rng& rng, JoinDone done, GroupEffects& out) {
@@ -401,7 +379,7 @@ void Group::join_new(JoinInput input, Now now, Rng& rng, JoinDone done, GroupEff
         "request the member to rejoin with this id.",
         id_, group_state_name(state_), member_id);
     pending_members_[member_id] = {now.mono + ms(input.session_timeout_ms), std::move(input.memory)};
-    return reject(std::move(done), out, std::move(member_id), ErrorCode::kMemberIdRequired);
+    return reject_join(std::move(done), out, std::move(member_id), ErrorCode::kMemberIdRequired);
   }
   log_.info(
       "Dynamic Member with unknown member id joins group {} in {} state. Created a new member id {} for this "
@@ -414,32 +392,19 @@ void Group::join_known(JoinInput input, Now now, JoinDone done, GroupEffects& ou
   const std::string member_id = input.member_id;
   if (pending_members_.contains(member_id)) {
     // Only dynamic members can be pending.
-    if (input.instance_id) return reject(std::move(done), out, member_id, ErrorCode::kUnknownMemberId);
+    if (input.instance_id) return reject_join(std::move(done), out, member_id, ErrorCode::kUnknownMemberId);
     return add_member(std::move(input), member_id, now, std::move(done), out);
   }
   if (const ErrorCode code = members_.check(member_id, input.instance_id); code != ErrorCode::kNone) {
-    return reject(std::move(done), out, member_id, code);
+    return reject_join(std::move(done), out, member_id, code);
   }
   MemberMetadata& member = members_.at(member_id);
   const bool same = same_protocols(member.protocols, input.protocols);
   const bool leads = members_.leader() == member_id;
-  const auto respond_with_current = [&](bool with_members) {
-    out.respond(std::move(done), join_result(member_id, with_members));
-  };
-  switch (state_) {
-    case GroupState::kPreparingRebalance:
-      break;
-    case GroupState::kCompletingRebalance:
-      // The member may not have received the first response.
-      if (same) return respond_with_current(leads);
-      break;
-    case GroupState::kStable:
-      // A rejoining leader triggers a rebalance, for example because partitions were added.
-      if (same && !leads) return respond_with_current(false);
-      break;
-    case GroupState::kEmpty:
-    case GroupState::kDead:
-      return reject(std::move(done), out, member_id, ErrorCode::kUnknownMemberId);
+  // The member may not have received the first response. The leader of a stable group, however, rejoins to trigger a
+  // rebalance, for example because partitions were added.
+  if (same && (is(GroupState::kCompletingRebalance) || (is(GroupState::kStable) && !leads))) {
+    return out.respond(std::move(done), join_result(member_id, leads));
   }
   std::string reason =
       fmt::format("{} {} re-joining group during {}", leads ? "Leader" : "Member", member_id, group_state_name(state_));
@@ -448,12 +413,8 @@ void Group::join_known(JoinInput input, Now now, JoinDone done, GroupEffects& ou
 }
 
 JoinResult Group::join_result(const std::string& member_id, bool with_members) const {
-  JoinResult result;
-  result.generation = generation_;
-  result.protocol_type = protocol_type_;
-  result.protocol_name = protocol_name_;
-  result.leader = members_.leader().value_or("");
-  result.member_id = member_id;
+  JoinResult result{ErrorCode::kNone, generation_, protocol_type_, protocol_name_, members_.leader().value_or(""),
+                    member_id};
   if (!with_members) return result;
   for (const auto& [id, member] : members()) {
     const Slice* metadata = member.metadata(protocol_name_.value_or(""));
@@ -601,34 +562,27 @@ void Group::replace_static(const std::string& old_id, std::string new_id, JoinIn
 
   const bool skipping = input.supports_skipping;
   members_.update(member, input, std::move(done));
-  switch (state_) {
-    case GroupState::kStable: {
-      if (protocol_name_ != members_.select_protocol()) {
-        return maybe_prepare_rebalance(
-            now, out,
-            fmt::format("Group's selectedProtocol will change because static member {} with instance id {} joined with "
-                        "change of protocol",
-                        new_id, instance));
-      }
-      log_.info(
-          "Static member which joins during Stable stage and doesn't affect selectProtocol will not trigger "
-          "rebalance.");
-      std::map<std::string, Slice> assignment;
-      for (const auto& [id, m] : members()) assignment[id] = m.assignment;
-      store_group(assignment, [=](Group* group, ErrorCode error, Offset, Now when, GroupEffects& effects) {
-        group->on_static_stored(new_id, before, skipping, error, when, effects);
-      });
-      return;
-    }
-    case GroupState::kCompletingRebalance:
-      // The old id may be in the leader's assignment already.
-      return prepare_rebalance(
-          now, out, fmt::format("Updating metadata for static member {} with instance id {}", new_id, instance));
-    case GroupState::kPreparingRebalance:
-    case GroupState::kEmpty:
-    case GroupState::kDead:
-      return;
+  if (is(GroupState::kCompletingRebalance)) {
+    // The old id may be in the leader's assignment already.
+    return prepare_rebalance(
+        now, out, fmt::format("Updating metadata for static member {} with instance id {}", new_id, instance));
   }
+  if (!is(GroupState::kStable)) return;
+  if (protocol_name_ != members_.select_protocol()) {
+    return maybe_prepare_rebalance(
+        now, out,
+        fmt::format("Group's selectedProtocol will change because static member {} with instance id {} joined with "
+                    "change of protocol",
+                    new_id, instance));
+  }
+  log_.info(
+      "Static member which joins during Stable stage and doesn't affect selectProtocol will not trigger "
+      "rebalance.");
+  std::map<std::string, Slice> assignment;
+  for (const auto& [id, m] : members()) assignment[id] = m.assignment;
+  store_group(assignment, [=](Group* group, ErrorCode error, Offset, Now when, GroupEffects& effects) {
+    group->on_static_stored(new_id, before, skipping, error, when, effects);
+  });
 }
 
 void Group::on_static_stored(const std::string& new_id, const Replaced& before, bool skipping, ErrorCode error, Now now,
