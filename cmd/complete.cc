@@ -6,6 +6,7 @@
 #include "cmd/cli/command_line.h"
 #include "cmd/cli/config_toml.h"
 #include "cmd/cli/help.h"
+#include "cmd/cli/option_table.h"
 #include "cmd/cli/own_syntax.h"
 #include "cmd/environment/system_properties.h"
 #include "cmd/kafka/common/client_config.h"
@@ -155,26 +156,8 @@ const Option* option_before(const Command& command, const std::vector<std::strin
     name = typed.substr(0, eq);
     typed.erase(0, eq + 1);
   }
-  if (!name.starts_with('-')) return nullptr;
-  name.erase(0, name.find_first_not_of('-'));
-  for (const Option& o : command.options) {
-    const bool known =
-        name == o.name || (!name.empty() && name == o.also) || (name.size() == 1 && name[0] == o.short_name);
-    if (known && o.kind != ArgKind::kFlag) return &o;
-  }
-  return nullptr;
-}
-
-std::vector<std::string> split_choices(const std::string& choices) {
-  std::vector<std::string> out(1);
-  for (const char c : choices) {
-    if (c == '|') {
-      out.emplace_back();
-    } else {
-      out.back() += c;
-    }
-  }
-  return out;
+  const Option* option = name.contains('=') ? nullptr : option_named_by(command, name);
+  return option != nullptr && option->kind != ArgKind::kFlag ? option : nullptr;
 }
 
 // The complete arguments that are neither options nor their values.
@@ -207,11 +190,11 @@ CompletionTarget completion_target(const Command& command, const std::vector<std
   const Option* option = option_before(command, words, w.typed);
   const std::vector<std::string> earlier = positional_words(command, words);
   const bool may_be_word = option == nullptr && !w.typed.starts_with('-') && words[0] == name;
-  if (may_be_word) option = next_short_form_option(command, earlier);
+  if (may_be_word) option = next_verb_option(command, earlier);
   if (words[words.size() - 2] == "--context" || (name == "context" && earlier == std::vector<std::string>{"use"})) {
     w.value = Value::kContext;
-  } else if (may_be_word && earlier.empty() && !verbs_of(command).empty()) {
-    w.choices = join(verbs_of(command), "|");
+  } else if (const auto verbs = verbs_of(command, join(earlier, " ")); may_be_word && !verbs.empty()) {
+    w.choices = join(verbs, "|");
   } else if (option != nullptr) {
     const std::string_view before = option->name;
     w.choices = choices_of(*option);
@@ -229,8 +212,8 @@ CompletionTarget completion_target(const Command& command, const std::vector<std
         w.typed.erase(0, comma + 1);
       }
     }
-  } else if (const auto subs = split_choices(all_subs);
-             !subs.front().empty() && !w.typed.starts_with('-') &&
+  } else if (const auto subs = words_of(all_subs);
+             !subs.empty() && !w.typed.starts_with('-') &&
              std::find_first_of(words.begin() + 1, words.end() - 1, subs.begin(), subs.end()) == words.end() - 1) {
     w.choices = all_subs;
   } else if (name == "lag") {
@@ -239,7 +222,7 @@ CompletionTarget completion_target(const Command& command, const std::vector<std
     w.value = Value::kBroker;
   } else if (name == "consume" || (name == "produce" && words.size() == 2)) {  // produce takes files after the topic
     w.value = Value::kTopic;
-  } else if (name == "config") {
+  } else if (name == "configs" && !earlier.empty() && earlier[0] == "explain") {
     w.value = Value::kAnyKey;
   } else if (w.typed.starts_with('/') && (name == "zk-cli" || name == "zookeeper-shell")) {
     w.value = Value::kZnode;
@@ -342,7 +325,7 @@ std::vector<std::string> complete_word(std::vector<std::string> words) {
   std::vector<std::string> all;
   switch (w.value) {
     case Value::kNone:
-      if (!w.choices.empty()) all = split_choices(w.choices);
+      all = words_of(w.choices);
       break;
     case Value::kBrokers:
     case Value::kZooKeeper:

@@ -8,7 +8,6 @@
 #include <filesystem>
 #include <functional>
 
-#include "cmd/cli/command_line.h"
 #include "cmd/cli/config_toml.h"
 #include "cmd/environment/system_properties.h"
 #include "cmd/kafka/common/tool.h"
@@ -24,16 +23,13 @@ constexpr Option kContextOptions[] = {
     {.name = "bootstrap-server",
      .kind = ArgKind::kString,
      .metavar = "HOSTS",
-     .help = "With add: the brokers, as a comma-separated list of host:port.",
+     .help = "The brokers, as a comma-separated list of host:port.",
      .short_name = 'b'},
-    {.name = "zookeeper",
-     .kind = ArgKind::kString,
-     .metavar = "HOSTS",
-     .help = "With add: the ZooKeeper connect string."},
+    {.name = "zookeeper", .kind = ArgKind::kString, .metavar = "HOSTS", .help = "The ZooKeeper connect string."},
     {.name = "command-config",
      .kind = ArgKind::kString,
      .metavar = "FILE",
-     .help = "With add: a properties file with client settings, such as TLS and SASL."},
+     .help = "A properties file with client settings, such as TLS and SASL."},
     kOutputOption};
 
 using ContextResult = std::expected<std::string, std::string>;  // a text or an error message
@@ -112,24 +108,19 @@ ContextResult add_context(const std::string& name, const Parsed& parsed) {
 }
 
 int run_context(const Invocation& invocation, const Parsed& parsed) {
-  const auto& words = parsed.words();
-  const std::string verb = words.empty() ? "list" : words[0];
-  const bool list = verb == "list";
-  if (list ? words.size() > 1 : (verb != "use" && verb != "add") || words.size() != 2) {
-    return report_usage_error(invocation, {"expected list, use NAME or add NAME", "",
-                                           "to change or remove a context, edit its table in " + config_path()});
-  }
-  for (const Option& option : kContextOptions) {
-    if (!parsed.has(option.name) || verb == (option.own ? "list" : "add")) continue;
-    return report_usage_error(invocation, {option.spelled() + " does not apply to " + verb});
-  }
-  const ContextResult result = list            ? list_contexts(format_of(parsed.get("output")))
-                               : verb == "use" ? use_context(words[1])
-                                               : add_context(words[1], parsed);
+  const ContextResult result = invocation.verb == "use"   ? use_context(parsed.words()[0])
+                               : invocation.verb == "add" ? add_context(parsed.words()[0], parsed)
+                                                          : list_contexts(format_of(parsed.get("output")));
   if (result) return print_text(*result);
   fmt::print(stderr, "kz context: {}\n", result.error());
   return 1;
 }
+
+constexpr Verb kContextVerbs[] = {
+    {"", "", "", "output", run_context},
+    {"list", "", "List the contexts. This is the default.", "output", run_context},
+    {"use", "NAME", "Make a context the current one.", "", run_context},
+    {"add", "NAME", "Add a context.", "bootstrap-server|zookeeper|command-config", run_context}};
 
 }  // namespace
 
@@ -137,7 +128,7 @@ const Command kContextCommand{
     .name = "context",
     .aliases = {},
     .summary = "Name clusters and switch between them",
-    .synopsis = "{list|use|add} [NAME] [-b HOSTS] [--zookeeper HOSTS] [--command-config FILE]",
+    .synopsis = "[VERB] [OPTION]...",
     .description =
         "A context is the address and the client settings of a cluster, stored in ~/.config/kz/kz.toml. Commands use "
         "the current context unless they are given an address or --context NAME. The first context becomes the current "
@@ -145,11 +136,12 @@ const Command kContextCommand{
         "To change or remove a context, edit the file. Its comments are kept.",
     .options = kContextOptions,
     .grammar = Grammar::kPlain,
-    .run = run_context,
+    .run = nullptr,
     .examples =
         "kz context add production -b kafka1:9093 --command-config client.properties\n"
         "kz context use production\n"
         "kz context list\n",
+    .verbs = kContextVerbs,
     .is_client = false};
 
 }  // namespace kz::cmd

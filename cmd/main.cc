@@ -14,7 +14,7 @@
 
 #include "cmd/cli/command_line.h"
 #include "cmd/cli/help.h"
-#include "cmd/cli/own_syntax.h"
+#include "cmd/cli/option_table.h"
 #include "cmd/complete.h"
 #include "cmd/config_reference.h"
 #include "cmd/container/root_step.h"
@@ -135,7 +135,7 @@ int help(const std::vector<std::string>& args) {
   if (man && args.size() == 1) return print_text(man_overview());
   const Command* command = find_command(args[man ? 1 : 0]);
   if (command == nullptr) return unknown_command(args[man ? 1 : 0]);
-  return print_text(man ? man_page(*command) : command_help(*command, {args.begin() + 1, args.end()}));
+  return print_text(man ? man_page(*command) : command_help(*command, kz::join(std::span(args).subspan(1), " ")));
 }
 
 // Allows the shared options before the command: kz --context production status.

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <cstdio>
 #include <map>
-#include <ranges>
 #include <string>
 #include <utility>
 #include <vector>
@@ -108,9 +107,7 @@ std::string explicit_target(const Translation& translation, const ParseOutcome& 
 // --watch must not repeat a change.
 std::optional<UsageError> misplaced_watch(const Command& command, const Parsed& parsed) {
   if (command.watchable[0] == '\0' || !parsed.has("watch")) return std::nullopt;
-  std::vector<std::string> actions;
-  for (const auto action : std::views::split(std::string_view(command.watchable), '|'))
-    actions.emplace_back(action.begin(), action.end());
+  const std::vector<std::string> actions = words_of(command.watchable);
   const auto chosen = [&](const std::string& action) {
     return command.sub_commands[0] != '\0' ? parsed.words().at(0) == action : parsed.has(action);
   };
@@ -140,9 +137,15 @@ int run_command(const Invocation& typed) {
     return report_usage_error(rejected, error);
   };
   if (!translation) return reject(typed, translation.error());
+  if (!translation->verb.empty() && find_verb(command, translation->verb)->run != nullptr) {
+    // A verb that kz adds to one of Apache's tools needs neither Apache's parser nor a cluster.
+    Command own = command;
+    own.grammar = Grammar::kPlain;
+    own.is_client = false;
+    return run_command({&own, typed.called_as, typed.called_path, typed.args});
+  }
   Invocation invocation = typed;
   invocation.args = translation->args;
-  invocation.verb = translation->verb;
   auto configured = read_configured(invocation, *translation);
   if (!configured) {
     std::fprintf(stderr, "kz: %s\n", configured.error().c_str());
@@ -151,7 +154,8 @@ int run_command(const Invocation& typed) {
   const bool context_has_address = has_address(*configured);
   const ParseOutcome outcome = parse_invocation(invocation, *configured);
   if (!outcome.errors.empty()) return reject(invocation, outcome.errors[0]);
-  if (outcome.help) return print_text(command_help(command, invocation.args));
+  invocation.verb = command.grammar == Grammar::kPlain ? outcome.verb : translation->verb;
+  if (outcome.help) return print_text(command_help(invocation));
   if (outcome.version) return print_text(fmt::format("{} (kz {})\n", kKafkaRelease, KZ_VERSION));
   if (translation->context && !outcome.uses_context) {
     return report_usage_error(invocation, {"--context cannot be combined with the address of a server",
@@ -175,7 +179,8 @@ int run_command(const Invocation& typed) {
     wait_policy() = {
         .reports = true, .apache_messages = !own_name, .fails_fast = own_name, .timeout = translation->timeout};
   }
-  const int status = command.run(invocation, outcome.parsed);
+  const Verb* verb = find_verb(command, invocation.verb);
+  const int status = (verb != nullptr && verb->run != nullptr ? verb->run : command.run)(invocation, outcome.parsed);
   stop_logging();
   return status;
 }

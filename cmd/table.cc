@@ -18,7 +18,6 @@
 #include "cmd/kafka/cluster/log_dirs.h"
 #include "cmd/kafka/cluster/status.h"
 #include "cmd/kafka/configs/client_metrics.h"
-#include "cmd/kafka/configs/config_explain.h"
 #include "cmd/kafka/configs/configs.h"
 #include "cmd/kafka/dump/dump_log.h"
 #include "cmd/kafka/groups/consumer_groups.h"
@@ -65,8 +64,8 @@ std::span<const CommandGroup> command_groups() {
         &kReassignPartitionsCommand, &kLeaderElectionCommand, &kPreferredReplicaElectionCommand, &kTransactionsCommand,
         &kMirrorMakerCommand}},
       {"Configuration and cluster",
-       {&kConfigsCommand, &kConfigCommand, &kRebalanceCommand, &kDecommissionCommand, &kCanStopCommand,
-        &kClusterCommand, &kFeaturesCommand, &kMetadataQuorumCommand, &kClientMetricsCommand}},
+       {&kConfigsCommand, &kRebalanceCommand, &kDecommissionCommand, &kCanStopCommand, &kClusterCommand,
+        &kFeaturesCommand, &kMetadataQuorumCommand, &kClientMetricsCommand}},
       {"Security", {&kAclsCommand, &kDelegationTokensCommand, &kZkSecurityMigrationCommand}},
       {"Troubleshooting",
        {&kDoctorCommand, &kLogDirsCommand, &kDumpLogCommand, &kSetAsideCommand, &kReplicaVerificationCommand,

@@ -26,15 +26,11 @@ std::string syntax(const Option& o) {
   return out;
 }
 
-bool among(std::string_view word, std::string_view all) {
-  return !word.empty() && ("|" + std::string(all) + "|").find("|" + std::string(word) + "|") != std::string::npos;
-}
-
 // Returns the options of a subcommand, or the top-level options if `sub_command` is empty.
 std::vector<const Option*> options_of(const Command& command, std::string_view sub_command) {
   std::vector<const Option*> out;
   for (const Option& o : command.options) {
-    if (o.own || (o.of_sub[0] == '\0' ? sub_command.empty() : among(sub_command, o.of_sub))) out.push_back(&o);
+    if (o.own || (o.of_sub[0] == '\0' ? sub_command.empty() : is_listed(sub_command, o.of_sub))) out.push_back(&o);
   }
   return out;
 }
@@ -93,7 +89,7 @@ std::string check_value(const Option& o, const std::string& value) {
 std::string missing(const std::vector<const Option*>& options, const Parsed& parsed, std::string_view sub_command) {
   std::string problem;
   for (const Option* o : options) {
-    if (o->required && !parsed.has(o->name) && !among(sub_command, o->not_for))
+    if (o->required && !parsed.has(o->name) && !is_listed(sub_command, o->not_for))
       problem = "argument " + textual_name(*o) + " is required";
   }
   if (!problem.empty()) return problem;
@@ -164,16 +160,6 @@ std::string alternatives(std::string_view word, const std::vector<std::string>& 
   std::string out = "\nDid you mean:\n";
   for (const auto& [distance, name] : all) {
     if (distance == all[0].first) out += "\t" + name + "\n";
-  }
-  return out;
-}
-
-std::vector<std::string> words_of(std::string_view rest) {
-  std::vector<std::string> out;
-  while (!rest.empty()) {
-    const size_t end = std::min(rest.find('|'), rest.size());
-    out.emplace_back(rest.substr(0, end));
-    rest.remove_prefix(std::min(end + 1, rest.size()));
   }
   return out;
 }

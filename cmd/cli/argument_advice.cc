@@ -14,13 +14,6 @@
 namespace kz::cmd {
 namespace {
 
-// Returns the option that a word such as --topic or --topic=orders names, or null.
-const Option* option_named_by(const Command& command, std::string_view word) {
-  if (!word.starts_with('-')) return nullptr;
-  word = word.substr(0, word.find('='));
-  return find_option(command, word.substr(std::min(word.find_first_not_of('-'), word.size())));
-}
-
 std::string option_value_advice(const Command& command, const Option& option, std::string_view value) {
   const std::string_view name = option.name;
   if (value.starts_with("--") && option_named_by(command, value) != nullptr && !value.contains('=')) {

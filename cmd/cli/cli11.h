@@ -7,6 +7,7 @@
 
 namespace kz::cmd {
 
+// Checks the verb, its options and the number of its arguments.
 // Does not apply defaults or kz.toml, and does not check for missing or repeated options.
 ParseOutcome parse_cli11(const Command& command, const std::vector<std::string>& args);
 

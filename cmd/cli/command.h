@@ -27,7 +27,7 @@ enum class Unit : uint8_t { kNone, kMilliseconds, kSeconds, kMinutes, kIsoDurati
 struct Option {
   const char* name;  // long name without dashes
   ArgKind kind = ArgKind::kFlag;
-  const char* metavar = "";  // placeholder for the value in help: "HOSTS", "Integer: # of partitions"
+  const char* metavar = "";  // names the value: "HOSTS", or Apache's "Integer: # of partitions"
   const char* help = "";
   const char* default_value = "";    // shown in help and used when the option is absent; "" = none
   bool required = false;             // must be on the command line or in kz.toml
@@ -45,6 +45,8 @@ struct Option {
   const char* not_for = "";  // Grammar::kArgparse: the subcommands for which `required` does not apply, "a|b"
   const char* one_of = "";   // Grammar::kArgparse: names a group of options of which exactly one is required
   Unit unit = Unit::kNone;
+  char own_short_name = 0;       // a short name that Apache's script does not accept
+  const char* own_metavar = "";  // names the value under `kz COMMAND`, if value_name() derives no good name
 
   std::string spelled() const { return (one_dash ? "-" : "--") + std::string(name); }
 };
@@ -59,19 +61,11 @@ class Parsed {
   std::vector<std::string> all(std::string_view name) const;
   int64_t number(std::string_view name) const;                      // already validated by the parser
   int32_t number32(std::string_view name) const;                    // clamps the value of a kLong
-  const std::vector<std::string>& words() const { return words_; }  // non-option arguments in order
+  const std::vector<std::string>& words() const { return words_; }  // non-option arguments, without the Verb
 
   std::map<std::string, std::vector<std::string>, std::less<>> values_;
   std::map<std::string, std::string, std::less<>> defaults_;
   std::vector<std::string> words_;
-};
-
-// An abbreviation that applies only under `kz COMMAND`. It is either a short option, {"-p", "--partitions"}, or a verb,
-// {"describe [TOPIC...]", "--describe --topic"}. A verb stands for one flag, and its arguments are the values of the
-// options that follow that flag.
-struct ShortForm {
-  const char* usage;
-  const char* means;
 };
 
 struct Command;
@@ -108,7 +102,7 @@ struct Invocation {
   std::string called_path;        // the program's path, with symbolic links unresolved; locates the installation
   std::vector<std::string> args;  // the unparsed arguments after the command name
   // run_command() sets these, and translates `args` (see own_syntax.h).
-  std::string verb{};     // of the short form that was used, or empty
+  std::string verb{};     // Verb::name, or empty
   std::string context{};  // the context that supplies the address, or empty
 
   // True for `kz topics`, false for kafka-topics.sh. Under its kz name a command prints short errors instead of
@@ -128,6 +122,19 @@ enum class Grammar : uint8_t {
   kRaw,           // the command parses Parsed::words() itself (zk-cli, zk-server, kafka-server-start)
 };
 
+// A subcommand under `kz COMMAND`. It has either `run` or `means`.
+struct Verb {
+  const char* name;       // "apply", or "certs renew" for a nested verb; "" applies if no verb is given
+  const char* arguments;  // also sets how many there may be: "OLD NEW", "[FILE]", "HOST...", "[HOST...]"
+  const char* summary;    // sentences for the help; "" hides the verb
+  const char* options;    // those that apply besides Command::common_options, "a|b"
+  // Replaces Command::run. The parser has checked the number of arguments, and has rejected other options.
+  int (*run)(const Invocation&, const Parsed&) = nullptr;
+  // The options of Apache's tool that the verb stands for, "--describe --topic". The arguments become their values,
+  // and the tool checks the result.
+  const char* means = "";
+};
+
 struct Command {
   const char* name;                  // "topics"
   std::vector<const char*> aliases;  // "kafka-topics", "kafka-topics.sh", ...
@@ -136,7 +143,7 @@ struct Command {
   const char* description;           // paragraphs for help and the man page
   std::span<const Option> options;
   Grammar grammar = Grammar::kPlain;
-  int (*run)(const Invocation&, const Parsed&);  // returns the exit status
+  int (*run)(const Invocation&, const Parsed&);  // returns the exit status; null if a verb is required
   // Prints a usage error for tools whose Apache version catches the exception and prints it in its own format.
   int (*value_error)(const UsageError&) = nullptr;
   const char* program = "";       // Grammar::kArgparse: the program name in Apache's usage text
@@ -145,13 +152,12 @@ struct Command {
   const char* newer_sub_commands = "";
   const char* sub_metavar = "";  // Grammar::kArgparse: placeholder for the subcommand in the usage; "" = list them
   const char* examples = "";     // at least one complete command line; each ends in a newline
-  std::span<const ShortForm> short_forms{};
-  const char* nickname = nullptr;  // a shorter name that counts as the command's own: "group"
+  std::span<const Verb> verbs{};
+  const char* common_options = "";  // those that apply with every verb and without one, "a|b"
+  const char* nickname = nullptr;   // a shorter name that counts as the command's own: "group"
   // The flags or subcommands that --watch may repeat, "list|describe". "" if the command checks that itself.
   const char* watchable = "";
   bool is_client = true;  // false if an option such as --bootstrap-server names no server to connect to now
-  // Returns the help for one subcommand, or "" if `words` name none.
-  std::string (*sub_command_help)(const std::vector<std::string>& words) = nullptr;
 };
 
 inline bool Invocation::by_own_name() const { return called_as == command->name; }

@@ -12,6 +12,7 @@ namespace kz::cmd {
 // Every command accepts --help and --version. If either is present, the other fields may be incomplete.
 struct ParseOutcome {
   Parsed parsed;
+  std::string verb;  // Verb::name, or empty; with `help`, perhaps only its first words
   bool help = false;
   bool version = false;
   bool uses_context = true;        // the command line names no server, so the kz.toml context applies

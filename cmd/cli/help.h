@@ -18,10 +18,24 @@ std::string examples(const Command& command);
 inline constexpr const char* kSharedOptionsNote =
     "As `kz COMMAND`, the tools also take --context NAME to select a cluster, --timeout DURATION to give up after that "
     "long without progress, and -y to skip confirmations. Durations and sizes may have units: 90s, 1h30m, 3d, 50MB.";
-// One line for each short form, with the options that it stands for.
-std::string short_forms(const Command& command);
-// `kz help COMMAND` and `kz COMMAND --help`. `words` are the other arguments, which may name a subcommand.
-std::string command_help(const Command& command, const std::vector<std::string>& words = {});
+
+// The part of the help or the man page that describes one verb.
+struct HelpSection {
+  std::string usage;  // "kz topics create TOPIC"
+  std::string text;
+  std::vector<const Option*> options;
+};
+// Returns a section for each verb, with the options that only it has, and then one without `usage` for all others.
+std::vector<HelpSection> help_sections(const Command& command);
+// Such as "-b, --bootstrap-server HOSTS".
+std::string option_usage(const Command& command, const Option& option);
+// The option's help, with its default and its alias.
+std::string option_description(const Option& option);
+
+// `kz help COMMAND [VERB]`.
+std::string command_help(const Command& command, std::string_view verb_name = {});
+// --help. Under an Apache script name, it has option_columns() and no verbs.
+std::string command_help(const Invocation& invocation);
 // `kz help`.
 std::string overview();
 

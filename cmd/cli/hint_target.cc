@@ -27,6 +27,7 @@ std::string add_target(std::string text, const std::string& options, bool listin
     const std::string words = text.substr(begin + 4, end - begin - 4);
     const Command* command = find_command(words.substr(0, words.find(' ')));
     if (command == nullptr || !connects(*command) || find_option(*command, "command-config") == nullptr) continue;
+    if (words.contains(" explain ")) continue;  // needs no cluster
     const bool has_target = words.starts_with("doctor ") || words.contains(" -b ") || words.contains(" --context ") ||
                             words.contains(" --bootstrap-server ") || words.contains(" --zookeeper ");
     const bool lists = words.ends_with("list") || words.ends_with("--describe");

@@ -80,29 +80,25 @@ std::string man_page(const Command& command) {
   out += ".SH NAME\nkz\\-" + roff(command.name) + " \\- " + roff(command.summary) + "\n";
   out += ".SH SYNOPSIS\n.B kz " + roff(command.name) + "\n" + roff(command.synopsis) + "\n";
   if (command.description[0] != '\0') out += ".SH DESCRIPTION\n" + roff(command.description) + "\n";
-  if (const std::string text = short_forms(command); !text.empty())
-    out += ".SH SHORT FORMS\n.nf\n" + roff(text) + ".fi\n";
   if (command.examples[0] != '\0') {
     out += ".SH EXAMPLES\n" +
            (needs_bootstrap_server(command) ? "In these examples, " + roff(kExamplesNote) + ".\n.PP\n" : "");
     out += ".nf\n" + roff(command.examples) + ".fi\n";
   }
-  if (!command.options.empty()) {
-    out += ".SH OPTIONS\n";
-    for (const Option& o : command.options) {
-      out += ".TP\n.B " + (o.short_name != 0 ? std::string("\\-") + o.short_name + ", " : "") + roff(o.spelled());
-      if (o.kind != ArgKind::kFlag) out += " \\fI" + roff(o.metavar[0] != '\0' ? o.metavar : "String") + "\\fR";
-      out += "\n" + roff(o.help);
-      if (o.default_value[0] != '\0') out += " Default: " + roff(o.default_value) + ".";
-      if (o.required) out += " Required.";
-      if (o.repeatable && !std::string_view(o.help).contains("May be repeated")) out += " May be repeated.";
-      if (o.deprecated != nullptr) out += " Deprecated: use " + roff(o.deprecated) + ".";
-      out += "\n";
+  const std::vector<HelpSection> sections = help_sections(command);
+  if (!sections.empty() && !sections.front().usage.empty()) out += ".SH VERBS\n";
+  for (const HelpSection& section : sections) {
+    out += section.usage.empty() ? ".SH OPTIONS\n" : ".SS " + roff(section.usage) + "\n";
+    if (!section.text.empty()) out += roff(section.text) + "\n";
+    for (const Option* o : section.options) {
+      out += ".TP\n.B " + roff(option_usage(command, *o)) + "\n" + roff(option_description(*o));
+      out += o->repeatable && !std::string_view(o->help).contains("May be repeated") ? " May be repeated.\n" : "\n";
     }
   }
   if (connects(command)) out += ".PP\n" + roff(kSharedOptionsNote) + "\n";
   if (!command.aliases.empty()) {
     out += ".SH ALIASES\n";
+    if (command.nickname != nullptr) out += ".B kz " + roff(command.nickname) + "\n.br\n";
     for (const char* alias : command.aliases) out += ".B " + roff(alias) + "\n.br\n";
   }
   if (reads_config(command)) {

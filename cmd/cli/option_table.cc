@@ -2,20 +2,69 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <ranges>
 #include <vector>
 
 #include "cmd/cli/command_line.h"
 #include "core/text/number.h"
+#include "core/text/text.h"
 
 namespace kz::cmd {
-namespace {
 
-bool is_choice(const Option& option, std::string_view value) {
-  const std::string all = "|" + std::string(option.choices) + "|";
-  return all == "||" || (!value.empty() && all.find("|" + std::string(value) + "|") != std::string::npos);
+std::vector<std::string> words_of(std::string_view list, char separator) {
+  std::vector<std::string> words;
+  for (const auto word : std::views::split(list, separator)) words.emplace_back(word.begin(), word.end());
+  return words;
 }
 
-}  // namespace
+bool is_listed(std::string_view word, std::string_view list) { return std::ranges::count(words_of(list), word) > 0; }
+
+const Verb* find_verb(const Command& command, std::string_view name) {
+  const auto found = std::ranges::find(command.verbs, name, &Verb::name);
+  return found == command.verbs.end() ? nullptr : &*found;
+}
+
+std::vector<std::string> verbs_of(const Command& command, const std::string& parent) {
+  const std::string prefix = parent.empty() ? "" : parent + " ";
+  std::vector<std::string> words;
+  for (const Verb& verb : command.verbs) {
+    if (verb.summary[0] == '\0' || !std::string_view(verb.name).starts_with(prefix)) continue;
+    const std::string word = words_of(verb.name + prefix.size(), ' ').at(0);
+    if (std::ranges::count(words, word) == 0) words.push_back(word);
+  }
+  return words;
+}
+
+std::string verb_usage(const Command& command, const Verb& verb) {
+  return std::string(trim(std::string("kz ") + command.name + " " + verb.name + " " + verb.arguments));
+}
+
+bool applies_to(const Command& command, const Verb* verb, const Option& option) {
+  if (is_listed(option.name, command.common_options)) return true;
+  const auto lists_it = [&](const Verb& each) { return is_listed(option.name, each.options); };
+  return verb != nullptr ? lists_it(*verb) : std::ranges::none_of(command.verbs, lists_it);
+}
+
+char short_name_of(const Command& command, const Option& option) {
+  if (option.short_name != 0) return option.short_name;
+  if (is_listed(option.name, "bootstrap-server|server") && find_option(command, "b") == nullptr) return 'b';
+  return std::string_view(option.name) == "yes" ? 'y' : option.own_short_name;
+}
+
+std::string value_name(const Option& option) {
+  const std::string name = option.name, metavar = option.metavar;
+  if (option.own_metavar[0] != '\0') return option.own_metavar;
+  if (option.choices[0] != '\0') return option.choices;
+  if (name.starts_with("bootstrap-") || is_listed(name, "broker-list|zookeeper|zookeeper.connect")) return "HOSTS";
+  if (name.ends_with("-file") || name == "command-config") return "FILE";
+  if (!metavar.empty() && metavar == upper(metavar)) return metavar;
+  if (option.unit != Unit::kNone) return option.unit == Unit::kBytes ? "BYTES" : "DURATION";
+  if (option.kind == ArgKind::kInt || option.kind == ArgKind::kLong || metavar.starts_with("Long")) return "N";
+  if (metavar.contains("file")) return "FILE";
+  if (metavar.contains("regex")) return "REGEX";
+  if (metavar.contains('=') || name.contains("propert")) return "KEY=VALUE";
+  return upper(name.substr(name.find_last_of("-.") + 1));
+}
 
 const Option* find_option(const Command& command, std::string_view name) {
   for (const Option& o : command.options) {
@@ -23,6 +72,12 @@ const Option* find_option(const Command& command, std::string_view name) {
     if (o.short_name != 0 && name.size() == 1 && name[0] == o.short_name) return &o;
   }
   return nullptr;
+}
+
+const Option* option_named_by(const Command& command, std::string_view word) {
+  if (!word.starts_with('-')) return nullptr;
+  word = word.substr(0, word.find('='));
+  return find_option(command, word.substr(std::min(word.find_first_not_of('-'), word.size())));
 }
 
 bool connects(const Command& command) {
@@ -101,7 +156,7 @@ std::string invalid_value_hint(const Option& option, const std::string& value) {
     return number + ", or under `kz COMMAND` a " +
            (option.unit == Unit::kBytes ? "size such as 50MB" : "duration such as 90s or 1h30m");
   }
-  if (is_choice(option, value)) return "";
+  if (option.choices[0] == '\0' || is_listed(value, option.choices)) return "";
   // In kcat and rpk, -o is the offset.
   const bool offset = value == "beginning" || value == "start" || value == "end" || parse_java_integer<int64_t>(value);
   return "expected one of " + std::string(option.choices) +

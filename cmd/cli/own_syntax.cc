@@ -20,35 +20,23 @@ namespace {
 using Words = std::vector<std::string>;
 using Translated = std::expected<void, UsageError>;
 
-Words split_at_spaces(std::string_view text) {
-  Words out;
-  for (const auto word : std::views::split(text, ' ')) out.emplace_back(word.begin(), word.end());
-  return out;
-}
-
 bool starts_with_dash(std::string_view word) { return word.size() > 1 && word[0] == '-'; }
 
-const ShortForm* find_short_form(const Command& command, std::string_view first_word) {
-  const auto found = std::ranges::find(command.short_forms, first_word,
-                                       [](const ShortForm& form) { return split_at_spaces(form.usage).front(); });
-  return found == command.short_forms.end() ? nullptr : &*found;
-}
-
-// One argument in the usage of a short form: "TOPIC", "[TOPIC]" or "TOPIC...".
+// One argument of a verb: "TOPIC", "[TOPIC]" or "TOPIC...".
 struct Placeholder {
   const Option* option = nullptr;
   bool optional = false, repeated = false;
 };
 
-// The options in ShortForm::means that take a value receive the arguments, in order.
-std::vector<Placeholder> placeholders_of(const Command& command, const ShortForm& form) {
-  const Words usage = split_at_spaces(form.usage);
+// The options in Verb::means that take a value receive the arguments, in order.
+std::vector<Placeholder> placeholders_of(const Command& command, const Verb& verb) {
+  const Words usage = words_of(verb.arguments, ' ');
   std::vector<Placeholder> out;
-  for (const std::string& word : split_at_spaces(form.means)) {
-    const Option* option = word.starts_with("--") ? find_option(command, word.substr(2)) : nullptr;
+  for (const std::string& word : words_of(verb.means, ' ')) {
+    const Option* option = option_named_by(command, word);
     if (option == nullptr || option->kind == ArgKind::kFlag) continue;
-    const std::string& name = usage.at(out.size() + 1);
-    out.push_back({option, name.starts_with('['), name.ends_with("...")});
+    const std::string& name = usage.at(out.size());
+    out.push_back({option, name.starts_with('['), name.contains("...")});
   }
   return out;
 }
@@ -83,7 +71,7 @@ class Translator {
       : command_(*invocation.command), args_(invocation.args), own_name_(invocation.by_own_name()) {}
 
   std::expected<Translation, UsageError> translate() {
-    const bool has_verbs = own_name_ && !verbs_of(command_).empty();
+    const bool has_verbs = own_name_ && command_.grammar != Grammar::kPlain && !command_.verbs.empty();
     bool in_command = false;
     while (next_ < args_.size() && args_[next_] != "--") {
       const std::string& word = args_[next_++];
@@ -96,7 +84,7 @@ class Translator {
         (has_verbs ? words_ : out_.args).push_back(word);
       }
     }
-    if (!words_.empty()) KZ_RETURN_IF_ERROR(expand_short_form());
+    if (!words_.empty()) KZ_RETURN_IF_ERROR(expand_verb());
     out_.args.insert(out_.args.end(), args_.begin() + static_cast<std::ptrdiff_t>(next_), args_.end());
     return std::move(out_);
   }
@@ -108,7 +96,7 @@ class Translator {
     if (command_.grammar == Grammar::kPlain || command_.grammar == Grammar::kRaw || value.empty()) return word;
     if (name == "-o" && (value == "json" || value == "yaml")) return "--output=" + value;
     const bool number = value.find_first_not_of("0123456789") == std::string::npos;
-    return number && find_short_form(command_, name) != nullptr ? name + "=" + value : word;
+    return number && long_name(name) != name ? name + "=" + value : word;
   }
 
   // Adds the option and consumes its value.
@@ -122,7 +110,7 @@ class Translator {
     };
     if (name == "--context") return take_value(), set_context(value.value_or(""));
     if (own_name_) name = long_name(name);
-    const Option* option = find_option(command_, name.substr(std::min(name.find_first_not_of('-'), name.size())));
+    const Option* option = option_named_by(command_, name);
     if (own_name_ && name == "--yes" && option == nullptr) return {};  // this command asks nothing
     if (own_name_ && name == "--timeout" && connects(command_)) {
       take_value();
@@ -152,11 +140,11 @@ class Translator {
   }
 
   std::string long_name(const std::string& name) const {
-    if (const ShortForm* form = find_short_form(command_, name)) return form->means;
     if (name.size() != 2 || find_option(command_, name.substr(1)) != nullptr) return name;
-    if (name == "-b" && find_option(command_, "bootstrap-server") != nullptr) return "--bootstrap-server";
-    if (name == "-b" && find_option(command_, "server") != nullptr) return "-server";
-    if (name == "-h" && !command_.short_forms.empty()) return "--help";
+    for (const Option& option : command_.options) {
+      if (name[1] == short_name_of(command_, option)) return option.spelled();
+    }
+    if (name == "-h" && command_.grammar != Grammar::kRaw) return "--help";
     return name == "-y" ? "--yes" : name;
   }
 
@@ -172,9 +160,11 @@ class Translator {
     return {};
   }
 
-  Translated expand_short_form() {
-    const ShortForm* form = find_short_form(command_, words_.front());
-    Translated expanded = form != nullptr ? add_short_form(*form) : unknown_verb();
+  Translated expand_verb() {
+    const Verb* verb = find_verb(command_, words_.front());
+    if (verb != nullptr) out_.verb = verb->name;
+    if (verb != nullptr && verb->run != nullptr) return {};
+    Translated expanded = verb != nullptr ? add_verb(*verb) : unknown_verb();
     return parser_decides_ ? Translated() : expanded;
   }
 
@@ -183,7 +173,7 @@ class Translator {
     for (const Command* other : commands()) {
       // `kz groups reset`: kafka-groups.sh has only --list.
       if (other->nickname == nullptr || other->nickname + std::string("s") != command_.name ||
-          find_short_form(*other, words_.front()) == nullptr)
+          find_verb(*other, words_.front()) == nullptr)
         continue;
       return std::unexpected(UsageError{"this command has no verb " + words_.front(), "",
                                         fmt::format("did you mean `kz {} {}`?", other->nickname, join(words_, " "))});
@@ -196,11 +186,11 @@ class Translator {
                                                         : "the verbs are " + join(verbs, ", ")});
   }
 
-  Translated add_short_form(const ShortForm& form) {
-    const std::string usage = fmt::format("use `kz {} {}`", command_.name, form.usage);
-    Words added{split_at_spaces(form.means).front()};
+  Translated add_verb(const Verb& verb) {
+    const std::string usage = "use `" + verb_usage(command_, verb) + "`";
+    Words added{words_of(verb.means, ' ').front()};
     auto word = words_.begin() + 1;
-    for (const Placeholder& p : placeholders_of(command_, form)) {
+    for (const Placeholder& p : placeholders_of(command_, verb)) {
       const std::string name = p.option->spelled();
       const auto gives_option = [&](const std::string& a) {
         return a == name || a.starts_with(name + "=") || a == fmt::format("--all-{}s", p.option->name);
@@ -219,7 +209,6 @@ class Translator {
       }
     }
     if (word != words_.end()) return std::unexpected(UsageError{"unexpected argument '" + *word + "'", "", usage});
-    out_.verb = words_.front();
     out_.args.insert(out_.args.begin(), added.begin(), added.end());
     return {};
   }
@@ -244,17 +233,9 @@ std::expected<Translation, UsageError> translate_arguments(const Invocation& inv
   return Translator(invocation).translate();
 }
 
-std::vector<std::string> verbs_of(const Command& command) {
-  Words out;
-  for (const ShortForm& form : command.short_forms) {
-    if (!starts_with_dash(form.usage)) out.push_back(split_at_spaces(form.usage).front());
-  }
-  return out;
-}
-
-const Option* next_short_form_option(const Command& command, const std::vector<std::string>& words) {
-  const ShortForm* form = words.empty() ? nullptr : find_short_form(command, words.front());
-  const auto placeholders = form == nullptr ? std::vector<Placeholder>() : placeholders_of(command, *form);
+const Option* next_verb_option(const Command& command, const std::vector<std::string>& words) {
+  const Verb* verb = words.empty() ? nullptr : find_verb(command, words.front());
+  const auto placeholders = verb == nullptr ? std::vector<Placeholder>() : placeholders_of(command, *verb);
   if (words.size() <= placeholders.size())
     return placeholders.empty() ? nullptr : placeholders[words.size() - 1].option;
   return !placeholders.empty() && placeholders.back().repeated ? placeholders.back().option : nullptr;

@@ -1,5 +1,5 @@
-// The syntax that commands accept under `kz COMMAND` in addition to Apache's: short forms, units, and the options that
-// all commands share. It is translated into the options of the command's table before those are parsed.
+// The syntax that commands accept under `kz COMMAND` in addition to Apache's: verbs, short names, units, and the
+// options that all commands share. It is translated into the options of the command's table before those are parsed.
 #pragma once
 #include <expected>
 #include <optional>
@@ -14,7 +14,7 @@ namespace kz::cmd {
 
 struct Translation {
   std::vector<std::string> args;
-  std::string verb{};                    // of the short form that was used, or empty
+  std::string verb{};                    // Verb::name in one of Apache's tools, or empty
   std::optional<std::string> context{};  // --context
   std::optional<Duration> timeout{};     // --timeout with a unit
 };
@@ -22,12 +22,9 @@ struct Translation {
 // Under an Apache script name, this only removes --context.
 std::expected<Translation, UsageError> translate_arguments(const Invocation& invocation);
 
-// The first words of the command's short forms.
-std::vector<std::string> verbs_of(const Command& command);
-
-// Returns the option that receives the next argument of a short form, or null. `words` are the verb and the arguments
+// Returns the option that receives the next argument of a verb, or null. `words` are the verb and the arguments
 // so far, without options.
-const Option* next_short_form_option(const Command& command, const std::vector<std::string>& words);
+const Option* next_verb_option(const Command& command, const std::vector<std::string>& words);
 
 // Converts a value such as 3d or 10GB to a plain number if the key ends in .ms, .bytes or similar. Returns any other
 // value unchanged.

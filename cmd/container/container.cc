@@ -24,7 +24,6 @@ namespace kz::cmd {
 namespace container {
 namespace {
 
-constexpr const char* kVerbs = "run|configure|launch|print|health|live";
 constexpr std::pair<std::string_view, Role> kRoles[] = {
     {"kafka", Role::kKafka}, {"zookeeper", Role::kZooKeeper}, {"ui", Role::kUi}, {"all", Role::kAll}};
 
@@ -86,20 +85,14 @@ int run_container(const Invocation& invocation, const Parsed& parsed) {
     return report_usage_error(invocation, {std::move(message), "", std::move(remedy)});
   };
   const std::vector<std::string>& words = parsed.words();
-  const std::string verb = words.empty() ? "" : words[0];
-  if (std::ranges::count(split_list(kVerbs, "|"), verb) == 0) {
-    return usage(verb.empty() ? "a subcommand is required" : "unknown subcommand '" + verb + "'",
-                 fmt::format("use one of {}", kVerbs));
-  }
-  if (words.size() > 2)
-    return usage("unexpected argument '" + words[2] + "'", "settings come from environment variables");
-  const std::string name = words.size() == 2 ? words[1] : process_variable("KZ_ROLE");
+  const std::string& verb = invocation.verb;
+  const std::string name = words.empty() ? process_variable("KZ_ROLE") : words[0];
   const auto* known =
       name.empty() ? kRoles : std::ranges::find(kRoles, name, &std::pair<std::string_view, Role>::first);
   if (known == std::end(kRoles)) return usage("unknown role '" + name + "'", "use kafka, zookeeper, ui or all");
   const Role role = known->second;
   // The images' HEALTHCHECK also runs in a container that only holds the tools.
-  if (verb == "health" && words.size() == 1 && !is_server_container()) return print_text("no server to check\n");
+  if (verb == "health" && words.empty() && !is_server_container()) return print_text("no server to check\n");
   if (verb == "health") return check_health(role, HealthLevel::kReady);
   if (verb == "live") return check_health(role, HealthLevel::kLive);
   if (verb == "print") return print_plan(map_this_container(role));
@@ -117,6 +110,27 @@ int run_container(const Invocation& invocation, const Parsed& parsed) {
   return status != 0 || verb == "configure" ? status : launch(plan);
 }
 
+constexpr Verb kContainerVerbs[] = {
+    {"run", "[ROLE]",
+     "Configure and launch. Started as root in an image, it first gives the data directories to user 1000. Like every "
+     "command there, it then becomes that user, unless KZ_KEEP_ROOT is true. All output goes to standard output. "
+     "SIGTERM triggers a controlled shutdown, after which the exit status is 143, or 0 for the console.",
+     "", run_container},
+    {"configure", "[ROLE]",
+     "Write kafka.properties or zookeeper.properties to /etc/kafka, or to a temporary directory if that is not "
+     "writable.",
+     "", run_container},
+    {"launch", "[ROLE]", "Start the server from the file that configure wrote.", "", run_container},
+    {"print", "[ROLE]",
+     "Show the resulting configuration with the source of each key, without secrets, and name the variables that have "
+     "no effect. It changes nothing, but runs commands such as HOSTNAME_COMMAND.",
+     "", run_container},
+    {"health", "[ROLE]",
+     "Exit with status 0 if the servers of this container are ready, and otherwise with 1. It needs no credentials, "
+     "even if all listeners use TLS or SASL. Without ROLE, it also succeeds in a container that runs no server.",
+     "", run_container},
+    {"live", "[ROLE]", "Only check that the servers respond. It succeeds without a quorum.", "", run_container}};
+
 }  // namespace
 }  // namespace container
 
@@ -124,30 +138,20 @@ const Command kContainerCommand{
     .name = "container",
     .aliases = {},
     .summary = "Configure and run the servers of an image",
-    .synopsis = "{run|configure|launch|print|health|live} [kafka|zookeeper|ui|all]",
+    .synopsis = "VERB [kafka|zookeeper|ui|all]",
     .description =
         "The command of kz's container images. It understands the environment variables and mounted files of "
         "wurstmeister's, Confluent's, Bitnami's, Apache's and Debezium's images and of the official ZooKeeper image, "
         "in "
         "any mix. The role defaults to $KZ_ROLE, and then to kafka. The role all is ZooKeeper, a broker and the web "
-        "console.\n\n"
-        "print shows the resulting configuration with the source of each key, without secrets. It also names the "
-        "variables that have no effect. It changes nothing, but runs commands such as HOSTNAME_COMMAND.\n\n"
-        "configure writes /etc/kafka/kafka.properties or zookeeper.properties, or uses a temporary directory if "
-        "/etc/kafka is not writable. launch starts the server from that "
-        "file. run does both. Started as root in an image, it first gives the data directories to user 1000. Like "
-        "every command there, it then becomes that user, unless KZ_KEEP_ROOT is true. All output goes to standard "
-        "output. SIGTERM triggers a controlled shutdown, after which the exit status is 143, or 0 for the console.\n\n"
-        "health exits with status 0 if the servers of this container are ready, and otherwise with 1. It needs no "
-        "credentials, even if all listeners use TLS or SASL. Without a role argument, it also succeeds in a container "
-        "that runs no server. live only checks that the servers respond, so it succeeds without a quorum.",
+        "console.",
     .options = {},
     .grammar = Grammar::kPlain,
-    .run = container::run_container,
-    .sub_commands = container::kVerbs,
+    .run = nullptr,
     .examples =
         "kz container print\n"
         "kz container run zookeeper\n"
-        "kz container health\n"};
+        "kz container health\n",
+    .verbs = container::kContainerVerbs};
 
 }  // namespace kz::cmd

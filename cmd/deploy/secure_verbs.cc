@@ -191,22 +191,13 @@ DeployResult<std::string> secure_client_file(const VerbCall& call, const std::st
 }  // namespace
 
 DeployResult<int> run_certs(const VerbCall& call) {
-  const std::string& action = call.arguments.front();
-  const char* const own_option = action == "status" ? "output" : "host";
-  if (action != "status" && action != "renew" && action != "rotate-ca") {
-    return failure(fmt::format("unknown action \"{}\"", action), "use status, renew or rotate-ca");
-  }
-  for (const std::string_view option : {"host", "output", "prepare", "except"}) {
-    if (!call.options.has(option) || option == own_option || (option != "output" && action == "rotate-ca")) continue;
-    return failure(fmt::format("--{} does not apply to `kz deploy certs {}`", option, action));
-  }
   KZ_TRY(ClusterSpec spec, load_secure_spec(call));
   // Such a host may be compromised, so it gets no certificate even if it is reachable.
   const HostNames excepted = call.selection().except;
   std::erase_if(spec.hosts, [&](const HostSpec& host) { return std::ranges::count(excepted, host.name) > 0; });
   const std::unique_ptr<Deployment> deployment = call.connect(std::move(spec));
-  if (action == "status") return show_certificates(call, *deployment);
-  if (action == "renew") return change_certificates(call, *deployment, CertificateGoal::kRenew);
+  if (call.verb == "certs status") return show_certificates(call, *deployment);
+  if (call.verb == "certs renew") return change_certificates(call, *deployment, CertificateGoal::kRenew);
   return change_certificates(
       call, *deployment, call.options.has("prepare") ? CertificateGoal::kPrepareRotation : CertificateGoal::kRotate);
 }

@@ -1,6 +1,5 @@
 // The verbs of `kz deploy`. To add one, add a row to the table in deploy.cc, and its options to the option table there.
 #pragma once
-#include <cstddef>
 #include <memory>
 #include <string>
 #include <vector>
@@ -40,17 +39,6 @@ struct VerbCall {
   RunOptions run_options() const;
   // Applies --host, --except and --role.
   ServerFilter selection() const;
-};
-
-struct Verb {
-  const char* name;
-  const char* arguments;  // for the help, such as "HOST..."
-  const char* summary;    // one sentence for the help
-  // The names of the options that apply besides --file, as "a|b". Any other option is an error.
-  const char* options;
-  size_t arguments_min;
-  size_t arguments_max;
-  DeployResult<int> (*run)(const VerbCall&);  // returns the exit status; a failure is printed and exits with 1
 };
 
 }  // namespace kz::deploy

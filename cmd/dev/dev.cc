@@ -29,24 +29,24 @@ namespace {
 constexpr int64_t kBrokersMax = 32;  // each has about 15 threads
 
 constexpr Option kOptions[] = {
-    {"brokers", ArgKind::kInt, "number",
+    {"brokers", ArgKind::kInt, "N",
      "Number of brokers. They get the ids 0, 1, ... and consecutive ports starting at --port. The default replication "
      "factor is the number of brokers, up to 3.",
      "1"},
-    {"port", ArgKind::kInt, "port", "Port of the first broker. 0 picks a free port and prints it.", "9092"},
-    {"zookeeper-port", ArgKind::kInt, "port", "ZooKeeper's client port. 0 picks a free port and prints it.", "2181"},
-    {"metrics-port", ArgKind::kInt, "port",
+    {"port", ArgKind::kInt, "PORT", "Port of the first broker. 0 picks a free port and prints it.", "9092"},
+    {"zookeeper-port", ArgKind::kInt, "PORT", "ZooKeeper's client port. 0 picks a free port and prints it.", "2181"},
+    {"metrics-port", ArgKind::kInt, "PORT",
      "Port of the first broker's metrics endpoint (/metrics for Prometheus, /live and /ready). The other brokers and "
      "then ZooKeeper use the following ports. 0 picks free ports and prints them. Disabled by default."},
-    {"ui-port", ArgKind::kInt, "port",
+    {"ui-port", ArgKind::kInt, "PORT",
      "Port of the web console. 0 picks a free port and prints it. Default: 8080, or a free port if that is taken."},
     {"no-ui", ArgKind::kFlag, "", "Do not start the web console."},
-    {"data-dir", ArgKind::kString, "directory",
+    {"data-dir", ArgKind::kString, "DIR",
      "Data directory. Default: $XDG_DATA_HOME/kz/dev or ~/.local/share/kz/dev, with the suffix -N for N brokers."},
-    {"host", ArgKind::kString, "address", "The address that all servers listen on.", "127.0.0.1"},
-    {"advertised-host", ArgKind::kString, "name",
+    {"host", ArgKind::kString, "ADDRESS", "The address that all servers listen on.", "127.0.0.1"},
+    {"advertised-host", ArgKind::kString, "NAME",
      "The host name advertised to clients. Default: --host, or this machine's name if --host is 0.0.0.0."},
-    {"config", ArgKind::kString, "file",
+    {"config", ArgKind::kString, "FILE",
      "A server.properties file for the brokers. kz dev overrides the listeners, zookeeper.connect and log.dirs, and "
      "also broker.id if there are several brokers."},
     {"fresh", ArgKind::kFlag, "", "Delete all existing data first. Only allowed on a directory that kz dev created."},
@@ -54,10 +54,17 @@ constexpr Option kOptions[] = {
     {.name = "output",
      .kind = ArgKind::kString,
      .metavar = kFormatNames,
-     .help = "Output format of `kz dev status`. The field names are stable.",
+     .help = "Output format. The field names are stable.",
      .short_name = 'o',
      .choices = kFormatNames},
 };
+
+constexpr Verb kDevVerbs[] = {
+    {"status", "", "List the servers.", "output", run_dev_verb},
+    {"start", "BROKER", "Start a stopped broker with its data.", "", run_dev_verb},
+    {"stop", "[BROKER]", "Perform a controlled shutdown of a broker, or stop the whole cluster.", "", run_dev_verb},
+    {"restart", "[BROKER]", "Restart one broker, or each in turn.", "", run_dev_verb},
+    {"kill", "BROKER", "Simulate a crash of a broker.", "", run_dev_verb}};
 
 int print_dev_error(const std::string& why) {
   std::fprintf(stderr, "kz dev: %s\n", why.c_str());
@@ -186,10 +193,6 @@ int run_dev(const Invocation& invocation, const Parsed& parsed) {
   if (brokers < 1 || brokers > kBrokersMax) {
     return print_dev_error(fmt::format("--brokers {}: must be from 1 to {}", brokers, kBrokersMax));
   }
-  if (parsed.has("output") && (parsed.words().empty() || parsed.words()[0] != "status")) {
-    return print_dev_error("--output applies only to status: `kz dev status -o " + parsed.get("output") + "`");
-  }
-  if (!parsed.words().empty()) return run_dev_verb(kDevCommand, parsed);
   auto read = dev_options(parsed, brokers);
   if (!read) return print_dev_error(read.error());
   server::DevOptions& options = *read;
@@ -270,7 +273,7 @@ const Command kDevCommand{
     .name = "dev",
     .aliases = {},
     .summary = "Run a local ZooKeeper and Kafka cluster",
-    .synopsis = "[OPTION]... [{status|start|stop|restart|kill} [BROKER]]",
+    .synopsis = "[VERB] [OPTION]...",
     .description =
         "Starts a ZooKeeper server and a Kafka broker in one process, prints their addresses and the data directory, "
         "and runs until Ctrl-C. The defaults suit local development: the internal topics have one replica, and "
@@ -278,10 +281,7 @@ const Command kDevCommand{
         "It also starts the web console (see `kz help ui`). If --host is not a loopback address, the console listens "
         "on it only if it has users, and otherwise on 127.0.0.1.\n\n"
         "With --brokers 3, it runs a cluster whose brokers you can stop and start individually from another terminal. "
-        "`kz dev stop 2` performs a controlled shutdown of broker 2, and `kz dev kill 2` simulates a crash. `kz dev "
-        "start 2` starts the broker again with its data, and `kz dev restart` restarts one broker or each in turn. `kz "
-        "dev status` lists the servers, and `kz dev stop` stops the "
-        "whole cluster. If you started the cluster with --data-dir, pass the same option to these commands.\n\n"
+        "If you started the cluster with --data-dir, pass the same option with each verb.\n\n"
         "The exit status is 1 if a port is in use, or if the data directory is in use, is not writable or was created "
         "for a different number of brokers.",
     .options = kOptions,
@@ -291,6 +291,8 @@ const Command kDevCommand{
         "kz dev\n"
         "kz dev --brokers 3 --fresh\n"
         "kz dev kill 2\n"
-        "kz dev status -o json\n"};
+        "kz dev status -o json\n",
+    .verbs = kDevVerbs,
+    .common_options = "brokers|data-dir"};
 
 }  // namespace kz::cmd

@@ -115,19 +115,9 @@ std::string default_dev_directory(int brokers) {
   return "/tmp/kz-dev-" + std::to_string(::getuid()) + suffix;
 }
 
-int run_dev_verb(const Command& command, const Parsed& parsed) {
-  const std::vector<std::string>& words = parsed.words();
-  const std::string& verb = words[0];
-  if (verb != "status" && verb != "start" && verb != "stop" && verb != "kill" && verb != "restart") {
-    return print_verb_error("unknown subcommand '" + verb + "'; expected start, stop, restart, kill or status");
-  }
-  if (words.size() > (verb == "status" ? 1 : 2)) return print_verb_error("unexpected argument '" + words.back() + "'");
-  for (const Option& o : command.options) {
-    const std::string_view name = o.name;
-    if (name != "data-dir" && name != "brokers" && name != "output" && parsed.has(name)) {
-      return print_verb_error(o.spelled() + " applies only when launching kz dev, not to " + verb);
-    }
-  }
+int run_dev_verb(const Invocation& invocation, const Parsed& parsed) {
+  std::vector<std::string> words = parsed.words();
+  words.insert(words.begin(), invocation.verb);
   const auto directory = find_running(parsed);
   if (!directory) return print_verb_error(directory.error());
   const auto response =

@@ -12,8 +12,8 @@ namespace kz::cmd {
 // The default data directory of `kz dev --brokers N`.
 std::string default_dev_directory(int brokers);
 
-// Client side: sends the subcommand in parsed.words() to the running instance. Returns the exit status.
-int run_dev_verb(const Command& command, const Parsed& parsed);
+// Client side: sends the verb and its arguments to the running instance. Returns the exit status.
+int run_dev_verb(const Invocation& invocation, const Parsed& parsed);
 
 // Server side: executes a subcommand. Returns nullopt for `stop` without a broker id, which starts a full shutdown.
 std::optional<DevResponse> handle_dev_verb(server::DevServer& dev, const std::string& host,

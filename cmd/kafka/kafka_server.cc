@@ -305,7 +305,7 @@ int start(const Invocation& invocation, const Parsed&) {
   const bool in_environment = variables.contains("zookeeper.connect") || config::is_kraft_config(variables);
   if (invocation.args.empty() && !in_environment) return usage(invocation);
   if (!invocation.args.empty() && invocation.args[0] == "--help") {
-    std::fputs(command_help(*invocation.command).c_str(), stdout);
+    std::fputs(command_help(invocation).c_str(), stdout);
     return 0;
   }
   const auto arguments = parse(invocation.args);
@@ -389,7 +389,7 @@ std::vector<pid_t> brokers() {
 
 int stop(const Invocation& invocation, const Parsed&) {
   if (!invocation.args.empty() && invocation.args[0] == "--help") {
-    std::fputs(command_help(*invocation.command).c_str(), stdout);
+    std::fputs(command_help(invocation).c_str(), stdout);
     return 0;
   }
   const std::vector<pid_t> pids = brokers();

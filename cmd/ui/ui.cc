@@ -38,7 +38,7 @@ std::string read_password(const char* prompt) {
   return password;
 }
 
-int hash_password() {
+int hash_password(const Invocation&, const Parsed&) {
   const std::string password = read_password("Password: ");
   if (password.empty()) return print_ui_error("the password is empty; type it, or pass it on standard input");
   if (::isatty(STDIN_FILENO) == 1 && read_password("Again: ") != password)
@@ -46,16 +46,11 @@ int hash_password() {
   return std::puts(ui::PasswordHash::create(password).text().c_str()) >= 0 && std::fflush(stdout) == 0 ? 0 : 1;
 }
 
-int run_ui(const Invocation& invocation, const Parsed& parsed) {
-  if (parsed.words() == std::vector<std::string>{"hash-password"}) return hash_password();
-  if (!parsed.words().empty()) {
-    return report_usage_error(invocation, {"unexpected argument '" + parsed.words().back() + "'", "",
-                                           "the only subcommand is hash-password"});
-  }
+int run_ui(const Invocation& invocation, const Parsed&) {
   if (!prepare_server_in_image({})) return 1;
   hold_stop_signals();
   start_server_logging({.reports_slow_build = false});  // scripts read the URL from the first line
-  // `parsed` includes the values of one context, but the console shows all of them.
+  // The second parameter includes the values of one context, but the console shows all of them.
   const Parsed given = parse_command_line(kUiCommand, invocation.args).parsed;
   auto settings = ui::read_settings(given);
   if (!settings) return print_ui_error(settings.error());
@@ -74,6 +69,9 @@ int run_ui(const Invocation& invocation, const Parsed& parsed) {
   stop_logging();
   return 0;
 }
+
+constexpr Verb kUiVerbs[] = {
+    {"hash-password", "", "Read a password and print its hash for kz.toml.", "", hash_password}};
 
 }  // namespace
 
@@ -102,6 +100,7 @@ const Command kUiCommand{
         "kz ui -b kafka1:9092 --read-only\n"
         "kz ui hash-password\n"
         "kz ui --host 0.0.0.0 --tls-certificate cert.pem --tls-key key.pem\n"
-        "kz ui --public-url https://ops.example.com/kz/\n"};
+        "kz ui --public-url https://ops.example.com/kz/\n",
+    .verbs = kUiVerbs};
 
 }  // namespace kz::cmd

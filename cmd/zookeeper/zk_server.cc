@@ -380,7 +380,7 @@ int version() {
 int run_zk_server(const Invocation& invocation, const Parsed&) {
   for (const auto& arg : invocation.args) {
     if (arg == "--help" || arg == "-h") {
-      out("{}", command_help(*invocation.command));
+      out("{}", command_help(invocation));
       return 0;
     }
   }

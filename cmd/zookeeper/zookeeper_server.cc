@@ -38,7 +38,7 @@ int start_script(const Invocation& invocation, const Parsed&) {
     return 1;
   }
   if (args[0] == "--help" || args[0] == "-h") {
-    std::fputs(command_help(*invocation.command).c_str(), stdout);
+    std::fputs(command_help(invocation).c_str(), stdout);
     return 0;
   }
   const bool background = args[0] == "-daemon" || args[0] == "--daemon";
@@ -98,7 +98,7 @@ std::vector<pid_t> running_servers() {
 
 int stop_script(const Invocation& invocation, const Parsed&) {
   if (!invocation.args.empty() && (invocation.args[0] == "--help" || invocation.args[0] == "-h")) {
-    std::fputs(command_help(*invocation.command).c_str(), stdout);
+    std::fputs(command_help(invocation).c_str(), stdout);
     return 0;
   }
   const std::vector<pid_t> servers = running_servers();

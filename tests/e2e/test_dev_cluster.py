@@ -85,7 +85,7 @@ def test_status_as_json_and_table(three):
         ("broker", 2, "running"),
     ]
     assert three.control("status", "-o", "table").stdout.split()[:5] == ["SERVER", "BROKER", "HOST", "PORT", "STATE"]
-    assert "--output applies only to status" in three.control("start", 1, "-o", "json", check=1).stderr
+    assert "--output does not apply to start" in three.control("start", 1, "-o", "json", check=1).stderr
 
 
 def test_replica_verification_continues_without_a_broker(three, tmp_path):
@@ -182,9 +182,9 @@ def error_of(kz, *args, **kw):
 def test_errors_say_what_to_do(kz, three, tmp_path):
     data = ["--data-dir", three.data]
     assert "there is no broker 3; available: 0, 1 and 2" in error_of(kz, "stop", 3, *data)
-    assert "start requires a broker id; available: 0, 1 and 2" in error_of(kz, "start", *data)
-    assert "unknown subcommand 'halt'" in error_of(kz, "halt", *data)
-    assert "--port applies only when launching" in error_of(kz, "stop", 1, "--port", 1, *data)
+    assert "start requires BROKER" in error_of(kz, "start", *data)
+    assert "unknown verb 'halt'" in error_of(kz, "halt", *data)
+    assert "--port does not apply to stop" in error_of(kz, "stop", 1, "--port", 1, *data)
     assert "in use by another kz dev" in error_of(kz, "--brokers", 3, "--port", 0, "--zookeeper-port", 0, *data)
     assert three.control("start", 1).stdout == "broker 1 is already running\n"
     # Another process takes the port while the broker is down.

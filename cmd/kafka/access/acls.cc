@@ -192,7 +192,8 @@ int run_acls(const Invocation& invocation, const Parsed& parsed) {
 
 }  // namespace
 
-constexpr ShortForm kAclsShortForms[] = {{"list", "--list"}};
+constexpr Verb kAclsVerbs[] = {
+    {"list", "", "List the ACLs of all resources, or of the selected ones.", "principal|watch", nullptr, "--list"}};
 
 const Command kAclsCommand{
     .name = "acls",
@@ -210,7 +211,10 @@ const Command kAclsCommand{
         "kz acls --list\n"
         "kz acls --add --allow-principal User:alice --consumer --topic orders --group billing\n"
         "kz acls --remove --allow-principal User:alice --operation Read --topic orders\n",
-    .short_forms = kAclsShortForms,
+    .verbs = kAclsVerbs,
+    .common_options =
+        "bootstrap-server|command-config|output|topic|group|cluster|transactional-id|"
+        "delegation-token|user-principal|resource-pattern-type",
     .watchable = "list"};
 
 }  // namespace kz::cmd

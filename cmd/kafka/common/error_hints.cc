@@ -73,7 +73,7 @@ std::string mistake_hint(kafka::ErrorCode error) {
     case kafka::ErrorCode::kInvalidPartitions:
       return "a topic needs at least one partition and can only gain more; for fewer, copy it to a new topic";
     case kafka::ErrorCode::kInvalidConfig:
-      return "`kz config KEY` explains a key; a topic's keys and values look like " +
+      return "`kz config explain KEY` describes a key; a topic's keys and values look like " +
              std::string(wait_policy().apache_messages ? "retention.ms=604800000"
                                                        : "retention.ms=7d or retention.bytes=1.5GB");
     case kafka::ErrorCode::kInvalidTopicException:

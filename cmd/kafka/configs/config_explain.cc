@@ -17,8 +17,6 @@ namespace {
 
 using config::ConfigDynamic;
 
-constexpr Option kConfigOptions[] = {kOutputOption};
-
 std::string shown_default(const char* value) {
   return value == nullptr ? "none" : *value == '\0' ? "empty" : std::string(value);
 }
@@ -177,17 +175,9 @@ void print_explained(Output& out, const ExplainedKey& key) {
   }
 }
 
-int run_config(const Invocation& invocation, const Parsed& parsed) {
-  std::vector<std::string> words = parsed.words();
-  if (!words.empty() && words[0] == "explain") words.erase(words.begin());
-  if (words.empty()) {
-    return report_usage_error(invocation,
-                              {"expected a configuration key", "", "for example `kz config log.retention.hours`"});
-  }
-  if (words[0] == "get" || words[0] == "set" || words[0] == "unset") {
-    return report_usage_error(
-        invocation, {"this command only explains keys", "", "did you mean `kz configs " + join(words, " ") + "`?"});
-  }
+}  // namespace
+
+int run_config_explain(const Invocation&, const Parsed& parsed) {
   static constexpr Column kColumns[] = {{"key"},     {"of"},           {"default"},           {"takes"},
                                         {"meaning"}, {"set_in", true}, {"at_run_time", true}, {"note", true}};
   const Format format = format_of(parsed.get("output"));
@@ -195,12 +185,12 @@ int run_config(const Invocation& invocation, const Parsed& parsed) {
   Rows rows(format, kColumns);
   int status = 0;
   bool first = true;
-  for (auto word = words.begin(); word != words.end(); ++word) {
-    const auto found = explain_config_key(*word);
+  for (const std::string& word : parsed.words()) {
+    const auto found = explain_config_key(word);
     if (found.empty()) {
       out.flush();
-      const std::string similar = similar_config_keys(*word);
-      std::fprintf(stderr, "kz config: unknown configuration key '%s'\n", word->c_str());
+      const std::string similar = similar_config_keys(word);
+      std::fprintf(stderr, "kz configs: unknown configuration key '%s'\n", word.c_str());
       if (!similar.empty()) hint(similar);
       status = 1;
     }
@@ -216,8 +206,6 @@ int run_config(const Invocation& invocation, const Parsed& parsed) {
   if (format != Format::kClassic) rows.print(out);
   return finish_output(out, status);
 }
-
-}  // namespace
 
 std::vector<ExplainedKey> explain_config_key(const std::string& key) {
   std::vector<ExplainedKey> out;
@@ -266,20 +254,5 @@ std::string similar_config_keys(const std::string& key) {
   const std::string out = "matching keys: " + join(std::views::take(matches, kShown), ", ");
   return matches.size() <= kShown ? out : out + " and " + std::to_string(matches.size() - kShown) + " more";
 }
-
-const Command kConfigCommand{
-    .name = "config",
-    .aliases = {},
-    .summary = "Explain a configuration key",
-    .synopsis = "[explain] KEY... [-o FORMAT]",
-    .description =
-        "Shows the meaning, valid values and default of a key, where to set it, and whether it can be changed at run "
-        "time. Use `kz configs` to show and change the values in a cluster.",
-    .options = kConfigOptions,
-    .grammar = Grammar::kPlain,
-    .run = run_config,
-    .examples =
-        "kz config retention.ms\n"
-        "kz config autopurge.purgeInterval\n"};
 
 }  // namespace kz::cmd

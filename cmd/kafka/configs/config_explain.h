@@ -7,7 +7,8 @@
 
 namespace kz::cmd {
 
-extern const Command kConfigCommand;
+// Prints the descriptions of the keys in parsed.words(). Returns the exit status.
+int run_config_explain(const Invocation& invocation, const Parsed& parsed);
 
 // The description of a key for one component.
 struct ExplainedKey {

@@ -7,15 +7,24 @@
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
 #include "cmd/kafka/common/topic_config.h"
+#include "cmd/kafka/configs/config_explain.h"
 #include "cmd/process/logging.h"
 #include "core/text/join.h"
 
 namespace kz::cmd {
 namespace {
 
-constexpr ShortForm kConfigsShortForms[] = {{"get TOPIC", "--describe --topic"},
-                                            {"set TOPIC KEY=VALUE...", "--alter --topic --add-config"},
-                                            {"unset TOPIC KEY...", "--alter --topic --delete-config"}};
+constexpr Verb kConfigsVerbs[] = {
+    {"get", "TOPIC", "Show the configs of a topic.", "bootstrap-server|command-config|all|watch", nullptr,
+     "--describe --topic"},
+    {"set", "TOPIC KEY=VALUE...", "Set configs of a topic.", "bootstrap-server|command-config|dry-run", nullptr,
+     "--alter --topic --add-config"},
+    {"unset", "TOPIC KEY...", "Return configs of a topic to their defaults.", "bootstrap-server|command-config|dry-run",
+     nullptr, "--alter --topic --delete-config"},
+    {"explain", "KEY...",
+     "Show the meaning, valid values and default of a Kafka or ZooKeeper key, where to set it, and whether it can be "
+     "changed at run time. It needs no cluster.",
+     "", run_config_explain}};
 
 // Apache's tool prints one line for the two exception classes that its main() catches, and a stack trace for others.
 int print_configs_error(Output& out, const ToolError& e, const std::vector<std::string>& args) {
@@ -130,8 +139,11 @@ const Command kConfigsCommand{
         "kz configs get orders --all\n"
         "kz configs set orders retention.ms=3d retention.bytes=10GB\n"
         "kz configs unset orders retention.ms\n"
+        "kz configs explain retention.ms\n"
         "kz configs --alter --client reports --add-config consumer_byte_rate=1048576\n",
-    .short_forms = kConfigsShortForms,
+    .verbs = kConfigsVerbs,
+    .common_options = "output",
+    .nickname = "config",
     .watchable = "describe"};
 
 }  // namespace kz::cmd

@@ -21,7 +21,8 @@ constexpr Option kConfigsOptions[] = {
      .help = "Configs to set, as k1=v1,k2=[v2,v3]. Put brackets around a value that contains commas. `kz config "
              "explain KEY` describes a key. The quotas of users and clients are producer_byte_rate, "
              "consumer_byte_rate, request_percentage and controller_mutation_rate. Users also have SCRAM-SHA-256 and "
-             "SCRAM-SHA-512, and ips have connection_creation_rate."},
+             "SCRAM-SHA-512, and ips have connection_creation_rate.",
+     .own_metavar = "KEY=VALUE,..."},
     {.name = "add-config-file",
      .kind = ArgKind::kString,
      .metavar = "String",
@@ -35,7 +36,8 @@ constexpr Option kConfigsOptions[] = {
     {.name = "broker-logger",
      .kind = ArgKind::kString,
      .metavar = "String",
-     .help = "Select the log levels of the broker with this id."},
+     .help = "Select the log levels of the broker with this id.",
+     .own_metavar = "BROKER"},
     {.name = "client", .kind = ArgKind::kString, .metavar = "String", .help = "Select this client id."},
     {.name = "client-defaults", .help = "Select the default quotas for client ids."},
     {.name = "client-metrics",
@@ -48,7 +50,8 @@ constexpr Option kConfigsOptions[] = {
      .kind = ArgKind::kString,
      .metavar = "String",
      .help = "Keys to delete, as k1,k2. They revert to their default values.",
-     .repeatable = true},
+     .repeatable = true,
+     .own_metavar = "KEY,..."},
     {.name = "describe", .help = "Show the configs of an entity, or of all entities of a type."},
     kDryRunOption,
     {.name = "entity-default", .help = "Select the default entity of the preceding --entity-type."},

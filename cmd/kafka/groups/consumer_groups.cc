@@ -20,12 +20,18 @@ constexpr const char* kGroupStates[] = {"PreparingRebalance", "CompletingRebalan
 // The states that KIP-848 adds. The error message omits them, because it is that of Kafka 3.4's tool.
 constexpr const char* kConsumerProtocolStates[] = {"Assigning", "Reconciling"};
 
-constexpr ShortForm kConsumerGroupsShortForms[] = {{"list", "--list"},
-                                                   {"describe GROUP...", "--describe --group"},
-                                                   {"reset GROUP --to POSITION", "--reset-offsets --group"},
-                                                   {"delete GROUP...", "--delete --group"},
-                                                   {"-g", "--group"},
-                                                   {"-t", "--topic"}};
+constexpr Verb kConsumerGroupsVerbs[] = {
+    {"list", "", "List the consumer groups.", "state|type|watch", nullptr, "--list"},
+    {"describe", "GROUP...", "Show the offsets and lag, the members or the state of groups.",
+     "all-groups|members|offsets|state|verbose|watch", nullptr, "--describe --group"},
+    {"reset", "GROUP",
+     "Move the committed offsets to the position of --to. It applies to all topics of the group unless --topic is "
+     "given, and needs no --execute. It never creates a group.",
+     "all-groups|topic|to|to-current|to-datetime|to-earliest|to-latest|to-offset|by-duration|shift-by|"
+     "from-file|export|dry-run|yes",
+     nullptr, "--reset-offsets --group"},
+    {"delete", "GROUP...", "Delete groups that have no members.", "all-groups|dry-run|yes", nullptr,
+     "--delete --group"}};
 
 // The verb `reset` acts unless --dry-run is given, and by default on all topics of the group.
 Parsed with_reset_defaults(const Invocation& invocation, Parsed parsed) {
@@ -215,9 +221,7 @@ const Command kConsumerGroupsCommand{
         "that of Apache's kafka-consumer-groups.sh. Under that script name, an error from a broker exits with status "
         "0, "
         "as in Apache Kafka, unless KZ_STRICT_EXIT=1 is set. As `kz consumer-groups` or with --output, it exits with "
-        "status 1.\n\n"
-        "The verb `reset` applies to all topics of the group unless --topic is given, and needs no --execute. It never "
-        "creates a group.",
+        "status 1.",
     .options = consumer_groups_option_table(),
     .grammar = Grammar::kJoptUncaught,
     .run = run_consumer_groups,
@@ -229,7 +233,8 @@ const Command kConsumerGroupsCommand{
         "kz consumer-groups --reset-offsets --group billing --topic orders --to-datetime 2024-12-24T00:00:00.000 "
         "--execute\n"
         "kz group delete billing\n",
-    .short_forms = kConsumerGroupsShortForms,
+    .verbs = kConsumerGroupsVerbs,
+    .common_options = "bootstrap-server|command-config|output|timeout",
     .nickname = "group"};
 
 }  // namespace kz::cmd

@@ -16,7 +16,8 @@ namespace {
 constexpr const char* kGroupTypes[] = {"Classic", "Consumer", "Share", "Streams"};
 constexpr int32_t kGroupsTimeoutMs = 30000;
 
-constexpr ShortForm kGroupsShortForms[] = {{"list", "--list"}};
+constexpr Verb kGroupsVerbs[] = {{"list", "", "List the groups of all types.",
+                                  "consumer|group-type|protocol|share|streams|output|watch", nullptr, "--list"}};
 
 constexpr Option kGroupsOptions[] = {
     {.name = "bootstrap-server",
@@ -118,6 +119,7 @@ const Command kGroupsCommand{
     .examples =
         "kz groups --list\n"
         "kz groups --list --consumer\n",
-    .short_forms = kGroupsShortForms};
+    .verbs = kGroupsVerbs,
+    .common_options = "bootstrap-server|command-config"};
 
 }  // namespace kz::cmd

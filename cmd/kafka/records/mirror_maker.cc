@@ -36,7 +36,8 @@ constexpr Option kMirrorMakerOptions[] = {
      .metavar = "String: Stop the entire mirror maker when a send failure occurs",
      .help = "If true, exit when a record cannot be delivered, so that no record is lost. If false, skip the record "
              "and continue.",
-     .default_value = "true"},
+     .default_value = "true",
+     .own_metavar = "true|false"},
     {.name = "consumer.config",
      .kind = ArgKind::kString,
      .metavar = "String: config file",

@@ -20,14 +20,17 @@ namespace {
 
 constexpr const char* kActions[] = {"create", "list", "alter", "describe", "delete"};
 
-constexpr ShortForm kTopicsShortForms[] = {{"create TOPIC", "--create --topic"},
-                                           {"list", "--list"},
-                                           {"describe [TOPIC...]", "--describe --topic"},
-                                           {"alter TOPIC...", "--alter --topic"},
-                                           {"delete TOPIC...", "--delete --topic"},
-                                           {"-p", "--partitions"},
-                                           {"-r", "--replication-factor"},
-                                           {"-c", "--config"}};
+constexpr Verb kTopicsVerbs[] = {
+    {"create", "TOPIC", "Create a topic.",
+     "partitions|replication-factor|replica-assignment|config|if-not-exists|dry-run", nullptr, "--create --topic"},
+    {"list", "", "List the topics.", "exclude-internal|output|watch", nullptr, "--list"},
+    {"describe", "[TOPIC...]", "Show the partitions, replicas and configuration of topics.",
+     "topic-id|at-min-isr-partitions|under-min-isr-partitions|under-replicated-partitions|"
+     "unavailable-partitions|topics-with-overrides|exclude-internal|if-exists|output|watch",
+     nullptr, "--describe --topic"},
+    {"alter", "TOPIC...", "Add partitions.", "partitions|replica-assignment|if-exists|dry-run|yes", nullptr,
+     "--alter --topic"},
+    {"delete", "TOPIC...", "Delete topics and their records.", "if-exists|dry-run|yes", nullptr, "--delete --topic"}};
 
 int print_error(Output& out, const ToolError& e) {
   out.line("Error while executing topic command : " + e.message);
@@ -246,7 +249,8 @@ const Command kTopicsCommand{
         "kz topics describe orders -o table\n"
         "kz topics --describe --under-replicated-partitions --watch\n"
         "kz topics --delete --topic 'orders.*'\n",
-    .short_forms = kTopicsShortForms,
+    .verbs = kTopicsVerbs,
+    .common_options = "bootstrap-server|command-config",
     .nickname = "topic"};
 
 }  // namespace kz::cmd

@@ -42,7 +42,7 @@ int cleanup_usage() {
 
 int run_cleanup(const Invocation& invocation, const Parsed&) {
   if (!invocation.args.empty() && (invocation.args[0] == "--help" || invocation.args[0] == "-h")) {
-    std::fputs(command_help(*invocation.command).c_str(), stdout);
+    std::fputs(command_help(invocation).c_str(), stdout);
     return 0;
   }
   auto& fs = storage::posix_fs();

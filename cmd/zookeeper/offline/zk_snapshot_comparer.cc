@@ -231,7 +231,7 @@ std::string summary(const TreeInfo& info) {
 int run_comparer(const Invocation& invocation, const Parsed&) {
   for (const auto& arg : invocation.args) {
     if (arg != "--help" && arg != "-h") continue;
-    fmt::print("{}", command_help(*invocation.command));
+    fmt::print("{}", command_help(invocation));
     return 0;
   }
   const auto args = parse_zk_args(invocation.args, kParsed);

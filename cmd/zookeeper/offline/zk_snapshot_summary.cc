@@ -51,7 +51,7 @@ std::vector<SubtreeSummary> summarize_subtrees(const SnapshotTree& snapshot, con
 int run_snapshot_summary(const Invocation& invocation, const Parsed&) {
   const auto& args = invocation.args;
   if (!args.empty() && (args[0] == "--help" || args[0] == "-h")) {
-    fmt::print("{}", command_help(*invocation.command));
+    fmt::print("{}", command_help(invocation));
     return 0;
   }
   const auto depth_max = args.size() == 3 ? parse_java_integer<int32_t>(args[2]) : std::nullopt;

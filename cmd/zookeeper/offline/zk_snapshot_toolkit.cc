@@ -121,7 +121,7 @@ int run_snapshot_toolkit(const Invocation& invocation, const Parsed&) {
   const auto& args = invocation.args;
   for (; i < args.size(); ++i) {
     if (args[i] == "--help" || args[i] == "-h") {
-      fmt::print("{}", command_help(*invocation.command));
+      fmt::print("{}", command_help(invocation));
       return 0;
     }
     if (args[i] != "-d" && args[i] != "-json") break;

@@ -253,7 +253,7 @@ int chop(LogFileReader& log, const TxnLogRequest& o) {
 int run_txn_log_toolkit(const Invocation& invocation, const Parsed&) {
   for (const auto& arg : invocation.args) {
     if (arg != "-h" && arg != "--help") continue;
-    std::fputs(command_help(*invocation.command).c_str(), stdout);
+    std::fputs(command_help(invocation).c_str(), stdout);
     return 0;
   }
   TxnLogRequest o;

@@ -211,7 +211,7 @@ int run_with(const Invocation& invocation, const std::vector<std::string>& words
              const std::string& server) {
   start_tool_logging();
   if (!words.empty() && words[0] == "--help") {
-    fmt::print("{}", command_help(*invocation.command));
+    fmt::print("{}", command_help(invocation));
     return 0;
   }
   std::vector<std::string> others = words;

@@ -16,6 +16,7 @@
 #include "cmd/cli/own_syntax.h"
 #include "cmd/config_reference.h"
 #include "cmd/kafka/common/client_config.h"
+#include "core/text/join.h"
 
 using namespace kz::cmd;
 
@@ -119,7 +120,8 @@ TEST_CASE("usage errors identify their kind and option") {
 }
 
 TEST_CASE("CLI11 parses options and positional arguments of kz's own commands") {
-  const Command& dev = *find_command("dev");
+  Command dev = *find_command("dev");
+  dev.verbs = {};
   const auto outcome = parse_command_line(
       dev, {"status", "--port=1", "-o", "json", "--fresh", "--data-dir", "[a,b]", "[c,d]", "-1", "--", "--host"});
   REQUIRE(outcome.errors.empty());
@@ -146,8 +148,42 @@ TEST_CASE("errors of kz's own commands name the option, the value and the remedy
   CHECK(error({"--port", "x"}) == "invalid value 'x' for --port / expected a port number from 0 to 65535");
   CHECK(error({"--port", ""}) == "invalid value '' for --port / expected a port number from 0 to 65535");
   CHECK(error({"-o", "xml"}) == "invalid value 'xml' for --output / expected one of table|wide|json|jsonl|yaml");
-  CHECK(error({"--brokers"}) == "--brokers requires a value / use --brokers <number>");
+  CHECK(error({"--brokers"}) == "--brokers requires a value / use --brokers N");
   CHECK(error({"--port", "1", "--port", "2"}) == "--port was given more than once / keep only one of the values");
+}
+
+TEST_CASE("verbs nest, and each has its own options and arguments") {
+  const auto parse = [](const std::vector<std::string>& args) {
+    const ParseOutcome outcome = parse_command_line(*find_command("deploy"), args);
+    if (!outcome.errors.empty()) return outcome.errors[0].message + " / " + outcome.errors[0].hint;
+    return outcome.verb + ": " + kz::join(outcome.parsed.words(), " ");
+  };
+  CHECK(parse({"-y", "certs", "-f", "status", "renew", "--host", "a"}) == "certs renew: ");
+  CHECK(parse({"certs", "status"}) == "certs status: ");
+  CHECK(parse({"replace", "replace", "status"}) == "replace: replace status");
+  CHECK(parse({"exec", "-f", "--", "--", "ls", "-o=x", "--help", "--"}) == "exec: ls -o=x --help --");
+  CHECK(parse({"certs"}) == "a verb is required / use one of status, renew, rotate-ca");
+  CHECK(parse({"certs", "renw"}) == "unknown verb 'renw' / did you mean renew?");
+  CHECK(parse({"host1", "remove"}).starts_with("unknown verb 'host1'"));
+  CHECK(parse({"certs", "renew", "--prepare"}).starts_with("--prepare does not apply to certs renew"));
+  CHECK(parse({"certs", "renew", "--hots"}) == "unknown option --hots / did you mean --host?");
+  CHECK(parse({"replace", "a"}) == "replace requires OLD NEW / use `kz deploy replace OLD NEW`");
+  CHECK(parse({"client-config", "a", "b"}).starts_with("unexpected argument 'b'"));
+}
+
+TEST_CASE("help has the usual layout under kz's names, and joptsimple's under Apache's") {
+  for (const Command* c : commands()) {
+    for (const char* java : {"String:", "<String", "Integer:", "Long:"}) {
+      CHECK_MESSAGE(!(command_help(*c) + man_page(*c)).contains(java), std::string(c->name));
+    }
+  }
+  const Command& topics = *find_command("topics");
+  CHECK(command_help(topics).contains("\n  -b, --bootstrap-server HOSTS  Brokers"));
+  CHECK(command_help(topics).contains("\nkz topics create TOPIC\n"));
+  CHECK(command_help(*find_command("transactions")).contains("\nkz transactions abort\n"));
+  CHECK(command_help(topics, "create").contains("-p, --partitions N"));
+  CHECK_FALSE(command_help(topics, "delete").contains("--partitions"));
+  CHECK(command_help(Invocation{&topics, "kafka-topics.sh"}).contains("\n--topic <String: topic>"));
 }
 
 TEST_CASE("every command is in exactly one group, and the first group is for newcomers") {

@@ -27,7 +27,8 @@ TEST_CASE("choices and keys are offered without a cluster") {
   CHECK(complete_word({"configs", "--client", "app", "--add-config", "prod"}) == Words{"producer_byte_rate"});
   CHECK(complete_word({"dev", "--config", ""}).empty());  // a file
   CHECK(complete_word({"config", "explain", "tickT"}) == Words{"tickTime"});
-  CHECK(complete_word({"config", "tickT"}) == Words{"tickTime"});
+  CHECK(complete_word({"config", ""}) == Words{"explain", "get", "set", "unset"});
+  CHECK(complete_word({"deploy", "certs", "r"}) == Words{"renew", "rotate-ca"});
   CHECK(complete_word({"leader-election", "--election-type", ""}) == Words{"preferred", "unclean"});
   CHECK(complete_word({"acls", "--operation", "Describe"}) == Words{"Describe", "DescribeConfigs", "DescribeTokens"});
   CHECK(complete_word({"config", "explain", "ssl.quorum.trustStore.l"}) == Words{"ssl.quorum.trustStore.location"});

@@ -30,6 +30,7 @@ TEST_CASE("a verb and its arguments become Apache's options") {
   CHECK(translated_text("topics -b h:1 create a -p 3 -r=2") ==
         "--create --topic a --bootstrap-server h:1 --partitions 3 --replication-factor=2");
   CHECK(translated_text("topics describe") == "--describe");
+  CHECK(translated_text("topics describe a b") == "--describe --topic a,b");
   CHECK(translated_text("topics delete a b -y") == "--delete --topic a,b --yes");
   CHECK(translated_text("topics delete --topic list") == "--delete --topic list");
   CHECK(translated_text("consumer-groups delete a b") == "--delete --group a --group b");
@@ -63,12 +64,12 @@ TEST_CASE("--timeout with a unit is kz's, and a plain number keeps Apache's mean
   CHECK(translated_text("status --timeout 3") == "error: invalid value '3' for --timeout");
 }
 
-TEST_CASE("every short form names options of its command") {
+TEST_CASE("every verb names options of its command") {
   for (const Command* command : commands()) {
-    for (const ShortForm& form : command->short_forms) {
-      for (const auto word : std::views::split(std::string_view(form.means), ' ')) {
-        CHECK_MESSAGE(find_option(*command, std::string_view(word.begin(), word.end()).substr(2)) != nullptr,
-                      form.means);
+    for (const Verb& verb : command->verbs) {
+      for (const std::string& word : words_of(verb.means, ' ')) CHECK_MESSAGE(option_named_by(*command, word), word);
+      for (const char* names : {verb.options, command->common_options}) {
+        for (const std::string& name : words_of(names)) CHECK_MESSAGE(find_option(*command, name), name);
       }
     }
   }
