@@ -27,7 +27,7 @@ enum class Unit : uint8_t { kNone, kMilliseconds, kSeconds, kMinutes, kIsoDurati
 struct Option {
   const char* name;  // long name without dashes
   ArgKind kind = ArgKind::kFlag;
-  const char* metavar = "";  // names the value: "HOSTS", or Apache's "Integer: # of partitions"
+  const char* metavar = "";  // names the value: "HOSTS", or Apache's "Integer: count"; "" = "String"
   const char* help = "";
   const char* default_value = "";    // shown in help and used when the option is absent; "" = none
   bool required = false;             // must be on the command line or in kz.toml

@@ -1,6 +1,5 @@
 #include "cmd/cli/hint_target.h"
 
-#include "cmd/cli/command.h"
 #include "cmd/cli/option_table.h"
 #include "core/text/escape.h"
 
@@ -37,6 +36,18 @@ std::string add_target(std::string text, const std::string& options, bool listin
     end = begin + 4 + completed.size();
   }
   return text;
+}
+
+std::string with_target(const Invocation& invocation, const Parsed& options, std::string advice) {
+  std::string target;
+  if (!invocation.context.empty()) {
+    target = " --context " + shell_quote_for_display(invocation.context);
+  } else {
+    if (options.has("bootstrap-server")) target = " -b " + shell_quote_for_display(options.get("bootstrap-server"));
+    if (options.has("command-config"))
+      target += " --command-config " + shell_quote_for_display(options.get("command-config"));
+  }
+  return add_target(std::move(advice), target);
 }
 
 HintTarget& hint_target() {

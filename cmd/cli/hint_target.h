@@ -2,6 +2,8 @@
 #pragma once
 #include <string>
 
+#include "cmd/cli/command.h"
+
 namespace kz::cmd {
 
 // What this process knows about its cluster. run_command() and ClientConfig set it before a client starts.
@@ -16,5 +18,7 @@ HintTarget& hint_target();
 // `listings`, commands that only list names stay as they are. A command that grants a permission to User:NAME is for an
 // administrator, so it gets the principal and the servers of hint_target(), and not this user's credentials.
 std::string add_target(std::string text, const std::string& options, bool listings = true);
+// Calls add_target() with the address or the context of this invocation.
+std::string with_target(const Invocation& invocation, const Parsed& options, std::string advice);
 
 }  // namespace kz::cmd

@@ -9,7 +9,7 @@
 #include <cstdio>
 #include <thread>
 
-#include "cmd/kafka/common/tool.h"
+#include "cmd/kafka/common/command_context.h"
 #include "cmd/process/end_signal.h"
 #include "cmd/process/wall_clock.h"
 #include "cmd/terminal/rows.h"

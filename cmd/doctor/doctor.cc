@@ -7,6 +7,7 @@
 
 #include "cmd/checks/cluster_checks.h"
 #include "cmd/cli/command_line.h"
+#include "cmd/cli/hint_target.h"
 #include "cmd/doctor/broker_file.h"
 #include "cmd/doctor/known_errors.h"
 #include "cmd/doctor/zoo_file.h"

@@ -83,36 +83,31 @@ constexpr Option kAclOptions[] = {
 };
 
 std::string acl_usage_problem(const Parsed& p) {
-  if (p.has("bootstrap-server") && p.has("authorizer")) {
-    return "Only one of --bootstrap-server or --authorizer must be specified";
-  }
+  OptionRules rules(p);
+  rules.reject_if(p.has("bootstrap-server") && p.has("authorizer"),
+                  "Only one of --bootstrap-server or --authorizer must be specified");
   if (!p.has("bootstrap-server")) {
-    if (auto missing = missing_argument(p, {"authorizer-properties"}); !missing.empty()) return missing;
-    if (p.has("command-config")) return "The --command-config option can only be used with --bootstrap-server option";
-  } else if (p.has("authorizer-properties")) {
-    return "The --authorizer-properties option can only be used with --authorizer option";
+    rules.require({"authorizer-properties"});
+    rules.reject_if(p.has("command-config"),
+                    "The --command-config option can only be used with --bootstrap-server option");
   }
-  if (only_one(p, {"add", "remove", "list"}).empty()) {
-    return "Command must include exactly one action: --list, --add, --remove. ";
-  }
-  for (const std::string& conflict :
-       {conflicting_option(p, "list",
-                           {"producer", "consumer", "allow-host", "allow-principal", "deny-host", "deny-principal"}),
-        conflicting_option(p, "producer", {"operation", "deny-principal", "deny-host"}),
-        conflicting_option(p, "consumer", {"operation", "deny-principal", "deny-host"})}) {
-    if (!conflict.empty()) return conflict;
-  }
-  if (p.has("principal") && !p.has("list")) return "The --principal option is only available if --list is set";
-  if (p.has("producer") && !p.has("topic")) return "With --producer you must specify a --topic";
-  if (p.has("idempotent") && !p.has("producer")) {
-    return "The --idempotent option is only available if --producer is set";
-  }
+  rules.reject_if(p.has("bootstrap-server") && p.has("authorizer-properties"),
+                  "The --authorizer-properties option can only be used with --authorizer option");
+  rules.reject_if(only_one(p, {"add", "remove", "list"}).empty(),
+                  "Command must include exactly one action: --list, --add, --remove. ");
+  rules.exclude("list", {"producer", "consumer", "allow-host", "allow-principal", "deny-host", "deny-principal"});
+  rules.exclude("producer", {"operation", "deny-principal", "deny-host"});
+  rules.exclude("consumer", {"operation", "deny-principal", "deny-host"});
+  rules.reject_if(p.has("principal") && !p.has("list"), "The --principal option is only available if --list is set");
+  rules.reject_if(p.has("producer") && !p.has("topic"), "With --producer you must specify a --topic");
+  rules.reject_if(p.has("idempotent") && !p.has("producer"),
+                  "The --idempotent option is only available if --producer is set");
   const bool others = !p.has("producer") && (p.has("cluster") || p.has("transactional-id"));
-  if (p.has("consumer") && (!p.has("topic") || !p.has("group") || others)) {
-    return "With --consumer you must specify a --topic and a --group and no --cluster or --transactional-id option "
-           "should be specified.";
-  }
-  return {};
+  rules.reject_if(
+      p.has("consumer") && (!p.has("topic") || !p.has("group") || others),
+      "With --consumer you must specify a --topic and a --group and no --cluster or --transactional-id option "
+      "should be specified.");
+  return rules.problem();
 }
 
 std::vector<AclResource> selected_resources(const Parsed& p, PatternType pattern) {

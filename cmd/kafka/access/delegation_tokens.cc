@@ -73,25 +73,19 @@ int token_value_error(const UsageError& e) {
 }
 
 std::string token_usage_problem(const Parsed& p) {
-  if (only_one(p, {"create", "renew", "expire", "describe"}).empty()) {
-    return "Command must include exactly one action: --create, --renew, --expire or --describe";
-  }
-  const auto required = [&](const char* action, OptionNames names) {
-    return p.has(action) ? missing_argument(p, names) : std::string();
-  };
-  for (const std::string& problem :
-       {missing_argument(p, {"bootstrap-server", "command-config"}), required("create", {"max-life-time-period"}),
-        required("renew", {"hmac", "renew-time-period"}), required("expire", {"hmac", "expiry-time-period"}),
-        conflicting_option(p, "dry-run", {"create", "renew", "describe"}),
-        conflicting_option(p, "create", {"hmac", "renew-time-period", "expiry-time-period"}),
-        conflicting_option(p, "renew",
-                           {"renewer-principal", "max-life-time-period", "expiry-time-period", "owner-principal"}),
-        conflicting_option(p, "expire", {"renew", "max-life-time-period", "renew-time-period", "owner-principal"}),
-        conflicting_option(p, "describe",
-                           {"renew-time-period", "max-life-time-period", "hmac", "expiry-time-period"})}) {
-    if (!problem.empty()) return problem;
-  }
-  return {};
+  OptionRules rules(p);
+  rules.reject_if(only_one(p, {"create", "renew", "expire", "describe"}).empty(),
+                  "Command must include exactly one action: --create, --renew, --expire or --describe");
+  rules.require({"bootstrap-server", "command-config"});
+  if (p.has("create")) rules.require({"max-life-time-period"});
+  if (p.has("renew")) rules.require({"hmac", "renew-time-period"});
+  if (p.has("expire")) rules.require({"hmac", "expiry-time-period"});
+  rules.exclude("dry-run", {"create", "renew", "describe"});
+  rules.exclude("create", {"hmac", "renew-time-period", "expiry-time-period"});
+  rules.exclude("renew", {"renewer-principal", "max-life-time-period", "expiry-time-period", "owner-principal"});
+  rules.exclude("expire", {"renew", "max-life-time-period", "renew-time-period", "owner-principal"});
+  rules.exclude("describe", {"renew-time-period", "max-life-time-period", "hmac", "expiry-time-period"});
+  return rules.problem();
 }
 
 std::string java_list(const std::vector<TokenPrincipal>& principals) {

@@ -55,9 +55,8 @@ int run_broker_api_versions(const Invocation& invocation, const Parsed& parsed) 
   if (invocation.args.empty() && !invocation.by_own_name()) {
     return usage_and_die(invocation, "This tool helps to retrieve broker version information.");
   }
-  if (auto missing = missing_argument(parsed, {"bootstrap-server"}); !missing.empty()) {
-    return usage_and_die(invocation, missing);
-  }
+  const OptionRules rules = OptionRules(parsed).require({"bootstrap-server"});
+  if (!rules.ok()) return usage_and_die(invocation, rules.problem());
   return run_tool(
       invocation, parsed, parsed.get("bootstrap-server"),
       [](Tool& tool) { return show_api_versions(tool, kafka::k34); }, print_uncaught);

@@ -118,9 +118,10 @@ int run_log_dirs(const Invocation& invocation, const Parsed& parsed) {
   if (invocation.args.empty() && !invocation.by_own_name()) {
     return usage_and_die(invocation, "This tool helps to query log directory usage on the specified brokers.");
   }
-  std::string problem = missing_argument(parsed, {"bootstrap-server"});
-  if (problem.empty() && !invocation.by_own_name()) problem = missing_argument(parsed, {"describe"});
-  if (!problem.empty()) return usage_and_die(invocation, problem);
+  OptionRules rules(parsed);
+  rules.require({"bootstrap-server"});
+  if (!invocation.by_own_name()) rules.require({"describe"});
+  if (!rules.ok()) return usage_and_die(invocation, rules.problem());
   return run_tool(invocation, parsed, parsed.get("bootstrap-server"), show_log_dirs, print_uncaught);
 }
 

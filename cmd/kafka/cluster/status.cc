@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cmd/cli/command_line.h"
+#include "cmd/cli/hint_target.h"
 #include "cmd/kafka/common/health_check.h"
 #include "cmd/process/logging.h"
 #include "core/admin/browse/record_lag.h"

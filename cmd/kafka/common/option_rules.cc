@@ -1,24 +1,28 @@
 #include "cmd/kafka/common/option_rules.h"
 
+#include <fmt/format.h>
+
 #include "core/text/host_port.h"
 
 namespace kz::cmd {
 
-std::string missing_argument(const Parsed& parsed, OptionNames required) {
-  for (const char* name : required) {
-    if (!parsed.has(name)) return "Missing required argument \"[" + std::string(name) + "]\"";
-  }
-  return {};
+OptionRules& OptionRules::require(const OptionNames& required) {
+  for (const auto name : required)
+    reject_if(!parsed_.has(name), fmt::format(R"(Missing required argument "[{}]")", name));
+  return *this;
 }
 
-std::string conflicting_option(const Parsed& parsed, const char* used, OptionNames invalid) {
-  if (!parsed.has(used)) return {};
-  for (const char* name : invalid) {
-    if (parsed.has(name)) {
-      return "Option \"[" + std::string(used) + "]\" can't be used with option \"[" + name + "]\"";
-    }
+OptionRules& OptionRules::exclude(std::string_view used, const OptionNames& invalid) {
+  for (const auto name : invalid) {
+    reject_if(name != used && parsed_.has(used) && parsed_.has(name),
+              fmt::format(R"(Option "[{}]" can't be used with option "[{}]")", used, name));
   }
-  return {};
+  return *this;
+}
+
+OptionRules& OptionRules::reject_if(bool violated, std::string_view message) {
+  if (violated && ok()) problem_ = message;
+  return *this;
 }
 
 std::string invalid_servers(const std::string& servers) {
@@ -32,9 +36,9 @@ Parsed with_command_config(Parsed parsed, const char* old_name) {
   return parsed;
 }
 
-std::string only_one(const Parsed& parsed, OptionNames options) {
+std::string only_one(const Parsed& parsed, const OptionNames& options) {
   std::string found;
-  for (const char* name : options) {
+  for (const auto name : options) {
     if (!parsed.has(name)) continue;
     if (!found.empty()) return {};
     found = name;

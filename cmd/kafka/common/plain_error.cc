@@ -15,7 +15,7 @@ bool is_exception(std::string_view word) {
 }
 
 // Turns "java.nio.file.NoSuchFileException" into "no such file".
-std::string words_of(std::string_view exception) {
+std::string class_name_words(std::string_view exception) {
   std::string_view name = exception.substr(exception.rfind('.') + 1);
   for (const std::string_view end : {"Exception", "Error"}) {
     if (name.ends_with(end) && name.size() > end.size()) name.remove_suffix(end.size());
@@ -41,7 +41,7 @@ std::string plain_error(std::string_view exception, std::string_view message) {
     message.remove_prefix(std::min(end + 2, message.size()));
   }
   if (message.find(' ') != std::string_view::npos || exception.empty()) return std::string(message);
-  return words_of(exception) + (message.empty() ? "" : ": ") + std::string(message);
+  return class_name_words(exception) + (message.empty() ? "" : ": ") + std::string(message);
 }
 
 int report_plain_error(const Invocation& invocation, std::string_view exception, std::string_view message,

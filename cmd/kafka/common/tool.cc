@@ -3,16 +3,12 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cctype>
 #include <chrono>
 #include <cstdio>
-#include <cstdlib>
-#include <iostream>
 #include <thread>
 
 #include "cmd/cli/argument_advice.h"
 #include "cmd/cli/command_line.h"
-#include "cmd/cli/hint_target.h"
 #include "cmd/cli/option_table.h"
 #include "cmd/kafka/common/grant_hint.h"
 #include "cmd/kafka/common/java_text.h"
@@ -22,7 +18,6 @@
 #include "core/admin/groups.h"
 #include "core/admin/topics.h"
 #include "core/text/escape.h"
-#include "core/text/join.h"
 #include "core/text/text.h"
 
 namespace kz::cmd {
@@ -46,109 +41,11 @@ bool uses_apache_error_format(const Invocation& invocation, Format format) {
 
 std::string peer_hint(const Command& command, AdminSession& session) {
   const PeerProblem problem = session.peer_problem();
+  const Option* zookeeper = find_option(command, "zookeeper");
   const bool znodes =
-      problem.kind == client::PeerKind::kZooKeeper && std::ranges::any_of(command.options, [](const Option& o) {
-        return std::string_view(o.name) == "zookeeper" && o.kind != ArgKind::kFlag;
-      });
+      problem.kind == client::PeerKind::kZooKeeper && zookeeper != nullptr && zookeeper->kind != ArgKind::kFlag;
   return problem.hint + (znodes ? ", or use --zookeeper" : "");
 }
-
-}  // namespace
-
-void CommandContext::print_notice(std::string_view line) {
-  if (format == Format::kClassic) return out.line(line);
-  Output(STDERR_FILENO).line(line);
-}
-
-std::optional<int> CommandContext::confirm(const std::string& action) {
-  if (options.has("dry-run")) {
-    print_notice("Would " + action + ".");
-    return 0;
-  }
-  if (!invocation.by_own_name() || options.has("yes") || isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0)
-    return std::nullopt;
-  out.flush();
-  print_target();
-  std::string question = action;
-  question[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(question[0])));
-  std::fprintf(stderr, "%s? [y/N] ", question.c_str());
-  std::string reply;
-  if (std::getline(std::cin, reply) && is_affirmative(reply)) return std::nullopt;
-  return 1;
-}
-
-void CommandContext::print_target() {
-  if (!invocation.by_own_name()) return;
-  const std::string context = invocation.context.empty() ? "No context" : "Context " + invocation.context;
-  const std::string zookeeper =
-      options.has("zookeeper") ? options.get("zookeeper") : options.get("authorizer-properties");
-  const std::string cluster =
-      cluster_id ? "cluster " + cluster_id() + " at " + options.get("bootstrap-server") : "ZooKeeper at " + zookeeper;
-  std::fprintf(stderr, "%s, %s\n", context.c_str(), cluster.c_str());
-}
-
-std::string with_target(const Invocation& invocation, const Parsed& options, std::string advice) {
-  std::string target;
-  if (!invocation.context.empty()) {
-    target = " --context " + shell_quote_for_display(invocation.context);
-  } else {
-    if (options.has("bootstrap-server")) target = " -b " + shell_quote_for_display(options.get("bootstrap-server"));
-    if (options.has("command-config"))
-      target += " --command-config " + shell_quote_for_display(options.get("command-config"));
-  }
-  return add_target(std::move(advice), target);
-}
-
-std::string Tool::with_suggestion(std::string hint_text) {
-  const bool groups = hint_text.ends_with(kListGroupsHint);
-  if (hint_text.starts_with("did you mean") || (!groups && !hint_text.ends_with(kListTopicsHint))) return hint_text;
-  std::vector<std::string> existing, typed = options.words();
-  if (groups) {
-    for (const auto& [id, coordinator] : session.run(admin::all_consumer_groups).value_or(admin::GroupSet()))
-      existing.push_back(id);
-  } else {
-    existing = admin::topic_names(session.run(admin::list_topics).value_or(admin::Topics()));
-  }
-  for (const char* option : {groups ? "group" : "topic", "entity-name"}) {
-    for (const std::string& list : options.all(option)) {
-      for (const std::string& name : comma_list(list)) typed.push_back(groups ? name : name.substr(0, name.find(':')));
-    }
-  }
-  // A broker lists only the topics that the user may describe.
-  if (!groups && !typed.empty()) {
-    const auto named = session.run(admin::describe_topics, typed);
-    if (!named && named.error().kafka_error == kafka::ErrorCode::kTopicAuthorizationFailed)
-      return acl_hint(kafka::ErrorCode::kTopicAuthorizationFailed);
-  }
-  for (const std::string& name : typed) {
-    const std::string near = std::ranges::count(existing, name) > 0 ? "" : nearest(name, existing);
-    if (!near.empty()) return "did you mean " + near + "? " + hint_text;
-  }
-  return hint_text;
-}
-
-bool is_affirmative(std::string_view reply) { return lower(reply) == "y" || lower(reply) == "yes"; }
-
-std::optional<std::string> Tool::missing_broker(BrokerId id) {
-  const auto cluster = session.run(admin::describe_cluster);
-  if (!cluster) return std::nullopt;  // the next request reports the error
-  std::vector<int64_t> ids;
-  for (const auto& node : cluster->nodes) ids.push_back(node.id);
-  if (std::ranges::find(ids, id) != ids.end()) return std::nullopt;
-  return "no broker " + std::to_string(id) + " is registered (registered brokers: " + join(ids, ", ") + ")";
-}
-
-bool CommandContext::strict() const { return format != Format::kClassic || strict_exit(invocation); }
-
-bool strict_exit(const Invocation& invocation) { return invocation.by_own_name() || strict_exit_from_environment(); }
-
-bool strict_exit_from_environment() {
-  const char* given = std::getenv("KZ_STRICT_EXIT");
-  const std::string wanted = lower(given != nullptr ? given : "");
-  return !wanted.empty() && wanted != "0" && wanted != "false" && wanted != "no" && wanted != "off";
-}
-
-namespace {
 
 // Only an error in the first run is fatal, because users keep --watch running while brokers restart.
 std::expected<int, ToolError> watch_steps(Tool& tool, const Steps& steps) {
@@ -221,10 +118,42 @@ int run_caught_tool(const Invocation& invocation, const Parsed& options, const s
   return run_steps(invocation, options, servers, steps, print_error, print_error);
 }
 
+std::string Tool::with_suggestion(std::string hint_text) {
+  const bool groups = hint_text.ends_with(kListGroupsHint);
+  if (hint_text.starts_with("did you mean") || (!groups && !hint_text.ends_with(kListTopicsHint))) return hint_text;
+  std::vector<std::string> existing, typed = options.words();
+  if (groups) {
+    for (const auto& [id, coordinator] : session.run(admin::all_consumer_groups).value_or(admin::GroupSet()))
+      existing.push_back(id);
+  } else {
+    existing = admin::topic_names(session.run(admin::list_topics).value_or(admin::Topics()));
+  }
+  for (const char* option : {groups ? "group" : "topic", "entity-name"}) {
+    for (const std::string& list : options.all(option)) {
+      for (const std::string& name : comma_list(list)) typed.push_back(groups ? name : name.substr(0, name.find(':')));
+    }
+  }
+  // A broker lists only the topics that the user may describe.
+  if (!groups && !typed.empty()) {
+    const auto named = session.run(admin::describe_topics, typed);
+    if (!named && named.error().kafka_error == kafka::ErrorCode::kTopicAuthorizationFailed)
+      return acl_hint(kafka::ErrorCode::kTopicAuthorizationFailed);
+  }
+  for (const std::string& name : typed) {
+    const std::string near = std::ranges::count(existing, name) > 0 ? "" : nearest(name, existing);
+    if (!near.empty()) return "did you mean " + near + "? " + hint_text;
+  }
+  return hint_text;
+}
+
+void Tool::hint_once(const std::string& text) {
+  if (!text.empty() && printed_hints_.insert(text).second) hint(text);
+}
+
 std::string Tool::item_error(const admin::AdminError& error) {
   const ToolError shown(error);
   if (!error.details().stall && error.code != admin::AdminErrc::kAuthorization) return shown.to_string();
-  if (!shown.hint.empty() && item_hints.insert(shown.hint).second) hint(shown.hint);
+  hint_once(shown.hint);
   return invocation.by_own_name() ? shown.message : shown.to_string();
 }
 

@@ -133,14 +133,13 @@ std::expected<int, ToolError> change_metrics(Tool& tool) {
 }
 
 std::string metrics_usage_problem(const Parsed& p) {
-  if (only_one(p, {"alter", "delete", "describe", "list"}).empty()) {
-    return "Command must include exactly one action: --alter, --delete, --describe or --list.";
-  }
+  OptionRules rules(p);
+  rules.reject_if(only_one(p, {"alter", "delete", "describe", "list"}).empty(),
+                  "Command must include exactly one action: --alter, --delete, --describe or --list.");
   for (const char* action : {"delete", "describe"}) {
-    const auto problem = conflicting_option(p, action, {"generate-name", "interval", "match", "metrics"});
-    if (!problem.empty()) return problem;
+    rules.exclude(action, {"generate-name", "interval", "match", "metrics"});
   }
-  return conflicting_option(p, "list", {"name", "generate-name", "interval", "match", "metrics"});
+  return rules.exclude("list", {"name", "generate-name", "interval", "match", "metrics"}).problem();
 }
 
 int run_client_metrics(const Invocation& invocation, const Parsed& parsed) {

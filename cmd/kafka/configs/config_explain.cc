@@ -5,8 +5,8 @@
 
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/common/client_keys.h"
-#include "cmd/kafka/common/tool.h"
 #include "cmd/kafka/configs/config_meanings.h"
+#include "cmd/terminal/rows.h"
 #include "core/config/config_table.h"
 #include "core/text/join.h"
 #include "core/text/text.h"

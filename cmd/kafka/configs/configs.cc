@@ -74,20 +74,13 @@ std::expected<int, ToolError> configs_steps(Tool& tool, const ConfigRequest& r) 
 
 int run_configs(const Invocation& invocation, const Parsed& parsed) {
   start_tool_logging();
-  if (invocation.args.empty()) {
-    return usage_and_die(
-        invocation,
-        "This tool helps to manipulate and describe entity config for a topic, client, user, broker or "
-        "ip");
-  }
-  if (only_one(parsed, {"alter", "describe"}).empty()) {
-    return usage_and_die(invocation, "Command must include exactly one action: --describe, --alter");
-  }
-  for (const char* name : {"add-config", "delete-config"}) {
-    if (std::string problem = conflicting_option(parsed, "describe", {name}); !problem.empty()) {
-      return usage_and_die(invocation, problem);
-    }
-  }
+  OptionRules rules(parsed);
+  rules.reject_if(invocation.args.empty(),
+                  "This tool helps to manipulate and describe entity config for a topic, client, user, broker or ip");
+  rules.reject_if(parsed.has("alter") == parsed.has("describe"),
+                  "Command must include exactly one action: --describe, --alter");
+  rules.exclude("describe", {"add-config", "delete-config"});
+  if (!rules.ok()) return usage_and_die(invocation, rules.problem());
   const PrintError print_error = [&](Output& out, const ToolError& e) {
     return print_configs_error(out, e, invocation.args);
   };

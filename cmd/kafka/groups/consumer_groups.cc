@@ -9,6 +9,7 @@
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/left_out.h"
 #include "cmd/kafka/common/value_errors.h"
+#include "cmd/kafka/groups/re2_syntax.h"
 #include "cmd/process/logging.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
@@ -48,78 +49,74 @@ std::expected<std::vector<std::string>, ToolError> read_states(const std::string
     const auto named = [&states](const char* state) { return states.back() == state; };
     if (std::ranges::any_of(kGroupStates, named) || std::ranges::any_of(kConsumerProtocolStates, named)) continue;
     return std::unexpected(
-        illegal_argument("Invalid state list '" + text + "'. Valid states are: " +
-                         join(std::vector<std::string>(std::begin(kGroupStates), std::end(kGroupStates)), ", ")));
+        illegal_argument("Invalid state list '" + text + "'. Valid states are: " + join(kGroupStates, ", ")));
   }
   return states;
 }
 
 // Implements --list --type, with the output layout of Kafka 4's tool.
-std::expected<int, ToolError> list_typed_groups(GroupTool& t) {
-  const std::string given = t.options().get("type");
+std::expected<int, ToolError> list_typed_groups(Tool& tool) {
+  const std::string given = tool.options.get("type");
   std::vector<std::string> types;
   for (const std::string& part : given.empty() ? std::vector<std::string>{} : java_split(lower(given))) {
     types.emplace_back(trim(part));
     if (types.back() == "classic" || types.back() == "consumer") continue;
     return std::unexpected(illegal_argument("Invalid types list '" + given + "'. Valid types are: Classic, Consumer"));
   }
-  const auto states = read_states(t.options().get("state"));
-  if (!states) return std::unexpected(states.error());
+  KZ_TRY(const auto states, read_states(tool.options.get("state")));
   const auto groups =
-      t.tool.session.run(admin::list_consumer_groups, {.states = *states, .include_types = true, .types = types});
+      tool.session.run(admin::list_consumer_groups, {.states = states, .include_types = true, .types = types});
   if (!groups) return std::unexpected(group_listing_error(groups.error()));
-  if (!t.classic()) {
+  if (tool.format != Format::kClassic) {
     static constexpr Column kColumns[] = {{"group"}, {"type"}, {"state"}};
-    Rows rows(t.tool.format, kColumns);
+    Rows rows(tool.format, kColumns);
     for (const auto& g : *groups) rows.add_object(g);
-    rows.print(t.tool.out);
+    rows.print(tool.out);
     return 0;
   }
   size_t width = 15;
   for (const auto& g : *groups) width = std::max(width, g.id.size());
   const auto row = [&](const std::string& id, const std::string& type, const std::string& state) {
     const std::string line = fmt::format("{:<{}} {:<20}", id, width + 10, type);
-    t.tool.out.line(t.options().has("state") ? line + fmt::format(" {:<20}", state) : line);
+    tool.out.line(tool.options.has("state") ? line + fmt::format(" {:<20}", state) : line);
   };
   row("GROUP", "TYPE", "STATE");
   for (const auto& g : *groups) row(g.id, g.type_name(), g.state);
   return 0;
 }
 
-std::expected<int, ToolError> list_groups(GroupTool& t) {
-  if (t.options().has("type")) return list_typed_groups(t);
-  const auto states = read_states(t.options().get("state"));
-  if (!states) return std::unexpected(states.error());
+std::expected<int, ToolError> list_groups(Tool& tool) {
+  if (tool.options.has("type")) return list_typed_groups(tool);
+  KZ_TRY(const auto states, read_states(tool.options.get("state")));
   LeftOut left_out;
-  const auto groups = left_out.list_groups(t.tool, {.states = *states});
+  const auto groups = left_out.list_groups(tool, {.states = states});
   if (!groups) return std::unexpected(group_listing_error(groups.error()));
-  if (!t.classic()) {
+  if (tool.format != Format::kClassic) {
     static constexpr Column kColumns[] = {{"group"}, {"state"}};
-    Rows rows(t.tool.format, kColumns);
+    Rows rows(tool.format, kColumns);
     for (const auto& g : *groups) rows.add_object(g);
-    rows.print(t.tool.out);
-  } else if (t.options().has("state")) {
+    rows.print(tool.out);
+  } else if (tool.options.has("state")) {
     size_t width = 15;
     for (const auto& g : *groups) width = std::max(width, g.id.size());
-    t.tool.out.line(fmt::format("{:<{}} {}", "GROUP", width, "STATE"));
-    for (const auto& g : *groups) t.tool.out.line(fmt::format("{:<{}} {}", g.id, width, g.state));
+    tool.out.line(fmt::format("{:<{}} {}", "GROUP", width, "STATE"));
+    for (const auto& g : *groups) tool.out.line(fmt::format("{:<{}} {}", g.id, width, g.state));
   } else {
-    for (const auto& g : *groups) t.tool.out.line(g.id);
+    for (const auto& g : *groups) tool.out.line(g.id);
   }
   return left_out.any() ? 1 : 0;
 }
 
 std::expected<int, ToolError> consumer_groups_steps(Tool& tool) {
   tool.session.set_timeout(tool.options.number32("timeout"));
-  GroupTool t{tool};
   const auto act = [&] {
-    if (tool.options.has("list")) return list_groups(t);
-    if (tool.options.has("describe")) return describe_groups(t);
-    if (tool.options.has("delete")) return delete_groups(t);
-    return tool.options.has("reset-offsets") ? reset_group_offsets(t) : delete_group_offsets(t);
+    if (tool.options.has("list")) return list_groups(tool);
+    if (tool.options.has("describe")) return describe_groups(tool);
+    if (tool.options.has("delete")) return delete_groups(tool);
+    return tool.options.has("reset-offsets") ? reset_group_offsets(tool) : delete_group_offsets(tool);
   };
   auto result = act();
-  if (result || !t.classic() || result.error().code != ToolErrc::kInvalidArgument) return result;
+  if (result || tool.format != Format::kClassic || result.error().code != ToolErrc::kInvalidArgument) return result;
   tool.out.flush();
   return usage_and_die(tool.invocation, result.error().message, result.error().hint);
 }
@@ -133,15 +130,12 @@ int print_group_error(Output& out, const ToolError& e, int status) {
 
 // Reports an invalid option value when run under Apache's script name. Most such errors exit with status 0.
 int group_value_error(const UsageError& e) {
-  if (is_client_option_error(e)) {
-    Invocation by_script;
-    by_script.command = &kConsumerGroupsCommand;
-    return usage_and_die(by_script, e.message, e.hint);
-  }
+  const Invocation by_script{.command = &kConsumerGroupsCommand};
+  if (is_client_option_error(e)) return usage_and_die(by_script, e.message, e.hint);
   const bool apache_detects = !e.cause.empty() || e.kind == UsageError::Kind::kRepeatedOption;
   if (!apache_detects) return report_value_error(e);
-  return print_value_error(e, [](Output& out, const ToolError& error) {
-    return print_group_error(out, error, strict_exit_from_environment() ? 1 : 0);
+  return print_value_error(e, [&](Output& out, const ToolError& error) {
+    return print_group_error(out, error, strict_exit(by_script) ? 1 : 0);
   });
 }
 
@@ -188,14 +182,14 @@ int run_consumer_groups(const Invocation& invocation, const Parsed& given) {
 
 }  // namespace
 
-std::expected<admin::GroupSet, ToolError> GroupTool::groups() {
-  if (!options().has("all-groups")) return admin::group_set(options().all("group"));
+std::expected<admin::GroupSet, ToolError> selected_groups(Tool& tool) {
+  if (!tool.options.has("all-groups")) return admin::group_set(tool.options.all("group"));
   auto all = tool.session.run(admin::all_consumer_groups);
   if (!all) return std::unexpected(group_listing_error(all.error()));
   return std::move(*all);
 }
 
-void GroupTool::print_list_hint() {
+void print_group_list_hint(Tool& tool) {
   tool.out.flush();
   hint(tool.with_suggestion(kListGroupsHint));
 }

@@ -4,7 +4,6 @@
 #include <expected>
 #include <span>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "cmd/cli/command.h"
@@ -28,30 +27,18 @@ inline constexpr const char* kResetTargets =
     "earliest, latest, an offset, a shift such as +10 or -10, an age such as 2h, or a time such as 2024-05-01T12:00";
 // Parses the values of --topic, such as "orders" or "orders:0,3".
 std::expected<admin::TopicsAndPartitions, ToolError> read_topic_arguments(const std::vector<std::string>& texts);
-// Returns the syntax error in an RE2 regular expression, or "". This is an approximation based on JavaRegex: the
-// wording differs from RE2/J's, and class names and repeat counts are not checked.
-std::string re2_problem(std::string_view pattern);
 
 // ---- Actions ----
 
-// The running command.
-struct GroupTool {
-  Tool& tool;
-
-  const Parsed& options() const { return tool.options; }
-  bool classic() const { return tool.format == Format::kClassic; }
-  // Whether failures exit with status 1. Apache's tool exits with 0.
-  bool strict() const { return tool.strict(); }
-  // The groups that --group or --all-groups selects.
-  std::expected<admin::GroupSet, ToolError> groups();
-  // Prints how to list the existing groups.
-  void print_list_hint();
-};
+// The groups that --group or --all-groups selects.
+std::expected<admin::GroupSet, ToolError> selected_groups(Tool& tool);
+// Prints how to list the existing groups.
+void print_group_list_hint(Tool& tool);
 // Each returns the exit status or a fatal error.
-std::expected<int, ToolError> describe_groups(GroupTool& tool);
-std::expected<int, ToolError> delete_groups(GroupTool& tool);
-std::expected<int, ToolError> reset_group_offsets(GroupTool& tool);
-std::expected<int, ToolError> delete_group_offsets(GroupTool& tool);
+std::expected<int, ToolError> describe_groups(Tool& tool);
+std::expected<int, ToolError> delete_groups(Tool& tool);
+std::expected<int, ToolError> reset_group_offsets(Tool& tool);
+std::expected<int, ToolError> delete_group_offsets(Tool& tool);
 
 // ---- Output ----
 

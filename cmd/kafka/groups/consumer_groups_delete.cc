@@ -36,13 +36,13 @@ void print_deleted_table(Output& out, const DeletionResults& results) {
   }
 }
 
-void print_deleted_rows(GroupTool& t, const std::string& group, const DeletionResults& results) {
+void print_deleted_rows(Tool& tool, const std::string& group, const DeletionResults& results) {
   static constexpr Column kColumns[] = {{"group"}, {"topic"}, {"partition"}, {"status"}};
-  Rows rows(t.tool.format, kColumns);
+  Rows rows(tool.format, kColumns);
   for (const auto& [tp, outcome] : results) {
     rows.add(group, tp.topic, tp.partition >= 0 ? std::optional(tp.partition) : std::nullopt, deletion_status(outcome));
   }
-  rows.print(t.tool.out);
+  rows.print(tool.out);
 }
 
 // Returns Apache's summary of a failed offset deletion, or "" on success.
@@ -70,8 +70,8 @@ std::string deletion_problem(ErrorCode code, const std::string& group) {
 std::string quoted(const std::vector<std::string>& groups) { return "'" + join(groups, "', '") + "'"; }
 
 // For --dry-run: fails for the first group that its coordinator would not delete.
-Done check_deletable(GroupTool& t, const admin::GroupSet& groups) {
-  for (const auto& [group, result] : t.tool.session.run(admin::validate_delete_groups, groups)) {
+Done check_deletable(Tool& tool, const admin::GroupSet& groups) {
+  for (const auto& [group, result] : tool.session.run(admin::validate_delete_groups, groups)) {
     if (result) continue;
     ToolError error = result.error();
     if (error.is_caused_by(ErrorCode::kNonEmptyGroup)) {
@@ -91,75 +91,74 @@ std::string delete_groups_action(const admin::GroupSet& groups) {
 
 }  // namespace
 
-std::expected<int, ToolError> delete_groups(GroupTool& t) {
-  const auto groups = t.groups();
+std::expected<int, ToolError> delete_groups(Tool& tool) {
+  const auto groups = selected_groups(tool);
   if (!groups) return std::unexpected(groups.error());
-  if (t.options().has("dry-run")) KZ_RETURN_IF_ERROR(check_deletable(t, *groups));
-  if (const auto status = t.tool.confirm(delete_groups_action(*groups))) return *status;
-  const auto results = t.tool.session.run(admin::delete_groups, *groups);
+  if (tool.options.has("dry-run")) KZ_RETURN_IF_ERROR(check_deletable(tool, *groups));
+  if (const auto status = tool.confirm(delete_groups_action(*groups))) return *status;
+  const auto results = tool.session.run(admin::delete_groups, *groups);
   std::vector<std::string> deleted;
   for (const auto& [group, result] : results) {
     if (result) deleted.push_back(group);
   }
-  if (!t.classic()) {
+  if (tool.format != Format::kClassic) {
     static constexpr Column kColumns[] = {{"group"}, {"deleted"}, {"error"}};
-    Rows rows(t.tool.format, kColumns);
+    Rows rows(tool.format, kColumns);
     for (const auto& [group, result] : results) {
       rows.add(group, result.has_value(), result ? std::nullopt : std::optional(result.error().message));
     }
-    rows.print(t.tool.out);
+    rows.print(tool.out);
   } else if (deleted.size() == results.size()) {
-    t.tool.out.line("Deletion of requested consumer groups (" + quoted(deleted) + ") was successful.");
+    tool.out.line("Deletion of requested consumer groups (" + quoted(deleted) + ") was successful.");
   } else {
-    put_error(t.tool.out, "Deletion of some consumer groups failed:");
+    put_error(tool.out, "Deletion of some consumer groups failed:");
     for (const auto& [group, result] : results) {
       if (result) continue;
-      const bool plain = t.tool.invocation.by_own_name();
-      t.tool.out.line("* Group '" + group + "' could not be deleted due to: " +
-                      (plain ? result.error().message : execution_exception(result.error()).to_string()));
+      const bool plain = tool.invocation.by_own_name();
+      tool.out.line("* Group '" + group + "' could not be deleted due to: " +
+                    (plain ? result.error().message : execution_exception(result.error()).to_string()));
       if (result.error().kafka_error != ErrorCode::kNonEmptyGroup) continue;
-      t.tool.out.flush();
+      tool.out.flush();
       hint("stop its consumers first; `kz lag " + group + "` lists them");
     }
     if (!deleted.empty()) {
-      t.tool.out.line("\nThese consumer groups were deleted successfully: " + quoted(deleted));
+      tool.out.line("\nThese consumer groups were deleted successfully: " + quoted(deleted));
     }
     if (std::ranges::any_of(results, [](const auto& r) {
           return !r.second && r.second.error().kafka_error == ErrorCode::kGroupIdNotFound;
         })) {
-      t.print_list_hint();
+      print_group_list_hint(tool);
     }
   }
-  t.tool.out.flush();
+  tool.out.flush();
   for (const auto& [group, result] : results) {
-    const std::string grant = result ? "" : acl_hint(result.error().kafka_error);
-    if (!grant.empty() && t.tool.item_hints.insert(grant).second) hint(grant);
+    if (!result) tool.hint_once(acl_hint(result.error().kafka_error));
   }
-  return t.strict() && deleted.size() < results.size() ? 1 : 0;
+  return tool.strict() && deleted.size() < results.size() ? 1 : 0;
 }
 
-std::expected<int, ToolError> delete_group_offsets(GroupTool& t) {
-  const std::string group = t.options().get("group");
-  const auto named = t.options().all("topic");
+std::expected<int, ToolError> delete_group_offsets(Tool& tool) {
+  const std::string group = tool.options.get("group");
+  const auto named = tool.options.all("topic");
   KZ_TRY(const auto selection, read_topic_arguments(named));
-  const auto plan = t.tool.session.run(admin::plan_delete_offsets, group, selection);
-  if (t.options().has("dry-run")) KZ_RETURN_IF_ERROR(t.tool.session.run(admin::validate_delete_offsets, plan));
-  if (const auto status = t.tool.confirm("delete the offsets of group '" + group + "' for " + join(named, ", "))) {
+  const auto plan = tool.session.run(admin::plan_delete_offsets, group, selection);
+  if (tool.options.has("dry-run")) KZ_RETURN_IF_ERROR(tool.session.run(admin::validate_delete_offsets, plan));
+  if (const auto status = tool.confirm("delete the offsets of group '" + group + "' for " + join(named, ", "))) {
     return *status;
   }
-  const admin::DeletedOffsets deleted = t.tool.session.run(admin::delete_offsets, plan);
+  const admin::DeletedOffsets deleted = tool.session.run(admin::delete_offsets, plan);
   const DeletionResults& results = deleted.partitions;
   const std::string problem = deletion_problem(deleted.first_error, group);
-  if (!t.classic()) {
-    print_deleted_rows(t, group, results);
+  if (tool.format != Format::kClassic) {
+    print_deleted_rows(tool, group, results);
   } else if (problem.empty()) {
-    t.tool.out.line("Request succeed for deleting offsets with topic " + join(named, ", ") + " group " + group);
+    tool.out.line("Request succeed for deleting offsets with topic " + join(named, ", ") + " group " + group);
   } else {
-    put_error(t.tool.out, problem);
+    put_error(tool.out, problem);
   }
-  if (t.classic()) print_deleted_table(t.tool.out, results);
+  if (tool.format == Format::kClassic) print_deleted_table(tool.out, results);
   const bool failed = std::any_of(results.begin(), results.end(), [](const auto& r) { return !r.second; });
-  return t.strict() && (failed || !problem.empty()) ? 1 : 0;
+  return tool.strict() && (failed || !problem.empty()) ? 1 : 0;
 }
 
 }  // namespace kz::cmd

@@ -89,32 +89,32 @@ ToolError no_such_group(const std::string& group) {
           kListGroupsHint};
 }
 
-std::expected<int, ToolError> describe_offsets(GroupTool& t, admin::GroupSet groups) {
+std::expected<int, ToolError> describe_offsets(Tool& tool, admin::GroupSet groups) {
   static constexpr Column kColumns[] = {
       {"group"},       {"topic"}, {"partition"},       {"current_offset"}, {"log_end_offset"}, {"lag", false, lag_tone},
       {"consumer_id"}, {"host"},  {"client_id", true}, {"state", true}};
-  const auto lags = t.tool.session.run(admin::fetch_group_lags, std::move(groups));
+  const auto lags = tool.session.run(admin::fetch_group_lags, std::move(groups));
   if (!lags) return std::unexpected(execution_exception(lags.error()));
   const std::string* missing = lags->first_missing();
-  if (missing != nullptr && !t.classic()) return std::unexpected(no_such_group(*missing));
-  Rows rows(t.tool.format, kColumns);
-  rows.stream_to(t.tool.out);
+  if (missing != nullptr && tool.format != Format::kClassic) return std::unexpected(no_such_group(*missing));
+  Rows rows(tool.format, kColumns);
+  rows.stream_to(tool.out);
   lags->for_each([&](const admin::GroupLag& g) {
-    if (t.classic()) {
-      if (print_state_notice(t.tool.out, g.group, g.description.state, g.partitions.size()))
-        print_offset_table(t.tool.out, g);
+    if (tool.format == Format::kClassic) {
+      if (print_state_notice(tool.out, g.group, g.description.state, g.partitions.size()))
+        print_offset_table(tool.out, g);
       return;
     }
     for (const auto& p : g.partitions) rows.add_object(admin::PartitionLagRow{g, p});
   });
-  if (!t.classic()) rows.print(t.tool.out);
-  if (missing != nullptr) t.print_list_hint();
+  if (tool.format != Format::kClassic) rows.print(tool.out);
+  if (missing != nullptr) print_group_list_hint(tool);
   LeftOut left_out;
-  if (t.strict() && !t.options().has("watch")) left_out.report(t.tool, *lags);
-  return (missing != nullptr || left_out.any()) && t.strict() ? 1 : 0;
+  if (tool.strict() && !tool.options.has("watch")) left_out.report(tool, *lags);
+  return (missing != nullptr || left_out.any()) && tool.strict() ? 1 : 0;
 }
 
-std::expected<int, ToolError> describe_members_or_state(GroupTool& t, admin::GroupSet groups) {
+std::expected<int, ToolError> describe_members_or_state(Tool& tool, admin::GroupSet groups) {
   static constexpr Column kMemberColumns[] = {{"group"},
                                               {"consumer_id"},
                                               {"group_instance_id"},
@@ -127,21 +127,21 @@ std::expected<int, ToolError> describe_members_or_state(GroupTool& t, admin::Gro
   static constexpr Column kStateColumns[] = {
       {"group"},   {"coordinator"}, {"coordinator_id", true}, {"assignment_strategy"}, {"state"},
       {"members"}, {"type", true}};
-  const bool members = t.options().has("members");
-  const auto described = t.tool.session.run(admin::describe_groups, std::move(groups));
+  const bool members = tool.options.has("members");
+  const auto described = tool.session.run(admin::describe_groups, std::move(groups));
   for (const auto& [group, d] : described) {
     if (!d) return std::unexpected(execution_exception(d.error()));
   }
-  Rows rows(t.tool.format, members ? std::span<const Column>(kMemberColumns) : std::span<const Column>(kStateColumns));
+  Rows rows(tool.format, members ? std::span<const Column>(kMemberColumns) : std::span<const Column>(kStateColumns));
   bool missing = false;
   for (const auto& [group, d] : described) {
     missing = missing || !d->exists();
-    if (t.classic()) {
-      if (!print_state_notice(t.tool.out, group, d->state, members ? d->members.size() : 1)) continue;
+    if (tool.format == Format::kClassic) {
+      if (!print_state_notice(tool.out, group, d->state, members ? d->members.size() : 1)) continue;
       if (members) {
-        print_member_table(t.tool.out, group, d->members, t.options().has("verbose"));
+        print_member_table(tool.out, group, d->members, tool.options.has("verbose"));
       } else {
-        print_state(t.tool.out, group, *d);
+        print_state(tool.out, group, *d);
       }
       continue;
     }
@@ -152,18 +152,18 @@ std::expected<int, ToolError> describe_members_or_state(GroupTool& t, admin::Gro
     }
     for (const auto& m : d->members) rows.add_object(admin::MemberRow{group, m});
   }
-  if (!t.classic()) rows.print(t.tool.out);
-  if (missing) t.print_list_hint();
-  return missing && t.strict() ? 1 : 0;
+  if (tool.format != Format::kClassic) rows.print(tool.out);
+  if (missing) print_group_list_hint(tool);
+  return missing && tool.strict() ? 1 : 0;
 }
 
 }  // namespace
 
-std::expected<int, ToolError> describe_groups(GroupTool& t) {
-  auto groups = t.groups();
+std::expected<int, ToolError> describe_groups(Tool& tool) {
+  auto groups = selected_groups(tool);
   if (!groups) return std::unexpected(groups.error());
-  const bool offsets = !t.options().has("members") && !t.options().has("state");
-  return offsets ? describe_offsets(t, std::move(*groups)) : describe_members_or_state(t, std::move(*groups));
+  const bool offsets = !tool.options.has("members") && !tool.options.has("state");
+  return offsets ? describe_offsets(tool, std::move(*groups)) : describe_members_or_state(tool, std::move(*groups));
 }
 
 }  // namespace kz::cmd

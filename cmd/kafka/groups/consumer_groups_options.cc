@@ -5,7 +5,6 @@
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
 #include "cmd/kafka/groups/consumer_groups.h"
-#include "core/text/java_regex.h"
 
 namespace kz::cmd {
 namespace {
@@ -57,7 +56,6 @@ constexpr Option kConsumerGroupsOptions[] = {
              "that records are consumed again."},
     {.name = "state",
      .kind = ArgKind::kOptional,
-     .metavar = "String",
      .help = "With --describe: show the state of the group. With --list: add a state column, optionally filtered by a "
              "comma-separated list of states: Stable, Empty, Dead, PreparingRebalance and CompletingRebalance, and "
              "for the consumer protocol Assigning and Reconciling."},
@@ -95,7 +93,6 @@ constexpr Option kConsumerGroupsOptions[] = {
      .own_short_name = 't'},
     {.name = "type",
      .kind = ArgKind::kOptional,
-     .metavar = "String",
      .help =
          "With --list: add a type column, optionally filtered by a comma-separated list of types (classic, consumer)."},
     {.name = "validate-regex",
@@ -111,45 +108,38 @@ constexpr Option kConsumerGroupsOptions[] = {
 // The mutually exclusive reset targets, in the order in which Apache's tool reports conflicts.
 constexpr const char* kScenarios[] = {"to-offset",  "to-datetime", "by-duration", "to-earliest", "to-latest",
                                       "to-current", "shift-by",    "from-file",   "to"};
-// The same options as Scala prints their set.
-constexpr const char* kScenarioSet =
-    "HashSet([by-duration], [to-offset], [from-file], [to-datetime], [to-earliest], [to-current], [shift-by], "
-    "[to-latest])";
+
+void require_group(OptionRules& rules, const Parsed& p, const std::string& action) {
+  rules.reject_if(p.has(action) && !p.has("group") && !p.has("all-groups"),
+                  "Option [" + action + "] takes one of these options: [group], [all-groups]");
+}
 
 }  // namespace
 
 std::span<const Option> consumer_groups_option_table() { return kConsumerGroupsOptions; }
 
 std::string consumer_groups_usage_problem(const Parsed& p) {
-  const auto has = [&](const char* name) { return p.has(name); };
-  const bool grouped = has("group") || has("all-groups");
-  if (std::string problem = missing_argument(p, {"bootstrap-server"}); !problem.empty() && !has("validate-regex")) {
-    return problem;
-  }
-  if (has("describe")) {
-    if (!grouped) return "Option [describe] takes one of these options: [group], [all-groups]";
-    if (has("members") + has("offsets") + has("state") > 1) {
-      return "Option [describe] takes at most one of these options: [members], [offsets], [state]";
-    }
-    if (!p.get("state").empty()) return "Option [describe] does not take a value for [state]";
-  }
-  if (has("delete")) {
-    if (!grouped) return "Option [delete] takes one of these options: [group], [all-groups]";
-    if (has("topic")) return "The consumer does not support topic-specific offset deletion from a consumer group.";
-  }
-  if (has("delete-offsets") && (!has("group") || !has("topic"))) {
-    return "Option [delete-offsets] takes the following options: [group], [topic]";
-  }
-  if (has("reset-offsets") && has("dry-run") && has("execute")) {
-    return "Option [reset-offsets] only accepts one of [execute] and [dry-run]";
-  }
-  if (std::string problem = conflicting_option(p, "group", {"all-groups", "list"}); !problem.empty()) return problem;
-  if (std::string problem = conflicting_option(p, "export", {"output"}); !problem.empty()) return problem;
-  if (std::string problem = conflicting_option(p, "topic", {"list", "describe"}); !problem.empty()) return problem;
-  if (only_one(p, {"list", "describe", "delete", "reset-offsets", "delete-offsets", "validate-regex"}).empty()) {
-    return "Command must include exactly one action: --list, --describe, --delete, --reset-offsets, --delete-offsets";
-  }
-  return has("watch") && !has("list") && !has("describe") ? "--watch requires --list or --describe" : "";
+  OptionRules rules(p);
+  if (!p.has("validate-regex")) rules.require({"bootstrap-server"});
+  require_group(rules, p, "describe");
+  rules.reject_if(p.has("describe") && p.has("members") + p.has("offsets") + p.has("state") > 1,
+                  "Option [describe] takes at most one of these options: [members], [offsets], [state]");
+  rules.reject_if(p.has("describe") && !p.get("state").empty(), "Option [describe] does not take a value for [state]");
+  require_group(rules, p, "delete");
+  rules.reject_if(p.has("delete") && p.has("topic"),
+                  "The consumer does not support topic-specific offset deletion from a consumer group.");
+  rules.reject_if(p.has("delete-offsets") && (!p.has("group") || !p.has("topic")),
+                  "Option [delete-offsets] takes the following options: [group], [topic]");
+  rules.reject_if(p.has("reset-offsets") && p.has("dry-run") && p.has("execute"),
+                  "Option [reset-offsets] only accepts one of [execute] and [dry-run]");
+  rules.exclude("group", {"all-groups", "list"});
+  rules.exclude("export", {"output"});
+  rules.exclude("topic", {"list", "describe"});
+  rules.reject_if(
+      only_one(p, {"list", "describe", "delete", "reset-offsets", "delete-offsets", "validate-regex"}).empty(),
+      "Command must include exactly one action: --list, --describe, --delete, --reset-offsets, --delete-offsets");
+  rules.reject_if(p.has("watch") && !p.has("list") && !p.has("describe"), "--watch requires --list or --describe");
+  return rules.problem();
 }
 
 bool lacks_reset_target(const Parsed& p) {
@@ -158,20 +148,15 @@ bool lacks_reset_target(const Parsed& p) {
 
 std::string reset_usage_problem(const Parsed& p) {
   if (!p.has("reset-offsets")) return {};
-  if (!p.has("group") && !p.has("all-groups")) {
-    return "Option [reset-offsets] takes one of these options: [group], [all-groups]";
-  }
-  const char* chosen = nullptr;
-  for (const char* scenario : kScenarios) {
-    if (!p.has(scenario)) continue;
-    if (chosen != nullptr) return conflicting_option(p, chosen, {scenario});
-    chosen = scenario;
-  }
-  if (!p.has("all-topics") && !p.has("topic") && !p.has("from-file")) {
-    return "One of the reset scopes should be defined: --all-topics, --topic.";
-  }
-  if (chosen != nullptr) return {};
-  return "Option '[reset-offsets]' requires one of the following scenarios: " + std::string(kScenarioSet);
+  OptionRules rules(p);
+  require_group(rules, p, "reset-offsets");
+  for (const char* used : kScenarios) rules.exclude(used, OptionNames(std::begin(kScenarios), std::end(kScenarios)));
+  rules.reject_if(!p.has("all-topics") && !p.has("topic") && !p.has("from-file"),
+                  "One of the reset scopes should be defined: --all-topics, --topic.");
+  rules.reject_if(lacks_reset_target(p),
+                  "Option '[reset-offsets]' requires one of the following scenarios: HashSet([by-duration], "
+                  "[to-offset], [from-file], [to-datetime], [to-earliest], [to-current], [shift-by], [to-latest])");
+  return rules.problem();
 }
 
 std::expected<admin::TopicsAndPartitions, ToolError> read_topic_arguments(const std::vector<std::string>& texts) {
@@ -188,7 +173,7 @@ std::expected<admin::TopicsAndPartitions, ToolError> read_topic_arguments(const 
     }
     for (const std::string& part : java_split(partitions)) {
       const auto index = java_int(part);
-      if (!index) {
+      if (!index) {  // Apache's message has the extra quote too
         return std::unexpected(
             illegal_argument("Invalid partition '" + part + "' specified in topic arg '" + text + "''"));
       }
@@ -196,38 +181,6 @@ std::expected<admin::TopicsAndPartitions, ToolError> read_topic_arguments(const 
     }
   }
   return out;
-}
-
-std::string re2_problem(std::string_view pattern) {
-  // Rejects Java syntax that RE2 lacks, and replaces RE2 syntax that Java lacks with a placeholder.
-  std::string java;
-  bool in_class = false;
-  while (!pattern.empty()) {
-    const auto at = [&](auto... prefixes) { return (pattern.starts_with(prefixes) || ...); };
-    const auto through = [&](std::string_view end) {
-      return std::min(pattern.find(end, 2), pattern.size()) + end.size();
-    };
-    if (!in_class && at("(?=", "(?!", "(?<=", "(?<!", "(?>")) return "invalid or unsupported Perl syntax";
-    if (!in_class && at("*+", "++", "?+", "**")) return "invalid nested repetition operator";
-    if (at("\\") && pattern.size() > 1 && pattern[1] >= '1' && pattern[1] <= '9') return "invalid escape sequence";
-    size_t length = at("\\") ? 2 : 1;
-    std::string_view replacement = pattern.substr(0, length);
-    if (at("\\Q", "\\p{", "\\P{") || (in_class && at("[:"))) {
-      length = through(at("\\Q") ? "\\E" : at("[:") ? ":]" : "}");
-      replacement = "\\w";
-    } else if (!in_class && at("(?P<")) {
-      length = through(">");
-      replacement = "(";
-    } else if (at("[", "]")) {
-      if (in_class && at("[")) replacement = "\\[";
-      in_class = at("[");
-    }
-    java += replacement;
-    pattern.remove_prefix(std::min(length, pattern.size()));
-  }
-  const auto regex = JavaRegex::compile(java);
-  if (regex) return {};
-  return regex.error().substr(0, regex.error().find_last_not_of('.') + 1);
 }
 
 }  // namespace kz::cmd

@@ -89,19 +89,21 @@ ToolError planning_error(const Parsed& o, const admin::AdminError& cause) {
 }
 
 // Reports a skipped group and the offsets that differ from what was requested.
-void print_reset_notices(GroupTool& t, const std::string& group, const admin::GroupReset& reset) {
+void print_reset_notices(Tool& tool, const std::string& group, const admin::GroupReset& reset) {
   using Skip = admin::GroupReset::Skip;
-  const auto notice = [&](const std::string& line) { t.tool.print_notice(t.classic() ? "\n" + line : line); };
+  const auto notice = [&](const std::string& line) {
+    tool.print_notice(tool.format == Format::kClassic ? "\n" + line : line);
+  };
   if (reset.skip == Skip::kActive) {
     notice("Error: Assignments can only be reset if the group '" + group + "' is inactive, but the current state is " +
            reset.state + ".");
-    t.tool.out.flush();
+    tool.out.flush();
     hint(mistake_hint(kafka::ErrorCode::kNonEmptyGroup));
   } else if (reset.skip == Skip::kNotListed) {
     notice("Error: No reset plan for group " + group + " found");
   } else if (reset.skip == Skip::kNoSuchGroup) {
     hint("group '" + group + "' does not exist, so --all-topics selects no topics; " +
-         t.tool.with_suggestion(kListGroupsHint));
+         tool.with_suggestion(kListGroupsHint));
   }
   for (const TopicPartition& tp : reset.without_record) {
     notice(fmt::format("Warn: Partition {} from topic {} is empty. Falling back to latest known offset.", tp.partition,
@@ -132,10 +134,10 @@ struct PlannedReset {
   bool skipped_group = false;
 };
 
-std::expected<PlannedReset, ToolError> plan_reset(GroupTool& t) {
-  const Parsed& o = t.options();
+std::expected<PlannedReset, ToolError> plan_reset(Tool& tool) {
+  const Parsed& o = tool.options;
   admin::ResetOffsetsOptions options;
-  KZ_TRY(options.groups, t.groups());
+  KZ_TRY(options.groups, selected_groups(tool));
   Done arguments;
   if (o.has("from-file")) {
     KZ_TRY(const auto text, read_user_file(o.get("from-file")));
@@ -146,38 +148,38 @@ std::expected<PlannedReset, ToolError> plan_reset(GroupTool& t) {
     arguments = read_reset_arguments(o, options);
   }
   PlannedReset out;
-  for (auto& [group, reset] : t.tool.session.run(admin::plan_offset_reset, std::move(options))) {
+  for (auto& [group, reset] : tool.session.run(admin::plan_offset_reset, std::move(options))) {
     if (!reset) return std::unexpected(planning_error(o, reset.error()));
     // Apache's tool reports an invalid argument only when it reaches an inactive group and has found the topics.
     if (reset->skip != admin::GroupReset::Skip::kActive) KZ_RETURN_IF_ERROR(arguments);
-    if (reset->state == "Dead" && (!reset->offsets.empty() || !t.tool.invocation.verb.empty()))
-      KZ_RETURN_IF_ERROR(check_new_group(t.tool, group));
+    if (reset->state == "Dead" && (!reset->offsets.empty() || !tool.invocation.verb.empty()))
+      KZ_RETURN_IF_ERROR(check_new_group(tool, group));
     // OffsetFetch silently leaves out the topics that the user may not describe.
-    if (!t.tool.invocation.verb.empty() && reset->skip == admin::GroupReset::Skip::kNo && reset->offsets.empty()) {
+    if (!tool.invocation.verb.empty() && reset->skip == admin::GroupReset::Skip::kNo && reset->offsets.empty()) {
       return std::unexpected(message_only_error("group '" + group + "' has no offsets in a topic that you may describe",
                                                 "name the topic with --topic"));
     }
-    print_reset_notices(t, group, *reset);
+    print_reset_notices(tool, group, *reset);
     out.skipped_group = out.skipped_group || reset->skip != admin::GroupReset::Skip::kNo;
     out.offsets[group] = std::move(reset->offsets);
   }
   return out;
 }
 
-void print_plan(GroupTool& t, const ResetPlan& plan) {
-  if (!t.classic()) {
+void print_plan(Tool& tool, const ResetPlan& plan) {
+  if (tool.format != Format::kClassic) {
     static constexpr Column kColumns[] = {{"group"}, {"topic"}, {"partition"}, {"new_offset"}};
-    Rows rows(t.tool.format, kColumns);
+    Rows rows(tool.format, kColumns);
     for (const auto& [group, offsets] : plan) {
       for (const auto& [tp, offset] : offsets) rows.add_object(admin::NewOffsetRow{group, tp, offset});
     }
-    return rows.print(t.tool.out);
+    return rows.print(tool.out);
   }
   const auto row = [&](const auto& group, const auto& topic, const auto& partition, const auto& offset) {
-    t.tool.out.line(fmt::format("{:<30} {:<30} {:<10} {:<15}", group, topic, partition, offset));
+    tool.out.line(fmt::format("{:<30} {:<30} {:<10} {:<15}", group, topic, partition, offset));
   };
   if (plan.empty()) return;
-  t.tool.out.put("\n");
+  tool.out.put("\n");
   row("GROUP", "TOPIC", "PARTITION", "NEW-OFFSET");
   for (const auto& [group, offsets] : plan) {
     for (const auto& [tp, offset] : offsets) row(group, tp.topic, tp.partition, offset);
@@ -196,9 +198,9 @@ std::string reset_action(const ResetPlan& plan) {
   return fmt::format("overwrite {} offset{} of '{}'", count, count == 1 ? "" : "s", join(groups, "', '"));
 }
 
-Done apply_reset(GroupTool& t, const ResetPlan& plan) {
+Done apply_reset(Tool& tool, const ResetPlan& plan) {
   std::vector<std::string> changed;
-  for (const auto& [group, result] : t.tool.session.run(admin::apply_offset_reset, plan)) {
+  for (const auto& [group, result] : tool.session.run(admin::apply_offset_reset, plan)) {
     if (result) {
       changed.push_back(group);
       continue;
@@ -215,18 +217,18 @@ Done apply_reset(GroupTool& t, const ResetPlan& plan) {
 
 }  // namespace
 
-std::expected<int, ToolError> reset_group_offsets(GroupTool& t) {
-  KZ_TRY(const PlannedReset plan, plan_reset(t));
-  if (const std::string action = reset_action(plan.offsets); t.options().has("execute") && !action.empty()) {
-    if (const auto status = t.tool.confirm(action)) return *status;
-    KZ_RETURN_IF_ERROR(apply_reset(t, plan.offsets));
+std::expected<int, ToolError> reset_group_offsets(Tool& tool) {
+  KZ_TRY(const PlannedReset plan, plan_reset(tool));
+  if (const std::string action = reset_action(plan.offsets); tool.options.has("execute") && !action.empty()) {
+    if (const auto status = tool.confirm(action)) return *status;
+    KZ_RETURN_IF_ERROR(apply_reset(tool, plan.offsets));
   }
-  if (t.options().has("export")) {
-    t.tool.out.line(csv_of(plan.offsets, t.options().all("group").size() != 1));
+  if (tool.options.has("export")) {
+    tool.out.line(csv_of(plan.offsets, tool.options.all("group").size() != 1));
   } else {
-    print_plan(t, plan.offsets);
+    print_plan(tool, plan.offsets);
   }
-  return plan.skipped_group && t.strict() ? 1 : 0;
+  return plan.skipped_group && tool.strict() ? 1 : 0;
 }
 
 }  // namespace kz::cmd

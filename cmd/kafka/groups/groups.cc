@@ -91,14 +91,11 @@ int run_groups(const Invocation& invocation, const Parsed& parsed) {
                              {"--group-type must be a valid group type.", "java.lang.IllegalArgumentException",
                               "the valid types are classic, consumer, share and streams"});
   }
+  OptionRules rules(parsed);
   for (const char* kind : {"consumer", "share", "streams"}) {
-    for (const char* other : {"consumer", "group-type", "protocol", "share", "streams"}) {
-      if (std::string_view(kind) == other) continue;
-      if (std::string problem = conflicting_option(parsed, kind, {other}); !problem.empty()) {
-        return usage_and_die(invocation, problem);
-      }
-    }
+    rules.exclude(kind, {"consumer", "group-type", "protocol", "share", "streams"});
   }
+  if (!rules.ok()) return usage_and_die(invocation, rules.problem());
   return run_tool(invocation, parsed, parsed.get("bootstrap-server"), list_all_groups, print_failed_command("groups"));
 }
 

@@ -315,14 +315,11 @@ int reset_value_error(const UsageError& e) { return print_value_error(e, print_r
 
 int run_streams_reset(const Invocation& invocation, const Parsed& parsed) {
   start_tool_logging();
+  OptionRules rules(parsed);
   for (const char* used : kInputScenarios) {
-    for (const char* other : kInputScenarios) {
-      if (used == other) continue;
-      if (const std::string problem = conflicting_option(parsed, used, {other}); !problem.empty()) {
-        return usage_and_die(invocation, problem);
-      }
-    }
+    for (const char* other : kInputScenarios) rules.exclude(used, {other});
   }
+  if (!rules.ok()) return usage_and_die(invocation, rules.problem());
   const char* servers = parsed.has("bootstrap-server") ? "bootstrap-server" : "bootstrap-servers";
   Parsed options = parsed;
   if (parsed.has("config-file")) options.values_["command-config"] = parsed.all("config-file");

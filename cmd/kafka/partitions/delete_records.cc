@@ -71,9 +71,8 @@ int run_delete_records(const Invocation& invocation, const Parsed& parsed) {
     return usage_and_die(invocation,
                          "This tool helps to delete records of the given partitions down to the specified offset.");
   }
-  if (auto missing = missing_argument(parsed, {"bootstrap-server", "offset-json-file"}); !missing.empty()) {
-    return usage_and_die(invocation, missing);
-  }
+  const OptionRules rules = OptionRules(parsed).require({"bootstrap-server", "offset-json-file"});
+  if (!rules.ok()) return usage_and_die(invocation, rules.problem());
   return run_tool(invocation, parsed, parsed.get("bootstrap-server"), delete_records_steps, print_uncaught);
 }
 

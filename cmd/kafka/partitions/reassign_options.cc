@@ -102,7 +102,7 @@ const ActionRule* find_rule(std::string_view action) {
   return found == std::end(kRules) ? nullptr : found;
 }
 
-bool is_one_of(std::string_view name, OptionNames names) {
+bool is_one_of(std::string_view name, const OptionNames& names) {
   return std::find(names.begin(), names.end(), name) != names.end();
 }
 
@@ -117,7 +117,7 @@ ReassignAction reassign_action(const Parsed& parsed) {
     return {"", "Command must include exactly one action: --generate, --execute, --verify, --cancel, --list"};
   }
   if (!parsed.has("bootstrap-server") && !parsed.has("zookeeper")) return {action, "Please specify --bootstrap-server"};
-  if (auto missing = missing_argument(parsed, rule->required); !missing.empty()) return {action, missing};
+  if (OptionRules rules(parsed); !rules.require(rule->required).ok()) return {action, rules.problem()};
   if (!parsed.has("bootstrap-server") && parsed.has("disallow-replication-factor-change")) {
     return {action, "--disallow-replication-factor-change needs --bootstrap-server"};
   }

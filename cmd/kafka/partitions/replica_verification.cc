@@ -154,7 +154,7 @@ int run_replica_verification(const Invocation& invocation, const Parsed& parsed)
   if (invocation.args.empty() && (servers.empty() || !invocation.by_own_name())) {
     return usage_and_die(invocation, "Validate that all replicas for a set of topics have the same data.");
   }
-  if (servers.empty()) return usage_and_die(invocation, missing_argument(parsed, {"broker-list"}));
+  if (servers.empty()) return usage_and_die(invocation, OptionRules(parsed).require({"broker-list"}).problem());
   if (const std::string bad = invalid_servers(servers); !bad.empty()) return usage_and_die(invocation, bad);
   return run_tool(
       invocation, parsed, servers, [](Tool& tool) { return ReplicaVerificationTool(tool).run(); }, print_uncaught);

@@ -45,7 +45,6 @@ constexpr Option kConsumerOptions[] = {
      .help = "Consume all topics whose names fully match this regular expression."},
     {.name = "isolation-level",
      .kind = ArgKind::kString,
-     .metavar = "String",
      .help = "read_uncommitted returns all records. read_committed excludes records of open and aborted transactions.",
      .default_value = "read_uncommitted"},
     {.name = "key-deserializer",

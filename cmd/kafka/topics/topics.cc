@@ -6,6 +6,7 @@
 #include "cmd/cli/command_line.h"
 #include "cmd/cli/own_syntax.h"
 #include "cmd/kafka/common/java_text.h"
+#include "cmd/kafka/common/option_rules.h"
 #include "cmd/kafka/common/tool.h"
 #include "cmd/kafka/common/topic_config.h"
 #include "cmd/kafka/common/value_errors.h"
@@ -17,8 +18,6 @@
 
 namespace kz::cmd {
 namespace {
-
-constexpr const char* kActions[] = {"create", "list", "alter", "describe", "delete"};
 
 constexpr Verb kTopicsVerbs[] = {
     {"create", "TOPIC", "Create a topic.",
@@ -182,13 +181,8 @@ int run_topics(const Invocation& invocation, const Parsed& parsed) {
   if (invocation.args.empty()) {
     return usage_and_die(invocation, "Create, delete, describe, or change a topic.");
   }
-  std::string action;
-  for (const char* name : kActions) {
-    if (!parsed.has(name)) continue;
-    if (!action.empty()) action = "?";
-    if (action.empty()) action = name;
-  }
-  if (action.empty() || action == "?") {
+  const std::string action = only_one(parsed, {"create", "list", "alter", "describe", "delete"});
+  if (action.empty()) {
     return usage_and_die(invocation,
                          "Command must include exactly one action: --list, --describe, --create, --alter or --delete");
   }

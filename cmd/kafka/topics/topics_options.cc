@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <sstream>
 
+#include "cmd/kafka/common/option_rules.h"
 #include "cmd/kafka/common/topic_config.h"
 #include "cmd/kafka/topics/topics.h"
 #include "core/config/config_table.h"
@@ -86,9 +87,6 @@ constexpr Option kTopicsOptions[] = {
      .deprecated = "--bootstrap-server"},
 };
 
-constexpr const char* kReports[] = {"under-replicated-partitions", "under-min-isr-partitions", "at-min-isr-partitions",
-                                    "unavailable-partitions"};
-
 // Parses "0:1,1:2", which assigns brokers 0 and 1 to partition 0, and brokers 1 and 2 to partition 1.
 std::expected<std::map<int32_t, std::vector<int32_t>>, ToolError> parse_assignment(const std::string& text) {
   std::map<int32_t, std::vector<int32_t>> out;
@@ -161,72 +159,44 @@ std::expected<std::vector<std::pair<std::string, std::string>>, ToolError> parse
 std::span<const Option> topic_option_table() { return kTopicsOptions; }
 
 std::string topic_usage_problem(const Parsed& p, bool zookeeper) {
-  const auto has = [&](const char* name) { return p.has(name); };
-  const auto bracket = [](const std::string& name) { return "\"[" + name + "]\""; };
-  const auto conflict = [&](const char* used, const std::vector<const char*>& invalid) -> std::string {
-    if (!has(used)) return {};
-    for (const char* name : invalid) {
-      if (has(name)) return "Option " + bracket(used) + " can't be used with option " + bracket(name);
+  OptionRules rules(p);
+  const auto only_with = [&](std::string_view option, const OptionNames& actions) {
+    for (const char* action : {"alter", "create", "describe", "list", "delete"}) {
+      if (std::ranges::count(actions, action) == 0) rules.exclude(option, {action});
     }
-    return {};
   };
-  const auto actions_except = [](std::vector<std::string> allowed) {
-    std::vector<const char*> out;
-    for (const char* a : {"alter", "create", "describe", "list", "delete"}) {
-      if (std::find(allowed.begin(), allowed.end(), a) == allowed.end()) out.push_back(a);
-    }
-    return out;
-  };
-  const auto missing = [&](const char* name) { return "Missing required argument " + bracket(name); };
-  if (has("describe") && has("if-exists") && !has("topic") && !has("topic-id")) {
-    return "--topic or --topic-id is required to describe a topic";
+  rules.reject_if(p.has("describe") && p.has("if-exists") && !p.has("topic") && !p.has("topic-id"),
+                  "--topic or --topic-id is required to describe a topic");
+  if (!p.has("list") && !p.has("describe")) rules.require({"topic"});
+  if (p.has("create") && zookeeper && !p.has("replica-assignment")) rules.require({"partitions", "replication-factor"});
+  if (p.has("alter") && !zookeeper) {
+    rules.reject_if(p.has("config"),
+                    "Option combination \"[bootstrap-server],[config]\" can't be used with option \"[alter]\" (the "
+                    "kafka-configs CLI supports altering topic configs with a --bootstrap-server option)");
+    rules.require({"partitions"});
   }
-  if (!has("list") && !has("describe") && !has("topic")) return missing("topic");
-  if (has("create") && zookeeper && !has("replica-assignment")) {
-    for (const char* name : {"partitions", "replication-factor"}) {
-      if (!has(name)) return missing(name);
-    }
+  only_with("config", {"alter", "create"});
+  only_with("delete-config", {"alter"});
+  if (!zookeeper) rules.exclude("delete-config", {"bootstrap-server"});
+  only_with("partitions", {"alter", "create"});
+  only_with("replication-factor", {"create"});
+  only_with("replica-assignment", {"create", "alter"});
+  if (p.has("create")) rules.exclude("replica-assignment", {"partitions", "replication-factor"});
+  const OptionNames reports{"under-replicated-partitions", "under-min-isr-partitions", "at-min-isr-partitions",
+                            "unavailable-partitions", "topics-with-overrides"};
+  for (const std::string_view report : reports) {
+    only_with(report, {"describe"});
+    rules.exclude(report, reports);
+    if (report.ends_with("min-isr-partitions")) rules.exclude(report, {"zookeeper"});
   }
-  if (has("alter") && !zookeeper) {
-    if (has("config")) {
-      return "Option combination \"[bootstrap-server],[config]\" can't be used with option \"[alter]\" (the "
-             "kafka-configs CLI supports altering topic configs with a --bootstrap-server option)";
-    }
-    if (!has("partitions")) return missing("partitions");
-  }
-  std::vector<std::pair<const char*, std::vector<const char*>>> rules = {
-      {"config", actions_except({"alter", "create"})},
-      {"delete-config", actions_except({"alter"})},
-      {"partitions", actions_except({"alter", "create"})},
-      {"replication-factor", actions_except({"create"})},
-      {"replica-assignment", actions_except({"create", "alter"})},
-  };
-  if (!zookeeper) rules[1].second.push_back("bootstrap-server");
-  if (has("create")) rules.push_back({"replica-assignment", {"partitions", "replication-factor"}});
-  for (const char* report : kReports) {
-    auto invalid = actions_except({"describe"});
-    for (const char* other : kReports) {
-      if (other != report) invalid.push_back(other);
-    }
-    invalid.push_back("topics-with-overrides");
-    if (std::string_view(report).ends_with("min-isr-partitions")) invalid.push_back("zookeeper");
-    rules.push_back({report, std::move(invalid)});
-  }
-  auto overrides = actions_except({"describe"});
-  overrides.insert(overrides.end(), std::begin(kReports), std::end(kReports));
-  rules.push_back({"topics-with-overrides", std::move(overrides)});
-  auto no_rows = actions_except({"list", "describe"});
-  rules.push_back({"output", no_rows});
-  if (zookeeper) no_rows.push_back("zookeeper");
-  rules.push_back({"watch", std::move(no_rows)});
-  rules.push_back({"dry-run", {"list", "describe"}});
-  rules.push_back({"if-exists", actions_except({"alter", "delete", "describe"})});
-  rules.push_back({"if-not-exists", actions_except({"create"})});
-  rules.push_back({"exclude-internal", actions_except({"list", "describe"})});
-  for (const auto& [used, invalid] : rules) {
-    if (std::string message = conflict(used, invalid); !message.empty()) return message;
-  }
-  return {};
+  only_with("output", {"list", "describe"});
+  only_with("watch", {"list", "describe"});
+  rules.exclude("watch", {"zookeeper"});
+  rules.exclude("dry-run", {"list", "describe"});
+  only_with("if-exists", {"alter", "delete", "describe"});
+  only_with("if-not-exists", {"create"});
+  only_with("exclude-internal", {"list", "describe"});
+  return rules.problem();
 }
 
 std::expected<TopicOptions, ToolError> read_topic_options(const Parsed& p, Output& out, bool broker_validates) {

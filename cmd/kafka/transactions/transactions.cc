@@ -11,6 +11,7 @@
 #include "cmd/kafka/common/tool.h"
 #include "cmd/process/logging.h"
 #include "cmd/process/wait_policy.h"
+#include "core/admin/cluster.h"
 #include "core/admin/transactions.h"
 #include "core/text/join.h"
 #include "core/text/number.h"
@@ -232,11 +233,21 @@ std::expected<std::vector<TopicPartition>, ToolError> partitions_from_options(To
   return std::move(*found);
 }
 
+// Returns a message if this broker is not registered in the cluster.
+std::optional<std::string> missing_broker(AdminSession& session, BrokerId id) {
+  const auto cluster = session.run(admin::describe_cluster);
+  if (!cluster) return std::nullopt;  // the next request reports the error
+  std::vector<int64_t> ids;
+  for (const auto& node : cluster->nodes) ids.push_back(node.id);
+  if (std::ranges::find(ids, id) != ids.end()) return std::nullopt;
+  return "no broker " + std::to_string(id) + " is registered (registered brokers: " + join(ids, ", ") + ")";
+}
+
 std::expected<int, ToolError> show_hanging_transactions(Tool& tool) {
   auto partitions = partitions_from_options(tool);
   if (!partitions) return std::unexpected(partitions.error());
   const std::optional<BrokerId> broker = broker_option(tool.options);
-  if (const auto missing = broker && partitions->empty() ? tool.missing_broker(*broker) : std::nullopt) {
+  if (const auto missing = broker && partitions->empty() ? missing_broker(tool.session, *broker) : std::nullopt) {
     // For a mistyped broker id, an empty table would wrongly suggest that no transaction hangs.
     if (tool.strict()) return std::unexpected(message_only_error(*missing));
     hint(*missing);

@@ -2,8 +2,10 @@
 #include <doctest/doctest.h>
 
 #include "cmd/cli/command_line.h"
+#include "cmd/kafka/common/option_rules.h"
 #include "cmd/kafka/groups/consumer_groups.h"
 #include "cmd/kafka/groups/java_time.h"
+#include "cmd/kafka/groups/re2_syntax.h"
 #include "cmd/kafka/groups/reset_plan.h"
 
 namespace kz::cmd {
@@ -15,6 +17,14 @@ std::string group_problem(std::vector<std::string> args) {
   REQUIRE(outcome.errors.empty());
   const std::string problem = consumer_groups_usage_problem(outcome.parsed);
   return problem.empty() ? reset_usage_problem(outcome.parsed) : problem;
+}
+
+TEST_CASE("the first violated rule is reported, and no option excludes itself") {
+  Parsed parsed;
+  parsed.values_ = {{"a", {}}, {"b", {}}};
+  OptionRules rules(parsed);
+  CHECK(rules.require({"a"}).exclude("a", {"a", "c"}).exclude("c", {"a"}).ok());
+  CHECK(rules.exclude("b", {"a"}).require({"c"}).problem() == R"(Option "[b]" can't be used with option "[a]")");
 }
 
 TEST_CASE("a time is UTC unless a zone follows") {

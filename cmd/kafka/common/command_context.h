@@ -1,0 +1,39 @@
+// The dialogue of a tool with its user: notices, confirmations and the exit status.
+#pragma once
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "cmd/cli/command.h"
+#include "cmd/terminal/output.h"
+#include "cmd/terminal/rows.h"
+
+namespace kz::cmd {
+
+// A tool that goes to ZooKeeper or to files uses this instead of a Tool. It owns nothing. Main thread only.
+struct CommandContext {
+  const Invocation& invocation;
+  const Parsed& options;
+  Output& out;
+  Format format;                              // kClassic without --output
+  std::function<std::string()> cluster_id{};  // queries the brokers; empty for ZooKeeper
+
+  // Call before a destructive action, such as "delete 3 topics: a, b, c". With --dry-run, prints the action. Run as `kz
+  // COMMAND` on a terminal without --yes, asks for confirmation. Returns the exit status if the tool must stop, or
+  // nullopt to proceed.
+  std::optional<int> confirm(const std::string& action);
+  // Prints the context and the cluster that a question is about. Does nothing under Apache's script names.
+  void print_target();
+  // Like strict_exit(), and also true with --output.
+  bool strict() const;
+  // Prints an informational line. With --output it goes to standard error, to keep standard output machine-readable.
+  void print_notice(std::string_view line);
+};
+
+// Whether the reply to a confirmation prompt is "y" or "yes", in any case.
+bool is_affirmative(std::string_view reply);
+
+// Whether a failure exits with status 1 where Apache's tool exits with 0: under `kz COMMAND`, or with KZ_STRICT_EXIT.
+bool strict_exit(const Invocation& invocation);
+
+}  // namespace kz::cmd
