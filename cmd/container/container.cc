@@ -142,8 +142,7 @@ const Command kContainerCommand{
     .description =
         "The command of kz's container images. It understands the environment variables and mounted files of "
         "wurstmeister's, Confluent's, Bitnami's, Apache's and Debezium's images and of the official ZooKeeper image, "
-        "in "
-        "any mix. The role defaults to $KZ_ROLE, and then to kafka. The role all is ZooKeeper, a broker and the web "
+        "in any mix. The role defaults to $KZ_ROLE, and then to kafka. The role all is ZooKeeper, a broker and the web "
         "console.",
     .options = {},
     .grammar = Grammar::kPlain,

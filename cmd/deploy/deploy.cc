@@ -225,14 +225,11 @@ const Command kDeployCommand{
     .synopsis = "VERB [-f FILE] [OPTION]... [ARGUMENT]...",
     .description =
         "Installs and operates the ZooKeeper servers and brokers that cluster.toml describes. It reaches the hosts "
-        "with "
-        "your own ssh, and copies kz to them. It keeps no state besides that file, so running an interrupted command "
-        "again "
-        "finishes it.\n\n"
+        "with your own ssh, and copies kz to them. It keeps no state besides that file, so running an interrupted "
+        "command again finishes it.\n\n"
         "Servers are restarted one at a time, each only when the cluster can do without it. If one fails, it is put "
-        "back "
-        "as it was, and the others are left alone. Ctrl-C takes effect when the current server is back. To verify the "
-        "brokers, apply creates and deletes the topic _kz_deploy_canary.",
+        "back as it was, and the others are left alone. Ctrl-C takes effect when the current server is back. To verify "
+        "the brokers, apply creates and deletes the topic _kz_deploy_canary.",
     .options = deploy::kDeployOptions,
     .grammar = Grammar::kPlain,
     .run = nullptr,

@@ -80,8 +80,7 @@ Findings zoo_file_findings(const ZooFileFacts& facts) {
     Finding finding = no_quorum_finding(facts.file);
     finding.remedy =
         "enough servers are reachable: if this persists, compare the server.N lines and myid on all of them, and open "
-        "the "
-        "quorum port as well as the election port";
+        "the quorum port as well as the election port";
     out.push_back(std::move(finding));
   } else if (facts.service == PeerService::kUnidentified) {
     out.push_back({Level::kProblem, facts.file, "the server is running but does not respond on its client port",

@@ -475,8 +475,7 @@ const Command kKafkaServerStartCommand{
         "that port with the rules in that file, as the JMX exporter does. Other agents and JMX_PORT have no effect.\n\n"
         "If the broker is killed, a small watchdog process closes its ZooKeeper session immediately. Other brokers "
         "then take over its partitions without waiting for zookeeper.session.timeout.ms. Set KZ_SESSION_WATCHDOG=off "
-        "to "
-        "disable the watchdog.",
+        "to disable the watchdog.",
     .options = {},
     .grammar = Grammar::kRaw,
     .run = start,

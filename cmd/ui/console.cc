@@ -317,8 +317,7 @@ class Console::Server {
       if (!is_rebalancing(cluster)) continue;
       console_logger().warn(
           "The rebalance of cluster {} was not canceled in time. Its moves and throttles remain; run it again to "
-          "finish "
-          "it and restore the throttles.",
+          "finish it and restore the throttles.",
           cluster->settings.name);
       cluster->rebalancer().abandon();
     }

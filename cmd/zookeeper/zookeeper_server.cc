@@ -132,8 +132,7 @@ const Command kZooKeeperServerStartCommand{
         "Runs a ZooKeeper server in the foreground and logs to standard output until it receives SIGTERM or SIGINT. "
         "With -daemon, the server runs in the background. -Dzookeeper.* settings are read from KAFKA_OPTS, EXTRA_ARGS "
         "and JAVA_TOOL_OPTIONS. With -javaagent:jmx_prometheus_javaagent.jar=[HOST:]PORT:FILE in one of them, the "
-        "server "
-        "serves that port with the rules in that file, as the JMX exporter does.",
+        "server serves that port with the rules in that file, as the JMX exporter does.",
     .options = kStartOptions,
     .grammar = Grammar::kRaw,
     .run = start_script,

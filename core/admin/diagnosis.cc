@@ -74,8 +74,7 @@ void diagnose_replication_links(const ClusterStatus& s, std::vector<Diagnosis>& 
     out.push_back(
         {fmt::format("broker {} is running, but is not in sync with any partition of broker {}", follower, leader),
          fmt::format("unless it is catching up after a start, it cannot reach broker {}; `kz doctor server.properties` "
-                     "on the host "
-                     "of broker {} tests the connection",
+                     "on the host of broker {} tests the connection",
                      leader, follower)});
   }
 }

@@ -41,8 +41,7 @@ std::optional<std::pair<std::string, std::string>> unsupported_plugin(const Kafk
   }
   constexpr const char* kNoPolicies =
       "policies are Java classes, which cannot be loaded by kz, and without the policy every request is accepted; "
-      "remove the "
-      "key to run without it";
+      "remove the key to run without it";
   if (config.create_topic_policy_class_name.value_or("") != "") {
     return std::pair("create.topic.policy.class.name", kNoPolicies);
   }

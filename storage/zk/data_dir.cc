@@ -292,9 +292,8 @@ DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recove
   if (tail.torn_txns) {
     logger_.warn(
         "Zeroed sectors precede the last transactions of that log. If this machine has not lost power, the disk has "
-        "lost them "
-        "and these transactions were acknowledged: stop this server, and restore the data from another server or a "
-        "backup");
+        "lost them and these transactions were acknowledged: stop this server, and restore the data from another "
+        "server or a backup");
   }
   return repair_tail(tail.torn, tail.torn_at, tail.torn_txns ? Keep::kAlways : Keep::kIfSpace);
 }

@@ -55,8 +55,7 @@ constexpr Option kAclOptions[] = {
     {.name = "operation",
      .kind = ArgKind::kString,
      .help = "Operation to allow or deny: Read, Write, Create, Delete, Alter, Describe, ClusterAction, "
-             "DescribeConfigs, AlterConfigs, "
-             "IdempotentWrite, CreateTokens, DescribeTokens or All.",
+             "DescribeConfigs, AlterConfigs, IdempotentWrite, CreateTokens, DescribeTokens or All.",
      .default_value = "All",
      .repeatable = true},
     kOutputOption,

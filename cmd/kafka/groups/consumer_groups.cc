@@ -211,11 +211,9 @@ const Command kConsumerGroupsCommand{
         "[--group NAME | --all-groups] ...",
     .description =
         "Lists, describes and deletes consumer groups, and resets or deletes their committed offsets. The output "
-        "matches "
-        "that of Apache's kafka-consumer-groups.sh. Under that script name, an error from a broker exits with status "
-        "0, "
-        "as in Apache Kafka, unless KZ_STRICT_EXIT=1 is set. As `kz consumer-groups` or with --output, it exits with "
-        "status 1.",
+        "matches that of Apache's kafka-consumer-groups.sh. Under that script name, an error from a broker exits with "
+        "status 0, as in Apache Kafka, unless KZ_STRICT_EXIT=1 is set. As `kz consumer-groups` or with --output, it "
+        "exits with status 1.",
     .options = consumer_groups_option_table(),
     .grammar = Grammar::kJoptUncaught,
     .run = run_consumer_groups,

@@ -68,8 +68,7 @@ constexpr Option kConsumerGroupsOptions[] = {
      .kind = ArgKind::kString,
      .metavar = "String: position",
      .help = "Reset to earliest (or start), latest (or end), an offset, a shift such as +10 or -10, an age such as 2h, "
-             "or a "
-             "time such as 2024-05-01T12:00, which is local unless a zone follows.",
+             "or a time such as 2024-05-01T12:00, which is local unless a zone follows.",
      .own = true,
      .own_metavar = "POSITION"},
     {.name = "to-current",

@@ -239,14 +239,11 @@ const Command kLagCommand{
     .synopsis = "[GROUP] [--watch] [-o FORMAT]",
     .description =
         "Shows the total lag of every consumer group, largest first, or the lag of each partition of one GROUP. LAG "
-        "counts "
-        "records, without transaction markers, aborted records and compaction gaps. A leading ~ marks an upper bound: "
-        "the lag is too large to count, or the user may not read the topic. TIME-LAG is the age of the first "
+        "counts records, without transaction markers, aborted records and compaction gaps. A leading ~ marks an upper "
+        "bound: the lag is too large to count, or the user may not read the topic. TIME-LAG is the age of the first "
         "unconsumed record. UNCOMMITTED counts the partitions without a committed offset. With --watch, TREND is the "
-        "change in records per second. Warns "
-        "about partitions on which a group does not advance. Exits with status 1 if a group coordinator is down, "
-        "because its "
-        "groups cannot be listed.",
+        "change in records per second. Warns about partitions on which a group does not advance. Exits with status 1 "
+        "if a group coordinator is down, because its groups cannot be listed.",
     .options = kLagOptions,
     .grammar = Grammar::kPlain,
     .run = run_lag,

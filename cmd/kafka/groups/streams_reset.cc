@@ -338,9 +338,8 @@ const Command kStreamsApplicationResetCommand{
     .synopsis = "--application-id ID [--input-topics A,B] [--intermediate-topics C] [--dry-run] ...",
     .description =
         "Resets the application's offsets and deletes its internal topics. Input topics are reset to the earliest "
-        "offset "
-        "or to the given target, and intermediate topics to the log end offset. Stop the application first, and also "
-        "delete its local state (KafkaStreams.cleanUp()).",
+        "offset or to the given target, and intermediate topics to the log end offset. Stop the application first, and "
+        "also delete its local state (KafkaStreams.cleanUp()).",
     .options = kStreamsResetOptions,
     .grammar = Grammar::kJoptUsage,
     .run = run_streams_reset,

@@ -25,8 +25,7 @@ using kafka::ErrorCode;
 
 constexpr const char* kElectionFileHelp =
     "JSON file that lists the partitions:\n{\"partitions\":\n  [{\"topic\": \"foo\", \"partition\": 1},\n   "
-    "{\"topic\": \"foobar\", "
-    "\"partition\": 2}]\n}";
+    "{\"topic\": \"foobar\", \"partition\": 2}]\n}";
 
 constexpr Option kAdminConfigOption{.name = "admin.config",
                                     .kind = ArgKind::kString,

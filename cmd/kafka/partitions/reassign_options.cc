@@ -37,8 +37,8 @@ constexpr Option kReassignOptions[] = {
      .kind = ArgKind::kString,
      .metavar = "String: manual assignment json file path",
      .help = "JSON file with the target replicas of each partition:\n{\"partitions\":\n  [{\"topic\": \"foo\",\n    "
-             "\"partition\": "
-             "1,\n    \"replicas\": [1,2,3],\n    \"log_dirs\": [\"any\",\"any\",\"/data\"] }],\n \"version\":1\n}\n"
+             "\"partition\": 1,\n    \"replicas\": [1,2,3],\n    \"log_dirs\": [\"any\",\"any\",\"/data\"] }],\n "
+             "\"version\":1\n}\n"
              "log_dirs is optional. A path there moves the replica to that log directory on its broker. The output of "
              "--generate -o json is accepted too."},
     {.name = "replica-alter-log-dirs-throttle",

@@ -83,8 +83,7 @@ constexpr Option kConsumeOptions[] = {
      .kind = ArgKind::kString,
      .metavar = "CONDITION",
      .help = "Only records whose decoded or JSON value has such a field, as in 'customer.id = 7'. The operators are =, "
-             "!=, <, <=, >, >= and ~ (contains). "
-             "@key.NAME is a field of the key. If repeated, all must match.",
+             "!=, <, <=, >, >= and ~ (contains). @key.NAME is a field of the key. If repeated, all must match.",
      .repeatable = true},
     {.name = "max-messages",
      .kind = ArgKind::kLong,
@@ -114,9 +113,8 @@ constexpr Option kConsumeOptions[] = {
      .kind = ArgKind::kString,
      .metavar = "STRING",
      .help = "Print this for each record, such as '%k=%v\\n'. %t is the topic, %p the partition, %o the offset, %k the "
-             "key, %v or %s the value, "
-             "%h the headers, %T the timestamp in milliseconds, %d the time and %{FIELD} a field. %%, \\n, \\t and "
-             "\\\\ are escapes."},
+             "key, %v or %s the value, %h the headers, %T the timestamp in milliseconds, %d the time and %{FIELD} a "
+             "field. %%, \\n, \\t and \\\\ are escapes."},
     {.name = "fields",
      .kind = ArgKind::kString,
      .metavar = "FIELD,...",
@@ -125,8 +123,7 @@ constexpr Option kConsumeOptions[] = {
      .kind = ArgKind::kString,
      .metavar = "MODE",
      .help = "auto: show Avro, Protobuf and JSON Schema records in Confluent's wire format, and Kafka's internal "
-             "topics, as JSON. "
-             "protobuf: also show values without a schema by field number. none: keep the bytes.",
+             "topics, as JSON. protobuf: also show values without a schema by field number. none: keep the bytes.",
      .default_value = "auto",
      .choices = "auto|protobuf|none"},
     kSchemaRegistryOption,
@@ -436,12 +433,10 @@ const Command kConsumeCommand{
     .synopsis = "TOPIC... [--tail N] [--since TIME] [--grep REGEX] [--follow] [-o FORMAT]",
     .description =
         "Prints the records of each TOPIC from its beginning to its current end, merging the partitions by timestamp. "
-        "It "
-        "joins no consumer group without --group, and never creates the topic. With -o jsonl nothing is lost: text "
+        "It joins no consumer group without --group, and never creates the topic. With -o jsonl nothing is lost: text "
         "that is not UTF-8 becomes {\"base64\": ...}, and `kz produce --input jsonl` restores the records.\n\n"
         "Avro, Protobuf and JSON Schema records are shown as JSON, except with -o json and -o jsonl. Filters see that "
-        "JSON. A record that "
-        "cannot be decoded is shown as bytes, with the reason.\n\n"
+        "JSON. A record that cannot be decoded is shown as bytes, with the reason.\n\n"
         "If a partition is offline, it prints the others, names that partition and exits with status 1.",
     .options = kConsumeOptions,
     .grammar = Grammar::kPlain,

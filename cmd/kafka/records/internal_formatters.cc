@@ -58,13 +58,13 @@ class GroupMetadataFormatter final : public MessageFormatter {
       kafka::order_members(v->members);
       std::string members;
       for (const auto& m : v->members) {
-        append_separated(members, ", ",
-                         fmt::format("{} -> MemberMetadata(memberId={}, groupInstanceId={}, clientId={}, "
-                                     "clientHost={}, sessionTimeoutMs={}, "
-                                     "rebalanceTimeoutMs={}, supportedProtocols=List({}))",
-                                     m.member_id, m.member_id, option(m.group_instance_id), m.client_id, m.client_host,
-                                     m.session_timeout, version == 0 ? m.session_timeout : m.rebalance_timeout,
-                                     v->protocol.value_or("null")));
+        append_separated(
+            members, ", ",
+            fmt::format("{} -> MemberMetadata(memberId={}, groupInstanceId={}, clientId={}, clientHost={}, "
+                        "sessionTimeoutMs={}, rebalanceTimeoutMs={}, supportedProtocols=List({}))",
+                        m.member_id, m.member_id, option(m.group_instance_id), m.client_id, m.client_host,
+                        m.session_timeout, version == 0 ? m.session_timeout : m.rebalance_timeout,
+                        v->protocol.value_or("null")));
       }
       value =
           fmt::format("GroupMetadata(groupId={}, generation={}, protocolType={}, currentState={}, members=HashMap({}))",

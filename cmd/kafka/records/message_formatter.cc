@@ -273,9 +273,9 @@ std::expected<std::unique_ptr<MessageFormatter>, JavaException> make_formatter(
         {},
         "kz supports kafka.tools.DefaultMessageFormatter, LoggingMessageFormatter and NoOpMessageFormatter; for the "
         "internal topics, kafka.coordinator.group.GroupMetadataManager$OffsetsMessageFormatter, "
-        "...$GroupMetadataMessageFormatter and "
-        "kafka.coordinator.transaction.TransactionLog$TransactionLogMessageFormatter; and their Kafka 4.0 equivalents "
-        "in org.apache.kafka.tools.consumer"});
+        "...$GroupMetadataMessageFormatter and kafka.coordinator.transaction."
+        "TransactionLog$TransactionLogMessageFormatter; and their Kafka 4.0 equivalents in "
+        "org.apache.kafka.tools.consumer"});
   }
   auto formatter = std::make_unique<DefaultFormatter>();
   if (auto ok = formatter->configure(properties, unknown); !ok) return std::unexpected(ok.error());

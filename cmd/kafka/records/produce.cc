@@ -77,8 +77,8 @@ constexpr Option kProduceOptions[] = {
      .kind = ArgKind::kString,
      .metavar = "SCHEMA",
      .help = "Read each value as JSON and encode it with this schema. latest (of the subject TOPIC-value), id:ID and "
-             "subject:NAME[@VERSION] "
-             "write Confluent's wire format. A .avsc, .proto or .json file writes the data without a schema id."},
+             "subject:NAME[@VERSION] write Confluent's wire format. A .avsc, .proto or .json file writes the data "
+             "without a schema id."},
     kValueMessageOption,
     {.name = "key-schema", .kind = ArgKind::kString, .metavar = "SCHEMA", .help = "Like --value-schema, for the keys."},
     kKeyMessageOption,

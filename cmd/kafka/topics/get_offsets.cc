@@ -178,9 +178,8 @@ const Command kGetOffsetsCommand{
     .synopsis = "--bootstrap-server HOSTS [--topic REGEX] [--partitions IDS | --topic-partitions LIST] [--time TIME]",
     .description =
         "Prints TOPIC:PARTITION:OFFSET for each selected partition, like Apache's kafka-get-offsets.sh. The offset is "
-        "the "
-        "end of the log, its start, or the first record at or after a timestamp. Partitions without a matching record "
-        "are omitted.",
+        "the end of the log, its start, or the first record at or after a timestamp. Partitions without a matching "
+        "record are omitted.",
     .options = kGetOffsetsOptions,
     .grammar = Grammar::kJoptCaught,
     .run = run_get_offsets,

@@ -232,8 +232,7 @@ const Command kTopicsCommand{
     .synopsis = "--bootstrap-server HOSTS (--create | --list | --describe | --alter | --delete) [--topic NAME] ...",
     .description =
         "Manages topics through the brokers given by --bootstrap-server, or directly in ZooKeeper with --zookeeper, as "
-        "Kafka 2.x did. "
-        "The output matches Apache's kafka-topics.sh. Exits with status 1 on any error.",
+        "Kafka 2.x did. The output matches Apache's kafka-topics.sh. Exits with status 1 on any error.",
     .options = topic_option_table(),
     .grammar = Grammar::kJoptUncaught,
     .run = run_topics,

@@ -185,8 +185,7 @@ class BrokerStorage::Impl {
     if (seconds > 0) {
       log_.warn(
           "This machine's clock has jumped forward by {} s, or the machine was suspended. Data that expired only "
-          "because of the jump is "
-          "deleted in an hour: if the clock is wrong, correct it before then (see timedatectl)",
+          "because of the jump is deleted in an hour: if the clock is wrong, correct it before then (see timedatectl)",
           seconds);
     } else if (seconds < 0) {
       log_.warn(

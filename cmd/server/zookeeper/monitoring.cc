@@ -27,8 +27,7 @@ std::expected<void, StartFailure> Monitoring::open(net::Reactor& reactor, Source
   if (!provider.ends_with(".DefaultMetricsProvider") && zk::provider_of(config_) == zk::Provider::kDefault) {
     return no_provider(
         "supported providers are DefaultMetricsProvider and NullMetricsProvider (org.apache.zookeeper.metrics.impl) "
-        "and "
-        "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider");
+        "and org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider");
   }
   if (zk::provider_of(config_) == zk::Provider::kPrometheus) {
     metrics_server_ = std::make_unique<net::HttpServer>(

@@ -177,9 +177,8 @@ void ReplicaManager::log_lost(const std::vector<const LeaderAndIsrPartition*>& l
     for (const LogStore::DirInfo& d : store_.directories()) searched.push_back(d.path);
     log_.warn(
         "The logs of {} partitions that no other broker leads (first: {}-{}) were not found in the log directories "
-        "({}) "
-        "and were created empty. If a directory was removed from log.dirs, emptied or not mounted, stop this broker "
-        "and restore the directory before new records are written",
+        "({}) and were created empty. If a directory was removed from log.dirs, emptied or not mounted, stop this "
+        "broker and restore the directory before new records are written",
         unreplicated, first->tp.topic, first->tp.partition, fmt::join(searched, ", "));
   }
   if (lost.size() > unreplicated) {

@@ -42,8 +42,7 @@ bool RequestContext::reserve(size_t bytes) {
   log::Logger("kafka.server.KafkaApis")
       .warn(
           "Closing the connection from {}: its {} request needs {} bytes, and {} of the {} bytes for requests in "
-          "flight "
-          "are in use. Send smaller requests, or give the broker more memory",
+          "flight are in use. Send smaller requests, or give the broker more memory",
           describe_client(), kafka::api_name(header_.api_key), reserved_bytes_, budget.used(), budget.limit());
   close();
   return false;

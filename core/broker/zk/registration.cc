@@ -114,8 +114,7 @@ void Registration::cluster_id(std::move_only_function<void(RegistrationResult<st
              if (created[1].ok()) {
                log_.info(
                    "ZooKeeper contained no Kafka cluster; created cluster {}. If this broker should have joined an "
-                   "existing "
-                   "cluster, check zookeeper.connect",
+                   "existing cluster, check zookeeper.connect",
                    id);
                e(id);
              } else if (created[1].code == ZkCode::kNodeExists) {

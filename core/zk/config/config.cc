@@ -54,10 +54,9 @@ bool needs_valid_value(const KeyRow& row) {
   // Running with the default could drop a protection that the operator asked for.
   constexpr std::string_view kSecurity =
       " admin.enableServer sslQuorum portUnification client.portUnification admin.portUnification admin.forceHttps "
-      "admin.needClientAuth "
-      "admin.snapshot.enabled admin.restore.enabled audit.enable DigestAuthenticationProvider.enabled "
-      "sessionRequireClientSASLAuth enforce.auth.enabled enforce.auth.schemes ensembleAuthName quorum.auth.enableSasl "
-      "quorum.auth.serverRequireSasl quorum.auth.learnerRequireSasl ";
+      "admin.needClientAuth admin.snapshot.enabled admin.restore.enabled audit.enable "
+      "DigestAuthenticationProvider.enabled sessionRequireClientSASLAuth enforce.auth.enabled enforce.auth.schemes "
+      "ensembleAuthName quorum.auth.enableSasl quorum.auth.serverRequireSasl quorum.auth.learnerRequireSasl ";
   const std::string word = fmt::format(" {} ", row.name);
   return row.kind == ValueKind::kText || kParsedByApache.contains(word) || kSecurity.contains(word);
 }

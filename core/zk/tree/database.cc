@@ -57,8 +57,7 @@ void Database::warn_of_missing_acls() {
   log::Logger("org.apache.zookeeper.server.DataTree")
       .warn(
           "Neither the snapshot nor the transaction log has the ACL of {} znodes, so clients get NoAuth for them: "
-          "{}{}. "
-          "Set their ACLs with setAcl, as a superuser or while the servers run with skipACL=yes",
+          "{}{}. Set their ACLs with setAcl, as a superuser or while the servers run with skipACL=yes",
           count, fmt::join(paths, ", "), count > kPathsShown ? ", ..." : "");
 }
 
