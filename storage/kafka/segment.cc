@@ -93,7 +93,10 @@ Status Segment::append(Bytes records, std::span<const BatchInfo> batches, int64_
   KZ_ASSERT(batches.back().position + batches.back().size == size() + std::ssize(records));
   if (!fits(batches.back().last_offset))
     return fail(Errc::kOutOfRange, "offset in segment", batches.back().last_offset);
-  const Status written = planted_bugs.keep_torn_batch ? file_.pwrite(records, size()) : file_.append(records, size());
+  const Status written = [&] {
+    if (planted_bugs.keep_torn_batch) return file_.pwrite(records, size());
+    return file_.append(records, size());
+  }();
   unsynced_ = true;  // the removal of a partial write must become durable too
   KZ_RETURN_IF_ERROR(written);
   if (size() == 0) first_timestamp_ = batches.front().max_timestamp;
@@ -169,8 +172,8 @@ Result<Offset> Segment::read_next_offset() {
     if (!batch) break;
     next = batch->last_offset + 1;
   }
-  if (scan.position() < size() && !planted_bugs.keep_torn_batch)
-    return fail(Errc::kTruncated, "partial batch", scan.position());
+  if (planted_bugs.keep_torn_batch) return next;
+  if (scan.position() < size()) return fail(Errc::kTruncated, "partial batch", scan.position());
   return next;
 }
 
