@@ -18,6 +18,8 @@
 #define KZ_EXCLUDES(...) KZ_LOCK_ATTRIBUTE(locks_excluded(__VA_ARGS__))
 // On a mutex: a thread that also needs one of these mutexes locks that one first. Checked within each function.
 #define KZ_ACQUIRED_AFTER(...) KZ_LOCK_ATTRIBUTE(acquired_after(__VA_ARGS__))
+// The reverse, for a mutex that is declared later than those.
+#define KZ_ACQUIRED_BEFORE(...) KZ_LOCK_ATTRIBUTE(acquired_before(__VA_ARGS__))
 // On a function that returns a reference to `mutex`.
 #define KZ_RETURNS_MUTEX(mutex) KZ_LOCK_ATTRIBUTE(lock_returned(mutex))
 // On a function: turns the analysis off. Each use needs a reason.

@@ -25,4 +25,16 @@ Status write_checkpoint(FileSystem& fs, const std::string& dir, const char* name
   return fs.write_atomically(dir + "/" + name, log_state::offset_checkpoint_text(entries), false);
 }
 
+Status CheckpointWriter::write(std::span<const Content> files) {
+  bool changed = false;
+  for (const auto& [name, entries] : files) {
+    std::string text = log_state::offset_checkpoint_text(*entries);
+    if (text == written_[name]) continue;
+    KZ_RETURN_IF_ERROR(write_checkpoint(fs_, dir_, name, *entries));
+    written_[name] = std::move(text);
+    changed = true;
+  }
+  return changed ? fs_.sync_directory(dir_) : Status{};
+}
+
 }  // namespace kz::storage

@@ -1,6 +1,8 @@
 // Reads and writes the offset checkpoint files of a log directory. The format is in core/log_state/checkpoint_text.h.
 // Source: OffsetCheckpointFile.scala, LogManager.scala @ 3.4.0.
 #pragma once
+#include <map>
+#include <span>
 #include <string>
 
 #include "core/log_state/checkpoint_text.h"
@@ -18,5 +20,22 @@ Result<log_state::OffsetCheckpoint> read_checkpoint(FileSystem& fs, const std::s
 // Replaces the file atomically. Does not sync the directory.
 Status write_checkpoint(FileSystem& fs, const std::string& dir, const char* name,
                         const log_state::OffsetCheckpoint& entries);
+
+// Writes the checkpoint files of one directory, and skips those that have not changed. Not thread-safe.
+class CheckpointWriter {
+ public:
+  struct Content {
+    const char* name;
+    const log_state::OffsetCheckpoint* entries;
+  };
+  CheckpointWriter(FileSystem& fs, std::string dir) : fs_(fs), dir_(std::move(dir)) {}
+  // Replaces the files in order, and then syncs the directory if any has changed.
+  Status write(std::span<const Content> files);
+
+ private:
+  FileSystem& fs_;
+  const std::string dir_;
+  std::map<std::string, std::string> written_;  // the last text, by file name
+};
 
 }  // namespace kz::storage

@@ -127,7 +127,7 @@ std::optional<log_state::CleaningRange> LogCleaner::dirty_range(Directory& direc
   const auto checkpoint = directory.checkpoints.find(log->topic_partition());
   if (checkpoint != directory.checkpoints.end() && checkpoint->second.log.lock() == log)
     cleaned_to = checkpoint->second.cleaned_to;
-  const auto summary = log->cleanable(cleaned_to.value_or(0));
+  const auto summary = log->local().cleanable(cleaned_to.value_or(0));
   if (!summary) return std::nullopt;
   const auto range = log_state::cleaning_range(*summary, cleaned_to, now_ms);
   // Drop an invalid checkpoint now, because it would look valid again after the log has grown past it.
@@ -139,7 +139,7 @@ std::shared_ptr<LogCleaner::Job> LogCleaner::choose_dirtiest_log(Worker& worker)
   const int64_t now_ms = logs_.wall_ms();
   std::vector<std::pair<double, std::shared_ptr<Log>>> dirty;  // with their dirty ratios
   for (auto& log : logs_.current_logs()) {
-    if (!log->compacted()) continue;
+    if (!log->local().config()->compact) continue;
     Directory& directory = directory_at(parent_directory(log->dir()));
     {
       MutexLock lock(mutex_);
@@ -236,7 +236,7 @@ void LogCleaner::report(const Job& job) const {
 }
 
 void LogCleaner::failed(const std::shared_ptr<Log>& log, const Error& error) {
-  if (error.code == Errc::kCancelled || stopping_ || log->is_closed_or_offline()) return;
+  if (error.code == Errc::kCancelled || stopping_ || log->local().is_closed_or_offline()) return;
   const std::string name = partition_directory(log->topic_partition());
   switch (error.code) {
     case Errc::kDiskFull:

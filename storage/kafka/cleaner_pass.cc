@@ -24,7 +24,7 @@ CleaningPass::CleaningPass(FileSystem& fs, std::shared_ptr<Log> log, const log_s
       now_ms_(now_ms),
       throttle_(std::move(throttle)),
       config_(log_->config()),
-      view_(log_->view()),
+      view_(log_->segments().view()),
       map_(limits.map_bytes, limits.map_load, secret, [this] { yield_cpu(); }),
       end_(range.first_dirty) {}
 
@@ -51,7 +51,7 @@ Status CleaningPass::for_each_batch(Segment& segment, int64_t position, Each eac
   BatchScan scan(segment.file(), position, size, limits_.io_bytes, [this] { yield_cpu(); });
   while (scan.position() < size) {
     const auto read = scan.next(true);
-    if ((!read || !*read) && !log_->has_segment(segment))
+    if ((!read || !*read) && !log_->segments().contains(segment))
       return fail(Errc::kCancelled, "deleted segment", segment.base());
     if (!read) return std::unexpected(read.error());
     const auto& batch = *read;
@@ -66,7 +66,7 @@ Status CleaningPass::for_each_batch(Segment& segment, int64_t position, Each eac
 Status CleaningPass::build_offset_map() {
   const auto& segments = view_.segments;
   log_state::KeyScan keys(map_, range_.first_dirty,
-                          log_->aborted_entries(range_.first_dirty, range_.first_uncleanable));
+                          log_->reader().aborted_entries(range_.first_dirty, range_.first_uncleanable));
   bool has_capacity = true;
   for (size_t i = 0; has_capacity && i + 1 < segments.size() && segments[i]->base() < range_.first_uncleanable; ++i) {
     const Offset next = segments[i + 1]->base();
@@ -94,7 +94,7 @@ Status CleaningPass::build_offset_map() {
                                       range_.first_uncleanable);
   log_state::CleaningRules rules{&map_, end_, now_ms_, config_.delete_retention_ms};
   rules.high_watermark = log_->high_watermark();
-  batches_.emplace(rules, log_->aborted_entries(0, range_.first_uncleanable));
+  batches_.emplace(rules, log_->reader().aborted_entries(0, range_.first_uncleanable));
   return {};
 }
 
@@ -113,7 +113,8 @@ Result<std::optional<CleanedSegment>> CleaningPass::next() {
 }
 
 Status CleaningPass::clean_into(Segment& cleaned, std::span<const std::shared_ptr<Segment>> sources) {
-  if (!planted_bugs.forget_producers) batches_->set_producers(log_->last_records());
+  batches_->set_producers(log_->last_records());
+  if (planted_bugs.forget_producers) batches_->set_producers({});
   Buffer out;
   const auto clean = [&](Bytes batch) -> Result<bool> {
     KZ_RETURN_IF_ERROR(batches_->clean(batch, out));

@@ -49,7 +49,7 @@ class CleaningPass {
   // this is below the end of the range, and the next pass continues from here.
   Offset end() const { return end_; }
   // Returns false if the log was truncated since the pass began.
-  bool still_valid() const { return !log_->truncated_since(view_); }
+  bool still_valid() const { return !log_->segments().truncated_since(view_); }
   struct Totals {
     int64_t bytes_read = 0;     // total size of the source segments
     int64_t bytes_written = 0;  // total size of the cleaned segments
@@ -74,7 +74,7 @@ class CleaningPass {
   const int64_t now_ms_;
   const Throttle throttle_;
   const LogConfig config_;
-  const Log::View view_;
+  const LogSegments::View view_;
   log_state::OffsetMap map_;
   Offset end_;
   std::optional<log_state::BatchCleaner> batches_;

@@ -1,4 +1,4 @@
-// DelayedJobs holds jobs until a wall-clock deadline. LogManager uses it to implement file.delete.delay.ms.
+// DelayedJobs holds jobs until a wall-clock deadline. LogDirectory uses it to implement file.delete.delay.ms.
 #pragma once
 #include <algorithm>
 #include <cstdint>

@@ -9,6 +9,13 @@ constexpr Duration kSlowWrite = ms(5);
 constexpr int kFastWritesRequired = 32;
 }  // namespace
 
+void LogEnvironment::run_in_background(std::move_only_function<void()> job) const {
+  if (!background) return job();
+  // If the queue is full, the disk is far behind. Run the job inline instead of dropping it.
+  auto shared = std::make_shared<std::move_only_function<void()>>(std::move(job));
+  if (!background([shared] { (*shared)(); })) (*shared)();
+}
+
 void LogEnvironment::record_write_latency(Duration took) const {
   if (took > kSlowWrite)
     record_write_stall();

@@ -26,6 +26,9 @@ enum class JobThread : uint8_t {
   kDisk,    // it syncs, renames, deletes or reads files: a thread of LogEnvironment::background
 };
 
+// Returns a reference that keeps a log and all its parts alive. A job on another thread holds one.
+using RetainOwner = std::function<std::shared_ptr<void>()>;
+
 // One modification of a log.
 class LogJob {
  public:
@@ -46,7 +49,7 @@ class LogJob {
 class LogJobQueue {
  public:
   // `log_dir` provides the threads. The writer keeps the result of retain_owner(), which must keep this queue alive.
-  LogJobQueue(const CurrentLogDir& log_dir, std::function<std::shared_ptr<void>()> retain_owner)
+  LogJobQueue(const CurrentLogDir& log_dir, RetainOwner retain_owner)
       : log_dir_(log_dir), retain_owner_(std::move(retain_owner)) {}
 
   // Never waits for another thread. The job may have finished when this returns.
@@ -103,7 +106,7 @@ class LogJobQueue {
   bool has_more_jobs() KZ_EXCLUDES(mutex_);
 
   const CurrentLogDir& log_dir_;
-  const std::function<std::shared_ptr<void>()> retain_owner_;
+  const RetainOwner retain_owner_;
   Mutex mutex_ KZ_ACQUIRED_AFTER(job_mutex);
   bool writer_active_ KZ_GUARDED_BY(mutex_) = false;  // a thread has the writer role
   Jobs jobs_ KZ_GUARDED_BY(mutex_);

@@ -4,7 +4,6 @@
 #pragma once
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -13,50 +12,9 @@
 #include "core/base/mutex.h"
 #include "core/base/rng.h"
 #include "core/ports/log.h"
-#include "storage/disk_pool.h"
-#include "storage/kafka/checkpoints.h"
-#include "storage/kafka/delayed_jobs.h"
-#include "storage/kafka/log.h"
+#include "storage/kafka/log_dir_loader.h"
 
 namespace kz::storage {
-
-struct LogManagerOptions {
-  std::vector<std::string> dirs;  // log.dirs
-  LogConfig defaults;             // used if config_of is not set
-  int64_t producer_expiration_ms = 86'400'000;
-  // The clock for creation times and delayed deletion. Defaults to the system clock.
-  std::function<int64_t()> wall_ms;
-  uint64_t seed = 0;                    // for the names of deleted directories
-  bool background = true;               // if false, all work runs in the caller's thread (simulator)
-  Duration change_wait_max = ms(3000);  // for the creation or removal of one log; see LogStore
-  DeferWrite defer_write{};             // optional; its writes must have finished before drain() or shutdown()
-  std::function<void(Duration took)> on_flush{};  // see LogEnvironment
-  std::string owner_file{};                       // if set, a directory without a file of this name is offline
-};
-
-// Thread counts per log directory. They are not part of LogManagerOptions because they may come from dynamic
-// configuration in ZooKeeper, which is read after open().
-struct LogThreads {
-  int recovery = 0;  // 0: derived from `cores`
-  int sync = 1;      // also the number of threads for prefetches
-  unsigned cores = 1;
-};
-
-enum class CheckpointKind : uint8_t { kAll, kRecoveryPoints, kLogStarts, kHighWatermarks };
-
-// The periodic tasks of a log directory.
-enum class Maintenance : uint8_t {
-  kRetention,
-  kFlush,  // log.flush.interval.ms
-  kRecoveryPoints,
-  kLogStarts,
-  kHighWatermarks,
-  kProducerExpiry,
-  kDelayedDeletions,
-  kSetAside,    // notices that set-aside records were replayed or dismissed
-  kDiskSpace,   // updates the sizes in directories()
-  kStallCheck,  // updates the stalled retention and compaction in directories(), and logs the changes
-};
 
 // Thread-safe after load().
 class LogManager final : public LogStore {
@@ -108,106 +66,57 @@ class LogManager final : public LogStore {
   // Returns true if every online directory had the clean shutdown marker.
   bool was_clean() const { return was_clean_; }
   // FileLock::identity() of the first log directory; empty if it is not locked.
-  std::string lock_identity() const;
+  std::string lock_identity() const { return directories_.front()->lock_identity(); }
   std::vector<std::shared_ptr<Log>> current_logs() const KZ_EXCLUDES(mutex_);
-  int64_t wall_ms() const;
+  int64_t wall_ms() const { return options_.wall_ms(); }
   // Called before any log is truncated; see LogEnvironment. The cleaner sets it before the logs are used.
   std::function<Status(const std::string& log_dir, const TopicPartition&, Offset)> before_truncation;
   // Returns the error with which the cleaner has given up a log, if any. The cleaner sets it before the logs are used.
   std::function<std::optional<std::string>(const std::shared_ptr<Log>&)> cleaning_error;
 
  private:
-  struct Directory {
-    std::string path;
-    std::unique_ptr<FileLock> lock;
-    std::shared_ptr<LogEnvironment> environment;
-    std::unique_ptr<DiskPool> pool;         // syncs, snapshots, removals
-    std::unique_ptr<DiskPool> write_pool;   // the appends that no reactor does
-    std::unique_ptr<DiskPool> read_pool;    // prefetches
-    std::unique_ptr<DiskPool> search_pool;  // searches by time
-    std::unique_ptr<DiskPool> change_pool;  // creates and removes logs
-    std::unique_ptr<DiskPool> maintenance_pool;
-    std::atomic<unsigned> queued_maintenance{0};  // one bit for each task
-    DelayedJobs delayed_deletions;
-    bool stall_logged = false;  // for watch_disks()
-    std::atomic<bool> offline{false};
-    std::atomic<size_t> log_count{0};
-    std::atomic<bool> stale_checkpoints{false};  // they may name a log that is no longer here
-    bool clean = false;
-    Mutex checkpoint_mutex;                                                          // serializes checkpoint writes
-    std::map<std::string, std::string> checkpoints KZ_GUARDED_BY(checkpoint_mutex);  // last text written, by file name
-
-    size_t changes KZ_GUARDED_BY(&LogManager::mutex_) = 0;    // queued or running in change_pool
-    bool overdue KZ_GUARDED_BY(&LogManager::mutex_) = false;  // a caller has stopped waiting for one of them
-    std::pair<int64_t, int64_t> space KZ_GUARDED_BY(&LogManager::mutex_){-1, -1};  // total and usable bytes
-    std::vector<StalledWork> stalled_logs KZ_GUARDED_BY(&LogManager::mutex_);
-  };
   struct Entry {
     std::shared_ptr<Log> log;
-    Directory* directory = nullptr;
+    LogDirectory* directory = nullptr;
   };
   using Entries = std::unordered_map<TopicPartition, Entry, TopicPartitionHash>;
 
-  void schedule_after(Directory& directory, int64_t delay_ms, std::move_only_function<void()> job);
   // Runs `change` on the thread of `directory`, while no other change of `tp` runs, and waits as LogStore describes.
   // The change may outlive the call. If `may_queue`, it follows unfinished changes of `tp` on their thread instead.
-  Status change_log(Directory& directory, const TopicPartition& tp, std::move_only_function<Status()> change,
+  Status change_log(LogDirectory& directory, const TopicPartition& tp, std::move_only_function<Status()> change,
                     bool may_queue = false) KZ_EXCLUDES(mutex_);
-  bool await_change(Directory& directory, const std::function<bool()>& finished) KZ_REQUIRES(mutex_);
-  Result<Directory*> choose_directory(const TopicPartition& tp, bool is_new) const KZ_EXCLUDES(mutex_);
+  bool await_change(LogDirectory& directory, const std::function<bool()>& finished) KZ_REQUIRES(mutex_);
+  Result<LogDirectory*> choose_directory(const TopicPartition& tp, bool is_new) const KZ_EXCLUDES(mutex_);
   // The log is null if it is not found.
   Entry current_entry(const TopicPartition& tp) const KZ_EXCLUDES(mutex_);
   Entry future_entry(const TopicPartition& tp) const KZ_EXCLUDES(mutex_);
-  Status cancel_move(const TopicPartition& tp, const Directory* unless_to) KZ_EXCLUDES(mutex_);
+  Status cancel_move(const TopicPartition& tp, const LogDirectory* unless_to) KZ_EXCLUDES(mutex_);
   Status remove_future(const TopicPartition& tp) KZ_EXCLUDES(mutex_);  // only in change_log()
   Status replace_stale_log(const TopicPartition& tp, kafka::Uuid topic_id);
-  Status create_future(const TopicPartition& tp, Directory& to, const std::string& name);
-  void maintain(Directory& directory, Maintenance task, Now now) KZ_EXCLUDES(mutex_);
-  void check_stalled_logs(Directory& directory) KZ_EXCLUDES(mutex_);
-  static Duration longest_disk_wait(const Directory& directory);
-  std::optional<StalledWork> stalled_disk(const Directory& directory) const KZ_EXCLUDES(mutex_);
-  struct FoundLog {
-    std::string name;  // directory name
-    TopicPartition tp;
-    bool is_future = false;
-  };
-  // Returns the logs among the entries `names` of a log directory, and schedules "-delete" directories for removal.
-  Result<std::vector<FoundLog>> find_logs(Directory& directory, std::vector<std::string> names);
-  std::expected<void, std::string> load_directory(Directory& directory, const LogThreads& threads);
-  Result<std::shared_ptr<Log>> load_one(Directory& directory, const std::string& name, const TopicPartition& tp,
-                                        const log_state::OffsetCheckpoint& recovery_points,
-                                        const log_state::OffsetCheckpoint& log_starts,
-                                        const log_state::OffsetCheckpoint& high_watermarks);
+  Status create_future(const TopicPartition& tp, LogDirectory& to, const std::string& name);
+  void maintain(LogDirectory& directory, Maintenance task, Now now) KZ_EXCLUDES(mutex_);
+  void check_stalled_logs(LogDirectory& directory) KZ_EXCLUDES(mutex_);
   LogConfig config_for(const std::string& topic) const;
-  std::vector<std::pair<std::shared_ptr<Log>, Directory*>> logs() const KZ_EXCLUDES(mutex_);
-  std::vector<std::shared_ptr<Log>> logs_of(const Directory& directory) const KZ_EXCLUDES(mutex_);
-  void directory_failed(Directory& directory, const std::string& why) KZ_EXCLUDES(mutex_);
-  void load_failed(Directory& directory, const Error& error, std::string_view doing);
-  // Takes the directory offline, unless the error is only a lack of disk space or file descriptors.
-  void failed(Directory& directory, const Error& error, const std::string& why) KZ_EXCLUDES(mutex_);
-  Status write_checkpoints(Directory& directory, CheckpointKind kind) KZ_EXCLUDES(directory.checkpoint_mutex, mutex_);
-  bool submit(DiskPool& pool, DiskPool::Job job);
-  void make_environment(Directory& directory, int sync_threads);
+  std::vector<std::shared_ptr<Log>> logs_in(const std::string& path) const KZ_EXCLUDES(mutex_);
+  void directory_failed(const std::string& path, const std::string& why) KZ_EXCLUDES(mutex_);
   Entry take(Entries& from, const TopicPartition& tp) KZ_REQUIRES(mutex_);  // log is null if not found
-  Result<Entry> create(Directory& directory, const std::string& name, const TopicPartition& tp, const LogConfig& config,
-                       kafka::Uuid topic_id) KZ_EXCLUDES(mutex_);
-  Directory* online(const std::string& path) const;
+  Result<Entry> create(LogDirectory& directory, const std::string& name, const TopicPartition& tp,
+                       const LogConfig& config, kafka::Uuid topic_id) KZ_EXCLUDES(mutex_);
+  LogDirectory* online(const std::string& path) const;
   bool all_online() const;
   // Only in change_log(). The log is null if it is not found.
   Entry remove_from_maps(const TopicPartition& tp) KZ_EXCLUDES(mutex_);
-  Result<std::string> rename_for_deletion(const Entry& entry) KZ_EXCLUDES(mutex_);
+  std::string name_for_deletion(const TopicPartition& tp) KZ_EXCLUDES(mutex_);
   // Renames a log that is no longer in the maps, and removes its files after file.delete.delay.ms.
   Status schedule_deletion(const Entry& entry) KZ_EXCLUDES(mutex_);
   Result<std::string> promote_future(const TopicPartition& tp, const Entry& now, const Entry& future);
-  void promote_orphaned_futures();
   std::expected<void, std::string> resolve_duplicates() KZ_EXCLUDES(mutex_);
   void delete_needless_futures() KZ_EXCLUDES(mutex_);
-  void checkpoint(Directory& directory, CheckpointKind kind = CheckpointKind::kAll) KZ_EXCLUDES(mutex_);
 
   FileSystem& fs_;
   const LogManagerOptions options_;
   log::Logger log_;
-  std::vector<std::unique_ptr<Directory>> directories_;  // fixed after open()
+  std::vector<std::unique_ptr<LogDirectory>> directories_;  // fixed after open()
   std::atomic<int64_t> producer_expiration_ms_;
   std::shared_ptr<log_state::ProducerBudget> producer_budget_;
   struct DuplicateLog {
@@ -217,8 +126,6 @@ class LogManager final : public LogStore {
   std::vector<DuplicateLog> duplicates_ KZ_GUARDED_BY(mutex_);  // additional logs that load() found for a partition
   bool was_clean_ = false;
   bool stopped_ = false;
-  Mutex submit_mutex_;
-  std::atomic<bool> draining_{false};  // set under submit_mutex_
 
   mutable Mutex mutex_;  // never held during log I/O
   Entries logs_ KZ_GUARDED_BY(mutex_);
@@ -227,7 +134,7 @@ class LogManager final : public LogStore {
   std::unordered_map<TopicPartition, std::string, TopicPartitionHash> preferred_dirs_ KZ_GUARDED_BY(mutex_);
   Rng rng_ KZ_GUARDED_BY(mutex_);
   // The calls of change_log() whose change has not finished. Those of one partition have the same directory.
-  std::multimap<TopicPartition, Directory*> changing_ KZ_GUARDED_BY(mutex_);
+  std::multimap<TopicPartition, LogDirectory*> changing_ KZ_GUARDED_BY(mutex_);
   CondVar change_finished_;
 };
 

@@ -17,12 +17,12 @@ bool LogMove::run(DiskWait) {
 }
 
 Result<bool> LogMove::move() {
-  if (current_.is_closed_or_offline() || future_->is_closed_or_offline())
+  if (current_.local().is_closed_or_offline() || future_->local().is_closed_or_offline())
     return fail(Errc::kCancelled, "the log was closed during the move");
   KZ_TRY(const bool complete, catch_up());
   if (!complete) return false;
   // Retention may have advanced the future's log start offset. This fails only if the current log was truncated since.
-  if (!current_.raise_log_start(future_->log_start_offset())) return false;
+  if (!current_.local().raise_log_start(future_->log_start_offset())) return false;
   // Records that were durable on the old disk must be durable on the new one.
   KZ_RETURN_IF_ERROR(future_->flush());
   // The cleaner checkpoint of the old files does not apply to the new ones.

@@ -17,7 +17,7 @@ class LogMove final : public LogJob {
   // Appends the records that `future` still lacks, flushes it, and calls Log::exchange_files() with `promote`.
   // done(false) means that those records exceed `rest_max_bytes` or that `future` has diverged.
   LogMove(FileSystem& fs, Log& current, std::shared_ptr<Log> future, int64_t rest_max_bytes, Now now,
-          Log::PromoteFuture promote, Done done)
+          LocalLog::PromoteFuture promote, Done done)
       : LogJob(JobThread::kDisk),
         fs_(fs),
         current_(current),
@@ -40,7 +40,7 @@ class LogMove final : public LogJob {
   const std::shared_ptr<Log> future_;
   const int64_t rest_max_bytes_;
   const Now now_;
-  const Log::PromoteFuture promote_;
+  const LocalLog::PromoteFuture promote_;
   Done done_;
   Result<bool> result_ = false;
 };

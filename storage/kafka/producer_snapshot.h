@@ -13,6 +13,7 @@
 namespace kz::storage {
 
 using SegmentMap = std::map<Offset, std::shared_ptr<Segment>>;
+using SegmentList = std::vector<std::shared_ptr<Segment>>;  // oldest first
 
 // Returns the offsets of the snapshot files in `dir`, in ascending order.
 Result<std::vector<Offset>> list_snapshots(FileSystem& fs, const std::string& dir);

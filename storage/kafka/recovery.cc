@@ -7,18 +7,27 @@
 #include "core/base/check.h"
 #include "core/base/corruption.h"
 #include "core/base/error_text.h"
+#include "core/base/log.h"
 #include "core/base/planted_bugs.h"
+#include "storage/kafka/gap.h"
 #include "storage/kafka/names.h"
 #include "storage/kafka/partition_metadata.h"
 #include "storage/kafka/producer_snapshot.h"
 
 namespace kz::storage {
 
+namespace {
+
 const log::Logger& loader_log() {
   static const log::Logger instance("kafka.log.LogLoader");
   return instance;
 }
 
+// Receives the position and the offset at which the valid batches end.
+using BeforeTruncation = std::function<Status(int64_t position, Offset end)>;
+
+// Scans a segment, truncates it at the first incomplete or invalid batch, and rebuilds its indexes. Advances
+// `producers` from the segment's base offset to its end. Returns the number of bytes truncated.
 Result<int64_t> recover_segment(Segment& segment, const LoadOptions& options, log_state::EpochCache& epochs,
                                 log_state::ProducerStateTable& producers, const BeforeTruncation& before_truncation) {
   KZ_RETURN_IF_ERROR(segment.reset_indexes());
@@ -75,24 +84,6 @@ Result<int64_t> recover_segment(Segment& segment, const LoadOptions& options, lo
   KZ_ASSERT(segment.size() == good);
   return size - good;
 }
-
-Result<LogState> create_log(FileSystem& fs, const std::string& dir, const TopicPartition& tp, int64_t now_ms,
-                            int64_t producer_expiration_ms, int64_t preallocate_bytes) {
-  KZ_RETURN_IF_ERROR(fs.create_directories(dir));
-  LogState out;
-  out.dir = dir;
-  out.tp = tp;
-  KZ_TRY(auto segment, Segment::create(fs, dir, 0, now_ms, preallocate_bytes));
-  out.segments.emplace(0, std::move(segment));
-  out.producers = log_state::ProducerStateTable(producer_expiration_ms);
-  out.created = true;
-  return out;
-}
-
-// load_log() removes the files of interrupted operations, reads the metadata files, opens and recovers the segments,
-// finds the log end offset, and rebuilds the producer state.
-
-namespace {
 
 Status remove_if_exists(FileSystem& fs, const std::string& path) {
   auto ok = fs.remove(path);
@@ -168,6 +159,8 @@ Status remove_segment(FileSystem& fs, const std::string& dir, Segment& segment) 
   return remove_snapshot(fs, dir, segment.base());
 }
 
+// Removes the files of interrupted operations, reads the metadata files, opens and recovers the segments, finds the log
+// end offset, and rebuilds the producer state.
 class LogLoader {
  public:
   LogLoader(FileSystem& fs, const std::string& dir, const TopicPartition& tp, const LoadOptions& options)
@@ -203,10 +196,29 @@ class LogLoader {
       loader_log().warn("The log in {} has a gap from offset {} to {}; as a follower, this broker fetches it again",
                         dir_, gap.first, gap.end - 1);
     }
+    assert_invariants();
     return std::move(out_);
   }
 
  private:
+  // These hold whatever the files contained. The constructors of the log's parts assert what they rely on. Offsets are
+  // only compared with each other, because a checkpoint may contain a negative one.
+  void assert_invariants() const {
+    const Offset start = out_.log_start_offset;
+    const Offset end = out_.log_end_offset;
+    const Offset active_base = out_.segments.rbegin()->first;
+    KZ_ASSERT(out_.segments.begin()->first <= start && start <= end && active_base <= end);
+    KZ_ASSERT(start >= options_.log_start_checkpoint);  // deleted records do not return
+    KZ_ASSERT(out_.recovery_point <= end);
+    KZ_ASSERT(!out_.directory_synced || (out_.recovery_point == end && out_.roll_markers.empty()));
+    KZ_ASSERT(out_.producers.end_offset() == end);
+    KZ_ASSERT(out_.last_snapshot_offset == 0 || out_.last_snapshot_offset <= end);
+    for (const auto& epoch : out_.epochs.entries()) KZ_ASSERT(start <= epoch.start_offset && epoch.start_offset <= end);
+    for (const RollMarker& marker : out_.roll_markers)
+      KZ_ASSERT(marker.base < active_base && out_.segments.at(marker.base)->size() == marker.bytes);
+    for (const LogGap& gap : out_.gaps) KZ_ASSERT(gap.first < gap.end && out_.segments.contains(gap.end));
+  }
+
   Status read_topic_id() {
     if (!names_.contains(kPartitionMetadataName)) return {};
     auto id = read_partition_metadata(fs_, dir_);
@@ -487,6 +499,19 @@ class LogLoader {
 };
 
 }  // namespace
+
+Result<LogState> create_log(FileSystem& fs, const std::string& dir, const TopicPartition& tp, int64_t now_ms,
+                            int64_t producer_expiration_ms, int64_t preallocate_bytes) {
+  KZ_RETURN_IF_ERROR(fs.create_directories(dir));
+  LogState out;
+  out.dir = dir;
+  out.tp = tp;
+  KZ_TRY(auto segment, Segment::create(fs, dir, 0, now_ms, preallocate_bytes));
+  out.segments.emplace(0, std::move(segment));
+  out.producers = log_state::ProducerStateTable(producer_expiration_ms);
+  out.created = true;
+  return out;
+}
 
 Result<LogState> load_log(FileSystem& fs, const std::string& dir, const TopicPartition& tp,
                           const LoadOptions& options) {

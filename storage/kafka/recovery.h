@@ -3,12 +3,34 @@
 // leader epochs and producer state are rebuilt. The topic's configuration has no say in which records are kept.
 // Source: LogLoader.scala, LogSegment.recover @ 3.4.0.
 #pragma once
-#include <functional>
 #include <string>
 
-#include "storage/kafka/log.h"
+#include "core/log_state/epoch_cache.h"
+#include "storage/kafka/producer_snapshot.h"
+#include "storage/kafka/roll_marker.h"
+#include "storage/kafka/set_aside.h"
 
 namespace kz::storage {
+
+// The initial state of a Log, as returned by load_log() or create_log().
+struct LogState {
+  std::string dir;
+  TopicPartition tp;
+  kafka::Uuid topic_id;
+  SegmentMap segments;  // at least one
+  Offset log_start_offset = 0;
+  Offset recovery_point = 0;
+  std::vector<RollMarker> roll_markers;  // oldest first
+  Offset log_end_offset = 0;
+  log_state::EpochCache epochs;
+  bool epochs_changed = false;  // `epochs` differs from leader-epoch-checkpoint
+  log_state::ProducerStateTable producers;
+  Offset last_snapshot_offset = 0;
+  SetAsideDirectories set_aside;
+  std::vector<LogGap> gaps;
+  bool created = false;           // the directory is new
+  bool directory_synced = false;  // the directory is unchanged since a clean shutdown
+};
 
 struct LoadOptions {
   bool clean_shutdown = false;
@@ -27,15 +49,5 @@ Result<LogState> load_log(FileSystem& fs, const std::string& dir, const TopicPar
 // Creates the directory and an empty log in it.
 Result<LogState> create_log(FileSystem& fs, const std::string& dir, const TopicPartition& tp, int64_t now_ms,
                             int64_t producer_expiration_ms, int64_t preallocate_bytes = 0);
-
-// Scans a segment, truncates it at the first incomplete or invalid batch, and rebuilds its indexes. Advances
-// `producers` from the segment's base offset to its end. Returns the number of bytes truncated.
-// `before_truncation` receives the position and the offset at which the valid batches end.
-using BeforeTruncation = std::function<Status(int64_t position, Offset end)>;
-Result<int64_t> recover_segment(Segment& segment, const LoadOptions& options, log_state::EpochCache& epochs,
-                                log_state::ProducerStateTable& producers, const BeforeTruncation& before_truncation);
-
-// Returns the logger for loading and recovery.
-const log::Logger& loader_log();
 
 }  // namespace kz::storage

@@ -19,7 +19,7 @@ constexpr const char* kRejectFutureTimestamps = "message.timestamp.after.max.ms 
 
 void find_timestamp_stalls(const Log& log, int64_t now_ms, std::vector<StalledWork>& out) {
   const LogConfig config = log.config();
-  const std::vector<std::shared_ptr<Segment>> segments = log.view().segments;
+  const std::vector<std::shared_ptr<Segment>> segments = log.segments().view().segments;
   const auto ahead_by = [now_ms](int64_t margin_ms) {
     return [limit = saturating_add(now_ms, std::max(margin_ms, kClockSkewMaxMs))](const auto& segment) {
       return segment->max_timestamp().timestamp > limit;

@@ -64,7 +64,7 @@ int main(int argc, char** argv) {
   if (!log->flush()) give_up("cannot flush the log");
 
   const int64_t before = log->size_bytes();
-  const int64_t active = log->view().segments.back()->size();
+  const int64_t active = log->segments().view().segments.back()->size();
   const auto cleaner =
       std::make_shared<storage::LogCleaner>(storage::posix_fs(), logs, storage::CleanerOptions{}, 1, false);
   cleaner->load();

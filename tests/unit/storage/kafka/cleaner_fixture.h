@@ -103,7 +103,7 @@ struct CleanerFixture {
       if (offset >= end || last[record.key] == offset) out.emplace(offset, record);
     return out;
   }
-  Offset active_base() const { return log->view().segments.back()->base(); }
+  Offset active_base() const { return log->segments().view().segments.back()->base(); }
   std::string checkpoint() const { return disk.contents("/a/cleaner-offset-checkpoint"); }
   std::string entry(Offset offset) const { return "0\n1\nt 0 " + std::to_string(offset) + "\n"; }
 

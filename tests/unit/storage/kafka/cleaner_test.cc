@@ -46,7 +46,7 @@ TEST_CASE("nothing above the high watermark is cleaned") {
   CleanerFixture f;
   f.start();
   f.write(40);
-  const Offset undecided = f.log->view().segments[3]->base();
+  const Offset undecided = f.log->segments().view().segments[3]->base();
   f.log->set_high_watermark(undecided + 1);
   f.cleaner->wake_workers();
   CHECK(f.contents() == f.compacted(undecided));
@@ -133,7 +133,7 @@ TEST_CASE("a corrupt log is marked uncleanable with a single warning") {
   CleanerFixture f;
   f.start();
   f.write(40);
-  f.disk.flip_bit("/a/t-0/" + segment_file_name(f.log->view().segments[2]->base(), kLogSuffix), 80, 0);
+  f.disk.flip_bit("/a/t-0/" + segment_file_name(f.log->segments().view().segments[2]->base(), kLogSuffix), 80, 0);
   const int64_t size = f.log->size_bytes();
   log::set_sink([](const log::Line& line) {
     if (line.level >= log::Level::kWarn) warnings.emplace_back(line.message);
@@ -165,7 +165,7 @@ TEST_CASE("segments that changed since they were read are not replaced") {
   CleanerFixture f;
   f.start();
   f.write(40);
-  const auto facts = f.log->cleanable(0);
+  const auto facts = f.log->local().cleanable(0);
   REQUIRE(facts);
   CleaningPass pass(f.disk, f.log, log_state::cleaning_range(*facts, {}, kTime), {}, {1, 2}, kTime,
                     [](int64_t) { return true; });
@@ -175,7 +175,7 @@ TEST_CASE("segments that changed since they were read are not replaced") {
   REQUIRE(*next);
   SUBCASE("truncated") { REQUIRE(truncate(*f.log, f.active_base())); }
   SUBCASE("deleted") {
-    REQUIRE(f.log->set_log_start_offset(f.log->view().segments[1]->base()));
+    REQUIRE(f.log->set_log_start_offset(f.log->segments().view().segments[1]->base()));
     REQUIRE(delete_old_segments(*f.log, kTime) == 1);
   }
   const size_t segments = f.log->segment_count();

@@ -109,7 +109,7 @@ TEST_CASE("the same batches produce the same files as Apache Kafka") {
         f.disk.put("/id/partition.metadata", expected["partition.metadata"]);
         const auto id = storage::read_partition_metadata(f.disk, "/id");
         REQUIRE(id);
-        REQUIRE(log->set_topic_id(*id));
+        REQUIRE(log->flusher().set_topic_id(*id));
       }
       log->begin_leader_epoch(0, {});
       for (const auto& [name, bytes] : expected) {  // segments in the order of their base offsets

@@ -272,7 +272,7 @@ class LogModel {
     if (result || log_->offline() || f_.disk.powered_off()) return;  // after a restart, the batches may exist or not
     // A power failure may bring back whole batches of the failed write, like any that were never acknowledged.
     disarm_fault();
-    if (log_->log_end_offset() < end_) std::ignore = log_->view().segments.back()->file().sync();
+    if (log_->log_end_offset() < end_) std::ignore = log_->segments().view().segments.back()->file().sync();
     stored_ = log_->log_end_offset();
     forget_from(stored_);
   }
@@ -326,9 +326,9 @@ class LogModel {
   void checkpoint() {
     note("checkpoint");
     const Offset recovery_point = log_->recovery_point();
-    if (!log_->write_epochs(false)) return;
+    if (!log_->flusher().write_epochs(false)) return;
     checkpointed_recovery_point_ = recovery_point;
-    checkpointed_start_ = log_->log_start_offset() > log_->first_segment_base() ? log_->log_start_offset() : 0;
+    checkpointed_start_ = log_->log_start_offset() > log_->segments().first_base() ? log_->log_start_offset() : 0;
   }
 
   void commit() {
@@ -362,7 +362,7 @@ class LogModel {
   void truncate_tail() {
     const Offset offset = std::max<Offset>(0, end_ - rng_.between(1, 8));
     note("truncate to {}", offset);
-    const bool whole = offset < log_->first_segment_base();
+    const bool whole = offset < log_->segments().first_base();
     if (!truncated(whole ? 0 : offset, [&](auto done) { log_->truncate_to(offset, epoch_, done); })) return;
     // The log ends after its last batch if `offset` is in a gap.
     const Offset end = std::min(offset, log_->log_end_offset());
@@ -395,7 +395,7 @@ class LogModel {
   }
 
   void compact() {
-    const auto summary = log_->cleanable(0);
+    const auto summary = log_->local().cleanable(0);
     if (!summary) return;
     const auto range = log_state::cleaning_range(*summary, std::nullopt, kTime);
     note("compact to {}", range.first_uncleanable);
@@ -442,7 +442,7 @@ class LogModel {
       expect(log_->txn_state(batch.producer, 0).open == (marker < 0), "wrong transaction state", offset);
     }
     if (!seen_.empty()) look_up(*std::next(seen_.begin(), rng_.between(0, std::ssize(seen_) - 1)));
-    for (const auto& segment : log_->view().segments) {
+    for (const auto& segment : log_->segments().view().segments) {
       const std::string bytes = f_.disk.contents(segment->file().path());
       const auto size = static_cast<size_t>(segment->size());
       expect(may_be_preallocated_ ? bytes.find_first_not_of('\0', size) == std::string::npos : bytes.size() == size,

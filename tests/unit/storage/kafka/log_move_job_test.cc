@@ -25,7 +25,7 @@ struct MoveJobFixture : LogFixture {
       return "/other/t-0";
     };
     const AsyncResult<Result<bool>> moved;
-    current->submit(
+    current->local().jobs().submit(
         std::make_unique<storage::LogMove>(disk, *current, future, rest_max_bytes, at(kTime), promote, moved.take()));
     return moved.get();
   }
@@ -43,7 +43,7 @@ TEST_CASE("move job: the current log continues with the files of the future repl
   CHECK(f.move().value());
   CHECK(f.current->dir() == "/other/t-0");
   CHECK(f.future->dir() == "/data/t-0");
-  CHECK(f.future->is_closed_or_offline());
+  CHECK(f.future->local().is_closed_or_offline());
   CHECK(!f.disk.exists("/other/t-0/00000000000000000000.log.deleted"));
   REQUIRE(f.disk.remove_tree("/data/t-0"));
   REQUIRE(append(*f.current, batch_of(1)));

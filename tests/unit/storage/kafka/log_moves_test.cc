@@ -148,7 +148,7 @@ TEST_CASE("a move restores the topic id of a future log that has lost it") {
 TEST_CASE("a future log of a deleted topic is removed instead of promoted") {
   Moving f;
   REQUIRE(f.m->move_to(kTp, "/b"));
-  REQUIRE(dynamic_cast<Log&>(*f.m->future_of(kTp).log).set_topic_id({9, 9}));
+  REQUIRE(dynamic_cast<Log&>(*f.m->future_of(kTp).log).flusher().set_topic_id({9, 9}));
   CHECK(complete_move(*f.m).error().code == Errc::kCancelled);
   CHECK(f.m->directory_of(kTp) == "/a");
   CHECK(!f.m->future_of(kTp).log);
@@ -237,7 +237,7 @@ TEST_CASE("a move survives a power loss at any of its final steps") {
 TEST_CASE("duplicate partition directories resolve to the complete one and fail startup if they diverge") {
   Moving f;
   const std::string before = f.contents();
-  REQUIRE(f.log->write_epochs(true));
+  REQUIRE(f.log->flusher().write_epochs(true));
   const auto copy_to_b = [&](Offset below) {
     const auto names = f.disk.list("/a/t-0");
     for (const auto& name : *names)

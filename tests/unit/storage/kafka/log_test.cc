@@ -84,7 +84,7 @@ TEST_CASE("segments roll by size, by record time and by index size, and reads cr
     CHECK(log->segment_count() == 1);
     REQUIRE(append(*log, batch_of(1, kTime + 1001)));
     CHECK(log->segment_count() == 2);
-    CHECK(log->first_segment_base() == 0);
+    CHECK(log->segments().first_base() == 0);
   }
   SUBCASE("index size") {
     f.config.index_interval_bytes = 0;
@@ -305,7 +305,7 @@ TEST_CASE("retention deletes from the oldest segment on, never above the high wa
     REQUIRE(log->set_log_start_offset(4));
     CHECK(log->set_log_start_offset(11).error().code == Errc::kOutOfRange);
     CHECK(delete_old_segments(*log, kTime + 1'000'000'000) == 4);
-    CHECK(log->first_segment_base() == 4);
+    CHECK(log->segments().first_base() == 4);
   }
   // Deleted files are renamed first and removed later.
   const size_t gone = f.later.size();
@@ -403,7 +403,7 @@ TEST_CASE("a pending producer snapshot is not written into a recreated topic") {
   auto old = f.create();
   for (int i = 0; i < 2; ++i) REQUIRE(append(*old, batch_of(1, kTime, {}, 1000)));
   REQUIRE(old->segment_count() == 2);
-  REQUIRE(old->rename_for_deletion("t-0.0123-delete"));
+  REQUIRE(old->local().rename_for_deletion("t-0.0123-delete"));
   const auto fresh = f.create();
   for (auto& job : jobs) job();
   const auto names = f.disk.list(f.dir);
@@ -469,7 +469,7 @@ TEST_CASE("a guarded batch is rejected if its transaction has ended since the gu
   }
   SUBCASE("a marker of a producer that has expired since") {
     mark(9);
-    log->remove_expired_producers(INT64_MAX);
+    log->local().remove_expired_producers(INT64_MAX);
     REQUIRE(!log->has_producer(9));
     CHECK(write(before.guard, 0) == ErrorCode::kInvalidTxnState);
     CHECK(write(log->txn_state(9, 0).guard, 0) == ErrorCode::kNone);

@@ -91,7 +91,7 @@ TEST_CASE("races: retention deletes segments during a flush") {
   f.start();  // recovery leaves the rebuilt indexes unsynced
   // Make a segment file sync first, because an index is locked during its own sync.
   const Slice batch = batch_of(1);
-  const auto segment = f.log->view().segments.front();
+  const auto segment = f.log->segments().view().segments.front();
   const storage::BatchInfo info{.position = segment->size(), .size = std::ssize(batch.bytes()), .max_timestamp = kTime};
   REQUIRE(segment->append(batch.bytes(), {&info, 1}, INT64_MAX));
   once(f.watched.before_sync, [&] { f.delete_sealed(); });
@@ -155,5 +155,5 @@ TEST_CASE("races: no log moves into a directory that is being closed") {
   once(f.watched.before_sync, [&] { m->complete_move(tp, INT64_MAX, [](Result<bool>) {}); });
   m->shutdown();
   CHECK(f.disk.present("/a/.kafka_cleanshutdown"));
-  CHECK(log->is_closed_or_offline());
+  CHECK(log->local().is_closed_or_offline());
 }

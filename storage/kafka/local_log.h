@@ -1,0 +1,123 @@
+// LocalLog changes the files of one partition: it writes, rolls, truncates, deletes and replaces segments. It keeps the
+// leader epochs, the producer state and the high watermark consistent with them. It knows nothing about leaders and
+// followers, and validates no records. Source: LocalLog.scala, UnifiedLog.scala @ 3.4.0.
+#pragma once
+#include <optional>
+#include <span>
+
+#include "core/log_state/cleaning_plan.h"
+#include "storage/kafka/log_flusher.h"
+
+namespace kz::storage {
+
+// A valid batch that has its final offsets.
+struct NewBatch {
+  BatchInfo info;  // info.position is relative to the bytes that are being appended
+  std::optional<log_state::ProducerBatchInfo> producer;
+};
+
+// A member of Log. Thread-safe. Only the holder of the job mutex changes the segments.
+class LocalLog {
+ public:
+  // Moves the segments, epochs, producers and gaps out of `state`.
+  LocalLog(LogState& state, std::shared_ptr<const LogEnvironment> environment, const LogConfig& config,
+           const RetainOwner& retain_owner);
+
+  LogSegments& segments() { return segments_; }
+  const LogSegments& segments() const { return segments_; }
+  LogFlusher& flusher() { return flusher_; }
+  const LogFlusher& flusher() const { return flusher_; }
+  LogJobQueue& jobs() const { return jobs_; }
+  Mutex& job_mutex() const KZ_RETURNS_MUTEX(jobs_.job_mutex) { return jobs_.job_mutex; }
+  Mutex& mutex() const KZ_RETURNS_MUTEX(segments_.mutex) { return segments_.mutex; }
+
+  const std::shared_ptr<const LogConfig>& config_locked() const KZ_REQUIRES(mutex()) { return config_; }
+  const log_state::EpochCache& epochs() const KZ_REQUIRES(mutex()) { return epochs_; }
+  const log_state::ProducerStateTable& producers() const KZ_REQUIRES(mutex()) { return producers_; }
+  uint64_t truncation_count() const KZ_REQUIRES(mutex()) { return segments_.truncation_count(); }
+  bool closed() const KZ_REQUIRES(mutex()) { return closed_; }
+  void distrust_high_watermark(bool distrusted) KZ_REQUIRES(mutex()) { high_watermark_distrusted_ = distrusted; }
+
+  std::shared_ptr<const LogConfig> config() const KZ_EXCLUDES(mutex());
+  void set_config(const LogConfig& config) KZ_EXCLUDES(mutex());
+  Offset high_watermark() const { return high_watermark_.load(std::memory_order_acquire); }
+  Offset last_stable_offset() const;
+  void set_high_watermark(Offset offset);
+  Offset committed_end() const KZ_EXCLUDES(mutex());           // of the records that a truncation treats as committed
+  Status raise_log_start(Offset offset) KZ_EXCLUDES(mutex());  // fails if `offset` is above the high watermark
+  void remove_expired_producers(int64_t now_ms);
+  void set_producer_expiration(int64_t expiration_ms);
+  std::vector<LogGap> gaps() const KZ_EXCLUDES(mutex());
+  void shorten_gap(LogGap rest);                           // the gap that ends at rest.end was filled up to rest.first
+  bool is_closed_or_offline() const KZ_EXCLUDES(mutex());  // a deleted log is closed
+  // Returns the summary from which the cleaner chooses a log, or nullopt if the log is not compacted, closed or
+  // offline. Timestamps are omitted for segments below `cleaned_to`.
+  std::optional<log_state::CleanableLog> cleanable(Offset cleaned_to) const;
+
+  Offset begin_epoch(LeaderEpoch epoch) KZ_REQUIRES(job_mutex());  // returns its start offset
+  // Appends `run`, whose batches are `bytes`, for a leader or a follower. Returns whether a transaction has ended. If
+  // the error is a lack of resources, none of the batches has left a trace.
+  Result<bool> write_run(std::span<NewBatch> run, Bytes bytes, Now now) KZ_REQUIRES(job_mutex())
+      KZ_EXCLUDES(flusher_.flush_mutex, mutex());
+  // Deletes the oldest segments according to the retention settings, and returns their number.
+  Result<int> delete_by_retention(Now now) KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(flusher_.flush_mutex, mutex());
+  // Removes the records from `offset` on, which must not be below the first segment.
+  Status truncate(Offset offset) KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(flusher_.flush_mutex, mutex());
+  // Removes all records and restarts the log at `offset`.
+  Status truncate_fully(Offset offset) KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(flusher_.flush_mutex, mutex());
+  // Invalidates the cleaning passes in progress and lowers the cleaner's checkpoint to `offset`.
+  Status before_truncation(Offset offset) KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(mutex());
+  // Replaces `old`, a run of adjacent inactive segments, with `cleaned`, whose files are sealed, synced and named with
+  // kCleanedSuffix. If the log has changed since its view, deletes the new files and fails with kCancelled.
+  Status swap_in(const SegmentList& old, const std::shared_ptr<Segment>& cleaned, uint64_t truncation_count)
+      KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(flusher_.flush_mutex, mutex());
+  // Renames the directory of the future replica and returns the new path.
+  using PromoteFuture = std::function<Result<std::string>()>;
+  // Calls `promote` and, if it succeeds, takes over the files of `future`, which must be complete and flushed. `future`
+  // receives the old files and is closed; only rename_for_deletion() may be called on it.
+  Status exchange_files(LocalLog& future, const PromoteFuture& promote) KZ_REQUIRES(job_mutex(), future.job_mutex())
+      KZ_EXCLUDES(flusher_.flush_mutex, mutex());
+
+  // close() and rename_for_deletion() bypass the job queue. They wait only for the running job; queued jobs are
+  // rejected afterwards.
+  //
+  // Flushes the log and writes the producer snapshot, the epoch checkpoint and the indexes. Only the destructor may be
+  // called afterwards.
+  Status close() KZ_EXCLUDES(job_mutex());
+  // Closes the log and renames its directory to `name` within the log directory. No write, flush or checkpoint runs
+  // during or after the rename. Returns the new path.
+  Result<std::string> rename_for_deletion(const std::string& name) KZ_EXCLUDES(job_mutex());
+
+ private:
+  Status roll(Offset base, int64_t now_ms) KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(flusher_.flush_mutex, mutex());
+  Status delete_segments(const std::vector<Offset>& bases, const char* reason) KZ_REQUIRES(job_mutex())
+      KZ_EXCLUDES(mutex());
+  Status delete_segment(std::shared_ptr<Segment> segment, const char* reason) KZ_REQUIRES(job_mutex())
+      KZ_EXCLUDES(mutex());
+  void remove_later(std::shared_ptr<Segment> segment, int64_t delay_ms);
+  Status run_irreversibly(const std::function<Status()>& truncate_files) KZ_REQUIRES(job_mutex(), flusher_.flush_mutex)
+      KZ_EXCLUDES(mutex());
+  Result<log_state::ProducerStateTable> producers_before(Offset end) KZ_REQUIRES(job_mutex(), flusher_.flush_mutex)
+      KZ_EXCLUDES(mutex());
+  void finish_truncation(Offset offset, SegmentMap remaining) KZ_REQUIRES(job_mutex(), mutex());
+  void publish_stable_offset() KZ_REQUIRES(mutex());
+  // The result stays valid, because only jobs remove segments.
+  Segment& active_segment() const KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(mutex());
+
+  LogSegments segments_;
+  mutable LogJobQueue jobs_;
+  std::atomic<Offset> high_watermark_;
+  std::atomic<Offset> first_unstable_{-1};
+  std::shared_ptr<const LogConfig> config_ KZ_GUARDED_BY(mutex());
+  int64_t roll_jitter_ms_ KZ_GUARDED_BY(mutex()) = 0;
+  log_state::EpochCache epochs_ KZ_GUARDED_BY(mutex());
+  // The latest epoch has no records yet, so it need not be checkpointed.
+  bool epoch_begun_ KZ_GUARDED_BY(mutex()) = false;
+  log_state::ProducerStateTable producers_ KZ_GUARDED_BY(mutex());
+  bool closed_ KZ_GUARDED_BY(mutex()) = false;
+  bool high_watermark_distrusted_ KZ_GUARDED_BY(mutex()) = false;
+  std::vector<LogGap> gaps_ KZ_GUARDED_BY(mutex());  // may start below the log start offset
+  LogFlusher flusher_;
+};
+
+}  // namespace kz::storage

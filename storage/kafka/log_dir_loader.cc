@@ -1,0 +1,162 @@
+#include "storage/kafka/log_dir_loader.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <set>
+
+#include "core/base/error_text.h"
+#include "storage/bounds.h"
+#include "storage/kafka/clean_shutdown.h"
+#include "storage/kafka/meta_properties.h"
+#include "storage/kafka/names.h"
+
+namespace kz::storage {
+
+namespace {
+
+constexpr int64_t kLoadProgressMs = 5000;
+
+// Recovery is I/O-heavy, so an explicit thread count is respected. After a clean shutdown only a few small files are
+// read per log, so more threads may be used.
+size_t loading_threads(const LogThreads& threads, bool clean) {
+  const auto configured =
+      static_cast<size_t>(clamp_config(kDiskThreadsMax, "num.recovery.threads.per.data.dir", threads.recovery));
+  return configured > 0 && !clean ? configured : std::max<size_t>(configured, std::clamp(threads.cores, 1u, 8u));
+}
+
+void load_failed(LogDirectory& d, const Error& error, std::string_view doing) {
+  d.take_offline(fmt::format("Error while {} in dir {}: {} ({}, {})", doing, d.path(), error_text(error), error.what,
+                             error.detail));
+}
+
+}  // namespace
+
+Result<std::vector<LogDirLoader::FoundLog>> LogDirLoader::find_logs(LogDirectory& d, std::vector<std::string> names) {
+  std::vector<FoundLog> out;
+  std::sort(names.begin(), names.end());
+  for (const auto& name : names) {
+    const auto info = fs_.stat(d.path() + "/" + name);
+    if (!info && info.error().code != Errc::kNotFound) return std::unexpected(info.error());
+    if (!info || !info->directory || name == kMetadataStoreName) continue;
+    if (name.ends_with(kDeleteDirectorySuffix)) {
+      d.remove_tree_after(options_for_({}).config.file_delete_delay_ms, d.path() + "/" + name);
+      continue;
+    }
+    const auto future = parse_future_directory(name);
+    const auto tp = future ? future : parse_partition_directory(name);
+    if (!tp) {
+      log_.warn("Skipping directory {}/{}, which is not in the form of topic-partition", d.path(), name);
+      continue;
+    }
+    out.push_back({name, *tp, future.has_value()});
+  }
+  return out;
+}
+
+bool LogDirLoader::load(LogDirectory& d, const LogThreads& threads, const OnLoaded& on_loaded) {
+  bool clean = false;
+  const auto failed = [&](const Error& e, const char* doing) {
+    load_failed(d, e, doing);
+    return clean;
+  };
+  const CompleteLogs complete = read_clean_shutdown(fs_, d.path());
+  // Remove the marker durably before anything else changes, so that a crash from here on triggers recovery.
+  const Status unmarked = fs_.remove(d.path() + "/" + kCleanShutdownName);
+  if (!unmarked && unmarked.error().code != Errc::kNotFound)
+    return failed(unmarked.error(), "removing the clean shutdown marker");
+  clean = unmarked.has_value();
+  // Sync even if there was no marker, to make the directory changes of a killed process durable.
+  if (auto ok = fs_.sync_directory(d.path()); !ok && (clean || !is_resource_exhausted(ok.error())))
+    return failed(ok.error(), "removing the clean shutdown marker");
+  auto names = fs_.list(d.path());
+  if (!names) return failed(names.error(), "listing");
+  const auto recovery_points = read_checkpoint(fs_, d.path(), kRecoveryPointCheckpoint);
+  if (!recovery_points) return failed(recovery_points.error(), "reading checkpoints");
+  const auto log_starts = read_checkpoint(fs_, d.path(), kLogStartCheckpoint);
+  if (!log_starts) return failed(log_starts.error(), "reading checkpoints");
+  const auto high_watermarks = read_checkpoint(fs_, d.path(), kHighWatermarkCheckpoint);
+  if (!high_watermarks) return failed(high_watermarks.error(), "reading checkpoints");
+
+  const auto found = find_logs(d, std::move(*names));
+  if (!found) return failed(found.error(), "listing");
+  if (!recovery_points->empty() || !log_starts->empty() || !high_watermarks->empty()) d.mark_checkpoints_stale();
+  const std::vector<FoundLog>& jobs = *found;
+  if (jobs.empty()) {
+    log_.info("Loading logs from log dir {}: none found", d.path());
+    return clean;
+  }
+  log_.info("Loading {} logs from log dir {} after {} shutdown", jobs.size(), d.path(), clean ? "clean" : "unclean");
+
+  const auto load_one = [&](const FoundLog& job) -> Result<std::shared_ptr<Log>> {
+    const auto value = [&](const log_state::OffsetCheckpoint& map) {
+      return map.contains(job.tp) ? map.at(job.tp) : 0;
+    };
+    LoadOptions options = options_for_(job.tp.topic);
+    options.clean_shutdown = clean;
+    options.log_start_checkpoint = value(*log_starts);
+    options.recovery_point = value(*recovery_points);
+    KZ_TRY(LogState state, load_log(fs_, d.path() + "/" + job.name, job.tp, options));
+    auto log = std::make_shared<Log>(std::move(state), d.environment(), options.config);
+    log->set_high_watermark(value(*high_watermarks));
+    return log;
+  };
+  Mutex result_mutex;
+  std::optional<Error> first_error;
+  size_t loaded = 0;
+  int64_t reported_ms = options_.wall_ms();
+  const auto run = [&](const FoundLog& job) {
+    auto log = load_one(job);
+    MutexLock lock(result_mutex);
+    if (!log) {
+      if (!first_error) first_error = log.error();
+      return;
+    }
+    if (const auto end = complete.find(job.name);
+        end != complete.end() && end->second.end_offset == (*log)->log_end_offset())
+      (*log)->set_complete_epoch(end->second.epoch);
+    const int64_t now_ms = options_.wall_ms();  // the wall clock may step backward
+    if (++loaded == jobs.size() || std::abs(now_ms - reported_ms) >= kLoadProgressMs) {
+      reported_ms = now_ms;
+      log_.info("Loaded {} of {} logs in {}", loaded, jobs.size(), d.path());
+    }
+    ++d.log_count;
+    on_loaded(*log, job.is_future);
+  };
+  const size_t loaders = std::min(loading_threads(threads, clean), jobs.size());
+  if (loaders <= 1 || !options_.background) {
+    for (const auto& job : jobs) run(job);
+  } else {
+    DiskPool pool("kz-recovery", loaders, jobs.size());
+    for (const auto& job : jobs)
+      if (!pool.submit([&run, &job] { run(job); })) run(job);
+    pool.drain();
+  }
+  if (first_error) return failed(*first_error, "loading logs");
+  return clean;
+}
+
+void LogDirLoader::promote_orphaned_futures(std::span<const std::unique_ptr<LogDirectory>> directories) {
+  std::map<TopicPartition, std::pair<LogDirectory*, std::string>> futures;
+  std::set<TopicPartition> existing;
+  for (const auto& d : directories) {
+    const auto names = fs_.list(d->path());
+    if (!names) return load_failed(*d, names.error(), "listing");
+    for (const auto& name : *names) {
+      if (const auto future = parse_future_directory(name)) futures.try_emplace(*future, d.get(), name);
+      if (const auto tp = parse_partition_directory(name)) existing.insert(*tp);
+    }
+  }
+  for (const auto& [tp, location] : futures) {
+    if (existing.contains(tp)) continue;
+    const std::string from = location.first->path() + "/" + location.second;
+    const std::string to = location.first->path() + "/" + partition_directory(tp);
+    if (auto ok = fs_.rename(from, to); !ok) {
+      load_failed(*location.first, ok.error(), "renaming " + location.second);
+      continue;
+    }
+    log_.warn("Partition {} was being moved and its current replica is missing: promoted the future replica in {}",
+              partition_directory(tp), to);
+  }
+}
+
+}  // namespace kz::storage

@@ -1,0 +1,323 @@
+#include "storage/kafka/log_directory.h"
+
+#include <algorithm>
+#include <chrono>
+#include <tuple>
+#include <utility>
+
+#include "core/base/blocking.h"
+#include "core/base/error_text.h"
+#include "core/base/saturating_add.h"
+#include "core/text/join.h"
+#include "storage/kafka/clean_shutdown.h"
+#include "storage/kafka/meta_properties.h"
+#include "storage/kafka/names.h"
+#include "storage/kafka/stalled_work.h"
+
+namespace kz::storage {
+
+int64_t system_wall_ms() {
+  return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch())
+      .count();
+}
+
+Status LogDirectory::open(std::string& reasons) {
+  if (!options_.owner_file.empty() && !fs_.exists(path_ + "/" + options_.owner_file)) {
+    log_.error(
+        "Log directory {} is offline, because it lacks the file {}. Mount its disk and start the broker again, or "
+        "run `kz deploy status`",
+        path_, options_.owner_file);
+    append_separated(reasons, ", ", fmt::format("{} lacks {}", path_, options_.owner_file));
+    offline_ = true;
+    return {};
+  }
+  Status ok;
+  if (!fs_.exists(path_)) {
+    log_.info("Log directory {} not found, creating it.", path_);
+    ok = fs_.create_directories_durably(path_);
+  }
+  if (ok) {
+    auto lock = fs_.lock(path_ + "/" + kLockName);
+    if (lock)
+      lock_ = std::move(*lock);
+    else if (lock.error().code == Errc::kLocked)
+      return std::unexpected(lock.error());
+    else
+      ok = std::unexpected(lock.error());
+  }
+  std::string failed_path = path_;
+  if (ok) {
+    // If meta.properties is unreadable, the owner of these logs cannot be verified.
+    failed_path += std::string("/") + kMetaPropertiesName;
+    if (const auto meta = fs_.read_file(failed_path); !meta && meta.error().code != Errc::kNotFound)
+      ok = std::unexpected(meta.error());
+  }
+  if (!ok) {
+    log_.error("Failed to create or validate data directory {}: {} ({})", failed_path, error_text(ok.error()),
+               ok.error().what);
+    append_separated(reasons, ", ", fmt::format("{}: {}", failed_path, error_text(ok.error())));
+    offline_ = true;
+  }
+  return {};
+}
+
+bool LogDirectory::submit(DiskPool& pool, DiskPool::Job job) {
+  MutexLock lock(submit_mutex_);
+  return !draining_ && pool.submit(std::move(job));
+}
+
+void LogDirectory::start(int sync_threads) {
+  environment_->fs = &fs_;
+  environment_->defer_write = options_.defer_write;
+  environment_->on_flush = options_.on_flush;
+  if (options_.background) {
+    const auto start_pool = [this](std::unique_ptr<DiskPool>& pool, const char* name, int threads) {
+      pool = std::make_unique<DiskPool>(name, static_cast<size_t>(threads));
+      return [this, &pool](DiskPool::Job job) { return submit(*pool, std::move(job)); };
+    };
+    // Nobody waits for a read after the shutdown has begun, so queued ones are skipped.
+    const auto until_shutdown = [this](auto submit_job) {
+      return [this, submit_job](DiskPool::Job job) {
+        return submit_job([this, job = std::move(job)]() mutable {
+          if (!draining_) job();
+        });
+      };
+    };
+    environment_->background = start_pool(pool_, "kafka-log-sync", sync_threads);
+    environment_->write_pool = start_pool(write_pool_, "kafka-log-write", 1);
+    environment_->read_pool = until_shutdown(start_pool(read_pool_, "kafka-log-read", sync_threads));
+    environment_->search_pool = until_shutdown(start_pool(search_pool_, "kafka-log-find", 1));
+    change_pool_ = std::make_unique<DiskPool>("kafka-log-dir", 1, SIZE_MAX);  // one job per partition at most
+    maintenance_pool_ = std::make_unique<DiskPool>("kafka-log-maint", 1);
+  }
+  environment_->on_failure = [this](const std::string& why) { take_offline(why); };
+  environment_->schedule_after = [this](int64_t delay_ms, std::move_only_function<void()> job) {
+    delayed_deletions_.add(saturating_add(options_.wall_ms(), delay_ms), std::move(job));
+  };
+  environment_->checkpoint_log_starts = [this] { return write_checkpoints(CheckpointKind::kLogStarts); };
+}
+
+void LogDirectory::append_pools(std::vector<const DiskPool*>& out) const {
+  if (pool_)
+    out.insert(out.end(), {pool_.get(), write_pool_.get(), read_pool_.get(), search_pool_.get(), change_pool_.get()});
+}
+
+void LogDirectory::run_change(const std::function<void()>& job) {
+  if (change_pool_ && change_pool_->has_threads() && submit(*change_pool_, job)) return;
+  const BlockingScope no_disk_thread(Blocking::kAllowed);
+  job();
+}
+
+void LogDirectory::schedule(Maintenance task, std::function<void()> work) {
+  const unsigned bit = 1u << std::to_underlying(task);
+  if ((queued_maintenance_.fetch_or(bit) & bit) != 0) return;
+  auto job = [this, work = std::move(work), bit] {
+    queued_maintenance_ &= ~bit;
+    if (!draining_) work();
+  };
+  if (maintenance_pool_)
+    submit(*maintenance_pool_, job);  // fails only during the shutdown
+  else
+    job();
+}
+
+void LogDirectory::stop_accepting_jobs() {
+  MutexLock lock(submit_mutex_);
+  draining_ = true;
+}
+
+void LogDirectory::drain() {
+  if (!pool_) return;
+  for (const auto* pool : {&change_pool_, &maintenance_pool_, &search_pool_, &read_pool_, &write_pool_, &pool_})
+    (*pool)->drain();
+}
+
+// Above this number of unsynced logs, one syncfs() is faster than syncing each log.
+constexpr std::ptrdiff_t kSingleSyncsMax = 32;
+
+void LogDirectory::close() {
+  if (offline_) return;
+  bool clean = true;
+  const auto logs = logs_();
+  const bool together =
+      std::ranges::count_if(logs, [](const auto& log) { return log->flusher().unsynced(); }) > kSingleSyncsMax;
+  environment_->sync_whole_file_system = together;
+  for (const auto& log : logs) {
+    if (auto ok = log->close(); !ok) clean = false;
+  }
+  // The recovery points must not be ahead of the durable data.
+  const bool synced = !together || fs_.sync_file_system(path_);
+  if (!synced || !write_checkpoints(CheckpointKind::kAll)) clean = false;
+  if (!clean || offline_) {
+    log_.warn("Log directory {} was not closed cleanly; it will be recovered at the next startup", path_);
+    return;
+  }
+  CompleteLogs complete;
+  for (const auto& log : logs) {
+    const EpochEnd end{log->complete_epoch(), log->log_end_offset()};
+    if (end.epoch != kMayHaveLostRecords) complete[partition_directory(log->topic_partition())] = end;
+  }
+  (void)write_clean_shutdown(fs_, path_, complete);  // without it, the next startup assumes less
+  lock_.reset();
+}
+
+// ---- Creation, deletion and checkpoints ----
+
+Result<std::shared_ptr<Log>> LogDirectory::create(const std::string& name, const TopicPartition& tp,
+                                                  const LogConfig& config, kafka::Uuid topic_id,
+                                                  int64_t producer_expiration_ms) {
+  if (name.size() > kNameBytesMax)
+    return fail(Errc::kTooLarge, "partition directory name (limit 255 bytes; use a shorter topic name) is",
+                std::ssize(name));
+  const std::string log_path = path_ + "/" + name;
+  // After a crash, the checkpointed offsets of an earlier log with this name would be applied to the new one.
+  if (stale_checkpoints_.exchange(false)) {
+    if (auto ok = write_checkpoints(CheckpointKind::kAll); !ok) {
+      stale_checkpoints_ = true;
+      report_error(ok.error(),
+                   fmt::format("Error while writing checkpoints in dir {}: {}", path_, error_text(ok.error())));
+      return std::unexpected(ok.error());
+    }
+  }
+  auto state = create_log(fs_, log_path, tp, options_.wall_ms(), producer_expiration_ms, preallocation_of(config));
+  if (!state) {
+    report_error(state.error(),
+                 fmt::format("Error while creating log for {} in dir {}: {} ({})", partition_directory(tp), path_,
+                             error_text(state.error()), state.error().what));
+    return std::unexpected(state.error());
+  }
+  auto log = std::make_shared<Log>(std::move(*state), environment_, config);
+  if (!topic_id.is_zero()) {
+    if (auto ok = log->flusher().set_topic_id(topic_id); !ok) {
+      report_error(ok.error(), fmt::format("Error while writing partition metadata for {}: {}", partition_directory(tp),
+                                           error_text(ok.error())));
+      return std::unexpected(ok.error());
+    }
+  }
+  ++log_count;
+  log_.info("Created log for partition {} in {}", partition_directory(tp), log_path);
+  return log;
+}
+
+Status LogDirectory::schedule_deletion(Log& log, const std::string& name) {
+  const TopicPartition& tp = log.topic_partition();
+  KZ_TRY(const std::string to, log.local().rename_for_deletion(name));
+  // If a power failure undid the rename, a new topic with this name could inherit the records.
+  if (const Status synced = log.log_end_offset() > 0 ? fs_.sync_directory(path_) : Status{}; !synced) {
+    report_error(synced.error(), fmt::format("Error while deleting {} in dir {}: {}", partition_directory(tp), path_,
+                                             error_text(synced.error())));
+    if (offline_) return synced;
+  }
+  log_.info("Log for partition {} is renamed to {} and is scheduled for deletion", partition_directory(tp), to);
+  remove_tree_after(log.config().file_delete_delay_ms, to);
+  return {};
+}
+
+void LogDirectory::remove_tree_after(int64_t delay_ms, const std::string& tree) {
+  environment_->schedule_after(delay_ms, [this, tree] {
+    if (auto ok = fs_.remove_tree(tree); !ok) log_.warn("Cannot remove {}: {}", tree, ok.error().what);
+  });
+}
+
+Status LogDirectory::write_checkpoints(CheckpointKind kind) {
+  MutexLock one_writer(checkpoint_mutex_);
+  log_state::OffsetCheckpoint recovery_points;
+  log_state::OffsetCheckpoint log_starts;
+  log_state::OffsetCheckpoint high_watermarks;
+  const auto due = [kind](CheckpointKind k) { return kind == CheckpointKind::kAll || kind == k; };
+  for (const auto& log : logs_()) {
+    const TopicPartition& tp = log->topic_partition();
+    if (due(CheckpointKind::kRecoveryPoints)) recovery_points[tp] = log->recovery_point();
+    if (due(CheckpointKind::kLogStarts) && log->log_start_offset() > log->segments().first_base())
+      log_starts[tp] = log->log_start_offset();
+    if (due(CheckpointKind::kHighWatermarks)) high_watermarks[tp] = log->high_watermark();
+    // Writing epochs only with the recovery point is enough: recovery rebuilds later epochs from the batches.
+    if (due(CheckpointKind::kRecoveryPoints)) KZ_RETURN_IF_ERROR(log->flusher().write_epochs(false));
+  }
+  std::vector<CheckpointWriter::Content> files;
+  if (due(CheckpointKind::kRecoveryPoints)) files.push_back({kRecoveryPointCheckpoint, &recovery_points});
+  if (due(CheckpointKind::kLogStarts)) files.push_back({kLogStartCheckpoint, &log_starts});
+  if (due(CheckpointKind::kHighWatermarks)) files.push_back({kHighWatermarkCheckpoint, &high_watermarks});
+  return checkpoints_.write(files);
+}
+
+void LogDirectory::checkpoint(CheckpointKind kind) {
+  if (offline_) return;
+  if (auto ok = write_checkpoints(kind); !ok)
+    report_error(ok.error(),
+                 fmt::format("Error while writing checkpoints in dir {}: {}", path_, error_text(ok.error())));
+}
+
+// ---- Health ----
+
+void LogDirectory::take_offline(const std::string& why) {
+  if (offline_.exchange(true)) return;
+  log_.error("Stopping serving logs in dir {}: {}", path_, why);
+  for (const auto& log : logs_()) log->set_offline();
+  on_failure_(why);
+}
+
+void LogDirectory::report_error(const Error& error, const std::string& why) {
+  if (!is_resource_exhausted(error)) return take_offline(why);
+  if (error.code == Errc::kDiskFull) return environment_->report_disk_full(why);
+  log_.warn("{}; will retry", why);
+}
+
+LogStore::DirInfo LogDirectory::info() const {
+  LogStore::DirInfo info{path_, offline_, -1, -1};
+  if (info.offline) return info;
+  if (auto disk = stalled_disk()) info.stalled.push_back(std::move(*disk));
+  for (const auto& log : logs_()) find_lost_records(*log, info.stalled);
+  MutexLock lock(mutex_);
+  std::tie(info.total_bytes, info.usable_bytes) = space_;
+  info.stalled.insert(info.stalled.end(), stalled_logs_.begin(), stalled_logs_.end());
+  return info;
+}
+
+void LogDirectory::update_space() {
+  const auto space = fs_.space(path_);
+  MutexLock lock(mutex_);
+  space_ = space.value_or(std::pair<int64_t, int64_t>(-1, -1));
+}
+
+// Searches by time are left out, because they can take long without waiting for the disk.
+Duration LogDirectory::longest_disk_wait() const {
+  Duration longest{};
+  for (const auto* pool : {&pool_, &write_pool_, &read_pool_, &change_pool_, &maintenance_pool_}) {
+    if (*pool) longest = std::max(longest, (*pool)->longest_running());
+  }
+  return longest;
+}
+
+std::optional<StalledWork> LogDirectory::stalled_disk() const {
+  constexpr Duration kDiskWaitMax = ms(30'000);  // syncing a whole segment can take many seconds
+  const Duration waited = longest_disk_wait();
+  return overdue || waited > kDiskWaitMax ? std::optional(disk_stall(path_, waited)) : std::nullopt;
+}
+
+void LogDirectory::watch_disk() {
+  const std::optional<StalledWork> stalled = stalled_disk();
+  if (std::exchange(stall_logged_, stalled.has_value()) == stalled.has_value()) return;
+  if (stalled)
+    log_.error("Stalled background work: {}; {}", stalled->problem, stalled->advice);
+  else
+    log_.info("Log directory {} is no longer stalled", path_);
+}
+
+void LogDirectory::set_stalled_logs(std::vector<StalledWork> stalled) {
+  const auto key = [](const StalledWork& work) { return std::tie(work.tp, work.kind); };
+  std::ranges::stable_sort(stalled, {}, key);
+  MutexLock lock(mutex_);
+  const std::vector<StalledWork> before = std::exchange(stalled_logs_, stalled);
+  lock.unlock();
+  for (const StalledWork& work : stalled) {
+    if (!std::ranges::binary_search(before, key(work), {}, key))
+      log_.warn("Stalled background work: {}; {}", work.problem, work.advice);
+  }
+  for (const StalledWork& work : before) {
+    if (!std::ranges::binary_search(stalled, key(work), {}, key))
+      log_.info("The {} of {} is no longer stalled", stalled_work_name(work.kind), partition_directory(work.tp));
+  }
+}
+
+}  // namespace kz::storage

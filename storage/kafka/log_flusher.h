@@ -1,0 +1,60 @@
+// LogFlusher tracks which parts of a log are durable, and syncs the rest. It also writes the log's metadata files: the
+// leader epoch checkpoint, the producer snapshots and partition.metadata.
+#pragma once
+#include "storage/kafka/log_job_queue.h"
+#include "storage/kafka/log_segments.h"
+
+namespace kz::storage {
+
+// A member of LocalLog. Thread-safe. All records below the recovery point are durable, with their indexes and epochs.
+class LogFlusher {
+ public:
+  // The mutex of `segments` guards `epochs` and `producers`.
+  LogFlusher(const LogState& state, LogSegments& segments, const log_state::EpochCache& epochs,
+             const log_state::ProducerStateTable& producers, RetainOwner retain_owner);
+
+  Mutex flush_mutex KZ_ACQUIRED_AFTER(&LogJobQueue::job_mutex);  // held during a flush, and to exclude one
+  // Held while leader-epoch-checkpoint is written.
+  Mutex epochs_file_mutex KZ_ACQUIRED_AFTER(flush_mutex) KZ_ACQUIRED_BEFORE(&LogSegments::mutex);
+
+  kafka::Uuid topic_id() const KZ_EXCLUDES(&LogSegments::mutex);
+  Status set_topic_id(kafka::Uuid id);  // writes partition.metadata
+  // Writes leader-epoch-checkpoint if the epoch cache has changed.
+  Status write_epochs(bool sync) KZ_EXCLUDES(epochs_file_mutex, &LogSegments::mutex);
+  // Makes the records below `offset` durable. `with_active` syncs the active segment even if it has none of them.
+  Status flush_to(Offset offset, bool with_active) KZ_EXCLUDES(flush_mutex, &LogSegments::mutex);
+  // Flushes the log if it has unflushed records and `flush_ms` have elapsed.
+  Status flush_if_due(Now now, int64_t flush_ms);
+  void flush_async(Offset offset) KZ_EXCLUDES(flush_mutex, &LogSegments::mutex);
+  void snapshot_producers_async(Offset offset) KZ_EXCLUDES(flush_mutex, &LogSegments::mutex);
+  Status close() KZ_EXCLUDES(flush_mutex, &LogSegments::mutex);  // writes a snapshot and flushes everything
+  bool unsynced() const;                                         // whether close() would have to sync
+  // Removes the markers of the segments in [from, to).
+  Status remove_roll_markers(Offset from, Offset to) KZ_REQUIRES(flush_mutex) KZ_EXCLUDES(&LogSegments::mutex);
+
+  Offset recovery_point() const KZ_REQUIRES(&LogSegments::mutex) { return recovery_point_; }
+  // After a truncation.
+  void reset_recovery_point(Offset offset) KZ_REQUIRES(&LogSegments::mutex) { recovery_point_ = offset; }
+  void set_last_snapshot_offset(Offset offset) KZ_REQUIRES(&LogSegments::mutex) { last_snapshot_offset_ = offset; }
+  void add_roll_marker(RollMarker marker) KZ_REQUIRES(&LogSegments::mutex) { roll_markers_.push_back(marker); }
+  void mark_epochs_dirty() KZ_REQUIRES(&LogSegments::mutex) { epochs_dirty_ = true; }
+  void mark_directory_dirty() KZ_REQUIRES(&LogSegments::mutex) { directory_dirty_ = true; }
+  void exchange(LogFlusher& future) KZ_REQUIRES(&LogSegments::mutex);  // accompanies LogSegments::exchange()
+
+ private:
+  LogSegments& segments_;
+  const log_state::EpochCache& epochs_ KZ_GUARDED_BY(segments_.mutex);
+  const log_state::ProducerStateTable& producers_ KZ_GUARDED_BY(segments_.mutex);
+  const RetainOwner retain_owner_;
+  kafka::Uuid topic_id_ KZ_GUARDED_BY(segments_.mutex);
+  bool epochs_dirty_ KZ_GUARDED_BY(segments_.mutex) = false;
+  Offset recovery_point_ KZ_GUARDED_BY(segments_.mutex);
+  std::vector<RollMarker> roll_markers_ KZ_GUARDED_BY(segments_.mutex);  // oldest first; may outlast the segments
+  Offset last_snapshot_offset_ KZ_GUARDED_BY(segments_.mutex);
+  int64_t last_flush_ms_ KZ_GUARDED_BY(segments_.mutex) = 0;
+  bool directory_dirty_ KZ_GUARDED_BY(segments_.mutex);         // the partition directory needs a sync
+  bool parent_dirty_ KZ_GUARDED_BY(segments_.mutex) = false;    // the parent directory needs a sync
+  bool topic_id_dirty_ KZ_GUARDED_BY(segments_.mutex) = false;  // partition.metadata needs a sync
+};
+
+}  // namespace kz::storage

@@ -1,0 +1,188 @@
+#include "storage/kafka/log_segments.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/check.h"
+#include "core/base/error_text.h"
+#include "storage/kafka/names.h"
+
+namespace kz::storage {
+
+LogSegments::LogSegments(LogState& state, std::shared_ptr<const LogEnvironment> environment)
+    : tp_(state.tp),
+      tp_name_(partition_directory(tp_)),
+      fs_(*environment->fs),
+      log_dir_(std::move(environment),
+               log::Logger("kafka.log.UnifiedLog",
+                           fmt::format("UnifiedLog partition={}, dir={}", tp_name_, parent_directory(state.dir)))),
+      log_start_(state.log_start_offset),
+      log_end_(state.log_end_offset),
+      dir_(state.dir),
+      segments_(std::move(state.segments)) {
+  KZ_ASSERT(!segments_.empty());
+  KZ_ASSERT(segments_.begin()->first <= log_start_ && log_start_ <= log_end_);
+  KZ_ASSERT(segments_.rbegin()->first <= log_end_);
+  active_size_ = active()->size();
+}
+
+bool LogSegments::stays_online_when_full() const {
+  return dir().ends_with(kFutureDirectorySuffix) ||
+         (env().is_only_in_sync_replica && env().is_only_in_sync_replica(tp_));
+}
+
+std::string LogSegments::report_error(const Error& error, const char* doing) {
+  const auto why = fmt::format("Error while {} for {} in dir {}: {} ({}, {})", doing, tp_name_, parent_directory(dir()),
+                               error_text(error), error.what, error.detail);
+  // The disk is healthy and the log is unchanged, so the caller can retry.
+  if (error.code == Errc::kTooManyOpenFiles) return why;
+  if (error.code == Errc::kDiskFull && stays_online_when_full()) {
+    env().report_disk_full(why);
+    return why;
+  }
+  set_offline();
+  logger().error("{}", why);
+  if (env().on_failure) env().on_failure(why);
+  return why;
+}
+
+std::string LogSegments::dir() const {
+  MutexLock lock(mutex);
+  return dir_;
+}
+
+// A truncation cannot pin the directory's file descriptor, so it frees one if necessary. This does not repeat a failed
+// sync, because the directory could not be opened.
+Status LogSegments::sync_directory_entries() {
+  const Status synced = fs_.sync_directory(dir());
+  if (synced || synced.error().code != Errc::kTooManyOpenFiles) return synced;
+  fs_.open_files().close_idle(SIZE_MAX);
+  return fs_.sync_directory(dir());
+}
+
+Offset LogSegments::first_base() const {
+  MutexLock lock(mutex);
+  return segments_.begin()->first;
+}
+
+size_t LogSegments::count() const {
+  MutexLock lock(mutex);
+  return segments_.size();
+}
+
+int64_t LogSegments::size_bytes() const {
+  MutexLock lock(mutex);
+  int64_t total = 0;
+  for (const auto& [base, segment] : segments_) total += segment->size();
+  return total;
+}
+
+LogSegments::View LogSegments::view() const {
+  MutexLock lock(mutex);
+  return {from(INT64_MIN), truncation_count_};
+}
+
+bool LogSegments::truncated_since(const View& view) const {
+  MutexLock lock(mutex);
+  return truncating_ || truncation_count_ != view.truncation_count;
+}
+
+bool LogSegments::contains(const Segment& segment) const {
+  MutexLock lock(mutex);
+  const auto it = segments_.find(segment.base());
+  return it != segments_.end() && it->second.get() == &segment;
+}
+
+SegmentList LogSegments::from(Offset offset) const {
+  auto it = segments_.upper_bound(offset);
+  if (it != segments_.begin()) --it;
+  SegmentList out;
+  for (; it != segments_.end(); ++it) out.push_back(it->second);
+  return out;
+}
+
+void LogSegments::on_appended(const Segment& segment, int64_t position, Offset first, Offset end) {
+  active_size_ = segment.size();
+  hints_.add({first, segment.base(), position});
+  KZ_ASSERT(log_end_ <= first && first < end);  // there is only one writer
+  log_end_.store(end, std::memory_order_release);
+}
+
+void LogSegments::add_active(std::shared_ptr<Segment> empty) {
+  segments_.emplace(empty->base(), std::move(empty));
+  active_size_ = 0;
+}
+
+void LogSegments::raise_end_to_active() {
+  MutexLock lock(mutex);
+  if (active()->base() > log_end_) log_end_.store(active()->base(), std::memory_order_release);
+}
+
+std::shared_ptr<Segment> LogSegments::remove(Offset base) {
+  MutexLock lock(mutex);
+  KZ_ASSERT(segments_.contains(base) && segments_.size() > 1);
+  layout_changed();
+  return std::move(segments_.extract(base).mapped());
+}
+
+void LogSegments::replace(const SegmentList& old, const std::shared_ptr<Segment>& cleaned) {
+  for (const auto& segment : old) segments_.erase(segment->base());
+  segments_.emplace(cleaned->base(), cleaned);
+  KZ_ASSERT(cleaned != active() && segments_.at(cleaned->base()) == cleaned);
+  layout_changed();
+}
+
+void LogSegments::invalidate_views() {
+  MutexLock lock(mutex);
+  ++truncation_count_;
+}
+
+void LogSegments::begin_truncation() {
+  MutexLock lock(mutex);
+  truncating_ = true;
+}
+
+void LogSegments::finish_truncation(Offset offset, SegmentMap remaining) {
+  segments_ = std::move(remaining);
+  ++truncation_count_;  // a cleaning pass may have begun since invalidate_views()
+  KZ_ASSERT(truncating_ && !segments_.empty() && active()->base() <= offset);
+  truncating_ = false;
+  layout_changed();
+  active_size_ = active()->size();
+  log_end_.store(offset, std::memory_order_release);
+  log_start_.store(std::min<Offset>(log_start_, offset), std::memory_order_release);
+}
+
+Result<std::string> LogSegments::rename_for_deletion(const std::string& new_name) {
+  MutexLock lock(mutex);
+  const std::string to = parent_directory(dir_) + "/" + new_name;
+  const bool was_renamed = std::exchange(renamed_for_deletion_, true);  // tells readers why files disappear
+  lock.unlock();
+  const Status renamed = fs_.rename(dir(), to);
+  lock.lock();
+  if (!renamed) {
+    renamed_for_deletion_ = was_renamed;
+    return std::unexpected(renamed.error());
+  }
+  dir_ = to;
+  for (const auto& [base, segment] : segments_) segment->on_renamed(to);
+  return to;
+}
+
+void LogSegments::exchange(LogSegments& future, const std::string& path) {
+  future.dir_ = std::exchange(dir_, path);
+  segments_.swap(future.segments_);
+  for (const auto& [base, segment] : segments_) segment->on_renamed(path);
+  log_dir_.exchange(future.log_dir_);
+  active_size_ = active()->size();
+  ++truncation_count_;  // a cleaning pass may have begun since invalidate_views()
+  layout_changed();
+  future.renamed_for_deletion_ = true;
+}
+
+void LogSegments::layout_changed() {
+  hints_.clear();
+  ++layout_version_;
+}
+
+}  // namespace kz::storage

@@ -1,0 +1,74 @@
+#include "storage/kafka/set_aside_records.h"
+
+#include <algorithm>
+
+#include "core/base/error_text.h"
+
+namespace kz::storage {
+
+Status SetAsideRecords::save_from(Offset offset, SetAsideKind kind, Offset committed_end) {
+  const auto segments = segments_.list();
+  auto first = std::ranges::upper_bound(segments, offset, {}, &Segment::base);
+  if (first != segments.begin()) --first;
+  KZ_TRY(const auto batch, (*first)->find(offset, (*first)->size()));
+  const int64_t position = batch ? batch->position : (*first)->size();
+  KZ_TRY(const std::string path,
+         set_aside_segments(segments_.fs(), segments_.dir(), kind, {first, segments.end()}, position));
+  if (path.empty()) return {};
+  if (kind == SetAsideKind::kTail) {
+    segments_.logger().info("Saved the records from offset {} on in {} before truncating them", offset, path);
+  } else {
+    segments_.logger().error(
+        "Possible data loss: the leader does not have offsets {} to {}, which may have been acknowledged (the leader "
+        "lost part of its log, or was elected uncleanly). Run `kz set-aside {}` to see this replica's copy, and "
+        "add --replay to produce it again or --dismiss to accept the loss",
+        offset, committed_end - 1, path);
+  }
+  MutexLock lock(segments_.mutex);
+  set_aside_.add(path.substr(path.rfind('/') + 1));
+  return {};
+}
+
+Result<std::string> SetAsideRecords::save_stale_log(const std::string& path, kafka::Uuid stale_id) {
+  const std::string target = fmt::format("{}/{}{}", segments_.dir(), kSetAsideTopicPrefix, stale_id.to_string());
+  KZ_RETURN_IF_ERROR(segments_.fs().rename(path, target));
+  MutexLock lock(segments_.mutex);
+  ++set_aside_.others;
+  return target;
+}
+
+std::vector<std::string> SetAsideRecords::committed() const {
+  MutexLock lock(segments_.mutex);
+  std::vector<std::string> paths;
+  for (const std::string& name : set_aside_.committed) paths.push_back(segments_.dir_locked() + "/" + name);
+  return paths;
+}
+
+Status SetAsideRecords::refresh() {
+  KZ_TRY(auto names, segments_.fs().list(segments_.dir()));
+  std::ranges::sort(names);
+  SetAsideDirectories found;
+  for (const std::string& name : names) found.add(name);
+  MutexLock lock(segments_.mutex);
+  set_aside_ = std::move(found);
+  return {};
+}
+
+void SetAsideRecords::review(const LogConfig& config, Now now) {
+  {
+    MutexLock lock(segments_.mutex);
+    if (set_aside_.committed.empty() && set_aside_.others == 0) return;
+  }
+  const auto limit = [&](int64_t value) { return config.del && value >= 0 ? std::optional(value) : std::nullopt; };
+  Status ok = expire_set_aside(segments_.fs(), segments_.dir(), now.wall_ms, limit(config.retention_ms),
+                               limit(config.retention_bytes));
+  if (ok) ok = refresh();
+  if (!ok)
+    return segments_.logger().warn("Cannot check the set-aside data in {}: {}", segments_.dir(),
+                                   error_text(ok.error()));
+  for (const std::string& path : committed())
+    segments_.logger().warn(
+        "Committed records that the leader lost are saved in {}: replay or dismiss them with `kz set-aside`", path);
+}
+
+}  // namespace kz::storage

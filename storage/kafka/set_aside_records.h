@@ -1,0 +1,29 @@
+// SetAsideRecords creates, lists and expires the set-aside directories of an open log (set_aside.h).
+#pragma once
+#include "storage/kafka/log_job_queue.h"
+#include "storage/kafka/log_segments.h"
+
+namespace kz::storage {
+
+// A member of Log. Thread-safe.
+class SetAsideRecords {
+ public:
+  SetAsideRecords(LogSegments& segments, SetAsideDirectories found)
+      : segments_(segments), set_aside_(std::move(found)) {}
+
+  // Saves the records from `offset` on. With kCommitted, reports those below `committed_end` as possibly lost.
+  Status save_from(Offset offset, SetAsideKind kind, Offset committed_end) KZ_REQUIRES(&LogJobQueue::job_mutex);
+  // Moves `path`, the log of a deleted topic with the same name, into the log's directory. Returns the new path.
+  Result<std::string> save_stale_log(const std::string& path, kafka::Uuid stale_id);
+  // The paths of the set-aside directories with committed records. Performs no I/O.
+  std::vector<std::string> committed() const KZ_EXCLUDES(&LogSegments::mutex);
+  Status refresh() KZ_REQUIRES(&LogJobQueue::job_mutex) KZ_EXCLUDES(&LogSegments::mutex);  // lists the directory
+  // Applies retention to set-aside data, and warns about the committed records.
+  void review(const LogConfig& config, Now now) KZ_REQUIRES(&LogJobQueue::job_mutex);
+
+ private:
+  LogSegments& segments_;
+  SetAsideDirectories set_aside_ KZ_GUARDED_BY(segments_.mutex);
+};
+
+}  // namespace kz::storage
