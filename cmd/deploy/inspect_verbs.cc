@@ -34,8 +34,8 @@ cmd::Tone drift_tone(const boost::json::value& drift) {
   return drift == "none" ? cmd::Tone::kPlain : cmd::Tone::kWarning;
 }
 
-constexpr cmd::Column kServerColumns[] = {{"host"}, {"role"},    {"id"},   {"state", false, server_state_tone},
-                                          {"pid"},  {"version"}, {"mode"}, {"drift", false, drift_tone}};
+constexpr cmd::Column kServerColumns[] = {{"host"}, {"role"},    {"id"},   {.key = "state", .tone = server_state_tone},
+                                          {"pid"},  {"version"}, {"mode"}, {.key = "drift", .tone = drift_tone}};
 
 // In the order of kServerColumns.
 boost::json::array server_row(const ServerStatus& status) {

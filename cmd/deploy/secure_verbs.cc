@@ -94,8 +94,14 @@ DeployResult<void> add_certificate_row(cmd::Rows& rows, Deployment& deployment, 
 }
 
 DeployResult<int> show_certificates(const VerbCall& call, Deployment& deployment) {
-  static constexpr cmd::Column kColumns[] = {{"host"},   {"days_left"}, {"expires"},     {"serial"},
-                                             {"issuer"}, {"ca_keys"},   {"ports", true}, {"names", true}};
+  static constexpr cmd::Column kColumns[] = {{"host"},
+                                             {"days_left"},
+                                             {"expires"},
+                                             {"serial"},
+                                             {"issuer"},
+                                             {"ca_keys"},
+                                             {.key = "ports", .wide = true},
+                                             {.key = "names", .wide = true}};
   KZ_TRY(const ClusterCertificates facts, gather_certificates(deployment));
   CertificatePlan plan = plan_certificates(deployment.spec(), facts);
   cmd::Rows rows(call.format == cmd::Format::kClassic ? cmd::Format::kTable : call.format, kColumns);

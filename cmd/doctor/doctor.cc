@@ -330,7 +330,7 @@ Tone level_tone(const boost::json::value& level) {
 // `checked_system` is true if a server or a configuration was checked. Without that, the absence of findings does not
 // mean that anything is healthy, so no summary is printed.
 int print_findings(const Findings& findings, Format format, bool checked_system) {
-  static constexpr Column kColumns[] = {{"level", false, level_tone}, {"where"}, {"finding"}, {"remedy"}};
+  static constexpr Column kColumns[] = {{.key = "level", .tone = level_tone}, {"where"}, {"finding"}, {"remedy"}};
   Output out;
   Rows rows(format, kColumns);
   const bool has_problem =

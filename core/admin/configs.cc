@@ -59,8 +59,12 @@ AdminResult<std::vector<ConfigEntry>> config_entries(kafka::DescribeConfigsRespo
   for (auto& c : result.configs) {
     // Version 0 has a flag instead of the source.
     const bool is_default = version == 0 ? c.is_default : c.config_source == kSourceDefault;
-    entries.push_back(
-        {std::move(c.name), std::move(c.value), is_default, c.read_only, c.is_sensitive, c.config_source});
+    entries.push_back({.name = std::move(c.name),
+                       .value = std::move(c.value),
+                       .is_default = is_default,
+                       .read_only = c.read_only,
+                       .sensitive = c.is_sensitive,
+                       .source = c.config_source});
     for (auto& s : c.synonyms) entries.back().synonyms.push_back({std::move(s.name), std::move(s.value), s.source});
   }
   return entries;

@@ -84,7 +84,8 @@ ConnectionState BrokerConnections::state(BrokerId id) const {
   constexpr Duration kHangingAfter = ms(1000);
   if (!knows(id)) return {};
   const Node& n = *find(id);
-  ConnectionState out{n.address, n.state > State::kConnecting, false, n.last_loss, n.last_loss_stage};
+  ConnectionState out{
+      .address = n.address, .open = n.state > State::kConnecting, .failure = n.last_loss, .stage = n.last_loss_stage};
   out.logging_in = n.state == State::kLoggingIn;
   out.responded = std::ranges::any_of(
       nodes_, [&](const auto& other) { return other.second->responded && other.second->address == n.address; });

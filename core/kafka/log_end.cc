@@ -58,7 +58,11 @@ BrokerLogReports read_log_reports(const OffsetForLeaderEpochResponse& response) 
   for (const auto& topic : response.topics) {
     for (const auto& p : topic.partitions) {
       if (p.error_code == ErrorCode::kNone && p.end_offset >= 0) {
-        LogEnd end{p.leader_epoch, p.end_offset, {}, p.complete_epoch, p.other_topic, p.has_gap};
+        LogEnd end{.epoch = p.leader_epoch,
+                   .offset = p.end_offset,
+                   .complete_epoch = p.complete_epoch,
+                   .other_topic = p.other_topic,
+                   .has_gap = p.has_gap};
         for (const auto& start : p.epoch_starts) end.epoch_starts.emplace_back(start.epoch, start.offset);
         out[{topic.topic, p.partition}] = std::move(end);
       } else if (p.error_code == ErrorCode::kNone || p.error_code == ErrorCode::kNotLeaderOrFollower) {

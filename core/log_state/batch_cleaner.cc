@@ -114,9 +114,13 @@ Status BatchCleaner::clean_current(const BatchView& batch, Buffer& out) {
     for (const std::byte* begin = records.position(); records.next(view); begin = records.position()) {
       // A record whose offset is below its batch's base offset may not be the one that KeyScan saw at that offset.
       const bool known = base >= rules_.map->superseded_from() && view.offset >= base;
-      batch_.push_back({Bytes(begin, records.position()), view.offset, view.timestamp,
-                        view.has_key && !control && !known ? std::optional(rules_.map->hash(view.key)) : std::nullopt,
-                        view.has_key, view.has_value});
+      batch_.push_back(
+          {.bytes = Bytes(begin, records.position()),
+           .offset = view.offset,
+           .timestamp = view.timestamp,
+           .hash = view.has_key && !control && !known ? std::optional(rules_.map->hash(view.key)) : std::nullopt,
+           .has_key = view.has_key,
+           .has_value = view.has_value});
     }
     KZ_RETURN_IF_ERROR(records.status());
     bool tombstones = control && discardable;

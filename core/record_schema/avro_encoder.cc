@@ -64,7 +64,7 @@ class AvroEncoder {
     bool is_default = false;  // a schema's defaults have no logical types, and one character for each byte
     bool exact_kind = false;  // a string is not a number, so that ["long", "string"] keeps "7" a string
     Rounding rounding = Rounding::kAny;
-    Context nested() const { return {depth + 1, is_default}; }
+    Context nested() const { return {.depth = depth + 1, .is_default = is_default}; }
   };
 
   // Trying the branches of nested unions takes exponential time, and defaults can expand to any size.
@@ -230,7 +230,12 @@ class AvroEncoder {
     const auto fits = [&](size_t index, const Json& content, bool exact_kind, Rounding rounding) {
       out_.resize(start);
       put_long(static_cast<int64_t>(index));
-      if (value(*type.children[index], content, {context.depth, context.is_default, exact_kind, rounding})) return true;
+      if (value(*type.children[index], content,
+                {.depth = context.depth,
+                 .is_default = context.is_default,
+                 .exact_kind = exact_kind,
+                 .rounding = rounding}))
+        return true;
       budget_.spend(error_.path.size());
       if (error_.depth > std::get<FieldError>(best).depth) best = {error_, expected_, actual_};
       return false;

@@ -23,9 +23,11 @@ std::string without_file_prefix(const std::string& path) {
 
 std::expected<KerberosLogin, std::string> kerberos_login(const std::map<std::string, std::string>& options) {
   const auto is_true = [&](const char* name) { return equals_ignore_case(module_option(options, name), "true"); };
-  KerberosLogin out{module_option(options, "principal"), is_true("useKeyTab"),
-                    without_file_prefix(module_option(options, "keyTab")), is_true("useTicketCache"),
-                    without_file_prefix(module_option(options, "ticketCache"))};
+  KerberosLogin out{.principal = module_option(options, "principal"),
+                    .use_keytab = is_true("useKeyTab"),
+                    .keytab = without_file_prefix(module_option(options, "keyTab")),
+                    .use_cache = is_true("useTicketCache"),
+                    .cache = without_file_prefix(module_option(options, "ticketCache"))};
   if (!out.use_keytab && !out.use_cache) {
     return std::unexpected(
         "Krb5LoginModule has no credentials: add useKeyTab=true keyTab=\"FILE\" principal=\"NAME\", or "

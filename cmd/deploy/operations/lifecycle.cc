@@ -407,7 +407,8 @@ DeployResult<void> destroy_cluster(Deployment& deployment, const std::string& lo
   KZ_RETURN_IF_ERROR(check_interrupt(frontend));
   const auto uninstall = [&](const HostSpec& host) -> DeployResult<void> {
     for (const Role role : {Role::kBroker, Role::kZooKeeper}) {
-      if (host.has(role)) KZ_RETURN_IF_ERROR(deployment.call(host.name, Uninstall{role, delete_data}));
+      if (host.has(role))
+        KZ_RETURN_IF_ERROR(deployment.call(host.name, Uninstall{.role = role, .delete_data = delete_data}));
     }
     return {};
   };

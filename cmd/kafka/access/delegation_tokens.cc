@@ -133,8 +133,9 @@ std::string token_date(int64_t ms_since_epoch) {
 
 void print_tokens(Tool& tool, const std::vector<admin::DelegationToken>& tokens) {
   if (tool.format != Format::kClassic) {
-    static constexpr Column kColumns[] = {{"token_id"}, {"hmac", true}, {"owner"},   {"requester"},
-                                          {"renewers"}, {"issued"},     {"expires"}, {"max_date"}};
+    static constexpr Column kColumns[] = {
+        {"token_id"}, {.key = "hmac", .wide = true}, {"owner"}, {"requester"}, {"renewers"}, {"issued"}, {"expires"},
+        {"max_date"}};
     Rows rows(tool.format, kColumns);
     for (const auto& t : tokens) rows.add_object(admin::TokenRow{t, token_date});
     return rows.print(tool.out);

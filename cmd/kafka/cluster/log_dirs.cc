@@ -46,9 +46,16 @@ boost::json::value exception_or_null(ErrorCode code) {
 }
 
 void print_log_dir_rows(Tool& tool, const admin::BrokerLogDirs& brokers, const std::set<std::string>& topics) {
-  static constexpr Column kColumns[] = {
-      {"broker"},     {"log_dir"},   {"topic"}, {"partition"},         {"size_bytes"},
-      {"offset_lag"}, {"is_future"}, {"error"}, {"total_bytes", true}, {"usable_bytes", true}};
+  static constexpr Column kColumns[] = {{"broker"},
+                                        {"log_dir"},
+                                        {"topic"},
+                                        {"partition"},
+                                        {"size_bytes"},
+                                        {"offset_lag"},
+                                        {"is_future"},
+                                        {"error"},
+                                        {.key = "total_bytes", .wide = true},
+                                        {.key = "usable_bytes", .wide = true}};
   Rows rows(tool.format, kColumns);
   rows.stream_to(tool.out);
   for (const auto& [broker, dirs] : brokers) {

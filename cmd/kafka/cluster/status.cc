@@ -61,7 +61,7 @@ void count_small_lags(Tool& tool, std::vector<admin::LagSummary>& groups) {
 void print_offline_replicas(Tool& tool, const admin::ClusterStatus& s) {
   constexpr size_t kPartitionsShown = 10;
   static constexpr Column kReplicas[] = {
-      {"partition"},    {"broker"},         {"in_sync"}, {"state", false, broker_state_tone},
+      {"partition"},    {"broker"},         {"in_sync"}, {.key = "state", .tone = broker_state_tone},
       {"leader_epoch"}, {"log_end_offset"}, {"awaited"}};
   Rows replicas(tool.format, kReplicas);
   size_t replicated = 0;
@@ -83,9 +83,9 @@ void print_status(Tool& tool, const admin::ClusterStatus& s, const std::vector<a
                                         {"controller"},
                                         {"leaders"},
                                         {"replicas"},
-                                        {"disk_percent", false, used_tone},
-                                        {"state", false, broker_state_tone}};
-  static constexpr Column kZooKeeper[] = {{"zookeeper"}, {"mode", false, mode_tone}};
+                                        {.key = "disk_percent", .tone = used_tone},
+                                        {.key = "state", .tone = broker_state_tone}};
+  static constexpr Column kZooKeeper[] = {{"zookeeper"}, {.key = "mode", .tone = mode_tone}};
   static constexpr Column kGroups[] = {{"group"}, {"state"}, {"lag"}};
   const auto counted = [](size_t n, const char* what) { return std::to_string(n) + what + (n == 1 ? "" : "s"); };
   const auto [topics, partitions] = shown_counts(tool, s);

@@ -178,8 +178,14 @@ void print_explained(Output& out, const ExplainedKey& key) {
 }  // namespace
 
 int run_config_explain(const Invocation&, const Parsed& parsed) {
-  static constexpr Column kColumns[] = {{"key"},     {"of"},           {"default"},           {"takes"},
-                                        {"meaning"}, {"set_in", true}, {"at_run_time", true}, {"note", true}};
+  static constexpr Column kColumns[] = {{"key"},
+                                        {"of"},
+                                        {"default"},
+                                        {"takes"},
+                                        {"meaning"},
+                                        {.key = "set_in", .wide = true},
+                                        {.key = "at_run_time", .wide = true},
+                                        {.key = "note", .wide = true}};
   const Format format = format_of(parsed.get("output"));
   Output out;
   Rows rows(format, kColumns);

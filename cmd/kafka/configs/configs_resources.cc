@@ -77,9 +77,14 @@ std::string singular(const std::string& entity_type) { return entity_type.substr
 }  // namespace
 
 std::expected<int, ToolError> describe_resource_configs(Tool& tool, const ConfigRequest& r) {
-  static constexpr Column kColumns[] = {{"entity_type"},     {"entity"},        {"key"},
-                                        {"value"},           {"source"},        {"sensitive", true},
-                                        {"read_only", true}, {"synonyms", true}};
+  static constexpr Column kColumns[] = {{"entity_type"},
+                                        {"entity"},
+                                        {"key"},
+                                        {"value"},
+                                        {"source"},
+                                        {.key = "sensitive", .wide = true},
+                                        {.key = "read_only", .wide = true},
+                                        {.key = "synonyms", .wide = true}};
   KZ_TRY(const auto names, selected_entities(tool, r));
   const bool all = tool.options.has("all");
   const int8_t type = resource_type(r.type());

@@ -90,9 +90,16 @@ ToolError no_such_group(const std::string& group) {
 }
 
 std::expected<int, ToolError> describe_offsets(Tool& tool, admin::GroupSet groups) {
-  static constexpr Column kColumns[] = {
-      {"group"},       {"topic"}, {"partition"},       {"current_offset"}, {"log_end_offset"}, {"lag", false, lag_tone},
-      {"consumer_id"}, {"host"},  {"client_id", true}, {"state", true}};
+  static constexpr Column kColumns[] = {{"group"},
+                                        {"topic"},
+                                        {"partition"},
+                                        {"current_offset"},
+                                        {"log_end_offset"},
+                                        {.key = "lag", .tone = lag_tone},
+                                        {"consumer_id"},
+                                        {"host"},
+                                        {.key = "client_id", .wide = true},
+                                        {.key = "state", .wide = true}};
   const auto lags = tool.session.run(admin::fetch_group_lags, std::move(groups));
   if (!lags) return std::unexpected(execution_exception(lags.error()));
   const std::string* missing = lags->first_missing();
@@ -121,12 +128,16 @@ std::expected<int, ToolError> describe_members_or_state(Tool& tool, admin::Group
                                               {"host"},
                                               {"client_id"},
                                               {"partitions"},
-                                              {"assignment", true},
-                                              {"member_epoch", true},
-                                              {"target_assignment", true}};
-  static constexpr Column kStateColumns[] = {
-      {"group"},   {"coordinator"}, {"coordinator_id", true}, {"assignment_strategy"}, {"state"},
-      {"members"}, {"type", true}};
+                                              {.key = "assignment", .wide = true},
+                                              {.key = "member_epoch", .wide = true},
+                                              {.key = "target_assignment", .wide = true}};
+  static constexpr Column kStateColumns[] = {{"group"},
+                                             {"coordinator"},
+                                             {.key = "coordinator_id", .wide = true},
+                                             {"assignment_strategy"},
+                                             {"state"},
+                                             {"members"},
+                                             {.key = "type", .wide = true}};
   const bool members = tool.options.has("members");
   const auto described = tool.session.run(admin::describe_groups, std::move(groups));
   for (const auto& [group, d] : described) {

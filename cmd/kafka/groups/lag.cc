@@ -103,7 +103,7 @@ class LagRows {
   static bool is_table(const Tool& tool) { return tool.format <= Format::kWide; }
   static std::vector<Column> all_columns(const Tool& tool, std::vector<Column> columns,
                                          const std::vector<Column>& after) {
-    columns.push_back({"lag", false, lag_or_caught_up_tone});
+    columns.push_back({.key = "lag", .tone = lag_or_caught_up_tone});
     if (!is_table(tool)) columns.push_back({"lag_estimated"});
     columns.push_back({is_table(tool) ? "time_lag" : "lag_ms"});
     if (tool.options.has("watch")) columns.push_back({is_table(tool) ? "trend" : "lag_per_second"});
@@ -125,8 +125,9 @@ void print_lag_summaries(Tool& tool, LagTrends& trends, std::vector<admin::Group
 }
 
 void print_partition_lags(Tool& tool, LagTrends& trends, const admin::GroupRecordLag& group) {
-  LagRows rows(tool, trends, {{"topic"}, {"partition"}, {"current_offset"}, {"log_end_offset"}},
-               {{"next_record_offset", true}, {"client_id"}, {"host"}, {"consumer_id", true}});
+  LagRows rows(
+      tool, trends, {{"topic"}, {"partition"}, {"current_offset"}, {"log_end_offset"}},
+      {{.key = "next_record_offset", .wide = true}, {"client_id"}, {"host"}, {.key = "consumer_id", .wide = true}});
   for (const admin::PartitionRecordLag& p : group.partitions) {
     rows.add(p.partition.text(), boost::json::value_from(admin::PartitionRecordLagRow{group, p}), p.lag);
   }

@@ -88,7 +88,7 @@ class ReassignActions {
       out_.line(join(lines, "\n"));
     } else {
       static constexpr Column kColumns[] = {{"topic"},    {"partition"}, {"state"},
-                                            {"replicas"}, {"target"},    {"log_dirs_pending", true}};
+                                            {"replicas"}, {"target"},    {.key = "log_dirs_pending", .wide = true}};
       Rows rows(tool_.format, kColumns);
       for (const admin::PartitionStatusRow& row : admin::status_rows(status)) rows.add_object(row);
       rows.print(out_);
@@ -124,7 +124,7 @@ class ReassignActions {
       return 0;
     }
     static constexpr Column kColumns[] = {{"topic"},  {"partition"}, {"replicas"},
-                                          {"adding"}, {"removing"},  {"copied_percent", false, nullptr, true}};
+                                          {"adding"}, {"removing"},  {.key = "copied_percent", .bar = true}};
     Rows rows(tool_.format, kColumns);
     const auto copied = session_.run(admin::reassignment_progress, in_progress);
     for (const auto& [tp, r] : in_progress) {

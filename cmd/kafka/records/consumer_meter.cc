@@ -102,12 +102,12 @@ void ConsumerMeter::print(int64_t start, int64_t end) const {
                                         {"fetch_ms"},
                                         {"fetch_records_per_sec"},
                                         {"fetch_mb_per_sec"},
-                                        {"record_age_avg_ms", true},
-                                        {"record_age_p50_ms", true},
-                                        {"record_age_p95_ms", true},
-                                        {"record_age_p99_ms", true},
-                                        {"record_age_p999_ms", true},
-                                        {"record_age_max_ms", true}};
+                                        {.key = "record_age_avg_ms", .wide = true},
+                                        {.key = "record_age_p50_ms", .wide = true},
+                                        {.key = "record_age_p95_ms", .wide = true},
+                                        {.key = "record_age_p99_ms", .wide = true},
+                                        {.key = "record_age_p999_ms", .wide = true},
+                                        {.key = "record_age_max_ms", .wide = true}};
   const auto finite = [](double value) { return std::isfinite(value) ? rounded(value) : 0.0; };
   Rows rows(plan_.format, kColumns);
   rows.add(total_.records, rounded(mb), seconds, finite(records / seconds), finite(mb / seconds), join_ms, fetch_ms,

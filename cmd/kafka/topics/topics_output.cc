@@ -9,13 +9,14 @@ namespace {
 constexpr Column kPartitionColumns[] = {
     {"topic"},
     {"partition"},
-    {"leader", false, [](const boost::json::value& leader) { return leader.is_null() ? Tone::kBad : Tone::kPlain; }},
+    {.key = "leader",
+     .tone = [](const boost::json::value& leader) { return leader.is_null() ? Tone::kBad : Tone::kPlain; }},
     {"replicas"},
     {"isr"},
     {"adding"},
     {"removing"},
-    {"topic_id", true},
-    {"configs", true}};
+    {.key = "topic_id", .wide = true},
+    {.key = "configs", .wide = true}};
 
 // Returns "topic a" or "3 topics (a, b, c)".
 std::string topic_list_text(const std::vector<std::string>& topics) {
@@ -61,7 +62,8 @@ void describe(Rows& rows, const admin::TopicDescription& topic, const TopicOptio
 Rows partition_rows(Format format) { return {format, kPartitionColumns}; }
 
 Rows topic_rows(Format format) {
-  static constexpr Column kColumns[] = {{"topic"}, {"partitions"}, {"replication_factor"}, {"topic_id", true}};
+  static constexpr Column kColumns[] = {
+      {"topic"}, {"partitions"}, {"replication_factor"}, {.key = "topic_id", .wide = true}};
   return {format, kColumns};
 }
 

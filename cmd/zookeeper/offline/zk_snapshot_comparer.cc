@@ -28,9 +28,12 @@ constexpr const char* kComparerUsage =
     "node.\n"
     " -r,--right <RIGHT>           (Required) The right snapshot file.\n";
 
-constexpr ZkOption kParsed[] = {{"l", true, "", false, "left", true},  {"r", true, "", false, "right", true},
-                                {"b", true, "", false, "bytes", true}, {"n", true, "", false, "nodes", true},
-                                {"d", false, "", false, "debug"},      {"i", false, "", false, "interactive"}};
+constexpr ZkOption kParsed[] = {{.name = "l", .takes_value = true, .long_name = "left", .required = true},
+                                {.name = "r", .takes_value = true, .long_name = "right", .required = true},
+                                {.name = "b", .takes_value = true, .long_name = "bytes", .required = true},
+                                {.name = "n", .takes_value = true, .long_name = "nodes", .required = true},
+                                {.name = "d", .long_name = "debug"},
+                                {.name = "i", .long_name = "interactive"}};
 
 struct TreeNode {
   std::string path;   // "" for the root

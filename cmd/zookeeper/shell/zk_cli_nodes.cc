@@ -100,7 +100,7 @@ bool delete_in_batches(CliSession& session, const std::vector<std::string>& path
 }  // namespace
 
 CliStatus zk_create(CliSession& session, const Words& words) {
-  static constexpr ZkOption kOptions[] = {{"e"}, {"s"}, {"c"}, {"t", true}};
+  static constexpr ZkOption kOptions[] = {{"e"}, {"s"}, {"c"}, {.name = "t", .takes_value = true}};
   const auto a = parse_command(*find_zk_command("create"), words, kOptions, 2);
   if (!a) return std::unexpected(a.error());
   const bool sequential = a->has("s"), ephemeral = a->has("e"), container = a->has("c");
@@ -156,7 +156,7 @@ CliStatus zk_create(CliSession& session, const Words& words) {
 }
 
 CliStatus zk_delete(CliSession& session, const Words& words) {
-  static constexpr ZkOption kOptions[] = {{"v", true}};
+  static constexpr ZkOption kOptions[] = {{.name = "v", .takes_value = true}};
   const auto a = parse_command(*find_zk_command("delete"), words, kOptions, 2);
   if (!a) return std::unexpected(a.error());
   if (a->words.size() > 2)
@@ -171,7 +171,7 @@ CliStatus zk_delete(CliSession& session, const Words& words) {
 }
 
 CliStatus zk_deleteall(CliSession& session, const Words& words) {
-  static constexpr ZkOption kOptions[] = {{"b", true}};
+  static constexpr ZkOption kOptions[] = {{.name = "b", .takes_value = true}};
   const auto a = parse_command(*find_zk_command("deleteall"), words, kOptions, 2);
   if (!a) return std::unexpected(a.error());
   int32_t batch = 1000;
@@ -245,7 +245,7 @@ CliStatus zk_ls(CliSession& session, const Words& words) {
 }
 
 CliStatus zk_set(CliSession& session, const Words& words) {
-  static constexpr ZkOption kOptions[] = {{"s"}, {"v", true}, {"b"}};
+  static constexpr ZkOption kOptions[] = {{"s"}, {.name = "v", .takes_value = true}, {"b"}};
   const auto a = parse_command(*find_zk_command("set"), words, kOptions, 3);
   if (!a) return std::unexpected(a.error());
   const std::string& path = a->words[1];
@@ -259,7 +259,7 @@ CliStatus zk_set(CliSession& session, const Words& words) {
 }
 
 CliStatus zk_set_acl(CliSession& session, const Words& words) {
-  static constexpr ZkOption kOptions[] = {{"s"}, {"v", true}, {"R"}};
+  static constexpr ZkOption kOptions[] = {{"s"}, {.name = "v", .takes_value = true}, {"R"}};
   const auto a = parse_command(*find_zk_command("setAcl"), words, kOptions, 3);
   if (!a) return std::unexpected(a.error());
   const std::string& path = a->words[1];

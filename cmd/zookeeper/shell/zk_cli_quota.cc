@@ -13,14 +13,15 @@ namespace {
 
 using zk::KeeperCode;
 
-constexpr ZkOption kSetOptions[] = {{"n", true, "num soft quota", true},
-                                    {"b", true, "bytes soft quota", true},
-                                    {"N", true, "num hard quota", true},
-                                    {"B", true, "bytes hard quota", true}};
-constexpr ZkOption kDeleteOptions[] = {{"n", false, "num soft quota", true},
-                                       {"b", false, "bytes soft quota", true},
-                                       {"N", false, "num hard quota", true},
-                                       {"B", false, "bytes hard quota", true}};
+constexpr ZkOption kSetOptions[] = {
+    {.name = "n", .takes_value = true, .description = "num soft quota", .group = true},
+    {.name = "b", .takes_value = true, .description = "bytes soft quota", .group = true},
+    {.name = "N", .takes_value = true, .description = "num hard quota", .group = true},
+    {.name = "B", .takes_value = true, .description = "bytes hard quota", .group = true}};
+constexpr ZkOption kDeleteOptions[] = {{.name = "n", .description = "num soft quota", .group = true},
+                                       {.name = "b", .description = "bytes soft quota", .group = true},
+                                       {.name = "N", .description = "num hard quota", .group = true},
+                                       {.name = "B", .description = "bytes hard quota", .group = true}};
 constexpr std::pair<std::string_view, const char*> kKeys[] = {
     {"n", "count"}, {"b", "bytes"}, {"N", "countHardLimit"}, {"B", "byteHardLimit"}};
 

@@ -14,9 +14,18 @@ namespace {
 constexpr const char* kRowCommands = "ls, get, stat and getAcl";
 
 // The fields of ZooKeeper's Stat. Only `get` has the last column.
-constexpr Column kNodeColumns[] = {{"path"},        {"num_children"},          {"data_length"},    {"version"},
-                                   {"mtime"},       {"ephemeral_owner", true}, {"ctime", true},    {"czxid", true},
-                                   {"mzxid", true}, {"pzxid", true},           {"cversion", true}, {"aversion", true},
+constexpr Column kNodeColumns[] = {{"path"},
+                                   {"num_children"},
+                                   {"data_length"},
+                                   {"version"},
+                                   {"mtime"},
+                                   {.key = "ephemeral_owner", .wide = true},
+                                   {.key = "ctime", .wide = true},
+                                   {.key = "czxid", .wide = true},
+                                   {.key = "mzxid", .wide = true},
+                                   {.key = "pzxid", .wide = true},
+                                   {.key = "cversion", .wide = true},
+                                   {.key = "aversion", .wide = true},
                                    {"data"}};
 constexpr std::span kStatColumns = std::span(kNodeColumns).first(std::size(kNodeColumns) - 1);
 

@@ -80,7 +80,7 @@ CliStatus zk_add_auth(CliSession& session, const Words& words) {
 }
 
 CliStatus zk_add_watch(CliSession& session, const Words& words) {
-  static constexpr ZkOption kOptions[] = {{"m", true}};
+  static constexpr ZkOption kOptions[] = {{.name = "m", .takes_value = true}};
   const ZkCommand& command = *find_zk_command("addWatch");
   const auto a = parse_command(command, words, kOptions, 2);
   if (!a) return std::unexpected(a.error());
@@ -147,8 +147,12 @@ CliStatus zk_ephemerals(CliSession& session, const Words& words) {
 }
 
 CliStatus zk_reconfig(CliSession& session, const Words& words) {
-  static constexpr ZkOption kOptions[] = {{"s"},         {"v", true},     {"file", true}, {"members", true},
-                                          {"add", true}, {"remove", true}};
+  static constexpr ZkOption kOptions[] = {{"s"},
+                                          {.name = "v", .takes_value = true},
+                                          {.name = "file", .takes_value = true},
+                                          {.name = "members", .takes_value = true},
+                                          {.name = "add", .takes_value = true},
+                                          {.name = "remove", .takes_value = true}};
   const ZkCommand& command = *find_zk_command("reconfig");
   const auto a = parse_command(command, words, kOptions, 0);
   if (!a) return std::unexpected(a.error());

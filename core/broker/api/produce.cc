@@ -380,8 +380,11 @@ void handle(const Services& services, RequestContext& context, ProduceRequest&& 
 
   const bool has_sequences = any_batch(request, idempotent);
   // Not parked yet: the frame is charged until its batches are written, which slows down reading if the disk is slow.
-  auto pending =
-      std::make_shared<Pending>(Pending{services.broker, std::move(context), {}, request.acks == 0, has_sequences});
+  auto pending = std::make_shared<Pending>(Pending{.broker = services.broker,
+                                                   .context = std::move(context),
+                                                   .response = {},
+                                                   .no_acks = request.acks == 0,
+                                                   .has_sequences = has_sequences});
   BrokerSession& session = pending->context.session();
   RejectedBatches& rejections = session.rejected_batches();
   if (has_sequences) rejections.begin_request();

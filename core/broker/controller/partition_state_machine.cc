@@ -94,13 +94,13 @@ std::vector<IsrProposal> proposals_of(const ControllerContext& context, const ka
         rejected.error_code = ErrorCode::kUnknownTopicId;
         continue;
       }
-      out.push_back({{by_id ? known->second : topic.topic_name, p.partition_index},
-                     request.broker_id,
-                     p.leader_epoch,
-                     p.new_isr,
-                     p.leader_recovery_state != 0,
-                     p.partition_epoch,
-                     version > 0});
+      out.push_back({.tp = {by_id ? known->second : topic.topic_name, p.partition_index},
+                     .leader = request.broker_id,
+                     .leader_epoch = p.leader_epoch,
+                     .isr = p.new_isr,
+                     .recovering = p.leader_recovery_state != 0,
+                     .partition_epoch = p.partition_epoch,
+                     .handles_rejection = version > 0});
     }
   }
   return out;

@@ -90,7 +90,7 @@ std::vector<CoordinatorLog::ElectedPartition> CoordinatorLog::on_election(
     const CoordinatorEpochPtr coordinator_epoch = owned_.with([&](auto& all) -> CoordinatorEpochPtr {
       Owned& owned = all[tp.partition];
       if (owned.coordinator_epoch) return nullptr;  // already the coordinator; only the leader epoch changed
-      owned = {std::make_shared<CoordinatorEpoch>(tp.partition, epoch), true};
+      owned = {.coordinator_epoch = std::make_shared<CoordinatorEpoch>(tp.partition, epoch), .loading = true};
       return owned.coordinator_epoch;
     });
     if (coordinator_epoch) out.push_back({partition, coordinator_epoch});
@@ -107,7 +107,8 @@ void CoordinatorLog::update_owned(const CoordinatorEpoch& coordinator_epoch, Upd
 }
 
 void CoordinatorLog::loaded(const CoordinatorEpoch& coordinator_epoch) {
-  update_owned(coordinator_epoch, [](Owned& owned) { owned = {owned.coordinator_epoch, false}; });
+  update_owned(coordinator_epoch,
+               [](Owned& owned) { owned = {.coordinator_epoch = owned.coordinator_epoch, .loading = false}; });
 }
 
 void CoordinatorLog::record_deleted_topics(const std::vector<std::string>& topics) {

@@ -502,7 +502,11 @@ PartitionRead Partition::read(const PartitionReadRequest& request) const {
 
   const int64_t max_bytes = std::max<int64_t>(request.max_bytes, 0);
   const bool committed = request.isolation == FetchIsolation::kCommitted;
-  auto read = log_->read_cached({request.offset, max_bytes, upper, request.at_least_one, committed});
+  auto read = log_->read_cached({.from = request.offset,
+                                 .max_bytes = max_bytes,
+                                 .upper_bound = upper,
+                                 .at_least_one = request.at_least_one,
+                                 .committed = committed});
   if (!read) {
     out.needs_prefetch = read.error().code == Errc::kWouldBlock;
     if (!out.needs_prefetch) reject(read_error(read.error()));

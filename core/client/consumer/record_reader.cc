@@ -46,17 +46,17 @@ std::string RecordReader::read(const FetchedChunk& chunk, const std::function<bo
       const Status ok =
           kafka::for_each_legacy_record(*bytes, decompressor_, limit_, [&](const kafka::LegacyRecord& record) {
             if (record.offset < chunk.from) return true;
-            out = {record.offset,
-                   record.timestamp,
-                   record.magic == 0    ? ConsumedRecord::Time::kNone
-                   : record.append_time ? ConsumedRecord::Time::kLogAppend
-                                        : ConsumedRecord::Time::kCreate,
-                   record.has_key,
-                   record.has_value,
-                   record.key,
-                   record.value,
-                   nullptr,
-                   -1};
+            out = {.offset = record.offset,
+                   .timestamp = record.timestamp,
+                   .time = record.magic == 0    ? ConsumedRecord::Time::kNone
+                           : record.append_time ? ConsumedRecord::Time::kLogAppend
+                                                : ConsumedRecord::Time::kCreate,
+                   .has_key = record.has_key,
+                   .has_value = record.has_value,
+                   .key = record.key,
+                   .value = record.value,
+                   .view = nullptr,
+                   .leader_epoch = -1};
             keep_reading = each(out);
             return keep_reading;
           });
@@ -103,8 +103,15 @@ std::string RecordReader::read(const FetchedChunk& chunk, const std::function<bo
     const auto time = batch.log_append_time() ? ConsumedRecord::Time::kLogAppend : ConsumedRecord::Time::kCreate;
     while (records.next(record)) {
       if (record.offset < chunk.from) continue;
-      out = {record.offset, record.timestamp, time,    record.has_key,      record.has_value,
-             record.key,    record.value,     &record, batch.leader_epoch()};
+      out = {.offset = record.offset,
+             .timestamp = record.timestamp,
+             .time = time,
+             .has_key = record.has_key,
+             .has_value = record.has_value,
+             .key = record.key,
+             .value = record.value,
+             .view = &record,
+             .leader_epoch = batch.leader_epoch()};
       if (!each(out)) return {};
     }
     if (const Status ok = records.status(); !ok) return invalid(chunk.tp, batch.base_offset(), ok.error().what);

@@ -449,7 +449,8 @@ std::expected<ZooConfig, ConfigError> parse_zoo_config(const ConfigSource& sourc
   // The servers cannot be checked until the caller has read the dynamic file.
   const bool unread = dynamic && source.dynamic_file.empty();
   const auto error = [&](const std::string& problem, bool unsupported) {
-    return std::unexpected(ConfigError{fmt::format("{}: {}", source.file, problem), unsupported, true});
+    return std::unexpected(ConfigError{
+        .message = fmt::format("{}: {}", source.file, problem), .unsupported = unsupported, .whole_file = true});
   };
   if (const std::string problem = check(config); !problem.empty()) return error(problem, false);
   if (const std::string problem = check_auth_providers(config); !problem.empty()) return error(problem, true);

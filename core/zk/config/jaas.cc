@@ -43,14 +43,14 @@ class JaasTokenizer {
         // Java also treats a single slash inside a word as a comment, which truncates an unquoted password.
         skip(rest_.find_first_of("\r\n"));
       } else if (c == '{' || c == '}' || c == ';' || c == '=') {
-        out.push_back({std::string(1, c), true, line_});
+        out.push_back({.text = std::string(1, c), .punctuation = true, .line = line_});
         skip(1);
       } else if (c == '"' || (c == '\'' && !file_)) {
         KZ_TRY(std::string text, quoted());
-        out.push_back({std::move(text), false, line_, true});
+        out.push_back({.text = std::move(text), .line = line_, .quoted = true});
       } else if (starts_word(c)) {
         const auto size = std::ranges::find_if_not(rest_, [this](char next) { return continues_word(next); });
-        out.push_back({std::string(rest_.begin(), size), false, line_});
+        out.push_back({.text = std::string(rest_.begin(), size), .line = line_});
         skip(out.back().text.size());
       } else {
         return error("a name or value that starts with a digit or contains punctuation needs double quotes");

@@ -50,7 +50,7 @@ ConsumerMember::Reconciled ConsumerMember::reconcile(int32_t target_epoch, const
   if (is_revoking(reported)) {
     if (!assignment_changed) return {};
     previous_epoch = epoch;
-    return {true, true};
+    return {.record_changed = true, .assignment_changed = true};
   }
   release(revoking, owned);
 
@@ -67,7 +67,7 @@ ConsumerMember::Reconciled ConsumerMember::reconcile(int32_t target_epoch, const
   }
   if (!released && !assignment_changed && awaited == awaits_partitions && epoch == target_epoch) return {};
   previous_epoch = std::exchange(epoch, target_epoch);
-  return {true, assignment_changed};
+  return {.record_changed = true, .assignment_changed = assignment_changed};
 }
 
 bool ConsumerMember::accepts_epoch(int32_t received, const std::optional<PartitionIds>& reported) const {
