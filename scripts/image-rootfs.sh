@@ -64,7 +64,8 @@ done
 rm -rf "$root"/usr/share/zoneinfo/{posix,right,localtime}
 ln -s ../usr/lib/os-release "$root/etc/os-release"
 printf '%s\n' root:x:0:0::/root:/bin/bash appuser:x:1000:0::/home/appuser:/bin/bash > "$root/etc/passwd"
-printf '%s\n' root:x:0: appuser:x:1000: > "$root/etc/group"
+# With `user: "1000"`, the servers need group 1000 for the directories that an earlier start as root has protected.
+printf '%s\n' root:x:0: appuser:x:1000:appuser > "$root/etc/group"
 echo 'hosts: files dns' > "$root/etc/nsswitch.conf"
 
 # Licenses, and the versions of the Debian packages in the place where vulnerability scanners look for them.

@@ -122,6 +122,15 @@ def test_a_server_cannot_move_a_mount(engine, tmp_path, options):
     assert "could move the mount" not in engine.logs("kz")
 
 
+def test_user_1000_can_write_to_a_directory_that_root_has_protected(engine, tmp_path):
+    """Only its owner can write to the volume of another image."""
+    data = "/var/lib/kafka/data"
+    run = "run", "--rm", "--network=none", "--volume=old:/var/lib/kafka", f"--volume={tmp_path}:{data}/1"
+    protect = f"chmod 755 {data} && kz container print > /dev/null && stat -c '%u %a' {data}"
+    assert engine.docker(*run, "kz", "sh", "-c", protect).stdout == "0 1775\n"
+    engine.docker(*run, "--user=1000", "kz", "mkdir", f"{data}/2")
+
+
 def test_commands_of_root_run_as_the_servers_user(engine):
     engine.docker("run", "--detach", "--name=server", "--network=none", "kz-zookeeper")
     engine.wait_until_healthy("server")
