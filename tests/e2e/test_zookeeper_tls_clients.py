@@ -108,6 +108,18 @@ def test_zk_cli_over_tls(kz, ca, which, request, tmp_path):
     assert "check that the port uses TLS" in p.stderr, p.stderr
 
 
+def test_security_migration_takes_tls_from_system_properties(kz, ca, jaas, tmp_path):
+    secure = kzlib.free_port()
+    extra = f"secureClientPort={secure}\n{server_keys(ca)}"
+    server = zklib.ZkServer(kz, tmp_path, extra, env={"SERVER_JVMFLAGS": jaas["server"]}).start()
+    try:
+        words = "--zookeeper.acl", "secure", "--zookeeper.connect", f"localhost:{secure}"
+        flags = f"{jaas['client']} {client_flags(ca)}"
+        run(kz, "zookeeper-security-migration", *words, env={"KAFKA_OPTS": flags}, check=0)
+    finally:
+        server.stop()
+
+
 def test_certificate_for_another_host_is_rejected(kz, ca, tmp_path):
     secure = kzlib.free_port()
     server = zklib.ZkServer(kz, tmp_path, f"secureClientPort={secure}\n" + server_keys(ca, "elsewhere")).start()
