@@ -6,7 +6,7 @@ import pytest
 
 import kzlib
 
-pytest_plugins = ["kzlib.plugins.client_cleanup", "kzlib.plugins.retry"]
+pytest_plugins = ["kzlib.plugins.client_cleanup", "kzlib.plugins.jvm_guard", "kzlib.plugins.retry"]
 os.environ.setdefault("KZ_ASSERT_NONBLOCKING", "1")  # a broker aborts if a reactor or control thread accesses a file
 
 
@@ -31,17 +31,6 @@ def pytest_collection_modifyitems(config, items):
             )
     if hasattr(config, "workerinput"):
         items.sort(key=lambda item: item.get_closest_marker("xdist_group") is None)
-
-
-def pytest_collectstart(collector):
-    kzlib.apache.current_test_file = collector.path
-    kzlib.apache.current_test_has_jvm_marker = False
-
-
-@pytest.hookimpl(tryfirst=True)  # must run before the fixtures
-def pytest_runtest_setup(item):
-    kzlib.apache.current_test_file = item.path
-    kzlib.apache.current_test_has_jvm_marker = item.get_closest_marker("jvm") is not None
 
 
 @pytest.fixture(scope="session")

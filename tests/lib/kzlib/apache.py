@@ -9,9 +9,7 @@ import subprocess
 
 from kzlib.process import LIMIT, REPO, Process, can_connect, four_letter, free_port, run, wait_for
 
-SUITES_WITHOUT_DOWNLOADS = [REPO / "tests" / name for name in ("cli", "e2e", "style")]  # those of `make test`
-current_test_file = REPO  # the file that pytest is importing or running; set by conftest.py
-current_test_has_jvm_marker = False  # set by conftest.py; False during imports
+downloads_allowed = True  # set by plugins/jvm_guard.py
 ZOOKEEPER_RELEASE = "3.9.4"  # the release that kz reports and is compared with
 ALLOW_DIGEST_MD5 = "-Dzookeeper.fips-mode=false"  # for the clients and learners of Apache ZooKeeper 3.9.4
 
@@ -37,9 +35,8 @@ class Jvm:
 def peers():
     """Returns the directory of tests/tools/peers.sh's downloads. Fails in the tests that `make test` runs, even if
     the downloads exist."""
-    in_make_test = any(map(current_test_file.resolve().is_relative_to, SUITES_WITHOUT_DOWNLOADS))
-    assert current_test_has_jvm_marker or not in_make_test, (
-        f"{current_test_file} uses build/peers, which `make test` does not download; "
+    assert downloads_allowed, (
+        "`make test` does not download build/peers; "
         "mark the test with @pytest.mark.jvm, and use nothing from there during the import"
     )
     return REPO / "build" / "peers"
