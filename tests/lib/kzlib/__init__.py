@@ -22,7 +22,6 @@ from kzlib.process import (
     SLOW,
     Process,
     ProcessExited,
-    apache_servers,
     can_connect,
     four_letter,
     free_port,

@@ -133,7 +133,30 @@ def zookeeper_tool(main_class, *jvm):
     return [*Jvm.command("256M"), quiet, *jvm, "-cp", zookeeper_classpath(), f"org.apache.zookeeper.{main_class}"]
 
 
-class ApacheZooKeeper(Process):
+class JvmTimeout(AssertionError):
+    """One of Apache's servers was still starting at its deadline. plugins/retry.py retries only this failure."""
+
+
+class JavaServer(Process):
+    """Base class for Apache's servers. A subclass defines started()."""
+
+    def wait_ready(self, seconds=2 * LIMIT):
+        """Raises JvmTimeout only if the server is running and has logged no error, which kz's data could cause."""
+
+        def ready():
+            self.assert_alive()
+            return self.started()
+
+        try:
+            wait_for(f"Apache's server to start (log {self.log})", ready, seconds, error=JvmTimeout)
+        except JvmTimeout:
+            errors = re.findall(r"^.*(?:ERROR|FATAL|Exception).*", self.output(), re.M)
+            assert not errors, f"Apache's server did not start: {errors[:5]}"
+            raise
+        return self
+
+
+class ApacheZooKeeper(JavaServer):
     """A standalone Apache ZooKeeper server. See zookeeper_classpath() for `kind`. `jvm` has additional JVM flags."""
 
     def __init__(self, directory, data=None, extra="", port=None, jvm=(), kind="apache"):
@@ -162,25 +185,19 @@ class ApacheZooKeeper(Process):
     def address(self):
         return f"127.0.0.1:{self.port}"
 
-    def wait_ready(self):
-        wait_for(f"Apache ZooKeeper to start (log {self.log})", lambda: "Mode:" in four_letter(self.port, "srvr"))
-        return self
+    def started(self):
+        return "Mode:" in four_letter(self.port, "srvr")
 
 
-class JavaBroker(Process):
+class JavaBroker(JavaServer):
     """Base class for Apache Kafka brokers."""
 
     @property
     def bootstrap(self):
         return f"127.0.0.1:{self.port}"
 
-    def wait_ready(self):
-        def ready():
-            self.assert_alive()
-            return self.STARTED in self.output() and can_connect(self.port)
-
-        wait_for(f"Apache Kafka to start (log {self.log})", ready, 2 * LIMIT)
-        return self
+    def started(self):
+        return self.STARTED in self.output() and can_connect(self.port)
 
 
 class ApacheBroker(JavaBroker):

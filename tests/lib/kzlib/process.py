@@ -53,9 +53,9 @@ class ProcessExited(AssertionError):
     """A server exited unexpectedly. wait_for() fails immediately on this exception instead of retrying."""
 
 
-def wait_for(what, condition, seconds=LIMIT, pause=0.02):
-    """Polls condition() until it returns a true value, and returns that value. Fails with the description `what` on
-    timeout.
+def wait_for(what, condition, seconds=LIMIT, pause=0.02, error=AssertionError):
+    """Polls condition() until it returns a true value, and returns that value. Raises `error` with the description
+    `what` on timeout.
 
     Exceptions from condition() count as false, because clients raise many different errors while a server is not
     ready."""
@@ -71,9 +71,7 @@ def wait_for(what, condition, seconds=LIMIT, pause=0.02):
         except Exception as e:
             last = e
         time.sleep(pause)
-    raise AssertionError(
-        f"timed out after {seconds} s waiting for: {what}" + (f" (last error: {last!r})" if last else "")
-    )
+    raise error(f"timed out after {seconds} s waiting for: {what}" + (f" (last error: {last!r})" if last else ""))
 
 
 def read_with_retries(read, enough):
@@ -149,9 +147,6 @@ def four_letter(port, word):
     raise TimeoutError(f"no response to {word} on port {port}")
 
 
-apache_servers = []  # every Process that ran one of Apache's JVM servers; see plugins/retry.py
-
-
 class Process:
     """A server process with its output in a file."""
 
@@ -166,10 +161,6 @@ class Process:
             env=None if env is None else {**os.environ, **env},
             cwd=cwd,
         )
-        if "java" in self.p.args and {"kafka.Kafka", "org.apache.zookeeper.server.quorum.QuorumPeerMain"} & set(
-            self.p.args
-        ):
-            apache_servers.append(self)
 
     @property
     def pid(self):
