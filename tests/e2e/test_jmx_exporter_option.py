@@ -3,6 +3,7 @@
 tests/interop/test_jmx_exporter.py compares the series with those of the real exporter."""
 
 import contextlib
+import http.client
 import socket
 import urllib.request
 
@@ -180,15 +181,23 @@ def test_the_count_of_unclean_elections_stays_when_the_controller_moves(kz, tmp_
 
 def test_scrapes_that_nobody_reads_give_way(kz, files, rules):
     port = kzlib.free_port()
-    large = f"rules: [{{pattern: '<>(\\w+)', name: $1{'x' * 400_000}}}]"  # more than sockets buffer
+    large = f"rules: [{{pattern: '<>(\\w+)', name: $1{'x' * 120_000}}}]"  # more than sockets buffer
     rules.write_text(large)
     with serving(kz, files, "zookeeper-server-start", {"KAFKA_OPTS": jmx.agent(port, rules)}):
         with contextlib.ExitStack() as stack:
             responses = []
             for _ in range(10):
                 jmx.replace_rules(rules, large)  # so that no two share a page
-                responses.append(stack.enter_context(urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics")))
-            responses[0].read(10 << 20)
+                connection = http.client.HTTPConnection("127.0.0.1", port, timeout=kzlib.LIMIT)
+                stack.callback(connection.close)
+                connection.connect()
+                connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 17)  # or it can grow to 32 MiB
+                connection.request("GET", "/metrics")
+                responses.append(connection.getresponse())
+            responses[0].read(6 << 20)  # more than the send buffer of 4 MiB
             jmx.replace_rules(rules, RULES)
             assert jmx.total(jmx.series(port), "nodes") == 5
-            assert [b"not read in time" in response.read() for response in responses[:2]] == [False, True]
+            # The kernel fills the buffers of the nine idle sockets in any order, so any of them can be the idlest.
+            pages = [response.read() for response in responses]
+            cut_off = [b"not read in time" in page for page in pages]
+            assert not cut_off[0] and cut_off.count(True) == 1
