@@ -25,9 +25,21 @@ function(kz_unit folder)
   target_link_libraries(kz_test_${name} PRIVATE kz_test_main ${ARGN})
   target_precompile_headers(kz_test_${name} REUSE_FROM kz_test_main)
   add_dependencies(kz_unit_tests kz_test_${name})
+
   set(command kz_test_${name} ${arguments_${name}})
-  add_test(NAME unit_${name} COMMAND ${command} --test-suite-exclude=slow WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-  add_test(NAME unit_${name}_slow COMMAND ${command} --test-suite=slow WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+  set(no_cases "test cases: +0 ")
+  foreach(source ${sources})
+    file(STRINGS ${source} slow_cases REGEX "test_suite\\(\"slow\"\\)")
+    if(slow_cases)
+      add_test(NAME unit_${name}_slow COMMAND ${command} --test-suite=slow WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+      # A build with sanitizers or for an emulator may leave out all of them.
+      set_tests_properties(unit_${name}_slow PROPERTIES LABELS long SKIP_REGULAR_EXPRESSION ${no_cases})
+      list(APPEND command --test-suite-exclude=slow)
+      break()
+    endif()
+  endforeach()
+  add_test(NAME unit_${name} COMMAND ${command} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+  set_tests_properties(unit_${name} PROPERTIES FAIL_REGULAR_EXPRESSION ${no_cases})
 endfunction()
 
 if(KZ_SANITIZE STREQUAL thread)  # these cases take minutes and have only one thread
@@ -74,7 +86,7 @@ if(KZ_PLANTED_BUGS)
   target_link_libraries(kz_sim PRIVATE kz_simulator)
   kz_unit(sim/cases/ensemble kz_simulator)
   kz_unit(sim/cases/cluster kz_simulator)
-  set_tests_properties(unit_cluster_slow unit_ensemble_slow PROPERTIES COST 100)  # start the longest tests first
+  set_tests_properties(unit_cluster unit_cluster_slow unit_ensemble unit_ensemble_slow PROPERTIES COST 100)  # longest first
 endif()
 
 add_subdirectory(fuzz)
