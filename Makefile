@@ -9,12 +9,12 @@ RUNS ?= 200
 TIME ?= 60
 JOBS ?= $(shell scripts/jobs.sh)
 export JOBS := $(JOBS)
-SUITES ?= lint test test-sim test-ui interop test-apps model tidy asan tsan fuzz-short soak-short test-release test-packages \
+SUITES ?= lint test test-long test-sim test-ui interop test-apps model tidy asan tsan fuzz-short soak-short test-release test-packages \
           test-deploy test-images test-kubernetes test-builds test-arm64
 
 .DEFAULT_GOAL := build
 .NOTPARALLEL:
-.PHONY: build install uninstall release demo run test test-all test-status test-sim test-ui interop test-apps lint tidy sanitize asan tsan \
+.PHONY: build install uninstall release demo run test test-long test-all test-status test-sim test-ui interop test-apps lint tidy sanitize asan tsan \
         test-release test-packages test-builds test-deploy image test-images test-kubernetes unit sim sim-coverage model soak soak-overload soak-short \
         test-arm64 fuzz fuzz-short bench golden docs fmt clean help help-all dev
 
@@ -42,6 +42,9 @@ run: dev ## Run `kz dev` in the foreground
 
 test: packages-test ## Install packages and run the unit, simulation and end-to-end tests
 	@scripts/test.sh test
+
+test-long: packages-interop ## Run what `make test` leaves out: slow tests, fuzz corpora and tests that need Java
+	@scripts/test.sh long
 
 test-all: ## Run every suite that has not passed at this commit (hours; can be resumed) [SUITES="lint tidy"]
 	@scripts/test-all.sh $(SUITES)
@@ -104,7 +107,7 @@ sim-coverage: packages-clang ## Measure what the Kafka simulator reaches of stor
 	@scripts/build.sh coverage kz_sim kz_test_storage kz_test_broker
 	@scripts/sim-coverage.py build/coverage/tests $(RUNS)
 
-model: packages-test ## Check the election protocol with spin, with larger bounds than `make test`
+model: packages-test ## Check the election protocol with spin, with larger bounds than the other suites
 	@KZ_FULL_MODEL=1 /usr/bin/python3 -m pytest -q -s -p no:cacheprovider tests/model
 
 soak: packages-test ## Inject random faults: make soak RUNS=5000 (simulated) MINUTES=60 (real)

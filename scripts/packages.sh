@@ -12,10 +12,11 @@ libraries="libboostBOOST-dev libboost-jsonBOOST-dev libspdlog-dev libfmt-dev lib
 libzstd-dev libsnappy-dev libdeflate-dev libssl-dev libedit-dev libre2-dev libprotobuf-dev libprotoc-dev libkrb5-dev libyaml-dev"
 build="clang-CLANG lld-CLANG g++ nodejs npm cmake ninja-build ccache pkg-config $libraries"
 release="$build python3 python3-pip python3-venv rpm dpkg-dev file make libkeyutils-dev"
+# No package of this list may depend on Java. zookeeper-bin has only the C client.
 test="$build doctest-dev python3 python3-pytest python3-pytest-xdist python3-kafka python3-kazoo python3-pure-sasl
 python3-jsonschema python3-yaml
-python3-confluent-kafka python3-prometheus-client python3-snappy python3-lz4 python3-zstandard kcat zookeeper zookeeper-bin
-librdkafka-dev libzookeeper-mt-dev default-jre-headless openssl netcat-openbsd procps time zsh fish iproute2 util-linux tzdata curl
+python3-confluent-kafka python3-prometheus-client python3-snappy python3-lz4 python3-zstandard kcat zookeeper-bin
+librdkafka-dev libzookeeper-mt-dev openssl netcat-openbsd procps time zsh fish iproute2 util-linux tzdata curl
 e2fsprogs mount spin krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit python3-gssapi faketime strace"
 interop="$test python3-pip default-jdk-headless maven golang-go python3-pygal"
 image="$release busybox-static netcat-openbsd ca-certificates tzdata"
@@ -26,7 +27,7 @@ case $task in
   build) wanted=$build ;;
   release) wanted=$release ;;
   test) wanted=$test ;;
-  test-release) wanted="$test $release qemu-user" ;;
+  test-release) wanted="$interop $release qemu-user" ;;
   lint) wanted="git clang-format-19 python3-pip shellcheck nodejs npm" ;;
   interop) wanted=$interop ;;
   apps) wanted="$test python3-pip default-jdk-headless maven patroni python3-psycopg2 libxml2" ;;
@@ -54,7 +55,6 @@ program_of() {
     nodejs) echo node ;;
     docker.io) echo dockerd ;;
     golang-go) echo go ;;
-    default-jre-headless) echo java ;;
     default-jdk-headless) echo javac ;;
     npm | shellcheck) echo "$1" ;;
   esac

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The test suites behind the Makefile's targets.
-# usage: test.sh test|sim|lint|ui|interop|apps|asan|tsan|release|packages|deploy|images|kubernetes|builds|arm64|unit|bench
+# usage: test.sh test|long|sim|lint|ui|interop|apps|asan|tsan|release|packages|deploy|images|kubernetes|builds|arm64|unit|bench
 #                [pytest arguments, for ui, interop, apps, deploy and kubernetes]
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -23,17 +23,44 @@ pytest() {  # BINARY ARGUMENT...
   KZ=$PWD/$1 timeout 3h /usr/bin/python3 -m pytest -q -p no:cacheprovider "${@:2}"
 }
 
-# The tests wait for timeouts half of the time, so there is one worker more than cores. tests/lib/kzlib/plugins/retry.py has the rule for retries.
+# The tests wait for timeouts half of the time, so there is one worker more than cores.
 pytest_parallel() {  # BINARY ARGUMENT...
+  pytest "$@" -n $((JOBS + 1)) --dist loadgroup
+}
+
+# For the suites that start Apache's servers. tests/lib/kzlib/plugins/retry.py has the rule.
+pytest_retrying_jvm_timeouts() {  # BINARY ARGUMENT...
   local list=$PWD/build/retry-list retries
   : > "$list"
-  pytest "$@" -n $((JOBS + 1)) --dist loadgroup --retry-list="$list" && return
+  pytest_parallel "$@" --retry-list="$list" && return
   mapfile -t retries < "$list"
   ((${#retries[@]} > 0)) || return 1
-  step "Retrying tests that depend on Apache's JVM servers"
+  step "Retrying tests in which Apache's JVM did not start in time"
   printf 'RETRY %s\n' "${retries[@]}"
   pytest "$1" "${retries[@]}"
 }
+
+run_ctest() {  # PRESET ARGUMENT...
+  ctest --test-dir "build/$1" --output-on-failure --no-tests=error -j "$JOBS" "${@:2}"
+}
+
+# Runs a command in the processor time that the end-to-end tests leave. It must not link kz again, because they run it.
+# Job control gives the command its own process group, so that a failure of the tests also stops its children.
+start_background() {  # COMMAND...
+  trap 'jobs -rp | xargs -r -I GROUP kill -- -GROUP' EXIT
+  set -m
+  (renice -n 19 $BASHPID > /dev/null && "$@") < /dev/null > build/dev/background.log 2>&1 &
+  background=$!
+  set +m
+}
+
+# Shows the output of that command until it ends, and returns its status.
+finish_background() {
+  tail -n +1 -f --pid="$background" build/dev/background.log
+  wait "$background"
+}
+
+long_ctest() { build dev tests/all && run_ctest dev -L long --timeout 3600; }
 
 # The web console's type checker, formatter and accessibility checker. The build does not use this node_modules.
 install_web_tools() { (cd cmd/ui/web && npm ci --prefer-offline --silent); }
@@ -45,21 +72,26 @@ case ${1:?which suite?} in
     step Generated documentation
     scripts/docs.sh build/dev/kz --check
     step "End-to-end tests (the unit tests are built meanwhile)"
-    # `tests/all` leaves out kz, which must not be linked again while the tests run it.
-    # Job control gives the build its own process group, so that a failure of the tests also stops ninja.
-    trap 'jobs -rp | xargs -r -I GROUP kill -- -GROUP' EXIT
-    set -m
-    (renice -n 19 $BASHPID && build dev tests/all) < /dev/null > build/dev/build-tests.log 2>&1 &
-    set +m
-    pytest_parallel build/dev/kz tests/style tests/model tests/e2e tests/cli
-    wait $! || { cat build/dev/build-tests.log; exit 1; }
+    start_background build dev kz_unit_tests
+    pytest_parallel build/dev/kz tests/{style,model,e2e,cli} -m 'not (jvm or slow)'
     step Unit and simulation tests
-    ctest --test-dir build/dev --output-on-failure -j "$JOBS"
+    finish_background
+    run_ctest dev -LE long
+    ;;
+  long)
+    step Build
+    build dev kz
+    step "Slow end-to-end tests and comparisons with Apache (the C++ tests run meanwhile)"
+    start_background long_ctest
+    tests/tools/peers.sh
+    pytest_retrying_jvm_timeouts build/dev/kz tests/{style,model,e2e,cli} -m 'jvm or slow'
+    step "Slow unit and simulation tests, and the fuzz corpora"
+    finish_background
     ;;
   sim)
     step "Simulation tests with all their seeds"
     build soak kz_test_{cluster,ensemble,zab,storage,client,admin}
-    ctest --test-dir build/soak --output-on-failure -j "$JOBS" -R 'unit_(cluster|ensemble|zab|storage|client|admin)$'
+    run_ctest soak -R 'unit_(cluster|ensemble|zab|storage|client|admin)(_slow)?$'
     ;;
   lint)
     step "clang-format, ruff and shellcheck"
@@ -94,7 +126,7 @@ case ${1:?which suite?} in
     build dev all
     tests/tools/peers.sh
     (($# > 1)) || set -- interop tests/interop
-    pytest_parallel build/dev/kz "${@:2}"
+    pytest_retrying_jvm_timeouts build/dev/kz "${@:2}"
     ;;
   apps)
     step Real applications
@@ -106,20 +138,21 @@ case ${1:?which suite?} in
   asan)
     step AddressSanitizer and UndefinedBehaviorSanitizer
     build asan all
-    ASAN_OPTIONS=detect_stack_use_after_return=1:detect_leaks=1 ctest --test-dir build/asan --output-on-failure -j "$JOBS" --timeout 1800
+    ASAN_OPTIONS=detect_stack_use_after_return=1:detect_leaks=1 run_ctest asan --timeout 1800
     KZ_SANITIZER=asan pytest_parallel build/asan/kz tests/e2e/test_{kcat,robustness,zookeeper,new_user,tools,faults_under_load}.py
     ;;
   tsan)
     step ThreadSanitizer
-    build tsan kz kz_test_base kz_test_bytes kz_test_net kz_test_storage kz_test_server
+    build tsan kz kz_test_{base,text,bytes,net,storage,server}
     export TSAN_OPTIONS="suppressions=$PWD/tests/tools/tsan.supp exitcode=66 halt_on_error=1"
-    ctest --test-dir build/tsan --output-on-failure -j "$JOBS" --timeout 900 -R 'unit_(base|bytes|net|storage|server)$'
+    run_ctest tsan --timeout 900 -R 'unit_(base|text|bytes|net|storage|server)(_slow)?$'
     KZ_SANITIZER=tsan pytest_parallel build/tsan/kz tests/e2e/test_{kcat,robustness,faults_under_load,blocked_disk}.py
     ;;
   release)
     step The static binary
     pytest dist/kz tests/release
-    pytest_parallel dist/kz tests/e2e tests/cli
+    tests/tools/peers.sh
+    pytest_retrying_jvm_timeouts dist/kz tests/e2e tests/cli
     ;;
   packages)
     step The deb, the rpm and the archives
@@ -164,7 +197,7 @@ case ${1:?which suite?} in
     build arm64 kz kz_null_broker kz_unit_tests
     scripts/release.sh arm64
     step "Unit tests under qemu"
-    ctest --test-dir build/arm64 --output-on-failure -j "$JOBS" --timeout 3600 -R '^unit_'
+    run_ctest arm64 --timeout 3600 -R '^unit_'
     for bytes in 16384 65536; do qemu-aarch64 -p $bytes build/arm64/tests/kz_test_storage --source-file='*page_cache*,*posix_fs*'; done
     step "Servers under qemu, alone and together with x86-64"
     build dev kz

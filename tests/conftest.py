@@ -10,12 +10,18 @@ pytest_plugins = ["kzlib.plugins.client_cleanup", "kzlib.plugins.jvm_guard", "kz
 os.environ.setdefault("KZ_ASSERT_NONBLOCKING", "1")  # a broker aborts if a reactor or control thread accesses a file
 
 
+def scheduling_rank(item):
+    if item.get_closest_marker("xdist_group"):
+        return 0  # also for a slow test, because the tests of a group keep their order
+    return 1 if item.get_closest_marker("slow") else 2
+
+
 @pytest.hookimpl(tryfirst=True)  # must run before xdist reads the group marks
 def pytest_collection_modifyitems(config, items):
     """Groups tests for `pytest -n N --dist loadgroup`.
 
-    Tests that share a module-scoped server run on the same worker. These groups are scheduled first, and ungrouped
-    tests fill the gaps at the end of the run."""
+    Tests that share a module-scoped server run on the same worker. These groups are scheduled first, then the other
+    slow tests. The rest fills the gaps at the end of the run."""
     for item in items:
         shared = [
             name
@@ -30,7 +36,7 @@ def pytest_collection_modifyitems(config, items):
                 )
             )
     if hasattr(config, "workerinput"):
-        items.sort(key=lambda item: item.get_closest_marker("xdist_group") is None)
+        items.sort(key=scheduling_rank)
 
 
 @pytest.fixture(scope="session")

@@ -342,6 +342,7 @@ def test_a_producer_that_has_worked_waits_for_a_restart(two_brokers):
     assert producer.returncode == 0, error
 
 
+@pytest.mark.slow
 def test_a_frozen_broker_hides_neither_the_cluster_nor_the_groups(two_brokers):
     c = two_brokers
     c.tool("group", "--reset-offsets", "--group", "g", "--topic", "t", "--to-earliest", "--execute", check=0)

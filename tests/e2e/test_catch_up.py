@@ -36,6 +36,7 @@ def nodes_of(member, parent):
         c.close()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kinds", MIXED)
 def test_follower_catches_up_from_the_log_on_disk(kz, tmp_path, kinds):
     """Server 1 misses 1,200 transactions on a tree of 8,000 znodes. That is more than the 500 that the leader keeps in

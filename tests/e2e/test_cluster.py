@@ -162,6 +162,7 @@ def test_killed_broker_is_deregistered_immediately(cluster, topic):
     cluster.wait_in_sync(topic)
 
 
+@pytest.mark.slow
 def test_kills_under_load(cluster, topic):
     """Brokers are killed one after another, the controller among them, while an idempotent producer writes with
     acks=all."""

@@ -1,7 +1,8 @@
 """Every verb of `kz deploy`, on a pseudo cluster. The tests share the cluster, run in order, and each leaves it
 healthy.
 
-tests/deploy has the tests with ssh and systemd, and tests/unit/cmd/deploy those that end a run at each of its requests."""
+tests/deploy has the tests with ssh and systemd, and tests/unit/cmd/deploy those that end a run at each of its
+requests."""
 
 import json
 import os
@@ -120,6 +121,7 @@ def test_second_apply_changes_nothing(cluster):
     assert cluster.installed_files() == files and not cluster.restarted_since(pids)
 
 
+@pytest.mark.slow
 def test_dynamic_setting_changes_live_and_rolls_back(cluster):
     pids, text, before = cluster.pids(), cluster.file.read_text(), cluster.setting("message.max.bytes")
     cluster.set("kafka", "message.max.bytes", 2000000)
@@ -133,6 +135,7 @@ def test_dynamic_setting_changes_live_and_rolls_back(cluster):
     assert not cluster.restarted_since(pids)
 
 
+@pytest.mark.slow
 def test_killed_apply_is_finished_by_the_next(cluster):
     pids = cluster.pids()
     cluster.set("kafka", "offset.metadata.max.bytes", 5000)
@@ -148,6 +151,7 @@ def test_killed_apply_is_finished_by_the_next(cluster):
     assert cluster.setting("offset.metadata.max.bytes") == {"5000"}
 
 
+@pytest.mark.slow
 def test_broker_that_does_not_start_is_put_back(cluster):
     pids, text = cluster.pids(), cluster.file.read_text()
     cluster.set("kafka", "offset.metadata.max.bytes", f"${{file:{cluster.dir}/missing.properties:limit}}")
@@ -159,6 +163,7 @@ def test_broker_that_does_not_start_is_put_back(cluster):
     assert len(cluster.restarted_since(pids)) == 1
 
 
+@pytest.mark.slow
 def test_restart_on_a_terminal_asks_and_continues_after_ctrl_c(cluster):
     pids = cluster.pids()
     declined = Terminal(cluster.argv("restart"), cluster.dir)
@@ -178,6 +183,7 @@ def test_restart_on_a_terminal_asks_and_continues_after_ctrl_c(cluster):
     cluster.assert_records()
 
 
+@pytest.mark.slow
 def test_topic_with_one_replica_requires_accept_outage(cluster):
     pids = cluster.pids()
     cluster.create_topic("single", "--replica-assignment", 2)
@@ -188,6 +194,7 @@ def test_topic_with_one_replica_requires_accept_outage(cluster):
     cluster.tool("topics", "--delete", "--topic", "single")
 
 
+@pytest.mark.slow
 def test_extra_listener_serves_clients(cluster):
     original = cluster.file.read_text()
     ports = [kzlib.free_port() for _ in range(3)]
@@ -204,6 +211,7 @@ def test_extra_listener_serves_clients(cluster):
     cluster.file.write_text(original)
 
 
+@pytest.mark.slow
 def test_logs_and_exec(cluster):
     lines = cluster.deploy("logs", "-n", 2, "--role", "broker").stdout.splitlines()
     assert [line.split(": ")[0] for line in lines] == [f"node{number} broker" for number in (1, 1, 2, 2, 3, 3)]
@@ -223,6 +231,7 @@ def test_logs_and_exec(cluster):
     assert cluster.deploy("exec", "--host", "node2", "--", "echo oops >&2; exit 7", check=7).stderr == "oops\n"
 
 
+@pytest.mark.slow
 def test_frozen_broker_is_not_reported_as_running(cluster):
     frozen = next(
         server
@@ -239,6 +248,7 @@ def test_frozen_broker_is_not_reported_as_running(cluster):
     cluster.deploy("start")  # waits for the recovery
 
 
+@pytest.mark.slow
 def test_stop_and_start(cluster):
     cluster.deploy("stop", "--host", "node3", "--yes")
     pids = cluster.pids(check=1)
@@ -250,6 +260,7 @@ def test_stop_and_start(cluster):
     assert cluster.status()["partitions"]["under_replicated"] == 0
 
 
+@pytest.mark.slow
 def test_election_ports_change_only_while_the_ensemble_is_stopped(cluster):
     pids = cluster.pids()
     cluster.file.write_text(
@@ -264,6 +275,7 @@ def test_election_ports_change_only_while_the_ensemble_is_stopped(cluster):
     cluster.assert_records()
 
 
+@pytest.mark.slow
 def test_remove_gives_up_after_the_timeout_and_reverts_the_move(cluster):
     """The throttle lets one fetch of 1 MiB through, and then none for about ten seconds."""
     text, pids = cluster.file.read_text(), cluster.pids()
@@ -288,6 +300,7 @@ def test_remove_gives_up_after_the_timeout_and_reverts_the_move(cluster):
     cluster.tool("topics", "--delete", "--topic", "large")
 
 
+@pytest.mark.slow
 def test_add_and_remove_a_host_with_both_servers(cluster):
     text = cluster.file.read_text()
     cluster.add_host(4)
@@ -303,6 +316,7 @@ def test_add_and_remove_a_host_with_both_servers(cluster):
     assert "cannot do without" in cluster.deploy("remove", "node3", "--yes", check=1).stderr
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "directory, command, message",
     [
@@ -324,6 +338,7 @@ def test_changed_directory_is_rejected_by_stop_and_destroy(cluster, directory, c
     assert not cluster.restarted_since(pids)
 
 
+@pytest.mark.slow
 def test_destroy_keeps_the_data_unless_it_is_asked_for(cluster):
     terminal = Terminal(cluster.argv("destroy"), cluster.dir)
     terminal.expect('Type "kafka" to confirm: ')

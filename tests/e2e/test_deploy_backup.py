@@ -10,6 +10,8 @@ import pytest
 import kzlib
 from kzlib.deploy.pseudo_cluster import PATIENT_PRODUCER, RECORDS, PseudoCluster
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(scope="module")
 def cluster(kz, tmp_path_factory):

@@ -13,6 +13,8 @@ import pytest
 import kzlib
 from kzlib.deploy.pseudo_cluster import PATIENT_PRODUCER, RECORDS, PseudoCluster
 
+pytestmark = pytest.mark.slow
+
 OWNER_FILES = "hosts/*/*/kz-deploy-kafka.id"
 
 

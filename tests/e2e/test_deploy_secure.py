@@ -15,6 +15,8 @@ from kzlib.deploy import verified_load
 from kzlib.kafka.load import Load
 from kzlib.security import certs
 
+pytestmark = pytest.mark.slow
+
 PORT_KEYS = ("port", "internal-port", "zookeeper-port", "quorum-port", "election-port")
 API_VERSIONS_REQUEST = bytes.fromhex("0000000a 0012 0000 00000001 ffff")
 METADATA_REQUEST = bytes.fromhex("0000000e 0003 0001 00000001 ffff ffffffff")

@@ -105,6 +105,7 @@ def test_replica_verification_continues_without_a_broker(three, tmp_path):
         p.kill()
 
 
+@pytest.mark.slow
 def test_brokers_restart_under_load(three):
     """Each broker is stopped or killed in turn. No acknowledged record is lost, and consumer groups keep working."""
     three.tool("topics", "--create", "--topic", "t", "--partitions", 3, check=0)

@@ -32,6 +32,7 @@ SESSIONS = {
     "troubleshooting": (1, ["docs/troubleshooting.md"]),
     "manual-setup": (3, ["docs/manual-setup.md", "docs/backup-restore.md", "docs/migration.md"]),
 }
+QUICK_SESSIONS = ("readme", "getting-started", "install")
 
 # Hides the machine's /tmp, where the sample configurations store data, but keeps the directory with the fake ssh ($1).
 PRIVATE_DIRECTORIES = """
@@ -70,7 +71,9 @@ def run_step(host, step):
 
 
 @pytest.mark.skipif(not hosts.possible(), reason="needs root for namespaces")
-@pytest.mark.parametrize("session", SESSIONS)
+@pytest.mark.parametrize(
+    "session", [name if name in QUICK_SESSIONS else pytest.param(name, marks=pytest.mark.slow) for name in SESSIONS]
+)
 def test_commands_work_as_shown(kz, session):
     count, pages = SESSIONS[session]
     cluster = hosts.Network({f"kafka{i}": f"10.23.0.{i}" for i in range(1, count + 1)})

@@ -374,6 +374,7 @@ def test_others_are_served_during_large_decompression(broker):
     assert not select.select([attacker], [], [], 0)[0]
 
 
+@pytest.mark.slow
 @needs_memory_limit
 def test_replication_continues_during_attacks(kz, dev, broker, tmp_path):
     properties = tmp_path / "follower.properties"
@@ -405,6 +406,7 @@ def test_replication_continues_during_attacks(kz, dev, broker, tmp_path):
     assert "Cannot fetch from broker 0" not in follower.output()
 
 
+@pytest.mark.slow
 @needs_memory_limit
 def test_the_configurations_in_a_create_topics_response_are_bounded(broker):
     policy_violation = 44
@@ -424,6 +426,7 @@ def test_requests_wait_for_worker_memory(broker):
         assert all(pool.map(lambda _: broker.send(data).recv(4), range(10)))
 
 
+@pytest.mark.slow
 @needs_memory_limit
 def test_jobs_of_closed_connections_are_bounded(broker):
     data = request("Produce", 7, **produce_of(zeros(60), acks=0))
@@ -432,6 +435,7 @@ def test_jobs_of_closed_connections_are_bounded(broker):
     broker.logged("Dropped batches of a Produce request with acks=0 from /127.0.0.1:")
 
 
+@pytest.mark.slow
 def test_decompression_per_request_is_bounded(broker):
     codes = broker.client.ask("Produce", 7, **produce_of(zeros(100), copies=25))["Responses"][0]["PartitionResponses"]
     assert [p["ErrorCode"] for p in codes] == [0] * 22 + [10] * 3  # MESSAGE_TOO_LARGE
@@ -464,6 +468,7 @@ def test_a_huge_batch_is_never_held_in_memory(broker):
     assert broker.peak_mib() < 200
 
 
+@pytest.mark.slow
 def test_live_and_ready_report_a_stuck_thread(broker):
     def page(name):
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))

@@ -5,7 +5,6 @@ tests/interop/test_jmx_exporter.py compares the series with those of the real ex
 import contextlib
 import http.client
 import socket
-import urllib.request
 
 import pytest
 
@@ -179,6 +178,7 @@ def test_the_count_of_unclean_elections_stays_when_the_controller_moves(kz, tmp_
         assert metric(second, "controllerstats_uncleanleaderelections_total") == 1
 
 
+@pytest.mark.slow
 def test_scrapes_that_nobody_reads_give_way(kz, files, rules):
     port = kzlib.free_port()
     large = f"rules: [{{pattern: '<>(\\w+)', name: $1{'x' * 120_000}}}]"  # more than sockets buffer

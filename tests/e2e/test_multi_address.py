@@ -90,6 +90,7 @@ def scenario(kz, directory, kinds):
         close(c)
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not hosts.possible(), reason="needs root and network namespaces")
 def test_one_of_two_networks_fails(kz, tmp_path):
     r = subprocess.run(

@@ -199,6 +199,7 @@ def test_no_login_and_no_permission(kz, tmp_path):
         assert_cause(run_all(kz, tmp_path, address, only(names), login), "(?i)permission|authoriz")
 
 
+@pytest.mark.slow
 def test_advertised_name_that_does_not_resolve(kz, tmp_path):
     extra = (
         "advertised.listeners=PLAINTEXT://127.0.0.1:{own},OUT://broker.invalid:{port}\n"

@@ -31,6 +31,7 @@ def cluster(kz, tmp_path_factory):
     c.close()
 
 
+@pytest.mark.slow
 def test_get_offsets_sends_one_request_per_broker_for_ten_thousand_partitions(cluster, topic):
     cluster.create_topic(topic, 10000, 1)
     cluster.tool("get-offsets", "--topic", topic, check=0)  # returns when all partitions have a leader

@@ -131,6 +131,7 @@ def test_a_move_completes_when_an_election_puts_its_target_into_the_isr(cluster,
     wait_in_place(cluster, topic, {0: [target.id]})
 
 
+@pytest.mark.slow
 def test_moves_while_brokers_die(cluster, topic):
     """Reassignments are started, replaced and canceled at random while brokers are killed, including the controller."""
     create(cluster, topic, "0:1,1:2,2:0")

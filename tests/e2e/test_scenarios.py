@@ -86,6 +86,7 @@ def wait_stopped(host):
 A = {"h18": "192.168.30.18", "h19": "192.168.30.19", "h20": "192.168.30.20"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("cluster", [A], indirect=True)
 def test_a_three_hosts(kz, cluster):
     """Starts ZooKeeper with its init script on three hosts. The first majority elects its highest id, and the third
@@ -218,6 +219,7 @@ def test_b_pseudo_cluster(kz, cluster):
 C = {"n1": "172.17.8.101", "n2": "172.17.8.102", "n3": "172.17.8.103"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("cluster", [C], indirect=True)
 def test_c_install_script(kz, cluster):
     """Runs the start, reload and stop commands of the systemd units."""

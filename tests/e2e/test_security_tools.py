@@ -235,6 +235,7 @@ def test_context_supplies_credentials(cluster, tmp_path):
     assert "may require SASL authentication" in elsewhere.stderr
 
 
+@pytest.mark.slow
 def test_clients_reauthenticate_under_load(cluster, topic):
     c = cluster
     c.run_as(

@@ -126,6 +126,7 @@ def test_a_group_misses_nothing_between_two_runs(dev, topic):
     assert p.stdout == "meanwhile\n"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "strategy", ["RangeAssignor", "RoundRobinAssignor", "StickyAssignor", "CooperativeStickyAssignor"]
 )

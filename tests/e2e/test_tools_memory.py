@@ -62,6 +62,7 @@ def idle_kb(own_dev, tmp_path):
     return peak_memory(own_dev, {"topics --list": "\na\n"}, tmp_path / "output")["topics --list"]
 
 
+@pytest.mark.slow
 def test_ten_thousand_partitions_fit_in_ten_megabytes(own_dev, idle_kb, tmp_path):
     for i in range(100):
         own_dev.create_topic(f"a-{i:02}", 1)
@@ -70,6 +71,7 @@ def test_ten_thousand_partitions_fit_in_ten_megabytes(own_dev, idle_kb, tmp_path
     assert max(peak_kb.values()) - idle_kb < GROWTH_MAX_KB, (idle_kb, peak_kb)
 
 
+@pytest.mark.slow
 def test_a_hundred_thousand_offsets_fit_in_ten_megabytes(own_dev, idle_kb, tmp_path):
     own_dev.create_topic("read", 100)
     groups = [f"group-{i}" for i in range(1000)]

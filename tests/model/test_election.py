@@ -54,11 +54,13 @@ def test_kz_is_never_worse_than_apache_and_elects_the_best_log(tmp_path, bounds)
     assert "errors: 0" in output and not re.search("Search not completed|too small|MEMLIM", output)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bug", macros_of("BUG_"))
 def test_every_rule_is_needed(tmp_path, bug):
     assert "assertion violated" in verify(tmp_path, BOUNDS_OF_MACRO.get(bug, KZ) | {bug: 1})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("limit", macros_of("LIMIT_"))
 def test_every_limit_is_real(tmp_path, limit):
     assert "assertion violated" in verify(tmp_path, KZ | {limit: 1})

@@ -92,6 +92,13 @@ def test_nothing_runs_as_root_if_all_is_installed(system):
     assert system.run("packages.sh", "test") == ("", "")
 
 
+@pytest.mark.parametrize("task, needs_java", [("test", False), ("interop", True), ("test-release", True)])
+def test_java_is_installed_only_for_comparisons_with_apache(system, task, needs_java):
+    system.add_apt(["1.83"], [19])
+    commands = system.run("packages.sh", task)[1]
+    assert bool(re.search(r"jre|jdk|java|maven| zookeeper\s", commands)) == needs_java
+
+
 def test_a_package_that_apt_lacks_is_named_and_the_others_are_installed(system):
     system.add_apt(["1.83"], [19], absent=["spin"])
     output, commands = system.run("packages.sh", "test")
