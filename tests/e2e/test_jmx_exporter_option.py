@@ -178,23 +178,30 @@ def test_the_count_of_unclean_elections_stays_when_the_controller_moves(kz, tmp_
         assert metric(second, "controllerstats_uncleanleaderelections_total") == 1
 
 
-@pytest.mark.slow
+def connect_with_small_buffers(port):
+    """Linux would buffer many megabytes. It sizes the server's send buffer by the segment size."""
+    client = socket.socket()
+    client.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 16384)
+    client.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1024)
+    client.settimeout(kzlib.LIMIT)
+    client.connect(("127.0.0.1", port))
+    return client
+
+
 def test_scrapes_that_nobody_reads_give_way(kz, files, rules):
     port = kzlib.free_port()
-    large = f"rules: [{{pattern: '<>(\\w+)', name: $1{'x' * 120_000}}}]"  # more than sockets buffer
+    large = f"rules: [{{pattern: '<>(\\w+)', name: $1{'x' * 25_000}}}]"  # more than sockets buffer
     rules.write_text(large)
     with serving(kz, files, "zookeeper-server-start", {"KAFKA_OPTS": jmx.agent(port, rules)}):
         with contextlib.ExitStack() as stack:
             responses = []
             for _ in range(10):
                 jmx.replace_rules(rules, large)  # so that no two share a page
-                connection = http.client.HTTPConnection("127.0.0.1", port, timeout=kzlib.LIMIT)
-                stack.callback(connection.close)
-                connection.connect()
-                connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 17)  # or it can grow to 32 MiB
+                connection = http.client.HTTPConnection("127.0.0.1", port)
+                connection.sock = stack.enter_context(connect_with_small_buffers(port))
                 connection.request("GET", "/metrics")
                 responses.append(connection.getresponse())
-            responses[0].read(6 << 20)  # more than the send buffer of 4 MiB
+            responses[0].read(1 << 20)
             jmx.replace_rules(rules, RULES)
             assert jmx.total(jmx.series(port), "nodes") == 5
             # The kernel fills the buffers of the nine idle sockets in any order, so any of them can be the idlest.
