@@ -287,6 +287,7 @@ def test_c_install_script(kz, cluster):
 D = {"hadoop102": "172.18.0.102", "hadoop103": "172.18.0.103", "hadoop104": "172.18.0.104"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("cluster", [D], indirect=True)
 def test_d_cluster_scripts(kz, cluster):
     """Installs on one host, copies to the others with xsync.sh, and runs zk.sh and kf.sh over ssh. Kafka uses the

@@ -7,6 +7,7 @@ import random
 import time
 
 import confluent_kafka
+import pytest
 from confluent_kafka import TopicPartition
 
 import kzlib
@@ -195,6 +196,7 @@ def test_long_transaction_is_listed_and_terminated(dev, topic):
     assert_consumes(dev, topic, [], "--isolation-level", "read_committed")
 
 
+@pytest.mark.slow
 def test_transactions_are_atomic_across_broker_failures(kz, tmp_path):
     """Each of three brokers is killed and paused in turn. The partitions, the consumer and the copy must agree on every
     transaction."""
