@@ -33,7 +33,7 @@ def cluster(kz, tmp_path_factory):
 
 @pytest.mark.slow
 def test_get_offsets_sends_one_request_per_broker_for_ten_thousand_partitions(cluster, topic):
-    cluster.create_topic(topic, 10000, 1)
+    cluster.create_topic(topic, 10000, 1, "--command-config", kzlib.REPO / "tests/e2e/long_timeouts.properties")
     cluster.tool("get-offsets", "--topic", topic, check=0)  # returns when all partitions have a leader
     for relay in cluster.relays:
         relay.requests.clear()
