@@ -13,6 +13,7 @@
 #include "cmd/kafka/common/tool.h"
 #include "cmd/run_command.h"
 #include "core/base/error_text.h"
+#include "core/base/failure.h"
 #include "core/client/zk/zk_client.h"
 #include "storage/fs.h"
 
@@ -32,30 +33,25 @@ constexpr Option kContextOptions[] = {
      .help = "A properties file with client settings, such as TLS and SASL."},
     kOutputOption};
 
-using ContextResult = std::expected<std::string, std::string>;  // a text or an error message
-
 // Replaces kz.toml atomically with edit(its text). The file may hold passwords, so only its owner may read it.
-std::expected<void, std::string> edit_config_file(const std::function<ContextResult(const std::string&)>& edit) {
-  if (config_path().empty()) return std::unexpected("neither KZ_CONFIG nor HOME is set");
+Fallible<void> edit_config_file(const std::function<Fallible<std::string>(const std::string&)>& edit) {
+  if (config_path().empty()) return failure("neither KZ_CONFIG nor HOME is set");
   std::error_code unresolved;
   std::string path = std::filesystem::weakly_canonical(config_path(), unresolved);  // keeps a symbolic link
   if (unresolved) path = config_path();
-  const auto failure = [&](const Error& error) { return std::unexpected(path + ": " + error_text(error)); };
   storage::FileSystem& fs = storage::posix_fs();
   const std::string directory = storage::parent_directory(path);
-  if (const auto created = fs.create_directories(directory); !created) return failure(created.error());
+  KZ_RETURN_IF_ERROR(with_context(fs.create_directories(directory), path));
   // Excludes a simultaneous edit until the process exits.
   if (const int fd = ::open(directory.c_str(), O_RDONLY | O_CLOEXEC); fd >= 0) ::flock(fd, LOCK_EX);
   const auto text = fs.read_file(path);
-  if (!text && text.error().code != Errc::kNotFound) return failure(text.error());
+  if (!text && text.error().code != Errc::kNotFound) return failure(path, text.error());
   KZ_TRY(const std::string edited, edit(text.value_or("")));
-  if (const auto written = fs.write_private(path, edited); !written) {
-    return failure(written.error());
-  }
+  KZ_RETURN_IF_ERROR(with_context(fs.write_private(path, edited), path));
   return {};
 }
 
-ContextResult list_contexts(Format format) {
+Fallible<std::string> list_contexts(Format format) {
   static constexpr Column kColumns[] = {{"context"}, {"current"}, {"bootstrap_server"}, {"zookeeper"}};
   KZ_TRY(const auto contexts, configured_contexts(is_client_property));
   if (contexts.empty() && format == Format::kClassic) {
@@ -76,41 +72,39 @@ ContextResult list_contexts(Format format) {
   return out.take();
 }
 
-ContextResult use_context(const std::string& name) {
+Fallible<std::string> use_context(const std::string& name) {
   KZ_RETURN_IF_ERROR(edit_config_file([&](const std::string& text) { return with_current_context(text, name); }));
   const std::string overriding = process_variable("KZ_CONTEXT");
   if (!overriding.empty() && overriding != name) hint("KZ_CONTEXT=" + overriding + " overrides this; unset it");
   return "The current context is " + name + ".\n";
 }
 
-ContextResult add_context(const std::string& name, const Parsed& parsed) {
+Fallible<std::string> add_context(const std::string& name, const Parsed& parsed) {
   std::map<std::string, std::string> values;
   if (const auto servers = parsed.maybe("bootstrap-server")) {
     const auto list = parse_bootstrap(*servers);
-    if (!list.bad.empty() || list.servers.empty())
-      return std::unexpected("'" + *servers + "' is not a list of host:port");
+    if (!list.bad.empty() || list.servers.empty()) return failure("'" + *servers + "' is not a list of host:port");
     values["bootstrap-server"] = *servers;
   }
   if (const auto connect = parsed.maybe("zookeeper")) {
-    if (!client::parse_zk_connect(*connect))
-      return std::unexpected("'" + *connect + "' is not a ZooKeeper connect string");
+    if (!client::parse_zk_connect(*connect)) return failure("'" + *connect + "' is not a ZooKeeper connect string");
     values["zookeeper"] = *connect;
   }
-  if (values.empty()) return std::unexpected("add needs -b HOST:PORT or --zookeeper HOST:PORT");
+  if (values.empty()) return failure("add needs -b HOST:PORT or --zookeeper HOST:PORT");
   if (const auto file = parsed.maybe("command-config")) {
-    if (!storage::posix_fs().exists(*file)) return std::unexpected("there is no file " + *file);
+    if (!storage::posix_fs().exists(*file)) return failure("there is no file " + *file);
     values["command-config"] = std::filesystem::absolute(*file);
   }
-  KZ_RETURN_IF_ERROR(edit_config_file([&](const std::string& text) { return with_context(text, name, values); }));
+  KZ_RETURN_IF_ERROR(edit_config_file([&](const std::string& text) { return with_context_table(text, name, values); }));
   return current_context() == name
              ? "Added context " + name + ". It is the current one.\n"
              : fmt::format("Added context {0}. `kz context use {0}` makes it the current one.\n", name);
 }
 
 int run_context(const Invocation& invocation, const Parsed& parsed) {
-  const ContextResult result = invocation.verb == "use"   ? use_context(parsed.words()[0])
-                               : invocation.verb == "add" ? add_context(parsed.words()[0], parsed)
-                                                          : list_contexts(format_of(parsed.get("output")));
+  const Fallible<std::string> result = invocation.verb == "use"   ? use_context(parsed.words()[0])
+                                       : invocation.verb == "add" ? add_context(parsed.words()[0], parsed)
+                                                                  : list_contexts(format_of(parsed.get("output")));
   if (result) return print_text(*result);
   fmt::print(stderr, "kz context: {}\n", result.error());
   return 1;

@@ -23,6 +23,7 @@
 #include "cmd/kafka/common/tool.h"
 #include "cmd/process/logging.h"
 #include "cmd/process/wait_policy.h"
+#include "core/base/failure.h"
 #include "core/text/escape.h"
 #include "core/text/join.h"
 
@@ -59,12 +60,12 @@ bool has_address(const Configured& configured) {
 }
 
 // A script such as kafka-topics.sh must not reach the current context because its address is an empty variable.
-std::expected<Configured, std::string> read_configured(const Invocation& invocation, const Translation& translation) {
+Fallible<Configured> read_configured(const Invocation& invocation, const Translation& translation) {
   if (!invocation.by_own_name() && !translation.context) return {};
   if (translation.context) select_context(*translation.context);
   KZ_TRY(Configured configured, configured_defaults(*invocation.command, is_client_property));
   if (translation.context && !has_address(configured)) {
-    return std::unexpected(
+    return failure(
         fmt::format("{}: [contexts.{}] has no address that this command can use", config_path(), *translation.context));
   }
   return configured;
@@ -148,7 +149,7 @@ int run_command(const Invocation& typed) {
   invocation.args = translation->args;
   auto configured = read_configured(invocation, *translation);
   if (!configured) {
-    std::fprintf(stderr, "kz: %s\n", configured.error().c_str());
+    std::fprintf(stderr, "kz: %s\n", configured.error().text().c_str());
     return 1;
   }
   const bool context_has_address = has_address(*configured);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cmd/cli/option_table.h"
+#include "core/base/failure.h"
 #include "core/text/edit_distance.h"
 #include "core/text/join.h"
 
@@ -73,26 +74,27 @@ Flag find_flag(const std::vector<const Option*>& options, const std::string& nam
   return out;
 }
 
-std::string check_value(const Option& o, const std::string& value) {
+Fallible<void> check_value(const Option& o, const std::string& value) {
   if (const std::string all = "|" + std::string(o.choices) + "|";
       all != "||" && all.find("|" + value + "|") == std::string::npos) {
     std::string names = o.choices;
     std::ranges::replace(names, '|', ',');
-    return "argument " + textual_name(o) + ": invalid choice: '" + value + "' (choose from {" + names + "})";
+    return failure("argument " + textual_name(o) + ": invalid choice: '" + value + "' (choose from {" + names + "})");
   }
   if (is_number_if_required(o, value)) return {};
-  return "argument " + textual_name(o) + ": could not convert '" + value + "' to " +
-         (o.kind == ArgKind::kLong ? "Long" : "Integer") + " (For input string: \"" + value + "\")";
+  return failure("argument " + textual_name(o) + ": could not convert '" + value + "' to " +
+                 (o.kind == ArgKind::kLong ? "Long" : "Integer") + " (For input string: \"" + value + "\")");
 }
 
 // Like argparse4j, reports the last of the missing required arguments.
-std::string missing(const std::vector<const Option*>& options, const Parsed& parsed, std::string_view sub_command) {
+Fallible<void> check_required(const std::vector<const Option*>& options, const Parsed& parsed,
+                              std::string_view sub_command) {
   std::string problem;
   for (const Option* o : options) {
     if (o->required && !parsed.has(o->name) && !is_listed(sub_command, o->not_for))
       problem = "argument " + textual_name(*o) + " is required";
   }
-  if (!problem.empty()) return problem;
+  if (!problem.empty()) return failure(problem);
   for (const Option* o : options) {
     if (o->one_of[0] == '\0') continue;
     std::string names;
@@ -102,7 +104,7 @@ std::string missing(const std::vector<const Option*>& options, const Parsed& par
       if (!other->own) names += textual_name(*other) + " ";
       given = given || parsed.has(other->name);
     }
-    if (!given) return "one of the arguments " + names + "is required";
+    if (!given) return failure("one of the arguments " + names + "is required");
   }
   return {};
 }
@@ -181,11 +183,11 @@ class ArgparseParser {
     if (!out_.errors.empty()) return std::move(out_);
     if (command_.sub_commands[0] != '\0' && sub_.empty()) {
       reject("too few arguments");
-    } else if (std::string problem = missing(options_of(command_, ""), out_.parsed, sub_); !problem.empty()) {
+    } else if (const auto valid = check_required(options_of(command_, ""), out_.parsed, sub_); !valid) {
       sub_.clear();
-      reject(std::move(problem));
-    } else if (problem = missing(options_, out_.parsed, sub_); !problem.empty()) {
-      reject(std::move(problem));
+      reject(valid.error().text());
+    } else if (const auto complete = check_required(options_, out_.parsed, sub_); !complete) {
+      reject(complete.error().text());
     }
     return std::move(out_);
   }
@@ -266,7 +268,7 @@ class ArgparseParser {
       }
     }
     for (const std::string& w : words) {
-      if (std::string problem = check_value(o, w); !problem.empty()) return reject(std::move(problem));
+      if (const auto valid = check_value(o, w); !valid) return reject(valid.error().text());
     }
     auto& stored = values[o.name];
     if (!o.repeatable) stored.clear();

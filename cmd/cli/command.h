@@ -71,6 +71,7 @@ class Parsed {
 struct Command;
 
 // Why a command line was rejected. Branch on `kind` and `option`, never on the message.
+// Not a Failure, because each parser's style words the error from its kind and option.
 struct UsageError {
   enum class Kind : uint8_t {
     kOther,

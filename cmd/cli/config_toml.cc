@@ -75,7 +75,7 @@ bool is_dev(const Command& command) { return std::string_view(command.name) == "
 
 // The error is a complete message, with the file name and line.
 // Parses `text` instead of the file, if it is given.
-std::expected<toml::table, std::string> read_toml(const std::string& path, const std::string* text = nullptr) {
+Fallible<toml::table> read_toml(const std::string& path, const std::string* text = nullptr) {
   try {
     return text != nullptr ? toml::parse(*text) : toml::parse_file(path);
   } catch (const toml::parse_error& error) {
@@ -84,8 +84,8 @@ std::expected<toml::table, std::string> read_toml(const std::string& path, const
     const bool unquoted =
         std::ranges::any_of(std::array{"parsing value", "time", "date", "integer", "floating-point", "boolean"},
                             [&](const char* what) { return problem.find(what) != std::string::npos; });
-    return std::unexpected(path + ":" + std::to_string(error.source().begin.line) + ": " + problem +
-                           (unquoted ? "; strings must be quoted: \"localhost:9092\"" : ""));
+    return failure(path + ":" + std::to_string(error.source().begin.line) + ": " + problem +
+                   (unquoted ? "; strings must be quoted: \"localhost:9092\"" : ""));
   }
 }
 
@@ -120,17 +120,15 @@ std::string no_such_context(const std::string& path, const toml::table& root, co
 }
 
 // A missing file is empty, unless $KZ_CONFIG names it.
-std::expected<toml::table, std::string> read_optional_toml(const std::string& path) {
+Fallible<toml::table> read_optional_toml(const std::string& path) {
   if (environment_value("KZ_CONFIG").empty() && access(path.c_str(), F_OK) != 0) return toml::table();
   return read_toml(path);
 }
 
 // Reads the table that has the defaults of a command's options. The caller reads `subtable`.
-std::expected<std::map<std::string, std::string>, std::string> option_values(const std::string& path,
-                                                                             const toml::table& root,
-                                                                             const std::string& command,
-                                                                             std::span<const Option> options,
-                                                                             std::string_view subtable = {}) {
+Fallible<std::map<std::string, std::string>> option_values(const std::string& path, const toml::table& root,
+                                                           const std::string& command, std::span<const Option> options,
+                                                           std::string_view subtable = {}) {
   std::map<std::string, std::string> out;
   const toml::table* table = root[command].as_table();
   if (table == nullptr) return out;
@@ -139,35 +137,35 @@ std::expected<std::map<std::string, std::string>, std::string> option_values(con
     if (!subtable.empty() && name == subtable) continue;
     const auto option = std::ranges::find(options, name, &Option::name);
     if (option == options.end()) {
-      return std::unexpected(at(path, node) +
-                             fmt::format("[{0}] has no option '{1}'; `kz help {0}` lists them", command, name));
+      return failure(at(path, node) +
+                     fmt::format("[{0}] has no option '{1}'; `kz help {0}` lists them", command, name));
     }
     if (option->kind == ArgKind::kFlag ? !node.is_boolean() : option->kind == ArgKind::kInt && !node.is_integer()) {
-      return std::unexpected(at(path, node) + name + " must be " +
-                             (option->kind == ArgKind::kFlag ? "true or false" : "a number"));
+      return failure(at(path, node) + name + " must be " +
+                     (option->kind == ArgKind::kFlag ? "true or false" : "a number"));
     }
     if (node.value_exact<bool>() == false) continue;  // a flag is enabled by its presence
     const auto text = text_of(node);
-    if (!text) return std::unexpected(at(path, node) + name + " must be a string or a number");
+    if (!text) return failure(at(path, node) + name + " must be a string or a number");
     out[name] = *text;
   }
   return out;
 }
 
-std::expected<std::map<std::string, std::string>, std::string> context_values(
-    const std::string& path, const toml::table& root, const std::string& context,
-    bool (*is_client_property)(const std::string&)) {
+Fallible<std::map<std::string, std::string>> context_values(const std::string& path, const toml::table& root,
+                                                            const std::string& context,
+                                                            bool (*is_client_property)(const std::string&)) {
   const toml::table* table = root["contexts"][context].as_table();
-  if (table == nullptr) return std::unexpected(no_such_context(path, root, context));
+  if (table == nullptr) return failure(no_such_context(path, root, context));
   std::vector<std::pair<std::string, const toml::node*>> entries;
   flatten(*table, "", entries);
   std::map<std::string, std::string> out;
   for (auto& [name, node] : entries) {
     if (name == "bootstrap.servers") name = "bootstrap-server";  // accept the client property name too
     const auto text = text_of(*node);
-    if (!text) return std::unexpected(at(path, *node) + name + " must be a string, a number or a list of them");
+    if (!text) return failure(at(path, *node) + name + " must be a string, a number or a list of them");
     if (!is_client_property(name) && std::ranges::find(kContextKeys, name) == std::end(kContextKeys)) {
-      return std::unexpected(
+      return failure(
           at(path, *node) + "'" + name +
           "' is not a valid key; expected bootstrap-server, zookeeper, command-config or a Kafka client property");
     }
@@ -189,10 +187,10 @@ void select_context(std::string name) { selected_context() = std::move(name); }
 
 std::string current_context() { return chosen_context(read_optional_toml(config_path()).value_or(toml::table())); }
 
-std::expected<std::string, std::string> with_current_context(const std::string& text, const std::string& name) {
+Fallible<std::string> with_current_context(const std::string& text, const std::string& name) {
   const std::string path = config_path();
   KZ_TRY(const toml::table root, read_toml(path, &text));
-  if (!root["contexts"][name].is_table()) return std::unexpected(no_such_context(path, root, name));
+  if (!root["contexts"][name].is_table()) return failure(no_such_context(path, root, name));
   size_t begin = 0, end = 0;
   std::string line = "context = " + toml_string(name);
   if (const toml::node* old = root.get("context")) {
@@ -203,19 +201,19 @@ std::expected<std::string, std::string> with_current_context(const std::string& 
   }
   const std::string edited = text.substr(0, begin) + line + text.substr(end);
   if (const auto check = read_toml(path, &edited); check && file_context(*check) == name) return edited;
-  return std::unexpected(path + ": cannot change the key `context`; edit the file");
+  return failure(path + ": cannot change the key `context`; edit the file");
 }
 
-std::expected<std::string, std::string> with_context(const std::string& text, const std::string& name,
-                                                     const std::map<std::string, std::string>& values) {
+Fallible<std::string> with_context_table(const std::string& text, const std::string& name,
+                                         const std::map<std::string, std::string>& values) {
   const std::string path = config_path();
   KZ_TRY(const toml::table root, read_toml(path, &text));
   const auto bare = [](unsigned char c) { return std::isalnum(c) != 0 || c == '-' || c == '_'; };
   if (name.empty() || name[0] == '-' || !std::ranges::all_of(name, bare)) {
-    return std::unexpected("invalid name '" + name + "': use letters, digits, '-' and '_'");
+    return failure("invalid name '" + name + "': use letters, digits, '-' and '_'");
   }
   if (const toml::node* old = root["contexts"][name].node()) {
-    return std::unexpected(at(path, *old) + "context " + name + " already exists; edit the file to change it");
+    return failure(at(path, *old) + "context " + name + " already exists; edit the file to change it");
   }
   std::string edited = text + (text.empty() || text.ends_with('\n') ? "" : "\n") + "\n[contexts." + name + "]\n";
   for (const auto& [key, value] : values) edited += key + " = " + toml_string(value) + "\n";
@@ -231,8 +229,8 @@ bool reads_config(const Command& command) {
          has_option(command, "zookeeper");
 }
 
-std::expected<std::map<std::string, std::string>, std::string> configured_defaults(
-    const Command& command, bool (*is_client_property)(const std::string&)) {
+Fallible<std::map<std::string, std::string>> configured_defaults(const Command& command,
+                                                                 bool (*is_client_property)(const std::string&)) {
   std::map<std::string, std::string> out;
   if (!reads_config(command)) return out;
   const bool dev = is_dev(command);
@@ -240,17 +238,15 @@ std::expected<std::map<std::string, std::string>, std::string> configured_defaul
   const std::string path = config_path();
   if (path.empty() || access(path.c_str(), F_OK) != 0) {
     if (!environment_value("KZ_CONFIG").empty())
-      return std::unexpected("KZ_CONFIG is set to " + path + ", which does not exist");
+      return failure("KZ_CONFIG is set to " + path + ", which does not exist");
     if (const std::string context = requested_context(); !context.empty() && !dev) {
-      return std::unexpected((selected_context().empty() ? "KZ_CONTEXT is set to '" : "--context is '") + context +
-                             "', but there is no " + (path.empty() ? "kz.toml" : path) + " with a [contexts." +
-                             context + "]");
+      return failure((selected_context().empty() ? "KZ_CONTEXT is set to '" : "--context is '") + context +
+                     "', but there is no " + (path.empty() ? "kz.toml" : path) + " with a [contexts." + context + "]");
     }
     return out;
   }
-  const auto config = read_toml(path);
-  if (!config) return std::unexpected(config.error());
-  const toml::table& root = *config;
+  KZ_TRY(const auto config, read_toml(path));
+  const toml::table& root = config;
   if (dev) return option_values(path, root, "dev", command.options);
   const std::string context = chosen_context(root);
   if (context.empty()) return out;
@@ -262,7 +258,7 @@ std::expected<std::map<std::string, std::string>, std::string> configured_defaul
   return out;
 }
 
-std::expected<std::vector<Context>, std::string> configured_contexts(bool (*is_client_property)(const std::string&)) {
+Fallible<std::vector<Context>> configured_contexts(bool (*is_client_property)(const std::string&)) {
   const std::string path = config_path();
   KZ_TRY(const toml::table root, read_optional_toml(path));
   std::vector<Context> out;
@@ -276,7 +272,7 @@ std::expected<std::vector<Context>, std::string> configured_contexts(bool (*is_c
   return out;
 }
 
-std::expected<ConsoleConfig, std::string> configured_console(std::span<const Option> options) {
+Fallible<ConsoleConfig> configured_console(std::span<const Option> options) {
   const std::string path = config_path();
   KZ_TRY(toml::table root, read_optional_toml(path));
   ConsoleConfig out;
@@ -289,11 +285,11 @@ std::expected<ConsoleConfig, std::string> configured_console(std::span<const Opt
   const toml::node* users = root["ui"]["users"].node();
   if (users == nullptr) return out;
   constexpr const char* kUserForm = "a user is a table [ui.users.NAME] with the keys password-hash and roles";
-  if (!users->is_table()) return std::unexpected(at(path, *users) + kUserForm);
+  if (!users->is_table()) return failure(at(path, *users) + kUserForm);
   for (const auto& [name, node] : *users->as_table()) {
     const toml::table* user = node.as_table();
     if (user == nullptr || user->size() != 2 || !user->contains("password-hash") || !user->contains("roles")) {
-      return std::unexpected(at(path, node) + kUserForm);
+      return failure(at(path, node) + kUserForm);
     }
     out.users.push_back({std::string(name.str()), text_of(*user->get("password-hash")).value_or(""),
                          comma_list(text_of(*user->get("roles")).value_or("")), at(path, node)});

@@ -22,7 +22,7 @@
 #include <vector>
 
 #include "cmd/cli/command.h"
-#include "core/base/result.h"
+#include "core/base/failure.h"
 
 namespace kz::cmd {
 
@@ -34,24 +34,24 @@ void select_context(std::string name);
 std::string current_context();
 
 // These return the text of kz.toml after a change that keeps its comments, or a complete error message.
-std::expected<std::string, std::string> with_current_context(const std::string& text, const std::string& name);
-std::expected<std::string, std::string> with_context(const std::string& text, const std::string& name,
-                                                     const std::map<std::string, std::string>& values);
+Fallible<std::string> with_current_context(const std::string& text, const std::string& name);
+Fallible<std::string> with_context_table(const std::string& text, const std::string& name,
+                                         const std::map<std::string, std::string>& values);
 
 // Whether kz.toml applies to this command.
 bool reads_config(const Command& command);
 // Returns the values from kz.toml for the command's options, keyed by option name, together with the context's Kafka
 // client properties. `is_client_property` recognizes the keys of those properties. If the file is unreadable or
 // invalid, the error is a complete message with the file, line and key.
-std::expected<std::map<std::string, std::string>, std::string> configured_defaults(
-    const Command& command, bool (*is_client_property)(const std::string&));
+Fallible<std::map<std::string, std::string>> configured_defaults(const Command& command,
+                                                                 bool (*is_client_property)(const std::string&));
 struct Context {
   std::string name;
   std::map<std::string, std::string> values;
   bool is_chosen = false;  // the tools use this one
 };
 // Returns all contexts, sorted by name. Fails like configured_defaults().
-std::expected<std::vector<Context>, std::string> configured_contexts(bool (*is_client_property)(const std::string&));
+Fallible<std::vector<Context>> configured_contexts(bool (*is_client_property)(const std::string&));
 
 struct ConsoleUser {
   std::string name, password_hash;
@@ -64,7 +64,7 @@ struct ConsoleConfig {
   std::vector<ConsoleUser> groups;  // of a sign-on proxy; they have no password
 };
 // Returns the table [ui], which may set these options. Fails like configured_defaults().
-std::expected<ConsoleConfig, std::string> configured_console(std::span<const Option> options);
+Fallible<ConsoleConfig> configured_console(std::span<const Option> options);
 
 // Returns the value of `key` ("bootstrap-server" or "zookeeper") in every context.
 std::vector<std::string> configured_servers(std::string_view key);

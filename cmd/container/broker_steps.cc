@@ -12,6 +12,7 @@
 #include "cmd/kafka/common/znodes.h"
 #include "cmd/run_command.h"
 #include "core/admin/topics.h"
+#include "core/base/failure.h"
 #include "core/bytes/base64.h"
 #include "core/kafka/uuid.h"
 #include "core/kafka/znode/paths.h"
@@ -34,7 +35,7 @@ std::expected<std::unique_ptr<Znodes>, ToolError> open_zookeeper(const std::stri
   config::ConfigMap values;
   for (const auto& [key, setting] : settings) values[key] = setting.value;
   if (const auto resolved = resolve_variables(values); !resolved)
-    return std::unexpected(message_only_error(resolved.error()));
+    return std::unexpected(message_only_error(resolved.error().text()));
   ZkProperties properties;
   add_kafka_properties(values, properties);
   constexpr int32_t kSessionMs = 18000;
@@ -155,7 +156,7 @@ Done create_through_broker(AdminSession& session, const admin::NewTopic& topic) 
 int create_each(const Settings& topics, const std::function<Done(const admin::NewTopic&)>& create) {
   std::map<std::string, std::string> pending;  // with the last error
   for (const auto& entry : topics) pending[entry.first] = "";
-  const Probed created = retry_for(kStepTimeout, [&]() -> Probed {
+  const Fallible<void> created = retry_for(kStepTimeout, [&]() -> Fallible<void> {
     for (auto it = pending.begin(); it != pending.end();) {
       auto& [name, last_error] = *it;
       const Done done = create(new_topic(name, topics.at(name).value));
@@ -168,9 +169,9 @@ int create_each(const Settings& topics, const std::function<Done(const admin::Ne
       it = done ? pending.erase(it) : std::next(it);
     }
     if (pending.empty()) return {};
-    return std::unexpected(pending.begin()->first);
+    return failure(pending.begin()->first);
   });
-  return created ? 0 : print_failure("KAFKA_CREATE_TOPICS: giving up on topic " + created.error());
+  return created ? 0 : print_failure("KAFKA_CREATE_TOPICS: giving up on topic " + created.error().text());
 }
 
 }  // namespace
@@ -202,11 +203,11 @@ int prepare_broker(const ServerPlan& broker) {
 
 int create_topics(const ServerPlan& broker, const std::string& ready_url) {
   const auto give_up = [](const std::string& why) { return print_failure("KAFKA_CREATE_TOPICS: giving up: " + why); };
-  const Probed ready = retry_for(kStepTimeout, [&]() -> Probed {
+  const Fallible<void> ready = retry_for(kStepTimeout, [&]() -> Fallible<void> {
     KZ_RETURN_IF_ERROR(probe_url(ready_url));
     return {};
   });
-  if (!ready) return give_up("the broker is not ready: " + ready.error());
+  if (!ready) return give_up("the broker is not ready: " + ready.error().text());
   const Settings topics = with_prefix(broker.launch, kTopicPrefix);
   if (is_kraft_style(broker)) {
     const auto session = AdminSession::open(plaintext_address(broker.config), "");

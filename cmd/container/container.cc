@@ -62,12 +62,12 @@ int configure(const Plan& plan) {
   fmt::print("{}", plan.remedy);
   if (!plan.errors.empty()) return 1;
   const auto written = write_plan(plan);
-  return written ? 0 : print_failure(written.error());
+  return written ? 0 : print_failure(written.error().text());
 }
 
 int launch_from_files(Role role) {
   auto server = read_server_plan(role == Role::kKafka ? kBrokerFile : kZooKeeperFile);
-  if (!server) return print_failure(server.error());
+  if (!server) return print_failure(server.error().text());
   Plan plan;
   (role == Role::kKafka ? plan.broker : plan.zookeeper) = std::move(*server);
   return launch(plan);

@@ -21,28 +21,27 @@ std::string launch_file_of(const std::string& name) { return SystemHost().genera
 
 std::string generated_directory() { return storage::parent_directory(SystemHost().generated_path(kHealthFile)); }
 
-std::expected<void, std::string> write_server_plan(const std::string& name, const ServerPlan& server) {
+Fallible<void> write_server_plan(const std::string& name, const ServerPlan& server) {
   KZ_RETURN_IF_ERROR(write_generated_file(SystemHost().generated_path(name),
                                           std::string(config::kVariablesAppliedLine) + properties_text(server.config)));
   return write_generated_file(launch_file_of(name), properties_text(server.launch));
 }
 
-std::unexpected<std::string> cannot_write(const std::string& path, int error) {
-  return std::unexpected(
+std::unexpected<Failure> cannot_write(const std::string& path, int error) {
+  return failure(
       fmt::format("Cannot write {}: {}. Mount a writable volume or a tmpfs there", path, std::strerror(error)));
 }
 
 }  // namespace
 
-std::expected<void, std::string> create_generated_directory() {
+Fallible<void> create_generated_directory() {
   const std::string directory = generated_directory();
   if (directory == kConfigDirectory || ::mkdir(directory.c_str(), 0755) == 0) return {};
   struct stat status{};
   if (errno != EEXIST || ::lstat(directory.c_str(), &status) != 0) return cannot_write(directory, errno);
   // Its owner could replace the configuration.
   if (S_ISDIR(status.st_mode) && status.st_uid == ::geteuid()) return {};
-  return std::unexpected(
-      fmt::format("{} is not a directory of user {}. Remove it, or set TMPDIR", directory, ::geteuid()));
+  return failure(fmt::format("{} is not a directory of user {}. Remove it, or set TMPDIR", directory, ::geteuid()));
 }
 
 std::string find_generated_file(const std::string& name) {
@@ -59,7 +58,7 @@ std::string server_file(const std::string& name) {
   return SystemHost().exists(generated) ? generated : fmt::format("{}/{}", kConfigDirectory, name);
 }
 
-std::expected<void, std::string> write_generated_file(const std::string& path, const std::string& text, mode_t mode) {
+Fallible<void> write_generated_file(const std::string& path, const std::string& text, mode_t mode) {
   // A file of an earlier run may belong to another user. A mounted one cannot be removed, and is overwritten.
   ::unlink(path.c_str());
   const int fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, mode);
@@ -70,7 +69,7 @@ std::expected<void, std::string> write_generated_file(const std::string& path, c
   return cannot_write(path, error);
 }
 
-std::expected<void, std::string> write_plan(const Plan& plan) {
+Fallible<void> write_plan(const Plan& plan) {
   KZ_RETURN_IF_ERROR(create_generated_directory());
   if (plan.broker) KZ_RETURN_IF_ERROR(write_server_plan(kBrokerFile, *plan.broker));
   if (plan.zookeeper) KZ_RETURN_IF_ERROR(write_server_plan(kZooKeeperFile, *plan.zookeeper));
@@ -78,20 +77,18 @@ std::expected<void, std::string> write_plan(const Plan& plan) {
   return {};
 }
 
-std::expected<Settings, std::string> read_settings_file(const std::string& path) {
-  const auto text = SystemHost().read(path);
-  if (!text) return std::unexpected(fmt::format("Cannot read {}: {}", path, text.error()));
-  const auto properties = parse_properties(*text);
-  if (!properties)
-    return std::unexpected(fmt::format("{}:{}: {}", path, properties.error().detail, properties.error().what));
+Fallible<Settings> read_settings_file(const std::string& path) {
+  KZ_TRY(const auto text, with_context(SystemHost().read(path), fmt::format("Cannot read {}", path)));
+  const auto properties = parse_properties(text);
+  if (!properties) return failure(fmt::format("{}:{}: {}", path, properties.error().detail, properties.error().what));
   Settings out;
   for (const Property& p : *properties) out[p.key] = {p.value, path};
   return out;
 }
 
-std::expected<ServerPlan, std::string> read_server_plan(const std::string& name) {
+Fallible<ServerPlan> read_server_plan(const std::string& name) {
   auto settings = read_settings_file(server_file(name));
-  if (!settings) return std::unexpected(settings.error() + ". Run `kz container configure` first");
+  if (!settings) return failure(settings.error().text() + ". Run `kz container configure` first");
   // A start script may have written the configuration itself.
   return ServerPlan{std::move(*settings), read_settings_file(launch_file_of(name)).value_or(Settings())};
 }

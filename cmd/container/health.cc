@@ -12,6 +12,7 @@
 #include "cmd/process/daemon.h"
 #include "cmd/process/four_letter_client.h"
 #include "core/base/error_text.h"
+#include "core/base/failure.h"
 #include "core/text/host_port.h"
 #include "net/http/http_client.h"
 
@@ -29,26 +30,25 @@ net::TlsConfig own_zookeeper_tls() {
   return zk_client_tls(properties).value_or(net::TlsConfig{});
 }
 
-Probed probe_zookeeper(const HostPort& address, bool secure, HealthLevel level) {
+Fallible<void> probe_zookeeper(const HostPort& address, bool secure, HealthLevel level) {
   const auto response = send_four_letter_word(address.host, address.port, "srvr",
                                               secure ? own_zookeeper_tls() : net::TlsConfig{}, kSrvrTimeoutMs);
   if (response && response->contains("Mode: ")) return {};
   if (response && lacks_quorum(*response) && level == HealthLevel::kLive) return {};
-  if (response && lacks_quorum(*response)) return std::unexpected("the server is not part of a quorum");
+  if (response && lacks_quorum(*response)) return failure("the server is not part of a quorum");
   // A server need not trust its own certificate.
   if (secure && (response || response.error().code != Errc::kTimeout)) return probe_port(address);
-  return std::unexpected(address.text() + ": " +
-                         (response ? "unexpected response to srvr" : error_text(response.error())));
+  return failure(address.text() + ": " + (response ? "unexpected response to srvr" : error_text(response.error())));
 }
 
-Probed probe_server(const std::string& kind, const std::string& target, HealthLevel level) {
+Fallible<void> probe_server(const std::string& kind, const std::string& target, HealthLevel level) {
   if (target.starts_with("http://")) {
     const auto body = probe_url(target);
     if (body || (level == HealthLevel::kLive && net::is_response_error(body.error()))) return {};
-    return std::unexpected(target + ": " + body.error());
+    return failure(target, body.error());
   }
   const auto address = parse_host_port(target);
-  if (!address) return std::unexpected("'" + target + "' is not host:port");
+  if (!address) return failure("'" + target + "' is not host:port");
   if (kind == kZooKeeperProbe || kind == kSecureZooKeeperProbe)
     return probe_zookeeper(*address, kind != kZooKeeperProbe, level);
   return probe_port(*address);
@@ -76,9 +76,9 @@ int check_health(Role role, HealthLevel level) {
   }
   int status = 0;
   for (const auto& [kind, target] : probes) {
-    const Probed result = probe_server(kind, target.value, level);
+    const Fallible<void> result = probe_server(kind, target.value, level);
     const std::string state = level == HealthLevel::kLive ? "live" : "ready";
-    fmt::print("{}: {}\n", kind, result ? state : "not " + state + ": " + result.error());
+    fmt::print("{}: {}\n", kind, result ? state : "not " + state + ": " + result.error().text());
     if (!result) status = 1;
   }
   return status;

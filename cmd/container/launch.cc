@@ -18,6 +18,7 @@
 #include "cmd/process/log_level_list.h"
 #include "cmd/process/random_bytes.h"
 #include "core/base/error_text.h"
+#include "core/base/failure.h"
 #include "core/jmx/agent_option.h"
 #include "core/text/host_port.h"
 #include "core/text/text.h"
@@ -55,7 +56,7 @@ struct ReadinessEndpoint {
   std::vector<std::string> overrides;  // arguments of kafka-server-start
 };
 
-std::expected<ReadinessEndpoint, std::string> choose_readiness_endpoint(const Settings& config) {
+Fallible<ReadinessEndpoint> choose_readiness_endpoint(const Settings& config) {
   ReadinessEndpoint endpoint;
   HostPort address{value_of(config, "kz.metrics.host"),
                    parse_port(trim(value_of(config, "kz.metrics.port"))).value_or(0)};
@@ -67,7 +68,7 @@ std::expected<ReadinessEndpoint, std::string> choose_readiness_endpoint(const Se
   if (!config.contains("kz.metrics.port") || value_of(config, "kz.metrics.port") == "0") {
     // A fixed port would conflict between containers on the host's network.
     const auto fd = net::listen_socket(address.host, 0, 1, -1);
-    if (!fd) return std::unexpected("Cannot choose a port for the health check: " + error_text(fd.error()));
+    if (!fd) return failure("Cannot choose a port for the health check", fd.error());
     address.port = net::local_port(*fd).value_or(0);
     ::close(*fd);
     endpoint.overrides.insert(endpoint.overrides.end(),
@@ -100,7 +101,7 @@ void run_init_scripts(Supervisor& supervisor, const std::string& data_directory)
     if (!supervisor.run_step([&] { return exec_program({"bash", path}); })) return;
   }
   if (const auto written = write_generated_file(own_mark, ""); !written)
-    print_message(log::Level::kWarn, written.error());
+    print_message(log::Level::kWarn, written.error().text());
 }
 
 void start_broker(Supervisor& supervisor, const ServerPlan& broker, const ReadinessEndpoint& readiness) {
@@ -166,7 +167,7 @@ int launch(const Plan& plan) {
   if (plan.broker) {
     directories = broker_directories(plan.broker->config);
     auto endpoint = choose_readiness_endpoint(plan.broker->config);
-    if (!endpoint) return print_failure(endpoint.error());
+    if (!endpoint) return print_failure(endpoint.error().text());
     readiness = std::move(*endpoint);
     probes[kBrokerProbe].value = readiness.url;
   }
@@ -183,7 +184,8 @@ int launch(const Plan& plan) {
   auto written = create_generated_directory();
   // Any user may run the health check.
   if (written) written = write_generated_file(SystemHost().generated_path(kHealthFile), properties_text(probes), 0644);
-  if (!written) print_message(log::Level::kWarn, "The health check will use the default ports. " + written.error());
+  if (!written)
+    print_message(log::Level::kWarn, "The health check will use the default ports. " + written.error().text());
   for (const std::string& directory : std::set(directories.begin(), directories.end())) {
     if (SystemHost().is_mounted(directory)) continue;
     const char* fate = SystemHost().storage_of(directory) == Storage::kContainer
@@ -192,7 +194,8 @@ int launch(const Plan& plan) {
     print_message(log::Level::kInfo, directory + fate);
   }
   const auto warn = [](const std::string& text) { print_message(log::Level::kWarn, text); };
-  if (const auto ready = prepare_data_directories(directories, warn); !ready) return print_failure(ready.error());
+  if (const auto ready = prepare_data_directories(directories, warn); !ready)
+    return print_failure(ready.error().text());
 
   if (plan.zookeeper) {
     supervisor.start_server([&] {

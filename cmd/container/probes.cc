@@ -5,7 +5,6 @@
 #include <optional>
 #include <thread>
 
-#include "core/base/error_text.h"
 #include "net/http/http_client.h"
 #include "net/reactor.h"
 #include "net/stream.h"
@@ -18,13 +17,13 @@ constexpr Duration kProbeTimeout = ms(2000);
 
 }  // namespace
 
-Probed probe_port(const HostPort& address) {
+Fallible<void> probe_port(const HostPort& address) {
   net::Reactor reactor("kz-probe");
-  Probed result;
+  Fallible<void> result;
   std::optional<net::Dial> dial;
   const auto on_done = [&](Result<std::shared_ptr<net::Stream>> stream) {
     if (stream) (*stream)->close();
-    if (!stream) result = std::unexpected(address.text() + ": " + error_text(stream.error()));
+    if (!stream) result = failure(address.text(), stream.error());
     reactor.post([&] {
       dial.reset();
       reactor.stop();
@@ -37,9 +36,9 @@ Probed probe_port(const HostPort& address) {
   return result;
 }
 
-std::expected<std::string, std::string> probe_url(const std::string& url) {
+Fallible<std::string> probe_url(const std::string& url) {
   const auto parsed = net::HttpUrl::parse(url);
-  if (!parsed) return std::unexpected("'" + url + "' is not an http or https URL");
+  if (!parsed) return failure("'" + url + "' is not an http or https URL");
   net::HttpClient::Request request{
       .url = *parsed, .authorization = {}, .body = {}, .tls = {}, .timeout = kProbeTimeout};
   if (parsed->tls) {
@@ -51,11 +50,11 @@ std::expected<std::string, std::string> probe_url(const std::string& url) {
   return net::http_request_blocking(std::move(request));
 }
 
-Probed retry_for(std::chrono::milliseconds limit, const std::function<Probed()>& probe) {
+Fallible<void> retry_for(std::chrono::milliseconds limit, const std::function<Fallible<void>()>& probe) {
   using namespace std::chrono_literals;
   const auto deadline = std::chrono::steady_clock::now() + limit;
   for (std::chrono::milliseconds pause = 5ms;; pause = std::min(pause * 3 / 2, 500ms)) {
-    Probed result = probe();
+    Fallible<void> result = probe();
     if (result || std::chrono::steady_clock::now() >= deadline) return result;
     std::this_thread::sleep_for(pause);
   }

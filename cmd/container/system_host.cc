@@ -60,12 +60,12 @@ std::vector<MountPoint> mount_points() {
 
 bool SystemHost::exists(const std::string& path) const { return storage::posix_fs().exists(path); }
 
-std::expected<std::string, std::string> SystemHost::read(const std::string& path) const {
+Fallible<std::string> SystemHost::read(const std::string& path) const {
   if (const char* secret = std::getenv((kSecretVariablePrefix + path).c_str())) return secret;
   auto text = storage::posix_fs().read_file(path);
   if (!text && text.error().detail == EACCES)
-    return std::unexpected(fmt::format("{} for the servers' user, {}", error_text(text.error()), ::geteuid()));
-  if (!text) return std::unexpected(error_text(text.error()));
+    return failure(fmt::format("{} for the servers' user, {}", error_text(text.error()), ::geteuid()));
+  if (!text) return failure(error_text(text.error()));
   return std::move(*text);
 }
 
@@ -96,14 +96,14 @@ bool SystemHost::is_locked(const std::string& path) const {
   return locked;
 }
 
-std::expected<std::string, std::string> SystemHost::output_of(const std::string& command) const {
+Fallible<std::string> SystemHost::output_of(const std::string& command) const {
   FILE* pipe = ::popen(command.c_str(), "re");  // NOLINT(cert-env33-c): the variable holds a shell command
-  if (pipe == nullptr) return std::unexpected(fmt::format("could not be run: {}", std::strerror(errno)));
+  if (pipe == nullptr) return failure(fmt::format("could not be run: {}", std::strerror(errno)));
   std::string output;
   for (int c = 0; (c = std::fgetc(pipe)) != EOF;) output += static_cast<char>(c);
   const int status = ::pclose(pipe);
   if (status == 0) return output;
-  return std::unexpected(WIFEXITED(status) ? fmt::format("exited with status {}", WEXITSTATUS(status)) : "was killed");
+  return failure(WIFEXITED(status) ? fmt::format("exited with status {}", WEXITSTATUS(status)) : "was killed");
 }
 
 std::string SystemHost::hostname() const {

@@ -1,6 +1,7 @@
 // SystemHost: the Host of the container in which this process runs.
 #pragma once
 #include "cmd/container/mapping/host.h"
+#include "core/base/failure.h"
 
 namespace kz::cmd::container {
 
@@ -20,11 +21,11 @@ inline bool is_within(const std::string& path, const std::string& directory) {
 class SystemHost final : public Host {
  public:
   bool exists(const std::string& path) const override;
-  std::expected<std::string, std::string> read(const std::string& path) const override;
+  Fallible<std::string> read(const std::string& path) const override;
   std::vector<std::string> list(const std::string& directory) const override;
   Storage storage_of(const std::string& path) const override;
   bool is_locked(const std::string& path) const override;
-  std::expected<std::string, std::string> output_of(const std::string& command) const override;
+  Fallible<std::string> output_of(const std::string& command) const override;
   std::string hostname() const override;
   std::string generated_path(const std::string& name) const override;
 

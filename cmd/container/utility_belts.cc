@@ -18,6 +18,7 @@
 #include "core/admin/cluster.h"
 #include "core/admin/propagation.h"
 #include "core/admin/topics.h"
+#include "core/base/failure.h"
 #include "core/kafka/znode/paths.h"
 #include "core/text/host_port.h"
 #include "core/text/text.h"
@@ -40,23 +41,22 @@ struct ActionCall {
 };
 
 template <class T, class E>
-std::expected<T, std::string> or_message(std::expected<T, E> result) {
-  if (!result) return std::unexpected(result.error().message);
-  return std::expected<T, std::string>(std::move(*result));
+Fallible<T> or_message(std::expected<T, E> result) {
+  if (!result) return failure(result.error().message);
+  return Fallible<T>(std::move(*result));
 }
 
-std::expected<std::unique_ptr<Znodes>, std::string> connect_to_zookeeper(const std::string& connect,
-                                                                         const ActionCall& call) {
+Fallible<std::unique_ptr<Znodes>> connect_to_zookeeper(const std::string& connect, const ActionCall& call) {
   return or_message(Znodes::open(connect, {}, false, call.timeout_ms(), call.timeout_ms()));
 }
 
-Probed zk_ready(const ActionCall& call) {
+Fallible<void> zk_ready(const ActionCall& call) {
   KZ_RETURN_IF_ERROR(connect_to_zookeeper(call.words[0].substr(0, call.words[0].find('/')), call));
   return {};
 }
 
 // Returns the address of a registered broker's listener with that name or protocol.
-std::expected<std::string, std::string> registered_broker(Znodes& znodes, const std::string& listener) {
+Fallible<std::string> registered_broker(Znodes& znodes, const std::string& listener) {
   KZ_TRY(const auto ids, or_message(znodes.children(zkpath::kBrokerIds)));
   for (const std::string& id : ids) {
     const auto node = zkdata::decode_broker(0, znodes.content(std::string(zkpath::kBrokerIds) + "/" + id).value_or(""));
@@ -66,70 +66,68 @@ std::expected<std::string, std::string> registered_broker(Znodes& znodes, const 
       return host_port_text(endpoint.host, endpoint.port);
     }
   }
-  return std::unexpected("no broker with a " + listener + " listener is registered");
+  return failure("no broker with a " + listener + " listener is registered");
 }
 
 // A broker's name may not resolve before its container runs, so each attempt opens a new session.
-std::expected<std::unique_ptr<AdminSession>, std::string> open_session(const std::string& servers,
-                                                                       const std::string& file) {
+Fallible<std::unique_ptr<AdminSession>> open_session(const std::string& servers, const std::string& file) {
   constexpr int32_t kAttemptMs = 2000;
   auto session = AdminSession::open(servers, file);
-  if (!session) return std::unexpected(session.error().cause.empty() ? session.error().message : session.error().cause);
+  if (!session) return failure(session.error().cause.empty() ? session.error().message : session.error().cause);
   (*session)->set_timeout(kAttemptMs);
   return std::move(*session);
 }
 
-std::expected<std::string, std::string> servers_in_file(const std::string& file) {
+Fallible<std::string> servers_in_file(const std::string& file) {
   KZ_TRY(auto properties, or_message(read_properties_file(file)));
-  if (!properties.contains("bootstrap.servers")) return std::unexpected(file + " does not set bootstrap.servers");
+  if (!properties.contains("bootstrap.servers")) return failure(file + " does not set bootstrap.servers");
   return properties["bootstrap.servers"];
 }
 
-Probed kafka_ready(const ActionCall& call) {
+Fallible<void> kafka_ready(const ActionCall& call) {
   const std::string file = call.options.get("config");
   std::string servers = call.options.get("bootstrap_broker_list");
   std::unique_ptr<Znodes> znodes;
   if (servers.empty() && call.options.has("zookeeper_connect")) {
     KZ_TRY(znodes, connect_to_zookeeper(call.options.get("zookeeper_connect"), call));
   } else if (servers.empty()) {
-    if (file.empty()) return std::unexpected("one of -b and -z is required");
+    if (file.empty()) return failure("one of -b and -z is required");
     KZ_TRY(servers, servers_in_file(file));
   }
-  return retry_for(call.timeout, [&]() -> Probed {
+  return retry_for(call.timeout, [&]() -> Fallible<void> {
     if (znodes) {
       KZ_TRY(servers, registered_broker(*znodes, upper(call.options.get("security-protocol"))));
     }
     KZ_TRY(const auto session, open_session(servers, file));
     KZ_TRY(const auto cluster, or_message(session->run(admin::describe_cluster)));
     if (cluster.nodes.size() >= call.brokers) return {};
-    return std::unexpected(fmt::format("expected {} brokers, but found only {}", call.brokers, cluster.nodes.size()));
+    return failure(fmt::format("expected {} brokers, but found only {}", call.brokers, cluster.nodes.size()));
   });
 }
 
-Probed print_listeners(const ActionCall& call) {
-  if (trim(call.words[0]).empty()) return std::unexpected("the list of listeners is empty");
+Fallible<void> print_listeners(const ActionCall& call) {
+  if (trim(call.words[0]).empty()) return failure("the list of listeners is empty");
   fmt::print("{}\n", listeners_of_advertised(call.words[0]));
   return {};
 }
 
-Probed ensure_one_topic(AdminSession& session, const admin::NewTopic& wanted, bool create) {
+Fallible<void> ensure_one_topic(AdminSession& session, const admin::NewTopic& wanted, bool create) {
   auto found = session.run(admin::describe_topics, {wanted.name});
   if (!found && found.error().code == admin::AdminErrc::kNotFound && create) {
     if (const auto created = session.run(admin::create_topic, wanted); !created)
-      return std::unexpected(created.error().message);
+      return failure(created.error().message);
     session.wait(admin::await_topics, std::vector{wanted.name}, 1);
     return {};
   }
-  if (!found) return std::unexpected(found.error().message);
+  if (!found) return failure(found.error().message);
   KZ_TRY(const auto details, or_message(session.run(admin::describe_topic_details, std::move(*found))));
   for (const admin::TopicDescription& topic : details.topics) {
     if (wanted.partitions > 0 && std::ssize(topic.partitions) != wanted.partitions) {
-      return std::unexpected(fmt::format("it has {} partitions, not {}", topic.partitions.size(), wanted.partitions));
+      return failure(fmt::format("it has {} partitions, not {}", topic.partitions.size(), wanted.partitions));
     }
     if (wanted.replication_factor > 0 &&
         topic.replication_factor(0) != static_cast<size_t>(wanted.replication_factor)) {
-      return std::unexpected(
-          fmt::format("it has {} replicas, not {}", topic.replication_factor(0), wanted.replication_factor));
+      return failure(fmt::format("it has {} replicas, not {}", topic.replication_factor(0), wanted.replication_factor));
     }
     for (const auto& entry : wanted.configs) {
       const auto actual = std::ranges::find(topic.configs, entry.first, &std::pair<std::string, std::string>::first);
@@ -137,58 +135,57 @@ Probed ensure_one_topic(AdminSession& session, const admin::NewTopic& wanted, bo
       const std::string value = actual != topic.configs.end() ? actual->second
                                 : key && key->default_value   ? key->default_value
                                                               : "";
-      if (value != entry.second)
-        return std::unexpected(fmt::format("it has {}={}, not {}", entry.first, value, entry.second));
+      if (value != entry.second) return failure(fmt::format("it has {}={}, not {}", entry.first, value, entry.second));
     }
   }
   return {};
 }
 
-Probed ensure_topics(const ActionCall& call) {
+Fallible<void> ensure_topics(const ActionCall& call) {
   const auto text = SystemHost().read(call.words[1]);
   const auto topics = text ? parse_topic_file(*text) : std::unexpected(text.error());
-  if (!topics) return std::unexpected(call.words[1] + ": " + topics.error());
+  if (!topics) return failure(call.words[1], topics.error());
   KZ_TRY(const std::string servers, servers_in_file(call.words[0]));
   KZ_TRY(const auto session, open_session(servers, call.words[0]));
   session->set_timeout(call.timeout_ms());
   for (const admin::NewTopic& topic : *topics) {
-    const Probed ensured = ensure_one_topic(*session, topic, call.options.has("create_if_not_exists"));
-    if (!ensured) return std::unexpected("topic " + topic.name + ": " + ensured.error());
+    const Fallible<void> ensured = ensure_one_topic(*session, topic, call.options.has("create_if_not_exists"));
+    if (!ensured) return failure("topic " + topic.name, ensured.error());
   }
   return {};
 }
 
-Probed wait_for_url(const ActionCall& call, const std::string& url, std::string_view expected_text) {
-  return retry_for(call.timeout, [&]() -> Probed {
+Fallible<void> wait_for_url(const ActionCall& call, const std::string& url, std::string_view expected_text) {
+  return retry_for(call.timeout, [&]() -> Fallible<void> {
     const auto body = probe_url(url);
     if (body && body->contains(expected_text)) return {};
-    return std::unexpected(url + ": " + (body ? fmt::format("the response lacks '{}'", expected_text) : body.error()));
+    return failure(url + ": " + (body ? fmt::format("the response lacks '{}'", expected_text) : body.error().text()));
   });
 }
 
-Probed service_ready(const ActionCall& call, const char* path, std::string_view expected_text) {
+Fallible<void> service_ready(const ActionCall& call, const char* path, std::string_view expected_text) {
   const std::string address = host_port_text(call.words[0], call.port);
   return wait_for_url(call, (call.options.has("secure") ? "https://" : "http://") + address + path, expected_text);
 }
 
-Probed ensure_variable(const ActionCall& call) {
+Fallible<void> ensure_variable(const ActionCall& call) {
   const auto is_set = [](const std::string& name) { return !process_variable(name.c_str()).empty(); };
   if (std::ranges::any_of(call.words, is_set)) return {};
-  return std::unexpected(fmt::format("{} is required", fmt::join(call.words, " or ")));
+  return failure(fmt::format("{} is required", fmt::join(call.words, " or ")));
 }
 
-Probed check_path(const std::string& path, const std::string& mode) {
+Fallible<void> check_path(const std::string& path, const std::string& mode) {
   const std::map<std::string, int> modes{
       {"writable", W_OK}, {"readable", R_OK}, {"executable", X_OK}, {"exists", F_OK}, {"existence", F_OK}};
-  if (!modes.contains(mode)) return std::unexpected("'" + mode + "' is not writable, readable, executable or exists");
+  if (!modes.contains(mode)) return failure("'" + mode + "' is not writable, readable, executable or exists");
   if (::access(path.c_str(), modes.at(mode)) == 0) return {};
-  return std::unexpected(path + (modes.at(mode) == F_OK ? " does not exist" : " is not " + mode));
+  return failure(path + (modes.at(mode) == F_OK ? " does not exist" : " is not " + mode));
 }
 
 struct Action {
   std::string_view name;
   std::string_view arguments;  // a final "..." repeats the last one
-  Probed (*run)(const ActionCall&);
+  Fallible<void> (*run)(const ActionCall&);
 };
 
 constexpr std::string_view kServiceArguments = "HOST PORT TIMEOUT";
@@ -258,7 +255,7 @@ int run_action(const Invocation& invocation, const Parsed& parsed) {
                                     fmt::format("use {} {} {}", command.name, name, action.arguments)});
     return kUsageStatus;
   }
-  const Probed result = action.run(call);
+  const Fallible<void> result = action.run(call);
   if (!result) fmt::print(stderr, "{} {}: {}\n", command.name, name, result.error());
   return result ? 0 : 1;
 }

@@ -31,7 +31,7 @@ std::string bootstrap_destination(const std::string& servers) {
   return address ? first.substr(0, host) + address->host : first;
 }
 
-DeployResult<int> run_migration_check(const VerbCall& call, Deployment& deployment) {
+Fallible<int> run_migration_check(const VerbCall& call, Deployment& deployment) {
   KZ_TRY(const cmd::Findings findings, find_migration_obstacles(deployment, migration_options(call)));
   const bool possible = std::ranges::count(findings, cmd::Level::kProblem, &cmd::Finding::level) == 0;
   if (call.format != cmd::Format::kClassic) {
@@ -47,7 +47,7 @@ DeployResult<int> run_migration_check(const VerbCall& call, Deployment& deployme
 
 }  // namespace
 
-DeployResult<int> run_adopt(const VerbCall& call) {
+Fallible<int> run_adopt(const VerbCall& call) {
   AdoptOptions options{.name = call.options.get("name"),
                        .destinations = call.arguments,
                        .discover = call.options.has("bootstrap-server")};
@@ -62,7 +62,7 @@ DeployResult<int> run_adopt(const VerbCall& call) {
 
   KZ_TRY(const ClusterSpec spec, adopt(options, Transport{connect_agent, select_binary}, call.frontend));
   if (const auto readable = parse_spec(spec_text(spec)); !readable) {
-    return failure("cluster.toml cannot describe this cluster:\n" + readable.error().message);
+    return failure("cluster.toml cannot describe this cluster:\n" + readable.error().what());
   }
   KZ_RETURN_IF_ERROR(write_spec_file(call.spec_path(), spec));
   call.frontend.print(
@@ -74,7 +74,7 @@ DeployResult<int> run_adopt(const VerbCall& call) {
   return 0;
 }
 
-DeployResult<int> run_migrate(const VerbCall& call) {
+Fallible<int> run_migrate(const VerbCall& call) {
   const cmd::Parsed& options = call.options;
   if (options.has("output") && !options.has("check")) return failure("--output applies only with --check");
   for (const char* other : {"check", "host", "except", "role"}) {
@@ -88,7 +88,7 @@ DeployResult<int> run_migrate(const VerbCall& call) {
   return 0;
 }
 
-DeployResult<int> run_return_to_apache(const VerbCall& call) {
+Fallible<int> run_return_to_apache(const VerbCall& call) {
   KZ_TRY(ClusterSpec spec, call.load_spec());
   KZ_RETURN_IF_ERROR(return_to_apache(*call.connect(std::move(spec)), migration_options(call)));
   return 0;

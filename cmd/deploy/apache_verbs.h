@@ -4,9 +4,9 @@
 
 namespace kz::deploy {
 
-DeployResult<int> run_adopt(const VerbCall& call);
-DeployResult<int> run_migrate(const VerbCall& call);
+Fallible<int> run_adopt(const VerbCall& call);
+Fallible<int> run_migrate(const VerbCall& call);
 // `rollback --apache`
-DeployResult<int> run_return_to_apache(const VerbCall& call);
+Fallible<int> run_return_to_apache(const VerbCall& call);
 
 }  // namespace kz::deploy

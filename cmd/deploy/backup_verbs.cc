@@ -13,7 +13,7 @@
 
 namespace kz::deploy {
 
-DeployResult<int> run_backup(const VerbCall& call) {
+Fallible<int> run_backup(const VerbCall& call) {
   const std::string& path = call.arguments.front();
   KZ_RETURN_IF_ERROR(check_backup_path(path));
   KZ_TRY(const std::string text, read_spec_text(call.spec_path()));
@@ -25,12 +25,12 @@ DeployResult<int> run_backup(const VerbCall& call) {
   return 0;
 }
 
-DeployResult<int> run_restore(const VerbCall& call) {
+Fallible<int> run_restore(const VerbCall& call) {
   const std::string& path = call.arguments.front();
   KZ_TRY(ClusterSpec spec, call.load_valid_spec());
   KZ_TRY(const Backup backup, read_backup(path));
   auto snapshot = MetadataSnapshot::parse(backup.snapshot, backup.zxid, spec.zookeeper_chroot);
-  if (!snapshot) return failure(path + ": " + snapshot.error().message, snapshot.error().remedy);
+  if (!snapshot) return failure(path, snapshot.error());
   if (!spec.cluster_id.empty() && spec.cluster_id != snapshot->cluster_id()) {
     return failure(fmt::format("{} is a backup of the cluster {}, but {} has cluster-id = \"{}\"", path,
                                snapshot->cluster_id(), call.spec_path(), spec.cluster_id),
@@ -39,7 +39,7 @@ DeployResult<int> run_restore(const VerbCall& call) {
   spec.cluster_id = snapshot->cluster_id();
   KZ_RETURN_IF_ERROR(restore_backup(*call.connect(std::move(spec)), backup, std::move(*snapshot), call.lock_owner(),
                                     call.run_options()));
-  DeployResult<int> applied = run_apply(call);
+  Fallible<int> applied = run_apply(call);
   if (!applied) {
     append_separated(applied.error().remedy, "\n",
                      fmt::format("the backup is restored, and `{}` continues from here", call.command_line("apply")));

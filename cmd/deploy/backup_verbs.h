@@ -4,7 +4,7 @@
 
 namespace kz::deploy {
 
-DeployResult<int> run_backup(const VerbCall& call);
-DeployResult<int> run_restore(const VerbCall& call);
+Fallible<int> run_backup(const VerbCall& call);
+Fallible<int> run_restore(const VerbCall& call);
 
 }  // namespace kz::deploy

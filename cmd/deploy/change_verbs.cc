@@ -24,7 +24,7 @@ ApplyOptions apply_options(const VerbCall& call) {
 }
 
 // Accepts the same rates as `kz decommission`. Returns bytes per second, or 0 for no limit.
-DeployResult<int64_t> parse_drain_throttle(const std::string& rate) {
+Fallible<int64_t> parse_drain_throttle(const std::string& rate) {
   if (rate == "none") return int64_t{0};
   if (const auto bytes = parse_byte_rate(rate)) return *bytes;
   return failure(fmt::format("invalid --throttle '{}'", rate),
@@ -53,27 +53,27 @@ void print_apply_result(const VerbCall& call, const ClusterSpec& spec, const App
 
 }  // namespace
 
-DeployResult<int> run_apply(const VerbCall& call) {
+Fallible<int> run_apply(const VerbCall& call) {
   KZ_TRY(const ClusterSpec spec, call.load_valid_spec());
   const std::unique_ptr<Deployment> deployment = call.connect(spec);
   KZ_TRY(const ApplyResult result, apply_cluster(*deployment, apply_options(call)));
   if (spec.cluster_id.empty() && !result.cluster_id.empty()) {
     // The cluster works without the id in the file, which may be read-only.
-    if (const DeployResult<void> recorded = record_top_level_key(call.spec_path(), "cluster-id", result.cluster_id);
+    if (const Fallible<void> recorded = record_top_level_key(call.spec_path(), "cluster-id", result.cluster_id);
         !recorded) {
-      call.frontend.print_findings({{cmd::Level::kWarning, "", recorded.error().message, recorded.error().remedy}});
+      call.frontend.print_findings({{cmd::Level::kWarning, "", recorded.error().what(), recorded.error().remedy}});
     }
   }
-  DeployResult<void> all = deployment->require_all_hosts();
+  Fallible<void> all = deployment->require_all_hosts();
   if (all) print_apply_result(call, spec, result);
   KZ_RETURN_IF_ERROR(provide_client_access(call, *deployment));
   if (all) return 0;
-  return failure(all.error().message + "\nthe other hosts match the file",
+  return failure(all.error().what() + "\nthe other hosts match the file",
                  fmt::format("run `{}` again when the host is back, or `{}`", call.command_line("apply"),
                              call.command_line("replace " + deployment->unreachable().begin()->first + " NEW-HOST")));
 }
 
-DeployResult<int> run_rollback(const VerbCall& call) {
+Fallible<int> run_rollback(const VerbCall& call) {
   if (call.options.has("apache")) return run_return_to_apache(call);
   KZ_TRY(ClusterSpec spec, call.load_spec());
   KZ_TRY(const bool changed, roll_back_cluster(*call.connect(std::move(spec)), apply_options(call)));
@@ -84,28 +84,28 @@ DeployResult<int> run_rollback(const VerbCall& call) {
   return 0;
 }
 
-DeployResult<int> run_start(const VerbCall& call) {
+Fallible<int> run_start(const VerbCall& call) {
   KZ_TRY(ClusterSpec spec, call.load_spec());
   KZ_RETURN_IF_ERROR(
       start_servers(*call.connect(std::move(spec)), call.lock_owner(), call.selection(), call.run_options()));
   return 0;
 }
 
-DeployResult<int> run_stop(const VerbCall& call) {
+Fallible<int> run_stop(const VerbCall& call) {
   KZ_TRY(ClusterSpec spec, call.load_spec());
   KZ_RETURN_IF_ERROR(
       stop_servers(*call.connect(std::move(spec)), call.lock_owner(), call.selection(), call.run_options()));
   return 0;
 }
 
-DeployResult<int> run_restart(const VerbCall& call) {
+Fallible<int> run_restart(const VerbCall& call) {
   KZ_TRY(ClusterSpec spec, call.load_spec());
   KZ_RETURN_IF_ERROR(
       restart_servers(*call.connect(std::move(spec)), call.lock_owner(), call.selection(), call.run_options()));
   return 0;
 }
 
-DeployResult<RemoveOptions> removal_options(const VerbCall& call) {
+Fallible<RemoveOptions> removal_options(const VerbCall& call) {
   RemoveOptions options{.lock_owner = call.lock_owner(),
                         .host = call.arguments.front(),
                         .role = call.selection().role,
@@ -120,7 +120,7 @@ DeployResult<RemoveOptions> removal_options(const VerbCall& call) {
   return options;
 }
 
-DeployResult<int> run_remove(const VerbCall& call) {
+Fallible<int> run_remove(const VerbCall& call) {
   KZ_TRY(const ClusterSpec spec, call.load_spec());
   KZ_TRY(const RemoveOptions options, removal_options(call));
   KZ_RETURN_IF_ERROR(call.require_host(spec, options.host));
@@ -134,7 +134,7 @@ DeployResult<int> run_remove(const VerbCall& call) {
   return 0;
 }
 
-DeployResult<int> run_destroy(const VerbCall& call) {
+Fallible<int> run_destroy(const VerbCall& call) {
   KZ_TRY(const ClusterSpec spec, call.load_spec());
   const bool delete_data = call.options.has("data");
   KZ_RETURN_IF_ERROR(destroy_cluster(*call.connect(spec), call.lock_owner(), delete_data, call.run_options(),

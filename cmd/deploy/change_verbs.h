@@ -5,14 +5,14 @@
 
 namespace kz::deploy {
 
-DeployResult<int> run_apply(const VerbCall& call);
-DeployResult<int> run_rollback(const VerbCall& call);
-DeployResult<int> run_start(const VerbCall& call);
-DeployResult<int> run_stop(const VerbCall& call);
-DeployResult<int> run_restart(const VerbCall& call);
+Fallible<int> run_apply(const VerbCall& call);
+Fallible<int> run_rollback(const VerbCall& call);
+Fallible<int> run_start(const VerbCall& call);
+Fallible<int> run_stop(const VerbCall& call);
+Fallible<int> run_restart(const VerbCall& call);
 // For the host in the first argument.
-DeployResult<RemoveOptions> removal_options(const VerbCall& call);
-DeployResult<int> run_remove(const VerbCall& call);
-DeployResult<int> run_destroy(const VerbCall& call);
+Fallible<RemoveOptions> removal_options(const VerbCall& call);
+Fallible<int> run_remove(const VerbCall& call);
+Fallible<int> run_destroy(const VerbCall& call);
 
 }  // namespace kz::deploy

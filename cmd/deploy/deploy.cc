@@ -137,7 +137,7 @@ constexpr cmd::Option kDeployOptions[] = {
      .default_value = "0"},
 };
 
-int run_verb(DeployResult<int> (*run)(const VerbCall&), const cmd::Invocation& invocation, const cmd::Parsed& parsed) {
+int run_verb(Fallible<int> (*run)(const VerbCall&), const cmd::Invocation& invocation, const cmd::Parsed& parsed) {
   for (const cmd::Option& option : kDeployOptions) {
     const int64_t lowest = option.spelled() == "--timeout" ? 1 : 0;
     if (option.kind != ArgKind::kInt || parsed.number(option.name) >= lowest) continue;
@@ -148,15 +148,15 @@ int run_verb(DeployResult<int> (*run)(const VerbCall&), const cmd::Invocation& i
   const cmd::Format format = cmd::format_of(parsed.get("output"));
   cmd::Output out;
   TerminalFrontend frontend(format == cmd::Format::kClassic ? STDOUT_FILENO : STDERR_FILENO, parsed.has("yes"));
-  const DeployResult<int> status =
+  const Fallible<int> status =
       run({invocation.verb, parsed.words(), parsed, format, out, frontend, {connect_agent, select_binary}});
   frontend.clear_progress();
   if (status) return cmd::finish_output(out, *status);
   out.flush();
-  std::fprintf(stderr, "kz deploy: %s\n", status.error().message.c_str());
+  std::fprintf(stderr, "kz deploy: %s\n", status.error().what().c_str());
   for (const auto line : std::views::split(status.error().remedy, '\n'))
     cmd::hint(std::string(line.begin(), line.end()));
-  return status.error().kind == FailureKind::kInterrupted ? cmd::status_at_end(1) : 1;
+  return status.error().code == Errc::kCancelled ? cmd::status_at_end(1) : 1;
 }
 
 // Adapts a function to Verb::run. Its result is the exit status; a failure is printed and exits with 1.

@@ -24,7 +24,7 @@ std::string normal_absolute_path(const std::string& path) {
 
 }  // namespace
 
-DeployResult<int> run_init(const VerbCall& call) {
+Fallible<int> run_init(const VerbCall& call) {
   const cmd::Parsed& options = call.options;
   InitOptions init{.name = options.get("name"),
                    .hosts = call.arguments,
@@ -56,7 +56,7 @@ DeployResult<int> run_init(const VerbCall& call) {
   return 0;
 }
 
-DeployResult<int> run_render(const VerbCall& call) {
+Fallible<int> run_render(const VerbCall& call) {
   KZ_TRY(const ClusterSpec spec, call.load_valid_spec());
   KZ_TRY(const auto files, rendered_files(spec));
   for (const auto& [relative, contents] : files) {

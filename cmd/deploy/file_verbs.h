@@ -4,7 +4,7 @@
 
 namespace kz::deploy {
 
-DeployResult<int> run_init(const VerbCall& call);
-DeployResult<int> run_render(const VerbCall& call);
+Fallible<int> run_init(const VerbCall& call);
+Fallible<int> run_render(const VerbCall& call);
 
 }  // namespace kz::deploy

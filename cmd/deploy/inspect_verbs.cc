@@ -124,7 +124,7 @@ std::unique_ptr<Deployment> connect_selected(const VerbCall& call, const Cluster
 
 }  // namespace
 
-DeployResult<int> run_check(const VerbCall& call) {
+Fallible<int> run_check(const VerbCall& call) {
   KZ_TRY(ClusterSpec spec, call.load_spec());
   cmd::Findings findings = check_spec(spec);
   if (!has_problem(findings)) {
@@ -139,7 +139,7 @@ DeployResult<int> run_check(const VerbCall& call) {
   return has_problem(findings) ? 1 : 0;
 }
 
-DeployResult<int> run_plan_verb(const VerbCall& call) {
+Fallible<int> run_plan_verb(const VerbCall& call) {
   KZ_TRY(ClusterSpec spec, call.load_spec());
   Plan plan{.findings = check_spec(spec)};
   if (!has_problem(plan.findings)) {
@@ -156,7 +156,7 @@ DeployResult<int> run_plan_verb(const VerbCall& call) {
   return status;
 }
 
-DeployResult<int> run_status(const VerbCall& call) {
+Fallible<int> run_status(const VerbCall& call) {
   KZ_TRY(const ClusterSpec spec, call.load_spec());
   KZ_TRY(const DeploymentStatus status, query_status(*call.connect(spec)));
   if (call.format == cmd::Format::kClassic) {
@@ -167,7 +167,7 @@ DeployResult<int> run_status(const VerbCall& call) {
   return status.healthy() ? 0 : 1;
 }
 
-DeployResult<int> run_logs(const VerbCall& call) {
+Fallible<int> run_logs(const VerbCall& call) {
   KZ_TRY(const ClusterSpec spec, call.load_spec());
   const std::vector<ServerName> servers = call.selection().servers(spec);
   const std::unique_ptr<Deployment> deployment = connect_selected(call, spec, call.selection());
@@ -179,9 +179,9 @@ DeployResult<int> run_logs(const VerbCall& call) {
     for (const ServerName& server : servers) {
       if (deployment->unreachable().contains(server.host) || failed.contains(server)) continue;
       const ReadLog request{server.role, call.options.number32("lines"), cursors[server]};
-      const DeployResult<LogChunk> chunk = deployment->call(server.host, request);
+      const Fallible<LogChunk> chunk = deployment->call(server.host, request);
       if (!chunk) {
-        fmt::print(stderr, "kz deploy: {}\n", chunk.error().message);
+        fmt::print(stderr, "kz deploy: {}\n", chunk.error().what());
         failed.insert(server);
         continue;
       }
@@ -195,16 +195,16 @@ DeployResult<int> run_logs(const VerbCall& call) {
   return failed.empty() ? 0 : 1;
 }
 
-DeployResult<int> run_exec(const VerbCall& call) {
+Fallible<int> run_exec(const VerbCall& call) {
   KZ_TRY(const ClusterSpec spec, call.load_spec());
   const std::unique_ptr<Deployment> deployment = connect_selected(call, spec, call.selection());
   KZ_RETURN_IF_ERROR(deployment->require_no_foreign_host());
   const bool several = deployment->spec().hosts.size() > 1;
   const HostNames hosts = deployment->reachable();
   const RunCommand request{join(call.arguments, " ")};
-  std::map<std::string, DeployResult<CommandOutput>> results;
+  std::map<std::string, Fallible<CommandOutput>> results;
   for (const std::string& host : hosts) results.try_emplace(host);
-  KZ_RETURN_IF_ERROR(deployment->for_each(hosts, [&](const HostSpec& host) -> DeployResult<void> {
+  KZ_RETURN_IF_ERROR(deployment->for_each(hosts, [&](const HostSpec& host) -> Fallible<void> {
     results.at(host.name) = deployment->call(host.name, request);
     return {};
   }));
@@ -212,9 +212,9 @@ DeployResult<int> run_exec(const VerbCall& call) {
   cmd::Output errors(STDERR_FILENO);
   int status = 0;
   for (const std::string& host : hosts) {
-    const DeployResult<CommandOutput>& result = results.at(host);
+    const Fallible<CommandOutput>& result = results.at(host);
     if (!result) {
-      put_with_prefix(errors, "kz deploy: ", result.error().message);
+      put_with_prefix(errors, "kz deploy: ", result.error().what());
       status = 1;
       continue;
     }

@@ -4,10 +4,10 @@
 
 namespace kz::deploy {
 
-DeployResult<int> run_check(const VerbCall& call);
-DeployResult<int> run_plan_verb(const VerbCall& call);
-DeployResult<int> run_status(const VerbCall& call);
-DeployResult<int> run_logs(const VerbCall& call);
-DeployResult<int> run_exec(const VerbCall& call);
+Fallible<int> run_check(const VerbCall& call);
+Fallible<int> run_plan_verb(const VerbCall& call);
+Fallible<int> run_status(const VerbCall& call);
+Fallible<int> run_logs(const VerbCall& call);
+Fallible<int> run_exec(const VerbCall& call);
 
 }  // namespace kz::deploy

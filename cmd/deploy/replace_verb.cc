@@ -27,7 +27,7 @@ class HostReplacement {
   explicit HostReplacement(const VerbCall& call)
       : call_(call), old_(call.arguments.at(0)), new_(destination_host(call.arguments.at(1))) {}
 
-  DeployResult<void> run() {
+  Fallible<void> run() {
     KZ_TRY(options_, removal_options(call_));
     KZ_TRY(ClusterSpec spec, call_.load_valid_spec());
     // Only the last phase of an earlier run can be left.
@@ -59,12 +59,12 @@ class HostReplacement {
   }
 
   bool was_removed(const ClusterSpec& spec) const {
-    const DeployResult<ClusterFacts> facts = gather_facts(*call_.connect(spec));
+    const Fallible<ClusterFacts> facts = gather_facts(*call_.connect(spec));
     return facts && std::ranges::count(removed_hosts(*facts), old_, &RemovedHost::name) > 0;
   }
 
-  DeployResult<void> apply(const ClusterSpec& spec, ApplyOptions options,
-                           std::vector<Role> roles = {Role::kZooKeeper, Role::kBroker}) const {
+  Fallible<void> apply(const ClusterSpec& spec, ApplyOptions options,
+                       std::vector<Role> roles = {Role::kZooKeeper, Role::kBroker}) const {
     options.lock_owner = options_.lock_owner;
     options.new_host = new_;
     options.run = options_.run;
@@ -73,7 +73,7 @@ class HostReplacement {
     return {};
   }
 
-  DeployResult<void> remove(const ClusterSpec& spec, Role role) {
+  Fallible<void> remove(const ClusterSpec& spec, Role role) {
     options_.role = role;
     KZ_RETURN_IF_ERROR(remove_host(*call_.connect(spec), options_));
     return remove_host_from_file(call_.spec_path(), old_, role);
@@ -91,7 +91,7 @@ class HostReplacement {
   }
 
   // The phases ask no questions, so the one question must cover the other edits of the file that they carry out.
-  DeployResult<void> show_other_changes(Deployment& deployment, ClusterFacts facts) const {
+  Fallible<void> show_other_changes(Deployment& deployment, ClusterFacts facts) const {
     ClusterSpec before = deployment.spec();
     const HostFacts& added = facts.hosts.at(new_);
     if (added.returned || (!added.zookeeper.current && !added.broker.current)) {
@@ -120,7 +120,7 @@ class HostReplacement {
   }
 
   // Returns the text of cluster.toml with a table for the new host.
-  DeployResult<std::string> text_with_new_host(const ClusterSpec& spec, const ClusterFacts& facts) const {
+  Fallible<std::string> text_with_new_host(const ClusterSpec& spec, const ClusterFacts& facts) const {
     KZ_TRY(std::string text, read_spec_text(call_.spec_path()));
     if (host_named(spec, new_) != nullptr) return text;
     const HostSpec& model = *host_named(spec, old_);
@@ -134,7 +134,7 @@ class HostReplacement {
                           unused_id(spec, facts, Role::kZooKeeper));
   }
 
-  DeployResult<void> check_hosts_allow(Deployment& deployment, const ClusterFacts& facts) const {
+  Fallible<void> check_hosts_allow(Deployment& deployment, const ClusterFacts& facts) const {
     const ClusterSpec& spec = deployment.spec();
     KZ_RETURN_IF_ERROR(deployment.require_no_foreign_host());
     KZ_RETURN_IF_ERROR(require_other_hosts(deployment, old_));
@@ -151,7 +151,7 @@ class HostReplacement {
   }
 
   // Checks, asks, and adds the new host to the file.
-  DeployResult<void> prepare(const ClusterSpec& listed) {
+  Fallible<void> prepare(const ClusterSpec& listed) {
     KZ_RETURN_IF_ERROR(call_.require_host(listed, old_));
     if (old_ == new_) {
       return failure(old_ + " cannot replace itself",
@@ -194,7 +194,7 @@ class HostReplacement {
           "ZooKeeper may lack a quorum for a moment during each of its restarts. The brokers keep serving.");
     }
     KZ_RETURN_IF_ERROR(call_.frontend.confirm(fmt::format("Replace {} with {}?", old_, new_), ""));
-    return host_named(listed, new_) != nullptr ? DeployResult<void>() : replace_spec_text(call_.spec_path(), text);
+    return host_named(listed, new_) != nullptr ? Fallible<void>() : replace_spec_text(call_.spec_path(), text);
   }
 
   const VerbCall& call_;
@@ -208,7 +208,7 @@ class HostReplacement {
 
 }  // namespace
 
-DeployResult<int> run_replace(const VerbCall& call) {
+Fallible<int> run_replace(const VerbCall& call) {
   KZ_RETURN_IF_ERROR(HostReplacement(call).run());
   call.frontend.completed(
       fmt::format("Replaced {} with {} in {}", call.arguments.at(0), call.arguments.at(1), call.spec_path()));

@@ -7,6 +7,6 @@
 
 namespace kz::deploy {
 
-DeployResult<int> run_replace(const VerbCall& call);
+Fallible<int> run_replace(const VerbCall& call);
 
 }  // namespace kz::deploy

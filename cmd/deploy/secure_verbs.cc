@@ -35,7 +35,7 @@ std::string authority_file_path(const VerbCall& call) {
   return path.replace_filename(path.stem().string() + "-ca.pem");
 }
 
-DeployResult<void> update_client_trust(const VerbCall& call, const std::vector<Authority>& trusted) {
+Fallible<void> update_client_trust(const VerbCall& call, const std::vector<Authority>& trusted) {
   KZ_RETURN_IF_ERROR(write_text(authority_file_path(call), trust_store_text(trusted)));
   const std::string path = client_file_path(call, kAdminUser);
   if (const auto text = read_text(path); text && is_client_file(*text)) {
@@ -44,7 +44,7 @@ DeployResult<void> update_client_trust(const VerbCall& call, const std::vector<A
   return {};
 }
 
-DeployResult<std::vector<Authority>> trusted_authorities(Deployment& deployment) {
+Fallible<std::vector<Authority>> trusted_authorities(Deployment& deployment) {
   KZ_TRY(const ClusterCertificates facts, gather_certificates(deployment));
   KZ_RETURN_IF_ERROR(deployment.require_no_foreign_host());
   CertificatePlan plan = plan_certificates(deployment.spec(), facts);
@@ -61,7 +61,7 @@ std::string grant_command_text(const VerbCall& call, const ClusterSpec& spec, co
       host_port_text(host.address, host.broker->port), client_file_option(call, spec), user);
 }
 
-DeployResult<ClusterSpec> load_secure_spec(const VerbCall& call) {
+Fallible<ClusterSpec> load_secure_spec(const VerbCall& call) {
   KZ_TRY(ClusterSpec spec, call.load_spec());
   if (spec.secure) return spec;
   return failure(fmt::format("the cluster {} has no certificates or users, because it is not secure", spec.name),
@@ -69,8 +69,8 @@ DeployResult<ClusterSpec> load_secure_spec(const VerbCall& call) {
 }
 
 // Also adds a finding if a port does not use the host's files.
-DeployResult<void> add_certificate_row(cmd::Rows& rows, Deployment& deployment, const std::string& host,
-                                       const CertificateFacts& files, cmd::Findings& findings) {
+Fallible<void> add_certificate_row(cmd::Rows& rows, Deployment& deployment, const std::string& host,
+                                   const CertificateFacts& files, cmd::Findings& findings) {
   std::vector<std::string> keys;
   keys.reserve(files.signers.size());
   for (const Authority& signer : files.signers) keys.push_back(signer.name);
@@ -93,7 +93,7 @@ DeployResult<void> add_certificate_row(cmd::Rows& rows, Deployment& deployment, 
   return {};
 }
 
-DeployResult<int> show_certificates(const VerbCall& call, Deployment& deployment) {
+Fallible<int> show_certificates(const VerbCall& call, Deployment& deployment) {
   static constexpr cmd::Column kColumns[] = {{"host"},
                                              {"days_left"},
                                              {"expires"},
@@ -116,7 +116,7 @@ DeployResult<int> show_certificates(const VerbCall& call, Deployment& deployment
   return std::ranges::count(plan.findings, cmd::Level::kProblem, &cmd::Finding::level) == 0 ? 0 : 1;
 }
 
-DeployResult<void> confirm_rotation(const VerbCall& call, const CertificatePlan& plan) {
+Fallible<void> confirm_rotation(const VerbCall& call, const CertificatePlan& plan) {
   call.frontend.print(join(certificate_steps(plan), "\n"));
   if (plan.issues.empty()) return {};
   call.frontend.print(
@@ -127,14 +127,14 @@ DeployResult<void> confirm_rotation(const VerbCall& call, const CertificatePlan&
   return call.frontend.confirm("Replace the CA?", "");
 }
 
-DeployResult<int> change_certificates(const VerbCall& call, Deployment& deployment, CertificateGoal goal) {
+Fallible<int> change_certificates(const VerbCall& call, Deployment& deployment, CertificateGoal goal) {
   const CertificateOptions options{goal, call.selection().hosts};
   if (goal != CertificateGoal::kRenew) {
     if (options.hosts.size() > 1) return failure("only one host can keep the key of the CA", "give --host once");
     if (!deployment.unreachable().empty()) {
       const auto& [host, reason] = *deployment.unreachable().begin();
       return failure(
-          reason.message,
+          reason.what(),
           "a host that misses the rotation is cut off; bring it back, or if it is lost, add --except " + host);
     }
   }
@@ -167,7 +167,7 @@ DeployResult<int> change_certificates(const VerbCall& call, Deployment& deployme
   return 0;
 }
 
-DeployResult<std::string> current_admin_password(Deployment& deployment) {
+Fallible<std::string> current_admin_password(Deployment& deployment) {
   KZ_TRY(std::string password, read_admin_password(deployment));
   if (password.empty()) return failure("no host has the password of the administrator", "run `kz deploy apply`");
   const CheckLogin login{kAdminUser, password};
@@ -177,7 +177,7 @@ DeployResult<std::string> current_admin_password(Deployment& deployment) {
                  "run `kz deploy client-config --reset-password`");
 }
 
-DeployResult<std::string> secure_client_file(const VerbCall& call, const std::string& user) {
+Fallible<std::string> secure_client_file(const VerbCall& call, const std::string& user) {
   KZ_RETURN_IF_ERROR(check_user_name(user));
   KZ_TRY(ClusterSpec spec, load_secure_spec(call));
   const std::unique_ptr<Deployment> deployment = call.connect(std::move(spec));
@@ -196,7 +196,7 @@ DeployResult<std::string> secure_client_file(const VerbCall& call, const std::st
 
 }  // namespace
 
-DeployResult<int> run_certs(const VerbCall& call) {
+Fallible<int> run_certs(const VerbCall& call) {
   KZ_TRY(ClusterSpec spec, load_secure_spec(call));
   // Such a host may be compromised, so it gets no certificate even if it is reachable.
   const HostNames excepted = call.selection().except;
@@ -208,7 +208,7 @@ DeployResult<int> run_certs(const VerbCall& call) {
       call, *deployment, call.options.has("prepare") ? CertificateGoal::kPrepareRotation : CertificateGoal::kRotate);
 }
 
-DeployResult<int> run_client_config(const VerbCall& call) {
+Fallible<int> run_client_config(const VerbCall& call) {
   KZ_TRY(const ClusterSpec spec, call.load_spec());
   if (hosts_with(spec, Role::kBroker).empty()) return failure(fmt::format("the cluster {} has no broker", spec.name));
   const std::string user = call.options.maybe("user").value_or(kAdminUser);
@@ -237,7 +237,7 @@ std::string client_file_option(const VerbCall& call, const ClusterSpec& spec) {
   return spec.secure ? " --command-config " + client_file_path(call, kAdminUser) : "";
 }
 
-DeployResult<void> provide_client_access(const VerbCall& call, Deployment& deployment) {
+Fallible<void> provide_client_access(const VerbCall& call, Deployment& deployment) {
   const ClusterSpec& spec = deployment.spec();
   if (!spec.secure || hosts_with(spec, Role::kBroker).empty()) return {};
   KZ_TRY(const bool created, ensure_admin(deployment));

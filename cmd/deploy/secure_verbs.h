@@ -8,15 +8,15 @@
 namespace kz::deploy {
 
 // `certs status|renew|rotate-ca`
-DeployResult<int> run_certs(const VerbCall& call);
+Fallible<int> run_certs(const VerbCall& call);
 // `client-config [FILE]`
-DeployResult<int> run_client_config(const VerbCall& call);
+Fallible<int> run_client_config(const VerbCall& call);
 
 // Returns " --command-config FILE" for a secure cluster, and otherwise an empty string.
 std::string client_file_option(const VerbCall& call, const ClusterSpec& spec);
 
 // The last step of `apply`. Creates the administrator if it is missing, and writes the client files if they are missing
 // or outdated. Does nothing unless the cluster is secure. The hosts must be locked.
-DeployResult<void> provide_client_access(const VerbCall& call, Deployment& deployment);
+Fallible<void> provide_client_access(const VerbCall& call, Deployment& deployment);
 
 }  // namespace kz::deploy

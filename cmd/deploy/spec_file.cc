@@ -18,7 +18,6 @@
 #include "cmd/deploy/planning/spec_rules.h"
 #include "cmd/deploy/planning/topology.h"
 #include "cmd/deploy/spec_settings.h"
-#include "core/base/error_text.h"
 #include "core/base/result.h"
 #include "core/text/escape.h"
 #include "core/text/join.h"
@@ -56,7 +55,7 @@ std::vector<std::string> joined_names(std::initializer_list<KeyNames> lists) {
 
 std::vector<std::string> all_host_keys() { return joined_names({kMachineKeys, kBrokerHostKeys, kZooKeeperHostKeys}); }
 
-DeployResult<toml::table> parse_toml(std::string_view text, const std::string& file) {
+Fallible<toml::table> parse_toml(std::string_view text, const std::string& file) {
   try {
     return toml::parse(text);
   } catch (const toml::parse_error& error) {
@@ -81,42 +80,50 @@ std::optional<std::string> property_value(const toml::node& node) {
   return join(items, ",");
 }
 
-std::string single_line_error(std::string_view text) {
+Fallible<void> check_single_line(std::string_view text) {
   const bool control = std::ranges::any_of(text, [](unsigned char c) { return c < ' ' || c == 0x7f; });
-  return control ? "must not contain control characters" : "";
+  if (control) return failure("must not contain control characters");
+  return {};
 }
 
-std::string user_error(std::string_view user) { return user.empty() ? "" : name_error(user); }
-
-std::string cluster_id_error(std::string_view id) {
-  return name_error("id" + std::string(id)).empty() ? "" : "must be the id that `kz status` shows";
+Fallible<void> check_user_name(std::string_view user) {
+  if (user.empty()) return {};
+  return check_name(user);
 }
 
-std::string fingerprint_error(std::string_view list) {
+Fallible<void> check_cluster_id_text(std::string_view id) {
+  if (check_name("id" + std::string(id))) return {};
+  return failure("must be the id that `kz status` shows");
+}
+
+Fallible<void> check_fingerprints(std::string_view list) {
   const auto is_digest = [](const std::string& item) {
     return item.size() == 64 && item.find_first_not_of("0123456789abcdef") == std::string::npos;
   };
-  return std::ranges::all_of(comma_list(list), is_digest) ? ""
-                                                          : "must be 64 hex digits for each CA, separated by commas";
+  if (std::ranges::all_of(comma_list(list), is_digest)) return {};
+  return failure("must be 64 hex digits for each CA, separated by commas");
 }
 
-std::string chroot_error(std::string_view path) {
+Fallible<void> check_chroot(std::string_view path) {
   const bool valid =
-      path.empty() || (directory_error("/chroot" + std::string(path), false).empty() && path.starts_with('/') &&
-                       !path.ends_with('/') && !path.contains("//") && !path.contains("/."));
-  return valid ? "" : "must be a ZooKeeper path such as \"/kafka\"";
+      path.empty() || (check_directory_path("/chroot" + std::string(path), false).has_value() &&
+                       path.starts_with('/') && !path.ends_with('/') && !path.contains("//") && !path.contains("/."));
+  if (valid) return {};
+  return failure("must be a ZooKeeper path such as \"/kafka\"");
 }
 
-std::string unit_error(std::string_view unit) {
+Fallible<void> check_unit_name(std::string_view unit) {
   std::string name(unit);
   std::erase_if(name, [](char c) { return c == '@' || c == ':'; });
-  return unit.empty() || name_error(name).empty() ? "" : "must be the name of a systemd unit";
+  if (unit.empty() || check_name(name)) return {};
+  return failure("must be the name of a systemd unit");
 }
 
 // Apache's paths are not chosen by the operator, so they may have any characters that a unit takes literally.
-std::string apache_path_error(std::string_view path) {
-  if (!path.empty() && !path.starts_with('/')) return "must be an absolute path";
-  return path.find_first_of("%\\") != std::string_view::npos ? "must not contain % or \\" : single_line_error(path);
+Fallible<void> check_apache_path(std::string_view path) {
+  if (!path.empty() && !path.starts_with('/')) return failure("must be an absolute path");
+  if (path.find_first_of("%\\") != std::string_view::npos) return failure("must not contain % or \\");
+  return check_single_line(path);
 }
 
 // A key of the file with its value. `node` is null if the key is absent.
@@ -135,7 +142,7 @@ class SpecReader {
  public:
   SpecReader(const toml::table& root, const SpecOrigin& origin) : root_(root), origin_(origin) {}
 
-  DeployResult<ClusterSpec> read_spec() {
+  Fallible<ClusterSpec> read_spec() {
     read_top_level();
     read_ssh();
     read_defaults();
@@ -148,7 +155,7 @@ class SpecReader {
   }
 
  private:
-  using Rule = std::string (*)(std::string_view);
+  using Rule = Fallible<void> (*)(std::string_view);
 
   void reject(const toml::node& node, const std::string& message) {
     std::string line = escape_controls(message);
@@ -157,9 +164,9 @@ class SpecReader {
   }
 
   // Returns whether the value is valid, which an empty `rule` indicates.
-  bool accept(const SpecEntry& entry, const std::string& value, const std::string& rule) {
-    if (!rule.empty()) reject(*entry.node, fmt::format("{} {}, but is \"{}\"", entry.key, rule, value));
-    return rule.empty();
+  bool accept(const SpecEntry& entry, const std::string& value, const Fallible<void>& valid) {
+    if (!valid) reject(*entry.node, fmt::format("{} {}, but is \"{}\"", entry.key, valid.error(), value));
+    return valid.has_value();
   }
 
   const toml::table* table_of(const SpecEntry& entry) {
@@ -239,11 +246,12 @@ class SpecReader {
 
   void read_dir(const SpecEntry& entry, std::string& out, bool local) {
     std::string path;
-    if (!read(entry, path, single_line_error)) return;
+    if (!read(entry, path, check_single_line)) return;
     path = normalized(path, local);
     const bool holds_spec = local && (is_within(origin_.directory, path) || is_within(origin_.home, path));
     if (accept(entry, path,
-               holds_spec ? "must be a directory that only this cluster uses" : directory_error(path, local))) {
+               holds_spec ? failure("must be a directory that only this cluster uses")
+                          : check_directory_path(path, local))) {
       out = std::move(path);
     }
   }
@@ -261,7 +269,7 @@ class SpecReader {
     }
   }
 
-  // Calls check(entry, value) for each key. It may change the value, and returns an error message or "".
+  // Calls check(entry, value) for each key. It may change the value, and returns a Fallible<void>.
   template <class Check>
   void read_map(const SpecEntry& table, Settings& out, Check check) {
     std::vector<SpecEntry> entries;
@@ -269,32 +277,29 @@ class SpecReader {
     std::set<std::string> seen;
     for (const SpecEntry& entry : entries) {
       std::optional<std::string> value = property_value(*entry.node);
-      std::string error;
       if (!value) {
-        error = entry.key + " must be a string, a number, true, false or a list of them";
+        reject(*entry.node, entry.key + " must be a string, a number, true, false or a list of them");
       } else if (!seen.insert(entry.key).second) {
-        error = entry.key + " is set twice";
-      } else if (value->contains('\0') || !single_line_error(entry.key).empty()) {
-        error = entry.key + " must not contain control characters";
+        reject(*entry.node, entry.key + " is set twice");
+      } else if (value->contains('\0') || !check_single_line(entry.key)) {
+        reject(*entry.node, entry.key + " must not contain control characters");
+      } else if (const Fallible<void> valid = check(entry, *value); !valid) {
+        reject(*entry.node, valid.error().text());
       } else {
-        error = check(entry, *value);
-      }
-      if (error.empty()) {
         out[entry.key] = std::move(*value);
-      } else {
-        reject(*entry.node, error);
       }
     }
   }
 
   void read_settings(const SpecEntry& table, Role role, Settings& out) {
-    read_map(table, out, [&](const SpecEntry& entry, std::string& value) {
+    read_map(table, out, [&](const SpecEntry& entry, std::string& value) -> Fallible<void> {
       // It is a data directory like zookeeper-dir.
       if (role == Role::kZooKeeper && entry.key == "dataLogDir") {
         value = normalized(value, false);
-        if (const std::string rule = directory_error(value, false); !rule.empty()) return "dataLogDir " + rule;
+        if (const auto valid = check_directory_path(value, false); !valid)
+          return failure("dataLogDir " + valid.error().text());
       }
-      return setting_error(role, entry.key, value);
+      return check_setting(role, entry.key, value);
     });
   }
 
@@ -302,14 +307,13 @@ class SpecReader {
     const SpecEntry kz = entry_in(&root_, "kz");
     std::string path;
     if (kz.node == nullptr || !kz.node->is_table()) {
-      if (read(kz, path, single_line_error) && path != "self") spec_.binaries[""] = normalized(path, true);
+      if (read(kz, path, check_single_line) && path != "self") spec_.binaries[""] = normalized(path, true);
       return;
     }
     for (const auto& [processor, node] : *kz.node->as_table()) {
       const SpecEntry entry{"kz." + std::string(processor.str()), &node};
-      if (!name_error(processor.str()).empty())
-        reject(node, "the keys of kz must be processors, as `uname -m` prints them");
-      if (read(entry, path, single_line_error)) spec_.binaries[std::string(processor.str())] = normalized(path, true);
+      if (!check_name(processor.str())) reject(node, "the keys of kz must be processors, as `uname -m` prints them");
+      if (read(entry, path, check_single_line)) spec_.binaries[std::string(processor.str())] = normalized(path, true);
     }
   }
 
@@ -317,15 +321,15 @@ class SpecReader {
     reject_unknown_keys(&root_, "the top level", joined_names({kTopLevelKeys}));
     if (!root_.contains("name"))
       reject(root_, "the cluster needs a name, such as name = \"prod\", before the first table");
-    read(entry_in(&root_, "name"), spec_.name, name_error);
-    read(entry_in(&root_, "cluster-id"), spec_.cluster_id, cluster_id_error);
-    read(entry_in(&root_, "deploy-id"), spec_.deploy_id, name_error);
-    if (std::string list; read(entry_in(&root_, "ca-sha256"), list, fingerprint_error)) {
+    read(entry_in(&root_, "name"), spec_.name, check_name);
+    read(entry_in(&root_, "cluster-id"), spec_.cluster_id, check_cluster_id_text);
+    read(entry_in(&root_, "deploy-id"), spec_.deploy_id, check_name);
+    if (std::string list; read(entry_in(&root_, "ca-sha256"), list, check_fingerprints)) {
       spec_.ca_fingerprints = comma_list(list);
     }
     read(entry_in(&root_, "secure"), spec_.secure);
     read(entry_in(&root_, "certificate-days"), spec_.certificate_days, 1, 3650);
-    read(entry_in(&root_, "zookeeper-chroot"), spec_.zookeeper_chroot, chroot_error);
+    read(entry_in(&root_, "zookeeper-chroot"), spec_.zookeeper_chroot, check_chroot);
     read_binaries();
     read_settings(entry_in(&root_, "kafka"), Role::kBroker, kafka_);
     read_settings(entry_in(&root_, "zookeeper"), Role::kZooKeeper, zookeeper_);
@@ -334,12 +338,12 @@ class SpecReader {
   void read_ssh() {
     const toml::table* table = table_of(entry_in(&root_, "ssh"));
     reject_unknown_keys(table, "[ssh]", joined_names({kSshTableKeys}));
-    read(entry_in(table, "user"), ssh_user_, name_error);
+    read(entry_in(table, "user"), ssh_user_, check_name);
     uint16_t port = 0;
     read_port(entry_in(table, "port"), port);
     if (port != 0) ssh_.options = {"-p", std::to_string(port)};
     for (const SpecEntry& item : items_of(entry_in(table, "options"))) {
-      read(item, ssh_.options.emplace_back(), single_line_error);
+      read(item, ssh_.options.emplace_back(), check_single_line);
     }
     if (const SpecEntry sudo = entry_in(table, "sudo"); sudo.node != nullptr) read(sudo, ssh_.sudo.emplace());
   }
@@ -366,17 +370,17 @@ class SpecReader {
     if (!table->contains("config"))
       reject(*table, entry.key + " needs config, the path of Apache's configuration file");
     ApacheInstall out;
-    read(entry_in(table, "config"), out.config, apache_path_error);
-    read(entry_in(table, "home"), out.home, apache_path_error);
-    read(entry_in(table, "directory"), out.directory, apache_path_error);
-    read(entry_in(table, "unit"), out.unit, unit_error);
-    read(entry_in(table, "user"), out.user, user_error);
+    read(entry_in(table, "config"), out.config, check_apache_path);
+    read(entry_in(table, "home"), out.home, check_apache_path);
+    read(entry_in(table, "directory"), out.directory, check_apache_path);
+    read(entry_in(table, "unit"), out.unit, check_unit_name);
+    read(entry_in(table, "user"), out.user, check_user_name);
     read_map(entry_in(table, "environment"), out.environment, [](const SpecEntry& variable, const std::string&) {
-      const bool valid = name_error(variable.key).empty() && variable.key.find_first_of(".-") == std::string::npos;
-      return valid ? std::string() : variable.key + " is not the name of an environment variable";
+      const bool valid = check_name(variable.key).has_value() && variable.key.find_first_of(".-") == std::string::npos;
+      return valid ? Fallible<void>() : failure(variable.key + " is not the name of an environment variable");
     });
     read_map(entry_in(table, "overrides"), out.overrides,
-             [](const SpecEntry&, const std::string&) { return std::string(); });
+             [](const SpecEntry&, const std::string&) { return Fallible<void>(); });
     return out;
   }
 
@@ -390,17 +394,18 @@ class SpecReader {
     } else {
       host.ssh = ssh_;
       std::string& destination = host.ssh.destination = host.name;
-      if (!read(entry_in(&table, "ssh"), destination, destination_error) && name_error(host.name).empty()) {
-        accept({"a host name without the key ssh", &table}, host.name, destination_error(host.name));
+      if (!read(entry_in(&table, "ssh"), destination, check_destination) && check_name(host.name)) {
+        accept({"a host name without the key ssh", &table}, host.name, check_destination(host.name));
       }
       host.address = destination_host(destination);
       if (!ssh_user_.empty() && !destination.contains('@')) destination = ssh_user_ + "@" + destination;
       host.user = kDefaultUser;
     }
-    read(host_entry(table, "address"), host.address, address_error);
-    read(host_entry(table, "user"), host.user, user_error);
-    const Rule service_rule = [](std::string_view value) -> std::string {
-      return value == "auto" || value == "systemd" || value == "none" ? "" : R"(must be "auto", "systemd" or "none")";
+    read(host_entry(table, "address"), host.address, check_host_address);
+    read(host_entry(table, "user"), host.user, check_user_name);
+    const Rule service_rule = [](std::string_view value) -> Fallible<void> {
+      if (value == "auto" || value == "systemd" || value == "none") return {};
+      return failure(R"(must be "auto", "systemd" or "none")");
     };
     if (std::string service; read(host_entry(table, "service"), service, service_rule)) {
       host.service = service == "auto"   ? ServiceManager::kAuto
@@ -414,7 +419,7 @@ class SpecReader {
     read(entry_in(&table, "broker-id"), out.id, 0, INT32_MAX);
     read_port(host_entry(table, "port"), out.port);
     read_port(host_entry(table, "internal-port"), out.internal_port);
-    read(host_entry(table, "rack"), out.rack, single_line_error);
+    read(host_entry(table, "rack"), out.rack, check_single_line);
     if (const SpecEntry dirs = host_entry(table, "log-dirs"); dirs.node != nullptr) {
       out.log_dirs.clear();
       for (const SpecEntry& item : items_of(dirs)) read_dir(item, out.log_dirs.emplace_back(default_dir), local);
@@ -441,7 +446,7 @@ class SpecReader {
   HostSpec read_host(const std::string& name, const toml::table& table) {
     const std::string place = "[hosts." + name + "]";
     const size_t errors_before = errors_.size();
-    accept({"a host's name", &table}, name, name_error(name));
+    accept({"a host's name", &table}, name, check_name(name));
     reject_unknown_keys(&table, place, all_host_keys());
     const bool misspelled = errors_.size() > errors_before;
     HostSpec host{.name = name};
@@ -465,7 +470,7 @@ class SpecReader {
     }
     // The defaults of a local host contain the directory of the file.
     for (const std::string& dir : used)
-      accept({"a directory of " + place, &table}, dir, errors_.empty() ? directory_error(dir, local) : "");
+      if (errors_.empty()) accept({"a directory of " + place, &table}, dir, check_directory_path(dir, local));
     return host;
   }
 
@@ -533,7 +538,7 @@ std::string without_lines(const std::vector<std::string>& lines, std::set<size_t
 }
 
 // Editing by lines fails if, for example, one line defines several hosts. The result is therefore parsed again.
-DeployResult<std::string> verified_edit(std::string text, const toml::table& expected, const std::string& by_hand) {
+Fallible<std::string> verified_edit(std::string text, const toml::table& expected, const std::string& by_hand) {
   const auto actual = parse_toml(text, "");
   if (actual && *actual == expected) return text;
   return failure("cannot edit cluster.toml, because of its layout", by_hand);
@@ -541,36 +546,34 @@ DeployResult<std::string> verified_edit(std::string text, const toml::table& exp
 
 }  // namespace
 
-DeployResult<std::string> read_spec_text(const std::string& path) {
+Fallible<std::string> read_spec_text(const std::string& path) {
   auto text = storage::posix_fs().read_file(path);
   if (text) return std::move(*text);
-  return failure("cannot read " + path + ": " + error_text(text.error()),
+  return failure("cannot read " + path, text.error(),
                  "create it with `kz deploy init HOST...`, or name another file with --file");
 }
 
-DeployResult<void> replace_spec_text(const std::string& path, const std::string& text) {
+Fallible<void> replace_spec_text(const std::string& path, const std::string& text) {
   std::error_code error;
   const std::string target = std::filesystem::weakly_canonical(std::filesystem::absolute(path, error), error).string();
   struct stat status{};
   const mode_t permissions = ::stat(path.c_str(), &status) == 0 ? status.st_mode & 0777 : 0644;
-  if (const Status written = storage::posix_fs().write_private(target, text); !written) {
-    return failure("cannot write " + path + ": " + error_text(written.error()));
-  }
+  KZ_RETURN_IF_ERROR(with_context(storage::posix_fs().write_private(target, text), "cannot write " + path));
   (void)::chmod(target.c_str(), permissions);  // otherwise only the owner can read it
   return {};
 }
 
-DeployResult<ClusterSpec> parse_spec(std::string_view text, const SpecOrigin& origin) {
+Fallible<ClusterSpec> parse_spec(std::string_view text, const SpecOrigin& origin) {
   KZ_TRY(const toml::table root, parse_toml(text, origin.file));
   return SpecReader(root, origin).read_spec();
 }
 
-DeployResult<ClusterSpec> read_spec_file(const std::string& path) {
+Fallible<ClusterSpec> read_spec_file(const std::string& path) {
   KZ_TRY(const std::string text, read_spec_text(path));
   return parse_spec_of_file(path, text);
 }
 
-DeployResult<ClusterSpec> parse_spec_of_file(const std::string& path, std::string_view text) {
+Fallible<ClusterSpec> parse_spec_of_file(const std::string& path, std::string_view text) {
   // The canonical path does not depend on the working directory, so neither do the directories of local hosts.
   std::error_code error;
   const std::filesystem::path parent = std::filesystem::absolute(path, error).parent_path();
@@ -580,15 +583,16 @@ DeployResult<ClusterSpec> parse_spec_of_file(const std::string& path, std::strin
   return parse_spec(text, origin);
 }
 
-DeployResult<void> write_spec_file(const std::string& path, const ClusterSpec& spec, bool overwrite) {
+Fallible<void> write_spec_file(const std::string& path, const ClusterSpec& spec, bool overwrite) {
   if (!overwrite && storage::posix_fs().exists(path)) {
     return failure(path + " already exists", "remove it, or name another file with --file");
   }
   return replace_spec_text(path, spec_text(spec));
 }
 
-DeployResult<std::string> with_top_level_key(std::string_view text, const std::string& key, const std::string& value) {
-  if (!std::ranges::all_of(comma_list(value), [](const std::string& item) { return cluster_id_error(item).empty(); })) {
+Fallible<std::string> with_top_level_key(std::string_view text, const std::string& key, const std::string& value) {
+  if (!std::ranges::all_of(comma_list(value),
+                           [](const std::string& item) { return check_cluster_id_text(item).has_value(); })) {
     return failure(fmt::format("invalid {} {}", key, escape_controls(value)));
   }
   KZ_TRY(toml::table root, parse_toml(text, "cluster.toml"));
@@ -610,10 +614,10 @@ DeployResult<std::string> with_top_level_key(std::string_view text, const std::s
                        value.empty() ? "delete " + key + " from it" : "write " + assignment + " at its top");
 }
 
-DeployResult<std::string> with_host_like(std::string_view text, const std::string& model,
-                                         const std::string& destination, int32_t broker_id, int32_t zookeeper_id) {
-  if (const std::string error = destination_error(destination); !error.empty()) {
-    return failure(fmt::format("the host '{}' {}", destination, error));
+Fallible<std::string> with_host_like(std::string_view text, const std::string& model, const std::string& destination,
+                                     int32_t broker_id, int32_t zookeeper_id) {
+  if (const auto valid = check_destination(destination); !valid) {
+    return failure(fmt::format("the host '{}' {}", destination, valid.error()));
   }
   KZ_TRY(toml::table root, parse_toml(text, "cluster.toml"));
   const toml::table* original = root["hosts"][model].as_table();
@@ -634,7 +638,7 @@ DeployResult<std::string> with_host_like(std::string_view text, const std::strin
                        "add [hosts." + name + "] to it, with ids of its own");
 }
 
-DeployResult<std::string> without_host(std::string_view text, const std::string& host, std::optional<Role> role) {
+Fallible<std::string> without_host(std::string_view text, const std::string& host, std::optional<Role> role) {
   KZ_TRY(toml::table root, parse_toml(text, "cluster.toml"));
   toml::table* table = root["hosts"][host].as_table();
   if (table == nullptr) return std::string(text);
@@ -653,18 +657,18 @@ DeployResult<std::string> without_host(std::string_view text, const std::string&
   return verified_edit(without_lines(spec_lines(text), std::move(removed)), root, by_hand);
 }
 
-DeployResult<void> record_top_level_key(const std::string& path, const std::string& key, const std::string& value) {
+Fallible<void> record_top_level_key(const std::string& path, const std::string& key, const std::string& value) {
   KZ_TRY(const std::string text, read_spec_text(path));
   KZ_TRY(const std::string edited, with_top_level_key(text, key, value));
-  DeployResult<void> written = edited == text ? DeployResult<void>() : replace_spec_text(path, edited);
+  Fallible<void> written = edited == text ? Fallible<void>() : replace_spec_text(path, edited);
   if (!written && !value.empty()) written.error().remedy = fmt::format("write {} = \"{}\" at its top", key, value);
   return written;
 }
 
-DeployResult<void> remove_host_from_file(const std::string& path, const std::string& host, std::optional<Role> role) {
+Fallible<void> remove_host_from_file(const std::string& path, const std::string& host, std::optional<Role> role) {
   KZ_TRY(const std::string text, read_spec_text(path));
   KZ_TRY(const std::string edited, without_host(text, host, role));
-  return edited == text ? DeployResult<void>() : replace_spec_text(path, edited);
+  return edited == text ? Fallible<void>() : replace_spec_text(path, edited);
 }
 
 std::vector<std::string> spec_keys() {

@@ -60,25 +60,26 @@ std::string unknown_kafka_key(const std::string& key) {
   return fmt::format("unknown Kafka key '{}'{}", key, spelling_hint(key, names));
 }
 
-std::string kafka_setting_error(const std::string& key, const std::string& value) {
+Fallible<void> check_kafka_setting(const std::string& key, const std::string& value) {
   if (key == config::kSuperUsersKey || key == config::kAllowWithoutAclsKey || key == "config.providers" ||
       key.starts_with("config.providers.")) {
     return {};
   }
-  if (key == "process.roles" || config::is_kraft_key(key)) return key + " is a KRaft key, but kz deploy uses ZooKeeper";
+  if (key == "process.roles" || config::is_kraft_key(key))
+    return failure(key + " is a KRaft key, but kz deploy uses ZooKeeper");
   const config::ConfigKey* known = config::find_broker_or_listener_key(key);
   if (const std::string_view why = config::idle_key_reason(key); !why.empty()) {
-    return fmt::format("{} would have no effect: {}", key, why);
+    return failure(fmt::format("{} would have no effect: {}", key, why));
   }
-  if (known == nullptr) return unknown_kafka_key(key);
+  if (known == nullptr) return failure(unknown_kafka_key(key));
   if (known->dynamic == config::ConfigDynamic::kDynamicOnly) {
-    return key + " is not read from a file; set it with `kz configs --alter`";
+    return failure(key + " is not read from a file", "set it with `kz configs --alter`");
   }
   if (config::first_variable(value) || config::parse_config(*known, value)) return {};
-  return fmt::format("invalid value '{}' for {} (allowed: {})", value, key, config::config_allowed(*known));
+  return failure(fmt::format("invalid value '{}' for {} (allowed: {})", value, key, config::config_allowed(*known)));
 }
 
-std::string zookeeper_setting_error(const std::string& key, const std::string& value) {
+Fallible<void> check_zookeeper_setting(const std::string& key, const std::string& value) {
   const std::vector<zk::ConfigKey> table = zk::config_keys();
   const bool known =
       key.starts_with("ssl.") && key != "ssl.sslProvider"
@@ -89,16 +90,16 @@ std::string zookeeper_setting_error(const std::string& key, const std::string& v
     for (const zk::ConfigKey& row : table) {
       if (!row.name.ends_with('*')) names.emplace_back(row.name);
     }
-    return fmt::format("unknown ZooKeeper key '{}'{}", key, spelling_hint(key, names));
+    return failure(fmt::format("unknown ZooKeeper key '{}'{}", key, spelling_hint(key, names)));
   }
-  if (config::first_variable(value)) return key + ": ZooKeeper does not resolve ${...} variables";
+  if (config::first_variable(value)) return failure(key + ": ZooKeeper does not resolve ${...} variables");
   // Only this line is checked here. check_spec() checks the whole file.
   zk::ConfigSource source;
   source.text = properties_text({{key, value}});
   const auto parsed = zk::parse_zoo_config(source);
   if (parsed || parsed.error().whole_file) return {};
   const std::string& message = parsed.error().message;
-  return message.substr(message.find(' ') + 1, message.find('\n') - message.find(' ') - 1);
+  return failure(message.substr(message.find(' ') + 1, message.find('\n') - message.find(' ') - 1));
 }
 
 }  // namespace
@@ -109,13 +110,14 @@ std::string spelling_hint(std::string_view word, const std::vector<std::string>&
   return name.empty() ? "" : "; did you mean " + name + "?";
 }
 
-std::string setting_error(Role role, const std::string& key, const std::string& value) {
+Fallible<void> check_setting(Role role, const std::string& key, const std::string& value) {
   for (const ComputedKey& computed : kComputedKeys) {
     if (computed.role == role && matches_key_pattern(computed.name, key)) {
-      return fmt::format("{} is managed by kz deploy; {}", key, computed.instead);
+      return failure(fmt::format("{} is managed by kz deploy; {}", key, computed.instead));
     }
   }
-  return role == Role::kBroker ? kafka_setting_error(key, value) : zookeeper_setting_error(key, value);
+  if (role == Role::kBroker) return check_kafka_setting(key, value);
+  return check_zookeeper_setting(key, value);
 }
 
 }  // namespace kz::deploy

@@ -5,11 +5,12 @@
 #include <vector>
 
 #include "cmd/deploy/model/spec.h"
+#include "core/base/failure.h"
 
 namespace kz::deploy {
 
-// Returns a message without a location, or "" if the setting is valid. The message contains no secret.
-std::string setting_error(Role role, const std::string& key, const std::string& value);
+// The failure contains neither a location nor a secret.
+Fallible<void> check_setting(Role role, const std::string& key, const std::string& value);
 
 // Returns "; did you mean NAME?" for the nearest of the names, or "" if none is close.
 std::string spelling_hint(std::string_view word, const std::vector<std::string>& names);

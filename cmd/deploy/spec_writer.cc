@@ -146,7 +146,7 @@ std::string shared_ssh_user(const ClusterSpec& spec) {
     if (is_local(host)) continue;
     const size_t at = host.ssh.destination.rfind('@');
     const std::string user = at == std::string::npos ? "" : host.ssh.destination.substr(0, at);
-    if (!name_error(user).empty() || (shared && shared != user)) return {};
+    if (!check_name(user) || (shared && shared != user)) return {};
     shared = user;
   }
   return shared.value_or("");

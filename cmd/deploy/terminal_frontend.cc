@@ -130,7 +130,7 @@ void TerminalFrontend::print_findings(const cmd::Findings& findings) {
   out_.flush();
 }
 
-DeployResult<void> TerminalFrontend::confirm(const std::string& question, const std::string& required_reply) {
+Fallible<void> TerminalFrontend::confirm(const std::string& question, const std::string& required_reply) {
   if (assume_yes_) return {};
   clear_progress();
   if (::isatty(STDIN_FILENO) == 0 || ::isatty(STDERR_FILENO) == 0) {

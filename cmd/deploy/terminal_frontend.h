@@ -25,7 +25,7 @@ class TerminalFrontend final : public Frontend {
   void completed(const std::string& line) override;
   void print(const std::string& text) override;
   void print_findings(const cmd::Findings& findings) override;
-  DeployResult<void> confirm(const std::string& question, const std::string& required_reply) override;
+  Fallible<void> confirm(const std::string& question, const std::string& required_reply) override;
 
   // Call it before writing to the terminal in another way.
   void clear_progress();

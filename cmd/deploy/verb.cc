@@ -29,7 +29,7 @@ HostNames host_option(const cmd::Parsed& options, const char* name) {
 
 }  // namespace
 
-DeployResult<void> VerbCall::require_host(const ClusterSpec& spec, const std::string& name) const {
+Fallible<void> VerbCall::require_host(const ClusterSpec& spec, const std::string& name) const {
   if (host_named(spec, name) != nullptr) return {};
   HostNames names;
   for (const HostSpec& host : spec.hosts) names.push_back(host.name);
@@ -37,7 +37,7 @@ DeployResult<void> VerbCall::require_host(const ClusterSpec& spec, const std::st
                  fmt::format("its hosts are {}", fmt::join(names, ", ")));
 }
 
-DeployResult<ClusterSpec> VerbCall::load_spec() const {
+Fallible<ClusterSpec> VerbCall::load_spec() const {
   KZ_TRY(ClusterSpec spec, read_spec_file(spec_path()));
   const ServerFilter selected = selection();
   // An unset variable in `--host "$HOST"` must not select all hosts.
@@ -49,7 +49,7 @@ DeployResult<ClusterSpec> VerbCall::load_spec() const {
   return spec;
 }
 
-DeployResult<ClusterSpec> VerbCall::load_valid_spec() const {
+Fallible<ClusterSpec> VerbCall::load_valid_spec() const {
   KZ_TRY(ClusterSpec spec, load_spec());
   KZ_RETURN_IF_ERROR(reject_only_problems(frontend, check_spec(spec)));
   return spec;
@@ -70,7 +70,7 @@ std::string VerbCall::command_line(const std::string& other_verb) const {
 std::string VerbCall::lock_owner() const {
   std::array<char, 256> machine{};
   (void)::gethostname(machine.data(), machine.size() - 1);
-  const DeployResult<Account> account = find_account("");
+  const Fallible<Account> account = find_account("");
   return fmt::format("{}@{}: kz deploy {}", account ? account->name : std::to_string(::getuid()), machine.data(), verb);
 }
 

@@ -25,10 +25,10 @@ struct VerbCall {
 
   std::string spec_path() const { return options.get("file"); }
   // Reads the file of --file. Fails if it is invalid or has no host that --host or --except names.
-  DeployResult<ClusterSpec> load_spec() const;
+  Fallible<ClusterSpec> load_spec() const;
   // Also fails, after printing the findings, if check_spec() finds a problem.
-  DeployResult<ClusterSpec> load_valid_spec() const;
-  DeployResult<void> require_host(const ClusterSpec& spec, const std::string& name) const;
+  Fallible<ClusterSpec> load_valid_spec() const;
+  Fallible<void> require_host(const ClusterSpec& spec, const std::string& name) const;
   // Connects to the hosts.
   std::unique_ptr<Deployment> connect(ClusterSpec spec) const;
   // For advice, such as "kz deploy apply -f prod.toml".

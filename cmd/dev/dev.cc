@@ -18,6 +18,7 @@
 #include "cmd/server/dev_server.h"
 #include "cmd/terminal/rows.h"
 #include "core/base/error_text.h"
+#include "core/base/failure.h"
 #include "core/text/host_port.h"
 #include "core/text/join.h"
 #include "net/socket.h"
@@ -71,23 +72,21 @@ int print_dev_error(const std::string& why) {
   return 1;
 }
 
-std::expected<config::ServerProperties, std::string> read_config(const std::string& file) {
+Fallible<config::ServerProperties> read_config(const std::string& file) {
   config::ServerProperties properties;
   if (file.empty()) return properties;
-  const auto text = storage::posix_fs().read_file(file);
-  if (!text) return std::unexpected(file + ": " + error_text(text.error()));
-  const auto parsed = parse_properties(*text);
-  if (!parsed)
-    return std::unexpected(file + ":" + std::to_string(parsed.error().detail) + ": malformed \\uxxxx escape");
+  KZ_TRY(const auto text, with_context(storage::posix_fs().read_file(file), file));
+  const auto parsed = parse_properties(text);
+  if (!parsed) return failure(file + ":" + std::to_string(parsed.error().detail) + ": malformed \\uxxxx escape");
   properties.add(file, *parsed);
-  if (auto ok = resolve_variables(properties.values); !ok) return std::unexpected(file + ": " + ok.error());
+  KZ_RETURN_IF_ERROR(with_context(resolve_variables(properties.values), file));
   return properties;
 }
 
-std::expected<uint16_t, std::string> port_of(const Parsed& parsed, const char* name) {
+Fallible<uint16_t> port_of(const Parsed& parsed, const char* name) {
   const int64_t n = parsed.number(name);
   if (n >= 0 && n <= UINT16_MAX) return static_cast<uint16_t>(n);
-  return std::unexpected("--" + std::string(name) + " " + std::to_string(n) + ": the port must be between 0 and 65535");
+  return failure("--" + std::string(name) + " " + std::to_string(n) + ": the port must be between 0 and 65535");
 }
 
 // Returns the line that lists the metrics endpoints, or "" if they are disabled.
@@ -133,44 +132,38 @@ void print_banner(const std::string& kz, const server::DevServer& dev, const ser
   std::fflush(stdout);
 }
 
-std::expected<server::DevOptions, std::string> dev_options(const Parsed& parsed, int64_t brokers) {
+Fallible<server::DevOptions> dev_options(const Parsed& parsed, int64_t brokers) {
   server::DevOptions options;
   options.brokers = static_cast<int>(brokers);
-  const auto port = port_of(parsed, "port");
-  if (!port) return std::unexpected(port.error());
-  const auto zookeeper_port = port_of(parsed, "zookeeper-port");
-  if (!zookeeper_port) return std::unexpected(zookeeper_port.error());
-  if (*port != 0 && *port + brokers - 1 > UINT16_MAX) {
-    return std::unexpected(fmt::format("--port {}: {} consecutive ports would exceed 65535", *port, brokers));
+  KZ_TRY(const auto port, port_of(parsed, "port"));
+  KZ_TRY(const auto zookeeper_port, port_of(parsed, "zookeeper-port"));
+  if (port != 0 && port + brokers - 1 > UINT16_MAX) {
+    return failure(fmt::format("--port {}: {} consecutive ports would exceed 65535", port, brokers));
   }
   if (parsed.has("metrics-port")) {
-    const auto metrics = port_of(parsed, "metrics-port");
-    if (!metrics) return std::unexpected(metrics.error());
-    if (*metrics + brokers > UINT16_MAX) {
-      return std::unexpected(
-          fmt::format("--metrics-port {}: {} consecutive ports would exceed 65535", *metrics, brokers + 1));
+    KZ_TRY(const auto metrics, port_of(parsed, "metrics-port"));
+    if (metrics + brokers > UINT16_MAX) {
+      return failure(fmt::format("--metrics-port {}: {} consecutive ports would exceed 65535", metrics, brokers + 1));
     }
-    options.metrics_port = *metrics;
+    options.metrics_port = metrics;
   }
-  options.port = *port;
-  options.zookeeper_port = *zookeeper_port;
+  options.port = port;
+  options.zookeeper_port = zookeeper_port;
   options.host = parsed.get("host");
   options.advertised_host = parsed.get("advertised-host");
   for (const char* name : {"host", "advertised-host"}) {
     if (const std::string host = parsed.get(name); host.find_first_of(" \t/,@") != std::string::npos) {
-      return std::unexpected("--" + std::string(name) + " '" + host + "': expected a host name or an IP address");
+      return failure("--" + std::string(name) + " '" + host + "': expected a host name or an IP address");
     }
   }
   options.data_dir = parsed.has("data-dir") || !parsed.get("data-dir").empty() ? parsed.get("data-dir")
                                                                                : default_dev_directory(options.brokers);
   if (options.data_dir.empty() || options.data_dir.contains(',')) {
-    return std::unexpected("--data-dir '" + options.data_dir +
-                           "': expected a directory name with no comma (log.dirs is a list)");
+    return failure("--data-dir '" + options.data_dir +
+                   "': expected a directory name with no comma (log.dirs is a list)");
   }
   options.fresh = parsed.has("fresh");
-  auto config = read_config(parsed.get("config"));
-  if (!config) return std::unexpected(config.error());
-  options.config = std::move(*config);
+  KZ_TRY(options.config, read_config(parsed.get("config")));
   return options;
 }
 
@@ -194,12 +187,12 @@ int run_dev(const Invocation& invocation, const Parsed& parsed) {
     return print_dev_error(fmt::format("--brokers {}: must be from 1 to {}", brokers, kBrokersMax));
   }
   auto read = dev_options(parsed, brokers);
-  if (!read) return print_dev_error(read.error());
+  if (!read) return print_dev_error(read.error().text());
   server::DevOptions& options = *read;
   std::optional<uint16_t> ui_port;
   if (parsed.has("ui-port")) {
     const auto port = port_of(parsed, "ui-port");
-    if (!port) return print_dev_error(port.error());
+    if (!port) return print_dev_error(port.error().text());
     ui_port = *port;
   }
   bool failed = false;
@@ -217,7 +210,7 @@ int run_dev(const Invocation& invocation, const Parsed& parsed) {
     // here, because applying it later would delete the log file.
     auto lock =
         server::DevServer::prepare_directory(storage::posix_fs(), options.data_dir, options.fresh, options.brokers);
-    if (!lock) return print_dev_error(lock.error());
+    if (!lock) return print_dev_error(lock.error().text());
     options.fresh = false;
     log = options.data_dir + "/kz-dev.log";
   }
@@ -226,14 +219,14 @@ int run_dev(const Invocation& invocation, const Parsed& parsed) {
   if (const auto settings = ui::read_settings(Parsed()); settings && !parsed.has("no-ui")) {
     if (const auto opened = ui::AuditLog::open(settings->audit_log); !opened) {
       stop_logging();
-      return print_dev_error(opened.error());
+      return print_dev_error(opened.error().text());
     }
   }
   auto dev = server::DevServer::start(storage::posix_fs(), options);
   if (!dev) {
     stop_logging();
     if (stop_requested()) return failed ? 1 : 128 + wait_for_stop_signal();
-    std::string why = dev.error();
+    std::string why = dev.error().text();
     if (has_port_conflict(options)) {
       why = why.substr(0, why.find_last_not_of('.') + 1) +
             " (--port 0, --zookeeper-port 0 and --metrics-port 0 pick free ports)";
@@ -252,7 +245,7 @@ int run_dev(const Invocation& invocation, const Parsed& parsed) {
     if (started) {
       console = std::move(*started);
     } else {
-      std::fprintf(stderr, "kz dev: the web console is not available: %s\n", started.error().c_str());
+      std::fprintf(stderr, "kz dev: the web console is not available: %s\n", started.error().text().c_str());
     }
   }
   const bool in_path = std::string_view(program_invocation_name).find('/') == std::string_view::npos;

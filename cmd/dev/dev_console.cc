@@ -9,9 +9,8 @@
 
 namespace kz::cmd {
 
-std::expected<std::unique_ptr<ui::Console>, std::string> start_dev_console(server::DevServer& dev,
-                                                                           const server::DevOptions& options,
-                                                                           std::optional<uint16_t> port) {
+Fallible<std::unique_ptr<ui::Console>> start_dev_console(server::DevServer& dev, const server::DevOptions& options,
+                                                         std::optional<uint16_t> port) {
   KZ_TRY(ui::Settings settings, ui::read_settings(Parsed()));
   settings.host = settings.users.empty() && settings.proxy.peers.empty() && !ui::is_loopback_host(options.host)
                       ? "127.0.0.1"

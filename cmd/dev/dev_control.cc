@@ -49,7 +49,7 @@ void send_all(int socket, std::string_view text) {
 }
 
 void send_response(int socket, const DevResponse& response) {
-  send_all(socket, response ? "+" + *response : "-" + response.error());
+  send_all(socket, response ? "+" + *response : "-" + response.error().text());
 }
 
 // Reads up to, but not including, the delimiter `end`; without a delimiter, reads until the peer closes. Returns
@@ -144,20 +144,19 @@ void DevControl::handle_client(int client) {
 
 std::optional<DevResponse> send_dev_request(const std::string& directory, const std::vector<std::string>& words) {
   const int socket = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (socket < 0) return std::unexpected(std::string("cannot create a socket: ") + std::strerror(errno));
+  if (socket < 0) return failure(std::string("cannot create a socket: ") + std::strerror(errno));
   if (call_with_socket_address(::connect, socket, directory) != 0) {
     const int error = errno;
     ::close(socket);
     if (error == ENOENT || error == ECONNREFUSED || error == ENOTDIR) return std::nullopt;
-    return std::unexpected(directory + "/" + kSocketName + ": " + std::strerror(error));
+    return failure(directory + "/" + kSocketName + ": " + std::strerror(error));
   }
   send_all(socket, join(words, " ") + "\n");
   const auto response = read_until(socket, std::nullopt, size_t{1} << 20);
   ::close(socket);
-  if (!response || response->empty())
-    return std::unexpected("the kz dev on " + directory + " exited before it responded");
+  if (!response || response->empty()) return failure("the kz dev on " + directory + " exited before it responded");
   if (response->front() == '+') return response->substr(1);
-  return std::unexpected(response->substr(1));
+  return failure(response->substr(1));
 }
 
 }  // namespace kz::cmd

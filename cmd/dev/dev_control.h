@@ -3,7 +3,6 @@
 // Each connection carries one request: a line of space-separated words. The response is '+' (success) or '-' (error),
 // followed by text until the connection closes.
 #pragma once
-#include <expected>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -11,12 +10,12 @@
 #include <thread>
 #include <vector>
 
-#include "core/base/result.h"
+#include "core/base/failure.h"
 
 namespace kz::cmd {
 
 // The response text, or a one-line error message for the user.
-using DevResponse = std::expected<std::string, std::string>;
+using DevResponse = Fallible<std::string>;
 
 class DevControl {
  public:

@@ -12,6 +12,7 @@
 
 #include "cmd/process/daemon.h"
 #include "cmd/terminal/rows.h"
+#include "core/base/failure.h"
 #include "core/text/join.h"
 #include "storage/fs.h"
 
@@ -68,7 +69,7 @@ DevResponse restart_brokers(DevServer& dev, const std::string& host, const std::
   std::string out;
   for (const DevServer::Broker& b : brokers) {
     if (b.running) dev.stop_broker(b.id, BrokerServer::End::kClean);
-    if (auto started = dev.start_broker(b.id); !started) return std::unexpected(started.error());
+    KZ_RETURN_IF_ERROR(dev.start_broker(b.id));
     out += fmt::format("broker {} restarted on {}:{}\n", b.id, host, b.port);
   }
   return out;
@@ -90,16 +91,16 @@ std::vector<std::string> running_by_default() {
   return out;
 }
 
-std::expected<std::string, std::string> find_running(const Parsed& parsed) {
+Fallible<std::string> find_running(const Parsed& parsed) {
   if (!parsed.get("data-dir").empty()) return parsed.get("data-dir");
   if (parsed.has("brokers")) return default_dev_directory(parsed.number32("brokers"));
   const std::vector<std::string> running = running_by_default();
   if (running.size() == 1) return running.front();
   if (running.empty()) {
-    return std::unexpected("not running in " + default_dev_directory(1) +
-                           " or any other default directory (dev-N); specify the directory with --data-dir");
+    return failure("not running in " + default_dev_directory(1) +
+                   " or any other default directory (dev-N); specify the directory with --data-dir");
   }
-  return std::unexpected("several instances are running; choose one with --data-dir: " + join(running, ", "));
+  return failure("several instances are running", "choose one with --data-dir: " + join(running, ", "));
 }
 
 }  // namespace
@@ -119,11 +120,11 @@ int run_dev_verb(const Invocation& invocation, const Parsed& parsed) {
   std::vector<std::string> words = parsed.words();
   words.insert(words.begin(), invocation.verb);
   const auto directory = find_running(parsed);
-  if (!directory) return print_verb_error(directory.error());
+  if (!directory) return print_verb_error(directory.error().text());
   const auto response =
       send_dev_request(*directory, parsed.has("output") ? std::vector<std::string>{"servers"} : words);
   if (!response) return print_verb_error("not running in " + *directory);
-  if (!*response) return print_verb_error(response->error());
+  if (!*response) return print_verb_error(response->error().text());
   if (parsed.has("output")) return print_servers(**response, format_of(parsed.get("output")));
   std::fputs((*response)->c_str(), stdout);
   return 0;
@@ -143,20 +144,20 @@ std::optional<DevResponse> handle_dev_verb(DevServer& dev, const std::string& ho
   const std::lock_guard held(one_at_a_time);
   const std::vector<DevServer::Broker> brokers = dev.brokers();
   if (verb == "restart" && words.size() == 1) return restart_brokers(dev, host, brokers);
-  if (words.size() < 2) return std::unexpected(verb + " requires a broker id; available: " + names_of(brokers));
+  if (words.size() < 2) return failure(verb + " requires a broker id; available: " + names_of(brokers));
   const auto found = std::ranges::find(brokers, words[1], [](const auto& b) { return std::to_string(b.id); });
   if (found == brokers.end()) {
-    return std::unexpected(fmt::format("there is no broker {}; available: {}", words[1], names_of(brokers)));
+    return failure(fmt::format("there is no broker {}; available: {}", words[1], names_of(brokers)));
   }
   const BrokerId id = found->id;
   if (verb == "restart") return restart_brokers(dev, host, {*found});
   if (verb == "start") {
     if (found->running) return fmt::format("broker {} is already running\n", id);
-    if (auto started = dev.start_broker(id); !started) return std::unexpected(started.error());
+    KZ_RETURN_IF_ERROR(dev.start_broker(id));
     return fmt::format("broker {} started on {}:{}\n", id, host, found->port);
   }
   if (!found->running) return fmt::format("broker {} is already stopped\n", id);
-  if (verb != "stop" && verb != "kill") return std::unexpected("unknown subcommand '" + verb + "'");
+  if (verb != "stop" && verb != "kill") return failure("unknown subcommand '" + verb + "'");
   dev.stop_broker(id, verb == "stop" ? BrokerServer::End::kClean : BrokerServer::End::kKilled);
   return fmt::format("broker {} {}\n", id, verb == "stop" ? "stopped" : "killed");
 }

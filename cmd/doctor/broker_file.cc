@@ -45,14 +45,15 @@ LogDirFacts inspect_log_dir(const std::string& path) {
   return facts;
 }
 
-// Tests whether the first missing znode on `path` could be created. Returns the error, or "" if it could.
-std::string znode_write_error(Znodes& root, std::string path) {
+// Tests whether the first missing znode on `path` could be created.
+Fallible<void> check_znode_writable(Znodes& root, std::string path) {
   zk::KeeperCode code = root.try_create(path);
   while (code == zk::KeeperCode::kNoNode && !zk::parent_path(path).empty()) {
     path = std::string(zk::parent_path(path));
     code = root.try_create(path);
   }
-  return code == zk::KeeperCode::kOk || code == zk::KeeperCode::kNodeExists ? "" : keeper_error(code, path).message;
+  if (code == zk::KeeperCode::kOk || code == zk::KeeperCode::kNodeExists) return {};
+  return failure(keeper_error(code, path).message);
 }
 
 // The dynamic configuration and ACLs in ZooKeeper, which the dry run and the authorizer check need.
@@ -109,7 +110,7 @@ Done read_registry(const server::BrokerOptions& options, BrokerFileFacts& facts,
     for (const auto& [index, p] : topic.partitions)
       registry.replica_holders.insert(p.replicas.begin(), p.replicas.end());
   }
-  registry.write_error = znode_write_error(*root, chroot + zkpath::kBrokerIds + "/kz-doctor");
+  registry.writable = check_znode_writable(*root, chroot + zkpath::kBrokerIds + "/kz-doctor");
   if (std::ranges::all_of(registry.cluster.brokers, [&](const auto& node) { return node.id == facts.id; })) {
     registry.other_clusters = find_clusters(*root).value_or(std::vector<ZkCluster>());
     std::erase_if(registry.other_clusters, [&](const ZkCluster& other) { return other.chroot == chroot; });
@@ -163,8 +164,8 @@ void examine_peers(BrokerFileFacts& facts) {
 
 // Recovers the metadata of a node with KRaft configuration on `fs`, and reads what the broker's dry run needs. The
 // files of a running node keep changing, so they are not read.
-std::expected<void, std::string> read_embedded_metadata(storage::FileSystem& fs, const config::KraftNode& node,
-                                                        server::BrokerDryRun& out) {
+Fallible<void> read_embedded_metadata(storage::FileSystem& fs, const config::KraftNode& node,
+                                      server::BrokerDryRun& out) {
   KZ_RETURN_IF_ERROR(server::check_node_storage(fs, node));
   if (out.running) return {};
   KZ_TRY(const auto zookeeper, server::EmbeddedZooKeeper::start(fs, server::metadata_store_path(node)));
@@ -210,7 +211,7 @@ BrokerFileFacts collect_broker_facts(const std::string& file, BrokerSetup setup,
     const auto fs = make_dry_run_fs(facts.running);
     if (setup.kraft) {
       const auto metadata = read_embedded_metadata(*fs, *setup.kraft, stored.dry_run);
-      if (!metadata) return std::vector<std::string>{metadata.error()};
+      if (!metadata) return std::vector<std::string>{metadata.error().text()};
     }
     auto result = server::BrokerServer::dry_run(*fs, setup.options, stored.dry_run);
     if (result.configs) {

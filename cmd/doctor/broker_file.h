@@ -11,6 +11,7 @@
 #include "cmd/doctor/start_report.h"
 #include "cmd/kafka/common/zk_clusters.h"
 #include "core/admin/diagnosis.h"
+#include "core/base/failure.h"
 #include "core/config/dynamic_config.h"
 #include "storage/kafka/meta_properties.h"
 
@@ -28,7 +29,7 @@ struct RegistryFacts {
   std::vector<ZkCluster> other_clusters;  // under other chroots; searched only if this one has no other broker
   std::set<BrokerId> replica_holders;     // brokers with replicas in a sample of the topics
   bool has_offsets_topic = false;
-  std::string write_error;  // why the broker could not create its znodes; empty if it could
+  Fallible<void> writable;  // whether the broker could create its znodes
 };
 // The principal under which this broker connects to other brokers, and whether their authorizers accept it.
 struct InterBrokerAccess {

@@ -94,17 +94,18 @@ void check_chroot(const BrokerFileFacts& facts, Findings& out) {
 void check_registration(const BrokerFileFacts& facts, Findings& out) {
   const auto& config = facts.loaded.config;
   const auto& brokers = facts.registry->cluster.brokers;
-  if (!facts.registry->write_error.empty()) {
+  if (!facts.registry->writable) {
     out.push_back(
-        {Level::kProblem, facts.file, "the broker cannot register in ZooKeeper: " + facts.registry->write_error,
+        {Level::kProblem, facts.file,
+         "the broker cannot register in ZooKeeper: " + facts.registry->writable.error().text(),
          "if ZooKeeper uses ACLs, give the broker credentials: KAFKA_OPTS=-Djava.security.auth.login.config=FILE "
          "with a Client section; zookeeper.set.acl=true also requires them"});
   }
   zkdata::BrokerNode own;
   own.endpoints = config.advertised;
   for (const zkdata::BrokerNode& other : brokers) {
-    const std::string conflict = other.id == facts.id ? "" : broker::endpoint_conflict(own, other);
-    if (!conflict.empty()) out.push_back({Level::kProblem, facts.file, conflict, ""});
+    const auto distinct = broker::check_distinct_endpoints(own, other);
+    if (other.id != facts.id && !distinct) out.push_back({Level::kProblem, facts.file, distinct.error().text(), ""});
     const std::string& listener = config.inter_broker_listener;
     if (other.id != facts.id && std::ranges::count(other.endpoints, listener, &kafka::Endpoint::listener) == 0) {
       out.push_back({Level::kProblem, facts.file,

@@ -211,7 +211,7 @@ void check_client_file(const std::string& file, const std::vector<Property>& pro
     } else if (key != nullptr) {
       if (const auto parsed = config::parse_config(key->key, p.value); !parsed) {
         out.push_back(
-            {Level::kProblem, where, parsed.error(), "the value must be " + config::config_allowed(key->key)});
+            {Level::kProblem, where, parsed.error().text(), "the value must be " + config::config_allowed(key->key)});
       }
     }
   }

@@ -8,7 +8,7 @@ namespace kz::cmd {
 // Appends what the server would log or fail with. Its text names the option or the file.
 inline Findings with_jvm_monitoring(Findings findings, const server::JvmLaunch& launch) {
   const auto warnings = server::JmxExporter::check(launch);
-  if (!warnings) findings.insert(findings.begin(), {Level::kProblem, "", warnings.error(), ""});
+  if (!warnings) findings.insert(findings.begin(), {Level::kProblem, "", warnings.error().text(), ""});
   for (const std::string& warning : warnings.value_or(std::vector<std::string>())) {
     findings.push_back({Level::kWarning, "", warning, ""});
   }

@@ -27,9 +27,9 @@ bool check_kerberos_login(const sasl::KerberosLogin& client, sasl::KerberosServi
     hint("waiting for the KDC in krb5.conf to respond");
   const auto tried = trying.get();
   if (tried) return true;
-  const size_t remedy = std::min(tried.error().rfind("; "), tried.error().size());
-  out.push_back({Level::kProblem, where, tried.error().substr(0, remedy),
-                 tried.error().substr(std::min(remedy + 2, tried.error().size()))});
+  const std::string text = tried.error().text();
+  const size_t remedy = std::min(text.rfind("; "), text.size());
+  out.push_back({Level::kProblem, where, text.substr(0, remedy), text.substr(std::min(remedy + 2, text.size()))});
   return false;
 }
 

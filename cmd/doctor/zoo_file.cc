@@ -133,7 +133,7 @@ ZooFileFacts collect_zoo_facts(const std::string& file, zk::ZooConfig config, bo
 Findings check_zoo_file(const std::string& file, const Invocation& invocation, bool offline) {
   const VariableLookup variable = server_variables(invocation);
   const auto properties = load_system_properties(Launcher::kKafkaServer, variable);
-  if (!properties) return {{Level::kProblem, file, properties.error(), ""}};
+  if (!properties) return {{Level::kProblem, file, properties.error().text(), ""}};
   auto config = load_zoo_config(file, *properties);
   if (config) {
     return with_jvm_monitoring(zoo_file_findings(collect_zoo_facts(file, std::move(*config), offline)),

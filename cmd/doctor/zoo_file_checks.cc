@@ -1,6 +1,7 @@
 // Derives findings from ZooFileFacts, without I/O. See zoo_file.h.
 #include "cmd/checks/cluster_checks.h"
 #include "cmd/doctor/zoo_file.h"
+#include "core/base/failure.h"
 #include "core/zk/config/mistakes.h"
 
 namespace kz::cmd {
@@ -36,8 +37,8 @@ void check_members(const ZooFileFacts& facts, Findings& out) {
          "dataDir/myid contains " + id + ", but the host of server." + id + " is not an address of this machine",
          "write the number of this host's server.N line to myid, or correct the line on all servers"});
   }
-  if (const std::string shared = facts.id ? zk::shared_client_port(facts.config, *facts.id) : ""; !shared.empty())
-    out.push_back({Level::kProblem, facts.file, shared, ""});
+  if (const auto valid = facts.id ? zk::check_client_port(facts.config, *facts.id) : Fallible<void>(); !valid)
+    out.push_back({Level::kProblem, facts.file, valid.error().text(), ""});
   if (facts.loopback_name) out.push_back(*facts.loopback_name);
   const std::set<ServerId> reachable = reachable_voters(facts);
   const bool has_quorum = facts.offline || quorum.is_quorum(reachable);

@@ -29,11 +29,11 @@ void restrict_oauth_urls(const zk::SystemProperties& properties) {
   allowed_oauth_urls().with([&](AllowedUrls& urls) { urls = comma_list(given->second); });
 }
 
-std::expected<void, std::string> check_oauth_url(std::string_view key, const std::string& url) {
+Fallible<void> check_oauth_url(std::string_view key, const std::string& url) {
   const bool allowed = allowed_oauth_urls().with(
       [&](const AllowedUrls& urls) { return !urls || std::ranges::find(*urls, url) != urls->end(); });
   if (allowed) return {};
-  return std::unexpected(fmt::format("{}={} is not allowed: add the URL to -D{}", key, url, kAllowedUrlsProperty));
+  return failure(fmt::format("{}={} is not allowed: add the URL to -D{}", key, url, kAllowedUrlsProperty));
 }
 
 }  // namespace kz::cmd

@@ -2,10 +2,10 @@
 // making the broker read other files or contact other servers (CVE-2025-27817). Thread-safe.
 // Source: ConfigurationUtils.throwIfURLIsNotAllowed @ 3.9.1.
 #pragma once
-#include <expected>
 #include <string>
 #include <string_view>
 
+#include "core/base/failure.h"
 #include "core/zk/config/jvm_flags.h"
 
 namespace kz::cmd {
@@ -15,6 +15,6 @@ namespace kz::cmd {
 void restrict_oauth_urls(const zk::SystemProperties& properties);
 
 // Fails unless `url`, the value of the configuration key `key`, is allowed. URLs are compared as text.
-std::expected<void, std::string> check_oauth_url(std::string_view key, const std::string& url);
+Fallible<void> check_oauth_url(std::string_view key, const std::string& url);
 
 }  // namespace kz::cmd

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "core/base/error_text.h"
 #include "core/config/variables.h"
 #include "core/text/java_regex.h"
 #include "core/text/properties.h"
@@ -15,11 +14,10 @@
 namespace kz::cmd {
 namespace {
 
-using Provided = std::expected<std::string, std::string>;
 constexpr const char* kProviderPackage = "org.apache.kafka.common.config.provider.";
 
 struct ConfigProvider {
-  Provided (ConfigProvider::*read)(const std::string& path, const std::string& key) const;
+  Fallible<std::string> (ConfigProvider::*read)(const std::string& path, const std::string& key) const;
   std::string class_line;
   std::vector<std::string> allowed_paths;  // empty allows all paths
   std::string allowed_names;               // a regular expression; empty allows all names
@@ -30,33 +28,31 @@ struct ConfigProvider {
     };
     return allowed_paths.empty() || (!(path + "/").contains("/../") && std::ranges::any_of(allowed_paths, is_below));
   }
-  Provided from_file(const std::string& path, const std::string& key) const {
-    if (!allows(path)) return std::unexpected("allowed.paths does not include " + path);
-    const auto text = storage::posix_fs().read_file(path);
-    if (!text) return std::unexpected("cannot read " + path + ": " + error_text(text.error()));
-    const auto parsed = parse_properties(*text);
-    if (!parsed) return std::unexpected(fmt::format("{}:{}: {}", path, parsed.error().detail, parsed.error().what));
+  Fallible<std::string> from_file(const std::string& path, const std::string& key) const {
+    if (!allows(path)) return failure("allowed.paths does not include " + path);
+    KZ_TRY(const auto text, with_context(storage::posix_fs().read_file(path), "cannot read " + path));
+    const auto parsed = parse_properties(text);
+    if (!parsed) return failure(fmt::format("{}:{}: {}", path, parsed.error().detail, parsed.error().what));
     const auto values = to_map(*parsed);
-    if (!values.contains(key)) return std::unexpected(path + " does not define " + key);
+    if (!values.contains(key)) return failure(path + " does not define " + key);
     return values.at(key);
   }
-  Provided from_directory(const std::string& path, const std::string& key) const {
+  Fallible<std::string> from_directory(const std::string& path, const std::string& key) const {
     const std::string file = path + "/" + key;
-    if (!allows(file)) return std::unexpected("allowed.paths does not include " + file);
-    const auto text = storage::posix_fs().read_file(file);
-    if (!text) return std::unexpected("cannot read " + file + ": " + error_text(text.error()));
-    return *text;
+    if (!allows(file)) return failure("allowed.paths does not include " + file);
+    KZ_TRY(const auto text, with_context(storage::posix_fs().read_file(file), "cannot read " + file));
+    return text;
   }
-  Provided from_environment(const std::string& path, const std::string& key) const {
-    if (!path.empty()) return std::unexpected("EnvVarConfigProvider does not take a path; remove " + path);
+  Fallible<std::string> from_environment(const std::string& path, const std::string& key) const {
+    if (!path.empty()) return failure("EnvVarConfigProvider does not take a path", "remove " + path);
     const auto allowed = JavaRegex::compile(allowed_names.empty() ? ".*" : allowed_names);
-    if (!allowed || !allowed->matches(key)) return std::unexpected("allowlist.pattern does not match " + key);
+    if (!allowed || !allowed->matches(key)) return failure("allowlist.pattern does not match " + key);
     const char* value = std::getenv(key.c_str());
-    if (value == nullptr) return std::unexpected(key + " is not set in the environment");
+    if (value == nullptr) return failure(key + " is not set in the environment");
     return value;
   }
-  Provided from_unsupported_class(const std::string&, const std::string&) const {
-    return std::unexpected(
+  Fallible<std::string> from_unsupported_class(const std::string&, const std::string&) const {
+    return failure(
         fmt::format("{}: kz cannot load Java classes; {}FileConfigProvider, "
                     "DirectoryConfigProvider and EnvVarConfigProvider are built in",
                     class_line, kProviderPackage));
@@ -84,15 +80,15 @@ ConfigProviders take_providers(std::map<std::string, std::string>& properties) {
   return out;
 }
 
-Provided substitute_variables(std::string_view rest, const ConfigProviders& providers) {
+Fallible<std::string> substitute_variables(std::string_view rest, const ConfigProviders& providers) {
   std::string out;
   while (const auto variable = config::first_variable(rest)) {
-    Provided value = std::string(variable->whole);
+    Fallible<std::string> value = std::string(variable->whole);
     if (const auto named = providers.find(variable->provider); named != providers.end()) {
       const ConfigProvider& provider = named->second;
       value = (provider.*provider.read)(std::string(variable->path), std::string(variable->key));
     }
-    if (!value) return std::unexpected(fmt::format("{}: {}", variable->whole, value.error()));
+    if (!value) return failure(std::string(variable->whole), value.error());
     out.append(variable->before).append(*value);
     rest = variable->after;
   }
@@ -101,12 +97,10 @@ Provided substitute_variables(std::string_view rest, const ConfigProviders& prov
 
 }  // namespace
 
-std::expected<void, std::string> resolve_variables(std::map<std::string, std::string>& properties) {
+Fallible<void> resolve_variables(std::map<std::string, std::string>& properties) {
   const auto providers = take_providers(properties);
   for (auto& [key, value] : properties) {
-    Provided resolved = substitute_variables(value, providers);
-    if (!resolved) return std::unexpected(key + ": " + resolved.error());
-    value = std::move(*resolved);
+    KZ_TRY(value, with_context(substitute_variables(value, providers), key));
   }
   return {};
 }

@@ -24,15 +24,15 @@ void IssuerKeys::read() {
                                                [this](const auto& body) { on_response(body); });
 }
 
-void IssuerKeys::on_response(const std::expected<std::string, std::string>& body) {
-  std::string problem = body ? "" : body.error();
+void IssuerKeys::on_response(const Fallible<std::string>& body) {
+  std::string problem = body ? "" : body.error().text();
   if (body) {
     auto keys = sasl::KeySet::parse(*body);
     if (keys) {
       credentials_.set_issuer_keys(issuer_.keys_url, std::make_shared<const sasl::KeySet>(std::move(*keys)));
       failures_ = 0;
     } else {
-      problem = keys.error();
+      problem = keys.error().text();
     }
   }
   if (!problem.empty() && failures_++ == 0) {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "core/base/failure.h"
 #include "core/base/log.h"
 #include "core/broker/security/security.h"
 #include "net/http/http_client.h"
@@ -26,7 +27,7 @@ class IssuerKeys {
 
  private:
   void read();
-  void on_response(const std::expected<std::string, std::string>& body);
+  void on_response(const Fallible<std::string>& body);
   void wait(Duration left);
 
   net::Reactor& reactor_;

@@ -3,7 +3,6 @@
 #include "cmd/environment/allowed_urls.h"
 #include "cmd/environment/issuer_keys.h"
 #include "cmd/process/wall_clock.h"
-#include "core/base/error_text.h"
 #include "core/broker/admin/client_configs.h"
 #include "core/bytes/base64.h"
 #include "core/sasl/unsecured_token.h"
@@ -18,28 +17,26 @@ namespace {
 
 constexpr const char* kTokenUrlKey = "sasl.oauthbearer.token.endpoint.url";
 
-std::expected<std::string, std::string> token_in_file(const std::string& path) {
-  auto text = storage::posix_fs().read_file(path);
-  if (!text) return std::unexpected(path + ": " + error_text(text.error()));
-  return std::string(trim(*text));
+Fallible<std::string> token_in_file(const std::string& path) {
+  KZ_TRY(auto text, with_context(storage::posix_fs().read_file(path), path));
+  return std::string(trim(text));
 }
 
 }  // namespace
 
-std::expected<std::string, std::string> token_from_response(const std::string& body) {
+Fallible<std::string> token_from_response(const std::string& body) {
   const auto response = parse_json_object(body, "token");
   auto token = response ? json_text(*response, "access_token") : std::nullopt;
-  if (!token) return std::unexpected("the response has no access_token");
+  if (!token) return failure("the response has no access_token");
   return std::move(*token);
 }
 
-std::expected<net::HttpClient::Request, std::string> token_request(const std::string& url,
-                                                                   const std::map<std::string, std::string>& options) {
+Fallible<net::HttpClient::Request> token_request(const std::string& url,
+                                                 const std::map<std::string, std::string>& options) {
   const std::string key = kTokenUrlKey;
   const auto parsed = net::HttpUrl::parse(url);
   if (!parsed) {
-    return std::unexpected(key + "=" + url +
-                           ": expected the URL of a token file (file:///...) or of the identity provider");
+    return failure(key + "=" + url + ": expected the URL of a token file (file:///...) or of the identity provider");
   }
   KZ_RETURN_IF_ERROR(cmd::check_oauth_url(key, url));
   const auto option = [&](const char* name) {
@@ -47,7 +44,7 @@ std::expected<net::HttpClient::Request, std::string> token_request(const std::st
     return it == options.end() ? std::string() : it->second;
   };
   if (option("clientId").empty() || option("clientSecret").empty()) {
-    return std::unexpected(key + " needs clientId=\"...\" and clientSecret=\"...\" in sasl.jaas.config");
+    return failure(key + " needs clientId=\"...\" and clientSecret=\"...\" in sasl.jaas.config");
   }
   net::HttpClient::Request what{*parsed, {}, "grant_type=client_credentials", {}};
   what.authorization = "Basic " + to_base64(option("clientId") + ":" + option("clientSecret"));
@@ -58,15 +55,12 @@ std::expected<net::HttpClient::Request, std::string> token_request(const std::st
       return it == options.end() ? std::nullopt : std::optional(it->second);
     });
     if (!settings) return std::unexpected(settings.error());
-    auto context = net::TlsContext::make(*settings, net::TlsSide::kClient);
-    if (!context) return std::unexpected(context.error());
-    what.tls.context = std::move(*context);
+    KZ_TRY(what.tls.context, net::TlsContext::make(*settings, net::TlsSide::kClient));
   }
   return what;
 }
 
-std::expected<TokenSource, std::string> token_source(const std::string& url,
-                                                     const std::map<std::string, std::string>& options) {
+Fallible<TokenSource> token_source(const std::string& url, const std::map<std::string, std::string>& options) {
   if (const auto file = file_of_url(url)) {
     KZ_RETURN_IF_ERROR(cmd::check_oauth_url(kTokenUrlKey, url));
     return [path = *file] { return token_in_file(path); };
@@ -75,12 +69,11 @@ std::expected<TokenSource, std::string> token_source(const std::string& url,
     KZ_RETURN_IF_ERROR(sasl::make_unsecured_token(options, 0));
     return [options] { return sasl::make_unsecured_token(options, wall_ms()); };
   }
-  auto request = token_request(url, options);
-  if (!request) return std::unexpected(std::move(request.error()));
-  return [what = std::move(*request), url]() -> std::expected<std::string, std::string> {
+  KZ_TRY(auto request, token_request(url, options));
+  return [what = std::move(request), url]() -> Fallible<std::string> {
     const auto body = net::http_request_blocking(what);
     auto token = body ? token_from_response(*body) : std::unexpected(body.error());
-    if (!token) return std::unexpected(url + ": " + token.error());
+    if (!token) return failure(url, token.error());
     return token;
   };
 }

@@ -10,7 +10,6 @@
 
 #include "cmd/environment/allowed_urls.h"
 #include "cmd/environment/issuer_keys.h"
-#include "core/base/error_text.h"
 #include "core/text/properties.h"
 
 #include "net/kerberos/kerberos.h"
@@ -34,8 +33,7 @@ std::vector<const char*> script_variables(Launcher launcher) {
 }
 
 // Splits one variable into options and expands the option files that it references.
-std::expected<std::vector<std::string>, std::string> options_in(const char* name, const std::string& value,
-                                                                OptionSyntax syntax) {
+Fallible<std::vector<std::string>> options_in(const char* name, const std::string& value, OptionSyntax syntax) {
   constexpr std::string_view kOptionsFile = "-XX:VMOptionsFile=";
   std::vector<std::string> out;
   for (std::string& option : zk::split_jvm_options(value, syntax)) {
@@ -45,7 +43,7 @@ std::expected<std::vector<std::string>, std::string> options_in(const char* name
       continue;
     }
     const auto text = storage::posix_fs().read_file(option.substr(argument_file ? 1 : kOptionsFile.size()));
-    if (!text) return std::unexpected(fmt::format("{}: {}: {}", name, option, error_text(text.error())));
+    if (!text) return failure(fmt::format("{}: {}", name, option), text.error());
     std::ranges::move(zk::split_jvm_options(*text, argument_file ? OptionSyntax::kArgumentFile : OptionSyntax::kQuoted),
                       std::back_inserter(out));
   }
@@ -65,19 +63,18 @@ SystemProperties standard_properties() {
 }
 
 // Java accepts a path or a URL here, optionally preceded by a second '='.
-std::expected<std::string, std::string> path_in(const SystemProperties& properties, const std::string& name) {
+Fallible<std::string> path_in(const SystemProperties& properties, const std::string& name) {
   const std::string& value = properties.at(name);
   constexpr size_t kPathBytesMax = 4096;
   auto path =
       zk::expand_properties(std::string_view(value).substr(value.starts_with('=') ? 1 : 0), properties, kPathBytesMax);
   if (path && path->size() > kPathBytesMax)
-    return std::unexpected(fmt::format("-D{}: the path has more than {} bytes", name, kPathBytesMax));
-  if (!path)
-    return std::unexpected(fmt::format("-D{}={}: the system property {} is not set", name, value, path.error()));
+    return failure(fmt::format("-D{}: the path has more than {} bytes", name, kPathBytesMax));
+  if (!path) return failure(fmt::format("-D{}={}: the system property {} is not set", name, value, path.error()));
   return server::file_of_url(*path).value_or(*path);
 }
 
-std::expected<void, std::string> resolve_jaas_file(SystemProperties& properties) {
+Fallible<void> resolve_jaas_file(SystemProperties& properties) {
   if (properties.contains(kJaasFileProperty)) {
     KZ_TRY(properties[kJaasFileProperty], path_in(properties, kJaasFileProperty));
   } else if (const auto home = properties.find("user.home"); home != properties.end()) {
@@ -87,27 +84,24 @@ std::expected<void, std::string> resolve_jaas_file(SystemProperties& properties)
   return {};
 }
 
-std::expected<void, std::string> reject_jvm_restrictions(const SystemProperties& properties) {
+Fallible<void> reject_jvm_restrictions(const SystemProperties& properties) {
   const auto manager = properties.find("java.security.manager");
   if (manager != properties.end() && manager->second != "allow" && manager->second != "disallow") {
-    return std::unexpected("-Djava.security.manager: kz cannot apply a Java security policy; remove the option");
+    return failure("-Djava.security.manager: kz cannot apply a Java security policy", "remove the option");
   }
   if (!properties.contains("java.security.properties")) return {};
   KZ_TRY(const std::string path, path_in(properties, "java.security.properties"));
   const auto text = storage::posix_fs().read_file(path);
   if (!text && text.error().code == Errc::kNotFound) return {};  // the JDK ignores it too
   const auto overrides = text ? parse_properties(*text) : std::unexpected(text.error());
-  if (!overrides)
-    return std::unexpected(fmt::format("-Djava.security.properties={}: {}", path, error_text(overrides.error())));
+  if (!overrides) return failure(fmt::format("-Djava.security.properties={}", path), overrides.error());
   for (const Property& p : *overrides) {
     // Other properties, such as the DNS cache settings, do not affect authentication.
     for (const char* prefix : {"jdk.tls.", "jdk.certpath.", "jdk.disabled.", "jdk.sasl.", "jdk.security.", "login.",
                                "ocsp.", "policy.", "security.provider.", "ssl."}) {
       if (!p.key.starts_with(prefix)) continue;
-      return std::unexpected(
-          fmt::format("{}:{}: kz cannot apply the Java security property {}; remove it, or remove "
-                      "-Djava.security.properties",
-                      path, p.line, p.key));
+      return failure(fmt::format("{}:{}: kz cannot apply the Java security property {}", path, p.line, p.key),
+                     "remove it, or remove -Djava.security.properties");
     }
   }
   return {};
@@ -127,8 +121,7 @@ std::vector<const char*> jvm_option_variables(Launcher launcher) {
   return names;
 }
 
-std::expected<std::vector<std::string>, std::string> load_jvm_options(Launcher launcher,
-                                                                      const VariableLookup& variable) {
+Fallible<std::vector<std::string>> load_jvm_options(Launcher launcher, const VariableLookup& variable) {
   std::vector<std::string> options;
   for (const char* name : jvm_option_variables(launcher)) {
     const bool of_jvm = std::ranges::find(kJvmVariables, std::string_view(name)) != std::end(kJvmVariables);
@@ -138,7 +131,7 @@ std::expected<std::vector<std::string>, std::string> load_jvm_options(Launcher l
   return options;
 }
 
-std::expected<SystemProperties, std::string> load_system_properties(Launcher launcher, const VariableLookup& variable) {
+Fallible<SystemProperties> load_system_properties(Launcher launcher, const VariableLookup& variable) {
   KZ_TRY(const std::vector<std::string> options, load_jvm_options(launcher, variable));
   SystemProperties properties = zk::jvm_properties(options);
   properties.merge(standard_properties());

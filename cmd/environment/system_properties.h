@@ -4,11 +4,11 @@
 // Source: kafka-run-class.sh, kafka-server-start.sh @ 3.4.0; zkServer.sh, zkCli.sh @ 3.8.0; the java(1) manual.
 #pragma once
 #include <cstdint>
-#include <expected>
 #include <functional>
 #include <string>
 #include <vector>
 
+#include "core/base/failure.h"
 #include "core/zk/config/jvm_flags.h"
 
 namespace kz::cmd {
@@ -35,12 +35,11 @@ std::string process_variable(const char* name);
 std::vector<const char*> jvm_option_variables(Launcher launcher);
 
 // Returns all JVM options, in the order in which the JVM sees them. The error is one line: a file cannot be read.
-std::expected<std::vector<std::string>, std::string> load_jvm_options(Launcher launcher,
-                                                                      const VariableLookup& variable);
+Fallible<std::vector<std::string>> load_jvm_options(Launcher launcher, const VariableLookup& variable);
 
 // Also applies the TLS and Kerberos properties (javax.net.ssl.trustStore, ...) and the allowed OAuth URLs to the whole
 // process. The error is one line: a file cannot be read, or an option restricts the JVM in a way that kz cannot honor.
-std::expected<zk::SystemProperties, std::string> load_system_properties(
-    Launcher launcher, const VariableLookup& variable = process_variable);
+Fallible<zk::SystemProperties> load_system_properties(Launcher launcher,
+                                                      const VariableLookup& variable = process_variable);
 
 }  // namespace kz::cmd

@@ -20,7 +20,7 @@ std::string property_or(const zk::SystemProperties& properties, const char* name
 }
 
 // Source: SaslServerPrincipal, SecurityUtils.createSaslClient @ 3.9.5.
-std::expected<sasl::KerberosService, std::string> zookeeper_kerberos_service(const zk::SystemProperties& properties) {
+Fallible<sasl::KerberosService> zookeeper_kerberos_service(const zk::SystemProperties& properties) {
   constexpr const char* kPrincipal = "zookeeper.server.principal";
   sasl::KerberosService service{
       .name = property_or(properties, "zookeeper.sasl.client.username", "zookeeper"),
@@ -35,44 +35,43 @@ std::expected<sasl::KerberosService, std::string> zookeeper_kerberos_service(con
 
 }  // namespace
 
-std::expected<zk::JaasFile, std::string> load_jaas_file(const zk::SystemProperties& properties) {
+Fallible<zk::JaasFile> load_jaas_file(const zk::SystemProperties& properties) {
   const auto named = properties.find(kJaasFileProperty);
   if (named == properties.end() || named->second.empty()) return zk::JaasFile{};
   const std::string& path = named->second;
   const auto text = storage::posix_fs().read_file(path);
   if (!text) {
-    return std::unexpected(
+    return failure(
         path + ": " +
         (text.error().detail != 0 ? std::strerror(static_cast<int>(text.error().detail)) : "cannot be read"));
   }
   auto file = zk::parse_jaas(*text, properties);
-  if (!file) return std::unexpected(path + ": " + file.error());
+  if (!file) return failure(path, file.error());
   static std::atomic_flag hinted;  // the file is loaded for each kind of login
   if (const std::string advice = zk::jaas_file_advice(*text); !advice.empty() && !hinted.test_and_set())
     fmt::print(stderr, "hint: {}: {}\n", path, advice);
   return file;
 }
 
-std::expected<std::optional<zk::SaslLogin>, std::string> zk_client_login(const zk::SystemProperties& properties) {
+Fallible<std::optional<zk::SaslLogin>> zk_client_login(const zk::SystemProperties& properties) {
   const auto value = [&](const char* name) { return property_or(properties, name, ""); };
   const std::string path = value(kJaasFileProperty), section = value("zookeeper.sasl.clientconfig");
   if (path.empty() || !equals_ignore_case(property_or(properties, "zookeeper.sasl.client", "true"), "true"))
     return std::nullopt;
   KZ_TRY(const zk::JaasFile file, load_jaas_file(properties));
   const std::string name = section.empty() ? "Client" : section;
-  const auto kerberos = zk::jaas_kerberos(file, name);
-  if (!kerberos) return std::unexpected(path + ": " + kerberos.error());
-  if (*kerberos) {
-    if (const auto usable = net::check_kerberos_client(**kerberos); !usable)
-      return std::unexpected(fmt::format("{}: section {}: {}", path, name, usable.error()));
+  KZ_TRY(const auto kerberos, with_context(zk::jaas_kerberos(file, name), path));
+  if (kerberos) {
+    if (const auto usable = net::check_kerberos_client(*kerberos); !usable)
+      return failure(fmt::format("{}: section {}", path, name), usable.error());
     KZ_TRY(sasl::KerberosService service, zookeeper_kerberos_service(properties));
-    return zk::SaslLogin{"", "", net::kerberos_initiator({**kerberos, std::move(service)})};
+    return zk::SaslLogin{"", "", net::kerberos_initiator({*kerberos, std::move(service)})};
   }
   auto login = zk::jaas_login(file, name);
-  if (!login) return std::unexpected(path + ": " + login.error());
+  if (!login) return failure(path, login.error());
   // A file with only other sections, such as a broker's KafkaServer, is valid.
   if (!*login && !section.empty()) {
-    return std::unexpected(path + ": there is no section '" + section + "' (zookeeper.sasl.clientconfig)");
+    return failure(path + ": there is no section '" + section + "' (zookeeper.sasl.clientconfig)");
   }
   return login;
 }

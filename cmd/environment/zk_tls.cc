@@ -4,7 +4,6 @@
 
 #include <set>
 
-#include "core/base/error_text.h"
 #include "core/base/guarded.h"
 #include "core/text/number.h"
 #include "core/text/properties.h"
@@ -66,16 +65,16 @@ void add_kafka_properties(const std::map<std::string, std::string>& kafka, ZkPro
   }
 }
 
-std::expected<void, std::string> add_kafka_tls_file(const std::string& file, ZkProperties& properties) {
+Fallible<void> add_kafka_tls_file(const std::string& file, ZkProperties& properties) {
   const auto text = storage::posix_fs().read_file(file);
-  if (!text) return std::unexpected(fmt::format("-zk-tls-config-file {}: {}", file, error_text(text.error())));
+  if (!text) return failure(fmt::format("-zk-tls-config-file {}", file), text.error());
   const auto parsed = parse_properties(*text);
-  if (!parsed) return std::unexpected(fmt::format("{}:{}: {}", file, parsed.error().detail, parsed.error().what));
+  if (!parsed) return failure(fmt::format("{}:{}: {}", file, parsed.error().detail, parsed.error().what));
   add_kafka_properties(to_map(*parsed), properties);
   return {};
 }
 
-std::expected<net::TlsConfig, std::string> zk_client_tls(const ZkProperties& properties) {
+Fallible<net::TlsConfig> zk_client_tls(const ZkProperties& properties) {
   for (const auto& [key, value] : properties) {
     const std::string warning = zk::misread_boolean(key, value);
     if (key.starts_with("zookeeper.") && !warning.empty()) hint_once(warning);
@@ -87,9 +86,8 @@ std::expected<net::TlsConfig, std::string> zk_client_tls(const ZkProperties& pro
     return it == properties.end() ? std::nullopt : std::optional(it->second);
   });
   if (!settings) return std::unexpected(settings.error());
-  auto context = net::make_reloading_context(*settings, net::TlsSide::kClient);
-  if (!context) return std::unexpected(context.error());
-  return net::TlsConfig{std::move(*context)};
+  KZ_TRY(auto context, net::make_reloading_context(*settings, net::TlsSide::kClient));
+  return net::TlsConfig{std::move(context)};
 }
 
 }  // namespace kz::cmd

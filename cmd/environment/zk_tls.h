@@ -2,10 +2,10 @@
 // (zookeeper.client.secure, zookeeper.ssl.*, and Kafka's names for them).
 // Source: ZKClientConfig, ClientX509Util @ 3.8.0; KafkaConfig.ZkSslConfigToSystemPropertyMap @ 3.4.0.
 #pragma once
-#include <expected>
 #include <map>
 #include <string>
 
+#include "core/base/failure.h"
 #include "net/tls/tls_handshake.h"
 
 namespace kz::cmd {
@@ -19,8 +19,8 @@ size_t zk_frame_max(const ZkProperties& properties, size_t default_bytes);
 // names.
 void add_kafka_properties(const std::map<std::string, std::string>& kafka, ZkProperties& properties);
 // Reads a -zk-tls-config-file and passes it to add_kafka_properties. The error is one line.
-std::expected<void, std::string> add_kafka_tls_file(const std::string& file, ZkProperties& properties);
+Fallible<void> add_kafka_tls_file(const std::string& file, ZkProperties& properties);
 // The result has no TLS context if TLS is disabled. The error is one line that names the property.
-std::expected<net::TlsConfig, std::string> zk_client_tls(const ZkProperties& properties);
+Fallible<net::TlsConfig> zk_client_tls(const ZkProperties& properties);
 
 }  // namespace kz::cmd

@@ -67,7 +67,7 @@ int usage(const Invocation& invocation) {
 }
 
 // The error is the complete message to print.
-std::expected<StartArguments, std::string> parse(const std::vector<std::string>& args) {
+Fallible<StartArguments> parse(const std::vector<std::string>& args) {
   StartArguments out;
   size_t i = 0;
   if (i < args.size() && (args[i] == "-daemon" || args[i] == "--daemon")) {
@@ -82,7 +82,7 @@ std::expected<StartArguments, std::string> parse(const std::vector<std::string>&
       out.version = true;
     } else if (word == "--override" || word.starts_with("--override=")) {
       if (word == "--override") {
-        if (++i == args.size()) return std::unexpected("Option override requires an argument");
+        if (++i == args.size()) return failure("Option override requires an argument");
         word = args[i];
       } else {
         word = word.substr(std::string("--override=").size());
@@ -90,14 +90,13 @@ std::expected<StartArguments, std::string> parse(const std::vector<std::string>&
       const size_t equals = word.find('=');
       out.overrides[word.substr(0, equals)] = equals == std::string::npos ? "" : word.substr(equals + 1);
     } else if (word.starts_with("-")) {
-      return std::unexpected(
-          word.substr(word.find_first_not_of('-') == std::string::npos ? 0 : word.find_first_not_of('-')) +
-          " is not a recognized option");
+      return failure(word.substr(word.find_first_not_of('-') == std::string::npos ? 0 : word.find_first_not_of('-')) +
+                     " is not a recognized option");
     } else {
       append_separated(stray, ",", word);
     }
   }
-  if (!stray.empty()) return std::unexpected("Found non argument parameters: " + stray);
+  if (!stray.empty()) return failure("Found non argument parameters: " + stray);
   return out;
 }
 
@@ -142,16 +141,14 @@ bool writes_log_files(const Invocation& invocation) {
 
 // Loads the JAAS file and the broker's SASL and TLS settings for ZooKeeper, from its configuration and the system
 // properties.
-std::expected<void, std::string> read_logins(server::BrokerOptions& options, bool embedded_zookeeper) {
+Fallible<void> read_logins(server::BrokerOptions& options, bool embedded_zookeeper) {
   KZ_TRY(ZkProperties zookeeper, load_system_properties(Launcher::kKafkaServer));
   KZ_TRY(options.jaas, load_jaas_file(zookeeper));
   if (embedded_zookeeper) return {};
   KZ_TRY(options.zookeeper_login, zk_client_login(zookeeper));
   options.zookeeper_frame_max = zk_frame_max(zookeeper, broker::kZkResponseBytesMax);
   add_kafka_properties({options.properties.values.begin(), options.properties.values.end()}, zookeeper);
-  auto tls = zk_client_tls(zookeeper);
-  if (!tls) return std::unexpected(tls.error());
-  options.zookeeper_tls = std::move(*tls);
+  KZ_TRY(options.zookeeper_tls, zk_client_tls(zookeeper));
   return {};
 }
 
@@ -167,8 +164,8 @@ struct RunningServers {
   std::unique_ptr<server::BrokerServer> broker;
 };
 
-std::expected<std::unique_ptr<RunningServers>, std::string> start_servers(
-    server::BrokerOptions options, const std::optional<config::KraftNode>& kraft) {
+Fallible<std::unique_ptr<RunningServers>> start_servers(server::BrokerOptions options,
+                                                        const std::optional<config::KraftNode>& kraft) {
   const log::Logger log("kafka.server.KafkaServer");
   auto out = std::make_unique<RunningServers>();
   KZ_TRY(out->jmx_exporter, server::JmxExporter::start({Launcher::kKafkaServer, broker::example_mbeans}));
@@ -265,7 +262,7 @@ int serve(const Invocation& invocation, BrokerSetup setup, ServerLog logging, Da
   if (!server) {
     log::Logger("kafka.Kafka$").error("Exiting Kafka due to fatal exception during startup.");
     stop_logging();
-    std::fprintf(stderr, "%s\n", server.error().c_str());
+    std::fprintf(stderr, "%s\n", server.error().text().c_str());
     return 1;
   }
   // A name server or a ZooKeeper that hangs must not delay the start, or the reaction to a signal.
@@ -310,7 +307,7 @@ int start(const Invocation& invocation, const Parsed&) {
   }
   const auto arguments = parse(invocation.args);
   if (!arguments) {
-    std::fprintf(stderr, "%s\n", arguments.error().c_str());
+    std::fprintf(stderr, "%s\n", arguments.error().text().c_str());
     return usage(invocation);
   }
   if (arguments->version) {
@@ -324,7 +321,7 @@ int start(const Invocation& invocation, const Parsed&) {
   if (!prepare_server_in_image(setup->kraft ? setup->kraft->dirs : setup->loaded.config.data_dirs)) return 1;
   if (setup->kraft) {
     const auto usable = server::check_node_storage(storage::posix_fs(), *setup->kraft);
-    if (!usable) return cannot_start(usable.error());
+    if (!usable) return cannot_start(usable.error().text());
   }
   const std::string directory = log_directory(invocation);
   const bool files = arguments->daemon || writes_log_files(invocation);
@@ -409,15 +406,14 @@ int stop(const Invocation& invocation, const Parsed&) {
 
 }  // namespace
 
-std::expected<config::ServerProperties, std::string> read_server_properties(const std::string& file,
-                                                                            const config::ConfigMap& overrides) {
+Fallible<config::ServerProperties> read_server_properties(const std::string& file, const config::ConfigMap& overrides) {
   config::ServerProperties out;
   if (!file.empty()) {
     const auto text = storage::posix_fs().read_file(file);
-    if (!text) return std::unexpected(file + ": " + error_text(text.error()) + unreadable_file_advice(file));
+    if (!text) return failure(file + ": " + error_text(text.error()) + unreadable_file_advice(file));
     const auto properties = parse_properties(*text);
     if (!properties) {
-      return std::unexpected(file + ":" + std::to_string(properties.error().detail) + ": malformed \\uxxxx escape");
+      return failure(file + ":" + std::to_string(properties.error().detail) + ": malformed \\uxxxx escape");
     }
     out.add(file, *properties);
   }
@@ -434,9 +430,9 @@ std::expected<BrokerSetup, std::vector<config::ConfigProblem>> read_broker_setup
   };
   BrokerSetup out;
   auto properties = read_server_properties(file, overrides);
-  if (!properties) return reject("kafka-server-start: " + properties.error());
+  if (!properties) return reject("kafka-server-start: " + properties.error().text());
   out.environment = environment_over(file);
-  if (const auto ignored = config::ignored_variables(out.environment); !ignored) return reject(ignored.error());
+  if (const auto ignored = config::ignored_variables(out.environment); !ignored) return reject(ignored.error().text());
   if (config::is_kraft_config(properties->values)) {
     auto node = config::translate_kraft_config(*properties);
     if (!node) return std::unexpected(std::vector{std::move(node.error())});
@@ -444,7 +440,7 @@ std::expected<BrokerSetup, std::vector<config::ConfigProblem>> read_broker_setup
   }
   out.options.properties = out.kraft ? out.kraft->broker : std::move(*properties);
   KZ_TRY(out.loaded, server::validate_broker_config(out.options.properties, storage::posix_fs()));
-  if (auto ok = read_logins(out.options, out.kraft.has_value()); !ok) return reject(ok.error());
+  if (auto ok = read_logins(out.options, out.kraft.has_value()); !ok) return reject(ok.error().text());
   return out;
 }
 

@@ -7,6 +7,7 @@
 
 #include "cmd/cli/command.h"
 #include "cmd/server/kafka/broker.h"
+#include "core/base/failure.h"
 #include "core/config/kraft_config.h"
 
 namespace kz::cmd {
@@ -17,10 +18,8 @@ struct BrokerSetup {
   std::optional<config::KraftNode> kraft;  // if process.roles is set; options.properties is then its translation
   std::vector<std::string> environment;    // the variables that were applied over the file, as NAME=value
 };
-// Merges the file ("" = none), the environment and --override, in increasing order of precedence. The error is a
-// message for the user.
-std::expected<config::ServerProperties, std::string> read_server_properties(const std::string& file,
-                                                                            const config::ConfigMap& overrides);
+// Merges the file ("" = none), the environment and --override, in increasing order of precedence.
+Fallible<config::ServerProperties> read_server_properties(const std::string& file, const config::ConfigMap& overrides);
 // Reads and validates everything that a broker needs to start: the file ("" = none), the environment, --override, and
 // the JAAS and TLS files for ZooKeeper. Creates no files. The error lists every problem found.
 std::expected<BrokerSetup, std::vector<config::ConfigProblem>> read_broker_setup(const std::string& file,

@@ -11,6 +11,7 @@
 #include "cmd/process/logging.h"
 #include "cmd/server/node_storage.h"
 #include "core/admin/features.h"
+#include "core/base/failure.h"
 #include "core/kafka/uuid.h"
 #include "core/text/text.h"
 #include "storage/kafka/meta_properties.h"
@@ -75,8 +76,8 @@ constexpr Option kStorageOptions[] = {
 };
 
 template <class T>
-std::expected<T, ToolError> or_terse_error(std::expected<T, std::string> result) {
-  if (!result) return std::unexpected(message_only_error(std::move(result.error())));
+std::expected<T, ToolError> or_terse_error(Fallible<T> result) {
+  if (!result) return std::unexpected(message_only_error(result.error().text()));
   return std::move(*result);
 }
 
@@ -204,7 +205,7 @@ std::expected<int, ToolError> describe_storage(const Parsed& parsed, Output& out
                        (std::ranges::count(found->unformatted, dir) > 0 ? " is not formatted." : " cannot be read."));
   }
   if (!found || problems.empty()) {
-    if (auto usable = server::check_node_storage(fs, node); !usable) problems.push_back(std::move(usable.error()));
+    if (auto usable = server::check_node_storage(fs, node); !usable) problems.push_back(usable.error().text());
   }
   const auto print_list = [&out](const char* one, const char* several, const std::vector<std::string>& items) {
     if (items.empty()) return;

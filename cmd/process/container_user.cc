@@ -19,15 +19,15 @@ namespace {
 
 bool has_dropped_root() { return std::getenv(kDroppedRootVariable) != nullptr; }
 
-std::expected<void, std::string> check_writable(const std::string& path, const std::string& directory) {
+Fallible<void> check_writable(const std::string& path, const std::string& directory) {
   std::filesystem::path existing = path;
   while (::access(existing.c_str(), F_OK) != 0 && existing.has_relative_path()) existing = existing.parent_path();
   const bool writable = ::access(existing.c_str(), R_OK | W_OK) == 0;
   if (writable && existing == path) return {};
   if (!writable && errno == EROFS)
-    return std::unexpected(path + " is on a read-only file system. Mount a writable volume there");
+    return failure(path + " is on a read-only file system. Mount a writable volume there");
   if (has_dropped_root()) {
-    return std::unexpected(fmt::format(
+    return failure(fmt::format(
         "{} is not writable for user {}, and kz does not take it over. Mount an empty directory and name it in "
         "KAFKA_LOG_DIRS or ZOO_DATA_DIR, without a symbolic link. Or give this one to that user",
         path, ::geteuid()));
@@ -35,14 +35,14 @@ std::expected<void, std::string> check_writable(const std::string& path, const s
   struct stat status{};
   ::stat(existing.c_str(), &status);
   const std::string target = path == directory && existing.has_relative_path() ? existing.string() : directory;
-  return std::unexpected(
+  return failure(
       fmt::format("{0} is not writable for user {1}: {2} belongs to user {3}. Run the container as that user, or run "
                   "`chown -R {1}:{4} {5}` on the volume",
                   path, ::geteuid(), existing.string(), status.st_uid, ::getegid(), target));
 }
 
 // The top level shows a volume of another user, without a system call for each segment.
-std::expected<void, std::string> prepare_data_directory(const std::string& directory) {
+Fallible<void> prepare_data_directory(const std::string& directory) {
   std::error_code ignored;  // check_writable() reports it
   std::filesystem::create_directories(directory, ignored);
   KZ_RETURN_IF_ERROR(check_writable(directory, directory));
@@ -69,8 +69,8 @@ bool is_server_entry(const std::string& name, bool of_broker) {
          (of_broker && is_partition);
 }
 
-std::expected<void, std::string> prepare_data_directories(const std::vector<std::string>& directories,
-                                                          const std::function<void(const std::string&)>& warn) {
+Fallible<void> prepare_data_directories(const std::vector<std::string>& directories,
+                                        const std::function<void(const std::string&)>& warn) {
   for (const std::string& directory : directories) KZ_RETURN_IF_ERROR(prepare_data_directory(directory));
   if (has_dropped_root() && ::geteuid() == 0) {
     warn(
@@ -87,7 +87,7 @@ bool prepare_server_in_image(const std::vector<std::string>& directories) {
   if (!has_dropped_root()) return true;
   const auto print = [](const std::string& text) { fmt::print(stderr, "{}\n", text); };
   const auto prepared = prepare_data_directories(directories, print);
-  if (!prepared) print(prepared.error());
+  if (!prepared) print(prepared.error().text());
   return prepared.has_value();
 }
 

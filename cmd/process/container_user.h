@@ -1,10 +1,11 @@
 // The checks of a server's user in kz's images. cmd/container/root_step.h changes to that user.
 // Errors are messages for the user that contain the remedy.
 #pragma once
-#include <expected>
 #include <functional>
 #include <string>
 #include <vector>
+
+#include "core/base/failure.h"
 
 namespace kz::cmd {
 
@@ -15,8 +16,8 @@ inline constexpr const char* kDroppedRootVariable = "KZ_DROPPED_ROOT";
 bool is_server_entry(const std::string& name, bool of_broker);
 
 // Creates the data directories and checks that they are writable. Warns if the process could not leave user 0.
-std::expected<void, std::string> prepare_data_directories(const std::vector<std::string>& directories,
-                                                          const std::function<void(const std::string&)>& warn);
+Fallible<void> prepare_data_directories(const std::vector<std::string>& directories,
+                                        const std::function<void(const std::string&)>& warn);
 
 // Exists once prepare_server_in_image() has been called in an image, so that the health check expects a server.
 inline constexpr const char* kServerStartedMark = "/tmp/.kz-server-started";

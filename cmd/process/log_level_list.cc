@@ -7,7 +7,7 @@
 
 namespace kz::cmd {
 
-std::expected<LogLevels, std::string> parse_log_levels(std::string_view text) {
+Fallible<LogLevels> parse_log_levels(std::string_view text) {
   using enum log::Level;
   constexpr log::Level kLevels[] = {kTrace, kDebug, kInfo, kWarn, kError, kFatal, kOff};
   LogLevels out;
@@ -17,8 +17,7 @@ std::expected<LogLevels, std::string> parse_log_levels(std::string_view text) {
     const std::string name = upper(trim(is_root ? item : item.substr(equals + 1)));
     const auto* level = std::ranges::find(kLevels, std::string_view(name), log::level_name);
     if (level == std::end(kLevels)) {
-      return std::unexpected("'" + name +
-                             "' is not a log level (allowed: TRACE, DEBUG, INFO, WARN, ERROR, FATAL, OFF)");
+      return failure("'" + name + "' is not a log level (allowed: TRACE, DEBUG, INFO, WARN, ERROR, FATAL, OFF)");
     }
     out.emplace_back(is_root ? log::kRootLogger : trim(item.substr(0, equals)), *level);
   }

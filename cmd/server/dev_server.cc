@@ -123,22 +123,20 @@ class DevServer::Impl {
   std::vector<Member> members;
 
   ~Impl() { stop(); }
-  std::expected<void, std::string> start(Member& member);
+  Fallible<void> start(Member& member);
   void close_old_sessions() const;
   void wait_for_metadata() const;
   void stop();
 };
 
-std::expected<void, std::string> DevServer::Impl::start(Member& member) {
+Fallible<void> DevServer::Impl::start(Member& member) {
   BrokerOptions broker;
   broker.properties = options.config;
   apply_defaults(broker.properties, options, member, zookeeper->port());
   broker.brokers_in_process = options.brokers;
   broker.on_fatal = options.on_fatal;
   broker.give_up = options.give_up;
-  auto started = BrokerServer::start(*fs, std::move(broker));
-  if (!started) return std::unexpected(started.error());
-  member.server = std::move(*started);
+  KZ_TRY(member.server, BrokerServer::start(*fs, std::move(broker)));
   member.id = member.server->id();
   member.port = member.server->listening().front().port;
   member.metrics_port = member.server->metrics_port();
@@ -188,63 +186,61 @@ void DevServer::Impl::stop() {
   lock.reset();
 }
 
-std::expected<std::unique_ptr<storage::FileLock>, std::string> DevServer::prepare_directory(
-    storage::FileSystem& fs, const std::string& directory, bool fresh, int brokers) {
+Fallible<std::unique_ptr<storage::FileLock>> DevServer::prepare_directory(storage::FileSystem& fs,
+                                                                          const std::string& directory, bool fresh,
+                                                                          int brokers) {
   if (auto created = fs.create_directories_durably(directory); !created)
-    return std::unexpected(path_error(directory, created.error()));
+    return failure(path_error(directory, created.error()));
   const auto names = fs.list(directory);
-  if (!names) return std::unexpected(path_error(directory, names.error()));
+  if (!names) return failure(path_error(directory, names.error()));
   const std::string marker = directory + "/" + kMarker;
   const bool marked = fs.exists(marker);
   if (!marked && !names->empty()) {
     const bool servers_data = fs.exists(directory + "/zookeeper") || fs.exists(directory + "/kafka");
     if (fresh || !servers_data) {
-      return std::unexpected(
+      return failure(
           fmt::format("{} was not created by kz dev and is not empty: nothing in it was changed", directory));
     }
   }
   if (!marked) {
     if (auto wrote = fs.write_atomically(marker, kMarkerText, false); !wrote) {
-      return std::unexpected(path_error(marker, wrote.error()));
+      return failure(path_error(marker, wrote.error()));
     }
   }
   auto lock = fs.lock(marker);
   if (!lock) {
     if (lock.error().code == Errc::kLocked) {
-      return std::unexpected(
+      return failure(
           fmt::format("{} is in use by another kz dev; end that one with `kz dev stop`, or give this one "
                       "its own --data-dir",
                       directory));
     }
-    return std::unexpected(path_error(marker, lock.error()));
+    return failure(path_error(marker, lock.error()));
   }
   if (fresh) {
     for (const std::string& name : *names) {
       if (name == kMarker) continue;
       const std::string path = directory + "/" + name;
-      if (auto removed = fs.remove_tree(path); !removed) return std::unexpected(path_error(path, removed.error()));
+      if (auto removed = fs.remove_tree(path); !removed) return failure(path_error(path, removed.error()));
     }
   }
   const int existing_brokers = fresh ? 0 : brokers_of(*names);
   if (existing_brokers != 0 && existing_brokers != brokers) {
-    return std::unexpected(fmt::format(
+    return failure(fmt::format(
         "{} holds the data of {}, not of {}: --brokers {} opens it, --fresh empties it", directory,
         existing_brokers == 1 ? "one broker" : fmt::format("{} brokers", existing_brokers), brokers, existing_brokers));
   }
   // The last directory is created first, so that the number of brokers is recorded even if this is interrupted.
   for (BrokerId id = brokers - 1; brokers > 1 && id >= 0; --id) {
     const std::string path = directory + "/" + broker_folder(brokers, id);
-    if (auto created = fs.create_directories_durably(path); !created)
-      return std::unexpected(path_error(path, created.error()));
+    if (auto created = fs.create_directories_durably(path); !created) return failure(path_error(path, created.error()));
   }
   return std::move(*lock);
 }
 
-std::expected<std::unique_ptr<DevServer>, std::string> DevServer::start(storage::FileSystem& fs, DevOptions options) {
+Fallible<std::unique_ptr<DevServer>> DevServer::start(storage::FileSystem& fs, DevOptions options) {
   auto impl = std::make_unique<Impl>();
-  auto lock = prepare_directory(fs, options.data_dir, options.fresh, options.brokers);
-  if (!lock) return std::unexpected(lock.error());
-  impl->lock = std::move(*lock);
+  KZ_TRY(impl->lock, prepare_directory(fs, options.data_dir, options.fresh, options.brokers));
   impl->fs = &fs;
   if (!options.metrics_port) options.metrics_port = configured_metrics_port(options.config);
 
@@ -256,7 +252,7 @@ std::expected<std::unique_ptr<DevServer>, std::string> DevServer::start(storage:
   };
   auto zk = ZooKeeperServer::start(fs, impl->reactor, std::move(zookeeper));
   // Without the hint, because `kz dev` has no zoo.cfg.
-  if (!zk) return std::unexpected(zk.error().message);
+  if (!zk) return failure(zk.error().message);
   impl->zookeeper = std::move(*zk);
 
   impl->options = std::move(options);
@@ -266,7 +262,7 @@ std::expected<std::unique_ptr<DevServer>, std::string> DevServer::start(storage:
     member.id = id;
     if (impl->options.port != 0) member.port = static_cast<uint16_t>(impl->options.port + id);
     member.metrics_port = metrics_port_of(impl->options, id);
-    if (auto started = impl->start(member); !started) return std::unexpected(started.error());
+    KZ_RETURN_IF_ERROR(impl->start(member));
   }
   impl->wait_for_metadata();
   return std::unique_ptr<DevServer>(new DevServer(std::move(impl)));
@@ -283,7 +279,7 @@ std::vector<DevServer::Broker> DevServer::brokers() const {
   return {impl_->members.begin(), impl_->members.end()};
 }
 
-std::expected<void, std::string> DevServer::start_broker(BrokerId id) {
+Fallible<void> DevServer::start_broker(BrokerId id) {
   const std::lock_guard held(impl_->mutex);
   auto started = impl_->start(*std::ranges::find(impl_->members, id, &Broker::id));
   if (started) impl_->wait_for_metadata();

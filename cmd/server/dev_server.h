@@ -3,7 +3,6 @@
 // either kafka/ or, for several brokers, kafka-0/, kafka-1/ and so on.
 #pragma once
 #include <cstdint>
-#include <expected>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -11,6 +10,7 @@
 #include <vector>
 
 #include "cmd/server/kafka/broker.h"
+#include "core/base/failure.h"
 #include "core/base/ids.h"
 #include "core/config/dynamic_config.h"
 #include "storage/fs.h"
@@ -40,12 +40,12 @@ class DevServer {
   // Creates and locks the data directory. It must be empty, created by `kz dev`, or a copy of a ZooKeeper server's and
   // a broker's data. `fresh` empties it, but only if it has the marker file. The first use fixes the number of brokers.
   // The lock is held until the returned object is destroyed.
-  static std::expected<std::unique_ptr<storage::FileLock>, std::string> prepare_directory(storage::FileSystem& fs,
-                                                                                          const std::string& directory,
-                                                                                          bool fresh, int brokers = 1);
+  static Fallible<std::unique_ptr<storage::FileLock>> prepare_directory(storage::FileSystem& fs,
+                                                                        const std::string& directory, bool fresh,
+                                                                        int brokers = 1);
 
-  // Starts all servers and blocks until they serve requests. The error is one line for the user.
-  static std::expected<std::unique_ptr<DevServer>, std::string> start(storage::FileSystem& fs, DevOptions options);
+  // Starts all servers and blocks until they serve requests.
+  static Fallible<std::unique_ptr<DevServer>> start(storage::FileSystem& fs, DevOptions options);
   ~DevServer();
   // Stops the brokers and then ZooKeeper. Blocks.
   void stop();
@@ -60,8 +60,8 @@ class DevServer {
   };
   std::vector<Broker> brokers() const;
   // Start a stopped broker or stop a running one. `id` must be in brokers(). Both block. A restarted broker uses its
-  // old port and directory. The error is one line for the user.
-  std::expected<void, std::string> start_broker(BrokerId id);
+  // old port and directory.
+  Fallible<void> start_broker(BrokerId id);
   void stop_broker(BrokerId id, BrokerServer::End end);
 
  private:

@@ -25,9 +25,8 @@ zk::ZooConfig embedded_zoo_config(const std::string& directory) {
 
 }  // namespace
 
-std::expected<std::unique_ptr<EmbeddedZooKeeper>, std::string> EmbeddedZooKeeper::start(storage::FileSystem& fs,
-                                                                                        const std::string& directory,
-                                                                                        OnFatal on_fatal) {
+Fallible<std::unique_ptr<EmbeddedZooKeeper>> EmbeddedZooKeeper::start(storage::FileSystem& fs,
+                                                                      const std::string& directory, OnFatal on_fatal) {
   std::unique_ptr<EmbeddedZooKeeper> out(new EmbeddedZooKeeper);
   ZooKeeperOptions options;
   options.config = embedded_zoo_config(directory);
@@ -37,7 +36,7 @@ std::expected<std::unique_ptr<EmbeddedZooKeeper>, std::string> EmbeddedZooKeeper
   };
   out->reactor_.start_thread();
   auto started = ZooKeeperServer::start(fs, out->reactor_, std::move(options));
-  if (!started) return std::unexpected("Cannot open the metadata in " + directory + ": " + started.error().message);
+  if (!started) return failure("Cannot open the metadata in " + directory + ": " + started.error().message);
   out->server_ = std::move(*started);
   return out;
 }
@@ -46,23 +45,22 @@ net::LocalDialer EmbeddedZooKeeper::dialer() const {
   return [zookeeper = server_.get()] { return zookeeper->connect_locally(); };
 }
 
-std::expected<std::vector<broker::ZkResult>, std::string> EmbeddedZooKeeper::run(
-    std::vector<broker::ZkRequest> requests) const {
+Fallible<std::vector<broker::ZkResult>> EmbeddedZooKeeper::run(std::vector<broker::ZkRequest> requests) const {
   net::Reactor reactor("zookeeper-client");
   Rng rng(0);  // only for the delays between connection attempts
   net::LocalConnector connector(reactor, dialer());
   broker::ZkClientPort::Config client;
   client.connect = config::kEmbeddedZooKeeper;
   broker::ZkClientPort port(client, connector, reactor, rng, [](const broker::ZkClientPort::SavedSession&) {});
-  std::expected<std::vector<broker::ZkResult>, std::string> out =
-      std::unexpected("The embedded ZooKeeper does not respond; check the disk of the metadata directory");
+  Fallible<std::vector<broker::ZkResult>> out =
+      failure("The embedded ZooKeeper does not respond", "check the disk of the metadata directory");
   const auto finish = [&](std::vector<broker::ZkResult> results) {
     out = std::move(results);
     port.close([&] { reactor.stop(); });
   };
   reactor.post([&] {
     reactor.after(kEmbeddedRunTimeout, [&] { reactor.stop(); });
-    port.start([&](const std::expected<void, std::string>& connected) {
+    port.start([&](const Fallible<void>& connected) {
       connected ? broker::zk_all(port, std::move(requests), finish) : reactor.stop();
     });
   });

@@ -36,15 +36,14 @@ std::string lost_metadata_message(const config::KraftNode& node) {
 }
 
 // Returns nullopt if the directory is not formatted.
-std::expected<std::optional<storage::MetaProperties>, std::string> read_node_directory(storage::FileSystem& fs,
-                                                                                       const std::string& dir) {
+Fallible<std::optional<storage::MetaProperties>> read_node_directory(storage::FileSystem& fs, const std::string& dir) {
   if (std::ranges::count(entries_of(fs, dir), kApacheMetadataLog) > 0) {
-    return std::unexpected(fmt::format("{} contains {}: {}", dir, kApacheMetadataLog, storage::kApacheKraftData));
+    return failure(fmt::format("{} contains {}: {}", dir, kApacheMetadataLog, storage::kApacheKraftData));
   }
   if (!fs.exists(dir + "/" + storage::kMetaPropertiesName)) return std::nullopt;
   KZ_TRY(const storage::MetaProperties meta, storage::read_meta_properties(fs, {dir}));
   if (meta.embedded_zookeeper) return meta;
-  return std::unexpected(
+  return failure(
       fmt::format("{} belongs to a broker whose metadata is in an external ZooKeeper. To use this data, remove "
                   "process.roles and the controller listener, and set zookeeper.connect. Otherwise set log.dirs to an "
                   "empty directory",
@@ -70,8 +69,8 @@ broker::ZkRequest initial_znodes(const std::string& cluster_id, const std::vecto
 }
 
 // Returns false if the metadata of this cluster already exists.
-std::expected<bool, std::string> create_metadata_store(const std::string& path, const std::string& cluster_id,
-                                                       const std::vector<sasl::ScramUser>& users) {
+Fallible<bool> create_metadata_store(const std::string& path, const std::string& cluster_id,
+                                     const std::vector<sasl::ScramUser>& users) {
   KZ_TRY(const auto zookeeper, EmbeddedZooKeeper::start(storage::posix_fs(), path));
   // The directory holds credentials. The group keeps its access, which containers with arbitrary user ids rely on. Some
   // mounted volumes have no permissions, so an error is not fatal.
@@ -84,11 +83,10 @@ std::expected<bool, std::string> create_metadata_store(const std::string& path, 
   KZ_TRY(const auto results, zookeeper->run(std::move(requests)));
   const auto stored = zkdata::decode_cluster_id(results[1].data);
   if (!stored) {
-    return std::unexpected(
-        fmt::format("Cannot write the metadata in {}: {}", path, broker::zk_code_name(results[0].code)));
+    return failure(fmt::format("Cannot write the metadata in {}: {}", path, broker::zk_code_name(results[0].code)));
   }
   if (*stored == cluster_id) return results[0].ok();
-  return std::unexpected(
+  return failure(
       fmt::format("{} holds the metadata of cluster {}, not {}. Pass that cluster id, or use an empty directory", path,
                   *stored, cluster_id));
 }
@@ -99,26 +97,25 @@ std::string metadata_store_path(const config::KraftNode& node) {
   return node.metadata_dir + "/" + storage::kMetadataStoreName;
 }
 
-std::expected<NodeDirectories, std::string> inspect_node_storage(storage::FileSystem& fs,
-                                                                 const config::KraftNode& node) {
+Fallible<NodeDirectories> inspect_node_storage(storage::FileSystem& fs, const config::KraftNode& node) {
   NodeDirectories out;
   for (const std::string& dir : node.dirs) {
     const std::string path = dir + "/" + storage::kMetaPropertiesName;
     if (const auto text = fs.read_file(path); !text && text.error().code != Errc::kNotFound) {
       if (dir != node.metadata_dir) continue;
-      return std::unexpected(fmt::format("{} cannot be read: {}", path, error_text(text.error())));
+      return failure(fmt::format("{} cannot be read", path), text.error());
     }
     KZ_TRY(const auto meta, read_node_directory(fs, dir));
     (meta ? out.formatted : out.unformatted).push_back(dir);
     if (!meta) continue;
     if (const BrokerId stored = meta->broker_id.value_or(-1); stored != node.id) {
-      return std::unexpected(
+      return failure(
           fmt::format("Stored node id {0} doesn't match the configured node id {1} in {2}. Set node.id={0}, or use an "
                       "empty directory",
                       stored, node.id, path));
     }
     if (!out.cluster_id.empty() && out.cluster_id != meta->cluster_id) {
-      return std::unexpected(
+      return failure(
           fmt::format("Invalid cluster.id in: {}. Expected {}, but read {}. Remove the directories of other clusters "
                       "from log.dirs",
                       path, out.cluster_id, meta->cluster_id));
@@ -128,22 +125,20 @@ std::expected<NodeDirectories, std::string> inspect_node_storage(storage::FileSy
   return out;
 }
 
-std::expected<void, std::string> check_node_storage(storage::FileSystem& fs, const config::KraftNode& node) {
+Fallible<void> check_node_storage(storage::FileSystem& fs, const config::KraftNode& node) {
   KZ_TRY(const NodeDirectories found, inspect_node_storage(fs, node));
   if (!found.unformatted.empty()) {
     const std::string arguments = found.formatted.empty() ? "--cluster-id \"$(kz storage random-uuid)\""
                                                           : "--ignore-formatted --cluster-id " + found.cluster_id;
-    return std::unexpected(fmt::format("{} is not formatted. Run: kz storage format{} {} --config FILE",
-                                       found.unformatted.front(), node.is_own_quorum ? "" : " --standalone",
-                                       arguments));
+    return failure(fmt::format("{} is not formatted. Run: kz storage format{} {} --config FILE",
+                               found.unformatted.front(), node.is_own_quorum ? "" : " --standalone", arguments));
   }
-  if (!has_metadata_store(fs, node)) return std::unexpected(lost_metadata_message(node));
+  if (!has_metadata_store(fs, node)) return failure(lost_metadata_message(node));
   return {};
 }
 
-std::expected<bool, std::string> format_node_storage(const config::KraftNode& node, const NodeDirectories& found,
-                                                     const std::string& cluster_id,
-                                                     const std::vector<sasl::ScramUser>& users) {
+Fallible<bool> format_node_storage(const config::KraftNode& node, const NodeDirectories& found,
+                                   const std::string& cluster_id, const std::vector<sasl::ScramUser>& users) {
   storage::FileSystem& fs = storage::posix_fs();
   // New metadata would assign other topic ids and reuse producer ids.
   const auto has_partitions = [&fs](const std::string& dir) {
@@ -152,10 +147,10 @@ std::expected<bool, std::string> format_node_storage(const config::KraftNode& no
     });
   };
   if (!has_metadata_store(fs, node) && std::ranges::any_of(node.dirs, has_partitions)) {
-    return std::unexpected(lost_metadata_message(node));
+    return failure(lost_metadata_message(node));
   }
   const auto cannot_format = [](const std::string& dir, const Error& error) {
-    return std::unexpected(
+    return failure(
         fmt::format("Cannot format {}: {}. Use a directory that this user can write to", dir, error_text(error)));
   };
   for (const std::string& dir : found.unformatted) {

@@ -354,15 +354,15 @@ Console::~Console() {
   reactor_.join();
 }
 
-std::expected<std::unique_ptr<Console>, std::string> Console::start(Settings settings) {
+Fallible<std::unique_ptr<Console>> Console::start(Settings settings) {
   std::string exposed = is_loopback_host(settings.host) ? "" : "--host '" + settings.host + "'";
   for (const net::HttpUrl& url : settings.public_urls) {
     if (exposed.empty() && !is_loopback_host(url.host)) exposed = "--public-url with the host " + url.host;
   }
   if (!exposed.empty() && settings.users.empty() && settings.proxy.peers.empty()) {
-    return std::unexpected(exposed +
-                           " requires a login: add a user to kz.toml (see `kz help ui`), or set KAFKA_MAP_USERNAME and "
-                           "KAFKA_MAP_PASSWORD");
+    return failure(exposed +
+                   " requires a login: add a user to kz.toml (see `kz help ui`), or set KAFKA_MAP_USERNAME and "
+                   "KAFKA_MAP_PASSWORD");
   }
   KZ_RETURN_IF_ERROR(check_role_clusters(settings));
   KZ_TRY(AuditLog audit_log, AuditLog::open(settings.audit_log));
@@ -378,7 +378,7 @@ std::expected<std::unique_ptr<Console>, std::string> Console::start(Settings set
     bound = console->server_->listen(host, port, tls);
   });
   if (!bound)
-    return std::unexpected(
+    return failure(
         fmt::format("cannot listen on {}: {}", host_port_text(host, port), net::listen_error_text(bound.error())));
   const bool everywhere = host.empty() || host == "0.0.0.0" || host == "::";
   console->url_ =

@@ -1,20 +1,19 @@
 // Console is the server of the web console. It runs on a reactor thread of its own and connects to a cluster only when
 // a request needs it. Every request passes the same checks, in this order: Host, origin, route, session, permission.
 #pragma once
-#include <expected>
 #include <memory>
 #include <string>
 
 #include "cmd/ui/settings.h"
+#include "core/base/failure.h"
 
 namespace kz::cmd::ui {
 
 // Create and destroy it on any thread but its own. Block the stop signals first (hold_stop_signals()).
 class Console {
  public:
-  // Fails if the port or the audit log cannot be opened, or if other hosts could reach a console that has no users. The
-  // error is one line for the user.
-  static std::expected<std::unique_ptr<Console>, std::string> start(Settings settings);
+  // Fails if the port or the audit log cannot be opened, or if other hosts could reach a console that has no users.
+  static Fallible<std::unique_ptr<Console>> start(Settings settings);
   // Cancels the rebalances and waits up to 30 seconds for them to restore their throttles. Then cancels the requests in
   // progress and waits for the worker threads.
   ~Console();

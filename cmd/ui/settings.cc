@@ -12,7 +12,6 @@
 #include "cmd/kafka/common/client_session.h"
 #include "cmd/kafka/common/plain_error.h"
 #include "cmd/kafka/common/record_schemas.h"
-#include "core/base/error_text.h"
 #include "core/broker/topic_name.h"
 #include "core/text/host_port.h"
 #include "core/text/join.h"
@@ -78,51 +77,49 @@ std::string variable(const char* name) {
   return value != nullptr ? value : "";
 }
 
-std::expected<Grants, std::string> read_grants(const ConsoleUser& holder) {
-  if (holder.roles.empty()) return std::unexpected(holder.location + "roles must list view, read, produce or admin");
+Fallible<Grants> read_grants(const ConsoleUser& holder) {
+  if (holder.roles.empty()) return failure(holder.location + "roles must list view, read, produce or admin");
   Grants grants;
   for (const std::string& role : holder.roles) {
     const auto grant = Grant::parse(role);
     if (!grant) {
-      return std::unexpected(
-          holder.location + "unknown role '" + role +
-          "'; expected view, read, produce or admin, optionally with @CLUSTER or @CLUSTER/TOPIC-PREFIX");
+      return failure(holder.location + "unknown role '" + role +
+                     "'; expected view, read, produce or admin, optionally with @CLUSTER or @CLUSTER/TOPIC-PREFIX");
     }
     grants.push_back(*grant);
   }
   return grants;
 }
 
-std::expected<ProxyLogin, std::string> read_proxy(const Parsed& options, const std::vector<ConsoleUser>& groups) {
+Fallible<ProxyLogin> read_proxy(const Parsed& options, const std::vector<ConsoleUser>& groups) {
   ProxyLogin proxy{.user_header = lower(options.maybe("user-header").value_or("X-Forwarded-User")),
                    .groups_header = lower(options.maybe("groups-header").value_or("X-Forwarded-Groups"))};
   for (const std::string& peer : options.all("sign-on-proxy")) {
     const std::vector<net::Address> addresses = net::parse_numeric(peer, 0);
-    if (addresses.empty())
-      return std::unexpected("--sign-on-proxy '" + peer + "': expected the IP address of the proxy");
+    if (addresses.empty()) return failure("--sign-on-proxy '" + peer + "': expected the IP address of the proxy");
     proxy.peers.insert(addresses.front().ip());
   }
   for (const ConsoleUser& group : groups) {
     KZ_TRY(proxy.groups[group.name], read_grants(group));
   }
   if (proxy.peers.empty() != groups.empty())
-    return std::unexpected("--sign-on-proxy and the table [ui.groups] of kz.toml: give both or neither");
+    return failure("--sign-on-proxy and the table [ui.groups] of kz.toml: give both or neither");
   if (proxy.peers.empty() && (options.has("user-header") || options.has("groups-header")))
-    return std::unexpected("--user-header and --groups-header need --sign-on-proxy");
+    return failure("--user-header and --groups-header need --sign-on-proxy");
   return proxy;
 }
 
-std::expected<Users, std::string> read_users(const std::vector<ConsoleUser>& configured) {
+Fallible<Users> read_users(const std::vector<ConsoleUser>& configured) {
   Users users;
   for (const ConsoleUser& user : configured) {
     const auto hash = PasswordHash::parse(user.password_hash);
-    if (!hash) return std::unexpected(user.location + "password-hash must be the output of `kz ui hash-password`");
+    if (!hash) return failure(user.location + "password-hash must be the output of `kz ui hash-password`");
     KZ_TRY(Grants grants, read_grants(user));
     users.emplace(user.name, User{*hash, std::move(grants)});
   }
   const std::string name = variable("KAFKA_MAP_USERNAME"), password = variable("KAFKA_MAP_PASSWORD");
   if (name.empty() != password.empty())
-    return std::unexpected("KAFKA_MAP_USERNAME and KAFKA_MAP_PASSWORD: set both or neither");
+    return failure("KAFKA_MAP_USERNAME and KAFKA_MAP_PASSWORD: set both or neither");
   // A slow hash would delay the start and protect nothing, because the password stays in the environment.
   if (!name.empty())
     users.insert_or_assign(name,
@@ -130,12 +127,12 @@ std::expected<Users, std::string> read_users(const std::vector<ConsoleUser>& con
   return users;
 }
 
-std::expected<SchemaFiles, std::string> read_schema_files(const Parsed& options) {
+Fallible<SchemaFiles> read_schema_files(const Parsed& options) {
   SchemaFiles files;
   for (const std::string part : {"key", "value"}) {
     for (const std::string& text : options.all(part + "-schema")) {
       const auto invalid = [&](const std::string& reason) {
-        return std::unexpected(fmt::format("--{}-schema {}: {}", part, text, reason));
+        return failure(fmt::format("--{}-schema {}: {}", part, text, reason));
       };
       const size_t equals = text.find('=');
       const std::string topic = text.substr(0, equals);
@@ -147,7 +144,7 @@ std::expected<SchemaFiles, std::string> read_schema_files(const Parsed& options)
       }
       auto loaded = load_schema_file(file.path);
       if (loaded) loaded = with_message(std::move(*loaded), file.message);
-      if (!loaded) return invalid(loaded.error());
+      if (!loaded) return invalid(loaded.error().text());
       file.schema = std::move(*loaded);
       if (!files.emplace(std::pair(topic, part), std::move(file)).second)
         return invalid("the topic has a file already");
@@ -156,37 +153,33 @@ std::expected<SchemaFiles, std::string> read_schema_files(const Parsed& options)
   return files;
 }
 
-std::expected<net::TlsConfig, std::string> read_https(const std::string& certificate, const std::string& key) {
-  if (certificate.empty() != key.empty())
-    return std::unexpected("--tls-certificate and --tls-key: give both or neither");
+Fallible<net::TlsConfig> read_https(const std::string& certificate, const std::string& key) {
+  if (certificate.empty() != key.empty()) return failure("--tls-certificate and --tls-key: give both or neither");
   if (key.empty()) return net::TlsConfig{};
   std::map<std::string, std::string> values{{"ssl.keystore.type", "PEM"}};
   for (const auto& [name, path] :
        {std::pair("ssl.keystore.key", key), std::pair("ssl.keystore.certificate.chain", certificate)}) {
-    const auto text = storage::posix_fs().read_file(path);
-    if (!text) return std::unexpected(path + ": " + error_text(text.error()));
-    values[name] = *text;
+    KZ_TRY(const auto text, with_context(storage::posix_fs().read_file(path), path));
+    values[name] = text;
   }
   const auto settings = tls::read_kafka_settings(
       "", [&](const std::string& name) { return values.contains(name) ? std::optional(values[name]) : std::nullopt; });
   const auto context =
       settings ? net::TlsContext::make(*settings, net::TlsSide::kServer) : std::unexpected(settings.error());
   if (!context)
-    return std::unexpected(
-        fmt::format("--tls-certificate {} with --tls-key {}: {}", certificate, key, context.error()));
+    return failure(fmt::format("--tls-certificate {} with --tls-key {}", certificate, key), context.error());
   return net::TlsConfig{*context};
 }
 
-std::expected<void, std::string> configure_kafka(const std::map<std::string, std::string>& values,
-                                                 ClusterSettings& out) {
+Fallible<void> configure_kafka(const std::map<std::string, std::string>& values, ClusterSettings& out) {
   const auto problem = [](const JavaException& e) {
-    return std::unexpected(e.hint.ends_with(e.message) ? e.hint : plain_error(e.exception, e.message));
+    return failure(e.hint.ends_with(e.message) ? e.hint : plain_error(e.exception, e.message));
   };
   // Unlike in the tools, names are resolved at each connection attempt, so that the console can start before the
   // cluster.
   const BootstrapList bootstrap = parse_bootstrap(out.bootstrap_servers);
   if (!bootstrap.bad.empty() || bootstrap.servers.empty())
-    return std::unexpected("'" + out.bootstrap_servers + "' is not a comma-separated list of host:port");
+    return failure("'" + out.bootstrap_servers + "' is not a comma-separated list of host:port");
   // A configuration starts with the process-wide defaults, which must not carry over from one cluster to another.
   set_client_defaults(values);
   ClientConfig config(ClientKind::kAdmin);
@@ -207,7 +200,7 @@ std::expected<void, std::string> configure_kafka(const std::map<std::string, std
 
 std::span<const Option> ui_options() { return kUiOptions; }
 
-std::expected<Settings, std::string> read_settings(const Parsed& given) {
+Fallible<Settings> read_settings(const Parsed& given) {
   KZ_TRY(const ConsoleConfig configured, configured_console(std::span(kUiOptions).subspan(std::size(kClusterOptions))));
   Parsed options = given;
   for (const auto& [name, value] : configured.options) {
@@ -218,11 +211,11 @@ std::expected<Settings, std::string> read_settings(const Parsed& given) {
   out.host = options.maybe("host").value_or(out.host);
   const int64_t port = options.has("port") ? options.number("port") : kDefaultPort;
   if (port < 0 || port > UINT16_MAX)
-    return std::unexpected(fmt::format("--port {}: the port must be between 0 and 65535", port));
+    return failure(fmt::format("--port {}: the port must be between 0 and 65535", port));
   out.port = static_cast<uint16_t>(port);
   for (const std::string& text : options.all("public-url")) {
     const auto url = net::HttpUrl::parse(text);
-    if (!url) return std::unexpected("--public-url '" + text + "': expected a URL such as https://example.com/kz/");
+    if (!url) return failure("--public-url '" + text + "': expected a URL such as https://example.com/kz/");
     out.public_urls.push_back(*url);
   }
   out.read_only = options.has("read-only");
@@ -234,7 +227,7 @@ std::expected<Settings, std::string> read_settings(const Parsed& given) {
   return out;
 }
 
-std::expected<void, std::string> check_role_clusters(const Settings& settings) {
+Fallible<void> check_role_clusters(const Settings& settings) {
   std::map<std::string, std::string> unknown;  // a holder for each cluster
   const auto collect = [&unknown](const std::string& holder, const Grants& grants) {
     for (const Grant& grant : grants) unknown.emplace(grant.cluster, holder);
@@ -249,14 +242,13 @@ std::expected<void, std::string> check_role_clusters(const Settings& settings) {
   for (const ClusterSettings& cluster : settings.clusters) known.insert(cluster.name);
   for (const auto& [cluster, holder] : unknown) {
     if (known.contains(cluster)) continue;
-    return std::unexpected(fmt::format("a role of {} in kz.toml names the unknown cluster '{}'; the clusters are {}",
-                                       holder, cluster, join(known, ", ")));
+    return failure(fmt::format("a role of {} in kz.toml names the unknown cluster '{}'; the clusters are {}", holder,
+                               cluster, join(known, ", ")));
   }
   return {};
 }
 
-std::expected<ClusterSettings, std::string> cluster_settings(std::string name,
-                                                             const std::map<std::string, std::string>& values) {
+Fallible<ClusterSettings> cluster_settings(std::string name, const std::map<std::string, std::string>& values) {
   const auto value = [&](const char* key) { return values.contains(key) ? values.at(key) : ""; };
   ClusterSettings out{.name = std::move(name),
                       .bootstrap_servers = value("bootstrap-server"),
@@ -264,8 +256,8 @@ std::expected<ClusterSettings, std::string> cluster_settings(std::string name,
   out.zookeeper.connect = value("zookeeper");
   if (!out.bootstrap_servers.empty() || out.zookeeper.connect.empty()) KZ_RETURN_IF_ERROR(configure_kafka(values, out));
   if (!out.zookeeper.connect.empty() && !client::parse_zk_connect(out.zookeeper.connect)) {
-    return std::unexpected("'" + out.zookeeper.connect +
-                           "' is not a ZooKeeper connect string: host:port[,host:port...][/chroot]");
+    return failure("'" + out.zookeeper.connect +
+                   "' is not a ZooKeeper connect string: host:port[,host:port...][/chroot]");
   }
   KZ_TRY(const auto system, load_system_properties(Launcher::kKafkaTool));
   KZ_TRY(out.zookeeper.sasl, zk_client_login(system));
@@ -274,7 +266,7 @@ std::expected<ClusterSettings, std::string> cluster_settings(std::string name,
   return out;
 }
 
-std::expected<std::vector<ClusterSettings>, std::string> read_clusters(const Parsed& given) {
+Fallible<std::vector<ClusterSettings>> read_clusters(const Parsed& given) {
   std::map<std::string, std::string> values;
   for (const char* name : kClusterOptions) {
     if (given.has(name)) values[name] = given.get(name);
@@ -286,10 +278,10 @@ std::expected<std::vector<ClusterSettings>, std::string> read_clusters(const Par
   if (!names_servers) {
     KZ_TRY(const std::vector<Context> contexts, configured_contexts(is_client_property));
     if (!contexts.empty() && !values.empty())
-      return std::unexpected("--command-config needs --bootstrap-server; a context has its own command-config");
+      return failure("--command-config needs --bootstrap-server; a context has its own command-config");
     for (const Context& context : contexts) {
       auto cluster = cluster_settings(context.name, context.values);
-      if (!cluster) return std::unexpected("context " + context.name + ": " + cluster.error());
+      if (!cluster) return failure("context " + context.name, cluster.error());
       cluster->is_context = true;
       cluster->is_default = context.is_chosen;
       clusters.push_back(std::move(*cluster));

@@ -1,13 +1,13 @@
 // The settings of the web console, from the command line, kz.toml and the environment.
 #pragma once
 #include <cstdint>
-#include <expected>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "cmd/cli/command.h"
 #include "cmd/ui/api/common/call.h"
+#include "core/base/failure.h"
 #include "net/http/http_client.h"
 
 namespace kz::cmd::ui {
@@ -34,15 +34,14 @@ std::span<const Option> ui_options();
 // In these functions, `given` has only the options of the command line, and the error is one line for the user.
 
 // Returns everything but the clusters.
-std::expected<Settings, std::string> read_settings(const Parsed& given);
+Fallible<Settings> read_settings(const Parsed& given);
 // Returns the cluster of the options, or else that of KAFKA_MAP_KAFKA_SERVERS, or else the contexts, or else
 // localhost:9092.
-std::expected<std::vector<ClusterSettings>, std::string> read_clusters(const Parsed& given);
+Fallible<std::vector<ClusterSettings>> read_clusters(const Parsed& given);
 // Fails if a role names a cluster that is neither one of settings.clusters nor a context. `kz dev` and
 // --bootstrap-server show no contexts, but read the same users.
-std::expected<void, std::string> check_role_clusters(const Settings& settings);
+Fallible<void> check_role_clusters(const Settings& settings);
 // `values` has the keys of a context.
-std::expected<ClusterSettings, std::string> cluster_settings(std::string name,
-                                                             const std::map<std::string, std::string>& values);
+Fallible<ClusterSettings> cluster_settings(std::string name, const std::map<std::string, std::string>& values);
 
 }  // namespace kz::cmd::ui

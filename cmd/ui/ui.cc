@@ -53,13 +53,13 @@ int run_ui(const Invocation& invocation, const Parsed&) {
   // The second parameter includes the values of one context, but the console shows all of them.
   const Parsed given = parse_command_line(kUiCommand, invocation.args).parsed;
   auto settings = ui::read_settings(given);
-  if (!settings) return print_ui_error(settings.error());
+  if (!settings) return print_ui_error(settings.error().text());
   auto clusters = ui::read_clusters(given);
-  if (!clusters) return print_ui_error(clusters.error());
+  if (!clusters) return print_ui_error(clusters.error().text());
   settings->clusters = std::move(*clusters);
   const bool unencrypted = !settings->tls && !ui::is_loopback_host(settings->host);
   auto console = ui::Console::start(std::move(*settings));
-  if (!console) return print_ui_error(console.error());
+  if (!console) return print_ui_error(console.error().text());
   if (unencrypted) hint("passwords and records cross the network unencrypted; use --tls-certificate or an HTTPS proxy");
   std::printf("kz ui started: %s\nPress Ctrl-C to stop.\n", (*console)->url().c_str());
   std::fflush(stdout);

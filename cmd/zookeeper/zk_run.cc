@@ -137,7 +137,7 @@ int run_zookeeper(const std::string& config_file, zk::ZooConfig config, Launcher
   const server::JpsEntry jps("org.apache.zookeeper.server.quorum.QuorumPeerMain", {config_file}, launcher, variable);
   log_start(config_file, config, log);
   const auto exporter = server::JmxExporter::start({launcher, zk::example_mbeans, std::move(variable)});
-  if (!exporter) return report_failed_start({exporter.error()});
+  if (!exporter) return report_failed_start(exporter.error());
 
   config.process_user = server::process_user();
   config.outstanding_bytes_max = server::request_memory_limit(storage::posix_fs());

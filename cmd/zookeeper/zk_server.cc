@@ -31,7 +31,7 @@ namespace {
 std::expected<zk::ZooConfig, ZkConfigFailure> load_script_config(const ZkScriptEnv& env) {
   const auto properties =
       load_system_properties(Launcher::kZooKeeperServer, [&env](const char* name) { return env.variable(name); });
-  if (!properties) return std::unexpected(ZkConfigFailure{properties.error(), kExitBadConfig});
+  if (!properties) return std::unexpected(ZkConfigFailure{properties.error().text()});
   return load_zoo_config(env.config_file, *properties);
 }
 
@@ -139,7 +139,7 @@ std::optional<int> prepare(Script& script) {
   const auto& env = script.env;
   print_jmx_settings(env);
   err("Using config: {}\n", env.config_file);
-  if (!env.log_problem.empty()) err("{}\n", env.log_problem);
+  if (!env.log_valid) err("{}\n", env.log_valid.error());
   auto& fs = storage::posix_fs();
   if (auto text = fs.read_file(env.config_file)) {
     script.config_text = std::move(*text);
@@ -220,7 +220,7 @@ int start_foreground(const Script& script) {
   auto config = load_script_config(script.env);
   if (!config) {
     err("{}\nInvalid config, exiting abnormally\n", config.error().message);
-    return config.error().exit_status;
+    return kExitBadConfig;
   }
   note_zoo_mistakes(script.env.config_file, *config);
   create_pid_and_log_directories(script);
@@ -321,11 +321,11 @@ int status(const Script& script) {
   out("Client port found: {}. Client address: {}. Client SSL: {}.\n", address->port, address->host, address->secure);
   // Like the script's Java client, take the TLS settings from the client's system properties.
   const auto system = load_system_properties(Launcher::kZooKeeperTool);
-  if (!system) hint(system.error());
+  if (!system) hint(system.error().text());
   ZkProperties properties = system.value_or(ZkProperties());
   properties["zookeeper.client.secure"] = address->secure ? "true" : "false";
   const auto tls = zk_client_tls(properties);
-  if (!tls) hint(tls.error());
+  if (!tls) hint(tls.error().text());
   const auto port = parse_port(trim(address->port));
   if (!port) {
     out("Error contacting service. It is probably not running.\n");

@@ -8,6 +8,7 @@
 #include "cmd/zookeeper/common/zk_script_env.h"
 #include "cmd/zookeeper/zk_server.h"
 #include "cmd/zookeeper/zoo_config_file.h"
+#include "core/base/failure.h"
 #include "storage/fs.h"
 
 namespace kz::cmd {
@@ -31,13 +32,15 @@ int initialize_usage(const std::string& called, const std::string& config) {
   return 1;
 }
 
-// Deletes the existing data and creates an empty version-2 directory. Returns an error message, or "".
-std::string reset(storage::FileSystem& fs, const std::string& directory) {
+// Deletes the existing data and creates an empty version-2 directory.
+Fallible<void> reset(storage::FileSystem& fs, const std::string& directory) {
   for (const char* part : {"/myid", "/version-2"}) {
-    if (fs.exists(directory + part) && !fs.remove_tree(directory + part)) return "cannot remove " + directory + part;
+    if (fs.exists(directory + part) && !fs.remove_tree(directory + part))
+      return failure("cannot remove " + directory + part);
   }
   if (const Status created = fs.create_directories(directory + "/version-2"); !created)
-    return "cannot create " + directory + "/version-2: " + std::strerror(static_cast<int>(created.error().detail));
+    return failure("cannot create " + directory +
+                   "/version-2: " + std::strerror(static_cast<int>(created.error().detail)));
   return {};
 }
 
@@ -69,8 +72,8 @@ int initialize(const InitializeRequest& o) {
   }
   for (const std::string& directory : {data, log}) {
     if (directory.empty()) continue;
-    if (const std::string problem = reset(fs, directory); !problem.empty()) {
-      fmt::print(stderr, "{}\n", problem);
+    if (const auto done = reset(fs, directory); !done) {
+      fmt::print(stderr, "{}\n", done.error());
       return 1;
     }
   }

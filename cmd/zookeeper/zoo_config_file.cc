@@ -20,7 +20,7 @@ template <class T>
 using ConfigResult = std::expected<T, ZkConfigFailure>;
 
 std::unexpected<ZkConfigFailure> config_failure(std::string message) {
-  return std::unexpected(ZkConfigFailure{std::move(message), kExitBadConfig});
+  return std::unexpected(ZkConfigFailure{std::move(message)});
 }
 
 std::unexpected<ZkConfigFailure> myid_failure(std::string message) {
@@ -67,8 +67,8 @@ ConfigResult<void> load_jaas_file(const std::string& file, const zk::SystemPrope
   const auto jaas = storage::posix_fs().read_file(config.jaas_file);
   if (!jaas)
     return config_failure("java.security.auth.login.config=" + config.jaas_file + ": " + errno_text(jaas.error()));
-  if (std::string problem = zk::apply_jaas(config, *jaas, properties); !problem.empty())
-    return config_failure(std::move(problem));
+  if (const auto applied = zk::apply_jaas(config, *jaas, properties); !applied)
+    return config_failure(applied.error().text());
   return {};
 }
 
@@ -76,7 +76,7 @@ ConfigResult<void> load_jaas_file(const std::string& file, const zk::SystemPrope
 // Source: QuorumPeerConfig.setupClientPort and setupPeerType @ 3.8.0.
 ConfigResult<void> check_ensemble_member(const std::string& file, zk::ZooConfig& config) {
   const auto id = server::read_myid(storage::posix_fs(), config.data_dir);
-  if (!id) return myid_failure(id.error());
+  if (!id) return myid_failure(id.error().text());
   if (!config.quorum.servers.contains(*id)) {
     return myid_failure(
         fmt::format("My id {} not in the peer list: the id comes from {}/myid, but {} has no server.{} line; write "
@@ -181,7 +181,7 @@ std::vector<std::string> note_zoo_mistakes(const std::string& file, zk::ZooConfi
   const auto id = server::read_myid(storage::posix_fs(), config.data_dir);
   if (id && config.wants_quorum()) {
     const auto add = [&](const std::string& text) { out.push_back(file + ": " + text); };
-    if (const std::string shared = zk::shared_client_port(config, *id); !shared.empty()) add(shared);
+    if (const auto valid = zk::check_client_port(config, *id); !valid) add(valid.error().text());
     if (const auto name = loopback_member_finding(config, *id, file)) add(name->what + "; " + name->remedy);
     if (const auto mistake = election_address_mistake(config, *id)) add(*mistake);
   }

@@ -12,9 +12,9 @@ namespace kz::cmd {
 
 inline constexpr int kExitBadConfig = 2;
 
+// Not a Failure, because zkServer.sh branches on `unsupported`, and `kz doctor` on `bad_myid`.
 struct ZkConfigFailure {
-  std::string message;  // for the operator: one line per problem
-  int exit_status = kExitBadConfig;
+  std::string message;       // for the operator: one line per problem
   bool unsupported = false;  // see zk::ConfigError
   bool bad_myid = false;     // the myid file is missing or does not match a server line
 };

@@ -49,11 +49,11 @@ int start_script(const Invocation& invocation, const Parsed&) {
     return kExitBadConfig;
   }
   const auto properties = load_system_properties(Launcher::kKafkaServer);
-  auto config = properties ? load_zoo_config(args[0], *properties)
-                           : std::unexpected(ZkConfigFailure{properties.error(), kExitBadConfig});
+  auto config =
+      properties ? load_zoo_config(args[0], *properties) : std::unexpected(ZkConfigFailure{properties.error().text()});
   if (!config) {
     std::fprintf(stderr, "%s\nInvalid config, exiting abnormally\n", config.error().message.c_str());
-    return config.error().exit_status;
+    return kExitBadConfig;
   }
   const std::vector<std::string> mistakes = note_zoo_mistakes(args[0], *config);
   ServerLog log;

@@ -46,6 +46,7 @@ struct ErrorDetails {
   std::optional<client::Stall> stall{};     // what the operation was waiting for when it gave up
 };
 
+// Not a Failure, because callers branch on Kafka's error code and on the details.
 struct AdminError {
   AdminErrc code = AdminErrc::kRejected;
   // The broker's error code, or the closest equivalent for a failure that the client detected.

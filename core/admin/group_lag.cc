@@ -9,6 +9,7 @@
 #include "core/admin/records.h"
 #include "core/admin/topics.h"
 #include "core/admin/transactions.h"
+#include "core/base/failure.h"
 #include "core/base/saturating_add.h"
 #include "core/client/consumer/record_reader.h"
 #include "core/kafka/internal_topics.h"
@@ -162,9 +163,9 @@ Task<void> drop_trailing_markers(Client& client, Suspects& suspects) {
   std::erase_if(suspects, [](const auto& group) { return group.second.empty(); });
 }
 
-// Examines a partition of __consumer_offsets from `from` to its end. Returns an error message, or "" on success.
-Task<std::string> examine_commits(Client& client, TopicPartition tp, kafka::Uuid topic_id, Offset from,
-                                  int64_t since_ms, Suspects& groups) {
+// Examines a partition of __consumer_offsets from `from` to its end.
+Task<Fallible<void>> examine_commits(Client& client, TopicPartition tp, kafka::Uuid topic_id, Offset from,
+                                     int64_t since_ms, Suspects& groups) {
   client::RecordReader reader(false);
   const auto on_record = [&groups, since_ms](const client::ConsumedRecord& record) {
     examine_group_record(record, since_ms, groups);
@@ -172,17 +173,17 @@ Task<std::string> examine_commits(Client& client, TopicPartition tp, kafka::Uuid
   };
   for (int fetches = 0; fetches < kCommitFetchesMax; ++fetches) {
     const auto response = co_await fetch_from(client, tp, topic_id, from);
-    if (!response) co_return response.error().message;
+    if (!response) co_return failure(response.error().message);
     const auto& topics = response->body.responses;
-    if (topics.empty() || topics[0].partitions.empty()) co_return "the fetch response is empty";
+    if (topics.empty() || topics[0].partitions.empty()) co_return failure("the fetch response is empty");
     const auto& data = topics[0].partitions[0];
-    if (data.error_code != kafka::ErrorCode::kNone) co_return AdminError::of(data.error_code).message;
+    if (data.error_code != kafka::ErrorCode::kNone) co_return failure(AdminError::of(data.error_code).message);
     const Offset next = client::end_of_records(data.records.slice().bytes(), from);
-    std::string error = reader.read({tp, data.records.slice(), from, next, false, {}}, on_record);
-    if (!error.empty() || groups.empty() || next >= data.high_watermark) co_return std::move(error);
+    auto intact = reader.read({tp, data.records.slice(), from, next, false, {}}, on_record);
+    if (!intact || groups.empty() || next >= data.high_watermark) co_return std::move(intact);
     from = next;
   }
-  co_return "it has too many recent records";
+  co_return failure("it has too many recent records");
 }
 
 // Finds the open transactions that hold back some of the stalled partitions.
@@ -373,14 +374,14 @@ Task<StalledGroups> find_stalled_groups(Client& client, const GroupLags& lags, s
   const auto first_recent = co_await list_offsets(client, std::move(lookup));
   for (const auto& entry : first_recent) {
     Suspects& groups = by_partition[entry.first];
-    std::string error;
+    Fallible<void> examined;
     if (!entry.second) {
-      error = entry.second.error().message;
+      examined = failure(entry.second.error().message);
     } else if (*entry.second >= 0) {
-      error = co_await examine_commits(client, entry.first, topic.id, *entry.second, since_ms, groups);
+      examined = co_await examine_commits(client, entry.first, topic.id, *entry.second, since_ms, groups);
     }
-    if (!error.empty()) {
-      out.check_error = error_prefix + error;
+    if (!examined) {
+      out.check_error = error_prefix + examined.error().text();
       continue;
     }
     for (const auto& group : groups) {

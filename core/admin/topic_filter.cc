@@ -20,7 +20,7 @@ AdminResult<TopicFilter> TopicFilter::parse(const std::optional<std::string>& ex
   auto regex = JavaRegex::compile(text);
   if (!regex) {
     AdminError error{AdminErrc::kInvalidPattern, kafka::ErrorCode::kInvalidRequest, text + " is an invalid regex."};
-    error.set_details({.pattern_problem = regex.error()});
+    error.set_details({.pattern_problem = regex.error().text()});
     return std::unexpected(std::move(error));
   }
   filter.text_ = std::move(text);

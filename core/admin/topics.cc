@@ -124,9 +124,8 @@ Task<AdminResult<Topics>> find_topics(Client& client, std::set<std::string> name
 
 Task<AdminResult<Topics>> select_topics(Client& client, SelectTopicsOptions options) {
   KZ_CO_TRY(Topics topics, co_await list_topics(client));
-  const auto filter = TopicFilter::parse(options.pattern);
-  if (!filter) co_return std::unexpected(filter.error());
-  std::erase_if(topics, [&](const auto& topic) { return !filter->allows(topic.first, options.exclude_internal); });
+  KZ_CO_TRY(const auto filter, TopicFilter::parse(options.pattern));
+  std::erase_if(topics, [&](const auto& topic) { return !filter.allows(topic.first, options.exclude_internal); });
   co_return std::move(topics);
 }
 
@@ -226,8 +225,7 @@ Task<AdminResult<TopicDetails>> describe_topic_details(Client& client, Topics to
     topic.partitions = std::move(info.partitions);
   }
   topics.clear();
-  const auto configured = co_await add_topic_configs(client, out.topics);
-  if (!configured) co_return std::unexpected(configured.error());
+  KZ_CO_RETURN_IF_ERROR(co_await add_topic_configs(client, out.topics));
   KZ_CO_TRY(const auto cluster, co_await describe_cluster(client));
   for (const client::ClusterNode& node : cluster.nodes) out.live_brokers.insert(node.id);
 

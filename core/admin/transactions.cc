@@ -194,7 +194,7 @@ Task<AdminResult<TransactionListings>> list_transactions(Client& client, ListTra
     if (!regex) {
       AdminError error{
           AdminErrc::kInvalidPattern, ErrorCode::kInvalidRequest,
-          "Transaction id pattern `" + *options.id_pattern + "` is not a regular expression: " + regex.error()};
+          "Transaction id pattern `" + *options.id_pattern + "` is not a regular expression: " + regex.error().text()};
       co_return std::unexpected(std::move(error));
     }
     std::erase_if(listed, [&](const TransactionListing& t) { return !regex->matches(t.transactional_id); });

@@ -15,6 +15,7 @@
 
 namespace kz::admin {
 
+// Not a Failure, because callers branch on ZooKeeper's error code.
 struct ZnodeError {
   zk::KeeperCode code = zk::KeeperCode::kSystemError;
   std::string path{};

@@ -5,6 +5,7 @@
 namespace kz {
 
 #define KZ_ERRC_TABLE(X)                          \
+  X(kOther, "failed")                             \
   X(kInternal, "internal error")                  \
   X(kTruncated, "input ends too early")           \
   X(kMalformed, "malformed input")                \
@@ -19,6 +20,8 @@ namespace kz {
   X(kExists, "already exists")                    \
   X(kIsDirectory, "is a directory")               \
   X(kPermission, "permission denied")             \
+  X(kUnauthenticated, "not authenticated")        \
+  X(kRejected, "request rejected")                \
   X(kLocked, "in use by another process")         \
   X(kInvalidArgument, "invalid argument")         \
   X(kTimeout, "timed out")                        \
@@ -27,6 +30,8 @@ namespace kz {
   X(kUnreachable, "host unreachable")             \
   X(kResolve, "name does not resolve")            \
   X(kAddressInUse, "address already in use")      \
+  X(kUnavailable, "temporarily unavailable")      \
+  X(kForeign, "belongs to another cluster")       \
   X(kCancelled, "cancelled")                      \
   X(kOutOfRange, "out of range")                  \
   X(kWouldBlock, "would wait for the disk")

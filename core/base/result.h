@@ -1,5 +1,5 @@
 // Result<T>: the return type of operations with expected failures (malformed input, I/O errors, rejected requests).
-// Errors neither allocate nor throw.
+// Errors neither allocate nor throw. An error that a person will read is a Failure (core/base/failure.h).
 #pragma once
 #include <cstdint>
 #include <expected>
@@ -30,15 +30,15 @@ using Status = Result<void>;
 
 #define KZ_CONCAT_(a, b) a##b
 #define KZ_CONCAT(a, b) KZ_CONCAT_(a, b)
-// KZ_TRY(auto x, expr): assigns the value of a Result to x, or returns its error from the enclosing function.
-#define KZ_TRY(decl, expr)                                                                         \
-  auto KZ_CONCAT(kz_try_, __LINE__) = (expr);                                                      \
-  if (!KZ_CONCAT(kz_try_, __LINE__)) return std::unexpected(KZ_CONCAT(kz_try_, __LINE__).error()); \
+// KZ_TRY(auto x, expr): assigns the value of a std::expected to x, or returns its error from the enclosing function.
+#define KZ_TRY(decl, ...)                                                                                     \
+  auto KZ_CONCAT(kz_try_, __LINE__) = (__VA_ARGS__);                                                          \
+  if (!KZ_CONCAT(kz_try_, __LINE__)) return std::unexpected(std::move(KZ_CONCAT(kz_try_, __LINE__).error())); \
   decl = std::move(*KZ_CONCAT(kz_try_, __LINE__))
-// KZ_RETURN_IF_ERROR(expr): returns the error of a failed Status from the enclosing function.
-#define KZ_RETURN_IF_ERROR(expr)                                                           \
-  do {                                                                                     \
-    if (auto kz_status_ = (expr); !kz_status_) return std::unexpected(kz_status_.error()); \
+// KZ_RETURN_IF_ERROR(expr): returns the error of a failed std::expected from the enclosing function.
+#define KZ_RETURN_IF_ERROR(...)                                                                              \
+  do {                                                                                                       \
+    if (auto kz_status_ = (__VA_ARGS__); !kz_status_) return std::unexpected(std::move(kz_status_.error())); \
   } while (false)
 // The same in a coroutine: KZ_CO_TRY(auto x, co_await task).
 #define KZ_CO_TRY(decl, ...)                                                                                     \

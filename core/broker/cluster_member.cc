@@ -231,7 +231,7 @@ Controller::Host ClusterMember::controller_host(BrokerChannelFactory channels) {
   };
   out.reregister = [this](std::move_only_function<void(bool)> done) {
     if (!joined_) return done(false);  // join() registers first, after the restart fence has run
-    register_again([this, d = std::move(done)](RegistrationResult<void> registered) mutable {
+    register_again([this, d = std::move(done)](Fallible<void> registered) mutable {
       on_reregistered(registered);
       d(registered.has_value());
     });
@@ -277,7 +277,7 @@ void ClusterMember::apply_config(const std::string& type, const std::string& ent
 }
 
 void ClusterMember::load_configs(Done done) {
-  changes_.load_all([this, d = std::move(done)](RegistrationResult<void> loaded) mutable {
+  changes_.load_all([this, d = std::move(done)](Fallible<void> loaded) mutable {
     if (loaded) return load_acls(std::move(d));
     d(std::move(loaded));
   });
@@ -287,7 +287,7 @@ void ClusterMember::load_acls(Done done) {
   if (!acls_) return load_tokens(std::move(done));
   acls_->start([this, d = std::move(done)](ZkCode code) mutable {
     if (code == ZkCode::kOk) return load_tokens(std::move(d));
-    d(std::unexpected(fmt::format("ZooKeeper returned {} while reading ACLs", zk_code_name(code))));
+    d(failure(fmt::format("ZooKeeper returned {} while reading ACLs", zk_code_name(code))));
   });
 }
 
@@ -295,7 +295,7 @@ void ClusterMember::load_tokens(Done done) {
   if (!tokens_) return done({});
   tokens_->start([d = std::move(done)](ZkCode code) mutable {
     if (code == ZkCode::kOk) return d({});
-    d(std::unexpected(fmt::format("ZooKeeper returned {} while reading delegation tokens", zk_code_name(code))));
+    d(failure(fmt::format("ZooKeeper returned {} while reading delegation tokens", zk_code_name(code))));
   });
 }
 
@@ -305,7 +305,7 @@ void ClusterMember::join(std::vector<Endpoint> endpoints, Done done) {
   node_.endpoints = std::move(endpoints);
   node_.rack = broker_.config().broker_rack;
   node_.consumer_protocol = consumer_protocol_.supported();
-  auto start = [this, d = std::move(done)](RegistrationResult<void> registered) mutable {
+  auto start = [this, d = std::move(done)](Fallible<void> registered) mutable {
     if (registered) {
       joined_ = true;
       groups_.startup();
@@ -370,20 +370,20 @@ void ClusterMember::check_replication_later(std::vector<std::string> logged) {
 
 // After session expiry, ZooKeeper may hold a different cluster. The broker must not join it: its topics do not exist
 // there.
-void ClusterMember::register_again(std::move_only_function<void(RegistrationResult<void>)> done) {
-  registration_.find_cluster_id([this, d = std::move(done)](RegistrationResult<std::string> found) mutable {
+void ClusterMember::register_again(std::move_only_function<void(Fallible<void>)> done) {
+  registration_.find_cluster_id([this, d = std::move(done)](Fallible<std::string> found) mutable {
     cluster_lost_ = found && *found != broker_.cluster_id();
     if (!found) return d(std::unexpected(std::move(found.error())));
     if (!found->empty() && *found != broker_.cluster_id()) {
-      return d(std::unexpected(other_cluster_in_zookeeper(*found, broker_.cluster_id())));
+      return d(failure(other_cluster_in_zookeeper(*found, broker_.cluster_id())));
     }
     // Even if the registration fails, the broker must notice changes such as a deleted user.
     if (!found->empty()) changes_.follow();
     register_now(std::move(d), [this, session = zk_.session_id()](Done prepared) {
-      if (session != zk_.session_id()) return prepared(std::unexpected("the ZooKeeper session has expired"));
+      if (session != zk_.session_id()) return prepared(failure("the ZooKeeper session has expired"));
       if (!registration_.id_taken_since()) return prepared({});
       // This broker must not take over with its old logs when its replacement restarts.
-      if (replaced()) return prepared(std::unexpected(kReplacedMessage));
+      if (replaced()) return prepared(failure(kReplacedMessage));
       // The other process may have led or joined ISRs, which a controller must revoke first.
       restart_fence_.run(expiry_wait(), std::move(prepared));
     });
@@ -393,9 +393,8 @@ void ClusterMember::register_again(std::move_only_function<void(RegistrationResu
 // Twice the session timeout, because ZooKeeper checks for expiry only once per tick.
 Duration ClusterMember::expiry_wait() const { return 2 * ms(broker_.config().zookeeper_session_timeout_ms); }
 
-void ClusterMember::register_now(std::move_only_function<void(RegistrationResult<void>)> done,
-                                 Registration::Prepare prepare) {
-  auto registered = [this, d = std::move(done)](const RegistrationResult<int64_t>& epoch) mutable {
+void ClusterMember::register_now(std::move_only_function<void(Fallible<void>)> done, Registration::Prepare prepare) {
+  auto registered = [this, d = std::move(done)](const Fallible<int64_t>& epoch) mutable {
     if (!epoch) {
       d(std::unexpected(epoch.error()));
       return;
@@ -442,7 +441,7 @@ void ClusterMember::registration_deleted() {
   if (!registered_.exchange(false)) return;
   set_awaiting_roles(true);
   log_.warn("{} was deleted while this broker is running; registering again", zkpath::broker(node_.id));
-  register_again([this](const RegistrationResult<void>& registered) { on_reregistered(registered); });
+  register_again([this](const Fallible<void>& registered) { on_reregistered(registered); });
 }
 
 bool ClusterMember::replaced() const {
@@ -450,9 +449,9 @@ bool ClusterMember::replaced() const {
   return since && executor_.now().mono - *since >= kReplacedAfter;
 }
 
-void ClusterMember::on_reregistered(const RegistrationResult<void>& registered) {
+void ClusterMember::on_reregistered(const Fallible<void>& registered) {
   const bool gives_up = replaced();
-  const std::string error = registered ? "" : gives_up ? kReplacedMessage : registered.error();
+  const std::string error = registered ? "" : gives_up ? kReplacedMessage : registered.error().text();
   if (std::exchange(registration_error_, error) != error && !registered)
     log_.error("Failed to register the broker again: {}{}", error,
                gives_up ? "" : ". It registers when the cause is removed");
@@ -468,7 +467,7 @@ void ClusterMember::retry_registration_later() {
     registration_timer_ = 0;
     if (!joined_ || registered_ || session != zk_.session_id()) return;  // a new session makes its own attempt
     if (!zk_connected_) return retry_registration_later();
-    register_again([this](const RegistrationResult<void>& registered) {
+    register_again([this](const Fallible<void>& registered) {
       on_reregistered(registered);
       if (registered) controller_.startup();
     });

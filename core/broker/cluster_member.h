@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/failure.h"
 #include "core/base/lifetime.h"
 #include "core/broker/admin/admin_manager.h"
 #include "core/broker/api/services.h"
@@ -57,7 +58,7 @@ class ClusterMember : private ZkPort::Listener {
   ClusterMember(Broker& broker, ZkPort& zk, Executor& executor, Rng& rng, Host host = {});
   ~ClusterMember() override;
 
-  using Done = std::move_only_function<void(RegistrationResult<void>)>;
+  using Done = std::move_only_function<void(Fallible<void>)>;
   // Reads topic overrides, dynamic broker configuration, credentials, ACLs and delegation tokens from ZooKeeper. Call
   // it before the logs are loaded.
   void load_configs(Done done);
@@ -107,14 +108,14 @@ class ClusterMember : private ZkPort::Listener {
   void check_replication_later(std::vector<std::string> logged);
   void leadership_changed(const ReplicaManager::LeadershipChange& change);
   void attempt_controlled_shutdown(int tries, std::move_only_function<void()> done);
-  void register_again(std::move_only_function<void(RegistrationResult<void>)> done);
+  void register_again(std::move_only_function<void(Fallible<void>)> done);
   void watch_registration();
   void registration_deleted();
-  void on_reregistered(const RegistrationResult<void>& registered);
+  void on_reregistered(const Fallible<void>& registered);
   // Whether another process took this broker's id so long ago that it counts as a replacement.
   bool replaced() const;
   void retry_registration_later();
-  void register_now(std::move_only_function<void(RegistrationResult<void>)> done, Registration::Prepare prepare = {});
+  void register_now(std::move_only_function<void(Fallible<void>)> done, Registration::Prepare prepare = {});
   Duration expiry_wait() const;
 
   Broker& broker_;

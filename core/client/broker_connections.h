@@ -46,6 +46,7 @@ struct SendOptions {
 
 class BrokerConnections;
 // A SASL or TLS authentication failure, described as the exception that the Java client throws.
+// Not a Failure, because the tools print Java's class name and choose their hint by it.
 struct Rejection {
   std::string exception;  // full class name
   std::string message;

@@ -107,33 +107,32 @@ struct Exchange : std::enable_shared_from_this<Exchange> {
 
 }  // namespace
 
-std::expected<SaslAccount, std::string> sasl_account(const std::string& mechanism, const std::string& jaas_config) {
+Fallible<SaslAccount> sasl_account(const std::string& mechanism, const std::string& jaas_config) {
   auto login = zk::parse_jaas_config(jaas_config);
   if (!login) {
-    return std::unexpected(
-        "sasl.jaas.config: " + login.error() +
+    return failure(
+        "sasl.jaas.config: " + login.error().text() +
         "; expected one login module with its options, followed by a semicolon, such as "
         "org.apache.kafka.common.security.scram.ScramLoginModule required username=\"alice\" password=\"...\";");
   }
   return sasl_account(mechanism, std::move(*login));
 }
 
-std::expected<SaslAccount, std::string> sasl_account(const std::string& mechanism, zk::JaasEntry login) {
+Fallible<SaslAccount> sasl_account(const std::string& mechanism, zk::JaasEntry login) {
   const bool has_kerberos = login.module == sasl::kKerberosLoginModule;
   if (mechanism == sasl::kGssapi && !has_kerberos) {
-    return std::unexpected("sasl.mechanism=GSSAPI, which is the default, needs Krb5LoginModule; for " + login.module +
-                           ", set sasl.mechanism to PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER");
+    return failure("sasl.mechanism=GSSAPI, which is the default, needs Krb5LoginModule; for " + login.module +
+                   ", set sasl.mechanism to PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER");
   }
   if (has_kerberos && mechanism != sasl::kGssapi)
-    return std::unexpected("sasl.mechanism=" + mechanism + ": Krb5LoginModule needs sasl.mechanism=GSSAPI");
+    return failure("sasl.mechanism=" + mechanism + ": Krb5LoginModule needs sasl.mechanism=GSSAPI");
   if (has_kerberos || mechanism == "OAUTHBEARER") return SaslAccount{mechanism, std::move(login), {}};
   if (mechanism != "PLAIN" && !sasl::scram_mechanism(mechanism)) {
-    return std::unexpected(
-        "sasl.mechanism=" + mechanism +
-        ": unsupported mechanism (allowed: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, GSSAPI)");
+    return failure("sasl.mechanism=" + mechanism +
+                   ": unsupported mechanism (allowed: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, GSSAPI)");
   }
   if (!login.options.contains("username") || !login.options.contains("password")) {
-    return std::unexpected("sasl.jaas.config: username=\"...\" and password=\"...\" are missing");
+    return failure("sasl.jaas.config: username=\"...\" and password=\"...\" are missing");
   }
   return SaslAccount{mechanism, std::move(login), {}};
 }
@@ -155,7 +154,7 @@ Login sasl_login(SaslAccount account, RandomBytes random) {
     } else if (account.token) {
       auto token = account.token();
       if (!token) {
-        exchange->done(rejected(ErrorCode::kSaslAuthenticationFailed, "no OAuth token: " + token.error()));
+        exchange->done(rejected(ErrorCode::kSaslAuthenticationFailed, "no OAuth token: " + token.error().text()));
         return nullptr;
       }
       exchange->mechanism = std::make_unique<sasl::OauthClient>(std::move(*token), extensions_of(account.login));

@@ -145,7 +145,7 @@ std::expected<LoadedConfig, ConfigProblem> load_config(const ServerProperties& p
     const ConfigKey* key = find_broker_key(base);
     if (!key || (!listener_limit_key(base) && !listener_security_key(base))) continue;
     if (auto parsed = parse_config(*key, value); !parsed) {
-      return reject(name, parsed.error(), ConfigProblem::Kind::kInvalidValue);
+      return reject(name, parsed.error().text(), ConfigProblem::Kind::kInvalidValue);
     }
   }
   if (properties.values.contains("authorizer.zookeeper.url")) {

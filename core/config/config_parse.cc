@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "core/base/failure.h"
 #include "core/config/config_table.h"
 #include "core/config/kafka_config.h"
 #include "core/text/java_number.h"
@@ -42,22 +43,22 @@ bool throttled_list_ok(const std::vector<std::string>& items) {
   });
 }
 
-// Returns why the value violates the key's constraint, or an empty string.
-std::string violation(const ConfigKey& key, const ConfigValue& value) {
+Fallible<void> check_constraints(const ConfigKey& key, const ConfigValue& value) {
   const Constraint& c = key.constraint;
   const bool number = key.type == ConfigType::kInt || key.type == ConfigType::kLong || key.type == ConfigType::kShort ||
                       key.type == ConfigType::kDouble;
   if (number && (c.kind == Constraint::Kind::kAtLeast || c.kind == Constraint::Kind::kBetween)) {
     const bool real = key.type == ConfigType::kDouble;
     const double n = real ? std::get<double>(value) : static_cast<double>(std::get<int64_t>(value));
-    if (n < static_cast<double>(c.low)) return "Value must be at least " + std::to_string(c.low);
+    if (n < static_cast<double>(c.low)) return failure("Value must be at least " + std::to_string(c.low));
     if (c.kind == Constraint::Kind::kBetween && n > static_cast<double>(c.high)) {
-      return "Value must be no more than " + std::to_string(c.high);
+      return failure("Value must be no more than " + std::to_string(c.high));
     }
   }
   if (c.kind == Constraint::Kind::kGzipLevel) {
     const int64_t level = std::get<int64_t>(value);
-    if (level != -1 && (level < c.low || level > c.high)) return "Value must be between 1 and 9 or equal to -1";
+    if (level != -1 && (level < c.low || level > c.high))
+      return failure("Value must be between 1 and 9 or equal to -1");
   }
   if (c.kind == Constraint::Kind::kOneOf) {
     const std::vector<std::string> choices = split_list(c.choices);
@@ -65,14 +66,15 @@ std::string violation(const ConfigKey& key, const ConfigValue& value) {
     const bool ok = key.type == ConfigType::kList
                         ? std::ranges::all_of(std::get<std::vector<std::string>>(value), allowed)
                         : allowed(std::get<std::string>(value));
-    if (!ok) return "String must be one of: " + join(choices, ", ");
+    if (!ok) return failure("String must be one of: " + join(choices, ", "));
   }
   if (c.kind == Constraint::Kind::kVersion && parse_protocol_version(std::get<std::string>(value)) == 0) {
-    return "Version " + std::get<std::string>(value) + " is not a valid version";
+    return failure("Version " + std::get<std::string>(value) + " is not a valid version");
   }
   if (c.kind == Constraint::Kind::kThrottledReplicas && !throttled_list_ok(std::get<std::vector<std::string>>(value))) {
-    return "Must be the literal '*' or a list of replicas in the following format: "
-           "[partitionId],[brokerId]:[partitionId],[brokerId]:...";
+    return failure(
+        "Must be the literal '*' or a list of replicas in the following format: "
+        "[partitionId],[brokerId]:[partitionId],[brokerId]:...");
   }
   return {};
 }
@@ -103,11 +105,11 @@ std::string_view config_type_name(ConfigType type) {
   return "";
 }
 
-std::expected<ConfigValue, std::string> parse_config(const ConfigKey& key, std::string_view text) {
+Fallible<ConfigValue> parse_config(const ConfigKey& key, std::string_view text) {
   const std::string_view trimmed = java_trim(text);
   const auto reject = [&](const std::string& why) {
     const std::string shown = key.sensitive() ? "[hidden]" : std::string(text);
-    return std::unexpected("Invalid value " + shown + " for configuration " + std::string(key.name) + ": " + why);
+    return failure("Invalid value " + shown + " for configuration " + std::string(key.name) + ": " + why);
   };
   const auto not_a_number = [&] { return reject("Not a number of type " + std::string(config_type_name(key.type))); };
   ConfigValue value;
@@ -147,7 +149,7 @@ std::expected<ConfigValue, std::string> parse_config(const ConfigKey& key, std::
       value = std::string(trimmed);
       break;
   }
-  if (const std::string why = violation(key, value); !why.empty()) return reject(why);
+  if (const auto valid = check_constraints(key, value); !valid) return reject(valid.error().text());
   return value;
 }
 

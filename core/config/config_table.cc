@@ -44,12 +44,12 @@ const ConfigKey* find(std::span<const ConfigKey> keys, std::string_view name) {
   return it == keys.end() ? nullptr : &*it;
 }
 
-std::expected<ConfigValue, std::string> parse_topic_override(const std::string& name, const std::string& text) {
+Fallible<ConfigValue> parse_topic_override(const std::string& name, const std::string& text) {
   const ConfigKey* key = find_topic_key(name);
-  if (!key) return std::unexpected("Unknown topic config name: " + name);
+  if (!key) return failure("Unknown topic config name: " + name);
   auto value = parse_config(*key, text);
   if (!value || !name.starts_with("remote.") || !std::get<bool>(*value)) return value;
-  return std::unexpected("Invalid value " + text + " for configuration " + name + ": " + std::string(kNoTieredStorage));
+  return failure("Invalid value " + text + " for configuration " + name + ": " + std::string(kNoTieredStorage));
 }
 
 }  // namespace
@@ -93,7 +93,7 @@ bool listener_security_key(std::string_view key) {
 
 std::string ignored_topic_override(const std::string& name, const std::string& value) {
   const auto parsed = parse_topic_override(name, value);
-  if (!parsed) return parsed.error();
+  if (!parsed) return parsed.error().text();
   const ConfigKey& key = *find_topic_key(name);
   // Kafka 3.0 and later ignore message.format.version too.
   if (name == "message.format.version" || config_to_string(*parsed) == key.default_value) return {};
@@ -112,14 +112,14 @@ std::expected<void, ConfigProblem> validate_topic_config(const ConfigMap& overri
   // As in Kafka, unknown names are reported before invalid values.
   for (const auto& [name, text] : overrides) {
     if (!find_topic_key(name) && !unchanged(name, text))
-      return reject(Kind::kUnknownKey, name, parse_topic_override(name, text).error());
+      return reject(Kind::kUnknownKey, name, parse_topic_override(name, text).error().text());
   }
   int64_t min_lag = 0;
   int64_t max_lag = INT64_MAX;
   for (const auto& [name, text] : overrides) {
     auto value = parse_topic_override(name, text);
     if (!value && unchanged(name, text)) continue;
-    if (!value) return reject(Kind::kInvalidValue, name, std::move(value.error()));
+    if (!value) return reject(Kind::kInvalidValue, name, value.error().text());
     if (name == "min.compaction.lag.ms") min_lag = std::get<int64_t>(*value);
     if (name == "max.compaction.lag.ms") max_lag = std::get<int64_t>(*value);
   }

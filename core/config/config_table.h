@@ -10,6 +10,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/base/failure.h"
 #include "core/text/properties.h"
 
 namespace kz::config {
@@ -95,7 +96,7 @@ using ConfigValue = std::variant<std::monostate, bool, int64_t, double, std::str
 
 // Parses and checks. The error is Java's text: "Invalid value x for configuration num.partitions: Not a number of type
 // INT".
-std::expected<ConfigValue, std::string> parse_config(const ConfigKey& key, std::string_view text);
+Fallible<ConfigValue> parse_config(const ConfigKey& key, std::string_view text);
 // Describes the valid values for error messages: "a 32-bit integer, at least 1".
 std::string config_allowed(const ConfigKey& key);
 // Formats a value like Java's ConfigDef.convertToString. A null value yields ""; use is_null() to distinguish it.
@@ -103,6 +104,7 @@ std::string config_to_string(const ConfigValue& value);
 inline bool is_null(const ConfigValue& value) { return std::holds_alternative<std::monostate>(value); }
 
 // A configuration error with its location.
+// Not a Failure, because callers branch on the kind and the key.
 struct ConfigProblem {
   enum class Kind : uint8_t { kInvalidValue, kUnknownKey, kConflict, kOther };
 

@@ -215,7 +215,7 @@ BrokerConfigs::IgnoredKeys BrokerConfigs::set_dynamic(bool per_broker, const Con
   });
 }
 
-std::expected<void, std::string> BrokerConfigs::check_consistency(bool per_broker, const ConfigMap& properties) const {
+Fallible<void> BrokerConfigs::check_consistency(bool per_broker, const ConfigMap& properties) const {
   const auto [before, stored] = state_.with(
       [&](const State& s) { return std::pair(s.ignored_keys, per_broker ? s.stored_per_broker : s.stored_default); });
   const auto changed = copy_of_layers();
@@ -225,7 +225,7 @@ std::expected<void, std::string> BrokerConfigs::check_consistency(bool per_broke
     const bool set_now = properties.contains(key) && (!stored.contains(key) || stored.at(key) != properties.at(key));
     if (!set_now && before.contains(key)) continue;
     // Names the key, unless the message already does.
-    return std::unexpected(problem.message.contains(key) ? problem.message : key + ": " + problem.message);
+    return failure(problem.message.contains(key) ? problem.message : key + ": " + problem.message);
   }
   return {};
 }
@@ -272,7 +272,7 @@ std::optional<std::string> BrokerConfigs::listener_value(std::string_view listen
 
 std::optional<int32_t> BrokerConfigs::listener_limit(std::string_view listener, std::string_view key) const {
   const auto own = value(listener_key(listener, key));
-  const auto parsed = own ? parse_config(*find_broker_key(key), *own) : std::unexpected(std::string());
+  const auto parsed = own ? parse_config(*find_broker_key(key), *own) : failure(std::string());
   return parsed ? std::optional(static_cast<int32_t>(std::get<int64_t>(*parsed))) : std::nullopt;
 }
 
@@ -280,7 +280,7 @@ std::optional<int32_t> BrokerConfigs::listener_limit(std::string_view listener, 
 // Source: DynamicBrokerConfig.validateConfigs, DynamicThreadPool, LogCleaner and DynamicListenerConfig,
 // validateReconfiguration @ 3.4.0.
 
-std::expected<void, std::string> BrokerConfigs::validate_dynamic(const ConfigMap& properties, bool per_broker) {
+Fallible<void> BrokerConfigs::validate_dynamic(const ConfigMap& properties, bool per_broker) {
   std::set<std::string> fixed, unprefixed_security, broker_only, unknown;
   for (const auto& [name, value] : properties) {
     const ConfigKey* key = find_broker_or_listener_key(name);
@@ -297,31 +297,29 @@ std::expected<void, std::string> BrokerConfigs::validate_dynamic(const ConfigMap
       broker_only.insert(name);
     }
   }
-  if (!fixed.empty()) return std::unexpected("Cannot update these configs dynamically: " + scala_set(fixed));
+  if (!fixed.empty()) return failure("Cannot update these configs dynamically: " + scala_set(fixed));
   if (!unprefixed_security.empty()) {
-    return std::unexpected(
-        "These security configs can be dynamically updated only per-listener using the listener prefix: " +
-        scala_set(unprefixed_security, "HashSet"));
+    return failure("These security configs can be dynamically updated only per-listener using the listener prefix: " +
+                   scala_set(unprefixed_security, "HashSet"));
   }
   for (const auto& [name, value] : properties) {
     const ConfigKey* key = find_broker_or_listener_key(name);
     if (!key) continue;  // custom keys are kept for plugins
     // Resolving variables here would let anyone with AlterConfigs permission read the broker's files.
     if (first_variable(value)) {
-      return std::unexpected(
-          name +
-          " has a variable, ${...}, but variables are resolved only in server.properties; specify the value directly");
+      return failure(name + " has a variable, ${...}, but variables are resolved only in server.properties",
+                     "specify the value directly");
     }
-    if (auto parsed = parse_config(*key, value); !parsed) return std::unexpected(std::move(parsed.error()));
+    KZ_RETURN_IF_ERROR(parse_config(*key, value));
   }
   if (!per_broker && !broker_only.empty()) {
-    return std::unexpected("Cannot update these configs at default cluster level, broker id must be specified: " +
-                           scala_set(broker_only));
+    return failure("Cannot update these configs at default cluster level, broker id must be specified: " +
+                   scala_set(broker_only));
   }
   return {};
 }
 
-std::expected<void, std::string> BrokerConfigs::check_thread_counts(const ConfigMap& properties) const {
+Fallible<void> BrokerConfigs::check_thread_counts(const ConfigMap& properties) const {
   const auto config = current();
   const std::pair<const char*, int64_t> counts[] = {
       {"num.io.threads", config->num_io_threads},
@@ -331,9 +329,8 @@ std::expected<void, std::string> BrokerConfigs::check_thread_counts(const Config
   for (const auto& [key, now] : counts) {
     const auto given = properties.find(key);
     if (given == properties.end()) continue;
-    const auto parsed = parse_config(*find_broker_key(key), given->second);
-    if (!parsed) return std::unexpected(parsed.error());
-    const int64_t wanted = std::get<int64_t>(*parsed);
+    KZ_TRY(const auto parsed, parse_config(*find_broker_key(key), given->second));
+    const int64_t wanted = std::get<int64_t>(parsed);
     std::string why;
     if (wanted < 1) {
       why = "value should be at least 1";
@@ -343,27 +340,25 @@ std::expected<void, std::string> BrokerConfigs::check_thread_counts(const Config
       why = "value should not be greater than double the current value " + std::to_string(now);
     }
     if (!why.empty()) {
-      return std::unexpected("Dynamic thread count update validation failed for " + std::string(key) + "=" +
-                             given->second + ", " + why);
+      return failure("Dynamic thread count update validation failed for " + std::string(key) + "=" + given->second +
+                     ", " + why);
     }
   }
   const auto cleaners = properties.find("log.cleaner.threads");
   if (cleaners == properties.end() || !config->log_cleaner_enable) return {};
-  const auto parsed = parse_config(*find_broker_key(cleaners->first), cleaners->second);
-  if (!parsed) return std::unexpected(parsed.error());
-  const int64_t wanted = std::get<int64_t>(*parsed);
+  KZ_TRY(const auto parsed, parse_config(*find_broker_key(cleaners->first), cleaners->second));
+  const int64_t wanted = std::get<int64_t>(parsed);
   const int64_t now = config->log_cleaner_threads;
-  if (wanted < 1) return std::unexpected("Log cleaner threads should be at least 1");
+  if (wanted < 1) return failure("Log cleaner threads should be at least 1");
   if (wanted < now / 2)
-    return std::unexpected("Log cleaner threads cannot be reduced to less than half the current value " +
-                           std::to_string(now));
+    return failure("Log cleaner threads cannot be reduced to less than half the current value " + std::to_string(now));
   if (wanted > now * 2)
-    return std::unexpected("Log cleaner threads cannot be increased to more than double the current value " +
-                           std::to_string(now));
+    return failure("Log cleaner threads cannot be increased to more than double the current value " +
+                   std::to_string(now));
   return {};
 }
 
-std::expected<void, std::string> BrokerConfigs::check_listeners(const ConfigMap& per_broker) const {
+Fallible<void> BrokerConfigs::check_listeners(const ConfigMap& per_broker) const {
   const auto changes = [&](const char* key) { return per_broker.contains(key); };
   if (!changes("listeners") && !changes("advertised.listeners") && !changes("listener.security.protocol.map"))
     return {};
@@ -375,14 +370,13 @@ std::expected<void, std::string> BrokerConfigs::check_listeners(const ConfigMap&
     return out;
   });
   const auto config = KafkaConfig::from(values);
-  if (!config) return std::unexpected(config.error().message);
+  if (!config) return failure(config.error().message);
   // Existing connections would survive the change, including those that never authenticated.
   const std::shared_ptr<const KafkaConfig> now = current();
   for (const Endpoint& before : now->bind_endpoints) {
     const auto after = std::ranges::find(config->bind_endpoints, before.listener, &Endpoint::listener);
     if (after == config->bind_endpoints.end() || after->security_protocol == before.security_protocol) continue;
-    return std::unexpected("Security protocol cannot be updated for existing listener ListenerName(" + before.listener +
-                           ")");
+    return failure("Security protocol cannot be updated for existing listener ListenerName(" + before.listener + ")");
   }
   return {};
 }
@@ -474,7 +468,7 @@ std::vector<ConfigEntry> BrokerConfigs::describe_broker() const {
       if (key) entry.documentation = key->documentation;
       const auto given = values.find(name);
       if (given != values.end()) {
-        const auto parsed = typed ? parse_config(*typed, given->second) : std::unexpected(std::string());
+        const auto parsed = typed ? parse_config(*typed, given->second) : failure(std::string());
         entry.value = parsed ? config_to_string(*parsed) : given->second;
       } else if (key && key->default_value) {
         entry.value = config_to_string(*parse_config(*key, key->default_value));

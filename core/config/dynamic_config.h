@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/failure.h"
 #include "core/base/guarded.h"
 #include "core/config/kafka_config.h"
 
@@ -86,7 +87,7 @@ class BrokerConfigs {
   LogConfig log_config(std::string_view topic) const;
 
   // Validates a change of broker keys like DynamicBrokerConfig.validateConfigs, with Kafka's error messages.
-  static std::expected<void, std::string> validate_dynamic(const ConfigMap& properties, bool per_broker);
+  static Fallible<void> validate_dynamic(const ConfigMap& properties, bool per_broker);
 
   // Looks up a key in the per-broker, cluster-wide and static configuration, in that order. Returns nullopt if it is
   // not set.
@@ -97,13 +98,13 @@ class BrokerConfigs {
   std::optional<int32_t> listener_limit(std::string_view listener, std::string_view key) const;
   // Checks that thread counts change by at most a factor of two (validateReconfiguration of DynamicThreadPool and
   // LogCleaner), with Kafka's error messages.
-  std::expected<void, std::string> check_thread_counts(const ConfigMap& properties) const;
+  Fallible<void> check_thread_counts(const ConfigMap& properties) const;
   // Checks that the values are consistent with each other and with the rest of the configuration. The error explains
   // why set_dynamic() would ignore one of them.
-  std::expected<void, std::string> check_consistency(bool per_broker, const ConfigMap& properties) const;
+  Fallible<void> check_consistency(bool per_broker, const ConfigMap& properties) const;
   // Validates the listeners that would result from this per-broker configuration
   // (DynamicListenerConfig.validateReconfiguration).
-  std::expected<void, std::string> check_listeners(const ConfigMap& per_broker) const;
+  Fallible<void> check_listeners(const ConfigMap& per_broker) const;
 
   std::vector<ConfigEntry> describe_topic(const ConfigMap& overrides) const;
   std::vector<ConfigEntry> describe_broker() const;

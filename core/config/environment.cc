@@ -106,14 +106,14 @@ ConfigMap config_from_environment(std::span<const std::string> environment) {
   return out;
 }
 
-std::expected<std::vector<std::string>, std::string> ignored_variables(std::span<const std::string> environment) {
+Fallible<std::vector<std::string>> ignored_variables(std::span<const std::string> environment) {
   const ConfigMap config = config_from_environment(environment);
   std::vector<std::string> out;
   for (const EnvironmentVariable& variable : kafka_variables(environment)) {
     if (is_script_variable(variable.name) || !key_of_variable(variable.name).empty()) continue;
     if (const std::string_view remedy = remedy_for(variable, config); !remedy.empty() && !variable.value.empty()) {
-      return std::unexpected(fmt::format("environment: {} is a security setting, but {} is not a configuration key; {}",
-                                         variable.name, dotted_name(variable.name), remedy));
+      return failure(fmt::format("environment: {} is a security setting, but {} is not a configuration key; {}",
+                                 variable.name, dotted_name(variable.name), remedy));
     }
     out.emplace_back(variable.name);
   }

@@ -158,21 +158,18 @@ std::optional<Conflict> check_relations(const KafkaConfig& c) {
   return std::nullopt;
 }
 
-// Derives the endpoints and the inter-broker and control listeners. On failure, returns a message and sets `key` to the
-// offending key.
-std::string derive_listeners(KafkaConfig& c, bool inter_broker_protocol_given, std::string& key) {
+// Derives the endpoints and the inter-broker and control listeners. On failure, sets `key` to the offending key.
+Fallible<void> derive_listeners(KafkaConfig& c, bool inter_broker_protocol_given, std::string& key) {
   key = "listeners";
-  auto bound = parse_listeners(c.listeners, c.listener_security_protocol_map, true);
-  if (!bound) return bound.error();
-  if (bound->empty()) return "There must be at least one listener.";
-  c.bind_endpoints = std::move(*bound);
+  KZ_TRY(auto bound, parse_listeners(c.listeners, c.listener_security_protocol_map, true));
+  if (bound.empty()) return failure("There must be at least one listener.");
+  c.bind_endpoints = std::move(bound);
   c.advertised = c.bind_endpoints;
   key = "advertised.listeners";
   if (c.advertised_listeners) {
-    auto advertised = parse_listeners(*c.advertised_listeners, c.listener_security_protocol_map, false);
-    if (!advertised) return advertised.error();
-    if (advertised->empty()) return "There must be at least one advertised listener.";
-    c.advertised = std::move(*advertised);
+    KZ_TRY(auto advertised, parse_listeners(*c.advertised_listeners, c.listener_security_protocol_map, false));
+    if (advertised.empty()) return failure("There must be at least one advertised listener.");
+    c.advertised = std::move(advertised);
   }
   const auto names = [](const std::vector<Endpoint>& endpoints) { return join(endpoints, ",", &Endpoint::listener); };
   const auto has = [](const std::vector<Endpoint>& endpoints, const std::string& name) {
@@ -180,57 +177,61 @@ std::string derive_listeners(KafkaConfig& c, bool inter_broker_protocol_given, s
   };
   for (const Endpoint& e : c.advertised) {
     if (!has(c.bind_endpoints, e.listener)) {
-      return "advertised.listeners listener names must be equal to or a subset of the ones defined in listeners. "
-             "Found " +
-             names(c.advertised) + ". The valid options based on the current configuration are " +
-             names(c.bind_endpoints);
+      return failure(
+          "advertised.listeners listener names must be equal to or a subset of the ones defined in listeners. "
+          "Found " +
+          names(c.advertised) + ". The valid options based on the current configuration are " +
+          names(c.bind_endpoints));
     }
     if (e.host == "0.0.0.0") {
       if (!c.advertised_listeners) key = "listeners";
-      return "advertised.listeners cannot use the nonroutable meta-address 0.0.0.0. Use a routable IP address.";
+      return failure(
+          "advertised.listeners cannot use the nonroutable meta-address 0.0.0.0. Use a routable IP address.");
     }
   }
   key = "inter.broker.listener.name";
   if (c.inter_broker_listener_name && inter_broker_protocol_given) {
-    return "Only one of inter.broker.listener.name and security.inter.broker.protocol should be set.";
+    return failure("Only one of inter.broker.listener.name and security.inter.broker.protocol should be set.");
   }
   c.inter_broker_listener =
       c.inter_broker_listener_name ? upper(*c.inter_broker_listener_name) : c.security_inter_broker_protocol;
   if (!has(c.advertised, c.inter_broker_listener)) {
-    return "inter.broker.listener.name must be a listener name defined in advertised.listeners. The valid options "
-           "based on currently configured listeners are " +
-           names(c.advertised);
+    return failure(
+        "inter.broker.listener.name must be a listener name defined in advertised.listeners. The valid options "
+        "based on currently configured listeners are " +
+        names(c.advertised));
   }
   c.control_listener = c.inter_broker_listener;
   if (!c.control_plane_listener_name) return {};
   key = "control.plane.listener.name";
   c.control_listener = upper(*c.control_plane_listener_name);
   if (!has(c.advertised, c.control_listener)) {
-    return "control.plane.listener.name must be a listener name defined in advertised.listeners. The valid options "
-           "based on currently configured listeners are " +
-           names(c.advertised);
+    return failure(
+        "control.plane.listener.name must be a listener name defined in advertised.listeners. The valid options "
+        "based on currently configured listeners are " +
+        names(c.advertised));
   }
   if (c.control_listener == c.inter_broker_listener) {
-    return "control.plane.listener.name, when defined, should have a different value from the inter broker listener "
-           "name. Currently they both have the value ListenerName(" +
-           c.control_listener + ")";
+    return failure(
+        "control.plane.listener.name, when defined, should have a different value from the inter broker listener "
+        "name. Currently they both have the value ListenerName(" +
+        c.control_listener + ")");
   }
   return {};
 }
 
 }  // namespace
 
-std::expected<std::vector<Endpoint>, std::string> parse_listeners(std::string_view text, std::string_view protocol_map,
-                                                                  bool distinct_ports) {
+Fallible<std::vector<Endpoint>> parse_listeners(std::string_view text, std::string_view protocol_map,
+                                                bool distinct_ports) {
   std::map<std::string, std::string> protocols;
   for (const std::string_view item : comma_list(protocol_map)) {
     const size_t colon = item.rfind(':');
-    if (colon == std::string_view::npos)
-      return std::unexpected("Cannot parse '" + std::string(item) + "' as name:protocol");
+    if (colon == std::string_view::npos) return failure("Cannot parse '" + std::string(item) + "' as name:protocol");
     const std::string protocol(item.substr(colon + 1));
     const auto known = {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"};
     if (std::ranges::find(known, protocol) == known.end()) {
-      return std::unexpected("Invalid security protocol `" + protocol + "` defined in listener.security.protocol.map");
+      return failure("Invalid security protocol `" + protocol + "` defined in listener.security.protocol.map");
     }
     protocols[upper(item.substr(0, colon))] = protocol;
   }
@@ -240,19 +241,19 @@ std::expected<std::vector<Endpoint>, std::string> parse_listeners(std::string_vi
   std::multimap<int32_t, Endpoint> by_port;
   for (const std::string_view item : comma_list(text)) {
     auto endpoint = parse_endpoint(item);
-    if (!endpoint) return std::unexpected(prefix + endpoint.error());
+    if (!endpoint) return failure(prefix + endpoint.error().text());
     const auto protocol = protocols.find(endpoint->listener);
     if (protocol == protocols.end()) {
-      return std::unexpected(prefix + "No security protocol defined for listener " + endpoint->listener);
+      return failure(prefix + "No security protocol defined for listener " + endpoint->listener);
     }
     endpoint->security_protocol = protocol->second;
     if (!names.insert(endpoint->listener).second) {
-      return std::unexpected("Each listener must have a different name, listeners: " + std::string(text));
+      return failure("Each listener must have a different name, listeners: " + std::string(text));
     }
     if (distinct_ports && endpoint->port != 0) {
       const auto [first, last] = by_port.equal_range(endpoint->port);
       if (std::any_of(first, last, [&](const auto& other) { return !can_share_port(other.second, *endpoint); })) {
-        return std::unexpected("Each listener must have a different port, listeners: " + std::string(text));
+        return failure("Each listener must have a different port, listeners: " + std::string(text));
       }
       by_port.emplace(endpoint->port, *endpoint);
     }
@@ -283,7 +284,7 @@ std::expected<KafkaConfig, ConfigProblem> KafkaConfig::from(const ConfigMap& pro
                               0,
                               std::string(name),
                               key.sensitive() ? "***" : given->second,
-                              value.error() + " (allowed: " + config_allowed(key) + ")",
+                              value.error().text() + " (allowed: " + config_allowed(key) + ")",
                               ConfigProblem::Kind::kInvalidValue};
     }
     return key.default_value ? *parse_config(key, key.default_value) : ConfigValue{};
@@ -332,8 +333,8 @@ std::expected<KafkaConfig, ConfigProblem> KafkaConfig::from(const ConfigMap& pro
     return reject(conflict->key, std::move(conflict->message), std::move(conflict->other_keys));
   }
   std::string key;
-  if (std::string why = derive_listeners(c, filled.contains("security.inter.broker.protocol"), key); !why.empty()) {
-    return reject(key, std::move(why), {"listeners", "advertised.listeners"});
+  if (const auto done = derive_listeners(c, filled.contains("security.inter.broker.protocol"), key); !done) {
+    return reject(key, done.error().text(), {"listeners", "advertised.listeners"});
   }
   return c;
 }

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/failure.h"
 #include "core/config/config_table.h"
 #include "core/config/config_values.h"
 #include "core/kafka/endpoint.h"
@@ -57,8 +58,8 @@ struct KafkaConfig : ConfigValues {
 };
 
 // Parses "PLAINTEXT://host:9092,...". `protocol_map` is listener.security.protocol.map. Errors use Kafka's messages.
-std::expected<std::vector<Endpoint>, std::string> parse_listeners(std::string_view text, std::string_view protocol_map,
-                                                                  bool distinct_ports);
+Fallible<std::vector<Endpoint>> parse_listeners(std::string_view text, std::string_view protocol_map,
+                                                bool distinct_ports);
 
 // The effective configuration of a topic: the broker's defaults with the topic's overrides applied. Invalid overrides
 // are ignored.

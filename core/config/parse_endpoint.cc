@@ -9,8 +9,8 @@
 
 namespace kz::config {
 
-std::expected<kafka::Endpoint, std::string> parse_endpoint(std::string_view text) {
-  const auto bad = [&] { return std::unexpected("Unable to parse " + std::string(text) + " to a broker endpoint"); };
+Fallible<kafka::Endpoint> parse_endpoint(std::string_view text) {
+  const auto bad = [&] { return failure("Unable to parse " + std::string(text) + " to a broker endpoint"); };
   const size_t scheme = text.find("://");
   if (scheme == std::string_view::npos) return bad();
   const HostPortParts parts = split_host_port(text.substr(scheme + 3));

@@ -11,7 +11,7 @@
 
 namespace kz::jmx {
 
-std::expected<Pattern, std::string> Pattern::compile(const std::string& text) {
+Fallible<Pattern> Pattern::compile(const std::string& text) {
   // As in JmxCollector. The first .* is greedy, which decides what the groups capture.
   const std::string whole = "^.*(?:" + text + ").*";
   KZ_TRY(std::u32string translated, translate_java_regex(whole));

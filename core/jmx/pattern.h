@@ -1,13 +1,13 @@
 // The pattern of a rule. A scrape may test millions of texts, so RE2 runs the pattern if it can. JavaRegex runs the
 // others, such as those with lookahead.
 #pragma once
-#include <expected>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/base/failure.h"
 #include "core/text/java_regex.h"
 
 namespace re2 {
@@ -20,7 +20,7 @@ namespace kz::jmx {
 class Pattern {
  public:
   // `text` has Java's syntax, and may match anywhere. The error does not repeat the pattern.
-  static std::expected<Pattern, std::string> compile(const std::string& text);
+  static Fallible<Pattern> compile(const std::string& text);
   bool matches(const std::string& text) const;
 
  private:

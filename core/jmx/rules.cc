@@ -13,38 +13,38 @@ namespace kz::jmx {
 namespace {
 
 using YamlKind = YamlNode::Kind;
-using Parsed = std::expected<void, std::string>;
 
 constexpr size_t kRulesMax = 1000;
 
-std::unexpected<std::string> invalid(const YamlNode& node, std::string_view why) {
-  return std::unexpected(fmt::format("line {}: {}{}{}", node.line, node.key, node.key.empty() ? "" : ": ", why));
+std::unexpected<Failure> invalid(const YamlNode& node, std::string_view why) {
+  return failure(fmt::format("line {}: {}{}{}", node.line, node.key, node.key.empty() ? "" : ": ", why));
 }
 
-Parsed require(const YamlNode& node, YamlKind kind) {
+Fallible<void> require(const YamlNode& node, YamlKind kind) {
   if (node.kind == kind) return {};
   return invalid(node, kind == YamlKind::kMap    ? "expected a map"
                        : kind == YamlKind::kList ? "expected a list"
                                                  : "expected a string");
 }
 
-std::expected<std::string, std::string> string_in(const YamlNode& node) {
+Fallible<std::string> string_in(const YamlNode& node) {
   KZ_RETURN_IF_ERROR(require(node, YamlKind::kScalar));
   return node.text;
 }
 
-Parsed read_flag(const YamlNode& node, bool& flag) {
+Fallible<void> read_flag(const YamlNode& node, bool& flag) {
   const std::string text = lower(node.text);
   flag = text == "true" || text == "yes" || text == "on";
-  return flag || text == "false" || text == "no" || text == "off" ? Parsed() : invalid(node, "expected true or false");
+  return flag || text == "false" || text == "no" || text == "off" ? Fallible<void>()
+                                                                  : invalid(node, "expected true or false");
 }
 
-std::expected<ObjectName, std::string> object_name_in(const YamlNode& node, const std::string& text) {
+Fallible<ObjectName> object_name_in(const YamlNode& node, const std::string& text) {
   if (auto name = ObjectName::parse(text)) return std::move(*name);
   return invalid(node, fmt::format("'{}' is not an object name, such as kafka.server:type=*,*", text));
 }
 
-Parsed read_object_names(const YamlNode& list, std::vector<ObjectName>& out) {
+Fallible<void> read_object_names(const YamlNode& list, std::vector<ObjectName>& out) {
   KZ_RETURN_IF_ERROR(require(list, YamlKind::kList));
   for (const YamlNode& item : list.items) {
     KZ_TRY(const std::string text, string_in(item));
@@ -53,7 +53,7 @@ Parsed read_object_names(const YamlNode& list, std::vector<ObjectName>& out) {
   return {};
 }
 
-Parsed read_attributes(const YamlNode& map, std::vector<Rules::Attributes>& out) {
+Fallible<void> read_attributes(const YamlNode& map, std::vector<Rules::Attributes>& out) {
   KZ_RETURN_IF_ERROR(require(map, YamlKind::kMap));
   for (const YamlNode& list : map.items) {
     KZ_RETURN_IF_ERROR(require(list, YamlKind::kList));
@@ -63,7 +63,7 @@ Parsed read_attributes(const YamlNode& map, std::vector<Rules::Attributes>& out)
   return {};
 }
 
-Parsed read_rule_key(const YamlNode& node, Rule& rule, Rules& rules) {
+Fallible<void> read_rule_key(const YamlNode& node, Rule& rule, Rules& rules) {
   if (node.key == "attrNameSnakeCase") return read_flag(node, rule.snake_case);
   if (node.key == "cache") return read_flag(node, rule.cache);
   if (node.key == "labels") {
@@ -72,7 +72,7 @@ Parsed read_rule_key(const YamlNode& node, Rule& rule, Rules& rules) {
   } else if (node.key == "pattern") {
     KZ_TRY(const std::string text, string_in(node));
     auto pattern = Pattern::compile(text);
-    if (!pattern) return invalid(node, pattern.error());
+    if (!pattern) return invalid(node, pattern.error().text());
     rule.pattern = std::move(*pattern);
   } else if (node.key == "name") {
     if (node.kind != YamlKind::kNull) rule.name = node.text;
@@ -90,7 +90,7 @@ Parsed read_rule_key(const YamlNode& node, Rule& rule, Rules& rules) {
   return {};
 }
 
-Parsed read_rule(const YamlNode& map, Rule& rule, Rules& rules) {
+Fallible<void> read_rule(const YamlNode& map, Rule& rule, Rules& rules) {
   for (const YamlNode& node : map.items) KZ_RETURN_IF_ERROR(read_rule_key(node, rule, rules));
   if (!rule.name && (!rule.labels.empty() || !rule.help.empty()))
     return invalid(map, "a rule with help or labels needs a name");
@@ -99,7 +99,7 @@ Parsed read_rule(const YamlNode& map, Rule& rule, Rules& rules) {
   return {};
 }
 
-Parsed read_rules(const YamlNode& list, Rules& out) {
+Fallible<void> read_rules(const YamlNode& list, Rules& out) {
   KZ_RETURN_IF_ERROR(require(list, YamlKind::kList));
   if (list.items.size() > kRulesMax) return invalid(list, fmt::format("more than {} rules", kRulesMax));
   out.rules.clear();
@@ -107,17 +107,17 @@ Parsed read_rules(const YamlNode& list, Rules& out) {
     KZ_RETURN_IF_ERROR(require(map, YamlKind::kMap));
     Rule rule{.line = map.line};
     // The exporter has patterns that kz lacks, and one metric is no reason to stop a server.
-    if (const Parsed read = read_rule(map, rule, out)) {
+    if (const Fallible<void> read = read_rule(map, rule, out)) {
       out.rules.push_back(std::move(rule));
     } else {
-      out.skipped_rules.push_back(read.error());
+      out.skipped_rules.push_back(read.error().text());
     }
   }
   return {};
 }
 
 // Only the keys that are known not to restrict access may be ignored.
-Parsed check_http_server(const YamlNode& map, Rules& out) {
+Fallible<void> check_http_server(const YamlNode& map, Rules& out) {
   if (map.kind != YamlKind::kNull) KZ_RETURN_IF_ERROR(require(map, YamlKind::kMap));
   for (const YamlNode& node : map.items) {
     if (node.key != "threads" && node.key != "metrics") {
@@ -130,7 +130,7 @@ Parsed check_http_server(const YamlNode& map, Rules& out) {
   return {};
 }
 
-Parsed read_file_key(const YamlNode& node, const YamlNode& root, Rules& out) {
+Fallible<void> read_file_key(const YamlNode& node, const YamlNode& root, Rules& out) {
   const auto is = [&](std::string_view key, std::string_view older_key) {
     return node.key == key || (node.key == older_key && std::ranges::count(root.items, key, &YamlNode::key) == 0);
   };
@@ -159,7 +159,7 @@ bool Rules::selects(const ObjectName& mbean, std::string_view attribute) const {
          std::ranges::none_of(exclude_attributes, has_attribute);
 }
 
-std::expected<Rules, std::string> parse_rules(std::string_view yaml) {
+Fallible<Rules> parse_rules(std::string_view yaml) {
   KZ_TRY(const YamlNode root, parse_yaml(yaml));
   if (root.kind != YamlKind::kNull) KZ_RETURN_IF_ERROR(require(root, YamlKind::kMap));
   Rules out;

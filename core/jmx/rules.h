@@ -1,13 +1,13 @@
 // The configuration file of the Prometheus JMX exporter. Its rules turn the attributes of MBeans into series.
 // Source: JmxCollector.loadConfig, ObjectNameAttributeFilter in prometheus/jmx_exporter @ 0.20.0 and 1.5.0.
 #pragma once
-#include <expected>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/base/failure.h"
 #include "core/jmx/object_name.h"
 #include "core/jmx/pattern.h"
 
@@ -45,6 +45,6 @@ struct Rules {
 };
 
 // The error starts with "line N: ". A file that asks for authentication or TLS is an error.
-std::expected<Rules, std::string> parse_rules(std::string_view yaml);
+Fallible<Rules> parse_rules(std::string_view yaml);
 
 }  // namespace kz::jmx

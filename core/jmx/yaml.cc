@@ -16,8 +16,6 @@ namespace {
 
 class YamlReader {
  public:
-  using Read = std::expected<YamlNode, std::string>;
-
   explicit YamlReader(std::string_view text) {
     const int initialized = yaml_parser_initialize(&parser_);
     KZ_ASSERT_MSG(initialized != 0, "out of memory");
@@ -31,7 +29,7 @@ class YamlReader {
   YamlReader(const YamlReader&) = delete;
   YamlReader& operator=(const YamlReader&) = delete;
 
-  Read document() {
+  Fallible<YamlNode> document() {
     KZ_RETURN_IF_ERROR(next());  // the start of the stream
     KZ_RETURN_IF_ERROR(next());
     if (event_.type == YAML_STREAM_END_EVENT) return YamlNode();
@@ -49,19 +47,19 @@ class YamlReader {
   static constexpr size_t kNodeBytes = 16;  // what a node counts, besides its text
 
   static std::string text_of(const yaml_char_t* text) { return text ? reinterpret_cast<const char*>(text) : ""; }
-  std::unexpected<std::string> problem(std::string_view what) const {
-    return std::unexpected(fmt::format("line {}: {}", event_.start_mark.line + 1, what));
+  std::unexpected<Failure> problem(std::string_view what) const {
+    return failure(fmt::format("line {}: {}", event_.start_mark.line + 1, what));
   }
 
-  std::expected<void, std::string> next() {
+  Fallible<void> next() {
     yaml_event_delete(&event_);
     if (yaml_parser_parse(&parser_, &event_) != 0) return {};
-    return std::unexpected(fmt::format("line {}: invalid YAML: {}", parser_.problem_mark.line + 1,
-                                       parser_.problem ? parser_.problem : "out of memory"));
+    return failure(fmt::format("line {}: invalid YAML: {}", parser_.problem_mark.line + 1,
+                               parser_.problem ? parser_.problem : "out of memory"));
   }
 
   // Counts a copy of the node toward the limits.
-  std::expected<void, std::string> charge(const YamlNode& copied, size_t depth) {
+  Fallible<void> charge(const YamlNode& copied, size_t depth) {
     bytes_ += kNodeBytes + copied.key.size() + copied.text.size();
     if (depth > kDepthMax) return problem(fmt::format("the nesting is deeper than {} levels", kDepthMax));
     if (bytes_ > kYamlBytesMax)
@@ -71,7 +69,7 @@ class YamlReader {
   }
 
   // Reads the node that the current event starts.
-  Read node(size_t depth) {
+  Fallible<YamlNode> node(size_t depth) {
     YamlNode out{.line = event_.start_mark.line + 1};
     std::string anchor;
     if (event_.type == YAML_ALIAS_EVENT) {
@@ -97,7 +95,7 @@ class YamlReader {
     return anchors_[anchor] = out;
   }
 
-  std::expected<void, std::string> read_items(YamlNode& parent, size_t depth) {
+  Fallible<void> read_items(YamlNode& parent, size_t depth) {
     std::map<std::string, YamlNode> entries;
     while (true) {
       KZ_RETURN_IF_ERROR(next());
@@ -132,7 +130,7 @@ class YamlReader {
 
 }  // namespace
 
-std::expected<YamlNode, std::string> parse_yaml(std::string_view text) {
+Fallible<YamlNode> parse_yaml(std::string_view text) {
   // Like Java's reader, accept a comment in another encoding.
   std::u32string codes = decode_utf8(text);
   std::ranges::replace_if(codes, [](char32_t code) { return code >= 0xDC00 && code <= 0xDCFF; }, U'\uFFFD');

@@ -2,10 +2,11 @@
 #pragma once
 #include <cstddef>
 #include <cstdint>
-#include <expected>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "core/base/failure.h"
 
 namespace kz::jmx {
 
@@ -22,6 +23,6 @@ struct YamlNode {
 };
 
 // Resolves aliases and merge keys (<<). An empty document is null. The error starts with "line N: ".
-std::expected<YamlNode, std::string> parse_yaml(std::string_view text);
+Fallible<YamlNode> parse_yaml(std::string_view text);
 
 }  // namespace kz::jmx

@@ -7,6 +7,7 @@
 
 namespace kz::kafka {
 
+// Not a Failure, because clients receive the code and branch on it.
 struct ApiError {
   ErrorCode code = ErrorCode::kNone;
   std::string message;  // empty: clients show the code's default message

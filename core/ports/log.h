@@ -77,6 +77,7 @@ struct RecordError {
 };
 
 // A rejected append, in the form that the Produce response reports.
+// Not a Failure, because producers branch on Kafka's error code.
 struct AppendFailure {
   kafka::ErrorCode code = kafka::ErrorCode::kUnknownServerError;
   std::string message;                     // error_message (v8+); empty = null

@@ -15,7 +15,7 @@ class AvroCodec final : public Codec {
   explicit AvroCodec(std::unique_ptr<AvroSchema> schema) : schema_(std::move(schema)) {}
   SchemaType type() const override { return SchemaType::kAvro; }
 
-  SchemaResult<std::string> decode(std::string_view data, const MessageIndexes&) const override {
+  Fallible<std::string> decode(std::string_view data, const MessageIndexes&) const override {
     if (!omits_length()) return decode_avro(schema_->root(), data);
     Buffer sized;
     sized.varlong(std::ssize(data));
@@ -23,7 +23,7 @@ class AvroCodec final : public Codec {
     return decode_avro(schema_->root(), as_text(sized.bytes()));
   }
 
-  SchemaResult<std::string> encode(std::string_view json, const MessageIndexes&) const override {
+  Fallible<std::string> encode(std::string_view json, const MessageIndexes&) const override {
     KZ_TRY(const Json value, Json::parse(json));
     KZ_TRY(std::string data, encode_avro(schema_->root(), value));
     if (omits_length()) data.erase(0, data.size() - static_cast<size_t>(Reader(as_bytes(data)).varlong()));
@@ -39,8 +39,8 @@ class AvroCodec final : public Codec {
 
 }  // namespace
 
-SchemaResult<std::unique_ptr<Codec>> compile_avro(std::string_view text, std::span<const NamedSchema> references) {
-  return compile_guarded(text, references, [&]() -> SchemaResult<std::unique_ptr<Codec>> {
+Fallible<std::unique_ptr<Codec>> compile_avro(std::string_view text, std::span<const NamedSchema> references) {
+  return compile_guarded(text, references, [&]() -> Fallible<std::unique_ptr<Codec>> {
     KZ_TRY(auto schema, AvroSchema::parse(text, references));
     return std::make_unique<AvroCodec>(std::move(schema));
   });

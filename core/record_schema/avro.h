@@ -3,11 +3,12 @@
 #include <memory>
 #include <span>
 
+#include "core/base/failure.h"
 #include "core/record_schema/codec.h"
 
 namespace kz::schema {
 
 // Each reference may use the types of those before it.
-SchemaResult<std::unique_ptr<Codec>> compile_avro(std::string_view text, std::span<const NamedSchema> references = {});
+Fallible<std::unique_ptr<Codec>> compile_avro(std::string_view text, std::span<const NamedSchema> references = {});
 
 }  // namespace kz::schema

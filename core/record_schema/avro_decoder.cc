@@ -18,9 +18,9 @@ class AvroDecoder {
     out_.reserve(64 + 3 * std::min(data.size(), kReserveMax));
   }
 
-  SchemaResult<std::string> run(const AvroType& type) {
-    if (!value(type, 0)) return std::unexpected(error_.text());
-    if (!in_.at_end()) return std::unexpected(fmt::format("{} bytes remain after the value", in_.remaining()));
+  Fallible<std::string> run(const AvroType& type) {
+    if (!value(type, 0)) return failure(error_.text());
+    if (!in_.at_end()) return failure(fmt::format("{} bytes remain after the value", in_.remaining()));
     return std::move(out_);
   }
 
@@ -159,8 +159,6 @@ class AvroDecoder {
 
 }  // namespace
 
-SchemaResult<std::string> decode_avro(const AvroType& type, std::string_view data) {
-  return AvroDecoder(data).run(type);
-}
+Fallible<std::string> decode_avro(const AvroType& type, std::string_view data) { return AvroDecoder(data).run(type); }
 
 }  // namespace kz::schema

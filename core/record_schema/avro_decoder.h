@@ -3,10 +3,11 @@
 // Unlike in Avro's own JSON encoding, a union is just its value, bytes are base64, and logical types have their text
 // forms. A decimal is a string, so that no JSON parser rounds it.
 #pragma once
+#include "core/base/failure.h"
 #include "core/record_schema/avro_schema.h"
 
 namespace kz::schema {
 
-SchemaResult<std::string> decode_avro(const AvroType& type, std::string_view data);
+Fallible<std::string> decode_avro(const AvroType& type, std::string_view data);
 
 }  // namespace kz::schema

@@ -48,13 +48,13 @@ std::string describe_avro_type(const AvroType& type) {
 // The methods return false if the value does not fit.
 class AvroEncoder {
  public:
-  SchemaResult<std::string> run(const AvroType& type, const Json& json) {
+  Fallible<std::string> run(const AvroType& type, const Json& json) {
     const bool ok = value(type, json, {});
-    if (exhausted()) return std::unexpected(WorkBudget::kError);
+    if (exhausted()) return failure(WorkBudget::kError);
     if (ok) return std::move(out_);
     if (expected_)
       error_.message = fmt::format("expected {}, not {}", describe_avro_type(*expected_), actual_->describe());
-    return std::unexpected(error_.text());
+    return failure(error_.text());
   }
 
  private:
@@ -270,8 +270,6 @@ class AvroEncoder {
 
 }  // namespace
 
-SchemaResult<std::string> encode_avro(const AvroType& type, const Json& value) {
-  return AvroEncoder().run(type, value);
-}
+Fallible<std::string> encode_avro(const AvroType& type, const Json& value) { return AvroEncoder().run(type, value); }
 
 }  // namespace kz::schema

@@ -3,10 +3,11 @@
 // A missing field takes its default, and an unknown one is an error. A union takes the first branch that fits, or the
 // one that a wrapper such as {"long": 7} names. A long may also be a string, a decimal a number, and a time a count.
 #pragma once
+#include "core/base/failure.h"
 #include "core/record_schema/avro_schema.h"
 
 namespace kz::schema {
 
-SchemaResult<std::string> encode_avro(const AvroType& type, const Json& value);
+Fallible<std::string> encode_avro(const AvroType& type, const Json& value);
 
 }  // namespace kz::schema

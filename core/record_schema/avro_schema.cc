@@ -49,12 +49,12 @@ std::string avro_full_name(const std::string& name, const std::string& space) {
 
 }  // namespace
 
-SchemaResult<std::unique_ptr<AvroSchema>> AvroSchema::parse(std::string_view text,
-                                                            std::span<const NamedSchema> references) {
+Fallible<std::unique_ptr<AvroSchema>> AvroSchema::parse(std::string_view text,
+                                                        std::span<const NamedSchema> references) {
   auto schema = std::make_unique<AvroSchema>();
   for (const NamedSchema& reference : references) {
     if (const Parsed type = schema->parse_text(reference.text); !type) {
-      return std::unexpected("reference " + reference.name + ": " + type.error());
+      return failure("reference " + reference.name, type.error());
     }
   }
   KZ_TRY(schema->root_, schema->parse_text(text));
@@ -70,7 +70,7 @@ AvroSchema::Parsed AvroSchema::find_named(const std::string& name, const std::st
   for (const std::string& candidate : {avro_full_name(name, space), name}) {
     if (const auto found = named_.find(candidate); found != named_.end()) return found->second;
   }
-  return std::unexpected("unknown type '" + name + "'");
+  return failure("unknown type '" + name + "'");
 }
 
 AvroSchema::Parsed AvroSchema::parse_type(const Json& json, const std::string& space) {
@@ -79,13 +79,13 @@ AvroSchema::Parsed AvroSchema::parse_type(const Json& json, const std::string& s
     AvroType& type = types_.emplace_back(AvroType{kUnion, "union"});
     for (const Json& item : json.items) {
       KZ_TRY(const AvroType* branch, parse_type(item, space));
-      if (branch->kind == kUnion) return std::unexpected("a union must not contain a union");
+      if (branch->kind == kUnion) return failure("a union must not contain a union");
       type.children.push_back(branch);
     }
     return &type;
   }
   const Json* name = json.is(Json::Kind::kString) ? &json : json.find("type");
-  if (name == nullptr) return std::unexpected("expected a type, not " + json.describe());
+  if (name == nullptr) return failure("expected a type, not " + json.describe());
   if (!name->is(Json::Kind::kString)) return parse_type(*name, space);
   const auto known = std::ranges::find(kAvroKindNames, name->text == "error" ? "record" : name->text);
   const auto kind = static_cast<AvroType::Kind>(known - kAvroKindNames);
@@ -94,7 +94,7 @@ AvroSchema::Parsed AvroSchema::parse_type(const Json& json, const std::string& s
   AvroType& type = types_.emplace_back(AvroType{kind, std::string(*known)});
   if (kind == kArray || kind == kMap) {
     const std::string member = kind == kArray ? "items" : "values";
-    if (json.find(member) == nullptr) return std::unexpected("the " + type.name + " has no \"" + member + "\"");
+    if (json.find(member) == nullptr) return failure("the " + type.name + " has no \"" + member + "\"");
     KZ_TRY(type.children.emplace_back(), parse_type(*json.find(member), space));
   } else if (kind >= kRecord) {
     KZ_RETURN_IF_ERROR(parse_named(type, json, space));
@@ -105,22 +105,22 @@ AvroSchema::Parsed AvroSchema::parse_type(const Json& json, const std::string& s
 
 AvroSchema::Parsed AvroSchema::parse_named(AvroType& type, const Json& json, std::string space) {
   constexpr size_t kNameBytesMax = 1024;  // each nested type copies the namespace
-  if (json.text_of("name").empty()) return std::unexpected("the " + type.name + " has no name");
+  if (json.text_of("name").empty()) return failure("the " + type.name + " has no name");
   if (const Json* own = json.find("namespace"); own != nullptr && own->is(Json::Kind::kString)) space = own->text;
   type.name = avro_full_name(std::string(json.text_of("name")), space);
-  if (type.name.size() > kNameBytesMax) return std::unexpected("the name of a type is too long");
+  if (type.name.size() > kNameBytesMax) return failure("the name of a type is too long");
   space = type.name.substr(0, type.name.contains('.') ? type.name.rfind('.') : 0);
   named_[type.name] = &type;  // two references may both define a type
 
   if (type.kind == AvroType::Kind::kFixed) {
     const auto size = parse_integer_in<int32_t>(json.text_of("size"), 0);
-    if (!size) return std::unexpected(type.name + " has no valid size");
+    if (!size) return failure(type.name + " has no valid size");
     type.fixed_bytes = static_cast<size_t>(*size);
     return &type;
   }
   const std::string member = type.kind == AvroType::Kind::kEnum ? "symbols" : "fields";
   const Json* list = json.find(member);
-  if (list == nullptr || !list->is(Json::Kind::kArray)) return std::unexpected(type.name + " has no " + member);
+  if (list == nullptr || !list->is(Json::Kind::kArray)) return failure(type.name + " has no " + member);
   std::set<std::string_view> field_names;
   for (const Json& item : list->items) {
     if (type.kind == AvroType::Kind::kEnum) {
@@ -130,7 +130,7 @@ AvroSchema::Parsed AvroSchema::parse_named(AvroType& type, const Json& json, std
     }
     AvroType::Field field{std::string(item.text_of("name"))};
     if (field.name.empty() || item.find("type") == nullptr || !field_names.insert(item.text_of("name")).second) {
-      return std::unexpected("each field of " + type.name + " needs a unique name and a type");
+      return failure("each field of " + type.name + " needs a unique name and a type");
     }
     field.json_key = Json{Json::Kind::kString, {}, field.name}.serialize() + ":";
     KZ_TRY(field.type, parse_type(*item.find("type"), space));

@@ -7,6 +7,7 @@
 #include <optional>
 #include <span>
 
+#include "core/base/failure.h"
 #include "core/record_schema/codec.h"
 #include "core/record_schema/exact_json.h"
 #include "core/record_schema/logical_types.h"
@@ -58,12 +59,11 @@ struct AvroType {
 class AvroSchema {
  public:
   // Each reference may use the types of those before it.
-  static SchemaResult<std::unique_ptr<AvroSchema>> parse(std::string_view text,
-                                                         std::span<const NamedSchema> references);
+  static Fallible<std::unique_ptr<AvroSchema>> parse(std::string_view text, std::span<const NamedSchema> references);
   const AvroType& root() const { return *root_; }
 
  private:
-  using Parsed = SchemaResult<const AvroType*>;
+  using Parsed = Fallible<const AvroType*>;
   Parsed parse_text(std::string_view text);
   // `space` is the enclosing namespace.
   Parsed parse_type(const Json& json, const std::string& space);

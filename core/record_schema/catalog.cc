@@ -27,17 +27,17 @@ int32_t int32_member(const Json& json, std::string_view name) {
 }
 
 // A response and a value of _schemas have the same fields.
-SchemaResult<RegisteredSchema> read_registered_schema(const Json& json) {
+Fallible<RegisteredSchema> read_registered_schema(const Json& json) {
   RegisteredSchema schema{.id = int32_member(json, "id"), .text = std::string(json.text_of("schema"))};
-  if (schema.text.empty()) return std::unexpected("there is no \"schema\"");
+  if (schema.text.empty()) return failure("there is no \"schema\"");
   if (const std::string_view type = json.text_of("schemaType"); type == schema_type_name(SchemaType::kProtobuf)) {
     schema.type = SchemaType::kProtobuf;
   } else if (type == schema_type_name(SchemaType::kJson)) {
     schema.type = SchemaType::kJson;
   } else if (!type.empty() && type != schema_type_name(SchemaType::kAvro)) {
-    return std::unexpected(fmt::format("the schemaType {} is not supported", json.find("schemaType")->describe()));
+    return failure(fmt::format("the schemaType {} is not supported", json.find("schemaType")->describe()));
   }
-  if (json.items_of("references").size() > kReferencesMax) return std::unexpected("it has too many references");
+  if (json.items_of("references").size() > kReferencesMax) return failure("it has too many references");
   for (const Json& reference : json.items_of("references")) {
     schema.references.push_back(
         {std::string(reference.text_of("name")),
@@ -46,8 +46,8 @@ SchemaResult<RegisteredSchema> read_registered_schema(const Json& json) {
   return schema;
 }
 
-SchemaResult<std::unique_ptr<Codec>> compile_registered(const RegisteredSchema& schema,
-                                                        const std::vector<NamedSchema>& references) {
+Fallible<std::unique_ptr<Codec>> compile_registered(const RegisteredSchema& schema,
+                                                    const std::vector<NamedSchema>& references) {
   if (schema.type == SchemaType::kAvro) return compile_avro(schema.text, references);
   if (schema.type == SchemaType::kJson) return compile_json_schema(schema.text, references);
   return compile_protobuf(schema.text, [&](const std::string& name) {
@@ -83,18 +83,18 @@ const RegisteredSchema* SchemaCatalog::find(const SchemaKey& key) const {
   return found ? &(*found)->schema : nullptr;
 }
 
-SchemaResult<void> SchemaCatalog::collect_references(const RegisteredSchema& schema, References& references) const {
+Fallible<void> SchemaCatalog::collect_references(const RegisteredSchema& schema, References& references) const {
   for (const auto& [name, key] : schema.references) {
     KZ_RETURN_IF_ERROR(check_schema_bytes(references.bytes += 1 + name.size() + key.name.size()));
     const auto found = entry(key);
     if (!found) {
       references.unavailable = key;
-      return std::unexpected(found.error().message);
+      return failure(found.error().message);
     }
     const RegisteredSchema& referenced = (*found)->schema;
     const bool is_new = references.visited.insert(found->get()).second;
     if (std::max(references.visited.size(), references.names.size()) > kReferencesMax) {
-      return std::unexpected("the schema has too many references");
+      return failure("the schema has too many references");
     }
     if (is_new) KZ_RETURN_IF_ERROR(collect_references(referenced, references));
     if (!references.names.insert(name).second) continue;
@@ -125,14 +125,14 @@ std::expected<SchemaCatalog::Compiled, LookupError> SchemaCatalog::lookup(const 
   KZ_TRY(const std::shared_ptr<Entry> found, entry(key));
   if (!found->codec) compile(found);
   if (!found->codec) return std::unexpected(entry(*found->unavailable_reference).error());
-  if (!*found->codec) return std::unexpected(LookupError{key.text() + " is invalid: " + found->codec->error()});
+  if (!*found->codec) return std::unexpected(LookupError{key.text() + " is invalid: " + found->codec->error().text()});
   return Compiled{found->schema.id, found->codec->value()};
 }
 
-SchemaResult<RegisteredSchema> RegisteredSchema::from_response(const SchemaKey& key, std::string_view body) {
+Fallible<RegisteredSchema> RegisteredSchema::from_response(const SchemaKey& key, std::string_view body) {
   const auto json = Json::parse(body);
   auto schema = json ? read_registered_schema(*json) : std::unexpected(json.error());
-  if (!schema) return std::unexpected("invalid response of the registry: " + schema.error());
+  if (!schema) return failure("invalid response of the registry", schema.error());
   if (key.kind == SchemaKey::Kind::kId) schema->id = key.number;
   return schema;
 }

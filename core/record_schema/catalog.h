@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 
+#include "core/base/failure.h"
 #include "core/record_schema/codec.h"
 #include "core/record_schema/wire_format.h"
 
@@ -28,7 +29,7 @@ struct RegisteredSchema {
   std::vector<Reference> references{};
 
   // Parses the body of the response to GET key.registry_path().
-  static SchemaResult<RegisteredSchema> from_response(const SchemaKey& key, std::string_view body);
+  static Fallible<RegisteredSchema> from_response(const SchemaKey& key, std::string_view body);
   // The approximate memory that it takes in a catalog, before it is compiled.
   size_t bytes() const;
 };
@@ -45,6 +46,7 @@ struct SubjectChange {
   size_t bytes() const { return schema ? schema->bytes() + 2 * subject.size() + guid.size() : 0; }
 };
 
+// Not a Failure, because callers fetch the missing schema and try again.
 struct LookupError {
   std::string message{};
   // Set if the lookup may succeed after this schema has been fetched. It is the one looked up, or a reference.
@@ -77,13 +79,13 @@ class SchemaCatalog {
  private:
   struct Entry {
     RegisteredSchema schema;
-    std::optional<SchemaResult<std::shared_ptr<const Codec>>> codec{};
+    std::optional<Fallible<std::shared_ptr<const Codec>>> codec{};
     std::optional<SchemaKey> unavailable_reference{};  // what the last lookup lacked
   };
   struct References;
   std::expected<std::shared_ptr<Entry>, LookupError> entry(const SchemaKey& key) const;
   // Appends the schema's references, each after its own. Stops at one that is unavailable, or at a limit.
-  SchemaResult<void> collect_references(const RegisteredSchema& schema, References& references) const;
+  Fallible<void> collect_references(const RegisteredSchema& schema, References& references) const;
   // Sets the entry's codec, unless a reference is unavailable.
   void compile(const std::shared_ptr<Entry>& compiled);
   void delete_versions(const std::string& subject, int32_t first, int32_t last);

@@ -3,15 +3,13 @@
 #pragma once
 #include <cstddef>
 #include <cstdint>
-#include <expected>
 #include <string>
 #include <string_view>
 #include <vector>
 
-namespace kz::schema {
+#include "core/base/failure.h"
 
-template <class T>
-using SchemaResult = std::expected<T, std::string>;
+namespace kz::schema {
 
 enum class SchemaType : uint8_t { kAvro, kProtobuf, kJson };
 // The registry's name for the type.
@@ -42,12 +40,12 @@ class Codec {
   virtual ~Codec() = default;
   virtual SchemaType type() const = 0;
   // Returns one line of JSON. `data` has no prefix, and must be used up.
-  virtual SchemaResult<std::string> decode(std::string_view data, const MessageIndexes& message) const = 0;
+  virtual Fallible<std::string> decode(std::string_view data, const MessageIndexes& message) const = 0;
   // Returns the data without a prefix. An error names the field that does not fit.
-  virtual SchemaResult<std::string> encode(std::string_view json, const MessageIndexes& message) const = 0;
+  virtual Fallible<std::string> encode(std::string_view json, const MessageIndexes& message) const = 0;
   // Finds a message by its full name, or by its name within the package.
-  virtual SchemaResult<MessageIndexes> find_message(std::string_view) const {
-    return std::unexpected("only a Protobuf schema has messages");
+  virtual Fallible<MessageIndexes> find_message(std::string_view) const {
+    return failure("only a Protobuf schema has messages");
   }
   // The inverse of find_message(). Returns "" if there is no such message.
   virtual std::string message_name(const MessageIndexes&) const { return ""; }

@@ -110,14 +110,14 @@ bool prepend_step(FieldError& error, const std::string& step) {
 
 }  // namespace
 
-SchemaResult<Json> Json::parse(std::string_view text) {
+Fallible<Json> Json::parse(std::string_view text) {
   boost::json::parse_options options;
   options.max_depth = 3 * kDepthMax;
   boost::json::basic_parser<JsonBuilder> parser(options);
   boost::system::error_code code;
   const size_t used = parser.write_some(false, text.data(), text.size(), code);
   if (!code && used < text.size()) code = boost::json::error::extra_data;
-  if (code) return std::unexpected("invalid JSON: " + code.message());
+  if (code) return failure("invalid JSON: " + code.message());
   return parser.handler().take_root();
 }
 

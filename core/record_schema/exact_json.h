@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/failure.h"
 #include "core/record_schema/codec.h"
 
 namespace kz::schema {
@@ -18,7 +19,7 @@ struct Json {
   std::vector<Json> items{};  // the elements or members, in order
 
   // Applies kItemsMax, and allows the depth that a schema of kDepthMax needs.
-  static SchemaResult<Json> parse(std::string_view text);
+  static Fallible<Json> parse(std::string_view text);
 
   bool is(Kind k) const { return kind == k; }
   // These return null, "" or no items if there is no such member. They take linear time.

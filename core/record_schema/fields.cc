@@ -34,8 +34,8 @@ const Json& RecordFields::root(bool of_key) {
   return json.emplace(parsed ? std::move(*parsed) : Json{Json::Kind::kString, {}, std::string(*text)});
 }
 
-SchemaResult<FieldPath> FieldPath::take(std::string_view& rest) {
-  const auto invalid = std::unexpected<std::string>("expected a field such as customer.id or items[0].price");
+Fallible<FieldPath> FieldPath::take(std::string_view& rest) {
+  const auto invalid = failure("expected a field such as customer.id or items[0].price");
   FieldPath path;
   const std::string_view first = take_field_name(rest);
   if (first.empty() && !rest.starts_with('[')) return invalid;
@@ -65,9 +65,9 @@ SchemaResult<FieldPath> FieldPath::take(std::string_view& rest) {
   return path;
 }
 
-SchemaResult<FieldPath> FieldPath::parse(std::string_view text) {
+Fallible<FieldPath> FieldPath::parse(std::string_view text) {
   KZ_TRY(FieldPath path, take(text));
-  if (!text.empty()) return std::unexpected("unexpected '" + std::string(text) + "' after the field");
+  if (!text.empty()) return failure("unexpected '" + std::string(text) + "' after the field");
   return path;
 }
 
@@ -94,23 +94,23 @@ std::string FieldPath::text(RecordFields& record) const {
   return values.size() > 1 ? "[" + list + "]" : list;
 }
 
-SchemaResult<FieldCondition> FieldCondition::parse(std::string_view text) {
+Fallible<FieldCondition> FieldCondition::parse(std::string_view text) {
   FieldCondition condition;
   text = trim(text);
   KZ_TRY(condition.path_, FieldPath::take(text));
   text = trim(text);
   const auto comparison = std::ranges::find_if(kComparisons, [&](std::string_view c) { return text.starts_with(c); });
-  if (comparison == std::end(kComparisons)) return std::unexpected("expected =, !=, <, <=, >, >= or ~ after the field");
+  if (comparison == std::end(kComparisons)) return failure("expected =, !=, <, <=, >, >= or ~ after the field");
   condition.comparison_ = *comparison;
   text = trim(text.substr(comparison->size()));
-  if (text.empty()) return std::unexpected("the value is missing; write \"\" for an empty string");
+  if (text.empty()) return failure("the value is missing", "write \"\" for an empty string");
   if (text.starts_with('"')) {
     KZ_TRY(const Json quoted, Json::parse(text));
     condition.text_ = quoted.text;
     return condition;
   }
   if (text.find_first_of(" \t=<>~'") != std::string_view::npos) {
-    return std::unexpected("put a value with spaces or operators in double quotes, and give each condition separately");
+    return failure("put a value with spaces or operators in double quotes, and give each condition separately");
   }
   condition.text_ = text;
   condition.number_ = Decimal::parse(text);

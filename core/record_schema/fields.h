@@ -9,6 +9,7 @@
 #include <optional>
 #include <variant>
 
+#include "core/base/failure.h"
 #include "core/record_schema/exact_json.h"
 #include "core/record_schema/logical_types.h"
 
@@ -31,9 +32,9 @@ class RecordFields {
 
 class FieldPath {
  public:
-  static SchemaResult<FieldPath> parse(std::string_view text);
+  static Fallible<FieldPath> parse(std::string_view text);
   // Like parse(), for the path at the start of `rest`, which it removes.
-  static SchemaResult<FieldPath> take(std::string_view& rest);
+  static Fallible<FieldPath> take(std::string_view& rest);
 
   bool of_key() const { return of_key_; }
   // The results point into `record`.
@@ -51,7 +52,7 @@ class FieldPath {
 // decimals. `null` also equals a missing field. Anything else is compared as text, and `~` means "contains".
 class FieldCondition {
  public:
-  static SchemaResult<FieldCondition> parse(std::string_view text);
+  static Fallible<FieldCondition> parse(std::string_view text);
   bool accepts(RecordFields& record) const;
   const FieldPath& path() const { return path_; }
 

@@ -12,10 +12,10 @@ template <class Call>
 auto call_guarded(const Call& call) -> decltype(call()) {
   try {
     auto result = call();
-    if (!result) return std::unexpected(shortened(result.error(), kErrorBytesMax));
+    if (!result) return failure(shortened(result.error().text(), kErrorBytesMax));
     return result;
   } catch (const std::exception& e) {  // std::bad_alloc, or a failed check in libprotobuf 3.21
-    return std::unexpected("internal error: " + shortened(e.what(), kErrorBytesMax));
+    return failure("internal error: " + shortened(e.what(), kErrorBytesMax));
   }
 }
 
@@ -24,15 +24,15 @@ class GuardedCodec final : public Codec {
   explicit GuardedCodec(std::unique_ptr<Codec> codec) : codec_(std::move(codec)) {}
   SchemaType type() const override { return codec_->type(); }
 
-  SchemaResult<std::string> decode(std::string_view data, const MessageIndexes& message) const override {
-    if (data.size() > kJsonBytesMax) return std::unexpected(fmt::format("more than {} bytes of data", kJsonBytesMax));
+  Fallible<std::string> decode(std::string_view data, const MessageIndexes& message) const override {
+    if (data.size() > kJsonBytesMax) return failure(fmt::format("more than {} bytes of data", kJsonBytesMax));
     return call_guarded([&] { return codec_->decode(data, message); });
   }
-  SchemaResult<std::string> encode(std::string_view json, const MessageIndexes& message) const override {
-    if (json.size() > kJsonBytesMax) return std::unexpected(fmt::format("more than {} bytes of JSON", kJsonBytesMax));
+  Fallible<std::string> encode(std::string_view json, const MessageIndexes& message) const override {
+    if (json.size() > kJsonBytesMax) return failure(fmt::format("more than {} bytes of JSON", kJsonBytesMax));
     return call_guarded([&] { return codec_->encode(json, message); });
   }
-  SchemaResult<MessageIndexes> find_message(std::string_view name) const override {
+  Fallible<MessageIndexes> find_message(std::string_view name) const override {
     return call_guarded([&] { return codec_->find_message(name); });
   }
   std::string message_name(const MessageIndexes& message) const override { return codec_->message_name(message); }
@@ -43,14 +43,13 @@ class GuardedCodec final : public Codec {
 
 }  // namespace
 
-SchemaResult<void> check_schema_bytes(size_t bytes) {
+Fallible<void> check_schema_bytes(size_t bytes) {
   if (bytes <= kSchemaBytesMax) return {};
-  return std::unexpected(fmt::format("the schema and its references have more than {} bytes", kSchemaBytesMax));
+  return failure(fmt::format("the schema and its references have more than {} bytes", kSchemaBytesMax));
 }
 
-SchemaResult<std::unique_ptr<Codec>> compile_guarded(
-    std::string_view text, std::span<const NamedSchema> references,
-    const std::function<SchemaResult<std::unique_ptr<Codec>>()>& compile) {
+Fallible<std::unique_ptr<Codec>> compile_guarded(std::string_view text, std::span<const NamedSchema> references,
+                                                 const std::function<Fallible<std::unique_ptr<Codec>>()>& compile) {
   size_t bytes = text.size();
   for (const NamedSchema& reference : references) bytes += reference.text.size();
   KZ_RETURN_IF_ERROR(check_schema_bytes(bytes));

@@ -4,16 +4,16 @@
 #include <memory>
 #include <span>
 
+#include "core/base/failure.h"
 #include "core/record_schema/codec.h"
 
 namespace kz::schema {
 
 // Returns an error if a schema and its references have more than kSchemaBytesMax together.
-SchemaResult<void> check_schema_bytes(size_t bytes);
+Fallible<void> check_schema_bytes(size_t bytes);
 
 // Calls `compile`, and wraps the codec that it returns.
-SchemaResult<std::unique_ptr<Codec>> compile_guarded(
-    std::string_view text, std::span<const NamedSchema> references,
-    const std::function<SchemaResult<std::unique_ptr<Codec>>()>& compile);
+Fallible<std::unique_ptr<Codec>> compile_guarded(std::string_view text, std::span<const NamedSchema> references,
+                                                 const std::function<Fallible<std::unique_ptr<Codec>>()>& compile);
 
 }  // namespace kz::schema

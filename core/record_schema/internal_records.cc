@@ -11,22 +11,22 @@ namespace kz::schema {
 namespace {
 
 template <class Value, class Key>
-SchemaResult<InternalRecord> internal_record_of(const Key& key, std::optional<std::string_view> value) {
+Fallible<InternalRecord> internal_record_of(const Key& key, std::optional<std::string_view> value) {
   std::string_view type = Key::kName;
   type.remove_suffix(std::string_view("Key").size());
   InternalRecord record{fmt::format("{{\"type\":\"{}\",{}", type, kafka::to_json(key, Key::kMaxVersion).substr(1))};
   if (!value) return record;
   int16_t version = 0;
   const auto decoded = kafka::decode_versioned<Value>(Slice::copy_of(*value), &version);
-  if (!decoded) return std::unexpected(fmt::format("the value is not a valid {}", Value::kName));
+  if (!decoded) return failure(fmt::format("the value is not a valid {}", Value::kName));
   record.value = kafka::to_json(*decoded, version);
   return record;
 }
 
 }  // namespace
 
-SchemaResult<InternalRecord> decode_internal_record(std::string_view topic, std::string_view key,
-                                                    std::optional<std::string_view> value) {
+Fallible<InternalRecord> decode_internal_record(std::string_view topic, std::string_view key,
+                                                std::optional<std::string_view> value) {
   const Slice bytes = Slice::copy_of(key);
   if (topic == kafka::kTransactionsTopic) {
     const auto transaction = kafka::decode_versioned<kafka::TransactionLogKey>(bytes);
@@ -39,7 +39,7 @@ SchemaResult<InternalRecord> decode_internal_record(std::string_view topic, std:
     return std::visit([&]<class Key>(const Key& k) { return internal_record_of<typename Key::Value>(k, value); },
                       *group);
   }
-  return std::unexpected("the key has an unknown record type");
+  return failure("the key has an unknown record type");
 }
 
 }  // namespace kz::schema

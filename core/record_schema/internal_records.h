@@ -3,6 +3,7 @@
 #pragma once
 #include <optional>
 
+#include "core/base/failure.h"
 #include "core/record_schema/codec.h"
 
 namespace kz::schema {
@@ -13,7 +14,7 @@ struct InternalRecord {
 };
 
 // `topic` is one of the two.
-SchemaResult<InternalRecord> decode_internal_record(std::string_view topic, std::string_view key,
-                                                    std::optional<std::string_view> value);
+Fallible<InternalRecord> decode_internal_record(std::string_view topic, std::string_view key,
+                                                std::optional<std::string_view> value);
 
 }  // namespace kz::schema

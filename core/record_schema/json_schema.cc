@@ -95,15 +95,15 @@ class JsonValidator {
  public:
   explicit JsonValidator(const JsonDocuments& references) : references_(references) {}
 
-  SchemaResult<void> run(const Json& schema, const Json& value) {
+  Fallible<void> run(const Json& schema, const Json& value) {
     const bool valid = check({&schema, &schema}, value);
-    if (budget_.exhausted()) return std::unexpected("the value or the schema is too large or too complex");
+    if (budget_.exhausted()) return failure("the value or the schema is too large or too complex");
     if (valid) return {};
     if (error_.rule != nullptr) {
       error_.message =
           fmt::format("{} violates \"{}\": {}", error_.value->describe(), error_.rule->name, error_.rule->serialize());
     }
-    return std::unexpected(error_.text());
+    return failure(error_.text());
   }
 
  private:
@@ -233,12 +233,12 @@ class JsonSchemaCodec final : public Codec {
       : schema_(std::move(schema)), references_(std::move(references)) {}
   SchemaType type() const override { return SchemaType::kJson; }
 
-  SchemaResult<std::string> decode(std::string_view data, const MessageIndexes&) const override {
+  Fallible<std::string> decode(std::string_view data, const MessageIndexes&) const override {
     KZ_TRY(const Json value, Json::parse(data));
     return value.serialize();
   }
 
-  SchemaResult<std::string> encode(std::string_view json, const MessageIndexes&) const override {
+  Fallible<std::string> encode(std::string_view json, const MessageIndexes&) const override {
     KZ_TRY(const Json value, Json::parse(json));
     KZ_RETURN_IF_ERROR(JsonValidator(references_).run(schema_, value));
     return value.serialize();
@@ -251,9 +251,8 @@ class JsonSchemaCodec final : public Codec {
 
 }  // namespace
 
-SchemaResult<std::unique_ptr<Codec>> compile_json_schema(std::string_view text,
-                                                         std::span<const NamedSchema> references) {
-  return compile_guarded(text, references, [&]() -> SchemaResult<std::unique_ptr<Codec>> {
+Fallible<std::unique_ptr<Codec>> compile_json_schema(std::string_view text, std::span<const NamedSchema> references) {
+  return compile_guarded(text, references, [&]() -> Fallible<std::unique_ptr<Codec>> {
     KZ_TRY(Json schema, Json::parse(text));
     JsonDocuments documents;
     for (const NamedSchema& reference : references) {

@@ -7,11 +7,12 @@
 #include <memory>
 #include <span>
 
+#include "core/base/failure.h"
 #include "core/record_schema/codec.h"
 
 namespace kz::schema {
 
-SchemaResult<std::unique_ptr<Codec>> compile_json_schema(std::string_view text,
-                                                         std::span<const NamedSchema> references = {});
+Fallible<std::unique_ptr<Codec>> compile_json_schema(std::string_view text,
+                                                     std::span<const NamedSchema> references = {});
 
 }  // namespace kz::schema

@@ -84,7 +84,7 @@ class ProtoFileParser {
     bool is_text = false;
   };
 
-  SchemaResult<File> parse(std::string_view text) {
+  Fallible<File> parse(std::string_view text) {
     KZ_RETURN_IF_ERROR(check_schema_bytes(bytes_ += text.size()));
     File file;
     const auto serialized = from_base64(text);
@@ -95,7 +95,7 @@ class ProtoFileParser {
       KZ_TRY(file.proto, parse_text(checked));
     }
     file.proto.clear_source_code_info();
-    if (std::ranges::count(file.proto.package(), '.') > kNestingMax) return std::unexpected("a name is too long");
+    if (std::ranges::count(file.proto.package(), '.') > kNestingMax) return failure("a name is too long");
     KZ_RETURN_IF_ERROR(apply_limits(file.proto, file.proto.package().size()));
     return file;
   }
@@ -108,13 +108,13 @@ class ProtoFileParser {
   // Newer parsers reject the option map_entry, which registries have written. It has this name while they run.
   static constexpr const char* kMapEntryAlias = "explicit_map_entry";
 
-  SchemaResult<void> count_tokens(size_t count) {
+  Fallible<void> count_tokens(size_t count) {
     if ((tokens_ += count) <= kTokensMax) return {};
-    return std::unexpected("the schema has too many definitions");
+    return failure("the schema has too many definitions");
   }
 
   // Returns the text for the parser: the tokens on their original lines.
-  SchemaResult<std::string> check_tokens(std::string_view text) {
+  Fallible<std::string> check_tokens(std::string_view text) {
     if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);  // a byte order mark
     FirstProtoError error;
     pb::io::ArrayInputStream input(text.data(), static_cast<int>(text.size()));
@@ -128,22 +128,20 @@ class ProtoFileParser {
       const std::string &token = tokens.current().text, &previous = tokens.previous().text;
       if (token == "{") blocks.emplace_back();
       if (token == "}" && previous != "=" && blocks.size() > 1) blocks.pop_back();  // "default = }" is a value
-      if (std::ssize(blocks) > kNestingMax) {
-        return std::unexpected(fmt::format("nested more than {} levels deep", kNestingMax));
-      }
+      if (std::ssize(blocks) > kNestingMax) return failure(fmt::format("nested more than {} levels deep", kNestingMax));
       if (previous == ";" || previous == "{" || previous == "}") in_optional = token == "optional";
       if (token == "=" && std::exchange(in_optional, false) && ++blocks.back()[lower(previous)] > 4) {
-        return std::unexpected(fmt::format("line {}: {} is already defined", line + 1, previous));
+        return failure(fmt::format("line {}: {} is already defined", line + 1, previous));
       }
       for (; line < tokens.current().line; ++line) out += '\n';
       out.append(previous == "option" && token == "map_entry" ? kMapEntryAlias : token).append(1, ' ');
     }
-    if (!error.text.empty()) return std::unexpected(error.text);
+    if (!error.text.empty()) return failure(error.text);
     // Without a syntax, newer parsers write a warning to standard error.
     return trim(out).starts_with("syntax") || trim(out).starts_with("edition") ? out : "syntax = \"proto2\"; " + out;
   }
 
-  static SchemaResult<pb::FileDescriptorProto> parse_text(std::string_view text) {
+  static Fallible<pb::FileDescriptorProto> parse_text(std::string_view text) {
     constexpr int kBlockBytes = 256;
     FirstProtoError error;
     TextUntilError source(text, error);
@@ -152,7 +150,7 @@ class ProtoFileParser {
     pb::compiler::Parser parser;
     parser.RecordErrorsTo(&error);
     pb::FileDescriptorProto file;
-    if (!parser.Parse(&tokens, &file) || !error.text.empty()) return std::unexpected(error.text);
+    if (!parser.Parse(&tokens, &file) || !error.text.empty()) return failure(error.text);
     return file;
   }
 
@@ -193,7 +191,7 @@ class ProtoFileParser {
   }
 
   // Applies the limits to any part of a FileDescriptorProto. `scope_bytes` is the length of the enclosing names.
-  SchemaResult<void> apply_limits(pb::Message& part, size_t scope_bytes) {
+  Fallible<void> apply_limits(pb::Message& part, size_t scope_bytes) {
     const pb::Reflection& reflection = *part.GetReflection();
     std::vector<const pb::FieldDescriptor*> fields;
     reflection.ListFields(part, &fields);  // "name" is the first
@@ -212,12 +210,12 @@ class ProtoFileParser {
           const size_t bytes =
               (f->is_repeated() ? reflection.GetRepeatedString(part, f, i) : reflection.GetString(part, f)).size();
           if (name == "name") scope_bytes += bytes + 1;
-          if (std::max(bytes, scope_bytes) > kNameBytesMax) return std::unexpected("a name is too long");
+          if (std::max(bytes, scope_bytes) > kNameBytesMax) return failure("a name is too long");
         }
       }
     }
     if ((range_comparisons_ += ranges * (ranges + members)) <= kRangeComparisonsMax) return {};
-    return std::unexpected("the schema has too many reserved or extension ranges");
+    return failure("the schema has too many reserved or extension ranges");
   }
 
   size_t bytes_ = 0, tokens_ = 0, range_comparisons_ = 0;
@@ -244,7 +242,7 @@ bool uses_well_known_package(const pb::FileDescriptorProto& file) {
 
 class ProtobufCodec final : public Codec {
  public:
-  SchemaResult<void> load(std::string_view text, const ImportReader& read_import) {
+  Fallible<void> load(std::string_view text, const ImportReader& read_import) {
     KZ_TRY(auto file, parser_.parse(text));
     KZ_TRY(file_, build(file.proto, "(schema)", read_import, 0));
     for (int i = 0; file.is_text && i < file_->message_type_count(); ++i) {
@@ -255,18 +253,18 @@ class ProtobufCodec final : public Codec {
 
   SchemaType type() const override { return SchemaType::kProtobuf; }
 
-  SchemaResult<std::string> decode(std::string_view data, const MessageIndexes& message) const override {
+  Fallible<std::string> decode(std::string_view data, const MessageIndexes& message) const override {
     KZ_TRY(const pb::Descriptor* descriptor, message_at(message));
     return decode_protobuf(*descriptor, data);
   }
 
-  SchemaResult<std::string> encode(std::string_view json, const MessageIndexes& message) const override {
+  Fallible<std::string> encode(std::string_view json, const MessageIndexes& message) const override {
     KZ_TRY(const pb::Descriptor* descriptor, message_at(message));
     KZ_TRY(const Json value, Json::parse(json));
     return encode_protobuf(*descriptor, value);
   }
 
-  SchemaResult<MessageIndexes> find_message(std::string_view name) const override {
+  Fallible<MessageIndexes> find_message(std::string_view name) const override {
     const pb::Descriptor* found = pool_.FindMessageTypeByName(std::string(name));
     if (found == nullptr) found = pool_.FindMessageTypeByName(std::string(file_->package()) + "." + std::string(name));
     MessageIndexes indexes;
@@ -276,8 +274,8 @@ class ProtobufCodec final : public Codec {
     }
     if (found != nullptr && message_at(indexes) == found) return indexes;
     const auto full_name = [](const pb::Descriptor* d) { return std::string(d->full_name()); };
-    return std::unexpected(fmt::format("the schema has no message {}; it has {}", name,
-                                       join(messages_in(nullptr, false), ", ", full_name)));
+    return failure(fmt::format("the schema has no message {}; it has {}", name,
+                               join(messages_in(nullptr, false), ", ", full_name)));
   }
 
   std::string message_name(const MessageIndexes& message) const override {
@@ -295,12 +293,12 @@ class ProtobufCodec final : public Codec {
     }
   }
 
-  SchemaResult<const pb::FileDescriptor*> build(pb::FileDescriptorProto& file, const std::string& name,
-                                                const ImportReader& read_import, int depth) {
-    if (depth > kDepthMax) return std::unexpected("the imports form a cycle");
+  Fallible<const pb::FileDescriptor*> build(pb::FileDescriptorProto& file, const std::string& name,
+                                            const ImportReader& read_import, int depth) {
+    if (depth > kDepthMax) return failure("the imports form a cycle");
     // The codec relies on the fields of the well-known types.
     if (well_known_file(name) == nullptr && uses_well_known_package(file)) {
-      return std::unexpected("a schema must not define types in the package google.protobuf");
+      return failure("a schema must not define types in the package google.protobuf");
     }
     for (const std::string& import : file.dependency()) {
       if (pool_.FindFileByName(import) != nullptr) continue;
@@ -310,10 +308,10 @@ class ProtobufCodec final : public Codec {
     file.set_name(name);
     FirstProtoError error;
     if (const pb::FileDescriptor* built = pool_.BuildFileCollectingErrors(file, &error)) return built;
-    return std::unexpected(error.text);
+    return failure(error.text);
   }
 
-  SchemaResult<pb::FileDescriptorProto> read_proto_import(const std::string& name, const ImportReader& read) {
+  Fallible<pb::FileDescriptorProto> read_proto_import(const std::string& name, const ImportReader& read) {
     if (const pb::FileDescriptor* known = well_known_file(name)) {
       pb::FileDescriptorProto file;
       known->CopyTo(&file);
@@ -321,10 +319,9 @@ class ProtobufCodec final : public Codec {
     }
     auto text = read(name);
     if (!text) text = common_proto_file(name);
-    if (!text) return std::unexpected("the import " + name + " was not found");
-    auto file = parser_.parse(*text);
-    if (!file) return std::unexpected(name + ": " + file.error());
-    return std::move(file->proto);
+    if (!text) return failure("the import " + name + " was not found");
+    KZ_TRY(auto file, with_context(parser_.parse(*text), name));
+    return std::move(file.proto);
   }
 
   // The messages in `parent`, or at the top level if that is null.
@@ -337,7 +334,7 @@ class ProtobufCodec final : public Codec {
     return messages;
   }
 
-  SchemaResult<const pb::Descriptor*> message_at(const MessageIndexes& indexes) const {
+  Fallible<const pb::Descriptor*> message_at(const MessageIndexes& indexes) const {
     const pb::Descriptor* found = nullptr;
     for (const int32_t index : indexes) {
       auto messages = messages_in(found, false);
@@ -346,7 +343,7 @@ class ProtobufCodec final : public Codec {
       if (found == nullptr) break;
     }
     if (found != nullptr) return found;
-    return std::unexpected(fmt::format("the schema has no message at [{}]", fmt::join(indexes, ", ")));
+    return failure(fmt::format("the schema has no message at [{}]", fmt::join(indexes, ", ")));
   }
 
   pb::DescriptorPool pool_;
@@ -358,11 +355,11 @@ class ProtobufCodec final : public Codec {
 
 }  // namespace
 
-SchemaResult<std::unique_ptr<Codec>> compile_protobuf(std::string_view text, const ImportReader& read_import) {
+Fallible<std::unique_ptr<Codec>> compile_protobuf(std::string_view text, const ImportReader& read_import) {
 #if !KZ_PROTOBUF_22
   [[maybe_unused]] static const auto kPreviousHandler = pb::SetLogHandler(nullptr);  // errors are returned instead
 #endif
-  return compile_guarded(text, {}, [&]() -> SchemaResult<std::unique_ptr<Codec>> {
+  return compile_guarded(text, {}, [&]() -> Fallible<std::unique_ptr<Codec>> {
     auto codec = std::make_unique<ProtobufCodec>();
     KZ_RETURN_IF_ERROR(codec->load(text, read_import));
     return codec;

@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 
+#include "core/base/failure.h"
 #include "core/record_schema/codec.h"
 
 namespace kz::schema {
@@ -16,6 +17,6 @@ using ImportReader = std::function<std::optional<std::string>(const std::string&
 
 // A text is a .proto file, or a FileDescriptorProto in base64. The well-known types and the files of protobuf_imports.h
 // are built in. `read_import` is not used after the call.
-SchemaResult<std::unique_ptr<Codec>> compile_protobuf(std::string_view text, const ImportReader& read_import);
+Fallible<std::unique_ptr<Codec>> compile_protobuf(std::string_view text, const ImportReader& read_import);
 
 }  // namespace kz::schema

@@ -19,11 +19,11 @@ namespace pb = google::protobuf;
 // The methods return false after they have set error_.
 class ProtobufDecoder {
  public:
-  SchemaResult<std::string> run(const pb::Descriptor& type, std::string_view data) {
+  Fallible<std::string> run(const pb::Descriptor& type, std::string_view data) {
     const WireField whole{.bytes = data};
     const bool ok = message(type, {&whole, 1}, 0);
-    if (budget_.exhausted()) return std::unexpected(WorkBudget::kError);
-    if (!ok) return std::unexpected(error_.text());
+    if (budget_.exhausted()) return failure(WorkBudget::kError);
+    if (!ok) return failure(error_.text());
     return std::move(out_);
   }
 
@@ -313,7 +313,7 @@ const pb::Descriptor* find_any_type(const pb::Descriptor& any, std::string_view 
   return any.file()->pool()->FindMessageTypeByName(std::string(url.substr(url.rfind('/') + 1)));
 }
 
-SchemaResult<std::string> decode_protobuf(const pb::Descriptor& type, std::string_view data) {
+Fallible<std::string> decode_protobuf(const pb::Descriptor& type, std::string_view data) {
   return ProtobufDecoder().run(type, data);
 }
 

@@ -1,6 +1,7 @@
 // Converts Protobuf data to JSON, straight from the wire format. libprotobuf's DynamicMessage would allocate every
 // field of every message before a limit could apply, and its checks abort on some schemas. Pure functions.
 #pragma once
+#include "core/base/failure.h"
 #include "core/record_schema/codec.h"
 #include "core/record_schema/protobuf_wire.h"
 
@@ -11,7 +12,7 @@ class FieldDescriptor;
 
 namespace kz::schema {
 
-SchemaResult<std::string> decode_protobuf(const google::protobuf::Descriptor& type, std::string_view data);
+Fallible<std::string> decode_protobuf(const google::protobuf::Descriptor& type, std::string_view data);
 
 // The wire type of one value of the field.
 WireType wire_type_of(const google::protobuf::FieldDescriptor& field);

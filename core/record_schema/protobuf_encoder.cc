@@ -56,10 +56,10 @@ std::optional<int32_t> take_nanos(std::string& text) {
 // The methods return false after they have set error_.
 class ProtobufEncoder {
  public:
-  SchemaResult<std::string> run(const pb::Descriptor& type, const Json& json) {
+  Fallible<std::string> run(const pb::Descriptor& type, const Json& json) {
     const bool ok = message(type, json, 0);
-    if (budget_.exhausted() || out_.size() > kJsonBytesMax) return std::unexpected(WorkBudget::kError);
-    if (!ok) return std::unexpected(error_.text());
+    if (budget_.exhausted() || out_.size() > kJsonBytesMax) return failure(WorkBudget::kError);
+    if (!ok) return failure(error_.text());
     return std::move(out_);
   }
 
@@ -342,7 +342,7 @@ class ProtobufEncoder {
 
 }  // namespace
 
-SchemaResult<std::string> encode_protobuf(const pb::Descriptor& type, const Json& value) {
+Fallible<std::string> encode_protobuf(const pb::Descriptor& type, const Json& value) {
   return ProtobufEncoder().run(type, value);
 }
 

@@ -96,14 +96,14 @@ void append_wire_members(std::string& out, WireFields fields, int depth, WorkBud
   }
 }
 
-SchemaResult<std::string> decode_protobuf_by_number(std::string_view data) {
+Fallible<std::string> decode_protobuf_by_number(std::string_view data) {
   std::string out;
   WorkBudget budget;
-  if (data.size() > kJsonBytesMax) return std::unexpected(WorkBudget::kError);
+  if (data.size() > kJsonBytesMax) return failure(WorkBudget::kError);
   const bool is_message = append_wire_message(out, data, 0, budget);
-  if (budget.exhausted()) return std::unexpected(WorkBudget::kError);
-  if (!is_message) return std::unexpected("the data is not a Protobuf message");
-  if (out.size() > kJsonBytesMax) return std::unexpected(fmt::format("more than {} bytes of JSON", kJsonBytesMax));
+  if (budget.exhausted()) return failure(WorkBudget::kError);
+  if (!is_message) return failure("the data is not a Protobuf message");
+  if (out.size() > kJsonBytesMax) return failure(fmt::format("more than {} bytes of JSON", kJsonBytesMax));
   return out;
 }
 

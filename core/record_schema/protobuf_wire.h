@@ -7,6 +7,7 @@
 #pragma once
 #include <span>
 
+#include "core/base/failure.h"
 #include "core/bytes/reader.h"
 #include "core/record_schema/codec.h"
 #include "core/record_schema/work_budget.h"
@@ -33,6 +34,6 @@ void sort_wire_fields(std::vector<WireField>& fields);
 void append_wire_members(std::string& out, WireFields fields, int depth, WorkBudget& budget);
 
 // Returns an object such as {"1":7,"2":"alice"}.
-SchemaResult<std::string> decode_protobuf_by_number(std::string_view data);
+Fallible<std::string> decode_protobuf_by_number(std::string_view data);
 
 }  // namespace kz::schema

@@ -22,9 +22,9 @@ struct FramedPart {
     framed.schema = take_schema_id(framed.data);
     return framed;
   }
-  SchemaResult<MessageIndexes> take_indexes() {
+  Fallible<MessageIndexes> take_indexes() {
     if (auto indexes = take_message_indexes(header ? *header : data)) return std::move(*indexes);
-    return std::unexpected("the message indexes are invalid");
+    return failure("the message indexes are invalid");
   }
 };
 
@@ -33,7 +33,7 @@ MessageIndexes message_or_first(const ChosenSchema& chosen) {
 }
 
 // Sets the schema's message to the one that the part names, unless it has one.
-SchemaResult<std::string> decode_framed(ChosenSchema& schema, FramedPart framed) {
+Fallible<std::string> decode_framed(ChosenSchema& schema, FramedPart framed) {
   if (framed.schema && schema.codec->type() == SchemaType::kProtobuf) {
     KZ_TRY(MessageIndexes named, framed.take_indexes());
     if (schema.message.empty()) schema.message = std::move(named);
@@ -44,7 +44,7 @@ SchemaResult<std::string> decode_framed(ChosenSchema& schema, FramedPart framed)
 
 // Avro data without a prefix can look as if it had one. Data must be used up, so a wrong guess rarely decodes.
 // If both readings decode, the one that encode_part() would have written applies.
-SchemaResult<std::string> decode_as_chosen(ChosenSchema& chosen, const FramedPart& framed, std::string_view whole) {
+Fallible<std::string> decode_as_chosen(ChosenSchema& chosen, const FramedPart& framed, std::string_view whole) {
   const bool may_lack_prefix = framed.schema && !framed.header && chosen.codec->type() != SchemaType::kProtobuf;
   auto json = decode_framed(chosen, framed);
   if (may_lack_prefix && (!json || chosen.id == 0)) {
@@ -54,7 +54,7 @@ SchemaResult<std::string> decode_as_chosen(ChosenSchema& chosen, const FramedPar
   return json;
 }
 
-SchemaResult<std::string> decode_framed_by_number(FramedPart framed) {
+Fallible<std::string> decode_framed_by_number(FramedPart framed) {
   if (framed.schema) KZ_RETURN_IF_ERROR(framed.take_indexes());
   return decode_protobuf_by_number(framed.data);
 }
@@ -63,9 +63,9 @@ DecodedPart decode_part(SchemaCatalog& catalog, const RecordPart& part, const Ch
   if (!part.data) return {};
   const FramedPart framed = FramedPart::of(part);
   ChosenSchema used = chosen;
-  const auto result = [&](SchemaResult<std::string> json, bool name_schema) -> DecodedPart {
+  const auto result = [&](Fallible<std::string> json, bool name_schema) -> DecodedPart {
     if (json) return {std::move(*json), framed.schema, {}, std::move(used)};
-    return {{}, framed.schema, LookupError{(name_schema ? framed.schema->text() + ": " : "") + json.error()}};
+    return {{}, framed.schema, LookupError{(name_schema ? framed.schema->text() + ": " : "") + json.error().text()}};
   };
   if (chosen.codec != nullptr) return result(decode_as_chosen(used, framed, *part.data), false);
   if (framed.schema) {
@@ -81,7 +81,7 @@ DecodedPart decode_part(SchemaCatalog& catalog, const RecordPart& part, const Ch
 
 }  // namespace
 
-SchemaResult<std::string> encode_part(const ChosenSchema& schema, std::string_view json) {
+Fallible<std::string> encode_part(const ChosenSchema& schema, std::string_view json) {
   const MessageIndexes message = message_or_first(schema);
   KZ_TRY(const std::string data, schema.codec->encode(json, message));
   return schema.id == 0 ? data : wire_prefix(schema.id, message) + data;
@@ -91,7 +91,7 @@ DecodedRecord decode_record(SchemaCatalog& catalog, const DecodeOptions& options
                             RecordPart key, RecordPart value) {
   if (kafka::is_internal_topic(topic) && key.data) {
     auto record = decode_internal_record(topic, *key.data, value.data);
-    if (!record) return {.value = {.error = LookupError{record.error()}}};
+    if (!record) return {.value = {.error = LookupError{record.error().text()}}};
     return {{std::move(record->key)}, {std::move(record->value)}};
   }
   return {decode_part(catalog, key, options.key_schema, false),

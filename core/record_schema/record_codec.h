@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 
+#include "core/base/failure.h"
 #include "core/record_schema/catalog.h"
 
 namespace kz::schema {
@@ -16,7 +17,7 @@ struct ChosenSchema {
 };
 
 // Encodes JSON in Confluent's wire format, or without a prefix if the schema has no id.
-SchemaResult<std::string> encode_part(const ChosenSchema& schema, std::string_view json);
+Fallible<std::string> encode_part(const ChosenSchema& schema, std::string_view json);
 
 // The key or the value of a record.
 struct RecordPart {

@@ -5,13 +5,13 @@
 // The Kerberos library blocks on files, DNS and the KDC. Protocol code therefore uses a GssapiExchange, which runs
 // GssapiServer or GssapiClient on another thread. net/kerberos implements it.
 #pragma once
-#include <expected>
 #include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
 
 #include "core/base/executor.h"
+#include "core/base/failure.h"
 #include "core/sasl/mechanism.h"
 
 namespace kz::sasl {
@@ -35,7 +35,7 @@ struct GssapiStep : Step {
 // One security context of the GSS-API (RFC 2743). The calls may block. Errors are one line with the cause and a remedy.
 class GssContext {
  public:
-  using Token = std::expected<std::string, std::string>;
+  using Token = Fallible<std::string>;
   virtual ~GssContext() = default;
   // Consumes the peer's token, or an empty one to start as the client. Returns the token to send, which may be empty.
   virtual Token establish(std::string_view token) = 0;
@@ -54,7 +54,7 @@ class GssapiMechanism {
 
  protected:
   explicit GssapiMechanism(std::unique_ptr<GssContext> context) : context_(std::move(context)) {}
-  virtual std::expected<GssapiStep, std::string> advance(GssContext& context, std::string_view token) = 0;
+  virtual Fallible<GssapiStep> advance(GssContext& context, std::string_view token) = 0;
 
  private:
   std::unique_ptr<GssContext> context_;
@@ -66,7 +66,7 @@ class GssapiServer final : public GssapiMechanism {
   explicit GssapiServer(std::unique_ptr<GssContext> context) : GssapiMechanism(std::move(context)) {}
 
  private:
-  std::expected<GssapiStep, std::string> advance(GssContext& context, std::string_view token) override;
+  Fallible<GssapiStep> advance(GssContext& context, std::string_view token) override;
   bool offered_ = false;
 };
 
@@ -76,7 +76,7 @@ class GssapiClient final : public GssapiMechanism {
   explicit GssapiClient(std::unique_ptr<GssContext> context) : GssapiMechanism(std::move(context)) {}
 
  private:
-  std::expected<GssapiStep, std::string> advance(GssContext& context, std::string_view token) override;
+  Fallible<GssapiStep> advance(GssContext& context, std::string_view token) override;
   bool chosen_ = false;
 };
 

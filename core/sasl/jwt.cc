@@ -115,27 +115,26 @@ bool may_have_signed(const KeySet::Key& key, const std::string& id, const std::s
   return (id.empty() || key.id == id) && (key.algorithm.empty() || key.algorithm == algorithm);
 }
 
-std::expected<TokenClaims, std::string> claims_of(const json::object& claims, const TokenRules& rules) {
+Fallible<TokenClaims> claims_of(const json::object& claims, const TokenRules& rules) {
   KZ_TRY(const auto expires, time_claim(claims, "exp"));
-  if (!expires) return std::unexpected("the token has no exp claim");
+  if (!expires) return failure("the token has no exp claim");
   TokenClaims out{std::string(trim(member_text(claims, rules.subject_claim))), *expires};
-  if (out.subject.empty()) return std::unexpected("the token's claim " + rules.subject_claim + " is missing or empty");
+  if (out.subject.empty()) return failure("the token's claim " + rules.subject_claim + " is missing or empty");
   return out;
 }
 
 // The structural checks of jose4j and Kafka, including those on claims that kz does not otherwise use.
-std::expected<void, std::string> check_form(const TokenParts& token, const TokenRules& rules) {
+Fallible<void> check_form(const TokenParts& token, const TokenRules& rules) {
   // RFC 7515, 4.1.11: kz supports no critical extensions.
   if (token.header.contains("crit"))
-    return std::unexpected("the token's header crit requires an extension that is not supported");
+    return failure("the token's header crit requires an extension that is not supported");
   const std::string content_type = lower(member_text(token.header, "cty"));
-  if (content_type == "jwt" || content_type == "application/jwt")
-    return std::unexpected("nested tokens are not supported");
+  if (content_type == "jwt" || content_type == "application/jwt") return failure("nested tokens are not supported");
   for (const auto& [object, name] :
        {std::pair(&token.header, "kid"), {&token.claims, "iss"}, {&token.claims, "sub"}, {&token.claims, "jti"}}) {
     const json::value* value = json_member(*object, name);
     if (value && !value->is_null() && !value->is_string())
-      return std::unexpected(std::string("the token's ") + name + " is not a string");
+      return failure(std::string("the token's ") + name + " is not a string");
   }
   const json::value* scope = json_member(token.claims, rules.scope_claim);
   if (!scope || !(scope->is_string() || scope->is_array())) return {};
@@ -143,17 +142,17 @@ std::expected<void, std::string> check_form(const TokenParts& token, const Token
   std::set<std::string_view> seen;
   for (const std::string& item : scopes) {
     if (!trim(item).empty() && seen.insert(trim(item)).second) continue;
-    return std::unexpected("the token's claim " + rules.scope_claim + " has an empty or repeated scope");
+    return failure("the token's claim " + rules.scope_claim + " has an empty or repeated scope");
   }
   return {};
 }
 
 }  // namespace
 
-std::expected<KeySet, std::string> KeySet::parse(std::string_view text) {
+Fallible<KeySet> KeySet::parse(std::string_view text) {
   const auto object = parse_json_object(text, "key set");
   const json::value* list = object ? object->if_contains("keys") : nullptr;
-  if (list == nullptr || !list->is_array()) return std::unexpected("not a JSON web key set");
+  if (list == nullptr || !list->is_array()) return failure("not a JSON web key set");
   KeySet out;
   for (const json::value& item : list->as_array()) {
     if (!item.is_object()) continue;
@@ -165,14 +164,13 @@ std::expected<KeySet, std::string> KeySet::parse(std::string_view text) {
     auto key = kind == "RSA" ? rsa_key(jwk) : kind == "EC" ? ec_key(jwk) : nullptr;
     if (key) out.keys_.push_back({member_text(jwk, "kid"), member_text(jwk, "alg"), std::move(key)});
   }
-  if (out.keys_.empty()) return std::unexpected("no RSA key of 2048 bits or more and no EC key for signatures found");
+  if (out.keys_.empty()) return failure("no RSA key of 2048 bits or more and no EC key for signatures found");
   return out;
 }
 
-std::expected<TokenClaims, std::string> read_token(std::string_view token, const TokenRules& rules) {
-  const auto parts = split_token(token);
-  if (!parts) return std::unexpected(parts.error());
-  return claims_of(parts->claims, rules);
+Fallible<TokenClaims> read_token(std::string_view token, const TokenRules& rules) {
+  KZ_TRY(const auto parts, split_token(token));
+  return claims_of(parts.claims, rules);
 }
 
 bool has_unknown_key_id(std::string_view token, const KeySet& keys) {
@@ -181,42 +179,41 @@ bool has_unknown_key_id(std::string_view token, const KeySet& keys) {
   return !id.empty() && std::ranges::find(keys.keys(), id, &KeySet::Key::id) == keys.keys().end();
 }
 
-std::expected<TokenClaims, std::string> check_token(std::string_view token, const KeySet& keys, const TokenRules& rules,
-                                                    int64_t now_ms) {
-  const auto parts = split_token(token);
-  if (!parts) return std::unexpected(parts.error());
-  const std::string algorithm = member_text(parts->header, "alg"), id = member_text(parts->header, "kid");
-  const bool valid = algorithm.size() == 5 && std::ranges::any_of(keys.keys(), [&](const KeySet::Key& key) {
-                       return may_have_signed(key, id, algorithm) &&
-                              signed_by(key.key.get(), algorithm, parts->text, parts->signature);
-                     });
-  if (!valid) return std::unexpected("the token is not signed by a known key (alg=" + algorithm + ", kid=" + id + ")");
-  KZ_RETURN_IF_ERROR(check_form(*parts, rules));
-  auto claims = claims_of(parts->claims, rules);
+Fallible<TokenClaims> check_token(std::string_view token, const KeySet& keys, const TokenRules& rules, int64_t now_ms) {
+  KZ_TRY(const auto parts, split_token(token));
+  const std::string algorithm = member_text(parts.header, "alg"), id = member_text(parts.header, "kid");
+  const bool valid =
+      algorithm.size() == 5 && std::ranges::any_of(keys.keys(), [&](const KeySet::Key& key) {
+        return may_have_signed(key, id, algorithm) && signed_by(key.key.get(), algorithm, parts.text, parts.signature);
+      });
+  if (!valid) return failure("the token is not signed by a known key (alg=" + algorithm + ", kid=" + id + ")");
+  KZ_RETURN_IF_ERROR(check_form(parts, rules));
+  auto claims = claims_of(parts.claims, rules);
   if (!claims) return claims;
   if (claims->expires_ms + rules.clock_skew_ms <= now_ms) {
-    return std::unexpected("the token of " + claims->subject + " expired " +
-                           std::to_string((now_ms - claims->expires_ms) / 1000) + " s ago; check for clock skew");
+    return failure("the token of " + claims->subject + " expired " +
+                       std::to_string((now_ms - claims->expires_ms) / 1000) + " s ago",
+                   "check for clock skew");
   }
-  KZ_TRY(const auto issued, time_claim(parts->claims, "iat"));
-  KZ_TRY(const auto from, time_claim(parts->claims, "nbf"));
-  if (!issued) return std::unexpected("the token of " + claims->subject + " has no iat claim");
+  KZ_TRY(const auto issued, time_claim(parts.claims, "iat"));
+  KZ_TRY(const auto from, time_claim(parts.claims, "nbf"));
+  if (!issued) return failure("the token of " + claims->subject + " has no iat claim");
   if (from && *from - rules.clock_skew_ms > now_ms) {
-    return std::unexpected("the token of " + claims->subject + " is not valid yet; check for clock skew");
+    return failure("the token of " + claims->subject + " is not valid yet", "check for clock skew");
   }
   if (claims->expires_ms < std::max(*issued, from.value_or(0))) {
-    return std::unexpected("the token of " + claims->subject + " expires before it was issued or becomes valid");
+    return failure("the token of " + claims->subject + " expires before it was issued or becomes valid");
   }
-  if (!rules.issuer.empty() && member_text(parts->claims, "iss") != rules.issuer) {
-    return std::unexpected("the token of " + claims->subject + " is not from " + rules.issuer);
+  if (!rules.issuer.empty() && member_text(parts.claims, "iss") != rules.issuer) {
+    return failure("the token of " + claims->subject + " is not from " + rules.issuer);
   }
   // Reject a token whose `aud` does not list us, even if no audience is configured (RFC 7519, 4.1.3; jose4j's
   // AudValidator).
-  const bool check_audience = parts->claims.contains("aud") || !rules.audiences.empty();
-  KZ_TRY(const auto audiences, list_claim(parts->claims, "aud"));
+  const bool check_audience = parts.claims.contains("aud") || !rules.audiences.empty();
+  KZ_TRY(const auto audiences, list_claim(parts.claims, "aud"));
   if (check_audience && std::ranges::find_first_of(audiences, rules.audiences) == audiences.end()) {
-    return std::unexpected("the token of " + claims->subject +
-                           " has an audience that does not match sasl.oauthbearer.expected.audience");
+    return failure("the token of " + claims->subject +
+                   " has an audience that does not match sasl.oauthbearer.expected.audience");
   }
   // The session ends when the token expires. Extend a token that is within the clock skew, or its first request would
   // fail.

@@ -8,18 +8,19 @@
 #include <openssl/evp.h>
 
 #include <cstdint>
-#include <expected>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "core/base/failure.h"
 
 namespace kz::sasl {
 
 class KeySet {
  public:
   // Parses a JWKS document and skips unsupported keys. Fails with a one-line message if no usable key remains.
-  static std::expected<KeySet, std::string> parse(std::string_view json);
+  static Fallible<KeySet> parse(std::string_view json);
 
   struct Key {
     std::string id;         // kid; may be empty
@@ -47,11 +48,10 @@ struct TokenClaims {
   int64_t expires_ms = 0;
 };
 // Verifies the signature and the claims. The error is a one-line log message that never contains the token.
-std::expected<TokenClaims, std::string> check_token(std::string_view token, const KeySet& keys, const TokenRules& rules,
-                                                    int64_t now_ms);
+Fallible<TokenClaims> check_token(std::string_view token, const KeySet& keys, const TokenRules& rules, int64_t now_ms);
 // Whether the token's key id (kid) is missing from `keys`. The issuer may have rotated its keys.
 bool has_unknown_key_id(std::string_view token, const KeySet& keys);
 // Extracts the subject and expiration time without verifying the signature. For clients that inspect their own token.
-std::expected<TokenClaims, std::string> read_token(std::string_view token, const TokenRules& rules);
+Fallible<TokenClaims> read_token(std::string_view token, const TokenRules& rules);
 
 }  // namespace kz::sasl

@@ -1,10 +1,11 @@
 // The Kerberos settings of a client or server, as JAAS files and properties give them. Pure functions.
 // Source: the documentation of com.sun.security.auth.module.Krb5LoginModule (OpenJDK 17).
 #pragma once
-#include <expected>
 #include <map>
 #include <string>
 #include <string_view>
+
+#include "core/base/failure.h"
 
 namespace kz::sasl {
 
@@ -21,7 +22,7 @@ struct KerberosLogin {
 };
 
 // Reads the options of Krb5LoginModule. Like Java, it ignores unknown options. The error is one line.
-std::expected<KerberosLogin, std::string> kerberos_login(const std::map<std::string, std::string>& options);
+Fallible<KerberosLogin> kerberos_login(const std::map<std::string, std::string>& options);
 
 // How a client derives a server's principal NAME/HOST@REALM from the server's address.
 struct KerberosService {
@@ -40,10 +41,10 @@ struct KerberosClient {
 
 // A Kafka client, from the module's options and the value of sasl.kerberos.service.name, which may be
 // empty. Source: KerberosLogin.getServiceName @ 3.9.1.
-std::expected<KerberosClient, std::string> kafka_kerberos_client(const std::map<std::string, std::string>& options,
-                                                                 const std::string& configured);
+Fallible<KerberosClient> kafka_kerberos_client(const std::map<std::string, std::string>& options,
+                                               const std::string& configured);
 
 // Parses ZooKeeper's NAME/HOST[@REALM], where the host _HOST stands for the server's. `key` is for the error.
-std::expected<KerberosService, std::string> zookeeper_service(std::string_view key, std::string_view principal);
+Fallible<KerberosService> zookeeper_service(std::string_view key, std::string_view principal);
 
 }  // namespace kz::sasl

@@ -20,9 +20,9 @@ bool consume_prefix(std::string_view& text, std::string_view prefix) {
 }
 
 // Consumes the text through the next `end`, and returns the part before it. The rules have no escapes.
-std::expected<std::string, std::string> consume_through(std::string_view& text, char end) {
+Fallible<std::string> consume_through(std::string_view& text, char end) {
   const size_t at = text.find(end);
-  if (at == std::string_view::npos) return std::unexpected(kRuleSyntax);
+  if (at == std::string_view::npos) return failure(kRuleSyntax);
   std::string part(text.substr(0, at));
   text.remove_prefix(at + 1);
   return part;
@@ -63,17 +63,17 @@ std::optional<KerberosName> KerberosName::parse(std::string_view principal) {
   return out;
 }
 
-std::expected<KerberosRules::Rule, std::string> KerberosRules::parse_rule(std::string_view& text) {
+Fallible<KerberosRules::Rule> KerberosRules::parse_rule(std::string_view& text) {
   Rule rule;
   if (consume_prefix(text, "DEFAULT")) return rule;
-  if (!consume_prefix(text, "RULE:[")) return std::unexpected(kRuleSyntax);
+  if (!consume_prefix(text, "RULE:[")) return failure(kRuleSyntax);
   KZ_TRY(const std::string count, consume_through(text, ':'));
   rule.components = parse_integer<uint32_t>(count);
-  if (!rule.components) return std::unexpected(kRuleSyntax);
+  if (!rule.components) return failure(kRuleSyntax);
   KZ_TRY(rule.format, consume_through(text, ']'));
   // Java finds this error only when the rule is applied, and then rejects the principal.
   if (*rule.components <= kComponentsMax && !format_parts(rule.format, std::vector<std::string>(*rule.components + 1)))
-    return std::unexpected(fmt::format("the format may only refer to $0 to ${}", *rule.components));
+    return failure(fmt::format("the format may only refer to $0 to ${}", *rule.components));
   if (consume_prefix(text, "(")) {
     KZ_TRY(const std::string pattern, consume_through(text, ')'));
     KZ_TRY(rule.pattern, JavaRegex::compile(pattern));
@@ -89,13 +89,12 @@ std::expected<KerberosRules::Rule, std::string> KerberosRules::parse_rule(std::s
   return rule;
 }
 
-std::expected<KerberosRules, std::string> KerberosRules::parse(const std::vector<std::string>& items) {
+Fallible<KerberosRules> KerberosRules::parse(const std::vector<std::string>& items) {
   KerberosRules out;
   for (const std::string& item : items) {
     for (std::string_view text = trim(item); !text.empty(); text = trim(text)) {
-      auto rule = parse_rule(text);
-      if (!rule) return std::unexpected(fmt::format("'{}' is not a valid rule: {}", item, rule.error()));
-      out.rules_.push_back(std::move(*rule));
+      KZ_TRY(auto rule, with_context(parse_rule(text), fmt::format("'{}' is not a valid rule", item)));
+      out.rules_.push_back(std::move(rule));
     }
   }
   return out;
@@ -112,11 +111,11 @@ std::optional<std::string> KerberosRules::apply(const Rule& rule, const std::vec
   return rule.letter_case == 'U' ? to_upper_case(*name) : name;
 }
 
-std::expected<std::string, std::string> KerberosRules::short_name(std::string_view principal,
-                                                                  std::string_view default_realm, bool may_keep) const {
+Fallible<std::string> KerberosRules::short_name(std::string_view principal, std::string_view default_realm,
+                                                bool may_keep) const {
   const auto name = KerberosName::parse(principal);
   if (!name || name->realm.empty())
-    return std::unexpected(fmt::format("the principal {} does not have the form NAME[/HOST]@REALM", principal));
+    return failure(fmt::format("the principal {} does not have the form NAME[/HOST]@REALM", principal));
   std::vector<std::string> parts{name->realm, name->service};
   if (!name->host.empty()) parts.push_back(name->host);
   for (const Rule& rule : rules_) {
@@ -124,10 +123,9 @@ std::expected<std::string, std::string> KerberosRules::short_name(std::string_vi
     if (!user) continue;
     if (may_keep && user == principal) return std::move(*user);
     if (!user->empty() && user->find_first_of("/@") == std::string::npos) return std::move(*user);
-    return std::unexpected(
-        fmt::format("a rule maps the principal {} to '{}', which is not a simple name", principal, *user));
+    return failure(fmt::format("a rule maps the principal {} to '{}', which is not a simple name", principal, *user));
   }
-  return std::unexpected(fmt::format("no rule maps the principal {} to a user", principal));
+  return failure(fmt::format("no rule maps the principal {} to a user", principal));
 }
 
 }  // namespace kz::sasl

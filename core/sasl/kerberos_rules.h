@@ -3,12 +3,12 @@
 //   "U"]
 // Source: KerberosName, KerberosShortNamer, KerberosRule (Kafka 3.9.1); KerberosName (ZooKeeper 3.9.5). Pure.
 #pragma once
-#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/base/failure.h"
 #include "core/text/java_regex.h"
 
 namespace kz::sasl {
@@ -23,11 +23,11 @@ struct KerberosName {
 class KerberosRules {
  public:
   // Each item holds rules that are separated by white space. The error is one line that quotes the invalid rule.
-  static std::expected<KerberosRules, std::string> parse(const std::vector<std::string>& items);
+  static Fallible<KerberosRules> parse(const std::vector<std::string>& items);
   // Returns the user name, which is not empty and has no / or @. With `may_keep`, it may also be the whole principal.
   // The error says why there is none.
-  std::expected<std::string, std::string> short_name(std::string_view principal, std::string_view default_realm,
-                                                     bool may_keep = false) const;
+  Fallible<std::string> short_name(std::string_view principal, std::string_view default_realm,
+                                   bool may_keep = false) const;
 
  private:
   struct Rule {
@@ -39,7 +39,7 @@ class KerberosRules {
     char letter_case = 0;  // 'L' or 'U'
   };
   // Consumes one rule from the front of `text`.
-  static std::expected<Rule, std::string> parse_rule(std::string_view& text);
+  static Fallible<Rule> parse_rule(std::string_view& text);
   // `parts` holds the realm, followed by the components.
   static std::optional<std::string> apply(const Rule& rule, const std::vector<std::string>& parts,
                                           std::string_view default_realm);

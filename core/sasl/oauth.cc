@@ -25,7 +25,7 @@ Step OauthServer::step(std::string_view response) {
   if (token.empty()) return Step::failed("no token in the OAUTHBEARER message");
   const auto claims = check_(token);
   if (!claims) {
-    problem_ = claims.error();
+    problem_ = claims.error().text();
     return Step::next("{\"status\":\"invalid_token\"}");
   }
   if (!authorization_id.empty() && authorization_id != claims->subject) {

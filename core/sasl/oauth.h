@@ -3,12 +3,12 @@
 //   server := "" | {"status":"invalid_token"}, which the client acknowledges with ^A
 // Source: OAuthBearerSaslServer, OAuthBearerSaslClient, OAuthBearerClientInitialResponse @ 3.4.0; KIP-255.
 #pragma once
-#include <expected>
 #include <functional>
 #include <map>
 #include <string>
 #include <utility>
 
+#include "core/base/failure.h"
 #include "core/sasl/jwt.h"
 #include "core/sasl/mechanism.h"
 
@@ -16,7 +16,7 @@ namespace kz::sasl {
 
 class OauthServer final : public Server {
  public:
-  using Check = std::function<std::expected<TokenClaims, std::string>(std::string_view token)>;
+  using Check = std::function<Fallible<TokenClaims>(std::string_view token)>;
   explicit OauthServer(Check check) : check_(std::move(check)) {}
   Step step(std::string_view response) override;
 

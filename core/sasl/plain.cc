@@ -22,8 +22,8 @@ Step PlainServer::step(std::string_view response) {
   identity_.user = response.substr(first + 1, second - first - 1);
   if (identity_.user.empty()) return reject("Authentication failed: username not specified");
   if (password.empty()) return reject("Authentication failed: password not specified");
-  if (std::string why = verify_(identity_.user, password); !why.empty()) {
-    return Step::failed(std::move(why), "Authentication failed: Invalid username or password");
+  if (const auto verified = verify_(identity_.user, password); !verified) {
+    return Step::failed(verified.error().text(), "Authentication failed: Invalid username or password");
   }
   if (!authorization_id.empty() && authorization_id != identity_.user) {
     return reject("Authentication failed: Client requested an authorization id that is different from username");

@@ -5,14 +5,15 @@
 #include <string>
 #include <utility>
 
+#include "core/base/failure.h"
 #include "core/sasl/mechanism.h"
 
 namespace kz::sasl {
 
 class PlainServer final : public Server {
  public:
-  // Checks a password. Returns an empty string on success, or the reason for the log.
-  using Verify = std::function<std::string(const std::string& user, std::string_view password)>;
+  // Checks a password. The failure is for the log, not for the client.
+  using Verify = std::function<Fallible<void>(const std::string& user, std::string_view password)>;
   explicit PlainServer(Verify verify) : verify_(std::move(verify)) {}
   Step step(std::string_view response) override;
 

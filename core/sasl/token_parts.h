@@ -2,11 +2,12 @@
 #pragma once
 #include <boost/json/object.hpp>
 #include <cstdint>
-#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "core/base/failure.h"
 
 namespace kz::sasl {
 
@@ -16,14 +17,13 @@ struct TokenParts {
   std::string signature;
 };
 // Also fails if a header or claim name is duplicated, because parsers disagree on which value applies.
-std::expected<TokenParts, std::string> split_token(std::string_view token);
+Fallible<TokenParts> split_token(std::string_view token);
 
 // Returns a NumericDate claim in milliseconds since the epoch, or nullopt if it is absent. Fails if it is not a
 // plausible time.
-std::expected<std::optional<int64_t>, std::string> time_claim(const boost::json::object& claims, const char* name);
+Fallible<std::optional<int64_t>> time_claim(const boost::json::object& claims, const char* name);
 
 // Returns a claim that is a string or a list of strings, or an empty list if it is absent. Fails for other types.
-std::expected<std::vector<std::string>, std::string> list_claim(const boost::json::object& claims,
-                                                                std::string_view name);
+Fallible<std::vector<std::string>> list_claim(const boost::json::object& claims, std::string_view name);
 
 }  // namespace kz::sasl

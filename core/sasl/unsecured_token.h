@@ -3,12 +3,12 @@
 // OAuthBearerUnsecuredValidatorCallbackHandler @ 3.4.0. Pure functions.
 #pragma once
 #include <cstdint>
-#include <expected>
 #include <map>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/base/failure.h"
 #include "core/sasl/jwt.h"
 
 namespace kz::sasl {
@@ -25,13 +25,12 @@ struct UnsecuredTokenRules {
   int64_t clock_skew_ms = 0;
 };
 // The error is one line that names the option.
-std::expected<UnsecuredTokenRules, std::string> unsecured_token_rules(const LoginOptions& options);
+Fallible<UnsecuredTokenRules> unsecured_token_rules(const LoginOptions& options);
 
 // The error is one line for the log, without the token.
-std::expected<TokenClaims, std::string> check_unsecured_token(std::string_view token, const UnsecuredTokenRules& rules,
-                                                              int64_t now_ms);
+Fallible<TokenClaims> check_unsecured_token(std::string_view token, const UnsecuredTokenRules& rules, int64_t now_ms);
 
 // A token issued at now_ms, from the unsecuredLogin* options. The error is one line that names the option.
-std::expected<std::string, std::string> make_unsecured_token(const LoginOptions& options, int64_t now_ms);
+Fallible<std::string> make_unsecured_token(const LoginOptions& options, int64_t now_ms);
 
 }  // namespace kz::sasl

@@ -75,15 +75,14 @@ struct JavaRegex::Impl {
   boost::wregex regex;
 };
 
-std::expected<JavaRegex, std::string> JavaRegex::compile(const std::string& text) {
-  const auto translated = translate_java_regex(text);
-  if (!translated) return std::unexpected(translated.error());
+Fallible<JavaRegex> JavaRegex::compile(const std::string& text) {
+  KZ_TRY(const auto translated, translate_java_regex(text));
   try {
     constexpr auto kSyntax = boost::regex::perl | boost::regex::no_mod_m | boost::regex::no_mod_s;
-    return JavaRegex(std::make_shared<const Impl>(Impl{boost::wregex(wide(*translated), kSyntax)}));
+    return JavaRegex(std::make_shared<const Impl>(Impl{boost::wregex(wide(translated), kSyntax)}));
   } catch (const boost::regex_error& e) {
     std::string why = e.what();
-    return std::unexpected(why.substr(0, why.find("  The error occurred")));
+    return failure(why.substr(0, why.find("  The error occurred")));
   }
 }
 

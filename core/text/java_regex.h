@@ -1,19 +1,20 @@
 // JavaRegex: regular expressions with java.util.regex syntax, for options and configuration values in UTF-8. The engine
 // is Boost.Regex. java_regex_syntax.h translates the pattern and rejects constructs that Boost would misinterpret.
 #pragma once
-#include <expected>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/base/failure.h"
+
 namespace kz {
 
 class JavaRegex {
  public:
   // The error describes the syntax problem and does not repeat the pattern.
-  static std::expected<JavaRegex, std::string> compile(const std::string& text);
+  static Fallible<JavaRegex> compile(const std::string& text);
   // Whether the entire text matches, like Matcher.matches.
   bool matches(const std::string& text) const;
   // Like String.replaceAll, but returns nullopt unless the entire text matches. $1 and ${name} refer to groups. A

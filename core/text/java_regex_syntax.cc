@@ -69,11 +69,9 @@ std::u32string complement(std::u32string_view ranges) {
 
 class RegexTranslator {
  public:
-  using Step = std::expected<void, std::string>;
-
   explicit RegexTranslator(std::u32string_view pattern) : rest_(pattern) {}
 
-  std::expected<std::u32string, std::string> translate() {
+  Fallible<std::u32string> translate() {
     while (!rest_.empty()) {
       const char32_t c = take();
       KZ_RETURN_IF_ERROR(c == '\\' ? escape() : in_class_ ? class_member(c) : plain(c));
@@ -107,7 +105,7 @@ class RegexTranslator {
 
   void literal(char32_t c) { out_ += decode_utf8(fmt::format("\\x{{{:x}}}", static_cast<uint32_t>(c))); }
 
-  Step plain(char32_t c) {
+  Fallible<void> plain(char32_t c) {
     if (c == '.' && !dot_all_) {
       ((out_ += U"[^") += kLineEnds) += U']';
     } else if (c == '$' && !multiline_) {
@@ -120,33 +118,33 @@ class RegexTranslator {
       if (take(U"^")) out_ += U'^';
       if (take(U"]")) literal(']');
     }
-    if (c == '(' && rest_.starts_with('*')) return std::unexpected("nothing to repeat in front of *");
-    return c == '(' && take(U"?") ? group() : Step();
+    if (c == '(' && rest_.starts_with('*')) return failure("nothing to repeat in front of *");
+    return c == '(' && take(U"?") ? group() : Fallible<void>();
   }
 
-  Step class_member(char32_t c) {
-    if (c == '[') return std::unexpected("a character class within a class is not supported");
-    if (c == '&' && rest_.starts_with('&')) return std::unexpected("&& in a character class is not supported");
+  Fallible<void> class_member(char32_t c) {
+    if (c == '[') return failure("a character class within a class is not supported");
+    if (c == '&' && rest_.starts_with('&')) return failure("&& in a character class is not supported");
     in_class_ = c != ']';
     out_ += c;
     return {};
   }
 
   // Called after "(?" was consumed.
-  Step group() {
+  Fallible<void> group() {
     out_ += U'?';
     if (rest_.empty() || U":=!<>"sv.contains(rest_.front())) return {};
     const std::u32string_view flags = rest_.substr(0, rest_.find_first_of(U":)"));
     if (flags.find_first_not_of(U"ims-") != std::u32string_view::npos) {
-      return std::unexpected("(?" + encode_utf8(flags) + ") is not supported; the flags are i, m and s");
+      return failure("(?" + encode_utf8(flags) + ") is not supported; the flags are i, m and s");
     }
     dot_all_ = dot_all_ || flags.contains('s');
     multiline_ = multiline_ || flags.contains('m');
     return {};
   }
 
-  Step escape() {
-    if (rest_.empty()) return std::unexpected("a backslash at the end");
+  Fallible<void> escape() {
+    if (rest_.empty()) return failure("a backslash at the end");
     const char32_t c = take();
     if (U"dshvwDSHVW"sv.contains(c)) return named_class({'\\', static_cast<char>(c | 0x20)}, c < 'a');
     switch (c) {
@@ -176,24 +174,24 @@ class RegexTranslator {
     } else if (U"tnrfae"sv.contains(c) || (!in_class_ && U"123456789kbBAGzR"sv.contains(c))) {
       out_ += {U'\\', c};
     } else {
-      return std::unexpected(fmt::format("\\{} is not supported", static_cast<char>(c)));
+      return failure(fmt::format("\\{} is not supported", static_cast<char>(c)));
     }
     return {};
   }
 
-  Step numbered(std::u32string_view number, int base) {
+  Fallible<void> numbered(std::u32string_view number, int base) {
     const auto code = parse_integer<uint32_t>(encode_utf8(number), base);
     if (!code || *code > kCodePointMax || general_category(*code) == "Cs") {
-      return std::unexpected("a \\u, \\x or \\0 escape is not the number of a character");
+      return failure("a \\u, \\x or \\0 escape is not the number of a character");
     }
     literal(*code);
     return {};
   }
 
   // Expands the class to explicit ranges, so the result does not depend on the locale or on Boost's class definitions.
-  Step named_class(const std::string& name, bool negated) {
+  Fallible<void> named_class(const std::string& name, bool negated) {
     std::u32string ranges = class_ranges(name);
-    if (ranges.empty()) return std::unexpected("\\p{" + name + "} is not supported");
+    if (ranges.empty()) return failure("\\p{" + name + "} is not supported");
     if (negated && in_class_) ranges = complement(ranges);
     if (!in_class_) out_ += negated ? U"[^" : U"[";
     for (size_t i = 0; i < ranges.size(); i += 2) {
@@ -215,7 +213,7 @@ class RegexTranslator {
 
 }  // namespace
 
-std::expected<std::u32string, std::string> translate_java_regex(std::string_view pattern) {
+Fallible<std::u32string> translate_java_regex(std::string_view pattern) {
   const std::u32string decoded = decode_utf8(pattern);
   return RegexTranslator(decoded).translate();
 }

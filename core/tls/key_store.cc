@@ -14,41 +14,41 @@
 namespace kz::tls {
 namespace {
 
-std::expected<StoreContent, std::string> read_jks_store(Bytes file, const std::string& password,
-                                                        const std::optional<std::string>& key_password) {
+Fallible<StoreContent> read_jks_store(Bytes file, const std::string& password,
+                                      const std::optional<std::string>& key_password) {
   const bool unchecked = password.empty() && !key_password;
   const auto entries = read_jks(file, unchecked ? std::nullopt : std::optional<std::string_view>(password));
-  if (!entries) return std::unexpected(entries.error().what);
+  if (!entries) return failure(entries.error().what);
   StoreContent out;
   for (const JksEntry& entry : *entries) {
     std::vector<Certificate> chain;
     for (const std::string& der : entry.certificates) {
       chain.push_back(parse_certificate(der));
       if (chain.back()) continue;
-      return std::unexpected(fmt::format("the certificate of '{}': {}", entry.alias, take_openssl_error()));
+      return failure(fmt::format("the certificate of '{}': {}", entry.alias, take_openssl_error()));
     }
     if (chain.empty()) continue;
     out.trusted.push_back(share(chain[0].get()));
     if (entry.key.empty() || !key_password) continue;
     const auto pkcs8 = open_jks_key(entry.key, *key_password);
-    if (!pkcs8) return std::unexpected(fmt::format("the key '{}': {}", entry.alias, pkcs8.error().what));
+    if (!pkcs8) return failure(fmt::format("the key '{}': {}", entry.alias, pkcs8.error().what));
     auto* at = reinterpret_cast<const unsigned char*>(pkcs8->data());
     PrivateKey key(d2i_AutoPrivateKey(nullptr, &at, static_cast<long>(pkcs8->size())));
-    if (!key) return std::unexpected(fmt::format("the key '{}': {}", entry.alias, take_openssl_error()));
+    if (!key) return failure(fmt::format("the key '{}': {}", entry.alias, take_openssl_error()));
     out.keys.push_back({entry.alias, std::move(key), std::move(chain)});
   }
   return out;
 }
 
-std::expected<StoreContent, std::string> read_store(Bytes file, std::string_view type, const std::string& password,
-                                                    const std::optional<std::string>& key_password) {
+Fallible<StoreContent> read_store(Bytes file, std::string_view type, const std::string& password,
+                                  const std::optional<std::string>& key_password) {
   const std::string_view text = as_text(file);
   // The type defaults to JKS if it is not configured, so also detect PEM from the content.
   if (type == "PEM" || (!is_jks(file) && text.contains("-----BEGIN CERTIFICATE-----"))) {
     return read_pem(text, key_password);
   }
   if (text.starts_with("\xCE\xCE\xCE\xCE")) {
-    return std::unexpected("JCEKS stores are not supported; convert it: keytool -importkeystore -deststoretype PKCS12");
+    return failure("JCEKS stores are not supported", "convert it: keytool -importkeystore -deststoretype PKCS12");
   }
   return is_jks(file) ? read_jks_store(file, password, key_password) : read_pkcs12(file, password, key_password);
 }
@@ -78,9 +78,8 @@ std::string_view store_type(std::string_view file_name) {
   return {};
 }
 
-std::expected<std::vector<KeyEntry>, std::string> read_key_store(Bytes file, std::string_view type,
-                                                                 const std::string& password,
-                                                                 const std::string& key_password) {
+Fallible<std::vector<KeyEntry>> read_key_store(Bytes file, std::string_view type, const std::string& password,
+                                               const std::string& key_password) {
   KZ_TRY(StoreContent store, read_store(file, type, password, key_password.empty() ? password : key_password));
   // The key determines the principal, so kz must choose the same key as Java. SunX509KeyManagerImpl prefers elliptic
   // curve keys, and then iterates over a HashMap of the aliases.
@@ -92,12 +91,11 @@ std::expected<std::vector<KeyEntry>, std::string> read_key_store(Bytes file, std
   return std::move(store.keys);
 }
 
-std::expected<std::vector<Certificate>, std::string> read_trust_store(Bytes file, std::string_view type,
-                                                                      const std::string& password) {
+Fallible<std::vector<Certificate>> read_trust_store(Bytes file, std::string_view type, const std::string& password) {
   KZ_TRY(StoreContent store, read_store(file, type, password, std::nullopt));
   if (store.trusted.empty()) {
-    return std::unexpected(
-        "no trusted certificate found; add one with keytool -importcert (openssl pkcs12 marks none as trusted)");
+    return failure("no trusted certificate found",
+                   "add one with keytool -importcert (openssl pkcs12 marks none as trusted)");
   }
   return std::move(store.trusted);
 }

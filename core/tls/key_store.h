@@ -3,12 +3,12 @@
 #include <openssl/evp.h>
 #include <openssl/x509.h>
 
-#include <expected>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/base/failure.h"
 #include "core/bytes/slab.h"
 
 namespace kz::tls {
@@ -34,15 +34,13 @@ struct KeyEntry {
 
 // Returns the private keys in the order in which Java's default key manager tries them. An empty `key_password` means
 // that the store password is used.
-std::expected<std::vector<KeyEntry>, std::string> read_key_store(Bytes file, std::string_view type,
-                                                                 const std::string& password,
-                                                                 const std::string& key_password = {});
+Fallible<std::vector<KeyEntry>> read_key_store(Bytes file, std::string_view type, const std::string& password,
+                                               const std::string& key_password = {});
 
 // The certificates that Java trusts: the trusted entries and each key's own certificate, but not the authorities in a
 // key's chain (TrustStoreUtil.getTrustedCerts); of PEM text, all. Without a password the store's integrity is not
 // checked. A store without any trusted certificate is an error.
-std::expected<std::vector<Certificate>, std::string> read_trust_store(Bytes file, std::string_view type,
-                                                                      const std::string& password);
+Fallible<std::vector<Certificate>> read_trust_store(Bytes file, std::string_view type, const std::string& password);
 
 // Infers the store type from the file extension, like KeyStoreFileType.java @ 3.8.0. Empty if the extension is unknown.
 std::string_view store_type(std::string_view file_name);

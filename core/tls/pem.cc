@@ -2,7 +2,7 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 
-#include "core/base/result.h"
+#include "core/base/failure.h"
 #include "core/bytes/base64.h"
 #include "core/tls/store_formats.h"
 
@@ -14,7 +14,7 @@ struct PemBlock {
   std::string_view body;
 };
 
-std::expected<std::vector<PemBlock>, std::string> pem_blocks(std::string_view text) {
+Fallible<std::vector<PemBlock>> pem_blocks(std::string_view text) {
   constexpr std::string_view kBegin = "-----BEGIN ", kDashes = "-----";
   std::vector<PemBlock> out;
   for (size_t begin; (begin = text.find(kBegin)) != std::string_view::npos;) {
@@ -22,7 +22,7 @@ std::expected<std::vector<PemBlock>, std::string> pem_blocks(std::string_view te
     const size_t label_end = text.find(kDashes);
     const size_t end =
         label_end == std::string_view::npos ? label_end : text.find("-----END ", label_end + kDashes.size());
-    if (end == std::string_view::npos) return std::unexpected("a PEM block has no -----END line");
+    if (end == std::string_view::npos) return failure("a PEM block has no -----END line");
     out.push_back({text.substr(0, label_end), text.substr(0, end).substr(label_end + kDashes.size())});
     text.remove_prefix(end);
   }
@@ -35,7 +35,7 @@ std::string without_space(std::string_view body) {
   return out;
 }
 
-std::expected<PrivateKey, std::string> pem_key(const PemBlock& block, std::string password) {
+Fallible<PrivateKey> pem_key(const PemBlock& block, std::string password) {
   // OpenSSL requires line breaks, so rewrap the body. A body with headers (Proc-Type:, DEK-Info:) must be left as it
   // is.
   std::string body(block.body);
@@ -50,7 +50,7 @@ std::expected<PrivateKey, std::string> pem_key(const PemBlock& block, std::strin
   PrivateKey key(PEM_read_bio_PrivateKey(in.get(), nullptr, nullptr, password.data()));
   if (key) return key;
   const bool encrypted = block.label.starts_with("ENCRYPTED") || block.body.contains("ENCRYPTED");
-  return std::unexpected(fmt::format(
+  return failure(fmt::format(
       "the private key cannot be read: {}{}", take_openssl_error(),
       encrypted ? "; check the password. Obsolete key encryption (DES, RC2, RC4) is not supported; convert such a "
                   "key: openssl pkcs8 -topk8 -v2 aes-256-cbc -provider legacy -provider default"
@@ -59,8 +59,7 @@ std::expected<PrivateKey, std::string> pem_key(const PemBlock& block, std::strin
 
 }  // namespace
 
-std::expected<StoreContent, std::string> read_pem(std::string_view text,
-                                                  const std::optional<std::string>& key_password) {
+Fallible<StoreContent> read_pem(std::string_view text, const std::optional<std::string>& key_password) {
   KZ_TRY(const std::vector<PemBlock> blocks, pem_blocks(text));
   StoreContent out;
   KeyEntry entry;
@@ -69,7 +68,7 @@ std::expected<StoreContent, std::string> read_pem(std::string_view text,
       Certificate certificate = parse_certificate(from_base64(without_space(block.body)).value_or(""));
       if (!certificate) {
         ERR_clear_error();
-        return std::unexpected(fmt::format("PEM certificate number {} is malformed", out.trusted.size() + 1));
+        return failure(fmt::format("PEM certificate number {} is malformed", out.trusted.size() + 1));
       }
       out.trusted.push_back(share(certificate.get()));
       entry.chain.push_back(std::move(certificate));
@@ -77,7 +76,7 @@ std::expected<StoreContent, std::string> read_pem(std::string_view text,
       KZ_TRY(entry.key, pem_key(block, *key_password));
     }
   }
-  if (out.trusted.empty()) return std::unexpected("no PEM certificate found");
+  if (out.trusted.empty()) return failure("no PEM certificate found");
   if (entry.key) out.keys.push_back(std::move(entry));
   return out;
 }

@@ -8,7 +8,7 @@
 
 #include <algorithm>
 
-#include "core/base/result.h"
+#include "core/base/failure.h"
 #include "core/tls/rc2.h"
 #include "core/tls/store_formats.h"
 
@@ -110,11 +110,11 @@ PrivateKey decrypt_key(const PKCS12_SAFEBAG* bag, const char* password) {
 
 }  // namespace
 
-std::expected<StoreContent, std::string> read_pkcs12(Bytes file, const std::string& password,
-                                                     const std::optional<std::string>& key_password) {
+Fallible<StoreContent> read_pkcs12(Bytes file, const std::string& password,
+                                   const std::optional<std::string>& key_password) {
   const auto failed = [](std::string why) {
     ERR_clear_error();
-    return std::unexpected(std::move(why));
+    return failure(std::move(why));
   };
   auto* at = reinterpret_cast<const unsigned char*>(file.data());
   const std::unique_ptr<PKCS12, Freed<PKCS12_free>> store(d2i_PKCS12(nullptr, &at, static_cast<long>(file.size())));

@@ -24,7 +24,7 @@ constexpr std::pair<const char*, std::string_view> kJdkImplementations[] = {
 
 }  // namespace
 
-std::expected<Settings, std::string> read_settings(const std::string& prefix, const Lookup& lookup) {
+Fallible<Settings> read_settings(const std::string& prefix, const Lookup& lookup) {
   Settings out;
   out.prefix = prefix;
   const auto text = [&](const char* key) { return lookup(prefix + key).value_or(""); };
@@ -41,7 +41,7 @@ std::expected<Settings, std::string> read_settings(const std::string& prefix, co
   out.trust_store = store("trustStore");
   for (const auto& [name, s] : {std::pair{"keyStore", &out.key_store}, std::pair{"trustStore", &out.trust_store}}) {
     if (s->type.empty() || s->type == "JKS" || s->type == "PKCS12" || s->type == "PEM") continue;
-    return std::unexpected(
+    return failure(
         fmt::format("{}{}.type={}: unsupported store type; expected JKS, PKCS12 or PEM", prefix, name, s->type));
   }
   // By default, Apache's clients and client ports speak only TLS 1.2 up to 3.9.1, and only TLS 1.3 since 3.9.2.
@@ -51,7 +51,7 @@ std::expected<Settings, std::string> read_settings(const std::string& prefix, co
   if (const auto auth = text("clientAuth"); !auth.empty()) {
     const std::string name = upper(auth);
     if (name != "NONE" && name != "WANT" && name != "NEED") {
-      return std::unexpected(fmt::format("{}clientAuth={}: expected none, want or need", prefix, auth));
+      return failure(fmt::format("{}clientAuth={}: expected none, want or need", prefix, auth));
     }
     out.client_auth = name == "NONE" ? ClientAuth::kNone : name == "WANT" ? ClientAuth::kWant : ClientAuth::kNeed;
   }
@@ -60,16 +60,14 @@ std::expected<Settings, std::string> read_settings(const std::string& prefix, co
   out.reverse_dns_lookup = boolean("allowReverseDnsLookup", true);
   if (const auto value = text("handshakeDetectionTimeoutMillis"); !value.empty()) {
     const auto n = parse_integer<int64_t>(value);
-    if (!n) {
-      return std::unexpected(fmt::format("{}handshakeDetectionTimeoutMillis={}: not a number", prefix, value));
-    }
+    if (!n) return failure(fmt::format("{}handshakeDetectionTimeoutMillis={}: not a number", prefix, value));
     if (*n > 0) out.detection_timeout = ms(*n);
   }
   for (const char* key : {"crl", "ocsp"}) {
-    if (boolean(key, false)) return std::unexpected(fmt::format("{}{}=true: {}", prefix, key, kNoRevocation));
+    if (boolean(key, false)) return failure(fmt::format("{}{}=true: {}", prefix, key, kNoRevocation));
   }
   if (const auto value = text("context.supplier.class"); !value.empty()) {
-    return std::unexpected(fmt::format("{}context.supplier.class={}: {}", prefix, value, kNoJavaCode));
+    return failure(fmt::format("{}context.supplier.class={}: {}", prefix, value, kNoJavaCode));
   }
   return out;
 }
@@ -118,7 +116,7 @@ JvmDefaults read_jvm_defaults(const std::map<std::string, std::string>& system_p
   return out;
 }
 
-std::expected<Settings, std::string> read_kafka_settings(const std::string& prefix, const Lookup& lookup) {
+Fallible<Settings> read_kafka_settings(const std::string& prefix, const Lookup& lookup) {
   Settings out;
   out.prefix = prefix + "ssl.";
   out.names = {"keystore", "truststore", "protocol", "enabled.protocols", "cipher.suites"};
@@ -131,15 +129,14 @@ std::expected<Settings, std::string> read_kafka_settings(const std::string& pref
   for (const auto& [key, built_in] : kJdkImplementations) {
     const std::vector<std::string> names = comma_list(built_in);
     if (text(key).empty() || std::ranges::find(names, upper(text(key))) != names.end()) continue;
-    return std::unexpected(fmt::format("{}{}={}: {}", prefix, key, text(key), kNoJavaCode));
+    return failure(fmt::format("{}{}={}: {}", prefix, key, text(key), kNoJavaCode));
   }
   // A misspelled location key must not silently fall back to trusting the system CAs.
   if (!out.trust_store.given() && !out.trust_store.password.empty()) {
-    return std::unexpected(
-        fmt::format("{0}ssl.truststore.password is set, but {0}ssl.truststore.location is not", prefix));
+    return failure(fmt::format("{0}ssl.truststore.password is set, but {0}ssl.truststore.location is not", prefix));
   }
   if (out.key_store.pem.empty() != text("ssl.keystore.certificate.chain").empty()) {
-    return std::unexpected(
+    return failure(
         fmt::format("{0}ssl.keystore.key and {0}ssl.keystore.certificate.chain: set both or neither", prefix));
   }
   // The key and its certificate chain are configured separately. Concatenate them as in a PEM file.
@@ -148,14 +145,13 @@ std::expected<Settings, std::string> read_kafka_settings(const std::string& pref
     if (s->type.empty()) s->type = "JKS";
     const std::string key = fmt::format("{}ssl.{}", prefix, name);
     if (s->type != "JKS" && s->type != "PKCS12" && s->type != "PEM") {
-      return std::unexpected(fmt::format("{}.type={}: expected JKS, PKCS12 or PEM", key, s->type));
+      return failure(fmt::format("{}.type={}: expected JKS, PKCS12 or PEM", key, s->type));
     }
     if (s->pem.empty()) continue;
     if (s->type != "PEM")
-      return std::unexpected(
-          fmt::format("{}.type={}: the type must be PEM when inline PEM text is given", key, s->type));
+      return failure(fmt::format("{}.type={}: the type must be PEM when inline PEM text is given", key, s->type));
     if (!s->location.empty())
-      return std::unexpected(key + ".location and inline PEM text are both set; set only one of them");
+      return failure(key + ".location and inline PEM text are both set", "set only one of them");
   }
   out.protocol = "TLSv1.3";
   if (auto protocol = text("ssl.protocol"); !protocol.empty()) out.protocol = std::move(protocol);
@@ -164,7 +160,7 @@ std::expected<Settings, std::string> read_kafka_settings(const std::string& pref
   // Reject unknown values, so that a typo does not disable client authentication.
   const std::string auth(trim(text("ssl.client.auth")));
   if (!auth.empty() && auth != "none" && auth != "requested" && auth != "required") {
-    return std::unexpected(fmt::format("{}ssl.client.auth={}: expected none, requested or required", prefix, auth));
+    return failure(fmt::format("{}ssl.client.auth={}: expected none, requested or required", prefix, auth));
   }
   out.client_auth = auth == "required"    ? ClientAuth::kNeed
                     : auth == "requested" ? ClientAuth::kWant

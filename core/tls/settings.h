@@ -2,7 +2,6 @@
 // Source: X509Util.java, SSLContextAndOptions.java @ 3.8.0; SslConfigs.java, DefaultSslEngineFactory.java @ 3.4.0.
 #pragma once
 #include <cstdint>
-#include <expected>
 #include <functional>
 #include <map>
 #include <optional>
@@ -10,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/failure.h"
 #include "core/base/time.h"
 
 namespace kz::tls {
@@ -65,11 +65,11 @@ using Lookup = std::function<std::optional<std::string>(const std::string& key)>
 
 // Reads ZooKeeper's settings under `prefix` ("ssl." or "ssl.quorum."). The error names the key, its value and the
 // allowed values.
-std::expected<Settings, std::string> read_settings(const std::string& prefix, const Lookup& lookup);
+Fallible<Settings> read_settings(const std::string& prefix, const Lookup& lookup);
 // Whether read_settings or its callers use this key; `name` is without the prefix.
 bool is_zookeeper_tls_key(std::string_view name);
 // Like read_settings, but for Kafka's keys. `prefix` ("" or "listener.name.x.") is used only in error messages, and
 // `lookup` is called without it.
-std::expected<Settings, std::string> read_kafka_settings(const std::string& prefix, const Lookup& lookup);
+Fallible<Settings> read_kafka_settings(const std::string& prefix, const Lookup& lookup);
 
 }  // namespace kz::tls

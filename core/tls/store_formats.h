@@ -2,6 +2,7 @@
 #pragma once
 #include <optional>
 
+#include "core/base/failure.h"
 #include "core/tls/key_store.h"
 
 namespace kz::tls {
@@ -13,11 +14,10 @@ struct StoreContent {
 
 // key_password: null if the store is read as a trust store; its keys are then neither decrypted nor returned.
 // RFC 7292, with the bag attributes of sun.security.pkcs12.PKCS12KeyStore (OpenJDK 17).
-std::expected<StoreContent, std::string> read_pkcs12(Bytes file, const std::string& password,
-                                                     const std::optional<std::string>& key_password);
+Fallible<StoreContent> read_pkcs12(Bytes file, const std::string& password,
+                                   const std::optional<std::string>& key_password);
 // RFC 7468. As in Kafka's PemParser, any white space is accepted in place of a line break.
-std::expected<StoreContent, std::string> read_pem(std::string_view text,
-                                                  const std::optional<std::string>& key_password);
+Fallible<StoreContent> read_pem(std::string_view text, const std::optional<std::string>& key_password);
 
 // Returns null if the input is not a DER certificate.
 Certificate parse_certificate(std::string_view der);

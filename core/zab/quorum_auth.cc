@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/failure.h"
 #include "core/bytes/reader.h"
 #include "core/bytes/writer.h"
 #include "core/sasl/kerberos_rules.h"
@@ -21,16 +22,16 @@ Slice packet(int32_t status, std::string_view token) {
   return b.to_slice();
 }
 
-// Source: SaslQuorumServerCallbackHandler @ 3.9.5. Returns an empty string for a member.
-std::string why_not_a_member(const sasl::KerberosPeer& peer, const std::vector<std::string>& hosts) {
+// Source: SaslQuorumServerCallbackHandler @ 3.9.5.
+Fallible<void> check_membership(const sasl::KerberosPeer& peer, const std::vector<std::string>& hosts) {
   const std::string who = "the principal " + peer.principal;
   if (!peer.authorization_id.empty() && peer.authorization_id != peer.principal)
-    return who + " asked to act as another one";
+    return failure(who + " asked to act as another one");
   const auto name = sasl::KerberosName::parse(peer.principal);
-  if (!name || name->host.empty()) return who + " has no host, so it cannot belong to a server";
+  if (!name || name->host.empty()) return failure(who + " has no host, so it cannot belong to a server");
   if (std::ranges::any_of(hosts, [&](const std::string& host) { return equals_ignore_case(host, name->host); }))
     return {};
-  return "the host of " + who + " is in no server.N line";
+  return failure("the host of " + who + " is in no server.N line");
 }
 
 }  // namespace
@@ -111,8 +112,8 @@ QuorumAuth::Step QuorumAuth::on_gssapi_step(sasl::GssapiStep step) {
   waiting_ = false;
   sent_last_ = step.last;
   if (is_server_ && step.kind == zk::SaslStep::Kind::kDone) {
-    if (std::string why = why_not_a_member(step.peer, hosts_); !why.empty())
-      step = {zk::SaslStep::failed(std::move(why))};
+    if (const auto valid = check_membership(step.peer, hosts_); !valid)
+      step = {zk::SaslStep::failed(valid.error().text())};
   }
   return on_mechanism_step(std::move(step));
 }

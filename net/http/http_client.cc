@@ -76,7 +76,7 @@ HttpClient::HttpClient(Reactor& reactor, Request request, Done done)
     : reactor_(reactor), request_(std::move(request)), done_(std::move(done)) {
   timer_ = reactor_.after(request_.timeout, [this] {
     timer_ = 0;
-    end(std::unexpected(std::string("the request timed out")));
+    end(failure("the request timed out"));
   });
   dial_.emplace(
       reactor_, std::vector<Dial::Target>{{request_.url.host, request_.url.port}}, request_.timeout,
@@ -90,7 +90,7 @@ HttpClient::~HttpClient() {
 }
 
 void HttpClient::connected(Result<std::shared_ptr<Stream>> stream) {
-  if (!stream) return end(std::unexpected(stream_error_text(stream.error())));
+  if (!stream) return end(failure(stream_error_text(stream.error())));
   stream_ = std::move(*stream);
   stream_->start(
       [this](Bytes bytes) {
@@ -103,7 +103,7 @@ void HttpClient::connected(Result<std::shared_ptr<Stream>> stream) {
   stream_->send(Chain(Slice::copy_of(serialize_http_request(request_))));
 }
 
-void HttpClient::end(std::expected<std::string, std::string> outcome) {
+void HttpClient::end(Fallible<std::string> outcome) {
   if (std::exchange(ended_, true)) return;
   reactor_.cancel(std::exchange(timer_, 0));
   // Post the callback, because it may destroy this object and we are inside a callback of its stream.
@@ -113,10 +113,10 @@ void HttpClient::end(std::expected<std::string, std::string> outcome) {
   }));
 }
 
-std::expected<std::string, std::string> http_request_blocking(HttpClient::Request request) {
+Fallible<std::string> http_request_blocking(HttpClient::Request request) {
   Reactor reactor("http");
   reactor.start_thread();
-  std::promise<std::expected<std::string, std::string>> result;
+  std::promise<Fallible<std::string>> result;
   std::unique_ptr<HttpClient> client;
   reactor.run_sync([&] {
     client =

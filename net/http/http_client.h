@@ -2,13 +2,13 @@
 // token of an identity provider. Boost.Beast serializes the request and parses the response. Redirects are not
 // followed. Use it only on the reactor's thread.
 #pragma once
-#include <expected>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "core/base/failure.h"
 #include "core/base/lifetime.h"
 #include "net/http/http_response.h"
 #include "net/stream.h"
@@ -36,13 +36,13 @@ class HttpClient {
   };
   // Receives the response body if the status is 200, and otherwise a one-line error message. It is called once, unless
   // the client is destroyed first, and may destroy the client.
-  using Done = std::move_only_function<void(std::expected<std::string, std::string>)>;
+  using Done = std::move_only_function<void(Fallible<std::string>)>;
   HttpClient(Reactor& reactor, Request request, Done done);
   ~HttpClient();
 
  private:
   void connected(Result<std::shared_ptr<Stream>> stream);
-  void end(std::expected<std::string, std::string> outcome);
+  void end(Fallible<std::string> outcome);
 
   Reactor& reactor_;
   const Request request_;
@@ -59,6 +59,6 @@ class HttpClient {
 std::string serialize_http_request(const HttpClient::Request& request);
 
 // Sends the request and blocks until it completes. Do not call it on a reactor's thread.
-std::expected<std::string, std::string> http_request_blocking(HttpClient::Request request);
+Fallible<std::string> http_request_blocking(HttpClient::Request request);
 
 }  // namespace kz::net

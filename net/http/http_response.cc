@@ -12,12 +12,18 @@
 #pragma GCC diagnostic pop
 
 namespace kz::net {
+namespace {
 
-std::string http_status_error(unsigned status) { return fmt::format("it responds with HTTP status {}", status); }
-
-bool is_response_error(std::string_view error) {
-  return error.starts_with("it responds ") || error.starts_with("its response ");
+Errc code_of_status(unsigned status) {
+  if (status == 401) return Errc::kUnauthenticated;
+  if (status == 403) return Errc::kPermission;
+  if (status == 404) return Errc::kNotFound;
+  return status >= 502 && status <= 504 ? Errc::kUnavailable : Errc::kRejected;
 }
+
+}  // namespace
+
+bool is_response_error(const Failure& error) { return error.code != Errc::kOther; }
 
 struct HttpResponseParser::State {
   static constexpr uint32_t kHeaderMax = 64 << 10;  // bytes
@@ -36,7 +42,7 @@ struct HttpResponseParser::State {
 HttpResponseParser::HttpResponseParser(size_t body_max) : state_(std::make_unique<State>(body_max)) {}
 HttpResponseParser::~HttpResponseParser() = default;
 
-std::optional<HttpResponseParser::ParseResult> HttpResponseParser::feed(std::string_view bytes) {
+std::optional<Fallible<std::string>> HttpResponseParser::feed(std::string_view bytes) {
   using boost::beast::http::error;
   auto& [body_max, parser, unparsed] = *state_;
   unparsed += bytes;
@@ -46,14 +52,15 @@ std::optional<HttpResponseParser::ParseResult> HttpResponseParser::feed(std::str
     // Beast does not limit the line that starts a chunk.
     if (problem == error::need_more && unparsed.size() <= State::kHeaderMax) break;
     if (problem == error::body_limit)
-      return std::unexpected(fmt::format("its response is larger than {} MB", body_max >> 20));
-    if (problem) return std::unexpected("its response is not valid HTTP: " + problem.message());
+      return failure(fmt::format("its response is larger than {} MB", body_max >> 20), "", Errc::kTooLarge);
+    if (problem) return failure("its response is not valid HTTP: " + problem.message(), "", Errc::kMalformed);
     if (!parser->is_header_done()) continue;
     auto& response = parser->get();
     if (response.result_int() / 100 == 1) {  // informational; the final response follows
       state_->restart();
     } else if (response.result_int() != 200) {
-      return std::unexpected(http_status_error(response.result_int()));
+      const unsigned status = response.result_int();
+      return failure(fmt::format("it responds with HTTP status {}", status), "", code_of_status(status));
     } else if (parser->is_done()) {
       return std::move(response.body());
     }
@@ -61,12 +68,12 @@ std::optional<HttpResponseParser::ParseResult> HttpResponseParser::feed(std::str
   return std::nullopt;
 }
 
-HttpResponseParser::ParseResult HttpResponseParser::finish() {
+Fallible<std::string> HttpResponseParser::finish() {
   auto& parser = state_->parser;
   if (parser->is_header_done() && parser->need_eof() && !parser->chunked() && !parser->content_length()) {
     return std::move(parser->get().body());
   }
-  return std::unexpected("the connection ended before the response was complete");
+  return failure("the connection ended before the response was complete");
 }
 
 }  // namespace kz::net

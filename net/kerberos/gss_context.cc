@@ -102,8 +102,8 @@ const std::string& replay_cache() {
 }
 
 template <class T>
-std::expected<T, std::string> with_message(KerberosResult<T> result) {
-  if (!result) return std::unexpected(std::move(result.error().message));
+Fallible<T> with_message(KerberosResult<T> result) {
+  if (!result) return failure(std::move(result.error().message));
   if constexpr (std::is_void_v<T>) {
     return {};
   } else {
@@ -272,11 +272,11 @@ std::string ServiceTickets::describe() const {
   return service_.name + "/" + (service_.host.empty() ? host_ : service_.host);
 }
 
-std::expected<void, std::string> ServiceTickets::check_clock() const {
+Fallible<void> ServiceTickets::check_clock() const {
   if (std::abs(kdc_ahead_seconds_) <= kClockSkewSecondsMax) return {};
   const std::string reason = fmt::format("Clock skew too great: this host's clock is {} seconds {} the KDC's",
                                          std::abs(kdc_ahead_seconds_), kdc_ahead_seconds_ > 0 ? "behind" : "ahead of");
-  return std::unexpected(kerberos_error("use tickets", KRB5KRB_AP_ERR_SKEW, reason).error().message);
+  return failure(kerberos_error("use tickets", KRB5KRB_AP_ERR_SKEW, reason).error().message);
 }
 
 std::unique_ptr<sasl::GssContext> client_context(std::shared_ptr<ServiceTickets> tickets) {
@@ -287,9 +287,9 @@ std::unique_ptr<sasl::GssContext> server_context(sasl::KerberosLogin login) {
   return std::make_unique<ServerContext>(std::move(login));
 }
 
-std::expected<void, std::string> check_server_keys(const sasl::KerberosLogin& login) {
+Fallible<void> check_server_keys(const sasl::KerberosLogin& login) {
   if (!login.use_keytab) {
-    return std::unexpected(
+    return failure(
         "Kerberos: a server needs its keys: give Krb5LoginModule useKeyTab=true keyTab=\"FILE\" "
         "principal=\"NAME/HOST\"");
   }
@@ -301,14 +301,14 @@ std::expected<void, std::string> check_server_keys(const sasl::KerberosLogin& lo
   if (directory == nullptr) directory = std::getenv("TMPDIR");
   if (directory == nullptr) directory = "/var/tmp";
   if (::access(directory, W_OK) == 0) return {};
-  return std::unexpected(fmt::format(
-      "Kerberos: cannot keep a replay cache in {}: {}; set KRB5RCACHEDIR to a directory that this user can write to",
-      directory, error_text({Errc::kIo, "access", errno})));
+  return failure(fmt::format("Kerberos: cannot keep a replay cache in {}: {}", directory,
+                             error_text({Errc::kIo, "access", errno})),
+                 "set KRB5RCACHEDIR to a directory that this user can write to");
 }
 
-std::expected<void, std::string> check_client_credentials(const sasl::KerberosLogin& login) {
+Fallible<void> check_client_credentials(const sasl::KerberosLogin& login) {
   if (login.principal == "*")
-    return std::unexpected("Kerberos: principal=\"*\" only accepts logins; name a principal to log in as");
+    return failure("Kerberos: principal=\"*\" only accepts logins", "name a principal to log in as");
   KZ_TRY(const Krb5Session session, with_message(Krb5Session::open()));
   if (!login.use_keytab) return with_message(session.check_cache(login));
   if (login.use_cache && session.check_cache(login)) return {};

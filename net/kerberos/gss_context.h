@@ -2,10 +2,10 @@
 // block; its calls do.
 #pragma once
 #include <atomic>
-#include <expected>
 #include <memory>
 #include <string>
 
+#include "core/base/failure.h"
 #include "core/sasl/gssapi.h"
 #include "core/sasl/kerberos_login.h"
 
@@ -24,7 +24,7 @@ class ServiceTickets {
   std::string describe() const;
   void distrust() { distrusted_ = true; }
   // Fails if the clock differed too much from the KDC's when the keytab was last used.
-  std::expected<void, std::string> check_clock() const;
+  Fallible<void> check_clock() const;
 
  private:
   friend class ClientContext;
@@ -42,8 +42,8 @@ std::unique_ptr<sasl::GssContext> client_context(std::shared_ptr<ServiceTickets>
 std::unique_ptr<sasl::GssContext> server_context(sasl::KerberosLogin login);
 
 // Checks the keytab and the replay cache.
-std::expected<void, std::string> check_server_keys(const sasl::KerberosLogin& login);
+Fallible<void> check_server_keys(const sasl::KerberosLogin& login);
 // Checks the ticket cache or the keytab.
-std::expected<void, std::string> check_client_credentials(const sasl::KerberosLogin& login);
+Fallible<void> check_client_credentials(const sasl::KerberosLogin& login);
 
 }  // namespace kz::net

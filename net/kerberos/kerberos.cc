@@ -165,12 +165,12 @@ std::string kerberos_default_realm() {
   return session ? session->default_realm() : "";
 }
 
-std::expected<void, std::string> check_kerberos_client(const sasl::KerberosLogin& login) {
+Fallible<void> check_kerberos_client(const sasl::KerberosLogin& login) {
   if (kerberos_delegate()) return {};
   return check_client_credentials(login);
 }
 
-std::expected<sasl::GssapiAcceptor, std::string> kerberos_acceptor(const sasl::KerberosLogin& login) {
+Fallible<sasl::GssapiAcceptor> kerberos_acceptor(const sasl::KerberosLogin& login) {
   KZ_RETURN_IF_ERROR(check_server_keys(login));
   return [login](Executor& executor, sasl::GssapiExchange::OnStep on_step) {
     return std::make_unique<WorkerExchange>(std::make_unique<sasl::GssapiServer>(server_context(login)), nullptr,
@@ -187,9 +187,8 @@ sasl::GssapiInitiator kerberos_initiator(const sasl::KerberosClient& client) {
   };
 }
 
-std::expected<void, std::string> try_kerberos_login(const sasl::KerberosLogin& client,
-                                                    const sasl::KerberosService& service, const std::string& host,
-                                                    const sasl::KerberosLogin& server) {
+Fallible<void> try_kerberos_login(const sasl::KerberosLogin& client, const sasl::KerberosService& service,
+                                  const std::string& host, const sasl::KerberosLogin& server) {
   const auto tickets = std::make_shared<ServiceTickets>(client, service, host);
   KZ_TRY(const std::string token, client_context(tickets)->establish({}));
   KZ_RETURN_IF_ERROR(tickets->check_clock());

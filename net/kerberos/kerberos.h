@@ -3,11 +3,11 @@
 // new ticket. A server never contacts the KDC to accept a login.
 // Thread-safe. The functions in this header read files. Errors are one line with the cause and a remedy.
 #pragma once
-#include <expected>
 #include <functional>
 #include <map>
 #include <string>
 
+#include "core/base/failure.h"
 #include "core/sasl/gssapi.h"
 #include "core/sasl/kerberos_login.h"
 
@@ -23,10 +23,10 @@ using InitiatorFactory = std::function<sasl::GssapiInitiator(const sasl::Kerbero
 void delegate_kerberos(InitiatorFactory initiator_for);
 
 // Fails unless the keytab has a key for the principal. The keytab is read for each login, so new keys need no restart.
-std::expected<sasl::GssapiAcceptor, std::string> kerberos_acceptor(const sasl::KerberosLogin& login);
+Fallible<sasl::GssapiAcceptor> kerberos_acceptor(const sasl::KerberosLogin& login);
 
 // Checks that a client has a key or a ticket, without contacting the KDC.
-std::expected<void, std::string> check_kerberos_client(const sasl::KerberosLogin& login);
+Fallible<void> check_kerberos_client(const sasl::KerberosLogin& login);
 
 // Tickets from a keytab are kept in memory, and replaced when a login finds them expired. Reads no files.
 sasl::GssapiInitiator kerberos_initiator(const sasl::KerberosClient& client);
@@ -36,8 +36,7 @@ std::string kerberos_default_realm();
 
 // For diagnosis: gets a ticket for the service on `host` from the KDC, compares the KDC's clock with this host's,
 // and checks that `server` accepts the ticket. Blocks until the KDC responds or times out.
-std::expected<void, std::string> try_kerberos_login(const sasl::KerberosLogin& client,
-                                                    const sasl::KerberosService& service, const std::string& host,
-                                                    const sasl::KerberosLogin& server);
+Fallible<void> try_kerberos_login(const sasl::KerberosLogin& client, const sasl::KerberosService& service,
+                                  const std::string& host, const sasl::KerberosLogin& server);
 
 }  // namespace kz::net

@@ -12,6 +12,7 @@
 
 namespace kz::net {
 
+// Not a Failure, because callers branch on the library's error code.
 struct KerberosError {
   krb5_error_code code = 0;
   std::string message;  // one line: what failed, the library's reason and a remedy

@@ -3,10 +3,10 @@
 #pragma once
 #include <openssl/ssl.h>
 
-#include <expected>
 #include <memory>
 #include <string>
 
+#include "core/base/failure.h"
 #include "core/tls/settings.h"
 #include "net/tls/tls_socket.h"
 #include "net/transport.h"
@@ -26,8 +26,7 @@ class TlsContext {
  public:
   // Loads the key store and the trust store. The error is one line that names the configuration key, its value and the
   // fix.
-  static std::expected<std::shared_ptr<const TlsContext>, std::string> make(const tls::Settings& settings,
-                                                                            TlsSide side);
+  static Fallible<std::shared_ptr<const TlsContext>> make(const tls::Settings& settings, TlsSide side);
   // Applies to all contexts that the process creates afterward. Thread-safe.
   static void set_jvm_defaults(tls::JvmDefaults defaults);
   // The verify callback of every context.
@@ -42,10 +41,10 @@ class TlsContext {
 
  private:
   TlsContext(tls::Settings settings, TlsSide side);
-  std::expected<void, std::string> set_protocols();
-  std::expected<void, std::string> set_ciphers();
-  std::expected<void, std::string> set_key();
-  std::expected<void, std::string> set_trust();
+  Fallible<void> set_protocols();
+  Fallible<void> set_ciphers();
+  Fallible<void> set_key();
+  Fallible<void> set_trust();
 
   tls::Settings settings_;
   TlsSide side_;

@@ -12,6 +12,7 @@
 #include <cstring>
 
 #include "core/base/assert_may_block.h"
+#include "core/base/failure.h"
 #include "core/base/guarded.h"
 #include "core/base/log.h"
 #include "core/base/untrusted_files.h"
@@ -36,17 +37,17 @@ constexpr const char* kDefaultCiphers =
 // OpenSSL's default TLS 1.3 suites, with the fastest first.
 constexpr const char* kDefaultSuites = "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
 
-std::expected<std::string, std::string> read_file(const std::string& path) {
+Fallible<std::string> read_file(const std::string& path) {
   assert_may_block(path);
   const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | (UntrustedFiles::in_effect() ? O_NONBLOCK | O_NOCTTY : 0));
-  if (fd < 0) return std::unexpected(std::strerror(errno));
+  if (fd < 0) return failure(std::strerror(errno));
   std::string out;
   char buffer[16384];
   ssize_t n;
   while ((n = ::read(fd, buffer, sizeof buffer)) > 0 && out.size() < kStoreMax) out.append(buffer, size_t(n));
   const int error = errno;
   ::close(fd);
-  if (n < 0) return std::unexpected(std::strerror(error));
+  if (n < 0) return failure(std::strerror(error));
   return out;
 }
 
@@ -59,12 +60,11 @@ Guarded<tls::JvmDefaults>& jvm_defaults() {
 template <class Parse>
 auto load(const std::string& key, const tls::StoreSettings& store, Parse parse) -> decltype(parse(Bytes(), "", "")) {
   const auto failed = [&](const std::string& why) {
-    return std::unexpected(
-        fmt::format("{}{}={}: {}", key, key.starts_with("-D") ? "" : ".location", store.location, why));
+    return failure(fmt::format("{}{}={}: {}", key, key.starts_with("-D") ? "" : ".location", store.location, why));
   };
   if (!store.pem.empty()) {
     auto read = parse(as_bytes(store.pem), "PEM", store.password);
-    if (!read) return std::unexpected(fmt::format("the PEM text of {}: {}", key, read.error()));
+    if (!read) return failure(fmt::format("the PEM text of {}: {}", key, read.error()));
     return read;
   }
   std::string type = store.type;
@@ -75,16 +75,14 @@ auto load(const std::string& key, const tls::StoreSettings& store, Parse parse) 
   std::string password = store.password;
   if (!store.password_path.empty()) {
     auto read = read_file(store.password_path);
-    if (!read) {
-      return std::unexpected(fmt::format("{}.passwordPath={}: {}", key, store.password_path, read.error()));
-    }
+    if (!read) return failure(fmt::format("{}.passwordPath={}", key, store.password_path), read.error());
     password = std::move(*read);
     while (password.ends_with('\n') || password.ends_with('\r')) password.pop_back();
   }
   const auto file = read_file(store.location);
-  if (!file) return failed(file.error());
+  if (!file) return failed(file.error().text());
   auto read = parse(as_bytes(*file), type, password);
-  if (!read) return failed(read.error());
+  if (!read) return failed(read.error().text());
   return read;
 }
 
@@ -190,16 +188,16 @@ bool has_weak_signature(const tls::Certificate& certificate) {
 }
 
 // Replaces the context's key of the same type. The error is a one-line message.
-std::expected<void, std::string> use_key(SSL_CTX* context, const tls::KeyEntry& entry) {
+Fallible<void> use_key(SSL_CTX* context, const tls::KeyEntry& entry) {
   if (std::ranges::any_of(entry.chain, has_weak_signature))
-    return std::unexpected(tls::verify_error_text(X509_V_ERR_CA_MD_TOO_WEAK));
+    return failure(tls::verify_error_text(X509_V_ERR_CA_MD_TOO_WEAK));
   bool usable = SSL_CTX_use_certificate(context, entry.chain[0].get()) == 1 &&
                 SSL_CTX_use_PrivateKey(context, entry.key.get()) == 1 && SSL_CTX_clear_chain_certs(context) == 1;
   for (size_t i = 1; usable && i < entry.chain.size(); ++i)
     usable = SSL_CTX_add1_chain_cert(context, entry.chain[i].get()) == 1;
   if (usable) return {};
   const char* const why = ERR_reason_error_string(ERR_peek_last_error());
-  return std::unexpected(why ? why : "unusable key");
+  return failure(why ? why : "unusable key");
 }
 
 }  // namespace
@@ -224,15 +222,14 @@ TlsContext::TlsContext(tls::Settings settings, TlsSide side)
   SSL_CTX_set_options(context_, SSL_OP_NO_TICKET);
 }
 
-std::expected<std::shared_ptr<const TlsContext>, std::string> TlsContext::make(const tls::Settings& settings,
-                                                                               TlsSide side) {
+Fallible<std::shared_ptr<const TlsContext>> TlsContext::make(const tls::Settings& settings, TlsSide side) {
   std::string unsupported = jvm_defaults().with([](const tls::JvmDefaults& jvm) { return jvm.unsupported; });
-  if (!unsupported.empty()) return std::unexpected(std::move(unsupported));
+  if (!unsupported.empty()) return failure(std::move(unsupported));
   std::shared_ptr<TlsContext> created(new TlsContext(settings, side));
   if (created->context_ == nullptr) {
     const char* const why = ERR_reason_error_string(ERR_peek_error());
     ERR_clear_error();
-    return std::unexpected(fmt::format(
+    return failure(fmt::format(
         "OpenSSL cannot be initialized: {}. Check openssl.cnf, and that getrandom() or /dev/urandom is available",
         why != nullptr ? why : "unknown error"));
   }
@@ -249,9 +246,9 @@ std::expected<std::shared_ptr<const TlsContext>, std::string> TlsContext::make(c
   return created;
 }
 
-std::expected<void, std::string> TlsContext::set_protocols() {
+Fallible<void> TlsContext::set_protocols() {
   const auto unknown = [this](const char* key, const std::string& value) {
-    return std::unexpected(fmt::format("{}{}={}: must be TLSv1.2 or TLSv1.3", settings_.prefix, key, value));
+    return failure(fmt::format("{}{}={}: must be TLSv1.2 or TLSv1.3", settings_.prefix, key, value));
   };
   // As with Java's SSLContext, the protocol name only selects the default for the enabled protocols.
   const int protocol = version_of(settings_.protocol);
@@ -280,7 +277,7 @@ std::expected<void, std::string> TlsContext::set_protocols() {
   return {};
 }
 
-std::expected<void, std::string> TlsContext::set_ciphers() {
+Fallible<void> TlsContext::set_ciphers() {
   std::string tls12_suites, tls13_suites;
   for (const std::string& name : settings_.cipher_suites) {
     if (is_disabled_suite(name)) continue;
@@ -288,10 +285,9 @@ std::expected<void, std::string> TlsContext::set_ciphers() {
     const std::string standard = name.starts_with("SSL_") ? "TLS_" + name.substr(4) : name;
     const std::string openssl_name = OPENSSL_cipher_name(standard.c_str());
     if (openssl_name == "(NONE)") {
-      return std::unexpected(
-          fmt::format("{}{}: unknown cipher suite {}; use a name such as "
-                      "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384",
-                      settings_.prefix, settings_.names.cipher_suites, name));
+      return failure(
+          fmt::format("{}{}: unknown cipher suite {}", settings_.prefix, settings_.names.cipher_suites, name),
+          "use a name such as TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384");
     }
     std::string& list = openssl_name.starts_with("TLS_") ? tls13_suites : tls12_suites;
     append_separated(list, ":", openssl_name);
@@ -301,39 +297,38 @@ std::expected<void, std::string> TlsContext::set_ciphers() {
     tls13_suites = kDefaultSuites;
   }
   if (tls12_suites.empty() && tls13_suites.empty()) {
-    return std::unexpected(settings_.prefix + settings_.names.cipher_suites +
-                           ": all listed cipher suites are obsolete and disabled, as in Java");
+    return failure(settings_.prefix + settings_.names.cipher_suites +
+                   ": all listed cipher suites are obsolete and disabled, as in Java");
   }
   // As in Java, a protocol version is disabled if none of its cipher suites is listed.
   if (tls12_suites.empty()) SSL_CTX_set_min_proto_version(context_, TLS1_3_VERSION);
   if (tls13_suites.empty()) SSL_CTX_set_max_proto_version(context_, TLS1_2_VERSION);
   if (SSL_CTX_get_min_proto_version(context_) > SSL_CTX_get_max_proto_version(context_)) {
-    return std::unexpected(
-        fmt::format("{0}{1}: all listed cipher suites require {2}, which is disabled; add it to {0}{3}",
-                    settings_.prefix, settings_.names.cipher_suites, tls12_suites.empty() ? "TLSv1.3" : "TLSv1.2",
-                    settings_.names.enabled_protocols));
+    return failure(fmt::format("{0}{1}: all listed cipher suites require {2}, which is disabled; add it to {0}{3}",
+                               settings_.prefix, settings_.names.cipher_suites,
+                               tls12_suites.empty() ? "TLSv1.3" : "TLSv1.2", settings_.names.enabled_protocols));
   }
   SSL_CTX_set_ciphersuites(context_, tls13_suites.c_str());
   if (!tls12_suites.empty() && SSL_CTX_set_cipher_list(context_, tls12_suites.c_str()) != 1) {
-    return std::unexpected(settings_.prefix + settings_.names.cipher_suites +
-                           ": OpenSSL supports none of the listed cipher suites");
+    return failure(settings_.prefix + settings_.names.cipher_suites +
+                   ": OpenSSL supports none of the listed cipher suites");
   }
   return {};
 }
 
-std::expected<void, std::string> TlsContext::set_key() {
+Fallible<void> TlsContext::set_key() {
   const std::string name = settings_.prefix + settings_.names.key_store;
   if (!settings_.key_store.given()) {
     if (side_ == TlsSide::kClient) return {};
-    return std::unexpected(name + ".location is not set: a TLS port needs a key and its certificate");
+    return failure(name + ".location is not set: a TLS port needs a key and its certificate");
   }
   const auto parse = [this](Bytes content, std::string_view type, const std::string& password) {
     return tls::read_key_store(content, type, password, settings_.key_store.key_password);
   };
   KZ_TRY(KeyEntries keys, load(name, settings_.key_store, parse));
   const auto failed = [&](std::string_view why) {
-    if (!settings_.key_store.pem.empty()) return std::unexpected(fmt::format("the PEM text of {}: {}", name, why));
-    return std::unexpected(fmt::format("{}.location={}: {}", name, settings_.key_store.location, why));
+    if (!settings_.key_store.pem.empty()) return failure(fmt::format("the PEM text of {}: {}", name, why));
+    return failure(fmt::format("{}.location={}: {}", name, settings_.key_store.location, why));
   };
   if (keys.empty()) {
     const auto problem = failed("it contains no private key with a certificate");
@@ -343,7 +338,7 @@ std::expected<void, std::string> TlsContext::set_key() {
   }
   // Iterate in reverse so that the first key of each type wins. A server picks the type from the client's algorithms.
   for (auto entry = keys.rbegin(); entry != keys.rend(); ++entry) {
-    if (const auto used = use_key(context_, *entry); !used) return failed(used.error());
+    if (const auto used = use_key(context_, *entry); !used) return failed(used.error().text());
   }
   if (side_ == TlsSide::kClient) {
     auto* const held = new ClientKeys{std::move(keys)};
@@ -367,7 +362,7 @@ int TlsContext::verify(int accepted, X509_STORE_CTX* chain) {
   return tls::apply_java_usage_rules(accepted == 1, chain, cipher && SSL_CIPHER_get_kx_nid(cipher) == NID_kx_rsa);
 }
 
-std::expected<void, std::string> TlsContext::set_trust() {
+Fallible<void> TlsContext::set_trust() {
   const bool own = settings_.trust_store.given();
   const std::string name = own ? settings_.prefix + settings_.names.trust_store : "-Djavax.net.ssl.trustStore";
   const tls::StoreSettings store =

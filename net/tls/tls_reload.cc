@@ -49,8 +49,7 @@ std::string store_fingerprint(const tls::Settings& settings) {
   return out;
 }
 
-std::expected<std::shared_ptr<const TlsContext>, std::string> make_reloading_context(const tls::Settings& settings,
-                                                                                     TlsSide side) {
+Fallible<std::shared_ptr<const TlsContext>> make_reloading_context(const tls::Settings& settings, TlsSide side) {
   auto state = std::make_unique<ReloadState>(settings);
   auto context = TlsContext::make(settings, side);
   if (context) SSL_CTX_set_ex_data((*context)->get(), reload_state_slot(), state.release());

@@ -1,9 +1,9 @@
 // TLS contexts that follow changes to their key store and trust store files. Thread-safe.
 #pragma once
-#include <expected>
 #include <memory>
 #include <string>
 
+#include "core/base/failure.h"
 #include "net/tls/tls.h"
 
 namespace kz::net {
@@ -15,8 +15,7 @@ std::string store_fingerprint(const tls::Settings& settings);
 // Like TlsContext::make, but TlsHandshakes loads the stores again before a handshake if their files have changed. This
 // needs no timer, so it also works in a process that has been forked. If the changed files cannot be loaded, the error
 // is logged and the previous stores stay in use.
-std::expected<std::shared_ptr<const TlsContext>, std::string> make_reloading_context(const tls::Settings& settings,
-                                                                                     TlsSide side);
+Fallible<std::shared_ptr<const TlsContext>> make_reloading_context(const tls::Settings& settings, TlsSide side);
 
 // Whether the context came from make_reloading_context(). The next two functions require that.
 bool is_reloading(const TlsContext& context);

@@ -8,7 +8,7 @@
 
 namespace kz::net {
 
-std::expected<void, std::string> try_handshake(const tls::Settings& client, const tls::Settings& server) {
+Fallible<void> try_handshake(const tls::Settings& client, const tls::Settings& server) {
   using Side = std::unique_ptr<SSL, tls::Freed<SSL_free>>;
   KZ_TRY(const auto client_context, TlsContext::make(client, TlsSide::kClient));
   KZ_TRY(const auto server_context, TlsContext::make(server, TlsSide::kServer));
@@ -16,7 +16,7 @@ std::expected<void, std::string> try_handshake(const tls::Settings& client, cons
   BIO* ends[2] = {};
   constexpr size_t kFlightMax = 1 << 20;
   if (!sides[0] || !sides[1] || BIO_new_bio_pair(&ends[0], kFlightMax, &ends[1], kFlightMax) != 1) {
-    return std::unexpected("out of memory");
+    return failure("out of memory");
   }
   for (const size_t i : {0u, 1u}) SSL_set_bio(sides[i].get(), ends[i], ends[i]);
   SSL_set_connect_state(sides[0].get());
@@ -31,7 +31,7 @@ std::expected<void, std::string> try_handshake(const tls::Settings& client, cons
     const char* const reason =
         verdict != X509_V_OK ? tls::verify_error_text(verdict) : ERR_reason_error_string(ERR_peek_error());
     ERR_clear_error();
-    return std::unexpected(reason ? reason : "protocol error");
+    return failure(reason ? reason : "protocol error");
   }
   return {};
 }

@@ -2,6 +2,7 @@
 
 #include <map>
 
+#include "core/base/failure.h"
 #include "core/base/log.h"
 #include "core/text/host_port.h"
 #include "net/stream.h"
@@ -59,7 +60,7 @@ void LearnerLink::Impl::accepted(std::shared_ptr<Stream> stream, const std::stri
   if (listeners.empty()) return stream->close();  // closed during the handshake
   if (!options.sasl.accepting()) return open(std::move(stream), ip, {});
   handshakes.begin(stream, options.sasl.server(), {}, options.connect_timeout,
-                   [this, stream, ip](std::expected<std::string, std::string> remainder) {
+                   [this, stream, ip](Fallible<std::string> remainder) {
                      if (listeners.empty()) return stream->close();
                      if (remainder) return open(stream, ip, *remainder);
                      learner_log().warn("Rejected the learner at /{}: {}", ip, remainder.error());
@@ -69,12 +70,12 @@ void LearnerLink::Impl::accepted(std::shared_ptr<Stream> stream, const std::stri
 void LearnerLink::Impl::connected(std::shared_ptr<Stream> stream) {
   if (!options.sasl.connecting()) return open(std::move(stream), "", {});
   handshakes.begin(stream, options.sasl.learner(leader.at(0).host), {}, options.connect_timeout,
-                   [this, stream, attempt = connecting](std::expected<std::string, std::string> remainder) {
+                   [this, stream, attempt = connecting](Fallible<std::string> remainder) {
                      if (attempt != connecting) return stream->close();
                      if (remainder) return open(stream, "", *remainder);
                      learner_log().warn("Cannot authenticate to the leader at {}:{}: {}",
                                         leader.empty() ? "?" : leader[0].host, leader.empty() ? 0 : leader[0].port,
-                                        remainder.error());
+                                        remainder.error().text());
                      handler.on_leader_unreachable();
                    });
 }

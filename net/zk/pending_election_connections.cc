@@ -1,5 +1,6 @@
 #include "net/zk/pending_election_connections.h"
 
+#include "core/base/failure.h"
 #include "core/base/log.h"
 
 namespace kz::net {
@@ -66,7 +67,7 @@ void PendingElectionConnections::bytes(uint64_t key, Bytes bytes) {
   }
   handshakes_.begin(pending.stream, options_.sasl.server(), std::move(pending.in), options_.handshake_timeout,
                     [this, initial_message = parsed->initial_message, stream = pending.stream,
-                     ip = pending.ip](std::expected<std::string, std::string> remainder) {
+                     ip = pending.ip](Fallible<std::string> remainder) {
                       if (remainder) return on_identified_(ip, initial_message, stream, std::move(*remainder));
                       election_port_log().warn("Rejected server {} at /{} on the election port: {}",
                                                initial_message.sid, ip, remainder.error());

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "core/base/backoff.h"
+#include "core/base/failure.h"
 #include "core/base/log.h"
 #include "core/bytes/reader.h"
 #include "core/bytes/writer.h"
@@ -163,7 +164,7 @@ void QuorumCnx::Impl::on_dial_done(ServerId id, Result<std::shared_ptr<Stream>> 
   if (!options.sasl.connecting()) return on_handshake_done(id, std::move(*result), {});
   peer.authenticating = true;
   handshakes.begin(*result, options.sasl.learner(peer.addresses.at(0).host), {}, options.handshake_timeout,
-                   [this, id, stream = *result](std::expected<std::string, std::string> remainder) {
+                   [this, id, stream = *result](Fallible<std::string> remainder) {
                      const auto it = peers.find(id);
                      if (it == peers.end()) return stream->close();  // removed from the configuration
                      Peer& p = it->second;
@@ -171,7 +172,7 @@ void QuorumCnx::Impl::on_dial_done(ServerId id, Result<std::shared_ptr<Stream>> 
                      if (remainder) return on_handshake_done(id, stream, std::move(*remainder));
                      if (p.escalate(Problem::kPeerRejected)) {
                        logger().warn("Cannot authenticate to {} at election address {}: {}", id, p.address_text,
-                                     remainder.error());
+                                     remainder.error().text());
                      }
                      retry_later(p);
                      handler.on_peer_unreachable(id);

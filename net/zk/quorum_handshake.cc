@@ -36,10 +36,10 @@ struct SaslHandshakes::Handshake : std::enable_shared_from_this<SaslHandshakes::
     if (step.for_gssapi) gssapi->step(*step.for_gssapi);
     if (step.rejected && gssapi) gssapi->on_rejected();
     if (step.state == zab::QuorumAuth::State::kDone) end(std::exchange(in, {}));
-    if (step.state == zab::QuorumAuth::State::kFailed) end(std::unexpected(std::move(step.why)));
+    if (step.state == zab::QuorumAuth::State::kFailed) end(failure(std::move(step.why)));
   }
 
-  void end(std::expected<std::string, std::string> result) {
+  void end(Fallible<std::string> result) {
     if (!stream) return;
     // Remove our callbacks. The next owner, if any, installs its own.
     const auto held = std::exchange(stream, nullptr);
@@ -65,13 +65,13 @@ void SaslHandshakes::begin(std::shared_ptr<Stream> stream, QuorumSaslSide side, 
   const auto handshake = std::make_shared<Handshake>(reactor_, std::move(stream), std::move(side.auth));
   running_[key] = handshake;
   handshake->in = std::move(remainder);
-  handshake->done = [this, key, done = std::move(done)](std::expected<std::string, std::string> result) {
+  handshake->done = [this, key, done = std::move(done)](Fallible<std::string> result) {
     const auto last = running_.extract(key);  // keeps the handshake alive until this callback returns
     done(std::move(result));
   };
   const std::weak_ptr weak = handshake;
   handshake->timer = reactor_.after(limit, [weak] {
-    if (const auto self = weak.lock()) self->end(std::unexpected("timed out waiting for a response"));
+    if (const auto self = weak.lock()) self->end(failure("timed out waiting for a response"));
   });
   handshake->stream->start(
       [weak](Bytes bytes) {
@@ -81,7 +81,7 @@ void SaslHandshakes::begin(std::shared_ptr<Stream> stream, QuorumSaslSide side, 
         self->advance();
       },
       [weak](Error) {
-        if (const auto self = weak.lock()) self->end(std::unexpected("the peer closed the connection"));
+        if (const auto self = weak.lock()) self->end(failure("the peer closed the connection"));
       });
   if (side.gssapi) {
     handshake->gssapi = side.gssapi(reactor_, [weak](sasl::GssapiStep step) {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "core/base/result.h"
+#include "core/base/failure.h"
 #include "core/zab/quorum_auth.h"
 #include "net/reactor.h"
 #include "net/stream.h"
@@ -44,7 +44,7 @@ struct QuorumSasl {
 class SaslHandshakes {
  public:
   // Receives the bytes that were read after the exchange, or an error message. On an error the stream is closed.
-  using Done = std::function<void(std::expected<std::string, std::string>)>;
+  using Done = std::function<void(Fallible<std::string>)>;
   explicit SaslHandshakes(Reactor& reactor) : reactor_(reactor) {}
   ~SaslHandshakes();
   // Calls `done` once, never from inside this call. `remainder` holds the bytes that were already read from the stream.

@@ -13,8 +13,7 @@ const log::Logger& quorum_tls_log() {
 
 }  // namespace
 
-std::expected<std::shared_ptr<const QuorumTls>, std::string> QuorumTls::make(Reactor& reactor,
-                                                                             QuorumTlsOptions options) {
+Fallible<std::shared_ptr<const QuorumTls>> QuorumTls::make(Reactor& reactor, QuorumTlsOptions options) {
   const auto created = std::make_shared<QuorumTls>();
   created->options_ = std::move(options);
   created->fingerprint_ = store_fingerprint(created->options_.settings);
@@ -31,7 +30,7 @@ QuorumTls::~QuorumTls() {
   if (reactor_) reactor_->cancel(timer_);
 }
 
-std::expected<QuorumTls::Contexts, std::string> QuorumTls::load(const QuorumTlsOptions& options) {
+Fallible<QuorumTls::Contexts> QuorumTls::load(const QuorumTlsOptions& options) {
   Contexts out;
   out.accepting.allow_plaintext = options.allow_plaintext;
   KZ_TRY(out.accepting.context, TlsContext::make(options.settings, TlsSide::kServer));
@@ -54,7 +53,7 @@ void QuorumTls::schedule_reload() {
 void QuorumTls::on_fingerprint(std::string fingerprint) {
   if (fingerprint.empty() || fingerprint == fingerprint_) return schedule_reload();
   fingerprint_ = std::move(fingerprint);
-  const auto on_loaded = [this](std::expected<Contexts, std::string> loaded) {
+  const auto on_loaded = [this](Fallible<Contexts> loaded) {
     schedule_reload();
     if (loaded) {
       contexts_ = std::move(*loaded);

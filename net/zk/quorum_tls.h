@@ -2,12 +2,12 @@
 // TLS, or both while the ensemble migrates (port unification).
 // Source: QuorumX509Util, UnifiedServerSocket, X509Util.enableCertFileReloading @ 3.8.0.
 #pragma once
-#include <expected>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 
+#include "core/base/failure.h"
 #include "core/tls/settings.h"
 #include "net/file_job.h"
 #include "net/reactor.h"
@@ -30,7 +30,7 @@ class QuorumTls {
   QuorumTls() = default;  // plaintext
   // Loads the key store and the trust store. The error is one line that names the configuration key, its value and the
   // fix.
-  static std::expected<std::shared_ptr<const QuorumTls>, std::string> make(Reactor& reactor, QuorumTlsOptions options);
+  static Fallible<std::shared_ptr<const QuorumTls>> make(Reactor& reactor, QuorumTlsOptions options);
   ~QuorumTls();
   QuorumTls(const QuorumTls&) = delete;
   QuorumTls& operator=(const QuorumTls&) = delete;
@@ -42,7 +42,7 @@ class QuorumTls {
   struct Contexts {
     TlsConfig accepting, connecting;
   };
-  static std::expected<Contexts, std::string> load(const QuorumTlsOptions& options);
+  static Fallible<Contexts> load(const QuorumTlsOptions& options);
   void schedule_reload();
   void on_fingerprint(std::string fingerprint);
 

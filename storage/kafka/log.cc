@@ -368,9 +368,8 @@ AppendResult Log::write_fetched(const Slice& records, LeaderEpoch epoch, Now now
     if (auto why = check_writable(epoch, false)) return std::unexpected(std::move(*why));
     segment_bytes = local_.config_locked()->segment_bytes;
   }
-  auto checked = check_fetched(records);
-  if (!checked) return std::unexpected(std::move(checked.error()));
-  std::span<NewBatch> batches = *checked;
+  KZ_TRY(auto checked, check_fetched(records));
+  std::span<NewBatch> batches = checked;
   // The leader sends a fetch response straight from its file, which may have been truncated and rewritten since the
   // read (KAFKA-18723). Appends to a future replica have no epoch.
   const auto newer = std::ranges::find_if(batches, [&](const auto& batch) { return batch.info.leader_epoch > epoch; });

@@ -382,16 +382,16 @@ void LogManager::shutdown() {
 // ---- Startup ----
 // Source: createAndValidateLogDirs and loadLogs in LogManager.scala @ 3.4.0.
 
-std::expected<void, std::string> LogManager::open() {
+Fallible<void> LogManager::open() {
   std::set<std::string> seen;
   std::string reasons;
   for (const auto& path : options_.dirs) {
-    if (!seen.insert(path).second) return std::unexpected(fmt::format("Duplicate log directory found: {}", path));
+    if (!seen.insert(path).second) return failure(fmt::format("Duplicate log directory found: {}", path));
     auto directory = std::make_unique<LogDirectory>(
         fs_, path, options_, [this, path] { return logs_in(path); },
         [this, path](const std::string& why) { directory_failed(path, why); });
     if (!directory->open(reasons))
-      return std::unexpected(
+      return failure(
           fmt::format("Failed to acquire lock on file .lock in {}. A Kafka instance in another "
                       "process or thread is using this directory. Stop it, or give this broker different log.dirs",
                       path));
@@ -399,7 +399,7 @@ std::expected<void, std::string> LogManager::open() {
   }
   if (std::ranges::all_of(directories_, &LogDirectory::offline)) {
     const std::string list = join(options_.dirs, ", ");
-    return std::unexpected(
+    return failure(
         fmt::format("Shutdown broker because none of the specified log dirs from {} can be created or validated ({}). "
                     "{}",
                     list, reasons,
@@ -413,7 +413,7 @@ LogConfig LogManager::config_for(const std::string& topic) const {
   return config_of ? config_of(topic) : options_.defaults;
 }
 
-std::expected<void, std::string> LogManager::load(const LogThreads& threads, size_t queued_bytes_max) {
+Fallible<void> LogManager::load(const LogThreads& threads, size_t queued_bytes_max) {
   for (auto& d : directories_) {
     LogEnvironment& environment = *d->environment();
     environment.queued_bytes_max = queued_bytes_max;
@@ -445,7 +445,7 @@ std::expected<void, std::string> LogManager::load(const LogThreads& threads, siz
     maintain(*d, Maintenance::kDiskSpace, {});
   }
   if (std::ranges::all_of(directories_, &LogDirectory::offline))
-    return std::unexpected(std::string("Shutdown broker because all log dirs have failed"));
+    return failure("Shutdown broker because all log dirs have failed");
   KZ_RETURN_IF_ERROR(resolve_duplicates());
   delete_needless_futures();
   return {};
@@ -595,7 +595,7 @@ Result<std::string> LogManager::promote_future(const TopicPartition& tp, const E
 }
 
 // Resolves partitions with two logs, which result from a crash in the last step of a move.
-std::expected<void, std::string> LogManager::resolve_duplicates() {
+Fallible<void> LogManager::resolve_duplicates() {
   MutexLock lock(mutex_);  // no other thread uses the maps yet, so it may be held during I/O
   for (auto& [entry, is_future] : std::exchange(duplicates_, {})) {
     const std::string name = partition_directory(entry.log->topic_partition());
@@ -608,7 +608,7 @@ std::expected<void, std::string> LogManager::resolve_duplicates() {
     const bool kept_has_all = covers(*kept.log, *entry.log);
     const bool other_has_all = covers(*entry.log, *kept.log);
     if (!is_future && !kept_has_all && !other_has_all)
-      return std::unexpected(
+      return failure(
           fmt::format("Duplicate log directories for {} are found in both {} and {}, and each has records that the "
                       "other lacks. It is likely because log directory failure happened while broker was replacing "
                       "current replica with future replica. Recover broker from this failure by manually deleting one "

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/base/cond_var.h"
+#include "core/base/failure.h"
 #include "core/base/mutex.h"
 #include "core/base/rng.h"
 #include "core/ports/log.h"
@@ -24,10 +25,10 @@ class LogManager final : public LogStore {
 
   // Creates missing log directories and locks all of them. An unusable directory is marked offline. Returns an error
   // message if a directory is locked by another process or listed twice, or if none is usable.
-  std::expected<void, std::string> open();
+  Fallible<void> open();
   // Loads all logs, in parallel within each directory. Calls config_of for each topic.
   // `queued_bytes_max` limits the clients' batches that wait for the disk of each directory.
-  std::expected<void, std::string> load(const LogThreads& threads = {}, size_t queued_bytes_max = SIZE_MAX);
+  Fallible<void> load(const LogThreads& threads = {}, size_t queued_bytes_max = SIZE_MAX);
   // Closes the logs, writes the checkpoints and the clean shutdown marker, and releases the directory locks.
   void shutdown();
   // Waits for the jobs on the disk threads and stops accepting new ones. Later jobs run in the caller's thread, and
@@ -110,7 +111,7 @@ class LogManager final : public LogStore {
   // Renames a log that is no longer in the maps, and removes its files after file.delete.delay.ms.
   Status schedule_deletion(const Entry& entry) KZ_EXCLUDES(mutex_);
   Result<std::string> promote_future(const TopicPartition& tp, const Entry& now, const Entry& future);
-  std::expected<void, std::string> resolve_duplicates() KZ_EXCLUDES(mutex_);
+  Fallible<void> resolve_duplicates() KZ_EXCLUDES(mutex_);
   void delete_needless_futures() KZ_EXCLUDES(mutex_);
 
   FileSystem& fs_;

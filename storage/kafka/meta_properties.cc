@@ -22,30 +22,27 @@ std::string describe(const MetaProperties& m) {
   return out + fmt::format("version={}}}", version_of(m));
 }
 
-std::expected<int32_t, std::string> integer(const std::string& key, const std::string& value) {
+Fallible<int32_t> integer(const std::string& key, const std::string& value) {
   if (const auto n = parse_integer<int32_t>(value)) return *n;
-  return std::unexpected(fmt::format("Failed to parse {} property as an int: For input string: \"{}\"", key, value));
+  return failure(fmt::format("Failed to parse {} property as an int: For input string: \"{}\"", key, value));
 }
 
 }  // namespace
 
-std::expected<std::optional<MetaProperties>, std::string> parse_meta_properties(std::string_view text) {
+Fallible<std::optional<MetaProperties>> parse_meta_properties(std::string_view text) {
   const auto properties = parse_properties(text);
-  if (!properties) return std::unexpected(fmt::format("line {} is malformed", properties.error().detail));
+  if (!properties) return failure(fmt::format("line {} is malformed", properties.error().detail));
   const auto map = to_map(*properties);
   MetaProperties out;
   if (const auto it = map.find("version"); it != map.end() && it->second == kEmbeddedZooKeeperVersion) {
     out.embedded_zookeeper = true;
   } else if (it != map.end()) {
-    const auto version = integer("version", it->second);
-    if (!version) return std::unexpected(version.error());
-    if (*version == 1) return std::unexpected(std::string(kApacheKraftData));
-    if (*version != 0) return std::unexpected(fmt::format("Expected version 0, but got version {}", *version));
+    KZ_TRY(const auto version, integer("version", it->second));
+    if (version == 1) return failure(std::string(kApacheKraftData));
+    if (version != 0) return failure(fmt::format("Expected version 0, but got version {}", version));
   }
   if (const auto it = map.find(id_key(out)); it != map.end()) {
-    const auto id = integer(it->first, it->second);
-    if (!id) return std::unexpected(id.error());
-    out.broker_id = *id;
+    KZ_TRY(out.broker_id, integer(it->first, it->second));
   }
   if (const auto it = map.find("cluster.id"); it != map.end()) out.cluster_id = it->second;
   return out;
@@ -58,18 +55,17 @@ std::string meta_properties_text(const MetaProperties& meta, std::string_view da
   return out + fmt::format("version={}\n", version_of(meta));
 }
 
-std::expected<MetaProperties, std::string> read_meta_properties(FileSystem& fs, const std::vector<std::string>& dirs) {
+Fallible<MetaProperties> read_meta_properties(FileSystem& fs, const std::vector<std::string>& dirs) {
   std::vector<std::pair<std::string, MetaProperties>> found;
   for (const auto& dir : dirs) {
     const std::string path = dir + "/" + kMetaPropertiesName;
     const auto text = fs.read_file(path);
     if (!text && text.error().code == Errc::kNotFound) continue;
     if (!text)
-      return std::unexpected(fmt::format("{} cannot be read: {}. Make it readable, or remove {} from log.dirs", path,
-                                         error_text(text.error()), dir));
-    const auto parsed = parse_meta_properties(*text);
-    if (!parsed) return std::unexpected(fmt::format("{}: {}", path, parsed.error()));
-    if (*parsed) found.emplace_back(dir, **parsed);
+      return failure(fmt::format("{} cannot be read: {}. Make it readable, or remove {} from log.dirs", path,
+                                 error_text(text.error()), dir));
+    KZ_TRY(const auto parsed, with_context(parse_meta_properties(*text), path));
+    if (parsed) found.emplace_back(dir, *parsed);
   }
   if (found.empty()) return MetaProperties{};
   std::string listing;
@@ -79,7 +75,7 @@ std::expected<MetaProperties, std::string> read_meta_properties(FileSystem& fs, 
     listing += fmt::format("- {} -> {}\n", dir, describe(meta));
   }
   if (!same)
-    return std::unexpected(
+    return failure(
         fmt::format("BrokerMetadata is not consistent across log.dirs. This could happen if multiple brokers shared a "
                     "log directory (log.dirs) or partial data was manually copied from another broker. Found:\n{}"
                     "Remove the directories of other brokers from log.dirs",
@@ -87,16 +83,16 @@ std::expected<MetaProperties, std::string> read_meta_properties(FileSystem& fs, 
   return found.front().second;
 }
 
-std::expected<void, std::string> check_meta_properties(const MetaProperties& stored, BrokerId configured,
-                                                       const std::string& cluster_id, const std::string& files) {
+Fallible<void> check_meta_properties(const MetaProperties& stored, BrokerId configured, const std::string& cluster_id,
+                                     const std::string& files) {
   if (!stored.cluster_id.empty() && !cluster_id.empty() && stored.cluster_id != cluster_id)
-    return std::unexpected(
+    return failure(
         fmt::format("The Cluster ID {} doesn't match stored clusterId Some({}) in meta.properties. "
                     "The broker is trying to join the wrong cluster. Configured zookeeper.connect "
                     "may be wrong. The data belongs to cluster {} according to {}: {}",
                     cluster_id, stored.cluster_id, stored.cluster_id, files, kOtherClusterRemedy));
   if (stored.broker_id && configured >= 0 && *stored.broker_id != configured)
-    return std::unexpected(
+    return failure(
         fmt::format("Configured broker.id {} doesn't match stored broker.id Some({}) in meta.properties. If you moved "
                     "your data, make sure your configured broker.id matches. The data belongs to broker {} "
                     "according to {}: set broker.id={}. For a new broker, point log.dirs at an empty directory",

@@ -4,12 +4,12 @@
 // With version 0 or 1, a KRaft broker would accept the directory and discard the partitions that its metadata does not
 // list. Source: BrokerMetadataCheckpoint.scala, KafkaServer.scala @ 3.4.0.
 #pragma once
-#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/base/failure.h"
 #include "core/base/ids.h"
 #include "storage/fs.h"
 
@@ -31,13 +31,13 @@ inline constexpr std::string_view kApacheKraftData =
     "the directory was formatted by Apache Kafka for KRaft, and kz cannot use its metadata. Set log.dirs to an empty "
     "directory. To keep the records, run both servers and copy the topics with `kz mirror-maker`";
 
-// Parses the content of meta.properties. The error is a message for the operator.
-std::expected<std::optional<MetaProperties>, std::string> parse_meta_properties(std::string_view text);
+// Parses the content of meta.properties.
+Fallible<std::optional<MetaProperties>> parse_meta_properties(std::string_view text);
 std::string meta_properties_text(const MetaProperties& meta, std::string_view date);
 
 // Returns the properties common to all directories, or empty ones if no directory has the file. Returns an error
 // message if the files differ or cannot be read.
-std::expected<MetaProperties, std::string> read_meta_properties(FileSystem& fs, const std::vector<std::string>& dirs);
+Fallible<MetaProperties> read_meta_properties(FileSystem& fs, const std::vector<std::string>& dirs);
 // Advice for a cluster id mismatch. It deliberately does not suggest deleting meta.properties: a new ZooKeeper ensemble
 // assigns different topic ids and reuses producer ids, so new records would be dropped as duplicates.
 inline constexpr std::string_view kOtherClusterRemedy =
@@ -46,8 +46,8 @@ inline constexpr std::string_view kOtherClusterRemedy =
 
 // Checks `stored` against the configured broker.id (-1 if unset) and the cluster id from ZooKeeper. `files` names where
 // `stored` was read. The error is Kafka's message followed by advice.
-std::expected<void, std::string> check_meta_properties(const MetaProperties& stored, BrokerId configured,
-                                                       const std::string& cluster_id, const std::string& files);
+Fallible<void> check_meta_properties(const MetaProperties& stored, BrokerId configured, const std::string& cluster_id,
+                                     const std::string& files);
 // Writes the file in every directory where it is missing or different. `wall_ms` is used for the date comment.
 Status write_meta_properties(FileSystem& fs, const std::vector<std::string>& dirs, const MetaProperties& meta,
                              int64_t wall_ms);

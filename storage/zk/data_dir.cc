@@ -17,7 +17,7 @@ constexpr const char* kVersionDir = "/version-2";
 constexpr size_t kRewriteBytes = 256 * 1024;
 
 template <class... A>
-std::unexpected<DataDirFailure> failure(const Error& error, fmt::format_string<A...> f, A&&... a) {
+std::unexpected<DataDirFailure> data_failure(const Error& error, fmt::format_string<A...> f, A&&... a) {
   return std::unexpected(DataDirFailure{error, fmt::format(f, std::forward<A>(a)...), false});
 }
 
@@ -69,7 +69,7 @@ std::string remedy(const TxnLogReader& reader, Zxid last) {
 
 }  // namespace
 
-std::string check_swapped_directories(FileSystem& fs, const std::string& log_dir, const std::string& snapshot_dir) {
+Fallible<void> check_swapped_directories(FileSystem& fs, const std::string& log_dir, const std::string& snapshot_dir) {
   if (log_dir == snapshot_dir) return {};
   const auto names_with = [&fs](const std::string& dir, std::string_view prefix) {
     const auto names = fs.list(dir);
@@ -77,9 +77,10 @@ std::string check_swapped_directories(FileSystem& fs, const std::string& log_dir
     return std::any_of(names->begin(), names->end(), [&](const auto& n) { return n.starts_with(prefix); });
   };
   const char* advice = "Check if dataLogDir and dataDir configuration is correct.";
-  if (names_with(log_dir, "snapshot.")) return fmt::format("Log directory {} has snapshot files. {}", log_dir, advice);
+  if (names_with(log_dir, "snapshot."))
+    return failure(fmt::format("Log directory {} has snapshot files. {}", log_dir, advice));
   if (names_with(snapshot_dir, "log."))
-    return fmt::format("Snapshot directory {} has log files. {}", snapshot_dir, advice);
+    return failure(fmt::format("Snapshot directory {} has log files. {}", snapshot_dir, advice));
   return {};
 }
 
@@ -103,8 +104,8 @@ DataDirResult<std::unique_ptr<DataDir>> DataDir::open(FileSystem& fs, DataDirOpt
     return directory_failure(lock.error(), fmt::format("Cannot write to snap directory {}: {}", dir->snapshot_dir_,
                                                        error_text(lock.error())));
   dir->lock_ = std::move(*lock);
-  const std::string mix_up = check_swapped_directories(fs, dir->log_dir_, dir->snapshot_dir_);
-  if (!mix_up.empty()) return failure({Errc::kInvalidArgument, "dataLogDir", 0}, "{}", mix_up);
+  if (const auto valid = check_swapped_directories(fs, dir->log_dir_, dir->snapshot_dir_); !valid)
+    return data_failure({Errc::kInvalidArgument, "dataLogDir", 0}, "{}", valid.error().text());
   dir->log_ = std::make_unique<TxnLog>(fs, dir->log_dir_, dir->options_.log);
   return dir;
 }
@@ -136,7 +137,7 @@ DataDirResult<DataDir::Recovery> DataDir::recover(kz::zk::Database& database) {
   recovery.snapshot_ms = duration_cast<milliseconds>(loaded - start).count();
   recovery.txns_ms = duration_cast<milliseconds>(std::chrono::steady_clock::now() - loaded).count();
   if (!found && recovery.txns > 0 && !options_.trust_empty_snapshot) {
-    return failure(
+    return data_failure(
         {Errc::kCorrupt, "no snapshot", 0},
         "No snapshot found in {}, but there are log entries in {}. Something is broken! Restore the snapshot; "
         "only after an upgrade from 3.4 start once with snapshot.trust.empty=true",
@@ -148,7 +149,7 @@ DataDirResult<DataDir::Recovery> DataDir::recover(kz::zk::Database& database) {
     Status done = fs_.sync_directory(snapshot_dir_);  // a killed process may have just renamed the snapshot
     if (done && recovery.txns == 0) done = make_truncation_durable(fs_, log_dir_);
     if (!done)
-      return failure(done.error(), "Cannot sync {} and {}: {}", snapshot_dir_, log_dir_, error_text(done.error()));
+      return data_failure(done.error(), "Cannot sync {} and {}: {}", snapshot_dir_, log_dir_, error_text(done.error()));
   }
   if (found) return recovery;
   if (recovery.txns == 0 && !initialize && !options_.create_database) {
@@ -158,8 +159,8 @@ DataDirResult<DataDir::Recovery> DataDir::recover(kz::zk::Database& database) {
   }
   const auto written = write_snapshot(fs_, snapshot_dir_, database.tree, database.sessions, options_.compression);
   if (!written)
-    return failure(written.error(), "Cannot write the first snapshot to {}: {}", snapshot_dir_,
-                   error_text(written.error()));
+    return data_failure(written.error(), "Cannot write the first snapshot to {}: {}", snapshot_dir_,
+                        error_text(written.error()));
   logger_.info("Snapshotting: 0x{} to {}", hex(recovery.last_zxid), *written);
   return recovery;
 }
@@ -192,8 +193,8 @@ DataDirResult<bool> DataDir::read_newest_snapshot(kz::zk::Database& database, Re
     const std::string path = snapshot_dir_ + "/" + it->name;
     const auto skip_snapshot = [&](const Error& error) -> DataDirResult<void> {
       if (is_corruption(error)) return {};
-      all_read = failure(error, "Snapshot {} cannot be read: {}. Make it readable, or restore it from a backup", path,
-                         error_text(error));
+      all_read = data_failure(error, "Snapshot {} cannot be read: {}. Make it readable, or restore it from a backup",
+                              path, error_text(error));
       return begins_epoch(it->zxid) ? all_read : DataDirResult<void>();
     };
     const auto complete = looks_complete(fs_, path);
@@ -220,10 +221,11 @@ DataDirResult<bool> DataDir::read_newest_snapshot(kz::zk::Database& database, Re
   }
   KZ_RETURN_IF_ERROR(all_read);
   if (tried == 0) return false;
-  return failure({Errc::kCorrupt, "snapshots", 0},
-                 "Not able to find valid snapshots in {}: all {} tried are corrupt. Restore one from a backup or from "
-                 "another server",
-                 snapshot_dir_, tried);
+  return data_failure(
+      {Errc::kCorrupt, "snapshots", 0},
+      "Not able to find valid snapshots in {}: all {} tried are corrupt. Restore one from a backup or from "
+      "another server",
+      snapshot_dir_, tried);
 }
 
 DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recovery) {
@@ -232,16 +234,17 @@ DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recove
   int64_t last_end = 0;  // position in last_path
   auto reader = TxnLogReader::open(fs_, log_dir_, last + 1);
   if (!reader)
-    return failure(reader.error(), "Cannot read the transaction logs in {}: {}", log_dir_, error_text(reader.error()));
+    return data_failure(reader.error(), "Cannot read the transaction logs in {}: {}", log_dir_,
+                        error_text(reader.error()));
   while (true) {
     auto next = reader->next();
     if (!next) {
       if (next.error().code != Errc::kChecksum)
-        return failure(next.error(), "Transaction log {}: {} ({})", reader->path(), next.error().what,
-                       error_text(next.error()));
-      return failure(next.error(), "Transaction log {} is corrupt at byte {}: {} after zxid 0x{}. {}", reader->path(),
-                     next.error().detail, next.error().what, hex(last),
-                     remedy(*reader, reader->path() == last_path ? last : 0));
+        return data_failure(next.error(), "Transaction log {}: {} ({})", reader->path(), next.error().what,
+                            error_text(next.error()));
+      return data_failure(next.error(), "Transaction log {} is corrupt at byte {}: {} after zxid 0x{}. {}",
+                          reader->path(), next.error().detail, next.error().what, hex(last),
+                          remedy(*reader, reader->path() == last_path ? last : 0));
     }
     if (!*next) break;
     const auto& txn = **next;
@@ -259,15 +262,16 @@ DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recove
     last_end = txn.position + kEntryOverhead + std::ssize(txn.payload.bytes());
     unreadable_.erase(txn.zxid);
     if (const Status applied = database.replay(txn.payload); !applied)
-      return failure(applied.error(), "Transaction log {}: cannot apply the transaction 0x{} at byte {}: {} ({})",
-                     reader->path(), hex(txn.zxid), txn.position, applied.error().what, error_text(applied.error()));
+      return data_failure(applied.error(), "Transaction log {}: cannot apply the transaction 0x{} at byte {}: {} ({})",
+                          reader->path(), hex(txn.zxid), txn.position, applied.error().what,
+                          error_text(applied.error()));
     ++recovery.txns;
   }
   // A local snapshot is named after a logged transaction or the start of an epoch. The content of a snapshot received
   // from a leader is in no log, so an older snapshot plus the log would miss transactions.
   std::erase_if(unreadable_, begins_epoch);
   if (!unreadable_.empty() && recovery.snapshot_zxid >= 0) {
-    return failure(
+    return data_failure(
         {Errc::kCorrupt, "snapshots", 0},
         "Snapshot {}/snapshot.{} cannot be read, and the log does not contain its transactions. Restore it from a "
         "backup, or, in an ensemble, move {} away so that the leader sends a new snapshot",
@@ -279,7 +283,7 @@ DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recove
   if (!last_path.empty() && options_.log.force_sync) {
     // The server is about to rely on these transactions, so they must be durable.
     if (const Status done = make_durable(fs_, last_path, last_end); !done)
-      return failure(done.error(), "Cannot sync {}: {}", last_path, error_text(done.error()));
+      return data_failure(done.error(), "Cannot sync {}: {}", last_path, error_text(done.error()));
   }
   const TxnLogReader::Tail& tail = reader->tail();
   for (const auto& file : tail.unwritten) {
@@ -301,14 +305,14 @@ DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recove
 DataDirResult<void> DataDir::remove_file(const std::string& file) {
   Status done = fs_.remove(file);
   if (done) done = fs_.sync_directory(parent_directory(file));
-  if (!done) return failure(done.error(), "Cannot remove {}: {}", file, error_text(done.error()));
+  if (!done) return data_failure(done.error(), "Cannot remove {}: {}", file, error_text(done.error()));
   return {};
 }
 
 // Apache opens a log whose last entry is incomplete, but not one whose last entry is complete and invalid.
 DataDirResult<void> DataDir::repair_tail(const std::string& file, int64_t position, Keep keep) {
   const auto kept = truncate_log_file(fs_, file, position, keep);
-  if (!kept) return failure(kept.error(), "Cannot truncate {}: {}", file, error_text(kept.error()));
+  if (!kept) return data_failure(kept.error(), "Cannot truncate {}: {}", file, error_text(kept.error()));
   if (*kept) logger_.warn("The bytes truncated from {} are saved in {}", file, **kept);
   return {};
 }

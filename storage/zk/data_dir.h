@@ -10,6 +10,7 @@
 #include <set>
 #include <string>
 
+#include "core/base/failure.h"
 #include "core/base/log.h"
 #include "core/zk/tree/database.h"
 #include "storage/fs.h"
@@ -31,6 +32,7 @@ struct DataDirOptions {
 };
 
 // `message` is one line for the operator: the file, the problem and the remedy.
+// Not a Failure, because the exit status depends on `directory`.
 struct DataDirFailure {
   Error error;
   std::string message;
@@ -83,7 +85,7 @@ class DataDir {
   log::Logger logger_{"FileTxnSnapLog"};
 };
 
-// Returns an error message if the log and snapshot directories appear to be swapped, otherwise an empty string.
-std::string check_swapped_directories(FileSystem& fs, const std::string& log_dir, const std::string& snapshot_dir);
+// Fails if the log and snapshot directories appear to be swapped.
+Fallible<void> check_swapped_directories(FileSystem& fs, const std::string& log_dir, const std::string& snapshot_dir);
 
 }  // namespace kz::storage::zk

@@ -82,7 +82,7 @@ def test_lock_names_its_owner_and_ends_with_the_agent(bare):
     first, second = bare.connect(), bare.connect(lock=False)
     assert second.call("facts", resolve_names=False)["lock_owner"] == "ana@laptop"
     failure = second.fails("lock", owner="bo@desktop")
-    assert (failure["kind"], failure["message"]) == ("kLocked", "locked by ana@laptop")
+    assert (failure["code"], failure["message"]) == ("kLocked", "locked by ana@laptop")
     first.kill()
     second.call("lock", owner="bo@desktop")
 

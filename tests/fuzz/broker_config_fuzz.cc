@@ -41,6 +41,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   (void)config::effective_log_config(config, {});
   const config::BrokerConfigs configs(properties.values);
   (void)broker::authorizer_config(configs);
-  (void)broker::unusable_listener(configs, {});
+  (void)broker::check_listener_security(configs, {});
   return 0;
 }

@@ -16,7 +16,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace kz::cmd;
   const std::string text(reinterpret_cast<const char*>(data), size);
-  if (const auto added = with_context(text, "new", {{"zookeeper", "z:1"}}))
+  if (const auto added = with_context_table(text, "new", {{"zookeeper", "z:1"}}))
     KZ_ASSERT(added->contains("[contexts.new]"));
 
   Invocation invocation;
@@ -28,7 +28,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (invocation.command == nullptr) return 0;
   for (const std::string& word : invocation.args) {
     parse_time_argument(word, 1'700'000'000'000);
-    format_string_problem(word);
+    check_format_string(word);
     plain_config_value("retention.bytes", word);
   }
   argument_advice(invocation);

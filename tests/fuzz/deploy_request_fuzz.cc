@@ -37,7 +37,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     const auto message = parse_message(response);
     KZ_ASSERT(message && !response.contains('\n'));
     const boost::json::object& fields = message->as_object();
-    KZ_ASSERT(fields.contains("body") || decode_message<Failure>(fields.at("failure")));
+    KZ_ASSERT(fields.contains("body") || decode_message<kz::Failure>(fields.at("failure")));
     KZ_ASSERT(session.host.name.empty() || session.host.install_dir.starts_with('/'));
   }
   return 0;

@@ -11,7 +11,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   parse_agent_option(text);
   const auto rules = parse_rules(text);
   if (!rules) {
-    KZ_ASSERT(rules.error().starts_with("line "));
+    KZ_ASSERT(rules.error().text().starts_with("line "));
     return 0;
   }
   const Source source = [&](const Sink& sink) {

@@ -104,7 +104,7 @@ class FuzzedBroker {
     services.moves = moves_.get();
     apis_ = std::make_unique<KafkaApis>(std::move(services));
     Registration paths(session_, executor_, rng_);
-    const auto must_succeed = [](RegistrationResult<void> outcome) { KZ_ASSERT(outcome.has_value()); };
+    const auto must_succeed = [](Fallible<void> outcome) { KZ_ASSERT(outcome.has_value()); };
     paths.ensure_paths(must_succeed);
     executor_.run();
     member_->load_configs(must_succeed);

@@ -48,7 +48,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string text(reinterpret_cast<const char*>(data) + 1, size - 1);
   switch (data[0]) {
     case 'p': {
-      PlainServer server([](const std::string&, std::string_view) { return "wrong"; });
+      PlainServer server([](const std::string&, std::string_view) { return kz::failure("wrong"); });
       KZ_ASSERT(server.step(text).kind == Step::Kind::kFailed);
       break;
     }

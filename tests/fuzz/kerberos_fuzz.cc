@@ -18,7 +18,7 @@ class FakeContext final : public GssContext {
  public:
   Token establish(std::string_view token) override {
     KZ_ASSERT(!established_);
-    if (token.ends_with('!')) return std::unexpected("invalid ticket");
+    if (token.ends_with('!')) return kz::failure("invalid ticket");
     established_ = token.ends_with('T') || token.ends_with('M');
     return token.ends_with('T') ? "" : "reply";
   }
@@ -33,7 +33,7 @@ class FakeContext final : public GssContext {
   }
   Token unwrap(std::string_view token) override {
     KZ_ASSERT(established_);
-    return token.starts_with('S') ? Token(token.substr(1)) : std::unexpected("invalid signature");
+    return token.starts_with('S') ? Token(token.substr(1)) : kz::failure("invalid signature");
   }
 
  private:

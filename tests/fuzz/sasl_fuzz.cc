@@ -16,7 +16,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       (void)zk::jaas_kerberos(*file, section);
     }
   } else {
-    KZ_ASSERT(!file.error().empty());
+    KZ_ASSERT(!file.error().text().empty());
   }
   (void)zk::parse_jaas_config(text);
 

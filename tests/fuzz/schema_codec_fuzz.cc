@@ -12,12 +12,12 @@ namespace {
 using namespace kz::schema;
 
 // Valid text may exceed the limits of the parser.
-void check_is_json(const SchemaResult<std::string>& text) {
+void check_is_json(const kz::Fallible<std::string>& text) {
   const auto json = Json::parse(text.value_or("null"));
-  KZ_ASSERT(json || json.error().contains("too deep") || json.error().contains("too large"));
+  KZ_ASSERT(json || json.error().text().contains("too deep") || json.error().text().contains("too large"));
 }
 
-void exercise(const SchemaResult<std::unique_ptr<Codec>>& compiled, std::string_view input) {
+void exercise(const kz::Fallible<std::unique_ptr<Codec>>& compiled, std::string_view input) {
   if (!compiled) return;
   const Codec& codec = **compiled;
   const auto decoded = codec.decode(input, {0});
@@ -27,7 +27,7 @@ void exercise(const SchemaResult<std::unique_ptr<Codec>>& compiled, std::string_
     if (!data) continue;
     // Defaults can take the data beyond the limits of the decoder.
     const auto again = codec.decode(*data, {0});
-    KZ_ASSERT(again || again.error().contains("more than") || again.error().contains("too large"));
+    KZ_ASSERT(again || again.error().text().contains("more than") || again.error().text().contains("too large"));
   }
 }
 

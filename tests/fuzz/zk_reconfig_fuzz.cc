@@ -55,7 +55,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     const auto accepted = reconfigured(request, 0x200000001, kMembership, {alone, alone});
     if (!accepted) continue;
     KZ_ASSERT(accepted->version == 0x200000001 && !accepted->empty());
-    KZ_ASSERT(accepted->conflict().empty() && check_quorum_config(*accepted).empty());
+    KZ_ASSERT(accepted->check_conflicts() && check_quorum_config(*accepted));
     const auto again = parse_quorum_config(accepted->text());
     KZ_ASSERT(again.has_value() && again->text() == accepted->text());
     const auto kept = parse_quorum_config(dynamic_config_text(*accepted, true));

@@ -37,7 +37,12 @@ def positional_lists(sources):
             first_boolean.setdefault(struct[1], {})[path] = booleans[0] if len(booleans) > 1 else None
     for path, before, inside in found:
         values = [value.strip() for value in inside.split(",")]
-        if ";" in inside or not inside.strip() or values[0].startswith(".") or re.search(r"( : |std::array \w+)$", before):
+        if (
+            ";" in inside
+            or not inside.strip()
+            or values[0].startswith(".")
+            or re.search(r"( : |std::array \w+)$", before)
+        ):
             continue
         named = re.search(r"\b([A-Z]\w*)(?: \w+(?: = )?)?$", before)
         structs = first_boolean.get(named and named[1], {})

@@ -7,6 +7,7 @@
 
 #include "cmd/container/mapping/broker_security.h"
 #include "cmd/container/mapping/data_directories.h"
+#include "core/base/failure.h"
 #include "core/broker/topic_name.h"
 #include "core/config/environment.h"
 #include "core/config/internal_replication.h"
@@ -28,7 +29,7 @@ std::optional<Setting> take_command(Mapper& mapper, Mapper::Names names) {
   if (!command) return std::nullopt;
   const auto output = mapper.host.output_of(command->value);
   if (output && !trim(*output).empty()) return Setting{std::string(trim(*output)), command->source};
-  mapper.reject("{}: `{}` {}", command->source, command->value, output ? "printed nothing" : output.error());
+  mapper.reject("{}: `{}` {}", command->source, command->value, output ? "printed nothing" : output.error().text());
   return std::nullopt;
 }
 
@@ -300,7 +301,7 @@ void complete_listeners(Settings& config, bool kraft, bool single_node) {
 }
 
 // Returns the listeners that the broker opens. The error is Kafka's message.
-std::expected<std::vector<kafka::Endpoint>, std::string> open_listeners(const Settings& config) {
+Fallible<std::vector<kafka::Endpoint>> open_listeners(const Settings& config) {
   const std::string protocols = config.contains(kProtocolMap) ? value_of(config, kProtocolMap)
                                                               : config::find_broker_key(kProtocolMap)->default_value;
   auto listeners = config::parse_listeners(value_of(config, "listeners"), protocols, true);
@@ -398,7 +399,7 @@ ServerPlan map_broker(Mapper& mapper, const std::string& default_zookeeper) {
   if (const auto listeners = open_listeners(config)) {
     map_broker_security(mapper, broker, *listeners);
   } else {
-    mapper.reject("listeners ({}): {}", config.at("listeners").source, listeners.error());
+    mapper.reject("listeners ({}): {}", config.at("listeners").source, listeners.error().text());
   }
   map_topics(mapper, broker, kraft);
   return broker;

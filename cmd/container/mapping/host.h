@@ -1,9 +1,10 @@
 // Host: everything that the mapping of container variables may learn about its container.
 #pragma once
 #include <cstdint>
-#include <expected>
 #include <string>
 #include <vector>
+
+#include "core/base/failure.h"
 
 namespace kz::cmd::container {
 
@@ -21,7 +22,7 @@ class Host {
   virtual ~Host() = default;
   virtual bool exists(const std::string& path) const = 0;
   // The error is the reason, such as "permission denied".
-  virtual std::expected<std::string, std::string> read(const std::string& path) const = 0;
+  virtual Fallible<std::string> read(const std::string& path) const = 0;
   // Returns the sorted names in a directory, or nothing if it cannot be read.
   virtual std::vector<std::string> list(const std::string& directory) const = 0;
   // The path need not exist. A mount on /tmp is not meant for data, so it applies only to /tmp itself.
@@ -31,7 +32,7 @@ class Host {
   // Whether another process holds a lock on the file.
   virtual bool is_locked(const std::string& path) const = 0;
   // Runs a shell command and returns its standard output. The error says how it ended.
-  virtual std::expected<std::string, std::string> output_of(const std::string& command) const = 0;
+  virtual Fallible<std::string> output_of(const std::string& command) const = 0;
   virtual std::string hostname() const = 0;
   // Where this process writes a generated file: in /etc/kafka if that is writable, or else in a temporary directory.
   virtual std::string generated_path(const std::string& name) const = 0;

@@ -33,7 +33,7 @@ bool set_topic_field(admin::NewTopic& topic, const std::string& key, const std::
 
 }  // namespace
 
-std::expected<std::vector<admin::NewTopic>, std::string> parse_topic_file(std::string_view text) {
+Fallible<std::vector<admin::NewTopic>> parse_topic_file(std::string_view text) {
   std::vector<admin::NewTopic> topics;
   size_t config_column = std::string_view::npos;  // of the "config" key, while its entries follow
   for (int number = 1; !text.empty(); ++number) {
@@ -48,7 +48,7 @@ std::expected<std::vector<admin::NewTopic>, std::string> parse_topic_file(std::s
       if (content == "-") continue;
     }
     const size_t column = line.find_first_not_of(" -"), colon = line.find(':');
-    const auto invalid = std::unexpected(fmt::format(
+    const auto invalid = failure(fmt::format(
         "line {}: expected name, partitions, replicationFactor or config of a list item, one per line", number));
     if (topics.empty() || colon == std::string_view::npos) return invalid;
     const std::string key = yaml_scalar(line.substr(column, colon - column)),
@@ -61,7 +61,7 @@ std::expected<std::vector<admin::NewTopic>, std::string> parse_topic_file(std::s
     config_column = key == "config" ? column : std::string_view::npos;
   }
   if (std::ranges::any_of(topics, [](const admin::NewTopic& topic) { return topic.name.empty(); })) {
-    return std::unexpected("a topic has no name");
+    return failure("a topic has no name");
   }
   return topics;
 }

@@ -7,16 +7,16 @@
 //         cleanup.policy: compact
 // Source: TopicSpec.java of confluentinc/common-docker. A pure function.
 #pragma once
-#include <expected>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "core/admin/topics.h"
+#include "core/base/failure.h"
 
 namespace kz::cmd::container {
 
 // Other YAML syntax is an error, which starts with the line number.
-std::expected<std::vector<admin::NewTopic>, std::string> parse_topic_file(std::string_view text);
+Fallible<std::vector<admin::NewTopic>> parse_topic_file(std::string_view text);
 
 }  // namespace kz::cmd::container

@@ -238,7 +238,7 @@ std::string choose_myid(Mapper& mapper, ServerPlan& server, const std::optional<
   const bool is_usable = content && stored.find_first_not_of("0123456789") == std::string::npos;
   if (!is_usable && !overwrites && mapper.host.exists(path)) {
     mapper.reject("Cannot use {}: {}. Correct the file, or overwrite it with ZOOKEEPER_SERVER_ID", path,
-                  content ? "it does not hold a number" : content.error());
+                  content ? "it does not hold a number" : content.error().text());
     return "1";
   }
   if (given && !parse_count(given->value)) mapper.reject("{}={}: expected a number", given->source, given->value);

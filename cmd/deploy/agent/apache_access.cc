@@ -54,26 +54,24 @@ Settings listener_settings(Settings settings) {
 
 // A client reads its token file at each login, when the agent is root again. This copies the file to memory with the
 // present permissions, and returns a URL of the copy. All calls share one file descriptor, so earlier URLs stay valid.
-std::expected<std::string, std::string> open_token_file(const std::string& path) {
+Fallible<std::string> open_token_file(const std::string& path) {
   static FileDescriptor shared;
   const auto token = read_text(path, UntrustedFiles::kBytesMax);
-  if (!token)
-    return std::unexpected("cannot read " + path + ": it must be a small file that the broker's user can read");
+  if (!token) return failure("cannot read " + path + ": it must be a small file that the broker's user can read");
   FileDescriptor file(::memfd_create("token", MFD_CLOEXEC));
   if (!file || ::write(file.get(), token->data(), token->size()) != std::ssize(*token) ||
       (shared && ::dup3(file.get(), shared.get(), O_CLOEXEC) < 0)) {
-    return std::unexpected(file_failure("copy", path, errno).error().message);
+    return failure(file_failure("copy", path, errno).error().what());
   }
   if (!shared) shared = std::move(file);
   return fmt::format("file:/proc/self/fd/{}", shared.get());
 }
 
 // The settings, environment and working directory are those of a broker. Errors are messages without secrets.
-std::expected<Settings, std::string> secured_properties(Settings settings, const Variables& variables,
-                                                        const std::string& directory, const kafka::Endpoint& endpoint) {
+Fallible<Settings> secured_properties(Settings settings, const Variables& variables, const std::string& directory,
+                                      const kafka::Endpoint& endpoint) {
   KZ_RETURN_IF_ERROR(cmd::resolve_variables(settings));
-  if (const auto parsed = config::KafkaConfig::from(settings); !parsed)
-    return std::unexpected(parsed.error().to_string());
+  if (const auto parsed = config::KafkaConfig::from(settings); !parsed) return failure(parsed.error().to_string());
   KZ_TRY(zk::SystemProperties system, server_system_properties(variables, directory));
   KZ_TRY(const zk::JaasFile jaas, cmd::load_jaas_file(system));
   const config::BrokerConfigs configs(std::move(settings));
@@ -106,7 +104,7 @@ std::expected<Settings, std::string> secured_properties(Settings settings, const
 
 }  // namespace
 
-DeployResult<KafkaAccess> inter_broker_access(const AgentSession& session) {
+Fallible<KafkaAccess> inter_broker_access(const AgentSession& session) {
   const HostSpec& host = session.host;
   if (!host.broker) return KafkaAccess();
   const ReleaseStore store({.cluster = session.cluster.name, .host = host, .role = Role::kBroker});

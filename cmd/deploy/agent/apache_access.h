@@ -13,6 +13,6 @@ struct KafkaAccess {
 };
 
 // Returns the security settings; none if the host has no broker yet. Call it on the agent's main thread.
-DeployResult<KafkaAccess> inter_broker_access(const AgentSession& session);
+Fallible<KafkaAccess> inter_broker_access(const AgentSession& session);
 
 }  // namespace kz::deploy

@@ -33,7 +33,7 @@ bool is_in_apache_install(const ApacheInstall& install, const std::string& path)
 
 }  // namespace
 
-DeployResult<ApachePaths> copy_apache_files(AgentSession& session, const CopyApacheFiles& request) {
+Fallible<ApachePaths> copy_apache_files(AgentSession& session, const CopyApacheFiles& request) {
   const HostSpec& host = session.host;
   const ApacheInstall* install = host.has(request.role) ? apache_install(host, request.role) : nullptr;
   if (install == nullptr)

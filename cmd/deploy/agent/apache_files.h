@@ -8,7 +8,7 @@
 
 namespace kz::deploy {
 
-DeployResult<ApachePaths> copy_apache_files(AgentSession& session, const CopyApacheFiles& request);
+Fallible<ApachePaths> copy_apache_files(AgentSession& session, const CopyApacheFiles& request);
 // See ServerFacts::apache_copies.
 std::vector<std::string> copied_apache_files(const HostSpec& host, Role role);
 

@@ -32,7 +32,7 @@ namespace {
 // kz doctor reads the configuration from memory, so that no file with its secrets is left behind.
 constexpr std::string_view kDoctorInput = "/proc/self/fd/0";
 
-DeployResult<ApacheMachine> find_apache_servers(AgentSession&, const FindApacheServers&) {
+Fallible<ApacheMachine> find_apache_servers(AgentSession&, const FindApacheServers&) {
   ApacheMachine machine;
   machine.identity = read_text("/proc/sys/kernel/random/boot_id").value_or("") + read_link("/proc/self/ns/pid");
   for (const ApacheProcess& process : list_apache_processes()) {
@@ -60,7 +60,7 @@ std::string with_config_name(std::string text, const std::string& config) {
 }
 
 // Returns the problems and the warnings.
-DeployResult<cmd::Findings> run_doctor_for(const Release& release, const ApacheInstall& install, bool offline) {
+Fallible<cmd::Findings> run_doctor_for(const Release& release, const ApacheInstall& install, bool offline) {
   const FileDescriptor input(::memfd_create("config", MFD_CLOEXEC));
   const std::string& config = release.files.at(config_file_name(release.role));
   if (!input || ::write(input.get(), config.data(), config.size()) != std::ssize(config)) {
@@ -119,7 +119,7 @@ std::vector<std::string> other_starters(Role role, const ApacheInstall& install)
   return paths;
 }
 
-DeployResult<cmd::Findings> check_replacement(AgentSession& session, const CheckReplacement& request) {
+Fallible<cmd::Findings> check_replacement(AgentSession& session, const CheckReplacement& request) {
   const Role role = request.release.role;
   const ApacheInstall* install = session.host.has(role) ? apache_install(session.host, role) : nullptr;
   if (install == nullptr || !request.release.files.contains(config_file_name(role))) {

@@ -214,8 +214,7 @@ std::vector<std::string> kerberos_files_of(const ApacheLaunch& launch, const std
 
 }  // namespace
 
-std::expected<zk::SystemProperties, std::string> server_system_properties(const Variables& variables,
-                                                                          const std::string& directory) {
+Fallible<zk::SystemProperties> server_system_properties(const Variables& variables, const std::string& directory) {
   const cmd::VariableLookup lookup = [&](const char* name) { return setting_or(variables, name); };
   KZ_TRY(zk::SystemProperties system, cmd::load_system_properties(cmd::Launcher::kKafkaServer, lookup));
   if (system.contains(cmd::kJaasFileProperty))
@@ -278,7 +277,7 @@ std::optional<ApacheProcess> find_apache_process(Role role, const ApacheInstall&
   return std::nullopt;
 }
 
-DeployResult<ApacheServer> inspect_apache_process(const ApacheProcess& process) {
+Fallible<ApacheServer> inspect_apache_process(const ApacheProcess& process) {
   const pid_t pid = process.identity.pid;
   const std::string what = fmt::format("Apache's {} (process {})", role_name(process.command.role), pid);
   if (process.directory.empty()) {
@@ -309,7 +308,7 @@ DeployResult<ApacheServer> inspect_apache_process(const ApacheProcess& process) 
   return server;
 }
 
-DeployResult<std::string> unit_of_apache_process(const ApacheProcess& process) {
+Fallible<std::string> unit_of_apache_process(const ApacheProcess& process) {
   const pid_t pid = process.identity.pid;
   std::vector<pid_t> own{pid};
   pid_t parent = parent_process(pid);

@@ -1,6 +1,5 @@
 // Finds Apache's servers among the processes of this host, and reads how they were started.
 #pragma once
-#include <expected>
 #include <optional>
 #include <string>
 #include <vector>
@@ -25,10 +24,10 @@ std::vector<ApacheProcess> list_apache_processes();
 std::optional<ApacheProcess> find_apache_process(Role role, const ApacheInstall& install);
 
 // Fails if the process or its configuration cannot be read. ApacheInstall::unit stays empty.
-DeployResult<ApacheServer> inspect_apache_process(const ApacheProcess& process);
+Fallible<ApacheServer> inspect_apache_process(const ApacheProcess& process);
 // Returns the systemd unit that runs this process and nothing else, or an empty string. Fails if another supervisor
 // would restart the process.
-DeployResult<std::string> unit_of_apache_process(const ApacheProcess& process);
+Fallible<std::string> unit_of_apache_process(const ApacheProcess& process);
 
 // Returns a hash of what decides the server's options: its start scripts, and the command and variables of its unit.
 std::string launch_sources_id(Role role, const ApacheInstall& install);
@@ -45,7 +44,6 @@ std::string apache_start_script(Role role, const std::string& home);
 
 // The system properties of a kz server with these variables and this working directory. It reads files, so call it
 // with the permissions of the server's user.
-std::expected<zk::SystemProperties, std::string> server_system_properties(const Variables& variables,
-                                                                          const std::string& directory);
+Fallible<zk::SystemProperties> server_system_properties(const Variables& variables, const std::string& directory);
 
 }  // namespace kz::deploy

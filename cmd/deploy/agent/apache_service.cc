@@ -39,7 +39,7 @@ class ApacheService final : public Service {
 
   std::string name() const override { return "apache"; }
 
-  DeployResult<ServiceState> state() override {
+  Fallible<ServiceState> state() override {
     if (!process_) process_ = find_apache_process(server_.role, install_);
     if (process_ && is_alive(process_->identity)) return state_of_process();
     if (std::exchange(process_, std::nullopt)) started_at_.reset();
@@ -59,7 +59,7 @@ class ApacheService final : public Service {
     return current;
   }
 
-  DeployResult<void> enable() override {
+  Fallible<void> enable() override {
     if (install_.unit.empty()) return {};
     KZ_TRY(const bool removed, remove_path(drop_in_path()));
     if (!removed) return {};
@@ -68,7 +68,7 @@ class ApacheService final : public Service {
     return {};
   }
 
-  DeployResult<void> disable() override {
+  Fallible<void> disable() override {
     if (install_.unit.empty()) return {};
     KZ_TRY(const bool written, block_while_exists(drop_in_path()));
     if (!written) return {};
@@ -78,12 +78,12 @@ class ApacheService final : public Service {
     return {};
   }
 
-  DeployResult<void> follow_selection() override {
+  Fallible<void> follow_selection() override {
     if (!install_.unit.empty()) KZ_RETURN_IF_ERROR(block_while_exists(current_binary(server_.host, server_.role)));
     return {};
   }
 
-  DeployResult<void> start() override {
+  Fallible<void> start() override {
     stopping_ = false;
     launch_.reset();
     process_ = find_apache_process(server_.role, install_);
@@ -97,7 +97,7 @@ class ApacheService final : public Service {
     return {};
   }
 
-  DeployResult<void> stop(bool kill) override {
+  Fallible<void> stop(bool kill) override {
     if (!process_) process_ = find_apache_process(server_.role, install_);
     if (process_ && !stopping_) KZ_RETURN_IF_ERROR(save_launch(*process_));
     if (!path_exists(saved_apache_path(server_.host, server_.role))) {
@@ -119,7 +119,7 @@ class ApacheService final : public Service {
     return {};
   }
 
-  DeployResult<LogChunk> read_log(int32_t line_count, const std::string& cursor) override {
+  Fallible<LogChunk> read_log(int32_t line_count, const std::string& cursor) override {
     if (!launch_) launch_ = describe_apache_server(server_.host, server_.role, install_).launch;
     if (launch_->log_file.empty() && !install_.unit.empty()) return read_journal(install_.unit, line_count, cursor);
     if (launch_->log_file.empty())
@@ -133,7 +133,7 @@ class ApacheService final : public Service {
   std::string drop_in_path() const { return drop_in_dir() + "/replaced-by-kz.conf"; }
 
   // Keeps the unit from starting while `path` exists. Returns false if nothing changed.
-  DeployResult<bool> block_while_exists(const std::string& path) const {
+  Fallible<bool> block_while_exists(const std::string& path) const {
     KZ_RETURN_IF_ERROR(make_directory(drop_in_dir()));
     const std::string text = fmt::format(
         "# Written by kz deploy. kz has replaced this server, and uses its ports and its data.\n"
@@ -171,7 +171,7 @@ class ApacheService final : public Service {
     return current;
   }
 
-  DeployResult<void> save_launch(const ApacheProcess& process) {
+  Fallible<void> save_launch(const ApacheProcess& process) {
     KZ_TRY(const ApacheServer running, inspect_apache_process(process));
     launch_ = running.launch;
     if (install_.unit.empty())
@@ -179,7 +179,7 @@ class ApacheService final : public Service {
     return save_apache_server(server_.host, running);
   }
 
-  DeployResult<Program> start_program(const ApacheLaunch& saved) const {
+  Fallible<Program> start_program(const ApacheLaunch& saved) const {
     const std::string script = apache_start_script(server_.role, install_.home);
     if (script.empty()) {
       return failure(fmt::format("{}/bin has no start script for Apache's {}", install_.home, role_name(server_.role)),
@@ -205,7 +205,7 @@ class ApacheService final : public Service {
     return program;
   }
 
-  DeployResult<void> run_start_script() {
+  Fallible<void> run_start_script() {
     KZ_TRY(const Program program, start_program(describe_apache_server(server_.host, server_.role, install_).launch));
     remove_pid_file();
     KZ_TRY(const ProgramResult result, run_program(program));
@@ -228,7 +228,7 @@ std::unique_ptr<Service> make_apache_service(const LocalServer& server, const Ap
   return std::make_unique<ApacheService>(server, install);
 }
 
-DeployResult<void> save_apache_server(const HostSpec& host, const ApacheServer& server) {
+Fallible<void> save_apache_server(const HostSpec& host, const ApacheServer& server) {
   KZ_RETURN_IF_ERROR(make_directory(role_dir(host, server.role)));
   KZ_RETURN_IF_ERROR(write_text(saved_apache_path(host, server.role),
                                 boost::json::serialize(boost::json::value_from(server)), {.permissions = 0600}));

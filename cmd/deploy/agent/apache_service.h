@@ -19,7 +19,7 @@ std::unique_ptr<Service> make_apache_service(const LocalServer& server, const Ap
 // gone.
 ApacheServer describe_apache_server(const HostSpec& host, Role role, const ApacheInstall& install);
 // Keeps the description on the host for describe_apache_server().
-DeployResult<void> save_apache_server(const HostSpec& host, const ApacheServer& server);
+Fallible<void> save_apache_server(const HostSpec& host, const ApacheServer& server);
 // Whether the server is stopped, and its scripts or its unit have changed since its launch was saved.
 bool is_saved_launch_outdated(const HostSpec& host, Role role, const ApacheInstall& install);
 

@@ -35,23 +35,23 @@ std::vector<BrokerId> canary_replicas(BrokerId leader, const std::map<BrokerId, 
 }
 
 // Returns false if the cluster does not allow deleting topics.
-DeployResult<bool> delete_canary_topic(cmd::AdminSession& kafka) {
+Fallible<bool> delete_canary_topic(cmd::AdminSession& kafka) {
   const auto deleted = kafka.run(admin::delete_topics, std::vector<std::string>{kCanaryTopic});
   if (deleted || deleted.error().code == admin::AdminErrc::kNotFound) return true;
   if (deleted.error().kafka_error == kafka::ErrorCode::kTopicDeletionDisabled) return false;
   return kafka_failure(fmt::format("delete the topic {}", kCanaryTopic), deleted.error());
 }
 
-DeployResult<client::Partitions> canary_partitions(cmd::AdminSession& kafka) {
+Fallible<client::Partitions> canary_partitions(cmd::AdminSession& kafka) {
   KZ_TRY(admin::Topics topics,
          to_outcome("read the metadata", kafka.run(admin::find_topics, std::set<std::string>{kCanaryTopic})));
   return std::move(topics[kCanaryTopic].partitions);
 }
 
 // Adds a partition to the existing topic for each broker that is the preferred leader of none.
-DeployResult<void> extend_canary_topic(cmd::AdminSession& kafka, const std::vector<int32_t>& brokers) {
+Fallible<void> extend_canary_topic(cmd::AdminSession& kafka, const std::vector<int32_t>& brokers) {
   KZ_TRY(const client::Partitions partitions, canary_partitions(kafka));
-  if (partitions.empty()) return failure("the canary topic has no metadata", "", FailureKind::kUnavailable);
+  if (partitions.empty()) return failure("the canary topic has no metadata", "", Errc::kUnavailable);
   std::vector<std::vector<BrokerId>> added;
   for (const BrokerId broker : brokers) {
     const auto prefers = [broker](const auto& entry) {
@@ -67,7 +67,7 @@ DeployResult<void> extend_canary_topic(cmd::AdminSession& kafka, const std::vect
                     kafka.run(admin::add_partitions, admin::AddPartitionsPlan{{kCanaryTopic, total, added}}));
 }
 
-DeployResult<void> create_canary_topic(cmd::AdminSession& kafka, const std::vector<int32_t>& brokers) {
+Fallible<void> create_canary_topic(cmd::AdminSession& kafka, const std::vector<int32_t>& brokers) {
   // The cluster's defaults must not reject the record.
   admin::NewTopic topic{.name = kCanaryTopic, .configs = {{"cleanup.policy", "delete"}, {"min.insync.replicas", "1"}}};
   int32_t partition = 0;
@@ -78,11 +78,10 @@ DeployResult<void> create_canary_topic(cmd::AdminSession& kafka, const std::vect
   }
   KZ_TRY(const bool deleted, delete_canary_topic(kafka));
   if (!deleted) return extend_canary_topic(kafka, brokers);
-  return failure(fmt::format("the topic {} of an earlier run is being deleted", kCanaryTopic), "",
-                 FailureKind::kUnavailable);
+  return failure(fmt::format("the topic {} of an earlier run is being deleted", kCanaryTopic), "", Errc::kUnavailable);
 }
 
-DeployResult<int32_t> await_canary_partition(cmd::AdminSession& kafka, BrokerId broker) {
+Fallible<int32_t> await_canary_partition(cmd::AdminSession& kafka, BrokerId broker) {
   const auto deadline = std::chrono::steady_clock::now() + kCanaryMetadataTimeout;
   while (std::chrono::steady_clock::now() < deadline) {
     KZ_TRY(const client::Partitions partitions, canary_partitions(kafka));
@@ -92,17 +91,17 @@ DeployResult<int32_t> await_canary_partition(cmd::AdminSession& kafka, BrokerId 
     std::this_thread::sleep_for(kCanaryRetryPause);
   }
   return failure(fmt::format("broker {} does not become the leader of a partition of {}", broker, kCanaryTopic), "",
-                 FailureKind::kUnavailable);
+                 Errc::kUnavailable);
 }
 
 // A broker that has not yet received the new topic reports it as missing.
 std::unexpected<Failure> canary_failure(const std::string& action, const admin::AdminError& error) {
   std::unexpected<Failure> result = kafka_failure(action, error);
-  if (error.code == admin::AdminErrc::kNotFound) result.error().kind = FailureKind::kUnavailable;
+  if (error.code == admin::AdminErrc::kNotFound) result.error().code = Errc::kUnavailable;
   return result;
 }
 
-DeployResult<void> send_canary_record(cmd::AdminSession& kafka, BrokerId broker) {
+Fallible<void> send_canary_record(cmd::AdminSession& kafka, BrokerId broker) {
   KZ_TRY(const int32_t partition, await_canary_partition(kafka, broker));
   const admin::NewRecord record{.partition = partition, .value = fmt::format("broker {} at {}", broker, wall_ms())};
   const auto produced = kafka.run(admin::produce_records, {.topic = kCanaryTopic, .records = {record}});
@@ -121,15 +120,15 @@ DeployResult<void> send_canary_record(cmd::AdminSession& kafka, BrokerId broker)
 
 }  // namespace
 
-DeployResult<void> run_canary(cmd::AdminSession& kafka, const std::vector<int32_t>& brokers) {
+Fallible<void> run_canary(cmd::AdminSession& kafka, const std::vector<int32_t>& brokers) {
   for (const BrokerId broker : brokers) {
     if (kafka.brokers().contains(broker)) continue;
-    return failure(fmt::format("broker {} is not registered", broker), "", FailureKind::kUnavailable);
+    return failure(fmt::format("broker {} is not registered", broker), "", Errc::kUnavailable);
   }
   KZ_RETURN_IF_ERROR(create_canary_topic(kafka, brokers));
-  DeployResult<void> sent;
+  Fallible<void> sent;
   for (size_t i = 0; sent && i < brokers.size(); ++i) sent = send_canary_record(kafka, brokers[i]);
-  const DeployResult<bool> deleted = delete_canary_topic(kafka);
+  const Fallible<bool> deleted = delete_canary_topic(kafka);
   KZ_RETURN_IF_ERROR(sent);
   KZ_RETURN_IF_ERROR(deleted);
   return {};

@@ -37,7 +37,7 @@ int64_t certificate_clock_ms() {
 std::string admin_password_path(const HostSpec& host) { return tls_dir(host) + "/admin.password"; }
 
 // A missing file is empty. An unreadable one is a failure, because the plan would otherwise replace it.
-DeployResult<std::string> read_tls_file(const std::string& path) {
+Fallible<std::string> read_tls_file(const std::string& path) {
   if (auto text = read_text(path)) return std::move(*text);
   const int error = ::access(path.c_str(), R_OK) == 0 ? EIO : errno;
   if (error == ENOENT) return std::string();
@@ -45,13 +45,13 @@ DeployResult<std::string> read_tls_file(const std::string& path) {
 }
 
 // The directory belongs to the agent, so that the user of the servers cannot replace the files in it.
-DeployResult<bool> write_tls_file(const HostSpec& host, const std::string& path, std::string_view text, FileMode mode) {
+Fallible<bool> write_tls_file(const HostSpec& host, const std::string& path, std::string_view text, FileMode mode) {
   KZ_RETURN_IF_ERROR(make_directory(tls_dir(host)));
   return write_text(path, text, mode);
 }
 
 // Returns the contents of the CA key files by path.
-DeployResult<std::map<std::string, std::string>> read_authority_keys(const HostSpec& host) {
+Fallible<std::map<std::string, std::string>> read_authority_keys(const HostSpec& host) {
   std::map<std::string, std::string> keys;
   for (const std::string& name : list_directory(tls_dir(host))) {
     if (!name.starts_with("ca-") || !name.ends_with(".key")) continue;
@@ -62,13 +62,13 @@ DeployResult<std::map<std::string, std::string>> read_authority_keys(const HostS
 }
 
 bool is_host_key_protected(const HostSpec& host) {
-  const DeployResult<Account> account = find_account(host.user);
+  const Fallible<Account> account = find_account(host.user);
   struct stat info{};
   return account && ::stat(key_store_path(host).c_str(), &info) == 0 && info.st_uid == account->uid &&
          (info.st_mode & (S_IRWXG | S_IRWXO)) == 0;
 }
 
-DeployResult<CertificateFacts> gather_certificate_facts(AgentSession& session, const GatherCertificates&) {
+Fallible<CertificateFacts> gather_certificate_facts(AgentSession& session, const GatherCertificates&) {
   CertificateFacts facts;
   facts.clock_ms = certificate_clock_ms();
   KZ_TRY(const std::string trust_store, read_tls_file(trust_store_path(session.host)));
@@ -84,7 +84,7 @@ DeployResult<CertificateFacts> gather_certificate_facts(AgentSession& session, c
   return facts;
 }
 
-DeployResult<Authority> create_authority(AgentSession& session, const CreateAuthority& request) {
+Fallible<Authority> create_authority(AgentSession& session, const CreateAuthority& request) {
   const std::string path = tls_dir(session.host) + "/" + authority_key_name(request.generation);
   KZ_TRY(const std::string existing, read_tls_file(path));
   if (read_signer(existing)) return failure("cannot create a CA: " + path + " exists", "run the same command again");
@@ -95,13 +95,13 @@ DeployResult<Authority> create_authority(AgentSession& session, const CreateAuth
   return std::move(*created);
 }
 
-DeployResult<std::vector<std::string>> export_authority_keys(AgentSession& session, const ExportAuthorityKeys&) {
+Fallible<std::vector<std::string>> export_authority_keys(AgentSession& session, const ExportAuthorityKeys&) {
   KZ_TRY(const auto keys, read_authority_keys(session.host));
   const auto texts = std::views::values(keys);
   return std::vector<std::string>(texts.begin(), texts.end());
 }
 
-DeployResult<Done> import_authority_key(AgentSession& session, const ImportAuthorityKey& request) {
+Fallible<Done> import_authority_key(AgentSession& session, const ImportAuthorityKey& request) {
   const std::optional<Authority> signer = read_signer(request.key);
   if (!signer) return failure("the key of the CA is invalid");
   const std::string path = tls_dir(session.host) + "/" + authority_key_name(signer->generation);
@@ -112,7 +112,7 @@ DeployResult<Done> import_authority_key(AgentSession& session, const ImportAutho
   return Done{changed};
 }
 
-DeployResult<Done> set_trust(AgentSession& session, const SetTrust& request) {
+Fallible<Done> set_trust(AgentSession& session, const SetTrust& request) {
   const std::string text = trust_store_text(request.trusted);
   if (request.trusted.empty() || read_authorities(text) != request.trusted) {
     return failure("the new trust store is empty or invalid");
@@ -128,7 +128,7 @@ DeployResult<Done> set_trust(AgentSession& session, const SetTrust& request) {
   return done;
 }
 
-DeployResult<std::string> sign_certificate(AgentSession& session, const SignCertificate& request) {
+Fallible<std::string> sign_certificate(AgentSession& session, const SignCertificate& request) {
   KZ_TRY(const auto keys, read_authority_keys(session.host));
   for (const auto& [path, text] : keys) {
     const std::optional<Authority> signer = read_signer(text);
@@ -139,11 +139,11 @@ DeployResult<std::string> sign_certificate(AgentSession& session, const SignCert
 }
 
 // Checks the staged key store, and makes it the current one.
-DeployResult<void> activate_key_store(const HostSpec& host, const std::string& staged) {
+Fallible<void> activate_key_store(const HostSpec& host, const std::string& staged) {
   tls::Settings settings = host_tls_settings(host);
   settings.key_store.location = staged;
   if (const auto tried = net::try_handshake(settings, settings); !tried) {
-    return failure("the new certificate cannot be used: " + tried.error(),
+    return failure("the new certificate cannot be used: " + tried.error().text(),
                    "check the clocks of the hosts, and `kz deploy certs status`");
   }
   KZ_TRY(const Account account, find_account(host.user));
@@ -157,23 +157,23 @@ DeployResult<void> activate_key_store(const HostSpec& host, const std::string& s
   return {};
 }
 
-DeployResult<Done> install_key_store(const HostSpec& host, const std::string& text) {
+Fallible<Done> install_key_store(const HostSpec& host, const std::string& text) {
   if (!read_host_certificate(text)) return failure("the new certificate does not belong to the requested key");
   const std::string staged = key_store_path(host) + ".new";
   KZ_RETURN_IF_ERROR(write_tls_file(host, staged, text, kSecretFileMode));
-  if (const DeployResult<void> activated = activate_key_store(host, staged); !activated) {
+  if (const Fallible<void> activated = activate_key_store(host, staged); !activated) {
     (void)remove_path(staged);
     return std::unexpected(activated.error());
   }
   return Done{true};
 }
 
-DeployResult<std::string> read_stored_password(AgentSession& session, const ReadAdminPassword&) {
+Fallible<std::string> read_stored_password(AgentSession& session, const ReadAdminPassword&) {
   KZ_TRY(const std::string text, read_tls_file(admin_password_path(session.host)));
   return std::string(trim(text));
 }
 
-DeployResult<Done> store_password(AgentSession& session, const StoreAdminPassword& request) {
+Fallible<Done> store_password(AgentSession& session, const StoreAdminPassword& request) {
   const std::string path = admin_password_path(session.host);
   KZ_TRY(const bool changed, write_tls_file(session.host, path, request.password + "\n", kSecretFileMode));
   return Done{changed};
@@ -204,12 +204,12 @@ void add_certificate_handlers(Handlers& handlers) {
   handlers.add<StoreAdminPassword>(Access::kChange, store_password);
 
   const auto pending_key = std::make_shared<std::string>();
-  handlers.add<RequestCertificate>(
-      Access::kChange, [pending_key](AgentSession&, const RequestCertificate&) -> DeployResult<std::string> {
-        KZ_TRY(KeyAndRequest generated, generate_key_and_request());
-        *pending_key = std::move(generated.key);
-        return std::move(generated.request);
-      });
+  handlers.add<RequestCertificate>(Access::kChange,
+                                   [pending_key](AgentSession&, const RequestCertificate&) -> Fallible<std::string> {
+                                     KZ_TRY(KeyAndRequest generated, generate_key_and_request());
+                                     *pending_key = std::move(generated.key);
+                                     return std::move(generated.request);
+                                   });
   handlers.add<InstallCertificate>(Access::kChange,
                                    [pending_key](AgentSession& session, const InstallCertificate& request) {
                                      return install_key_store(session.host, *pending_key + request.certificate);

@@ -15,9 +15,8 @@ void add_certificate_handlers(Handlers& handlers);
 tls::Settings host_tls_settings(const HostSpec& host);
 
 // The handlers that use the network.
-DeployResult<std::vector<ServedCertificate>> probe_certificates(AgentSession& session,
-                                                                const ProbeCertificates& request);
-DeployResult<std::string> create_scram_user(AgentSession& session, const CreateUser& request);
-DeployResult<bool> check_scram_login(AgentSession& session, const CheckLogin& request);
+Fallible<std::vector<ServedCertificate>> probe_certificates(AgentSession& session, const ProbeCertificates& request);
+Fallible<std::string> create_scram_user(AgentSession& session, const CreateUser& request);
+Fallible<bool> check_scram_login(AgentSession& session, const CheckLogin& request);
 
 }  // namespace kz::deploy

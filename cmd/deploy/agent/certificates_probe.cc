@@ -81,9 +81,9 @@ std::optional<ServedCertificate> probe_tls_port(const net::TlsContext& context, 
 
 }  // namespace
 
-DeployResult<std::vector<ServedCertificate>> probe_certificates(AgentSession& session, const ProbeCertificates&) {
+Fallible<std::vector<ServedCertificate>> probe_certificates(AgentSession& session, const ProbeCertificates&) {
   const auto context = net::TlsContext::make(host_tls_settings(session.host), net::TlsSide::kClient);
-  if (!context) return failure(context.error(), "run `kz deploy apply`");
+  if (!context) return failure(context.error().text(), "run `kz deploy apply`");
   std::vector<ServedCertificate> ports;
   for (const uint16_t port : tls_ports(session.host)) {
     if (auto served = probe_tls_port(**context, session.host.address, port)) ports.push_back(std::move(*served));

@@ -22,7 +22,7 @@ namespace {
 constexpr size_t kScramSecretBytes = 24;
 constexpr int32_t kScramLoginTimeoutMs = 3000;
 
-DeployResult<void> allow_everything(cmd::AdminSession& connection, const std::string& user) {
+Fallible<void> allow_everything(cmd::AdminSession& connection, const std::string& user) {
   for (const kafka::ResourceType type : {kafka::ResourceType::kCluster, kafka::ResourceType::kTopic,
                                          kafka::ResourceType::kGroup, kafka::ResourceType::kTransactionalId}) {
     admin::AclChange change;
@@ -36,7 +36,7 @@ DeployResult<void> allow_everything(cmd::AdminSession& connection, const std::st
 
 }  // namespace
 
-DeployResult<std::string> create_scram_user(AgentSession& session, const CreateUser& request) {
+Fallible<std::string> create_scram_user(AgentSession& session, const CreateUser& request) {
   KZ_RETURN_IF_ERROR(check_user_name(request.user));
   KZ_TRY(const auto connection, connect_to_kafka(session));
   if (!request.replace) {
@@ -61,7 +61,7 @@ DeployResult<std::string> create_scram_user(AgentSession& session, const CreateU
   return password;
 }
 
-DeployResult<bool> check_scram_login(AgentSession& session, const CheckLogin& request) {
+Fallible<bool> check_scram_login(AgentSession& session, const CheckLogin& request) {
   if (!session.host.broker) return failure("this host has no broker");
   Settings properties = scram_client_settings(request.user, request.password);
   properties["bootstrap.servers"] = host_port_text(session.host.address, session.host.broker->port);
@@ -73,7 +73,7 @@ DeployResult<bool> check_scram_login(AgentSession& session, const CheckLogin& re
   if (described) return true;
   std::unexpected<Failure> failed = kafka_failure("log in as " + request.user, described.error());
   const bool rejected = described.error().code == admin::AdminErrc::kAuthentication;
-  if (rejected && failed.error().kind != FailureKind::kUnavailable) return false;
+  if (rejected && failed.error().code != Errc::kUnavailable) return false;
   return failed;
 }
 

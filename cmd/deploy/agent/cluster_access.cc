@@ -30,7 +30,7 @@ bool is_tls_failure(const admin::AdminError& error) {
 }
 
 // The properties include bootstrap.servers.
-DeployResult<KafkaAccess> kafka_access(const AgentSession& session) {
+Fallible<KafkaAccess> kafka_access(const AgentSession& session) {
   KafkaAccess access;
   if (is_adopted(session.cluster)) {
     KZ_TRY(access, inter_broker_access(session));
@@ -42,7 +42,7 @@ DeployResult<KafkaAccess> kafka_access(const AgentSession& session) {
 }
 
 // The client loads its key store and its trust store here, and never again.
-DeployResult<std::unique_ptr<cmd::AdminSession>> open_as_reader(const KafkaAccess& access) {
+Fallible<std::unique_ptr<cmd::AdminSession>> open_as_reader(const KafkaAccess& access) {
   const UntrustedFiles key_stores;
   const ActingAs reader(access.reader);
   return open_admin_session(access.properties);
@@ -50,16 +50,16 @@ DeployResult<std::unique_ptr<cmd::AdminSession>> open_as_reader(const KafkaAcces
 
 }  // namespace
 
-DeployResult<ZooKeeperAccess> zookeeper_access(const AgentSession& session, const HostSpec& server) {
+Fallible<ZooKeeperAccess> zookeeper_access(const AgentSession& session, const HostSpec& server) {
   ZooKeeperAccess access{.host = server.address, .port = server.zookeeper->client_port};
   if (!session.cluster.secure) return access;
   auto context = net::TlsContext::make(host_tls_settings(session.host), net::TlsSide::kClient);
-  if (!context) return failure(context.error(), "run `kz deploy apply`", FailureKind::kUnavailable);
+  if (!context) return failure(context.error().text(), "run `kz deploy apply`", Errc::kUnavailable);
   access.tls.context = std::move(*context);
   return access;
 }
 
-DeployResult<std::unique_ptr<cmd::AdminSession>> open_admin_session(Settings properties) {
+Fallible<std::unique_ptr<cmd::AdminSession>> open_admin_session(Settings properties) {
   properties.insert(kQuickRetries.begin(), kQuickRetries.end());
   cmd::set_client_defaults(properties);
   auto kafka = cmd::AdminSession::open(properties["bootstrap.servers"], "");
@@ -68,7 +68,7 @@ DeployResult<std::unique_ptr<cmd::AdminSession>> open_admin_session(Settings pro
   return failure("cannot create a Kafka client: " + (error.cause.empty() ? error.message : error.cause), error.hint);
 }
 
-DeployResult<std::unique_ptr<cmd::AdminSession>> connect_to_kafka(const AgentSession& session, int32_t timeout_ms) {
+Fallible<std::unique_ptr<cmd::AdminSession>> connect_to_kafka(const AgentSession& session, int32_t timeout_ms) {
   KZ_TRY(const KafkaAccess access, kafka_access(session));
   const std::string& servers = access.properties.at("bootstrap.servers");
   KZ_TRY(std::unique_ptr<cmd::AdminSession> kafka, open_as_reader(access));
@@ -81,7 +81,7 @@ DeployResult<std::unique_ptr<cmd::AdminSession>> connect_to_kafka(const AgentSes
     return failure(fmt::format("no broker at {} provides metadata", servers),
                    is_waiting_for_kdc() ? "the Kerberos login is waiting; check that this host reaches the KDC and DNS"
                                         : kafka->peer_problem().hint,
-                   FailureKind::kUnavailable);
+                   Errc::kUnavailable);
   }
   kafka->set_timeout(timeout_ms);
   return kafka;
@@ -90,7 +90,7 @@ DeployResult<std::unique_ptr<cmd::AdminSession>> connect_to_kafka(const AgentSes
 std::unexpected<Failure> kafka_failure(const std::string& action, const admin::AdminError& error) {
   const bool transient = error.code == admin::AdminErrc::kTimeout || is_tls_failure(error);
   return failure(fmt::format("cannot {}: {}", action, error.message), "",
-                 transient ? FailureKind::kUnavailable : FailureKind::kOther);
+                 transient ? Errc::kUnavailable : Errc::kOther);
 }
 
 }  // namespace kz::deploy

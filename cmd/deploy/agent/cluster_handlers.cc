@@ -53,11 +53,11 @@ std::string srvr_field(const std::string& response, const std::string& name) {
   return response.substr(start, response.find('\n', start) - start);
 }
 
-DeployResult<ZooKeeperState> handle_query_zookeeper(AgentSession& session, const QueryZooKeeper&) {
+Fallible<ZooKeeperState> handle_query_zookeeper(AgentSession& session, const QueryZooKeeper&) {
   if (!session.host.zookeeper) return ZooKeeperState{};
-  const DeployResult<ZooKeeperAccess> access = zookeeper_access(session, session.host);
+  const Fallible<ZooKeeperAccess> access = zookeeper_access(session, session.host);
   // A host without a usable certificate must not block the `apply` that issues one.
-  if (!access && access.error().kind == FailureKind::kUnavailable) return ZooKeeperState{};
+  if (!access && access.error().code == Errc::kUnavailable) return ZooKeeperState{};
   KZ_RETURN_IF_ERROR(access);
   const auto response =
       cmd::send_four_letter_word(access->host, access->port, "srvr", access->tls, kSrvrQueryTimeoutMs);
@@ -68,8 +68,8 @@ DeployResult<ZooKeeperState> handle_query_zookeeper(AgentSession& session, const
 }
 
 // Returns the dynamic settings of one broker. Without `keys`, it returns all of them.
-DeployResult<std::vector<admin::ConfigEntry>> describe_overrides(cmd::AdminSession& kafka, int32_t broker,
-                                                                 std::optional<std::vector<std::string>> keys) {
+Fallible<std::vector<admin::ConfigEntry>> describe_overrides(cmd::AdminSession& kafka, int32_t broker,
+                                                             std::optional<std::vector<std::string>> keys) {
   const std::string name = std::to_string(broker);
   const admin::DescribeConfigsOptions options{
       .resource_type = kBrokerResource, .names = {name}, .keys = std::move(keys)};
@@ -82,7 +82,7 @@ DeployResult<std::vector<admin::ConfigEntry>> describe_overrides(cmd::AdminSessi
 }
 
 // Brokers do not reveal sensitive values, so those are empty.
-DeployResult<void> read_broker_overrides(cmd::AdminSession& kafka, BrokerState& broker) {
+Fallible<void> read_broker_overrides(cmd::AdminSession& kafka, BrokerState& broker) {
   KZ_TRY(const auto entries, describe_overrides(kafka, broker.id, std::nullopt));
   for (const admin::ConfigEntry& entry : entries) broker.broker_overrides[entry.name] = entry.value.value_or("");
   return {};
@@ -97,7 +97,7 @@ Settings read_cluster_overrides(cmd::AdminSession& kafka) {
   return overrides;
 }
 
-DeployResult<KafkaState> handle_query_kafka(AgentSession& session, const QueryKafka& request) {
+Fallible<KafkaState> handle_query_kafka(AgentSession& session, const QueryKafka& request) {
   KZ_TRY(const auto kafka, connect_to_kafka(session));
   KZ_TRY(const auto cluster, to_outcome("read the metadata", kafka->run(admin::describe_cluster)));
   const admin::SnapshotOptions options{.route = admin::Route::any(), .reassignments = false};
@@ -126,8 +126,8 @@ DeployResult<KafkaState> handle_query_kafka(AgentSession& session, const QueryKa
     // A broker that hangs or was killed stays registered for a while. It counts as down, because a plan must not
     // conclude that it has no overrides.
     if (request.overrides) {
-      const DeployResult<void> read = read_broker_overrides(*kafka, broker);
-      if (!read && read.error().kind == FailureKind::kUnavailable) continue;
+      const Fallible<void> read = read_broker_overrides(*kafka, broker);
+      if (!read && read.error().code == Errc::kUnavailable) continue;
     }
     state.brokers.push_back(std::move(broker));
     replica_counts.erase(node.id);
@@ -167,7 +167,7 @@ int64_t blocking_bytes_behind(cmd::AdminSession& kafka, std::vector<admin::Parti
   return total;
 }
 
-DeployResult<StopVerdict> handle_check_stop(AgentSession& session, const CheckBrokerStop& request) {
+Fallible<StopVerdict> handle_check_stop(AgentSession& session, const CheckBrokerStop& request) {
   KZ_TRY(const auto kafka, connect_to_kafka(session));
   admin::StopSafetyOptions options{.broker = request.broker};
   if (!request.recheck) options.recheck_delay = ms(0);
@@ -178,14 +178,14 @@ DeployResult<StopVerdict> handle_check_stop(AgentSession& session, const CheckBr
                      verdict_lines(safety.outages)};
 }
 
-DeployResult<IsrRecord> handle_record_isr(AgentSession& session, const RecordIsr& request) {
+Fallible<IsrRecord> handle_record_isr(AgentSession& session, const RecordIsr& request) {
   KZ_TRY(const auto kafka, connect_to_kafka(session));
   KZ_TRY(const auto state,
          to_outcome("read the metadata", kafka->run(admin::record_state_before_stop, request.broker)));
   return IsrRecord{boost::json::serialize(boost::json::value_from(state))};
 }
 
-DeployResult<Recovery> handle_check_recovery(AgentSession& session, const CheckBrokerRecovery& request) {
+Fallible<Recovery> handle_check_recovery(AgentSession& session, const CheckBrokerRecovery& request) {
   const std::string action = fmt::format("check the recovery of broker {}", request.broker);
   admin::StateBeforeStop before{.broker = request.broker};
   if (!request.before.json.empty()) {
@@ -200,7 +200,7 @@ DeployResult<Recovery> handle_check_recovery(AgentSession& session, const CheckB
 
 // Describes each change that the broker does not report yet. Brokers hide sensitive values, so only the presence of
 // such a key is compared.
-DeployResult<std::vector<std::string>> unapplied_overrides(cmd::AdminSession& kafka, const SetOverrides& request) {
+Fallible<std::vector<std::string>> unapplied_overrides(cmd::AdminSession& kafka, const SetOverrides& request) {
   std::vector<std::string> keys, unapplied;
   keys.reserve(request.changes.size());
   for (const auto& change : request.changes) keys.push_back(change.first);
@@ -218,7 +218,7 @@ DeployResult<std::vector<std::string>> unapplied_overrides(cmd::AdminSession& ka
   return unapplied;
 }
 
-DeployResult<Done> handle_set_overrides(AgentSession& session, const SetOverrides& request) {
+Fallible<Done> handle_set_overrides(AgentSession& session, const SetOverrides& request) {
   KZ_TRY(const auto kafka, connect_to_kafka(session));
   const std::string name = std::to_string(request.broker);
   const admin::AlterConfigsOptions options{
@@ -239,7 +239,7 @@ DeployResult<Done> handle_set_overrides(AgentSession& session, const SetOverride
   }
 }
 
-DeployResult<Done> handle_retire_broker(AgentSession& session, const RetireBroker& request) {
+Fallible<Done> handle_retire_broker(AgentSession& session, const RetireBroker& request) {
   constexpr int32_t kConnectMs = 10'000;
   cmd::ZkProperties tls;
   if (session.cluster.secure) {
@@ -249,14 +249,14 @@ DeployResult<Done> handle_retire_broker(AgentSession& session, const RetireBroke
   }
   const auto znodes =
       cmd::Znodes::open(zookeeper_connect(session.cluster), std::move(tls), false, kConnectMs, kConnectMs);
-  if (!znodes) return failure("cannot connect to ZooKeeper: " + znodes.error().message, "", FailureKind::kUnavailable);
+  if (!znodes) return failure("cannot connect to ZooKeeper: " + znodes.error().message, "", Errc::kUnavailable);
   const std::string path = zkpath::retired_broker(request.broker);
   const zk::KeeperCode code = request.retired ? (*znodes)->set_or_create(path, "") : (*znodes)->remove(path);
   if (code == zk::KeeperCode::kOk || (!request.retired && code == zk::KeeperCode::kNoNode)) return Done{true};
   return failure(cmd::keeper_error(code, path).message);
 }
 
-DeployResult<ConsumerProtocolGroups> handle_list_groups(AgentSession& session, const ListConsumerProtocolGroups&) {
+Fallible<ConsumerProtocolGroups> handle_list_groups(AgentSession& session, const ListConsumerProtocolGroups&) {
   KZ_TRY(const auto kafka, connect_to_kafka(session));
   const admin::ListConsumerGroupsOptions options{.include_types = true, .types = {"consumer"}};
   KZ_TRY(const auto listed, to_outcome("list the consumer groups", kafka->run(admin::list_consumer_groups, options)));
@@ -273,13 +273,13 @@ DeployResult<ConsumerProtocolGroups> handle_list_groups(AgentSession& session, c
   return groups;
 }
 
-DeployResult<Done> handle_canary(AgentSession& session, const RunCanary& request) {
+Fallible<Done> handle_canary(AgentSession& session, const RunCanary& request) {
   KZ_TRY(const auto kafka, connect_to_kafka(session, kKafkaChangeTimeoutMs));
   KZ_RETURN_IF_ERROR(run_canary(*kafka, request.brokers));
   return Done{};
 }
 
-DeployResult<DrainStatus> handle_plan_drain(AgentSession& session, const PlanDrain& request) {
+Fallible<DrainStatus> handle_plan_drain(AgentSession& session, const PlanDrain& request) {
   KZ_TRY(const auto kafka, connect_to_kafka(session, kKafkaChangeTimeoutMs));
   return plan_drain(*kafka, request);
 }
@@ -288,18 +288,17 @@ void add_drain_handlers(Handlers& handlers) {
   const auto drain = std::make_shared<std::unique_ptr<Drain>>();
   handlers.add<PlanDrain>(Access::kRead, handle_plan_drain);
   handlers.add<BeginDrain>(Access::kChange,
-                           [drain](AgentSession& session, const BeginDrain& request) -> DeployResult<Done> {
+                           [drain](AgentSession& session, const BeginDrain& request) -> Fallible<Done> {
                              drain->reset();
                              KZ_TRY(auto kafka, connect_to_kafka(session, kKafkaChangeTimeoutMs));
                              *drain = std::make_unique<Drain>(std::move(kafka), request);
                              return Done{true};
                            });
-  handlers.add<AwaitDrain>(Access::kChange,
-                           [drain](AgentSession&, const AwaitDrain& request) -> DeployResult<DrainStatus> {
-                             if (!*drain) return failure("no drain was started");
-                             if (request.cancel) (*drain)->cancel();
-                             return (*drain)->await(std::chrono::milliseconds(request.wait_ms));
-                           });
+  handlers.add<AwaitDrain>(Access::kChange, [drain](AgentSession&, const AwaitDrain& request) -> Fallible<DrainStatus> {
+    if (!*drain) return failure("no drain was started");
+    if (request.cancel) (*drain)->cancel();
+    return (*drain)->await(std::chrono::milliseconds(request.wait_ms));
+  });
 }
 
 }  // namespace

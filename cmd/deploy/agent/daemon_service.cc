@@ -49,7 +49,7 @@ class DaemonService final : public Service {
 
   std::string name() const override { return "daemon"; }
 
-  DeployResult<ServiceState> state() override {
+  Fallible<ServiceState> state() override {
     auto record = RecordFile::read_existing<DaemonRecord>(pid_path_);
     if (!record || !is_alive(record->process)) {
       const std::optional<int> status = child_ ? child_->wait(std::chrono::milliseconds(0)) : std::nullopt;
@@ -63,10 +63,10 @@ class DaemonService final : public Service {
                         .pid = record->process.pid};
   }
 
-  DeployResult<void> enable() override { return {}; }
-  DeployResult<void> disable() override { return {}; }
+  Fallible<void> enable() override { return {}; }
+  Fallible<void> disable() override { return {}; }
 
-  DeployResult<void> start() override {
+  Fallible<void> start() override {
     KZ_TRY(const Account account, find_account(release_.user));
     KZ_TRY(RecordFile pid_file, RecordFile::open(pid_path_));
     if (const auto record = pid_file.read<DaemonRecord>(); record && is_alive(record->process)) return {};
@@ -86,19 +86,19 @@ class DaemonService final : public Service {
     return pid_file.write(DaemonRecord{.process = identify_process(child_->pid()).value_or(ProcessIdentity())});
   }
 
-  DeployResult<void> stop(bool kill) override {
+  Fallible<void> stop(bool kill) override {
     const auto record = RecordFile::read_existing<DaemonRecord>(pid_path_);
-    return record ? signal_process(record->process, kill ? SIGKILL : SIGTERM) : DeployResult<void>();
+    return record ? signal_process(record->process, kill ? SIGKILL : SIGTERM) : Fallible<void>();
   }
 
   // The directory belongs to the agent's user, so the agent's own permissions are safe.
-  DeployResult<LogChunk> read_log(int32_t line_count, const std::string& cursor) override {
+  Fallible<LogChunk> read_log(int32_t line_count, const std::string& cursor) override {
     return read_log_file(log_path_, Account(), line_count, cursor);
   }
 
  private:
   // Keeps the output of the two earlier starts, because putting a release back is a start too.
-  DeployResult<FileDescriptor> open_new_log(const Account& account) const {
+  Fallible<FileDescriptor> open_new_log(const Account& account) const {
     KZ_RETURN_IF_ERROR(make_directory(role_dir(server_.host, server_.role) + "/logs"));
     ::rename((log_path_ + ".1").c_str(), (log_path_ + ".2").c_str());
     ::rename(log_path_.c_str(), (log_path_ + ".1").c_str());
@@ -120,7 +120,7 @@ class DaemonService final : public Service {
   }
 
   void remember_readiness(const ProcessIdentity& process) const {
-    DeployResult<RecordFile> pid_file = RecordFile::open(pid_path_);
+    Fallible<RecordFile> pid_file = RecordFile::open(pid_path_);
     if (pid_file && pid_file->read<DaemonRecord>().value_or(DaemonRecord()).process == process) {
       (void)pid_file->write(DaemonRecord{.process = process, .ready = true});
     }
@@ -151,8 +151,8 @@ Environment daemon_environment(const Account& account, const Environment& variab
 }
 
 // The cursor is "INODE:POSITION".
-DeployResult<LogChunk> read_log_file(const std::string& path, const Account& reader, int32_t line_count,
-                                     const std::string& cursor) {
+Fallible<LogChunk> read_log_file(const std::string& path, const Account& reader, int32_t line_count,
+                                 const std::string& cursor) {
   const ActingAs acting(reader);
   const FileDescriptor file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC));
   if (!file && errno == ENOENT) return LogChunk{.cursor = "0:0"};

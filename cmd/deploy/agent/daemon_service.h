@@ -18,7 +18,7 @@ Environment daemon_environment(const Account& account, const Environment& variab
 
 // Implements ReadLog for a file, with the permissions of `reader`. A file that does not exist is empty. After the file
 // is replaced, a cursor continues at the start of the new one.
-DeployResult<LogChunk> read_log_file(const std::string& path, const Account& reader, int32_t line_count,
-                                     const std::string& cursor);
+Fallible<LogChunk> read_log_file(const std::string& path, const Account& reader, int32_t line_count,
+                                 const std::string& cursor);
 
 }  // namespace kz::deploy

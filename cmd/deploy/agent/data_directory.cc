@@ -102,7 +102,7 @@ void read_stored_identity(Role role, DataDirFacts& facts) {
     facts.stored_id = parse_myid(*text);
     if (!facts.stored_id) unchecked("its first line is not a number");
   } else if (const auto meta = storage::parse_meta_properties(*text); !meta) {
-    unchecked(escape_controls(meta.error()));
+    unchecked(escape_controls(meta.error().text()));
   } else if (*meta) {
     facts.stored_id = (*meta)->broker_id;
     facts.stored_cluster_id = (*meta)->cluster_id;
@@ -220,10 +220,10 @@ Settings read_owners(const std::string& path) {
   return owners;
 }
 
-DeployResult<bool> provide_data_directory(const std::string& path, const Account& account) {
+Fallible<bool> provide_data_directory(const std::string& path, const Account& account) {
   constexpr FileMode kMode{.permissions = 0750};
   const auto is_usable = [&] { return account_can_access(account, path, R_OK | W_OK | X_OK); };
-  DeployResult<bool> created = [&] {
+  Fallible<bool> created = [&] {
     const ActingAs acting(account);
     return make_directory(path, kMode);
   }();
@@ -242,7 +242,7 @@ DeployResult<bool> provide_data_directory(const std::string& path, const Account
                              account.name, path));
 }
 
-DeployResult<bool> provide_myid(const std::string& data_dir, int32_t id, const Account& account) {
+Fallible<bool> provide_myid(const std::string& data_dir, int32_t id, const Account& account) {
   const ActingAs acting(account);
   const std::string path = data_dir + "/myid";
   if (!path_exists(path)) return write_text(path, fmt::format("{}\n", id));
@@ -251,14 +251,14 @@ DeployResult<bool> provide_myid(const std::string& data_dir, int32_t id, const A
                  "correct `zookeeper-id` or `zookeeper-dir` in cluster.toml");
 }
 
-DeployResult<bool> delete_server_data(const std::string& path, Role role, const Account& account) {
+Fallible<bool> delete_server_data(const std::string& path, Role role, const Account& account) {
   bool changed = false;
-  const auto delete_file = [&changed](const std::string& file) -> DeployResult<void> {
+  const auto delete_file = [&changed](const std::string& file) -> Fallible<void> {
     if (::unlink(file.c_str()) != 0) return file_failure("delete", file, errno);
     changed = true;
     return {};
   };
-  const auto delete_data_files = [&](const std::string& directory) -> DeployResult<void> {
+  const auto delete_data_files = [&](const std::string& directory) -> Fallible<void> {
     if (!read_link(directory).empty()) return {};
     for (const std::string& file : list_directory(directory)) {
       if (is_data_file(role, file)) KZ_RETURN_IF_ERROR(delete_file(fmt::format("{}/{}", directory, file)));

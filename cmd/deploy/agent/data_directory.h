@@ -4,8 +4,8 @@
 #include <string>
 
 #include "cmd/deploy/model/facts.h"
-#include "cmd/deploy/model/failure.h"
 #include "cmd/deploy/system/account.h"
+#include "core/base/failure.h"
 
 namespace kz::deploy {
 
@@ -28,12 +28,12 @@ void measure_fsync(const Account& account, DataDirFacts& facts);
 Settings read_owners(const std::string& path);
 
 // Creates the directory for the account, or gives it an empty one. Returns false if it already was usable.
-DeployResult<bool> provide_data_directory(const std::string& path, const Account& account);
+Fallible<bool> provide_data_directory(const std::string& path, const Account& account);
 // Fails if myid exists with another id. Returns false if it exists.
-DeployResult<bool> provide_myid(const std::string& data_dir, int32_t id, const Account& account);
+Fallible<bool> provide_myid(const std::string& data_dir, int32_t id, const Account& account);
 
 // Deletes the files whose names are those of Kafka or ZooKeeper, and each directory that this leaves empty. Returns
 // false if there were none.
-DeployResult<bool> delete_server_data(const std::string& path, Role role, const Account& account);
+Fallible<bool> delete_server_data(const std::string& path, Role role, const Account& account);
 
 }  // namespace kz::deploy

@@ -17,7 +17,7 @@
 namespace kz::deploy {
 namespace {
 
-DeployResult<boost::json::value> call_handler(const Handlers& handlers, AgentSession& session, std::string_view line) {
+Fallible<boost::json::value> call_handler(const Handlers& handlers, AgentSession& session, std::string_view line) {
   const std::optional<boost::json::value> message = parse_message(line);
   const boost::json::object* fields = message ? message->if_object() : nullptr;
   if (fields == nullptr || !fields->contains("body") || !fields->contains("op") || !fields->at("op").is_string()) {
@@ -43,7 +43,7 @@ DeployResult<boost::json::value> call_handler(const Handlers& handlers, AgentSes
 }
 
 // The agent creates and deletes files below these directories, often as root.
-DeployResult<void> check_managed_directory(const std::string& path) {
+Fallible<void> check_managed_directory(const std::string& path) {
   const std::filesystem::path normal = std::filesystem::path(path).lexically_normal();
   if (normal.is_absolute() && normal.has_relative_path() && !path.contains('\0')) return {};
   return failure(fmt::format("the directory '{}' must be an absolute path other than /", path));
@@ -52,7 +52,7 @@ DeployResult<void> check_managed_directory(const std::string& path) {
 }  // namespace
 
 std::string dispatch_request(const Handlers& handlers, AgentSession& session, std::string_view line) {
-  DeployResult<boost::json::value> result = call_handler(handlers, session, line);
+  Fallible<boost::json::value> result = call_handler(handlers, session, line);
   boost::json::object response;
   if (result) {
     response["body"] = std::move(*result);
@@ -62,7 +62,7 @@ std::string dispatch_request(const Handlers& handlers, AgentSession& session, st
   return boost::json::serialize(response);
 }
 
-DeployResult<Done> open_session(AgentSession& session, const OpenSession& request) {
+Fallible<Done> open_session(AgentSession& session, const OpenSession& request) {
   const HostSpec* host = host_named(request.cluster, request.host);
   if (host == nullptr) return failure(fmt::format("the cluster has no host '{}'", request.host));
   for (const std::string* name : {&request.cluster.name, &host->name}) {

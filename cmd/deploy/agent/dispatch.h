@@ -12,7 +12,7 @@ namespace kz::deploy {
 std::string dispatch_request(const Handlers& handlers, AgentSession& session, std::string_view line);
 
 // The handler of OpenSession. It may be sent again to replace the spec.
-DeployResult<Done> open_session(AgentSession& session, const OpenSession& request);
+Fallible<Done> open_session(AgentSession& session, const OpenSession& request);
 
 // Whether the text can be used as the name of a file or a unit without quoting.
 bool is_plain_name(std::string_view text);

@@ -14,7 +14,7 @@ namespace {
 
 std::string drain_action(int32_t broker) { return fmt::format("move the replicas off broker {}", broker); }
 
-DeployResult<admin::RebalancePlan> decommission_plan(cmd::AdminSession& kafka, const PlanDrain& request) {
+Fallible<admin::RebalancePlan> decommission_plan(cmd::AdminSession& kafka, const PlanDrain& request) {
   const int32_t broker = request.broker;
   const admin::RebalanceOptions options{.decommission = {broker}, .disk_percent_max = request.disk_percent_max};
   auto planned = kafka.run(admin::plan_rebalance, options);
@@ -34,7 +34,7 @@ DeployResult<admin::RebalancePlan> decommission_plan(cmd::AdminSession& kafka, c
 
 }  // namespace
 
-DeployResult<DrainStatus> plan_drain(cmd::AdminSession& kafka, const PlanDrain& request) {
+Fallible<DrainStatus> plan_drain(cmd::AdminSession& kafka, const PlanDrain& request) {
   KZ_TRY(const admin::RebalancePlan plan, decommission_plan(kafka, request));
   return DrainStatus{.partitions_total = std::ssize(plan.moves), .bytes_total = plan.bytes_to_copy()};
 }
@@ -42,7 +42,7 @@ DeployResult<DrainStatus> plan_drain(cmd::AdminSession& kafka, const PlanDrain& 
 Drain::Drain(std::unique_ptr<cmd::AdminSession> kafka, const BeginDrain& request)
     : kafka_(std::move(kafka)), result_(std::async(std::launch::async, [this, request] { return run(request); })) {}
 
-DeployResult<void> Drain::run(const BeginDrain& request) {
+Fallible<void> Drain::run(const BeginDrain& request) {
   KZ_TRY(const admin::RebalancePlan plan, decommission_plan(*kafka_, request.target));
   if (plan.moves.empty() && !plan.resumes) return {};
   admin::RunRebalanceOptions options;
@@ -59,10 +59,10 @@ DeployResult<void> Drain::run(const BeginDrain& request) {
   if (!result->canceled) return {};
   return failure(fmt::format("interrupted after {} of {} partitions; the moves in flight were reverted",
                              result->progress.partitions_done, result->progress.partitions_total),
-                 "run the same command again to continue", FailureKind::kInterrupted);
+                 "run the same command again to continue", Errc::kCancelled);
 }
 
-DeployResult<DrainStatus> Drain::await(std::chrono::milliseconds timeout) {
+Fallible<DrainStatus> Drain::await(std::chrono::milliseconds timeout) {
   const bool ended = result_.wait_for(timeout) == std::future_status::ready;
   if (ended) KZ_RETURN_IF_ERROR(result_.get());
   const std::lock_guard lock(mutex_);

@@ -12,7 +12,7 @@
 namespace kz::deploy {
 
 // See PlanDrain.
-DeployResult<DrainStatus> plan_drain(cmd::AdminSession& kafka, const PlanDrain& request);
+Fallible<DrainStatus> plan_drain(cmd::AdminSession& kafka, const PlanDrain& request);
 
 // Used by the agent's main thread.
 class Drain {
@@ -23,17 +23,16 @@ class Drain {
 
   void cancel() { canceled_ = true; }
   // See AwaitDrain.
-  DeployResult<DrainStatus> await(std::chrono::milliseconds timeout);
+  Fallible<DrainStatus> await(std::chrono::milliseconds timeout);
 
  private:
-  DeployResult<void> run(const BeginDrain& request);
+  Fallible<void> run(const BeginDrain& request);
 
   std::unique_ptr<cmd::AdminSession> kafka_;
   std::atomic<bool> canceled_ = false;
   std::mutex mutex_;
-  DrainStatus status_;  // guarded by mutex_
-  std::shared_future<DeployResult<void>>
-      result_;  // last, because its destructor waits for the thread that uses the others
+  DrainStatus status_;                         // guarded by mutex_
+  std::shared_future<Fallible<void>> result_;  // last, because its destructor waits for the thread that uses the others
 };
 
 }  // namespace kz::deploy

@@ -23,22 +23,20 @@ enum class Access : uint8_t { kRead, kChange };  // kChange is rejected without 
 // Handlers run one at a time on the agent's main thread. They must not write to standard output.
 class Handlers {
  public:
-  using Function = std::function<DeployResult<boost::json::value>(AgentSession&, const boost::json::value&)>;
+  using Function = std::function<Fallible<boost::json::value>(AgentSession&, const boost::json::value&)>;
   struct Entry {
     Access access;
     Function function;
   };
 
-  // `handler` is called as DeployResult<Request::Response>(AgentSession&, const Request&).
+  // `handler` is called as Fallible<Request::Response>(AgentSession&, const Request&).
   template <class Request, class Handler>
   void add(Access access, Handler handler) {
-    Function function = [handler = std::move(handler)](
-                            AgentSession& session, const boost::json::value& body) -> DeployResult<boost::json::value> {
-      const auto request = decode_message<Request>(body);
-      if (!request) return std::unexpected(request.error());
-      const DeployResult<typename Request::Response> response = handler(session, *request);
-      if (!response) return std::unexpected(response.error());
-      return boost::json::value_from(*response);
+    Function function = [handler = std::move(handler)](AgentSession& session,
+                                                       const boost::json::value& body) -> Fallible<boost::json::value> {
+      KZ_TRY(const auto request, decode_message<Request>(body));
+      KZ_TRY(const auto response, Fallible<typename Request::Response>(handler(session, request)));
+      return boost::json::value_from(response);
     };
     entries_.emplace(Request::kName, Entry{access, std::move(function)});
   }

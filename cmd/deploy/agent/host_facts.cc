@@ -41,7 +41,7 @@ void add_directory_facts(const std::string& cluster, const HostSpec& host, Role 
   }
 }
 
-DeployResult<ServerFacts> gather_server_facts(const AgentSession& session, Role role) {
+Fallible<ServerFacts> gather_server_facts(const AgentSession& session, Role role) {
   const HostSpec& host = session.host;
   const LocalServer server{.cluster = session.cluster.name, .host = host, .role = role};
   const ReleaseStore store(server);
@@ -81,7 +81,7 @@ DeployResult<ServerFacts> gather_server_facts(const AgentSession& session, Role 
 
 }  // namespace
 
-DeployResult<HostFacts> gather_host_facts(const AgentSession& session, const GatherFacts& request) {
+Fallible<HostFacts> gather_host_facts(const AgentSession& session, const GatherFacts& request) {
   const HostSpec& host = session.host;
   HostFacts facts;
   facts.machine_id = trim(read_text("/etc/machine-id").value_or(""));

@@ -5,6 +5,6 @@
 
 namespace kz::deploy {
 
-DeployResult<HostFacts> gather_host_facts(const AgentSession& session, const GatherFacts& request);
+Fallible<HostFacts> gather_host_facts(const AgentSession& session, const GatherFacts& request);
 
 }  // namespace kz::deploy

@@ -41,12 +41,12 @@ LocalServer server_of(const AgentSession& session, Role role) {
   return {.cluster = session.cluster.name, .host = session.host, .role = role};
 }
 
-DeployResult<Done> done_if(const DeployResult<bool>& changed) {
+Fallible<Done> done_if(const Fallible<bool>& changed) {
   KZ_RETURN_IF_ERROR(changed);
   return Done{.changed = *changed};
 }
 
-DeployResult<void> check_own_record(const AgentSession& session) {
+Fallible<void> check_own_record(const AgentSession& session) {
   KZ_TRY(const HostRecord record, read_record(session.host));
   KZ_RETURN_IF_ERROR(check_identity(session.cluster, session.host, record));
   for (const Role role : kRoles) {
@@ -57,7 +57,7 @@ DeployResult<void> check_own_record(const AgentSession& session) {
   return {};
 }
 
-DeployResult<Done> write_owner_files(const AgentSession& session, const ClaimData& request) {
+Fallible<Done> write_owner_files(const AgentSession& session, const ClaimData& request) {
   // The first `apply` has created the id after it opened the session.
   KZ_TRY(const HostRecord record, read_record(session.host));
   KZ_TRY(const Account account, find_account(server_user(session.host, request.role)));
@@ -67,7 +67,7 @@ DeployResult<Done> write_owner_files(const AgentSession& session, const ClaimDat
   return Done{.changed = true};
 }
 
-DeployResult<BinaryStatus> install_without_upload(const HostSpec& host, const std::string& sha256) {
+Fallible<BinaryStatus> install_without_upload(const HostSpec& host, const std::string& sha256) {
   if (has_binary(host, sha256)) {
     KZ_RETURN_IF_ERROR(check_binary_runs(host, sha256));
     return BinaryStatus{.installed = true};
@@ -78,7 +78,7 @@ DeployResult<BinaryStatus> install_without_upload(const HostSpec& host, const st
   return BinaryStatus{.installed = true, .changed = true};
 }
 
-DeployResult<Done> receive_binary(const AgentSession& session, const UploadBinary& request, Channel& channel) {
+Fallible<Done> receive_binary(const AgentSession& session, const UploadBinary& request, Channel& channel) {
   if (request.size_bytes > kBinaryBytesMax) return failure("the binary is too large");
   const auto content = channel.read_bytes(request.size_bytes, std::chrono::seconds(30));
   if (!content) return failure("the upload of the binary is incomplete");
@@ -89,7 +89,7 @@ DeployResult<Done> receive_binary(const AgentSession& session, const UploadBinar
 }
 
 // A step writes its own records. If they did not fit, the run would fail only after other hosts have restarted.
-DeployResult<void> check_room_for_step(const LocalServer& server) {
+Fallible<void> check_room_for_step(const LocalServer& server) {
   constexpr size_t kStepRecordsBytes = size_t{128} << 10;
   const std::string path = role_dir(server.host, server.role) + "/releases/space-check";
   KZ_RETURN_IF_ERROR(write_text(path, std::string(kStepRecordsBytes, ' ')));
@@ -97,8 +97,7 @@ DeployResult<void> check_room_for_step(const LocalServer& server) {
   return {};
 }
 
-DeployResult<Done> stage_and_prune(const AgentSession& session, const Release& release,
-                                   std::set<std::string>& provided) {
+Fallible<Done> stage_and_prune(const AgentSession& session, const Release& release, std::set<std::string>& provided) {
   const LocalServer server = server_of(session, release.role);
   const ReleaseStore store(server);
   provided.insert({release.id, release.binary_sha256});
@@ -112,7 +111,7 @@ DeployResult<Done> stage_and_prune(const AgentSession& session, const Release& r
   return Done{.changed = changed};
 }
 
-DeployResult<LogChunk> read_server_log(const AgentSession& session, const ReadLog& request) {
+Fallible<LogChunk> read_server_log(const AgentSession& session, const ReadLog& request) {
   if (request.line_count < 0) return failure(fmt::format("the number of lines is negative: {}", request.line_count));
   KZ_TRY(const std::vector<KnownService> services, ReleaseStore(server_of(session, request.role)).services());
   if (services.empty()) {
@@ -122,7 +121,7 @@ DeployResult<LogChunk> read_server_log(const AgentSession& session, const ReadLo
 }
 
 // Defines `kz` as the binary of a server of this host, or else as the agent's own.
-DeployResult<CommandOutput> run_shell_command(const AgentSession& session, const RunCommand& request) {
+Fallible<CommandOutput> run_shell_command(const AgentSession& session, const RunCommand& request) {
   std::error_code ignored;
   std::string directory;
   for (const Role role : kRoles) {
@@ -139,7 +138,7 @@ DeployResult<CommandOutput> run_shell_command(const AgentSession& session, const
   }
   Environment variables = current_environment();
   variables["PATH"] = directory + ":" + (variables.contains("PATH") ? variables["PATH"] : "/usr/bin:/bin");
-  DeployResult<ProgramResult> result = run_program(
+  Fallible<ProgramResult> result = run_program(
       Program{.argv = {"sh", "-c", request.command}, .environment = std::move(variables), .ends_with_parent = true},
       std::nullopt);
   if (!temporary.empty()) (void)remove_path(temporary);
@@ -178,14 +177,14 @@ void add_installation_handlers(Handlers& handlers, Channel& channel, const std::
 
 void add_host_handlers(Handlers& handlers, HostLock& lock, Channel& channel) {
   const auto state = std::make_shared<HostHandlerState>();
-  handlers.add<OpenSession>(Access::kRead, [](AgentSession& session, const OpenSession& request) -> DeployResult<Done> {
+  handlers.add<OpenSession>(Access::kRead, [](AgentSession& session, const OpenSession& request) -> Fallible<Done> {
     AgentSession opened = session;
     KZ_RETURN_IF_ERROR(open_session(opened, request));
     KZ_RETURN_IF_ERROR(check_own_record(opened));
     session = std::move(opened);
     return Done{};
   });
-  handlers.add<LockHost>(Access::kRead, [&lock](AgentSession& session, const LockHost& request) -> DeployResult<Done> {
+  handlers.add<LockHost>(Access::kRead, [&lock](AgentSession& session, const LockHost& request) -> Fallible<Done> {
     KZ_RETURN_IF_ERROR(check_install_dir_is_protected(session.host));
     KZ_RETURN_IF_ERROR(lock.acquire(session.host, request.owner));
     KZ_RETURN_IF_ERROR(check_own_record(session));  // the previous owner of the lock may have claimed the host
@@ -199,12 +198,11 @@ void add_host_handlers(Handlers& handlers, HostLock& lock, Channel& channel) {
   handlers.add<Connect>(Access::kRead,
                         [](AgentSession&, const Connect& request) { return try_connections(request.targets); });
   add_installation_handlers(handlers, channel, state);
-  handlers.add<BeginStep>(Access::kChange,
-                          [state](AgentSession& session, const BeginStep& request) -> DeployResult<Done> {
-                            state->listeners.clear();
-                            KZ_RETURN_IF_ERROR(begin_step(server_of(session, request.role), request));
-                            return Done{.changed = true};
-                          });
+  handlers.add<BeginStep>(Access::kChange, [state](AgentSession& session, const BeginStep& request) -> Fallible<Done> {
+    state->listeners.clear();
+    KZ_RETURN_IF_ERROR(begin_step(server_of(session, request.role), request));
+    return Done{.changed = true};
+  });
   handlers.add<AwaitStep>(Access::kRead, [](AgentSession& session, const AwaitStep& request) {
     return await_step(server_of(session, request.role), std::chrono::milliseconds(request.wait_ms));
   });

@@ -49,7 +49,7 @@ std::string recorded_owner(const std::string& path) {
 
 }  // namespace
 
-DeployResult<void> HostLock::acquire(const HostSpec& host, const std::string& owner) {
+Fallible<void> HostLock::acquire(const HostSpec& host, const std::string& owner) {
   const std::lock_guard guard(mutex_);
   const std::string path = host_lock_path(host);
   while (!file_) {
@@ -61,7 +61,7 @@ DeployResult<void> HostLock::acquire(const HostSpec& host, const std::string& ow
     if (error == EAGAIN) {
       return failure("locked by " + recorded_owner(path),
                      "wait until that run has ended. The lock of a lost connection expires after 30 seconds",
-                     FailureKind::kLocked);
+                     Errc::kLocked);
     }
     if (error != 0) return file_failure("lock", path, error);
     // The previous owner may have uninstalled the host, including this file.

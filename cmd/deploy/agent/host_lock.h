@@ -6,9 +6,9 @@
 #include <mutex>
 #include <string>
 
-#include "cmd/deploy/model/failure.h"
 #include "cmd/deploy/model/spec.h"
 #include "cmd/deploy/system/file_descriptor.h"
+#include "core/base/failure.h"
 
 namespace kz::deploy {
 
@@ -16,7 +16,7 @@ namespace kz::deploy {
 class HostLock {
  public:
   // Creates the install directory. Fails with kLocked if another operator holds the lock.
-  DeployResult<void> acquire(const HostSpec& host, const std::string& owner);
+  Fallible<void> acquire(const HostSpec& host, const std::string& owner);
   // Tells the agents of other operators that this one is about to exit.
   void mark_disconnected();
 

@@ -53,15 +53,15 @@ std::string members_path(const HostSpec& host) { return host.install_dir + "/mem
 struct ChangeTracker {
   bool changed = false;
 
-  DeployResult<void> add(const DeployResult<bool>& result) {
+  Fallible<void> add(const Fallible<bool>& result) {
     KZ_RETURN_IF_ERROR(result);
     changed |= *result;
     return {};
   }
 };
 
-DeployResult<Account> provide_account(const std::string& name, ChangeTracker& changes) {
-  DeployResult<Account> account = find_account(name);
+Fallible<Account> provide_account(const std::string& name, ChangeTracker& changes) {
+  Fallible<Account> account = find_account(name);
   if (::geteuid() == 0) {
     changes.changed |= !account;
     return account ? account : create_account(name);
@@ -73,8 +73,8 @@ DeployResult<Account> provide_account(const std::string& name, ChangeTracker& ch
 
 // Removes the entries of a directory that kz has written, and then the directory if it is empty. Others may have
 // put files there too.
-DeployResult<void> remove_matching_entries(const std::string& directory, bool (*is_own)(std::string_view),
-                                           ChangeTracker& changes) {
+Fallible<void> remove_matching_entries(const std::string& directory, bool (*is_own)(std::string_view),
+                                       ChangeTracker& changes) {
   for (const std::string& name : list_directory(directory)) {
     if (is_own(name)) {
       KZ_RETURN_IF_ERROR(changes.add(remove_path(fmt::format("{}/{}", directory, name))));
@@ -85,8 +85,8 @@ DeployResult<void> remove_matching_entries(const std::string& directory, bool (*
 }
 
 // The same for entries with exactly these names, and their temporary files.
-DeployResult<void> remove_named_entries(const std::string& directory, const std::vector<std::string_view>& names,
-                                        ChangeTracker& changes) {
+Fallible<void> remove_named_entries(const std::string& directory, const std::vector<std::string_view>& names,
+                                    ChangeTracker& changes) {
   for (const std::string_view name : names) {
     KZ_RETURN_IF_ERROR(changes.add(remove_path(fmt::format("{}/{}.tmp", directory, name))));
     KZ_RETURN_IF_ERROR(changes.add(remove_path(fmt::format("{}/{}", directory, name))));
@@ -104,14 +104,14 @@ bool has_role_files(const HostSpec& host, Role role) {
   return path_exists(releases) && (names.empty() || std::ranges::any_of(names, is_release));
 }
 
-DeployResult<void> delete_data_of(const LocalServer& server, const std::string& cluster_id, ChangeTracker& changes) {
+Fallible<void> delete_data_of(const LocalServer& server, const std::string& cluster_id, ChangeTracker& changes) {
   const HostSpec& host = server.host;
   if (!host.has(server.role)) {
     if (!has_role_files(host, server.role)) return {};
     return failure(fmt::format("cluster.toml does not name the data directories of the {}", role_name(server.role)),
                    "give the host this role again, or keep the data");
   }
-  const DeployResult<Account> account = find_account(server_user(host, server.role));
+  const Fallible<Account> account = find_account(server_user(host, server.role));
   if (!account) return {};  // no server has ever run
   const std::vector<std::string> directories = data_dirs(host, server.role);
   for (const std::string& path : directories) {
@@ -135,7 +135,7 @@ DeployResult<void> delete_data_of(const LocalServer& server, const std::string& 
   return {};
 }
 
-DeployResult<void> remove_unit(const LocalServer& server, ChangeTracker& changes) {
+Fallible<void> remove_unit(const LocalServer& server, ChangeTracker& changes) {
   if (!path_exists(unit_path(server))) return {};
   const std::unique_ptr<Service> service = make_systemd_service(server, Release());
   KZ_RETURN_IF_ERROR(service->stop(false));  // cancels an automatic restart
@@ -148,10 +148,10 @@ DeployResult<void> remove_unit(const LocalServer& server, ChangeTracker& changes
 
 }  // namespace
 
-DeployResult<void> check_install_dir_is_protected(const HostSpec& host) {
+Fallible<void> check_install_dir_is_protected(const HostSpec& host) {
   if (::geteuid() != 0) return {};
   for (const std::string& name : std::set{server_user(host, Role::kZooKeeper), server_user(host, Role::kBroker)}) {
-    const DeployResult<Account> account = find_account(name);
+    const Fallible<Account> account = find_account(name);
     if (!account || account->uid == 0) continue;
     if (const std::string part = replaceable_part(host.install_dir, *account); !part.empty()) {
       return failure(fmt::format("the servers' user {} can change {}, and with it the programs that root runs from {}",
@@ -162,7 +162,7 @@ DeployResult<void> check_install_dir_is_protected(const HostSpec& host) {
   return {};
 }
 
-DeployResult<bool> prepare_host(const HostSpec& host, const std::vector<std::string>& members) {
+Fallible<bool> prepare_host(const HostSpec& host, const std::vector<std::string>& members) {
   ChangeTracker changes;
   for (const Role role : kRoles) {
     if (!host.has(role)) continue;
@@ -189,7 +189,7 @@ std::vector<std::string> read_members(const HostSpec& host) {
   return json ? decode_message<Members>(*json).value_or(Members()) : Members();
 }
 
-DeployResult<HostRecord> read_record(const HostSpec& host) {
+Fallible<HostRecord> read_record(const HostSpec& host) {
   const std::string path = record_path(host);
   if (!path_exists(path)) return HostRecord{};
   const auto json = parse_message(read_text(path).value_or(""));
@@ -198,7 +198,7 @@ DeployResult<HostRecord> read_record(const HostSpec& host) {
                  "if the host does belong to this cluster, delete that file and run `kz deploy apply`");
 }
 
-DeployResult<bool> write_record(const HostSpec& host, const HostRecord& record) {
+Fallible<bool> write_record(const HostSpec& host, const HostRecord& record) {
   // The digests of cluster.toml would let other users test guesses of a password in it.
   return write_text(record_path(host), boost::json::serialize(boost::json::value_from(record)) + "\n",
                     {.permissions = 0600});
@@ -219,22 +219,21 @@ bool has_binary(const HostSpec& host, const std::string& sha256) {
   return std::ranges::find(checksums, sha256) != checksums.end();
 }
 
-DeployResult<void> write_binary(const HostSpec& host, const std::string& sha256, std::string_view content) {
+Fallible<void> write_binary(const HostSpec& host, const std::string& sha256, std::string_view content) {
   const std::string path = binary_path(host, sha256);
   KZ_RETURN_IF_ERROR(make_directory(host.install_dir + "/bin"));
   KZ_RETURN_IF_ERROR(write_text(path, content, {.permissions = 0755}));
-  DeployResult<void> runs = check_binary_runs(host, sha256);
+  Fallible<void> runs = check_binary_runs(host, sha256);
   if (!runs) (void)remove_path(path);
   return runs;
 }
 
-DeployResult<void> check_binary_runs(const HostSpec& host, const std::string& sha256) {
-  const DeployResult<ProgramResult> result =
-      run_program({.argv = {binary_path(host, sha256), "deploy", "agent", "check"}});
+Fallible<void> check_binary_runs(const HostSpec& host, const std::string& sha256) {
+  const Fallible<ProgramResult> result = run_program({.argv = {binary_path(host, sha256), "deploy", "agent", "check"}});
   if (result && result->status == 0) return {};
   return failure(
       "the kz binary does not run on this host: " +
-          (result ? fmt::format("{} (exit status {})", trim(result->err), result->status) : result.error().message),
+          (result ? fmt::format("{} (exit status {})", trim(result->err), result->status) : result.error().what()),
       kStaticReleaseRemedy);
 }
 
@@ -255,8 +254,7 @@ void prune_binaries(const HostSpec& host, std::set<std::string> keep) {
   }
 }
 
-DeployResult<bool> uninstall_server(const LocalServer& server, const Uninstall& request,
-                                    const std::string& cluster_id) {
+Fallible<bool> uninstall_server(const LocalServer& server, const Uninstall& request, const std::string& cluster_id) {
   const HostSpec& host = server.host;
   const ReleaseStore store(server);
   KZ_TRY(const std::vector<KnownService> services, store.services());

@@ -188,8 +188,8 @@ void delegate_logins_to_helper() {
   });
 }
 
-DeployResult<void> provide_kerberos_helper(const Account& account, const Environment& environment,
-                                           const std::string& directory) {
+Fallible<void> provide_kerberos_helper(const Account& account, const Environment& environment,
+                                       const std::string& directory) {
   KZ_ASSERT_MSG(::getuid() == ::geteuid(), "the helper could become root again");
   static std::tuple<uid_t, Environment, std::string> started_with;
   if (const auto running = current_helper()) {

@@ -13,8 +13,8 @@ void delegate_logins_to_helper();
 
 // Starts the helper, unless it runs with these arguments. It keeps its tickets until the agent exits.
 // Call it on the agent's main thread, and never while an ActingAs exists.
-DeployResult<void> provide_kerberos_helper(const Account& account, const Environment& environment,
-                                           const std::string& directory);
+Fallible<void> provide_kerberos_helper(const Account& account, const Environment& environment,
+                                       const std::string& directory);
 
 // Whether the helper has not responded to the latest step of a login.
 bool is_waiting_for_kdc();

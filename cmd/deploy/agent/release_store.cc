@@ -40,12 +40,12 @@ template <class T>
 std::optional<T> read_described(const std::string& path) {
   const std::optional<boost::json::value> json = parse_message(read_text(path).value_or(""));
   if (!json) return std::nullopt;
-  DeployResult<T> decoded = decode_message<T>(*json);
+  Fallible<T> decoded = decode_message<T>(*json);
   return decoded ? std::optional<T>(std::move(*decoded)) : std::nullopt;
 }
 
 template <class T>
-DeployResult<bool> write_described(const std::string& path, const T& value) {
+Fallible<bool> write_described(const std::string& path, const T& value) {
   return write_text(path, boost::json::serialize(boost::json::value_from(value)) + "\n", {.permissions = 0600});
 }
 
@@ -55,7 +55,7 @@ std::string linked_release(const std::string& link) {
   return std::filesystem::path(read_link(link)).filename().string();
 }
 
-DeployResult<void> check_release_names(const Release& release) {
+Fallible<void> check_release_names(const Release& release) {
   if (!is_plain_name(release.id)) return failure(fmt::format("invalid release id '{}'", release.id));
   if (!release.apache && !is_plain_name(release.binary_sha256)) {
     return failure(fmt::format("invalid checksum '{}'", release.binary_sha256));
@@ -75,7 +75,7 @@ std::string ReleaseStore::path_of(const std::string& name) const {
 }
 
 // The server's user can read the files through its group, but cannot change them.
-DeployResult<bool> ReleaseStore::write_release(const Release& release) const {
+Fallible<bool> ReleaseStore::write_release(const Release& release) const {
   const std::string directory = path_of(release_link(release.id));
   FileMode directory_mode{.permissions = 0700};
   FileMode file_mode{.permissions = 0600};
@@ -98,7 +98,7 @@ DeployResult<bool> ReleaseStore::write_release(const Release& release) const {
   return changed || described;
 }
 
-DeployResult<bool> ReleaseStore::stage(const Release& release) const {
+Fallible<bool> ReleaseStore::stage(const Release& release) const {
   KZ_RETURN_IF_ERROR(check_release_names(release));
   if (!release.apache && !path_exists(binary_path(server_.host, release.binary_sha256))) {
     return failure(fmt::format("the binary {} is not installed", binary_path(server_.host, release.binary_sha256)));
@@ -106,7 +106,7 @@ DeployResult<bool> ReleaseStore::stage(const Release& release) const {
   const std::string directory = path_of(release_link(release.id));
   const bool is_new = !load(release.id) && selection().links.current != release.id;
   if (is_new) KZ_RETURN_IF_ERROR(remove_path(directory));
-  DeployResult<bool> changed = write_release(release);
+  Fallible<bool> changed = write_release(release);
   if (!changed && is_new) (void)remove_path(directory);
   return changed;
 }
@@ -127,7 +127,7 @@ std::vector<std::string> ReleaseStore::referenced_ids() const {
           before.previous};
 }
 
-DeployResult<bool> ReleaseStore::remove(const std::string& id) const {
+Fallible<bool> ReleaseStore::remove(const std::string& id) const {
   const std::string directory = path_of(release_link(id));
   const std::optional<Release> release = load(id);
   // A release that is only partly written or removed has no description, but the name that content_id() gave it.
@@ -165,7 +165,7 @@ std::optional<Release> ReleaseStore::release_of(const Selection& selected) const
   return selected.links.current.empty() ? adopted_release(server_) : load(selected.links.current);
 }
 
-DeployResult<Selection> ReleaseStore::next_selection(const BeginStep& step) const {
+Fallible<Selection> ReleaseStore::next_selection(const BeginStep& step) const {
   const Selection now = selection();
   const std::string& id = step.release_id;
   if (id == kApacheReleaseId && now.links.current.empty()) return now;
@@ -190,7 +190,7 @@ DeployResult<Selection> ReleaseStore::next_selection(const BeginStep& step) cons
   return next;
 }
 
-DeployResult<void> ReleaseStore::prepare(const Selection& from, const Selection& to) const {
+Fallible<void> ReleaseStore::prepare(const Selection& from, const Selection& to) const {
   if (const auto adopted = adopted_release(server_); adopted && to.links.previous == adopted->id) {
     KZ_RETURN_IF_ERROR(stage(*adopted));
   }
@@ -198,13 +198,13 @@ DeployResult<void> ReleaseStore::prepare(const Selection& from, const Selection&
   return {};
 }
 
-DeployResult<void> ReleaseStore::commit(const Selection& selected) const {
+Fallible<void> ReleaseStore::commit(const Selection& selected) const {
   KZ_RETURN_IF_ERROR(replace_link(path_of("current"), release_link(selected.links.current)));
   KZ_RETURN_IF_ERROR(replace_link(path_of("previous"), release_link(selected.links.previous)));
   return {};
 }
 
-DeployResult<std::vector<KnownService>> ReleaseStore::services() const {
+Fallible<std::vector<KnownService>> ReleaseStore::services() const {
   std::vector<std::optional<Release>> releases{release_of(selection())};
   for (const std::string& id : referenced_ids()) releases.push_back(load(id));
   releases.push_back(adopted_release(server_));
@@ -220,7 +220,7 @@ DeployResult<std::vector<KnownService>> ReleaseStore::services() const {
   return known;
 }
 
-DeployResult<std::optional<RunningServer>> ReleaseStore::find_running(const std::vector<KnownService>& known) const {
+Fallible<std::optional<RunningServer>> ReleaseStore::find_running(const std::vector<KnownService>& known) const {
   for (const KnownService& candidate : known) {
     KZ_TRY(ServiceState state, candidate.service->state());
     if (state.phase == ServicePhase::kStopped) continue;
@@ -235,7 +235,7 @@ DeployResult<std::optional<RunningServer>> ReleaseStore::find_running(const std:
   return std::nullopt;
 }
 
-DeployResult<void> ReleaseStore::record_started(const RunningServer& running) const {
+Fallible<void> ReleaseStore::record_started(const RunningServer& running) const {
   if (const std::optional<ProcessIdentity> process = identify_process(running.state.pid)) {
     KZ_RETURN_IF_ERROR(
         write_described(path_of(kStartedFile), StartedRelease{.process = *process, .id = running.release.id}));

@@ -53,12 +53,12 @@ class ReleaseStore {
   explicit ReleaseStore(LocalServer local) : server_(std::move(local)) {}
 
   // See StageRelease. Returns false if nothing changed.
-  DeployResult<bool> stage(const Release& release) const;
+  Fallible<bool> stage(const Release& release) const;
   // Returns nullopt if the release is not staged.
   std::optional<Release> load(const std::string& id) const;
   // Removes the files of a release, and its directory unless others have put files there. Returns false for a name that
   // is not a release.
-  DeployResult<bool> remove(const std::string& id) const;
+  Fallible<bool> remove(const std::string& id) const;
   // Removes the releases that no selection and no process needs, except Apache's and those in `keep`.
   void prune(const std::set<std::string>& keep) const;
 
@@ -66,18 +66,18 @@ class ReleaseStore {
   // The release that a selection runs: its current one, or else the adopted one.
   std::optional<Release> release_of(const Selection& selected) const;
   // Returns the selection that a step leads to.
-  DeployResult<Selection> next_selection(const BeginStep& step) const;
+  Fallible<Selection> next_selection(const BeginStep& step) const;
   // Records a change without applying it.
-  DeployResult<void> prepare(const Selection& from, const Selection& to) const;
+  Fallible<void> prepare(const Selection& from, const Selection& to) const;
   // Applies either selection of the last prepare().
-  DeployResult<void> commit(const Selection& selected) const;
+  Fallible<void> commit(const Selection& selected) const;
 
   // Returns each service that may be running the server, the selected one first.
-  DeployResult<std::vector<KnownService>> services() const;
+  Fallible<std::vector<KnownService>> services() const;
   // Returns nullopt if all of these services are stopped.
-  DeployResult<std::optional<RunningServer>> find_running(const std::vector<KnownService>& known) const;
+  Fallible<std::optional<RunningServer>> find_running(const std::vector<KnownService>& known) const;
   // Call this before commit() if the server keeps running.
-  DeployResult<void> record_started(const RunningServer& running) const;
+  Fallible<void> record_started(const RunningServer& running) const;
 
   // See ServerFacts::edited. A missing file is empty.
   std::map<std::string, std::string> edited_files() const;
@@ -86,7 +86,7 @@ class ReleaseStore {
   std::string path_of(const std::string& name) const;
   // The ids in both selections of selection.json, and in started.json. Those most likely to be running come first.
   std::vector<std::string> referenced_ids() const;
-  DeployResult<bool> write_release(const Release& release) const;
+  Fallible<bool> write_release(const Release& release) const;
 
   LocalServer server_;
 };

@@ -16,18 +16,18 @@ std::string restart_mark_path(const HostSpec& host, Role role) {
 }
 
 // Without a readable mark, a server is at worst restarted again.
-DeployResult<RestartMark> handle_read_restart_mark(AgentSession& session, const ReadRestartMark& request) {
+Fallible<RestartMark> handle_read_restart_mark(AgentSession& session, const ReadRestartMark& request) {
   const auto text = read_text(restart_mark_path(session.host, request.role));
   if (!text) return RestartMark{};
   boost::system::error_code ignored;
   return decode_message<RestartMark>(boost::json::parse(*text, ignored)).value_or(RestartMark{});
 }
 
-DeployResult<Done> handle_write_restart_mark(AgentSession& session, const WriteRestartMark& request) {
+Fallible<Done> handle_write_restart_mark(AgentSession& session, const WriteRestartMark& request) {
   const std::string path = restart_mark_path(session.host, request.role);
-  const DeployResult<bool> changed =
-      request.mark ? write_text(path, boost::json::serialize(boost::json::value_from(*request.mark)))
-                   : remove_path(path);
+  const Fallible<bool> changed = request.mark
+                                     ? write_text(path, boost::json::serialize(boost::json::value_from(*request.mark)))
+                                     : remove_path(path);
   KZ_RETURN_IF_ERROR(changed);
   return Done{*changed};
 }

@@ -73,10 +73,10 @@ std::string probe_script(const LocalServer& server, const Release& release) {
 
 // Runs the script in a unit of its own, which is removed afterwards. Returns its output. Fails unless that ends with
 // kEndMark.
-DeployResult<std::string> run_in_unit(const std::string& directives, const std::string& script) {
+Fallible<std::string> run_in_unit(const std::string& directives, const std::string& script) {
   const std::string name = fmt::format("kz-check-{}.service", ::getpid());
   const std::string unit = "/run/systemd/system/" + name, directory = "/run/" + name;
-  const auto run = [&]() -> DeployResult<std::string> {
+  const auto run = [&]() -> Fallible<std::string> {
     KZ_RETURN_IF_ERROR(make_directory(directory, {.permissions = 0700}));
     KZ_RETURN_IF_ERROR(write_text(directory + "/in", script));
     KZ_RETURN_IF_ERROR(
@@ -95,7 +95,7 @@ DeployResult<std::string> run_in_unit(const std::string& directives, const std::
     return failure("the test did not run to its end",
                    "the host needs systemd 237 or later, and GNU find and head; or set service = \"none\"");
   };
-  DeployResult<std::string> output = run();
+  Fallible<std::string> output = run();
   (void)remove_path(unit);
   (void)remove_path(directory);
   return output;
@@ -140,18 +140,17 @@ cmd::Finding blocked_path_finding(const LocalServer& server, const Account& acco
 
 }  // namespace
 
-DeployResult<cmd::Findings> check_sandbox(const LocalServer& server, const Release& release) {
+Fallible<cmd::Findings> check_sandbox(const LocalServer& server, const Release& release) {
   constexpr size_t kFindingsMax = 5;
   cmd::Findings findings;
   if (release.unit.empty() || ::geteuid() != 0 || !systemd_is_running()) return findings;
   // A user who has yet to be created will have the permissions of `nobody`.
-  DeployResult<Account> account = find_account(release.user);
+  Fallible<Account> account = find_account(release.user);
   if (!account) account = find_account("nobody");
   const auto unchecked = [](const Failure& cause) {
-    return cmd::Findings{
-        cmd::unchecked_finding("", "the sandbox of the server's unit: " + cause.message, cause.remedy)};
+    return cmd::Findings{cmd::unchecked_finding("", "the sandbox of the server's unit: " + cause.what(), cause.remedy)};
   };
-  if (!account) return unchecked({.message = account.error().message, .remedy = "create the user " + release.user});
+  if (!account) return unchecked({.message = account.error().what(), .remedy = "create the user " + release.user});
   std::string directives = sandbox_directives(release.unit);
   const std::string unit = std::filesystem::path(unit_path(server)).filename();
   for (const std::string& drop_ins : {unit_path(server) + ".d/", "/run/systemd/system/" + unit + ".d/"}) {

@@ -6,6 +6,6 @@
 namespace kz::deploy {
 
 // See CheckSandbox.
-DeployResult<cmd::Findings> check_sandbox(const LocalServer& server, const Release& release);
+Fallible<cmd::Findings> check_sandbox(const LocalServer& server, const Release& release);
 
 }  // namespace kz::deploy

@@ -7,7 +7,7 @@
 
 namespace kz::deploy {
 
-DeployResult<std::unique_ptr<Service>> make_service(const LocalServer& server, const Release& release) {
+Fallible<std::unique_ptr<Service>> make_service(const LocalServer& server, const Release& release) {
   // The spec is more recent than a staged copy.
   if (release.apache) return make_apache_service(server, *adopted_release(server).value_or(release).apache);
   return release.unit.empty() ? make_daemon_service(server, release) : make_systemd_service(server, release);

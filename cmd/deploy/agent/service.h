@@ -40,24 +40,24 @@ class Service {
   // Services with the same name control the same process. A step disables the services with other names than the one
   // that it starts.
   virtual std::string name() const = 0;
-  virtual DeployResult<ServiceState> state() = 0;
+  virtual Fallible<ServiceState> state() = 0;
   // Installs what start() needs, and makes the server start at boot where that is possible.
-  virtual DeployResult<void> enable() = 0;
+  virtual Fallible<void> enable() = 0;
   // Keeps the server from starting at boot. Leaves a running process alone.
-  virtual DeployResult<void> disable() = 0;
+  virtual Fallible<void> disable() = 0;
   // Until the next enable() or disable(), the `current` link decides whether the server starts at boot. Only Apache's
   // unit needs this, because kz's unit always follows the link.
-  virtual DeployResult<void> follow_selection() { return {}; }
+  virtual Fallible<void> follow_selection() { return {}; }
   // Launches a stopped server. From then on, the phase is kStopped only if the server has exited.
-  virtual DeployResult<void> start() = 0;
+  virtual Fallible<void> start() = 0;
   // Sends SIGTERM, or SIGKILL if `kill` is set, and cancels automatic restarts.
-  virtual DeployResult<void> stop(bool kill) = 0;
+  virtual Fallible<void> stop(bool kill) = 0;
   // See ReadLog.
-  virtual DeployResult<LogChunk> read_log(int32_t line_count, const std::string& cursor) = 0;
+  virtual Fallible<LogChunk> read_log(int32_t line_count, const std::string& cursor) = 0;
 };
 
 // Selects the implementation for a release.
-DeployResult<std::unique_ptr<Service>> make_service(const LocalServer& server, const Release& release);
+Fallible<std::unique_ptr<Service>> make_service(const LocalServer& server, const Release& release);
 
 // Returns the release that stands for the spec's Apache server, if it has one. It applies while no release is current.
 // The first step that selects another release stages it, with the id "apache", as the previous one.

@@ -40,7 +40,7 @@ BOOST_DESCRIBE_STRUCT(StepRecord, (), (server, request, process, status))
 std::string step_record_path(const LocalServer& server) { return role_dir(server.host, server.role) + "/step.json"; }
 
 // Starts a process, and waits until it has claimed the step.
-DeployResult<void> launch_step(std::vector<std::string> argv, const std::string& path) {
+Fallible<void> launch_step(std::vector<std::string> argv, const std::string& path) {
   KZ_TRY(const CapturedOutput errors, CapturedOutput::create());
   KZ_TRY(Subprocess process,
          Subprocess::start(Program{
@@ -58,7 +58,7 @@ DeployResult<void> launch_step(std::vector<std::string> argv, const std::string&
 
 }  // namespace
 
-DeployResult<void> begin_step(const LocalServer& server, const BeginStep& request) {
+Fallible<void> begin_step(const LocalServer& server, const BeginStep& request) {
   const ReleaseStore store(server);
   KZ_TRY(const Selection next, store.next_selection(request));
   if (!store.release_of(next) && request.action != StepAction::kStop && request.history != History::kPutBack) {
@@ -114,7 +114,7 @@ bool is_step_running(const LocalServer& server) {
 int run_step(const std::string& path) {
   std::signal(SIGHUP, SIG_IGN);
   StepRecord record;
-  const auto claim = [&]() -> DeployResult<void> {
+  const auto claim = [&]() -> Fallible<void> {
     if (!path_exists(path)) return failure(path + " does not exist");
     KZ_TRY(RecordFile file, RecordFile::open(path));
     std::optional<StepRecord> pending = file.read<StepRecord>();
@@ -123,14 +123,14 @@ int run_step(const std::string& path) {
     record.process = identify_process(::getpid()).value_or(ProcessIdentity());
     return file.write(record);
   };
-  if (const DeployResult<void> claimed = claim(); !claimed) {
-    fmt::print(stderr, "kz deploy agent: {}\n", claimed.error().message);
+  if (const Fallible<void> claimed = claim(); !claimed) {
+    fmt::print(stderr, "kz deploy agent: {}\n", claimed.error().what());
     return 1;
   }
   // The step continues even if nobody can learn its status.
   const auto publish = [&](StepStatus status) {
     record.status = std::move(status);
-    if (DeployResult<RecordFile> file = RecordFile::open(path)) (void)file->write(record);
+    if (Fallible<RecordFile> file = RecordFile::open(path)) (void)file->write(record);
   };
   publish(perform_step(record.server, record.request,
                        [&publish](const std::string& text) { publish({.running = true, .progress = text}); }));

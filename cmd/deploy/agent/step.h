@@ -11,7 +11,7 @@ namespace kz::deploy {
 
 // See BeginStep. Returns when the step's process is running. A request with `kill` replaces a step that is still
 // running.
-DeployResult<void> begin_step(const LocalServer& server, const BeginStep& request);
+Fallible<void> begin_step(const LocalServer& server, const BeginStep& request);
 // See AwaitStep. A server that has had no step reports a successful one.
 StepStatus await_step(const LocalServer& server, std::chrono::milliseconds timeout);
 bool is_step_running(const LocalServer& server);

@@ -38,8 +38,8 @@ class StepRunner {
       : server_(local), request_(step), on_progress_(report), store_(local) {}
 
   StepStatus run() {
-    if (const DeployResult<void> result = perform(); !result) {
-      status_.error = result.error().message + status_.error;
+    if (const Fallible<void> result = perform(); !result) {
+      status_.error = result.error().what() + status_.error;
     }
     return status_;
   }
@@ -47,7 +47,7 @@ class StepRunner {
  private:
   using Clock = std::chrono::steady_clock;
 
-  DeployResult<void> perform() {
+  Fallible<void> perform() {
     status_.put_back = true;  // until the first change
     KZ_TRY(services_, store_.services());
     KZ_TRY(const std::optional<RunningServer> running, find_settled_server());
@@ -67,17 +67,17 @@ class StepRunner {
     if (next != before && request_.history != History::kPutBack) {
       start_timeout_ = std::chrono::milliseconds(request_.stall_timeout_ms);
     }
-    const DeployResult<void> switched = switch_to(next, !keeps_process_ && request_.action != StepAction::kStop);
+    const Fallible<void> switched = switch_to(next, !keeps_process_ && request_.action != StepAction::kStop);
     // If there is no earlier release to return to, leave the service manager's automatic restarts enabled.
     if (switched || (next == before && was_running_)) return switched;
-    const DeployResult<void> restored = put_back(before);
+    const Fallible<void> restored = put_back(before);
     status_.put_back = restored.has_value();
-    if (!restored) status_.error = "; putting the earlier release back also failed: " + restored.error().message;
+    if (!restored) status_.error = "; putting the earlier release back also failed: " + restored.error().what();
     return switched;
   }
 
   // Waits for a server that is starting, because a restart would throw away its log recovery.
-  DeployResult<std::optional<RunningServer>> find_settled_server() {
+  Fallible<std::optional<RunningServer>> find_settled_server() {
     KZ_TRY(std::optional<RunningServer> running, store_.find_running(services_));
     const bool waits = !request_.kill && request_.action != StepAction::kStop;
     if (!waits || !running || running->state.phase != ServicePhase::kStarting) return running;
@@ -89,7 +89,7 @@ class StepRunner {
   }
 
   // Includes the services that are stopped, because one that has failed may be about to restart.
-  DeployResult<void> stop_all(bool kill) {
+  Fallible<void> stop_all(bool kill) {
     for (const KnownService& known : services_) {
       KZ_RETURN_IF_ERROR(known.service->stop(kill));
       KZ_RETURN_IF_ERROR(poll(*known.service, "stopping",
@@ -100,11 +100,11 @@ class StepRunner {
 
   // Exactly one server starts after a crash of the host at any point: around the commit, both the old and the new
   // service are enabled and follow the `current` link.
-  DeployResult<void> switch_to(const Selection& selection, bool starts) {
+  Fallible<void> switch_to(const Selection& selection, bool starts) {
     const bool to_apache = runs_apache(selection);
     if (to_apache != runs_apache(store_.selection())) {
       for (const KnownService& known : services_) {
-        const DeployResult<void> follows = known.service->follow_selection();
+        const Fallible<void> follows = known.service->follow_selection();
         if (!to_apache) KZ_RETURN_IF_ERROR(follows);  // a full disk must not prevent the return to Apache
       }
     }
@@ -120,7 +120,7 @@ class StepRunner {
     KZ_RETURN_IF_ERROR(disable_all_but(selected));
     if (selected == nullptr) return {};
     if (to_apache) KZ_RETURN_IF_ERROR(selected->enable());
-    return starts ? start(*selected) : DeployResult<void>();
+    return starts ? start(*selected) : Fallible<void>();
   }
 
   bool runs_apache(const Selection& selection) const {
@@ -128,14 +128,14 @@ class StepRunner {
     return release && release->apache;
   }
 
-  DeployResult<void> disable_all_but(const Service* selected) {
+  Fallible<void> disable_all_but(const Service* selected) {
     for (const KnownService& known : services_) {
       if (known.service.get() != selected) KZ_RETURN_IF_ERROR(known.service->disable());
     }
     return {};
   }
 
-  DeployResult<void> start(Service& service) {
+  Fallible<void> start(Service& service) {
     KZ_RETURN_IF_ERROR(service.start());
     // A second process means that the first has failed, and that the service manager has restarted it.
     int32_t first_pid = 0;
@@ -163,18 +163,18 @@ class StepRunner {
   }
 
   // The server has never become ready, so SIGKILL interrupts no client.
-  DeployResult<void> stop_hung_server(Service& service) {
+  Fallible<void> stop_hung_server(Service& service) {
     const auto is_over = [this](const ServiceState& state) {
       return state.phase == ServicePhase::kStopped || is_stalled_for(std::min(start_timeout_, kHungServerExitTimeout));
     };
     KZ_RETURN_IF_ERROR(service.stop(false));
     KZ_TRY(const ServiceState last, poll(service, "stopping the server, which hangs", is_over));
-    return last.phase == ServicePhase::kStopped ? DeployResult<void>() : service.stop(true);
+    return last.phase == ServicePhase::kStopped ? Fallible<void>() : service.stop(true);
   }
 
   bool is_stalled_for(std::chrono::milliseconds duration) const { return Clock::now() - last_progress_ >= duration; }
 
-  DeployResult<void> put_back(const Selection& before) {
+  Fallible<void> put_back(const Selection& before) {
     start_timeout_ = {};
     activity_prefix_ = "putting the earlier release back: ";
     if (!keeps_process_) KZ_RETURN_IF_ERROR(stop_all(false));
@@ -190,13 +190,13 @@ class StepRunner {
 
   // Returns the first state that satisfies the condition. A service manager that is busy or being upgraded may fail to
   // respond for a while, which must not leave the server stopped.
-  DeployResult<ServiceState> poll(Service& service, const char* activity,
-                                  const std::function<bool(const ServiceState&)>& is_done) {
+  Fallible<ServiceState> poll(Service& service, const char* activity,
+                              const std::function<bool(const ServiceState&)>& is_done) {
     const Clock::time_point started = Clock::now();
     last_progress_ = started;
     Clock::time_point last_response = started;
     while (true) {
-      DeployResult<ServiceState> state = service.state();
+      Fallible<ServiceState> state = service.state();
       if (state ? is_done(*state) : Clock::now() - last_response > std::chrono::minutes(1)) return state;
       if (state) {
         last_response = Clock::now();

@@ -23,7 +23,7 @@ constexpr const char* kSystemUnitDirectory = "/etc/systemd/system";
 using UnitProperties = std::map<std::string, std::string>;
 
 // `names` is separated by commas.
-DeployResult<UnitProperties> unit_properties(const std::string& unit, const std::string& names) {
+Fallible<UnitProperties> unit_properties(const std::string& unit, const std::string& names) {
   KZ_TRY(const std::string output, systemctl({"show", "--property=" + names, "--", unit}));
   UnitProperties properties;
   std::istringstream lines(output);
@@ -36,7 +36,7 @@ struct UnitStatus {
   bool restart_pending = false;
 };
 
-DeployResult<UnitStatus> query_unit(const std::string& unit) {
+Fallible<UnitStatus> query_unit(const std::string& unit) {
   KZ_TRY(UnitProperties shown,
          unit_properties(unit, "ActiveState,SubState,MainPID,Job,StatusText,Result,ExecMainStatus"));
   const std::string& active = shown["ActiveState"];
@@ -68,7 +68,7 @@ class SystemdService final : public Service {
 
   std::string name() const override { return unit_; }
 
-  DeployResult<ServiceState> state() override {
+  Fallible<ServiceState> state() override {
     KZ_TRY(ServiceState current, unit_state(unit_));
     // ZooKeeper delays its readiness notification in the hope of a quorum, which may need servers that start later.
     if (current.phase == ServicePhase::kStarting && current.detail.starts_with("Waiting for a quorum")) {
@@ -77,7 +77,7 @@ class SystemdService final : public Service {
     return current;
   }
 
-  DeployResult<void> enable() override {
+  Fallible<void> enable() override {
     KZ_TRY(const bool written, write_text(path_, text_));
     if (!written) {
       KZ_TRY(UnitProperties shown, unit_properties(unit_, "UnitFileState,NeedDaemonReload,LoadState"));
@@ -90,17 +90,17 @@ class SystemdService final : public Service {
     return {};
   }
 
-  DeployResult<void> disable() override {
+  Fallible<void> disable() override {
     if (!path_exists(path_)) return {};
     KZ_TRY(UnitProperties shown, unit_properties(unit_, "UnitFileState"));
     if (shown["UnitFileState"] != "disabled") KZ_RETURN_IF_ERROR(systemctl({"disable", "--", unit_}));
     return {};
   }
 
-  DeployResult<void> start() override { return start_unit(unit_); }
-  DeployResult<void> stop(bool kill) override { return stop_unit(unit_, kill); }
+  Fallible<void> start() override { return start_unit(unit_); }
+  Fallible<void> stop(bool kill) override { return stop_unit(unit_, kill); }
 
-  DeployResult<LogChunk> read_log(int32_t line_count, const std::string& cursor) override {
+  Fallible<LogChunk> read_log(int32_t line_count, const std::string& cursor) override {
     return read_journal(unit_, line_count, cursor);
   }
 
@@ -115,17 +115,17 @@ class SystemdService final : public Service {
 // Source: sd_booted(3).
 bool systemd_is_running() { return path_exists("/run/systemd/system"); }
 
-DeployResult<std::string> systemctl(std::vector<std::string> arguments) {
+Fallible<std::string> systemctl(std::vector<std::string> arguments) {
   arguments.insert(arguments.begin(), {"systemctl", "--no-ask-password"});
   return run_checked(std::move(arguments));
 }
 
-DeployResult<ServiceState> unit_state(const std::string& unit) {
+Fallible<ServiceState> unit_state(const std::string& unit) {
   KZ_TRY(UnitStatus status, query_unit(unit));
   return std::move(status.state);
 }
 
-DeployResult<void> start_unit(const std::string& unit) {
+Fallible<void> start_unit(const std::string& unit) {
   // `start` alone would wait for the timer of a pending automatic restart.
   KZ_TRY(const UnitStatus status, query_unit(unit));
   if (status.restart_pending) KZ_RETURN_IF_ERROR(systemctl({"stop", "--", unit}));
@@ -133,7 +133,7 @@ DeployResult<void> start_unit(const std::string& unit) {
   return {};
 }
 
-DeployResult<void> stop_unit(const std::string& unit, bool kill) {
+Fallible<void> stop_unit(const std::string& unit, bool kill) {
   KZ_TRY(const UnitStatus status, query_unit(unit));
   if (status.state.phase == ServicePhase::kStopped && !status.restart_pending) return {};
   if (const auto process = identify_process(status.state.pid); process && kill) {
@@ -143,7 +143,7 @@ DeployResult<void> stop_unit(const std::string& unit, bool kill) {
   return {};
 }
 
-DeployResult<LogChunk> read_journal(const std::string& unit, int32_t line_count, const std::string& cursor) {
+Fallible<LogChunk> read_journal(const std::string& unit, int32_t line_count, const std::string& cursor) {
   // journald may not yet have written the last words of a server that has just exited.
   if (cursor.empty()) (void)run_program(Program{.argv = {"journalctl", "--sync"}}, std::chrono::seconds(5));
   KZ_TRY(std::string text,

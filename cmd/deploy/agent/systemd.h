@@ -13,15 +13,15 @@ namespace kz::deploy {
 bool systemd_is_running();
 
 // Runs `systemctl ARGUMENTS`, and returns its output.
-DeployResult<std::string> systemctl(std::vector<std::string> arguments);
+Fallible<std::string> systemctl(std::vector<std::string> arguments);
 
 // A unit that does not exist is stopped. `pid` is the unit's main process, and `detail` its status text or its result.
-DeployResult<ServiceState> unit_state(const std::string& unit);
+Fallible<ServiceState> unit_state(const std::string& unit);
 // These two queue the job and return. With `kill`, the main process receives SIGKILL.
-DeployResult<void> start_unit(const std::string& unit);
-DeployResult<void> stop_unit(const std::string& unit, bool kill);
+Fallible<void> start_unit(const std::string& unit);
+Fallible<void> stop_unit(const std::string& unit, bool kill);
 // See ReadLog.
-DeployResult<LogChunk> read_journal(const std::string& unit, int32_t line_count, const std::string& cursor);
+Fallible<LogChunk> read_journal(const std::string& unit, int32_t line_count, const std::string& cursor);
 
 // The file of the unit that kz installs for a server.
 std::string unit_path(const LocalServer& server);

@@ -34,7 +34,7 @@ struct ZooKeeperData {
   Account owner;
 };
 
-DeployResult<ZooKeeperData> find_zookeeper_data(const HostSpec& host) {
+Fallible<ZooKeeperData> find_zookeeper_data(const HostSpec& host) {
   if (!host.zookeeper) return failure("the host has no ZooKeeper server");
   KZ_TRY(Account owner, find_account(server_user(host, Role::kZooKeeper)));
   std::vector<std::string> dirs = data_dirs(host, Role::kZooKeeper);
@@ -48,7 +48,7 @@ DeployResult<ZooKeeperData> find_zookeeper_data(const HostSpec& host) {
 }
 
 // Copies the server's files into `to`/version-2, except those that a restore does not need.
-DeployResult<void> copy_zookeeper_data(const std::vector<std::string>& dirs, const std::string& to) {
+Fallible<void> copy_zookeeper_data(const std::vector<std::string>& dirs, const std::string& to) {
   KZ_RETURN_IF_ERROR(make_directory(to + "/version-2"));
   std::map<std::string, std::string> sources;  // by name
   for (const std::string& dir : dirs) {
@@ -69,13 +69,13 @@ DeployResult<void> copy_zookeeper_data(const std::vector<std::string>& dirs, con
 }
 
 // Replaces the directory `to` with a copy that belongs to the server's user.
-DeployResult<void> copy_for_owner(const ZooKeeperData& data, const std::string& to) {
+Fallible<void> copy_for_owner(const ZooKeeperData& data, const std::string& to) {
   KZ_RETURN_IF_ERROR(remove_path(to));
   KZ_RETURN_IF_ERROR(make_directory(to, {.permissions = 0700}));
   if (::geteuid() == 0 && ::chown(to.c_str(), data.owner.uid, data.owner.gid) != 0) {
     return file_failure("change the owner of", to, errno);
   }
-  DeployResult<void> copied = [&] {
+  Fallible<void> copied = [&] {
     const ActingAs owner(data.owner);
     return copy_zookeeper_data(data.dirs, to);
   }();
@@ -83,13 +83,13 @@ DeployResult<void> copy_for_owner(const ZooKeeperData& data, const std::string& 
   return copied;
 }
 
-DeployResult<void> rename_durably(const std::string& from, const std::string& to) {
+Fallible<void> rename_durably(const std::string& from, const std::string& to) {
   if (std::rename(from.c_str(), to.c_str()) != 0) return file_failure("rename", from, errno);
   if (!storage::posix_fs().sync_directory(storage::parent_directory(to))) return file_failure("sync", to, EIO);
   return {};
 }
 
-DeployResult<Done> back_up_zookeeper(AgentSession& session, const BackUpZooKeeper&) {
+Fallible<Done> back_up_zookeeper(AgentSession& session, const BackUpZooKeeper&) {
   KZ_TRY(const ZooKeeperData data, find_zookeeper_data(session.host));
   const std::string backup = zookeeper_backup_dir(session.host), temporary = backup + ".new";
   KZ_RETURN_IF_ERROR(copy_for_owner(data, temporary));
@@ -99,7 +99,7 @@ DeployResult<Done> back_up_zookeeper(AgentSession& session, const BackUpZooKeepe
   return Done{true};
 }
 
-DeployResult<SnapshotSummary> recover_copy(const std::string& copy, const Account& account, std::string& snapshot) {
+Fallible<SnapshotSummary> recover_copy(const std::string& copy, const Account& account, std::string& snapshot) {
   const ActingAs owner(account);
   storage::zk::DataDirOptions options;
   options.data_dir = options.data_log_dir = copy;
@@ -115,20 +115,20 @@ DeployResult<SnapshotSummary> recover_copy(const std::string& copy, const Accoun
   return SnapshotSummary{database.last_zxid(), std::ssize(snapshot)};
 }
 
-DeployResult<SnapshotSummary> take_snapshot(const HostSpec& host, std::string& snapshot) {
+Fallible<SnapshotSummary> take_snapshot(const HostSpec& host, std::string& snapshot) {
   KZ_TRY(const ZooKeeperData data, find_zookeeper_data(host));
   const std::string copy = host.install_dir + "/zookeeper-copy.tmp";
   // A copy is inconsistent if the server has purged a file, or written ahead of the copy's position.
   constexpr int kAttemptsMax = 3;
   for (int attempt = 1;; ++attempt) {
     KZ_RETURN_IF_ERROR(copy_for_owner(data, copy));
-    DeployResult<SnapshotSummary> summary = recover_copy(copy, data.owner, snapshot);
+    Fallible<SnapshotSummary> summary = recover_copy(copy, data.owner, snapshot);
     KZ_RETURN_IF_ERROR(remove_path(copy));
     if (summary || attempt == kAttemptsMax) return summary;
   }
 }
 
-DeployResult<Done> stage_snapshot(const HostSpec& host, const StageSnapshot& request, const std::string& snapshot) {
+Fallible<Done> stage_snapshot(const HostSpec& host, const StageSnapshot& request, const std::string& snapshot) {
   KZ_TRY(const ZooKeeperData data, find_zookeeper_data(host));
   const ActingAs owner(data.owner);
   const std::string staged = data.dirs.front() + "/" + kStagedDataName;
@@ -139,7 +139,7 @@ DeployResult<Done> stage_snapshot(const HostSpec& host, const StageSnapshot& req
   return Done{true};
 }
 
-DeployResult<Done> set_data_aside(AgentSession& session, const SetZooKeeperDataAside& request) {
+Fallible<Done> set_data_aside(AgentSession& session, const SetZooKeeperDataAside& request) {
   KZ_TRY(const ZooKeeperData data, find_zookeeper_data(session.host));
   const ActingAs owner(data.owner);
   Done done;
@@ -151,7 +151,7 @@ DeployResult<Done> set_data_aside(AgentSession& session, const SetZooKeeperDataA
   return done;
 }
 
-DeployResult<Done> commit_snapshot(AgentSession& session, const CommitSnapshot&) {
+Fallible<Done> commit_snapshot(AgentSession& session, const CommitSnapshot&) {
   KZ_TRY(const ZooKeeperData data, find_zookeeper_data(session.host));
   const ActingAs owner(data.owner);
   KZ_RETURN_IF_ERROR(rename_durably(data.dirs.front() + "/" + kStagedDataName, data.dirs.front() + "/version-2"));
@@ -159,7 +159,7 @@ DeployResult<Done> commit_snapshot(AgentSession& session, const CommitSnapshot&)
   return Done{true};
 }
 
-DeployResult<ListPartitionLogs::Response> list_partition_logs(AgentSession& session, const ListPartitionLogs&) {
+Fallible<ListPartitionLogs::Response> list_partition_logs(AgentSession& session, const ListPartitionLogs&) {
   if (!session.host.broker) return failure("the host has no broker");
   ListPartitionLogs::Response partitions;
   for (const std::string& dir : session.host.broker->log_dirs) {
@@ -186,13 +186,13 @@ void add_zookeeper_data_handlers(Handlers& handlers) {
     return take_snapshot(session.host, *snapshot);
   });
   handlers.add<ReadSnapshot>(Access::kChange,
-                             [snapshot](AgentSession&, const ReadSnapshot& request) -> DeployResult<std::string> {
+                             [snapshot](AgentSession&, const ReadSnapshot& request) -> Fallible<std::string> {
                                if (request.offset >= snapshot->size())
                                  return failure("the offset is beyond the snapshot");
                                return snapshot->substr(request.offset, kSnapshotPartBytes);
                              });
   handlers.add<WriteSnapshot>(Access::kChange,
-                              [snapshot](AgentSession&, const WriteSnapshot& request) -> DeployResult<Done> {
+                              [snapshot](AgentSession&, const WriteSnapshot& request) -> Fallible<Done> {
                                 if (request.offset > snapshot->size())
                                   return failure("the offset is beyond the snapshot");
                                 snapshot->replace(request.offset, std::string::npos, request.bytes);

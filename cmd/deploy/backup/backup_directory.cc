@@ -30,8 +30,8 @@ std::string without_final_slashes(std::string path) {
   return path;
 }
 
-DeployResult<void> fill_and_publish(const std::string& temporary, const std::string& path, const Backup& backup,
-                                    const std::string& spec_text) {
+Fallible<void> fill_and_publish(const std::string& temporary, const std::string& path, const Backup& backup,
+                                const std::string& spec_text) {
   const std::string password = backup.admin_password + "\n";
   std::map<std::string, std::string_view> files{
       {"cluster.toml", spec_text},
@@ -49,21 +49,21 @@ DeployResult<void> fill_and_publish(const std::string& temporary, const std::str
 
 }  // namespace
 
-DeployResult<void> check_backup_path(const std::string& path) {
+Fallible<void> check_backup_path(const std::string& path) {
   if (!path.empty() && !path_exists(path)) return {};
   return failure(path.empty() ? "the name of the backup is empty" : path + " exists",
                  "name a new directory, such as backup-$(date +%F)");
 }
 
-DeployResult<void> write_backup(const std::string& path, const Backup& backup, const std::string& spec_text) {
+Fallible<void> write_backup(const std::string& path, const Backup& backup, const std::string& spec_text) {
   std::string temporary = without_final_slashes(path) + ".incomplete-XXXXXX";
   if (::mkdtemp(temporary.data()) == nullptr) return file_failure("create", path, errno);
-  DeployResult<void> written = fill_and_publish(temporary, without_final_slashes(path), backup, spec_text);
+  Fallible<void> written = fill_and_publish(temporary, without_final_slashes(path), backup, spec_text);
   if (!written) (void)remove_path(temporary);
   return written;
 }
 
-DeployResult<Backup> read_backup(const std::string& path) {
+Fallible<Backup> read_backup(const std::string& path) {
   Backup backup;
   int snapshot_count = 0;
   for (const std::string& name : list_directory(path)) {

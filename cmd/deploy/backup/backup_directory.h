@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/deploy/model/failure.h"
+#include "core/base/failure.h"
 #include "core/base/ids.h"
 
 namespace kz::deploy {
@@ -21,10 +21,10 @@ struct Backup {
 };
 
 // Fails if the path exists.
-DeployResult<void> check_backup_path(const std::string& path);
+Fallible<void> check_backup_path(const std::string& path);
 // The directory appears only when it is complete and durable.
-DeployResult<void> write_backup(const std::string& path, const Backup& backup, const std::string& spec_text);
+Fallible<void> write_backup(const std::string& path, const Backup& backup, const std::string& spec_text);
 // Does not parse the snapshot.
-DeployResult<Backup> read_backup(const std::string& path);
+Fallible<Backup> read_backup(const std::string& path);
 
 }  // namespace kz::deploy

@@ -19,8 +19,7 @@ struct TopicLogs {
   std::map<int32_t, std::vector<BrokerId>> holders;
 };
 
-DeployResult<std::map<std::string, TopicLogs>> group_by_topic(
-    const std::map<BrokerId, ListPartitionLogs::Response>& logs) {
+Fallible<std::map<std::string, TopicLogs>> group_by_topic(const std::map<BrokerId, ListPartitionLogs::Response>& logs) {
   std::map<std::string, TopicLogs> topics;
   for (const auto& [broker, directories] : logs) {
     for (const auto& [name, id_text] : directories) {
@@ -73,8 +72,8 @@ void reconcile_topic(MetadataSnapshot& snapshot, const std::string& name, const 
 
 }  // namespace
 
-DeployResult<LogDifferences> reconcile_logs(MetadataSnapshot& snapshot,
-                                            const std::map<BrokerId, ListPartitionLogs::Response>& logs) {
+Fallible<LogDifferences> reconcile_logs(MetadataSnapshot& snapshot,
+                                        const std::map<BrokerId, ListPartitionLogs::Response>& logs) {
   KZ_TRY(auto topics, group_by_topic(logs));
   LogDifferences out;
   for (const auto& [name, topic] : topics) reconcile_topic(snapshot, name, topic, out);

@@ -19,7 +19,7 @@ struct LogDifferences {
 
 // Changes the snapshot so that every log is a replica of its partition, and none is deleted. A topic that the backup
 // lacks keeps its records without limit. Fails if the logs of a topic have different ids.
-DeployResult<LogDifferences> reconcile_logs(MetadataSnapshot& snapshot,
-                                            const std::map<BrokerId, ListPartitionLogs::Response>& logs);
+Fallible<LogDifferences> reconcile_logs(MetadataSnapshot& snapshot,
+                                        const std::map<BrokerId, ListPartitionLogs::Response>& logs);
 
 }  // namespace kz::deploy

@@ -39,7 +39,7 @@ class Restore {
   Restore(Deployment& deployment, const Backup& backup, MetadataSnapshot snapshot, ClusterFacts facts)
       : deployment_(deployment), backup_(backup), snapshot_(std::move(snapshot)), facts_(std::move(facts)) {}
 
-  DeployResult<void> run(const RunOptions& options) && {
+  Fallible<void> run(const RunOptions& options) && {
     KZ_RETURN_IF_ERROR(check_stopped());
     KZ_RETURN_IF_ERROR(check_brokers());
     KZ_RETURN_IF_ERROR(check_hosts_for_restore());
@@ -65,7 +65,7 @@ class Restore {
   }
 
  private:
-  DeployResult<void> check_stopped() const {
+  Fallible<void> check_stopped() const {
     for (const auto& [name, host] : facts_.hosts) {
       for (const Role role : kRoles) {
         if (!host.server(role).running()) continue;
@@ -76,7 +76,7 @@ class Restore {
     return {};
   }
 
-  DeployResult<void> check_brokers() const {
+  Fallible<void> check_brokers() const {
     std::set<BrokerId> missing;
     for (const auto& [tp, replicas] : snapshot_.replicas()) missing.insert(replicas.begin(), replicas.end());
     for (const HostSpec* host : hosts_with(spec_, Role::kBroker)) missing.erase(host->broker->id);
@@ -86,7 +86,7 @@ class Restore {
   }
 
   // The checks of `apply`, on the hosts as they will be.
-  DeployResult<void> check_hosts_for_restore() const {
+  Fallible<void> check_hosts_for_restore() const {
     ClusterFacts restored = facts_;
     for (auto& [name, host] : restored.hosts) {
       for (DataDirFacts& dir : host.zookeeper.dirs) dir.has_data = true;
@@ -97,7 +97,7 @@ class Restore {
   }
 
   // The hosts keep a CA that has replaced the backup's.
-  DeployResult<void> select_keys() {
+  Fallible<void> select_keys() {
     if (spec_.secure != !backup_.authority_keys.empty()) {
       return failure(spec_.secure ? "the backup has no key of a CA" : "the backup is of a secure cluster",
                      fmt::format("set secure = {} in the file, as in the backup's cluster.toml", !spec_.secure));
@@ -118,12 +118,12 @@ class Restore {
                    "use a later backup, or delete ca-sha256 from the file to return to the backup's CA");
   }
 
-  DeployResult<void> check_file_is_current() const {
+  Fallible<void> check_file_is_current() const {
     KZ_TRY(const Plan plan, plan_cluster(deployment_, false));
     return reject_only_problems(frontend_, older_file_findings(spec_, facts_, plan, cmd::Level::kProblem));
   }
 
-  DeployResult<void> compare_logs() {
+  Fallible<void> compare_logs() {
     KZ_TRY(auto listed, deployment_.call_all(deployment_.reachable(Role::kBroker), ListPartitionLogs{}));
     std::map<BrokerId, ListPartitionLogs::Response> logs;
     for (auto& [host, directories] : listed) logs[deployment_.host(host).broker->id] = std::move(directories);
@@ -199,10 +199,10 @@ class Restore {
   }
 
   // A full disk or a lost connection during this leaves every host's data as it was.
-  DeployResult<void> stage_snapshot() {
+  Fallible<void> stage_snapshot() {
     frontend_.progress("copying the snapshot to the hosts");
     const std::string content = std::move(snapshot_).prepare_restore();
-    return deployment_.for_each(zookeeper_hosts_, [&](const HostSpec& host) -> DeployResult<void> {
+    return deployment_.for_each(zookeeper_hosts_, [&](const HostSpec& host) -> Fallible<void> {
       KZ_RETURN_IF_ERROR(deployment_.call(host.name, PrepareHost{facts_.hosts.at(host.name).members}));
       for (size_t offset = 0; offset < content.size(); offset += kSnapshotPartBytes) {
         KZ_RETURN_IF_ERROR(
@@ -214,8 +214,8 @@ class Restore {
   }
 
   // The restored data is that of the file's hosts, of which a new one may have taken the ids of a lost one.
-  DeployResult<void> forget_other_hosts() const {
-    return deployment_.for_each(deployment_.reachable(), [&](const HostSpec& host) -> DeployResult<void> {
+  Fallible<void> forget_other_hosts() const {
+    return deployment_.for_each(deployment_.reachable(), [&](const HostSpec& host) -> Fallible<void> {
       std::vector<std::string> members = facts_.hosts.at(host.name).members;
       if (std::erase_if(members, [&](const std::string& name) { return host_named(spec_, name) == nullptr; }) > 0)
         KZ_RETURN_IF_ERROR(deployment_.call(host.name, PrepareHost{members}));
@@ -223,7 +223,7 @@ class Restore {
     });
   }
 
-  DeployResult<void> restore_secrets() {
+  Fallible<void> restore_secrets() {
     if (!spec_.secure) return {};
     if (spec_.ca_fingerprints.empty()) KZ_RETURN_IF_ERROR(deployment_.save_trust(trusted_));
     const std::string& keeper = spec_.hosts.front().name;
@@ -248,8 +248,8 @@ class Restore {
 
 }  // namespace
 
-DeployResult<void> restore_backup(Deployment& deployment, const Backup& backup, MetadataSnapshot snapshot,
-                                  const std::string& lock_owner, const RunOptions& options) {
+Fallible<void> restore_backup(Deployment& deployment, const Backup& backup, MetadataSnapshot snapshot,
+                              const std::string& lock_owner, const RunOptions& options) {
   KZ_TRY(ClusterFacts facts, begin_change(deployment, lock_owner, options.stall_timeout_ms));
   return Restore(deployment, backup, std::move(snapshot), std::move(facts)).run(options);
 }

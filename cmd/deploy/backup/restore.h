@@ -10,7 +10,7 @@ namespace kz::deploy {
 
 // Checks, asks, and then restores ZooKeeper's data and the secrets. It deletes nothing and starts no server, so it can
 // be repeated; `apply` does the rest. The spec must have the snapshot's cluster id.
-DeployResult<void> restore_backup(Deployment& deployment, const Backup& backup, MetadataSnapshot snapshot,
-                                  const std::string& lock_owner, const RunOptions& options);
+Fallible<void> restore_backup(Deployment& deployment, const Backup& backup, MetadataSnapshot snapshot,
+                              const std::string& lock_owner, const RunOptions& options);
 
 }  // namespace kz::deploy

@@ -18,7 +18,7 @@ namespace kz::deploy {
 namespace {
 
 // A leader has every committed change. Without one, only the latest of all servers is certain to.
-DeployResult<HostNames> snapshot_sources(const Deployment& deployment, const ClusterFacts& facts) {
+Fallible<HostNames> snapshot_sources(const Deployment& deployment, const ClusterFacts& facts) {
   for (const auto& [host, state] : facts.zookeeper) {
     if (state.mode == "leader" || state.mode == "standalone") return HostNames{host};
   }
@@ -36,7 +36,7 @@ DeployResult<HostNames> snapshot_sources(const Deployment& deployment, const Clu
   return failure("no ZooKeeper server has any data", "check zookeeper-dir, and that the disks are mounted");
 }
 
-DeployResult<MetadataSnapshot> add_snapshot(const Deployment& deployment, const ClusterFacts& facts, Backup& backup) {
+Fallible<MetadataSnapshot> add_snapshot(const Deployment& deployment, const ClusterFacts& facts, Backup& backup) {
   KZ_TRY(const HostNames sources, snapshot_sources(deployment, facts));
   deployment.frontend().progress("taking a snapshot of ZooKeeper");
   KZ_TRY(const auto taken, deployment.call_all(sources, TakeSnapshot{}));
@@ -50,7 +50,7 @@ DeployResult<MetadataSnapshot> add_snapshot(const Deployment& deployment, const 
   }
   const ClusterSpec& spec = deployment.spec();
   auto snapshot = MetadataSnapshot::parse(backup.snapshot, backup.zxid, spec.zookeeper_chroot);
-  if (!snapshot) return failure(host + ": " + snapshot.error().message, snapshot.error().remedy);
+  if (!snapshot) return failure(host, snapshot.error());
   if (!spec.cluster_id.empty() && snapshot->cluster_id() != spec.cluster_id) {
     return failure(fmt::format("{}: ZooKeeper has the data of the cluster {}, but the file has cluster-id = \"{}\"",
                                host, snapshot->cluster_id(), spec.cluster_id),
@@ -62,7 +62,7 @@ DeployResult<MetadataSnapshot> add_snapshot(const Deployment& deployment, const 
   return snapshot;
 }
 
-DeployResult<void> add_secrets(Deployment& deployment, Backup& backup) {
+Fallible<void> add_secrets(Deployment& deployment, Backup& backup) {
   KZ_TRY(const ClusterCertificates certificates, gather_certificates(deployment));
   const CertificatePlan plan = plan_certificates(deployment.spec(), certificates);
   KZ_TRY(const auto exported, deployment.call_all(deployment.reachable(), ExportAuthorityKeys{}));
@@ -83,12 +83,12 @@ DeployResult<void> add_secrets(Deployment& deployment, Backup& backup) {
 
 }  // namespace
 
-DeployResult<MetadataSnapshot> read_current_metadata(const Deployment& deployment, const ClusterFacts& facts) {
+Fallible<MetadataSnapshot> read_current_metadata(const Deployment& deployment, const ClusterFacts& facts) {
   Backup unused;
   return add_snapshot(deployment, facts, unused);
 }
 
-DeployResult<Backup> take_backup(Deployment& deployment, const std::string& lock_owner, int64_t stall_timeout_ms) {
+Fallible<Backup> take_backup(Deployment& deployment, const std::string& lock_owner, int64_t stall_timeout_ms) {
   KZ_TRY(const ClusterFacts facts, lock_and_gather_facts(deployment, lock_owner, stall_timeout_ms));
   Backup backup;
   KZ_RETURN_IF_ERROR(add_snapshot(deployment, facts, backup));

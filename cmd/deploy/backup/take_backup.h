@@ -10,9 +10,9 @@ namespace kz::deploy {
 
 // Works on a running or a stopped cluster, and changes nothing. Hosts may be down, as long as ZooKeeper's latest data
 // and the key of the CA are reachable.
-DeployResult<Backup> take_backup(Deployment& deployment, const std::string& lock_owner, int64_t stall_timeout_ms);
+Fallible<Backup> take_backup(Deployment& deployment, const std::string& lock_owner, int64_t stall_timeout_ms);
 
 // Returns the latest data of the ZooKeeper servers. The hosts must be locked.
-DeployResult<MetadataSnapshot> read_current_metadata(const Deployment& deployment, const ClusterFacts& facts);
+Fallible<MetadataSnapshot> read_current_metadata(const Deployment& deployment, const ClusterFacts& facts);
 
 }  // namespace kz::deploy

@@ -8,7 +8,15 @@
 //
 // An empty line is a keepalive. The agent exits at the end of its input or after 30 seconds of silence, which releases
 // the host's lock.
+//
+// `kz deploy` branches on these codes of a Failure:
+//   kUnreachable  ssh failed, or the connection to the agent was lost
+//   kLocked       another operator holds the host's lock
+//   kUnavailable  a server did not respond; a retry may succeed
+//   kCancelled    Ctrl-C
+//   kForeign      the host belongs to another cluster
 #pragma once
+#include <boost/describe.hpp>
 #include <boost/json/value.hpp>
 #include <boost/json/value_from.hpp>
 #include <boost/json/value_to.hpp>
@@ -17,7 +25,16 @@
 #include <string_view>
 #include <utility>
 
-#include "cmd/deploy/model/failure.h"
+#include "core/base/failure.h"
+
+namespace kz {
+
+#define KZ_ERRC_NAME(name, text) name,
+BOOST_DESCRIBE_ENUM(Errc, KZ_ERRC_TABLE(KZ_ERRC_NAME))
+#undef KZ_ERRC_NAME
+BOOST_DESCRIBE_STRUCT(Failure, (), (message, cause, remedy, code))
+
+}  // namespace kz
 
 namespace kz::deploy {
 
@@ -29,7 +46,7 @@ BOOST_DESCRIBE_STRUCT(Done, (), (changed))
 
 // Converts JSON to a described struct.
 template <class T>
-DeployResult<T> decode_message(const boost::json::value& json) {
+Fallible<T> decode_message(const boost::json::value& json) {
   try {
     return boost::json::value_to<T>(json);
   } catch (const std::exception& error) {
@@ -43,16 +60,15 @@ class Agent {
   virtual ~Agent() = default;
 
   template <class Request>
-  DeployResult<typename Request::Response> call(const Request& request) {
-    auto response = exchange(Request::kName, boost::json::value_from(request));
-    if (!response) return std::unexpected(std::move(response.error()));
-    return decode_message<typename Request::Response>(*response);
+  Fallible<typename Request::Response> call(const Request& request) {
+    KZ_TRY(auto response, exchange(Request::kName, boost::json::value_from(request)));
+    return decode_message<typename Request::Response>(response);
   }
 
   // Fails with kUnreachable if the connection is lost. The message of every failure starts with the host's name.
-  virtual DeployResult<boost::json::value> exchange(std::string_view name, boost::json::value body) = 0;
+  virtual Fallible<boost::json::value> exchange(std::string_view name, boost::json::value body) = 0;
   // Installs a binary of the operator's machine as bin/kz-SHA256 unless it is there, and checks that it runs.
-  virtual DeployResult<Done> install_binary(const std::string& path, const std::string& sha256) = 0;
+  virtual Fallible<Done> install_binary(const std::string& path, const std::string& sha256) = 0;
 };
 
 }  // namespace kz::deploy

@@ -28,7 +28,7 @@ class ClusterSearch {
   bool has_visited(const std::string& destination) const { return destinations_.contains(destination); }
 
   // Adds the servers of the machines that respond, and fails if any other does not.
-  DeployResult<void> visit(const std::vector<std::string>& destinations) {
+  Fallible<void> visit(const std::vector<std::string>& destinations) {
     ClusterSpec candidates{.name = options_.name, .deploy_id = kAnyDeployment};
     for (const std::string& destination : destinations) {
       if (!destinations_.insert(destination).second) continue;
@@ -57,7 +57,7 @@ class ClusterSearch {
 };
 
 // Connects only to the first host with a broker. Returns an empty state if there is none.
-DeployResult<KafkaState> query_found_cluster(ClusterSpec spec, const Transport& transport, Frontend& frontend) {
+Fallible<KafkaState> query_found_cluster(ClusterSpec spec, const Transport& transport, Frontend& frontend) {
   std::erase_if(spec.hosts, [](const HostSpec& host) { return !host.broker; });
   if (spec.hosts.empty()) return KafkaState();
   spec.hosts.resize(1);
@@ -81,7 +81,7 @@ std::unexpected<Failure> incomplete_cluster(const std::vector<MissingServer>& mi
 
 }  // namespace
 
-DeployResult<ClusterSpec> adopt(const AdoptOptions& options, const Transport& transport, Frontend& frontend) {
+Fallible<ClusterSpec> adopt(const AdoptOptions& options, const Transport& transport, Frontend& frontend) {
   ClusterSearch search(options, transport, frontend);
   KZ_RETURN_IF_ERROR(search.visit(options.destinations));
   for (const FoundMachine& machine : search.machines()) {
@@ -118,7 +118,7 @@ DeployResult<ClusterSpec> adopt(const AdoptOptions& options, const Transport& tr
     }
     if (!options.discover || next.empty()) return incomplete_cluster(missing, options.discover, errors);
     if (const auto visited = search.visit({next.begin(), next.end()}); !visited)
-      errors += visited.error().message + "\n";
+      errors += visited.error().what() + "\n";
     KZ_RETURN_IF_ERROR(check_interrupt(frontend));
   }
 }

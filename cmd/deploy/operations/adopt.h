@@ -15,6 +15,6 @@ struct AdoptOptions {
 };
 
 // Fails unless every broker and every ZooKeeper server of the cluster is found running.
-DeployResult<ClusterSpec> adopt(const AdoptOptions& options, const Transport& transport, Frontend& frontend);
+Fallible<ClusterSpec> adopt(const AdoptOptions& options, const Transport& transport, Frontend& frontend);
 
 }  // namespace kz::deploy

@@ -30,18 +30,18 @@ void append_findings(cmd::Findings& findings, cmd::Findings more) {
   std::ranges::move(more, std::back_inserter(findings));
 }
 
-DeployResult<Plan> direct_plan(const ClusterSpec& spec, const ClusterFacts& facts, bool overwrite_edits) {
+Fallible<Plan> direct_plan(const ClusterSpec& spec, const ClusterFacts& facts, bool overwrite_edits) {
   KZ_TRY(const Targets targets, wanted_releases(spec, facts));
   return plan_changes(spec, facts, targets, overwrite_edits);
 }
 
-DeployResult<ClusterFacts> gather_facts_and_binaries(Deployment& deployment) {
+Fallible<ClusterFacts> gather_facts_and_binaries(Deployment& deployment) {
   KZ_TRY(ClusterFacts facts, gather_facts(deployment));
   KZ_RETURN_IF_ERROR(select_binaries(deployment, facts));
   return facts;
 }
 
-DeployResult<void> add_certificate_plan(Deployment& deployment, Plan& plan) {
+Fallible<void> add_certificate_plan(Deployment& deployment, Plan& plan) {
   KZ_TRY(const ClusterCertificates certificates, gather_certificates(deployment));
   plan.certificates = plan_certificates(deployment.spec(), certificates);
   append_findings(plan.findings, std::exchange(plan.certificates.findings, {}));
@@ -49,8 +49,8 @@ DeployResult<void> add_certificate_plan(Deployment& deployment, Plan& plan) {
 }
 
 // Takes the ensemble to within one voter of the spec, and then plans the rest again.
-DeployResult<void> change_members_in_steps(Deployment& deployment, const ApplyOptions& options, ClusterFacts& facts,
-                                           Plan& plan) {
+Fallible<void> change_members_in_steps(Deployment& deployment, const ApplyOptions& options, ClusterFacts& facts,
+                                       Plan& plan) {
   if (!next_membership_step(deployment.spec(), facts)) return {};
   KZ_RETURN_IF_ERROR(stage_plan(deployment, facts, plan));
   RunOptions run = options.run;
@@ -102,8 +102,7 @@ void drop_offline_dir_findings(const Deployment& deployment, const ClusterFacts&
 }
 
 // A restart would wait in vain for the replicas on a host that is down.
-DeployResult<void> check_restarts_without_hosts(const Deployment& deployment, const ClusterFacts& facts,
-                                                const Plan& plan) {
+Fallible<void> check_restarts_without_hosts(const Deployment& deployment, const ClusterFacts& facts, const Plan& plan) {
   if (deployment.unreachable().empty() || !facts.kafka) return {};
   // The plan starts the brokers on the reachable hosts first.
   const std::vector<int32_t> ids = reachable_broker_ids(deployment);
@@ -115,7 +114,7 @@ DeployResult<void> check_restarts_without_hosts(const Deployment& deployment, co
     KZ_TRY(const StopVerdict verdict, deployment.call_kafka(request));
     if (verdict.blocking_count == 0) continue;
     const auto& [down, reason] = *deployment.unreachable().begin();
-    return failure(fmt::format("{}\nwithout {}, {} cannot restart:{}", reason.message, down,
+    return failure(fmt::format("{}\nwithout {}, {} cannot restart:{}", reason.what(), down,
                                server_text(deployment.spec(), change.server),
                                partition_lines(verdict.blocking, verdict.blocking_count)),
                    fmt::format("bring the host back, or run `kz deploy replace {} NEW-HOST`", down));
@@ -124,8 +123,8 @@ DeployResult<void> check_restarts_without_hosts(const Deployment& deployment, co
 }
 
 // The operator has accepted that these brokers reuse the id of one that was removed while it was down.
-DeployResult<void> allow_retired_ids(const Deployment& deployment, const ClusterFacts& facts,
-                                     const std::vector<int32_t>& new_brokers) {
+Fallible<void> allow_retired_ids(const Deployment& deployment, const ClusterFacts& facts,
+                                 const std::vector<int32_t>& new_brokers) {
   for (const RemovedHost& removed : removed_hosts(facts)) {
     if (!removed.broker_id || std::ranges::count(new_brokers, *removed.broker_id) == 0) continue;
     KZ_RETURN_IF_ERROR(deployment.call_kafka(RetireBroker{*removed.broker_id, false}));
@@ -135,7 +134,7 @@ DeployResult<void> allow_retired_ids(const Deployment& deployment, const Cluster
 
 // Leaves a host that was removed while it was down as `remove` leaves a reachable one, so that it can join as a new
 // one.
-DeployResult<void> uninstall_returned_hosts(Deployment& deployment, const ApplyOptions& options, ClusterFacts& facts) {
+Fallible<void> uninstall_returned_hosts(Deployment& deployment, const ApplyOptions& options, ClusterFacts& facts) {
   // Such a host may still list another one as a member, so the facts are gathered again after each.
   for (size_t left = facts.hosts.size(); left > 0; --left) {
     const auto found = std::ranges::find_if(facts.hosts, [](const auto& entry) { return entry.second.returned; });
@@ -158,8 +157,8 @@ DeployResult<void> uninstall_returned_hosts(Deployment& deployment, const ApplyO
   return {};
 }
 
-DeployResult<void> check_rollback_keeps_members(const ClusterSpec& spec, const ClusterFacts& facts,
-                                                const Targets& targets) {
+Fallible<void> check_rollback_keeps_members(const ClusterSpec& spec, const ClusterFacts& facts,
+                                            const Targets& targets) {
   for (const auto& [server, target] : targets) {
     if (server.role != Role::kZooKeeper) continue;
     const HostSpec& host = *host_named(spec, server.host);
@@ -173,7 +172,7 @@ DeployResult<void> check_rollback_keeps_members(const ClusterSpec& spec, const C
 
 }  // namespace
 
-DeployResult<Plan> wanted_plan(const ClusterSpec& spec, const ClusterFacts& facts, bool overwrite_edits) {
+Fallible<Plan> wanted_plan(const ClusterSpec& spec, const ClusterFacts& facts, bool overwrite_edits) {
   KZ_TRY(Plan plan, direct_plan(spec, facts, overwrite_edits));
   if (const std::optional<ClusterSpec> step = next_membership_step(spec, facts)) {
     // The planner rejects changing several voters at once, so the findings are those of the first step.
@@ -185,10 +184,10 @@ DeployResult<Plan> wanted_plan(const ClusterSpec& spec, const ClusterFacts& fact
   return plan;
 }
 
-DeployResult<cmd::Findings> check_cluster(Deployment& deployment) {
+Fallible<cmd::Findings> check_cluster(Deployment& deployment) {
   cmd::Findings findings;
   for (const auto& entry : deployment.unreachable()) {
-    findings.push_back({cmd::Level::kProblem, "", entry.second.message, entry.second.remedy});
+    findings.push_back({cmd::Level::kProblem, "", entry.second.what(), entry.second.remedy});
   }
   KZ_TRY(ClusterFacts facts, gather_facts_and_binaries(deployment));
   KZ_TRY(cmd::Findings preflight, run_preflight(deployment, facts));
@@ -208,7 +207,7 @@ DeployResult<cmd::Findings> check_cluster(Deployment& deployment) {
   return findings;
 }
 
-DeployResult<Plan> plan_cluster(Deployment& deployment, bool overwrite_edits) {
+Fallible<Plan> plan_cluster(Deployment& deployment, bool overwrite_edits) {
   KZ_TRY(const ClusterFacts facts, gather_facts_and_binaries(deployment));
   if (!may_leave_out_hosts(deployment, facts)) KZ_RETURN_IF_ERROR(deployment.require_all_hosts());
   KZ_TRY(Plan plan, wanted_plan(deployment.spec(), facts, overwrite_edits));
@@ -218,13 +217,12 @@ DeployResult<Plan> plan_cluster(Deployment& deployment, bool overwrite_edits) {
   append_findings(plan.findings, check_spec(deployment.spec()));
   append_findings(plan.findings, check_hosts(deployment.spec(), facts));
   for (const auto& entry : deployment.unreachable()) {
-    plan.findings.push_back({cmd::Level::kProblem, "", entry.second.message, "`apply` leaves this host out"});
+    plan.findings.push_back({cmd::Level::kProblem, "", entry.second.what(), "`apply` leaves this host out"});
   }
   return plan;
 }
 
-DeployResult<void> verify_brokers(Deployment& deployment, const std::vector<int32_t>& brokers,
-                                  int64_t stall_timeout_ms) {
+Fallible<void> verify_brokers(Deployment& deployment, const std::vector<int32_t>& brokers, int64_t stall_timeout_ms) {
   Frontend& frontend = deployment.frontend();
   frontend.progress("producing and consuming a test record");
   const WaitOptions options{.stall_timeout_ms = std::min(stall_timeout_ms, kCanaryTimeoutMs), .interruptible = false};
@@ -234,7 +232,7 @@ DeployResult<void> verify_brokers(Deployment& deployment, const std::vector<int3
   return {};
 }
 
-DeployResult<ApplyResult> apply_cluster(Deployment& deployment, const ApplyOptions& options) {
+Fallible<ApplyResult> apply_cluster(Deployment& deployment, const ApplyOptions& options) {
   const ClusterSpec& spec = deployment.spec();
   Frontend& frontend = deployment.frontend();
   deployment.may_claim = true;
@@ -274,7 +272,7 @@ DeployResult<ApplyResult> apply_cluster(Deployment& deployment, const ApplyOptio
   ApplyOptions steps = options;
   steps.run.after_staging = [&] { return run_certificate_plan(deployment, std::exchange(certificates, {}), nullptr); };
   steps.run.after_role = [&](Role role) {
-    return role == Role::kZooKeeper ? allow_retired_ids(deployment, facts, new_brokers) : DeployResult<void>();
+    return role == Role::kZooKeeper ? allow_retired_ids(deployment, facts, new_brokers) : Fallible<void>();
   };
   KZ_RETURN_IF_ERROR(change_members_in_steps(deployment, steps, facts, plan));
   KZ_RETURN_IF_ERROR(run_plan(deployment, facts, plan, steps.run));
@@ -298,7 +296,7 @@ DeployResult<ApplyResult> apply_cluster(Deployment& deployment, const ApplyOptio
   return result;
 }
 
-DeployResult<bool> roll_back_cluster(Deployment& deployment, const ApplyOptions& options) {
+Fallible<bool> roll_back_cluster(Deployment& deployment, const ApplyOptions& options) {
   const ClusterSpec& spec = deployment.spec();
   // The spec's binary is not needed, and may be the reason for the rollback.
   KZ_RETURN_IF_ERROR(deployment.require_all_hosts());

@@ -11,14 +11,14 @@ namespace kz::deploy {
 
 // Returns the changes that take the cluster to the spec. The facts must have `binaries`. Hosts without facts are
 // left out.
-DeployResult<Plan> wanted_plan(const ClusterSpec& spec, const ClusterFacts& facts, bool overwrite_edits);
+Fallible<Plan> wanted_plan(const ClusterSpec& spec, const ClusterFacts& facts, bool overwrite_edits);
 
 // Returns the findings of all checks, including a problem for each unreachable host. Changes nothing.
-DeployResult<cmd::Findings> check_cluster(Deployment& deployment);
+Fallible<cmd::Findings> check_cluster(Deployment& deployment);
 
 // Returns what apply_cluster() would do. The findings include the checks that need no connections between the hosts.
 // Changes nothing.
-DeployResult<Plan> plan_cluster(Deployment& deployment, bool overwrite_edits);
+Fallible<Plan> plan_cluster(Deployment& deployment, bool overwrite_edits);
 
 struct ApplyOptions {
   std::string lock_owner{};
@@ -37,13 +37,12 @@ struct ApplyResult {
 
 // Takes the cluster to the state of the spec, and verifies it. Asks before it changes an installed server. Leaves
 // out the members that are unreachable, if that is safe. First uninstalls the hosts that has_returned() names.
-DeployResult<ApplyResult> apply_cluster(Deployment& deployment, const ApplyOptions& options);
+Fallible<ApplyResult> apply_cluster(Deployment& deployment, const ApplyOptions& options);
 
 // Returns the servers to the releases that they had before the last change. Returns false if there is none to undo.
-DeployResult<bool> roll_back_cluster(Deployment& deployment, const ApplyOptions& options);
+Fallible<bool> roll_back_cluster(Deployment& deployment, const ApplyOptions& options);
 
 // Produces and consumes a record through each of the brokers. See RunCanary.
-DeployResult<void> verify_brokers(Deployment& deployment, const std::vector<int32_t>& brokers,
-                                  int64_t stall_timeout_ms);
+Fallible<void> verify_brokers(Deployment& deployment, const std::vector<int32_t>& brokers, int64_t stall_timeout_ms);
 
 }  // namespace kz::deploy

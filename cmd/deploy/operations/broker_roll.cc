@@ -22,7 +22,7 @@ class BrokerRoll {
  public:
   explicit BrokerRoll(Roll& roll) : roll_(roll), deployment_(roll.deployment), frontend_(roll.deployment.frontend()) {}
 
-  DeployResult<void> run() {
+  Fallible<void> run() {
     KZ_RETURN_IF_ERROR(start_stopped());
     // These stop nothing, and may be what a lagging broker needs, such as more fetchers or a shorter retention.
     for (const std::string& host : roll_.to_change_live()) KZ_RETURN_IF_ERROR(change_live(host));
@@ -47,13 +47,13 @@ class BrokerRoll {
   }
 
   template <class Request>
-  DeployResult<typename Request::Response> request(const Request& body, bool interruptible) {
+  Fallible<typename Request::Response> request(const Request& body, bool interruptible) {
     const WaitOptions options = roll_.wait_options(interruptible, "`kz deploy status` shows the state of the brokers");
     return retry_while_unavailable(frontend_, options, [&] { return deployment_.call_kafka(body); });
   }
 
   // The replicas in an offline directory never rejoin their ISRs. await_safe_stop() still protects their partitions.
-  DeployResult<void> await_degraded(const std::string& host) {
+  Fallible<void> await_degraded(const std::string& host) {
     KZ_TRY(const bool registered, await_registration(host));
     if (!registered) return failure(roll_.name(host) + " has exited");
     if (!recovered_.insert(host).second) return {};
@@ -63,11 +63,11 @@ class BrokerRoll {
     return {};
   }
 
-  DeployResult<void> await_recovery(const std::string& host, const IsrRecord& before, const WaitOptions& options) {
+  Fallible<void> await_recovery(const std::string& host, const IsrRecord& before, const WaitOptions& options) {
     const HostFacts& found = roll_.facts.hosts.at(host);
     if (serves_without_missing_data(deployment_.host(host), found.broker.current, found)) return await_degraded(host);
-    const auto poll = [&]() -> DeployResult<Poll> {
-      const DeployResult<Recovery> recovery = deployment_.call_kafka(CheckBrokerRecovery{id(host), before});
+    const auto poll = [&]() -> Fallible<Poll> {
+      const Fallible<Recovery> recovery = deployment_.call_kafka(CheckBrokerRecovery{id(host), before});
       if (!recovery || !recovery->done) {
         KZ_TRY(const bool exited, roll_.has_exited(host));
         if (exited) return failure(roll_.name(host) + " has exited");
@@ -80,7 +80,7 @@ class BrokerRoll {
     return {};
   }
 
-  DeployResult<void> set_overrides(const std::string& host) {
+  Fallible<void> set_overrides(const std::string& host) {
     const ServerChange& change = roll_.change(host);
     if (!change.overrides.empty()) KZ_RETURN_IF_ERROR(request(SetOverrides{id(host), change.overrides}, false));
     return {};
@@ -88,7 +88,7 @@ class BrokerRoll {
 
   // Deletes the outdated overrides that equal the value with which the process started, which changes nothing for it.
   // After a rollback's restart no release has that value, so an `apply` would take it for someone else's override.
-  DeployResult<void> delete_redundant_overrides(const std::string& host) {
+  Fallible<void> delete_redundant_overrides(const std::string& host) {
     const std::optional<Release>& started = roll_.facts.hosts.at(host).broker.started;
     if (roll_.options.history != History::kUndo || !roll_.facts.kafka || !started) return {};
     const std::vector<BrokerState>& brokers = roll_.facts.kafka->brokers;
@@ -105,7 +105,7 @@ class BrokerRoll {
   }
 
   // Without ZooKeeper, a broker would fail only after its connection timeout.
-  DeployResult<void> require_zookeeper() {
+  Fallible<void> require_zookeeper() {
     const HostNames hosts = deployment_.reachable(Role::kZooKeeper);
     if (hosts.empty() || hosts.size() < hosts_with(deployment_.spec(), Role::kZooKeeper).size()) return {};
     KZ_TRY(const auto states, deployment_.call_all(hosts, QueryZooKeeper{}));
@@ -113,14 +113,14 @@ class BrokerRoll {
     return failure("no broker can start, because ZooKeeper has no quorum", "`kz deploy start` starts all servers");
   }
 
-  DeployResult<void> start_stopped() {
+  Fallible<void> start_stopped() {
     const HostNames hosts = roll_.to_start();
     if (hosts.empty()) return {};
     KZ_RETURN_IF_ERROR(require_zookeeper());
     const int64_t started_ms = frontend_.monotonic_ms();
     KZ_RETURN_IF_ERROR(roll_.run_step(hosts, StepAction::kStart));
     for (const std::string& host : hosts) {
-      DeployResult<void> recovered = await_recovery(host, {}, roll_.wait_options(true, ""));
+      Fallible<void> recovered = await_recovery(host, {}, roll_.wait_options(true, ""));
       if (recovered && roll_.options.check_server) recovered = roll_.options.check_server(roll_.change(host));
       if (!recovered) return std::unexpected(roll_.put_back_started(host, recovered.error()));
       KZ_RETURN_IF_ERROR(set_overrides(host));
@@ -134,15 +134,15 @@ class BrokerRoll {
   }
 
   // A run that was killed may have restarted one of the brokers that this run leaves running.
-  DeployResult<void> await_unchanged() {
+  Fallible<void> await_unchanged() {
     const HostNames due = roll_.to_restart();
     for (const std::string& host : roll_.running()) {
       if (recovered_.contains(host)) continue;
       if (std::ranges::count(due, host) == 0) {
         KZ_RETURN_IF_ERROR(await_recovery(host, {}, repair_options(host)));
       } else {
-        const DeployResult<Recovery> recovery = deployment_.call_kafka(CheckBrokerRecovery{id(host), {}});
-        if (!recovery && recovery.error().kind != FailureKind::kUnavailable) return std::unexpected(recovery.error());
+        const Fallible<Recovery> recovery = deployment_.call_kafka(CheckBrokerRecovery{id(host), {}});
+        if (!recovery && recovery.error().code != Errc::kUnavailable) return std::unexpected(recovery.error());
         if (recovery && recovery->done) recovered_.insert(host);
       }
     }
@@ -150,7 +150,7 @@ class BrokerRoll {
   }
 
   // The broker validates the settings, so they go first: if it rejects them, the host is unchanged.
-  DeployResult<void> change_live(const std::string& host) {
+  Fallible<void> change_live(const std::string& host) {
     KZ_RETURN_IF_ERROR(check_interrupt(frontend_));
     const int64_t started_ms = frontend_.monotonic_ms();
     KZ_RETURN_IF_ERROR(set_overrides(host));
@@ -160,7 +160,7 @@ class BrokerRoll {
   }
 
   // A broker that has not recovered goes first, and the controller last.
-  DeployResult<std::string> choose_next() {
+  Fallible<std::string> choose_next() {
     const HostNames due = roll_.to_restart();
     const auto unrecovered =
         std::ranges::find_if(due, [this](const std::string& host) { return !recovered_.contains(host); });
@@ -171,9 +171,9 @@ class BrokerRoll {
 
   // A broker that is not registered may be recovering its logs, which a restart would begin again. Returns false if the
   // broker has exited instead.
-  DeployResult<bool> await_registration(const std::string& host) {
+  Fallible<bool> await_registration(const std::string& host) {
     bool exited = false;
-    KZ_RETURN_IF_ERROR(wait_until(frontend_, repair_options(host), [&]() -> DeployResult<Poll> {
+    KZ_RETURN_IF_ERROR(wait_until(frontend_, repair_options(host), [&]() -> Fallible<Poll> {
       KZ_TRY(exited, roll_.has_exited(host));
       if (exited) return Poll{.done = true};
       KZ_TRY(const KafkaState kafka, deployment_.call_kafka(QueryKafka{.overrides = false}));
@@ -183,10 +183,10 @@ class BrokerRoll {
     return !exited;
   }
 
-  DeployResult<void> await_safe_stop(const std::string& host) {
+  Fallible<void> await_safe_stop(const std::string& host) {
     const WaitOptions options =
         roll_.wait_options(true, fmt::format("`kz can-stop {}` lists the partitions", id(host)));
-    return wait_until(frontend_, options, [&]() -> DeployResult<Poll> {
+    return wait_until(frontend_, options, [&]() -> Fallible<Poll> {
       KZ_TRY(const StopVerdict verdict, deployment_.call_kafka(CheckBrokerStop{.broker = id(host)}));
       if (verdict.outage_count > 0 && !roll_.options.accept_outage) {
         return failure(fmt::format("restarting {} would interrupt {}:{}", roll_.name(host),
@@ -204,11 +204,11 @@ class BrokerRoll {
   }
 
   // Waits until the broker may stop, and returns the ISRs that it must rejoin.
-  DeployResult<IsrRecord> prepare_stop(const std::string& host) {
+  Fallible<IsrRecord> prepare_stop(const std::string& host) {
     if (!recovered_.contains(host) && roll_.options.kill) {
       // A broker that hangs counts as down here even while it is registered, and no partition is served by it.
-      const DeployResult<KafkaState> kafka = deployment_.call_kafka(QueryKafka{});
-      if (!kafka && kafka.error().kind != FailureKind::kUnavailable) return std::unexpected(kafka.error());
+      const Fallible<KafkaState> kafka = deployment_.call_kafka(QueryKafka{});
+      if (!kafka && kafka.error().code != Errc::kUnavailable) return std::unexpected(kafka.error());
       if (!kafka || std::ranges::count(kafka->brokers, id(host), &BrokerState::id) == 0) return IsrRecord{};
     }
     if (!recovered_.contains(host)) {
@@ -223,7 +223,7 @@ class BrokerRoll {
     return request(RecordIsr{id(host)}, true);
   }
 
-  DeployResult<void> restart(const std::string& host) {
+  Fallible<void> restart(const std::string& host) {
     const int64_t started_ms = frontend_.monotonic_ms();
     if (recovered_.contains(host)) KZ_RETURN_IF_ERROR(delete_redundant_overrides(host));
     KZ_TRY(const IsrRecord before, prepare_stop(host));
@@ -246,7 +246,7 @@ class BrokerRoll {
 
 }  // namespace
 
-DeployResult<void> roll_brokers(Roll& roll) { return BrokerRoll(roll).run(); }
+Fallible<void> roll_brokers(Roll& roll) { return BrokerRoll(roll).run(); }
 
 std::string partition_lines(const std::vector<std::string>& first, int64_t count) {
   std::string text;

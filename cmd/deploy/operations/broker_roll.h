@@ -9,7 +9,7 @@
 namespace kz::deploy {
 
 // When this succeeds, all running brokers have recovered.
-DeployResult<void> roll_brokers(Roll& roll);
+Fallible<void> roll_brokers(Roll& roll);
 
 // Formats one list of a StopVerdict as indented lines, each preceded by a line break.
 std::string partition_lines(const std::vector<std::string>& first, int64_t count);

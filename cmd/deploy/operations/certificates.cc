@@ -16,28 +16,28 @@ namespace {
 constexpr int64_t kSecurityChangeTimeoutMs = 45'000;
 
 // Calls `pending` for each host until it returns an empty string instead of what the host is still waiting for.
-DeployResult<void> await_security_change(Deployment& deployment, const HostNames& hosts,
-                                         const std::function<DeployResult<std::string>(const HostSpec&)>& pending) {
+Fallible<void> await_security_change(Deployment& deployment, const HostNames& hosts,
+                                     const std::function<Fallible<std::string>(const HostSpec&)>& pending) {
   return deployment.for_each(hosts, [&](const HostSpec& host) {
     const WaitOptions options{
         .stall_timeout_ms = kSecurityChangeTimeoutMs,
         .remedy = fmt::format("check `kz deploy logs --host {}`, then run the same command again", host.name)};
-    return wait_until(deployment.frontend(), options, [&]() -> DeployResult<Poll> {
+    return wait_until(deployment.frontend(), options, [&]() -> Fallible<Poll> {
       KZ_TRY(const std::string reason, pending(host));
       return Poll{reason.empty(), 0, host.name + ": " + reason};
     });
   });
 }
 
-DeployResult<void> await_reload(Deployment& deployment, const HostNames& hosts) {
-  return await_security_change(deployment, hosts, [&](const HostSpec& host) -> DeployResult<std::string> {
+Fallible<void> await_reload(Deployment& deployment, const HostNames& hosts) {
+  return await_security_change(deployment, hosts, [&](const HostSpec& host) -> Fallible<std::string> {
     KZ_TRY(const CertificateFacts files, deployment.call(host.name, GatherCertificates{}));
     KZ_TRY(const std::vector<ServedCertificate> ports, deployment.call(host.name, ProbeCertificates{}));
     return stale_port_text(files, ports);
   });
 }
 
-DeployResult<void> create_planned_authority(Deployment& deployment, CertificatePlan& plan) {
+Fallible<void> create_planned_authority(Deployment& deployment, CertificatePlan& plan) {
   // This deletes the key of a CA that a killed run has created but not saved in the file.
   if (!plan.trusted.empty()) KZ_RETURN_IF_ERROR(deployment.call(plan.issuer_host, SetTrust{plan.trusted}));
   KZ_TRY(Authority created, deployment.call(plan.issuer_host, CreateAuthority{*plan.new_generation}));
@@ -47,20 +47,20 @@ DeployResult<void> create_planned_authority(Deployment& deployment, CertificateP
   return deployment.save_trust(plan.trusted);
 }
 
-DeployResult<void> issue_certificates(Deployment& deployment, const CertificatePlan& plan, const HostNames& hosts) {
+Fallible<void> issue_certificates(Deployment& deployment, const CertificatePlan& plan, const HostNames& hosts) {
   KZ_TRY(const auto requests, deployment.call_all(hosts, RequestCertificate{}));
   std::map<std::string, std::string> certificates;
   for (const auto& [host, request] : requests) {
     const SignCertificate order{plan.issuer, request, host, certificate_names(deployment.host(host))};
     KZ_TRY(certificates[host], deployment.call(plan.issuer_host, order));
   }
-  return deployment.for_each(hosts, [&](const HostSpec& host) -> DeployResult<void> {
+  return deployment.for_each(hosts, [&](const HostSpec& host) -> Fallible<void> {
     KZ_RETURN_IF_ERROR(deployment.call(host.name, InstallCertificate{certificates.at(host.name)}));
     return {};
   });
 }
 
-DeployResult<void> drop_old_authorities(Deployment& deployment, const CertificatePlan& plan) {
+Fallible<void> drop_old_authorities(Deployment& deployment, const CertificatePlan& plan) {
   const SetTrust only_new{{plan.trusted.back()}};
   KZ_RETURN_IF_ERROR(deployment.call_all(plan.hosts, only_new));
   KZ_RETURN_IF_ERROR(await_reload(deployment, plan.hosts));
@@ -78,13 +78,13 @@ std::string most_common_password(const std::map<std::string, std::string>& by_ho
 
 }  // namespace
 
-DeployResult<ClusterCertificates> gather_certificates(Deployment& deployment) {
+Fallible<ClusterCertificates> gather_certificates(Deployment& deployment) {
   if (!deployment.spec().secure) return ClusterCertificates{};
   return deployment.call_all(deployment.reachable(), GatherCertificates{});
 }
 
-DeployResult<void> run_certificate_plan(Deployment& deployment, CertificatePlan plan,
-                                        const OnTrustChange& on_trust_change) {
+Fallible<void> run_certificate_plan(Deployment& deployment, CertificatePlan plan,
+                                    const OnTrustChange& on_trust_change) {
   if (deployment.spec().ca_fingerprints.empty() && !plan.trusted.empty()) {
     KZ_RETURN_IF_ERROR(deployment.save_trust(plan.trusted));
   }
@@ -115,7 +115,7 @@ DeployResult<void> run_certificate_plan(Deployment& deployment, CertificatePlan 
   return {};
 }
 
-DeployResult<void> check_keeps_authority(Deployment& deployment, const std::string& removed_host) {
+Fallible<void> check_keeps_authority(Deployment& deployment, const std::string& removed_host) {
   if (!deployment.spec().secure) return {};
   KZ_TRY(const CertificateFacts files, deployment.call(removed_host, GatherCertificates{}));
   if (files.signers.empty()) return {};
@@ -123,19 +123,19 @@ DeployResult<void> check_keeps_authority(Deployment& deployment, const std::stri
                  "first create a new CA on another host: `kz deploy certs rotate-ca --host HOST`");
 }
 
-DeployResult<std::string> read_admin_password(Deployment& deployment) {
+Fallible<std::string> read_admin_password(Deployment& deployment) {
   KZ_TRY(const auto stored, deployment.call_all(deployment.reachable(), ReadAdminPassword{}));
   return most_common_password(stored);
 }
 
-DeployResult<std::string> create_user(Deployment& deployment, const std::string& user, bool replace) {
+Fallible<std::string> create_user(Deployment& deployment, const std::string& user, bool replace) {
   const CreateUser request{user, replace};
   KZ_TRY(const std::string password, deployment.call_kafka(request));
   const CheckLogin login{user, password};
-  const auto pending = [&](const HostSpec& host) -> DeployResult<std::string> {
-    const DeployResult<bool> accepted = deployment.call(host.name, login);
+  const auto pending = [&](const HostSpec& host) -> Fallible<std::string> {
+    const Fallible<bool> accepted = deployment.call(host.name, login);
     // A stopped broker reads the credentials when it starts.
-    if (!accepted && accepted.error().kind != FailureKind::kUnavailable) return std::unexpected(accepted.error());
+    if (!accepted && accepted.error().code != Errc::kUnavailable) return std::unexpected(accepted.error());
     return accepted.value_or(true) ? std::string() : "the broker does not accept the new password of " + user;
   };
   KZ_RETURN_IF_ERROR(await_security_change(deployment, deployment.reachable(Role::kBroker), pending));
@@ -144,7 +144,7 @@ DeployResult<std::string> create_user(Deployment& deployment, const std::string&
   return password;
 }
 
-DeployResult<bool> ensure_admin(Deployment& deployment) {
+Fallible<bool> ensure_admin(Deployment& deployment) {
   KZ_TRY(const auto stored, deployment.call_all(deployment.reachable(), ReadAdminPassword{}));
   const std::string password = most_common_password(stored);
   if (password.empty()) {

@@ -11,28 +11,27 @@
 namespace kz::deploy {
 
 // Returns the facts of the connected hosts. Empty if the cluster is not secure.
-DeployResult<ClusterCertificates> gather_certificates(Deployment& deployment);
+Fallible<ClusterCertificates> gather_certificates(Deployment& deployment);
 
 // Called with the CAs that clients should trust, before any server depends on that.
-using OnTrustChange = std::function<DeployResult<void>(const std::vector<Authority>&)>;
+using OnTrustChange = std::function<Fallible<void>(const std::vector<Authority>&)>;
 
 // The hosts must be locked and prepared (PrepareHost), and the plan must have no problem. `on_trust_change` may be
 // null.
-DeployResult<void> run_certificate_plan(Deployment& deployment, CertificatePlan plan,
-                                        const OnTrustChange& on_trust_change);
+Fallible<void> run_certificate_plan(Deployment& deployment, CertificatePlan plan, const OnTrustChange& on_trust_change);
 
 // Fails if the host has the key of a CA, which removing the host would delete.
-DeployResult<void> check_keeps_authority(Deployment& deployment, const std::string& removed_host);
+Fallible<void> check_keeps_authority(Deployment& deployment, const std::string& removed_host);
 
 // Returns an empty string if no connected host has the password.
-DeployResult<std::string> read_admin_password(Deployment& deployment);
+Fallible<std::string> read_admin_password(Deployment& deployment);
 
 // Creates a SCRAM user with a random password, and returns the password once all running brokers accept it. The
 // password of kAdminUser is also stored on the hosts. The hosts must be locked.
-DeployResult<std::string> create_user(Deployment& deployment, const std::string& user, bool replace);
+Fallible<std::string> create_user(Deployment& deployment, const std::string& user, bool replace);
 
 // Creates kAdminUser unless a host has its password, and copies the password to the hosts that lack it. Returns whether
 // it created the user. The hosts must be locked, and the brokers must be running.
-DeployResult<bool> ensure_admin(Deployment& deployment);
+Fallible<bool> ensure_admin(Deployment& deployment);
 
 }  // namespace kz::deploy

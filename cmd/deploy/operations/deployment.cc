@@ -14,11 +14,11 @@
 namespace kz::deploy {
 namespace {
 
-void add_failure(DeployResult<void>& all, const Failure& next) {
+void add_failure(Fallible<void>& all, const Failure& next) {
   if (all) {
     all = std::unexpected(next);
   } else {
-    all.error().message += "\n" + next.message;
+    all.error().append("\n" + next.what());
   }
 }
 
@@ -27,12 +27,12 @@ void add_failure(DeployResult<void>& all, const Failure& next) {
 Deployment::Deployment(ClusterSpec cluster, Transport functions, Frontend& output)
     : spec_(std::move(cluster)), transport_(std::move(functions)), frontend_(output) {
   HostNames names;
-  std::map<std::string, DeployResult<std::unique_ptr<Agent>>> connections;
+  std::map<std::string, Fallible<std::unique_ptr<Agent>>> connections;
   for (const HostSpec& each : spec_.hosts) {
     names.push_back(each.name);
     connections.try_emplace(each.name);
   }
-  (void)for_each(names, [&](const HostSpec& target) -> DeployResult<void> {
+  (void)for_each(names, [&](const HostSpec& target) -> Fallible<void> {
     connections.at(target.name) = transport_.connect(spec_, target);
     return {};
   });
@@ -47,7 +47,7 @@ Deployment::Deployment(ClusterSpec cluster, Transport functions, Frontend& outpu
 
 // Ending an agent takes a round trip, so all end in parallel.
 Deployment::~Deployment() {
-  (void)for_each(reachable(), [this](const HostSpec& target) -> DeployResult<void> {
+  (void)for_each(reachable(), [this](const HostSpec& target) -> Fallible<void> {
     agents_.at(target.name).reset();
     return {};
   });
@@ -74,28 +74,28 @@ HostNames Deployment::kafka_hosts() const {
   return names;
 }
 
-DeployResult<void> Deployment::require_all_hosts() const {
-  DeployResult<void> all;
+Fallible<void> Deployment::require_all_hosts() const {
+  Fallible<void> all;
   for (const auto& entry : unreachable_) add_failure(all, entry.second);
-  if (!all) all.error().kind = FailureKind::kUnreachable;
+  if (!all) all.error().code = Errc::kUnreachable;
   return all;
 }
 
-DeployResult<void> Deployment::require_no_foreign_host() const {
-  DeployResult<void> all;
+Fallible<void> Deployment::require_no_foreign_host() const {
+  Fallible<void> all;
   for (const auto& entry : unreachable_) {
-    if (entry.second.kind == FailureKind::kForeign) add_failure(all, entry.second);
+    if (entry.second.code == Errc::kForeign) add_failure(all, entry.second);
   }
   return all;
 }
 
-DeployResult<void> Deployment::save_deploy_id(const std::string& id) {
+Fallible<void> Deployment::save_deploy_id(const std::string& id) {
   if (transport_.save) KZ_RETURN_IF_ERROR(transport_.save("deploy-id", id));
   spec_.deploy_id = id;
   return {};
 }
 
-DeployResult<void> Deployment::save_trust(const std::vector<Authority>& trusted) {
+Fallible<void> Deployment::save_trust(const std::vector<Authority>& trusted) {
   std::vector<std::string> fingerprints;
   for (const Authority& authority : trusted) fingerprints.push_back(authority.sha256);
   if (transport_.save) KZ_RETURN_IF_ERROR(transport_.save("ca-sha256", join(fingerprints, ",")));
@@ -103,9 +103,9 @@ DeployResult<void> Deployment::save_trust(const std::vector<Authority>& trusted)
   return {};
 }
 
-DeployResult<void> Deployment::lock(const std::string& owner) {
+Fallible<void> Deployment::lock(const std::string& owner) {
   KZ_RETURN_IF_ERROR(require_no_foreign_host());
-  const auto lock_host = [&](const HostSpec& target) -> DeployResult<void> {
+  const auto lock_host = [&](const HostSpec& target) -> Fallible<void> {
     KZ_RETURN_IF_ERROR(call(target.name, LockHost{owner}));
     return {};
   };
@@ -120,7 +120,7 @@ DeployResult<void> Deployment::lock(const std::string& owner) {
   return {};
 }
 
-DeployResult<void> Deployment::reconnect(const std::string& name, const std::string& owner) {
+Fallible<void> Deployment::reconnect(const std::string& name, const std::string& owner) {
   agents_.erase(name);
   KZ_TRY(std::unique_ptr<Agent> connection, transport_.connect(spec_, host(name)));
   agents_.emplace(name, std::move(connection));
@@ -128,23 +128,23 @@ DeployResult<void> Deployment::reconnect(const std::string& name, const std::str
   return {};
 }
 
-DeployResult<Agent*> Deployment::agent(const std::string& name) const {
+Fallible<Agent*> Deployment::agent(const std::string& name) const {
   if (const auto found = agents_.find(name); found != agents_.end()) return found->second.get();
   const auto reason = unreachable_.find(name);
-  if (reason == unreachable_.end()) return failure(name + ": not connected", "", FailureKind::kUnreachable);
-  return failure(reason->second.message, reason->second.remedy, FailureKind::kUnreachable);
+  if (reason == unreachable_.end()) return failure(name + ": not connected", "", Errc::kUnreachable);
+  return failure(reason->second.what(), reason->second.remedy, Errc::kUnreachable);
 }
 
-DeployResult<void> Deployment::for_each(const HostNames& names,
-                                        const std::function<DeployResult<void>(const HostSpec&)>& function) const {
+Fallible<void> Deployment::for_each(const HostNames& names,
+                                    const std::function<Fallible<void>(const HostSpec&)>& function) const {
   if (names.size() == 1) return function(host(names.front()));
-  std::vector<DeployResult<void>> results(names.size());
+  std::vector<Fallible<void>> results(names.size());
   {
     std::vector<std::jthread> threads;
     for (size_t i = 0; i < names.size(); ++i) threads.emplace_back([&, i] { results[i] = function(host(names[i])); });
   }
-  DeployResult<void> all;
-  for (const DeployResult<void>& result : results) {
+  Fallible<void> all;
+  for (const Fallible<void>& result : results) {
     if (!result) add_failure(all, result.error());
   }
   return all;

@@ -17,10 +17,10 @@ namespace kz::deploy {
 
 // The functions of transport/connect.h, or their fakes. The first two are thread-safe.
 struct Transport {
-  std::function<DeployResult<std::unique_ptr<Agent>>(const ClusterSpec&, const HostSpec&)> connect{};
-  std::function<DeployResult<Binary>(const ClusterSpec&, const std::string& processor)> select_binary{};
+  std::function<Fallible<std::unique_ptr<Agent>>(const ClusterSpec&, const HostSpec&)> connect{};
+  std::function<Fallible<Binary>(const ClusterSpec&, const std::string& processor)> select_binary{};
   // Sets a top-level key of cluster.toml. Null if there is no file.
-  std::function<DeployResult<void>(const std::string& key, const std::string& value)> save{};
+  std::function<Fallible<void>(const std::string& key, const std::string& value)> save{};
 };
 
 using HostNames = std::vector<std::string>;
@@ -41,8 +41,8 @@ class Deployment {
   const HostSpec& host(const std::string& name) const;
 
   // These change cluster.toml, and then spec().
-  DeployResult<void> save_deploy_id(const std::string& id);
-  DeployResult<void> save_trust(const std::vector<Authority>& trusted);
+  Fallible<void> save_deploy_id(const std::string& id);
+  Fallible<void> save_trust(const std::vector<Authority>& trusted);
   // See HostFacts::new_disk.
   HostNames new_disks;
   // The operation calls claim_hosts(), so it accepts installed hosts without a record.
@@ -52,14 +52,14 @@ class Deployment {
   HostNames reachable(std::optional<Role> role = std::nullopt) const;
   const std::map<std::string, Failure>& unreachable() const { return unreachable_; }
   // Fails with kUnreachable and the reason of each host that is not connected.
-  DeployResult<void> require_all_hosts() const;
+  Fallible<void> require_all_hosts() const;
   // Fails if a host belongs to another cluster. The file is then wrong, so no host may be changed.
-  DeployResult<void> require_no_foreign_host() const;
+  Fallible<void> require_no_foreign_host() const;
   // Calls require_no_foreign_host(). Then takes the lock of each connected host, until this object is destroyed.
   // `owner` is shown to other operators. From then on, the frontend defers Ctrl-C.
-  DeployResult<void> lock(const std::string& owner);
+  Fallible<void> lock(const std::string& owner);
   // Replaces the connection to a host by a new one that has the lock. Uninstall may have deleted the lock's file.
-  DeployResult<void> reconnect(const std::string& name, const std::string& owner);
+  Fallible<void> reconnect(const std::string& name, const std::string& owner);
 
   // The connected hosts that have a broker. Those given to prefer_for_kafka() come first.
   HostNames kafka_hosts() const;
@@ -67,13 +67,12 @@ class Deployment {
   void prefer_for_kafka(HostNames names) { preferred_ = std::move(names); }
 
   // Fails with kUnreachable if the host is not connected.
-  DeployResult<Agent*> agent(const std::string& name) const;
+  Fallible<Agent*> agent(const std::string& name) const;
 
   template <class Request>
-  DeployResult<typename Request::Response> call(const std::string& name, const Request& request) const {
-    const DeployResult<Agent*> connection = agent(name);
-    if (!connection) return std::unexpected(connection.error());
-    DeployResult<typename Request::Response> response = (*connection)->call(request);
+  Fallible<typename Request::Response> call(const std::string& name, const Request& request) const {
+    KZ_TRY(const auto connection, agent(name));
+    Fallible<typename Request::Response> response = connection->call(request);
     const std::string invalid = response ? invalid_part(request, *response) : "";
     if (invalid.empty()) return response;
     return failure(name + ": the host returned an invalid " + invalid,
@@ -82,19 +81,17 @@ class Deployment {
 
   // Runs the function for each host on its own thread, and waits for all. The names must differ. The failure has the
   // kind and the remedy of the first host that failed, and the messages of all.
-  DeployResult<void> for_each(const HostNames& names,
-                              const std::function<DeployResult<void>(const HostSpec&)>& function) const;
+  Fallible<void> for_each(const HostNames& names, const std::function<Fallible<void>(const HostSpec&)>& function) const;
 
   // Sends a request to the hosts in parallel, and returns the responses by host. Fails like for_each().
   template <class Request>
-  DeployResult<std::map<std::string, typename Request::Response>> call_all(const HostNames& names,
-                                                                           const Request& request) const {
+  Fallible<std::map<std::string, typename Request::Response>> call_all(const HostNames& names,
+                                                                       const Request& request) const {
     std::map<std::string, typename Request::Response> responses;
     for (const std::string& name : names) responses.try_emplace(name);
-    const DeployResult<void> all = for_each(names, [&](const HostSpec& target) -> DeployResult<void> {
-      auto response = call(target.name, request);
-      if (!response) return std::unexpected(std::move(response.error()));
-      responses.at(target.name) = std::move(*response);
+    const Fallible<void> all = for_each(names, [&](const HostSpec& target) -> Fallible<void> {
+      KZ_TRY(auto response, call(target.name, request));
+      responses.at(target.name) = std::move(response);
       return {};
     });
     if (!all) return std::unexpected(all.error());
@@ -103,12 +100,12 @@ class Deployment {
 
   // Sends a request for Kafka to the first of kafka_hosts() whose connection works.
   template <class Request>
-  DeployResult<typename Request::Response> call_kafka(const Request& request) const {
-    DeployResult<typename Request::Response> response =
-        failure("no host with a broker is reachable", "", FailureKind::kUnreachable);
+  Fallible<typename Request::Response> call_kafka(const Request& request) const {
+    Fallible<typename Request::Response> response =
+        failure("no host with a broker is reachable", "", Errc::kUnreachable);
     for (const std::string& name : kafka_hosts()) {
       response = call(name, request);
-      if (response || response.error().kind != FailureKind::kUnreachable) break;
+      if (response || response.error().code != Errc::kUnreachable) break;
     }
     return response;
   }

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "cmd/checks/finding.h"
-#include "cmd/deploy/model/failure.h"
+#include "core/base/failure.h"
 
 namespace kz::deploy {
 
@@ -30,13 +30,13 @@ class Frontend {
   virtual void print_findings(const cmd::Findings& findings) = 0;
   // Asks a question such as "Restart 3 servers?". Fails if the operator declines, or cannot be asked and gave no --yes.
   // If `required_reply` is not empty, the operator must type it instead of "yes".
-  virtual DeployResult<void> confirm(const std::string& question, const std::string& required_reply) = 0;
+  virtual Fallible<void> confirm(const std::string& question, const std::string& required_reply) = 0;
 };
 
 // Fails with kInterrupted after Ctrl-C.
-inline DeployResult<void> check_interrupt(Frontend& frontend) {
+inline Fallible<void> check_interrupt(Frontend& frontend) {
   if (!frontend.interrupted()) return {};
-  return failure("interrupted", "run the same command again to continue", FailureKind::kInterrupted);
+  return failure("interrupted", "run the same command again to continue", Errc::kCancelled);
 }
 
 }  // namespace kz::deploy

@@ -26,15 +26,15 @@ namespace {
 // An older mark belongs to a restart that was given up, and a new restart includes all servers again.
 constexpr int64_t kRestartMarkLifetimeMs = int64_t{6} * 3600 * 1000;
 
-DeployResult<void> require_installed(const ClusterSpec& spec, const ServerName& server, const ServerFacts& found) {
+Fallible<void> require_installed(const ClusterSpec& spec, const ServerName& server, const ServerFacts& found) {
   if (found.current || found.running() || apache_install(*host_named(spec, server.host), server.role) != nullptr)
     return {};
   return failure(server_text(spec, server) + " is not installed", "`kz deploy apply` installs it");
 }
 
 // A server that was installed under another install-dir is visible only by its data and its ports.
-DeployResult<void> check_no_unmanaged_server(const ClusterSpec& spec, const ClusterFacts& facts,
-                                             const ServerFilter& selection) {
+Fallible<void> check_no_unmanaged_server(const ClusterSpec& spec, const ClusterFacts& facts,
+                                         const ServerFilter& selection) {
   for (const ServerName& server : selection.servers(spec)) {
     const ServerFacts* found = server_facts(facts, server);
     const HostSpec& host = *host_named(spec, server.host);
@@ -50,8 +50,7 @@ DeployResult<void> check_no_unmanaged_server(const ClusterSpec& spec, const Clus
 }
 
 // `destroy --data` deletes the directories of the file, so they must include those that the server uses.
-DeployResult<void> check_installed_data_dirs(const ClusterSpec& spec, const ServerName& server,
-                                             const Release& installed) {
+Fallible<void> check_installed_data_dirs(const ClusterSpec& spec, const ServerName& server, const Release& installed) {
   const std::vector<std::string> listed = data_dirs(*host_named(spec, server.host), server.role);
   for (const std::string& dir : release_data_dirs(installed)) {
     if (std::ranges::count(listed, dir) > 0) continue;
@@ -75,7 +74,7 @@ HostNames selected_running(const ClusterSpec& spec, const ClusterFacts& facts, c
   return hosts;
 }
 
-DeployResult<void> check_brokers_can_stop(const Deployment& deployment, const HostNames& hosts) {
+Fallible<void> check_brokers_can_stop(const Deployment& deployment, const HostNames& hosts) {
   for (const std::string& host : hosts) {
     KZ_TRY(const StopVerdict verdict,
            deployment.call_kafka(CheckBrokerStop{.broker = deployment.host(host).broker->id}));
@@ -90,7 +89,7 @@ DeployResult<void> check_brokers_can_stop(const Deployment& deployment, const Ho
   return {};
 }
 
-DeployResult<void> check_quorum_remains(const ClusterSpec& spec, const ClusterFacts& facts, const HostNames& hosts) {
+Fallible<void> check_quorum_remains(const ClusterSpec& spec, const ClusterFacts& facts, const HostNames& hosts) {
   // A follower stands in for a leader that does not respond.
   std::optional<std::string> leader = zookeeper_leader(facts.zookeeper);
   for (const auto& [host, state] : facts.zookeeper) {
@@ -118,8 +117,8 @@ std::vector<int32_t> unlisted_broker_ids(const ClusterSpec& spec, const ClusterF
 }
 
 // The controller goes last, because it carries out the controlled shutdown of the others.
-DeployResult<void> stop_brokers_together(const Deployment& deployment, const ClusterFacts& facts, HostNames hosts,
-                                         const RunOptions& options) {
+Fallible<void> stop_brokers_together(const Deployment& deployment, const ClusterFacts& facts, HostNames hosts,
+                                     const RunOptions& options) {
   const auto controller = std::ranges::stable_partition(hosts, [&](const std::string& host) {
     return !facts.kafka || deployment.host(host).broker->id != facts.kafka->controller;
   });
@@ -128,8 +127,8 @@ DeployResult<void> stop_brokers_together(const Deployment& deployment, const Clu
 }
 
 // A server that has failed may be waiting for systemd to start it again, so it gets a stop too.
-DeployResult<void> cancel_automatic_starts(const Deployment& deployment, const ClusterFacts& facts,
-                                           const ServerFilter& selection, Role role, const RunOptions& options) {
+Fallible<void> cancel_automatic_starts(const Deployment& deployment, const ClusterFacts& facts,
+                                       const ServerFilter& selection, Role role, const RunOptions& options) {
   std::map<std::string, BeginStep> steps;
   for (const ServerName& server : selection.servers(deployment.spec())) {
     const ServerFacts* found = server_facts(facts, server);
@@ -139,7 +138,7 @@ DeployResult<void> cancel_automatic_starts(const Deployment& deployment, const C
   return run_steps(deployment, steps, options.stall_timeout_ms);
 }
 
-DeployResult<RestartMark> valid_restart_mark(const Deployment& deployment, const ServerName& server) {
+Fallible<RestartMark> valid_restart_mark(const Deployment& deployment, const ServerName& server) {
   KZ_TRY(const RestartMark mark, deployment.call(server.host, ReadRestartMark{server.role}));
   return deployment.frontend().unix_ms() - mark.requested_ms < kRestartMarkLifetimeMs ? mark : RestartMark{};
 }
@@ -174,7 +173,7 @@ bool may_be_uninstalled(const ClusterFacts& facts, const ServerFacts& found, boo
 }
 
 // Only the owner file shows that the data is this cluster's.
-DeployResult<void> check_data_is_own(const std::string& server, const HostFacts& host, const ServerFacts& found) {
+Fallible<void> check_data_is_own(const std::string& server, const HostFacts& host, const ServerFacts& found) {
   for (const DataDirFacts& dir : found.dirs) {
     // An interrupted `apply` or `destroy` may have left only the server's id.
     if (dir.owned || (!dir.has_data && (!dir.stored_id || !host.record.deploy_id.empty()))) continue;
@@ -185,8 +184,8 @@ DeployResult<void> check_data_is_own(const std::string& server, const HostFacts&
   return {};
 }
 
-DeployResult<void> check_destroy(const ClusterSpec& spec, const ClusterFacts& facts, const ServerFilter& selection,
-                                 bool delete_data) {
+Fallible<void> check_destroy(const ClusterSpec& spec, const ClusterFacts& facts, const ServerFilter& selection,
+                             bool delete_data) {
   if (const std::vector<int32_t> ids = unlisted_broker_ids(spec, facts); !ids.empty()) {
     return failure(fmt::format("broker {} uses this cluster, but no host in the file has its broker-id", ids.front()),
                    "add its host to the file, or stop that broker first");
@@ -237,8 +236,8 @@ std::vector<ServerName> ServerFilter::servers(const ClusterSpec& spec) const {
   return selected;
 }
 
-DeployResult<void> stop_unchecked(const Deployment& deployment, const HostNames& hosts, Role role,
-                                  const RunOptions& options) {
+Fallible<void> stop_unchecked(const Deployment& deployment, const HostNames& hosts, Role role,
+                              const RunOptions& options) {
   if (hosts.empty()) return {};
   Frontend& frontend = deployment.frontend();
   const int64_t started_ms = frontend.monotonic_ms();
@@ -250,8 +249,8 @@ DeployResult<void> stop_unchecked(const Deployment& deployment, const HostNames&
   return {};
 }
 
-DeployResult<void> start_servers(Deployment& deployment, const std::string& lock_owner, const ServerFilter& selection,
-                                 const RunOptions& options) {
+Fallible<void> start_servers(Deployment& deployment, const std::string& lock_owner, const ServerFilter& selection,
+                             const RunOptions& options) {
   KZ_TRY(const ClusterFacts facts, lock_and_gather_facts(deployment, lock_owner, options.stall_timeout_ms));
   Plan plan;
   for (const ServerName& server : selection.servers(deployment.spec())) {
@@ -266,8 +265,8 @@ DeployResult<void> start_servers(Deployment& deployment, const std::string& lock
   return {};
 }
 
-DeployResult<void> stop_servers(Deployment& deployment, const std::string& lock_owner, const ServerFilter& selection,
-                                const RunOptions& options) {
+Fallible<void> stop_servers(Deployment& deployment, const std::string& lock_owner, const ServerFilter& selection,
+                            const RunOptions& options) {
   const ClusterSpec& spec = deployment.spec();
   Frontend& frontend = deployment.frontend();
   KZ_TRY(const ClusterFacts facts,
@@ -310,24 +309,24 @@ DeployResult<void> stop_servers(Deployment& deployment, const std::string& lock_
     KZ_RETURN_IF_ERROR(cancel_automatic_starts(deployment, facts, selection, Role::kZooKeeper, options));
   KZ_RETURN_IF_ERROR(stop_unchecked(deployment, zookeepers, Role::kZooKeeper, options));
 
-  DeployResult<void> all = deployment.require_all_hosts();
-  if (!all && spared) all.error().message += "\nZooKeeper keeps running, because a broker may still need it";
+  Fallible<void> all = deployment.require_all_hosts();
+  if (!all && spared) all.error().append("\nZooKeeper keeps running, because a broker may still need it");
   if (all && count == 0) frontend.print("Nothing to stop.");
   return all;
 }
 
-DeployResult<bool> has_unfinished_restart(const Deployment& deployment, const ServerName& server) {
+Fallible<bool> has_unfinished_restart(const Deployment& deployment, const ServerName& server) {
   KZ_TRY(const RestartMark mark, valid_restart_mark(deployment, server));
   return mark.requested_ms != 0;
 }
 
-DeployResult<void> restart_servers(Deployment& deployment, const std::string& lock_owner, const ServerFilter& selection,
-                                   const RunOptions& options) {
+Fallible<void> restart_servers(Deployment& deployment, const std::string& lock_owner, const ServerFilter& selection,
+                               const RunOptions& options) {
   const ClusterSpec& spec = deployment.spec();
   for (const auto& [host, reason] : deployment.unreachable()) {
     if (std::ranges::count(selection.except, host) > 0) continue;
-    return failure(reason.message, fmt::format("repair the host, or restart the others with --except {}", host),
-                   FailureKind::kUnreachable);
+    return failure(reason.what(), fmt::format("repair the host, or restart the others with --except {}", host),
+                   Errc::kUnreachable);
   }
   KZ_TRY(const ClusterFacts facts,
          lock_and_gather_facts(deployment, lock_owner, options.stall_timeout_ms, !options.kill));
@@ -350,7 +349,7 @@ DeployResult<void> restart_servers(Deployment& deployment, const std::string& lo
   }
   KZ_RETURN_IF_ERROR(confirm_plan(deployment, facts, plan, options));
   RunOptions run = options_for(selection, options);
-  run.before_steps = [&](const ClusterFacts& now, const std::vector<ServerName>& next) -> DeployResult<void> {
+  run.before_steps = [&](const ClusterFacts& now, const std::vector<ServerName>& next) -> Fallible<void> {
     mark.requested_ms = deployment.frontend().unix_ms();
     mark.finished.insert(mark.finished.end(), mark.in_progress.begin(), mark.in_progress.end());
     mark.in_progress = next;
@@ -359,19 +358,18 @@ DeployResult<void> restart_servers(Deployment& deployment, const std::string& lo
     KZ_RETURN_IF_ERROR(deployment.call(first.host, WriteRestartMark{first.role, mark}));
     return {};
   };
-  const DeployResult<RunResult> result = run_plan(deployment, facts, plan, run);
+  const Fallible<RunResult> result = run_plan(deployment, facts, plan, run);
   // After any other failure the operator repairs something, and all servers should then start with that repair.
   const bool resumable =
-      !result && (result.error().kind == FailureKind::kInterrupted || result.error().kind == FailureKind::kUnreachable);
-  const DeployResult<Done> cleared =
-      resumable ? Done{} : deployment.call(first.host, WriteRestartMark{.role = first.role});
+      !result && (result.error().code == Errc::kCancelled || result.error().code == Errc::kUnreachable);
+  const Fallible<Done> cleared = resumable ? Done{} : deployment.call(first.host, WriteRestartMark{.role = first.role});
   KZ_RETURN_IF_ERROR(result);
   KZ_RETURN_IF_ERROR(cleared);
   return {};
 }
 
-DeployResult<void> destroy_cluster(Deployment& deployment, const std::string& lock_owner, bool delete_data,
-                                   const RunOptions& options, const HostNames& dead) {
+Fallible<void> destroy_cluster(Deployment& deployment, const std::string& lock_owner, bool delete_data,
+                               const RunOptions& options, const HostNames& dead) {
   const ClusterSpec& spec = deployment.spec();
   Frontend& frontend = deployment.frontend();
   KZ_RETURN_IF_ERROR(deployment.require_no_foreign_host());
@@ -381,7 +379,7 @@ DeployResult<void> destroy_cluster(Deployment& deployment, const std::string& lo
     if (down == deployment.unreachable().end()) {
       return failure(host.name + " is reachable, so it cannot be left out", "`kz deploy remove` takes out one host");
     }
-    return failure(down->second.message, "if the host is dead, add --except " + host.name, FailureKind::kUnreachable);
+    return failure(down->second.what(), "if the host is dead, add --except " + host.name, Errc::kUnreachable);
   }
   KZ_TRY(const ClusterFacts facts,
          lock_and_gather_facts(deployment, lock_owner, options.stall_timeout_ms, !options.kill));
@@ -405,7 +403,7 @@ DeployResult<void> destroy_cluster(Deployment& deployment, const std::string& lo
   KZ_RETURN_IF_ERROR(
       stop_unchecked(deployment, running_hosts(spec, facts, Role::kZooKeeper), Role::kZooKeeper, options));
   KZ_RETURN_IF_ERROR(check_interrupt(frontend));
-  const auto uninstall = [&](const HostSpec& host) -> DeployResult<void> {
+  const auto uninstall = [&](const HostSpec& host) -> Fallible<void> {
     for (const Role role : {Role::kBroker, Role::kZooKeeper}) {
       if (host.has(role))
         KZ_RETURN_IF_ERROR(deployment.call(host.name, Uninstall{.role = role, .delete_data = delete_data}));

@@ -21,28 +21,28 @@ struct ServerFilter {
 
 // Starts the stopped servers, ZooKeeper first, and waits for their recovery. If a host is unreachable, this starts the
 // others and then fails.
-DeployResult<void> start_servers(Deployment& deployment, const std::string& lock_owner, const ServerFilter& selection,
-                                 const RunOptions& options);
+Fallible<void> start_servers(Deployment& deployment, const std::string& lock_owner, const ServerFilter& selection,
+                             const RunOptions& options);
 
 // Stops the brokers, and ZooKeeper only after they have exited. If the host of any broker is unreachable, ZooKeeper
 // keeps running. Stopping a part of the cluster requires that the rest can do without it, or accept_outage.
-DeployResult<void> stop_servers(Deployment& deployment, const std::string& lock_owner, const ServerFilter& selection,
-                                const RunOptions& options);
+Fallible<void> stop_servers(Deployment& deployment, const std::string& lock_owner, const ServerFilter& selection,
+                            const RunOptions& options);
 
 // A rolling restart, which also starts the stopped servers. Omits the servers that an interrupted restart of the same
 // servers has restarted in the last hours. Only the hosts in ServerFilter::except may be unreachable.
-DeployResult<void> restart_servers(Deployment& deployment, const std::string& lock_owner, const ServerFilter& selection,
-                                   const RunOptions& options);
+Fallible<void> restart_servers(Deployment& deployment, const std::string& lock_owner, const ServerFilter& selection,
+                               const RunOptions& options);
 // Whether a `kz deploy restart` whose first server is this one has not finished.
-DeployResult<bool> has_unfinished_restart(const Deployment& deployment, const ServerName& server);
+Fallible<bool> has_unfinished_restart(const Deployment& deployment, const ServerName& server);
 
 // Stops and uninstalls all servers, after the operator has typed the cluster's name. `dead` must name exactly the
 // hosts that are unreachable.
-DeployResult<void> destroy_cluster(Deployment& deployment, const std::string& lock_owner, bool delete_data,
-                                   const RunOptions& options, const HostNames& dead = {});
+Fallible<void> destroy_cluster(Deployment& deployment, const std::string& lock_owner, bool delete_data,
+                               const RunOptions& options, const HostNames& dead = {});
 
 // Stops servers of one role together, without any check.
-DeployResult<void> stop_unchecked(const Deployment& deployment, const HostNames& hosts, Role role,
-                                  const RunOptions& options);
+Fallible<void> stop_unchecked(const Deployment& deployment, const HostNames& hosts, Role role,
+                              const RunOptions& options);
 
 }  // namespace kz::deploy

@@ -25,19 +25,19 @@
 namespace kz::deploy {
 namespace {
 
-DeployResult<void> require_adoption(const ClusterSpec& spec) {
+Fallible<void> require_adoption(const ClusterSpec& spec) {
   if (is_adopted(spec)) return {};
   return failure("the file describes no server of Apache",
                  "`kz deploy adopt` writes the file for a running Apache cluster");
 }
 
-DeployResult<ClusterFacts> begin_migration_change(Deployment& deployment, const MigrationOptions& options) {
+Fallible<ClusterFacts> begin_migration_change(Deployment& deployment, const MigrationOptions& options) {
   KZ_RETURN_IF_ERROR(require_adoption(deployment.spec()));
   deployment.may_claim = true;
   return begin_change(deployment, options.lock_owner, options.run.stall_timeout_ms);
 }
 
-DeployResult<ClusterFacts> facts_with_binaries(Deployment& deployment) {
+Fallible<ClusterFacts> facts_with_binaries(Deployment& deployment) {
   KZ_RETURN_IF_ERROR(deployment.require_all_hosts());
   KZ_TRY(ClusterFacts facts, gather_facts(deployment));
   KZ_RETURN_IF_ERROR(select_binaries(deployment, facts));
@@ -45,8 +45,8 @@ DeployResult<ClusterFacts> facts_with_binaries(Deployment& deployment) {
 }
 
 // Returns the targets of the adopted servers that the options select.
-DeployResult<Targets> adopted_targets(const ClusterSpec& spec, const ClusterFacts& facts,
-                                      const MigrationOptions& options, Implementation implementation) {
+Fallible<Targets> adopted_targets(const ClusterSpec& spec, const ClusterFacts& facts, const MigrationOptions& options,
+                                  Implementation implementation) {
   KZ_TRY(Targets targets, wanted_releases(spec, facts, implementation));
   const std::vector<ServerName> selected = options.selection.servers(spec);
   std::erase_if(targets, [&](const auto& entry) {
@@ -71,8 +71,7 @@ bool is_ensemble_stopped(const ClusterFacts& facts) {
          std::ranges::all_of(facts.zookeeper, [](const auto& entry) { return entry.second.mode.empty(); });
 }
 
-DeployResult<cmd::Findings> migration_findings(Deployment& deployment, const ClusterFacts& facts,
-                                               const Targets& targets) {
+Fallible<cmd::Findings> migration_findings(Deployment& deployment, const ClusterFacts& facts, const Targets& targets) {
   cmd::Findings findings = check_migration(deployment.spec(), facts, targets);
   deployment.frontend().progress("running kz doctor on the hosts");
   for (const Role role : kRoles) {
@@ -83,7 +82,7 @@ DeployResult<cmd::Findings> migration_findings(Deployment& deployment, const Clu
     });
     std::map<std::string, cmd::Findings> by_host;
     for (const std::string& host : hosts) by_host[host];
-    KZ_RETURN_IF_ERROR(deployment.for_each(hosts, [&](const HostSpec& host) -> DeployResult<void> {
+    KZ_RETURN_IF_ERROR(deployment.for_each(hosts, [&](const HostSpec& host) -> Fallible<void> {
       const CheckReplacement request{targets.at({host.name, role}), is_ensemble_stopped(facts)};
       KZ_TRY(by_host.at(host.name), deployment.call(host.name, request));
       return {};
@@ -103,19 +102,19 @@ DeployResult<cmd::Findings> migration_findings(Deployment& deployment, const Clu
 
 // Returns whether the canary can judge the brokers that this run replaces. It cannot if it fails with Apache's, as it
 // does if the brokers' principal may not create topics. Fails if only a broker of an earlier run does not pass.
-DeployResult<bool> try_canary(Deployment& deployment, const ClusterFacts& facts, int64_t stall_timeout_ms) {
+Fallible<bool> try_canary(Deployment& deployment, const ClusterFacts& facts, int64_t stall_timeout_ms) {
   std::vector<int32_t> apache, replaced;
   for (const std::string& host : running_hosts(deployment.spec(), facts, Role::kBroker)) {
     (facts.hosts.at(host).broker.started->apache ? apache : replaced).push_back(deployment.host(host).broker->id);
   }
   if (!apache.empty()) {
-    const DeployResult<void> sent = verify_brokers(deployment, {apache.front()}, stall_timeout_ms);
-    if (!sent && sent.error().kind == FailureKind::kUnreachable) return std::unexpected(sent.error());
+    const Fallible<void> sent = verify_brokers(deployment, {apache.front()}, stall_timeout_ms);
+    if (!sent && sent.error().code == Errc::kUnreachable) return std::unexpected(sent.error());
     if (!sent) {
       deployment.frontend().print_findings(
           {{cmd::Level::kWarning, "",
             "no test record will be sent through the new brokers, because that already fails with Apache's: " +
-                sent.error().message,
+                sent.error().what(),
             ""}});
       return false;
     }
@@ -124,7 +123,7 @@ DeployResult<bool> try_canary(Deployment& deployment, const ClusterFacts& facts,
   return !apache.empty() || !replaced.empty();
 }
 
-DeployResult<void> back_up_ensemble(Deployment& deployment, const ClusterFacts& facts, const Plan& plan) {
+Fallible<void> back_up_ensemble(Deployment& deployment, const ClusterFacts& facts, const Plan& plan) {
   HostNames hosts;
   for (const ServerChange& change : plan.changes) {
     const HostSpec& host = deployment.host(change.server.host);
@@ -143,8 +142,8 @@ DeployResult<void> back_up_ensemble(Deployment& deployment, const ClusterFacts& 
 bool is_broker_change(const ServerChange& change) { return change.server.role == Role::kBroker; }
 
 // Runs a migration's plan, or only its first restart.
-DeployResult<RunResult> replace_servers(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
-                                        const MigrationOptions& migration, bool first_only) {
+Fallible<RunResult> replace_servers(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
+                                    const MigrationOptions& migration, bool first_only) {
   RunOptions options = migration.run;
   bool canary_works = false;
   // No broker can start without ZooKeeper.
@@ -154,18 +153,18 @@ DeployResult<RunResult> replace_servers(Deployment& deployment, const ClusterFac
     options.restarts_max = 1;
     options.role_order.pop_back();
   }
-  options.after_staging = [&]() -> DeployResult<void> {
+  options.after_staging = [&]() -> Fallible<void> {
     if (stopped) return back_up_ensemble(deployment, facts, plan);
     // Also without changes, because a run may have been killed right after it replaced a broker.
     if (migration.selection.role == Role::kZooKeeper) return {};
     KZ_TRY(canary_works, try_canary(deployment, facts, options.stall_timeout_ms));
     return {};
   };
-  options.check_server = [&](const ServerChange& change) -> DeployResult<void> {
+  options.check_server = [&](const ServerChange& change) -> Fallible<void> {
     if (change.server.role != Role::kBroker || !canary_works) return {};
     return verify_brokers(deployment, {deployment.host(change.server.host).broker->id}, options.stall_timeout_ms);
   };
-  options.after_role = [&](Role role) -> DeployResult<void> {
+  options.after_role = [&](Role role) -> Fallible<void> {
     if (stopped || first_only || role != Role::kBroker) return {};
     return back_up_ensemble(deployment, facts, plan);
   };
@@ -187,7 +186,7 @@ std::vector<std::string> dynamic_paths(const HostSpec& host, const ClusterFacts&
 
 // Adds the files that the migrated servers use from Apache's directories to ServerFacts::apache_copies, and copies them
 // unless this is a dry run. Returns what the operator must know about these files and about those that cannot move.
-DeployResult<cmd::Findings> take_over_files(Deployment& deployment, ClusterFacts& facts, bool dry_run) {
+Fallible<cmd::Findings> take_over_files(Deployment& deployment, ClusterFacts& facts, bool dry_run) {
   cmd::Findings findings;
   for (const ServerName& server : ServerFilter{}.servers(deployment.spec())) {
     const HostSpec& host = deployment.host(server.host);
@@ -230,7 +229,7 @@ DeployResult<cmd::Findings> take_over_files(Deployment& deployment, ClusterFacts
   return merge_findings(std::move(findings));
 }
 
-DeployResult<void> report_implementations(Deployment& deployment) {
+Fallible<void> report_implementations(Deployment& deployment) {
   KZ_TRY(const ClusterFacts facts, gather_facts(deployment));
   const ClusterSpec& spec = deployment.spec();
   const auto on_kz = [&](Role role) {
@@ -244,7 +243,7 @@ DeployResult<void> report_implementations(Deployment& deployment) {
 
 }  // namespace
 
-DeployResult<cmd::Findings> find_migration_obstacles(Deployment& deployment, const MigrationOptions& options) {
+Fallible<cmd::Findings> find_migration_obstacles(Deployment& deployment, const MigrationOptions& options) {
   KZ_RETURN_IF_ERROR(require_adoption(deployment.spec()));
   KZ_TRY(const ClusterFacts facts, facts_with_binaries(deployment));
   KZ_TRY(const Targets targets, adopted_targets(deployment.spec(), facts, options, Implementation::kKz));
@@ -255,7 +254,7 @@ DeployResult<cmd::Findings> find_migration_obstacles(Deployment& deployment, con
   return findings;
 }
 
-DeployResult<void> migrate(Deployment& deployment, const MigrationOptions& options) {
+Fallible<void> migrate(Deployment& deployment, const MigrationOptions& options) {
   const ClusterSpec& spec = deployment.spec();
   Frontend& frontend = deployment.frontend();
   KZ_TRY(ClusterFacts facts, begin_migration_change(deployment, options));
@@ -276,8 +275,8 @@ DeployResult<void> migrate(Deployment& deployment, const MigrationOptions& optio
       hosts_on_apache(spec, facts, Role::kBroker).size() == hosts_with(spec, Role::kBroker).size();
   if (all_on_apache && facts.kafka && std::ranges::any_of(plan.changes, is_broker_change) && plan.changes.size() > 1) {
     KZ_RETURN_IF_ERROR(replace_servers(deployment, facts, plan, options, true));
-    const DeployResult<void> go_on = frontend.confirm("The first broker runs kz. Replace the other servers now?", "");
-    if (!go_on && go_on.error().kind == FailureKind::kInterrupted) return go_on;
+    const Fallible<void> go_on = frontend.confirm("The first broker runs kz. Replace the other servers now?", "");
+    if (!go_on && go_on.error().code == Errc::kCancelled) return go_on;
     if (!go_on) {
       frontend.print("`kz deploy migrate` continues, and `kz deploy rollback` brings Apache's broker back.");
       return {};
@@ -291,7 +290,7 @@ DeployResult<void> migrate(Deployment& deployment, const MigrationOptions& optio
   return report_implementations(deployment);
 }
 
-DeployResult<void> finish_migration(Deployment& deployment, const MigrationOptions& options) {
+Fallible<void> finish_migration(Deployment& deployment, const MigrationOptions& options) {
   const ClusterSpec& spec = deployment.spec();
   Frontend& frontend = deployment.frontend();
   KZ_TRY(ClusterFacts facts, begin_migration_change(deployment, options));
@@ -323,7 +322,7 @@ DeployResult<void> finish_migration(Deployment& deployment, const MigrationOptio
   return {};
 }
 
-DeployResult<void> return_to_apache(Deployment& deployment, const MigrationOptions& options) {
+Fallible<void> return_to_apache(Deployment& deployment, const MigrationOptions& options) {
   KZ_TRY(const ClusterFacts facts, begin_migration_change(deployment, options));
   KZ_TRY(const Targets targets, adopted_targets(deployment.spec(), facts, options, Implementation::kApache));
   RunOptions run = options.run;

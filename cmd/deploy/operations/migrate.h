@@ -15,17 +15,17 @@ struct MigrationOptions {
 };
 
 // Returns what kz cannot honor as problems, and what is lost as warnings. Changes nothing.
-DeployResult<cmd::Findings> find_migration_obstacles(Deployment& deployment, const MigrationOptions& options);
+Fallible<cmd::Findings> find_migration_obstacles(Deployment& deployment, const MigrationOptions& options);
 
 // Fails if find_migration_obstacles() reports a problem. Otherwise replaces the brokers, and then the ZooKeeper servers
 // after copying their data. A broker that cannot store and return a record is put back. After the cluster's first
 // broker, it asks whether to go on.
-DeployResult<void> migrate(Deployment& deployment, const MigrationOptions& options);
+Fallible<void> migrate(Deployment& deployment, const MigrationOptions& options);
 
 // Raises inter.broker.protocol.version to the highest that kz supports. Apache's brokers cannot return afterwards.
-DeployResult<void> finish_migration(Deployment& deployment, const MigrationOptions& options);
+Fallible<void> finish_migration(Deployment& deployment, const MigrationOptions& options);
 
 // Brings Apache's servers back, whatever has changed since the migration.
-DeployResult<void> return_to_apache(Deployment& deployment, const MigrationOptions& options);
+Fallible<void> return_to_apache(Deployment& deployment, const MigrationOptions& options);
 
 }  // namespace kz::deploy

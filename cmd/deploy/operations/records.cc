@@ -17,8 +17,8 @@ namespace {
 
 constexpr size_t kDeployIdBytes = 12;
 
-DeployResult<void> update_records(const Deployment& deployment, ClusterFacts& facts,
-                                  const std::function<HostRecord(const HostSpec&, const HostRecord&)>& next) {
+Fallible<void> update_records(const Deployment& deployment, ClusterFacts& facts,
+                              const std::function<HostRecord(const HostSpec&, const HostRecord&)>& next) {
   for (const std::string& name : deployment.reachable()) {
     HostRecord& record = facts.hosts.at(name).record;
     HostRecord wanted = next(deployment.host(name), record);
@@ -47,7 +47,7 @@ std::string unknown_data_dir(const HostSpec& host, const HostFacts& facts) {
 
 }  // namespace
 
-DeployResult<void> claim_hosts(Deployment& deployment, ClusterFacts& facts) {
+Fallible<void> claim_hosts(Deployment& deployment, ClusterFacts& facts) {
   const ClusterSpec& spec = deployment.spec();
   const auto claimed = [&spec](const auto& entry) {
     return !entry.second.record.deploy_id.empty() || (!spec.deploy_id.empty() && has_owned_dir(entry.second));
@@ -63,7 +63,7 @@ DeployResult<void> claim_hosts(Deployment& deployment, ClusterFacts& facts) {
   }
   const bool may_be_elsewhere = !spec.deploy_id.empty() && !deployment.unreachable().empty();
   if (std::ranges::none_of(facts.hosts, claimed) && !may_be_elsewhere) {
-    const DeployResult<void> saved = deployment.save_deploy_id(hex_text(server::random_bytes(kDeployIdBytes)));
+    const Fallible<void> saved = deployment.save_deploy_id(hex_text(server::random_bytes(kDeployIdBytes)));
     if (spec.deploy_id.empty()) KZ_RETURN_IF_ERROR(saved);  // a read-only file works with an id that the user wrote
   }
   const std::vector<RemovedHost> removed = removed_hosts(facts);
@@ -73,7 +73,7 @@ DeployResult<void> claim_hosts(Deployment& deployment, ClusterFacts& facts) {
   });
 }
 
-DeployResult<void> claim_data_dirs(const Deployment& deployment, const ClusterFacts& facts, const Plan& plan) {
+Fallible<void> claim_data_dirs(const Deployment& deployment, const ClusterFacts& facts, const Plan& plan) {
   for (const Role role : kRoles) {
     for (const std::string& name : deployment.reachable(role)) {
       const HostFacts& host = facts.hosts.at(name);
@@ -83,25 +83,25 @@ DeployResult<void> claim_data_dirs(const Deployment& deployment, const ClusterFa
       const Release& release = staged ? change->target : *host.server(role).current;
       const ClaimData request{role, unclaimed_data_dirs(deployment.host(name), release, host)};
       if (request.dirs.empty()) continue;
-      const DeployResult<Done> claimed = deployment.call(name, request);
+      const Fallible<Done> claimed = deployment.call(name, request);
       if (claimed) continue;
-      if (staged || claimed.error().kind == FailureKind::kUnreachable) return std::unexpected(claimed.error());
+      if (staged || claimed.error().code == Errc::kUnreachable) return std::unexpected(claimed.error());
       // A full disk must not block the start of a release that needs no owner file, or changes to other servers.
       deployment.frontend().print_findings(
-          {{cmd::Level::kWarning, "", claimed.error().message, claimed.error().remedy}});
+          {{cmd::Level::kWarning, "", claimed.error().what(), claimed.error().remedy}});
     }
   }
   return {};
 }
 
-DeployResult<void> record_apply(const Deployment& deployment, ClusterFacts& facts) {
+Fallible<void> record_apply(const Deployment& deployment, ClusterFacts& facts) {
   return update_records(deployment, facts, [&](const HostSpec& host, const HostRecord&) {
     return record_after_apply(deployment.spec(), host, facts);
   });
 }
 
-DeployResult<void> record_removal(const Deployment& deployment, const ClusterSpec& remaining,
-                                  const RemovedHost& removed, ClusterFacts& facts) {
+Fallible<void> record_removal(const Deployment& deployment, const ClusterSpec& remaining, const RemovedHost& removed,
+                              ClusterFacts& facts) {
   return update_records(deployment, facts, [&](const HostSpec& host, HostRecord record) {
     if (record.deploy_id.empty() || host_named(remaining, host.name) == nullptr) return record;
     // A file that is outdated or has other edits does not become the current revision.

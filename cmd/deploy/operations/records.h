@@ -10,16 +10,16 @@ namespace kz::deploy {
 // Gives each connected host without a record the cluster's id. If neither a host nor a data directory has it, it
 // first saves a new id in cluster.toml: an id that is already there may have been copied from the file of another
 // cluster.
-DeployResult<void> claim_hosts(Deployment& deployment, ClusterFacts& facts);
+Fallible<void> claim_hosts(Deployment& deployment, ClusterFacts& facts);
 
 // Writes the owner files that the installed servers and the plan's staged releases lack.
-DeployResult<void> claim_data_dirs(const Deployment& deployment, const ClusterFacts& facts, const Plan& plan);
+Fallible<void> claim_data_dirs(const Deployment& deployment, const ClusterFacts& facts, const Plan& plan);
 
 // Records that the spec has been applied.
-DeployResult<void> record_apply(const Deployment& deployment, ClusterFacts& facts);
+Fallible<void> record_apply(const Deployment& deployment, ClusterFacts& facts);
 
 // Records, on the hosts of `remaining` that have a record, that the cluster is now that spec.
-DeployResult<void> record_removal(const Deployment& deployment, const ClusterSpec& remaining,
-                                  const RemovedHost& removed, ClusterFacts& facts);
+Fallible<void> record_removal(const Deployment& deployment, const ClusterSpec& remaining, const RemovedHost& removed,
+                              ClusterFacts& facts);
 
 }  // namespace kz::deploy

@@ -45,7 +45,7 @@ class HostRemoval {
     std::erase_if(remaining_.hosts, [](const HostSpec& host) { return !host.broker && !host.zookeeper; });
   }
 
-  DeployResult<void> run() {
+  Fallible<void> run() {
     if (reachable_ && removes_host()) KZ_RETURN_IF_ERROR(check_keeps_authority(deployment_, host_.name));
     KZ_RETURN_IF_ERROR(check_remaining_cluster());
     KZ_TRY(facts_, lock_and_gather_facts(deployment_, options_.lock_owner, options_.run.stall_timeout_ms));
@@ -70,7 +70,7 @@ class HostRemoval {
     return server != nullptr && (server->running() || server->current);
   }
 
-  DeployResult<void> check_remaining_cluster() const {
+  Fallible<void> check_remaining_cluster() const {
     KZ_RETURN_IF_ERROR(deployment_.require_no_foreign_host());
     if (!removes(Role::kBroker) && !removes(Role::kZooKeeper)) {
       return failure(fmt::format("{} has no server with the role {}", host_.name, role_name(*options_.role)));
@@ -93,7 +93,7 @@ class HostRemoval {
   }
 
   // The changes that the other servers need without this host's ZooKeeper server.
-  DeployResult<Plan> plan_without_zookeeper() {
+  Fallible<Plan> plan_without_zookeeper() {
     KZ_RETURN_IF_ERROR(select_binaries(deployment_, facts_));
     // The planner must see the cluster as it will be, or it reports the server as missing from the file.
     ClusterFacts future = facts_;
@@ -121,9 +121,9 @@ class HostRemoval {
     return plan;
   }
 
-  DeployResult<void> confirm() {
+  Fallible<void> confirm() {
     if (!reachable_) {
-      frontend_.print_findings({{cmd::Level::kWarning, "", deployment_.unreachable().at(host_.name).message,
+      frontend_.print_findings({{cmd::Level::kWarning, "", deployment_.unreachable().at(host_.name).what(),
                                  "its servers cannot be uninstalled; if the host returns, stop them"}});
     }
     if (removes(Role::kBroker)) {
@@ -160,16 +160,16 @@ class HostRemoval {
 
   PlanDrain drain_target() const { return {host_.broker->id, options_.disk_percent_max}; }
 
-  DeployResult<KafkaState> query_kafka() {
+  Fallible<KafkaState> query_kafka() {
     const WaitOptions wait{.stall_timeout_ms = options_.run.stall_timeout_ms};
     return retry_while_unavailable(frontend_, wait,
                                    [this] { return deployment_.call_kafka(QueryKafka{.overrides = false}); });
   }
 
-  DeployResult<void> await_unregistered() {
+  Fallible<void> await_unregistered() {
     const WaitOptions wait{.stall_timeout_ms = kRegistrationExpiryMs,
                            .remedy = fmt::format("shut {} down, or repair the ssh connection to it", host_.name)};
-    return wait_until(frontend_, wait, [this]() -> DeployResult<Poll> {
+    return wait_until(frontend_, wait, [this]() -> Fallible<Poll> {
       KZ_TRY(const KafkaState kafka, deployment_.call_kafka(QueryKafka{.overrides = false}));
       return Poll{std::ranges::count(kafka.brokers, host_.broker->id, &BrokerState::id) == 0, 0,
                   name(Role::kBroker) + " is still registered"};
@@ -177,7 +177,7 @@ class HostRemoval {
   }
 
   // The agent detects a stall itself.
-  DeployResult<void> drain() {
+  Fallible<void> drain() {
     const std::string runner = deployment_.kafka_hosts().front();
     const int64_t started_ms = frontend_.monotonic_ms();
     const WaitOptions wait{.stall_timeout_ms = options_.run.stall_timeout_ms};
@@ -201,18 +201,18 @@ class HostRemoval {
   }
 
   // The broker is still installed, and would otherwise register again when its host returns.
-  DeployResult<void> retire_broker() {
-    const DeployResult<Done> retired = deployment_.call_kafka(RetireBroker{host_.broker->id});
+  Fallible<void> retire_broker() {
+    const Fallible<Done> retired = deployment_.call_kafka(RetireBroker{host_.broker->id});
     if (retired) return {};
     // The ZooKeeper of an adopted cluster may require a login that only its brokers have.
     if (!is_adopted(deployment_.spec())) return std::unexpected(retired.error());
-    frontend_.print_findings({{cmd::Level::kWarning, "", retired.error().message,
+    frontend_.print_findings({{cmd::Level::kWarning, "", retired.error().what(),
                                fmt::format("create the znode {}, or keep the broker from starting again",
                                            zkpath::retired_broker(host_.broker->id))}});
     return {};
   }
 
-  DeployResult<void> remove_broker() {
+  Fallible<void> remove_broker() {
     KZ_RETURN_IF_ERROR(drain());
     KZ_RETURN_IF_ERROR(check_interrupt(frontend_));
     if (is_installed(Role::kBroker))
@@ -221,18 +221,18 @@ class HostRemoval {
     // A topic may have been created on the broker between the drain and the stop.
     KZ_RETURN_IF_ERROR(await_unregistered());
     KZ_TRY(const KafkaState kafka, query_kafka());
-    return std::ranges::count(kafka.down_brokers, host_.broker->id) > 0 ? drain() : DeployResult<void>{};
+    return std::ranges::count(kafka.down_brokers, host_.broker->id) > 0 ? drain() : Fallible<void>{};
   }
 
   // A server with the new membership cannot follow a leader that is not in it.
-  DeployResult<void> move_leadership_away() {
+  Fallible<void> move_leadership_away() {
     if (zookeeper_leader(facts_.zookeeper) != host_.name || !is_still_member()) return {};
     const HostNames others = running_hosts(remaining_, facts_, Role::kZooKeeper);
     const ZooKeeperIds ids = running_zookeeper_ids(remaining_, facts_);
     if (!server_membership(deployment_.spec(), facts_, host_).is_quorum(ids)) return {};
     KZ_RETURN_IF_ERROR(stop_unchecked(deployment_, {host_.name}, Role::kZooKeeper, options_.run));
     const WaitOptions wait{.stall_timeout_ms = options_.run.stall_timeout_ms, .interruptible = false};
-    KZ_RETURN_IF_ERROR(wait_until(frontend_, wait, [&]() -> DeployResult<Poll> {
+    KZ_RETURN_IF_ERROR(wait_until(frontend_, wait, [&]() -> Fallible<Poll> {
       KZ_TRY(const ZooKeeperStates states, deployment_.call_all(others, QueryZooKeeper{}));
       return Poll{zookeeper_leader(states).has_value(), 0, "ZooKeeper has no leader"};
     }));
@@ -240,13 +240,13 @@ class HostRemoval {
     return {};
   }
 
-  DeployResult<void> remove_zookeeper() {
+  Fallible<void> remove_zookeeper() {
     KZ_RETURN_IF_ERROR(check_interrupt(frontend_));
     KZ_TRY(facts_, gather_facts(deployment_));
     KZ_RETURN_IF_ERROR(move_leadership_away());
     KZ_TRY(const Plan plan, plan_without_zookeeper());
     RunOptions run_options = options_.run;
-    run_options.after_role = [this](Role role) -> DeployResult<void> {
+    run_options.after_role = [this](Role role) -> Fallible<void> {
       if (role != Role::kZooKeeper || !is_installed(role)) return {};
       return stop_unchecked(deployment_, {host_.name}, role, options_.run);
     };
@@ -254,7 +254,7 @@ class HostRemoval {
     return {};
   }
 
-  DeployResult<void> uninstall() {
+  Fallible<void> uninstall() {
     if (!reachable_) return {};
     for (const Role role : {Role::kBroker, Role::kZooKeeper}) {
       if (!removes(role)) continue;
@@ -280,11 +280,11 @@ class HostRemoval {
     return entry;
   }
 
-  DeployResult<void> forget_host() {
+  Fallible<void> forget_host() {
     if (!removes_host()) return {};
     HostNames others = deployment_.reachable();
     std::erase(others, host_.name);
-    return deployment_.for_each(others, [this](const HostSpec& other) -> DeployResult<void> {
+    return deployment_.for_each(others, [this](const HostSpec& other) -> Fallible<void> {
       HostNames members = facts_.hosts.at(other.name).members;
       if (std::erase(members, host_.name) > 0) KZ_RETURN_IF_ERROR(deployment_.call(other.name, PrepareHost{members}));
       return {};
@@ -302,11 +302,11 @@ class HostRemoval {
 
 }  // namespace
 
-DeployResult<void> require_other_hosts(const Deployment& deployment, const std::string& leaving) {
+Fallible<void> require_other_hosts(const Deployment& deployment, const std::string& leaving) {
   for (const auto& [host, reason] : deployment.unreachable()) {
     if (host == leaving) continue;
     Failure down = reason;
-    down.kind = FailureKind::kUnreachable;
+    down.code = Errc::kUnreachable;
     if (deployment.unreachable().size() > 1) {
       append_separated(down.remedy, "\n",
                        "only the host that leaves may be down. If the new host of an unfinished `replace` is lost, set "
@@ -317,7 +317,7 @@ DeployResult<void> require_other_hosts(const Deployment& deployment, const std::
   return {};
 }
 
-DeployResult<void> remove_host(Deployment& deployment, const RemoveOptions& options) {
+Fallible<void> remove_host(Deployment& deployment, const RemoveOptions& options) {
   return HostRemoval(deployment, options).run();
 }
 

@@ -18,11 +18,11 @@ struct RemoveOptions {
 };
 
 // Fails if a host other than `leaving` is unreachable.
-DeployResult<void> require_other_hosts(const Deployment& deployment, const std::string& leaving);
+Fallible<void> require_other_hosts(const Deployment& deployment, const std::string& leaving);
 
 // Moves the broker's replicas to the others and stops it. Then takes the ZooKeeper server out of the ensemble and out
 // of the brokers' zookeeper.connect. Uninstalls the servers and keeps their data. The caller then edits the file; until
 // it has, calling this again finishes or repeats the removal.
-DeployResult<void> remove_host(Deployment& deployment, const RemoveOptions& options);
+Fallible<void> remove_host(Deployment& deployment, const RemoveOptions& options);
 
 }  // namespace kz::deploy

@@ -29,7 +29,7 @@ bool is_valid_server(const ServerFacts& server, Role role) {
 }
 
 bool is_valid_removal(const RemovedHost& removed) {
-  return name_error(removed.name).empty() && (removed.address.empty() || address_error(removed.address).empty()) &&
+  return check_name(removed.name).has_value() && (removed.address.empty() || check_host_address(removed.address)) &&
          is_moderate(removed.removed_ms);
 }
 
@@ -40,7 +40,7 @@ std::string invalid_part(const GatherFacts&, const HostFacts& facts) {
   for (const Role role : kRoles) {
     if (!is_valid_server(facts.server(role), role)) return std::string(role_name(role)) + " release";
   }
-  const auto is_name = [](const std::string& name) { return name_error(name).empty(); };
+  const auto is_name = [](const std::string& name) { return check_name(name).has_value(); };
   if (!std::ranges::all_of(facts.members, is_name)) return "list of hosts";
   return std::ranges::all_of(facts.record.removed, is_valid_removal) ? "" : "list of removed hosts";
 }
@@ -53,7 +53,7 @@ std::string invalid_part(const Connect& request, const std::vector<ConnectionFac
 }
 
 std::string invalid_part(const QueryKafka&, const KafkaState& state) {
-  return name_error("id" + state.cluster_id).empty() ? "" : "cluster id";
+  return check_name("id" + state.cluster_id).has_value() ? "" : "cluster id";
 }
 
 std::string invalid_part(const CheckBrokerStop&, const StopVerdict& verdict) {

@@ -17,11 +17,11 @@ namespace {
 constexpr int64_t kExitCheckIntervalMs = 1000;
 constexpr int64_t kPauseSliceMs = 100;
 
-Failure with_put_back(Failure cause, const std::string& server, const DeployResult<void>& put_back) {
+Failure with_put_back(Failure cause, const std::string& server, const Fallible<void>& put_back) {
   if (put_back) {
-    cause.message += fmt::format("\n{} was put back as it was", server);
+    cause.append(fmt::format("\n{} was put back as it was", server));
   } else {
-    cause.message += fmt::format("\nputting {} back has failed too: {}", server, put_back.error().message);
+    cause.append(fmt::format("\nputting {} back has failed too: {}", server, put_back.error().what()));
   }
   return cause;
 }
@@ -71,7 +71,7 @@ WaitOptions Roll::wait_options(bool interruptible, std::string remedy) const {
   return {.stall_timeout_ms = options.stall_timeout_ms, .interruptible = interruptible, .remedy = std::move(remedy)};
 }
 
-DeployResult<void> Roll::run_and_refresh(const std::map<std::string, BeginStep>& steps) {
+Fallible<void> Roll::run_and_refresh(const std::map<std::string, BeginStep>& steps) {
   KZ_RETURN_IF_ERROR(run_steps(deployment, steps, options.stall_timeout_ms));
   HostNames hosts;
   for (const auto& entry : steps) {
@@ -82,7 +82,7 @@ DeployResult<void> Roll::run_and_refresh(const std::map<std::string, BeginStep>&
       hosts, [this](const HostSpec& host) { return refresh_server(deployment, {host.name, role}, facts); });
 }
 
-DeployResult<void> Roll::run_step(const HostNames& hosts, StepAction action) {
+Fallible<void> Roll::run_step(const HostNames& hosts, StepAction action) {
   std::map<std::string, BeginStep> steps;
   std::vector<ServerName> servers;
   for (const std::string& host : hosts) {
@@ -104,7 +104,7 @@ void Roll::finish(const HostNames& hosts, const std::string& verb, int64_t start
                                  seconds_text(frontend.monotonic_ms() - started_ms)));
 }
 
-DeployResult<void> Roll::pause() {
+Fallible<void> Roll::pause() {
   Frontend& frontend = deployment.frontend();
   const int64_t end_ms = frontend.monotonic_ms() + (restarts_ > 0 ? options.pause_ms : 0);
   for (int64_t left_ms = end_ms - frontend.monotonic_ms(); left_ms > 0; left_ms = end_ms - frontend.monotonic_ms()) {
@@ -120,37 +120,37 @@ bool Roll::changes_release(const std::string& host) const {
   return !target.empty() && target != earlier_release_.at(host);
 }
 
-DeployResult<void> Roll::restart(const std::string& host, const AwaitRecovery& await_recovery) {
+Fallible<void> Roll::restart(const std::string& host, const AwaitRecovery& await_recovery) {
   ++restarts_;
   KZ_RETURN_IF_ERROR(run_step({host}, StepAction::kRestart));
-  DeployResult<void> recovered = await_recovery();
+  Fallible<void> recovered = await_recovery();
   if (recovered && options.check_server) recovered = options.check_server(change(host));
   // Without the connection, nothing shows that the server is at fault.
-  if (recovered || recovered.error().kind == FailureKind::kUnreachable) return recovered;
+  if (recovered || recovered.error().code == Errc::kUnreachable) return recovered;
 
   const ServerName server{host, role};
   Failure cause = with_current_output(deployment, server, recovered.error());
   if (!changes_release(host)) return std::unexpected(std::move(cause));
   const BeginStep step{role, StepAction::kRestart, earlier_release_.at(host), History::kPutBack, options.kill};
-  DeployResult<void> put_back = run_and_refresh({{host, step}});
+  Fallible<void> put_back = run_and_refresh({{host, step}});
   if (put_back) put_back = await_recovery();
   return std::unexpected(with_put_back(std::move(cause), name(host), put_back));
 }
 
 Failure Roll::put_back_started(const std::string& host, Failure cause) {
-  if (cause.kind == FailureKind::kUnreachable || cause.kind == FailureKind::kInterrupted) return cause;
+  if (cause.code == Errc::kUnreachable || cause.code == Errc::kCancelled) return cause;
   cause = with_current_output(deployment, {host, role}, std::move(cause));
   // An adopted server has no current release until kz replaces it.
   const bool may_replace_apache = apache_install(deployment.host(host), role) != nullptr && !change(host).target.apache;
   if (!changes_release(host) || (earlier_release_.at(host).empty() && !may_replace_apache)) return cause;
   const BeginStep stop{.role = role, .action = StepAction::kStop, .kill = options.kill};
   const BeginStep select{role, StepAction::kSelect, earlier_release_.at(host), History::kPutBack};
-  DeployResult<void> put_back = run_and_refresh({{host, stop}});
+  Fallible<void> put_back = run_and_refresh({{host, stop}});
   if (put_back) put_back = run_and_refresh({{host, select}});
   return with_put_back(std::move(cause), name(host), put_back);
 }
 
-DeployResult<bool> Roll::has_exited(const std::string& host) {
+Fallible<bool> Roll::has_exited(const std::string& host) {
   const int64_t now_ms = deployment.frontend().monotonic_ms();
   int64_t& checked_ms = checked_ms_.try_emplace(host, now_ms).first->second;
   if (now_ms - checked_ms < kExitCheckIntervalMs) return false;

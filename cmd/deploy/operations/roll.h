@@ -34,25 +34,25 @@ class Roll {
   WaitOptions wait_options(bool interruptible, std::string remedy) const;
 
   // Runs the step of each host's change in parallel.
-  DeployResult<void> run_step(const HostNames& hosts, StepAction action);
+  Fallible<void> run_step(const HostNames& hosts, StepAction action);
   // Records that the changes are finished, and reports them as "VERB NAME, NAME in 1.2 s".
   void finish(const HostNames& hosts, const std::string& verb, int64_t started_ms);
   // Sleeps for RunOptions::pause_ms if this run has already restarted a server. Ctrl-C ends the pause.
-  DeployResult<void> pause();
+  Fallible<void> pause();
 
-  using AwaitRecovery = std::function<DeployResult<void>()>;
+  using AwaitRecovery = std::function<Fallible<void>()>;
   // Restarts a server, awaits its recovery and calls RunOptions::check_server. If either fails, this puts the server
   // back and awaits that recovery. Ignores Ctrl-C.
-  DeployResult<void> restart(const std::string& host, const AwaitRecovery& await_recovery);
+  Fallible<void> restart(const std::string& host, const AwaitRecovery& await_recovery);
   // Stops a server that was started but has not recovered, and selects its earlier release. Returns the whole failure.
   Failure put_back_started(const std::string& host, Failure cause);
 
   // Whether the process that `facts` has for the server has exited. Queries the host at most once per second.
-  DeployResult<bool> has_exited(const std::string& host);
+  Fallible<bool> has_exited(const std::string& host);
 
  private:
   HostNames pending_hosts(const std::function<bool(ChangeKind)>& selects) const;
-  DeployResult<void> run_and_refresh(const std::map<std::string, BeginStep>& steps);
+  Fallible<void> run_and_refresh(const std::map<std::string, BeginStep>& steps);
   bool changes_release(const std::string& host) const;
 
   std::map<std::string, const ServerChange*> pending_;

@@ -25,8 +25,8 @@ namespace {
 // Apache's server and a server's current release are on the host already.
 bool needs_staging(const ServerChange& change) { return !change.target.id.empty() && !change.target.apache; }
 
-DeployResult<void> stage_host(const Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
-                              const std::string& host) {
+Fallible<void> stage_host(const Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
+                          const std::string& host) {
   const HostFacts& found = facts.hosts.at(host);
   KZ_RETURN_IF_ERROR(deployment.call(host, PrepareHost{found.members}));
   for (const ServerChange& change : plan.changes) {
@@ -43,8 +43,8 @@ DeployResult<void> stage_host(const Deployment& deployment, const ClusterFacts& 
 }
 
 // Follows the staging, so that a new host that cannot be prepared can simply be deleted from the file again.
-DeployResult<void> record_members(const Deployment& deployment, const ClusterFacts& facts) {
-  return deployment.for_each(deployment.reachable(), [&](const HostSpec& host) -> DeployResult<void> {
+Fallible<void> record_members(const Deployment& deployment, const ClusterFacts& facts) {
+  return deployment.for_each(deployment.reachable(), [&](const HostSpec& host) -> Fallible<void> {
     const HostNames& known = facts.hosts.at(host.name).members;
     HostNames members = known;
     for (const HostSpec& member : deployment.spec().hosts) {
@@ -56,7 +56,7 @@ DeployResult<void> record_members(const Deployment& deployment, const ClusterFac
 }
 
 // A server that starts in an empty mount point would begin its partitions again at offset 0.
-DeployResult<void> require_data(const Deployment& deployment, const ClusterFacts& facts, const Plan& plan) {
+Fallible<void> require_data(const Deployment& deployment, const ClusterFacts& facts, const Plan& plan) {
   cmd::Findings findings;
   for (const ServerChange& change : plan.changes) {
     const auto& [host, role] = change.server;
@@ -98,15 +98,15 @@ std::string group_sample_text(const GroupSample& sample) {
 
 // Groups with members get a finding at `level`. A failed listing is only a warning, because a rollback must remain
 // possible while the cluster is unhealthy.
-DeployResult<cmd::Findings> check_consumer_protocol_groups(Deployment& deployment, cmd::Level level) {
-  const DeployResult<ConsumerProtocolGroups> groups = deployment.call_kafka(ListConsumerProtocolGroups{});
-  if (!groups && groups.error().kind == FailureKind::kUnreachable) return std::unexpected(groups.error());
+Fallible<cmd::Findings> check_consumer_protocol_groups(Deployment& deployment, cmd::Level level) {
+  const Fallible<ConsumerProtocolGroups> groups = deployment.call_kafka(ListConsumerProtocolGroups{});
+  if (!groups && groups.error().code == Errc::kUnreachable) return std::unexpected(groups.error());
   cmd::Findings findings;
   if (!groups) {
     findings.push_back({cmd::Level::kWarning, "",
                         "could not check for groups with group.protocol=consumer, which Apache's brokers do not "
                         "serve: " +
-                            groups.error().message,
+                            groups.error().what(),
                         "restart such consumers with group.protocol=classic"});
     return findings;
   }
@@ -128,8 +128,8 @@ DeployResult<cmd::Findings> check_consumer_protocol_groups(Deployment& deploymen
 
 }  // namespace
 
-DeployResult<void> check_outages(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
-                                 const RunOptions& options) {
+Fallible<void> check_outages(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
+                             const RunOptions& options) {
   cmd::Findings outages;
   const cmd::Level level = options.accept_outage ? cmd::Level::kWarning : cmd::Level::kProblem;
   if (const std::string server = zookeeper_outage(deployment.spec(), facts, plan);
@@ -140,8 +140,8 @@ DeployResult<void> check_outages(Deployment& deployment, const ClusterFacts& fac
   for (const ServerChange& change : plan.changes) {
     if (!facts.kafka || change.server.role != Role::kBroker || change.kind != ChangeKind::kRestart) continue;
     const CheckBrokerStop request{.broker = deployment.host(change.server.host).broker->id, .recheck = false};
-    const DeployResult<StopVerdict> verdict = deployment.call_kafka(request);
-    if (!verdict && verdict.error().kind == FailureKind::kUnavailable) break;  // each restart checks again
+    const Fallible<StopVerdict> verdict = deployment.call_kafka(request);
+    if (!verdict && verdict.error().code == Errc::kUnavailable) break;  // each restart checks again
     KZ_RETURN_IF_ERROR(verdict);
     if (verdict->outage_count == 0) continue;
     outages.push_back({level, server_text(deployment.spec(), change.server),
@@ -158,10 +158,10 @@ DeployResult<void> check_outages(Deployment& deployment, const ClusterFacts& fac
   return failure("stopped because the restarts would cause an outage", "add --accept-outage to restart anyway");
 }
 
-DeployResult<cmd::Findings> sandbox_findings(const Deployment& deployment, const Plan& plan) {
+Fallible<cmd::Findings> sandbox_findings(const Deployment& deployment, const Plan& plan) {
   std::map<std::string, cmd::Findings> by_host;
   for (const std::string& host : deployment.reachable()) by_host[host];
-  KZ_RETURN_IF_ERROR(deployment.for_each(deployment.reachable(), [&](const HostSpec& host) -> DeployResult<void> {
+  KZ_RETURN_IF_ERROR(deployment.for_each(deployment.reachable(), [&](const HostSpec& host) -> Fallible<void> {
     for (const ServerChange& change : plan.changes) {
       if (change.server.host != host.name || change.kind == ChangeKind::kLive || change.target.unit.empty()) continue;
       KZ_TRY(cmd::Findings found, deployment.call(host.name, CheckSandbox{change.target}));
@@ -175,7 +175,7 @@ DeployResult<cmd::Findings> sandbox_findings(const Deployment& deployment, const
   return findings;
 }
 
-DeployResult<void> stage_plan(Deployment& deployment, const ClusterFacts& facts, const Plan& plan) {
+Fallible<void> stage_plan(Deployment& deployment, const ClusterFacts& facts, const Plan& plan) {
   HostNames hosts = deployment.reachable();
   std::erase_if(hosts, [&plan](const std::string& host) {
     return std::ranges::none_of(plan.changes, [&host](const ServerChange& change) {
@@ -198,8 +198,8 @@ DeployResult<void> stage_plan(Deployment& deployment, const ClusterFacts& facts,
   return {};
 }
 
-DeployResult<RunResult> run_plan(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
-                                 const RunOptions& options) {
+Fallible<RunResult> run_plan(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
+                             const RunOptions& options) {
   KZ_RETURN_IF_ERROR(check_interrupt(deployment.frontend()));
   KZ_RETURN_IF_ERROR(require_data(deployment, facts, plan));
   KZ_RETURN_IF_ERROR(stage_plan(deployment, facts, plan));
@@ -219,8 +219,8 @@ DeployResult<RunResult> run_plan(Deployment& deployment, const ClusterFacts& fac
   return result;
 }
 
-DeployResult<void> confirm_plan(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
-                                const RunOptions& options) {
+Fallible<void> confirm_plan(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
+                            const RunOptions& options) {
   Frontend& frontend = deployment.frontend();
   if (!plan.empty()) frontend.print(plan_text(plan));
   KZ_RETURN_IF_ERROR(reject_problems(frontend, plan.findings));
@@ -243,8 +243,8 @@ DeployResult<void> confirm_plan(Deployment& deployment, const ClusterFacts& fact
   return {};
 }
 
-DeployResult<RunResult> confirm_and_run_plan(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
-                                             const RunOptions& options) {
+Fallible<RunResult> confirm_and_run_plan(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
+                                         const RunOptions& options) {
   KZ_RETURN_IF_ERROR(confirm_plan(deployment, facts, plan, options));
   return run_plan(deployment, facts, plan, options);
 }

@@ -36,13 +36,12 @@ struct RunOptions {
   size_t restarts_max = std::numeric_limits<size_t>::max();
 
   // The hooks are optional and run on the caller's thread. A failure ends the run.
-  std::function<DeployResult<void>()> after_staging{};  // all hosts are prepared, and no server has been touched
-  std::function<DeployResult<void>(Role)>
-      after_role{};  // the servers of this role have recovered, even if none changed
+  std::function<Fallible<void>()> after_staging{};   // all hosts are prepared, and no server has been touched
+  std::function<Fallible<void>(Role)> after_role{};  // the servers of this role have recovered, even if none changed
   // A restarted server or a started broker has recovered. A failure puts it back.
-  std::function<DeployResult<void>(const ServerChange&)> check_server{};
+  std::function<Fallible<void>(const ServerChange&)> check_server{};
   // Called with the latest facts before the steps of these servers begin. A failure ends the run.
-  std::function<DeployResult<void>(const ClusterFacts&, const std::vector<ServerName>&)> before_steps{};
+  std::function<Fallible<void>(const ClusterFacts&, const std::vector<ServerName>&)> before_steps{};
 };
 
 struct RunResult {
@@ -52,29 +51,29 @@ struct RunResult {
 
 // Fails if the plan makes ZooKeeper, a partition or a consumer group unavailable by design, unless accept_outage is
 // set, in which case it prints a warning. Call it before asking for confirmation.
-DeployResult<void> check_outages(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
-                                 const RunOptions& options);
+Fallible<void> check_outages(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
+                             const RunOptions& options);
 
 // Runs CheckSandbox for each server that the plan starts with a new release.
-DeployResult<cmd::Findings> sandbox_findings(const Deployment& deployment, const Plan& plan);
+Fallible<cmd::Findings> sandbox_findings(const Deployment& deployment, const Plan& plan);
 
 // Installs the binaries and stages the releases of the plan on all hosts. run_plan() begins with this.
-DeployResult<void> stage_plan(Deployment& deployment, const ClusterFacts& facts, const Plan& plan);
+Fallible<void> stage_plan(Deployment& deployment, const ClusterFacts& facts, const Plan& plan);
 
 // Fails if the data of a server in the plan is missing.
 // The hosts must be locked, and `facts` must be those of the plan. A target with an empty id stands for the server's
 // current release. The failure of a server includes its last log lines. Even for an empty plan, this waits until the
 // running servers have recovered.
-DeployResult<RunResult> run_plan(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
-                                 const RunOptions& options);
+Fallible<RunResult> run_plan(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
+                             const RunOptions& options);
 
 // Prints the plan and its findings, calls check_outages(), and asks for confirmation if the plan changes an installed
 // server. A loss of security needs accept_insecure.
-DeployResult<void> confirm_plan(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
-                                const RunOptions& options);
+Fallible<void> confirm_plan(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
+                            const RunOptions& options);
 
 // confirm_plan(), followed by run_plan().
-DeployResult<RunResult> confirm_and_run_plan(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
-                                             const RunOptions& options);
+Fallible<RunResult> confirm_and_run_plan(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
+                                         const RunOptions& options);
 
 }  // namespace kz::deploy

@@ -85,12 +85,12 @@ std::string unfinished_revision(const ClusterSpec& spec, const ClusterFacts& fac
   return applying ? "apply" : "";
 }
 
-DeployResult<Plan> drift_plan(const Deployment& deployment, ClusterFacts facts) {
+Fallible<Plan> drift_plan(const Deployment& deployment, ClusterFacts facts) {
   KZ_RETURN_IF_ERROR(select_binaries(deployment, facts));
   return wanted_plan(deployment.spec(), facts, false);
 }
 
-DeployResult<void> add_certificate_status(Deployment& deployment, DeploymentStatus& status) {
+Fallible<void> add_certificate_status(Deployment& deployment, DeploymentStatus& status) {
   KZ_TRY(const ClusterCertificates certificates, gather_certificates(deployment));
   for (const auto& [host, files] : certificates) {
     if (!files.certificate) continue;
@@ -119,7 +119,7 @@ void add_data_findings(const ClusterSpec& spec, const ServerName& server, const 
 }
 
 // A host is only asked to try the addresses in its own record.
-DeployResult<void> add_returned_hosts(const Deployment& deployment, const ClusterFacts& facts, cmd::Findings& out) {
+Fallible<void> add_returned_hosts(const Deployment& deployment, const ClusterFacts& facts, cmd::Findings& out) {
   constexpr int64_t kWatchedForMs = 30 * kCertificateDayMs;
   for (const auto& [name, host] : facts.hosts) {
     Connect request;
@@ -157,27 +157,27 @@ bool DeploymentStatus::healthy() const {
          (!kafka || kafka->offline_count == 0) && !has_problem(findings);
 }
 
-DeployResult<DeploymentStatus> query_status(Deployment& deployment) {
+Fallible<DeploymentStatus> query_status(Deployment& deployment) {
   KZ_TRY(const ClusterFacts facts, gather_facts(deployment));
   DeploymentStatus status{.kafka = facts.kafka};
   for (const auto& entry : deployment.unreachable()) {
-    status.findings.push_back({cmd::Level::kProblem, "", entry.second.message, entry.second.remedy});
+    status.findings.push_back({cmd::Level::kProblem, "", entry.second.what(), entry.second.remedy});
   }
   for (const auto& [problem, remedy] : facts.kafka ? facts.kafka->offline_remedies : Settings())
     status.findings.push_back({cmd::Level::kProblem, "", problem, remedy});
   KZ_RETURN_IF_ERROR(add_certificate_status(deployment, status));
   KZ_RETURN_IF_ERROR(add_returned_hosts(deployment, facts, status.findings));
-  const DeployResult<Plan> plan = drift_plan(deployment, facts);
+  const Fallible<Plan> plan = drift_plan(deployment, facts);
   if (plan) {
     std::ranges::copy(plan->findings, std::back_inserter(status.findings));
     status.unfinished = unfinished_revision(deployment.spec(), facts, *plan);
   } else if (deployment.unreachable().empty()) {
-    status.findings.push_back({cmd::Level::kWarning, "", plan.error().message, plan.error().remedy});
+    status.findings.push_back({cmd::Level::kWarning, "", plan.error().what(), plan.error().remedy});
   }
   for (const ServerName& server : ServerFilter{}.servers(deployment.spec())) {
     ServerStatus& row = status.servers.emplace_back(observed_status(deployment.host(server.host), server.role, facts));
     if (!facts.hosts.contains(server.host)) {
-      if (deployment.unreachable().at(server.host).kind == FailureKind::kForeign) row.state = "foreign";
+      if (deployment.unreachable().at(server.host).code == Errc::kForeign) row.state = "foreign";
       continue;
     }
     add_data_findings(deployment.spec(), server, facts.hosts.at(server.host), status.findings);

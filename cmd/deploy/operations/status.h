@@ -33,6 +33,6 @@ struct DeploymentStatus {
 };
 
 // Changes nothing, needs no lock, and works while hosts are unreachable.
-DeployResult<DeploymentStatus> query_status(Deployment& deployment);
+Fallible<DeploymentStatus> query_status(Deployment& deployment);
 
 }  // namespace kz::deploy

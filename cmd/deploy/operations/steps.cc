@@ -21,8 +21,8 @@ constexpr int32_t kFailureLogLines = 20;
 // The host must detect a stalled startup first, so that this run can report that the earlier release is back.
 constexpr int64_t kPutBackAllowanceMs = 10'000;
 
-DeployResult<void> run_one_step(const Deployment& deployment, const ServerName& server, BeginStep step,
-                                int64_t stall_timeout_ms) {
+Fallible<void> run_one_step(const Deployment& deployment, const ServerName& server, BeginStep step,
+                            int64_t stall_timeout_ms) {
   step.stall_timeout_ms = stall_timeout_ms;
   const int64_t allowance_ms = step.release_id.empty() ? 0 : kPutBackAllowanceMs;
   KZ_RETURN_IF_ERROR(deployment.call(server.host, step));
@@ -30,13 +30,13 @@ DeployResult<void> run_one_step(const Deployment& deployment, const ServerName& 
   if (status.error.empty()) return {};
   const std::string name = server_text(deployment.spec(), server);
   Failure cause = with_server_output({.message = name + ": " + status.error}, name, status.log_tail);
-  if (status.put_back) cause.message += fmt::format("\n{} was put back as it was", name);
+  if (status.put_back) cause.append(fmt::format("\n{} was put back as it was", name));
   return std::unexpected(std::move(cause));
 }
 
 }  // namespace
 
-DeployResult<StepStatus> await_step(const Deployment& deployment, const ServerName& server, int64_t stall_timeout_ms) {
+Fallible<StepStatus> await_step(const Deployment& deployment, const ServerName& server, int64_t stall_timeout_ms) {
   const std::string name = server_text(deployment.spec(), server);
   const WaitOptions options{
       .stall_timeout_ms = stall_timeout_ms,
@@ -47,7 +47,7 @@ DeployResult<StepStatus> await_step(const Deployment& deployment, const ServerNa
                             server.host, role_name(server.role))};
   StepStatus status;
   int64_t changes = 0;
-  KZ_RETURN_IF_ERROR(wait_until(deployment.frontend(), options, [&]() -> DeployResult<Poll> {
+  KZ_RETURN_IF_ERROR(wait_until(deployment.frontend(), options, [&]() -> Fallible<Poll> {
     const std::string before = status.progress;
     const AwaitStep request{server.role, kStepPollMs};
     KZ_TRY(status, deployment.call(server.host, request));
@@ -57,15 +57,15 @@ DeployResult<StepStatus> await_step(const Deployment& deployment, const ServerNa
   return status;
 }
 
-DeployResult<void> run_steps(const Deployment& deployment, const std::map<std::string, BeginStep>& steps_by_host,
-                             int64_t stall_timeout_ms) {
+Fallible<void> run_steps(const Deployment& deployment, const std::map<std::string, BeginStep>& steps_by_host,
+                         int64_t stall_timeout_ms) {
   HostNames hosts;
   for (const auto& entry : steps_by_host) hosts.push_back(entry.first);
-  DeployResult<void> all = deployment.for_each(hosts, [&](const HostSpec& host) {
+  Fallible<void> all = deployment.for_each(hosts, [&](const HostSpec& host) {
     const BeginStep& step = steps_by_host.at(host.name);
     return run_one_step(deployment, {host.name, step.role}, step, stall_timeout_ms);
   });
-  if (!all && all.error().kind == FailureKind::kUnreachable) {
+  if (!all && all.error().code == Errc::kUnreachable) {
     all.error().remedy = "a step that has begun finishes on its host; run the same command again to continue";
   }
   return all;
@@ -74,9 +74,9 @@ DeployResult<void> run_steps(const Deployment& deployment, const std::map<std::s
 Failure with_server_output(Failure cause, const std::string& server, const std::string& output) {
   const std::string_view lines = trim(output);
   if (lines.empty()) return cause;
-  cause.message += fmt::format("\nthe last output of {}:", server);
+  cause.append(fmt::format("\nthe last output of {}:", server));
   for (const auto line : std::views::split(lines, '\n')) {
-    cause.message += "\n  | " + escape_controls(std::string_view(line.begin(), line.end()));
+    cause.append("\n  | " + escape_controls(std::string_view(line.begin(), line.end())));
   }
   for (const cmd::Finding& finding : cmd::known_errors_in(lines, "")) {
     if (finding.level != cmd::Level::kProblem) continue;

@@ -10,11 +10,11 @@
 namespace kz::deploy {
 
 // Waits until the server's last step has ended, for as long as it makes progress. Ignores Ctrl-C.
-DeployResult<StepStatus> await_step(const Deployment& deployment, const ServerName& server, int64_t stall_timeout_ms);
+Fallible<StepStatus> await_step(const Deployment& deployment, const ServerName& server, int64_t stall_timeout_ms);
 
 // Runs the steps of several hosts in parallel, and waits for all. If a server fails, the failure has its last output.
-DeployResult<void> run_steps(const Deployment& deployment, const std::map<std::string, BeginStep>& steps_by_host,
-                             int64_t stall_timeout_ms);
+Fallible<void> run_steps(const Deployment& deployment, const std::map<std::string, BeginStep>& steps_by_host,
+                         int64_t stall_timeout_ms);
 
 // Appends a server's last output to the message, and the advice of `kz doctor` about it to the remedy.
 Failure with_server_output(Failure cause, const std::string& server, const std::string& output);

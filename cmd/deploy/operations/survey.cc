@@ -18,7 +18,7 @@
 namespace kz::deploy {
 namespace {
 
-DeployResult<HostFacts> gather_host_facts(const Deployment& deployment, const std::string& host) {
+Fallible<HostFacts> gather_host_facts(const Deployment& deployment, const std::string& host) {
   const int64_t sent_ms = deployment.frontend().unix_ms();
   KZ_TRY(HostFacts facts, deployment.call(host, GatherFacts{}));
   const int64_t received_ms = std::max(sent_ms, deployment.frontend().unix_ms());
@@ -28,22 +28,22 @@ DeployResult<HostFacts> gather_host_facts(const Deployment& deployment, const st
   return facts;
 }
 
-DeployResult<void> add_kafka_state(const Deployment& deployment, ClusterFacts& facts) {
-  DeployResult<KafkaState> kafka = deployment.call_kafka(QueryKafka{});
+Fallible<void> add_kafka_state(const Deployment& deployment, ClusterFacts& facts) {
+  Fallible<KafkaState> kafka = deployment.call_kafka(QueryKafka{});
   if (kafka) {
     facts.kafka = std::move(*kafka);
-  } else if (kafka.error().kind == FailureKind::kUnreachable) {
+  } else if (kafka.error().code == Errc::kUnreachable) {
     return std::unexpected(kafka.error());
   } else {
-    deployment.frontend().print_findings({{cmd::Level::kWarning, "", kafka.error().message, kafka.error().remedy}});
+    deployment.frontend().print_findings({{cmd::Level::kWarning, "", kafka.error().what(), kafka.error().remedy}});
   }
   return {};
 }
 
-DeployResult<void> listen_on_all_ports(const Deployment& deployment, ClusterFacts& facts) {
+Fallible<void> listen_on_all_ports(const Deployment& deployment, ClusterFacts& facts) {
   // The entries are created first, because the hosts fill them concurrently.
   for (const std::string& name : deployment.reachable()) facts.listen_failures[name];
-  return deployment.for_each(deployment.reachable(), [&](const HostSpec& host) -> DeployResult<void> {
+  return deployment.for_each(deployment.reachable(), [&](const HostSpec& host) -> Fallible<void> {
     Listen request;
     for (const Role role : kRoles) {
       if (!host.has(role)) continue;
@@ -54,7 +54,7 @@ DeployResult<void> listen_on_all_ports(const Deployment& deployment, ClusterFact
   });
 }
 
-DeployResult<std::vector<ConnectionFacts>> try_connections(const Deployment& deployment) {
+Fallible<std::vector<ConnectionFacts>> try_connections(const Deployment& deployment) {
   std::map<std::string, std::vector<ConnectionFacts>> by_origin;
   for (const std::string& name : deployment.reachable()) by_origin[name];
   for (ConnectionFacts& connection : required_connections(deployment.spec())) {
@@ -62,7 +62,7 @@ DeployResult<std::vector<ConnectionFacts>> try_connections(const Deployment& dep
     std::vector<ConnectionFacts>& targets = by_origin.at(connection.from);
     targets.push_back(std::move(connection));
   }
-  KZ_RETURN_IF_ERROR(deployment.for_each(deployment.reachable(), [&](const HostSpec& host) -> DeployResult<void> {
+  KZ_RETURN_IF_ERROR(deployment.for_each(deployment.reachable(), [&](const HostSpec& host) -> Fallible<void> {
     std::vector<ConnectionFacts>& targets = by_origin.at(host.name);
     KZ_TRY(targets, deployment.call(host.name, Connect{targets}));
     return {};
@@ -72,8 +72,8 @@ DeployResult<std::vector<ConnectionFacts>> try_connections(const Deployment& dep
   return connections;
 }
 
-DeployResult<void> check_cluster_identity(const ClusterSpec& spec, const ClusterFacts& facts) {
-  const auto check = [&spec](const std::string& id, const std::string& subject) -> DeployResult<void> {
+Fallible<void> check_cluster_identity(const ClusterSpec& spec, const ClusterFacts& facts) {
+  const auto check = [&spec](const std::string& id, const std::string& subject) -> Fallible<void> {
     if (spec.cluster_id.empty() || id.empty() || id == spec.cluster_id) return {};
     return failure(
         fmt::format("{} to the cluster {}, but the file has cluster-id = \"{}\"", subject, id, spec.cluster_id),
@@ -104,11 +104,11 @@ HostNames running_hosts(const ClusterSpec& spec, const ClusterFacts& facts, Role
   return names;
 }
 
-DeployResult<ClusterFacts> gather_facts(Deployment& deployment) {
+Fallible<ClusterFacts> gather_facts(Deployment& deployment) {
   ClusterFacts facts;
   for (const std::string& name : deployment.reachable()) facts.hosts[name];
   for (const std::string& name : deployment.reachable(Role::kZooKeeper)) facts.zookeeper[name];
-  KZ_RETURN_IF_ERROR(deployment.for_each(deployment.reachable(), [&](const HostSpec& host) -> DeployResult<void> {
+  KZ_RETURN_IF_ERROR(deployment.for_each(deployment.reachable(), [&](const HostSpec& host) -> Fallible<void> {
     HostFacts& found = facts.hosts.at(host.name);
     KZ_TRY(found, gather_host_facts(deployment, host.name));
     if (host.zookeeper && found.zookeeper.running()) {
@@ -128,7 +128,7 @@ DeployResult<ClusterFacts> gather_facts(Deployment& deployment) {
   return facts;
 }
 
-DeployResult<void> refresh_server(const Deployment& deployment, const ServerName& server, ClusterFacts& facts) {
+Fallible<void> refresh_server(const Deployment& deployment, const ServerName& server, ClusterFacts& facts) {
   KZ_TRY(HostFacts fresh, deployment.call(server.host, GatherFacts{.resolve_names = false}));
   HostFacts& host = facts.hosts.at(server.host);
   if (server.role == Role::kBroker) {
@@ -139,16 +139,16 @@ DeployResult<void> refresh_server(const Deployment& deployment, const ServerName
   return {};
 }
 
-DeployResult<void> select_binaries(const Deployment& deployment, ClusterFacts& facts) {
+Fallible<void> select_binaries(const Deployment& deployment, ClusterFacts& facts) {
   for (const auto& [name, host] : facts.hosts) {
-    DeployResult<Binary> binary = deployment.transport().select_binary(deployment.spec(), host.processor);
-    if (!binary) return failure(name + ": " + binary.error().message, binary.error().remedy);
+    Fallible<Binary> binary = deployment.transport().select_binary(deployment.spec(), host.processor);
+    if (!binary) return failure(name, binary.error());
     facts.binaries[name] = std::move(*binary);
   }
   return {};
 }
 
-DeployResult<cmd::Findings> run_preflight(Deployment& deployment, ClusterFacts& facts) {
+Fallible<cmd::Findings> run_preflight(Deployment& deployment, ClusterFacts& facts) {
   deployment.frontend().progress("checking the connections between the hosts");
   KZ_RETURN_IF_ERROR(listen_on_all_ports(deployment, facts));
   KZ_TRY(facts.connections, try_connections(deployment));
@@ -162,19 +162,19 @@ bool has_problem(const cmd::Findings& findings) {
   return std::ranges::count(findings, cmd::Level::kProblem, &cmd::Finding::level) > 0;
 }
 
-DeployResult<void> reject_only_problems(Frontend& frontend, const cmd::Findings& findings) {
-  return has_problem(findings) ? reject_problems(frontend, findings) : DeployResult<void>();
+Fallible<void> reject_only_problems(Frontend& frontend, const cmd::Findings& findings) {
+  return has_problem(findings) ? reject_problems(frontend, findings) : Fallible<void>();
 }
 
-DeployResult<void> reject_problems(Frontend& frontend, const cmd::Findings& findings) {
+Fallible<void> reject_problems(Frontend& frontend, const cmd::Findings& findings) {
   frontend.print_findings(findings);
   const int64_t problems = std::ranges::count(findings, cmd::Level::kProblem, &cmd::Finding::level);
   if (problems == 0) return {};
   return failure(fmt::format("stopped because of {}", count_text(problems, "problem")));
 }
 
-DeployResult<ClusterFacts> lock_and_gather_facts(Deployment& deployment, const std::string& lock_owner,
-                                                 int64_t stall_timeout_ms, bool await_steps) {
+Fallible<ClusterFacts> lock_and_gather_facts(Deployment& deployment, const std::string& lock_owner,
+                                             int64_t stall_timeout_ms, bool await_steps) {
   KZ_RETURN_IF_ERROR(deployment.lock(lock_owner));
   KZ_TRY(ClusterFacts facts, gather_facts(deployment));
   bool waited = false;
@@ -198,8 +198,7 @@ DeployResult<ClusterFacts> lock_and_gather_facts(Deployment& deployment, const s
   return facts;
 }
 
-DeployResult<ClusterFacts> begin_change(Deployment& deployment, const std::string& lock_owner,
-                                        int64_t stall_timeout_ms) {
+Fallible<ClusterFacts> begin_change(Deployment& deployment, const std::string& lock_owner, int64_t stall_timeout_ms) {
   KZ_RETURN_IF_ERROR(deployment.require_all_hosts());
   KZ_TRY(ClusterFacts facts, lock_and_gather_facts(deployment, lock_owner, stall_timeout_ms));
   KZ_RETURN_IF_ERROR(select_binaries(deployment, facts));

@@ -9,37 +9,37 @@
 namespace kz::deploy {
 
 // Returns the facts of the connected hosts and of the running servers. `binaries` and `connections` stay empty.
-DeployResult<ClusterFacts> gather_facts(Deployment& deployment);
+Fallible<ClusterFacts> gather_facts(Deployment& deployment);
 
 // Reads the state of one server again, after a step.
-DeployResult<void> refresh_server(const Deployment& deployment, const ServerName& server, ClusterFacts& facts);
+Fallible<void> refresh_server(const Deployment& deployment, const ServerName& server, ClusterFacts& facts);
 // Returns null if the host is unreachable.
 const ServerFacts* server_facts(const ClusterFacts& facts, const ServerName& server);
 // The hosts whose server of this role is running, in the order of the spec.
 HostNames running_hosts(const ClusterSpec& spec, const ClusterFacts& facts, Role role);
 
 // Fills in ClusterFacts::binaries.
-DeployResult<void> select_binaries(const Deployment& deployment, ClusterFacts& facts);
+Fallible<void> select_binaries(const Deployment& deployment, ClusterFacts& facts);
 
 // Tries the connections between all hosts, fills in ClusterFacts::connections, and returns the findings of all checks
 // of planning/preflight.h.
-DeployResult<cmd::Findings> run_preflight(Deployment& deployment, ClusterFacts& facts);
+Fallible<cmd::Findings> run_preflight(Deployment& deployment, ClusterFacts& facts);
 
 bool has_problem(const cmd::Findings& findings);
 // Prints the findings. Fails if one of them is a problem.
-DeployResult<void> reject_problems(Frontend& frontend, const cmd::Findings& findings);
+Fallible<void> reject_problems(Frontend& frontend, const cmd::Findings& findings);
 // The same, but prints nothing unless there is a problem.
-DeployResult<void> reject_only_problems(Frontend& frontend, const cmd::Findings& findings);
+Fallible<void> reject_only_problems(Frontend& frontend, const cmd::Findings& findings);
 
 // Like begin_change(), but for the connected hosts only, and without `binaries`. An operation that kills the servers
 // need not await their steps.
-DeployResult<ClusterFacts> lock_and_gather_facts(Deployment& deployment, const std::string& lock_owner,
-                                                 int64_t stall_timeout_ms = kDefaultStallTimeoutMs,
-                                                 bool await_steps = true);
+Fallible<ClusterFacts> lock_and_gather_facts(Deployment& deployment, const std::string& lock_owner,
+                                             int64_t stall_timeout_ms = kDefaultStallTimeoutMs,
+                                             bool await_steps = true);
 
 // The start of every operation that changes servers. Requires all hosts, locks them, waits for the steps that a killed
 // run has left running, and returns the facts with `binaries`. Fails if the servers belong to another cluster.
-DeployResult<ClusterFacts> begin_change(Deployment& deployment, const std::string& lock_owner,
-                                        int64_t stall_timeout_ms = kDefaultStallTimeoutMs);
+Fallible<ClusterFacts> begin_change(Deployment& deployment, const std::string& lock_owner,
+                                    int64_t stall_timeout_ms = kDefaultStallTimeoutMs);
 
 }  // namespace kz::deploy

@@ -16,16 +16,15 @@ constexpr int64_t kPollPauseMaxMs = 500;
 
 }  // namespace
 
-DeployResult<void> wait_until(Frontend& frontend, const WaitOptions& options,
-                              const std::function<DeployResult<Poll>()>& poll) {
+Fallible<void> wait_until(Frontend& frontend, const WaitOptions& options, const std::function<Fallible<Poll>()>& poll) {
   constexpr int64_t kUnknown = std::numeric_limits<int64_t>::max();
   const int64_t started_ms = frontend.monotonic_ms();
   int64_t progress_ms = started_ms;
   int64_t lowest = kUnknown;
   while (true) {
     if (options.interruptible) KZ_RETURN_IF_ERROR(check_interrupt(frontend));
-    DeployResult<Poll> state = poll();
-    if (!state && state.error().kind == FailureKind::kUnavailable) state = Poll{false, kUnknown, state.error().message};
+    Fallible<Poll> state = poll();
+    if (!state && state.error().code == Errc::kUnavailable) state = Poll{false, kUnknown, state.error().what()};
     KZ_RETURN_IF_ERROR(state);
     if (state->done) return {};
 

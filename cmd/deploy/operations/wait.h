@@ -27,14 +27,13 @@ struct WaitOptions {
 
 // Polls, at first every few milliseconds, and shows each summary as progress. A poll that fails with kUnavailable is
 // repeated, and any other failure ends the wait. A stall fails with the last summary.
-DeployResult<void> wait_until(Frontend& frontend, const WaitOptions& options,
-                              const std::function<DeployResult<Poll>()>& poll);
+Fallible<void> wait_until(Frontend& frontend, const WaitOptions& options, const std::function<Fallible<Poll>()>& poll);
 
 // Repeats a request while it fails with kUnavailable, and returns its response.
 template <class Function>
 auto retry_while_unavailable(Frontend& frontend, const WaitOptions& options, Function request) -> decltype(request()) {
   std::optional<decltype(request())> response;
-  const DeployResult<void> waited = wait_until(frontend, options, [&]() -> DeployResult<Poll> {
+  const Fallible<void> waited = wait_until(frontend, options, [&]() -> Fallible<Poll> {
     response = request();
     if (!*response) return std::unexpected(response->error());
     return Poll{.done = true};

@@ -42,7 +42,7 @@ class EnsembleWatch {
 
   bool grace_has_ended() const { return roll_.deployment.frontend().monotonic_ms() - started_ms_ >= kEnsembleGraceMs; }
 
-  DeployResult<EnsembleView> poll() {
+  Fallible<EnsembleView> poll() {
     const Deployment& deployment = roll_.deployment;
     EnsembleView view;
     KZ_TRY(view.states, deployment.call_all(roll_.running(), QueryZooKeeper{}));
@@ -86,11 +86,11 @@ class EnsembleWatch {
 };
 
 // A follower proves that there is a leader, which may only be too busy to respond.
-DeployResult<bool> ensemble_is_serving(Roll& roll) {
+Fallible<bool> ensemble_is_serving(Roll& roll) {
   EnsembleWatch watch(roll);
   bool found = false;
   const WaitOptions options{.remedy = kEnsembleRemedy};
-  KZ_RETURN_IF_ERROR(wait_until(roll.deployment.frontend(), options, [&]() -> DeployResult<Poll> {
+  KZ_RETURN_IF_ERROR(wait_until(roll.deployment.frontend(), options, [&]() -> Fallible<Poll> {
     KZ_TRY(const EnsembleView view, watch.poll());
     found = std::ranges::any_of(view.states, [](const auto& entry) { return !entry.second.mode.empty(); });
     return found || watch.grace_has_ended() ? Poll{.done = true} : watch.waiting(view);
@@ -100,11 +100,11 @@ DeployResult<bool> ensemble_is_serving(Roll& roll) {
 
 // Waits for a leader, and until the `required` servers are in sync. Sets `culprit` to one of them that is not. The
 // others get some time too, because a run that was killed may have restarted one.
-DeployResult<void> await_ensemble(Roll& roll, const HostNames& required, bool interruptible, std::string& culprit) {
+Fallible<void> await_ensemble(Roll& roll, const HostNames& required, bool interruptible, std::string& culprit) {
   if (!quorum_is_possible(roll.deployment.spec(), roll.facts)) return {};
   EnsembleWatch watch(roll);
   const WaitOptions options = roll.wait_options(interruptible, kEnsembleRemedy);
-  return wait_until(roll.deployment.frontend(), options, [&]() -> DeployResult<Poll> {
+  return wait_until(roll.deployment.frontend(), options, [&]() -> Fallible<Poll> {
     KZ_TRY(const EnsembleView view, watch.poll());
     culprit.clear();
     for (const std::string& host : required) {
@@ -123,12 +123,12 @@ int restart_rank(const ZooKeeperState& state) {
 }
 
 // Returns the next server to restart, as soon as the others can do without it.
-DeployResult<std::string> await_next_zookeeper(Roll& roll) {
+Fallible<std::string> await_next_zookeeper(Roll& roll) {
   const ClusterSpec& spec = roll.deployment.spec();
   EnsembleWatch watch(roll);
   std::string next;
   KZ_RETURN_IF_ERROR(
-      wait_until(roll.deployment.frontend(), roll.wait_options(true, kEnsembleRemedy), [&]() -> DeployResult<Poll> {
+      wait_until(roll.deployment.frontend(), roll.wait_options(true, kEnsembleRemedy), [&]() -> Fallible<Poll> {
         KZ_TRY(EnsembleView view, watch.poll());
         if (!view.leader) return watch.waiting(view);
         next = std::ranges::min(roll.to_restart(), {},
@@ -153,7 +153,7 @@ DeployResult<std::string> await_next_zookeeper(Roll& roll) {
   return next;
 }
 
-DeployResult<void> start_zookeeper_servers(Roll& roll) {
+Fallible<void> start_zookeeper_servers(Roll& roll) {
   const int64_t started_ms = roll.deployment.frontend().monotonic_ms();
   HostNames started = roll.to_start();
   KZ_RETURN_IF_ERROR(roll.run_step(started, StepAction::kStart));
@@ -170,7 +170,7 @@ DeployResult<void> start_zookeeper_servers(Roll& roll) {
     }
   }
   std::string culprit;
-  if (DeployResult<void> ready = await_ensemble(roll, started, true, culprit); !ready) {
+  if (Fallible<void> ready = await_ensemble(roll, started, true, culprit); !ready) {
     return culprit.empty() ? ready : std::unexpected(roll.put_back_started(culprit, ready.error()));
   }
   roll.finish(started, "Started", started_ms);
@@ -179,7 +179,7 @@ DeployResult<void> start_zookeeper_servers(Roll& roll) {
 
 }  // namespace
 
-DeployResult<void> roll_zookeeper(Roll& roll) {
+Fallible<void> roll_zookeeper(Roll& roll) {
   Frontend& frontend = roll.deployment.frontend();
   const HostNames started = roll.to_start();
   KZ_RETURN_IF_ERROR(start_zookeeper_servers(roll));

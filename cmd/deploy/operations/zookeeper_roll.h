@@ -7,7 +7,7 @@
 namespace kz::deploy {
 
 // When this succeeds, the changed servers serve and have caught up, unless too few servers are running for a quorum.
-DeployResult<void> roll_zookeeper(Roll& roll);
+Fallible<void> roll_zookeeper(Roll& roll);
 
 // Returns the first server whose restart leaves too few others for a quorum, or "" if there is none.
 std::string zookeeper_outage(const ClusterSpec& spec, const ClusterFacts& facts, const Plan& plan);

@@ -39,7 +39,7 @@ std::unexpected<Failure> openssl_failure(std::string_view action) {
 
 // `write` is called as int(BIO*), and returns 1 on success.
 template <class Write>
-DeployResult<std::string> pem_text(Write write) {
+Fallible<std::string> pem_text(Write write) {
   const OwnedBio memory(BIO_new(BIO_s_mem()));
   if (!memory || write(memory.get()) != 1) return openssl_failure("encode PEM text");
   char* data = nullptr;
@@ -47,15 +47,15 @@ DeployResult<std::string> pem_text(Write write) {
   return std::string(data, static_cast<size_t>(size));
 }
 
-DeployResult<std::string> certificate_pem(const X509* certificate) {
+Fallible<std::string> certificate_pem(const X509* certificate) {
   return pem_text([&](BIO* out) { return PEM_write_bio_X509(out, certificate); });
 }
 
-DeployResult<std::string> private_key_pem(const EVP_PKEY* key) {
+Fallible<std::string> private_key_pem(const EVP_PKEY* key) {
   return pem_text([&](BIO* out) { return PEM_write_bio_PrivateKey(out, key, nullptr, nullptr, 0, nullptr, nullptr); });
 }
 
-DeployResult<tls::PrivateKey> generate_ec_key() {
+Fallible<tls::PrivateKey> generate_ec_key() {
   tls::PrivateKey key(EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"));
   if (!key) return openssl_failure("generate a key");
   return key;
@@ -80,8 +80,8 @@ std::string_view asn1_bytes(const ASN1_STRING* value) {
 }
 
 // Returns a certificate without issuer, extensions and signature.
-DeployResult<tls::Certificate> start_certificate(EVP_PKEY* key, uint64_t serial, std::span<const X509Field> subject,
-                                                 int64_t not_before_ms, int64_t not_after_ms) {
+Fallible<tls::Certificate> start_certificate(EVP_PKEY* key, uint64_t serial, std::span<const X509Field> subject,
+                                             int64_t not_before_ms, int64_t not_after_ms) {
   tls::Certificate certificate(X509_new());
   X509* const x509 = certificate.get();
   bool ok = x509 != nullptr && X509_set_version(x509, X509_VERSION_3) == 1 && X509_set_pubkey(x509, key) == 1 &&
@@ -98,8 +98,8 @@ DeployResult<tls::Certificate> start_certificate(EVP_PKEY* key, uint64_t serial,
 }
 
 // The extensions are in the syntax of x509v3_config(5).
-DeployResult<std::string> finish_certificate(X509* certificate, std::span<const X509Field> extensions, X509* issuer,
-                                             EVP_PKEY* issuer_key) {
+Fallible<std::string> finish_certificate(X509* certificate, std::span<const X509Field> extensions, X509* issuer,
+                                         EVP_PKEY* issuer_key) {
   X509V3_CTX context{};
   X509V3_set_ctx(&context, issuer, certificate, nullptr, nullptr, 0);
   bool ok = X509_set_issuer_name(certificate, X509_get_subject_name(issuer)) == 1;
@@ -112,7 +112,7 @@ DeployResult<std::string> finish_certificate(X509* certificate, std::span<const 
   return certificate_pem(certificate);
 }
 
-DeployResult<std::string> alternative_names_text(const std::vector<std::string>& names) {
+Fallible<std::string> alternative_names_text(const std::vector<std::string>& names) {
   std::string text;
   for (const std::string& name : names) {
     if (name.empty() || name.find_first_of(", *") != std::string::npos) {
@@ -162,7 +162,7 @@ uint64_t random_serial() {
 
 }  // namespace
 
-DeployResult<std::string> generate_authority(const std::string& cluster, int64_t generation, int64_t now_ms) {
+Fallible<std::string> generate_authority(const std::string& cluster, int64_t generation, int64_t now_ms) {
   KZ_TRY(const tls::PrivateKey key, generate_ec_key());
   const X509Field subject[] = {
       {NID_organizationName, cluster},
@@ -181,7 +181,7 @@ DeployResult<std::string> generate_authority(const std::string& cluster, int64_t
   return key_text + signed_text;
 }
 
-DeployResult<KeyAndRequest> generate_key_and_request() {
+Fallible<KeyAndRequest> generate_key_and_request() {
   KZ_TRY(const tls::PrivateKey key, generate_ec_key());
   const OwnedRequest request(X509_REQ_new());
   if (!request || X509_REQ_set_pubkey(request.get(), key.get()) != 1 ||
@@ -194,8 +194,8 @@ DeployResult<KeyAndRequest> generate_key_and_request() {
   return result;
 }
 
-DeployResult<std::string> sign_host_certificate(const std::string& authority, const ClusterSpec& cluster,
-                                                const SignCertificate& order, int64_t now_ms) {
+Fallible<std::string> sign_host_certificate(const std::string& authority, const ClusterSpec& cluster,
+                                            const SignCertificate& order, int64_t now_ms) {
   const std::optional<tls::KeyEntry> signer = read_key_entry(authority);
   if (!signer) return failure("the key of the CA is corrupt", "run `kz deploy certs rotate-ca`");
   X509* const issuer = signer->chain.front().get();

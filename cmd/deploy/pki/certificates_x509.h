@@ -14,18 +14,18 @@
 namespace kz::deploy {
 
 // Returns the private key and the self-signed certificate of a new CA, which is valid for ten years.
-DeployResult<std::string> generate_authority(const std::string& cluster, int64_t generation, int64_t now_ms);
+Fallible<std::string> generate_authority(const std::string& cluster, int64_t generation, int64_t now_ms);
 
 struct KeyAndRequest {
   std::string key{};
   std::string request{};
 };
-DeployResult<KeyAndRequest> generate_key_and_request();
+Fallible<KeyAndRequest> generate_key_and_request();
 
 // Returns a host certificate for servers and clients. `authority` is a result of generate_authority(). The validity
 // starts one day before now_ms, for peers whose clock is behind.
-DeployResult<std::string> sign_host_certificate(const std::string& authority, const ClusterSpec& cluster,
-                                                const SignCertificate& order, int64_t now_ms);
+Fallible<std::string> sign_host_certificate(const std::string& authority, const ClusterSpec& cluster,
+                                            const SignCertificate& order, int64_t now_ms);
 
 // Returns the certificates of a trust store, oldest generation first. Empty if the text is invalid.
 std::vector<Authority> read_authorities(const std::string& trust_store);

@@ -36,7 +36,7 @@ ApacheInstall install_for_spec(const ApacheServer& server) {
   return install;
 }
 
-DeployResult<void> adopt_broker(const ApacheServer& server, HostSpec& host, ClusterSpec& spec) {
+Fallible<void> adopt_broker(const ApacheServer& server, HostSpec& host, ClusterSpec& spec) {
   const Settings settings = found_settings(server);
   if (!setting_or(settings, "process.roles").empty()) {
     return failure("the server runs in KRaft mode", "kz can join only a cluster with ZooKeeper");
@@ -61,7 +61,7 @@ DeployResult<void> adopt_broker(const ApacheServer& server, HostSpec& host, Clus
   return {};
 }
 
-DeployResult<void> adopt_zookeeper(const ApacheServer& server, HostSpec& host) {
+Fallible<void> adopt_zookeeper(const ApacheServer& server, HostSpec& host) {
   const Settings settings = found_settings(server);
   KZ_TRY(const zk::QuorumConfig ensemble, ensemble_of(settings));
   const int32_t id = server.stored_id.value_or(1);  // a standalone server needs no myid
@@ -75,7 +75,7 @@ DeployResult<void> adopt_zookeeper(const ApacheServer& server, HostSpec& host) {
   return {};
 }
 
-DeployResult<void> adopt_machine(const FoundMachine& machine, ClusterSpec& spec) {
+Fallible<void> adopt_machine(const FoundMachine& machine, ClusterSpec& spec) {
   std::vector<ApacheServer> servers = machine.servers;
   // The broker comes last, so that its address and its user become those of the host.
   std::ranges::stable_sort(servers, {}, [](const ApacheServer& s) { return std::pair(s.role, s.stored_id); });
@@ -92,19 +92,18 @@ DeployResult<void> adopt_machine(const FoundMachine& machine, ClusterSpec& spec)
       }
     }
     HostSpec& host = spec.hosts[first + index];
-    DeployResult<void> adopted =
+    Fallible<void> adopted =
         server.role == Role::kBroker ? adopt_broker(server, host, spec) : adopt_zookeeper(server, host);
     if (!configs.insert(server.install.config).second)
       adopted = failure("two servers run with this file", "give each its own file");
     if (adopted) continue;
-    return failure(fmt::format("{}: {}: {}", machine.host.name, server.install.config, adopted.error().message),
-                   adopted.error().remedy);
+    return failure(fmt::format("{}: {}", machine.host.name, server.install.config), adopted.error());
   }
   return {};
 }
 
 // Returns the address of each member that a ZooKeeper server lists. Fails if the servers list different ones.
-DeployResult<std::map<ServerId, std::string>> listed_members(const std::vector<FoundMachine>& machines) {
+Fallible<std::map<ServerId, std::string>> listed_members(const std::vector<FoundMachine>& machines) {
   std::map<ServerId, std::string> members;
   size_t server_count = 0;
   for (const FoundMachine& machine : machines) {
@@ -146,8 +145,8 @@ std::vector<MissingServer> servers_to_connect_to(const std::vector<FoundMachine>
 
 }  // namespace
 
-DeployResult<HostSpec> host_to_adopt(const std::string& cluster, const std::string& destination,
-                                     const std::string& local_dir) {
+Fallible<HostSpec> host_to_adopt(const std::string& cluster, const std::string& destination,
+                                 const std::string& local_dir) {
   KZ_TRY(ClusterSpec spec, initial_spec({.name = cluster, .hosts = {destination}, .local_dir = local_dir}));
   HostSpec host = std::move(spec.hosts.front());
   host.broker.reset();
@@ -156,7 +155,7 @@ DeployResult<HostSpec> host_to_adopt(const std::string& cluster, const std::stri
   return host;
 }
 
-DeployResult<ClusterSpec> adopted_spec(const std::string& name, const std::vector<FoundMachine>& machines) {
+Fallible<ClusterSpec> adopted_spec(const std::string& name, const std::vector<FoundMachine>& machines) {
   ClusterSpec spec{.name = name};
   for (const FoundMachine& machine : machines) KZ_RETURN_IF_ERROR(adopt_machine(machine, spec));
   KZ_RETURN_IF_ERROR(listed_members(machines));

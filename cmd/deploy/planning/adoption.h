@@ -10,8 +10,8 @@ namespace kz::deploy {
 
 // Returns a host without roles for an ssh destination. A loopback address means the operator's machine, where kz is
 // installed below `local_dir`.
-DeployResult<HostSpec> host_to_adopt(const std::string& cluster, const std::string& destination,
-                                     const std::string& local_dir);
+Fallible<HostSpec> host_to_adopt(const std::string& cluster, const std::string& destination,
+                                 const std::string& local_dir);
 
 struct FoundMachine {
   HostSpec host{};  // without roles; its address is the fallback for servers that advertise none
@@ -20,7 +20,7 @@ struct FoundMachine {
 
 // Several servers of one role on a machine become the hosts NAME, NAME-2 and so on. The result has no secrets. Fails
 // if the servers belong to several clusters, or if one has a configuration that kz deploy cannot work with.
-DeployResult<ClusterSpec> adopted_spec(const std::string& name, const std::vector<FoundMachine>& machines);
+Fallible<ClusterSpec> adopted_spec(const std::string& name, const std::vector<FoundMachine>& machines);
 
 // The host in the broker's address.
 std::string advertised_host(const BrokerState& broker);

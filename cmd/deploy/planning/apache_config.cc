@@ -35,7 +35,7 @@ void convert_legacy_listeners(Settings& settings) {
 }
 
 // Parses only the keys that locate a broker. kz may reject the others, but that must not prevent an adoption.
-DeployResult<config::KafkaConfig> parse_broker_location(const Settings& settings) {
+Fallible<config::KafkaConfig> parse_broker_location(const Settings& settings) {
   config::ConfigMap selected;
   for (const char* key :
        {"advertised.listeners", "broker.id", "broker.id.generation.enable", "broker.rack",
@@ -92,12 +92,12 @@ std::string absolute_from(const std::string& directory, const std::string& path)
   return normal.empty() ? "/" : normal;
 }
 
-DeployResult<kafka::Endpoint> inter_broker_endpoint(const Settings& settings) {
+Fallible<kafka::Endpoint> inter_broker_endpoint(const Settings& settings) {
   KZ_TRY(const config::KafkaConfig parsed, parse_broker_location(settings));
   return inter_broker_endpoint_in(parsed);
 }
 
-DeployResult<BrokerSpec> broker_spec_of(const Settings& settings, const std::string& directory) {
+Fallible<BrokerSpec> broker_spec_of(const Settings& settings, const std::string& directory) {
   KZ_TRY(const config::KafkaConfig parsed, parse_broker_location(settings));
   BrokerSpec broker;
   broker.id = parsed.broker_id;
@@ -111,7 +111,7 @@ bool is_ensemble_key(std::string_view key) {
   return key.starts_with("server.") || key.starts_with("group.") || key.starts_with("weight.");
 }
 
-DeployResult<zk::QuorumConfig> ensemble_of(const Settings& settings) {
+Fallible<zk::QuorumConfig> ensemble_of(const Settings& settings) {
   zk::QuorumConfig ensemble;
   for (const auto& [key, value] : settings) {
     if (!is_ensemble_key(key)) continue;
@@ -121,7 +121,7 @@ DeployResult<zk::QuorumConfig> ensemble_of(const Settings& settings) {
   return ensemble;
 }
 
-DeployResult<ZooKeeperSpec> zookeeper_spec_of(const Settings& settings, const std::string& directory, int32_t id) {
+Fallible<ZooKeeperSpec> zookeeper_spec_of(const Settings& settings, const std::string& directory, int32_t id) {
   KZ_TRY(const zk::QuorumConfig ensemble, ensemble_of(settings));
   ZooKeeperSpec server;
   server.id = id;

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "cmd/deploy/model/apache_launch.h"
-#include "cmd/deploy/model/failure.h"
+#include "core/base/failure.h"
 #include "core/kafka/endpoint.h"
 #include "core/zk/config/quorum_config.h"
 
@@ -27,15 +27,15 @@ std::string setting_or(const Settings& settings, const std::string& key, std::st
 std::string absolute_from(const std::string& directory, const std::string& path);
 
 // The advertised listener that other brokers connect to. Its host is empty if the broker advertises its own name.
-DeployResult<kafka::Endpoint> inter_broker_endpoint(const Settings& settings);
+Fallible<kafka::Endpoint> inter_broker_endpoint(const Settings& settings);
 // Returns the id, port, rack and log directories. The id is -1 if it was generated.
-DeployResult<BrokerSpec> broker_spec_of(const Settings& settings, const std::string& directory);
+Fallible<BrokerSpec> broker_spec_of(const Settings& settings, const std::string& directory);
 
 // Whether the key is one of the server.N, group.N and weight.N lines.
 bool is_ensemble_key(std::string_view key);
 // Empty for a standalone server.
-DeployResult<zk::QuorumConfig> ensemble_of(const Settings& settings);
+Fallible<zk::QuorumConfig> ensemble_of(const Settings& settings);
 // Returns the ports and the data directory of the server with this id.
-DeployResult<ZooKeeperSpec> zookeeper_spec_of(const Settings& settings, const std::string& directory, int32_t id);
+Fallible<ZooKeeperSpec> zookeeper_spec_of(const Settings& settings, const std::string& directory, int32_t id);
 
 }  // namespace kz::deploy

@@ -89,7 +89,7 @@ bool ensemble_was_changed(const ClusterSpec& spec, const ClusterFacts& facts) {
 }
 
 // The keys of cluster.toml that locate an adopted server only describe Apache's file.
-DeployResult<void> check_location(const HostSpec& host, Role role, const Settings& settings) {
+Fallible<void> check_location(const HostSpec& host, Role role, const Settings& settings) {
   const ApacheInstall& install = *apache_install(host, role);
   std::vector<std::string> keys;
   const auto compare = [&](const char* key, const auto& wanted, const auto& actual) {
@@ -122,7 +122,7 @@ std::string spec_setting_names(const HostSpec& host, Role role) {
 }
 
 // Moves the listeners of the origin's file to the address and the port of a new broker.
-DeployResult<void> move_listeners(const HostSpec& origin, const HostSpec& host, Settings& settings) {
+Fallible<void> move_listeners(const HostSpec& origin, const HostSpec& host, Settings& settings) {
   const std::string protocols = setting_or(settings, "listener.security.protocol.map",
                                            config::find_broker_key("listener.security.protocol.map")->default_value);
   settings.try_emplace("listeners", config::find_broker_key("listeners")->default_value);
@@ -171,7 +171,7 @@ void take_own_location(Role role, const Settings& computed, Settings& settings) 
 }
 
 // Keeps the lines of the members that remain, and adds those of the new ones.
-DeployResult<void> update_ensemble(const HostSpec& host, const Settings& computed, Settings& settings) {
+Fallible<void> update_ensemble(const HostSpec& host, const Settings& computed, Settings& settings) {
   if (settings.contains("dynamicConfigFile") || settings.contains("group.1")) {
     return failure(
         host.name + ": kz deploy cannot change the members of an ensemble with a dynamic file or with groups",
@@ -257,8 +257,8 @@ void refer_to_copies(const std::vector<std::string>& files, const std::string& c
 }
 
 // Fails if the spec differs from the running cluster in a way that Apache's servers cannot follow.
-DeployResult<void> check_apache_can_follow(const ClusterSpec& spec, const ClusterFacts& facts, const HostSpec& host,
-                                           Role role) {
+Fallible<void> check_apache_can_follow(const ClusterSpec& spec, const ClusterFacts& facts, const HostSpec& host,
+                                       Role role) {
   const ApacheInstall& install = *apache_install(host, role);
   if (!spec_settings(host, role).empty()) {
     return failure(fmt::format("{}: cannot apply {} while Apache's {} runs, because kz deploy never changes {}",
@@ -308,13 +308,12 @@ std::vector<std::string> kerberos_credentials(const Release& release) {
   return {paths.begin(), paths.end()};
 }
 
-DeployResult<Release> release_in_adopted_cluster(const ClusterSpec& spec, const ClusterFacts& facts,
-                                                 const HostSpec& host, Release rendered,
-                                                 Implementation implementation) {
+Fallible<Release> release_in_adopted_cluster(const ClusterSpec& spec, const ClusterFacts& facts, const HostSpec& host,
+                                             Release rendered, Implementation implementation) {
   for (const Role each : kRoles) {
     if (first_adopted(spec, each) == nullptr || first_adopted(spec, each, &facts) != nullptr) continue;
     return failure(fmt::format("no host with an adopted {} is reachable", role_name(each)),
-                   "`kz deploy check` shows why", FailureKind::kUnreachable);
+                   "`kz deploy check` shows why", Errc::kUnreachable);
   }
   const Role role = rendered.role;
   const ApacheInstall* install = apache_install(host, role);
@@ -426,8 +425,8 @@ void check_return_to_apache(const ClusterSpec& spec, const ClusterFacts& facts, 
   }
 }
 
-DeployResult<void> check_adopted_removal(const ClusterSpec& spec, const ClusterFacts& facts, const HostSpec& host,
-                                         Role role) {
+Fallible<void> check_adopted_removal(const ClusterSpec& spec, const ClusterFacts& facts, const HostSpec& host,
+                                     Role role) {
   const std::string server = server_label(host.name, role);
   if (selects_apache(host, role, facts)) {
     return failure(server + " is Apache's server, which kz did not install",

@@ -23,8 +23,8 @@ bool selects_apache(const HostSpec& host, Role role, const ClusterFacts& facts);
 
 // Turns the result of render_release() into the release of that server in an adopted cluster. The result has an id.
 // Fails if a host is unreachable, or if the spec asks for something that the selected implementation cannot do.
-DeployResult<Release> release_in_adopted_cluster(const ClusterSpec& spec, const ClusterFacts& facts,
-                                                 const HostSpec& host, Release rendered, Implementation implementation);
+Fallible<Release> release_in_adopted_cluster(const ClusterSpec& spec, const ClusterFacts& facts, const HostSpec& host,
+                                             Release rendered, Implementation implementation);
 
 // Reports the targets that would take the cluster back past a point of no return, and the settings that a return to
 // Apache's server loses.
@@ -32,8 +32,8 @@ void check_return_to_apache(const ClusterSpec& spec, const ClusterFacts& facts, 
                             cmd::Findings& findings);
 
 // Fails if the host's server runs Apache, or is the last one whose configuration the new servers of its role use.
-DeployResult<void> check_adopted_removal(const ClusterSpec& spec, const ClusterFacts& facts, const HostSpec& host,
-                                         Role role);
+Fallible<void> check_adopted_removal(const ClusterSpec& spec, const ClusterFacts& facts, const HostSpec& host,
+                                     Role role);
 
 // The absolute paths of the keytabs and ticket caches that a release's settings and environment name.
 std::vector<std::string> kerberos_credentials(const Release& release);

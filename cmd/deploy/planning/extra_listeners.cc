@@ -4,10 +4,9 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <expected>
 
 #include "cmd/deploy/planning/topology.h"
-#include "core/base/result.h"
+#include "core/base/failure.h"
 #include "core/config/kafka_config.h"
 #include "core/text/host_port.h"
 #include "core/text/text.h"
@@ -23,19 +22,20 @@ constexpr const char* kProtocolNamedListeners =
     "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL,";
 
 // A name with a dot would make the keys listener.name.NAME.KEY ambiguous.
-std::string extra_listener_error(const kafka::Endpoint& endpoint) {
+Fallible<void> check_extra_listener(const kafka::Endpoint& endpoint) {
   const std::string& name = endpoint.listener;
   if (name == "PLAINTEXT" || name == "CLIENT" || name == "INTERNAL") {
-    return fmt::format("the listener name {} belongs to kz deploy, which derives it from address and port", name);
+    return failure(
+        fmt::format("the listener name {} belongs to kz deploy, which derives it from address and port", name));
   }
   if (name.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-") != std::string::npos) {
-    return fmt::format("the listener name {} may contain only letters, digits, '_' and '-'", name);
+    return failure(fmt::format("the listener name {} may contain only letters, digits, '_' and '-'", name));
   }
   if (endpoint.port >= 1 && endpoint.port <= UINT16_MAX) return {};
-  return fmt::format("the listener {} needs a port from 1 to 65535", name);
+  return failure(fmt::format("the listener {} needs a port from 1 to 65535", name));
 }
 
-std::expected<std::vector<ExtraListener>, std::string> parse_extra_listeners(const HostSpec& host) {
+Fallible<std::vector<ExtraListener>> parse_extra_listeners(const HostSpec& host) {
   const auto value = [&host](const char* key) { return setting_value(host.broker->settings, key).value_or(""); };
   const std::string protocols = kProtocolNamedListeners + value(kListenerProtocolsKey);
   KZ_TRY(const auto bound, config::parse_listeners(value(kBoundListenersKey), protocols, true));
@@ -47,7 +47,7 @@ std::expected<std::vector<ExtraListener>, std::string> parse_extra_listeners(con
     std::string& address = listener.advertised.host;
     if (address.empty() || address == "0.0.0.0" || address == "::") address = host.address;
     for (const kafka::Endpoint* each : {&listener.bound, &listener.advertised}) {
-      if (std::string error = extra_listener_error(*each); !error.empty()) return std::unexpected(std::move(error));
+      KZ_RETURN_IF_ERROR(check_extra_listener(*each));
     }
     listeners.push_back(std::move(listener));
   }
@@ -55,7 +55,7 @@ std::expected<std::vector<ExtraListener>, std::string> parse_extra_listeners(con
     for (const std::string& item : comma_list(value(key))) {
       const std::string name = upper(item.substr(0, item.find(':')));
       if (std::ranges::count(bound, name, &kafka::Endpoint::listener) > 0) continue;
-      return std::unexpected(fmt::format("{} has {}, which is not in listeners", key, name));
+      return failure(fmt::format("{} has {}, which is not in listeners", key, name));
     }
   }
   return listeners;
@@ -101,7 +101,7 @@ void check_extra_listeners(const ClusterSpec& spec, cmd::Findings& out) {
     if (adopted) {
       report("the listeners of an adopted cluster are those of Apache's files", "change them in server.properties");
     } else if (!listeners) {
-      report(listeners.error(), "list only the additional listeners, such as listeners = \"EXTERNAL://:9094\"");
+      report(listeners.error().text(), "list only the additional listeners, such as listeners = \"EXTERNAL://:9094\"");
     } else if (spec.secure) {
       for (const ExtraListener& listener : *listeners) {
         if (listener.bound.security_protocol == "SASL_SSL") continue;

@@ -79,22 +79,22 @@ bool has_registered_broker(const HostFacts& host, const ClusterFacts& facts) {
 
 }  // namespace
 
-DeployResult<void> check_identity(const ClusterSpec& spec, const HostSpec& host, const HostRecord& record) {
+Fallible<void> check_identity(const ClusterSpec& spec, const HostSpec& host, const HostRecord& record) {
   if (record.deploy_id.empty() || spec.deploy_id == kAnyDeployment) return {};
   if (record.deploy_id != spec.deploy_id) {
     return failure(fmt::format("{} belongs to the cluster {} with deploy-id {}, but the file has {}", host.install_dir,
                                record.cluster, record.deploy_id, spec.deploy_id.empty() ? "none" : spec.deploy_id),
                    "check that the file names the right hosts, and that it is the latest copy. Only if it does "
                    "describe that cluster, set its deploy-id",
-                   FailureKind::kForeign);
+                   Errc::kForeign);
   }
   if (record.cluster == spec.name && record.host == host.name) return {};
   return failure(
       fmt::format("{} was installed as host {} of the cluster {}", host.install_dir, record.host, record.cluster),
-      "restore these names in the file, or correct the host's address", FailureKind::kForeign);
+      "restore these names in the file, or correct the host's address", Errc::kForeign);
 }
 
-DeployResult<void> check_data_owner(const ClusterSpec& spec, const std::string& dir, const Settings& owners) {
+Fallible<void> check_data_owner(const ClusterSpec& spec, const std::string& dir, const Settings& owners) {
   if (spec.deploy_id == kAnyDeployment) return {};
   for (const auto& [cluster, id] : owners) {
     if (cluster == spec.name && (id.empty() || id == spec.deploy_id)) continue;
@@ -103,12 +103,12 @@ DeployResult<void> check_data_owner(const ClusterSpec& spec, const std::string& 
                                spec.deploy_id.empty() ? "none" : spec.deploy_id),
                    "check the hosts and directories in the file. Only if it does describe that cluster, restore its "
                    "name and deploy-id. If that cluster no longer uses the directory, move the old data away",
-                   FailureKind::kForeign);
+                   Errc::kForeign);
   }
   return {};
 }
 
-DeployResult<void> require_claimed(const std::string& host, const HostFacts& facts) {
+Fallible<void> require_claimed(const std::string& host, const HostFacts& facts) {
   const bool installed = facts.broker.current || facts.zookeeper.current;
   if (!installed || !facts.record.deploy_id.empty()) return {};
   return failure(host + " has servers, but no record that they belong to this cluster",

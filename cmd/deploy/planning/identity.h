@@ -6,21 +6,21 @@
 
 #include "cmd/checks/finding.h"
 #include "cmd/deploy/model/facts.h"
-#include "cmd/deploy/model/failure.h"
 #include "cmd/deploy/planning/plan.h"
+#include "core/base/failure.h"
 
 namespace kz::deploy {
 
 // Fails with kForeign if the record belongs to another cluster or to another host of it.
-DeployResult<void> check_identity(const ClusterSpec& spec, const HostSpec& host, const HostRecord& record);
+Fallible<void> check_identity(const ClusterSpec& spec, const HostSpec& host, const HostRecord& record);
 
 // Fails with kForeign if one of the directory's owner files names another cluster. `owners` has their deploy-ids, by
 // the name of the cluster.
-DeployResult<void> check_data_owner(const ClusterSpec& spec, const std::string& dir, const Settings& owners);
+Fallible<void> check_data_owner(const ClusterSpec& spec, const std::string& dir, const Settings& owners);
 
 // Fails if servers are installed on a host that has no record. They may be those of another cluster that was deployed
 // before hosts had records.
-DeployResult<void> require_claimed(const std::string& host, const HostFacts& facts);
+Fallible<void> require_claimed(const std::string& host, const HostFacts& facts);
 
 // A hash of what the spec says about the servers. It ignores the keys that kz writes, and those that may differ between
 // operators.

@@ -36,16 +36,16 @@ void shorten_timeouts(HostSpec& host) {
       {"tickTime", "250"}, {"syncLimit", "6"}, {"initLimit", "80"}, {"maxSessionTimeout", "40000"}};
 }
 
-DeployResult<void> place_over_ssh(HostSpec& host, const std::string& destination, const std::string& cluster) {
-  if (const std::string error = destination_error(destination); !error.empty()) {
-    return failure(fmt::format("the host '{}' {}", destination, error));
+Fallible<void> place_over_ssh(HostSpec& host, const std::string& destination, const std::string& cluster) {
+  if (const auto valid = check_destination(destination); !valid) {
+    return failure(fmt::format("the host '{}' {}", destination, valid.error()));
   }
   host.ssh.destination = destination;
   host.address = destination_host(destination);
   host.name = host.address;
   std::ranges::replace(host.name, ':', '_');
-  if (const std::string error = name_error(host.name); !error.empty()) {
-    return failure(fmt::format("the host name '{}' {}", host.name, error));
+  if (const auto valid = check_name(host.name); !valid) {
+    return failure(fmt::format("the host name '{}' {}", host.name, valid.error()));
   }
   host.install_dir = default_install_dir(cluster);
   host.user = kDefaultUser;
@@ -54,13 +54,13 @@ DeployResult<void> place_over_ssh(HostSpec& host, const std::string& destination
   return {};
 }
 
-DeployResult<void> place_locally(HostSpec& host, size_t index, const InitOptions& options) {
+Fallible<void> place_locally(HostSpec& host, size_t index, const InitOptions& options) {
   host.name = "node" + std::to_string(index + 1);
   host.address = options.hosts[index];
   host.service = ServiceManager::kNone;
   const LocalDirs dirs = local_dirs(options.local_dir, host.name);
-  if (const std::string error = directory_error(dirs.install, true); !error.empty()) {
-    return failure(fmt::format("the directory '{}' {}", options.local_dir, error), "use another directory");
+  if (const auto valid = check_directory_path(dirs.install, true); !valid) {
+    return failure(fmt::format("the directory '{}' {}", options.local_dir, valid.error()), "use another directory");
   }
   const auto shifted = [&](int port) {
     return static_cast<uint16_t>(port + options.port_offset + static_cast<int>(index));
@@ -76,7 +76,7 @@ DeployResult<void> place_locally(HostSpec& host, size_t index, const InitOptions
   return {};
 }
 
-DeployResult<void> check_pseudo_cluster(const InitOptions& options) {
+Fallible<void> check_pseudo_cluster(const InitOptions& options) {
   if (options.hosts.size() > kPseudoHostsMax) {
     return failure(fmt::format("one machine can have at most {} hosts, not {}", kPseudoHostsMax, options.hosts.size()));
   }
@@ -90,9 +90,9 @@ DeployResult<void> check_pseudo_cluster(const InitOptions& options) {
 
 }  // namespace
 
-DeployResult<ClusterSpec> initial_spec(const InitOptions& options) {
-  if (const std::string error = name_error(options.name); !error.empty()) {
-    return failure(fmt::format("the cluster name '{}' {}", options.name, error));
+Fallible<ClusterSpec> initial_spec(const InitOptions& options) {
+  if (const auto valid = check_name(options.name); !valid) {
+    return failure(fmt::format("the cluster name '{}' {}", options.name, valid.error()));
   }
   const size_t count = options.hosts.size();
   if (count == 0) return failure("no host was given", "run `kz deploy init HOST...`");

@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "cmd/deploy/model/failure.h"
 #include "cmd/deploy/model/spec.h"
+#include "core/base/failure.h"
 
 namespace kz::deploy {
 
@@ -20,6 +20,6 @@ struct InitOptions {
 
 // Every host gets a broker, and the first one, three or five get a ZooKeeper server. The replication factors are
 // written out, so that adding a host later does not change the configuration of the other brokers.
-DeployResult<ClusterSpec> initial_spec(const InitOptions& options);
+Fallible<ClusterSpec> initial_spec(const InitOptions& options);
 
 }  // namespace kz::deploy

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "cmd/deploy/planning/spec_rules.h"
-#include "core/base/error_text.h"
 #include "core/kafka/znode/paths.h"
 #include "core/kafka/znode/payloads.h"
 #include "core/text/text.h"
@@ -29,17 +28,17 @@ std::string snapshot_content(zk::Database& database) {
   return std::move(content.text());
 }
 
-DeployResult<MetadataSnapshot> MetadataSnapshot::parse(std::string_view content, Zxid zxid, std::string chroot) {
+Fallible<MetadataSnapshot> MetadataSnapshot::parse(std::string_view content, Zxid zxid, std::string chroot) {
   MetadataSnapshot snapshot(std::move(chroot));
   zk::Database& database = *snapshot.database_;
   zk::SnapshotReader reader(database.tree, database.sessions);
   Status read = reader.feed(as_bytes(content));
   if (read) read = reader.finish();
-  if (!read) return failure("the snapshot of ZooKeeper is corrupt: " + error_text(read.error()));
+  if (!read) return failure("the snapshot of ZooKeeper is corrupt", read.error());
   database.tree.set_last_zxid(zxid);
 
   snapshot.cluster_id_ = zkdata::decode_cluster_id(snapshot.data_of(zkpath::kClusterId)).value_or("");
-  if (snapshot.cluster_id_.empty() || !name_error("id" + snapshot.cluster_id_).empty()) {
+  if (snapshot.cluster_id_.empty() || !check_name("id" + snapshot.cluster_id_)) {
     return failure("the snapshot of ZooKeeper has no cluster id in " + snapshot.chroot_ + zkpath::kClusterId,
                    "check zookeeper-chroot in cluster.toml");
   }

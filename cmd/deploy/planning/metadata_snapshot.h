@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "cmd/deploy/model/failure.h"
 #include "cmd/deploy/model/spec.h"
+#include "core/base/failure.h"
 #include "core/base/ids.h"
 #include "core/base/topic_partition.h"
 #include "core/kafka/znode/payloads.h"
@@ -24,7 +24,7 @@ inline constexpr const char* kUncleanElectionKey = "unclean.leader.election.enab
 class MetadataSnapshot {
  public:
   // `content` is that of an uncompressed, exact snapshot. Fails if it is corrupt, or has no cluster below `chroot`.
-  static DeployResult<MetadataSnapshot> parse(std::string_view content, Zxid zxid, std::string chroot);
+  static Fallible<MetadataSnapshot> parse(std::string_view content, Zxid zxid, std::string chroot);
 
   Zxid zxid() const { return database_->last_zxid(); }
   const std::string& cluster_id() const { return cluster_id_; }

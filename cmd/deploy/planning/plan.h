@@ -9,8 +9,8 @@
 
 #include "cmd/checks/finding.h"
 #include "cmd/deploy/model/facts.h"
-#include "cmd/deploy/model/failure.h"
 #include "cmd/deploy/planning/certificate_plan.h"
+#include "core/base/failure.h"
 
 namespace kz::deploy {
 
@@ -27,8 +27,8 @@ enum class Implementation : uint8_t {
 
 // Renders the sealed releases of the servers on all hosts with facts. Their revision is that of an unfinished run with
 // the same releases, or else the next one. A server whose release would not change keeps its current one.
-DeployResult<Targets> wanted_releases(const ClusterSpec& spec, const ClusterFacts& facts,
-                                      Implementation implementation = Implementation::kUnchanged);
+Fallible<Targets> wanted_releases(const ClusterSpec& spec, const ClusterFacts& facts,
+                                  Implementation implementation = Implementation::kUnchanged);
 
 // Returns the previous releases of the servers that still have the latest revision. Empty if that revision was already
 // rolled back or was the first.

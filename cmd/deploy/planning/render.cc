@@ -291,7 +291,7 @@ Release sealed(Release release) {
   return release;
 }
 
-DeployResult<std::map<std::string, std::string>> rendered_files(const ClusterSpec& spec) {
+Fallible<std::map<std::string, std::string>> rendered_files(const ClusterSpec& spec) {
   std::map<std::string, std::string> out;
   for (const HostSpec& host : spec.hosts) {
     for (const Role role : kRoles) {

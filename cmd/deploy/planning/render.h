@@ -7,7 +7,7 @@
 
 #include <set>
 #include "cmd/deploy/model/facts.h"
-#include "cmd/deploy/model/failure.h"
+#include "core/base/failure.h"
 
 namespace kz::deploy {
 
@@ -44,6 +44,6 @@ std::string content_id(const std::vector<std::string>& values);
 Release sealed(Release release);
 
 // The files of `kz deploy render`, by relative path: HOST/ followed by the file's path on that host.
-DeployResult<std::map<std::string, std::string>> rendered_files(const ClusterSpec& spec);
+Fallible<std::map<std::string, std::string>> rendered_files(const ClusterSpec& spec);
 
 }  // namespace kz::deploy

@@ -229,7 +229,7 @@ Settings scram_client_settings(const std::string& user, const std::string& passw
            fmt::format("{} required username=\"{}\" password=\"{}\";", zk::kScramLoginModule, user, password)}};
 }
 
-DeployResult<void> check_user_name(std::string_view user) {
+Fallible<void> check_user_name(std::string_view user) {
   const std::string name = lower(user);
   if (name.empty() || name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789._@-") != std::string::npos) {
     return failure(fmt::format("invalid user name \"{}\"", user), "use only letters, digits and the characters ._@-");

@@ -33,7 +33,7 @@ Settings host_client_settings(const ClusterSpec& spec, const HostSpec& host);
 Settings scram_client_settings(const std::string& user, const std::string& password);
 
 // Fails unless the name is safe in a JAAS string, an ACL, a file name and a shell command, and is not reserved.
-DeployResult<void> check_user_name(std::string_view user);
+Fallible<void> check_user_name(std::string_view user);
 
 // The concatenated certificates.
 std::string trust_store_text(const std::vector<Authority>& trusted);

@@ -23,45 +23,49 @@ std::string destination_host(std::string_view destination) {
   return std::string(at == std::string_view::npos ? destination : destination.substr(at + 1));
 }
 
-std::string name_error(std::string_view name) {
+Fallible<void> check_name(std::string_view name) {
   // A unit name contains two names and is limited to 255 characters.
   constexpr size_t kLengthMax = 100;
-  if (name.empty() || name.size() > kLengthMax) return "must have 1 to 100 characters";
+  if (name.empty() || name.size() > kLengthMax) return failure("must have 1 to 100 characters");
   if (!consists_of(name, "._-") || name.front() == '.' || name.front() == '-') {
-    return "may contain only letters, digits, '.', '_' and '-', and must not start with '.' or '-'";
+    return failure("may contain only letters, digits, '.', '_' and '-', and must not start with '.' or '-'");
   }
   return {};
 }
 
-std::string address_error(std::string_view address) {
-  if (address == "0.0.0.0" || address == "::") return "must be an address that other hosts can connect to";
+Fallible<void> check_host_address(std::string_view address) {
+  if (address == "0.0.0.0" || address == "::") return failure("must be an address that other hosts can connect to");
   const bool ipv6 = std::ranges::count(address, ':') >= 2 &&
                     address.find_first_not_of("0123456789abcdefABCDEF:.") == std::string_view::npos;
   const bool name = !address.empty() && is_letter_or_digit(address.front()) && consists_of(address, "._-");
-  return ipv6 || name ? "" : "must be a host name or an IP address, without a port";
+  if (ipv6 || name) return {};
+  return failure("must be a host name or an IP address, without a port");
 }
 
-std::string destination_error(std::string_view destination) {
+Fallible<void> check_destination(std::string_view destination) {
   const std::string host = destination_host(destination);
   const std::string_view user = destination.substr(0, destination.size() - host.size());
-  const bool valid = address_error(host).empty() && consists_of(user, "._-@") && !user.starts_with('-') && user != "@";
-  return valid ? "" : "must be HOST or USER@HOST; a port belongs in [ssh] or in ~/.ssh/config";
+  const bool valid =
+      check_host_address(host).has_value() && consists_of(user, "._-@") && !user.starts_with('-') && user != "@";
+  if (valid) return {};
+  return failure("must be HOST or USER@HOST; a port belongs in [ssh] or in ~/.ssh/config");
 }
 
-std::string directory_error(std::string_view path, bool local) {
-  if (!path.starts_with('/')) return "must be an absolute path";
+Fallible<void> check_directory_path(std::string_view path, bool local) {
+  if (!path.starts_with('/')) return failure("must be an absolute path");
   const auto allowed = [&](char c) {
     return is_letter_or_digit(c) || std::string_view("/._-+@=").contains(c) ||
            (local && (c == ' ' || static_cast<unsigned char>(c) >= 0x80));
   };
   if (!std::ranges::all_of(path, allowed) || path.ends_with(' ')) {
-    return "may contain only letters, digits and the characters / . _ - + @ =";
+    return failure("may contain only letters, digits and the characters / . _ - + @ =");
   }
   // `destroy` can delete these directories.
   constexpr std::string_view kShared[] = {
       "/",          "/bin",  "/boot", "/dev", "/etc", "/home", "/lib", "/mnt",     "/opt",  "/root",    "/run",
       "/usr/local", "/sbin", "/srv",  "/tmp", "/usr", "/var",  "/sys", "/var/lib", "/proc", "/var/log", "/var/tmp"};
-  if (std::ranges::find(kShared, path) != std::end(kShared)) return "must be a directory that only this cluster uses";
+  if (std::ranges::find(kShared, path) != std::end(kShared))
+    return failure("must be a directory that only this cluster uses");
   return {};
 }
 

@@ -4,6 +4,8 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/failure.h"
+
 namespace kz::deploy {
 
 inline constexpr const char* kDefaultUser = "kafka";
@@ -20,11 +22,11 @@ LocalDirs local_dirs(const std::string& cluster_dir, const std::string& host);
 // Removes USER@ from an ssh destination.
 std::string destination_host(std::string_view destination);
 
-// Each function returns the rule that the value breaks, such as "must not be empty", or "" if it is valid.
-std::string name_error(std::string_view name);  // of a cluster, a host or a user
-std::string address_error(std::string_view address);
-std::string destination_error(std::string_view destination);
+// Each function fails with the rule that the value breaks, such as "must not be empty".
+Fallible<void> check_name(std::string_view name);  // of a cluster, a host or a user
+Fallible<void> check_host_address(std::string_view address);
+Fallible<void> check_destination(std::string_view destination);
 // For a normalized path. Spaces and non-ASCII characters are allowed only on a local host.
-std::string directory_error(std::string_view path, bool local);
+Fallible<void> check_directory_path(std::string_view path, bool local);
 
 }  // namespace kz::deploy

@@ -37,8 +37,8 @@ int64_t revision_for(const std::string& targets_id, const ClusterFacts& facts) {
   return latest + 1;
 }
 
-DeployResult<Release> wanted_release(const ClusterSpec& spec, const HostSpec& host, Role role,
-                                     const ClusterFacts& facts, Implementation implementation) {
+Fallible<Release> wanted_release(const ClusterSpec& spec, const HostSpec& host, Role role, const ClusterFacts& facts,
+                                 Implementation implementation) {
   const auto host_facts = facts.hosts.find(host.name);
   const auto binary = facts.binaries.find(host.name);
   if (binary == facts.binaries.end()) {
@@ -52,8 +52,7 @@ DeployResult<Release> wanted_release(const ClusterSpec& spec, const HostSpec& ho
 
 }  // namespace
 
-DeployResult<Targets> wanted_releases(const ClusterSpec& spec, const ClusterFacts& facts,
-                                      Implementation implementation) {
+Fallible<Targets> wanted_releases(const ClusterSpec& spec, const ClusterFacts& facts, Implementation implementation) {
   Targets targets;
   for (const Role role : kRoles) {
     for (const HostSpec* host : hosts_with(spec, role)) {

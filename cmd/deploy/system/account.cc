@@ -47,7 +47,7 @@ std::optional<Account> parse_id_output(std::string_view text) {
 }  // namespace
 
 // The static build cannot load the C library's NSS modules, so getpwnam() would miss users from LDAP or SSSD.
-DeployResult<Account> find_account(const std::string& name) {
+Fallible<Account> find_account(const std::string& name) {
   Program id{.argv = {"id"}, .environment = Environment{{"LC_ALL", "C"}}};
   if (!name.empty()) id.argv.insert(id.argv.end(), {"--", name});
   KZ_TRY(const ProgramResult result, run_program(std::move(id)));
@@ -56,9 +56,9 @@ DeployResult<Account> find_account(const std::string& name) {
   return std::move(*account);
 }
 
-DeployResult<Account> create_account(const std::string& name) {
+Fallible<Account> create_account(const std::string& name) {
   // These fail if the group exists, or if the agent of another host on this machine has just created the user.
-  DeployResult<std::string> created = run_checked({"groupadd", "--system", "--force", "--", name});
+  Fallible<std::string> created = run_checked({"groupadd", "--system", "--force", "--", name});
   if (created) {
     created = run_checked({"useradd", "--system", "--gid", name, "--no-create-home", "--home-dir", "/nonexistent",
                            "--shell", "/sbin/nologin", "--", name});
@@ -66,9 +66,9 @@ DeployResult<Account> create_account(const std::string& name) {
     (void)run_checked({"addgroup", "-S", "--", name});  // BusyBox
     (void)run_checked({"adduser", "-S", "-D", "-H", "-G", name, "-s", "/sbin/nologin", "--", name});
   }
-  DeployResult<Account> account = find_account(name);
+  Fallible<Account> account = find_account(name);
   if (account || created) return account;
-  return failure(fmt::format("cannot create the user '{}': {}", name, created.error().message),
+  return failure(fmt::format("cannot create the user '{}': {}", name, created.error().what()),
                  "create the user on this host, or set `user` in cluster.toml to an existing one");
 }
 

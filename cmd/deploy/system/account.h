@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/deploy/model/failure.h"
+#include "core/base/failure.h"
 
 namespace kz::deploy {
 
@@ -19,10 +19,10 @@ struct Account {
 
 // Looks up a user in all of the host's user databases. An empty name means the user of this process. Fails if there is
 // no such user.
-DeployResult<Account> find_account(const std::string& name);
+Fallible<Account> find_account(const std::string& name);
 
 // Creates a system user that cannot log in, with a group of the same name. Requires root.
-DeployResult<Account> create_account(const std::string& name);
+Fallible<Account> create_account(const std::string& name);
 
 // While this object exists, the whole process accesses files with the permissions of an account. Root uses it for every
 // access below a directory that another user can write to, so that this user's symbolic links gain nothing. It has no

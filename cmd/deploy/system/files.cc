@@ -24,7 +24,7 @@ namespace {
 // The name is fixed, so that the next attempt removes what a crash has left.
 std::string temporary_path_of(const std::string& path) { return path + ".tmp"; }
 
-DeployResult<void> sync_parent_of(const std::string& path) {
+Fallible<void> sync_parent_of(const std::string& path) {
   const std::string parent = storage::parent_directory(path);
   const FileDescriptor directory(::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (directory && ::fsync(directory.get()) != 0 && errno != EINVAL) return file_failure("sync", parent, errno);
@@ -84,7 +84,7 @@ std::vector<std::string> list_directory(const std::string& path) {
   return names;
 }
 
-DeployResult<AtomicFile> AtomicFile::create(const std::string& path, FileMode mode) {
+Fallible<AtomicFile> AtomicFile::create(const std::string& path, FileMode mode) {
   const std::string temporary = temporary_path_of(path);
   ::unlink(temporary.c_str());
   FileDescriptor fd(::open(temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
@@ -98,7 +98,7 @@ AtomicFile::~AtomicFile() {
   if (fd_) ::unlink(temporary_path_of(path_).c_str());
 }
 
-DeployResult<void> AtomicFile::append(std::string_view bytes) {
+Fallible<void> AtomicFile::append(std::string_view bytes) {
   while (!bytes.empty()) {
     const ssize_t count = ::write(fd_.get(), bytes.data(), bytes.size());
     if (count < 0 && errno != EINTR) return file_failure("write", path_, errno);
@@ -107,7 +107,7 @@ DeployResult<void> AtomicFile::append(std::string_view bytes) {
   return {};
 }
 
-DeployResult<void> AtomicFile::commit() {
+Fallible<void> AtomicFile::commit() {
   if (::fsync(fd_.get()) != 0 || ::rename(temporary_path_of(path_).c_str(), path_.c_str()) != 0) {
     return file_failure("write", path_, errno);
   }
@@ -115,7 +115,7 @@ DeployResult<void> AtomicFile::commit() {
   return sync_parent_of(path_);
 }
 
-DeployResult<bool> write_text(const std::string& path, std::string_view contents, FileMode mode) {
+Fallible<bool> write_text(const std::string& path, std::string_view contents, FileMode mode) {
   struct stat info{};
   if (::lstat(path.c_str(), &info) == 0 && (info.st_mode & 07777) == mode.permissions &&
       info.st_gid == mode.group.value_or(info.st_gid) && read_text(path, contents.size()) == contents) {
@@ -127,7 +127,7 @@ DeployResult<bool> write_text(const std::string& path, std::string_view contents
   return true;
 }
 
-DeployResult<bool> replace_link(const std::string& path, const std::string& target) {
+Fallible<bool> replace_link(const std::string& path, const std::string& target) {
   if (read_link(path) == target) return false;
   if (target.empty()) {
     if (::unlink(path.c_str()) != 0) return file_failure("remove", path, errno);
@@ -142,7 +142,7 @@ DeployResult<bool> replace_link(const std::string& path, const std::string& targ
   return true;
 }
 
-DeployResult<bool> make_directory(const std::string& path, FileMode mode) {
+Fallible<bool> make_directory(const std::string& path, FileMode mode) {
   std::error_code ignored;
   if (std::filesystem::is_directory(path, ignored)) return false;
   if (const std::string parent = storage::parent_directory(path); parent != path)
@@ -158,7 +158,7 @@ DeployResult<bool> make_directory(const std::string& path, FileMode mode) {
   return true;
 }
 
-DeployResult<bool> remove_path(const std::string& path) {
+Fallible<bool> remove_path(const std::string& path) {
   std::error_code error;
   const auto count = std::filesystem::remove_all(path, error);
   if (error) return file_failure("remove", path, error.value());

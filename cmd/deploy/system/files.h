@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
-#include "cmd/deploy/model/failure.h"
 #include "cmd/deploy/system/file_descriptor.h"
+#include "core/base/failure.h"
 
 namespace kz::deploy {
 
@@ -34,12 +34,12 @@ struct FileMode {
 // A file that appears under its name only when it is complete and durable. The destructor removes an incomplete one.
 class AtomicFile {
  public:
-  static DeployResult<AtomicFile> create(const std::string& path, FileMode mode);
+  static Fallible<AtomicFile> create(const std::string& path, FileMode mode);
   AtomicFile(AtomicFile&&) = default;
   ~AtomicFile();
 
-  DeployResult<void> append(std::string_view bytes);
-  DeployResult<void> commit();
+  Fallible<void> append(std::string_view bytes);
+  Fallible<void> commit();
 
  private:
   AtomicFile(std::string path, FileDescriptor fd) : path_(std::move(path)), fd_(std::move(fd)) {}
@@ -48,14 +48,14 @@ class AtomicFile {
 };
 
 // The next three functions are atomic and durable. They return false, and touch nothing, if there is nothing to change.
-DeployResult<bool> write_text(const std::string& path, std::string_view contents, FileMode mode = {});
+Fallible<bool> write_text(const std::string& path, std::string_view contents, FileMode mode = {});
 // An empty target removes the link.
-DeployResult<bool> replace_link(const std::string& path, const std::string& target);
+Fallible<bool> replace_link(const std::string& path, const std::string& target);
 // Also creates missing parents, with permissions 0755. Leaves an existing directory as it is.
-DeployResult<bool> make_directory(const std::string& path, FileMode mode = {.permissions = 0755});
+Fallible<bool> make_directory(const std::string& path, FileMode mode = {.permissions = 0755});
 
 // Removes a file, or a directory with its content. Follows no symbolic link. Returns false if it did not exist.
-DeployResult<bool> remove_path(const std::string& path);
+Fallible<bool> remove_path(const std::string& path);
 
 // Returns the SHA-256 as 64 hex digits.
 std::string sha256_hex(std::string_view bytes);

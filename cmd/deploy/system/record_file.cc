@@ -13,9 +13,9 @@
 
 namespace kz::deploy {
 
-DeployResult<RecordFile> RecordFile::open(const std::string& path) { return open_with(path, true); }
+Fallible<RecordFile> RecordFile::open(const std::string& path) { return open_with(path, true); }
 
-DeployResult<RecordFile> RecordFile::open_with(const std::string& path, bool create) {
+Fallible<RecordFile> RecordFile::open_with(const std::string& path, bool create) {
   FileDescriptor fd(::open(path.c_str(), O_RDWR | O_NOFOLLOW | O_CLOEXEC | (create ? O_CREAT : 0), 0600));
   if (!fd) return file_failure("open", path, errno);
   while (::flock(fd.get(), LOCK_EX) != 0) {
@@ -28,7 +28,7 @@ boost::json::value RecordFile::read_json() const {
   return parse_message(read_text(path_).value_or("")).value_or(boost::json::value());
 }
 
-DeployResult<void> RecordFile::write_json(const boost::json::value& json) {
+Fallible<void> RecordFile::write_json(const boost::json::value& json) {
   // The first write reserves room for a record that grows, such as a step's status with its log lines.
   constexpr size_t kReserveBytes = 32768;
   std::string text = boost::json::serialize(json);

@@ -17,31 +17,31 @@ namespace kz::deploy {
 class RecordFile {
  public:
   // Creates the file, readable by its owner only, if it does not exist.
-  static DeployResult<RecordFile> open(const std::string& path);
+  static Fallible<RecordFile> open(const std::string& path);
 
   // Returns nullopt if the file is empty or invalid.
   template <class T>
   std::optional<T> read() const {
-    DeployResult<T> record = decode_message<T>(read_json());
+    Fallible<T> record = decode_message<T>(read_json());
     return record ? std::optional<T>(std::move(*record)) : std::nullopt;
   }
   template <class T>
-  DeployResult<void> write(const T& record) {
+  Fallible<void> write(const T& record) {
     return write_json(boost::json::value_from(record));
   }
 
   // Like read(), but does not create the file.
   template <class T>
   static std::optional<T> read_existing(const std::string& path) {
-    const DeployResult<RecordFile> file = open_with(path, false);
+    const Fallible<RecordFile> file = open_with(path, false);
     return file ? file->read<T>() : std::nullopt;
   }
 
  private:
   RecordFile(std::string path, FileDescriptor fd) : path_(std::move(path)), fd_(std::move(fd)) {}
-  static DeployResult<RecordFile> open_with(const std::string& path, bool create);
+  static Fallible<RecordFile> open_with(const std::string& path, bool create);
   boost::json::value read_json() const;
-  DeployResult<void> write_json(const boost::json::value& json);
+  Fallible<void> write_json(const boost::json::value& json);
 
   std::string path_;
   FileDescriptor fd_;

@@ -84,7 +84,7 @@ bool set_up_child(const Program& program, int null_device) {
 
 }  // namespace
 
-DeployResult<Subprocess> Subprocess::start(const Program& program) {
+Fallible<Subprocess> Subprocess::start(const Program& program) {
   const auto cannot_run = [&program](int error) {
     return failure(fmt::format("cannot run {}{}{}: {}", program.argv.front(),
                                program.account ? " as user " + program.account->name : "",
@@ -158,7 +158,7 @@ void Subprocess::terminate() {
   }
 }
 
-DeployResult<CapturedOutput> CapturedOutput::create() {
+Fallible<CapturedOutput> CapturedOutput::create() {
   FileDescriptor file(::memfd_create("kz-output", MFD_CLOEXEC));
   if (!file && errno == ENOSYS) {
     return failure("kz deploy needs Linux 3.17 or later, and this kernel lacks memfd_create()",
@@ -178,7 +178,7 @@ std::string CapturedOutput::text() const {
   return position == 0 ? output : fmt::format("[kz omitted the first {} bytes]\n{}", position, output);
 }
 
-DeployResult<ProgramResult> run_program(Program program, std::optional<std::chrono::milliseconds> timeout) {
+Fallible<ProgramResult> run_program(Program program, std::optional<std::chrono::milliseconds> timeout) {
   KZ_TRY(const CapturedOutput out, CapturedOutput::create());
   KZ_TRY(const CapturedOutput err, CapturedOutput::create());
   program.output = out.fd();
@@ -193,7 +193,7 @@ DeployResult<ProgramResult> run_program(Program program, std::optional<std::chro
   return ProgramResult{.status = *status, .out = out.text(), .err = err.text()};
 }
 
-DeployResult<std::string> run_checked(std::vector<std::string> argv) {
+Fallible<std::string> run_checked(std::vector<std::string> argv) {
   const std::string command = join(argv, " ");
   KZ_TRY(ProgramResult result, run_program(Program{.argv = std::move(argv)}));
   if (result.status == 0) return std::move(result.out);
@@ -218,7 +218,7 @@ std::string own_executable() {
   return path_exists(path) ? path : link;
 }
 
-DeployResult<FileDescriptor> copy_own_executable() {
+Fallible<FileDescriptor> copy_own_executable() {
   const FileDescriptor original(::open("/proc/self/exe", O_RDONLY | O_CLOEXEC));
   FileDescriptor copy(::memfd_create("kz", MFD_CLOEXEC));
   ssize_t sent = 1;
@@ -242,7 +242,7 @@ std::optional<ProcessIdentity> identify_process(pid_t pid) {
       .pid = pid, .start_ticks = parse_integer<int64_t>(fields[kStartTime]).value_or(0), .boot_id = kBootId};
 }
 
-DeployResult<void> signal_process(const ProcessIdentity& process, int signal_number) {
+Fallible<void> signal_process(const ProcessIdentity& process, int signal_number) {
   // Opening the pidfd before the check leaves no moment in which the id could be reused. Linux has it since 5.3.
   const FileDescriptor pidfd(static_cast<int>(::syscall(SYS_pidfd_open, process.pid, 0)));
   if (!is_alive(process)) return {};

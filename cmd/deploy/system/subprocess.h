@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "cmd/deploy/model/failure.h"
 #include "cmd/deploy/system/account.h"
 #include "cmd/deploy/system/file_descriptor.h"
+#include "core/base/failure.h"
 
 namespace kz::deploy {
 
@@ -42,7 +42,7 @@ struct Program {
 class Subprocess {
  public:
   // Fails if the program cannot be executed. Thread-safe.
-  static DeployResult<Subprocess> start(const Program& program);
+  static Fallible<Subprocess> start(const Program& program);
 
   pid_t pid() const { return pid_; }
   // Returns the exit status, or 128 plus the signal number. Returns nullopt if the process outlasts the timeout.
@@ -59,7 +59,7 @@ class Subprocess {
 // An anonymous file in memory that collects the output of a child. Unlike a pipe, it never blocks the child.
 class CapturedOutput {
  public:
-  static DeployResult<CapturedOutput> create();
+  static Fallible<CapturedOutput> create();
   int fd() const { return fd_.get(); }
   // Returns the output so far, up to its last 4 MB.
   std::string text() const;
@@ -76,17 +76,17 @@ struct ProgramResult {
 };
 
 // Runs a program and captures its output. Fails if it cannot be executed or outlasts the timeout, which terminates it.
-DeployResult<ProgramResult> run_program(Program program,
-                                        std::optional<std::chrono::milliseconds> timeout = std::chrono::minutes(2));
+Fallible<ProgramResult> run_program(Program program,
+                                    std::optional<std::chrono::milliseconds> timeout = std::chrono::minutes(2));
 // Like run_program(), but also fails, with the program's error output, if the status is not 0. Returns the output.
-DeployResult<std::string> run_checked(std::vector<std::string> argv);
+Fallible<std::string> run_checked(std::vector<std::string> argv);
 
 Environment current_environment();
 // Returns a path that executes this process's own binary.
 std::string own_executable();
 // Returns a copy of it in memory, which any user can execute as /proc/self/fd/N. The cached agent is private to the
 // operator's login.
-DeployResult<FileDescriptor> copy_own_executable();
+Fallible<FileDescriptor> copy_own_executable();
 
 // Identifies one process for all time, unlike its id.
 struct ProcessIdentity {
@@ -101,6 +101,6 @@ BOOST_DESCRIBE_STRUCT(ProcessIdentity, (), (pid, start_ticks, boot_id))
 std::optional<ProcessIdentity> identify_process(pid_t pid);
 inline bool is_alive(const ProcessIdentity& process) { return identify_process(process.pid) == process; }
 // Does nothing if the process has exited.
-DeployResult<void> signal_process(const ProcessIdentity& process, int signal_number);
+Fallible<void> signal_process(const ProcessIdentity& process, int signal_number);
 
 }  // namespace kz::deploy

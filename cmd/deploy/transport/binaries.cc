@@ -61,7 +61,7 @@ std::unexpected<Failure> no_binary_for(const std::string& processor, const std::
 
 }  // namespace
 
-DeployResult<const LoadedBinary*> load_binary(const std::string& path) {
+Fallible<const LoadedBinary*> load_binary(const std::string& path) {
   static std::mutex mutex;
   static std::map<std::string, LoadedBinary> cache;
   const std::lock_guard lock(mutex);
@@ -86,13 +86,13 @@ DeployResult<const LoadedBinary*> load_binary(const std::string& path) {
   return &loaded;
 }
 
-DeployResult<const LoadedBinary*> load_own_binary(const std::string& processor) {
+Fallible<const LoadedBinary*> load_own_binary(const std::string& processor) {
   static const std::string kPath = own_executable();
   KZ_TRY(const LoadedBinary* own, load_binary(kPath));
   return fits_processor(*own, processor) ? own : nullptr;
 }
 
-DeployResult<const LoadedBinary*> load_spec_binary(const ClusterSpec& cluster, const std::string& processor) {
+Fallible<const LoadedBinary*> load_spec_binary(const ClusterSpec& cluster, const std::string& processor) {
   auto entry = cluster.binaries.find(processor);
   if (entry == cluster.binaries.end()) entry = cluster.binaries.find("");
   if (entry == cluster.binaries.end()) {

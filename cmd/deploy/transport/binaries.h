@@ -4,7 +4,7 @@
 #include <string>
 
 #include "cmd/deploy/model/facts.h"
-#include "cmd/deploy/model/failure.h"
+#include "core/base/failure.h"
 
 namespace kz::deploy {
 
@@ -14,12 +14,12 @@ struct LoadedBinary {
 };
 
 // Fails if the file is not a kz binary. The result lives as long as the process.
-DeployResult<const LoadedBinary*> load_binary(const std::string& path);
+Fallible<const LoadedBinary*> load_binary(const std::string& path);
 
 // Returns the running binary, or null if it does not fit the processor (`uname -m`).
-DeployResult<const LoadedBinary*> load_own_binary(const std::string& processor);
+Fallible<const LoadedBinary*> load_own_binary(const std::string& processor);
 
 // Returns the binary that the spec selects for a processor. See select_binary().
-DeployResult<const LoadedBinary*> load_spec_binary(const ClusterSpec& cluster, const std::string& processor);
+Fallible<const LoadedBinary*> load_spec_binary(const ClusterSpec& cluster, const std::string& processor);
 
 }  // namespace kz::deploy

@@ -19,7 +19,7 @@ struct SocketPair {
 };
 
 // A socket, unlike a pipe, can be written to without the risk of SIGPIPE.
-DeployResult<SocketPair> make_socket_pair() {
+Fallible<SocketPair> make_socket_pair() {
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) {
     return file_failure("create", "a socket pair", errno);
@@ -29,7 +29,7 @@ DeployResult<SocketPair> make_socket_pair() {
 
 }  // namespace
 
-DeployResult<std::unique_ptr<PeerProcess>> PeerProcess::start(Program program) {
+Fallible<std::unique_ptr<PeerProcess>> PeerProcess::start(Program program) {
   KZ_TRY(SocketPair requests, make_socket_pair());
   KZ_TRY(SocketPair responses, make_socket_pair());
   KZ_TRY(CapturedOutput captured, CapturedOutput::create());

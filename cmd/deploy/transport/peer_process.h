@@ -3,9 +3,9 @@
 #include <memory>
 #include <string>
 
-#include "cmd/deploy/model/failure.h"
 #include "cmd/deploy/system/channel.h"
 #include "cmd/deploy/system/subprocess.h"
+#include "core/base/failure.h"
 
 namespace kz::deploy {
 
@@ -13,7 +13,7 @@ namespace kz::deploy {
 class PeerProcess {
  public:
   // Connects the program's standard input and output to the channel, and captures its error output.
-  static DeployResult<std::unique_ptr<PeerProcess>> start(Program program);
+  static Fallible<std::unique_ptr<PeerProcess>> start(Program program);
   PeerProcess(Subprocess child, FileDescriptor input, FileDescriptor output, CapturedOutput captured);
   // Closes the process's input, and terminates it if it does not exit.
   ~PeerProcess();

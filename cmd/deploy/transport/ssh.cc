@@ -103,7 +103,7 @@ Program ssh_program(const SshSpec& ssh, Prompts prompts) {
 
 // Returns the rest of the next line that starts with the marker. With prompts, the operator may take any time, and sees
 // what ssh prints.
-DeployResult<std::string> next_report(PeerProcess& ssh, Prompts prompts = Prompts::kForbidden) {
+Fallible<std::string> next_report(PeerProcess& ssh, Prompts prompts = Prompts::kForbidden) {
   const auto deadline = std::chrono::steady_clock::now() + kBootstrapTimeout;
   size_t shown_bytes = 0;
   while (true) {
@@ -111,13 +111,13 @@ DeployResult<std::string> next_report(PeerProcess& ssh, Prompts prompts = Prompt
     if (line && line->starts_with(kBootstrapMarker)) return line->substr(kBootstrapMarker.size());
     if (cmd::end_signal() != 0) {
       ssh.terminate();
-      return failure("interrupted", "", FailureKind::kInterrupted);
+      return failure("interrupted", "", Errc::kCancelled);
     }
     if (!line && line.error() != ChannelError::kTimeout) {
       ssh.await_exit();
       const std::string reason = last_error_lines(ssh.error_output());
       return failure("ssh failed: " + (reason.empty() ? "the connection closed before `sh` started" : reason), "",
-                     FailureKind::kUnreachable);
+                     Errc::kUnreachable);
     }
     if (prompts == Prompts::kAllowed) {
       const std::string output = ssh.error_output();
@@ -127,21 +127,21 @@ DeployResult<std::string> next_report(PeerProcess& ssh, Prompts prompts = Prompt
       ssh.terminate();
       return failure(fmt::format("the login shell did not respond within {} seconds", kBootstrapTimeout.count()),
                      "check that the host is not overloaded, and that the shell's profile does not wait for input",
-                     FailureKind::kUnreachable);
+                     Errc::kUnreachable);
     }
   }
 }
 
 struct SshLogin {
   std::unique_ptr<PeerProcess> ssh{};
-  DeployResult<std::string> report{};  // the script's first one
+  Fallible<std::string> report{};  // the script's first one
 };
 
-DeployResult<SshLogin> try_login(const SshSpec& spec, Prompts prompts) {
+Fallible<SshLogin> try_login(const SshSpec& spec, Prompts prompts) {
   auto ssh = PeerProcess::start(ssh_program(spec, prompts));
-  if (!ssh) return failure(ssh.error().message, "install the OpenSSH client", FailureKind::kUnreachable);
+  if (!ssh) return failure(ssh.error().what(), "install the OpenSSH client", Errc::kUnreachable);
   (void)(*ssh)->channel().write(kBootstrapScript, "", kBootstrapTimeout);  // next_report() explains a failure
-  DeployResult<std::string> report = next_report(**ssh, prompts);
+  Fallible<std::string> report = next_report(**ssh, prompts);
   return SshLogin{.ssh = std::move(*ssh), .report = std::move(report)};
 }
 
@@ -182,7 +182,7 @@ bool can_prompt() {
 
 // By default, sshd drops connections beyond 10 unauthenticated ones, and a jump host receives those of all hosts.
 // std::counting_semaphore is avoided because it can lose a wake-up (GCC bug 104928).
-DeployResult<SshLogin> try_login_without_prompts(const SshSpec& spec) {
+Fallible<SshLogin> try_login_without_prompts(const SshSpec& spec) {
   static std::mutex mutex;
   static std::condition_variable finished;
   static int free_slots = 8;
@@ -190,7 +190,7 @@ DeployResult<SshLogin> try_login_without_prompts(const SshSpec& spec) {
   finished.wait(lock, [] { return free_slots > 0; });
   --free_slots;
   lock.unlock();
-  DeployResult<SshLogin> login = try_login(spec, Prompts::kForbidden);
+  Fallible<SshLogin> login = try_login(spec, Prompts::kForbidden);
   lock.lock();
   ++free_slots;
   finished.notify_one();
@@ -199,23 +199,23 @@ DeployResult<SshLogin> try_login_without_prompts(const SshSpec& spec) {
 
 // ssh ignores Ctrl-C, so kz has to end it. If kz does not handle the signal yet, it does so during the login, and then
 // lets the signal take its default effect.
-DeployResult<SshLogin> try_login_with_prompts(const SshSpec& spec) {
+Fallible<SshLogin> try_login_with_prompts(const SshSpec& spec) {
   static std::mutex terminal;
   const std::lock_guard lock(terminal);
-  if (cmd::end_signal() != 0) return failure("interrupted", "", FailureKind::kInterrupted);
+  if (cmd::end_signal() != 0) return failure("interrupted", "", Errc::kCancelled);
   std::map<int, struct sigaction> original;
   for (const int number : {SIGINT, SIGTERM, SIGHUP}) ::sigaction(number, nullptr, &original[number]);
   if (original[SIGINT].sa_handler != SIG_DFL) return try_login(spec, Prompts::kAllowed);
   cmd::catch_end_signals();
-  DeployResult<SshLogin> login = try_login(spec, Prompts::kAllowed);
+  Fallible<SshLogin> login = try_login(spec, Prompts::kAllowed);
   for (const auto& [number, action] : original) ::sigaction(number, &action, nullptr);
   if (cmd::end_signal() != 0) ::raise(cmd::end_signal());
   return login;
 }
 
 // All hosts first try in parallel without prompts, so that only those that need the operator wait for each other.
-DeployResult<SshLogin> log_in(const SshSpec& spec) {
-  DeployResult<SshLogin> login = try_login_without_prompts(spec);
+Fallible<SshLogin> log_in(const SshSpec& spec) {
+  Fallible<SshLogin> login = try_login_without_prompts(spec);
   if (!login || login->report) return login;
 
   const LoginProblem problem = login_problem(login->ssh->error_output());
@@ -224,14 +224,14 @@ DeployResult<SshLogin> log_in(const SshSpec& spec) {
     if (!login || login->report) return login;
   }
   Failure error = login->report.error();
-  if (error.kind == FailureKind::kUnreachable && error.remedy.empty()) {
+  if (error.code == Errc::kUnreachable && error.remedy.empty()) {
     error.remedy = login_remedy(spec, login_problem(login->ssh->error_output()));
   }
   return std::unexpected(std::move(error));
 }
 
 // Returns false if the host cannot execute the binary.
-DeployResult<bool> offer_agent(PeerProcess& ssh, const LoadedBinary& agent, bool sudo) {
+Fallible<bool> offer_agent(PeerProcess& ssh, const LoadedBinary& agent, bool sudo) {
   const std::string offer = fmt::format("{} {} {}\n", agent.binary.sha256, agent.content.size(), sudo ? "sudo -n" : "");
   // If a write fails, the next report or the error output tells why.
   (void)ssh.channel().write(offer, "", kBootstrapTimeout);
@@ -255,7 +255,7 @@ DeployResult<bool> offer_agent(PeerProcess& ssh, const LoadedBinary& agent, bool
 
 }  // namespace
 
-DeployResult<std::unique_ptr<PeerProcess>> start_remote_agent(const ClusterSpec& cluster, const HostSpec& host) {
+Fallible<std::unique_ptr<PeerProcess>> start_remote_agent(const ClusterSpec& cluster, const HostSpec& host) {
   KZ_TRY(SshLogin login, log_in(host.ssh));
   std::string word, system_name, processor, uid;
   std::istringstream(*login.report) >> word >> system_name >> processor >> uid;

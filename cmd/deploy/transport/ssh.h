@@ -11,7 +11,7 @@ namespace kz::deploy {
 
 // Logs in, copies the agent to the login's cache unless it is there, and executes it. Blocks. Thread-safe. If ssh has
 // to ask the operator something, it does so for one host at a time.
-DeployResult<std::unique_ptr<PeerProcess>> start_remote_agent(const ClusterSpec& cluster, const HostSpec& host);
+Fallible<std::unique_ptr<PeerProcess>> start_remote_agent(const ClusterSpec& cluster, const HostSpec& host);
 
 // Returns the last few lines of a peer's error output, without login banners and the output of shell profiles.
 std::string last_error_lines(std::string_view error_output);

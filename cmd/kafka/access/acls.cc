@@ -64,12 +64,12 @@ class AclSteps {
     if (options_.has("add")) {
       for (const auto& [resource, entries] : request_.entries) {
         if (classic()) out_.line("Adding ACLs for resource `" + resource.text() + "`:" + entry_lines(entries));
-        if (auto done = store_.add(resource, entries); !done) return done;
+        KZ_RETURN_IF_ERROR(store_.add(resource, entries));
       }
     } else if (options_.has("remove")) {
       for (const auto& [filter, entries] : request_.entries) {
         if (!confirmed(filter, entries)) continue;
-        if (auto done = store_.remove(filter, entries); !done) return done;
+        KZ_RETURN_IF_ERROR(store_.remove(filter, entries));
       }
     }
     return list();
@@ -114,16 +114,15 @@ class AclSteps {
   }
 
   Done list() {
-    const auto all = store_.find(request_.filters);
-    if (!all) return std::unexpected(all.error());
+    KZ_TRY(const auto all, store_.find(request_.filters));
     if (!classic()) {
-      list_rows(*all);
+      list_rows(all);
       return {};
     }
-    if (request_.principals.empty()) list_entries(*all, nullptr);
+    if (request_.principals.empty()) list_entries(all, nullptr);
     for (const std::string& principal : request_.principals) {
       out_.line("ACLs for principal `" + principal + "`");
-      list_entries(*all, &principal);
+      list_entries(all, &principal);
     }
     return {};
   }
@@ -174,8 +173,7 @@ int run_acls(const Invocation& invocation, const Parsed& parsed) {
   if (parsed.has("bootstrap-server")) {
     const auto steps = [&](Tool& tool) -> std::expected<int, ToolError> {
       BrokerAcls store(tool.session);
-      const Done done = AclSteps(store, *request, tool).run();
-      if (!done) return std::unexpected(done.error());
+      KZ_RETURN_IF_ERROR(AclSteps(store, *request, tool).run());
       return 0;
     };
     return run_caught_tool(invocation, parsed, parsed.get("bootstrap-server"), steps, print_acl_error);

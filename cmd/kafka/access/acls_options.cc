@@ -4,6 +4,7 @@
 #include "cmd/kafka/access/acls.h"
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
+#include "core/base/failure.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
 
@@ -81,7 +82,7 @@ constexpr Option kAclOptions[] = {
      .deprecated = "--bootstrap-server"},
 };
 
-std::string acl_usage_problem(const Parsed& p) {
+Fallible<void> check_acl_usage(const Parsed& p) {
   OptionRules rules(p);
   rules.reject_if(p.has("bootstrap-server") && p.has("authorizer"),
                   "Only one of --bootstrap-server or --authorizer must be specified");
@@ -106,7 +107,7 @@ std::string acl_usage_problem(const Parsed& p) {
       p.has("consumer") && (!p.has("topic") || !p.has("group") || others),
       "With --consumer you must specify a --topic and a --group and no --cluster or --transactional-id option "
       "should be specified.");
-  return rules.problem();
+  return rules.result();
 }
 
 std::vector<AclResource> selected_resources(const Parsed& p, PatternType pattern) {
@@ -144,11 +145,10 @@ std::expected<AclSet, ToolError> selected_entries(const Parsed& p, const std::se
   for (const auto& [principal_option, host_option, permission] :
        {std::tuple{"allow-principal", "allow-host", AclPermission::kAllow},
         std::tuple{"deny-principal", "deny-host", AclPermission::kDeny}}) {
-    const auto names = principals(p, principal_option);
-    if (!names) return std::unexpected(names.error());
+    KZ_TRY(const auto names, principals(p, principal_option));
     std::vector<std::string> hosts = p.all(host_option);
     if (hosts.empty()) hosts = {"*"};
-    for (const std::string& name : *names) {
+    for (const std::string& name : names) {
       for (const std::string& host : hosts) {
         for (const AclOperation o : operations) out.insert({name, std::string(trim(host)), o, permission});
       }
@@ -186,8 +186,10 @@ std::span<const Option> acl_option_table() { return kAclOptions; }
 
 std::expected<AclRequest, ToolError> read_acl_request(const Parsed& parsed) {
   AclRequest out;
-  out.problem = acl_usage_problem(parsed);
-  if (!out.problem.empty()) return out;
+  if (const auto valid = check_acl_usage(parsed); !valid) {
+    out.problem = valid.error().text();
+    return out;
+  }
   const std::string kind = parsed.get("resource-pattern-type");
   const auto pattern = kafka::pattern_type(kind);
   if (pattern == PatternType::kUnknown) {
@@ -198,9 +200,7 @@ std::expected<AclRequest, ToolError> read_acl_request(const Parsed& parsed) {
          "valid pattern types are literal, prefixed, any and match"}));
   }
   out.filters = selected_resources(parsed, pattern);
-  auto shown = principals(parsed, "principal");
-  if (!shown) return std::unexpected(shown.error());
-  out.principals = std::move(*shown);
+  KZ_TRY(out.principals, principals(parsed, "principal"));
   if (parsed.has("list")) return out;
   const bool add = parsed.has("add");
   if (add && pattern != PatternType::kLiteral && pattern != PatternType::kPrefixed) {
@@ -215,10 +215,9 @@ std::expected<AclRequest, ToolError> read_acl_request(const Parsed& parsed) {
     return out;
   }
   for (const auto& [resource, operations] : requested_operations(parsed, out.filters)) {
-    const auto entries = selected_entries(parsed, operations);
-    if (!entries) return std::unexpected(entries.error());
-    out.entries[resource].insert(entries->begin(), entries->end());
-    if (add && entries->empty()) {
+    KZ_TRY(const auto entries, selected_entries(parsed, operations));
+    out.entries[resource].insert(entries.begin(), entries.end());
+    if (add && entries.empty()) {
       out.problem = "You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.";
       return out;
     }
@@ -226,7 +225,7 @@ std::expected<AclRequest, ToolError> read_acl_request(const Parsed& parsed) {
     std::set<AclOperation> possible(named.begin(), named.end());
     possible.insert(AclOperation::kAll);
     const bool valid = std::includes(possible.begin(), possible.end(), operations.begin(), operations.end());
-    if (valid || entries->empty()) continue;
+    if (valid || entries.empty()) continue;
     std::vector<std::string> names;
     for (const AclOperation o : possible) names.emplace_back(kafka::operation_constant(o));
     out.problem = "ResourceType " + std::string(kafka::resource_constant(resource.type)) +

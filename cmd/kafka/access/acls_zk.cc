@@ -42,9 +42,8 @@ class ZnodeAcls final : public AclStore {
   }
 
   Done remove(const AclResource& filter, const AclSet& entries) override {
-    const auto found = find({filter});
-    if (!found) return std::unexpected(found.error());
-    for (const auto& [resource, existing] : *found) {
+    KZ_TRY(const auto found, find({filter}));
+    for (const auto& [resource, existing] : found) {
       auto done = change(resource, [&](AclSet& all) {
         if (entries.empty()) return all.clear();
         for (const AclEntry& e : entries) all.erase(e);
@@ -69,9 +68,8 @@ class ZnodeAcls final : public AclStore {
           if (!filters.empty() && std::ranges::none_of(filters, matches)) continue;
           const std::string path = broker::acl_path(resource);
           KZ_TRY(const std::string data, zk_->content(path));
-          auto entries = read_acls(path, data);
-          if (!entries) return std::unexpected(entries.error());
-          if (!entries->empty()) out[resource] = std::move(*entries);
+          KZ_TRY(auto entries, read_acls(path, data));
+          if (!entries.empty()) out[resource] = std::move(entries);
         }
       }
     }
@@ -89,13 +87,12 @@ class ZnodeAcls final : public AclStore {
         return std::unexpected(keeper_error(node.error().code, path));
       }
       const admin::Znode data = node.value_or(admin::Znode());
-      const auto before = read_acls(path, data.data.value_or(""));
-      if (!before) return std::unexpected(before.error());
-      AclSet after = *before;
+      KZ_TRY(const auto before, read_acls(path, data.data.value_or("")));
+      AclSet after = before;
       update(after);
       // A write that is resent after a connection loss can fail although it was applied. Brokers must still be
       // notified.
-      if (after == *before) return tries == 0 ? Done{} : notify(resource);
+      if (after == before) return tries == 0 ? Done{} : notify(resource);
       const KeeperCode code = after.empty() ? zk_->remove(path, data.stat.version)
                               : node        ? zk_->set(path, broker::encode_acls(after), data.stat.version)
                                             : zk_->create(path, broker::encode_acls(after));
@@ -145,19 +142,18 @@ std::expected<std::unique_ptr<AclStore>, ToolError> acls_in_zookeeper(const Pars
   for (const char* key : {"zookeeper.set.acl", "zookeeper.ssl.client.enable"}) {
     if (!properties.contains(key)) continue;
     if (const auto value = config::parse_config(*config::find_broker_key(key), properties[key]); !value)
-      return std::unexpected(ToolError("org.apache.kafka.common.config.ConfigException", value.error()));
+      return std::unexpected(ToolError("org.apache.kafka.common.config.ConfigException", value.error().text()));
   }
   ZkProperties tls;
   add_kafka_properties(properties, tls);
   if (const std::string file = parsed.get("zk-tls-config-file"); !file.empty()) {
-    if (auto read = add_kafka_tls_file(file, tls); !read) return std::unexpected(illegal_argument(read.error()));
+    if (auto read = add_kafka_tls_file(file, tls); !read) return std::unexpected(illegal_argument(read.error().text()));
   }
   std::optional<bool> secure;
   if (const std::string value = properties["zookeeper.set.acl"]; !value.empty())
     secure = equals_ignore_case(trim(value), "true");
-  auto znodes = open_cluster_znodes(connect, std::move(tls), secure);
-  if (!znodes) return std::unexpected(znodes.error());
-  return std::make_unique<ZnodeAcls>(std::move(*znodes));
+  KZ_TRY(auto znodes, open_cluster_znodes(connect, std::move(tls), secure));
+  return std::make_unique<ZnodeAcls>(std::move(znodes));
 }
 
 }  // namespace kz::cmd

@@ -13,6 +13,7 @@
 #include "cmd/kafka/common/value_errors.h"
 #include "cmd/process/logging.h"
 #include "core/admin/credentials.h"
+#include "core/base/failure.h"
 #include "core/bytes/base64.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
@@ -72,7 +73,7 @@ int token_value_error(const UsageError& e) {
   return is_client_option_error(e) ? report_value_error(e) : print_value_error(e, print_token_error);
 }
 
-std::string token_usage_problem(const Parsed& p) {
+Fallible<void> check_token_usage(const Parsed& p) {
   OptionRules rules(p);
   rules.reject_if(only_one(p, {"create", "renew", "expire", "describe"}).empty(),
                   "Command must include exactly one action: --create, --renew, --expire or --describe");
@@ -85,7 +86,7 @@ std::string token_usage_problem(const Parsed& p) {
   rules.exclude("renew", {"renewer-principal", "max-life-time-period", "expiry-time-period", "owner-principal"});
   rules.exclude("expire", {"renew", "max-life-time-period", "renew-time-period", "owner-principal"});
   rules.exclude("describe", {"renew-time-period", "max-life-time-period", "hmac", "expiry-time-period"});
-  return rules.problem();
+  return rules.result();
 }
 
 std::string java_list(const std::vector<TokenPrincipal>& principals) {
@@ -158,19 +159,17 @@ void print_tokens(Tool& tool, const std::vector<admin::DelegationToken>& tokens)
 }
 
 std::expected<int, ToolError> create_token(Tool& tool) {
-  const auto renewers = token_principals(tool.options, "renewer-principal");
-  if (!renewers) return std::unexpected(renewers.error());
+  KZ_TRY(const auto renewers, token_principals(tool.options, "renewer-principal"));
   const int64_t lifetime_ms = tool.options.number("max-life-time-period");
   const bool classic = tool.format == Format::kClassic;
   if (classic) {
-    tool.out.line("Calling create token operation with renewers :" + java_list(*renewers) +
+    tool.out.line("Calling create token operation with renewers :" + java_list(renewers) +
                   " , max-life-time-period :" + std::to_string(lifetime_ms));
   }
-  const auto owners = token_principals(tool.options, "owner-principal");
-  if (!owners) return std::unexpected(owners.error());
-  const auto owner = owners->empty() ? std::nullopt : std::optional(owners->front());
+  KZ_TRY(const auto owners, token_principals(tool.options, "owner-principal"));
+  const auto owner = owners.empty() ? std::nullopt : std::optional(owners.front());
   KZ_TRY(const auto token,
-         or_execution_exception(tool.session.run(admin::create_delegation_token, {owner, *renewers, lifetime_ms})));
+         or_execution_exception(tool.session.run(admin::create_delegation_token, {owner, renewers, lifetime_ms})));
   if (classic) tool.out.line("Created delegation token with tokenId : " + token.id);
   print_tokens(tool, {token});
   return 0;
@@ -210,14 +209,13 @@ std::expected<int, ToolError> expire_token(Tool& tool) {
 }
 
 std::expected<int, ToolError> describe_tokens(Tool& tool) {
-  const auto owners = token_principals(tool.options, "owner-principal");
-  if (!owners) return std::unexpected(owners.error());
+  KZ_TRY(const auto owners, token_principals(tool.options, "owner-principal"));
   const bool classic = tool.format == Format::kClassic;
   if (classic) {
-    tool.out.line(owners->empty() ? "Calling describe token operation for current user."
-                                  : "Calling describe token operation for owners :" + java_list(*owners));
+    tool.out.line(owners.empty() ? "Calling describe token operation for current user."
+                                 : "Calling describe token operation for owners :" + java_list(owners));
   }
-  KZ_TRY(const auto tokens, or_execution_exception(tool.session.run(admin::describe_delegation_tokens, *owners)));
+  KZ_TRY(const auto tokens, or_execution_exception(tool.session.run(admin::describe_delegation_tokens, owners)));
   if (classic) tool.out.line("Total number of tokens : " + std::to_string(tokens.size()));
   print_tokens(tool, tokens);
   return 0;
@@ -231,9 +229,7 @@ int run_delegation_tokens(const Invocation& invocation, const Parsed& parsed) {
   Parsed checked = parsed;
   // Under `kz COMMAND`, --command-config is optional, because the context in kz.toml may provide the credentials.
   if (invocation.by_own_name()) checked.values_.try_emplace("command-config", std::vector<std::string>{""});
-  if (const std::string problem = token_usage_problem(checked); !problem.empty()) {
-    return usage_and_die(invocation, problem);
-  }
+  if (const auto valid = check_token_usage(checked); !valid) return usage_and_die(invocation, valid.error().text());
   const Steps steps = parsed.has("create")   ? create_token
                       : parsed.has("renew")  ? renew_token
                       : parsed.has("expire") ? expire_token

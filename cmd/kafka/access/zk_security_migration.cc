@@ -76,7 +76,7 @@ class ZnodeMigration {
   ZnodeMigration(Znodes& znodes, bool secure, Output& out) : zk_(znodes), secure_(secure), out_(out) {}
 
   Done run(bool check) {
-    if (auto done = set_acl("/"); !done) return done;
+    KZ_RETURN_IF_ERROR(set_acl("/"));
     std::vector<std::string> missing;
     for (const char* path : kSecureRoots) {
       if (admin::znode_code(zk_.get(path)) == KeeperCode::kNoNode) missing.emplace_back(path);
@@ -92,7 +92,7 @@ class ZnodeMigration {
     for (const std::string path : kSecureRoots) {
       // Only the broker that becomes the controller may create /controller.
       if (admin::znode_code(zk_.get(path)) == KeeperCode::kNoNode && path != "/controller") zk_.create(path, "");
-      if (auto done = set_acl_recursively(path); !done) return done;
+      KZ_RETURN_IF_ERROR(set_acl_recursively(path));
     }
     return {};
   }
@@ -105,10 +105,10 @@ class ZnodeMigration {
     return std::unexpected(keeper_error(code, path));
   }
   Done set_acl_recursively(const std::string& path) {
-    if (auto done = set_acl(path); !done) return done;
+    KZ_RETURN_IF_ERROR(set_acl(path));
     KZ_TRY(const auto names, zk_.children(path));
     for (const std::string& name : names) {
-      if (auto done = set_acl_recursively(path + "/" + name); !done) return done;
+      KZ_RETURN_IF_ERROR(set_acl_recursively(path + "/" + name));
     }
     return {};
   }
@@ -131,7 +131,7 @@ int run_zk_security_migration(const Invocation& invocation, const Parsed& parsed
     if (!storage::posix_fs().exists(file))
       return migration_failed(invocation, {"java.nio.file.NoSuchFileException", file, "there is no file " + file});
     if (auto read = add_kafka_tls_file(file, tls); !read)
-      return migration_failed(invocation, illegal_argument(read.error()));
+      return migration_failed(invocation, illegal_argument(read.error().text()));
   }
   // An entry that the file lacks must not be created, because it would override the system property.
   const auto in_file = [&](const char* key) { return tls.contains(key) ? tls.at(key) : ""; };
@@ -139,7 +139,7 @@ int run_zk_security_migration(const Invocation& invocation, const Parsed& parsed
                            !in_file("zookeeper.ssl.keyStore.location").empty();
   auto system = load_system_properties(Launcher::kKafkaTool);
   const auto login = system ? zk_client_login(*system) : std::unexpected(system.error());
-  if (!login) return migration_failed(invocation, illegal_argument(login.error()));
+  if (!login) return migration_failed(invocation, illegal_argument(login.error().text()));
   if (!certificate && !*login) {
     if (const std::string jaas = (*system)[kJaasFileProperty]; !jaas.empty()) {
       std::printf("ERROR: Security isn't enabled, most likely the file isn't set properly: %s\n", jaas.c_str());

@@ -65,12 +65,11 @@ int run_broker_api_versions(const Invocation& invocation, const Parsed& parsed) 
 }  // namespace
 
 std::expected<int, ToolError> show_api_versions(Tool& tool, kafka::Release release) {
-  const auto brokers = tool.session.run(admin::describe_api_versions);
-  if (!brokers) return std::unexpected(brokers.error());
+  KZ_TRY(const auto brokers, tool.session.run(admin::describe_api_versions));
   static constexpr Column kColumns[] = {{"broker"}, {"api_key"}, {"api"}, {"min_version"}, {"max_version"}, {"error"}};
   Rows rows(tool.format, kColumns);
   bool failed = false;
-  for (const auto& [node, apis] : *brokers) {
+  for (const auto& [node, apis] : brokers) {
     const std::string error = apis ? "" : tool.item_error(apis.error());
     failed = failed || !apis;
     if (tool.format == Format::kClassic) {

@@ -120,17 +120,16 @@ int print_quorum_error(Output& out, const ToolError& e) {
 }
 
 std::expected<int, ToolError> show_cluster_id(Tool& tool) {
-  const auto cluster = tool.session.run(admin::describe_cluster);
-  if (!cluster) return std::unexpected(execution_exception(cluster.error()));
+  KZ_TRY(const auto cluster, or_execution_exception(tool.session.run(admin::describe_cluster)));
   if (tool.format != Format::kClassic) {
     static constexpr Column kColumns[] = {{"cluster_id"}, {"controller"}, {"brokers"}};
     Rows rows(tool.format, kColumns);
-    rows.add_object(*cluster);
+    rows.add_object(cluster);
     rows.print(tool.out);
-  } else if (cluster->id.empty()) {
+  } else if (cluster.id.empty()) {
     tool.out.line("No cluster ID found. The Kafka version is probably too old.");
   } else {
-    tool.out.line("Cluster ID: " + cluster->id);
+    tool.out.line("Cluster ID: " + cluster.id);
   }
   return 0;
 }
@@ -142,18 +141,18 @@ std::expected<int, ToolError> show_endpoints(Tool& tool) {
     return std::unexpected(
         message_only_error("The option --include-fenced-brokers is only supported with --bootstrap-server option"));
   }
-  const auto endpoints = tool.session.run(admin::list_endpoints, {.include_fenced = include_fenced});
-  if (!endpoints) return std::unexpected(execution_exception(endpoints.error()));
+  KZ_TRY(const auto endpoints,
+         or_execution_exception(tool.session.run(admin::list_endpoints, {.include_fenced = include_fenced})));
   if (tool.format != Format::kClassic) {
     const Column columns[] = {
         {controllers ? "controller" : "broker"}, {"host"}, {"port"}, {"rack"}, {"state"}, {"endpoint_type"}};
     Rows rows(tool.format, columns);
-    for (const auto& e : *endpoints) rows.add_object(admin::EndpointRow{e, controllers});
+    for (const auto& e : endpoints) rows.add_object(admin::EndpointRow{e, controllers});
     rows.print(tool.out);
     return 0;
   }
   size_t host_width = 0, rack_width = 0;
-  for (const auto& e : *endpoints) {
+  for (const auto& e : endpoints) {
     host_width = std::max(host_width, e.host.size());
     rack_width = std::max(rack_width, e.rack ? e.rack->size() : 0);
   }
@@ -165,7 +164,7 @@ std::expected<int, ToolError> show_endpoints(Tool& tool) {
     tool.out.line(text + fmt::format("{:<15}", type));
   };
   line("ID", "HOST", "PORT", "RACK", "STATE", "ENDPOINT_TYPE");
-  for (const auto& e : *endpoints) {
+  for (const auto& e : endpoints) {
     const admin::EndpointRow row{e, controllers};
     line(e.id, e.host, e.port, e.rack.value_or("null"), row.state(), row.type());
   }
@@ -229,18 +228,17 @@ int run_cluster(const Invocation& invocation, const Parsed& given) {
 }
 
 std::expected<int, ToolError> show_quorum_status(Tool& tool, const admin::QuorumDescription& quorum) {
-  const auto cluster = tool.session.run(admin::describe_cluster);
-  if (!cluster) return std::unexpected(execution_exception(cluster.error()));
+  KZ_TRY(const auto cluster, or_execution_exception(tool.session.run(admin::describe_cluster)));
   if (tool.format != Format::kClassic) {
     static constexpr Column kColumns[] = {{"cluster_id"},     {"leader"},           {"leader_epoch"},
                                           {"high_watermark"}, {"max_follower_lag"}, {"max_follower_lag_ms"},
                                           {"voters"},         {"observers"}};
     Rows rows(tool.format, kColumns);
-    rows.add_object(admin::QuorumStatusRow{cluster->id, quorum});
+    rows.add_object(admin::QuorumStatusRow{cluster.id, quorum});
     rows.print(tool.out);
     return 0;
   }
-  tool.out.line("ClusterId:              " + cluster->id);
+  tool.out.line("ClusterId:              " + cluster.id);
   tool.out.line("LeaderId:               " + std::to_string(quorum.leader));
   tool.out.line("LeaderEpoch:            " + std::to_string(quorum.leader_epoch));
   tool.out.line("HighWatermark:          " + std::to_string(quorum.high_watermark));

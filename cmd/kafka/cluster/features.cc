@@ -110,16 +110,15 @@ std::expected<int, ToolError> show_features(Tool& tool) {
     }
     route = admin::Route::to_broker(id);
   }
-  const auto features = tool.session.run(admin::describe_features, route);
-  if (!features) return std::unexpected(execution_exception(features.error()));
+  KZ_TRY(const auto features, or_execution_exception(tool.session.run(admin::describe_features, route)));
   if (tool.format != Format::kClassic) {
     static constexpr Column kColumns[] = {{"feature"}, {"min_version"}, {"max_version"}, {"finalized"}, {"epoch"}};
     Rows rows(tool.format, kColumns);
-    for (const auto& f : *features) rows.add_object(f);
+    for (const auto& f : features) rows.add_object(f);
     rows.print(tool.out);
     return 0;
   }
-  for (const auto& f : *features) {
+  for (const auto& f : features) {
     const auto text = [&](int16_t level) { return feature_level_text(f.name, level); };
     const std::string finalized = tool.options.has("describe")  // the format of Kafka 2.7 to 3.2
                                       ? "\tFinalizedMinVersionLevel: " + text(f.finalized_min) +
@@ -138,14 +137,12 @@ admin::FeatureUpdateType update_type(const Parsed& parsed) {
 
 std::expected<int, ToolError> change_features(Tool& tool) {
   const std::string& verb = tool.options.words().front();
-  auto updates = read_feature_updates(tool.options);
-  if (!updates) return std::unexpected(updates.error());
+  KZ_TRY(auto updates, read_feature_updates(tool.options));
   if (tool.options.has("release-version")) {
-    auto supported = tool.session.run(admin::keep_supported_features, *updates);
-    if (!supported) return std::unexpected(execution_exception(supported.error()));
-    *updates = std::move(*supported);
+    KZ_TRY(auto supported, or_execution_exception(tool.session.run(admin::keep_supported_features, updates)));
+    updates = std::move(supported);
   }
-  if (updates->empty()) {
+  if (updates.empty()) {
     return std::unexpected(message_only_error(
         "You must specify at least one feature to " + verb,
         tool.options.has("release-version")
@@ -155,13 +152,13 @@ std::expected<int, ToolError> change_features(Tool& tool) {
   const bool dry_run = tool.options.has("dry-run"), disable = verb == "disable";
   if (!dry_run) {  // a dry run is sent to the controller for validation, so confirm() must not intercept it
     std::vector<std::string> changes;
-    for (const auto& [name, level] : *updates)
+    for (const auto& [name, level] : updates)
       changes.push_back(disable ? name : name + " to " + feature_level_text(name, level));
     const char* cost = tool.options.has("unsafe") ? ", which may lose metadata" : ", which may be irreversible";
     if (const auto status = tool.confirm(verb + " " + join(changes, ", ") + cost)) return *status;
   }
-  const auto errors = tool.session.run(admin::update_features, {*updates, update_type(tool.options), dry_run});
-  for (const auto& [name, level] : *updates) {
+  const auto errors = tool.session.run(admin::update_features, {updates, update_type(tool.options), dry_run});
+  for (const auto& [name, level] : updates) {
     if (const auto failed = errors.find(name); failed != errors.end()) {
       tool.print_notice(std::string(dry_run ? "Can not " : "Could not ") + verb + " " + name +
                         (disable ? "" : " to " + std::to_string(level)) + ". " + failed->second.message);
@@ -172,7 +169,7 @@ std::expected<int, ToolError> change_features(Tool& tool) {
   }
   if (errors.empty()) return 0;
   return std::unexpected(message_only_error(
-      std::to_string(errors.size()) + " out of " + std::to_string(updates->size()) + " operation(s) failed.",
+      std::to_string(errors.size()) + " out of " + std::to_string(updates.size()) + " operation(s) failed.",
       error_hint(errors.begin()->second)));
 }
 
@@ -274,9 +271,7 @@ std::expected<admin::FeatureLevels, ToolError> read_feature_updates(const Parsed
   for (const std::string& text : parsed.all("feature")) {
     std::pair<std::string, int16_t> update(text, int16_t{0});
     if (!disable) {
-      const auto named = read_feature_level(text);
-      if (!named) return std::unexpected(named.error());
-      update = *named;
+      KZ_TRY(update, read_feature_level(text));
     }
     if (!out.insert(update).second) {
       return std::unexpected(message_only_error("Feature " + update.first + " was specified more than once."));

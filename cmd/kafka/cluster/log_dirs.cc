@@ -71,17 +71,15 @@ void print_log_dir_rows(Tool& tool, const admin::BrokerLogDirs& brokers, const s
 }
 
 std::expected<int, ToolError> show_log_dirs(Tool& tool) {
-  const auto cluster = tool.session.run(admin::describe_cluster);
-  if (!cluster) return std::unexpected(execution_exception(cluster.error()));
+  KZ_TRY(const auto cluster, or_execution_exception(tool.session.run(admin::describe_cluster)));
   std::set<BrokerId> registered;
-  for (const auto& node : cluster->nodes) registered.insert(node.id);
+  for (const auto& node : cluster.nodes) registered.insert(node.id);
   std::set<BrokerId> wanted = registered;
   if (tool.options.has("broker-list")) {
     wanted.clear();
     for (const std::string& text : without_empty(java_split(tool.options.get("broker-list")))) {
-      const auto id = java_int(text);
-      if (!id) return std::unexpected(id.error());
-      wanted.insert(*id);
+      KZ_TRY(const auto id, java_int(text));
+      wanted.insert(id);
     }
   }
   const bool classic = tool.format == Format::kClassic;

@@ -32,9 +32,8 @@ std::expected<kafka::Uuid, ToolError> directory_id(const std::string& directory)
 }
 
 std::expected<std::string, ToolError> cluster_id(AdminSession& session) {
-  const auto cluster = session.run(admin::describe_cluster);
-  if (!cluster) return std::unexpected(execution_exception(cluster.error()));
-  return cluster->id;
+  KZ_TRY(const auto cluster, or_execution_exception(session.run(admin::describe_cluster)));
+  return cluster.id;
 }
 
 }  // namespace
@@ -63,7 +62,7 @@ std::expected<NewVoter, ToolError> read_new_voter(const std::map<std::string, st
   for (const char* key : {"listeners", "advertised.listeners"}) {
     for (const std::string& item : comma_list(value_of(properties, key))) {
       auto endpoint = config::parse_endpoint(item);
-      if (!endpoint) return voter_error(std::move(endpoint.error()));
+      if (!endpoint) return voter_error(endpoint.error().text());
       if (endpoint->host.empty()) endpoint->host = "localhost";
       listeners[endpoint->listener] = *endpoint;
     }
@@ -85,23 +84,20 @@ std::expected<int, ToolError> add_controller(Tool& tool) {
   const std::string file = tool.options.get("command-config");
   const auto properties = read_properties_file(file);
   if (!properties) return voter_error("Properties file " + file + " cannot be read.");
-  const auto voter = read_new_voter(*properties);
-  if (!voter) return std::unexpected(voter.error());
-  const auto directory = directory_id(voter->directory);
-  if (!directory) return std::unexpected(directory.error());
+  KZ_TRY(const auto voter, read_new_voter(*properties));
+  KZ_TRY(const auto directory, directory_id(voter.directory));
   std::vector<std::string> endpoints;
-  for (const auto& e : voter->endpoints) {
+  for (const auto& e : voter.endpoints) {
     endpoints.push_back(e.listener + "://" + host_port_text(e.host, e.port));
   }
   const bool dry_run = tool.options.has("dry-run");
   if (!dry_run) {
-    const auto cluster = cluster_id(tool.session);
-    if (!cluster) return std::unexpected(cluster.error());
-    const auto added = tool.session.run(admin::add_voter, {*cluster, voter->id, *directory, voter->endpoints});
-    if (!added) return std::unexpected(execution_exception(added.error()));
+    KZ_TRY(const auto cluster, cluster_id(tool.session));
+    KZ_RETURN_IF_ERROR(
+        or_execution_exception(tool.session.run(admin::add_voter, {cluster, voter.id, directory, voter.endpoints})));
   }
-  tool.out.line(std::string(dry_run ? "DRY RUN of adding" : "Added") + " controller " + std::to_string(voter->id) +
-                " with directory id " + directory->to_string() + " and endpoints: " + join(endpoints, ", "));
+  tool.out.line(std::string(dry_run ? "DRY RUN of adding" : "Added") + " controller " + std::to_string(voter.id) +
+                " with directory id " + directory.to_string() + " and endpoints: " + join(endpoints, ", "));
   return 0;
 }
 
@@ -123,9 +119,8 @@ std::expected<int, ToolError> remove_controller(Tool& tool) {
     return 0;
   }
   if (const auto status = tool.confirm("remove " + what + (unregister ? " and unregister it" : ""))) return *status;
-  const auto cluster = cluster_id(tool.session);
-  if (!cluster) return std::unexpected(cluster.error());
-  const auto removed = tool.session.run(admin::remove_voter, {*cluster, id, *directory});
+  KZ_TRY(const auto cluster, cluster_id(tool.session));
+  const auto removed = tool.session.run(admin::remove_voter, {cluster, id, *directory});
   const std::string unregister_advice =
       ". To unregister the controller from the cluster, run `kafka-cluster.sh "
       "unregister-controller --id " +

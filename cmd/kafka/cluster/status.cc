@@ -145,15 +145,14 @@ void print_status(Tool& tool, const admin::ClusterStatus& s, const std::vector<a
 }
 
 std::expected<int, ToolError> show_status(Tool& tool) {
-  auto status = query_cluster_status(tool.session, stalled_after(tool.options));
-  if (!status) return std::unexpected(status.error());
-  count_small_lags(tool, status->groups);
-  const auto problems = admin::find_problems(*status);
+  KZ_TRY(auto status, query_cluster_status(tool.session, stalled_after(tool.options)));
+  count_small_lags(tool, status.groups);
+  const auto problems = admin::find_problems(status);
   if (tool.format <= Format::kWide) {
-    print_status(tool, *status, problems);
+    print_status(tool, status, problems);
   } else {
-    json::value document = json::value_from(*status);
-    const auto [topics, partitions] = shown_counts(tool, *status);
+    json::value document = json::value_from(status);
+    const auto [topics, partitions] = shown_counts(tool, status);
     document.as_object()["topics"] = topics;
     document.as_object()["partitions"] = partitions;
     for (const char* list : {"problems", "warnings"}) {

@@ -109,11 +109,10 @@ int report_trace(const JavaException& e) {
 }
 
 std::expected<void, JavaException> ClientConfig::load(const std::string& path) {
-  auto properties = read_properties_file(path);
-  if (!properties) return std::unexpected(properties.error());
-  if (auto ok = resolve_variables(*properties); !ok)
-    return std::unexpected(config_exception(path + ": " + ok.error(), ""));
-  for (const auto& [key, value] : *properties) {
+  KZ_TRY(auto properties, read_properties_file(path));
+  if (auto ok = resolve_variables(properties); !ok)
+    return std::unexpected(config_exception(path + ": " + ok.error().text(), ""));
+  for (const auto& [key, value] : properties) {
     if (is_ascii(key)) values_[key] = value;  // check() would log the others, which may include a secret
   }
   return {};
@@ -134,7 +133,7 @@ std::expected<void, JavaException> ClientConfig::check() const {
       unconstrained.constraint = config::Constraint::none();
       const bool out_of_range = config::parse_config(unconstrained, value).has_value();
       return std::unexpected(
-          config_exception(parsed.error(), out_of_range ? "" : "allowed: " + config::config_allowed(k->key)));
+          config_exception(parsed.error().text(), out_of_range ? "" : "allowed: " + config::config_allowed(k->key)));
     }
     if (!k->key.implemented && !sasl::is_builtin_class(key, value))
       logger.warn("{}={} has no effect in kz", key, value);
@@ -147,15 +146,15 @@ std::expected<void, JavaException> ClientConfig::check() const {
         config_exception(std::string(java) + "=" + text(java) + ": Java classes cannot be loaded by kz",
                          "remove this key from the client configuration"));
   }
-  if (const auto secured = tls(); !secured) return std::unexpected(config_exception(secured.error()));
+  if (const auto secured = tls(); !secured) return std::unexpected(config_exception(secured.error().text()));
   const auto account = sasl();
-  if (!account) return std::unexpected(config_exception(account.error()));
+  if (!account) return std::unexpected(config_exception(account.error().text()));
   if (text("security.protocol") == "PLAINTEXT") hint_target().principal = "User:ANONYMOUS";
   if (*account) {
     const auto& login = (*account)->login.options;
     if ((*account)->kerberos) {
       const auto usable = net::check_kerberos_client(*sasl::kerberos_login(login));
-      if (!usable) return std::unexpected(config_exception(usable.error()));
+      if (!usable) return std::unexpected(config_exception(usable.error().text()));
     }
     if (login.contains("username") && !login.contains("tokenauth"))
       hint_target().principal = "User:" + login.at("username");
@@ -163,37 +162,34 @@ std::expected<void, JavaException> ClientConfig::check() const {
   return {};
 }
 
-std::expected<net::TlsConfig, std::string> ClientConfig::tls() const {
+Fallible<net::TlsConfig> ClientConfig::tls() const {
   if (!text("security.protocol").ends_with("SSL")) return net::TlsConfig{};
   KZ_RETURN_IF_ERROR(load_system_properties(Launcher::kKafkaTool));  // for the default trust store
   const auto settings = tls::read_kafka_settings("", [this](const std::string& key) -> std::optional<std::string> {
     return has(key) ? std::optional(text(key)) : std::nullopt;
   });
   if (!settings) return std::unexpected(settings.error());
-  auto context = net::TlsContext::make(*settings, net::TlsSide::kClient);
-  if (!context) return std::unexpected(context.error());
-  return net::TlsConfig{std::move(*context)};
+  KZ_TRY(auto context, net::TlsContext::make(*settings, net::TlsSide::kClient));
+  return net::TlsConfig{std::move(context)};
 }
 
-std::expected<std::optional<client::SaslAccount>, std::string> ClientConfig::sasl() const {
+Fallible<std::optional<client::SaslAccount>> ClientConfig::sasl() const {
   if (!text("security.protocol").starts_with("SASL")) return std::nullopt;
   KZ_TRY(const zk::SystemProperties system, load_system_properties(Launcher::kKafkaTool));
   const std::string mechanism = text("sasl.mechanism");
-  std::expected<client::SaslAccount, std::string> account;
+  Fallible<client::SaslAccount> account;
   if (has("sasl.jaas.config")) {
     account = client::sasl_account(mechanism, text("sasl.jaas.config"));
   } else {
-    const auto file = load_jaas_file(system);
-    if (!file) return std::unexpected(file.error());
-    const auto section = file->find("KafkaClient");
-    if (section == file->end() || section->second.empty()) {
+    KZ_TRY(const auto file, load_jaas_file(system));
+    const auto section = file.find("KafkaClient");
+    if (section == file.end() || section->second.empty()) {
       if (has("sasl.username")) {
-        return std::unexpected(
-            fmt::format("sasl.username and sasl.password are librdkafka's keys; write sasl.jaas.config={} required "
-                        "username=\"NAME\" password=\"PASSWORD\";",
-                        mechanism == "PLAIN" ? zk::kPlainLoginModule : zk::kScramLoginModule));
+        return failure("sasl.username and sasl.password are librdkafka's keys",
+                       fmt::format("write sasl.jaas.config={} required username=\"NAME\" password=\"PASSWORD\";",
+                                   mechanism == "PLAIN" ? zk::kPlainLoginModule : zk::kScramLoginModule));
       }
-      return std::unexpected(
+      return failure(
           "Could not find a 'KafkaClient' entry in the JAAS configuration: set sasl.jaas.config, or "
           "-Djava.security.auth.login.config=FILE in KAFKA_OPTS");
     }
@@ -203,9 +199,7 @@ std::expected<std::optional<client::SaslAccount>, std::string> ClientConfig::sas
   }
   if (!account) return std::unexpected(account.error());
   if (mechanism == "OAUTHBEARER") {
-    auto token = server::token_source(text("sasl.oauthbearer.token.endpoint.url"), account->login.options);
-    if (!token) return std::unexpected(token.error());
-    account->token = std::move(*token);
+    KZ_TRY(account->token, server::token_source(text("sasl.oauthbearer.token.endpoint.url"), account->login.options));
   } else if (mechanism == sasl::kGssapi) {
     KZ_TRY(const auto client, sasl::kafka_kerberos_client(account->login.options, text("sasl.kerberos.service.name")));
     account->kerberos = net::kerberos_initiator(client);

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/failure.h"
 #include "core/client/kafka_client.h"
 #include "core/client/sasl_login.h"
 #include "core/text/host_port.h"
@@ -29,6 +30,7 @@ enum class ToolErrc : uint8_t {
 };
 
 // A fatal error in the form of the exception that Apache's tool would throw.
+// Not a Failure, because the tools print Java's class name.
 struct JavaException {
   std::string exception;  // fully qualified class name; for display only
   std::string message;
@@ -78,14 +80,14 @@ class ClientConfig {
   // Parses bootstrap.servers and drops hosts that do not resolve. The error is a ConfigException without a cause.
   std::expected<std::vector<HostPort>, JavaException> bootstrap() const;
   // The TLS context for security.protocol=SSL or SASL_SSL; an empty (plaintext) configuration otherwise.
-  std::expected<net::TlsConfig, std::string> tls() const;
+  Fallible<net::TlsConfig> tls() const;
   // The settings that all three client kinds share.
   client::KafkaClientConfig client_config(std::vector<HostPort> bootstrap) const;
 
  private:
   std::string log_prefix() const;
   // The credentials for security.protocol=SASL_PLAINTEXT or SASL_SSL; nullopt otherwise.
-  std::expected<std::optional<client::SaslAccount>, std::string> sasl() const;
+  Fallible<std::optional<client::SaslAccount>> sasl() const;
 
   ClientKind kind_;
   std::map<std::string, std::string> values_;

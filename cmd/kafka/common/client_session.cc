@@ -49,11 +49,11 @@ std::expected<std::unique_ptr<AdminSession>, JavaException> AdminSession::open(c
   share_memory_among_threads();
   ClientConfig config(ClientKind::kAdmin);
   if (!config_file.empty()) {
-    if (auto loaded = config.load(config_file); !loaded) return std::unexpected(loaded.error());
+    KZ_RETURN_IF_ERROR(config.load(config_file));
   }
   config.set("bootstrap.servers", servers);
   config.set_default("client.id", "adminclient-1");
-  if (auto ok = config.check(); !ok) return std::unexpected(ok.error());
+  KZ_RETURN_IF_ERROR(config.check());
   auto bootstrap = config.bootstrap();
   if (!bootstrap) {
     const JavaException& cause = bootstrap.error();

@@ -30,7 +30,7 @@ std::vector<std::string> endpoints_of(const client::ZkConnectString::Host& serve
 net::TlsConfig tool_zookeeper_tls() {
   const auto system = load_system_properties(Launcher::kKafkaTool);
   const auto tls = system ? zk_client_tls(*system) : std::unexpected(system.error());
-  if (!tls) hint("querying ZooKeeper without TLS: " + tls.error());
+  if (!tls) hint("querying ZooKeeper without TLS: " + tls.error().text());
   return tls.value_or(net::TlsConfig{});
 }
 

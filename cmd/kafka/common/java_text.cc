@@ -28,9 +28,8 @@ std::expected<int32_t, ToolError> java_int(const std::string& text) {
 std::expected<std::vector<int32_t>, ToolError> java_ints(const std::string& text) {
   std::vector<int32_t> out;
   for (const std::string& part : java_split(text)) {
-    const auto value = java_int(part);
-    if (!value) return std::unexpected(value.error());
-    out.push_back(*value);
+    KZ_TRY(const auto value, java_int(part));
+    out.push_back(value);
   }
   return out;
 }

@@ -21,14 +21,14 @@ OptionRules& OptionRules::exclude(std::string_view used, const OptionNames& inva
 }
 
 OptionRules& OptionRules::reject_if(bool violated, std::string_view message) {
-  if (violated && ok()) problem_ = message;
+  if (violated && ok()) result_ = failure(std::string(message));
   return *this;
 }
 
-std::string invalid_servers(const std::string& servers) {
+Fallible<void> check_server_list(const std::string& servers) {
   const auto parsed = parse_bootstrap(servers);
   if (parsed.bad.empty() && !parsed.servers.empty()) return {};
-  return "Please provide valid host:port like host1:9091,host2:9092\n ";
+  return failure("Please provide valid host:port like host1:9091,host2:9092\n ");
 }
 
 Parsed with_command_config(Parsed parsed, const char* old_name) {

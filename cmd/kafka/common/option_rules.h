@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "cmd/cli/command.h"
+#include "core/base/failure.h"
 
 namespace kz::cmd {
 
@@ -22,17 +23,18 @@ class OptionRules {
   OptionRules& exclude(std::string_view used, const OptionNames& invalid);
   OptionRules& reject_if(bool violated, std::string_view message);
 
-  bool ok() const { return problem_.empty(); }
+  bool ok() const { return result_.has_value(); }
+  const Fallible<void>& result() const { return result_; }
   // The message for usage_and_die().
-  const std::string& problem() const { return problem_; }
+  std::string problem() const { return ok() ? "" : result_.error().text(); }
 
  private:
   const Parsed& parsed_;
-  std::string problem_;
+  Fallible<void> result_;
 };
 
-// Returns the message for usage_and_die(), or "" if every entry is host:port.
-std::string invalid_servers(const std::string& servers);
+// Checks that every entry is host:port.
+Fallible<void> check_server_list(const std::string& servers);
 
 // Copies the value of `old_name`, the tool's name for this option before Kafka 4, to --command-config.
 Parsed with_command_config(Parsed parsed, const char* old_name);

@@ -32,12 +32,12 @@ std::optional<std::string> read_proto_import(const std::string& file, const std:
   return std::nullopt;
 }
 
-schema::SchemaResult<std::unique_ptr<schema::Codec>> compile_schema_file(const std::string& path) {
+Fallible<std::unique_ptr<schema::Codec>> compile_schema_file(const std::string& path) {
   if (!path.ends_with(".avsc") && !path.ends_with(".proto") && !path.ends_with(".json")) {
-    return std::unexpected("expected a file that ends in .avsc, .proto or .json");
+    return failure("expected a file that ends in .avsc, .proto or .json");
   }
   const auto text = storage::posix_fs().read_file(path);
-  if (!text) return std::unexpected(error_text(text.error()));
+  if (!text) return failure(error_text(text.error()));
   if (path.ends_with(".avsc")) return schema::compile_avro(*text);
   if (path.ends_with(".proto")) {
     return schema::compile_protobuf(*text, [&](const std::string& name) { return read_proto_import(path, name); });
@@ -56,11 +56,10 @@ schema::RecordPart record_part(const admin::Record& record, const std::optional<
   return part;
 }
 
-schema::SchemaResult<void> encode_in_place(const schema::ChosenSchema& schema, const char* part,
-                                           std::optional<std::string>& data) {
+Fallible<void> encode_in_place(const schema::ChosenSchema& schema, const char* part, std::optional<std::string>& data) {
   if (schema.codec == nullptr || !data) return {};
   auto encoded = schema::encode_part(schema, *data);
-  if (!encoded) return std::unexpected(fmt::format("cannot encode the {}: {}", part, encoded.error()));
+  if (!encoded) return failure(fmt::format("cannot encode the {}", part), encoded.error());
   data = std::move(*encoded);
   return {};
 }
@@ -81,19 +80,19 @@ std::optional<schema::SchemaKey> registered_schema_key(std::string_view name, co
   return SchemaKey::version(std::string(version ? name.substr(0, at) : name), version.value_or(SchemaKey::kLatest));
 }
 
-schema::SchemaResult<schema::ChosenSchema> load_schema_file(const std::string& path) {
+Fallible<schema::ChosenSchema> load_schema_file(const std::string& path) {
   KZ_TRY(auto codec, compile_schema_file(path));
   return schema::ChosenSchema{std::move(codec)};
 }
 
-schema::SchemaResult<schema::ChosenSchema> with_message(schema::ChosenSchema chosen, const std::string& name) {
+Fallible<schema::ChosenSchema> with_message(schema::ChosenSchema chosen, const std::string& name) {
   if (name.empty()) return chosen;
   KZ_TRY(chosen.message, chosen.codec->find_message(name));
   return chosen;
 }
 
-schema::SchemaResult<void> encode_record(const schema::ChosenSchema& key_schema,
-                                         const schema::ChosenSchema& value_schema, admin::NewRecord& record) {
+Fallible<void> encode_record(const schema::ChosenSchema& key_schema, const schema::ChosenSchema& value_schema,
+                             admin::NewRecord& record) {
   // A reader would prefer the id in such a header to that in the new prefix.
   std::erase_if(record.headers, [&](const admin::RecordHeader& header) {
     return (key_schema.id != 0 && header.key == schema::kKeySchemaHeader) ||
@@ -133,12 +132,12 @@ std::optional<schema::DecodedRecord> RecordSchemas::decode(const admin::Record& 
   return decoded;
 }
 
-std::optional<schema::SchemaResult<schema::ChosenSchema>> RecordSchemas::choose(const schema::SchemaKey& key) {
+std::optional<Fallible<schema::ChosenSchema>> RecordSchemas::choose(const schema::SchemaKey& key) {
   const auto found = catalog_.lookup(key);
   missing_ = found ? std::nullopt : found.error().missing;
   if (missing_) return std::nullopt;
-  if (!found) return std::unexpected(found.error().message);
-  if (found->id <= 0) return std::unexpected("the registry did not tell the id of " + key.text());
+  if (!found) return failure(found.error().message);
+  if (found->id <= 0) return failure("the registry did not tell the id of " + key.text());
   return schema::ChosenSchema{.codec = found->codec, .id = found->id};
 }
 

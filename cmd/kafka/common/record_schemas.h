@@ -9,6 +9,7 @@
 
 #include "cmd/kafka/common/schema_store.h"
 #include "core/admin/browse/record.h"
+#include "core/base/failure.h"
 #include "core/record_schema/record_codec.h"
 
 namespace kz::cmd {
@@ -18,18 +19,18 @@ inline constexpr const char* kRegisteredSchemaForms = "latest, id:ID or subject:
 // Returns nullopt unless `name` has one of these forms. "latest" is that of `default_subject`.
 std::optional<schema::SchemaKey> registered_schema_key(std::string_view name, const std::string& default_subject);
 // Reads and compiles a .avsc, .proto or .json file. Blocks.
-schema::SchemaResult<schema::ChosenSchema> load_schema_file(const std::string& path);
+Fallible<schema::ChosenSchema> load_schema_file(const std::string& path);
 // Chooses a Protobuf message by its name, unless that is empty.
-schema::SchemaResult<schema::ChosenSchema> with_message(schema::ChosenSchema chosen, const std::string& name);
+Fallible<schema::ChosenSchema> with_message(schema::ChosenSchema chosen, const std::string& name);
 // Replaces the JSON of the key and of the value with its encoding, except where the codec or the data is null.
-schema::SchemaResult<void> encode_record(const schema::ChosenSchema& key_schema,
-                                         const schema::ChosenSchema& value_schema, admin::NewRecord& record);
+Fallible<void> encode_record(const schema::ChosenSchema& key_schema, const schema::ChosenSchema& value_schema,
+                             admin::NewRecord& record);
 
 class RecordSchemas {
  public:
   // A part that cannot be decoded has an error in the result. All schemas are fetched again after 30 seconds.
   std::optional<schema::DecodedRecord> decode(const admin::Record& record);
-  std::optional<schema::SchemaResult<schema::ChosenSchema>> choose(const schema::SchemaKey& key);
+  std::optional<Fallible<schema::ChosenSchema>> choose(const schema::SchemaKey& key);
   // Fetches the schema that the last call lacked, if any. A failure shows in the result of the repeated call.
   Task<void> fetch(SchemaStore& store);
   // Why a schema that may exist was not fetched, or "".

@@ -11,7 +11,7 @@
 namespace kz::cmd {
 namespace {
 
-std::expected<net::TlsConfig, std::string> registry_tls(const ClientConfig& config) {
+Fallible<net::TlsConfig> registry_tls(const ClientConfig& config) {
   const std::string prefix = "schema.registry.";
   const auto lookup = [&](const std::string& key) {
     return config.has(prefix + key) ? std::optional(ClientConfig(config).take(prefix + key)) : std::nullopt;
@@ -39,21 +39,20 @@ std::string take_user_info(std::string& url) {
 
 }  // namespace
 
-std::expected<std::vector<SchemaRegistry>, std::string> SchemaRegistry::configure(ClientConfig config,
-                                                                                  std::string urls) {
+Fallible<std::vector<SchemaRegistry>> SchemaRegistry::configure(ClientConfig config, std::string urls) {
   if (urls.empty()) urls = config.take("schema.registry.url");
   const std::string source = take_auth_key(config, "basic.auth.credentials.source");
   const std::string configured_user = take_auth_key(config, "basic.auth.user.info");
   if (!urls.empty() && !source.empty() && source != "USER_INFO" && source != "URL") {
-    return std::unexpected("basic.auth.credentials.source=" + source + " is not supported; use USER_INFO or URL");
+    return failure("basic.auth.credentials.source=" + source + " is not supported", "use USER_INFO or URL");
   }
   const std::string bearer = take_auth_key(config, "bearer.auth.credentials.source");
   const std::string token = take_auth_key(config, "bearer.auth.token");
   if (!urls.empty() && !bearer.empty() && (bearer != "STATIC_TOKEN" || token.empty())) {
-    return std::unexpected("bearer.auth.credentials.source=" + bearer +
-                           " is not supported; use STATIC_TOKEN with bearer.auth.token");
+    return failure("bearer.auth.credentials.source=" + bearer + " is not supported",
+                   "use STATIC_TOKEN with bearer.auth.token");
   }
-  if (token.find_first_of("\r\n") != std::string::npos) return std::unexpected("bearer.auth.token must be one line");
+  if (token.find_first_of("\r\n") != std::string::npos) return failure("bearer.auth.token must be one line");
   std::vector<SchemaRegistry> registries;
   for (std::string url : comma_list(urls)) {
     std::string user = take_user_info(url);
@@ -62,10 +61,9 @@ std::expected<std::vector<SchemaRegistry>, std::string> SchemaRegistry::configur
     const auto parsed = net::HttpUrl::parse(url);
     // A comma in a password has split it, so this may be a part of the password.
     if (!parsed && urls.contains('@') && urls.contains(','))
-      return std::unexpected("invalid list of Schema Registry URLs; write a comma in a password as %2C");
+      return failure("invalid list of Schema Registry URLs", "write a comma in a password as %2C");
     if (!parsed)
-      return std::unexpected("invalid Schema Registry URL '" + url +
-                             "': expected http://HOST:PORT or https://HOST:PORT");
+      return failure("invalid Schema Registry URL '" + url + "': expected http://HOST:PORT or https://HOST:PORT");
     SchemaRegistry& registry = registries.emplace_back();
     registry.name_ = url;
     registry.base_.url = *parsed;
@@ -84,19 +82,16 @@ net::HttpClient::Request SchemaRegistry::request(const std::string& path) const 
   return request;
 }
 
-bool SchemaRegistry::is_not_found(const std::string& error) { return error == net::http_status_error(404); }
-
-bool SchemaRegistry::is_outage(const std::string& error) {
-  const auto is_status = [&](unsigned status) { return error == net::http_status_error(status); };
-  return !net::is_response_error(error) || std::ranges::any_of(std::array{401U, 502U, 503U, 504U}, is_status);
+bool SchemaRegistry::is_outage(const Failure& error) {
+  return !net::is_response_error(error) || error.code == Errc::kUnauthenticated || error.code == Errc::kUnavailable;
 }
 
-std::string SchemaRegistry::failure_text(const std::string& error) const {
-  if (is_not_found(error)) return "not found at " + name_;
-  const bool denied = error == net::http_status_error(401) || error == net::http_status_error(403);
+std::string SchemaRegistry::failure_text(const Failure& error) const {
+  if (error.code == Errc::kNotFound) return "not found at " + name_;
+  const bool denied = error.code == Errc::kUnauthenticated || error.code == Errc::kPermission;
   const char* key =
       base_.authorization.starts_with("Bearer") ? "bearer.auth.token" : "basic.auth.user.info=USER:PASSWORD";
-  return name_ + ": " + error + (denied ? std::string("; check the client property ") + key : "");
+  return name_ + ": " + error.text() + (denied ? std::string("; check the client property ") + key : "");
 }
 
 }  // namespace kz::cmd

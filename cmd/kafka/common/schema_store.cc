@@ -5,6 +5,7 @@
 
 #include "core/admin/browse/record_scan.h"
 #include "core/admin/browse/topic_offsets.h"
+#include "core/base/failure.h"
 #include "core/record_schema/exact_json.h"
 #include "core/text/byte_size.h"
 #include "core/text/join.h"
@@ -42,13 +43,13 @@ Task<Fetched<std::string>> SchemaStore::request(std::string path) {
   auto kind = SchemaFailure::Kind::kOutage;
   for (size_t tried = 0, first = preferred_; tried < registries.size(); ++tried) {
     const size_t index = (first + tried) % registries.size();
-    Future<std::expected<std::string, std::string>> response;
+    Future<Fallible<std::string>> response;
     net::HttpClient::Request get = registries[index].request(path);
     get.timeout = options_.timeout;
     get.body_max = kRegistryResponseBytesMax;
     const net::HttpClient http(reactor_, std::move(get), response.callback());
     auto body = co_await response;
-    if (body || SchemaRegistry::is_not_found(body.error())) {
+    if (body || body.error().code == Errc::kNotFound) {
       preferred_ = index;
       if (body) co_return std::move(*body);
       co_return schema_failure(registries[index].failure_text(body.error()));
@@ -144,7 +145,7 @@ Task<Fetched<schema::RegisteredSchema>> SchemaStore::fetch(schema::SchemaKey key
   }
   KZ_CO_TRY(const std::string body, co_await request(key.registry_path()));
   auto parsed = schema::RegisteredSchema::from_response(key, body);
-  if (!parsed) co_return schema_failure(std::move(parsed.error()));
+  if (!parsed) co_return schema_failure(parsed.error().text());
   if (known_->bytes > kKnownBytesMax) known_ = std::make_shared<Known>();
   if (known_->catalog.find(key) == nullptr) known_->bytes += parsed->bytes();
   known_->catalog.add(key, *parsed);
@@ -159,9 +160,8 @@ Task<Fetched<std::vector<std::string>>> SchemaStore::subjects() {
     co_return std::move(names);
   }
   KZ_CO_TRY(const std::string body, co_await request("/subjects"));
-  const auto items = parse_list(body);
-  if (!items) co_return std::unexpected(items.error());
-  for (const schema::Json& item : *items) names.push_back(item.text);
+  KZ_CO_TRY(const auto items, parse_list(body));
+  for (const schema::Json& item : items) names.push_back(item.text);
   std::ranges::sort(names);
   co_return std::move(names);
 }
@@ -176,9 +176,8 @@ Task<Fetched<std::vector<int32_t>>> SchemaStore::versions(std::string subject) {
     co_return std::move(numbers);
   }
   KZ_CO_TRY(const std::string body, co_await request("/subjects/" + url_encode(subject) + "/versions"));
-  const auto items = parse_list(body);
-  if (!items) co_return std::unexpected(items.error());
-  for (const schema::Json& item : *items) {
+  KZ_CO_TRY(const auto items, parse_list(body));
+  for (const schema::Json& item : items) {
     if (const auto number = parse_integer_in<int32_t>(item.text, 1)) numbers.push_back(*number);
   }
   if (numbers.empty()) co_return schema_failure("the registry lists no version");

@@ -16,6 +16,7 @@
 
 namespace kz::cmd {
 
+// Not a Failure, because callers cache or retry a lookup depending on its kind.
 struct SchemaFailure {
   enum class Kind : uint8_t {
     kSchema,    // this schema or subject is unknown or invalid

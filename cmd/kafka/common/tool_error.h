@@ -10,6 +10,7 @@
 
 namespace kz::cmd {
 
+// Not a Failure, because the tools print Java's class names and traces, and branch on the admin error.
 struct ToolError {
   ToolErrc code = ToolErrc::kOther;  // of the outermost exception
   std::string exception;             // fully qualified class name, or empty if Apache's tool prints none

@@ -100,9 +100,8 @@ std::expected<UserJson, ToolError> UserJson::parse(std::string name, std::string
 }
 
 std::expected<UserJson, ToolError> UserJson::read(const std::string& path, ToolError not_json) {
-  auto text = read_user_file(path);
-  if (!text) return std::unexpected(text.error());
-  return parse(path, std::move(*text), std::move(not_json));
+  KZ_TRY(auto text, read_user_file(path));
+  return parse(path, std::move(text), std::move(not_json));
 }
 
 UserJson::Value UserJson::root() const { return {*this, *root_}; }

@@ -42,12 +42,13 @@ std::expected<std::unique_ptr<Znodes>, ToolError> Znodes::open(const std::string
   const auto login = system ? zk_client_login(*system) : std::unexpected(system.error());
   // Do not continue without the login: the tool would create world-writable znodes.
   if (!login)
-    return std::unexpected(ToolError("java.lang.SecurityException", login.error(), "see the -D options in KAFKA_OPTS"));
+    return std::unexpected(
+        ToolError("java.lang.SecurityException", login.error().text(), "see the -D options in KAFKA_OPTS"));
   overrides.merge(*system);
   auto tls = zk_client_tls(overrides);
   if (!tls) {
-    return std::unexpected(ToolError("org.apache.zookeeper.common.X509Exception$SSLContextException", tls.error(),
-                                     "see the TLS settings for ZooKeeper in KAFKA_OPTS"));
+    return std::unexpected(ToolError("org.apache.zookeeper.common.X509Exception$SSLContextException",
+                                     tls.error().text(), "see the TLS settings for ZooKeeper in KAFKA_OPTS"));
   }
   client::ZkClientConfig config;
   config.connect = connect;

@@ -8,6 +8,7 @@
 #include "cmd/kafka/common/tool.h"
 #include "cmd/process/logging.h"
 #include "core/admin/configs.h"
+#include "core/base/failure.h"
 #include "core/kafka/config_resource.h"
 #include "core/kafka/uuid.h"
 #include "core/text/join.h"
@@ -73,10 +74,9 @@ std::expected<int, ToolError> describe_metrics(Tool& tool) {
   static constexpr Column kColumns[] = {{"name"}, {"key"}, {"value"}};
   Rows rows(tool.format, kColumns);
   for (const auto& name : names) {
-    const auto values = metrics_configs(tool.session, name);
-    if (!values) return std::unexpected(values.error());
+    KZ_TRY(const auto values, metrics_configs(tool.session, name));
     if (tool.format == Format::kClassic) tool.out.line("Client metrics configs for " + name + " are:");
-    for (const auto& [key, value] : *values) {
+    for (const auto& [key, value] : values) {
       if (tool.format == Format::kClassic) {
         tool.out.line("  " + key + "=" + value);
       } else {
@@ -107,9 +107,8 @@ std::expected<int, ToolError> change_metrics(Tool& tool) {
   std::string name = o.get("name");
   admin::ConfigChanges changes;
   if (remove) {
-    const auto current = metrics_configs(tool.session, name);
-    if (!current) return std::unexpected(current.error());
-    for (const auto& [key, value] : *current) changes.emplace_back(key, std::nullopt);
+    KZ_TRY(const auto current, metrics_configs(tool.session, name));
+    for (const auto& [key, value] : current) changes.emplace_back(key, std::nullopt);
   } else {
     if (o.has("generate-name")) {
       Rng rng(random_seed());
@@ -132,19 +131,19 @@ std::expected<int, ToolError> change_metrics(Tool& tool) {
   return 0;
 }
 
-std::string metrics_usage_problem(const Parsed& p) {
+Fallible<void> check_metrics_usage(const Parsed& p) {
   OptionRules rules(p);
   rules.reject_if(only_one(p, {"alter", "delete", "describe", "list"}).empty(),
                   "Command must include exactly one action: --alter, --delete, --describe or --list.");
   for (const char* action : {"delete", "describe"}) {
     rules.exclude(action, {"generate-name", "interval", "match", "metrics"});
   }
-  return rules.exclude("list", {"name", "generate-name", "interval", "match", "metrics"}).problem();
+  return rules.exclude("list", {"name", "generate-name", "interval", "match", "metrics"}).result();
 }
 
 int run_client_metrics(const Invocation& invocation, const Parsed& parsed) {
   start_tool_logging();
-  if (std::string problem = metrics_usage_problem(parsed); !problem.empty()) return usage_and_die(invocation, problem);
+  if (const auto valid = check_metrics_usage(parsed); !valid) return usage_and_die(invocation, valid.error().text());
   std::string problem;
   if (!parsed.has("bootstrap-server")) problem = "--bootstrap-server must be specified.";
   if (parsed.has("alter") && parsed.has("name") == parsed.has("generate-name")) {

@@ -9,6 +9,7 @@
 #include "cmd/kafka/configs/stored_secrets.h"
 #include "core/admin/credentials.h"
 #include "core/admin/quotas.h"
+#include "core/base/failure.h"
 #include "core/sasl/scram.h"
 #include "core/text/join.h"
 #include "core/text/number.h"
@@ -135,8 +136,8 @@ Done alter_scram(Tool& tool, const ConfigRequest& r) {
   return or_execution_exception(tool.session.run(admin::alter_scram_credentials, std::move(options)));
 }
 
-// Returns Apache's error message if the keys are not valid for the entity type, or else "".
-std::string client_config_problem(const ConfigRequest& r) {
+// Fails with Apache's message if the keys are not valid for the entity type.
+Fallible<void> check_client_config(const ConfigRequest& r) {
   std::vector<std::string> added, removed;  // the invalid keys
   bool scram = false, quota = false;
   const bool user = r.type() == "users" && r.types.size() == 1;
@@ -151,22 +152,25 @@ std::string client_config_problem(const ConfigRequest& r) {
   for (const auto& key : r.remove) classify(key, removed);
   if (r.type() == "ips") {
     added.insert(added.end(), removed.begin(), removed.end());
-    return added.empty() ? ""
-                         : "Only connection quota configs can be added for 'ips' using --bootstrap-server. Unexpected "
-                           "config names: " +
-                               join(added, ",");
+    if (added.empty()) return {};
+    return failure(
+        "Only connection quota configs can be added for 'ips' using --bootstrap-server. Unexpected "
+        "config names: " +
+        join(added, ","));
   }
   const std::string prefix = user ? "Only quota and SCRAM credential configs can be " : "Only quota configs can be ";
   const std::string suffix =
       std::string(" for '") + (user ? "users" : "clients") + "' using --bootstrap-server. Unexpected config names: ";
-  if (!added.empty()) return prefix + "added" + suffix + "Set(" + join(added, ", ") + ")";
-  if (!removed.empty()) return prefix + "deleted" + suffix + "ArrayBuffer(" + join(removed, ", ") + ")";
+  if (!added.empty()) return failure(prefix + "added" + suffix + "Set(" + join(added, ", ") + ")");
+  if (!removed.empty()) return failure(prefix + "deleted" + suffix + "ArrayBuffer(" + join(removed, ", ") + ")");
   if (scram && r.name().empty()) {
-    return "The use of --entity-default or --user-defaults is not allowed with User SCRAM Credentials using "
-           "--bootstrap-server.";
+    return failure(
+        "The use of --entity-default or --user-defaults is not allowed with User SCRAM Credentials using "
+        "--bootstrap-server.");
   }
   if (scram && quota) {
-    return "Cannot alter both quota and SCRAM credential configs simultaneously for 'users' using --bootstrap-server.";
+    return failure(
+        "Cannot alter both quota and SCRAM credential configs simultaneously for 'users' using --bootstrap-server.");
   }
   return {};
 }
@@ -200,9 +204,7 @@ std::expected<int, ToolError> describe_client_configs(Tool& tool, const ConfigRe
 }
 
 std::expected<int, ToolError> alter_client_configs(Tool& tool, const ConfigRequest& r) {
-  if (std::string problem = client_config_problem(r); !problem.empty()) {
-    return std::unexpected(illegal_argument(std::move(problem)));
-  }
+  if (const auto valid = check_client_config(r); !valid) return std::unexpected(illegal_argument(valid.error().text()));
   const bool scram =
       std::any_of(r.add.begin(), r.add.end(), [](const auto& c) { return is_scram_mechanism(c.first); }) ||
       std::any_of(r.remove.begin(), r.remove.end(), is_scram_mechanism);

@@ -5,6 +5,7 @@
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/properties_file.h"
 #include "cmd/kafka/configs/configs.h"
+#include "core/base/failure.h"
 #include "core/config/config_table.h"
 #include "core/sasl/scram.h"
 #include "core/text/join.h"
@@ -131,67 +132,69 @@ std::vector<std::string> split_outside_brackets(const std::string& text, char se
   return parts;
 }
 
-// Runs the checks of Apache's checkArgs() in the same order. Returns the first error message, or "".
-std::string config_request_problem(const Parsed& p, const ConfigRequest& r) {
+// Runs the checks of Apache's checkArgs() in the same order.
+Fallible<void> check_config_request(const Parsed& p, const ConfigRequest& r) {
   const auto has = [&](const char* name) { return p.has(name); };
   const bool zookeeper = has("zookeeper") && !has("bootstrap-server");
   const std::vector<std::string> repeated = duplicates(r.types);
-  if (!repeated.empty()) return "Duplicate entity type(s) specified: " + join(repeated, ",");
+  if (!repeated.empty()) return failure("Duplicate entity type(s) specified: " + join(repeated, ","));
   const auto& allowed = zookeeper ? kZooKeeperTypes : kBrokerTypes;
   for (const auto& type : r.types) {
     if (!in(allowed, type) && (zookeeper || !in(kNewerTypes, type))) {
-      return "Invalid entity type " + type + ", the entity type must be one of " + join(allowed, ", ") + " with the " +
-             (zookeeper ? "--zookeeper" : "--bootstrap-server") + " argument";
+      return failure("Invalid entity type " + type + ", the entity type must be one of " + join(allowed, ", ") +
+                     " with the " + (zookeeper ? "--zookeeper" : "--bootstrap-server") + " argument");
     }
   }
-  if (r.types.empty()) return "At least one entity type must be specified";
+  if (r.types.empty()) return failure("At least one entity type must be specified");
   const std::set<std::string> types(r.types.begin(), r.types.end());
   if (types.size() > 1 && types != std::set<std::string>{"users", "clients"}) {
-    return "Only 'users' and 'clients' entity types may be specified together";
+    return failure("Only 'users' and 'clients' entity types may be specified together");
   }
   const auto given = [&](const EntityFlag& flag) { return has(flag.option); };
   const bool flags = std::any_of(std::begin(kNameFlags), std::end(kNameFlags), given) ||
                      std::any_of(std::begin(kDefaultFlags), std::end(kDefaultFlags), given);
   if (flags && (has("entity-name") || has("entity-type") || has("entity-default"))) {
-    return "--entity-{type,name,default} should not be used in conjunction with specific entity flags";
+    return failure("--entity-{type,name,default} should not be used in conjunction with specific entity flags");
   }
   const bool named = std::any_of(r.names.begin(), r.names.end(), [](const auto& n) { return !n.empty(); });
   if (!has("bootstrap-server") && !has("zookeeper")) {
-    return "One of the required --bootstrap-server or --zookeeper arguments must be specified";
+    return failure("One of the required --bootstrap-server or --zookeeper arguments must be specified");
   }
   if (has("bootstrap-server") && has("zookeeper"))
-    return "Only one of --bootstrap-server or --zookeeper must be specified";
-  if (has("all") && has("zookeeper")) return "--bootstrap-server must be specified for --all";
+    return failure("Only one of --bootstrap-server or --zookeeper must be specified");
+  if (has("all") && has("zookeeper")) return failure("--bootstrap-server must be specified for --all");
   if (has("zk-tls-config-file") && has("bootstrap-server")) {
-    return "--bootstrap-server doesn't support --zk-tls-config-file option. If you intend the command to communicate "
-           "directly with ZooKeeper, please use the option --zookeeper instead of --bootstrap-server. Otherwise, "
-           "remove the --zk-tls-config-file option.";
+    return failure(
+        "--bootstrap-server doesn't support --zk-tls-config-file option. If you intend the command to communicate "
+        "directly with ZooKeeper, please use the option --zookeeper instead of --bootstrap-server. Otherwise, "
+        "remove the --zk-tls-config-file option.");
   }
   if (named && (types.contains("brokers") || types.contains("broker-loggers")) && !java_int(r.name())) {
-    return "The entity name for " + r.type() + " must be a valid integer broker id, but it is: " + r.name();
+    return failure("The entity name for " + r.type() + " must be a valid integer broker id, but it is: " + r.name());
   }
   if (named && types.contains("ips") && !net::resolve(r.name(), 0)) {
-    return "The entity name for ips must be a valid IP or resolvable host, but it is: " + r.name();
+    return failure("The entity name for ips must be a valid IP or resolvable host, but it is: " + r.name());
   }
   const std::string all_types = join(r.types, ",");
   if (has("describe") && types.contains("broker-loggers") && !named) {
-    return "an entity name must be specified with --describe of " + all_types;
+    return failure("an entity name must be specified with --describe of " + all_types);
   }
   if (!has("alter")) return {};
   const bool has_default =
       types.contains("users") || types.contains("clients") || types.contains("brokers") || types.contains("ips");
   if (r.names.empty() && has_default) {
-    return "an entity-name or default entity must be specified with --alter of users, clients, brokers or ips";
+    return failure("an entity-name or default entity must be specified with --alter of users, clients, brokers or ips");
   }
-  if (!named && !has_default) return "an entity name must be specified with --alter of " + all_types;
+  if (!named && !has_default) return failure("an entity name must be specified with --alter of " + all_types);
   if (has("add-config") && has("add-config-file"))
-    return "Only one of --add-config or --add-config-file must be specified";
+    return failure("Only one of --add-config or --add-config-file must be specified");
   if (!has("add-config") && !has("add-config-file") && !has("delete-config")) {
-    return "At least one of --add-config, --add-config-file, or --delete-config must be specified with --alter";
+    return failure(
+        "At least one of --add-config, --add-config-file, or --delete-config must be specified with --alter");
   }
   if (r.types.size() != r.names.size()) {
-    return zookeeper ? "--entity-name or --entity-default must be specified with each --entity-type for --alter"
-                     : "An entity name must be specified for every entity type";
+    return failure(zookeeper ? "--entity-name or --entity-default must be specified with each --entity-type for --alter"
+                             : "An entity name must be specified for every entity type");
   }
   return {};
 }
@@ -230,8 +233,8 @@ std::expected<ConfigRequest, ToolError> read_config_request(const Parsed& p, con
     r.types.emplace_back(type);
     r.names.emplace_back();
   }
-  if (std::string problem = config_request_problem(p, r); !problem.empty()) {
-    return std::unexpected(illegal_argument(std::move(problem)));
+  if (const auto valid = check_config_request(p, r); !valid) {
+    return std::unexpected(illegal_argument(valid.error().text()));
   }
   if (p.has("add-config-file")) {
     auto file = read_properties_file(p.get("add-config-file"));
@@ -239,9 +242,7 @@ std::expected<ConfigRequest, ToolError> read_config_request(const Parsed& p, con
     r.add = std::move(*file);
   }
   if (p.has("add-config")) {
-    auto added = read_added_configs(p.get("add-config"));
-    if (!added) return std::unexpected(added.error());
-    r.add = std::move(*added);
+    KZ_TRY(r.add, read_added_configs(p.get("add-config")));
   }
   if (const auto version = r.add.find("message.format.version"); version != r.add.end()) {
     out.line("WARNING: The configuration message.format.version=" + version->second +

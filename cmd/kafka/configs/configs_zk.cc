@@ -109,8 +109,7 @@ class ZkConfigs {
 
   Done alter(bool dry_run) {
     const ZkEntities entity = entities_of(r_);
-    auto added = stored_form(entity);
-    if (!added) return std::unexpected(added.error());
+    KZ_TRY(auto added, stored_form(entity));
     KZ_TRY(const config::ConfigMap stored, zk_.config(entity.root.type, entity.path()));
     config::ConfigMap configs = stored;
     const std::string planned = planned_changes(r_, configs);
@@ -118,7 +117,7 @@ class ZkConfigs {
     std::copy_if(r_.remove.begin(), r_.remove.end(), std::back_inserter(unknown),
                  [&](const auto& key) { return !configs.contains(key); });
     if (!unknown.empty()) return std::unexpected(invalid_configuration("Invalid config(s): " + join(unknown, ",")));
-    for (auto& [key, value] : *added) configs[key] = std::move(value);
+    for (auto& [key, value] : added) configs[key] = std::move(value);
     for (const auto& key : r_.remove) configs.erase(key);
     if (entity.root.type == "topics") {
       KZ_TRY(const auto topic, zk_.topic(r_.name()));
@@ -132,7 +131,7 @@ class ZkConfigs {
       context_.print_notice("Would " + planned + ".");
       return {};
     }
-    if (Done done = zk_.change_config(entity.root.type, entity.path(), configs); !done) return done;
+    KZ_RETURN_IF_ERROR(zk_.change_config(entity.root.type, entity.path(), configs));
     context_.print_notice("Completed updating config for entity: " + entity.text() + ".");
     return {};
   }
@@ -163,13 +162,12 @@ class ZkConfigs {
     if (entity.root.type == "topics") return out;
     for (auto& [key, value] : out) {
       if (entity.root.type == "users" && !entity.child && is_scram_mechanism(key)) {
-        const auto password = read_scram_password(key, value);
-        if (!password) return std::unexpected(password.error());
+        KZ_TRY(const auto password, read_scram_password(key, value));
         const sasl::ScramMechanism mechanism = *sasl::scram_mechanism(key);
         const std::string salt = scram_salt();
-        const std::string salted = sasl::salted_password(mechanism, password->password, salt, password->iterations);
+        const std::string salted = sasl::salted_password(mechanism, password.password, salt, password.iterations);
         value =
-            sasl::encode_scram_credential(sasl::make_scram_credential(mechanism, salted, salt, password->iterations));
+            sasl::encode_scram_credential(sasl::make_scram_credential(mechanism, salted, salt, password.iterations));
       } else if (!is_client_quota(key)) {
         return std::unexpected(
             illegal_argument("requirement failed: Unknown Dynamic Configuration: HashSet(" + key + ")."));
@@ -191,7 +189,7 @@ class ZkConfigs {
     config::ConfigMap out, encoder;
     for (const auto& [key, value] : r_.add) (key.starts_with("password.encoder.") ? encoder : out)[key] = value;
     if (auto valid = config::BrokerConfigs::validate_dynamic(out, !r_.name().empty()); !valid) {
-      return std::unexpected(ToolError("org.apache.kafka.common.config.ConfigException", valid.error()));
+      return std::unexpected(ToolError("org.apache.kafka.common.config.ConfigException", valid.error().text()));
     }
     for (auto& [key, value] : out) {
       if (!config::password_key(key)) continue;
@@ -201,9 +199,7 @@ class ZkConfigs {
             "). Other password encoder configs like cipher algorithm and iterations may also be specified to override "
             "the default encoding parameters. Password encoder configs will not be persisted in ZooKeeper."));
       }
-      auto encrypted = encrypted_password(value, encoder);
-      if (!encrypted) return std::unexpected(encrypted.error());
-      value = std::move(*encrypted);
+      KZ_TRY(value, encrypted_password(value, encoder));
     }
     return out;
   }
@@ -227,12 +223,11 @@ std::expected<int, ToolError> configs_in_zookeeper(CommandContext& context, cons
   ZkProperties tls;
   if (parsed.has("zk-tls-config-file")) {
     if (auto added = add_kafka_tls_file(parsed.get("zk-tls-config-file"), tls); !added) {
-      return std::unexpected(illegal_argument(added.error()));
+      return std::unexpected(illegal_argument(added.error().text()));
     }
   }
-  auto znodes = open_cluster_znodes(parsed.get("zookeeper"), std::move(tls));
-  if (!znodes) return std::unexpected(znodes.error());
-  ZkConfigs configs(**znodes, request, context);
+  KZ_TRY(auto znodes, open_cluster_znodes(parsed.get("zookeeper"), std::move(tls)));
+  ZkConfigs configs(*znodes, request, context);
   const Done done = parsed.has("alter") ? configs.alter(parsed.has("dry-run")) : configs.describe();
   if (!done) return std::unexpected(done.error());
   return 0;

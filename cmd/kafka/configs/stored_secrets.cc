@@ -55,7 +55,7 @@ std::expected<std::string, ToolError> encrypted_password(const std::string& pass
   encoding.key_bits = *key_bits;
   encoding.iterations = *iterations;
   const auto encoder = broker::PasswordEncoder::make(settings.at("password.encoder.secret"), encoding);
-  if (!encoder) return std::unexpected(illegal_argument(encoder.error()));
+  if (!encoder) return std::unexpected(illegal_argument(encoder.error().text()));
   return encoder->encode(password, server::random_bytes);
 }
 

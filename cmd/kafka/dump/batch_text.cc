@@ -114,18 +114,17 @@ std::expected<Bytes, JavaException> BatchText::body(const kafka::BatchView& batc
 
 std::expected<void, JavaException> BatchText::add_records(const kafka::BatchView& batch) {
   if (batch.count() == 0) return {};
-  const auto unpacked = body(batch);
-  if (!unpacked) return std::unexpected(unpacked.error());
+  KZ_TRY(const auto unpacked, body(batch));
   // Apache's tool decodes a whole compressed batch before it prints any record, so an error discards the lines.
   const size_t before = out_.size();
   const std::string_view time = time_type(batch.log_append_time());
   const bool contents = options_.contents && !batch.control();
-  kafka::RecordIterator records(batch, *unpacked);
+  kafka::RecordIterator records(batch, unpacked);
   kafka::RecordView r;
   while (records.next(r)) {
     offsets_.add(r.offset);
     if (options_.json) {
-      if (auto ok = add_json(r, batch.control()); !ok) return ok;
+      KZ_RETURN_IF_ERROR(add_json(r, batch.control()));
       continue;
     }
     if (options_.record_lines) {
@@ -143,21 +142,18 @@ std::expected<void, JavaException> BatchText::add_records(const kafka::BatchView
       }
       out_.put("]");
       if (batch.control()) {
-        if (auto ok = add_control(r); !ok) return ok;
+        KZ_RETURN_IF_ERROR(add_control(r));
       }
     }
     if (contents) {
-      if (auto ok = add_contents({r.offset, r.has_key ? std::optional(r.key) : std::nullopt,
-                                  r.has_value ? std::optional(r.value) : std::nullopt});
-          !ok) {
-        return ok;
-      }
+      KZ_RETURN_IF_ERROR(add_contents({r.offset, r.has_key ? std::optional(r.key) : std::nullopt,
+                                       r.has_value ? std::optional(r.value) : std::nullopt}));
     }
     out_.put("\n");
   }
   if (const Status ok = records.status(); !ok) {
     if (batch.codec() != kafka::Codec::kNone) out_.truncate(before);
-    return invalid_records(batch, *unpacked, records.problem(), ok.error().detail);
+    return invalid_records(batch, unpacked, records.problem(), ok.error().detail);
   }
   return {};
 }
@@ -204,10 +200,9 @@ std::expected<void, JavaException> BatchText::add_control(const kafka::RecordVie
 }
 
 std::expected<void, JavaException> BatchText::add_contents(const RecordParts& parts) {
-  const auto shown = decoder_->show(parts);
-  if (!shown) return std::unexpected(shown.error());
-  if (shown->key) out_.put(options_.record_lines ? " key: " : "| key: ", *shown->key);
-  if (shown->payload) out_.put(" payload: ", *shown->payload);
+  KZ_TRY(const auto shown, decoder_->show(parts));
+  if (shown.key) out_.put(options_.record_lines ? " key: " : "| key: ", *shown.key);
+  if (shown.payload) out_.put(" payload: ", *shown.payload);
   return {};
 }
 
@@ -316,10 +311,9 @@ std::expected<void, JavaException> BatchText::add_json_record(const RecordParts&
                                                               std::string_view more) {
   json_.clear();
   if (options_.contents) {
-    const auto shown = decoder_->show(parts);
-    if (!shown) return std::unexpected(shown.error());
-    json_field(json_, "key", shown->key);
-    json_field(json_, "value", shown->payload);
+    KZ_TRY(const auto shown, decoder_->show(parts));
+    json_field(json_, "key", shown.key);
+    json_field(json_, "value", shown.payload);
   }
   out_.put("{\"kind\":\"record\",\"offset\":", parts.offset, ",\"timestamp\":", timestamp,
            ",\"key_size\":", parts.key ? static_cast<int64_t>(parts.key->size()) : -1,

@@ -95,7 +95,7 @@ std::unexpected<JavaException> io_exception(const std::string& file, const Error
 
 std::expected<void, JavaException> dump_txn_index(storage::FileSystem& fs, const std::string& file,
                                                   const DumpOptions& options, const TextSink& out) {
-  if (auto base = base_offset_of(file); !base) return std::unexpected(base.error());
+  KZ_RETURN_IF_ERROR(base_offset_of(file));
   const auto text = fs.read_file(file);
   if (!text && text.error().code == Errc::kNotFound) return {};
   if (!text) return io_exception(file, text.error());

@@ -40,9 +40,7 @@ std::expected<std::string, JavaException> read_index(storage::FileSystem& fs, co
 
 std::expected<IndexAndLog, JavaException> open_both(storage::FileSystem& fs, const std::string& file) {
   IndexAndLog out;
-  const auto base = base_offset_of(file);
-  if (!base) return std::unexpected(base.error());
-  out.base = *base;
+  KZ_TRY(out.base, base_offset_of(file));
   out.log_file = sibling_file(file, storage::kLogSuffix);
   auto log = fs.open(out.log_file, storage::OpenMode::kRead);
   if (!log) return io_exception(out.log_file, log.error());
@@ -50,9 +48,7 @@ std::expected<IndexAndLog, JavaException> open_both(storage::FileSystem& fs, con
   const auto size = out.log->size();
   if (!size) return io_exception(out.log_file, size.error());
   out.log_size = *size;
-  auto index = read_index(fs, file);
-  if (!index) return std::unexpected(index.error());
-  out.index = std::move(*index);
+  KZ_TRY(out.index, read_index(fs, file));
   return out;
 }
 
@@ -120,46 +116,45 @@ int64_t largest_timestamp(Bytes batch, kafka::Decompressor& decompressor) {
 std::expected<void, JavaException> dump_offset_index(storage::FileSystem& fs, const std::string& file,
                                                      const DumpOptions& options, const TextSink& out,
                                                      DumpFindings& findings) {
-  const auto files = open_both(fs, file);
-  if (!files) return std::unexpected(files.error());
-  const std::vector<OffsetEntry> entries = offset_entries(files->index, files->base);
+  KZ_TRY(const auto files, open_both(fs, file));
+  const std::vector<OffsetEntry> entries = offset_entries(files.index, files.base);
   // A preallocated index that contains only zeros is also reported as empty. Apache's tool fails on it.
-  if (entries.empty() || (files->log_size == 0 && entries.size() == 1 && entries[0].position == 0)) {
+  if (entries.empty() || (files.log_size == 0 && entries.size() == 1 && entries[0].position == 0)) {
     if (!options.batches.json) out(file + " is empty.\n");
     return {};
   }
   if (options.index_sanity_only) {
-    const size_t count = files->index.size() / storage::OffsetIndex::kEntrySize;
-    const std::byte* end = as_bytes(files->index).data() + count * storage::OffsetIndex::kEntrySize;
+    const size_t count = files.index.size() / storage::OffsetIndex::kEntrySize;
+    const std::byte* end = as_bytes(files.index).data() + count * storage::OffsetIndex::kEntrySize;
     const Offset last = kafka::detail::wrapping_add(
-        files->base, kafka::detail::load_be<int32_t>(end - storage::OffsetIndex::kEntrySize));
-    if (last < files->base) {
+        files.base, kafka::detail::load_be<int32_t>(end - storage::OffsetIndex::kEntrySize));
+    if (last < files.base) {
       return corrupt_index(
           fmt::format("Corrupt index found, index file ({}) has non-zero size but the last offset is {} "
                       "which is less than the base offset {}.",
-                      storage::absolute_path(file), last, files->base));
+                      storage::absolute_path(file), last, files.base));
     }
-    if (files->index.size() % storage::OffsetIndex::kEntrySize != 0) {
+    if (files.index.size() % storage::OffsetIndex::kEntrySize != 0) {
       return corrupt_index(
           fmt::format("Index file {} is corrupt, found {} bytes which is neither positive nor a multiple "
                       "of {}.",
-                      storage::absolute_path(file), files->index.size(), storage::OffsetIndex::kEntrySize));
+                      storage::absolute_path(file), files.index.size(), storage::OffsetIndex::kEntrySize));
     }
     out(options.batches.json ? json_line("sound_index", {}) : file + " passed sanity check.\n");
     return {};
   }
   for (const OffsetEntry& entry : entries) {
-    if (auto ok = check_position(*files, entry.position); !ok) return ok;
-    storage::HeaderScan scan(*files->log, entry.position,
-                             std::min(files->log_size, entry.position + int64_t{options.message_size_max}));
+    KZ_RETURN_IF_ERROR(check_position(files, entry.position));
+    storage::HeaderScan scan(*files.log, entry.position,
+                             std::min(files.log_size, entry.position + int64_t{options.message_size_max}));
     const auto batch = scan.next();
-    if (!batch) return corrupt_log(*files, batch.error());
+    if (!batch) return corrupt_log(files, batch.error());
     if (!*batch) {
       return dump_error(
           "java.util.NoSuchElementException", {},
           fmt::format("the index points to position {} of {}, where no complete batch of at most --max-message-size "
                       "({}) bytes begins",
-                      entry.position, files->log_file, options.message_size_max));
+                      entry.position, files.log_file, options.message_size_max));
     }
     if ((*batch)->last_offset != entry.offset) {
       findings.index_mismatch(storage::absolute_path(file), entry.offset, (*batch)->last_offset);
@@ -174,12 +169,10 @@ std::expected<void, JavaException> dump_offset_index(storage::FileSystem& fs, co
 std::expected<void, JavaException> dump_time_index(storage::FileSystem& fs, const std::string& file,
                                                    const DumpOptions& options, const TextSink& out,
                                                    DumpFindings& findings) {
-  auto opened = open_both(fs, file);
-  if (!opened) return std::unexpected(opened.error());
-  const IndexAndLog& files = *opened;
-  const auto offset_index = read_index(fs, sibling_file(file, storage::kIndexSuffix));
-  if (!offset_index) return std::unexpected(offset_index.error());
-  const std::vector<OffsetEntry> positions = offset_entries(*offset_index, files.base);
+  KZ_TRY(auto opened, open_both(fs, file));
+  const IndexAndLog& files = opened;
+  KZ_TRY(const auto offset_index, read_index(fs, sibling_file(file, storage::kIndexSuffix)));
+  const std::vector<OffsetEntry> positions = offset_entries(offset_index, files.base);
   const std::string path = storage::absolute_path(file);
   const Bytes index = as_bytes(files.index);
   const size_t count = index.size() / storage::TimeIndex::kEntrySize;
@@ -217,7 +210,7 @@ std::expected<void, JavaException> dump_time_index(storage::FileSystem& fs, cons
     if (entry.offset == files.base && i > 0) break;
     const auto above = std::ranges::upper_bound(positions, entry.offset, {}, &OffsetEntry::offset);
     const int64_t from = above == positions.begin() ? 0 : std::prev(above)->position;
-    if (auto ok = check_position(files, from); !ok) return ok;
+    KZ_RETURN_IF_ERROR(check_position(files, from));
     storage::HeaderScan scan(*files.log, from, files.log_size);
     std::optional<storage::BatchInfo> batch;
     do {

@@ -108,13 +108,11 @@ std::expected<void, JavaException> dump_segment(storage::FileSystem& fs, const s
   auto decoder = make_record_decoder(options.decoder);
   if (!decoder) return std::unexpected(decoder.error());
   if (file.ends_with(storage::kLogSuffix)) {
-    const auto base = base_offset_of(file);
-    if (!base) return std::unexpected(base.error());
-    if (!options.batches.json) out(fmt::format("Log starting offset: {}\n", *base));
+    KZ_TRY(const auto base, base_offset_of(file));
+    if (!options.batches.json) out(fmt::format("Log starting offset: {}\n", base));
   } else {
-    const auto title = snapshot_title(file);
-    if (!title) return std::unexpected(title.error());
-    if (!options.batches.json) out(*title);
+    KZ_TRY(const auto title, snapshot_title(file));
+    if (!options.batches.json) out(title);
   }
   const auto log = fs.open(file, storage::OpenMode::kRead);
   if (!log) return io_exception(file, log.error());

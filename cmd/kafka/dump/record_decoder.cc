@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/failure.h"
 #include "core/bytes/reader.h"
 #include "core/kafka/consumer_protocol.h"
 #include "core/kafka/json_text.h"
@@ -69,14 +70,10 @@ class ClassesDecoder final : public RecordDecoder {
   Shown show(const RecordParts& record) override {
     ShownRecord out;
     if (record.key) {
-      auto text = key_.text(*record.key);
-      if (!text) return std::unexpected(text.error());
-      out.key = *text;
+      KZ_TRY(out.key, key_.text(*record.key));
     }
     if (record.value) {
-      auto text = value_.text(*record.value);
-      if (!text) return std::unexpected(text.error());
-      out.payload = *text;
+      KZ_TRY(out.payload, value_.text(*record.value));
     }
     return out;
   }
@@ -213,9 +210,9 @@ class ClusterMetadataDecoder final : public RecordDecoder {
  public:
   Shown show(const RecordParts& record) override {
     payload_.clear();
-    const std::string problem =
-        record.value ? kafka::metadata_record_json(*record.value, payload_) : std::string("the record has no value");
-    if (!problem.empty()) payload_ = "Error at " + std::to_string(record.offset) + ", skipping. " + problem;
+    const auto shown =
+        record.value ? kafka::metadata_record_json(*record.value, payload_) : failure("the record has no value");
+    if (!shown) payload_ = fmt::format("Error at {}, skipping. {}", record.offset, shown.error());
     return ShownRecord{std::nullopt, payload_};
   }
 
@@ -239,9 +236,9 @@ class ShareStateDecoder final : public RecordDecoder {
     auto key = kafka::share_key_json(*record.key);
     auto payload = !key           ? std::unexpected(key.error())
                    : record.value ? kafka::share_value_json(*type, *record.value)
-                                  : std::expected<std::string, std::string>("<DELETE>");
+                                  : Fallible<std::string>("<DELETE>");
     if (!payload) {
-      key_ = "Error" + at + ", skipping. " + payload.error();
+      key_ = "Error" + at + ", skipping. " + payload.error().text();
       return ShownRecord{key_, std::nullopt};
     }
     key_ = std::move(*key);
@@ -256,9 +253,9 @@ class ShareStateDecoder final : public RecordDecoder {
 class RemoteLogDecoder final : public RecordDecoder {
  public:
   Shown show(const RecordParts& record) override {
-    auto text = record.value ? kafka::remote_log_text(*record.value) : std::unexpected("the record has no value");
-    payload_ =
-        text ? std::move(*text) : "Error at offset " + std::to_string(record.offset) + ", skipping. " + text.error();
+    auto text = record.value ? kafka::remote_log_text(*record.value) : failure("the record has no value");
+    payload_ = text ? std::move(*text)
+                    : "Error at offset " + std::to_string(record.offset) + ", skipping. " + text.error().text();
     return ShownRecord{std::nullopt, payload_};
   }
 
@@ -283,11 +280,9 @@ std::expected<std::unique_ptr<RecordDecoder>, JavaException> make_record_decoder
     case DecoderKind::kClasses:
       break;
   }
-  auto value = ClassDecoder::parse(choice.value_class);
-  if (!value) return std::unexpected(value.error());
-  auto key = ClassDecoder::parse(choice.key_class);
-  if (!key) return std::unexpected(key.error());
-  return std::make_unique<ClassesDecoder>(std::move(*key), std::move(*value));
+  KZ_TRY(auto value, ClassDecoder::parse(choice.value_class));
+  KZ_TRY(auto key, ClassDecoder::parse(choice.key_class));
+  return std::make_unique<ClassesDecoder>(std::move(key), std::move(value));
 }
 
 }  // namespace kz::cmd

@@ -150,15 +150,15 @@ int run_consumer_groups(const Invocation& invocation, const Parsed& given) {
                      "joptsimple.UnavailableOptionException",
                      "--" + std::string(name) + " requires " + (name == "type" ? "--list" : "--describe")});
   }
-  if (const std::string problem = consumer_groups_usage_problem(parsed); !problem.empty()) {
-    return usage_and_die(invocation, problem);
+  if (const auto valid = check_consumer_groups_usage(parsed); !valid) {
+    return usage_and_die(invocation, valid.error().text());
   }
   if (const auto regex = parsed.maybe("validate-regex")) {
-    const std::string problem = re2_problem(*regex);
+    const auto syntax = check_re2_syntax(*regex);
     Output out;
     out.line("The regular expression `" + *regex + "` is " +
-             (problem.empty() ? "valid." : "invalid: " + problem + "."));
-    return finish_output(out, strict_exit(invocation) && !problem.empty() ? 1 : 0);
+             (syntax ? "valid." : "invalid: " + syntax.error().text() + "."));
+    return finish_output(out, strict_exit(invocation) && !syntax ? 1 : 0);
   }
   if (parsed.has("reset-offsets") && !parsed.has("dry-run") && !parsed.has("execute")) {
     std::fputs(
@@ -168,12 +168,12 @@ int run_consumer_groups(const Invocation& invocation, const Parsed& given) {
         "default behavior without prompting.\n",
         stderr);
   }
-  if (const std::string problem = reset_usage_problem(parsed); !problem.empty()) {
+  if (const auto valid = check_reset_usage(parsed); !valid) {
     if (lacks_reset_target(parsed)) {
-      return usage_and_die(invocation, invocation.by_own_name() ? "the new position is missing" : problem,
+      return usage_and_die(invocation, invocation.by_own_name() ? "the new position is missing" : valid.error().text(),
                            std::string("add --to with ") + kResetTargets);
     }
-    return usage_and_die(invocation, problem);
+    return usage_and_die(invocation, valid.error().text());
   }
   const int failed = strict_exit(invocation) ? 1 : 0;
   return run_tool(invocation, parsed, parsed.get("bootstrap-server"), consumer_groups_steps,

@@ -10,6 +10,7 @@
 #include "cmd/kafka/common/tool.h"
 #include "core/admin/group_lag.h"
 #include "core/admin/groups.h"
+#include "core/base/failure.h"
 
 namespace kz::cmd {
 
@@ -18,10 +19,10 @@ extern const Command kConsumerGroupsCommand;
 // ---- Options ----
 
 std::span<const Option> consumer_groups_option_table();
-// Returns the error that ConsumerGroupCommandOptions.checkArgs() reports for these options, or "".
-std::string consumer_groups_usage_problem(const Parsed& parsed);
+// Runs the checks of ConsumerGroupCommandOptions.checkArgs().
+Fallible<void> check_consumer_groups_usage(const Parsed& parsed);
 // The same for the options of --reset-offsets. Apache's tool checks them after its warning about a missing --execute.
-std::string reset_usage_problem(const Parsed& parsed);
+Fallible<void> check_reset_usage(const Parsed& parsed);
 bool lacks_reset_target(const Parsed& parsed);
 inline constexpr const char* kResetTargets =
     "earliest, latest, an offset, a shift such as +10 or -10, an age such as 2h, or a time such as 2024-05-01T12:00";

@@ -92,11 +92,10 @@ std::string delete_groups_action(const admin::GroupSet& groups) {
 }  // namespace
 
 std::expected<int, ToolError> delete_groups(Tool& tool) {
-  const auto groups = selected_groups(tool);
-  if (!groups) return std::unexpected(groups.error());
-  if (tool.options.has("dry-run")) KZ_RETURN_IF_ERROR(check_deletable(tool, *groups));
-  if (const auto status = tool.confirm(delete_groups_action(*groups))) return *status;
-  const auto results = tool.session.run(admin::delete_groups, *groups);
+  KZ_TRY(const auto groups, selected_groups(tool));
+  if (tool.options.has("dry-run")) KZ_RETURN_IF_ERROR(check_deletable(tool, groups));
+  if (const auto status = tool.confirm(delete_groups_action(groups))) return *status;
+  const auto results = tool.session.run(admin::delete_groups, groups);
   std::vector<std::string> deleted;
   for (const auto& [group, result] : results) {
     if (result) deleted.push_back(group);

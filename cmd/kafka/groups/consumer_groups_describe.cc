@@ -100,13 +100,12 @@ std::expected<int, ToolError> describe_offsets(Tool& tool, admin::GroupSet group
                                         {"host"},
                                         {.key = "client_id", .wide = true},
                                         {.key = "state", .wide = true}};
-  const auto lags = tool.session.run(admin::fetch_group_lags, std::move(groups));
-  if (!lags) return std::unexpected(execution_exception(lags.error()));
-  const std::string* missing = lags->first_missing();
+  KZ_TRY(const auto lags, or_execution_exception(tool.session.run(admin::fetch_group_lags, std::move(groups))));
+  const std::string* missing = lags.first_missing();
   if (missing != nullptr && tool.format != Format::kClassic) return std::unexpected(no_such_group(*missing));
   Rows rows(tool.format, kColumns);
   rows.stream_to(tool.out);
-  lags->for_each([&](const admin::GroupLag& g) {
+  lags.for_each([&](const admin::GroupLag& g) {
     if (tool.format == Format::kClassic) {
       if (print_state_notice(tool.out, g.group, g.description.state, g.partitions.size()))
         print_offset_table(tool.out, g);
@@ -117,7 +116,7 @@ std::expected<int, ToolError> describe_offsets(Tool& tool, admin::GroupSet group
   if (tool.format != Format::kClassic) rows.print(tool.out);
   if (missing != nullptr) print_group_list_hint(tool);
   LeftOut left_out;
-  if (tool.strict() && !tool.options.has("watch")) left_out.report(tool, *lags);
+  if (tool.strict() && !tool.options.has("watch")) left_out.report(tool, lags);
   return (missing != nullptr || left_out.any()) && tool.strict() ? 1 : 0;
 }
 
@@ -171,10 +170,9 @@ std::expected<int, ToolError> describe_members_or_state(Tool& tool, admin::Group
 }  // namespace
 
 std::expected<int, ToolError> describe_groups(Tool& tool) {
-  auto groups = selected_groups(tool);
-  if (!groups) return std::unexpected(groups.error());
+  KZ_TRY(auto groups, selected_groups(tool));
   const bool offsets = !tool.options.has("members") && !tool.options.has("state");
-  return offsets ? describe_offsets(tool, std::move(*groups)) : describe_members_or_state(tool, std::move(*groups));
+  return offsets ? describe_offsets(tool, std::move(groups)) : describe_members_or_state(tool, std::move(groups));
 }
 
 }  // namespace kz::cmd

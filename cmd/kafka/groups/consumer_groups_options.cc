@@ -5,6 +5,7 @@
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
 #include "cmd/kafka/groups/consumer_groups.h"
+#include "core/base/failure.h"
 
 namespace kz::cmd {
 namespace {
@@ -117,7 +118,7 @@ void require_group(OptionRules& rules, const Parsed& p, const std::string& actio
 
 std::span<const Option> consumer_groups_option_table() { return kConsumerGroupsOptions; }
 
-std::string consumer_groups_usage_problem(const Parsed& p) {
+Fallible<void> check_consumer_groups_usage(const Parsed& p) {
   OptionRules rules(p);
   if (!p.has("validate-regex")) rules.require({"bootstrap-server"});
   require_group(rules, p, "describe");
@@ -138,14 +139,14 @@ std::string consumer_groups_usage_problem(const Parsed& p) {
       only_one(p, {"list", "describe", "delete", "reset-offsets", "delete-offsets", "validate-regex"}).empty(),
       "Command must include exactly one action: --list, --describe, --delete, --reset-offsets, --delete-offsets");
   rules.reject_if(p.has("watch") && !p.has("list") && !p.has("describe"), "--watch requires --list or --describe");
-  return rules.problem();
+  return rules.result();
 }
 
 bool lacks_reset_target(const Parsed& p) {
   return std::ranges::none_of(kScenarios, [&](const char* scenario) { return p.has(scenario); });
 }
 
-std::string reset_usage_problem(const Parsed& p) {
+Fallible<void> check_reset_usage(const Parsed& p) {
   if (!p.has("reset-offsets")) return {};
   OptionRules rules(p);
   require_group(rules, p, "reset-offsets");
@@ -155,7 +156,7 @@ std::string reset_usage_problem(const Parsed& p) {
   rules.reject_if(lacks_reset_target(p),
                   "Option '[reset-offsets]' requires one of the following scenarios: HashSet([by-duration], "
                   "[to-offset], [from-file], [to-datetime], [to-earliest], [to-current], [shift-by], [to-latest])");
-  return rules.problem();
+  return rules.result();
 }
 
 std::expected<admin::TopicsAndPartitions, ToolError> read_topic_arguments(const std::vector<std::string>& texts) {

@@ -6,7 +6,7 @@
 
 namespace kz::cmd {
 
-std::string re2_problem(std::string_view pattern) {
+Fallible<void> check_re2_syntax(std::string_view pattern) {
   // Rejects Java syntax that RE2 lacks, and replaces RE2 syntax that Java lacks with a placeholder.
   std::string java;
   bool in_class = false;
@@ -15,9 +15,10 @@ std::string re2_problem(std::string_view pattern) {
     const auto through = [&](std::string_view end) {
       return std::min(pattern.find(end, 2), pattern.size()) + end.size();
     };
-    if (!in_class && at("(?=", "(?!", "(?<=", "(?<!", "(?>")) return "invalid or unsupported Perl syntax";
-    if (!in_class && at("*+", "++", "?+", "**")) return "invalid nested repetition operator";
-    if (at("\\") && pattern.size() > 1 && pattern[1] >= '1' && pattern[1] <= '9') return "invalid escape sequence";
+    if (!in_class && at("(?=", "(?!", "(?<=", "(?<!", "(?>")) return failure("invalid or unsupported Perl syntax");
+    if (!in_class && at("*+", "++", "?+", "**")) return failure("invalid nested repetition operator");
+    if (at("\\") && pattern.size() > 1 && pattern[1] >= '1' && pattern[1] <= '9')
+      return failure("invalid escape sequence");
     size_t length = at("\\") ? 2 : 1;
     std::string_view replacement = pattern.substr(0, length);
     if (at("\\Q", "\\p{", "\\P{") || (in_class && at("[:"))) {
@@ -35,7 +36,7 @@ std::string re2_problem(std::string_view pattern) {
   }
   const auto regex = JavaRegex::compile(java);
   if (regex) return {};
-  return regex.error().substr(0, regex.error().find_last_not_of('.') + 1);
+  return failure(regex.error().text().substr(0, regex.error().text().find_last_not_of('.') + 1));
 }
 
 }  // namespace kz::cmd

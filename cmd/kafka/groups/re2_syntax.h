@@ -3,10 +3,12 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/failure.h"
+
 namespace kz::cmd {
 
-// Returns the syntax error in an RE2 regular expression, or "". This is an approximation based on JavaRegex: the
+// Checks the syntax of an RE2 regular expression. This is an approximation based on JavaRegex: the
 // wording differs from RE2/J's, and class names and repeat counts are not checked.
-std::string re2_problem(std::string_view pattern);
+Fallible<void> check_re2_syntax(std::string_view pattern);
 
 }  // namespace kz::cmd

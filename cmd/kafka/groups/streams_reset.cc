@@ -126,29 +126,27 @@ class StreamsReset {
       const auto status = tool_.confirm("reset the offsets of '" + group_ + "' and delete its internal topics");
       if (status) return *status;
     }
-    if (Done done = ensure_group_empty(); !done) return std::unexpected(done.error());
-    auto topics = tool_.session.run(admin::list_topics);
-    if (!topics) return std::unexpected(execution_exception(topics.error()));
-    for (const auto& [name, info] : *topics) all_topics_.push_back(name);
+    KZ_RETURN_IF_ERROR(ensure_group_empty());
+    KZ_TRY(auto topics, or_execution_exception(tool_.session.run(admin::list_topics)));
+    for (const auto& [name, info] : topics) all_topics_.push_back(name);
     kafka::scala_order(all_topics_, java_hash);
-    metadata_ = std::move(*topics);
+    metadata_ = std::move(topics);
     if (options_.has("dry-run")) {
       out_.line("----Dry run displays the actions which will be performed when running Streams Reset Tool----");
     }
-    const auto status = seek();
-    if (!status) return status;
-    if (Done done = delete_internal(); !done) return std::unexpected(done.error());
-    return *status;
+    KZ_TRY(const auto status, seek());
+    KZ_RETURN_IF_ERROR(delete_internal());
+    return status;
   }
 
  private:
   Done ensure_group_empty() {
-    const auto described = tool_.session.run(admin::describe_groups, admin::group_set({group_})).at(group_);
-    if (!described) return std::unexpected(execution_exception(described.error()));
-    if (described->members.empty()) return {};
+    KZ_TRY(const auto described,
+           or_execution_exception(tool_.session.run(admin::describe_groups, admin::group_set({group_})).at(group_)));
+    if (described.members.empty()) return {};
     if (!options_.has("force")) {
       Names members;
-      for (const admin::GroupMember& m : described->members) {
+      for (const admin::GroupMember& m : described.members) {
         members.push_back(fmt::format(
             "(memberId={}, groupInstanceId={}, clientId={}, host={}, assignment=(topicPartitions={}))", m.id,
             m.instance_id.empty() ? "null" : m.instance_id, m.client_id, m.host, join(m.assignment, ",")));
@@ -161,8 +159,8 @@ class StreamsReset {
     }
     out_.line("Force deleting all active members in the group: " + group_);
     if (options_.has("dry-run")) return {};
-    const auto removed = tool_.session.run(admin::remove_group_members, group_, described->members);
-    if (!removed) return std::unexpected(execution_exception(removed.error()));
+    KZ_RETURN_IF_ERROR(
+        or_execution_exception(tool_.session.run(admin::remove_group_members, group_, described.members)));
     return {};
   }
 
@@ -194,8 +192,7 @@ class StreamsReset {
       return std::unexpected(plan.error());
     }
     if (!options_.has("dry-run")) {
-      const auto committed = tool_.session.run(admin::commit_offsets, group_, *plan);
-      if (!committed) return std::unexpected(execution_exception(committed.error()));
+      KZ_RETURN_IF_ERROR(or_execution_exception(tool_.session.run(admin::commit_offsets, group_, *plan)));
     }
     out_.line("Done.");
     return topic_missing_ ? 1 : 0;
@@ -216,19 +213,17 @@ class StreamsReset {
     if (!inputs.empty()) {
       out_.line("Following input topics offsets will be reset to (for consumer group " + group_ + ")");
       KZ_TRY(auto target, input_target());
-      auto offsets = resolve(inputs, std::move(target));
-      if (!offsets) return offsets;
-      for (const auto& [tp, offset] : *offsets) {
+      KZ_TRY(auto offsets, resolve(inputs, std::move(target)));
+      for (const auto& [tp, offset] : offsets) {
         out_.line(fmt::format("Topic: {} Partition: {} Offset: {}", tp.topic, tp.partition, offset));
       }
-      all = std::move(*offsets);
+      all = std::move(offsets);
     }
     if (!ends.empty()) {
       out_.line("Following intermediate topics offsets will be reset to end (for consumer group " + group_ + ")");
       for (const TopicPartition& tp : ends) out_.line("Topic: " + tp.topic);
-      auto offsets = resolve(ends, {admin::ResetTarget::Kind::kLatest});
-      if (!offsets) return offsets;
-      all.insert(all.end(), offsets->begin(), offsets->end());
+      KZ_TRY(auto offsets, resolve(ends, {admin::ResetTarget::Kind::kLatest}));
+      all.insert(all.end(), offsets.begin(), offsets.end());
     }
     return all;
   }
@@ -251,22 +246,22 @@ class StreamsReset {
   // Computes the new offsets and prints a notice for each one that was adjusted.
   std::expected<admin::GroupOffsets, ToolError> resolve(const std::vector<TopicPartition>& partitions,
                                                         admin::ResetTarget target) {
-    auto reset = tool_.session.run(
-        admin::resolve_offsets,
-        {.group = group_, .partitions = partitions, .target = std::move(target), .metadata = metadata_});
-    if (!reset) return std::unexpected(reset.error());
-    for (const TopicPartition& tp : reset->without_record) {
+    KZ_TRY(auto reset,
+           tool_.session.run(
+               admin::resolve_offsets,
+               {.group = group_, .partitions = partitions, .target = std::move(target), .metadata = metadata_}));
+    for (const TopicPartition& tp : reset.without_record) {
       out_.line(
           fmt::format("Partition {} from topic {} is empty, without a committed record. Falling back to latest "
                       "known offset.",
                       tp.partition, tp.topic));
     }
     // Apache's tool also prints this for an offset that equals the limit.
-    for (const admin::ClampedOffset& c : reset->clamped) {
+    for (const admin::ClampedOffset& c : reset.clamped) {
       out_.line(fmt::format("New offset ({}) is {} offset. Value will be set to {}", c.requested,
                             c.at_end ? "higher than latest" : "lower than earliest", c.limit));
     }
-    return std::move(reset->offsets);
+    return std::move(reset.offsets);
   }
 
   Done delete_internal() {
@@ -288,8 +283,7 @@ class StreamsReset {
     out_.line((chosen.empty() ? "Deleting inferred internal topics " : "Deleting specified internal topics ") +
               java_list(to_delete));
     if (!options_.has("dry-run") && !to_delete.empty()) {
-      const auto done = tool_.session.run(admin::delete_topics, to_delete);
-      if (!done) return std::unexpected(execution_exception(done.error()));
+      KZ_RETURN_IF_ERROR(or_execution_exception(tool_.session.run(admin::delete_topics, to_delete)));
     }
     out_.line("Done.");
     return {};

@@ -32,10 +32,9 @@ Done validate_offsets(AdminSession& session, const admin::DeleteRecordsOffsets& 
 }
 
 std::expected<int, ToolError> delete_records_steps(Tool& tool) {
-  auto file =
-      UserJson::read(tool.options.get("offset-json-file"), admin_operation("The input string is not a valid JSON"));
-  if (!file) return std::unexpected(file.error());
-  KZ_TRY(auto offsets, parse_offset_file(*file));
+  KZ_TRY(auto file,
+         UserJson::read(tool.options.get("offset-json-file"), admin_operation("The input string is not a valid JSON")));
+  KZ_TRY(auto offsets, parse_offset_file(file));
   std::string summary;
   for (const auto& [tp, offset] : offsets) {
     append_separated(summary, ", ",

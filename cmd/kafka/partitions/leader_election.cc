@@ -12,6 +12,7 @@
 #include "core/admin/propagation.h"
 #include "core/admin/reassignments.h"
 #include "core/admin/topics.h"
+#include "core/base/failure.h"
 #include "core/kafka/znode/paths.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
@@ -75,18 +76,19 @@ constexpr Option kPreferredElectionOptions[] = {
      .deprecated = "--bootstrap-server"},
 };
 
-// Runs the checks of Apache's validate(). Returns the first error message, or "".
-std::string leader_election_problem(const Parsed& p) {
+// Runs the checks of Apache's validate().
+Fallible<void> check_election_usage(const Parsed& p) {
   std::string missing;
   for (const char* name : {"election-type", "bootstrap-server"}) {
     if (!p.has(name)) append_separated(missing, ", ", name);
   }
-  if (!missing.empty()) return "Missing required option(s): " + missing;
+  if (!missing.empty()) return failure("Missing required option(s): " + missing);
   if (only_one(p, {"topic", "all-topic-partitions", "path-to-json-file"}).empty()) {
-    return "One and only one of the following options is required: topic, all-topic-partitions, path-to-json-file";
+    return failure(
+        "One and only one of the following options is required: topic, all-topic-partitions, path-to-json-file");
   }
-  if (p.has("topic") && !p.has("partition")) return "Missing required option(s): partition";
-  if (p.has("partition") && !p.has("topic")) return "Option partition is only allowed if topic is used";
+  if (p.has("topic") && !p.has("partition")) return failure("Missing required option(s): partition");
+  if (p.has("partition") && !p.has("topic")) return failure("Option partition is only allowed if topic is used");
   return {};
 }
 
@@ -181,13 +183,10 @@ void preview_unclean_election(Tool& tool, const std::optional<std::set<TopicPart
 std::expected<int, ToolError> elect(Tool& tool, ElectionType type) {
   std::optional<std::set<TopicPartition>> partitions;
   if (tool.options.has("path-to-json-file")) {
-    auto file =
-        UserJson::read(tool.options.get("path-to-json-file"), admin_operation("Replica election data is empty"));
-    if (!file) return std::unexpected(file.error());
-    auto parsed = parse_election_file(*file, "Replica election data is missing \"partitions\" field",
-                                      "Replica election data contains duplicate partitions: ");
-    if (!parsed) return std::unexpected(parsed.error());
-    partitions = std::move(*parsed);
+    KZ_TRY(auto file,
+           UserJson::read(tool.options.get("path-to-json-file"), admin_operation("Replica election data is empty")));
+    KZ_TRY(partitions, parse_election_file(file, "Replica election data is missing \"partitions\" field",
+                                           "Replica election data contains duplicate partitions: "));
   } else if (tool.options.has("topic")) {
     partitions = {{tool.options.get("topic"), tool.options.number32("partition")}};
   }
@@ -233,8 +232,9 @@ int run_leader_election(const Invocation& invocation, const Parsed& parsed) {
                   {"joptsimple.ValueConversionException", "Value [" + given + "] is not one of [[PREFERRED,UNCLEAN]]"}),
         print_uncaught);
   }
-  if (const std::string problem = leader_election_problem(parsed); !problem.empty()) {
-    return throw_usage_error(invocation, {problem, admin_command_failed(problem).exception, ""});
+  if (const auto valid = check_election_usage(parsed); !valid) {
+    return throw_usage_error(invocation,
+                             {valid.error().text(), admin_command_failed(valid.error().text()).exception, ""});
   }
   return run_tool(
       invocation, with_command_config(parsed, "admin.config"), parsed.get("bootstrap-server"),
@@ -246,15 +246,13 @@ constexpr const char* kNoElectionData = "Preferred replica election data is empt
 
 std::expected<std::optional<std::set<TopicPartition>>, ToolError> preferred_partitions(const Parsed& parsed) {
   if (!parsed.has("path-to-json-file")) return std::nullopt;
-  auto file = UserJson::read(parsed.get("path-to-json-file"), admin_operation(kNoElectionData));
-  if (!file) return std::unexpected(file.error());
-  return parse_election_file(*file, kNoElectionData, "Preferred replica election data contains duplicate partitions: ");
+  KZ_TRY(auto file, UserJson::read(parsed.get("path-to-json-file"), admin_operation(kNoElectionData)));
+  return parse_election_file(file, kNoElectionData, "Preferred replica election data contains duplicate partitions: ");
 }
 
 std::expected<int, ToolError> elect_preferred(Tool& tool) {
-  const auto partitions = preferred_partitions(tool.options);
-  if (!partitions) return std::unexpected(partitions.error());
-  const auto elections = tool.session.run(admin::elect_leaders, {ElectionType::kPreferred, *partitions});
+  KZ_TRY(const auto partitions, preferred_partitions(tool.options));
+  const auto elections = tool.session.run(admin::elect_leaders, {ElectionType::kPreferred, partitions});
   if (!elections) return request_failure(tool, elections.error());
   return report_elections(
       tool, *elections,
@@ -271,25 +269,23 @@ Done elect_preferred_through_zookeeper(const Parsed& parsed, Output& out) {
   }
   out.line("Warning: --zookeeper is deprecated and will be removed in a future version of Kafka.");
   out.line("Use --bootstrap-server instead to specify a broker to connect to.");
-  const auto requested = preferred_partitions(parsed);
-  if (!requested) return std::unexpected(requested.error());
-  auto znodes = open_cluster_znodes(parsed.get("zookeeper"));
-  if (!znodes) return std::unexpected(znodes.error());
+  KZ_TRY(const auto requested, preferred_partitions(parsed));
+  KZ_TRY(auto znodes, open_cluster_znodes(parsed.get("zookeeper")));
   std::vector<TopicPartition> existing;
-  KZ_TRY(const auto names, (*znodes)->children(zkpath::kTopics));
+  KZ_TRY(const auto names, znodes->children(zkpath::kTopics));
   for (const auto& name : names) {
-    KZ_TRY(const auto topic, (*znodes)->topic(name));
+    KZ_TRY(const auto topic, znodes->topic(name));
     if (!topic) continue;
     for (const auto& [index, replicas] : topic->partitions) existing.push_back({name, index});
   }
   std::sort(existing.begin(), existing.end());
   std::vector<TopicPartition> missing;
-  if (*requested) {
-    std::set_difference((*requested)->begin(), (*requested)->end(), existing.begin(), existing.end(),
+  if (requested) {
+    std::set_difference(requested->begin(), requested->end(), existing.begin(), existing.end(),
                         std::back_inserter(missing));
-    std::erase_if(existing, [&](const TopicPartition& tp) { return !(*requested)->contains(tp); });
+    std::erase_if(existing, [&](const TopicPartition& tp) { return !requested->contains(tp); });
   }
-  const auto code = (*znodes)->create(zkpath::kPreferredElection, zkdata::encode_partition_list(existing));
+  const auto code = znodes->create(zkpath::kPreferredElection, zkdata::encode_partition_list(existing));
   if (code == zk::KeeperCode::kNodeExists) {
     return std::unexpected(admin_command_failed(
         "Admin command failed",

@@ -135,22 +135,18 @@ ReassignAction reassign_action(const Parsed& parsed) {
 }
 
 std::expected<admin::ReassignmentSpec, ToolError> read_reassignment_file(const Parsed& parsed) {
-  auto file = UserJson::read(parsed.get(kFile), admin_operation("The input string is not a valid JSON"));
-  if (!file) return std::unexpected(file.error());
-  return parse_reassignment_file(*file);
+  KZ_TRY(auto file, UserJson::read(parsed.get(kFile), admin_operation("The input string is not a valid JSON")));
+  return parse_reassignment_file(file);
 }
 
 std::expected<admin::PlacementOptions, ToolError> read_generate_options(const Parsed& parsed) {
-  auto brokers = java_ints(parsed.get("broker-list"));
-  if (!brokers) return std::unexpected(brokers.error());
-  if (const auto repeated = duplicates(*brokers); !repeated.empty()) {
+  KZ_TRY(auto brokers, java_ints(parsed.get("broker-list")));
+  if (const auto repeated = duplicates(brokers); !repeated.empty()) {
     return std::unexpected(admin_command_failed("Broker list contains duplicate entries: " + join(repeated, ",")));
   }
-  auto file = UserJson::read(parsed.get(kTopicsFile), admin_operation("The input string is not a valid JSON"));
-  if (!file) return std::unexpected(file.error());
-  auto topics = parse_topics_file(*file);
-  if (!topics) return std::unexpected(topics.error());
-  return admin::PlacementOptions{std::move(*topics), std::move(*brokers), !parsed.has("disable-rack-aware")};
+  KZ_TRY(auto file, UserJson::read(parsed.get(kTopicsFile), admin_operation("The input string is not a valid JSON")));
+  KZ_TRY(auto topics, parse_topics_file(file));
+  return admin::PlacementOptions{std::move(topics), std::move(brokers), !parsed.has("disable-rack-aware")};
 }
 
 }  // namespace kz::cmd

@@ -16,13 +16,12 @@ class ZkReassignments {
       : zk_(znodes), context_(context), options_(context.options), out_(context.out) {}
 
   Done generate() {
-    const auto options = read_generate_options(options_);
-    if (!options) return std::unexpected(options.error());
+    KZ_TRY(const auto options, read_generate_options(options_));
     admin::Placement placement;
-    KZ_TRY(placement.current, replicas_of({options->topics.begin(), options->topics.end()}));
-    KZ_TRY(const auto brokers, zk_.live_brokers(options->rack_aware));
+    KZ_TRY(placement.current, replicas_of({options.topics.begin(), options.topics.end()}));
+    KZ_TRY(const auto brokers, zk_.live_brokers(options.rack_aware));
     for (const auto& b : brokers) {
-      if (std::ranges::count(options->brokers, b.id) > 0) placement.brokers.push_back(b);
+      if (std::ranges::count(options.brokers, b.id) > 0) placement.brokers.push_back(b);
     }
     KZ_TRY(const ReplicaMap proposed, admin::propose_assignment(placement, zk_.rng()));
     put_generated(out_, placement.current, proposed);
@@ -30,12 +29,10 @@ class ZkReassignments {
   }
 
   std::expected<int, ToolError> execute() {
-    const auto file = read_file();
-    if (!file) return std::unexpected(file.error());
-    if (auto valid = admin::check_reassignment(*file); !valid)
-      return std::unexpected(reassignment_error(valid.error()));
-    const ReplicaMap proposed = file->replicas();
-    KZ_TRY(const ReplicaMap current, replicas_of(file->topics()));
+    KZ_TRY(const auto file, read_file());
+    if (auto valid = admin::check_reassignment(file); !valid) return std::unexpected(reassignment_error(valid.error()));
+    const ReplicaMap proposed = file.replicas();
+    KZ_TRY(const ReplicaMap current, replicas_of(file.topics()));
     KZ_RETURN_IF_ERROR(check_existence(proposed, current));
     KZ_TRY(const bool in_progress, zk_.exists(zkpath::kReassign));
     if (in_progress) return std::unexpected(already_reassigning());
@@ -54,16 +51,15 @@ class ZkReassignments {
   }
 
   Done verify() {
-    const auto file = read_file();
-    if (!file) return std::unexpected(file.error());
+    KZ_TRY(const auto file, read_file());
     out_.line(
         "Warning: because you are using the deprecated --zookeeper option, the results may be incomplete.  Use "
         "--bootstrap-server instead for more accurate results.");
     KZ_TRY(const std::string listed, zk_.content(zkpath::kReassign));
     const auto running = zkdata::decode_reassignment(listed);
-    KZ_TRY(const ReplicaMap current, replicas_of(file->topics()));
+    KZ_TRY(const ReplicaMap current, replicas_of(file.topics()));
     out_.line("Status of partition reassignment:");
-    for (const auto& [tp, target] : file->replicas()) {
+    for (const auto& [tp, target] : file.replicas()) {
       const auto existing = current.find(tp);
       const bool moving = running && running->contains(tp);
       const admin::ReassignmentState state{existing == current.end() ? admin::Replicas{} : existing->second, target,
@@ -73,7 +69,7 @@ class ZkReassignments {
                                                       : state_text(tp, state));
     }
     if ((running && !running->empty()) || options_.has("preserve-throttles")) return {};
-    return clear_throttles(*file);
+    return clear_throttles(file);
   }
 
  private:
@@ -104,9 +100,8 @@ class ZkReassignments {
       return std::unexpected(admin_command_failed("The proposed assignment contains non-existent partitions: List(" +
                                                   join(unknown_partitions, ", ") + ")"));
     }
-    const auto brokers = zk_.live_brokers(false);
-    if (!brokers) return std::unexpected(brokers.error());
-    for (const auto& b : *brokers) live.insert(b.id);
+    KZ_TRY(const auto brokers, zk_.live_brokers(false));
+    for (const auto& b : brokers) live.insert(b.id);
     std::erase_if(unknown_brokers, [&](BrokerId id) { return live.contains(id); });
     if (unknown_brokers.empty()) return {};
     return std::unexpected(
@@ -120,12 +115,12 @@ class ZkReassignments {
       KZ_TRY(auto config, zk_.config("topics", topic));
       config[admin::kLeaderThrottledReplicas] = replicas;
       config[admin::kFollowerThrottledReplicas] = followers.at(topic);
-      if (auto done = zk_.change_config("topics", topic, config); !done) return done;
+      KZ_RETURN_IF_ERROR(zk_.change_config("topics", topic, config));
     }
     for (const BrokerId id : admin::moving_brokers(moves)) {
       KZ_TRY(auto config, zk_.config("brokers", std::to_string(id)));
       config[admin::kLeaderThrottledRate] = config[admin::kFollowerThrottledRate] = std::to_string(rate);
-      if (auto done = zk_.change_config("brokers", std::to_string(id), config); !done) return done;
+      KZ_RETURN_IF_ERROR(zk_.change_config("brokers", std::to_string(id), config));
     }
     put_throttle(out_, rate);
     return {};
@@ -141,23 +136,19 @@ class ZkReassignments {
 
   Done clear_throttles(const admin::ReassignmentSpec& file) {
     std::set<BrokerId> ids;
-    const auto brokers = zk_.live_brokers(false);
-    if (!brokers) return std::unexpected(brokers.error());
-    for (const auto& b : *brokers) ids.insert(b.id);
+    KZ_TRY(const auto brokers, zk_.live_brokers(false));
+    for (const auto& b : brokers) ids.insert(b.id);
     for (const auto& [tp, replicas] : file.partitions) ids.insert(replicas.begin(), replicas.end());
     put_cleared_brokers(out_, ids);
     for (const BrokerId id : ids) {
-      if (auto done = clear("brokers", std::to_string(id),
-                            {admin::kLeaderThrottledRate, admin::kFollowerThrottledRate, admin::kLogDirThrottledRate});
-          !done)
-        return done;
+      KZ_RETURN_IF_ERROR(
+          clear("brokers", std::to_string(id),
+                {admin::kLeaderThrottledRate, admin::kFollowerThrottledRate, admin::kLogDirThrottledRate}));
     }
     const auto topics = file.topics();
     put_cleared_topics(out_, topics);
     for (const auto& topic : topics) {
-      if (auto done = clear("topics", topic, {admin::kLeaderThrottledReplicas, admin::kFollowerThrottledReplicas});
-          !done)
-        return done;
+      KZ_RETURN_IF_ERROR(clear("topics", topic, {admin::kLeaderThrottledReplicas, admin::kFollowerThrottledReplicas}));
     }
     return {};
   }
@@ -178,9 +169,8 @@ std::expected<int, ToolError> reassign_through_zookeeper(CommandContext& context
                                      "You must specify --bootstrap-server when using \"[" + std::string(name) + "]\""));
   }
   context.out.line("Warning: --zookeeper is deprecated, and will be removed in a future version of Kafka.");
-  auto znodes = open_cluster_znodes(context.options.get("zookeeper"));
-  if (!znodes) return std::unexpected(znodes.error());
-  ZkReassignments reassignments(**znodes, context);
+  KZ_TRY(auto znodes, open_cluster_znodes(context.options.get("zookeeper")));
+  ZkReassignments reassignments(*znodes, context);
   if (action == "generate") return status_of(reassignments.generate());
   if (action == "execute") return reassignments.execute();
   return status_of(reassignments.verify());

@@ -155,7 +155,7 @@ int run_replica_verification(const Invocation& invocation, const Parsed& parsed)
     return usage_and_die(invocation, "Validate that all replicas for a set of topics have the same data.");
   }
   if (servers.empty()) return usage_and_die(invocation, OptionRules(parsed).require({"broker-list"}).problem());
-  if (const std::string bad = invalid_servers(servers); !bad.empty()) return usage_and_die(invocation, bad);
+  if (const auto valid = check_server_list(servers); !valid) return usage_and_die(invocation, valid.error().text());
   return run_tool(
       invocation, parsed, servers, [](Tool& tool) { return ReplicaVerificationTool(tool).run(); }, print_uncaught);
 }

@@ -16,6 +16,7 @@
 #include "cmd/process/end_signal.h"
 #include "cmd/process/logging.h"
 #include "cmd/terminal/output.h"
+#include "core/base/failure.h"
 #include "core/client/consumer/consumer.h"
 #include "core/kafka/internal_topics.h"
 
@@ -109,7 +110,7 @@ class Printer {
   bool print(const client::FetchedChunk& chunk) {
     Offset up_to = chunk.from;
     bool proceed = true;
-    const std::string error = reader_.read(chunk, [&](const client::ConsumedRecord& record) {
+    const auto intact = reader_.read(chunk, [&](const client::ConsumedRecord& record) {
       if (plan_.max_messages >= 0 && count_ >= plan_.max_messages) return false;
       ++count_;
       up_to = record.offset + 1;
@@ -129,16 +130,16 @@ class Printer {
       }
       return proceed && !out_.failed() && end_signal() == 0;
     });
-    const bool fully_consumed = error.empty() && proceed && !out_.failed() && end_signal() == 0 &&
+    const bool fully_consumed = intact && proceed && !out_.failed() && end_signal() == 0 &&
                                 (plan_.max_messages < 0 || count_ < plan_.max_messages);
     source_.release(chunk.tp, chunk.records.size(), fully_consumed ? chunk.next : up_to);
-    if (!error.empty()) {
+    if (!intact) {
       out_.flush();
       log_exception(
           "Error processing message, terminating consumer process: ", "org.apache.kafka.common.KafkaException",
           "Received exception when fetching the next record from " + chunk.tp.text() +
               ". If needed, please seek past the record to continue consumption.");
-      std::fprintf(stderr, "Caused by: org.apache.kafka.common.KafkaException: %s\n", error.c_str());
+      std::fprintf(stderr, "Caused by: org.apache.kafka.common.KafkaException: %s\n", intact.error().text().c_str());
       status_ = failure_status_;
       return false;
     }
@@ -168,23 +169,20 @@ using Properties = std::map<std::string, std::string>;
 std::expected<std::unique_ptr<MessageFormatter>, JavaException> create_formatter(const Parsed& parsed) {
   Properties properties;
   if (const std::string path = parsed.get("formatter-config"); !path.empty()) {
-    auto loaded = read_properties_file(path);
-    if (!loaded) return std::unexpected(loaded.error());
-    properties = std::move(*loaded);
+    KZ_TRY(properties, read_properties_file(path));
   }
   for (auto& [key, value] : key_values(parsed.all("property"))) properties[key] = value;
   if (auto d = parsed.get("key-deserializer"); !d.empty()) properties["key.deserializer"] = d;
   if (auto d = parsed.get("value-deserializer"); !d.empty()) properties["value.deserializer"] = d;
   std::vector<std::string> unknown;
-  auto formatter = make_formatter(parsed.get("formatter"), properties, unknown);
-  if (!formatter) return std::unexpected(formatter.error());
+  KZ_TRY(auto formatter, make_formatter(parsed.get("formatter"), properties, unknown));
   for (const auto& key : unknown) logger().warn("The formatter has no property '{}'", key);
-  return std::move(*formatter);
+  return formatter;
 }
 
 // Returns the group id if the user specified one, or a usage error if the options and the file disagree.
-std::expected<std::optional<std::string>, std::string> explicit_group_id(const Parsed& parsed, const ClientConfig& file,
-                                                                         const Properties& extra) {
+Fallible<std::optional<std::string>> explicit_group_id(const Parsed& parsed, const ClientConfig& file,
+                                                       const Properties& extra) {
   std::vector<std::string> groups;
   const auto add = [&](const std::string& id) {
     if (std::find(groups.begin(), groups.end(), id) == groups.end()) groups.push_back(id);
@@ -196,16 +194,15 @@ std::expected<std::optional<std::string>, std::string> explicit_group_id(const P
   if (groups.size() == 1) return groups[0];
   std::string list;
   for (const auto& g : groups) list += (list.empty() ? "'" : ", '") + g + "'";
-  return std::unexpected(
+  return failure(
       "The group ids provided in different places (directly using '--group', via '--consumer-property', or via "
       "'--consumer.config') do not match. Detected group ids: " +
       list);
 }
 
 // Merges the options into the configuration from the file. Returns an error message if they conflict.
-std::expected<ClientConfig, std::string> console_properties(const Parsed& parsed, ClientConfig config,
-                                                            const Properties& extra,
-                                                            const std::optional<std::string>& group) {
+Fallible<ClientConfig> console_properties(const Parsed& parsed, ClientConfig config, const Properties& extra,
+                                          const std::optional<std::string>& group) {
   if (group) {
     config.set("group.id", *group);
   } else {
@@ -218,8 +215,8 @@ std::expected<ClientConfig, std::string> console_properties(const Parsed& parsed
   if (!config.has("auto.offset.reset")) {
     config.set("auto.offset.reset", from_beginning ? "earliest" : "latest");
   } else if (const std::string reset = config.text("auto.offset.reset"); from_beginning && reset != "earliest") {
-    return std::unexpected("Can't simultaneously specify --from-beginning and 'auto.offset.reset=" + reset +
-                           "', please remove one option");
+    return failure("Can't simultaneously specify --from-beginning and 'auto.offset.reset=" + reset +
+                   "', please remove one option");
   }
   config.set("bootstrap.servers", parsed.get("bootstrap-server"));
   config.set_default("client.id", "console-consumer");
@@ -251,18 +248,16 @@ int run_consumer(const Invocation& invocation, const Parsed& parsed) {
   }
   const auto formatter = create_formatter(parsed);
   if (!formatter) return report(invocation, formatter.error());
-  if (std::string problem = read_consume_plan(parsed, plan); !problem.empty()) {
-    return usage_and_die(invocation, problem);
-  }
+  if (const auto done = read_consume_plan(parsed, plan); !done) return usage_and_die(invocation, done.error().text());
   const Properties extra = key_values(parsed.all("consumer-property"));
   const auto group = explicit_group_id(parsed, file, extra);
-  if (!group) return usage_and_die(invocation, group.error());
+  if (!group) return usage_and_die(invocation, group.error().text());
   if (*group && plan.partition) {
     return usage_and_die(invocation, "Options group and partition cannot be specified together.");
   }
   const auto config = console_properties(parsed, std::move(file), extra, *group);
   if (!config) {
-    std::fprintf(stderr, "%s\n", config.error().c_str());
+    std::fprintf(stderr, "%s\n", config.error().text().c_str());
     return 1;
   }
   if (auto ok = config->check(); !ok) return consumer_start_error(invocation, ok.error());
@@ -272,7 +267,7 @@ int run_consumer(const Invocation& invocation, const Parsed& parsed) {
     auto regex = JavaRegex::compile(*plan.include);
     if (!regex) {
       return consumer_start_error(
-          invocation, {"java.util.regex.PatternSyntaxException", *plan.include + ": " + regex.error(), {}, {}});
+          invocation, {"java.util.regex.PatternSyntaxException", *plan.include + ": " + regex.error().text(), {}, {}});
     }
     plan.regex = std::move(*regex);
   }

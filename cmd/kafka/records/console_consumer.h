@@ -5,6 +5,7 @@
 #include <string>
 
 #include "cmd/cli/command.h"
+#include "core/base/failure.h"
 #include "core/text/java_regex.h"
 
 namespace kz::cmd {
@@ -25,8 +26,7 @@ struct ConsumePlan {
   bool skip_on_error = false;
   bool systest = false;
 };
-// Validates the options in the same order as Apache's tool and fills in `plan`. Returns a usage error, or "" on
-// success.
-std::string read_consume_plan(const Parsed& parsed, ConsumePlan& plan);
+// Validates the options in the same order as Apache's tool and fills in `plan`.
+Fallible<void> read_consume_plan(const Parsed& parsed, ConsumePlan& plan);
 
 }  // namespace kz::cmd

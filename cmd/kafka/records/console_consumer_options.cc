@@ -3,6 +3,7 @@
 
 #include "cmd/kafka/records/console_consumer.h"
 #include "cmd/kafka/records/shared_options.h"
+#include "core/base/failure.h"
 #include "core/text/number.h"
 #include "core/text/text.h"
 
@@ -90,21 +91,23 @@ constexpr Option kConsumerOptions[] = {
 
 std::span<const Option> console_consumer_options() { return kConsumerOptions; }
 
-std::string read_consume_plan(const Parsed& parsed, ConsumePlan& plan) {
+Fallible<void> read_consume_plan(const Parsed& parsed, ConsumePlan& plan) {
   plan.topic = parsed.maybe("topic");
   plan.include = parsed.has("include") ? parsed.maybe("include") : parsed.maybe("whitelist");
   if (plan.topic.has_value() == plan.include.has_value()) {
-    return std::string("Exactly one of --include/--topic is required. ") +
-           (parsed.has("whitelist") ? "--whitelist is DEPRECATED use --include instead; ignored if --include specified."
-                                    : "");
+    return failure(std::string("Exactly one of --include/--topic is required. ") +
+                   (parsed.has("whitelist")
+                        ? "--whitelist is DEPRECATED use --include instead; ignored if --include specified."
+                        : ""));
   }
   const bool beginning = parsed.has("from-beginning");
   if (parsed.has("partition")) {
-    if (!plan.topic) return "The topic is required when partition is specified.";
-    if (beginning && parsed.has("offset")) return "Options from-beginning and offset cannot be specified together.";
+    if (!plan.topic) return failure("The topic is required when partition is specified.");
+    if (beginning && parsed.has("offset"))
+      return failure("Options from-beginning and offset cannot be specified together.");
     plan.partition = parsed.number32("partition");
   } else if (parsed.has("offset")) {
-    return "The partition is required when offset is specified.";
+    return failure("The partition is required when offset is specified.");
   }
   plan.start = beginning ? -2 : -1;
   if (parsed.has("offset")) {
@@ -115,12 +118,12 @@ std::string read_consume_plan(const Parsed& parsed, ConsumePlan& plan) {
     } else {
       plan.start = parse_integer<int64_t>(text).value_or(-1);
       if (plan.start < 0) {
-        return "The provided offset value '" + text +
-               "' is incorrect. Valid values are 'earliest', 'latest', or a non-negative long.";
+        return failure("The provided offset value '" + text +
+                       "' is incorrect. Valid values are 'earliest', 'latest', or a non-negative long.");
       }
     }
   }
-  if (parsed.get("bootstrap-server").empty()) return "Missing required argument \"[bootstrap-server]\"";
+  if (parsed.get("bootstrap-server").empty()) return failure("Missing required argument \"[bootstrap-server]\"");
   if (parsed.has("max-messages")) plan.max_messages = parsed.number("max-messages");
   if (parsed.has("timeout-ms")) plan.timeout_ms = parsed.number("timeout-ms");
   plan.skip_on_error = parsed.has("skip-message-on-error");

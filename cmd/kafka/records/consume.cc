@@ -174,8 +174,8 @@ std::optional<UsageError> check_decoding_options(const Parsed& parsed) {
 
 std::optional<UsageError> check_consume_options(const Parsed& parsed) {
   if (parsed.words().empty() && !parsed.has("topic")) return UsageError{"the topic is missing", "", kListTopicsHint};
-  if (const std::string sequence = format_string_problem(parsed.get("format")); !sequence.empty()) {
-    return UsageError{"invalid sequence '" + sequence + "' in --format"};
+  if (const auto valid = check_format_string(parsed.get("format")); !valid) {
+    return UsageError{"invalid sequence '" + valid.error().text() + "' in --format"};
   }
   if (parsed.has("follow") &&
       std::ranges::any_of(parsed.words(), [](const auto& word) { return word.contains('%'); })) {
@@ -238,14 +238,14 @@ std::optional<UsageError> plan_content(const Parsed& parsed, std::vector<admin::
   }
   for (const std::string& text : parsed.all("where")) {
     auto condition = schema::FieldCondition::parse(text);
-    if (!condition) return UsageError{"invalid value '" + text + "' for --where", "", condition.error()};
+    if (!condition) return UsageError{"invalid value '" + text + "' for --where", "", condition.error().text()};
     plan.content.add(std::move(*condition));
   }
   if (!parsed.has("fields")) return std::nullopt;
   const std::vector<std::string> names = comma_list(parsed.get("fields"));
   for (const std::string& name : names.empty() ? std::vector<std::string>{""} : names) {
     auto path = schema::FieldPath::parse(name);
-    if (!path) return UsageError{"invalid value '" + name + "' for --fields", "", path.error()};
+    if (!path) return UsageError{"invalid value '" + name + "' for --fields", "", path.error().text()};
     plan.fields.push_back(std::move(*path));
   }
   return std::nullopt;

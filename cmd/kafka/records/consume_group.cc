@@ -78,7 +78,7 @@ Done consume_in_group(Tool& tool, const std::vector<std::string>& topics, const 
   const auto print_chunk = [&](const client::FetchedChunk& chunk) -> Done {
     const Offset end = follow ? chunk.next : std::min(chunk.next, ends[chunk.tp]);
     Offset consumed = end;
-    const std::string error = reader.read(chunk, [&](const client::ConsumedRecord& record) {
+    const auto intact = reader.read(chunk, [&](const client::ConsumedRecord& record) {
       if (record.offset >= end) return false;
       if (selection.filter.accepts(record))
         printer.print_if_selected(decoder, admin::Record::copy_of(chunk.tp, record));
@@ -86,7 +86,7 @@ Done consume_in_group(Tool& tool, const std::vector<std::string>& topics, const 
       return printer.count() < limit;
     });
     tool.out.flush();
-    if (!error.empty()) return std::unexpected(message_only_error(error));
+    if (!intact) return std::unexpected(message_only_error(intact.error().text()));
     source.release(chunk.tp, chunk.records.size(), tool.out.failed() || consumed <= chunk.from ? -1 : consumed);
     return {};
   };

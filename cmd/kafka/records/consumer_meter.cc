@@ -39,18 +39,18 @@ bool ConsumerMeter::run() {
       return false;
     }
     const int64_t before = total_.records;
-    const std::string error = reader_.read(chunk, [&](const client::ConsumedRecord& r) {
+    const auto intact = reader_.read(chunk, [&](const client::ConsumedRecord& r) {
       ++total_.records;
       total_.bytes += static_cast<int64_t>(r.key.size() + r.value.size());
       if (ages_wanted && r.timestamp >= 0) age_.add((now - r.timestamp) * 1000);
       return total_.records < plan_.records;
     });
     source_.release(chunk.tp, chunk.records.size(), chunk.next);
-    if (!error.empty()) {
+    if (!intact) {
       report({"org.apache.kafka.common.KafkaException",
               "Received exception when fetching the next record from " + chunk.tp.text() +
                   ". If needed, please seek past the record to continue consumption.",
-              "org.apache.kafka.common.KafkaException: " + error,
+              "org.apache.kafka.common.KafkaException: " + intact.error().text(),
               {}});
       return false;
     }

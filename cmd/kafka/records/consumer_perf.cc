@@ -102,7 +102,7 @@ constexpr Option kConsumerPerfOptions[] = {
 std::expected<ClientConfig, JavaException> consumer_perf_properties(const Parsed& parsed) {
   ClientConfig config(ClientKind::kConsumer);
   if (const std::string file = parsed.get("consumer.config"); !file.empty()) {
-    if (auto ok = config.load(file); !ok) return std::unexpected(ok.error());
+    KZ_RETURN_IF_ERROR(config.load(file));
   }
   for (auto& [key, value] : key_values(parsed.all("command-property"))) config.set(key, value);
   Rng rng(random_seed());
@@ -113,7 +113,7 @@ std::expected<ClientConfig, JavaException> consumer_perf_properties(const Parsed
   config.set("max.partition.fetch.bytes", parsed.get("fetch-size"));
   config.set("auto.offset.reset", parsed.has("from-latest") ? "latest" : "earliest");
   config.set_default("client.id", "perf-consumer-client");
-  if (auto ok = config.check(); !ok) return std::unexpected(ok.error());
+  KZ_RETURN_IF_ERROR(config.check());
   return config;
 }
 
@@ -142,13 +142,13 @@ std::expected<ConsumerPerfPlan, int> consumer_perf_plan(const Invocation& invoca
   plan.date_format = parsed.get("date-format");
   plan.detailed = parsed.has("show-detailed-stats");
   if (const auto include = JavaRegex::compile(parsed.get("include")); !include) {
-    return std::unexpected(
-        report(invocation,
-               {"java.util.regex.PatternSyntaxException", parsed.get("include") + ": " + include.error(), {}, {}}));
+    return std::unexpected(report(
+        invocation,
+        {"java.util.regex.PatternSyntaxException", parsed.get("include") + ": " + include.error().text(), {}, {}}));
   }
   if (plan.interval_ms <= 0) return illegal("Reporting interval must be greater than 0.", {});
   if (const auto date = java_date(plan.date_format, 0); !date) {
-    return illegal(date.error(), "--date-format is a pattern such as yyyy-MM-dd HH:mm:ss");
+    return illegal(date.error().text(), "--date-format is a pattern such as yyyy-MM-dd HH:mm:ss");
   }
   return plan;
 }

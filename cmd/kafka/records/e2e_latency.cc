@@ -180,11 +180,11 @@ std::expected<std::vector<std::string>, ToolError> poll_values(RecordSource& sou
           latency_failure(fmt::format("poll() timed out before finding a result (timeout:[{}])", kLatencyPollMs),
                           "consumers see a record only when all in-sync replicas have it; check `kz status`"));
     }
-    const std::string error = reader.read(chunk, [&](const client::ConsumedRecord& record) {
+    const auto intact = reader.read(chunk, [&](const client::ConsumedRecord& record) {
       values.emplace_back(as_text(record.value));
       return true;
     });
-    if (!error.empty()) return std::unexpected(ToolError("org.apache.kafka.common.KafkaException", error));
+    if (!intact) return std::unexpected(ToolError("org.apache.kafka.common.KafkaException", intact.error().text()));
     source.release(chunk.tp, chunk.records.size(), -1);
   }
   return values;

@@ -67,7 +67,7 @@ std::string field(char letter, size_t count, const std::tm& t, int64_t millis) {
 
 }  // namespace
 
-std::expected<std::string, std::string> java_date(std::string_view pattern, int64_t wall_ms) {
+Fallible<std::string> java_date(std::string_view pattern, int64_t wall_ms) {
   const std::time_t seconds = wall_ms / 1000;
   std::tm t{};
   localtime_r(&seconds, &t);
@@ -88,7 +88,7 @@ std::expected<std::string, std::string> java_date(std::string_view pattern, int6
         if (at_escaped_quote()) ++i;
         out += pattern[i];
       }
-      if (i++ == pattern.size()) return std::unexpected("Unterminated quote");
+      if (i++ == pattern.size()) return failure("Unterminated quote");
       continue;
     }
     if (!((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'))) {
@@ -98,7 +98,7 @@ std::expected<std::string, std::string> java_date(std::string_view pattern, int6
     }
     const size_t end = std::min(pattern.find_first_not_of(c, i), pattern.size());
     const std::string text = field(c, end - i, t, wall_ms % 1000);
-    if (text.empty()) return std::unexpected(fmt::format("Illegal pattern character '{}'", c));
+    if (text.empty()) return failure(fmt::format("Illegal pattern character '{}'", c));
     out += text;
     i = end;
   }

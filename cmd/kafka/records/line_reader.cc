@@ -80,7 +80,7 @@ std::expected<LineReaderOptions, JavaException> line_reader_options(
   if (!between) {
     return std::unexpected(
         JavaException{"java.util.regex.PatternSyntaxException",
-                      between.error() + ": " + o.headers_separator,
+                      between.error().text() + ": " + o.headers_separator,
                       {},
                       "headers.separator is a regular expression: use a backslash to escape . | * + ( [ {"});
   }
@@ -95,15 +95,11 @@ std::expected<void, JavaException> parse_line(const LineReaderOptions& o, std::s
   size_t offset = 0;
   std::optional<std::string_view> headers;
   if (o.parse_headers) {
-    auto found = read_field(o, line, 0, o.headers_delimiter, "headers delimiter", number);
-    if (!found) return std::unexpected(found.error());
-    headers = *found;
+    KZ_TRY(headers, read_field(o, line, 0, o.headers_delimiter, "headers delimiter", number));
     if (headers) offset = headers->size() + o.headers_delimiter.size();
   }
   if (o.parse_key) {
-    auto found = read_field(o, line, offset, o.key_separator, "key separator", number);
-    if (!found) return std::unexpected(found.error());
-    out.key = *found;
+    KZ_TRY(out.key, read_field(o, line, offset, o.key_separator, "key separator", number));
     if (out.key) offset += out.key->size() + o.key_separator.size();
   }
   out.value = line.substr(std::min(offset, line.size()));

@@ -168,9 +168,8 @@ class DefaultFormatter final : public MessageFormatter {
       for (const auto& [n, reader] : readers) {
         if (name.starts_with(std::string(n) + ".")) known = true;  // a deserializer's own setting; ignored
         if (n != name) continue;
-        auto parsed = Deserializer::parse(text);
-        if (!parsed) return std::unexpected(parsed.error());
-        *reader = *parsed;
+        KZ_TRY(auto parsed, Deserializer::parse(text));
+        *reader = parsed;
         known = true;
       }
       if (!known) unknown.push_back(name);
@@ -209,15 +208,15 @@ class DefaultFormatter final : public MessageFormatter {
       end(headers_ || key_ || value_);
     }
     if (headers_) {
-      if (auto ok = write_headers(r, out); !ok) return ok;
+      KZ_RETURN_IF_ERROR(write_headers(r, out));
       end(key_ || value_);
     }
     if (key_) {
-      if (auto ok = key_reader_.append(r.has_key ? r.key : as_bytes(null_), out); !ok) return ok;
+      KZ_RETURN_IF_ERROR(key_reader_.append(r.has_key ? r.key : as_bytes(null_), out));
       end(value_);
     }
     if (value_) {
-      if (auto ok = value_reader_.append(r.has_value ? r.value : as_bytes(null_), out); !ok) return ok;
+      KZ_RETURN_IF_ERROR(value_reader_.append(r.has_value ? r.value : as_bytes(null_), out));
       out += line_end_;
     }
     return {};
@@ -235,7 +234,7 @@ class DefaultFormatter final : public MessageFormatter {
       if (!first) out += headers_separator_;
       out += header.key;
       out += ':';
-      if (auto ok = headers_reader_.append(header.has_value ? header.value : as_bytes(null_), out); !ok) return ok;
+      KZ_RETURN_IF_ERROR(headers_reader_.append(header.has_value ? header.value : as_bytes(null_), out));
     }
     return {};
   }
@@ -278,7 +277,7 @@ std::expected<std::unique_ptr<MessageFormatter>, JavaException> make_formatter(
         "org.apache.kafka.tools.consumer"});
   }
   auto formatter = std::make_unique<DefaultFormatter>();
-  if (auto ok = formatter->configure(properties, unknown); !ok) return std::unexpected(ok.error());
+  KZ_RETURN_IF_ERROR(formatter->configure(properties, unknown));
   return formatter;
 }
 

@@ -119,12 +119,12 @@ class MirrorTarget {
     pending_ += size;
     session_.runtime().executor().post([this, chunk = std::move(chunk), check_crcs, size] {
       client::RecordReader reader(check_crcs);
-      const std::string error = reader.read(chunk, [&](const client::ConsumedRecord& r) {
+      const auto intact = reader.read(chunk, [&](const client::ConsumedRecord& r) {
         copy(chunk.tp.topic, r);
         return true;
       });
-      if (!error.empty()) {
-        log_thread_failure(0, {"org.apache.kafka.common.KafkaException", error, {}, {}});
+      if (!intact) {
+        log_thread_failure(0, {"org.apache.kafka.common.KafkaException", intact.error().text(), {}, {}});
         failed_ = true;
       }
       pending_ -= size;
@@ -305,14 +305,14 @@ int subscription_failed(const Invocation& invocation, const std::string& include
 // Loads the producer configuration. The defaults prevent loss and reordering, but the file may override them.
 std::expected<ClientConfig, JavaException> mirror_producer_config(const std::string& file, MirrorPlan& plan) {
   ClientConfig config(ClientKind::kProducer);
-  if (auto ok = config.load(file); !ok) return std::unexpected(ok.error());
+  KZ_RETURN_IF_ERROR(config.load(file));
   plan.sync = config.take("producer.type") == "sync";
   config.set_default("delivery.timeout.ms", std::to_string(INT32_MAX));
   config.set_default("max.block.ms", std::to_string(INT64_MAX));
   config.set_default("acks", "all");
   config.set_default("max.in.flight.requests.per.connection", "1");
   config.set_default("client.id", "producer-1");
-  if (auto ok = config.check(); !ok) return std::unexpected(ok.error());
+  KZ_RETURN_IF_ERROR(config.check());
   return config;
 }
 

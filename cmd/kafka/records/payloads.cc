@@ -39,7 +39,7 @@ std::expected<Payloads, JavaException> Payloads::of_file(const std::string& path
                        "; --payload-file takes a text file with one record per line");
   }
   const auto regex = JavaRegex::compile(delimiter);
-  if (!regex) return invalid(delimiter + ": " + regex.error(), "--payload-delimiter is a regular expression");
+  if (!regex) return invalid(delimiter + ": " + regex.error().text(), "--payload-delimiter is a regular expression");
   std::string repaired;
   if (repair_utf8(*text, repaired)) *text = std::move(repaired);
   Payloads p(seed);

@@ -23,6 +23,7 @@
 #include "cmd/process/logging.h"
 #include "core/admin/browse/record.h"
 #include "core/admin/browse/topic_offsets.h"
+#include "core/base/failure.h"
 #include "core/text/text.h"
 
 namespace kz::cmd {
@@ -96,17 +97,17 @@ struct InputRules {
   bool repartition = false;
   schema::ChosenSchema key_schema{}, value_schema{};
 
-  std::expected<admin::NewRecord, std::string> record_of(std::string_view text) const {
+  Fallible<admin::NewRecord> record_of(std::string_view text) const {
     admin::NewRecord record;
     if (format == "jsonl") {
       auto parsed = admin::parse_record(text);
-      if (!parsed) return std::unexpected(parsed.error().message);
+      if (!parsed) return failure(parsed.error().message);
       record = std::move(*parsed);
     } else if (tombstone) {
       record.key = text;
     } else if (key_separator) {
       const size_t at = text.find(*key_separator);
-      if (at == std::string_view::npos) return std::unexpected("the key separator '" + *key_separator + "' is missing");
+      if (at == std::string_view::npos) return failure("the key separator '" + *key_separator + "' is missing");
       record.key = text.substr(0, at);
       record.value = text.substr(at + key_separator->size());
     } else {
@@ -116,7 +117,7 @@ struct InputRules {
     if (partition || repartition) record.partition = partition;
     record.headers.insert(record.headers.end(), headers.begin(), headers.end());
     if (const auto encoded = encode_record(key_schema, value_schema, record); !encoded)
-      return std::unexpected(escape_to_one_line(encoded.error()));
+      return failure(escape_to_one_line(encoded.error().text()));
     return record;
   }
 };
@@ -159,7 +160,7 @@ std::expected<InputRules, UsageError> input_rules(const Parsed& parsed) {
 // Sends records with a producer on its own reactor. Call the methods from the tool's thread.
 class RecordSink {
  public:
-  struct Failure {
+  struct LineError {
     uint64_t line = 0;
     ToolError error;
   };
@@ -200,7 +201,7 @@ class RecordSink {
     wait_until([this] { return pending_ == 0; });
   }
   // The failure with the lowest line number. Its line is 0 if the connection failed while no record was outstanding.
-  std::optional<Failure> failure() {
+  std::optional<LineError> failure() {
     const std::lock_guard lock(mutex_);
     return peer_problem_ ? peer_problem_ : failure_;
   }
@@ -218,7 +219,7 @@ class RecordSink {
     if (producer_) buffered_bytes_ = producer_->buffered_bytes();
     changed_.notify_one();
   }
-  Failure failure_of(const PeerProblem& problem) const {
+  LineError failure_of(const PeerProblem& problem) const {
     if (!problem.stall) return {0, message_only_error(problem.rejection ? problem.rejection->message : problem.hint)};
     const std::string lost = fmt::format("; unacknowledged records: {}", producer_->outstanding());
     return {producer_->lowest_outstanding_token().value_or(0),
@@ -244,7 +245,7 @@ class RecordSink {
     if (delivery.ok() || delivery.records.empty()) return;
     const uint64_t line = delivery.records.front().token;
     if (failure_ && failure_->line < line) return;
-    failure_ = Failure{line, ToolError(delivery.exception, delivery.message, rejection_advice(delivery))};
+    failure_ = LineError{line, ToolError(delivery.exception, delivery.message, rejection_advice(delivery))};
   }
 
   std::string topic_;
@@ -253,8 +254,8 @@ class RecordSink {
   size_t buffered_bytes_ = 0;
   size_t pending_ = 0;
   size_t stored_ = 0;
-  std::optional<Failure> failure_;
-  std::optional<Failure> peer_problem_;
+  std::optional<LineError> failure_;
+  std::optional<LineError> peer_problem_;
   std::unique_ptr<client::Producer> producer_;  // accessed on the reactor only
   ClientSession session_;
 };
@@ -310,7 +311,7 @@ class InputFeeder {
     if (error_ || (rules_.format == "jsonl" && trim(text).empty())) return;
     auto record = rules_.record_of(text);
     if (!record) {
-      error_ = message_only_error(location(line_) + record.error());
+      error_ = message_only_error(location(line_) + record.error().text());
     } else if (record->partition && static_cast<size_t>(*record->partition) >= partition_count_) {
       error_ = message_only_error(
           fmt::format("{}the topic has no partition {}", location(line_), *record->partition),

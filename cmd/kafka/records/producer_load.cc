@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "core/base/failure.h"
+
 namespace kz::cmd {
 namespace {
 
@@ -106,8 +108,8 @@ void ProducerLoad::send_burst() {
 
 void ProducerLoad::commit(std::function<void()> then) {
   scheduled_ = true;  // blocks sending until the commit completes
-  producer_.end_transaction(true, [this, then = std::move(then)](const std::string& error) {
-    if (!error.empty()) std::fprintf(stderr, "%s\n", error.c_str());
+  producer_.end_transaction(true, [this, then = std::move(then)](const Fallible<void>& ended) {
+    if (!ended) std::fprintf(stderr, "%s\n", ended.error().text().c_str());
     scheduled_ = false;
     then();
   });

@@ -155,7 +155,7 @@ Metrics load_metrics(const LoadStats& total, const std::string& client_id, const
 std::expected<ClientConfig, JavaException> perf_properties(const Parsed& parsed) {
   ClientConfig config(ClientKind::kProducer);
   if (const std::string file = parsed.get("producer.config"); !file.empty()) {
-    if (auto ok = config.load(file); !ok) return std::unexpected(ok.error());
+    KZ_RETURN_IF_ERROR(config.load(file));
   }
   for (const std::string& item : parsed.all("producer-props")) {
     const size_t eq = item.find('=');
@@ -169,7 +169,7 @@ std::expected<ClientConfig, JavaException> perf_properties(const Parsed& parsed)
   }
   if (parsed.has("bootstrap-server")) config.set("bootstrap.servers", parsed.get("bootstrap-server"));
   config.set_default("client.id", "perf-producer-client");
-  if (auto ok = config.check(); !ok) return std::unexpected(ok.error());
+  KZ_RETURN_IF_ERROR(config.check());
   return config;
 }
 

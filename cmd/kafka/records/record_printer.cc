@@ -5,11 +5,11 @@
 
 #include <boost/json.hpp>
 #include <ctime>
-#include <expected>
 #include <optional>
 #include <string>
 
 #include "cmd/terminal/rows.h"
+#include "core/base/failure.h"
 #include "core/text/join.h"
 
 namespace kz::cmd {
@@ -54,14 +54,14 @@ std::optional<std::string> expand_sequence(std::string_view sequence, const Sele
 }
 
 // The error is the first invalid sequence.
-std::expected<std::string, std::string> expand_format_string(std::string_view rest, const SelectedRecord& shown) {
+Fallible<std::string> expand_format_string(std::string_view rest, const SelectedRecord& shown) {
   std::string out;
   schema::RecordFields fields = shown.fields();
   for (size_t at = 0; (at = rest.find_first_of("%\\")) != std::string_view::npos;) {
     const size_t brace = rest.substr(at).starts_with("%{") ? rest.find('}', at) : std::string_view::npos;
     const std::string_view sequence = rest.substr(at, brace == std::string_view::npos ? 2 : brace + 1 - at);
     const auto text = expand_sequence(sequence, shown, fields);
-    if (!text) return std::unexpected(std::string(sequence));
+    if (!text) return failure(std::string(sequence));
     out.append(rest.substr(0, at)).append(*text);
     rest.remove_prefix(at + sequence.size());
   }
@@ -70,9 +70,10 @@ std::expected<std::string, std::string> expand_format_string(std::string_view re
 
 }  // namespace
 
-std::string format_string_problem(std::string_view format_string) {
+Fallible<void> check_format_string(std::string_view format_string) {
   const auto expanded = expand_format_string(format_string, {});
-  return expanded ? "" : expanded.error();
+  if (expanded) return {};
+  return std::unexpected(expanded.error());
 }
 
 void RecordPrinter::use_format_string(std::string format_string) {

@@ -7,19 +7,20 @@
 
 #include "cmd/kafka/records/content_decoder.h"
 #include "cmd/terminal/output.h"
+#include "core/base/failure.h"
 
 namespace kz::cmd {
 
 inline constexpr const char* kRecordFormatNames = "text|value|json|jsonl";
 
-// Returns the first invalid % or \ sequence in a format string, or "".
-std::string format_string_problem(std::string_view format_string);
+// Fails with the first invalid % or \ sequence in a format string.
+Fallible<void> check_format_string(std::string_view format_string);
 
 class RecordPrinter {
  public:
   // `format` is one of kRecordFormatNames. "" selects text on a terminal, and value otherwise.
   RecordPrinter(Output& out, std::string_view format, bool show_topic = false);
-  // Prints each record by a format string, for which format_string_problem() must be empty.
+  // Prints each record by a format string, for which check_format_string() must be empty.
   void use_format_string(std::string format_string);
   // Prints these fields of each record, separated by tabs. In the text format they replace the value.
   void use_fields(std::vector<schema::FieldPath> fields) { fields_ = std::move(fields); }

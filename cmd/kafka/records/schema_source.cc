@@ -16,7 +16,7 @@ std::optional<UsageError> check_message_options(const Parsed& parsed) {
 std::expected<SchemaSource, ToolError> SchemaSource::open(Tool& tool) {
   KZ_TRY(ClientConfig config, command_client_config(ClientKind::kAdmin, tool.options));
   auto registries = SchemaRegistry::configure(std::move(config), tool.options.get("schema-registry"));
-  if (!registries) return std::unexpected(message_only_error(registries.error()));
+  if (!registries) return std::unexpected(message_only_error(registries.error().text()));
   SchemaSource source(tool);
   source.store_ = std::make_unique<SchemaStore>(
       tool.session.runtime().reactor(), tool.session.client(),
@@ -34,9 +34,9 @@ schema::DecodedRecord SchemaSource::decode(const admin::Record& record) {
   }
 }
 
-schema::SchemaResult<schema::ChosenSchema> SchemaSource::load(const std::string& name, const std::string& subject) {
+Fallible<schema::ChosenSchema> SchemaSource::load(const std::string& name, const std::string& subject) {
   const auto key = registered_schema_key(name, subject);
-  if (!key && !name.contains('.')) return std::unexpected(std::string("expected a file, ") + kRegisteredSchemaForms);
+  if (!key && !name.contains('.')) return failure(std::string("expected a file, ") + kRegisteredSchemaForms);
   if (!key) return load_schema_file(name);
   for (;; fetch()) {
     if (auto chosen = schemas_.choose(*key)) return std::move(*chosen);
@@ -50,9 +50,9 @@ std::expected<schema::ChosenSchema, ToolError> SchemaSource::choose(const std::s
     return std::unexpected(message_only_error("--" + option + " " + options.get(option) + ": " + error));
   };
   auto chosen = load(options.get(part + "-schema"), topic + "-" + part);
-  if (!chosen) return invalid(part + "-schema", chosen.error());
+  if (!chosen) return invalid(part + "-schema", chosen.error().text());
   chosen = with_message(std::move(*chosen), options.get(part + "-message"));
-  if (!chosen) return invalid(part + "-message", chosen.error());
+  if (!chosen) return invalid(part + "-message", chosen.error().text());
   return *chosen;
 }
 

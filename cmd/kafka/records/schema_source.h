@@ -7,6 +7,7 @@
 
 #include "cmd/kafka/common/record_schemas.h"
 #include "cmd/kafka/common/tool.h"
+#include "core/base/failure.h"
 
 namespace kz::cmd {
 
@@ -43,7 +44,7 @@ class SchemaSource {
  private:
   explicit SchemaSource(Tool& tool) : tool_(&tool) {}
   void fetch();
-  schema::SchemaResult<schema::ChosenSchema> load(const std::string& name, const std::string& subject);
+  Fallible<schema::ChosenSchema> load(const std::string& name, const std::string& subject);
 
   Tool* tool_;
   std::unique_ptr<SchemaStore> store_;  // does nothing between calls

@@ -100,11 +100,11 @@ struct SavedRecords {
       Done done;
       if (skipped.contains(batch.info.base_offset)) return done;
       const client::FetchedChunk chunk{tp, Slice::copy_of(batch.bytes), 0, batch.info.last_offset + 1, false, {}};
-      const std::string error = reader.read(chunk, [&](const client::ConsumedRecord& record) {
+      const auto intact = reader.read(chunk, [&](const client::ConsumedRecord& record) {
         done = each(admin::Record::copy_of(tp, record));
         return done.has_value();
       });
-      return error.empty() ? done : std::unexpected(message_only_error(error));
+      return intact ? done : std::unexpected(message_only_error(intact.error().text()));
     });
   }
 };

@@ -155,7 +155,7 @@ class EventPrinter {
 
   void read(const client::FetchedChunk& chunk) {
     PollResult current;
-    const std::string error = reader_.read(chunk, [&](const client::ConsumedRecord& r) {
+    const auto intact = reader_.read(chunk, [&](const client::ConsumedRecord& r) {
       if (current.polled == poll_max_) {
         source_.release(chunk.tp, 0, current.last + 1);
         print_event(chunk.tp, std::exchange(current, {}));
@@ -176,7 +176,7 @@ class EventPrinter {
       }
       return true;
     });
-    if (!error.empty()) log::Logger("org.apache.kafka.tools.VerifiableConsumer").error("{}", error);
+    if (!intact) log::Logger("org.apache.kafka.tools.VerifiableConsumer").error("{}", intact.error());
     source_.release(chunk.tp, chunk.records.size(),
                     !reached_limit()    ? chunk.next
                     : current.count > 0 ? current.last + 1

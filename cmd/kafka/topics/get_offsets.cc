@@ -112,9 +112,8 @@ std::expected<OffsetQuery, ToolError> read_offset_query(const Parsed& parsed) {
 
 std::expected<int, ToolError> get_offsets(Tool& tool) {
   KZ_TRY(const auto query, read_offset_query(tool.options));
-  auto topics = tool.session.run(admin::list_topics);
-  if (!topics) return std::unexpected(execution_exception(topics.error()));
-  auto wanted = admin::select_partitions(*topics, query.filter, tool.options.has("exclude-internal-topics"));
+  KZ_TRY(auto topics, or_execution_exception(tool.session.run(admin::list_topics)));
+  auto wanted = admin::select_partitions(topics, query.filter, tool.options.has("exclude-internal-topics"));
   if (wanted.empty()) {
     return std::unexpected(
         illegal_argument("Could not match any topic-partitions with the specified filters", kListTopicsHint));
@@ -123,7 +122,7 @@ std::expected<int, ToolError> get_offsets(Tool& tool) {
   Rows rows(tool.format, kColumns);
   int failed = 0;
   const admin::TopicOffsets found =
-      tool.session.run(admin::list_topic_offsets, {std::move(wanted), query.time, std::move(*topics)});
+      tool.session.run(admin::list_topic_offsets, {std::move(wanted), query.time, std::move(topics)});
   rows.stream_to(tool.out);
   for (const auto& [topic, offsets] : found) {
     for (const admin::PartitionOffset& p : offsets) {
@@ -154,7 +153,7 @@ int run_get_offsets(const Invocation& invocation, const Parsed& parsed) {
         invocation, {"Missing required option(s) [bootstrap-server]", "joptsimple.MissingRequiredOptionsException",
                      "for example --bootstrap-server localhost:9092"});
   }
-  if (const std::string bad = invalid_servers(servers); !bad.empty()) return usage_and_die(invocation, bad);
+  if (const auto valid = check_server_list(servers); !valid) return usage_and_die(invocation, valid.error().text());
   return run_caught_tool(invocation, parsed, servers, get_offsets, print_get_offsets_error);
 }
 

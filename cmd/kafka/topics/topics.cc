@@ -196,15 +196,15 @@ int run_topics(const Invocation& invocation, const Parsed& parsed) {
     return throw_usage_error(invocation, {"--bootstrap-server must be specified", "java.lang.IllegalArgumentException",
                                           "for example --bootstrap-server localhost:9092"});
   }
-  if (std::string problem = topic_usage_problem(parsed, brokers.empty()); !problem.empty()) {
+  if (const auto valid = check_topic_usage(parsed, brokers.empty()); !valid) {
     const bool configs = parsed.has("alter") && parsed.has("config");
     if (parsed.has("alter") && parsed.has("replication-factor")) {
-      return usage_and_die(invocation,
-                           invocation.by_own_name() ? "--alter cannot change the replication factor" : problem,
-                           "use `kz rebalance --topic " + parsed.get("topic") + " --replication-factor " +
-                               parsed.get("replication-factor") + "`");
+      return usage_and_die(
+          invocation, invocation.by_own_name() ? "--alter cannot change the replication factor" : valid.error().text(),
+          "use `kz rebalance --topic " + parsed.get("topic") + " --replication-factor " +
+              parsed.get("replication-factor") + "`");
     }
-    return usage_and_die(invocation, problem,
+    return usage_and_die(invocation, valid.error().text(),
                          configs ? "`kz configs set TOPIC KEY=VALUE` changes a topic's configuration" : "");
   }
   Parsed options = parsed;

@@ -13,6 +13,7 @@
 #include "cmd/kafka/common/tool.h"
 #include "cmd/terminal/output.h"
 #include "core/admin/topics.h"
+#include "core/base/failure.h"
 
 namespace kz::cmd {
 
@@ -37,8 +38,8 @@ struct TopicOptions {
 };
 
 std::span<const Option> topic_option_table();
-// Returns a usage error for missing or conflicting options, or "" if there is none.
-std::string topic_usage_problem(const Parsed& parsed, bool zookeeper);
+// Checks for missing and conflicting options.
+Fallible<void> check_topic_usage(const Parsed& parsed, bool zookeeper);
 // Parses and validates the option values, and prints Apache's warnings to `out`. With broker_validates, unknown
 // configuration keys are accepted, because a newer broker may know them.
 std::expected<TopicOptions, ToolError> read_topic_options(const Parsed& parsed, Output& out,

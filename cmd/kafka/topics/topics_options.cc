@@ -5,6 +5,7 @@
 #include "cmd/kafka/common/option_rules.h"
 #include "cmd/kafka/common/topic_config.h"
 #include "cmd/kafka/topics/topics.h"
+#include "core/base/failure.h"
 #include "core/config/config_table.h"
 #include "core/text/number.h"
 #include "core/text/text.h"
@@ -158,7 +159,7 @@ std::expected<std::vector<std::pair<std::string, std::string>>, ToolError> parse
 
 std::span<const Option> topic_option_table() { return kTopicsOptions; }
 
-std::string topic_usage_problem(const Parsed& p, bool zookeeper) {
+Fallible<void> check_topic_usage(const Parsed& p, bool zookeeper) {
   OptionRules rules(p);
   const auto only_with = [&](std::string_view option, const OptionNames& actions) {
     for (const char* action : {"alter", "create", "describe", "list", "delete"}) {
@@ -196,7 +197,7 @@ std::string topic_usage_problem(const Parsed& p, bool zookeeper) {
   only_with("if-exists", {"alter", "delete", "describe"});
   only_with("if-not-exists", {"create"});
   only_with("exclude-internal", {"list", "describe"});
-  return rules.problem();
+  return rules.result();
 }
 
 std::expected<TopicOptions, ToolError> read_topic_options(const Parsed& p, Output& out, bool broker_validates) {
@@ -217,13 +218,9 @@ std::expected<TopicOptions, ToolError> read_topic_options(const Parsed& p, Outpu
   if (p.has("partitions")) o.partitions = p.number32("partitions");
   if (p.has("replication-factor")) o.replication_factor = p.number32("replication-factor");
   if (const std::string text = p.get("replica-assignment"); !text.empty()) {
-    auto assignment = parse_assignment(text);
-    if (!assignment) return std::unexpected(assignment.error());
-    o.assignment = std::move(*assignment);
+    KZ_TRY(o.assignment, parse_assignment(text));
   }
-  auto configs = parse_configs(p.all("config"), broker_validates, out);
-  if (!configs) return std::unexpected(configs.error());
-  o.configs = std::move(*configs);
+  KZ_TRY(o.configs, parse_configs(p.all("config"), broker_validates, out));
   for (const std::string& name : p.all("delete-config")) {
     o.delete_configs.emplace_back(trim(name));
     if (config::find_topic_key(o.delete_configs.back()) == nullptr) {

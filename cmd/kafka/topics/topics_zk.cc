@@ -53,17 +53,16 @@ class ZkTopics {
       : zk_(zk), options_(options), context_(context), out_(context.out) {}
 
   Done list() {
-    auto topics = names();
-    if (!topics) return std::unexpected(topics.error());
+    KZ_TRY(auto topics, names());
     if (classic()) {
-      for (const auto& t : *topics) {
+      for (const auto& t : topics) {
         KZ_TRY(const bool marked, zk_.exists(zkpath::delete_topic(t)));
         out_.line(marked ? t + " - marked for deletion" : t);
       }
       return {};
     }
     Rows rows = topic_rows(context_.format);
-    for (const auto& t : *topics) {
+    for (const auto& t : topics) {
       KZ_TRY(const auto node, zk_.topic(t));
       if (!node || node->partitions.empty()) continue;  // deleted since it was listed
       rows.add_object(admin::TopicSummary{t, node->partitions.size(), node->partitions.begin()->second.replicas.size(),
@@ -79,9 +78,8 @@ class ZkTopics {
     broker::Assignments assignment;
     if (options_.assignment.empty()) {
       if (auto e = broker::check_new_partitions(*options_.partitions, 0); !e.ok()) return api_error(e);
-      auto brokers = zk_.live_brokers(options_.rack_aware);
-      if (!brokers) return std::unexpected(brokers.error());
-      auto assigned = kafka::assign_replicas(*brokers, *options_.partitions, *options_.replication_factor, zk_.rng());
+      KZ_TRY(auto brokers, zk_.live_brokers(options_.rack_aware));
+      auto assigned = kafka::assign_replicas(brokers, *options_.partitions, *options_.replication_factor, zk_.rng());
       if (!assigned) return api_error(assigned.error());
       assignment = std::move(*assigned);
     } else {
@@ -110,19 +108,18 @@ class ZkTopics {
   }
 
   std::expected<int, ToolError> remove() {
-    auto topics = existing();
-    if (!topics) return std::unexpected(topics.error());
-    if (topics->empty()) return 0;
+    KZ_TRY(auto topics, existing());
+    if (topics.empty()) return 0;
     const auto internal_topic_error = [](const std::string& t) {
       return std::unexpected(
           admin_operation("Topic " + t + " is a kafka internal topic and is not allowed to be marked for deletion."));
     };
-    for (const auto& t : *topics) {  // Apache's tool fails only after deleting the preceding topics
+    for (const auto& t : topics) {  // Apache's tool fails only after deleting the preceding topics
       if (kafka::is_internal_topic(t) && (dry_run() || context_.invocation.by_own_name()))
         return internal_topic_error(t);
     }
-    if (const auto status = context_.confirm(delete_action_text(*topics))) return *status;
-    for (const auto& t : *topics) {
+    if (const auto status = context_.confirm(delete_action_text(topics))) return *status;
+    for (const auto& t : topics) {
       if (kafka::is_internal_topic(t)) return internal_topic_error(t);
       const KeeperCode code = zk_.create(zkpath::delete_topic(t), "");
       if (code == KeeperCode::kOk) {
@@ -138,33 +135,31 @@ class ZkTopics {
   }
 
   std::expected<int, ToolError> alter() {
-    auto topics = existing();
-    if (!topics) return std::unexpected(topics.error());
-    if (options_.partitions && !topics->empty() && !dry_run()) {
-      if (const auto status = context_.confirm(add_partitions_action_text(*topics, *options_.partitions)))
+    KZ_TRY(auto topics, existing());
+    if (options_.partitions && !topics.empty() && !dry_run()) {
+      if (const auto status = context_.confirm(add_partitions_action_text(topics, *options_.partitions)))
         return *status;
     }
-    for (const auto& t : *topics) {
+    for (const auto& t : topics) {
       if (!options_.configs.empty() || !options_.delete_configs.empty()) {
-        if (auto ok = alter_configs(t); !ok) return std::unexpected(ok.error());
+        KZ_RETURN_IF_ERROR(alter_configs(t));
       }
       if (options_.partitions) {
-        if (auto ok = add_partitions(t); !ok) return std::unexpected(ok.error());
+        KZ_RETURN_IF_ERROR(add_partitions(t));
       }
     }
     return 0;
   }
 
   Done describe_all() {
-    auto topics = existing();
-    if (!topics) return std::unexpected(topics.error());
+    KZ_TRY(auto topics, existing());
     KZ_TRY(const auto ids, zk_.children(zkpath::kBrokerIds));
     Rows rows = partition_rows(context_.format);
     std::set<BrokerId> live;
     for (const auto& id : ids) {
       if (const auto broker_id = parse_integer<BrokerId>(id)) live.insert(*broker_id);
     }
-    for (const auto& t : *topics) {
+    for (const auto& t : topics) {
       KZ_TRY(auto node, zk_.topic(t));
       if (!node) {
         context_.print_notice("Topic " + t + " doesn't exist!");
@@ -240,7 +235,7 @@ class ZkTopics {
     for (const auto& k : options_.delete_configs) map.erase(k);
     KZ_RETURN_IF_ERROR(check_topic_config(map, stored));
     if (dry_run() && context_.confirm("change the configuration of topic " + t)) return {};
-    if (auto done = zk_.change_config("topics", t, map); !done) return done;
+    KZ_RETURN_IF_ERROR(zk_.change_config("topics", t, map));
     out_.line("Updated config for topic " + t + ".");
     return {};
   }
@@ -265,8 +260,7 @@ class ZkTopics {
                            " would not be an increase.");
     }
     if (auto e = broker::check_new_partitions(*options_.partitions - count, 0); !e.ok()) return api_error(e);
-    auto brokers = zk_.live_brokers(true);
-    if (!brokers) return std::unexpected(brokers.error());
+    KZ_TRY(auto brokers, zk_.live_brokers(true));
     const auto& first = node->partitions.begin()->second.replicas;
     broker::Assignments added;
     for (const auto& [index, ids] : options_.assignment) {
@@ -274,16 +268,15 @@ class ZkTopics {
     }
     if (added.empty()) {
       int32_t start = 0;
-      while (start < static_cast<int32_t>(brokers->size()) && (*brokers)[static_cast<size_t>(start)].id < first[0])
-        ++start;
-      if (start == static_cast<int32_t>(brokers->size())) start = 0;
-      auto assigned = kafka::assign_replicas(*brokers, *options_.partitions - count, static_cast<int32_t>(first.size()),
+      while (start < static_cast<int32_t>(brokers.size()) && brokers[static_cast<size_t>(start)].id < first[0]) ++start;
+      if (start == static_cast<int32_t>(brokers.size())) start = 0;
+      auto assigned = kafka::assign_replicas(brokers, *options_.partitions - count, static_cast<int32_t>(first.size()),
                                              zk_.rng(), start, count);
       if (!assigned) return api_error(assigned.error());
       added = std::move(*assigned);
     } else {
       std::vector<BrokerId> available;
-      for (const auto& b : *brokers) available.push_back(b.id);
+      for (const auto& b : brokers) available.push_back(b.id);
       if (auto e = broker::check_added_assignment(added, first.size(), available); !e.ok()) return api_error(e);
     }
     if (dry_run() && context_.confirm(add_partitions_action_text({t}, *options_.partitions))) return {};
@@ -305,9 +298,8 @@ class ZkTopics {
 
 std::expected<int, ToolError> run_topics_zk(const std::string& connect, const std::string& action,
                                             const TopicOptions& options, CommandContext& context) {
-  auto znodes = open_cluster_znodes(connect);
-  if (!znodes) return std::unexpected(znodes.error());
-  ZkTopics topics(**znodes, options, context);
+  KZ_TRY(auto znodes, open_cluster_znodes(connect));
+  ZkTopics topics(*znodes, options, context);
   if (action == "alter") return topics.alter();
   if (action == "delete") return topics.remove();
   return status_of(action == "create" ? topics.create() : action == "list" ? topics.list() : topics.describe_all());

@@ -244,16 +244,15 @@ std::optional<std::string> missing_broker(AdminSession& session, BrokerId id) {
 }
 
 std::expected<int, ToolError> show_hanging_transactions(Tool& tool) {
-  auto partitions = partitions_from_options(tool);
-  if (!partitions) return std::unexpected(partitions.error());
+  KZ_TRY(auto partitions, partitions_from_options(tool));
   const std::optional<BrokerId> broker = broker_option(tool.options);
-  if (const auto missing = broker && partitions->empty() ? missing_broker(tool.session, *broker) : std::nullopt) {
+  if (const auto missing = broker && partitions.empty() ? missing_broker(tool.session, *broker) : std::nullopt) {
     // For a mistyped broker id, an empty table would wrongly suggest that no transaction hangs.
     if (tool.strict()) return std::unexpected(message_only_error(*missing));
     hint(*missing);
   }
   const auto hanging = tool.session.run(admin::find_hanging_transactions,
-                                        {.partitions = std::move(*partitions),
+                                        {.partitions = std::move(partitions),
                                          .broker = broker,
                                          .idle_minutes_min = tool.options.number("max-transaction-timeout")});
   if (!hanging) return operation_failed(hanging.error());
@@ -305,12 +304,11 @@ std::expected<admin::AbortTransactionSpec, ToolError> transaction_to_abort(Tool&
 }
 
 std::expected<int, ToolError> run_abort(Tool& tool) {
-  const auto spec = transaction_to_abort(tool);
-  if (!spec) return std::unexpected(spec.error());
+  KZ_TRY(const auto spec, transaction_to_abort(tool));
   const std::string action =
-      "abort the transaction of producer " + std::to_string(spec->producer_id) + " on " + spec->partition.text();
+      "abort the transaction of producer " + std::to_string(spec.producer_id) + " on " + spec.partition.text();
   if (const auto status = tool.confirm(action)) return *status;
-  if (const auto done = tool.session.run(admin::abort_transaction, *spec); !done) return operation_failed(done.error());
+  if (const auto done = tool.session.run(admin::abort_transaction, spec); !done) return operation_failed(done.error());
   return 0;
 }
 

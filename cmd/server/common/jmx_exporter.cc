@@ -29,8 +29,7 @@ constexpr Duration kSharePageFor = ms(3);
 constexpr size_t kScrapeChunkBytes = 64 * 1024;
 
 // Returns the exporter's option, if there is one.
-std::expected<std::optional<jmx::AgentOption>, std::string> find_exporter(const JvmLaunch& launch,
-                                                                          std::vector<std::string>& warnings) {
+Fallible<std::optional<jmx::AgentOption>> find_exporter(const JvmLaunch& launch, std::vector<std::string>& warnings) {
   constexpr std::string_view kJmxPort = "-Dcom.sun.management.jmxremote.port=";
   KZ_TRY(const std::vector<std::string> options, cmd::load_jvm_options(launch.launcher, launch.variable));
   std::string jmx_port = launch.variable("JMX_PORT");           // for Kafka's scripts
@@ -76,19 +75,19 @@ jmx::ExporterVersion exporter_version(const std::string& jar, std::vector<std::s
   return k0;
 }
 
-std::expected<jmx::Rules, std::string> load_rules(const std::string& file, const jmx::Source& example_mbeans,
-                                                  std::vector<std::string>& warnings) {
-  const auto failure = [&](const std::string& why) {
-    return std::unexpected(fmt::format("Cannot use the JMX exporter's rules in {}: {}", file, why));
+Fallible<jmx::Rules> load_rules(const std::string& file, const jmx::Source& example_mbeans,
+                                std::vector<std::string>& warnings) {
+  const auto agent_failure = [&](const std::string& why) {
+    return failure(fmt::format("Cannot use the JMX exporter's rules in {}: {}", file, why));
   };
   if (const auto info = storage::posix_fs().stat(file); info && std::cmp_greater(info->size, jmx::kYamlBytesMax)) {
-    return failure(fmt::format("the file is larger than {} bytes", jmx::kYamlBytesMax));
+    return agent_failure(fmt::format("the file is larger than {} bytes", jmx::kYamlBytesMax));
   }
   const UntrustedFiles no_pipe;  // it is read again at a change, and by kz doctor
   const auto text = storage::posix_fs().read_file(file);
-  if (!text) return failure(error_text(text.error()) + ". Provide the file, or remove the -javaagent option");
+  if (!text) return agent_failure(error_text(text.error()) + ". Provide the file, or remove the -javaagent option");
   auto rules = jmx::parse_rules(*text);
-  if (!rules) return failure(rules.error());
+  if (!rules) return agent_failure(rules.error().text());
   if (!rules->ignored_keys.empty()) {
     warnings.push_back(fmt::format("{}: these keys have no effect: {}", file, fmt::join(rules->ignored_keys, ", ")));
   }
@@ -123,7 +122,7 @@ class JmxExporter::Impl {
     reactor_.join();
   }
 
-  std::expected<void, std::string> open() {
+  Fallible<void> open() {
     KZ_RETURN_IF_ERROR(load());
     Result<uint16_t> bound = option_.address.port;
     reactor_.run_sync([&] {
@@ -132,8 +131,8 @@ class JmxExporter::Impl {
       bound = server_->listen(option_.address.host, option_.address.port);
     });
     if (!bound) {
-      return std::unexpected(fmt::format("Cannot listen on {}, the address of the JMX exporter in -javaagent: {}",
-                                         option_.address.text(), net::listen_error_text(bound.error())));
+      return failure(fmt::format("Cannot listen on {}, the address of the JMX exporter in -javaagent: {}",
+                                 option_.address.text(), net::listen_error_text(bound.error())));
     }
     log_.info("Serving metrics in place of the JMX exporter {} on http://{}/metrics, with the rules in {}",
               version_ == jmx::ExporterVersion::k0 ? "0.x" : "1.x", host_port_text(option_.address.host, *bound),
@@ -156,7 +155,7 @@ class JmxExporter::Impl {
     TimePoint read_at;  // when a client last took a piece
   };
 
-  std::expected<void, std::string> load() {
+  Fallible<void> load() {
     std::vector<std::string> warnings;
     loaded_mtime_ms_ = modification_time(option_.file);
     KZ_TRY(jmx::Rules rules, load_rules(option_.file, example_mbeans_, warnings));
@@ -250,7 +249,7 @@ class JmxExporter::Impl {
   int64_t loaded_mtime_ms_ = 0, reloads_ = 0, failed_reloads_ = 0;
 };
 
-std::expected<std::vector<std::string>, std::string> JmxExporter::check(const JvmLaunch& launch) {
+Fallible<std::vector<std::string>> JmxExporter::check(const JvmLaunch& launch) {
   std::vector<std::string> warnings;
   KZ_TRY(const auto option, find_exporter(launch, warnings));
   if (!option) return warnings;
@@ -259,7 +258,7 @@ std::expected<std::vector<std::string>, std::string> JmxExporter::check(const Jv
   return warnings;
 }
 
-std::expected<std::unique_ptr<JmxExporter>, std::string> JmxExporter::start(const JvmLaunch& launch) {
+Fallible<std::unique_ptr<JmxExporter>> JmxExporter::start(const JvmLaunch& launch) {
   std::vector<std::string> warnings;
   KZ_TRY(auto option, find_exporter(launch, warnings));
   for (const std::string& warning : warnings) log::Logger("io.prometheus.jmx.JavaAgent").warn("{}", warning);

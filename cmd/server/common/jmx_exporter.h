@@ -1,12 +1,12 @@
 // JmxExporter takes the place of the Prometheus JMX exporter in a server that is started with that Java agent. It
 // serves the agent's port with the rules of the agent's file, on a thread that does nothing else.
 #pragma once
-#include <expected>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "cmd/environment/system_properties.h"
+#include "core/base/failure.h"
 #include "core/jmx/mbean.h"
 
 namespace kz::server {
@@ -22,10 +22,10 @@ struct JvmLaunch {
 class JmxExporter {
  public:
   // Returns the warnings or the error that start() would give, but opens no port.
-  static std::expected<std::vector<std::string>, std::string> check(const JvmLaunch& launch);
+  static Fallible<std::vector<std::string>> check(const JvmLaunch& launch);
   // Logs a warning about each agent, JMX port and rule that has no effect. Returns null if the JVM options do not
-  // name the exporter. The error is one line for the user.
-  static std::expected<std::unique_ptr<JmxExporter>, std::string> start(const JvmLaunch& launch);
+  // name the exporter.
+  static Fallible<std::unique_ptr<JmxExporter>> start(const JvmLaunch& launch);
   ~JmxExporter();
 
   // The source is called on the exporter's thread, once for each scrape. Without one, a scrape has only the metrics of

@@ -84,31 +84,31 @@ JpsEntry::JpsEntry(std::string_view main_class, const std::vector<std::string>& 
       {"sun.rt.jvmCapabilities", std::string(64, '0')},  // the first one is the attach mechanism
   });
   const std::string directory = "/tmp/hsperfdata_" + process_user();  // jps ignores TMPDIR
-  if (const std::string why = create(directory, content); !why.empty())
-    log::Logger("kz").info("jps will not list this server. Cannot create {}/{}: {}", directory, name_, why);
+  if (const auto done = create(directory, content); !done)
+    log::Logger("kz").info("jps will not list this server. Cannot create {}/{}: {}", directory, name_, done.error());
 }
 
-std::string JpsEntry::create(const std::string& directory, const std::string& content) {
+Fallible<void> JpsEntry::create(const std::string& directory, const std::string& content) {
   assert_may_block(directory);
-  if (::mkdir(directory.c_str(), 0755) != 0 && errno != EEXIST) return std::strerror(errno);
+  if (::mkdir(directory.c_str(), 0755) != 0 && errno != EEXIST) return failure(std::strerror(errno));
   // Any user can create that name first. Check what was opened, and never use the path to change anything.
   directory_ = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
   struct stat info{};
-  if (directory_ < 0 || ::fstat(directory_, &info) != 0) return std::strerror(errno);
+  if (directory_ < 0 || ::fstat(directory_, &info) != 0) return failure(std::strerror(errno));
   if (info.st_uid != ::geteuid() || (info.st_mode & (S_IWGRP | S_IWOTH)) != 0)
-    return "another user can write to the directory; remove it";
+    return failure("another user can write to the directory", "remove it");
   for (const std::string& name : storage::posix_fs().list(directory).value_or(std::vector<std::string>()))
     remove_if_stale(directory_, name);
   // The arguments may contain passwords.
   file_ = ::openat(directory_, name_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  if (file_ < 0) return std::strerror(errno);
+  if (file_ < 0) return failure(std::strerror(errno));
   // The sticky bit also keeps systemd-tmpfiles from removing the file when it is old.
   if (::flock(file_, LOCK_EX | LOCK_NB) == 0) ::fchmod(file_, S_ISVTX | 0600);
   const ssize_t written = ::write(file_, content.data(), content.size());
   if (written == std::ssize(content)) return {};
   const int error = written < 0 ? errno : ENOSPC;
   ::unlinkat(directory_, name_.c_str(), 0);
-  return std::strerror(error);
+  return failure(std::strerror(error));
 }
 
 JpsEntry::~JpsEntry() {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "cmd/environment/system_properties.h"
+#include "core/base/failure.h"
 
 namespace kz::server {
 
@@ -22,8 +23,7 @@ class JpsEntry {
   JpsEntry& operator=(const JpsEntry&) = delete;
 
  private:
-  // Returns the cause of a failure, or "".
-  std::string create(const std::string& directory, const std::string& content);
+  Fallible<void> create(const std::string& directory, const std::string& content);
 
   const std::string name_;
   int directory_ = -1;

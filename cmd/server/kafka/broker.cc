@@ -49,9 +49,7 @@ void run_steps(F begin) {
 }
 
 }  // namespace
-namespace {
-using Started = BrokerServer::Started;
-}
+namespace {}
 
 class BrokerServer::Impl {
  public:
@@ -63,7 +61,7 @@ class BrokerServer::Impl {
         control_("controller") {}
   ~Impl();
 
-  void start(Executor& home, std::move_only_function<void(Started)> done) {
+  void start(Executor& home, std::move_only_function<void(Fallible<void>)> done) {
     home_ = &home;
     task_ = start_all(std::move(done));
     task_.start();
@@ -83,20 +81,20 @@ class BrokerServer::Impl {
   uint16_t metrics_port() const { return metrics_server_ ? metrics_server_->port() : uint16_t{0}; }
 
  private:
-  Task<> start_all(std::move_only_function<void(Started)> done);
+  Task<> start_all(std::move_only_function<void(Fallible<void>)> done);
   Task<> stop_all(bool clean, std::move_only_function<void()> done);
-  Task<Started> start_steps();
-  Started configure();
-  Started check_listeners();
-  Task<Started> complete_listeners();
-  Started open_storage();
-  Task<Started> connect_zookeeper();
-  Task<Started> identify();
-  Task<Started> load();
-  Started bind();
+  Task<Fallible<void>> start_steps();
+  Fallible<void> configure();
+  Fallible<void> check_listeners();
+  Task<Fallible<void>> complete_listeners();
+  Fallible<void> open_storage();
+  Task<Fallible<void>> connect_zookeeper();
+  Task<Fallible<void>> identify();
+  Task<Fallible<void>> load();
+  Fallible<void> bind();
   broker::Services services();
-  Task<Started> join();
-  std::expected<PeerAccess, std::string> peer_access(const broker::PeerLogin& login);
+  Task<Fallible<void>> join();
+  Fallible<PeerAccess> peer_access(const broker::PeerLogin& login);
   void serve();
   void stop_service(bool clean);
   void release_resources();
@@ -149,9 +147,9 @@ class BrokerServer::Impl {
   std::optional<StoreChecks> store_checks_;                 // control reactor
 };
 
-Started BrokerServer::Impl::configure() {
+Fallible<void> BrokerServer::Impl::configure() {
   auto loaded = validate_broker_config(options_.properties, fs_);
-  if (!loaded) return std::unexpected(config_problems_text(loaded.error()));
+  if (!loaded) return failure(config_problems_text(loaded.error()));
   loaded_ = std::move(*loaded);
   id_ = loaded_->config.broker_id;
   log_.info("starting");
@@ -159,12 +157,8 @@ Started BrokerServer::Impl::configure() {
   config::ConfigMap values = options_.properties.values;
   if (options_.embedded_zookeeper) values.erase("zookeeper.connect");  // tools would try to connect to it
   configs_ = std::make_unique<config::BrokerConfigs>(std::move(values));
-  if (const auto passwords = broker::ConfigPasswords::make(loaded_->config); !passwords) {
-    return std::unexpected(passwords.error());
-  }
-  auto authorizer = broker::authorizer_config(*configs_);
-  if (!authorizer) return std::unexpected(std::move(authorizer.error()));
-  authorizer_ = std::move(*authorizer);
+  KZ_RETURN_IF_ERROR(broker::ConfigPasswords::make(loaded_->config));
+  KZ_TRY(authorizer_, broker::authorizer_config(*configs_));
   const config::KafkaConfig& config = loaded_->config;
   if (config.kz_metrics_port || options_.jmx_exporter != nullptr) {
     metrics_server_ = std::make_unique<MetricsServer>(fs_, options_.jmx_exporter);
@@ -173,28 +167,25 @@ Started BrokerServer::Impl::configure() {
     KZ_RETURN_IF_ERROR(metrics_server_->listen(config.kz_metrics_host, static_cast<uint16_t>(*config.kz_metrics_port)));
   }
   // With password.encoder.secret, listener settings may be stored in ZooKeeper, so complete_listeners() checks them.
-  return config.password_encoder_secret ? Started() : check_listeners();
+  return config.password_encoder_secret ? Fallible<void>() : check_listeners();
 }
 
-Started BrokerServer::Impl::check_listeners() {
-  if (std::string why = broker::unusable_listener(*configs_, options_.jaas); !why.empty()) {
-    return std::unexpected(std::move(why));
-  }
+Fallible<void> BrokerServer::Impl::check_listeners() {
+  KZ_RETURN_IF_ERROR(broker::check_listener_security(*configs_, options_.jaas));
   const std::shared_ptr<const config::KafkaConfig> config = configs_->current();
   for (const auto& [listener, login] : {std::pair(&config->inter_broker_listener, &peer_login_),
                                         std::pair(&config->control_listener, &control_login_)}) {
-    auto found = broker::peer_login(*configs_, options_.jaas, *listener);
-    if (!found) return std::unexpected(std::move(found.error()));
-    *login = std::move(*found);
+    KZ_TRY(auto found, broker::peer_login(*configs_, options_.jaas, *listener));
+    *login = std::move(found);
   }
   return {};
 }
 
 // Reads the dynamic broker configuration early, because listeners and inter-broker logins may depend on it. load()
 // reads all other configurations.
-Task<Started> BrokerServer::Impl::complete_listeners() {
+Task<Fallible<void>> BrokerServer::Impl::complete_listeners() {
   const bool logs_in = !peer_login_.mechanism.empty() || !control_login_.mechanism.empty();
-  if (!loaded_->config.password_encoder_secret && !logs_in) co_return Started();
+  if (!loaded_->config.password_encoder_secret && !logs_in) co_return Fallible<void>();
   const auto passwords = broker::ConfigPasswords::make(loaded_->config);
   for (const bool own : {false, true}) {
     const std::string path = zkpath::config("brokers", own ? std::to_string(id_) : zkpath::kDefaultEntity);
@@ -203,22 +194,19 @@ Task<Started> BrokerServer::Impl::complete_listeners() {
                              [d = std::move(done)](const broker::ZkResult& r) mutable { d(broker::stored_config(r)); });
     };
     auto reading = zookeeper_->call<config::ConfigMap>("the configuration of this broker", read);
-    const auto stored = co_await reading;
-    if (!stored) co_return std::unexpected(stored.error());
-    configs_->set_dynamic(own, passwords->open(*stored).config);
+    KZ_CO_TRY(const auto stored, co_await reading);
+    configs_->set_dynamic(own, passwords->open(stored).config);
   }
   co_return check_listeners();
 }
 
-Started BrokerServer::Impl::open_storage() {
-  auto opened =
-      BrokerStorage::open(fs_, loaded_->config, options_.embedded_zookeeper != nullptr, seeds_(), options_.on_fatal);
-  if (!opened) return std::unexpected(opened.error());
-  storage_ = std::move(*opened);
+Fallible<void> BrokerServer::Impl::open_storage() {
+  KZ_TRY(storage_, BrokerStorage::open(fs_, loaded_->config, options_.embedded_zookeeper != nullptr, seeds_(),
+                                       options_.on_fatal));
   return {};
 }
 
-Task<Started> BrokerServer::Impl::connect_zookeeper() {
+Task<Fallible<void>> BrokerServer::Impl::connect_zookeeper() {
   const config::KafkaConfig& config = loaded_->config;
   control_.forbid_blocking();
   control_.start_thread();
@@ -230,11 +218,11 @@ Task<Started> BrokerServer::Impl::connect_zookeeper() {
                                                    storage_->lock_identity(), *home_, control_, rng_);
   });
   auto connecting = zookeeper_->connect();
-  Started connected = co_await connecting;
+  Fallible<void> connected = co_await connecting;
   co_return connected;
 }
 
-Task<Started> BrokerServer::Impl::identify() {
+Task<Fallible<void>> BrokerServer::Impl::identify() {
   std::unique_ptr<broker::Registration> registration;
   control_.run_sync([&] { registration = std::make_unique<broker::Registration>(zookeeper_->port(), control_, rng_); });
   auto agreeing = resolve_identity(*zookeeper_, *storage_, *registration, loaded_->config);
@@ -244,10 +232,10 @@ Task<Started> BrokerServer::Impl::identify() {
   cluster_id_ = agreed->cluster_id;
   id_ = agreed->id;
   log_ = log::Logger("kafka.server.KafkaServer", fmt::format("KafkaServer id={}", id_));
-  co_return Started();
+  co_return Fallible<void>();
 }
 
-std::expected<PeerAccess, std::string> BrokerServer::Impl::peer_access(const broker::PeerLogin& login) {
+Fallible<PeerAccess> BrokerServer::Impl::peer_access(const broker::PeerLogin& login) {
   if (login.mechanism != broker::kOauthBearer) return PeerAccess::make(login);
   TokenSource source;
   if (login.token_url.empty() || file_of_url(login.token_url)) {
@@ -257,18 +245,17 @@ std::expected<PeerAccess, std::string> BrokerServer::Impl::peer_access(const bro
     control_.run_sync([&] { source = token_files_.emplace_back(control_, source, std::move(first)).source(); });
     return PeerAccess::make(login, std::move(source));
   }
-  auto request = token_request(login.token_url, login.login.options);
-  if (!request) return std::unexpected(std::move(request.error()));
+  KZ_TRY(auto request, token_request(login.token_url, login.login.options));
   if (dry_run_) return PeerAccess::make(login);  // without fetching a token
   control_.run_sync([&] {
     own_tokens_.push_back(
-        std::make_unique<ProviderToken>(control_, std::move(*request), login.token_url, login.renewal));
+        std::make_unique<ProviderToken>(control_, std::move(request), login.token_url, login.renewal));
     source = own_tokens_.back()->source();
   });
   return PeerAccess::make(login, std::move(source));
 }
 
-Task<Started> BrokerServer::Impl::load() {
+Task<Fallible<void>> BrokerServer::Impl::load() {
   broker::BrokerHost broker_host;
   broker_host.seed = seeds_();
   broker_host.security = {random_bytes, options_.jaas, authorizer_};
@@ -295,16 +282,15 @@ Task<Started> BrokerServer::Impl::load() {
   };
   broker_ = std::make_unique<broker::Broker>(*configs_, storage_->logs(), id_, cluster_id_, std::move(broker_host));
   if (metrics_server_) broker_->enable_metrics();
-  auto access = peer_access(peer_login_), control_access = peer_access(control_login_);
-  if (!access) co_return std::unexpected(std::move(access.error()));
-  if (!control_access) co_return std::unexpected(std::move(control_access.error()));
+  KZ_CO_TRY(auto access, peer_access(peer_login_));
+  KZ_CO_TRY(auto control_access, peer_access(control_login_));
   control_request_pool_.emplace("control-request", 1);
   load_pools_.try_emplace("", "coordinator", 1, SIZE_MAX);
   for (const auto& directory : storage_->logs().directories())
     load_pools_.try_emplace(directory.path, "coordinator", 1, SIZE_MAX);
   control_.run_sync([&] {
-    peers_ = std::make_unique<BrokerPeers>(*broker_, zookeeper_->port(), control_, rng_, seeds_(), std::move(*access),
-                                           std::move(*control_access));
+    peers_ = std::make_unique<BrokerPeers>(*broker_, zookeeper_->port(), control_, rng_, seeds_(), std::move(access),
+                                           std::move(control_access));
     broker::ClusterMember::Host host = peers_->host();
     host.run = [this](std::move_only_function<void()> job) {
       const bool accepted = control_request_pool_->submit([job = std::move(job)]() mutable {
@@ -327,16 +313,15 @@ Task<Started> BrokerServer::Impl::load() {
   });
   peers_->start(*member_, config::fetcher_threads(cores()));
   auto loading = zookeeper_->call<void>("configurations", [&](auto done) { member_->load_configs(std::move(done)); });
-  Started configs = co_await loading;
-  if (!configs) co_return configs;
+  KZ_CO_RETURN_IF_ERROR(co_await loading);
   if (memory_.producers > 0) storage_->limit_producers(memory_.producers);
   report_waiting("the logs to be loaded");
-  Started read = storage_->load(*configs_, cores(), memory_.frames);
+  Fallible<void> read = storage_->load(*configs_, cores(), memory_.frames);
   logs_loaded_ = read.has_value();
   co_return read;
 }
 
-Started BrokerServer::Impl::bind() {
+Fallible<void> BrokerServer::Impl::bind() {
   const config::KafkaConfig config = *configs_->current();  // includes dynamic changes
   // A dynamic change may double num.network.threads, so idle reactors are created in advance.
   const size_t reactors = config::network_threads(2 * int64_t{wanted_network_threads(*configs_, cores())}, cores());
@@ -379,15 +364,14 @@ broker::Services BrokerServer::Impl::services() {
   return out;
 }
 
-Task<Started> BrokerServer::Impl::join() {
+Task<Fallible<void>> BrokerServer::Impl::join() {
   report_waiting(fmt::format("the registration of broker {} in ZooKeeper", id_));
-  if (Started closed = co_await zookeeper_->take_over(); !closed) co_return closed;
+  KZ_CO_RETURN_IF_ERROR(co_await zookeeper_->take_over());
   const auto begin = [this](auto done) {
     member_->join(listeners_->advertised(*configs_->current()), std::move(done));
   };
   auto joining = zookeeper_->call<void>("registration", begin, member_->join_wait_max());
-  Started joined = co_await joining;
-  if (!joined) co_return joined;
+  KZ_CO_RETURN_IF_ERROR(co_await joining);
   zookeeper_->claim_session_file();
   co_return storage_->write_identity(cluster_id_, id_);
 }
@@ -414,21 +398,21 @@ void BrokerServer::Impl::serve() {
   log_.info("started");
 }
 
-Task<Started> BrokerServer::Impl::start_steps() {
-  if (Started done = configure(); !done) co_return done;
-  if (Started done = open_storage(); !done) co_return done;
-  if (Started done = co_await connect_zookeeper(); !done) co_return done;
-  if (Started done = co_await identify(); !done) co_return done;
-  if (Started done = co_await complete_listeners(); !done) co_return done;
-  if (Started done = co_await load(); !done) co_return done;
-  if (Started done = bind(); !done) co_return done;
-  if (Started done = co_await join(); !done) co_return done;
+Task<Fallible<void>> BrokerServer::Impl::start_steps() {
+  KZ_CO_RETURN_IF_ERROR(configure());
+  KZ_CO_RETURN_IF_ERROR(open_storage());
+  KZ_CO_RETURN_IF_ERROR(co_await connect_zookeeper());
+  KZ_CO_RETURN_IF_ERROR(co_await identify());
+  KZ_CO_RETURN_IF_ERROR(co_await complete_listeners());
+  KZ_CO_RETURN_IF_ERROR(co_await load());
+  KZ_CO_RETURN_IF_ERROR(bind());
+  KZ_CO_RETURN_IF_ERROR(co_await join());
   serve();
-  co_return Started();
+  co_return Fallible<void>();
 }
 
-Task<> BrokerServer::Impl::start_all(std::move_only_function<void(Started)> done) {
-  Started started = co_await start_steps();
+Task<> BrokerServer::Impl::start_all(std::move_only_function<void(Fallible<void>)> done) {
+  Fallible<void> started = co_await start_steps();
   if (!started) log_.error("Fatal error during KafkaServer startup. Prepare to shutdown: {}", started.error());
   done(std::move(started));
 }
@@ -518,7 +502,7 @@ BrokerDryRunResult BrokerServer::Impl::dry_run(const BrokerDryRun& input) {
   dry_run_ = true;
   BrokerDryRunResult out;
   const auto passed = [&out](const auto& step) {
-    if (!step && !std::ranges::count(out.errors, step.error())) out.errors.push_back(step.error());
+    if (!step && !std::ranges::count(out.errors, step.error().text())) out.errors.push_back(step.error().text());
     return step.has_value();
   };
   if (input.running) options_.properties.values.erase("kz.metrics.port");
@@ -559,7 +543,7 @@ BrokerServer::BrokerServer(storage::FileSystem& fs, BrokerOptions options)
 BrokerServer::~BrokerServer() {
   if (blocking_) stop();
 }
-void BrokerServer::start(Executor& home, std::move_only_function<void(Started)> done) {
+void BrokerServer::start(Executor& home, std::move_only_function<void(Fallible<void>)> done) {
   impl_->start(home, std::move(done));
 }
 void BrokerServer::stop(Executor& home, End end, std::move_only_function<void()> done) {
@@ -573,13 +557,12 @@ uint16_t BrokerServer::metrics_port() const { return impl_->metrics_port(); }
 
 // ---- the blocking start() and stop(), for the commands ----
 
-std::expected<std::unique_ptr<BrokerServer>, std::string> BrokerServer::start(storage::FileSystem& fs,
-                                                                              BrokerOptions options) {
+Fallible<std::unique_ptr<BrokerServer>> BrokerServer::start(storage::FileSystem& fs, BrokerOptions options) {
   auto server = std::make_unique<BrokerServer>(fs, std::move(options));
   server->blocking_ = true;
-  Started started;
+  Fallible<void> started;
   run_steps([&](Executor& home, auto done) {
-    server->start(home, [&started, done](Started result) {
+    server->start(home, [&started, done](Fallible<void> result) {
       started = std::move(result);
       done();
     });

@@ -3,7 +3,6 @@
 // Source: KafkaServer.scala @ 3.4.0. Closing a crashed process's ZooKeeper session is specific to kz (session_file.h).
 #pragma once
 #include <cstdint>
-#include <expected>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -12,6 +11,7 @@
 
 #include "cmd/server/kafka/broker_listeners.h"
 #include "core/base/executor.h"
+#include "core/base/failure.h"
 #include "core/base/ids.h"
 #include "core/broker/broker.h"
 #include "core/broker/replica/log_dir_moves.h"
@@ -68,8 +68,7 @@ class BrokerServer {
   static BrokerDryRunResult dry_run(storage::FileSystem& fs, BrokerOptions options, const BrokerDryRun& input);
   // Starts a broker and blocks until it serves requests. The error is one line for the user, in Kafka's wording where
   // Kafka has the same error. `fs` outlives the server.
-  static std::expected<std::unique_ptr<BrokerServer>, std::string> start(storage::FileSystem& fs,
-                                                                         BrokerOptions options);
+  static Fallible<std::unique_ptr<BrokerServer>> start(storage::FileSystem& fs, BrokerOptions options);
   enum class End : uint8_t {
     kClean,  // controlled shutdown, then all parts stop in Kafka's order
     // Simulates SIGKILL: no controlled shutdown, and the logs need recovery. The ZooKeeper session is closed
@@ -81,11 +80,10 @@ class BrokerServer {
 
   // ---- non-blocking interface, for the simulator ----
 
-  using Started = std::expected<void, std::string>;
   BrokerServer(storage::FileSystem& fs, BrokerOptions options);
   // `home` runs the startup steps, which may block on disk I/O, so it must not be one of the broker's reactors. `done`
   // is the last use of `home` and must not destroy the server. stop() must be called even after an error.
-  void start(Executor& home, std::move_only_function<void(Started)> done);
+  void start(Executor& home, std::move_only_function<void(Fallible<void>)> done);
   // Must not be called while startup is in progress.
   void stop(Executor& home, End end, std::move_only_function<void()> done);
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "core/base/failure.h"
 #include "core/client/zk/zk_client.h"
 #include "core/text/copy_mistakes.h"
 #include "core/text/join.h"
@@ -33,19 +34,18 @@ bool is_free_text(const ConfigKey& key) {
 
 bool is_path(const ConfigKey& key) { return key.name.starts_with("log.dir") || key.name.ends_with(".location"); }
 
-// Returns why a ZooKeeper connect string is invalid, or an empty string if it is valid.
-std::string zk_connect_problem(std::string_view value) {
+Fallible<void> check_connect_string(std::string_view value) {
   constexpr const char* kForm = " (allowed: host:port[,host:port...][/chroot], ports from 1 to 65535)";
-  if (value.contains("://")) return std::string("a ZooKeeper address has no scheme such as http://") + kForm;
+  if (value.contains("://")) return failure(std::string("a ZooKeeper address has no scheme such as http://") + kForm);
   const auto parsed = client::parse_zk_connect(value);
-  if (!parsed) return parsed.error().what + std::string(kForm);
+  if (!parsed) return failure(parsed.error().what + std::string(kForm));
   for (const auto& server : parsed->hosts) {
     if (server.host.find_first_of(" \t;") != std::string::npos)
-      return std::string("servers are separated by commas") + kForm;
+      return failure(std::string("servers are separated by commas") + kForm);
   }
   if (parsed->chroot.empty()) return {};
   if (const std::string_view why = zk::path_problem(parsed->chroot); !why.empty()) {
-    return fmt::format("invalid chroot: {}{}", why, kForm);
+    return failure(fmt::format("invalid chroot: {}{}", why, kForm));
   }
   return {};
 }
@@ -112,7 +112,7 @@ class ConfigValidator {
     bool legal = name == config::kSuperUsersKey || (key != nullptr && is_free_text(*key));
     if (path) legal = std::ranges::all_of(comma_list(value), exists);
     // The command line and the environment have no comments, so a chroot with "#" can be given there.
-    if (name == kZkConnectKey) legal = problem.line == 0 && zk_connect_problem(trim(value)).empty();
+    if (name == kZkConnectKey) legal = problem.line == 0 && check_connect_string(trim(value));
     if (!legal) {
       problems_.push_back(std::move(problem));
       repaired_.values[name] = comment->value;
@@ -125,8 +125,8 @@ class ConfigValidator {
   void check_zk_connect() {
     const auto connect = repaired_.values.find(kZkConnectKey);
     if (connect == repaired_.values.end() || trim(connect->second).empty()) return;  // load_config reports it
-    const std::string why = zk_connect_problem(trim(connect->second));
-    if (!why.empty()) problems_.push_back(problem_at(kZkConnectKey, why));
+    const auto valid = check_connect_string(trim(connect->second));
+    if (!valid) problems_.push_back(problem_at(kZkConnectKey, valid.error().text()));
   }
 
   // Returns nullopt only if problems_ is not empty.

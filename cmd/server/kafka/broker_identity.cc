@@ -4,41 +4,33 @@
 
 namespace kz::server {
 
-Task<std::expected<BrokerIdentity, std::string>> resolve_identity(BrokerZooKeeper& zookeeper, BrokerStorage& storage,
-                                                                  broker::Registration& registration,
-                                                                  const config::KafkaConfig& config) {
+Task<Fallible<BrokerIdentity>> resolve_identity(BrokerZooKeeper& zookeeper, BrokerStorage& storage,
+                                                broker::Registration& registration, const config::KafkaConfig& config) {
   BrokerIdentity out;
   auto finding_cluster_id =
       zookeeper.call<std::string>("/cluster/id", [&](auto done) { registration.find_cluster_id(std::move(done)); });
-  const auto existing_id = co_await finding_cluster_id;
-  if (!existing_id) co_return std::unexpected(existing_id.error());
+  KZ_CO_TRY(const auto existing_id, co_await finding_cluster_id);
   // Checked before anything is created. A broker with existing data must not start a new cluster in an empty ZooKeeper,
   // because brokers that are still running would join it.
-  const auto stored = storage.check_identity(existing_id->empty() ? kNoClusterId : *existing_id, config.broker_id);
-  if (!stored) co_return std::unexpected(stored.error());
+  KZ_CO_TRY(const auto stored,
+            storage.check_identity(existing_id.empty() ? kNoClusterId : existing_id, config.broker_id));
   auto creating_paths =
       zookeeper.call<void>("create top level nodes", [&](auto done) { registration.ensure_paths(std::move(done)); });
-  const auto paths = co_await creating_paths;
-  if (!paths) co_return std::unexpected(paths.error());
+  KZ_CO_RETURN_IF_ERROR(co_await creating_paths);
   auto getting_cluster_id =
       zookeeper.call<std::string>("/cluster/id", [&](auto done) { registration.cluster_id(std::move(done)); });
-  const auto cluster = co_await getting_cluster_id;
-  if (!cluster) co_return std::unexpected(cluster.error());
-  out.cluster_id = *cluster;
+  KZ_CO_TRY(out.cluster_id, co_await getting_cluster_id);
   log::Logger("kafka.server.KafkaServer").info("Cluster ID = {}", out.cluster_id);
 
-  const auto known = broker::known_broker_id(*stored, config);
-  if (!known) co_return std::unexpected(known.error());
-  if (*known) {
-    out.id = **known;
+  KZ_CO_TRY(const auto known, broker::known_broker_id(stored, config));
+  if (known) {
+    out.id = *known;
     co_return out;
   }
   auto generating = zookeeper.call<BrokerId>("/brokers/seqid", [&](auto done) {
     registration.generate_broker_id(config.reserved_broker_max_id, std::move(done));
   });
-  const auto generated = co_await generating;
-  if (!generated) co_return std::unexpected(generated.error());
-  out.id = *generated;
+  KZ_CO_TRY(out.id, co_await generating);
   co_return out;
 }
 

@@ -122,14 +122,14 @@ void warn_of_unused_logins(const log::Logger& log, const std::string& listener, 
 
 bool KeyFiles::have_changed() const { return load_failed || store_times(paths) != times; }
 
-std::expected<LoadedListener, std::string> load_listener(const config::BrokerConfigs& configs, const zk::JaasFile& jaas,
-                                                         const kafka::Endpoint& endpoint) {
+Fallible<LoadedListener> load_listener(const config::BrokerConfigs& configs, const zk::JaasFile& jaas,
+                                       const kafka::Endpoint& endpoint) {
   LoadedListener out;
   KZ_TRY(out.clients, broker::listener_security(configs, jaas, endpoint));
   KZ_TRY(const auto settings, broker::listener_tls(configs, endpoint));
   if (auto& kerberos = out.clients.kerberos) {
     auto acceptor = net::kerberos_acceptor(kerberos->login);
-    if (!acceptor) return std::unexpected("listener " + endpoint.listener + ": " + acceptor.error());
+    if (!acceptor) return failure("listener " + endpoint.listener, acceptor.error());
     kerberos->acceptor = std::move(*acceptor);
   }
   const auto& issuer = out.clients.issuer;
@@ -140,38 +140,37 @@ std::expected<LoadedListener, std::string> load_listener(const config::BrokerCon
   out.files.times = store_times(out.files.paths);
   if (settings) {
     auto context = net::TlsContext::make(*settings, net::TlsSide::kServer);
-    if (!context) return std::unexpected("listener " + endpoint.listener + ": " + context.error());
+    if (!context) return failure("listener " + endpoint.listener, context.error());
     out.tls.context = std::move(*context);
   }
   if (settings && is_inter_broker(configs, endpoint)) {
     if (const auto tried = net::try_handshake(*settings, *settings); !tried) {
-      return std::unexpected(inter_broker_tls_error(
-          endpoint, tried.error(), "The key store needs a valid certificate of an authority in the trust store"));
+      return failure(
+          inter_broker_tls_error(endpoint, tried.error().text(),
+                                 "The key store needs a valid certificate of an authority in the trust store"));
     }
   }
   if (const auto file = issuer ? file_of_url(issuer->keys_url) : std::nullopt) {
     const auto text = storage::posix_fs().read_file(*file);
-    auto keys = text ? sasl::KeySet::parse(*text) : std::unexpected(error_text(text.error()));
-    if (!keys) {
-      return std::unexpected(fmt::format("sasl.oauthbearer.jwks.endpoint.url={}: {}", issuer->keys_url, keys.error()));
-    }
+    auto keys = text ? sasl::KeySet::parse(*text) : failure(error_text(text.error()));
+    if (!keys) return failure(fmt::format("sasl.oauthbearer.jwks.endpoint.url={}", issuer->keys_url), keys.error());
     out.issuer_keys = std::make_shared<const sasl::KeySet>(std::move(*keys));
   }
   return out;
 }
 
-std::expected<void, std::string> try_listener(const config::BrokerConfigs& configs, const zk::JaasFile& jaas,
-                                              const kafka::Endpoint& endpoint, bool port_may_be_in_use) {
+Fallible<void> try_listener(const config::BrokerConfigs& configs, const zk::JaasFile& jaas,
+                            const kafka::Endpoint& endpoint, bool port_may_be_in_use) {
   KZ_RETURN_IF_ERROR(load_listener(configs, jaas, endpoint));
   const auto fd = net::listen_socket(endpoint.host, static_cast<uint16_t>(endpoint.port), 1, -1);
   if (fd) ::close(*fd);
   if (fd || (port_may_be_in_use && fd.error().code == Errc::kAddressInUse)) return {};
-  return std::unexpected(bind_failure(endpoint, fd.error()));
+  return failure(bind_failure(endpoint, fd.error()));
 }
 
-std::string unusable_store(const config::BrokerConfigs& now, const config::BrokerConfigs& wanted,
-                           const zk::JaasFile& jaas, const kafka::Endpoint& endpoint) {
-  if (const auto loaded = load_listener(wanted, jaas, endpoint); !loaded) return loaded.error();
+Fallible<void> check_listener_stores(const config::BrokerConfigs& now, const config::BrokerConfigs& wanted,
+                                     const zk::JaasFile& jaas, const kafka::Endpoint& endpoint) {
+  KZ_RETURN_IF_ERROR(load_listener(wanted, jaas, endpoint));
   if (!is_inter_broker(wanted, endpoint)) return {};
   const auto before = broker::listener_tls(now, endpoint).value_or(std::nullopt);
   const auto after = broker::listener_tls(wanted, endpoint).value_or(std::nullopt);
@@ -180,8 +179,8 @@ std::string unusable_store(const config::BrokerConfigs& now, const config::Broke
   auto tried = net::try_handshake(*before, *after);
   if (tried) tried = net::try_handshake(*after, *before);
   if (tried) return {};
-  return inter_broker_tls_error(endpoint, tried.error(),
-                                "Add the new authority to the trust stores first, then change the keys");
+  return failure(inter_broker_tls_error(endpoint, tried.error().text(),
+                                        "Add the new authority to the trust stores first, then change the keys"));
 }
 
 void BrokerListeners::configure_security(const std::string& listener, const LoadedListener& loaded) {
@@ -207,9 +206,8 @@ std::map<std::string, KeyFiles> BrokerListeners::key_files() const {
   return out;
 }
 
-std::expected<void, std::string> BrokerListeners::bind(const kafka::Endpoint& endpoint,
-                                                       const config::KafkaConfig& config,
-                                                       const LoadedListener& loaded) {
+Fallible<void> BrokerListeners::bind(const kafka::Endpoint& endpoint, const config::KafkaConfig& config,
+                                     const LoadedListener& loaded) {
   configure_security(endpoint.listener, loaded);
   net::KafkaListenOptions listen;
   listen.name = endpoint.listener;
@@ -229,7 +227,7 @@ std::expected<void, std::string> BrokerListeners::bind(const kafka::Endpoint& en
   listen.retained_bytes_max = memory_.retained;
   listen.unauthenticated_bytes_max = memory_.unauthenticated;
   const auto port = socket_server_.bind(listen);
-  if (!port) return std::unexpected(bind_failure(endpoint, port.error()));
+  if (!port) return failure(bind_failure(endpoint, port.error()));
   configured_.push_back(endpoint);
   bound_.with([&](auto& bound) { bound.push_back({endpoint.listener, endpoint.host, *port}); });
   log::Logger("kafka.network.DataPlaneAcceptor")
@@ -237,11 +235,11 @@ std::expected<void, std::string> BrokerListeners::bind(const kafka::Endpoint& en
   return {};
 }
 
-std::expected<void, std::string> BrokerListeners::open(const config::KafkaConfig& config) {
+Fallible<void> BrokerListeners::open(const config::KafkaConfig& config) {
   for (const kafka::Endpoint& endpoint : config.bind_endpoints) {
     const auto loaded = load_listener(broker_.configs(), broker_.security().jaas, endpoint);
     const auto bound = loaded ? bind(endpoint, config, *loaded) : std::unexpected(loaded.error());
-    if (!bound) return std::unexpected(bound.error() + stored_listeners_remedy(broker_, config));
+    if (!bound) return failure(bound.error().text() + stored_listeners_remedy(broker_, config));
   }
   return {};
 }

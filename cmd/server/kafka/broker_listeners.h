@@ -5,12 +5,12 @@
 // Thread rule: one thread at a time, but not a network reactor. listening() may be called from any thread.
 #pragma once
 #include <cstdint>
-#include <expected>
 #include <map>
 #include <string>
 #include <vector>
 
 #include "cmd/process/memory_limits.h"
+#include "core/base/failure.h"
 #include "core/base/guarded.h"
 #include "core/base/log.h"
 #include "core/broker/broker.h"
@@ -44,18 +44,18 @@ struct LoadedListener {
   std::shared_ptr<const sasl::KeySet> issuer_keys;  // null unless the keys come from a file
   KeyFiles files;
 };
-std::expected<LoadedListener, std::string> load_listener(const config::BrokerConfigs& configs, const zk::JaasFile& jaas,
-                                                         const kafka::Endpoint& endpoint);
-using LoadedListeners = std::map<std::string, std::expected<LoadedListener, std::string>>;  // by name
+Fallible<LoadedListener> load_listener(const config::BrokerConfigs& configs, const zk::JaasFile& jaas,
+                                       const kafka::Endpoint& endpoint);
+using LoadedListeners = std::map<std::string, Fallible<LoadedListener>>;  // by name
 
-// Loads the listener's stores as startup would, and returns why they are unusable or an empty string.
+// Loads the listener's stores as startup would.
 // On an inter-broker listener, brokers with the old and the new settings must accept each other.
-std::string unusable_store(const config::BrokerConfigs& now, const config::BrokerConfigs& wanted,
-                           const zk::JaasFile& jaas, const kafka::Endpoint& endpoint);
+Fallible<void> check_listener_stores(const config::BrokerConfigs& now, const config::BrokerConfigs& wanted,
+                                     const zk::JaasFile& jaas, const kafka::Endpoint& endpoint);
 
 // Loads the listener's keys and logins and binds its address as startup would, then closes the socket.
-std::expected<void, std::string> try_listener(const config::BrokerConfigs& configs, const zk::JaasFile& jaas,
-                                              const kafka::Endpoint& endpoint, bool port_may_be_in_use);
+Fallible<void> try_listener(const config::BrokerConfigs& configs, const zk::JaasFile& jaas,
+                            const kafka::Endpoint& endpoint, bool port_may_be_in_use);
 
 class BrokerListeners {
  public:
@@ -66,7 +66,7 @@ class BrokerListeners {
       : socket_server_(socket_server), broker_(broker), memory_(memory), file_(file) {}
 
   // Binds all listeners at startup. The error starts with Kafka's message.
-  std::expected<void, std::string> open(const config::KafkaConfig& config);
+  Fallible<void> open(const config::KafkaConfig& config);
   // Applies a configuration change or renewed files, and accesses no file. Listeners that are not in `loaded` keep
   // their security settings. A failure is logged and retried with the next change.
   void reconfigure(const config::KafkaConfig& config, const LoadedListeners& loaded);
@@ -80,8 +80,7 @@ class BrokerListeners {
   std::vector<kafka::Endpoint> advertised(const config::KafkaConfig& config) const;
 
  private:
-  std::expected<void, std::string> bind(const kafka::Endpoint& endpoint, const config::KafkaConfig& config,
-                                        const LoadedListener& loaded);
+  Fallible<void> bind(const kafka::Endpoint& endpoint, const config::KafkaConfig& config, const LoadedListener& loaded);
   // Installs the listener's authentication settings.
   void configure_security(const std::string& listener, const LoadedListener& loaded);
 

@@ -51,18 +51,18 @@ broker::LogDirMovesConfig moves_config(const config::KafkaConfig& config) {
 }
 }  // namespace
 
-std::expected<PeerAccess, std::string> PeerAccess::make(const broker::PeerLogin& login, TokenSource token) {
+Fallible<PeerAccess> PeerAccess::make(const broker::PeerLogin& login, TokenSource token) {
   PeerAccess out;
   if (login.tls) {
     auto context = net::TlsContext::make(*login.tls, net::TlsSide::kClient);
-    if (!context) return std::unexpected("TLS for inter-broker connections: " + context.error());
+    if (!context) return failure("TLS for inter-broker connections", context.error());
     out.tls.context = std::move(*context);
   }
   if (login.mechanism.empty()) return out;
   client::SaslAccount account{login.mechanism, login.login, std::move(token)};
   if (login.kerberos) {
     if (const auto usable = net::check_kerberos_client(login.kerberos->login); !usable)
-      return std::unexpected("inter-broker connections: " + usable.error());
+      return failure("inter-broker connections", usable.error());
     account.kerberos = net::kerberos_initiator(*login.kerberos);
   }
   out.login = client::sasl_login(std::move(account), random_bytes);

@@ -2,7 +2,6 @@
 // fetchers, AlterPartition, WriteTxnMarkers, AddPartitionsToTxn, ControlledShutdown and the controller's channels. It
 // also owns the moves between log directories, which share the replication reactor.
 #pragma once
-#include <expected>
 #include <functional>
 #include <map>
 #include <memory>
@@ -12,6 +11,7 @@
 
 #include "cmd/environment/oauth_token.h"
 #include "cmd/server/kafka/fetcher_threads.h"
+#include "core/base/failure.h"
 #include "core/base/rng.h"
 #include "core/broker/cluster_member.h"
 #include "core/broker/controller/controller_link.h"
@@ -29,8 +29,8 @@ namespace kz::server {
 struct PeerAccess {
   net::TlsConfig tls;
   client::Login login;  // null without SASL
-  // Loads keys and certificates. `token` is needed for OAUTHBEARER. The error is one line for the user.
-  static std::expected<PeerAccess, std::string> make(const broker::PeerLogin& login, TokenSource token = {});
+  // Loads keys and certificates. `token` is needed for OAUTHBEARER.
+  static Fallible<PeerAccess> make(const broker::PeerLogin& login, TokenSource token = {});
 };
 
 class BrokerPeers {

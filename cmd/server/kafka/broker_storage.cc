@@ -5,7 +5,6 @@
 #include "cmd/process/wall_clock.h"
 #include "cmd/server/kafka/session_file.h"
 #include "core/base/age_clock.h"
-#include "core/base/error_text.h"
 #include "core/base/lifetime.h"
 #include "core/bytes/siphash.h"
 #include "core/config/owner_file.h"
@@ -46,8 +45,7 @@ class BrokerStorage::Impl {
       cleaner_ = std::make_shared<storage::LogCleaner>(fs, logs_, cleaner_options(config), seed);
   }
 
-  std::expected<void, std::string> load(const config::BrokerConfigs& configs, unsigned cores,
-                                        size_t request_bytes_max) {
+  Fallible<void> load(const config::BrokerConfigs& configs, unsigned cores, size_t request_bytes_max) {
     const auto config = configs.current();
     reconfigure(*config);  // loading drops expired producers
     storage::LogThreads threads{.cores = cores};
@@ -203,12 +201,12 @@ class BrokerStorage::Impl {
   std::atomic<int64_t> cleaner_backoff_ms_{config_.log_cleaner_backoff_ms};
 };
 
-std::expected<std::unique_ptr<BrokerStorage>, std::string> BrokerStorage::open(
-    storage::FileSystem& fs, const config::KafkaConfig& config, bool embedded_zookeeper, uint64_t seed,
-    std::function<void(const std::string&)> on_fatal) {
+Fallible<std::unique_ptr<BrokerStorage>> BrokerStorage::open(storage::FileSystem& fs, const config::KafkaConfig& config,
+                                                             bool embedded_zookeeper, uint64_t seed,
+                                                             std::function<void(const std::string&)> on_fatal) {
   auto impl = std::make_unique<Impl>(fs, config, seed, std::move(on_fatal));
   impl->embedded_zookeeper_ = embedded_zookeeper;
-  if (auto opened = impl->logs_.open(); !opened) return std::unexpected(opened.error());
+  KZ_RETURN_IF_ERROR(impl->logs_.open());
   return std::unique_ptr<BrokerStorage>(new BrokerStorage(std::move(impl)));
 }
 
@@ -222,36 +220,32 @@ std::string BrokerStorage::session_file() const { return impl_->config_.data_dir
 std::string BrokerStorage::lock_identity() const { return impl_->logs_.lock_identity(); }
 const broker::EventTimer& BrokerStorage::flushes() const { return impl_->flushes_; }
 
-std::expected<BrokerId, std::string> BrokerStorage::check_identity(const std::string& cluster_id, BrokerId configured) {
-  const auto stored = storage::read_meta_properties(impl_->fs_, impl_->online());
-  if (!stored) return std::unexpected(stored.error());
+Fallible<BrokerId> BrokerStorage::check_identity(const std::string& cluster_id, BrokerId configured) {
+  KZ_TRY(const auto stored, storage::read_meta_properties(impl_->fs_, impl_->online()));
   std::string files;
   for (const std::string& dir : impl_->online()) {
     const std::string path = dir + "/" + storage::kMetaPropertiesName;
     if (impl_->fs_.exists(path)) append_separated(files, ", ", path);
   }
-  if (stored->embedded_zookeeper && !impl_->embedded_zookeeper_) {
-    return std::unexpected(
+  if (stored.embedded_zookeeper && !impl_->embedded_zookeeper_) {
+    return failure(
         fmt::format("According to {}, the data belongs to a node with KRaft configuration. Start it with that "
                     "configuration (process.roles), or point log.dirs at an empty directory",
                     files));
   }
-  if (auto checked = storage::check_meta_properties(*stored, configured, cluster_id, files); !checked) {
-    return std::unexpected(checked.error());
-  }
-  return stored->broker_id.value_or(-1);
+  KZ_RETURN_IF_ERROR(storage::check_meta_properties(stored, configured, cluster_id, files));
+  return stored.broker_id.value_or(-1);
 }
 
-std::expected<void, std::string> BrokerStorage::write_identity(const std::string& cluster_id, BrokerId id) {
+Fallible<void> BrokerStorage::write_identity(const std::string& cluster_id, BrokerId id) {
   const storage::MetaProperties meta{id, cluster_id, impl_->embedded_zookeeper_};
   if (auto wrote = storage::write_meta_properties(impl_->fs_, impl_->online(), meta, wall_ms()); !wrote) {
-    return std::unexpected(std::string("meta.properties cannot be written: ") + error_text(wrote.error()));
+    return failure("meta.properties cannot be written", wrote.error());
   }
   return {};
 }
 
-std::expected<void, std::string> BrokerStorage::load(const config::BrokerConfigs& configs, unsigned cores,
-                                                     size_t request_bytes_max) {
+Fallible<void> BrokerStorage::load(const config::BrokerConfigs& configs, unsigned cores, size_t request_bytes_max) {
   return impl_->load(configs, cores, request_bytes_max);
 }
 void BrokerStorage::reconfigure(const config::KafkaConfig& config) { impl_->reconfigure(config); }

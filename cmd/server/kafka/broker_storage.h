@@ -2,13 +2,13 @@
 // retention, flushing, checkpoints and cleaning.
 // Source: LogManager.scala, ReplicaManager.scala (checkpoints) @ 3.4.0.
 #pragma once
-#include <expected>
 #include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "core/base/executor.h"
+#include "core/base/failure.h"
 #include "core/broker/metrics/event_timer.h"
 #include "core/config/dynamic_config.h"
 #include "core/ports/log.h"
@@ -22,9 +22,9 @@ class BrokerStorage {
   // Creates and locks the directories. `seed` is used for the names of deleted partition directories. `on_fatal` is
   // called when the last log directory fails. `embedded_zookeeper` selects the version of meta.properties. Errors are
   // one line for the user.
-  static std::expected<std::unique_ptr<BrokerStorage>, std::string> open(
-      storage::FileSystem& fs, const config::KafkaConfig& config, bool embedded_zookeeper, uint64_t seed,
-      std::function<void(const std::string&)> on_fatal);
+  static Fallible<std::unique_ptr<BrokerStorage>> open(storage::FileSystem& fs, const config::KafkaConfig& config,
+                                                       bool embedded_zookeeper, uint64_t seed,
+                                                       std::function<void(const std::string&)> on_fatal);
   ~BrokerStorage();
 
   LogStore& logs();
@@ -39,11 +39,11 @@ class BrokerStorage {
 
   // Checks meta.properties against ZooKeeper's cluster id and the configured broker id. Returns the stored broker id,
   // or -1 if there is none.
-  std::expected<BrokerId, std::string> check_identity(const std::string& cluster_id, BrokerId configured);
-  std::expected<void, std::string> write_identity(const std::string& cluster_id, BrokerId id);
+  Fallible<BrokerId> check_identity(const std::string& cluster_id, BrokerId configured);
+  Fallible<void> write_identity(const std::string& cluster_id, BrokerId id);
   // Opens every log. Call it after the dynamic topic and broker configurations are loaded.
   // `request_bytes_max` is the size of the memory pool for requests that are being processed; 0 means no limit.
-  std::expected<void, std::string> load(const config::BrokerConfigs& configs, unsigned cores, size_t request_bytes_max);
+  Fallible<void> load(const config::BrokerConfigs& configs, unsigned cores, size_t request_bytes_max);
   // Applies producer.id.expiration.ms and log.cleaner.*. After start_housekeeping(), call it only on the executor.
   void reconfigure(const config::KafkaConfig& config);
   // Starts the periodic tasks. Their timers run on the executor and the work on the threads of each log directory.

@@ -43,7 +43,7 @@ BrokerZooKeeper::BrokerZooKeeper(storage::FileSystem& fs, const BrokerOptions& o
       port_(zookeeper_of(config, options), *connector_, control, control_rng,
             [this](const broker::ZkClientPort::SavedSession& session) { on_session(session); }) {}
 
-Task<std::expected<void, std::string>> BrokerZooKeeper::connect() {
+Task<Fallible<void>> BrokerZooKeeper::connect() {
   const auto start = [this](auto done) {
     if (!options_.embedded_zookeeper) {
       broker_probe_.emplace(*connector_, control_, connect_,
@@ -52,20 +52,20 @@ Task<std::expected<void, std::string>> BrokerZooKeeper::connect() {
     port_.start(std::move(done));
   };
   auto connecting = call<void>("connect", start);
-  std::expected<void, std::string> connected = co_await connecting;
+  Fallible<void> connected = co_await connecting;
   co_return connected;
 }
 
-Task<std::expected<void, std::string>> BrokerZooKeeper::take_over() {
-  if (!predecessor_) co_return std::expected<void, std::string>();
+Task<Fallible<void>> BrokerZooKeeper::take_over() {
+  if (!predecessor_) co_return Fallible<void>();
   if (!predecessor_->owner_is_dead(lock_)) {
     log_.info("Not closing ZooKeeper session 0x{:x}: {} was written before the last boot, or is a copy",
               static_cast<uint64_t>(predecessor_->session.id), session_file_);
-    co_return std::expected<void, std::string>();
+    co_return Fallible<void>();
   }
   const auto begin = [this](auto done) { port_.take_over(predecessor_->session, [done] { done({}); }); };
   auto closing = call<void>("closing the previous session", begin);
-  std::expected<void, std::string> closed = co_await closing;
+  Fallible<void> closed = co_await closing;
   co_return closed;
 }
 

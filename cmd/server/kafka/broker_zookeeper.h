@@ -2,7 +2,6 @@
 // (session_file.h), and runs the ZooKeeper operations of the startup steps.
 #pragma once
 #include <atomic>
-#include <expected>
 #include <memory>
 #include <string>
 #include <utility>
@@ -10,6 +9,7 @@
 #include "cmd/server/common/await.h"
 #include "cmd/server/kafka/broker.h"
 #include "cmd/server/kafka/session_file.h"
+#include "core/base/failure.h"
 #include "core/base/rng.h"
 #include "core/base/task.h"
 #include "core/broker/zk/registration.h"
@@ -34,22 +34,21 @@ class BrokerZooKeeper {
                   std::string session_file, std::optional<SessionRecord> predecessor, std::string lock, Executor& home,
                   net::Reactor& control, Rng& control_rng);
 
-  Task<std::expected<void, std::string>> connect();
+  Task<Fallible<void>> connect();
   broker::ZkClientPort& port() { return port_; }
   // Closes the predecessor's session if its process is proven dead. Call it after all other startup checks, so that a
   // broker that fails them has no effect on the cluster.
-  Task<std::expected<void, std::string>> take_over();
+  Task<Fallible<void>> take_over();
   // Saves this process's session from now on. Call it after the broker has registered.
   void claim_session_file();
 
   // Runs begin(done) on the control reactor and waits for the result. Fails with a message for the user after a minute
   // plus `extra_wait`. `what` names the operation in that message.
   template <class T, class F>
-  Task<std::expected<T, std::string>> call(const char* what, F begin, Duration extra_wait = {}) {
-    auto pending = await<broker::RegistrationResult<T>>(home_, control_, kCallTimeout + extra_wait, std::move(begin),
-                                                        options_.give_up);
-    std::optional<broker::RegistrationResult<T>> outcome = co_await pending;
-    if (!outcome) co_return std::unexpected(timeout_message(what));
+  Task<Fallible<T>> call(const char* what, F begin, Duration extra_wait = {}) {
+    auto pending = await<Fallible<T>>(home_, control_, kCallTimeout + extra_wait, std::move(begin), options_.give_up);
+    std::optional<Fallible<T>> outcome = co_await pending;
+    if (!outcome) co_return failure(timeout_message(what));
     co_return std::move(*outcome);
   }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/backoff.h"
+#include "core/base/failure.h"
 #include "core/broker/security/listener_security.h"
 #include "core/config/network_threads.h"
 #include "net/tls/tls_self_check.h"
@@ -23,7 +24,7 @@ std::optional<net::TlsConfig> load_peer_tls(const config::BrokerConfigs& configs
   return access ? std::optional(access->tls) : std::nullopt;
 }
 
-std::expected<net::TlsConfig, std::string> load_issuer_tls(const broker::TokenIssuer& issuer) {
+Fallible<net::TlsConfig> load_issuer_tls(const broker::TokenIssuer& issuer) {
   const auto option = [&options = issuer.options](const std::string& key) {
     const auto given = options.find(key);
     return given == options.end() ? std::nullopt : std::optional(given->second);
@@ -37,7 +38,7 @@ std::expected<net::TlsConfig, std::string> load_issuer_tls(const broker::TokenIs
 struct DynamicConfigListener::Loaded {
   LoadedListeners listeners;
   std::optional<net::TlsConfig> peer_tls, control_tls;
-  std::map<std::string, std::expected<net::TlsConfig, std::string>> issuer_tls;  // by URL
+  std::map<std::string, Fallible<net::TlsConfig>> issuer_tls;  // by URL
 };
 
 int32_t wanted_network_threads(const config::BrokerConfigs& configs, unsigned cores) {

@@ -87,7 +87,7 @@ class MetricsServer::Impl {
     reactor_.join();
   }
 
-  std::expected<void, std::string> open(const std::string& host, uint16_t port) {
+  Fallible<void> open(const std::string& host, uint16_t port) {
     Result<uint16_t> bound = port;
     reactor_.run_sync([&] {
       server_ = std::make_unique<net::HttpServer>(reactor_, kHttpIdleTimeout,
@@ -95,8 +95,8 @@ class MetricsServer::Impl {
       bound = server_->listen(host, port);
     });
     if (!bound) {
-      return std::unexpected(fmt::format("kz.metrics.port={}: cannot listen on {}:{}: {}", port, host, port,
-                                         net::listen_error_text(bound.error())));
+      return failure(fmt::format("kz.metrics.port={}: cannot listen on {}:{}: {}", port, host, port,
+                                 net::listen_error_text(bound.error())));
     }
     port_ = *bound;
     log_.info("Metrics for Prometheus on http://{}:{}/metrics", host, port_);
@@ -276,9 +276,7 @@ class MetricsServer::Impl {
 MetricsServer::MetricsServer(storage::FileSystem& fs, JmxExporter* exporter)
     : impl_(std::make_unique<Impl>(fs, exporter)) {}
 MetricsServer::~MetricsServer() = default;
-std::expected<void, std::string> MetricsServer::listen(const std::string& host, uint16_t port) {
-  return impl_->open(host, port);
-}
+Fallible<void> MetricsServer::listen(const std::string& host, uint16_t port) { return impl_->open(host, port); }
 uint16_t MetricsServer::port() const { return impl_->port(); }
 void MetricsServer::set_waiting(const std::string& what) {
   impl_->set_state(broker::BrokerState::kStarting, "the broker is starting and waiting for " + what);

@@ -8,13 +8,13 @@
 // Thread rule: the thread that starts and stops the broker.
 #pragma once
 #include <cstdint>
-#include <expected>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "cmd/server/common/jmx_exporter.h"
 #include "cmd/server/kafka/broker_peers.h"
+#include "core/base/failure.h"
 #include "core/broker/broker.h"
 #include "core/broker/cluster_member.h"
 #include "core/broker/zk/zk_client_port.h"
@@ -30,8 +30,8 @@ class MetricsServer {
   // `exporter` may be null. It and `fs` outlive the object.
   MetricsServer(storage::FileSystem& fs, JmxExporter* exporter);
   ~MetricsServer();
-  // Opens the endpoints. Port 0 selects a free port. The error is one line for the user.
-  std::expected<void, std::string> listen(const std::string& host, uint16_t port);
+  // Opens the endpoints. Port 0 selects a free port.
+  Fallible<void> listen(const std::string& host, uint16_t port);
   uint16_t port() const;  // 0 before listen()
 
   // Sets what the starting broker is waiting for, which /ready reports.

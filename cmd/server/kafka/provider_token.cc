@@ -18,7 +18,7 @@ ProviderToken::ProviderToken(net::Reactor& reactor, net::HttpClient::Request req
       request_(std::move(request)),
       url_(std::move(url)),
       renewal_(renewal),
-      token_(std::make_shared<Guarded<Token>>(std::unexpected(url_ + " has not responded yet"))) {
+      token_(std::make_shared<Guarded<Token>>(failure(url_ + " has not responded yet"))) {
   fetch_token();
 }
 
@@ -43,12 +43,12 @@ void ProviderToken::on_response(const Token& body) {
     left_ms = std::max(left_ms, kRenewalMinMs);
     token_->with([&](Token& last) { last = std::move(token); });
   } else {
-    const std::string why = url_ + ": " + token.error();
+    const std::string why = url_ + ": " + token.error().text();
     if (failures_++ == 0) log_.error("Failed to fetch a token for inter-broker authentication: {}; retrying", why);
     const ExponentialBackoff backoff{.initial = ms(renewal_.retry_ms), .max = ms(renewal_.retry_max_ms)};
     left_ms = backoff.delay(failures_ - 1) / ms(1);
     token_->with([&](Token& last) {
-      if (!last) last = std::unexpected(why);
+      if (!last) last = failure(why);
     });
   }
   timer_ = reactor_.after(ms(left_ms), [this] {

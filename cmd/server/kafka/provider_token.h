@@ -6,6 +6,7 @@
 #include <string>
 
 #include "cmd/environment/oauth_token.h"
+#include "core/base/failure.h"
 #include "core/base/guarded.h"
 #include "core/base/log.h"
 #include "core/broker/security/listener_security.h"
@@ -26,7 +27,7 @@ class ProviderToken {
   TokenSource source() const;
 
  private:
-  using Token = std::expected<std::string, std::string>;
+  using Token = Fallible<std::string>;
   void fetch_token();
   void on_response(const Token& body);
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cmd/server/kafka/broker_listeners.h"
+#include "core/base/failure.h"
 
 namespace kz::server {
 namespace {
@@ -13,24 +14,24 @@ namespace {
 constexpr size_t kStoreChecksMax = 16;
 }  // namespace
 
-void StoreChecks::check(broker::Security::StoreChange change, std::move_only_function<void(std::string)> done) {
+void StoreChecks::check(broker::Security::StoreChange change, std::move_only_function<void(Fallible<void>)> done) {
   if (std::ranges::none_of(change.listeners, is_secured)) return done({});
   if (jobs_.size() >= kStoreChecksMax) {
-    return done(fmt::format(
+    return done(failure(fmt::format(
         "{} earlier requests are still waiting for key stores, trust stores or keytabs. Check the file system that has "
         "those files, or restart the broker",
-        jobs_.size()));
+        jobs_.size())));
   }
-  auto find_error = [checked = std::move(change), jaas = jaas_] {
+  auto find_error = [checked = std::move(change), jaas = jaas_]() -> Fallible<void> {
     for (const kafka::Endpoint& endpoint : checked.listeners) {
-      if (std::string why = unusable_store(*checked.now, *checked.wanted, jaas, endpoint); !why.empty()) return why;
+      KZ_RETURN_IF_ERROR(check_listener_stores(*checked.now, *checked.wanted, jaas, endpoint));
     }
-    return std::string();
+    return {};
   };
   const auto job = jobs_.emplace(jobs_.end(), control_);
-  job->start(std::move(find_error), [this, job, d = std::move(done)](std::string why) mutable {
+  job->start(std::move(find_error), [this, job, d = std::move(done)](Fallible<void> usable) mutable {
     jobs_.erase(job);
-    d(std::move(why));
+    d(std::move(usable));
   });
 }
 

@@ -13,7 +13,7 @@ class StoreChecks {
  public:
   // Both references outlive the object.
   StoreChecks(Executor& control, const zk::JaasFile& jaas) : control_(control), jaas_(jaas) {}
-  void check(broker::Security::StoreChange change, std::move_only_function<void(std::string)> done);
+  void check(broker::Security::StoreChange change, std::move_only_function<void(Fallible<void>)> done);
 
  private:
   Executor& control_;

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "cmd/environment/oauth_token.h"
+#include "core/base/failure.h"
 #include "core/base/guarded.h"
 #include "net/file_job.h"
 
@@ -12,7 +13,7 @@ namespace kz::server {
 
 class TokenFile {
  public:
-  using Token = std::expected<std::string, std::string>;
+  using Token = Fallible<std::string>;
   // `read` reads the file, and `first` is its first result. The executor outlives the object.
   TokenFile(Executor& executor, TokenSource read, Token first);
   ~TokenFile() { executor_.cancel(timer_); }

@@ -91,8 +91,7 @@ std::optional<BackupCommands::Rejection> BackupCommands::admit(const Call& call)
   if (!config_.serialize_last_zxid)
     return Rejection{500, "The command requires serializeLastProcessedZxid.enabled=true"};
   if (call.restores()) {
-    if (std::string obstacle = server_.restore_obstacle(); !obstacle.empty())
-      return Rejection{409, std::move(obstacle)};
+    if (const auto valid = server_.check_restorable(); !valid) return Rejection{409, valid.error().text()};
     if (announced_body_bytes(request) > static_cast<uint64_t>(upload_limits_.bytes_max)) {
       return Rejection{413, upload_limit_text("The snapshot", upload_limits_.bytes_max)};
     }
@@ -254,10 +253,10 @@ void BackupCommands::stage(const CallPtr& call) {
 void BackupCommands::install(const CallPtr& call, StagedRestore& staged) {
   if (!call->exchange->open()) return abandon(*call, {400, "The connection was closed; the data was not changed"});
   if (!server_.database()) return abandon(*call, {503, kNotServingText});
-  if (std::string obstacle = server_.restore_obstacle(); !obstacle.empty()) return abandon(*call, {409, obstacle});
+  if (const auto valid = server_.check_restorable(); !valid) return abandon(*call, {409, valid.error().text()});
   const size_t nodes = staged.database->tree.node_count();
-  server_.install(staged, lifetime_.guard([this, call, nodes](const std::expected<Zxid, std::string>& zxid) {
-    if (!zxid) return abandon(*call, {500, zxid.error()});
+  server_.install(staged, lifetime_.guard([this, call, nodes](const Fallible<Zxid>& zxid) {
+    if (!zxid) return abandon(*call, {500, zxid.error().text()});
     const int64_t took_ms = (reactor_.now().mono - call->started).count() / 1'000'000;
     metrics_.add(zk::Basic::kRestoreTime, took_ms);
     logger_.info("Restore taken in {} ms: {} znodes, last zxid 0x{:x}", took_ms, nodes, *zxid);

@@ -5,13 +5,13 @@
 // Source: Commands.SnapshotCommand, Commands.RestoreCommand @ 3.9.5.
 // Owned by Monitoring; all calls on the server's reactor.
 #pragma once
-#include <expected>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 
 #include "cmd/server/zookeeper/zookeeper_snapshot.h"
+#include "core/base/failure.h"
 #include "core/base/lifetime.h"
 #include "core/zk/monitoring/admin_commands.h"
 #include "core/zk/pipeline/auth.h"
@@ -26,7 +26,7 @@ struct StagedRestore {
   std::unique_ptr<storage::zk::SnapshotFile> file;
 };
 // Gets the zxid at which the server serves the restored data, or the reason why it does not.
-using RestoreDone = std::function<void(const std::expected<Zxid, std::string>&)>;
+using RestoreDone = std::function<void(const Fallible<Zxid>&)>;
 
 class BackupCommands {
  public:
@@ -34,8 +34,8 @@ class BackupCommands {
   struct Server {
     storage::zk::DataDir& data_dir;
     Snapshots& snapshots;
-    std::function<zk::Database*()> database;        // null while the server is not serving
-    std::function<std::string()> restore_obstacle;  // why a serving server cannot restore now; empty if it can
+    std::function<zk::Database*()> database;           // null while the server is not serving
+    std::function<Fallible<void>()> check_restorable;  // whether a serving server can restore now
     // Publishes the file, and swaps the database with the server's. The caller disposes of what is left in `staged`.
     std::function<void(StagedRestore& staged, RestoreDone done)> install;
   };

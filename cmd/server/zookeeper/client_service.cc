@@ -12,29 +12,27 @@
 namespace kz::server {
 namespace {
 
-std::expected<std::shared_ptr<const net::TlsContext>, std::string> client_tls(const zk::ZooConfig& config) {
-  const auto settings = tls_settings(config, "ssl.");
-  if (!settings) return std::unexpected(settings.error());
-  if (settings->client_auth != tls::ClientAuth::kNone && settings->trust_store.location.empty()) {
-    return std::unexpected(
+Fallible<std::shared_ptr<const net::TlsContext>> client_tls(const zk::ZooConfig& config) {
+  KZ_TRY(const auto settings, tls_settings(config, "ssl."));
+  if (settings.client_auth != tls::ClientAuth::kNone && settings.trust_store.location.empty()) {
+    return failure(
         "ssl.trustStore.location is not set: client certificates cannot be verified (set it, or set "
         "ssl.clientAuth=none)");
   }
   const auto reload = config.values.find("client.certReload");
   if (reload != config.values.end() && equals_ignore_case(reload->second, "true")) {
-    return net::make_reloading_context(*settings, net::TlsSide::kServer);
+    return net::make_reloading_context(settings, net::TlsSide::kServer);
   }
-  return net::TlsContext::make(*settings, net::TlsSide::kServer);
+  return net::TlsContext::make(settings, net::TlsSide::kServer);
 }
 
 }  // namespace
 
-std::expected<void, std::string> ClientService::load_kerberos() {
+Fallible<void> ClientService::load_kerberos() {
   const zk::ZooConfig& config = context_.config;
   if (!config.sasl_kerberos) return {};
   auto acceptor = net::kerberos_acceptor(*config.sasl_kerberos);
-  if (!acceptor)
-    return std::unexpected(fmt::format("{}: section {}: {}", config.jaas_file, config.sasl_section, acceptor.error()));
+  if (!acceptor) return failure(fmt::format("{}: section {}", config.jaas_file, config.sasl_section), acceptor.error());
   gssapi_ = [this, accept = std::move(*acceptor)](ConnId conn) {
     return accept(context_.reactor, [this, conn](sasl::GssapiStep result) {
       step(&zk::Pipeline::on_gssapi_step, conn, std::move(result));
@@ -78,9 +76,7 @@ std::expected<void, StartFailure> ClientService::bind() {
   const uint16_t secure_port = config.secure_client_port.value_or(0);
   std::shared_ptr<const net::TlsContext> context;
   if (secure_port != 0 || config.client_port_unification) {
-    auto made = client_tls(config);
-    if (!made) return std::unexpected(StartFailure{std::move(made.error()), 1});
-    context = std::move(*made);
+    KZ_TRY(context, client_tls(config));
   }
   const auto listen = [&](const std::string& host, uint16_t port, const char* key,
                           net::TlsConfig tls) -> std::expected<uint16_t, StartFailure> {

@@ -5,6 +5,7 @@
 #include "cmd/server/zookeeper/deadline_timer.h"
 #include "cmd/server/zookeeper/quorum_monitor.h"
 #include "cmd/server/zookeeper/zk_database.h"
+#include "core/base/failure.h"
 #include "core/text/host_port.h"
 #include "core/zk/pipeline/pipeline.h"
 
@@ -29,7 +30,7 @@ class ClientService final : public net::ZkConnectionHandler {
       : context_(context), db_(db), ensemble_(std::move(ensemble)) {}
 
   // Loads the keytab if the JAAS file's Server section uses Kerberos.
-  std::expected<void, std::string> load_kerberos();
+  Fallible<void> load_kerberos();
   // Starts the admin server and the metrics endpoint, and binds clientPort and secureClientPort.
   std::expected<void, StartFailure> open(BackupCommands::Server backup);
   // Accepts new connections at `to` instead of clientPort. Existing connections stay open.

@@ -44,23 +44,23 @@ std::expected<void, StartFailure> Monitoring::open(net::Reactor& reactor, Source
   }
   if (!config_.admin_enabled) return {};
   backup_ = std::make_unique<BackupCommands>(reactor, config_, metrics_, std::move(backup));
-  const std::string problem = open_admin(reactor);
-  if (problem.empty()) return {};
+  const auto opened = open_admin(reactor);
+  if (opened) return {};
   admin_.reset();
   if (!admin_is_fatal) {
-    admin_logger_.warn("{}; continuing without the admin server (admin.serverPort, admin.enableServer)", problem);
+    admin_logger_.warn("{}; continuing without the admin server (admin.serverPort, admin.enableServer)",
+                       opened.error());
     return {};
   }
-  return std::unexpected(StartFailure{"Unable to start AdminServer, exiting abnormally: " + problem +
+  return std::unexpected(StartFailure{"Unable to start AdminServer, exiting abnormally: " + opened.error().text() +
                                           " (set another admin.serverPort in zoo.cfg, or set admin.enableServer=false)",
                                       kExitAdminServer});
 }
 
-// Returns an error message, or an empty string on success.
-std::string Monitoring::open_admin(net::Reactor& reactor) {
+Fallible<void> Monitoring::open_admin(net::Reactor& reactor) {
   const auto problem = [this](const std::string& why) {
-    return fmt::format("Problem starting AdminServer on address {}, port {} and command URL {}: {}",
-                       config_.admin_address, config_.admin_port, config_.admin_command_url, why);
+    return failure(fmt::format("Problem starting AdminServer on address {}, port {} and command URL {}: {}",
+                               config_.admin_address, config_.admin_port, config_.admin_command_url, why));
   };
   net::TlsConfig tls{nullptr, !config_.admin_force_https};
   if (config_.admin_port_unification || config_.admin_force_https) {
@@ -75,7 +75,7 @@ std::string Monitoring::open_admin(net::Reactor& reactor) {
     }
     auto context = settings ? net::TlsContext::make(*settings, net::TlsSide::kServer)
                             : std::unexpected(std::move(settings.error()));
-    if (!context) return problem(context.error());
+    if (!context) return problem(context.error().text());
     tls.context = std::move(*context);
   }
   admin_ = std::make_unique<net::HttpServer>(

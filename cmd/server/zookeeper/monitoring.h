@@ -9,6 +9,7 @@
 #include "cmd/server/common/zookeeper_environment.h"
 #include "cmd/server/zookeeper/backup_commands.h"
 #include "cmd/server/zookeeper/zookeeper_commit.h"
+#include "core/base/failure.h"
 #include "core/zk/monitoring/admin_commands.h"
 #include "core/zk/monitoring/metrics.h"
 #include "core/zk/monitoring/server_info.h"
@@ -45,7 +46,7 @@ class Monitoring {
   bool take_arguments(std::string_view word, std::string_view args);
 
  private:
-  std::string open_admin(net::Reactor& reactor);
+  Fallible<void> open_admin(net::Reactor& reactor);
   bool run_backup_command(const net::HttpRequest& request, const std::shared_ptr<net::HttpExchange>& exchange,
                           const net::HttpHeaders& headers);
   net::HttpResponse admin_page(const net::HttpRequest& request);

@@ -24,8 +24,8 @@ std::map<std::string, std::string> canonical_member_hosts(const zk::ZooConfig& c
 
 }  // namespace
 
-std::expected<net::QuorumSasl, std::string> quorum_sasl(const zk::ZooConfig& config,
-                                                        std::function<std::vector<const zk::QuorumConfig*>()> members) {
+Fallible<net::QuorumSasl> quorum_sasl(const zk::ZooConfig& config,
+                                      std::function<std::vector<const zk::QuorumConfig*>()> members) {
   net::QuorumSasl sasl;
   sasl.enabled = config.quorum_sasl_enabled;
   sasl.required = config.quorum_sasl_required_of_learners;
@@ -35,11 +35,11 @@ std::expected<net::QuorumSasl, std::string> quorum_sasl(const zk::ZooConfig& con
   sasl.password = config.quorum_sasl_password;
   sasl.nonce = [] { return zk::sasl_nonce(random_bytes(24)); };
   const auto unusable = [&](const std::string& section, const std::string& why) {
-    return std::unexpected(fmt::format("{}: section {}: {}", config.jaas_file, section, why));
+    return failure(fmt::format("{}: section {}: {}", config.jaas_file, section, why));
   };
   if (config.quorum_kerberos_server) {
     auto acceptor = net::kerberos_acceptor(*config.quorum_kerberos_server);
-    if (!acceptor) return unusable(config.quorum_sasl_server_section, acceptor.error());
+    if (!acceptor) return unusable(config.quorum_sasl_server_section, acceptor.error().text());
     sasl.acceptor = std::move(*acceptor);
     sasl.member_hosts = [members = std::move(members), canonical = canonical_member_hosts(config)] {
       std::vector<std::string> hosts;
@@ -56,29 +56,27 @@ std::expected<net::QuorumSasl, std::string> quorum_sasl(const zk::ZooConfig& con
   }
   if (const auto& learner = config.quorum_kerberos_learner; learner && sasl.as_learner) {
     if (const auto usable = net::check_kerberos_client(learner->login); !usable)
-      return unusable(config.quorum_sasl_learner_section, usable.error());
+      return unusable(config.quorum_sasl_learner_section, usable.error().text());
     sasl.initiator = net::kerberos_initiator(*learner);
   }
   return sasl;
 }
 
-std::expected<std::shared_ptr<const net::QuorumTls>, std::string> quorum_tls(net::Reactor& reactor,
-                                                                             const zk::ZooConfig& config) {
+Fallible<std::shared_ptr<const net::QuorumTls>> quorum_tls(net::Reactor& reactor, const zk::ZooConfig& config) {
   static const log::Logger kLog("QuorumPeer");
   // The Administrator's Guide tells operators to look for these two log lines.
   kLog.info("Using {} quorum communication", config.quorum_tls ? "TLS encrypted" : "insecure (non-TLS)");
   kLog.info("Port unification {}", config.quorum_port_unification ? "enabled" : "disabled");
   if (!config.quorum_tls && !config.quorum_port_unification) return std::make_shared<net::QuorumTls>();
-  auto settings = tls_settings(config, "ssl.quorum.");
-  if (!settings) return std::unexpected(std::move(settings.error()));
-  if (!config.quorum_tls && settings->key_store.location.empty()) {
+  KZ_TRY(auto settings, tls_settings(config, "ssl.quorum."));
+  if (!config.quorum_tls && settings.key_store.location.empty()) {
     kLog.warn(
         "portUnification=true: without ssl.quorum.keyStore.location the quorum and election ports accept only "
         "plaintext connections");
     return std::make_shared<net::QuorumTls>();
   }
   net::QuorumTlsOptions options;
-  options.settings = std::move(*settings);
+  options.settings = std::move(settings);
   options.encrypted = config.quorum_tls;
   options.allow_plaintext = config.quorum_port_unification;
   options.reload = config.quorum_tls_reload;

@@ -1,10 +1,10 @@
 // Builds the SASL and TLS settings for connections between servers from zoo.cfg: quorum.auth.*, sslQuorum,
 // portUnification and ssl.quorum.*.
 #pragma once
-#include <expected>
 #include <memory>
 #include <string>
 
+#include "core/base/failure.h"
 #include "core/zk/config/config.h"
 #include "net/zk/quorum_handshake.h"
 #include "net/zk/quorum_tls.h"
@@ -12,10 +12,9 @@
 namespace kz::server {
 
 // `members` returns the servers of the current and the proposed configuration. Fails if a keytab is unusable.
-std::expected<net::QuorumSasl, std::string> quorum_sasl(const zk::ZooConfig& config,
-                                                        std::function<std::vector<const zk::QuorumConfig*>()> members);
+Fallible<net::QuorumSasl> quorum_sasl(const zk::ZooConfig& config,
+                                      std::function<std::vector<const zk::QuorumConfig*>()> members);
 // Returns plaintext settings if TLS is not configured. The error is one line that names the invalid key.
-std::expected<std::shared_ptr<const net::QuorumTls>, std::string> quorum_tls(net::Reactor& reactor,
-                                                                             const zk::ZooConfig& config);
+Fallible<std::shared_ptr<const net::QuorumTls>> quorum_tls(net::Reactor& reactor, const zk::ZooConfig& config);
 
 }  // namespace kz::server

@@ -14,8 +14,7 @@ namespace kz::server {
 std::expected<zab::QuorumPeer::Durable, StartFailure> QuorumStorage::recover() {
   KZ_TRY(const auto recovery, db_.recover());
   if (const Status filled = fill_committed_log(recovery); !filled) {
-    return std::unexpected(StartFailure{
-        fmt::format("the logs in {} cannot be read: {}", db_.data_dir().log_dir(), error_text(filled.error())), 1});
+    return failure(fmt::format("the logs in {} cannot be read", db_.data_dir().log_dir()), filled.error());
   }
   db_.open_log(recovery, [this](Zxid zxid) { on_logged(zxid); });
   log_base_ = std::max<Zxid>(recovery.snapshot_zxid, 0);
@@ -28,22 +27,18 @@ std::expected<zab::QuorumPeer::Durable, StartFailure> QuorumStorage::recover() {
     if (const auto wrote =
             storage::zk::write_epoch(context_.fs, db_.data_dir().snapshot_dir(), storage::zk::kCurrentEpoch, epoch);
         !wrote) {
-      return std::unexpected(
-          StartFailure{std::string("currentEpoch cannot be written: ") + error_text(wrote.error()), 1});
+      return failure("currentEpoch cannot be written", wrote.error());
     }
     current = epoch;
   }
   if (epoch > current) {
-    return std::unexpected(StartFailure{
-        fmt::format("The current epoch, {:x}, is older than the last zxid, {}", current, recovery.last_zxid), 1});
+    return failure(
+        fmt::format("The current epoch, {:x}, is older than the last zxid, {}", current, recovery.last_zxid));
   }
   if (accepted < current) {
-    return std::unexpected(StartFailure{
-        fmt::format("The accepted epoch, {:x} is less than the current epoch, {:x}", accepted, current), 1});
+    return failure(fmt::format("The accepted epoch, {:x} is less than the current epoch, {:x}", accepted, current));
   }
-  if (accepted > UINT32_MAX) {
-    return std::unexpected(StartFailure{fmt::format("The accepted epoch, {:x}, does not fit in a zxid", accepted), 1});
-  }
+  if (accepted > UINT32_MAX) return failure(fmt::format("The accepted epoch, {:x}, does not fit in a zxid", accepted));
   context_.logger.info("Snapshot loaded, {} transactions replayed, last zxid 0x{:x}, {} znodes, epochs {}/{}",
                        recovery.txns, static_cast<uint64_t>(recovery.last_zxid), db_.state().tree.node_count(),
                        accepted, current);
@@ -63,14 +58,10 @@ std::expected<zab::QuorumPeer::Durable, StartFailure> QuorumStorage::recover() {
 std::expected<int64_t, StartFailure> QuorumStorage::read_or_create_epoch(const char* name, int64_t fallback) {
   const std::string& dir = db_.data_dir().snapshot_dir();
   const auto found = storage::zk::read_epoch(context_.fs, dir, name);
-  if (!found) {
-    return std::unexpected(
-        StartFailure{fmt::format("{}/{} cannot be read: {}", dir, name, error_text(found.error())), 1});
-  }
+  if (!found) return failure(fmt::format("{}/{} cannot be read", dir, name), found.error());
   if (*found) return **found;
   if (const auto written = storage::zk::write_epoch(context_.fs, dir, name, fallback); !written) {
-    return std::unexpected(
-        StartFailure{fmt::format("{}/{} cannot be written: {}", dir, name, error_text(written.error())), 1});
+    return failure(fmt::format("{}/{} cannot be written", dir, name), written.error());
   }
   return fallback;
 }

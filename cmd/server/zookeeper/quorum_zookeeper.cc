@@ -372,10 +372,7 @@ std::expected<std::optional<zk::QuorumConfig>, StartFailure> QuorumZooKeeperServ
     return std::nullopt;
   }
   auto next = config_files_.read_next();
-  if (!next) {
-    return std::unexpected(StartFailure{
-        fmt::format("{}.dynamic.next cannot be read: {}", context_.options.config_file, error_text(next.error())), 1});
-  }
+  if (!next) return failure(fmt::format("{}.dynamic.next cannot be read", context_.options.config_file), next.error());
   return std::move(*next);
 }
 
@@ -428,16 +425,17 @@ BackupCommands::Server QuorumZooKeeperServer::backup_server() {
     return clients_.pipeline() && context_.running() && driver_.peer().durable().last_zxid >= 0 ? &db_.state()
                                                                                                 : nullptr;
   };
-  return {db_.data_dir(), db_.snapshots(), served, [this] { return restore_obstacle(); },
+  return {db_.data_dir(), db_.snapshots(), served, [this] { return check_restorable(); },
           [this](StagedRestore& staged, RestoreDone done) { install(staged, std::move(done)); }};
 }
 
-std::string QuorumZooKeeperServer::restore_obstacle() {
+Fallible<void> QuorumZooKeeperServer::check_restorable() {
   if (!driver_.leading() || !driver_.peer().leader())
-    return "This server is not the leader; a restore on the leader restores all servers";
-  if (driver_.peer().last_seen().version > driver_.peer().config().version) return "A reconfiguration is in progress";
+    return failure("This server is not the leader; a restore on the leader restores all servers");
+  if (driver_.peer().last_seen().version > driver_.peer().config().version)
+    return failure("A reconfiguration is in progress");
   if (zab::counter_of(clients_.pipeline()->last_proposed()) + 1 >= zab::kCounterMax)
-    return "A leader election is about to start";
+    return failure("A leader election is about to start");
   return {};
 }
 
@@ -457,7 +455,7 @@ void QuorumZooKeeperServer::install(StagedRestore& staged, RestoreDone done) {
   if (!status) {
     const std::string why = fmt::format("cannot write the restored data in {}: {}", dir, error_text(status.error()));
     if (status.error().code != Errc::kNotFound) context_.fatal(why);
-    return done(std::unexpected(why));
+    return done(failure(why));
   }
   // These refer to the old database.
   quorum_port_->cancel_streams();
@@ -473,7 +471,7 @@ void QuorumZooKeeperServer::end_restore(bool leading) {
   const RestoreDone done = std::exchange(restore_done_, nullptr);
   if (!done) return;
   if (leading) return done(restored_zxid_);
-  done(std::unexpected("Another server was elected, and may have discarded the restore; repeat it on the new leader"));
+  done(failure("Another server was elected, and may have discarded the restore; repeat it on the new leader"));
 }
 
 }  // namespace kz::server

@@ -6,6 +6,7 @@
 #include "cmd/server/zookeeper/client_service.h"
 #include "cmd/server/zookeeper/dynamic_config_files.h"
 #include "cmd/server/zookeeper/quorum_port.h"
+#include "core/base/failure.h"
 #include "net/zk/quorum_cnx.h"
 
 namespace kz::server {
@@ -59,7 +60,7 @@ class QuorumZooKeeperServer final : public ZooKeeperServer::Impl, public net::Qu
   void rejoin();  // ends LeaveRole
 
   BackupCommands::Server backup_server();
-  std::string restore_obstacle();
+  Fallible<void> check_restorable();
   void install(StagedRestore& staged, RestoreDone done);
   void end_restore(bool leading);  // reports the outcome of the election that follows install()
 

@@ -19,7 +19,7 @@ class StandaloneServer final : public ZooKeeperServer::Impl {
       : context_(fs, reactor, std::move(options), "ZooKeeperServer") {}
 
   std::expected<void, StartFailure> open() override {
-    if (const auto loaded = clients_.load_kerberos(); !loaded) return std::unexpected(StartFailure{loaded.error()});
+    KZ_RETURN_IF_ERROR(clients_.load_kerberos());
     KZ_TRY(const auto recovery, db_.recover());
     context_.logger.info("Snapshot loaded, {} transactions replayed, last zxid 0x{:x}, {} znodes", recovery.txns,
                          recovery.last_zxid, db_.state().tree.node_count());
@@ -54,18 +54,18 @@ class StandaloneServer final : public ZooKeeperServer::Impl {
  private:
   BackupCommands::Server backup_server() {
     return {db_.data_dir(), db_.snapshots(), [this] { return context_.running() ? &db_.state() : nullptr; },
-            [] { return std::string(); },
+            [] { return Fallible<void>(); },
             [this](StagedRestore& staged, const RestoreDone& done) { done(install(staged)); }};
   }
 
   // Transactions that are still on their way to the log are superseded, and their clients get no response.
-  std::expected<Zxid, std::string> install(StagedRestore& staged) {
+  Fallible<Zxid> install(StagedRestore& staged) {
     Zxid zxid = std::max(clients_.pipeline()->last_proposed() + 1, staged.database->last_zxid());
     if (zab::counter_of(zxid) == 0) ++zxid;  // recovery assumes that the log can replace a snapshot with such a name
     if (const Status published = staged.file->publish(zxid); !published) {
       const std::string why = fmt::format("cannot write {}: {}", staged.file->path(), error_text(published.error()));
       if (published.error().code != Errc::kNotFound) context_.fatal(why);
-      return std::unexpected(why);
+      return failure(why);
     }
     clients_.stop_serving();
     db_.restore(staged, zxid);
@@ -81,14 +81,14 @@ class StandaloneServer final : public ZooKeeperServer::Impl {
 
 }  // namespace
 
-std::expected<ServerId, std::string> read_myid(storage::FileSystem& fs, const std::string& data_dir) {
+Fallible<ServerId> read_myid(storage::FileSystem& fs, const std::string& data_dir) {
   const std::string path = data_dir + "/myid";
   const auto text = fs.read_file(path);
   if (!text && text.error().code != Errc::kNotFound) {
-    return std::unexpected(fmt::format("{} cannot be read: {}", path, error_text(text.error())));
+    return failure(fmt::format("{} cannot be read", path), text.error());
   }
   if (!text) {
-    return std::unexpected(fmt::format(
+    return failure(fmt::format(
         "{} file is missing: it must contain the N of this server's server.N line, e.g. `echo 1 > {}` for server.1",
         path, path));
   }
@@ -98,7 +98,7 @@ std::expected<ServerId, std::string> read_myid(storage::FileSystem& fs, const st
   while (!word.empty() && (word.back() == ' ' || word.back() == '\t')) word.pop_back();
   if (const auto id = parse_integer<ServerId>(word)) return *id;
   const std::string advice = lookalike_advice(word);
-  return std::unexpected(fmt::format(
+  return failure(fmt::format(
       "{}: serverid {} is not a number: the file must contain only the N of this server's server.N line, such as 1{}",
       path, word, advice.empty() ? "" : "; " + advice));
 }

@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 
+#include "core/base/failure.h"
 #include "core/zab/quorum_peer.h"
 #include "core/zk/config/config.h"
 #include "core/zk/monitoring/server_info.h"
@@ -24,10 +25,17 @@ class ClientService;
 class ServerContext;
 
 // A one-line reason why a server failed to start or had to stop, and the process exit status.
+// Not a Failure, because the exit status depends on the step that failed.
 struct StartFailure {
+  StartFailure(std::string why, int status, std::string hint = {})
+      : message(std::move(why)), exit_status(status), config_hint(std::move(hint)) {}
+  // Implicit, so that failure() and KZ_TRY work during startup.
+  StartFailure(const Failure& why, int status = 1)  // NOLINT(google-explicit-constructor)
+      : StartFailure(why.text(), status) {}
+
   std::string message;
-  int exit_status = 1;
-  std::string config_hint{};  // the part of zoo.cfg to check; may be empty
+  int exit_status;
+  std::string config_hint;  // the part of zoo.cfg to check; may be empty
 
   std::string text() const { return config_hint.empty() ? message : message + " (check " + config_hint + ")"; }
 };
@@ -88,7 +96,7 @@ class ZooKeeperServer {
   std::unique_ptr<Impl> impl_;
 };
 
-// Reads the server id from <dataDir>/myid. The error is one line for the operator.
-std::expected<ServerId, std::string> read_myid(storage::FileSystem& fs, const std::string& data_dir);
+// Reads the server id from <dataDir>/myid.
+Fallible<ServerId> read_myid(storage::FileSystem& fs, const std::string& data_dir);
 
 }  // namespace kz::server

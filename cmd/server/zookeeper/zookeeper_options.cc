@@ -23,7 +23,7 @@ zk::TreeOptions tree_options(const zk::ZooConfig& config) {
           .serialize_last_zxid = config.serialize_last_zxid};
 }
 
-std::expected<tls::Settings, std::string> tls_settings(const zk::ZooConfig& config, const std::string& prefix) {
+Fallible<tls::Settings> tls_settings(const zk::ZooConfig& config, const std::string& prefix) {
   return tls::read_settings(prefix, [&config](const std::string& key) -> std::optional<std::string> {
     const auto it = config.values.find(key);
     return it == config.values.end() ? std::nullopt : std::optional(it->second);

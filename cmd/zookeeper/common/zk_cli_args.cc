@@ -23,7 +23,7 @@ class Parser {
  public:
   explicit Parser(std::span<const ZkOption> options) : options_(options) {}
 
-  std::expected<ZkArgs, ZkArgsError> run(const std::vector<std::string>& args, bool group_required) {
+  Fallible<ZkArgs> run(const std::vector<std::string>& args, bool group_required) {
     for (const auto& token : args) {
       parse_token(token);
       if (error_) return std::unexpected(*error_);
@@ -34,7 +34,8 @@ class Parser {
       for (const auto& o : options_) {
         if (o.group) names += (names.empty() ? "-" : ", -") + std::string(o.name) + " " + o.description;
       }
-      return std::unexpected(ZkArgsError{"MissingOptionException", "Missing required option: [" + names + "]"});
+      return std::unexpected(
+          Failure{"org.apache.commons.cli.MissingOptionException", "Missing required option: [" + names + "]"});
     }
     std::string missing;
     size_t count = 0;
@@ -45,8 +46,8 @@ class Parser {
     }
     if (count > 0)
       return std::unexpected(
-          ZkArgsError{"MissingOptionException",
-                      (count == 1 ? "Missing required option: " : "Missing required options: ") + missing});
+          Failure{"org.apache.commons.cli.MissingOptionException",
+                  (count == 1 ? "Missing required option: " : "Missing required options: ") + missing});
     return std::move(out_);
   }
 
@@ -129,10 +130,10 @@ class Parser {
     if (!check_no_value_missing()) return;
     if (option.group) {
       if (!group_.empty() && group_ != option.name) {
-        error_ = ZkArgsError{"AlreadySelectedException",
-                             "The option '" + std::string(option.name) +
-                                 "' was specified but an option from this group has already been selected: '" + group_ +
-                                 "'"};
+        error_ =
+            Failure{"org.apache.commons.cli.AlreadySelectedException",
+                    "The option '" + std::string(option.name) +
+                        "' was specified but an option from this group has already been selected: '" + group_ + "'"};
         return;
       }
       group_ = option.name;
@@ -150,11 +151,13 @@ class Parser {
   }
   bool check_no_value_missing() {
     if (waiting_ == nullptr) return true;
-    error_ = ZkArgsError{"MissingArgumentException", "Missing argument for option: " + std::string(waiting_->name)};
+    error_ = Failure{"org.apache.commons.cli.MissingArgumentException",
+                     "Missing argument for option: " + std::string(waiting_->name)};
     return false;
   }
   void unknown(const std::string& token) {
-    if (check_no_value_missing()) error_ = ZkArgsError{"UnrecognizedOptionException", "Unrecognized option: " + token};
+    if (check_no_value_missing())
+      error_ = Failure{"org.apache.commons.cli.UnrecognizedOptionException", "Unrecognized option: " + token};
   }
 
   std::span<const ZkOption> options_;
@@ -162,7 +165,7 @@ class Parser {
   const ZkOption* waiting_ = nullptr;  // the option whose value is expected next
   bool words_only_ = false;
   std::string group_;
-  std::optional<ZkArgsError> error_;
+  std::optional<Failure> error_;
 };
 
 }  // namespace
@@ -192,8 +195,8 @@ const std::string* ZkArgs::value(std::string_view name) const {
   return nullptr;
 }
 
-std::expected<ZkArgs, ZkArgsError> parse_zk_args(const std::vector<std::string>& args,
-                                                 std::span<const ZkOption> options, bool group_required) {
+Fallible<ZkArgs> parse_zk_args(const std::vector<std::string>& args, std::span<const ZkOption> options,
+                               bool group_required) {
   return Parser(options).run(args, group_required);
 }
 

@@ -2,12 +2,13 @@
 // Does no I/O.
 // Source: DefaultParser @ commons-cli 1.5.0, ZooKeeperMain.MyCommandOptions @ release-3.8.0.
 #pragma once
-#include <expected>
 #include <span>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
+
+#include "core/base/failure.h"
 
 namespace kz::cmd {
 
@@ -30,15 +31,10 @@ struct ZkArgs {
   bool has(std::string_view name) const { return value(name) != nullptr; }
   const std::string* value(std::string_view name) const;  // value of the first occurrence, or null
 };
-// The exception that commons-cli would throw.
-struct ZkArgsError {
-  std::string exception;  // class name without the package
-  std::string message;
-  std::string text() const { return "org.apache.commons.cli." + exception + ": " + message; }
-};
 
 // If `group_required` is set, one of the options with ZkOption::group must be present.
-std::expected<ZkArgs, ZkArgsError> parse_zk_args(const std::vector<std::string>& args,
-                                                 std::span<const ZkOption> options, bool group_required = false);
+// The message of a failure is the class of the exception that commons-cli would throw, and the cause is its text.
+Fallible<ZkArgs> parse_zk_args(const std::vector<std::string>& args, std::span<const ZkOption> options,
+                               bool group_required = false);
 
 }  // namespace kz::cmd

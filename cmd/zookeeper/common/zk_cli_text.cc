@@ -147,25 +147,25 @@ std::string format_stat(const zk::Stat& s) {
          "\ndataLength = " + std::to_string(s.data_length) + "\nnumChildren = " + std::to_string(s.num_children) + "\n";
 }
 
-std::string path_problem(std::string_view path) {
-  if (path.empty()) return "Path length must be > 0";
-  if (path.front() != '/') return "Path must start with / character";
+Fallible<void> check_znode_path(std::string_view path) {
+  if (path.empty()) return failure("Path length must be > 0");
+  if (path.front() != '/') return failure("Path must start with / character");
   if (path.size() == 1) return {};
-  if (path.back() == '/') return "Path must not end with / character";
+  if (path.back() == '/') return failure("Path must not end with / character");
   const std::string text(path);
   for (size_t i = 1; i < path.size(); ++i) {
     const auto at = " @" + std::to_string(i);
     const char c = path[i];
     const bool ends = i + 1 == path.size() || path[i + 1] == '/';
-    if (c == '\0') return "Invalid path string \"" + text + "\" caused by null character not allowed" + at;
+    if (c == '\0') return failure("Invalid path string \"" + text + "\" caused by null character not allowed" + at);
     if (c == '/' && path[i - 1] == '/') {
-      return "Invalid path string \"" + text + "\" caused by empty node name specified" + at;
+      return failure("Invalid path string \"" + text + "\" caused by empty node name specified" + at);
     }
     if (c == '.' && ends && (path[i - 1] == '/' || (path[i - 1] == '.' && path[i - 2] == '/'))) {
-      return "Invalid path string \"" + text + "\" caused by relative paths not allowed" + at;
+      return failure("Invalid path string \"" + text + "\" caused by relative paths not allowed" + at);
     }
     if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) {
-      return "Invalid path string \"" + text + "\" caused by invalid character" + at;
+      return failure("Invalid path string \"" + text + "\" caused by invalid character" + at);
     }
   }
   return {};

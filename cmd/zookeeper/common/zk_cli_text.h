@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/failure.h"
 #include "core/zk/protocol/error.h"
 #include "core/zk/protocol/proto.h"
 
@@ -25,7 +26,7 @@ std::string keeper_error_code(zk::KeeperCode code, const std::string& path);
 // Returns CliWrapperException's message, such as "Node does not exist: /p". Pass the path "null" for an error without a
 // path.
 std::string zk_error_text(zk::KeeperCode code, const std::string& path);
-// Returns Apache's error message for an invalid path, or "" for a valid one.
-std::string path_problem(std::string_view path);
+// Fails with Apache's message.
+Fallible<void> check_znode_path(std::string_view path);
 
 }  // namespace kz::cmd

@@ -142,7 +142,7 @@ ZkScriptEnv zk_script_env(const Invocation& invocation) {
   env.log.audit_file = env.log_dir + "/zookeeper_audit.log";
   env.log_name = env.variable("ZOO_LOG_FILE");
   if (env.log_name.empty()) env.log_name = "zookeeper-" + env.variable("USER") + "-server-" + host.data() + ".log";
-  env.log_problem = parse_log4j_prop(env.variable("ZOO_LOG4J_PROP"), env.log_dir + "/" + env.log_name, env.log);
+  env.log_valid = parse_log4j_prop(env.variable("ZOO_LOG4J_PROP"), env.log_dir + "/" + env.log_name, env.log);
   return env;
 }
 
@@ -152,14 +152,14 @@ void export_client_flags(const ZkScriptEnv& env) {
   }
 }
 
-std::string parse_log4j_prop(std::string_view text, const std::string& file, ServerLog& log) {
+Fallible<void> parse_log4j_prop(std::string_view text, const std::string& file, ServerLog& log) {
   constexpr std::pair<std::string_view, log::Level> kLevels[] = {
       {"ALL", log::Level::kTrace},   {"TRACE", log::Level::kTrace}, {"DEBUG", log::Level::kDebug},
       {"INFO", log::Level::kInfo},   {"WARN", log::Level::kWarn},   {"ERROR", log::Level::kError},
       {"FATAL", log::Level::kFatal}, {"OFF", log::Level::kOff},
   };
   if (trim(text).empty()) return {};
-  std::string problem;
+  Fallible<void> valid;
   log.console = false;
   for (bool first = true; !text.empty(); first = false) {
     const size_t comma = std::min(text.find(','), text.size());
@@ -173,12 +173,12 @@ std::string parse_log4j_prop(std::string_view text, const std::string& file, Ser
     } else if (!first && word == "ROLLINGFILE") {
       log.file = file;
     } else {
-      problem = "ZOO_LOG4J_PROP: unknown " + std::string(first ? "level" : "appender") + " '" + word +
-                "' (allowed: " + (first ? "TRACE, DEBUG, INFO, WARN, ERROR, OFF" : "CONSOLE, ROLLINGFILE") + ")";
+      valid = failure("ZOO_LOG4J_PROP: unknown " + std::string(first ? "level" : "appender") + " '" + word +
+                      "' (allowed: " + (first ? "TRACE, DEBUG, INFO, WARN, ERROR, OFF" : "CONSOLE, ROLLINGFILE") + ")");
     }
   }
   if (log.file.empty()) log.console = true;
-  return problem;
+  return valid;
 }
 
 std::string config_value(std::string_view text, const std::string& key) {

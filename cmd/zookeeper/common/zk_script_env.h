@@ -9,6 +9,7 @@
 
 #include "cmd/cli/command.h"
 #include "cmd/process/logging.h"
+#include "core/base/failure.h"
 
 namespace kz::cmd {
 
@@ -20,7 +21,7 @@ struct ZkScriptEnv {
   std::string log_name;                                       // ZOO_LOG_FILE
   std::string out_file;                                       // zookeeper-$USER-server-$HOSTNAME.out in log_dir
   ServerLog log;                                              // ZOO_LOG4J_PROP
-  std::string log_problem;                                    // warning about an unsupported ZOO_LOG4J_PROP, or empty
+  Fallible<void> log_valid;                                   // whether ZOO_LOG4J_PROP is supported
   std::vector<std::string> args;                              // the subcommand and its arguments
   std::map<std::string, std::string, std::less<>> variables;  // the environment after sourcing the files
   std::string variable(std::string_view name) const;          // "" when unset
@@ -32,9 +33,8 @@ ZkScriptEnv zk_script_env(const Invocation& invocation);
 // Exports the client JVM flags that those files set, so that load_system_properties() sees them.
 void export_client_flags(const ZkScriptEnv& env);
 
-// Parses "LEVEL[,APPENDER...]", the syntax of releases up to 3.7. ROLLINGFILE writes to `file`. Returns an error
-// message, or "".
-std::string parse_log4j_prop(std::string_view text, const std::string& file, ServerLog& log);
+// Parses "LEVEL[,APPENDER...]", the syntax of releases up to 3.7. ROLLINGFILE writes to `file`.
+Fallible<void> parse_log4j_prop(std::string_view text, const std::string& file, ServerLog& log);
 
 // Returns a zoo.cfg value as the server parses it, or "" if the key is absent. Apache's script greps for "key="
 // instead, so with `dataDir : /data` it would put the pid file in the root directory.

@@ -33,12 +33,12 @@ std::string reason(const Error& error, const std::string& path) {
 
 bool java_string_less(std::string_view a, std::string_view b) { return utf16(a) < utf16(b); }
 
-std::expected<std::unique_ptr<SnapshotTree>, std::string> SnapshotTree::read(const std::string& path) {
+Fallible<std::unique_ptr<SnapshotTree>> SnapshotTree::read(const std::string& path) {
   auto out = std::make_unique<SnapshotTree>();
   const Status read = storage::zk::read_snapshot(storage::posix_fs(), path, out->tree, out->sessions);
   // The checksum follows the nodes, so the tree is fully loaded even if it does not match. Show the tree anyway, to
   // help diagnose the corruption.
-  if (!read && read.error().code != Errc::kChecksum) return std::unexpected(reason(read.error(), path));
+  if (!read && read.error().code != Errc::kChecksum) return failure(reason(read.error(), path));
   if (!read) hint(path + " is corrupt (checksum mismatch): a server would not load it, and this output may be wrong");
   zk::DataTree::Cursor cursor(out->tree);
   while (const zk::Node* node = cursor.next()) {

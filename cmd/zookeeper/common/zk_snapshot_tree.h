@@ -1,13 +1,13 @@
 // Loads a snapshot for the offline tools. Children and sessions are listed in Java's hash order, so that the output
 // matches Apache's line by line.
 #pragma once
-#include <expected>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <unordered_map>
 #include <vector>
 
+#include "core/base/failure.h"
 #include "core/zk/tree/snapshot_codec.h"
 #include "core/zk/tree/tree.h"
 
@@ -19,7 +19,7 @@ bool java_string_less(std::string_view a, std::string_view b);
 class SnapshotTree {
  public:
   // The error is the text of the exception that Apache's tool would throw.
-  static std::expected<std::unique_ptr<SnapshotTree>, std::string> read(const std::string& path);
+  static Fallible<std::unique_ptr<SnapshotTree>> read(const std::string& path);
 
   zk::DataTree tree;
   zk::SessionTimeouts sessions;

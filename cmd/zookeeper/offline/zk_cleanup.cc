@@ -82,8 +82,8 @@ int run_cleanup(const Invocation& invocation, const Parsed&) {
 
   const std::string log_dir = args[0] + "/version-2";
   const std::string snapshot_dir = (args.size() == 4 ? args[1] : args[0]) + "/version-2";
-  if (const std::string mix_up = storage::zk::check_swapped_directories(fs, log_dir, snapshot_dir); !mix_up.empty()) {
-    fmt::print(stderr, "{}\n", mix_up);
+  if (const auto valid = storage::zk::check_swapped_directories(fs, log_dir, snapshot_dir); !valid) {
+    fmt::print(stderr, "{}\n", valid.error());
     return 1;
   }
   int status = 0;

@@ -239,7 +239,7 @@ int run_comparer(const Invocation& invocation, const Parsed&) {
   }
   const auto args = parse_zk_args(invocation.args, kParsed);
   if (!args) {
-    fmt::print(stderr, "{}\n", args.error().message);
+    fmt::print(stderr, "{}\n", args.error().cause);
     fmt::print("{}", kComparerUsage);
     return kInvalidInvocation;
   }

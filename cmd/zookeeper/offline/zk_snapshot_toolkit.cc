@@ -12,6 +12,7 @@
 #include "cmd/zookeeper/common/zk_cli_text.h"
 #include "cmd/zookeeper/common/zk_snapshot_tree.h"
 #include "cmd/zookeeper/offline/zk_tools.h"
+#include "core/base/failure.h"
 #include "core/bytes/base64.h"
 #include "storage/fs.h"
 #include "storage/zk/file_names.h"
@@ -27,12 +28,13 @@ std::string absolute(const std::string& path) {
   return ::getcwd(directory, sizeof directory) == nullptr ? path : std::string(directory) + "/" + path;
 }
 
-// Returns ZKUtil.validateFileInput's error message, or "" if the file is readable.
-std::string validate_file(const std::string& path) {
+// Checks that the file is readable, with the messages of ZKUtil.validateFileInput.
+Fallible<void> validate_file(const std::string& path) {
   struct stat info{};
-  if (::stat(path.c_str(), &info) != 0) return "File '" + absolute(path) + "' does not exist.";
-  if (::access(path.c_str(), R_OK) != 0) return "Read permission is denied on the file '" + absolute(path) + "'";
-  if (S_ISDIR(info.st_mode)) return "'" + absolute(path) + "' is a directory. it must be a file.";
+  if (::stat(path.c_str(), &info) != 0) return failure("File '" + absolute(path) + "' does not exist.");
+  if (::access(path.c_str(), R_OK) != 0)
+    return failure("Read permission is denied on the file '" + absolute(path) + "'");
+  if (S_ISDIR(info.st_mode)) return failure("'" + absolute(path) + "' is a directory. it must be a file.");
   return {};
 }
 
@@ -134,8 +136,8 @@ int run_snapshot_toolkit(const Invocation& invocation, const Parsed&) {
     return kInvalidInvocation;
   }
   const std::string& path = args[i];
-  if (const std::string problem = validate_file(path); !problem.empty()) {
-    fmt::print(stderr, "{}\n", problem);
+  if (const auto valid = validate_file(path); !valid) {
+    fmt::print(stderr, "{}\n", valid.error());
     return kInvalidInvocation;
   }
   if (data && json) {

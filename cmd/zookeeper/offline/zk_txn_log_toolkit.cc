@@ -13,6 +13,7 @@
 #include "cmd/zookeeper/offline/zk_tools.h"
 #include "cmd/zookeeper/offline/zk_txn_text.h"
 #include "core/base/error_text.h"
+#include "core/base/failure.h"
 #include "core/bytes/checksum.h"
 #include "core/bytes/writer.h"
 #include "core/text/escape.h"
@@ -46,8 +47,8 @@ struct TxnLogRequest {
   std::string file;
 };
 
-// Parses short and long options like commons-cli; flags may be combined (-rv). Returns a usage error, or "".
-std::string parse(const std::vector<std::string>& args, TxnLogRequest& o) {
+// Parses short and long options like commons-cli; flags may be combined (-rv).
+Fallible<void> parse(const std::vector<std::string>& args, TxnLogRequest& o) {
   const auto flag = [&o](std::string_view name) {
     if (name == "r" || name == "recover") return o.recover = true;
     if (name == "v" || name == "verbose") return o.verbose = true;
@@ -58,7 +59,7 @@ std::string parse(const std::vector<std::string>& args, TxnLogRequest& o) {
   for (size_t i = 0; i < args.size(); ++i) {
     const std::string& arg = args[i];
     if (arg == "-z" || arg == "--zxid") {
-      if (++i == args.size()) return "Missing argument for option: z";
+      if (++i == args.size()) return failure("Missing argument for option: z");
       const auto zxid = parse_decimal_or_hex<int64_t>(args[i]);
       if (!zxid) {
         o.invalid_zxid = args[i];
@@ -66,10 +67,10 @@ std::string parse(const std::vector<std::string>& args, TxnLogRequest& o) {
       }
       o.zxid = zxid;
     } else if (arg.starts_with("--") && arg.size() > 2) {
-      if (!flag(std::string_view(arg).substr(2))) return "Unrecognized option: " + arg;
+      if (!flag(std::string_view(arg).substr(2))) return failure("Unrecognized option: " + arg);
     } else if (arg.starts_with('-') && arg.size() > 1) {
       for (size_t c = 1; c < arg.size(); ++c) {
-        if (!flag(std::string_view(arg).substr(c, 1))) return "Unrecognized option: " + arg;
+        if (!flag(std::string_view(arg).substr(c, 1))) return failure("Unrecognized option: " + arg);
       }
     } else if (o.file.empty()) {
       o.file = arg;
@@ -257,14 +258,14 @@ int run_txn_log_toolkit(const Invocation& invocation, const Parsed&) {
     return 0;
   }
   TxnLogRequest o;
-  const std::string usage_error = parse(invocation.args, o);
+  const auto valid = parse(invocation.args, o);
   if (o.invalid_zxid) {
     fmt::print(stderr, "Exception in thread \"main\" java.lang.NumberFormatException: For input string: \"{}\"\n",
                *o.invalid_zxid);
     return kUnexpected;
   }
-  if (!usage_error.empty() || o.file.empty()) {
-    if (!usage_error.empty()) fmt::print(stderr, "{}\n\n", usage_error);
+  if (!valid || o.file.empty()) {
+    if (!valid) fmt::print(stderr, "{}\n\n", valid.error());
     std::fputs(kTxnLogUsage, stdout);
     return kUnexpected;
   }

@@ -18,6 +18,7 @@
 #include "cmd/zookeeper/common/zk_script_env.h"
 #include "cmd/zookeeper/shell/zk_cli_rows.h"
 #include "cmd/zookeeper/shell/zk_cli_shell.h"
+#include "core/base/failure.h"
 #include "core/text/duration.h"
 #include "core/text/join.h"
 #include "core/text/properties.h"
@@ -125,7 +126,7 @@ std::optional<int> parse_options(const std::vector<std::string>& args, bool kafk
     const int bad = read_client_configuration(configuration, properties);
     if (bad != 0) return bad;
   }
-  auto read = tls_file.empty() ? std::expected<void, std::string>() : add_kafka_tls_file(tls_file, properties);
+  auto read = tls_file.empty() ? Fallible<void>() : add_kafka_tls_file(tls_file, properties);
   auto tls = read ? zk_client_tls(properties) : std::unexpected(read.error());
   if (!tls) {
     fmt::print(stderr, "{}\n", tls.error());
@@ -135,7 +136,7 @@ std::optional<int> parse_options(const std::vector<std::string>& args, bool kafk
   out.client.frame_max = zk_frame_max(properties, out.client.frame_max);
   // Like Apache's shell, continue without SASL if the login cannot be read.
   const auto login = zk_client_login(properties);
-  if (!login) hint("connecting to ZooKeeper without SASL: " + login.error());
+  if (!login) hint("connecting to ZooKeeper without SASL: " + login.error().text());
   out.client.sasl = login.value_or(std::nullopt);
   return std::nullopt;
 }

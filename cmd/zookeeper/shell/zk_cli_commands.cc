@@ -72,10 +72,9 @@ const ZkCommand* find_zk_command(std::string_view name) {
 std::expected<ZkArgs, CliError> parse_command(const ZkCommand& command, const Words& words,
                                               std::span<const ZkOption> options, size_t words_min,
                                               bool group_required) {
-  auto args = parse_zk_args(words, options, group_required);
-  if (!args) return cli_error(args.error().text());
-  if (args->words.size() < words_min) return cli_error(command.usage_line());
-  return std::move(*args);
+  KZ_TRY(auto args, parse_zk_args(words, options, group_required));
+  if (args.words.size() < words_min) return cli_error(command.usage_line());
+  return args;
 }
 
 std::expected<ZkArgs, CliError> parse_with_old_watch(const ZkCommand& command, Words words,
@@ -94,11 +93,7 @@ CliStatus outcome_of(zk::KeeperCode code, const std::string& path) {
   return cli_error(zk_error_text(code, path));
 }
 
-CliStatus check_path(const std::string& path) {
-  std::string problem = path_problem(path);
-  if (problem.empty()) return {};
-  return cli_error(std::move(problem));
-}
+CliStatus check_path(const std::string& path) { return check_znode_path(path); }
 
 std::expected<int32_t, CliError> parse_java_int(const std::string& text) {
   if (const auto value = parse_java_integer<int32_t>(text)) return *value;

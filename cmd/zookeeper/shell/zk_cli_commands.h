@@ -8,10 +8,12 @@
 
 #include "cmd/zookeeper/common/zk_cli_args.h"
 #include "cmd/zookeeper/shell/zk_cli_session.h"
+#include "core/base/failure.h"
 
 namespace kz::cmd {
 
 // A failed command: the message for stderr, and the exit status.
+// Not a Failure, because the shell branches on `status` and `uncaught`.
 struct CliError {
   std::string message;
   int status;
@@ -19,6 +21,7 @@ struct CliError {
 
   explicit CliError(std::string text, int exit_status = 1, bool is_uncaught = false)
       : message(std::move(text)), status(exit_status), uncaught(is_uncaught) {}
+  CliError(const Failure& error) : CliError(error.text()) {}  // NOLINT(google-explicit-constructor)
   // Apache's message for the error. Implicit, so that KZ_TRY works on the result of CliSession::run().
   CliError(const admin::ZnodeError& error);  // NOLINT(google-explicit-constructor)
 };

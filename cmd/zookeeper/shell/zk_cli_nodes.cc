@@ -101,12 +101,11 @@ bool delete_in_batches(CliSession& session, const std::vector<std::string>& path
 
 CliStatus zk_create(CliSession& session, const Words& words) {
   static constexpr ZkOption kOptions[] = {{"e"}, {"s"}, {"c"}, {.name = "t", .takes_value = true}};
-  const auto a = parse_command(*find_zk_command("create"), words, kOptions, 2);
-  if (!a) return std::unexpected(a.error());
-  const bool sequential = a->has("s"), ephemeral = a->has("e"), container = a->has("c");
+  KZ_TRY(const auto a, parse_command(*find_zk_command("create"), words, kOptions, 2));
+  const bool sequential = a.has("s"), ephemeral = a.has("e"), container = a.has("c");
   if (container && (sequential || ephemeral))
     return cli_error("-c cannot be combined with -s or -e. Containers cannot be ephemeral or sequential.");
-  const std::string* ttl = a->value("t");
+  const std::string* ttl = a.value("t");
   int64_t ttl_ms = 0;
   if (ttl != nullptr) {
     const auto parsed = parse_integer<int64_t>(*ttl);
@@ -117,11 +116,11 @@ CliStatus zk_create(CliSession& session, const Words& words) {
     if (ttl_ms <= 0 || ttl_ms > kTtlMax)
       return cli_error("ttl must be positive and cannot be larger than: " + std::to_string(kTtlMax));
   }
-  const std::string& path = a->words[1];
-  const auto acl = a->words.size() > 3 ? acl_of(session, a->words[3]) : zk::open_acl();
+  const std::string& path = a.words[1];
+  const auto acl = a.words.size() > 3 ? acl_of(session, a.words[3]) : zk::open_acl();
   // A sequential node's name may be empty: "/a/" becomes "/a/0000000000".
   KZ_RETURN_IF_ERROR(check_path(sequential ? path + "1" : path));
-  const auto data = a->words.size() > 2 ? std::optional(a->words[2]) : std::nullopt;
+  const auto data = a.words.size() > 2 ? std::optional(a.words[2]) : std::nullopt;
   KeeperCode code = KeeperCode::kInvalidAcl;  // an empty ACL list is rejected on the client side
   std::string created;
   std::string named = "null";
@@ -157,31 +156,28 @@ CliStatus zk_create(CliSession& session, const Words& words) {
 
 CliStatus zk_delete(CliSession& session, const Words& words) {
   static constexpr ZkOption kOptions[] = {{.name = "v", .takes_value = true}};
-  const auto a = parse_command(*find_zk_command("delete"), words, kOptions, 2);
-  if (!a) return std::unexpected(a.error());
-  if (a->words.size() > 2)
+  KZ_TRY(const auto a, parse_command(*find_zk_command("delete"), words, kOptions, 2));
+  if (a.words.size() > 2)
     session.console().error(
         "'delete path [version]' has been deprecated. Please use 'delete [-v version] path' instead.");
-  const std::string& path = a->words[1];
-  const auto version = version_of(*a);
-  if (!version) return std::unexpected(version.error());
+  const std::string& path = a.words[1];
+  KZ_TRY(const auto version, version_of(a));
   KZ_RETURN_IF_ERROR(check_path(path));
-  KZ_RETURN_IF_ERROR(session.run(admin::delete_znode, path, *version));
+  KZ_RETURN_IF_ERROR(session.run(admin::delete_znode, path, version));
   return {};
 }
 
 CliStatus zk_deleteall(CliSession& session, const Words& words) {
   static constexpr ZkOption kOptions[] = {{.name = "b", .takes_value = true}};
-  const auto a = parse_command(*find_zk_command("deleteall"), words, kOptions, 2);
-  if (!a) return std::unexpected(a.error());
+  KZ_TRY(const auto a, parse_command(*find_zk_command("deleteall"), words, kOptions, 2));
   int32_t batch = 1000;
-  if (const std::string* text = a->value("b")) {
+  if (const std::string* text = a.value("b")) {
     const auto given = parse_java_int(*text);
     if (!given) return cli_error("-b argument must be an int value");
     batch = *given;
   }
-  KZ_RETURN_IF_ERROR(check_path(a->words[1]));
-  std::vector<std::string> tree{a->words[1]};
+  KZ_RETURN_IF_ERROR(check_path(a.words[1]));
+  std::vector<std::string> tree{a.words[1]};
   for (size_t i = 0; i < tree.size(); ++i) {
     KZ_TRY(const auto children, session.run(admin::get_znode_children, tree[i], false));
     for (const auto& name : children.names) tree.push_back(admin::child_path(tree[i], name));
@@ -196,42 +192,39 @@ CliStatus zk_deleteall(CliSession& session, const Words& words) {
 
 CliStatus zk_get(CliSession& session, const Words& words) {
   static constexpr ZkOption kOptions[] = {{"s"}, {"w"}, {"b"}, {"x"}};
-  const auto a = parse_with_old_watch(*find_zk_command("get"), words, kOptions);
-  if (!a) return std::unexpected(a.error());
-  const std::string& path = a->words[1];
+  KZ_TRY(const auto a, parse_with_old_watch(*find_zk_command("get"), words, kOptions));
+  const std::string& path = a.words[1];
   KZ_RETURN_IF_ERROR(check_path(path));
-  KZ_TRY(const auto r, session.run(admin::get_znode, path, a->has("w")));
+  KZ_TRY(const auto r, session.run(admin::get_znode, path, a.has("w")));
   const std::string data = r.data.value_or("null");  // Apache's shell encodes this word too
-  session.console().print(a->has("x") ? hex_dump(data) : a->has("b") ? to_base64(data) : data);
+  session.console().print(a.has("x") ? hex_dump(data) : a.has("b") ? to_base64(data) : data);
   session.console().print("\n");
-  if (a->has("s")) session.console().print(format_stat(r.stat));
+  if (a.has("s")) session.console().print(format_stat(r.stat));
   return {};
 }
 
 CliStatus zk_get_acl(CliSession& session, const Words& words) {
   static constexpr ZkOption kOptions[] = {{"s"}};
-  const auto a = parse_command(*find_zk_command("getAcl"), words, kOptions, 2);
-  if (!a) return std::unexpected(a.error());
-  const std::string& path = a->words[1];
+  KZ_TRY(const auto a, parse_command(*find_zk_command("getAcl"), words, kOptions, 2));
+  const std::string& path = a.words[1];
   KZ_RETURN_IF_ERROR(check_path(path));
   KZ_TRY(const auto r, session.run(admin::get_znode_acl, path));
   for (const auto& acl : r.entries) {
     session.console().print("'" + acl.id.scheme + ",'" + acl.id.id + "\n: " + perm_letters(acl.perms) + "\n");
   }
-  if (a->has("s")) session.console().print(format_stat(r.stat));
+  if (a.has("s")) session.console().print(format_stat(r.stat));
   return {};
 }
 
 CliStatus zk_ls(CliSession& session, const Words& words) {
   static constexpr ZkOption kOptions[] = {{"?"}, {"s"}, {"w"}, {"R"}};
-  const auto a = parse_with_old_watch(*find_zk_command("ls"), words, kOptions, 0);
-  if (!a) return std::unexpected(a.error());
-  if (a->has("?"))
+  KZ_TRY(const auto a, parse_with_old_watch(*find_zk_command("ls"), words, kOptions, 0));
+  if (a.has("?"))
     session.console().print("usage: ls [options] path\n -?   help\n -R   recurse\n -s   stat\n -w   watch\n");
-  if (a->words.size() < 2) return cli_error(find_zk_command("ls")->usage_line());
-  const std::string& path = a->words[1];
-  const bool watch = a->has("w");
-  if (a->has("R")) {
+  if (a.words.size() < 2) return cli_error(find_zk_command("ls")->usage_line());
+  const std::string& path = a.words[1];
+  const bool watch = a.has("w");
+  if (a.has("R")) {
     return visit_tree(session, path, watch, [&](const std::string& p) {
       session.console().print(p + "\n");
       return CliStatus();
@@ -240,40 +233,36 @@ CliStatus zk_ls(CliSession& session, const Words& words) {
   KZ_RETURN_IF_ERROR(check_path(path));
   KZ_TRY(auto r, session.run(admin::get_znode_children, path, watch));
   print_names(session.console(), std::move(r.names));
-  if (a->has("s")) session.console().print(format_stat(r.stat));
+  if (a.has("s")) session.console().print(format_stat(r.stat));
   return {};
 }
 
 CliStatus zk_set(CliSession& session, const Words& words) {
   static constexpr ZkOption kOptions[] = {{"s"}, {.name = "v", .takes_value = true}, {"b"}};
-  const auto a = parse_command(*find_zk_command("set"), words, kOptions, 3);
-  if (!a) return std::unexpected(a.error());
-  const std::string& path = a->words[1];
-  const auto version = version_of(*a);
-  if (!version) return std::unexpected(version.error());
+  KZ_TRY(const auto a, parse_command(*find_zk_command("set"), words, kOptions, 3));
+  const std::string& path = a.words[1];
+  KZ_TRY(const auto version, version_of(a));
   KZ_RETURN_IF_ERROR(check_path(path));
-  KZ_TRY(const std::string data, a->has("b") ? decode_base64_argument(a->words[2]) : a->words[2]);
-  KZ_TRY(const zk::Stat stat, session.run(admin::set_znode, path, data, *version));
-  if (a->has("s")) session.console().print(format_stat(stat));
+  KZ_TRY(const std::string data, a.has("b") ? decode_base64_argument(a.words[2]) : a.words[2]);
+  KZ_TRY(const zk::Stat stat, session.run(admin::set_znode, path, data, version));
+  if (a.has("s")) session.console().print(format_stat(stat));
   return {};
 }
 
 CliStatus zk_set_acl(CliSession& session, const Words& words) {
   static constexpr ZkOption kOptions[] = {{"s"}, {.name = "v", .takes_value = true}, {"R"}};
-  const auto a = parse_command(*find_zk_command("setAcl"), words, kOptions, 3);
-  if (!a) return std::unexpected(a.error());
-  const std::string& path = a->words[1];
-  const auto acl = acl_of(session, a->words[2]);
-  const auto version = version_of(*a);
-  if (!version) return std::unexpected(version.error());
+  KZ_TRY(const auto a, parse_command(*find_zk_command("setAcl"), words, kOptions, 3));
+  const std::string& path = a.words[1];
+  const auto acl = acl_of(session, a.words[2]);
+  KZ_TRY(const auto version, version_of(a));
   zk::Stat stat;
   const auto set = [&](const std::string& p) {
     if (acl.empty()) return KeeperCode::kInvalidAcl;
-    const auto result = session.run(admin::set_znode_acl, p, acl, *version);
+    const auto result = session.run(admin::set_znode_acl, p, acl, version);
     if (result) stat = *result;
     return admin::znode_code(result);
   };
-  if (a->has("R")) {
+  if (a.has("R")) {
     return visit_tree(session, path, false, [&](const std::string& p) {
       if (const KeeperCode code = set(p); code != KeeperCode::kOk)
         session.console().print(keeper_error_code(code, acl.empty() ? "" : p));
@@ -282,17 +271,16 @@ CliStatus zk_set_acl(CliSession& session, const Words& words) {
   }
   KZ_RETURN_IF_ERROR(check_path(path));
   KZ_RETURN_IF_ERROR(outcome_of(set(path), acl.empty() ? "null" : path));
-  if (a->has("s")) session.console().print(format_stat(stat));
+  if (a.has("s")) session.console().print(format_stat(stat));
   return {};
 }
 
 CliStatus zk_stat(CliSession& session, const Words& words) {
   static constexpr ZkOption kOptions[] = {{"w"}};
-  const auto a = parse_with_old_watch(*find_zk_command("stat"), words, kOptions);
-  if (!a) return std::unexpected(a.error());
-  const std::string& path = a->words[1];
+  KZ_TRY(const auto a, parse_with_old_watch(*find_zk_command("stat"), words, kOptions));
+  const std::string& path = a.words[1];
   KZ_RETURN_IF_ERROR(check_path(path));
-  KZ_TRY(const zk::Stat stat, session.run(admin::stat_znode, path, a->has("w")));
+  KZ_TRY(const zk::Stat stat, session.run(admin::stat_znode, path, a.has("w")));
   session.console().print(format_stat(stat));
   return {};
 }

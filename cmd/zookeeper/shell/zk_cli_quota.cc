@@ -63,7 +63,7 @@ std::string limits_path(const std::string& path) { return quota_path(path) + "/"
 std::string stats_path(const std::string& path) { return quota_path(path) + "/" + std::string(zk::kStatsNode); }
 
 std::expected<StatsTrack, CliError> read_track(CliSession& session, const std::string& path, KeeperCode& code) {
-  if (std::string problem = path_problem(path); !problem.empty()) return cli_error(std::move(problem));
+  KZ_RETURN_IF_ERROR(check_znode_path(path));
   const auto node = session.run(admin::get_znode, path, false);
   code = admin::znode_code(node);
   if (!node) return std::unexpected(node.error());
@@ -176,16 +176,14 @@ CliStatus create_quota(CliSession& session, const std::string& path, const Stats
     KZ_RETURN_IF_ERROR(outcome_of(create_open_node(session, stats, none.text()), stats));
   }
   KeeperCode code = KeeperCode::kOk;
-  auto limit = read_track(session, limits, code);
-  if (!limit) return std::unexpected(limit.error());
+  KZ_TRY(auto limit, read_track(session, limits, code));
   for (const auto& [option, key] : kKeys) {
-    if (!fresh && quota.get(key) > -1) limit->set(key, quota.get(key));
+    if (!fresh && quota.get(key) > -1) limit.set(key, quota.get(key));
   }
-  const auto now = read_track(session, stats, code);
-  if (!now) return std::unexpected(now.error());
-  warn_if_exceeded(session.console(), *limit, *now);
+  KZ_TRY(const auto now, read_track(session, stats, code));
+  warn_if_exceeded(session.console(), limit, now);
   if (fresh) return {};
-  return write_track(session, limits, *limit);
+  return write_track(session, limits, limit);
 }
 
 // Deletes the quota, and then its ancestors below /zookeeper/quota that have become empty.
@@ -205,22 +203,20 @@ CliStatus delete_quota(CliSession& session, const std::string& path) {
 }  // namespace
 
 CliStatus zk_set_quota(CliSession& session, const Words& words) {
-  const auto a = parse_command(*find_zk_command("setquota"), words, kSetOptions, 2, true);
-  if (!a) return std::unexpected(a.error());
-  const std::string& path = a->words[1];
+  KZ_TRY(const auto a, parse_command(*find_zk_command("setquota"), words, kSetOptions, 2, true));
+  const std::string& path = a.words[1];
   if (path.starts_with(zk::kQuotaPrefix)) {
     session.console().error("cannot set a quota under the path: " + std::string(zk::kQuotaPrefix));
     return {};
   }
-  const auto quota = limit_of(session, *a);
+  const auto quota = limit_of(session, a);
   if (!quota) return {};
   return create_quota(session, path, *quota);
 }
 
 CliStatus zk_list_quota(CliSession& session, const Words& words) {
-  const auto a = parse_command(*find_zk_command("listquota"), words, {}, 2);
-  if (!a) return std::unexpected(a.error());
-  const std::string& path = a->words[1];
+  KZ_TRY(const auto a, parse_command(*find_zk_command("listquota"), words, {}, 2));
+  const std::string& path = a.words[1];
   session.console().error("absolute path is " + limits_path(path));
   KeeperCode code = KeeperCode::kOk;
   auto limit = read_track(session, limits_path(path), code);
@@ -236,9 +232,8 @@ CliStatus zk_list_quota(CliSession& session, const Words& words) {
 }
 
 CliStatus zk_del_quota(CliSession& session, const Words& words) {
-  const auto a = parse_command(*find_zk_command("delquota"), words, kDeleteOptions, 2);
-  if (!a) return std::unexpected(a.error());
-  const std::string& path = a->words[1];
+  KZ_TRY(const auto a, parse_command(*find_zk_command("delquota"), words, kDeleteOptions, 2));
+  const std::string& path = a.words[1];
   KZ_RETURN_IF_ERROR(check_path(limits_path(path)));
   KeeperCode code = KeeperCode::kOk;
   auto limit = read_track(session, limits_path(path), code);
@@ -247,9 +242,9 @@ CliStatus zk_del_quota(CliSession& session, const Words& words) {
     session.console().print("Quota does not exist for " + path + "\n");
     return {};
   }
-  if (a->options.empty()) return delete_quota(session, path);
+  if (a.options.empty()) return delete_quota(session, path);
   for (const auto& [option, key] : kKeys) {
-    if (a->has(option)) limit->set(key, -1);
+    if (a.has(option)) limit->set(key, -1);
   }
   return write_track(session, limits_path(path), *limit);
 }

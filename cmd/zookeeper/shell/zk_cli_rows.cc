@@ -56,7 +56,7 @@ CliStatus list_rows(CliSession& session, const ZkArgs& args, Rows& rows) {
 
 }  // namespace
 
-std::expected<Format, std::string> take_format(Words& words) {
+Fallible<Format> take_format(Words& words) {
   constexpr std::string_view kLong = "--output";
   auto format = Format::kClassic;
   for (size_t i = 0; i < words.size();) {
@@ -65,11 +65,10 @@ std::expected<Format, std::string> take_format(Words& words) {
       ++i;
       continue;
     }
-    if (!joined && i + 1 == words.size()) return std::unexpected(words[i] + " needs one of " + kFormatNames);
+    if (!joined && i + 1 == words.size()) return failure(words[i] + " needs one of " + kFormatNames);
     const std::string name = joined ? words[i].substr(kLong.size() + 1) : words[i + 1];
     format = format_of(name);
-    if (format == Format::kClassic)
-      return std::unexpected("-o takes one of " + std::string(kFormatNames) + ", not " + name);
+    if (format == Format::kClassic) return failure("-o takes one of " + std::string(kFormatNames) + ", not " + name);
     const auto at = words.begin() + static_cast<std::ptrdiff_t>(i);
     words.erase(at, at + (joined ? 1 : 2));
   }
@@ -85,15 +84,14 @@ CliStatus print_zk_rows(CliSession& session, const Words& words, Format format, 
   if (command == nullptr || (!acl && !get && !list && name != "stat")) {
     return cli_error(std::string("kz zk-cli: -o applies only to ") + kRowCommands);
   }
-  const auto args = parse_command(*command, words, std::span(kOptions).first(list ? 2 : 1), 2);
-  if (!args) return std::unexpected(args.error());
-  const std::string& path = args->words[1];
+  KZ_TRY(const auto args, parse_command(*command, words, std::span(kOptions).first(list ? 2 : 1), 2));
+  const std::string& path = args.words[1];
   KZ_RETURN_IF_ERROR(check_path(path));
   Rows rows(format, acl   ? std::span<const Column>(kAclColumns)
                     : get ? std::span<const Column>(kNodeColumns)
                           : kStatColumns);
   if (list) {
-    KZ_RETURN_IF_ERROR(list_rows(session, *args, rows));
+    KZ_RETURN_IF_ERROR(list_rows(session, args, rows));
   } else if (get) {
     KZ_TRY(const auto node, session.run(admin::get_znode, path, false));
     add_node(rows, path, node.stat, node.data ? std::optional(valid_utf8(*node.data)) : std::nullopt);

@@ -54,7 +54,7 @@ std::expected<std::string, CliError> members_of(const std::string& file) {
   const auto text = storage::posix_fs().read_file(file);
   if (!text) return wrong(file + " (No such file or directory)");
   const auto config = zk::parse_quorum_config(*text);
-  if (!config) return wrong(config.error());
+  if (!config) return wrong(config.error().text());
   // Same checks as QuorumPeerConfig.parseDynamicConfig with the default standaloneEnabled.
   const size_t voters = config->voters().size();
   if (voters < 2 && !config->observers().empty())
@@ -66,41 +66,38 @@ std::expected<std::string, CliError> members_of(const std::string& file) {
 }  // namespace
 
 CliStatus zk_add_auth(CliSession& session, const Words& words) {
-  const auto a = parse_command(*find_zk_command("addauth"), words, {}, 2);
-  if (!a) return std::unexpected(a.error());
-  const auto auth = a->words.size() > 2 ? std::optional(a->words[2]) : std::nullopt;
+  KZ_TRY(const auto a, parse_command(*find_zk_command("addauth"), words, {}, 2));
+  const auto auth = a.words.size() > 2 ? std::optional(a.words[2]) : std::nullopt;
   // If authentication fails, the session prints an AuthFailed event, so the command reports no error itself. While
   // disconnected, the credentials are sent on the next connection.
   if (!session.connected()) {
-    session.add_auth_later(a->words[1], auth);
+    session.add_auth_later(a.words[1], auth);
     return {};
   }
-  session.await_code([&](client::ZkClient& zk, auto done) { zk.add_auth(a->words[1], auth, done); });
+  session.await_code([&](client::ZkClient& zk, auto done) { zk.add_auth(a.words[1], auth, done); });
   return {};
 }
 
 CliStatus zk_add_watch(CliSession& session, const Words& words) {
   static constexpr ZkOption kOptions[] = {{.name = "m", .takes_value = true}};
   const ZkCommand& command = *find_zk_command("addWatch");
-  const auto a = parse_command(command, words, kOptions, 2);
-  if (!a) return std::unexpected(a.error());
-  if (a->words.size() != 2) return cli_error(command.usage_line());
+  KZ_TRY(const auto a, parse_command(command, words, kOptions, 2));
+  if (a.words.size() != 2) return cli_error(command.usage_line());
   auto mode = zk::AddWatchMode::kPersistentRecursive;
-  if (const std::string* text = a->value("m")) {
+  if (const std::string* text = a.value("m")) {
     const std::string name = lower(*text);
     if (name != "persistent" && name != "persistent_recursive") return cli_error(command.usage_line());
     if (name == "persistent") mode = zk::AddWatchMode::kPersistent;
   }
-  const std::string& path = a->words[1];
-  if (std::string problem = path_problem(path); !problem.empty())
-    return uncaught("java.lang.IllegalArgumentException", problem);
+  const std::string& path = a.words[1];
+  if (const auto valid = check_znode_path(path); !valid)
+    return uncaught("java.lang.IllegalArgumentException", valid.error().text());
   return outcome_of(session.await_code([&](client::ZkClient& zk, auto done) { zk.add_watch(path, mode, done); }), path);
 }
 
 CliStatus zk_all_children(CliSession& session, const Words& words) {
-  const auto a = parse_command(*find_zk_command("getAllChildrenNumber"), words, {}, 2);
-  if (!a) return std::unexpected(a.error());
-  const std::string& path = a->words[1];
+  KZ_TRY(const auto a, parse_command(*find_zk_command("getAllChildrenNumber"), words, {}, 2));
+  const std::string& path = a.words[1];
   KZ_RETURN_IF_ERROR(check_path(path));
   zk::GetAllChildrenNumberResponse r;
   const KeeperCode code =
@@ -118,10 +115,9 @@ CliStatus zk_close(CliSession& session, const Words&) {
 
 CliStatus zk_config(CliSession& session, const Words& words) {
   static constexpr ZkOption kOptions[] = {{"s"}, {"w"}, {"c"}};
-  const auto a = parse_command(*find_zk_command("config"), words, kOptions, 1);
-  if (!a) return std::unexpected(a.error());
+  KZ_TRY(const auto a, parse_command(*find_zk_command("config"), words, kOptions, 1));
   const std::string path(zk::kConfigNode);
-  const bool watch = a->has("w");
+  const bool watch = a.has("w");
   zk::GetDataResponse r;
   // The chroot does not apply to the config node, but its watch events are still printed.
   const KeeperCode code = session.call(
@@ -129,15 +125,14 @@ CliStatus zk_config(CliSession& session, const Words& words) {
       watch ? client::ZkClient::WatchOn{client::ZkSession::WatchKind::kData, path} : client::ZkClient::WatchOn{});
   if (code != KeeperCode::kOk) return outcome_of(code, path);
   const std::string text(r.data ? r.data->text() : "null");
-  session.console().print((a->has("c") ? client_config(text) : text) + "\n");
-  if (a->has("s")) session.console().print(format_stat(r.stat));
+  session.console().print((a.has("c") ? client_config(text) : text) + "\n");
+  if (a.has("s")) session.console().print(format_stat(r.stat));
   return {};
 }
 
 CliStatus zk_ephemerals(CliSession& session, const Words& words) {
-  const auto a = parse_command(*find_zk_command("getEphemerals"), words, {}, 0);
-  if (!a) return std::unexpected(a.error());
-  const std::string prefix = a->words.size() > 1 ? a->words[1] : "/";
+  KZ_TRY(const auto a, parse_command(*find_zk_command("getEphemerals"), words, {}, 0));
+  const std::string prefix = a.words.size() > 1 ? a.words[1] : "/";
   KZ_RETURN_IF_ERROR(check_path(prefix));
   zk::GetEphemeralsResponse r;
   const KeeperCode code = session.call(OpCode::kGetEphemerals, zk::GetEphemeralsRequest{prefix}, r);
@@ -154,13 +149,12 @@ CliStatus zk_reconfig(CliSession& session, const Words& words) {
                                           {.name = "add", .takes_value = true},
                                           {.name = "remove", .takes_value = true}};
   const ZkCommand& command = *find_zk_command("reconfig");
-  const auto a = parse_command(command, words, kOptions, 0);
-  if (!a) return std::unexpected(a.error());
-  const bool file = a->has("file"), members = a->has("members");
-  const bool incremental = a->has("add") || a->has("remove");
+  KZ_TRY(const auto a, parse_command(command, words, kOptions, 0));
+  const bool file = a.has("file"), members = a.has("members");
+  const bool incremental = a.has("add") || a.has("remove");
   if (!file && !members && !incremental) return cli_error(command.usage_line());
   zk::ReconfigRequest request;
-  if (const std::string* text = a->value("v")) {
+  if (const std::string* text = a.value("v")) {
     const auto version = parse_integer<int64_t>(*text, 16);
     if (!version) return cli_error("-v must be followed by a long (configuration version)");
     request.cur_config_id = *version;
@@ -170,43 +164,39 @@ CliStatus zk_reconfig(CliSession& session, const Words& words) {
         "Can't use -file or -members together with -add or -remove (mixing incremental and non-incremental modes is "
         "not allowed)");
   if (file && members) return cli_error("Can't use -file and -members together (conflicting non-incremental modes)");
-  if (const std::string* text = a->value("add")) request.joining = lower(*text);
-  if (const std::string* text = a->value("remove")) request.leaving = lower(*text);
-  if (const std::string* text = a->value("members")) request.new_members = lower(*text);
+  if (const std::string* text = a.value("add")) request.joining = lower(*text);
+  if (const std::string* text = a.value("remove")) request.leaving = lower(*text);
+  if (const std::string* text = a.value("members")) request.new_members = lower(*text);
   if (file) {
-    auto text = members_of(*a->value("file"));
-    if (!text) return std::unexpected(text.error());
-    request.new_members = std::move(*text);
+    KZ_TRY(request.new_members, members_of(*a.value("file")));
   }
   zk::GetDataResponse r;
   if (const KeeperCode code = session.call(OpCode::kReconfig, request, r); code != KeeperCode::kOk)
     return outcome_of(code, "");
   session.console().print("Committed new configuration:\n" + std::string(r.data ? r.data->text() : "") + "\n");
-  if (a->has("s")) session.console().print(format_stat(r.stat));
+  if (a.has("s")) session.console().print(format_stat(r.stat));
   return {};
 }
 
 CliStatus zk_remove_watches(CliSession& session, const Words& words) {
   static constexpr ZkOption kOptions[] = {{"c"}, {"d"}, {"p"}, {"r"}, {"a"}, {"l"}};
-  const auto a = parse_command(*find_zk_command("removewatches"), words, kOptions, 2);
-  if (!a) return std::unexpected(a.error());
-  const std::string& path = a->words[1];
+  KZ_TRY(const auto a, parse_command(*find_zk_command("removewatches"), words, kOptions, 2));
+  const std::string& path = a.words[1];
   KZ_RETURN_IF_ERROR(check_path(path));
-  const auto type = a->has("c")   ? zk::WatcherType::kChildren
-                    : a->has("d") ? zk::WatcherType::kData
-                    : a->has("p") ? zk::WatcherType::kPersistent
-                    : a->has("r") ? zk::WatcherType::kPersistentRecursive
-                                  : zk::WatcherType::kAny;
+  const auto type = a.has("c")   ? zk::WatcherType::kChildren
+                    : a.has("d") ? zk::WatcherType::kData
+                    : a.has("p") ? zk::WatcherType::kPersistent
+                    : a.has("r") ? zk::WatcherType::kPersistentRecursive
+                                 : zk::WatcherType::kAny;
   return outcome_of(
-      session.await_code([&](client::ZkClient& zk, auto done) { zk.remove_watches(path, type, a->has("l"), done); }),
+      session.await_code([&](client::ZkClient& zk, auto done) { zk.remove_watches(path, type, a.has("l"), done); }),
       path);
 }
 
 CliStatus zk_sync(CliSession& session, const Words& words) {
-  const auto a = parse_command(*find_zk_command("sync"), words, {}, 2);
-  if (!a) return std::unexpected(a.error());
-  KZ_RETURN_IF_ERROR(check_path(a->words[1]));
-  const KeeperCode code = admin::znode_code(session.run(admin::sync_znode, a->words[1]));
+  KZ_TRY(const auto a, parse_command(*find_zk_command("sync"), words, {}, 2));
+  KZ_RETURN_IF_ERROR(check_path(a.words[1]));
+  const KeeperCode code = admin::znode_code(session.run(admin::sync_znode, a.words[1]));
   session.console().print(code == KeeperCode::kOk
                               ? "Sync is OK\n"
                               : "Sync has failed. rc=" + std::to_string(static_cast<int>(code)) + "\n");
@@ -215,9 +205,8 @@ CliStatus zk_sync(CliSession& session, const Words& words) {
 
 CliStatus zk_version(CliSession& session, const Words& words) {
   const ZkCommand& command = *find_zk_command("version");
-  const auto a = parse_command(command, words, {}, 0);
-  if (!a) return std::unexpected(a.error());
-  if (a->words.size() > 1) return cli_error(command.usage_line());
+  KZ_TRY(const auto a, parse_command(command, words, {}, 0));
+  if (a.words.size() > 1) return cli_error(command.usage_line());
   session.console().print(
       fmt::format("ZooKeeper CLI version: {}, built on {}\n", server::kZooKeeperRelease, server::kBuiltOn));
   return {};

@@ -152,10 +152,9 @@ CliStatus ZkShell::run(const Words& words) {
 }
 
 CliStatus ZkShell::redo(const std::string& number) {
-  const auto index = parse_java_int(number);
-  if (!index) return std::unexpected(index.error());
-  if (*index >= count_ || *index < 0) return cli_error("Command index out of range");
-  const auto it = history_.find(*index);
+  KZ_TRY(const auto index, parse_java_int(number));
+  if (index >= count_ || index < 0) return cli_error("Command index out of range");
+  const auto it = history_.find(index);
   const Words words = split_words(it == history_.end() ? "" : it->second);
   if (words.empty() || words[0] == "redo") return cli_error("No redoing redos");
   history_[count_] = it->second;

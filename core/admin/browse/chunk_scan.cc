@@ -96,9 +96,9 @@ void ChunkScan::run_slice(const Executor& clock) {
   }
   client::FetchedChunk rest = chunk_;
   rest.from = next_;
-  std::string error = reader->read(rest, on_record);
+  const auto intact = reader->read(rest, on_record);
   reader->on_oversized_batch = nullptr;
-  if (!error.empty()) result = std::unexpected(AdminError::of(kafka::ErrorCode::kCorruptMessage, std::move(error)));
+  if (!intact) result = std::unexpected(AdminError::of(kafka::ErrorCode::kCorruptMessage, intact.error().text()));
   if (result || interrupted) return;
   partition.finish_fetch(chunk_);
   result.emplace();

@@ -57,8 +57,7 @@ Task<AdminResult<void>> PartitionFetcher::refresh() {
 Task<AdminResult<std::vector<FetchOutcome>>> PartitionFetcher::fetch(std::vector<FetchTarget> targets,
                                                                      size_t total_bytes) {
   if (!stale_.empty()) {
-    const auto refreshed = co_await refresh();
-    if (!refreshed) co_return std::unexpected(refreshed.error());
+    KZ_CO_RETURN_IF_ERROR(co_await refresh());
   }
   std::vector<FetchOutcome> outcomes(targets.size());
   std::map<BrokerId, LeaderFetch> fetches;

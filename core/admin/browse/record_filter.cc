@@ -84,7 +84,7 @@ AdminResult<RecordFilter> RecordFilter::compile(std::vector<RecordCondition> con
   filter.since_ms_ = since_ms;
   for (RecordCondition& condition : conditions) {
     auto matcher = std::make_shared<const Matcher>(std::move(condition));
-    if (auto valid = matcher->check(); !valid) return std::unexpected(std::move(valid.error()));
+    KZ_RETURN_IF_ERROR(matcher->check());
     filter.matchers_.push_back(std::move(matcher));
   }
   return filter;

@@ -45,7 +45,7 @@ using LagProbes = std::map<TopicPartition, std::map<Offset, LagProbe>>;  // by c
 bool LagProbe::read(client::RecordReader& reader, const FetchOutcome& outcome) {
   if (outcome.error != kafka::ErrorCode::kNone) return false;
   bool stopped = false;
-  const std::string error = reader.read(outcome.chunk, [&](const client::ConsumedRecord& record) {
+  const auto intact = reader.read(outcome.chunk, [&](const client::ConsumedRecord& record) {
     if (record.offset >= end) return false;
     if (!first_offset) {
       first_offset = record.offset;
@@ -57,7 +57,7 @@ bool LagProbe::read(client::RecordReader& reader, const FetchOutcome& outcome) {
     stopped = !needs_more();
     return !stopped;
   });
-  if (!error.empty() || stopped) return false;
+  if (!intact || stopped) return false;
   position = std::clamp(outcome.chunk.next, position, end);
   fetch_bytes = std::min(fetch_bytes * 8, kProbeFetchBytesMax);
   return position < outcome.end;  // records after the last stable offset may still be committed

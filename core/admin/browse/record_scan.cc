@@ -203,8 +203,7 @@ Task<AdminResult<std::vector<Record>>> RecordScan::Impl::next(RecordLimits limit
   co_await client_.sleep(Duration::zero());  // a caller's loop must not keep the executor busy
   std::vector<Record> records = take(limits);
   if (!records.empty() || (at_stop() && !options_.follow)) co_return std::move(records);
-  const auto fetched = co_await fetch_round();
-  if (!fetched) co_return std::unexpected(fetched.error());
+  KZ_CO_RETURN_IF_ERROR(co_await fetch_round());
   co_return take(limits);
 }
 
@@ -297,8 +296,7 @@ Task<AdminResult<void>> RecordScan::Impl::fetch_round() {
     }
     const bool needed_now = &partition == blocking && partition.deferred();
     buffered -= partition.buffered_bytes();
-    const auto decoded = co_await decode(partition, std::move(outcome.chunk));
-    if (!decoded) co_return decoded;
+    KZ_CO_RETURN_IF_ERROR(co_await decode(partition, std::move(outcome.chunk)));
     if (!needed_now && buffered + partition.buffered_bytes() > 2 * options_.buffer_bytes) {
       partition.defer_oversized_record();
     }
@@ -390,8 +388,7 @@ Task<AdminResult<std::unique_ptr<RecordScan>>> RecordScan::open(Client& client, 
   }
   KZ_CO_TRY(Topics metadata, co_await await_topic(client, options.selection.topic, options.selection.partitions));
   auto impl = std::make_unique<Impl>(client, std::move(options), std::move(metadata));
-  const auto found = co_await impl->find_ranges();
-  if (!found) co_return std::unexpected(found.error());
+  KZ_CO_RETURN_IF_ERROR(co_await impl->find_ranges());
   co_return std::unique_ptr<RecordScan>(new RecordScan(std::move(impl)));
 }
 

@@ -152,7 +152,7 @@ AdminResult<void> check_reassignment(const ReassignmentSpec& spec) {
 }
 
 Task<AdminResult<ReassignmentPlan>> plan_reassignment(Client& client, PlanReassignmentOptions options) {
-  if (const auto valid = check_reassignment(options.spec); !valid) co_return std::unexpected(valid.error());
+  KZ_CO_RETURN_IF_ERROR(check_reassignment(options.spec));
   ReassignmentPlan plan;
   plan.proposed = options.spec.replicas();
   plan.log_dirs = std::move(options.spec.log_dirs);
@@ -163,8 +163,7 @@ Task<AdminResult<ReassignmentPlan>> plan_reassignment(Client& client, PlanReassi
                                     "Another partition reassignment is in progress.");
   }
   KZ_CO_TRY(const auto cluster, co_await describe_cluster(client));
-  if (const auto live = check_target_brokers(plan.proposed, cluster.broker_ids()); !live)
-    co_return std::unexpected(live.error());
+  KZ_CO_RETURN_IF_ERROR(check_target_brokers(plan.proposed, cluster.broker_ids()));
   std::set<std::string> topics = options.spec.topics();
   KZ_CO_TRY(plan.current, co_await fetch_replica_map(client, std::move(topics)));
   std::erase_if(plan.current, [&](const auto& entry) { return !plan.proposed.contains(entry.first); });

@@ -79,8 +79,7 @@ class RebalanceRun {
  private:
   Task<AdminResult<void>> move_all() {
     if (!options_.throttle) {  // an earlier run may have had one
-      const auto restored = co_await throttles_.restore();
-      if (!restored) co_return std::unexpected(restored.error());
+      KZ_CO_RETURN_IF_ERROR(co_await throttles_.restore());
     }
     Duration pause = kMovePollBackoff.initial;
     while (!scheduler_.done()) {
@@ -123,9 +122,7 @@ class RebalanceRun {
     if (scheduler_.select_moves()) {
       KZ_CO_TRY(const ClusterSnapshot snapshot, co_await fetch_moving_topics());
       live_brokers_ = snapshot.broker_ids();
-      auto confirmed = scheduler_.confirm_selected(snapshot);
-      if (!confirmed) co_return std::unexpected(std::move(confirmed.error()));
-      targets = std::move(*confirmed);
+      KZ_CO_TRY(targets, scheduler_.confirm_selected(snapshot));
     }
     if (options_.throttle) {
       PartitionMoves copies = scheduler_.copies();
@@ -146,15 +143,13 @@ class RebalanceRun {
   Task<AdminResult<void>> poll_moves() {
     KZ_CO_TRY(const ClusterSnapshot snapshot, co_await fetch_moving_topics());
     live_brokers_ = snapshot.broker_ids();
-    auto elections = scheduler_.observe(snapshot, client_.now().mono);
-    if (!elections) co_return std::unexpected(std::move(elections.error()));
-    if (!elections->empty()) {
+    KZ_CO_TRY(auto elections, scheduler_.observe(snapshot, client_.now().mono));
+    if (!elections.empty()) {
       // The election of a single partition fails if its preferred leader is not in sync. The controller repeats it
       // later (auto.leader.rebalance.enable).
       ElectLeadersOptions options;
-      options.partitions = std::move(*elections);
-      const auto elected = co_await elect_leaders(client_, std::move(options));
-      if (!elected) co_return std::unexpected(elected.error());
+      options.partitions = std::move(elections);
+      KZ_CO_RETURN_IF_ERROR(co_await elect_leaders(client_, std::move(options)));
     }
     std::vector<PartitionReplica> replicas = scheduler_.replicas_to_measure();
     const ReplicaSizes sizes = co_await fetch_replica_sizes(client_, std::move(replicas));
@@ -236,8 +231,7 @@ Task<AdminResult<RebalancePlan>> plan_rebalance(Client& client, RebalanceOptions
   KZ_CO_TRY(snapshot, co_await add_sizes(client, std::move(snapshot), std::move(live)));
   AdminResult<RebalancePlan> plan = compute_rebalance_plan(snapshot, options);
   if (plan && options.replication_factor) {
-    const auto writable = co_await check_lowered_factors(client, snapshot, *plan);
-    if (!writable) co_return std::unexpected(writable.error());
+    KZ_CO_RETURN_IF_ERROR(co_await check_lowered_factors(client, snapshot, *plan));
   }
   if (plan) {
     const auto is_live = [&](const auto& entry) { return snapshot.brokers.contains(entry.first); };

@@ -279,8 +279,7 @@ Task<AdminResult<std::vector<BrokerId>>> RebalanceThrottles::restore() {
 
 Task<AdminResult<std::vector<BrokerId>>> RebalanceThrottles::finish() {
   KZ_CO_TRY(std::vector<BrokerId> down, co_await restore());
-  auto removed = co_await write_rebalance_record(client_, kRebalanceRunClientId, std::nullopt);
-  if (!removed) co_return std::unexpected(std::move(removed.error()));
+  KZ_CO_RETURN_IF_ERROR(co_await write_rebalance_record(client_, kRebalanceRunClientId, std::nullopt));
   co_return std::move(down);
 }
 

@@ -47,7 +47,7 @@ std::expected<ConfigMap, ApiError> config_before(const ConfigAlteration& alterat
   auto stored = stored_config(node);
   if (stored) return std::move(*stored);
   if (node.ok() && alteration.replace_all) return ConfigMap{};
-  return std::unexpected(ApiError{ErrorCode::kUnknownServerError, std::move(stored.error())});
+  return std::unexpected(ApiError{ErrorCode::kUnknownServerError, stored.error().text()});
 }
 
 // Returns a write that succeeds only if the znode is unchanged since `read`.
@@ -250,17 +250,16 @@ std::expected<ConfigMap, ApiError> ConfigAdminManager::apply_alteration(const Co
     out[e.name] = join(values, ",");
   }
   if (!topic) {
-    std::expected<void, std::string> valid =
+    Fallible<void> valid =
         BrokerConfigs::validate_dynamic(without_stored_variables(out, alteration), !alteration.resource_name.empty());
     if (valid) valid = broker_.configs().check_thread_counts(out);
     if (valid && !alteration.resource_name.empty()) valid = broker_.configs().check_listeners(out);
     if (valid) valid = broker_.configs().check_consistency(!alteration.resource_name.empty(), out);
     if (valid && !alteration.resource_name.empty()) {
-      std::string why = unusable_listener(*broker_.configs().with(out), broker_.security().jaas);
-      if (!why.empty()) valid = std::unexpected(std::move(why));
+      valid = check_listener_security(*broker_.configs().with(out), broker_.security().jaas);
     }
     // Apache Kafka returns INVALID_REQUEST here, without the resource name (KAFKA-13609).
-    if (!valid) return std::unexpected(ApiError{ErrorCode::kInvalidRequest, std::move(valid.error())});
+    if (!valid) return std::unexpected(ApiError{ErrorCode::kInvalidRequest, valid.error().text()});
   } else if (auto valid = config::validate_topic_config(out, stored); !valid) {
     // Apache Kafka adds the resource name to a ConfigException, but not to an InvalidConfigurationException.
     std::string text = std::move(valid.error().message);
@@ -291,10 +290,10 @@ Task<ApiError> ConfigAdminManager::alter_stored(const ConfigAlteration& alterati
     Security::StoreChange change = store_change(broker_, alteration, *before, *config);
     changes_stores = stores.check && !change.listeners.empty();
     if (changes_stores) {
-      Future<std::string> checking;
+      Future<Fallible<void>> checking;
       stores.check(std::move(change), checking.callback());
-      std::string why = co_await checking;
-      if (!why.empty()) co_return ApiError{ErrorCode::kInvalidRequest, std::move(why)};
+      const Fallible<void> usable = co_await checking;
+      if (!usable) co_return ApiError{ErrorCode::kInvalidRequest, usable.error().text()};
     }
     if (!is_topic) config = close_passwords(broker_, alteration, *before, std::move(*config));
     if (!config) co_return std::move(config.error());
@@ -355,7 +354,7 @@ Task<ConfigAdminManager::StoredClients> ConfigAdminManager::load_client_configs(
   Future<ConfigEntities> listing;
   list_config_entities(zk_, {"users", "clients", "ips"}, listing.callback());
   const ConfigEntities entities = co_await listing;
-  if (!entities) co_return std::unexpected(read_failure(entities.error()));
+  if (!entities) co_return failure(read_failure(entities.error()));
   std::vector<ZkRequest> reads;
   for (const std::string& entity : *entities) reads.push_back(ZkRequest::get("/config/" + entity));
   const std::vector<ZkResult> znodes = co_await zk_send(zk_, std::move(reads));
@@ -387,7 +386,7 @@ Task<ApiError> ConfigAdminManager::alter_client(const ClientAlteration& alterati
     auto reading = zk_send(zk_, ZkRequest::get(path));
     const ZkResult znode = co_await reading;
     const auto stored = stored_config(znode);
-    if (!stored) co_return ApiError{ErrorCode::kUnknownServerError, stored.error()};
+    if (!stored) co_return ApiError{ErrorCode::kUnknownServerError, stored.error().text()};
     auto config = alteration.change(*stored);
     if (!config) co_return std::move(config.error());
     if (validate_only) co_return ApiError{};

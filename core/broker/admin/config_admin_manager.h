@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/failure.h"
 #include "core/broker/admin/client_configs.h"
 #include "core/broker/admin/task_set.h"
 #include "core/broker/api_error.h"
@@ -53,10 +54,10 @@ class ConfigAdminManager {
   void alter_client_configs(std::vector<ClientAlteration> alterations, bool validate_only, AlterDone done);
 
   // Reads all user, client and IP entities from ZooKeeper.
-  using StoredClients = std::expected<ClientConfigs, std::string>;
+  using StoredClients = Fallible<ClientConfigs>;
   void read_client_configs(std::move_only_function<void(const StoredClients&)> done);
   // Reads topic overrides from ZooKeeper. Each topic has its overrides or an error message.
-  using TopicConfigs = std::map<std::string, std::expected<ConfigMap, std::string>>;
+  using TopicConfigs = std::map<std::string, Fallible<ConfigMap>>;
   void read_topic_configs(std::vector<std::string> topics, std::move_only_function<void(const TopicConfigs&)> done);
 
  private:

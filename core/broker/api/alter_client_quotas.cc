@@ -81,9 +81,8 @@ std::expected<ConfigMap, ApiError> change_quotas(const QuotaOps& ops, bool of_ad
     }
     const QuotaKey* key = find_quota_key(op.key);
     if (!key || key->of_address != of_address) return invalid_quota("Invalid configuration key " + op.key);
-    auto text = quota_text(*key, op.value);
-    if (!text) return std::unexpected(std::move(text.error()));
-    config[op.key] = std::move(*text);
+    KZ_TRY(auto text, quota_text(*key, op.value));
+    config[op.key] = std::move(text);
   }
   return config;
 }

@@ -48,7 +48,7 @@ void submit_heartbeat(const std::shared_ptr<PendingHeartbeat>& pending, Caller c
       auto resolved = resolver->take_result();
       if (!resolved) {
         return pending->context->respond(
-            heartbeat_error(kafka::ErrorCode::kInvalidRegularExpression, std::move(resolved.error())));
+            heartbeat_error(kafka::ErrorCode::kInvalidRegularExpression, resolved.error().text()));
       }
       pending->input.resolved = std::move(*resolved);
       Executor& reactor = pending->context->reactor();

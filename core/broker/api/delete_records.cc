@@ -61,11 +61,10 @@ class DeleteRecordsOperation final : public DelayedOperation {
   // Returns the lowest log start offset of the leader and the live followers.
   KafkaResult<Offset> low_watermark(const Partition& partition) const {
     if (partition.log().offline()) return std::unexpected(ErrorCode::kKafkaStorageError);
-    const auto followers = partition.followers(false);
-    if (!followers) return std::unexpected(followers.error());
+    KZ_TRY(const auto followers, partition.followers(false));
     Offset low = partition.log().log_start_offset();
     const MetadataImagePtr image = broker_.image();
-    for (const FollowerPosition& f : *followers) {
+    for (const FollowerPosition& f : followers) {
       if (image->alive(f.id)) low = std::min(low, f.log_start);
     }
     return low;

@@ -68,7 +68,7 @@ void handle(const Services& services, RequestContext& context, DescribeClientQuo
   services.admin->configs().read_client_configs([later, matches = std::move(*matches), strict = request.strict](
                                                     const ConfigAdminManager::StoredClients& configs) {
     if (!configs) {
-      later->respond(quota_error_response({kafka::ErrorCode::kUnknownServerError, configs.error()}));
+      later->respond(quota_error_response({kafka::ErrorCode::kUnknownServerError, configs.error().text()}));
       return;
     }
     DescribeClientQuotasResponse response;

@@ -74,14 +74,14 @@ std::expected<std::vector<config::ConfigEntry>, ApiError> entries_of(Broker& bro
     if (!broker.image()->topic(name)) return std::unexpected(ApiError{ErrorCode::kUnknownTopicOrPartition, ""});
     const auto overrides = read.find(name);
     if (overrides == read.end()) return broker.configs().describe_topic(broker.configs().topic_overrides(name));
-    if (!overrides->second) return std::unexpected(ApiError{ErrorCode::kUnknownServerError, overrides->second.error()});
+    if (!overrides->second)
+      return std::unexpected(ApiError{ErrorCode::kUnknownServerError, overrides->second.error().text()});
     return broker.configs().describe_topic(*overrides->second);
   }
   if (type == kafka::config_resource::kBroker) {
     if (name.empty()) return broker.configs().describe_cluster_default();
-    const auto id = broker_id_of(name);
-    if (!id) return std::unexpected(id.error());
-    if (*id != broker.id()) {
+    KZ_TRY(const auto id, broker_id_of(name));
+    if (id != broker.id()) {
       return std::unexpected(ApiError{
           ErrorCode::kInvalidRequest,
           "Unexpected broker id, expected " + std::to_string(broker.id()) + " or empty string, but received " + name});
@@ -90,9 +90,8 @@ std::expected<std::vector<config::ConfigEntry>, ApiError> entries_of(Broker& bro
   }
   if (type == kafka::config_resource::kBrokerLogger) {
     if (name.empty()) return std::unexpected(ApiError{ErrorCode::kInvalidRequest, "Broker id must not be empty"});
-    const auto id = broker_id_of(name);
-    if (!id) return std::unexpected(id.error());
-    if (*id == broker.id()) return describe_loggers();
+    KZ_TRY(const auto id, broker_id_of(name));
+    if (id == broker.id()) return describe_loggers();
     return std::unexpected(
         ApiError{ErrorCode::kInvalidRequest,
                  "Unexpected broker id, expected " + std::to_string(broker.id()) + " but received " + name});

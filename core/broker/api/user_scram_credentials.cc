@@ -50,7 +50,7 @@ void handle(const Services& services, RequestContext& context, kafka::DescribeUs
     ScramResponse response;
     if (!configs) {
       response.error_code = kafka::ErrorCode::kUnknownServerError;
-      response.error_message = configs.error();
+      response.error_message = configs.error().text();
       later->respond(response);
       return;
     }

@@ -288,7 +288,7 @@ Task<std::set<std::string>> PartitionStateMachine::read_unclean_topics(std::set<
     const auto config = stored_config(r[i++]);
     if (!config) {
       log_.warn("Skipping unclean leader election for topic {} because its configuration is unreadable. {}", topic,
-                config.error());
+                config.error().text());
       continue;
     }
     const auto own = config->find("unclean.leader.election.enable");

@@ -252,13 +252,12 @@ Status CoordinatorLog::replay(const ElectedPartition& elected, int32_t buffer_by
     }
     KZ_TRY(const LogReadInfo read, std::move(found));
     if (read.records.empty()) break;
-    const Result<Slice> bytes = replicas_.store().load(read.records);
-    if (!bytes) return std::unexpected(bytes.error());
+    KZ_TRY(const auto bytes, replicas_.store().load(read.records));
     const Offset before = at;
     size_t position = 0;
-    while (const auto size = kafka::batch_size_at(bytes->bytes().subspan(position))) {
-      if (static_cast<size_t>(*size) > bytes->size() - position) break;
-      const Slice batch = bytes->sub(position, static_cast<size_t>(*size));
+    while (const auto size = kafka::batch_size_at(bytes.bytes().subspan(position))) {
+      if (static_cast<size_t>(*size) > bytes.size() - position) break;
+      const Slice batch = bytes.sub(position, static_cast<size_t>(*size));
       position += static_cast<size_t>(*size);
       if (kafka::magic_at(batch.bytes()) != 2) {
         at = kafka::detail::load_be<int64_t>(batch.bytes().data()) + 1;  // a wrapper has its last message's offset
@@ -267,7 +266,7 @@ Status CoordinatorLog::replay(const ElectedPartition& elected, int32_t buffer_by
       }
       at = kafka::BatchView(batch.bytes()).last_offset() + 1;
       replay_batch(batch);
-      if (position == bytes->size()) break;
+      if (position == bytes.size()) break;
     }
     if (at <= before) skip_corruption(before);
   }

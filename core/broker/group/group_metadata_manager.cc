@@ -158,9 +158,8 @@ KafkaResult<CoordinatorEpochPtr> GroupMetadataManager::check_coordinator(const s
 }
 
 KafkaResult<GroupSlotPtr> GroupMetadataManager::find(const std::string& group, EmptyGroupId empty) const {
-  const auto coordinator_epoch = check_coordinator(group, empty);
-  if (!coordinator_epoch) return std::unexpected(coordinator_epoch.error());
-  return groups_.find(group, *coordinator_epoch);
+  KZ_TRY(const auto coordinator_epoch, check_coordinator(group, empty));
+  return groups_.find(group, coordinator_epoch);
 }
 
 KafkaResult<GroupSlotPtr> GroupMetadataManager::find_or_create(const std::string& group, EmptyGroupId empty,

@@ -60,9 +60,8 @@ void OffsetMetadataManager::commit(const std::string& group, const std::string& 
 }
 
 KafkaResult<TopicPartition> OffsetMetadataManager::txn_partition_of(const std::string& group) const {
-  const auto coordinator_epoch = groups_.check_coordinator(group, EmptyGroupId::kRejected);
-  if (!coordinator_epoch) return std::unexpected(coordinator_epoch.error());
-  return TopicPartition{std::string(kafka::kOffsetsTopic), (*coordinator_epoch)->partition};
+  KZ_TRY(const auto coordinator_epoch, groups_.check_coordinator(group, EmptyGroupId::kRejected));
+  return TopicPartition{std::string(kafka::kOffsetsTopic), coordinator_epoch->partition};
 }
 
 void OffsetMetadataManager::commit_in_txn(const std::string& group, const std::string& member,

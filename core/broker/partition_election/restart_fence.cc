@@ -73,17 +73,17 @@ RestartFence::RestartFence(BrokerId self, const LogStore& logs, ZkPort& zk, Exec
       executor_(executor),
       log_("kafka.server.KafkaServer", fmt::format("KafkaServer id={}", self)) {}
 
-void RestartFence::run(Duration wait_max, std::move_only_function<void(Step)> done) {
+void RestartFence::run(Duration wait_max, std::move_only_function<void(Fallible<void>)> done) {
   if (planted_bugs.skip_restart_fence) return done({});
   task_ = run_steps(wait_max, std::move(done));
   task_.start();
 }
 
-Task<> RestartFence::run_steps(Duration wait_max, std::move_only_function<void(Step)> done) {
+Task<> RestartFence::run_steps(Duration wait_max, std::move_only_function<void(Fallible<void>)> done) {
   const TimePoint deadline = executor_.now().mono + wait_max;
   TimePoint next_report = executor_.now().mono + ms(1000);
   co_await skip_used_producer_ids(self_, logs_, zk_, log_);
-  Step step = co_await find_replicas();
+  Fallible<void> step = co_await find_replicas();
   for (Duration pause = kFenceBackoff.initial; step && !pending_.empty(); pause = kFenceBackoff.next(pause)) {
     step = co_await resolve_pending(executor_.now().mono < deadline);
     if (!step || pending_.empty()) break;
@@ -109,21 +109,21 @@ Task<> RestartFence::run_steps(Duration wait_max, std::move_only_function<void(S
 }
 
 // An unreadable znode affects only its own topic, as in the controller.
-RestartFence::Step RestartFence::check_read(const ZkResult& result) const {
-  if (session_ended(result)) return std::unexpected(read_failure(result));
+Fallible<void> RestartFence::check_read(const ZkResult& result) const {
+  if (session_ended(result)) return failure(read_failure(result));
   if (read_failed(result)) log_.warn("Cannot check whether this broker is still in sync: {}", read_failure(result));
   return {};
 }
 
 // Finds this broker's partitions whose state may need a change. Topics being deleted are skipped, because the
 // controller does not maintain their ISRs.
-Task<RestartFence::Step> RestartFence::find_replicas() {
+Task<Fallible<void>> RestartFence::find_replicas() {
   std::vector<ZkRequest> listings;
   listings.push_back(ZkRequest::children(zkpath::kTopics));
   listings.push_back(ZkRequest::children(zkpath::kDeleteTopics));
   const std::vector<ZkResult> listed = co_await zk_send(zk_, std::move(listings));
   for (const ZkResult& listing : listed) {
-    if (Step read = check_read(listing); !read) co_return read;
+    KZ_CO_RETURN_IF_ERROR(check_read(listing));
   }
   const std::set<std::string> deleting(listed[1].children.begin(), listed[1].children.end());
   std::vector<ZkRequest> reads;
@@ -132,7 +132,7 @@ Task<RestartFence::Step> RestartFence::find_replicas() {
   }
   const std::vector<ZkResult> topics = co_await zk_send(zk_, std::move(reads));
   for (const ZkResult& result : topics) {
-    if (Step read = check_read(result); !read) co_return read;
+    KZ_CO_RETURN_IF_ERROR(check_read(result));
     const auto topic = result.ok() ? zkdata::decode_topic(result.data) : fail(Errc::kNotFound);
     if (!topic) continue;
     for (const auto& [partition, assignment] : topic->partitions) {
@@ -144,11 +144,11 @@ Task<RestartFence::Step> RestartFence::find_replicas() {
       if (replica.replicated || epoch_of(replica.log) > 0) pending_[tp] = std::move(replica);
     }
   }
-  co_return Step();
+  co_return Fallible<void>();
 }
 
 // Reads the pending states once. Partitions that must wait, or whose epoch is raised, stay pending.
-Task<RestartFence::Step> RestartFence::resolve_pending(bool may_wait) {
+Task<Fallible<void>> RestartFence::resolve_pending(bool may_wait) {
   std::vector<TopicPartition> partitions;
   std::vector<ZkRequest> reads;
   for (const auto& [tp, replica] : pending_) {
@@ -158,9 +158,9 @@ Task<RestartFence::Step> RestartFence::resolve_pending(bool may_wait) {
   reads.push_back(ZkRequest::children(zkpath::kBrokerIds));
   const std::vector<ZkResult> states = co_await zk_send(zk_, std::move(reads));
   const ZkResult& ids = states.back();
-  if (read_failed(ids)) co_return std::unexpected(read_failure(ids));
+  if (read_failed(ids)) co_return failure(read_failure(ids));
   if (lists_broker(ids, self_)) {
-    co_return std::unexpected(fmt::format(
+    co_return failure(fmt::format(
         "Another process has just registered broker id {}: stop it, or give this one another broker.id", self_));
   }
 
@@ -168,7 +168,7 @@ Task<RestartFence::Step> RestartFence::resolve_pending(bool may_wait) {
   std::vector<ZkRequest> writes;
   for (size_t i = 0; i < partitions.size(); ++i) {
     const TopicPartition& tp = partitions[i];
-    if (Step read = check_read(states[i]); !read) co_return read;
+    KZ_CO_RETURN_IF_ERROR(check_read(states[i]));
     auto state =
         states[i].ok() ? zkdata::decode_partition_state(states[i].data, states[i].stat.version) : fail(Errc::kNotFound);
     if (!state) {
@@ -201,13 +201,13 @@ Task<RestartFence::Step> RestartFence::resolve_pending(bool may_wait) {
     if (results[i].ok()) {
       epoch_raised_.insert(written[i]);
     } else if (results[i].code != ZkCode::kBadVersion && results[i].code != ZkCode::kNoNode) {
-      co_return std::unexpected(fmt::format(
+      co_return failure(fmt::format(
           "Cannot raise the leader epoch in {} above that of the log: ZooKeeper returned {}. Check the znode's ACL, or "
           "start the broker again if its session expired",
           zkpath::state(written[i]), zk_code_name(results[i].code)));
     }
   }
-  co_return Step();
+  co_return Fallible<void>();
 }
 
 }  // namespace kz::broker

@@ -10,13 +10,13 @@
 //
 // Thread rule: the executor of the ZooKeeper session.
 #pragma once
-#include <expected>
 #include <functional>
 #include <map>
 #include <set>
 #include <string>
 
 #include "core/base/executor.h"
+#include "core/base/failure.h"
 #include "core/base/log.h"
 #include "core/base/task.h"
 #include "core/broker/zk/zk_batch.h"
@@ -26,13 +26,11 @@ namespace kz::broker {
 
 class RestartFence {
  public:
-  using Step = std::expected<void, std::string>;  // the error is for the user
-
   // `logs` must be loaded. All references outlive the object. Destroying the object cancels run().
   RestartFence(BrokerId self, const LogStore& logs, ZkPort& zk, Executor& executor);
 
   // Call only while no broker is registered with this id. Waits at most `wait_max` for a controller. Calls `done` once.
-  void run(Duration wait_max, std::move_only_function<void(Step)> done);
+  void run(Duration wait_max, std::move_only_function<void(Fallible<void>)> done);
 
  private:
   struct Replica {
@@ -40,10 +38,10 @@ class RestartFence {
     bool replicated = false;
   };
 
-  Task<> run_steps(Duration wait_max, std::move_only_function<void(Step)> done);
-  Task<Step> find_replicas();
-  Task<Step> resolve_pending(bool may_wait);
-  Step check_read(const ZkResult& result) const;
+  Task<> run_steps(Duration wait_max, std::move_only_function<void(Fallible<void>)> done);
+  Task<Fallible<void>> find_replicas();
+  Task<Fallible<void>> resolve_pending(bool may_wait);
+  Fallible<void> check_read(const ZkResult& result) const;
 
   const BrokerId self_;
   const LogStore& logs_;

@@ -8,6 +8,7 @@
 #include "core/base/error_text.h"
 #include "core/base/planted_bugs.h"
 #include "core/broker/replica/truncation.h"
+#include "core/kafka/record/batch.h"
 #include "core/kafka/releases.h"
 
 namespace kz::broker {

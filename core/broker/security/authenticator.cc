@@ -134,39 +134,40 @@ std::unique_ptr<sasl::Server> Authenticator::make_server(const ListenerSecurity:
     return std::make_unique<sasl::ScramServer>(*scram, std::move(find), to_base64(random_(kNonceRandom)));
   }
   if (mechanism.name == kOauthBearer) {
-    return std::make_unique<sasl::OauthServer>(
-        [this](std::string_view token) -> std::expected<sasl::TokenClaims, std::string> {
-          if (settings_->unsecured_tokens)
-            return sasl::check_unsecured_token(token, *settings_->unsecured_tokens, frame_ms_);
-          const std::string& url = settings_->issuer->keys_url;
-          const auto keys = credentials_.issuer_keys(url);
-          if (!keys) return std::unexpected("the keys of " + url + " could not be read yet");
-          if (sasl::has_unknown_key_id(token, *keys)) credentials_.request_key_refresh(url);
-          return sasl::check_token(token, *keys, settings_->issuer->rules, frame_ms_);
-        });
+    return std::make_unique<sasl::OauthServer>([this](std::string_view token) -> Fallible<sasl::TokenClaims> {
+      if (settings_->unsecured_tokens)
+        return sasl::check_unsecured_token(token, *settings_->unsecured_tokens, frame_ms_);
+      const std::string& url = settings_->issuer->keys_url;
+      const auto keys = credentials_.issuer_keys(url);
+      if (!keys) return failure("the keys of " + url + " could not be read yet");
+      if (sasl::has_unknown_key_id(token, *keys)) credentials_.request_key_refresh(url);
+      return sasl::check_token(token, *keys, settings_->issuer->rules, frame_ms_);
+    });
   }
   return std::make_unique<sasl::PlainServer>(
-      [&options = mechanism.login.options](const std::string& user, std::string_view password) {
+      [&options = mechanism.login.options](const std::string& user, std::string_view password) -> Fallible<void> {
         const auto known = options.find("user_" + user);
-        if (known == options.end()) return "there is no user " + user;
-        return sasl::constant_time_equals(known->second, password) ? std::string()
-                                                                   : "the password of " + user + " is wrong";
+        if (known == options.end()) return failure("there is no user " + user);
+        if (sasl::constant_time_equals(known->second, password)) return {};
+        return failure("the password of " + user + " is wrong");
       });
 }
 
-std::string Authenticator::finish_authentication(const sasl::Identity& peer, Now now) {
+Fallible<void> Authenticator::finish_authentication(const sasl::Identity& peer, Now now) {
   if (authenticated_ && (peer.user != identity_.user || peer.by_token != identity_.by_token)) {
-    return "Cannot change principals during re-authentication from User." + identity_.user + ": User." + peer.user;
+    return failure("Cannot change principals during re-authentication from User." + identity_.user + ": User." +
+                   peer.user);
   }
   // The reserved name belongs to a certificate on another listener. Whoever may create users must not be able to take
   // it.
   const auto& options = mechanism_->login.options;
   if (const auto reserved = options.find("kzReservedUser");
       reserved != options.end() && reserved->second == peer.user) {
-    return "The user name " + peer.user + " is reserved and cannot be used with SASL";
+    return failure("The user name " + peer.user + " is reserved and cannot be used with SASL");
   }
   // SCRAM checked the token one frame earlier, and it may have expired since.
-  if (peer.by_token && peer.expires_ms.value_or(INT64_MAX) < now.wall_ms) return "The delegation token has expired";
+  if (peer.by_token && peer.expires_ms.value_or(INT64_MAX) < now.wall_ms)
+    return failure("The delegation token has expired");
   // The session lifetime is the shorter of connections.max.reauth.ms and the credential's remaining lifetime.
   int64_t lifetime = mechanism_->max_reauth_ms;
   if (peer.expires_ms) {
@@ -205,21 +206,24 @@ Authenticator::Verdict Authenticator::on_gssapi_step(sasl::GssapiStep step, Now 
   if (step.kind != sasl::Step::Kind::kDone) return respond(std::move(step), {}, now);
   auto user = settings_->kerberos->rules.short_name(step.peer.principal, step.peer.default_realm);
   if (user) return respond(std::move(step), {std::move(*user), false, std::nullopt}, now);
-  const std::string why = user.error() + "; see the broker's sasl.kerberos.principal.to.local.rules";
+  const std::string why = user.error().text() + "; see the broker's sasl.kerberos.principal.to.local.rules";
   return respond(sasl::Step::failed(why, "Authentication failed: " + why), {}, now);
 }
 
 Authenticator::Verdict Authenticator::respond(sasl::Step step, const sasl::Identity& peer, Now now) {
   const bool done = step.kind == sasl::Step::Kind::kDone;
-  std::string why = done ? finish_authentication(peer, now) : std::move(step.why);
+  Fallible<void> accepted;
+  if (done) accepted = finish_authentication(peer, now);
+  if (step.kind == sasl::Step::Kind::kFailed) accepted = failure(std::move(step.why));
   if (bare_tokens_) {
     // SaslHandshake v0 has no error response, so closing the connection signals the failure.
-    if (!why.empty()) return reject(std::move(why));
+    if (!accepted) return reject(accepted.error().text());
     if (done && mechanism_->name == sasl::kGssapi) return {Verdict::Kind::kNoResponse, {}, {}};
     return {Verdict::Kind::kRespond, Chain(Slice::copy_of(step.token)), {}};
   }
   kafka::SaslAuthenticateResponse response;
-  if (!why.empty()) {
+  if (!accepted) {
+    std::string why = accepted.error().text();
     response.error_code = ErrorCode::kSaslAuthenticationFailed;
     response.error_message = done ? why : step.client_message.empty() ? invalid_credentials() : step.client_message;
     return reject(std::move(why), kafka::encode_response(correlation_id_, api_version_, response));

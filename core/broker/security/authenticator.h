@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 
+#include "core/base/failure.h"
 #include "core/base/random_bytes.h"
 #include "core/base/time.h"
 #include "core/broker/security/credentials.h"
@@ -57,9 +58,9 @@ class Authenticator {
   // `peer` is the authenticated user if the step is the last one.
   Verdict respond(sasl::Step step, const sasl::Identity& peer, Now now);
   std::unique_ptr<sasl::Server> make_server(const ListenerSecurity::Mechanism& mechanism) const;
-  // Finishes an authentication that the mechanism accepted, and sets the session's expiration time. Returns an error
-  // message if it must be rejected anyway.
-  std::string finish_authentication(const sasl::Identity& peer, Now now);
+  // Finishes an authentication that the mechanism accepted, and sets the session's expiration time. Fails if it must
+  // be rejected anyway.
+  Fallible<void> finish_authentication(const sasl::Identity& peer, Now now);
   Verdict reject(std::string why, Chain response = {});
   std::string invalid_credentials() const;
 

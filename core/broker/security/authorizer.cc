@@ -196,7 +196,7 @@ void Authorizer::set(const AclResource& resource, AclSet acls) {
   ++version_;
 }
 
-std::expected<std::optional<Authorizer::Config>, std::string> authorizer_config(const BrokerConfigs& configs) {
+Fallible<std::optional<Authorizer::Config>> authorizer_config(const BrokerConfigs& configs) {
   if (configs.current()->authorizer_class_name.empty()) return std::nullopt;
   Authorizer::Config out;
   const std::string users = configs.value(config::kSuperUsersKey).value_or("");
@@ -206,14 +206,14 @@ std::expected<std::optional<Authorizer::Config>, std::string> authorizer_config(
     from = end + 1;
     if (user.empty()) continue;
     if (user.find(':') == std::string_view::npos) {
-      return std::unexpected("super.users=" + users + ": '" + std::string(user) +
-                             "' is not a principal; expected entries such as User:admin, separated by semicolons");
+      return failure("super.users=" + users + ": '" + std::string(user) +
+                     "' is not a principal; expected entries such as User:admin, separated by semicolons");
     }
     out.super_users.emplace(user);
   }
   const std::string open = lower(trim(configs.value(config::kAllowWithoutAclsKey).value_or("false")));
   if (open != "true" && open != "false") {
-    return std::unexpected("allow.everyone.if.no.acl.found=" + open + ": expected true or false");
+    return failure("allow.everyone.if.no.acl.found=" + open + ": expected true or false");
   }
   out.allow_without_acls = open == "true";
   return out;

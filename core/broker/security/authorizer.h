@@ -6,7 +6,6 @@
 #include <array>
 #include <atomic>
 #include <cstdint>
-#include <expected>
 #include <functional>
 #include <map>
 #include <memory>
@@ -16,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/failure.h"
 #include "core/base/guarded.h"
 #include "core/base/log.h"
 #include "core/broker/config_types.h"
@@ -80,7 +80,7 @@ class Authorizer {
 };
 
 // Reads authorizer.class.name, super.users and allow.everyone.if.no.acl.found. Returns nullopt if no authorizer is
-// configured. The error is a one-line message for the user.
-std::expected<std::optional<Authorizer::Config>, std::string> authorizer_config(const BrokerConfigs& configs);
+// configured.
+Fallible<std::optional<Authorizer::Config>> authorizer_config(const BrokerConfigs& configs);
 
 }  // namespace kz::broker

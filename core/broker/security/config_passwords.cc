@@ -4,7 +4,7 @@
 
 namespace kz::broker {
 
-std::expected<ConfigPasswords, std::string> ConfigPasswords::make(const KafkaConfig& config) {
+Fallible<ConfigPasswords> ConfigPasswords::make(const KafkaConfig& config) {
   ConfigPasswords out;
   PasswordEncoding encoding;
   if (config.password_encoder_keyfactory_algorithm)
@@ -15,9 +15,8 @@ std::expected<ConfigPasswords, std::string> ConfigPasswords::make(const KafkaCon
   for (const auto& [secret, to] : {std::pair(&config.password_encoder_secret, &out.encoder_),
                                    std::pair(&config.password_encoder_old_secret, &out.old_)}) {
     if (!*secret) continue;
-    auto encoder = PasswordEncoder::make(**secret, encoding);
-    if (!encoder) return std::unexpected(std::move(encoder.error()));
-    *to = std::move(*encoder);
+    KZ_TRY(auto encoder, PasswordEncoder::make(**secret, encoding));
+    *to = std::move(encoder);
   }
   return out;
 }

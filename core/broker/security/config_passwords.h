@@ -2,11 +2,11 @@
 // Source: DynamicBrokerConfig.scala (toPersistentProps, fromPersistentProps, maybeReEncodePasswords) @ 3.4.0; KIP-226.
 // Immutable and thread-safe.
 #pragma once
-#include <expected>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "core/base/failure.h"
 #include "core/broker/config_types.h"
 #include "core/broker/security/password_encoder.h"
 #include "core/config/kafka_config.h"
@@ -15,9 +15,8 @@ namespace kz::broker {
 
 class ConfigPasswords {
  public:
-  // Reads password.encoder.*. Without a secret, no password can be stored. The error is a one-line message for the
-  // user.
-  static std::expected<ConfigPasswords, std::string> make(const KafkaConfig& config);
+  // Reads password.encoder.*. Without a secret, no password can be stored.
+  static Fallible<ConfigPasswords> make(const KafkaConfig& config);
 
   struct Opened {
     ConfigMap config;                     // with decrypted passwords

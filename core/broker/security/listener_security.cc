@@ -21,16 +21,15 @@ bool is_supported_mechanism(const std::string& name) {
   return name == kPlain || name == kOauthBearer || name == sasl::kGssapi || sasl::scram_mechanism(name).has_value();
 }
 
-// Returns an error if a custom Java authentication plugin is configured. `mechanism` is a key prefix such as "plain.",
-// or empty.
-std::string unsupported_plugin_error(const BrokerConfigs& configs, const Endpoint& endpoint,
-                                     const std::string& mechanism = {}) {
+// Rejects a custom Java authentication plugin. `mechanism` is a key prefix such as "plain.", or empty.
+Fallible<void> check_plugins(const BrokerConfigs& configs, const Endpoint& endpoint,
+                             const std::string& mechanism = {}) {
   for (const char* name : sasl::kPluginClassKeys) {
     const std::string key = mechanism + name;
     if (endpoint.security_protocol == "PLAINTEXT" && key != "principal.builder.class") continue;
     const auto value = configs.listener_value(endpoint.listener, key);
     if (!value || value->empty() || sasl::is_builtin_class(name, *value)) continue;
-    return key + "=" + *value + ": Java classes cannot be loaded by kz; remove the key to run without it";
+    return failure(key + "=" + *value + ": Java classes cannot be loaded by kz", "remove the key to run without it");
   }
   return {};
 }
@@ -48,21 +47,19 @@ std::string missing_kerberos_module(const Endpoint& endpoint, const char* key) {
          " to PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER";
 }
 
-std::expected<ListenerSecurity::Kerberos, std::string> listener_kerberos(const BrokerConfigs& configs,
-                                                                         const Endpoint& endpoint,
-                                                                         const zk::JaasEntry& module) {
+Fallible<ListenerSecurity::Kerberos> listener_kerberos(const BrokerConfigs& configs, const Endpoint& endpoint,
+                                                       const zk::JaasEntry& module) {
   if (module.module != sasl::kKerberosLoginModule)
-    return std::unexpected(missing_kerberos_module(endpoint, "sasl.enabled.mechanisms"));
-  auto login = sasl::kerberos_login(module.options);
-  if (!login) return std::unexpected("listener " + endpoint.listener + ": " + login.error());
+    return failure(missing_kerberos_module(endpoint, "sasl.enabled.mechanisms"));
+  KZ_TRY(auto login, with_context(sasl::kerberos_login(module.options), "listener " + endpoint.listener));
   const char* const key = "sasl.kerberos.principal.to.local.rules";
   auto rules =
       sasl::KerberosRules::parse(comma_list(configs.listener_value(endpoint.listener, key).value_or("DEFAULT")));
-  if (!rules) return std::unexpected(std::string(key) + ": " + rules.error());
-  return ListenerSecurity::Kerberos{std::move(*login), std::move(*rules)};
+  if (!rules) return failure(std::string(key), rules.error());
+  return ListenerSecurity::Kerberos{std::move(login), std::move(*rules)};
 }
 
-std::expected<TokenIssuer, std::string> token_issuer(const BrokerConfigs& configs, const Endpoint& endpoint) {
+Fallible<TokenIssuer> token_issuer(const BrokerConfigs& configs, const Endpoint& endpoint) {
   const auto text = [&](const char* key, const char* fallback) {
     return token_setting(configs, endpoint, key).value_or(fallback);
   };
@@ -73,12 +70,12 @@ std::expected<TokenIssuer, std::string> token_issuer(const BrokerConfigs& config
   out.keys_url = text("sasl.oauthbearer.jwks.endpoint.url", "");
   const std::string key = "sasl.oauthbearer.jwks.endpoint.url";
   if (out.keys_url.empty()) {
-    return std::unexpected("listener " + endpoint.listener + " offers OAUTHBEARER: set " + key +
-                           " to the token issuer's public keys, as file:///... or https://... (for "
-                           "unsecured tokens in development, give the login module unsecuredLoginStringClaim_sub)");
+    return failure("listener " + endpoint.listener + " offers OAUTHBEARER: set " + key +
+                   " to the token issuer's public keys, as file:///... or https://... (for "
+                   "unsecured tokens in development, give the login module unsecuredLoginStringClaim_sub)");
   }
   if (!out.keys_url.starts_with("file:") && !out.keys_url.starts_with("http:") && !out.keys_url.starts_with("https:")) {
-    return std::unexpected(key + "=" + out.keys_url + ": the URL must begin with file:, http: or https:");
+    return failure(key + "=" + out.keys_url + ": the URL must begin with file:, http: or https:");
   }
   out.refresh_ms = number("sasl.oauthbearer.jwks.endpoint.refresh.ms", 3'600'000);
   out.retry_ms = number("sasl.oauthbearer.jwks.endpoint.retry.backoff.ms", 100);
@@ -113,8 +110,8 @@ bool has_own_login(const zk::JaasEntry& entry) {
 
 // Finds a mechanism's login module in sasl.jaas.config, or else in the JAAS file's <listener>.KafkaServer or
 // KafkaServer section.
-std::expected<zk::JaasEntry, std::string> login_module(const BrokerConfigs& configs, const zk::JaasFile& jaas,
-                                                       const Endpoint& endpoint, const std::string& mechanism) {
+Fallible<zk::JaasEntry> login_module(const BrokerConfigs& configs, const zk::JaasFile& jaas, const Endpoint& endpoint,
+                                     const std::string& mechanism) {
   const std::string listener = lower(endpoint.listener);
   const std::string key = lower(mechanism) + "." + kJaasKey;
   const std::string name = "listener.name." + listener + "." + key;
@@ -126,11 +123,10 @@ std::expected<zk::JaasEntry, std::string> login_module(const BrokerConfigs& conf
   auto section = jaas.find(listener + ".KafkaServer");
   if (section == jaas.end()) section = jaas.find("KafkaServer");
   if (const auto text = configs.listener_value(endpoint.listener, key)) {
-    auto entry = zk::parse_jaas_config(*text);
-    if (!entry) return std::unexpected(name + ": " + entry.error());
-    if (!entry->is_built_in()) return std::unexpected(unknown_module(name, *entry));
+    KZ_TRY(auto entry, with_context(zk::parse_jaas_config(*text), name));
+    if (!entry.is_built_in()) return failure(unknown_module(name, entry));
     // PLAIN users are read only from PlainLoginModule.
-    if (mechanism != kPlain || entry->module == wanted) found = std::move(*entry);
+    if (mechanism != kPlain || entry.module == wanted) found = std::move(entry);
   } else if (section != jaas.end()) {
     // A section may hold modules for each mechanism. Of two options with one name, the first applies.
     const zk::JaasEntry* custom = nullptr;
@@ -141,7 +137,7 @@ std::expected<zk::JaasEntry, std::string> login_module(const BrokerConfigs& conf
       found->options.insert(entry.options.begin(), entry.options.end());
     }
     // Without a built-in module, the custom one may be what authenticates this mechanism's clients.
-    if (!found && custom) return std::unexpected(unknown_module("JAAS section " + section->first, *custom));
+    if (!found && custom) return failure(unknown_module("JAAS section " + section->first, *custom));
     // In Apache, all modules of a section log in to one subject, so any of them can supply the broker's own password.
     for (const zk::JaasEntry& entry : section->second) {
       if (mechanism == kOauthBearer || mechanism == sasl::kGssapi || !entry.is_password_module() ||
@@ -172,13 +168,12 @@ const ListenerSecurity::Mechanism* ListenerSecurity::mechanism(std::string_view 
   return it == mechanisms.end() ? nullptr : &*it;
 }
 
-std::expected<ListenerSecurity, std::string> listener_security(const BrokerConfigs& configs, const zk::JaasFile& jaas,
-                                                               const Endpoint& endpoint) {
+Fallible<ListenerSecurity> listener_security(const BrokerConfigs& configs, const zk::JaasFile& jaas,
+                                             const Endpoint& endpoint) {
   ListenerSecurity out;
   out.tls = uses_tls(endpoint);
   out.sasl = uses_sasl(endpoint);
-  if (std::string why = unsupported_plugin_error(configs, endpoint); !why.empty())
-    return std::unexpected(std::move(why));
+  KZ_RETURN_IF_ERROR(check_plugins(configs, endpoint));
   if (endpoint.security_protocol == "PLAINTEXT") return out;
   const auto config = configs.current();
   out.failure_delay_ms = config->connection_failed_authentication_delay_ms;
@@ -186,48 +181,42 @@ std::expected<ListenerSecurity, std::string> listener_security(const BrokerConfi
                             .value_or(config->sasl_server_max_receive_size);
   if (!out.sasl) {
     const auto rules = configs.listener_value(endpoint.listener, "ssl.principal.mapping.rules");
-    auto mapper = PrincipalMapper::parse(rules.value_or("DEFAULT"));
-    if (!mapper) return std::unexpected(std::move(mapper.error()));
-    out.mapper = std::move(*mapper);
+    KZ_TRY(out.mapper, PrincipalMapper::parse(rules.value_or("DEFAULT")));
     return out;
   }
   const auto enabled = configs.listener_value(endpoint.listener, "sasl.enabled.mechanisms").value_or("GSSAPI");
   const std::vector<std::string> names = comma_list(enabled);
-  if (names.empty()) return std::unexpected("listener " + endpoint.listener + ": sasl.enabled.mechanisms is empty");
+  if (names.empty()) return failure("listener " + endpoint.listener + ": sasl.enabled.mechanisms is empty");
   // Apache starts with any KafkaServer section and a service name, and then fails every Kerberos login.
   const bool may_lack_kerberos =
       (jaas.contains("KafkaServer") || jaas.contains(lower(endpoint.listener) + ".KafkaServer")) &&
       (names.size() > 1 || configs.listener_value(endpoint.listener, "sasl.kerberos.service.name"));
   for (std::string name : names) {
     if (!is_supported_mechanism(name)) {
-      return std::unexpected("listener " + endpoint.listener + ": sasl.enabled.mechanisms=" + enabled + ": " + name +
-                             " is not supported (allowed: " + std::string(kSupportedMechanisms) + ")");
+      return failure("listener " + endpoint.listener + ": sasl.enabled.mechanisms=" + enabled + ": " + name +
+                     " is not supported (allowed: " + std::string(kSupportedMechanisms) + ")");
     }
     const std::string prefix = lower(name) + ".";
-    if (std::string why = unsupported_plugin_error(configs, endpoint, prefix); !why.empty()) {
-      return std::unexpected(std::move(why));
-    }
-    auto login = login_module(configs, jaas, endpoint, name);
-    if (!login) return std::unexpected(std::move(login.error()));
-    if (name == kOauthBearer && wants_unsecured_tokens(configs, endpoint, *login)) {
-      KZ_TRY(out.unsecured_tokens, sasl::unsecured_token_rules(login->options));
+    KZ_RETURN_IF_ERROR(check_plugins(configs, endpoint, prefix));
+    KZ_TRY(auto login, login_module(configs, jaas, endpoint, name));
+    if (name == kOauthBearer && wants_unsecured_tokens(configs, endpoint, login)) {
+      KZ_TRY(out.unsecured_tokens, sasl::unsecured_token_rules(login.options));
     } else if (name == kOauthBearer) {
       KZ_TRY(out.issuer, token_issuer(configs, endpoint));
-      out.issuer->options = login->options;
+      out.issuer->options = login.options;
     } else if (name == sasl::kGssapi) {
-      if (may_lack_kerberos && login->module != sasl::kKerberosLoginModule) continue;
-      KZ_TRY(out.kerberos, listener_kerberos(configs, endpoint, *login));
+      if (may_lack_kerberos && login.module != sasl::kKerberosLoginModule) continue;
+      KZ_TRY(out.kerberos, listener_kerberos(configs, endpoint, login));
     }
     const auto lifetime = configs.listener_value(endpoint.listener, prefix + "connections.max.reauth.ms");
     const auto of_all = configs.listener_value(endpoint.listener, "connections.max.reauth.ms");
     const std::string reauth = lifetime ? *lifetime : of_all.value_or("0");
-    out.mechanisms.push_back({std::move(name), std::move(*login), leading_integer<int64_t>(reauth).value_or(0)});
+    out.mechanisms.push_back({std::move(name), std::move(login), leading_integer<int64_t>(reauth).value_or(0)});
   }
   return out;
 }
 
-std::expected<std::optional<tls::Settings>, std::string> listener_tls(const BrokerConfigs& configs,
-                                                                      const Endpoint& endpoint) {
+Fallible<std::optional<tls::Settings>> listener_tls(const BrokerConfigs& configs, const Endpoint& endpoint) {
   if (!uses_tls(endpoint)) return std::nullopt;
   const std::string prefix = "listener.name." + lower(endpoint.listener) + ".";
   auto settings = tls::read_kafka_settings("", [&](const std::string& key) -> std::optional<std::string> {
@@ -236,44 +225,37 @@ std::expected<std::optional<tls::Settings>, std::string> listener_tls(const Brok
     if (key == "ssl.client.auth" && uses_sasl(endpoint)) return configs.value(prefix + key);
     return configs.listener_value(endpoint.listener, key);
   });
-  if (!settings) return std::unexpected("listener " + endpoint.listener + ": " + settings.error());
+  if (!settings) return failure("listener " + endpoint.listener, settings.error());
   if (!settings->key_store.given()) {
-    return std::unexpected("listener " + endpoint.listener +
-                           " needs a key and its certificate: set ssl.keystore.location");
+    return failure("listener " + endpoint.listener + " needs a key and its certificate: set ssl.keystore.location");
   }
   return std::move(*settings);
 }
 
-std::string unusable_listener(const BrokerConfigs& configs, const zk::JaasFile& jaas) {
+Fallible<void> check_listener_security(const BrokerConfigs& configs, const zk::JaasFile& jaas) {
   for (const Endpoint& endpoint : configs.current()->bind_endpoints) {
-    if (const auto security = listener_security(configs, jaas, endpoint); !security) return security.error();
-    if (const auto tls = listener_tls(configs, endpoint); !tls) return tls.error();
+    KZ_RETURN_IF_ERROR(listener_security(configs, jaas, endpoint));
+    KZ_RETURN_IF_ERROR(listener_tls(configs, endpoint));
   }
   return {};
 }
 
-std::expected<PeerLogin, std::string> peer_login(const BrokerConfigs& configs, const zk::JaasFile& jaas,
-                                                 const std::string& listener) {
+Fallible<PeerLogin> peer_login(const BrokerConfigs& configs, const zk::JaasFile& jaas, const std::string& listener) {
   const auto config = configs.current();
   const auto endpoint = std::ranges::find(config->advertised, listener, &Endpoint::listener);
   PeerLogin out;
   if (endpoint == config->advertised.end()) return out;
-  auto tls = listener_tls(configs, *endpoint);
-  if (!tls) return std::unexpected(std::move(tls.error()));
-  out.tls = std::move(*tls);
+  KZ_TRY(out.tls, listener_tls(configs, *endpoint));
   if (!uses_sasl(*endpoint)) return out;
   out.mechanism = configs.listener_value(endpoint->listener, "sasl.mechanism.inter.broker.protocol").value_or("GSSAPI");
   const std::string key = "sasl.mechanism.inter.broker.protocol=" + out.mechanism;
   if (!is_supported_mechanism(out.mechanism)) {
-    return std::unexpected(key + ": the mechanism is not supported (allowed: " + std::string(kSupportedMechanisms) +
-                           ")");
+    return failure(key + ": the mechanism is not supported (allowed: " + std::string(kSupportedMechanisms) + ")");
   }
-  auto login = login_module(configs, jaas, *endpoint, out.mechanism);
-  if (!login) return std::unexpected(std::move(login.error()));
-  out.login = std::move(*login);
+  KZ_TRY(out.login, login_module(configs, jaas, *endpoint, out.mechanism));
   if (out.mechanism == sasl::kGssapi) {
     if (out.login.module != sasl::kKerberosLoginModule)
-      return std::unexpected(missing_kerberos_module(*endpoint, "sasl.mechanism.inter.broker.protocol"));
+      return failure(missing_kerberos_module(*endpoint, "sasl.mechanism.inter.broker.protocol"));
     const auto service = configs.listener_value(endpoint->listener, "sasl.kerberos.service.name");
     KZ_TRY(out.kerberos, sasl::kafka_kerberos_client(out.login.options, service.value_or("")));
     return out;
@@ -287,15 +269,15 @@ std::expected<PeerLogin, std::string> peer_login(const BrokerConfigs& configs, c
       KZ_RETURN_IF_ERROR(sasl::make_unsecured_token(out.login.options, 0));
       return out;
     }
-    return std::unexpected(key + ": set " + url +
-                           " to a file with this broker's token (file:///...) or to the provider's address");
+    return failure(key + ": set " + url +
+                   " to a file with this broker's token (file:///...) or to the provider's address");
   }
   if (!has_own_login(out.login)) {
-    return std::unexpected(
-        key + ": listener " + endpoint->listener + " has no username and password for inter-broker authentication; " +
-        (jaas.empty() && out.login.module.empty()
-             ? "no JAAS file is loaded, so export KAFKA_OPTS=-Djava.security.auth.login.config=FILE"
-             : "add both to its login module, in the JAAS section KafkaServer or in sasl.jaas.config"));
+    return failure(key + ": listener " + endpoint->listener +
+                   " has no username and password for inter-broker authentication; " +
+                   (jaas.empty() && out.login.module.empty()
+                        ? "no JAAS file is loaded, so export KAFKA_OPTS=-Djava.security.auth.login.config=FILE"
+                        : "add both to its login module, in the JAAS section KafkaServer or in sasl.jaas.config"));
   }
   return out;
 }

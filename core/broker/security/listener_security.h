@@ -4,12 +4,12 @@
 // KIP-226. The settings are immutable after they are installed.
 #pragma once
 #include <cstdint>
-#include <expected>
 #include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "core/base/failure.h"
 #include "core/broker/config_types.h"
 #include "core/broker/security/principal_mapper.h"
 #include "core/config/dynamic_config.h"
@@ -61,14 +61,13 @@ struct ListenerSecurity {
 
 // `jaas` is the java.security.auth.login.config file, used for listeners without sasl.jaas.config, and may be empty.
 // The error is a one-line message that names the key and the remedy.
-std::expected<ListenerSecurity, std::string> listener_security(const BrokerConfigs& configs, const zk::JaasFile& jaas,
-                                                               const Endpoint& endpoint);
+Fallible<ListenerSecurity> listener_security(const BrokerConfigs& configs, const zk::JaasFile& jaas,
+                                             const Endpoint& endpoint);
 // The listener's TLS settings, or nullopt if it does not use TLS.
-std::expected<std::optional<tls::Settings>, std::string> listener_tls(const BrokerConfigs& configs,
-                                                                      const Endpoint& endpoint);
+Fallible<std::optional<tls::Settings>> listener_tls(const BrokerConfigs& configs, const Endpoint& endpoint);
 
-// Validates the security settings of all listeners. Returns the first error, or an empty string.
-std::string unusable_listener(const BrokerConfigs& configs, const zk::JaasFile& jaas);
+// Validates the security settings of all listeners.
+Fallible<void> check_listener_security(const BrokerConfigs& configs, const zk::JaasFile& jaas);
 
 // When the broker refreshes its own OAuth token (sasl.login.*).
 struct TokenRenewal {
@@ -85,7 +84,6 @@ struct PeerLogin {
   std::optional<sasl::KerberosClient> kerberos;  // set for GSSAPI
   std::optional<tls::Settings> tls;
 };
-std::expected<PeerLogin, std::string> peer_login(const BrokerConfigs& configs, const zk::JaasFile& jaas,
-                                                 const std::string& listener);
+Fallible<PeerLogin> peer_login(const BrokerConfigs& configs, const zk::JaasFile& jaas, const std::string& listener);
 
 }  // namespace kz::broker

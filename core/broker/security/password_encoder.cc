@@ -65,17 +65,16 @@ std::map<std::string, std::string, std::less<>> pairs_of(std::string_view text) 
 
 }  // namespace
 
-std::expected<PasswordEncoder, std::string> PasswordEncoder::make(std::string secret, PasswordEncoding encoding) {
+Fallible<PasswordEncoder> PasswordEncoder::make(std::string secret, PasswordEncoding encoding) {
   if (!digest_of(encoding.key_factory)) {
-    return std::unexpected(
-        "password.encoder.keyfactory.algorithm=" + encoding.key_factory +
-        " is not supported (allowed: PBKDF2WithHmacSHA512, PBKDF2WithHmacSHA256, PBKDF2WithHmacSHA1)");
+    return failure("password.encoder.keyfactory.algorithm=" + encoding.key_factory +
+                   " is not supported (allowed: PBKDF2WithHmacSHA512, PBKDF2WithHmacSHA256, PBKDF2WithHmacSHA1)");
   }
   if (!cipher_of(encoding.cipher, encoding.key_bits) || encoding.iterations < 1) {
-    return std::unexpected("Passwords cannot be encrypted with " + encoding.cipher + ", a key of " +
-                           std::to_string(encoding.key_bits) + " bits and " + std::to_string(encoding.iterations) +
-                           " iterations; password.encoder.cipher.algorithm is AES/CBC/PKCS5Padding or "
-                           "AES/GCM/NoPadding, password.encoder.key.length 128, 192 or 256");
+    return failure("Passwords cannot be encrypted with " + encoding.cipher + ", a key of " +
+                   std::to_string(encoding.key_bits) + " bits and " + std::to_string(encoding.iterations) +
+                   " iterations; password.encoder.cipher.algorithm is AES/CBC/PKCS5Padding or "
+                   "AES/GCM/NoPadding, password.encoder.key.length 128, 192 or 256");
   }
   return PasswordEncoder(std::move(secret), std::move(encoding));
 }

@@ -6,11 +6,11 @@
 // passwordLength is in UTF-16 code units. Source: PasswordEncoder.scala @ 3.4.0; KIP-226. Immutable.
 #pragma once
 #include <cstdint>
-#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "core/base/failure.h"
 #include "core/base/random_bytes.h"
 
 namespace kz::broker {
@@ -26,7 +26,7 @@ struct PasswordEncoding {
 class PasswordEncoder {
  public:
   // Fails for unsupported parameters. The error never contains the secret.
-  static std::expected<PasswordEncoder, std::string> make(std::string secret, PasswordEncoding encoding);
+  static Fallible<PasswordEncoder> make(std::string secret, PasswordEncoding encoding);
 
   std::string encode(std::string_view password, const RandomBytes& random) const;
   // Decrypts with the parameters stored in `encoded`. Returns nullopt if the secret is wrong or the input is malformed.

@@ -48,12 +48,11 @@ struct PrincipalMapper::Rules {
   std::vector<MappingRule> list;
 };
 
-std::expected<PrincipalMapper, std::string> PrincipalMapper::parse(std::string_view text) {
+Fallible<PrincipalMapper> PrincipalMapper::parse(std::string_view text) {
   auto rules = std::make_shared<Rules>();
   const auto reject = [&](std::string_view at) {
-    return std::unexpected(
-        "ssl.principal.mapping.rules: '" + std::string(at) +
-        "' is not a valid rule; rules are DEFAULT and RULE:pattern/replacement/[LU], separated by commas");
+    return failure("ssl.principal.mapping.rules: '" + std::string(at) +
+                   "' is not a valid rule; rules are DEFAULT and RULE:pattern/replacement/[LU], separated by commas");
   };
   for (text = trim(text); !text.empty(); text = trim(text)) {
     const std::string_view whole = text;
@@ -66,7 +65,7 @@ std::expected<PrincipalMapper, std::string> PrincipalMapper::parse(std::string_v
       auto replacement = pattern ? up_to_slash(text) : std::nullopt;
       if (!replacement || has_stray_dollar(*replacement)) return reject(whole);
       auto compiled = JavaRegex::compile(*pattern);
-      if (!compiled) return std::unexpected("ssl.principal.mapping.rules: " + *pattern + ": " + compiled.error());
+      if (!compiled) return failure("ssl.principal.mapping.rules: " + *pattern, compiled.error());
       rule.pattern = std::move(*compiled);
       rule.replacement = std::move(*replacement);
       if (!text.empty() && (text[0] == 'L' || text[0] == 'U')) {

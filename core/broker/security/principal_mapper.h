@@ -3,18 +3,18 @@
 //   rules := rule {"," rule}     rule := "DEFAULT" | "RULE:" pattern "/" replacement "/" ["L" | "U"]
 // Source: SslPrincipalMapper.java @ 3.4.0; KIP-371. Immutable.
 #pragma once
-#include <expected>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "core/base/failure.h"
+
 namespace kz::broker {
 
 class PrincipalMapper {
  public:
-  // The error is one line for the user.
-  static std::expected<PrincipalMapper, std::string> parse(std::string_view rules);
+  static Fallible<PrincipalMapper> parse(std::string_view rules);
   // Returns nullopt if no rule matches.
   std::optional<std::string> map(const std::string& certificate_name) const;
 

@@ -27,8 +27,8 @@ class Security {
   // The host loads key stores, trust stores and keytabs. These functions and their callbacks run on the executor of the
   // ZooKeeper session. A callback is never called if a file does not respond. Both are null if there is no file system.
   struct Stores {
-    // Checks whether the listeners can switch to the wanted files. Passes an error message, or an empty string.
-    std::function<void(StoreChange, std::move_only_function<void(std::string)>)> check{};
+    // Checks whether the listeners can switch to the wanted files.
+    std::function<void(StoreChange, std::move_only_function<void(Fallible<void>)>)> check{};
     // Waits until the listeners have loaded the files of the current configuration.
     std::function<void(std::move_only_function<void()>)> when_loaded{};
   };

@@ -124,9 +124,8 @@ KafkaResult<CoordinatorEpochPtr> TransactionCoordinator::check_coordinator(const
 }
 
 KafkaResult<TransactionCoordinator::IdPtr> TransactionCoordinator::find(const std::string& id) const {
-  const auto coordinator_epoch = check_coordinator(id);
-  if (!coordinator_epoch) return std::unexpected(coordinator_epoch.error());
-  return ids_.find(id, *coordinator_epoch);
+  KZ_TRY(const auto coordinator_epoch, check_coordinator(id));
+  return ids_.find(id, coordinator_epoch);
 }
 
 void TransactionCoordinator::init(const std::string& id, TxnInit input, Caller caller, Transaction::InitDone done) {
@@ -212,10 +211,9 @@ std::vector<ErrorCode> TransactionCoordinator::verify(const std::string& id, Txn
 }
 
 KafkaResult<TransactionCoordinator::Description> TransactionCoordinator::describe(const std::string& id) const {
-  const auto entry = find(id);
-  if (!entry) return std::unexpected(entry.error());
-  if (!*entry) return std::unexpected(ErrorCode::kTransactionalIdNotFound);
-  return (*entry)->with([](const Transaction& t) -> KafkaResult<Description> {
+  KZ_TRY(const auto entry, find(id));
+  if (!entry) return std::unexpected(ErrorCode::kTransactionalIdNotFound);
+  return entry->with([](const Transaction& t) -> KafkaResult<Description> {
     if (t.state() == TxnState::kDead) return std::unexpected(ErrorCode::kTransactionalIdNotFound);
     return Description{t.id(), t.state(), t.producer(), t.timeout_ms(), t.started_ms(), t.partitions()};
   });

@@ -46,7 +46,7 @@ void ConfigChanges::load_all(Loaded done) {
 Task<> ConfigChanges::load(Loaded done) {
   const auto nodes = co_await read_all();
   if (!nodes) {
-    done(std::unexpected(read_failure(nodes.error())));
+    done(failure(read_failure(nodes.error())));
     co_return;
   }
   // A broker configuration has no safe fallback: it can define listeners, keys and the default retention.
@@ -169,7 +169,7 @@ void ConfigChanges::apply_changed(const Nodes& nodes) {
 void ConfigChanges::apply_node(const ZkResult& node) {
   const std::string entity = entity_in(node);
   const auto config = stored_config(node);
-  if (!config) return on_unreadable(entity, config.error());
+  if (!config) return on_unreadable(entity, config.error().text());
   if (unreadable_.erase(entity) > 0) log_.info("The configuration of {} can be read again", entity);
   if (node.ok()) {
     known_[entity] = node.stat.mzxid;

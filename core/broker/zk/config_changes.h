@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/base/executor.h"
+#include "core/base/failure.h"
 #include "core/base/log.h"
 #include "core/broker/config_types.h"
 #include "core/broker/zk/change_notifications.h"
@@ -31,7 +32,7 @@ class ConfigChanges final : private ZkPort::Listener {
   ~ConfigChanges() override;
 
   // Applies every stored configuration. Call it before the logs are loaded. After an error, the broker must not start.
-  using Loaded = std::move_only_function<void(std::expected<void, std::string>)>;
+  using Loaded = std::move_only_function<void(Fallible<void>)>;
   void load_all(Loaded done);
   // Applies the changes since the last load and watches for more until the session ends. Verify the cluster id first: a
   // new session may be connected to an empty ZooKeeper or to that of another cluster.

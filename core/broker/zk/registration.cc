@@ -12,8 +12,8 @@
 namespace kz::broker {
 namespace {
 
-std::unexpected<std::string> zk_error(const char* doing, ZkCode code) {
-  return std::unexpected(fmt::format("ZooKeeper returned {} while {}", zk_code_name(code), doing));
+std::unexpected<Failure> zk_error(const char* doing, ZkCode code) {
+  return failure(fmt::format("ZooKeeper returned {} while {}", zk_code_name(code), doing));
 }
 
 // Returns the error message for a broker id that is already registered.
@@ -44,14 +44,14 @@ std::string common_addresses(const zkdata::BrokerNode& own, const zkdata::Broker
 
 }  // namespace
 
-std::string endpoint_conflict(const zkdata::BrokerNode& own, const zkdata::BrokerNode& other) {
+Fallible<void> check_distinct_endpoints(const zkdata::BrokerNode& own, const zkdata::BrokerNode& other) {
   const std::string common = common_addresses(own, other);
   if (common.empty()) return {};
-  return fmt::format(
+  return failure(fmt::format(
       "Configured end points {0} in advertised listeners are already registered by broker {1}: give each broker a "
       "unique, reachable address in advertised.listeners. If broker {1} has been removed, start this broker again "
       "after that broker's session has expired",
-      common, other.id);
+      common, other.id));
 }
 
 std::string other_cluster_in_zookeeper(std::string_view theirs, std::string_view own) {
@@ -62,7 +62,7 @@ std::string other_cluster_in_zookeeper(std::string_view theirs, std::string_view
       theirs, own);
 }
 
-void Registration::ensure_paths(std::move_only_function<void(RegistrationResult<void>)> done) {
+void Registration::ensure_paths(std::move_only_function<void(Fallible<void>)> done) {
   // Check first. That costs one round trip, whereas each create of an existing znode costs a synced transaction.
   std::vector<ZkRequest> checks;
   std::vector<std::string> paths;
@@ -92,18 +92,18 @@ void Registration::ensure_paths(std::move_only_function<void(RegistrationResult<
          }));
 }
 
-void Registration::find_cluster_id(std::move_only_function<void(RegistrationResult<std::string>)> done) {
+void Registration::find_cluster_id(std::move_only_function<void(Fallible<std::string>)> done) {
   zk_.get(zkpath::kClusterId, false, lifetime_.guard([d = std::move(done)](const ZkResult& r) mutable {
     if (r.code == ZkCode::kNoNode) return d(std::string());
     if (!r.ok()) return d(zk_error("reading /cluster/id", r.code));
     auto id = zkdata::decode_cluster_id(r.data);
-    if (!id) return d(std::unexpected(fmt::format("Failed to parse the cluster id json {}", r.data)));
+    if (!id) return d(failure(fmt::format("Failed to parse the cluster id json {}", r.data)));
     d(std::move(*id));
   }));
 }
 
-void Registration::cluster_id(std::move_only_function<void(RegistrationResult<std::string>)> done) {
-  find_cluster_id([this, d = std::move(done)](RegistrationResult<std::string> found) mutable {
+void Registration::cluster_id(std::move_only_function<void(Fallible<std::string>)> done) {
+  find_cluster_id([this, d = std::move(done)](Fallible<std::string> found) mutable {
     if (!found || !found->empty()) return d(std::move(found));
     const std::string id = kafka::Uuid::random(rng_).to_string();
     std::vector<ZkRequest> creates;
@@ -126,8 +126,7 @@ void Registration::cluster_id(std::move_only_function<void(RegistrationResult<st
   });
 }
 
-void Registration::generate_broker_id(int32_t reserved_max,
-                                      std::move_only_function<void(RegistrationResult<BrokerId>)> done) {
+void Registration::generate_broker_id(int32_t reserved_max, std::move_only_function<void(Fallible<BrokerId>)> done) {
   zk_.set(zkpath::kBrokerSeqId, {}, -1, lifetime_.guard([reserved_max, d = std::move(done)](const ZkResult& r) mutable {
     if (r.ok()) {
       d(r.stat.version + reserved_max);
@@ -147,7 +146,7 @@ void Registration::register_broker(zkdata::BrokerNode node, int64_t wait_ms, Reg
   const std::string marker = zkpath::retired_broker(attempt->node.id);
   zk_.get(marker, false, lifetime_.guard([this, attempt, marker](const ZkResult& retired) {
     if (retired.ok()) {
-      return attempt->done(std::unexpected(fmt::format(
+      return attempt->done(failure(fmt::format(
           "Broker {} was removed from the cluster while it was down: uninstall it. To use its id again, delete {}",
           attempt->node.id, marker)));
     }
@@ -159,7 +158,7 @@ void Registration::register_broker(zkdata::BrokerNode node, int64_t wait_ms, Reg
 
 void Registration::check_address_conflicts(std::shared_ptr<Attempt> attempt) {
   zk_.children(zkpath::kBrokerIds, false, lifetime_.guard([this, attempt](const ZkResult& ids) {
-    if (read_failed(ids)) return attempt->done(std::unexpected(read_failure(ids)));
+    if (read_failed(ids)) return attempt->done(failure(read_failure(ids)));
     std::vector<ZkRequest> reads;
     for (const std::string& id : ids.children) {
       if (id == std::to_string(attempt->node.id)) continue;
@@ -170,10 +169,9 @@ void Registration::check_address_conflicts(std::shared_ptr<Attempt> attempt) {
         if (read_failed(r)) log_.warn("Cannot check for an address conflict: {}", read_failure(r));
         const auto id = zkpath::broker_id_of(r.path);
         const auto other = r.ok() && id ? zkdata::decode_broker(*id, r.data) : fail(Errc::kNotFound);
-        std::string conflict = other ? endpoint_conflict(attempt->node, *other) : "";
-        if (conflict.empty()) continue;
-        attempt->done(std::unexpected(std::move(conflict)));
-        return;
+        if (!other) continue;
+        const auto distinct = check_distinct_endpoints(attempt->node, *other);
+        if (!distinct) return attempt->done(std::unexpected(distinct.error()));
       }
       try_register(attempt);
     }));
@@ -203,7 +201,7 @@ void Registration::create_node(std::shared_ptr<Attempt> attempt) {
     } else if (r.code == ZkCode::kNodeExists) {
       inspect(std::move(attempt));
     } else if (r.code == ZkCode::kNoNode) {
-      attempt->done(std::unexpected(std::string(kEmptyZooKeeper)));
+      attempt->done(failure(std::string(kEmptyZooKeeper)));
     } else {
       attempt->done(zk_error("registering the broker", r.code));
     }
@@ -215,7 +213,7 @@ void Registration::inspect(std::shared_ptr<Attempt> attempt) {
   zk_.get(path, false, lifetime_.guard([this, attempt, path](const ZkResult& r) mutable {
     if (r.code == ZkCode::kNoNode) {
       if (!attempt->prepare) return create_node(std::move(attempt));
-      attempt->prepare(lifetime_.guard([this, attempt](RegistrationResult<void> prepared) {
+      attempt->prepare(lifetime_.guard([this, attempt](Fallible<void> prepared) {
         if (!prepared) return attempt->done(std::unexpected(std::move(prepared.error())));
         create_node(attempt);
       }));
@@ -254,7 +252,7 @@ void Registration::inspect(std::shared_ptr<Attempt> attempt) {
     }
     const std::string line = id_taken_message(attempt->node, existing ? &*existing : nullptr, owner);
     if (last_session_ == 0) log_.error("{}", line);  // later attempts are repeated, and logged by the caller
-    attempt->done(std::unexpected(line));
+    attempt->done(failure(line));
   }));
 }
 

@@ -2,7 +2,6 @@
 // Source: KafkaZkClient.createTopLevelPaths, createOrGetClusterId, generateBrokerSequenceId, registerBroker,
 // CheckedEphemeral @ 3.4.0. Thread rule: the executor of the ZooKeeper session.
 #pragma once
-#include <expected>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -10,6 +9,7 @@
 #include <string_view>
 
 #include "core/base/executor.h"
+#include "core/base/failure.h"
 #include "core/base/lifetime.h"
 #include "core/base/log.h"
 #include "core/base/rng.h"
@@ -18,10 +18,6 @@
 #include "core/kafka/znode/payloads.h"
 
 namespace kz::broker {
-
-template <class T>
-// the error is a one-line message for the user, in Kafka's wording if it has one
-using RegistrationResult = std::expected<T, std::string>;
 
 // The registration error when ZooKeeper has lost Kafka's znodes while the broker was running.
 inline constexpr std::string_view kEmptyZooKeeper =
@@ -32,8 +28,8 @@ inline constexpr std::string_view kEmptyZooKeeper =
 // The registration error when ZooKeeper now contains a different cluster.
 std::string other_cluster_in_zookeeper(std::string_view theirs, std::string_view own);
 
-// Returns an error message if `own` and `other` advertise the same address, otherwise an empty string.
-std::string endpoint_conflict(const zkdata::BrokerNode& own, const zkdata::BrokerNode& other);
+// Fails if `own` and `other` advertise the same address.
+Fallible<void> check_distinct_endpoints(const zkdata::BrokerNode& own, const zkdata::BrokerNode& other);
 
 class Registration {
  public:
@@ -42,26 +38,26 @@ class Registration {
       : zk_(zk), executor_(executor), rng_(rng), log_("kafka.zk.KafkaZkClient") {}
 
   // Creates the missing persistent znodes.
-  void ensure_paths(std::move_only_function<void(RegistrationResult<void>)> done);
+  void ensure_paths(std::move_only_function<void(Fallible<void>)> done);
   // Reads /cluster/id. The result is empty if the znode does not exist.
-  void find_cluster_id(std::move_only_function<void(RegistrationResult<std::string>)> done);
+  void find_cluster_id(std::move_only_function<void(Fallible<std::string>)> done);
   // Reads /cluster/id, and creates it if this is the cluster's first broker.
-  void cluster_id(std::move_only_function<void(RegistrationResult<std::string>)> done);
+  void cluster_id(std::move_only_function<void(Fallible<std::string>)> done);
   // Generates the next id above reserved.broker.max.id, for broker.id=-1.
-  void generate_broker_id(int32_t reserved_max, std::move_only_function<void(RegistrationResult<BrokerId>)> done);
+  void generate_broker_id(int32_t reserved_max, std::move_only_function<void(Fallible<BrokerId>)> done);
   // Creates /brokers/ids/<id> and passes the broker epoch to `done`.
   // If the znode belongs to a crashed process with the same address, waits up to wait_ms for it to expire and logs a
   // countdown. Any other owner is an immediate error. The first registration of a process also fails if another broker
   // advertises the same address (KafkaServer.createBrokerInfo).
   // `prepare` (optional) runs when the id is known to be free, before the znode is created. Its error ends the attempt.
-  using Prepare = std::function<void(std::move_only_function<void(RegistrationResult<void>)> done)>;
-  void register_broker(zkdata::BrokerNode node, int64_t wait_ms,
-                       std::move_only_function<void(RegistrationResult<int64_t>)> done, Prepare prepare = {});
+  using Prepare = std::function<void(std::move_only_function<void(Fallible<void>)> done)>;
+  void register_broker(zkdata::BrokerNode node, int64_t wait_ms, std::move_only_function<void(Fallible<int64_t>)> done,
+                       Prepare prepare = {});
   // When an attempt since the last successful one first found the id registered by another process.
   std::optional<TimePoint> id_taken_since() const { return id_taken_since_; }
 
  private:
-  using Registered = std::move_only_function<void(RegistrationResult<int64_t>)>;
+  using Registered = std::move_only_function<void(Fallible<int64_t>)>;
   struct Attempt {
     zkdata::BrokerNode node;
     TimePoint deadline;

@@ -52,7 +52,7 @@ client::ZkClientConfig ZkClientPort::client_config(const Config& config, bool re
   return out;
 }
 
-void ZkClientPort::start(std::move_only_function<void(std::expected<void, std::string>)> done) {
+void ZkClientPort::start(std::move_only_function<void(Fallible<void>)> done) {
   started_ = std::move(done);
   start_timer_ = executor_.after(ms(config_.connection_timeout_ms), lifetime_.guard([this] {
     fail_start("Timed out waiting for connection while in state: CONNECTING");
@@ -209,7 +209,7 @@ void ZkClientPort::ready() {
 void ZkClientPort::fail_start(std::string reason) {
   executor_.cancel(start_timer_);
   start_timer_ = 0;
-  if (started_) std::exchange(started_, nullptr)(std::unexpected(std::move(reason)));
+  if (started_) std::exchange(started_, nullptr)(failure(std::move(reason)));
 }
 
 void ZkClientPort::close(std::move_only_function<void()> done) {

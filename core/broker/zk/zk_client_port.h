@@ -3,7 +3,6 @@
 // znodes immediately (see core/client/zk/zk_client.h).
 // Source: kafka/zookeeper/ZooKeeperClient.scala @ 3.4.0. Thread rule: owned by one executor.
 #pragma once
-#include <expected>
 #include <memory>
 #include <optional>
 #include <set>
@@ -11,6 +10,7 @@
 #include <vector>
 
 #include "core/base/executor.h"
+#include "core/base/failure.h"
 #include "core/base/guarded.h"
 #include "core/base/lifetime.h"
 #include "core/base/log.h"
@@ -46,7 +46,7 @@ class ZkClientPort final : public ZkPort {
   ~ZkClientPort() override;
 
   // Connects. Fails with Kafka's error message after connection_timeout_ms.
-  void start(std::move_only_function<void(std::expected<void, std::string>)> done);
+  void start(std::move_only_function<void(Fallible<void>)> done);
   // Closes the session of a process that is known to be dead. `done` runs when it is closed or turns out to be unknown.
   void take_over(const SavedSession& old, std::function<void()> done);
   // Closes the session. `done` runs when the server has confirmed it or the deadline has passed.
@@ -105,7 +105,7 @@ class ZkClientPort final : public ZkPort {
   std::set<std::string> hints_;  // hints logged since the last connection
   Guarded<ZkSessionEvents> events_;
   std::vector<Listener*> listeners_;
-  std::move_only_function<void(std::expected<void, std::string>)> started_;
+  std::move_only_function<void(Fallible<void>)> started_;
   std::move_only_function<void()> closed_;
   TimerId start_timer_ = 0;
   SessionId known_session_ = 0;

@@ -47,10 +47,10 @@ std::string invalid_assignment_message(const std::string& path) {
   return fmt::format("The znode {0} holds no valid replica assignment: correct it (kz zk-cli set {0} JSON)", path);
 }
 
-std::expected<ConfigMap, std::string> stored_config(const ZkResult& r) {
-  if (read_failed(r)) return std::unexpected(read_failure(r));
+Fallible<ConfigMap> stored_config(const ZkResult& r) {
+  if (read_failed(r)) return failure(read_failure(r));
   auto config = zkdata::decode_config(r.data);
-  if (!config) return std::unexpected(invalid_config_message(r.path));
+  if (!config) return failure(invalid_config_message(r.path));
   return std::move(*config);
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/executor.h"
+#include "core/base/failure.h"
 #include "core/broker/config_types.h"
 #include "core/broker/zk/zk_port.h"
 #include "core/kafka/znode/payloads.h"
@@ -31,7 +32,7 @@ std::string invalid_config_message(const std::string& path);
 // The message for a topic znode that cannot be decoded.
 std::string invalid_assignment_message(const std::string& path);
 // Decodes the result of reading a znode below /config. A missing znode yields an empty configuration.
-std::expected<ConfigMap, std::string> stored_config(const ZkResult& r);
+Fallible<ConfigMap> stored_config(const ZkResult& r);
 
 // Paths below /config ("topics/t", "users/alice/clients/app"), or the listing that failed.
 using ConfigEntities = std::expected<std::vector<std::string>, ZkResult>;

@@ -41,6 +41,7 @@ struct ConsumerConfig {
 };
 
 // A fatal consumer error, as the class name and message of the Java exception.
+// Not a Failure, because the tools print Java's class name and choose their hint by the error code.
 struct ConsumerFailure {
   std::string exception;
   std::string message;

@@ -28,7 +28,7 @@ Offset end_of_records(Bytes records, Offset from) {
   return end;
 }
 
-std::string RecordReader::read(const FetchedChunk& chunk, const std::function<bool(const ConsumedRecord&)>& each) {
+Fallible<void> RecordReader::read(const FetchedChunk& chunk, const std::function<bool(const ConsumedRecord&)>& each) {
   std::set<int64_t> aborting;
   size_t next_aborted = 0;
   kafka::BatchIterator batches(chunk.records.bytes());
@@ -39,8 +39,8 @@ std::string RecordReader::read(const FetchedChunk& chunk, const std::function<bo
     position += bytes->size();
     if (kafka::magic_at(*bytes) < 2) {
       if (check_crcs_ && !kafka::legacy_crc_ok(*bytes)) {
-        return invalid(chunk.tp, kafka::BatchView(*bytes).base_offset(),
-                       "Record is corrupt (stored crc does not match)");
+        return failure(
+            invalid(chunk.tp, kafka::BatchView(*bytes).base_offset(), "Record is corrupt (stored crc does not match)"));
       }
       bool keep_reading = true;
       const Status ok =
@@ -64,7 +64,7 @@ std::string RecordReader::read(const FetchedChunk& chunk, const std::function<bo
       if (!ok && ok.error().code == Errc::kTooLarge && on_oversized_batch) {
         keep_reading = last < chunk.from || on_oversized_batch(last, last);
       } else if (!ok) {
-        return invalid(chunk.tp, last, ok.error().what);
+        return failure(invalid(chunk.tp, last, ok.error().what));
       }
       if (!keep_reading) return {};
       continue;
@@ -73,9 +73,9 @@ std::string RecordReader::read(const FetchedChunk& chunk, const std::function<bo
     // An earlier marker still ends its aborted transaction, which matters if the caller resumes within a chunk.
     if (batch.last_offset() < chunk.from && !batch.control()) continue;
     if (check_crcs_ && !batch.crc_ok()) {
-      return invalid(chunk.tp, batch.base_offset(),
-                     "Record is corrupt (stored crc = " + std::to_string(batch.crc()) +
-                         ", computed crc = " + std::to_string(batch.compute_crc()) + ")");
+      return failure(invalid(chunk.tp, batch.base_offset(),
+                             "Record is corrupt (stored crc = " + std::to_string(batch.crc()) +
+                                 ", computed crc = " + std::to_string(batch.compute_crc()) + ")"));
     }
     if (chunk.read_committed && batch.has_producer_id()) {
       while (next_aborted < chunk.aborted.size() && chunk.aborted[next_aborted].second <= batch.last_offset()) {
@@ -89,7 +89,7 @@ std::string RecordReader::read(const FetchedChunk& chunk, const std::function<bo
       if (!on_oversized_batch(batch.base_offset(), batch.last_offset())) return {};
       continue;
     }
-    if (!body) return invalid(chunk.tp, batch.base_offset(), body.error().what);
+    if (!body) return failure(invalid(chunk.tp, batch.base_offset(), body.error().what));
     kafka::RecordIterator records(batch, body->bytes());
     kafka::RecordView record;
     if (batch.control()) {
@@ -114,7 +114,8 @@ std::string RecordReader::read(const FetchedChunk& chunk, const std::function<bo
              .leader_epoch = batch.leader_epoch()};
       if (!each(out)) return {};
     }
-    if (const Status ok = records.status(); !ok) return invalid(chunk.tp, batch.base_offset(), ok.error().what);
+    if (const Status ok = records.status(); !ok)
+      return failure(invalid(chunk.tp, batch.base_offset(), ok.error().what));
   }
   return {};
 }

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/failure.h"
 #include "core/client/cluster.h"
 #include "core/kafka/record/batch.h"
 #include "core/kafka/record/compress.h"
@@ -46,9 +47,8 @@ class RecordReader {
   // Reading ends if it returns false.
   std::function<bool(Offset first, Offset last)> on_oversized_batch;
 
-  // Calls `each` for the records in order, until it returns false. Returns "" on success, and otherwise the message of
-  // Java's KafkaException.
-  std::string read(const FetchedChunk& chunk, const std::function<bool(const ConsumedRecord&)>& each);
+  // Calls `each` for the records in order, until it returns false. Fails with the message of Java's KafkaException.
+  Fallible<void> read(const FetchedChunk& chunk, const std::function<bool(const ConsumedRecord&)>& each);
 
  private:
   bool check_crcs_;

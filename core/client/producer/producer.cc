@@ -601,16 +601,16 @@ void Producer::abort_queued() {
   }));
 }
 
-void Producer::end_transaction(bool commit, std::function<void(std::string error)> done) {
+void Producer::end_transaction(bool commit, std::function<void(Fallible<void>)> done) {
   flush([this, commit, done = std::move(done)] {
     const bool aborted = std::exchange(aborting_, false);
     transactions_->end(commit && !aborted, [this, commit, aborted, done](ErrorCode error) {
       if (aborted) producer_id_ = -1;  // the sequences have gaps, so the next transaction needs a new epoch
       if (error != ErrorCode::kNone) {
-        return done(std::string(kafka::error_exception(error)) + ": " + std::string(kafka::error_message(error)));
+        return done(failure(fmt::format("{}: {}", kafka::error_exception(error), kafka::error_message(error))));
       }
-      done(commit && aborted ? "org.apache.kafka.common.errors.TransactionAbortedException: A record was not delivered"
-                             : "");
+      if (!commit || !aborted) return done({});
+      done(failure("org.apache.kafka.common.errors.TransactionAbortedException: A record was not delivered"));
     });
   });
 }

@@ -15,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/failure.h"
 #include "core/base/lifetime.h"
 #include "core/client/cluster.h"
 #include "core/client/kafka_client.h"
@@ -89,9 +90,9 @@ class Producer {
   // Sends all batches without waiting for linger.ms, and calls `done` when no record is outstanding.
   void flush(std::function<void()> done);
   // Flushes, then commits or aborts the transaction, which contains all records sent since the previous call. If a
-  // record has failed, the transaction is aborted even if `commit` is set. `done` receives "" on success, and otherwise
-  // the text of the Java exception.
-  void end_transaction(bool commit, std::function<void(std::string error)> done);
+  // record has failed, the transaction is aborted even if `commit` is set. A failure has the text
+  // of the Java exception.
+  void end_transaction(bool commit, std::function<void(Fallible<void>)> done);
   // Records waiting or in flight.
   size_t outstanding() const { return outstanding_; }
   // The lowest ProducerRecord::token of those records. Takes time linear in their number.

@@ -39,6 +39,7 @@ struct InvalidRecord {
   std::string message;
 };
 
+// Not a Failure, because the Produce response needs the code and the invalid records.
 struct ValidationFailure {
   ErrorCode code = ErrorCode::kInvalidRecord;
   std::string message;

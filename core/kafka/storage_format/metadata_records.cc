@@ -279,28 +279,30 @@ std::string constant_name(const char* name) {
 
 }  // namespace
 
-std::string metadata_record_json(Bytes record, std::string& out) {
+Fallible<void> metadata_record_json(Bytes record, std::string& out) {
   Reader r(record);
   const uint32_t frame = r.uvarint();
-  if (!r.ok()) return "Error while reading frame version";
+  if (!r.ok()) return failure("Error while reading frame version");
   if (frame == 0) {
-    return "Could not deserialize metadata record with frame version 0. Note that upgrades from the preview release of "
-           "KRaft in 2.8 to newer versions are not supported.";
+    return failure(
+        "Could not deserialize metadata record with frame version 0. Note that upgrades from the preview release of "
+        "KRaft in 2.8 to newer versions are not supported.");
   }
   if (frame != 1) {
-    return "Could not deserialize metadata record due to unknown frame version " + std::to_string(frame) +
-           "(only frame version 1 is supported)";
+    return failure("Could not deserialize metadata record due to unknown frame version " + std::to_string(frame) +
+                   "(only frame version 1 is supported)");
   }
   const uint32_t api_key = r.uvarint();
-  if (!r.ok()) return "Error while reading type";
+  if (!r.ok()) return failure("Error while reading type");
   const uint32_t version = r.uvarint();
-  if (!r.ok()) return "Error while reading version";
+  if (!r.ok()) return failure("Error while reading version");
   const Record* known = nullptr;
   for (const Record& candidate : kRecords) {
     if (candidate.api_key == api_key) known = &candidate;
   }
   if (known == nullptr) {
-    return "org.apache.kafka.common.errors.UnsupportedVersionException: Unknown metadata id " + std::to_string(api_key);
+    return failure("org.apache.kafka.common.errors.UnsupportedVersionException: Unknown metadata id " +
+                   std::to_string(api_key));
   }
   const size_t before = out.size();
   out += "{\"type\":\"" + constant_name(known->name) + "\",\"version\":" + std::to_string(version) + ",\"data\":";
@@ -309,8 +311,8 @@ std::string metadata_record_json(Bytes record, std::string& out) {
   if (r.ok() && version <= known->version_max && r.at_end()) return {};
   out.resize(before);
   if (!r.ok() || version > known->version_max)
-    return "Failed to deserialize record with type " + std::to_string(api_key);
-  return "Found " + std::to_string(r.remaining()) + " byte(s) of garbage after " + std::to_string(api_key);
+    return failure("Failed to deserialize record with type " + std::to_string(api_key));
+  return failure("Found " + std::to_string(r.remaining()) + " byte(s) of garbage after " + std::to_string(api_key));
 }
 
 }  // namespace kz::kafka

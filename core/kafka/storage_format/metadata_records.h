@@ -4,12 +4,13 @@
 #pragma once
 #include <string>
 
+#include "core/base/failure.h"
 #include "core/bytes/slab.h"
 
 namespace kz::kafka {
 
-// Appends {"type":"TOPIC_RECORD","version":0,"data":{...}} to `out` and returns an empty string. On failure, returns
-// the message of Java's exception and leaves `out` unchanged.
-std::string metadata_record_json(Bytes record, std::string& out);
+// Appends {"type":"TOPIC_RECORD","version":0,"data":{...}} to `out`.
+// A failure has the message of Java's exception and leaves `out` unchanged.
+Fallible<void> metadata_record_json(Bytes record, std::string& out);
 
 }  // namespace kz::kafka

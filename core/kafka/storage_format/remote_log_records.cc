@@ -57,9 +57,9 @@ std::string remote_text(const RemotePartitionDeleteRecord& r) {
 }
 
 template <class Record>
-std::expected<std::string, std::string> remote_text_of(Reader& reader) {
+Fallible<std::string> remote_text_of(Reader& reader) {
   const auto record = decode_body<Record>(reader, 0);
-  if (!record) return std::unexpected("the record is truncated");
+  if (!record) return failure("the record is truncated");
   return remote_text(*record);
 }
 
@@ -69,19 +69,19 @@ KZ_MESSAGE(RemoteSegmentRecord)
 KZ_MESSAGE(RemoteSegmentUpdateRecord)
 KZ_MESSAGE(RemotePartitionDeleteRecord)
 
-std::expected<std::string, std::string> remote_log_text(Bytes record) {
+Fallible<std::string> remote_log_text(Bytes record) {
   Reader reader(record);
   const uint32_t frame = reader.uvarint(), api_key = reader.uvarint(), version = reader.uvarint();
   if (!record.empty() && frame != 1) {
-    return std::unexpected("Could not deserialize metadata record due to unknown frame version " +
-                           std::to_string(frame) + "(only frame version 1 is supported)");
+    return failure("Could not deserialize metadata record due to unknown frame version " + std::to_string(frame) +
+                   "(only frame version 1 is supported)");
   }
-  if (!reader.ok()) return std::unexpected("the record is truncated");
-  if (version != 0) return std::unexpected("the record has version " + std::to_string(version) + ", not 0");
+  if (!reader.ok()) return failure("the record is truncated");
+  if (version != 0) return failure("the record has version " + std::to_string(version) + ", not 0");
   if (api_key == RemoteSegmentRecord::kApiKey) return remote_text_of<RemoteSegmentRecord>(reader);
   if (api_key == RemoteSegmentUpdateRecord::kApiKey) return remote_text_of<RemoteSegmentUpdateRecord>(reader);
   if (api_key == RemotePartitionDeleteRecord::kApiKey) return remote_text_of<RemotePartitionDeleteRecord>(reader);
-  return std::unexpected("RemoteLogMetadataTransform for apikey: " + std::to_string(api_key) + " does not exist.");
+  return failure("RemoteLogMetadataTransform for apikey: " + std::to_string(api_key) + " does not exist.");
 }
 
 }  // namespace kz::kafka

@@ -4,9 +4,9 @@
 // 4.4.0.
 //   record := frameVersion uvarint (1), apiKey uvarint, version uvarint, body
 #pragma once
-#include <expected>
 #include <string>
 
+#include "core/base/failure.h"
 #include "core/kafka/codec.h"
 
 namespace kz::kafka {
@@ -111,6 +111,6 @@ struct RemotePartitionDeleteRecord {
 };
 
 // Formats a record as Java does, "RemoteLogSegmentMetadata{remoteLogSegmentId=...}", or returns an error message.
-std::expected<std::string, std::string> remote_log_text(Bytes record);
+Fallible<std::string> remote_log_text(Bytes record);
 
 }  // namespace kz::kafka

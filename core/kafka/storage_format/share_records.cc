@@ -37,9 +37,9 @@ std::string share_json(const ShareUpdateValue& v) {
 }
 
 template <class Value>
-std::expected<std::string, std::string> share_value_of(Reader& reader) {
+Fallible<std::string> share_value_of(Reader& reader) {
   const auto value = decode_body<Value>(reader, 0);
-  if (!value) return std::unexpected(kTooShort);
+  if (!value) return failure(kTooShort);
   return "{\"version\":\"0\",\"data\":" + share_json(*value) + "}";
 }
 
@@ -55,19 +55,19 @@ std::optional<int16_t> share_key_type(Bytes key) {
   return reader.ok() ? std::optional(type) : std::nullopt;
 }
 
-std::expected<std::string, std::string> share_key_json(Bytes key) {
+Fallible<std::string> share_key_json(Bytes key) {
   Reader reader(key);
   const int16_t type = reader.i16();
   const auto decoded = decode_body<ShareStateKey>(reader, 0);
-  if (!decoded) return std::unexpected(kTooShort);
+  if (!decoded) return failure(kTooShort);
   return "{\"type\":\"" + std::to_string(type) + "\",\"data\":" + to_json(*decoded, 0) + "}";
 }
 
-std::expected<std::string, std::string> share_value_json(int16_t type, Bytes value) {
+Fallible<std::string> share_value_json(int16_t type, Bytes value) {
   Reader reader(value);
   const int16_t version = reader.i16();
-  if (!reader.ok()) return std::unexpected(kTooShort);
-  if (version != 0) return std::unexpected("the value has version " + std::to_string(version) + ", not 0");
+  if (!reader.ok()) return failure(kTooShort);
+  if (version != 0) return failure("the value has version " + std::to_string(version) + ", not 0");
   return type == ShareStateKey::kSnapshot ? share_value_of<ShareSnapshotValue>(reader)
                                           : share_value_of<ShareUpdateValue>(reader);
 }

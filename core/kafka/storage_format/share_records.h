@@ -2,9 +2,9 @@
 // type and a value with an int16 version. kz does not implement share groups; dump-log uses these.
 // Source: Share{Snapshot,Update}{Key,Value}.json, ShareCoordinatorRecordSerde.java @ 4.4.0; KIP-932.
 #pragma once
-#include <expected>
 #include <string>
 
+#include "core/base/failure.h"
 #include "core/kafka/codec.h"
 
 namespace kz::kafka {
@@ -91,7 +91,7 @@ struct ShareUpdateValue {
 // Returns the record type, or nullopt if the key is too short.
 std::optional<int16_t> share_key_type(Bytes key);
 // These return {"type":"0","data":{...}} and {"version":"0","data":{...}} for the types above, or an error message.
-std::expected<std::string, std::string> share_key_json(Bytes key);
-std::expected<std::string, std::string> share_value_json(int16_t type, Bytes value);
+Fallible<std::string> share_key_json(Bytes key);
+Fallible<std::string> share_value_json(int16_t type, Bytes value);
 
 }  // namespace kz::kafka

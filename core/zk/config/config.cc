@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "core/base/failure.h"
 #include "core/text/copy_mistakes.h"
 #include "core/text/join.h"
 #include "core/text/number.h"
@@ -90,15 +91,15 @@ void store(ZooConfig& config, const KeyRow& row, const T& value) {
       row.target);
 }
 
-// Parses and stores the value. Returns an error message, or an empty string on success.
-std::string apply(ZooConfig& config, const KeyRow& row, const Assignment& a) {
+// Parses and stores the value.
+Fallible<void> apply(ZooConfig& config, const KeyRow& row, const Assignment& a) {
   const std::string_view value = a.value;
   switch (row.kind) {
     case ValueKind::kBool:
     case ValueKind::kLowerCaseBool: {
       const std::string text = row.kind == ValueKind::kBool ? lower(value) : a.value;
       if (text != "true" && lower(text) != "false") {
-        if (needs_valid_value(row)) return invalid_value(a, "not a boolean", row);
+        if (needs_valid_value(row)) return failure(invalid_value(a, "not a boolean", row));
         // Like Java's Boolean.parseBoolean. The default may be true: db.autocreate=no must not create a database.
         config.notices.push_back(invalid_value(a, "not a boolean", row) + "; using false");
       }
@@ -108,7 +109,7 @@ std::string apply(ZooConfig& config, const KeyRow& row, const Assignment& a) {
     case ValueKind::kYesNo: {
       const std::string text = lower(value);
       if (text != "yes" && text != "no" && text != "true" && text != "false")
-        return invalid_value(a, "not yes or no", row);
+        return failure(invalid_value(a, "not yes or no", row));
       // Apache recognizes only lowercase yes and no: it still syncs with forceSync=false and checks ACLs with
       // skipACL=true. Keep the default too, so that a migration does not silently turn off these protections.
       static const ZooConfig kDefaults;
@@ -123,20 +124,20 @@ std::string apply(ZooConfig& config, const KeyRow& row, const Assignment& a) {
     }
     case ValueKind::kNumber: {
       const auto number = parse_decimal_or_hex<int64_t>(value);  // as in -Djute.maxbuffer=0x400000
-      if (!number) return invalid_value(a, "not a number", row);
+      if (!number) return failure(invalid_value(a, "not a number", row));
       // Apache accepts any int for a size, such as jute.maxbuffer.
       if (row.max > UINT16_MAX && *number > row.max && *number <= INT32_MAX) {
         config.notices.push_back(fmt::format("{}; using {}", invalid_value(a, "out of range", row), row.max));
         store(config, row, row.max);
         return {};
       }
-      if (*number < row.min || *number > row.max) return invalid_value(a, "out of range", row);
+      if (*number < row.min || *number > row.max) return failure(invalid_value(a, "out of range", row));
       store(config, row, *number);
       return {};
     }
     case ValueKind::kReal: {
       const auto number = parse_double(value);
-      if (!number) return invalid_value(a, "not a number", row);
+      if (!number) return failure(invalid_value(a, "not a number", row));
       store(config, row, *number);
       return {};
     }
@@ -144,7 +145,7 @@ std::string apply(ZooConfig& config, const KeyRow& row, const Assignment& a) {
       const std::string text = lower(value);
       const std::string choices = "|" + std::string(row.choices) + "|";
       if (text.find('|') != std::string::npos || choices.find("|" + text + "|") == std::string::npos) {
-        return invalid_value(a, "not one of the choices", row);
+        return failure(invalid_value(a, "not one of the choices", row));
       }
       store(config, row, text);
       return {};
@@ -248,20 +249,20 @@ bool quorum_key(std::string_view key) {
   return key.starts_with("server.") || key.starts_with("group.") || key.starts_with("weight.");
 }
 
-// Stores one assignment. Returns an error message, or an empty string on success.
-std::string store_assignment(ZooConfig& config, const Assignment& a) {
+// Stores one assignment.
+Fallible<void> store_assignment(ZooConfig& config, const Assignment& a) {
   const std::string key = canonical(a.key);
   const auto member = add_quorum_property(config.quorum, key, a.value);
-  if (!member) return fmt::format("{}: {}={}: {}", a.where, a.key, a.value, member.error());
+  if (!member) return failure(fmt::format("{}: {}={}", a.where, a.key, a.value), member.error());
   const KeyRow* row = row_of(key);
   const bool validated = !*member && row && row->use != KeyUse::kJava;
-  const std::string problem = validated ? apply(config, *row, a) : std::string();
-  if (problem.empty()) {
+  const auto applied = validated ? apply(config, *row, a) : Fallible<void>();
+  if (applied) {
     config.values[key] = a.value;
   } else if (needs_valid_value(*row)) {
-    return problem;
+    return applied;
   } else {
-    config.notices.push_back(problem + "; ignored");
+    config.notices.push_back(applied.error().text() + "; ignored");
   }
   return {};
 }
@@ -282,28 +283,29 @@ void store_checking_comment(ZooConfig& config, Assignment a, std::vector<std::st
       config.notices.push_back(fmt::format("{}: {}: {}", a.where, a.key, kTrailingCommentMessage));
     }
   }
-  if (std::string problem = store_assignment(config, a); !problem.empty()) problems.push_back(std::move(problem));
+  if (const auto done = store_assignment(config, a); !done) problems.push_back(done.error().text());
 }
 
-std::string check(ZooConfig& c) {
-  if (c.data_dir.empty()) return "dataDir is not set; add a line such as dataDir=/var/lib/zookeeper";
+Fallible<void> check(ZooConfig& c) {
+  if (c.data_dir.empty()) return failure("dataDir is not set", "add a line such as dataDir=/var/lib/zookeeper");
   for (const std::string& dir : {c.data_dir, c.data_log_dir}) {
     // With a relative path, a server started from another directory would find no data.
     if (dir.empty() || dir.starts_with('/') || dir.starts_with("./")) continue;
     c.notices.push_back(dir + " is relative. Prepend ./ to indicate that you're sure!");
   }
   if (c.data_log_dir.empty()) c.data_log_dir = c.data_dir;
-  if (!c.client_port && !c.client_port_address.empty()) return "clientPortAddress is set but clientPort is not set";
+  if (!c.client_port && !c.client_port_address.empty())
+    return failure("clientPortAddress is set but clientPort is not set");
   if (!c.secure_client_port && !c.secure_client_port_address.empty()) {
-    return "secureClientPortAddress is set but secureClientPort is not set";
+    return failure("secureClientPortAddress is set but secureClientPort is not set");
   }
   // Multiply in 64 bits, because tickTime may be large.
   const auto ticks = [&](int64_t n) { return static_cast<int32_t>(std::min<int64_t>(n * c.tick_time_ms, INT32_MAX)); };
   if (c.min_session_timeout_ms == -1) c.min_session_timeout_ms = ticks(2);
   if (c.max_session_timeout_ms == -1) c.max_session_timeout_ms = ticks(20);
   if (c.min_session_timeout_ms > c.max_session_timeout_ms) {
-    return fmt::format("minSessionTimeout ({}) must not be larger than maxSessionTimeout ({})",
-                       c.min_session_timeout_ms, c.max_session_timeout_ms);
+    return failure(fmt::format("minSessionTimeout ({}) must not be larger than maxSessionTimeout ({})",
+                               c.min_session_timeout_ms, c.max_session_timeout_ms));
   }
   if (c.max_write_queue_poll_ms == -1) c.max_write_queue_poll_ms = c.flush_delay_ms / 3;
   if (c.autopurge_snap_retain_count < 3) {
@@ -330,32 +332,33 @@ std::string check(ZooConfig& c) {
   return {};
 }
 
-std::string check_server_lines(const ZooConfig& c) {
-  if (std::string problem = c.quorum.conflict(); !problem.empty())
-    return problem + "; servers on one host need different ports, such as 2888:3888 and 2889:3889";
+Fallible<void> check_server_lines(const ZooConfig& c) {
+  if (const auto valid = c.quorum.check_conflicts(); !valid)
+    return failure(valid.error().text(), "servers on one host need different ports, such as 2888:3888 and 2889:3889");
   for (const auto& [id, server] : c.quorum.servers) {
     if (server.addresses.size() > 1 && !c.multi_address_enabled) {
-      return fmt::format("Multiple address feature is disabled, but multiple addresses were specified for sid {}", id);
+      return failure(
+          fmt::format("Multiple address feature is disabled, but multiple addresses were specified for sid {}", id));
     }
   }
   return check_quorum_config(c.quorum);
 }
 
-std::string check_ensemble(ZooConfig& c) {
+Fallible<void> check_ensemble(ZooConfig& c) {
   const size_t voters = c.quorum.voters().size();
   const size_t observers = c.quorum.observers().size();
   if (voters == 0) {
-    if (observers > 0) return "Observers w/o participants is an invalid configuration";
-    if (!c.standalone_enabled) return "standaloneEnabled = false then number of participants should be >0";
+    if (observers > 0) return failure("Observers w/o participants is an invalid configuration");
+    if (!c.standalone_enabled) return failure("standaloneEnabled = false then number of participants should be >0");
     return {};
   }
   if (voters == 1 && c.standalone_enabled) {
-    if (observers > 0) return "Observers w/o quorum is an invalid configuration";
+    if (observers > 0) return failure("Observers w/o quorum is an invalid configuration");
     c.notices.push_back("Invalid configuration, only one server specified (ignoring)");
     return {};
   }
-  if (c.init_limit == 0) return "initLimit is not set; add initLimit=10";
-  if (c.sync_limit == 0) return "syncLimit is not set; add syncLimit=5";
+  if (c.init_limit == 0) return failure("initLimit is not set", "add initLimit=10");
+  if (c.sync_limit == 0) return failure("syncLimit is not set", "add syncLimit=5");
   return {};
 }
 
@@ -386,17 +389,17 @@ std::vector<std::string> config_mistakes(const std::string& file, std::string_vi
   return out;
 }
 
-std::string shared_client_port(const ZooConfig& config, ServerId id) {
+Fallible<void> check_client_port(const ZooConfig& config, ServerId id) {
   const QuorumServer& self = config.quorum.servers.at(id);
   const HostPort client = self.client.value_or(HostPort{config.client_port_address, config.client_port.value_or(0)});
   const auto wildcard = [](const std::string& host) { return host.empty() || host == "0.0.0.0" || host == "::"; };
   for (const auto& [quorum, election] : self.addresses) {
     if (!wildcard(client.host) && !wildcard(quorum.host) && client.host != quorum.host) continue;
     if (client.port != quorum.port && client.port != election.port) continue;
-    return fmt::format(
+    return failure(fmt::format(
         "port {} is both the client port and the {} port of server.{}; the server.N lines need two other ports on all "
         "servers, such as {}:2888:3888",
-        client.port, client.port == quorum.port ? "quorum" : "election", id, quorum.host);
+        client.port, client.port == quorum.port ? "quorum" : "election", id, quorum.host));
   }
   return {};
 }
@@ -427,9 +430,8 @@ std::expected<ZooConfig, ConfigError> parse_zoo_config(const ConfigSource& sourc
       return std::unexpected(
           ConfigError{fmt::format("{}: parameter: {} must be in a separate dynamic config file", a.where, a.key)});
     }
-    auto members = file_assignments(source.dynamic_file, source.dynamic_text);
-    if (!members) return std::unexpected(members.error());
-    for (Assignment& a : *members) {
+    KZ_TRY(auto members, file_assignments(source.dynamic_file, source.dynamic_text));
+    for (Assignment& a : members) {
       if (a.key == "version") {
         return std::unexpected(ConfigError{a.where + ": dynamic file shouldn't have version inside"});
       }
@@ -452,11 +454,11 @@ std::expected<ZooConfig, ConfigError> parse_zoo_config(const ConfigSource& sourc
     return std::unexpected(ConfigError{
         .message = fmt::format("{}: {}", source.file, problem), .unsupported = unsupported, .whole_file = true});
   };
-  if (const std::string problem = check(config); !problem.empty()) return error(problem, false);
-  if (const std::string problem = check_auth_providers(config); !problem.empty()) return error(problem, true);
-  for (const std::string& problem :
-       {resolve_auth(config), check_server_lines(config), unread ? std::string() : check_ensemble(config)}) {
-    if (!problem.empty()) return error(problem, false);
+  if (const auto valid = check(config); !valid) return error(valid.error().text(), false);
+  if (const auto valid = check_auth_providers(config); !valid) return error(valid.error().text(), true);
+  for (const Fallible<void>& valid :
+       {resolve_auth(config), check_server_lines(config), unread ? Fallible<void>() : check_ensemble(config)}) {
+    if (!valid) return error(valid.error().text(), false);
   }
   const bool quorum = config.wants_quorum();
   for (const Assignment& a : all) {

@@ -209,6 +209,7 @@ struct ZooConfig {
 };
 
 // `message` has one line per problem, such as "zoo.cfg:7: tickTime=abc: not a number (allowed: 1 to 2147483647)".
+// Not a Failure, because callers branch on `unsupported` and `whole_file`.
 struct ConfigError {
   std::string message;
   bool unsupported = false;  // the configuration is valid for Apache but needs a feature that kz lacks

@@ -28,7 +28,7 @@ class JaasTokenizer {
  public:
   JaasTokenizer(std::string_view text, JaasSyntax syntax) : rest_(text), file_(syntax == JaasSyntax::kFile) {}
 
-  std::expected<std::vector<JaasToken>, std::string> tokens() {
+  Fallible<std::vector<JaasToken>> tokens() {
     std::vector<JaasToken> out;
     for (bool after_space = true; !rest_.empty();) {
       const char c = rest_.front();
@@ -73,7 +73,7 @@ class JaasTokenizer {
     rest_.remove_prefix(skipped.size());
   }
 
-  std::expected<std::string, std::string> quoted() {
+  Fallible<std::string> quoted() {
     const char quote = rest_.front();
     std::string out;
     for (skip(1); !rest_.empty() && rest_.front() != '\n' && rest_.front() != '\r';) {
@@ -103,8 +103,8 @@ class JaasTokenizer {
     skip(digits.size());
   }
 
-  std::unexpected<std::string> error(std::string_view what) const {
-    return std::unexpected(fmt::format("line {}: {}", line_, what));
+  std::unexpected<Failure> error(std::string_view what) const {
+    return failure(fmt::format("line {}: {}", line_, what));
   }
 
   std::string_view rest_;
@@ -120,14 +120,14 @@ class JaasParser {
 
   bool at_end() const { return at_ == tokens_.size(); }
 
-  std::expected<JaasFile, std::string> file() {
+  Fallible<JaasFile> file() {
     JaasFile out;
     std::set<std::string> seen;
     while (!at_end()) {
       const int line = tokens_[at_].line;
       KZ_TRY(const std::string section, take("a section name"));
       if (!seen.insert(section).second) {
-        return std::unexpected(fmt::format("line {}: a second section named '{}'; merge the two", line, section));
+        return failure(fmt::format("line {}: a second section named '{}'; merge the two", line, section));
       }
       if (!punctuation('{')) return syntax_error("'{' after the section name");
       while (!punctuation('}')) {
@@ -139,7 +139,7 @@ class JaasParser {
     return out;
   }
 
-  std::expected<JaasEntry, std::string> login_module() {
+  Fallible<JaasEntry> login_module() {
     constexpr const char* kFlags = "required, requisite, sufficient or optional";
     JaasEntry entry;
     KZ_TRY(entry.module, take("a login module class"));
@@ -159,22 +159,22 @@ class JaasParser {
   }
 
  private:
-  std::expected<std::string, std::string> take(std::string_view wanted) {
+  Fallible<std::string> take(std::string_view wanted) {
     if (at_end() || tokens_[at_].punctuation) return syntax_error(wanted);
     return tokens_[at_++].text;
   }
 
-  std::expected<std::string, std::string> value_of(const std::string& key) {
+  Fallible<std::string> value_of(const std::string& key) {
     KZ_TRY(std::string text, take("an option value"));
     if (!properties_ || text.empty()) return text;
     auto expanded = expand_properties(text, *properties_, kValueBytesMax - value_bytes_);
     if (expanded && (value_bytes_ += expanded->size()) > kValueBytesMax) {
-      return std::unexpected(fmt::format("line {}: the values have more than {} bytes once ${{NAME}} is replaced",
-                                         tokens_[at_ - 1].line, kValueBytesMax));
+      return failure(fmt::format("line {}: the values have more than {} bytes once ${{NAME}} is replaced",
+                                 tokens_[at_ - 1].line, kValueBytesMax));
     }
     if (expanded && !expanded->empty()) return expanded;
     // The name is not shown: it may be a part of a password that happens to contain "${".
-    return std::unexpected(
+    return failure(
         fmt::format("line {}: the value of {} refers to a system property, ${{NAME}}, that is {}; "
                     "set it with -DNAME=VALUE",
                     tokens_[at_ - 1].line, key, expanded ? "empty" : "not set"));
@@ -186,15 +186,14 @@ class JaasParser {
     return true;
   }
 
-  std::unexpected<std::string> syntax_error(std::string_view wanted) const {
+  std::unexpected<Failure> syntax_error(std::string_view wanted) const {
     if (at_end()) {
-      return std::unexpected(
-          fmt::format("expected {} but reached the end of the {}", wanted, properties_ ? "file" : "value"));
+      return failure(fmt::format("expected {} but reached the end of the {}", wanted, properties_ ? "file" : "value"));
     }
     // Any token after an '=' may be part of a password, so it is not quoted in the message.
     const auto here = tokens_.begin() + static_cast<std::ptrdiff_t>(at_);
     const bool secret = std::any_of(tokens_.begin(), here, [](const JaasToken& t) { return t.text == "="; });
-    return std::unexpected(
+    return failure(
         fmt::format("line {}: expected {}{}", here->line, wanted, secret ? "" : " but found '" + here->text + "'"));
   }
 
@@ -208,14 +207,13 @@ class JaasParser {
 };
 
 // The modules of a ZooKeeper section; null when there is no such section.
-std::expected<const std::vector<JaasEntry>*, std::string> password_modules(const JaasFile& file,
-                                                                           const std::string& section) {
+Fallible<const std::vector<JaasEntry>*> password_modules(const JaasFile& file, const std::string& section) {
   const auto it = file.find(section);
   if (it == file.end()) return nullptr;
   const auto other = std::ranges::find_if_not(it->second, &JaasEntry::is_password_module);
   if (other == it->second.end()) return &it->second;
-  return std::unexpected(fmt::format("section {}: {} is not supported ({} and {} are)", section, other->module,
-                                     kDigestLoginModule, sasl::kKerberosLoginModule));
+  return failure(fmt::format("section {}: {} is not supported ({} and {} are)", section, other->module,
+                             kDigestLoginModule, sasl::kKerberosLoginModule));
 }
 
 }  // namespace
@@ -235,19 +233,19 @@ std::string jaas_file_advice(std::string_view text) {
   return {};
 }
 
-std::expected<JaasFile, std::string> parse_jaas(std::string_view text, const SystemProperties& properties) {
+Fallible<JaasFile> parse_jaas(std::string_view text, const SystemProperties& properties) {
   KZ_TRY(auto tokens, JaasTokenizer(text, JaasSyntax::kFile).tokens());
   auto file = JaasParser(std::move(tokens), &properties).file();
   const std::string advice = file ? "" : jaas_file_advice(text);
-  if (!advice.empty()) return std::unexpected(file.error() + "; " + advice);
+  if (!advice.empty()) return failure(file.error().text(), advice);
   return file;
 }
 
-std::expected<JaasEntry, std::string> parse_jaas_config(std::string_view text) {
+Fallible<JaasEntry> parse_jaas_config(std::string_view text) {
   KZ_TRY(auto tokens, JaasTokenizer(text, JaasSyntax::kKafkaProperty).tokens());
   JaasParser parser(std::move(tokens), nullptr);
   auto entry = parser.login_module();
-  if (entry && !parser.at_end()) return std::unexpected("text follows the semicolon that ends the login module");
+  if (entry && !parser.at_end()) return failure("text follows the semicolon that ends the login module");
   return entry;
 }
 
@@ -256,17 +254,15 @@ const JaasEntry* find_kerberos_module(const std::vector<JaasEntry>& entries) {
   return found == entries.end() ? nullptr : &*found;
 }
 
-std::expected<std::optional<sasl::KerberosLogin>, std::string> jaas_kerberos(const JaasFile& file,
-                                                                             const std::string& section) {
+Fallible<std::optional<sasl::KerberosLogin>> jaas_kerberos(const JaasFile& file, const std::string& section) {
   const auto entries = file.find(section);
   const JaasEntry* const module = entries == file.end() ? nullptr : find_kerberos_module(entries->second);
   if (module == nullptr) return std::nullopt;
-  auto login = sasl::kerberos_login(module->options);
-  if (!login) return std::unexpected(fmt::format("section {}: {}", section, login.error()));
-  return std::move(*login);
+  KZ_TRY(auto login, with_context(sasl::kerberos_login(module->options), fmt::format("section {}", section)));
+  return login;
 }
 
-std::expected<std::optional<SaslUsers>, std::string> jaas_users(const JaasFile& file, const std::string& section) {
+Fallible<std::optional<SaslUsers>> jaas_users(const JaasFile& file, const std::string& section) {
   KZ_TRY(const auto* const entries, password_modules(file, section));
   if (!entries) return std::nullopt;
   SaslUsers users;
@@ -278,7 +274,7 @@ std::expected<std::optional<SaslUsers>, std::string> jaas_users(const JaasFile& 
   return users;
 }
 
-std::expected<std::optional<SaslLogin>, std::string> jaas_login(const JaasFile& file, const std::string& section) {
+Fallible<std::optional<SaslLogin>> jaas_login(const JaasFile& file, const std::string& section) {
   KZ_TRY(const auto* const entries, password_modules(file, section));
   if (!entries) return std::nullopt;
   for (const JaasEntry& entry : *entries) {
@@ -287,7 +283,7 @@ std::expected<std::optional<SaslLogin>, std::string> jaas_login(const JaasFile& 
     if (user != entry.options.end() && password != entry.options.end())
       return SaslLogin{user->second, password->second};
   }
-  return std::unexpected(fmt::format("section {}: username=\"...\" and password=\"...\" are missing", section));
+  return failure(fmt::format("section {}: username=\"...\" and password=\"...\" are missing", section));
 }
 
 }  // namespace kz::zk

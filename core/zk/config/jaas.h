@@ -6,13 +6,13 @@
 // Java accepts has the same meaning here or is rejected. Unlike Java, a # after white space starts a comment.
 // Source: sun.security.provider.ConfigFile (OpenJDK 17); JaasConfig.java @ 3.4.0. Pure functions.
 #pragma once
-#include <expected>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/base/failure.h"
 #include "core/sasl/gssapi.h"
 #include "core/sasl/kerberos_login.h"
 #include "core/zk/config/jvm_flags.h"
@@ -42,29 +42,28 @@ struct JaasEntry {
 using JaasFile = std::map<std::string, std::vector<JaasEntry>>;  // by section; empty sections are left out
 
 // ${name} in a value is replaced with that system property. The error is one line ("line 3: ...") without any secret.
-std::expected<JaasFile, std::string> parse_jaas(std::string_view text, const SystemProperties& properties = {});
+Fallible<JaasFile> parse_jaas(std::string_view text, const SystemProperties& properties = {});
 
 // The value of sasl.jaas.config: exactly one module. As in Kafka, ${name} is not expanded and single quotes are
 // allowed.
-std::expected<JaasEntry, std::string> parse_jaas_config(std::string_view text);
+Fallible<JaasEntry> parse_jaas_config(std::string_view text);
 
 // The first Krb5LoginModule among `entries`, or null.
 const JaasEntry* find_kerberos_module(const std::vector<JaasEntry>& entries);
 
 // The Kerberos login of a ZooKeeper section; null when there is none. A section that has one uses GSSAPI, whatever its
 // other modules are. Any other section uses DIGEST-MD5, with the functions below.
-std::expected<std::optional<sasl::KerberosLogin>, std::string> jaas_kerberos(const JaasFile& file,
-                                                                             const std::string& section);
+Fallible<std::optional<sasl::KerberosLogin>> jaas_kerberos(const JaasFile& file, const std::string& section);
 
 // The user_NAME="password" options of a ZooKeeper section; null when there is no such section. A module that is not a
 // password module is an error.
-std::expected<std::optional<SaslUsers>, std::string> jaas_users(const JaasFile& file, const std::string& section);
+Fallible<std::optional<SaslUsers>> jaas_users(const JaasFile& file, const std::string& section);
 
 struct SaslLogin {
   std::string user, password;
   sasl::GssapiInitiator kerberos{};  // if set, the login uses GSSAPI instead of the password
 };
 // The username and password options of a ZooKeeper section; null when there is no such section.
-std::expected<std::optional<SaslLogin>, std::string> jaas_login(const JaasFile& file, const std::string& section);
+Fallible<std::optional<SaslLogin>> jaas_login(const JaasFile& file, const std::string& section);
 
 }  // namespace kz::zk

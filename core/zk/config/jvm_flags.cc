@@ -71,8 +71,7 @@ std::string to_jvm_flags(const SystemProperties& properties) {
   return out;
 }
 
-std::expected<std::string, std::string> expand_properties(std::string_view text, const SystemProperties& properties,
-                                                          size_t size_max) {
+Fallible<std::string> expand_properties(std::string_view text, const SystemProperties& properties, size_t size_max) {
   std::string out;
   while (out.size() <= size_max) {
     const size_t begin = text.find("${");
@@ -85,7 +84,7 @@ std::expected<std::string, std::string> expand_properties(std::string_view text,
     text.remove_prefix(end + 1);
     if (verbatim) continue;
     const auto property = properties.find(name);
-    if (name != "/" && property == properties.end()) return std::unexpected(name);
+    if (name != "/" && property == properties.end()) return failure(name);
     out += name == "/" ? name : property->second;
   }
   return out += text;

@@ -3,11 +3,12 @@
 // Pure functions.
 #pragma once
 #include <cstdint>
-#include <expected>
 #include <map>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "core/base/failure.h"
 
 namespace kz::zk {
 
@@ -29,7 +30,7 @@ std::string to_jvm_flags(const SystemProperties& properties);
 
 // Replaces each ${name} with that property and ${/} with a slash. The error is the name of a property that is not set.
 // Expansion stops as soon as the result is longer than `size_max` bytes, and the caller must then discard it.
-std::expected<std::string, std::string> expand_properties(std::string_view text, const SystemProperties& properties,
-                                                          size_t size_max = SIZE_MAX);
+Fallible<std::string> expand_properties(std::string_view text, const SystemProperties& properties,
+                                        size_t size_max = SIZE_MAX);
 
 }  // namespace kz::zk

@@ -67,36 +67,35 @@ std::string QuorumServer::text() const {
   return out;
 }
 
-std::expected<QuorumServer, std::string> parse_server_line(ServerId id, std::string_view value) {
+Fallible<QuorumServer> parse_server_line(ServerId id, std::string_view value) {
   QuorumServer server;
   server.id = id;
   const auto halves = split(value, ';');
-  if (halves.size() > 2) return std::unexpected(kForm);
+  if (halves.size() > 2) return failure(kForm);
   if (halves.size() == 2 && !halves[1].empty()) {
     const auto parts = split_host(halves[1]);
     const auto port = parts.empty() ? std::nullopt : parse_port(parts.back());
     if (!port || parts.size() > 2) {
-      return std::unexpected(fmt::format("client address '{}' is not port or host:port, 1 to 65535", halves[1]));
+      return failure(fmt::format("client address '{}' is not port or host:port, 1 to 65535", halves[1]));
     }
     server.client = HostPort{parts.size() == 2 ? normalize_host(parts[0]) : "0.0.0.0", *port};
   }
   std::optional<bool> role;
   for (const std::string_view address : split(halves[0], '|')) {
     const auto parts = split_host(address);
-    if (parts.size() < 3 || parts.size() > 4 || parts[0].empty()) return std::unexpected(kForm);
+    if (parts.size() < 3 || parts.size() > 4 || parts[0].empty()) return failure(kForm);
     const auto quorum = parse_port(parts[1]);
     const auto election = parse_port(parts[2]);
     if (!quorum || !election) {
-      return std::unexpected(fmt::format("'{}' is not a port (allowed: 1 to 65535)", quorum ? parts[2] : parts[1]));
+      return failure(fmt::format("'{}' is not a port (allowed: 1 to 65535)", quorum ? parts[2] : parts[1]));
     }
-    if (*quorum == *election) return std::unexpected("quorum and election port must be different");
+    if (*quorum == *election) return failure("quorum and election port must be different");
     if (parts.size() == 4) {
       const std::string type = lower(parts[3]);
       if (type != "participant" && type != "observer") {
-        return std::unexpected(fmt::format("'{}' is not a role (allowed: participant or observer)", parts[3]));
+        return failure(fmt::format("'{}' is not a role (allowed: participant or observer)", parts[3]));
       }
-      if (role && *role != (type == "observer"))
-        return std::unexpected("the addresses of one server have different roles");
+      if (role && *role != (type == "observer")) return failure("the addresses of one server have different roles");
       role = type == "observer";
     }
     const std::string host = normalize_host(parts[0]);
@@ -176,7 +175,7 @@ std::string QuorumConfig::text() const {
   return out + fmt::format("version={:x}", static_cast<uint64_t>(version));
 }
 
-std::string QuorumConfig::conflict() const {
+Fallible<void> QuorumConfig::check_conflicts() const {
   std::map<HostPort, ServerId> seen;
   for (const auto& [id, server] : servers) {
     std::vector<HostPort> mine;
@@ -189,76 +188,74 @@ std::string QuorumConfig::conflict() const {
       if (shared_address(address.host) && server.client && address == *server.client) continue;
       const auto [it, added] = seen.emplace(address, id);
       if (!added && it->second != id) {
-        return fmt::format("server.{} and server.{} share the address {}", it->second, id, address.text());
+        return failure(fmt::format("server.{} and server.{} share the address {}", it->second, id, address.text()));
       }
     }
   }
   return {};
 }
 
-std::expected<bool, std::string> add_quorum_property(QuorumConfig& config, std::string_view key,
-                                                     std::string_view value) {
+Fallible<bool> add_quorum_property(QuorumConfig& config, std::string_view key, std::string_view value) {
   const size_t dot = key.find('.');
   const std::string_view family = key.substr(0, dot);
   if (key == "version") {
     const auto version = parse_integer<uint64_t>(value, 16);
-    if (!version) return std::unexpected("not a hexadecimal number");
+    if (!version) return failure("not a hexadecimal number");
     config.version = static_cast<int64_t>(*version);
     return true;
   }
   if (dot == std::string_view::npos || (family != "server" && family != "group" && family != "weight")) return false;
   const auto id = parse_integer<int64_t>(key.substr(dot + 1));
-  if (!id) return std::unexpected(fmt::format("'{}' is not a number", key.substr(dot + 1)));
+  if (!id) return failure(fmt::format("'{}' is not a number", key.substr(dot + 1)));
   if (family == "server") {
-    auto server = parse_server_line(*id, value);
-    if (!server) return std::unexpected(server.error());
-    config.servers.insert_or_assign(*id, std::move(*server));
+    KZ_TRY(auto server, parse_server_line(*id, value));
+    config.servers.insert_or_assign(*id, std::move(server));
     return true;
   }
   if (family == "weight") {
     const auto weight = parse_integer_in<int64_t>(value, 0);
-    if (!weight) return std::unexpected("not a weight (allowed: a number from 0)");
+    if (!weight) return failure("not a weight (allowed: a number from 0)");
     config.weights[*id] = *weight;
     return true;
   }
   for (const std::string_view member : split(value, ':')) {
     const auto server = parse_integer<int64_t>(member);
-    if (!server) return std::unexpected("not a group (allowed: server ids separated by ':')");
+    if (!server) return failure("not a group (allowed: server ids separated by ':')");
     for (const auto& [group, members] : config.groups) {
-      if (members.contains(*server)) return std::unexpected(fmt::format("server {} is in multiple groups", *server));
+      if (members.contains(*server)) return failure(fmt::format("server {} is in multiple groups", *server));
     }
     config.groups[*id].insert(*server);
   }
   return true;
 }
 
-std::string check_quorum_config(const QuorumConfig& config) {
+Fallible<void> check_quorum_config(const QuorumConfig& config) {
   if (!config.hierarchical()) return {};
   for (const ServerId id : config.voters()) {
     const bool grouped = std::any_of(config.groups.begin(), config.groups.end(),
                                      [&](const auto& group) { return group.second.contains(id); });
-    if (!grouped) return fmt::format("server {} is not in a group", id);
+    if (!grouped) return failure(fmt::format("server {} is not in a group", id));
   }
   for (const auto& [group, members] : config.groups) {
     for (const ServerId id : members) {
       if (!config.servers.contains(id))
-        return fmt::format("group.{} contains server {}, which has no server line", group, id);
+        return failure(fmt::format("group.{} contains server {}, which has no server line", group, id));
     }
   }
   return {};
 }
 
-std::expected<QuorumConfig, std::string> parse_quorum_config(std::string_view text) {
+Fallible<QuorumConfig> parse_quorum_config(std::string_view text) {
   const auto properties = parse_properties(text);
-  if (!properties) return std::unexpected(properties.error().what);
+  if (!properties) return failure(properties.error().what);
   QuorumConfig config;
   for (const Property& p : last_assignments(*properties)) {
     const size_t end = p.value.find_last_not_of(" \t\r");
     const auto added = add_quorum_property(config, p.key, std::string_view(p.value).substr(0, end + 1));
-    if (!added) return std::unexpected(fmt::format("{}={}: {}", p.key, p.value, added.error()));
-    if (!*added) return std::unexpected(fmt::format("{}: not a key of a quorum configuration", p.key));
+    if (!added) return failure(fmt::format("{}={}", p.key, p.value), added.error());
+    if (!*added) return failure(fmt::format("{}: not a key of a quorum configuration", p.key));
   }
-  if (std::string problem = check_quorum_config(config); !problem.empty()) return std::unexpected(problem);
+  KZ_RETURN_IF_ERROR(check_quorum_config(config));
   return config;
 }
 

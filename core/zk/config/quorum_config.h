@@ -5,7 +5,6 @@
 // Source: QuorumPeer.QuorumServer, QuorumMaj, QuorumHierarchical @ 3.8.0. Plain data.
 #pragma once
 #include <cstdint>
-#include <expected>
 #include <functional>
 #include <map>
 #include <optional>
@@ -14,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/failure.h"
 #include "core/base/ids.h"
 #include "core/text/host_port.h"
 
@@ -34,7 +34,7 @@ struct QuorumServer {
 };
 
 // Parses the value of server.N. The error describes the problem and the allowed values.
-std::expected<QuorumServer, std::string> parse_server_line(ServerId id, std::string_view value);
+Fallible<QuorumServer> parse_server_line(ServerId id, std::string_view value);
 
 struct QuorumConfig {
   std::map<ServerId, QuorumServer> servers;
@@ -56,8 +56,8 @@ struct QuorumConfig {
   bool same_members(const QuorumConfig& other) const;
   // Returns the content of /zookeeper/config, which ends in version=<hex> without a newline.
   std::string text() const;
-  // Returns an error message if two servers share an address, otherwise an empty string.
-  std::string conflict() const;
+  // Fails if two servers share an address.
+  Fallible<void> check_conflicts() const;
 };
 
 // In an ensemble of two voters, neither is a quorum by itself. An oracle (oraclePath) that knows that the other server
@@ -66,12 +66,10 @@ struct QuorumConfig {
 using Oracle = std::function<bool()>;
 
 // Adds one property (server.N, group.N, weight.N or version). Returns false for any other key.
-std::expected<bool, std::string> add_quorum_property(QuorumConfig& config, std::string_view key,
-                                                     std::string_view value);
-// Checks that the groups match the servers, after all properties are added. Returns an error message or an empty
-// string.
-std::string check_quorum_config(const QuorumConfig& config);
+Fallible<bool> add_quorum_property(QuorumConfig& config, std::string_view key, std::string_view value);
+// Checks that the groups match the servers, after all properties are added.
+Fallible<void> check_quorum_config(const QuorumConfig& config);
 // Parses a complete configuration, as received from a peer.
-std::expected<QuorumConfig, std::string> parse_quorum_config(std::string_view text);
+Fallible<QuorumConfig> parse_quorum_config(std::string_view text);
 
 }  // namespace kz::zk

@@ -26,13 +26,11 @@ std::string_view scheme_of_provider(const std::string& class_name) {
   return {};
 }
 
-using Applied = std::expected<void, std::string>;
-
-std::unexpected<std::string> missing_section(const std::string& section, const char* why) {
-  return std::unexpected(fmt::format("No JAAS configuration section named '{}' was found ({})", section, why));
+std::unexpected<Failure> missing_section(const std::string& section, const char* why) {
+  return failure(fmt::format("No JAAS configuration section named '{}' was found ({})", section, why));
 }
 
-Applied apply_client_section(ZooConfig& c, const JaasFile& file) {
+Fallible<void> apply_client_section(ZooConfig& c, const JaasFile& file) {
   KZ_TRY(c.sasl_kerberos, jaas_kerberos(file, c.sasl_section));
   if (c.sasl_kerberos) return {};
   KZ_TRY(c.sasl_users, jaas_users(file, c.sasl_section));
@@ -44,7 +42,7 @@ Applied apply_client_section(ZooConfig& c, const JaasFile& file) {
   return {};
 }
 
-Applied apply_quorum_sections(ZooConfig& c, const JaasFile& file) {
+Fallible<void> apply_quorum_sections(ZooConfig& c, const JaasFile& file) {
   for (const std::string& section : {c.quorum_sasl_server_section, c.quorum_sasl_learner_section}) {
     if (!file.contains(section)) return missing_section(section, "quorum.auth.enableSasl is true");
   }
@@ -66,18 +64,19 @@ Applied apply_quorum_sections(ZooConfig& c, const JaasFile& file) {
 
 }  // namespace
 
-std::string check_auth_providers(const ZooConfig& c) {
+Fallible<void> check_auth_providers(const ZooConfig& c) {
   for (const auto& [key, value] : c.values) {
     if (!key.starts_with("authProvider.") || !scheme_of_provider(value).empty()) continue;
-    return fmt::format(
-        "{}={}: Java classes cannot be loaded by kz; remove the key to run without it (the ip, digest, sasl, x509 and "
-        "ensemble providers of {}* are built in)",
-        key, value, kPackage);
+    return failure(
+        fmt::format("{}={}: Java classes cannot be loaded by kz", key, value),
+        fmt::format(
+            "remove the key to run without it (the ip, digest, sasl, x509 and ensemble providers of {}* are built in)",
+            kPackage));
   }
   return {};
 }
 
-std::string resolve_auth(ZooConfig& c) {
+Fallible<void> resolve_auth(ZooConfig& c) {
   c.auth_schemes = {"ip"};
   if (c.digest_scheme_enabled) c.auth_schemes.emplace("digest");
   for (const auto& [key, value] : c.values) {
@@ -92,8 +91,8 @@ std::string resolve_auth(ZooConfig& c) {
     const auto provider = c.values.find("authProvider." + scheme);
     if (scheme != "x509" &&
         (provider == c.values.end() || !provider->second.ends_with(".X509AuthenticationProvider"))) {
-      return fmt::format("No auth provider configured for the SSL authentication scheme '{}' (authProvider.{})", scheme,
-                         scheme);
+      return failure(fmt::format("No auth provider configured for the SSL authentication scheme '{}' (authProvider.{})",
+                                 scheme, scheme));
     }
     c.auth_schemes.emplace("x509");
   }
@@ -102,46 +101,47 @@ std::string resolve_auth(ZooConfig& c) {
     c.enforce_auth_schemes = {"sasl"};
   }
   if (!c.quorum_sasl_enabled && (c.quorum_sasl_required_of_learners || c.quorum_sasl_used_as_learner)) {
-    return "quorum.auth.serverRequireSasl and quorum.auth.learnerRequireSasl need quorum.auth.enableSasl=true";
+    return failure("quorum.auth.serverRequireSasl and quorum.auth.learnerRequireSasl need quorum.auth.enableSasl=true");
   }
   if (c.quorum_sasl_required_of_learners && !c.quorum_sasl_used_as_learner) {
-    return "quorum.auth.serverRequireSasl=true needs quorum.auth.learnerRequireSasl=true";
+    return failure("quorum.auth.serverRequireSasl=true needs quorum.auth.learnerRequireSasl=true");
   }
   if (!c.enforce_auth_enabled) return {};
-  if (c.enforce_auth_schemes.empty()) return "enforce.auth.enabled is true but enforce.auth.schemes is not set";
+  if (c.enforce_auth_schemes.empty())
+    return failure("enforce.auth.enabled is true but enforce.auth.schemes is not set");
   for (const std::string& scheme : c.enforce_auth_schemes) {
     if (!c.auth_schemes.contains(scheme)) {
-      return fmt::format("Authentication scheme {} is not available (enforced by {}; its authProvider.N is not set)",
-                         scheme, c.session_require_sasl ? "sessionRequireClientSASLAuth" : "enforce.auth.schemes");
+      return failure(
+          fmt::format("Authentication scheme {} is not available (enforced by {}; its authProvider.N is not set)",
+                      scheme, c.session_require_sasl ? "sessionRequireClientSASLAuth" : "enforce.auth.schemes"));
     }
   }
   return {};
 }
 
-std::string apply_jaas(ZooConfig& c, std::string_view text, SystemProperties properties) {
+Fallible<void> apply_jaas(ZooConfig& c, std::string_view text, SystemProperties properties) {
   for (const auto& [key, value] : c.values) properties["zookeeper." + key] = value;
   const auto file = parse_jaas(text, properties);
-  Applied applied = file ? apply_client_section(c, *file) : std::unexpected(file.error());
+  Fallible<void> applied = file ? apply_client_section(c, *file) : std::unexpected(file.error());
   if (applied && c.quorum_sasl_enabled) applied = apply_quorum_sections(c, *file);
-  if (!applied) return fmt::format("{}: {}", c.jaas_file, applied.error());
+  if (!applied) return failure(c.jaas_file, applied.error());
   if (c.sasl_kerberos) {
     auto rules = sasl::KerberosRules::parse({c.auth_to_local});
-    if (!rules) return "zookeeper.security.auth_to_local: " + rules.error();
+    if (!rules) return failure("zookeeper.security.auth_to_local", rules.error());
     c.kerberos_rules = std::move(*rules);
   }
   if (c.quorum_kerberos_learner) {
-    auto service = sasl::zookeeper_service("quorum.auth.kerberos.servicePrincipal", c.quorum_kerberos_service);
-    if (!service) return std::move(service.error());
-    service->canonical_host = service->host.empty() && c.kerberos_canonical_hosts;
-    service->keep_address = true;
-    c.quorum_kerberos_learner->service = std::move(*service);
+    KZ_TRY(auto service, sasl::zookeeper_service("quorum.auth.kerberos.servicePrincipal", c.quorum_kerberos_service));
+    service.canonical_host = service.host.empty() && c.kerberos_canonical_hosts;
+    service.keep_address = true;
+    c.quorum_kerberos_learner->service = std::move(service);
   }
   return {};
 }
 
-std::expected<std::string, std::string> kerberos_acl_id(const ZooConfig& c, const sasl::KerberosPeer& peer) {
+Fallible<std::string> kerberos_acl_id(const ZooConfig& c, const sasl::KerberosPeer& peer) {
   auto id = c.kerberos_rules.short_name(peer.principal, peer.default_realm, true);
-  if (!id) return std::unexpected(id.error() + "; see zookeeper.security.auth_to_local");
+  if (!id) return failure(id.error().text(), "see zookeeper.security.auth_to_local");
   if (*id == peer.principal) return id;
   const sasl::KerberosName name = *sasl::KerberosName::parse(peer.principal);
   if (!c.kerberos_remove_host && !name.host.empty()) *id += "/" + name.host;

@@ -1,5 +1,6 @@
 #include "core/zk/pipeline/authentication_helper.h"
 
+#include "core/base/failure.h"
 #include "core/zk/config/sasl_config.h"
 
 namespace kz::zk {
@@ -81,9 +82,9 @@ void AuthenticationHelper::on_sasl_packet(ServerCnxn& c, const RequestHeader& he
 }
 
 void AuthenticationHelper::on_gssapi_step(ServerCnxn& c, sasl::GssapiStep step, Effects& out) {
-  std::expected<std::string, std::string> user;
+  Fallible<std::string> user;
   if (step.kind == SaslStep::Kind::kDone) user = kerberos_acl_id(config_, step.peer);
-  if (!user) step = {SaslStep::failed(std::move(user.error()))};
+  if (!user) step = {SaslStep::failed(user.error().text())};
   respond_to_sasl(c, *std::exchange(c.gssapi_xid, std::nullopt), step, user.value_or(""), out);
 }
 

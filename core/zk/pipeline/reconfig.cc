@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/failure.h"
 #include "core/base/log.h"
 #include "core/bytes/reader.h"
 #include "core/text/number.h"
@@ -77,8 +78,8 @@ std::expected<QuorumConfig, KeeperCode> bulk_reconfig(std::string text, const Re
       return std::unexpected(KeeperCode::kBadArguments);
     }
   }
-  if (const std::string problem = check_quorum_config(out); !problem.empty()) {
-    logger().warn("Reconfiguration failed: {}", problem);
+  if (const auto valid = check_quorum_config(out); !valid) {
+    logger().warn("Reconfiguration failed: {}", valid.error());
     return std::unexpected(KeeperCode::kBadArguments);
   }
   const size_t voters = out.voters().size();
@@ -130,10 +131,11 @@ std::expected<QuorumConfig, KeeperCode> incremental_reconfig(const ReconfigReque
 }
 
 // Every server writes the new configuration to a file, so one that cannot be loaded would stop the whole ensemble at
-// its next restart. Loads it as a starting server does. Returns an error message, or an empty string.
-std::string restart_problem(const QuorumConfig& config, const QuorumConfig& last) {
+// its next restart. Loads it as a starting server does.
+Fallible<void> check_restartable(const QuorumConfig& config, const QuorumConfig& last) {
   const std::string text = config.text();
-  if (text.size() > kTextBytesMax) return fmt::format("it has {} bytes; the limit is {}", text.size(), kTextBytesMax);
+  if (text.size() > kTextBytesMax)
+    return failure(fmt::format("it has {} bytes; the limit is {}", text.size(), kTextBytesMax));
   ConfigSource source;
   source.file = "zoo.cfg";
   source.dynamic_file = dynamic_config_name(source.file, config.version);
@@ -142,12 +144,12 @@ std::string restart_problem(const QuorumConfig& config, const QuorumConfig& last
   source.text = "dataDir=/\ninitLimit=1\nsyncLimit=1\nstandaloneEnabled=false\nmultiAddress.enabled=true\n";
   source.text += "dynamicConfigFile=" + source.dynamic_file;
   const auto loaded = parse_zoo_config(source);
-  if (!loaded) return loaded.error().message;
-  if (loaded->quorum.text() != text) return "a host contains characters that the file cannot hold";
+  if (!loaded) return failure(loaded.error().message);
+  if (loaded->quorum.text() != text) return failure("a host contains characters that the file cannot hold");
   for (const auto& [id, server] : config.servers) {
     // A line that is already wrong stops only its own server, and must not block other changes.
     if (const auto before = last.servers.find(id); before != last.servers.end() && before->second == server) continue;
-    if (std::string problem = shared_client_port(*loaded, id); !problem.empty()) return problem;
+    KZ_RETURN_IF_ERROR(check_client_port(*loaded, id));
   }
   return {};
 }
@@ -184,9 +186,9 @@ std::expected<QuorumConfig, KeeperCode> reconfigured(const ReconfigRequest& requ
                   rules.standalone_enabled ? 2 : 1);
     return std::unexpected(KeeperCode::kBadArguments);
   }
-  if (const std::string problem = restart_problem(*next, last); !problem.empty()) {
+  if (const auto valid = check_restartable(*next, last); !valid) {
     logger().warn("Reconfiguration failed, because the servers could not restart with the new configuration: {}",
-                  problem);
+                  valid.error().text());
     return std::unexpected(KeeperCode::kBadArguments);
   }
   if (!membership.quorum_synced(*next)) {

@@ -8,12 +8,12 @@
 
 namespace kz::sim {
 
-std::expected<TxnValues, std::string> committed_values(PartitionLog& log, const LogStore& store) {
+Fallible<TxnValues> committed_values(PartitionLog& log, const LogStore& store) {
   const std::string name = log.topic_partition().text();
   const Offset end = log.log_end_offset();
   if (log.last_stable_offset() != end) {
-    return std::unexpected(fmt::format("{}: a transaction is still open at offset {} (log end offset {})", name,
-                                       log.last_stable_offset(), end));
+    return failure(fmt::format("{}: a transaction is still open at offset {} (log end offset {})", name,
+                               log.last_stable_offset(), end));
   }
   TxnValues out;
   std::set<std::string> seen;
@@ -21,7 +21,7 @@ std::expected<TxnValues, std::string> committed_values(PartitionLog& log, const 
   for (Offset at = log.log_start_offset(); at < end;) {
     const auto read = log.read(at, INT32_MAX, end, true);
     const auto bytes = read ? store.load(read->records) : Result<Slice>(std::unexpected(read.error()));
-    if (!bytes || bytes->empty()) return std::unexpected(name + " cannot be read");
+    if (!bytes || bytes->empty()) return failure(name + " cannot be read");
     client::FetchedChunk chunk;
     chunk.tp = log.topic_partition();
     chunk.records = *bytes;
@@ -33,15 +33,15 @@ std::expected<TxnValues, std::string> committed_values(PartitionLog& log, const 
     }
     std::ranges::sort(chunk.aborted, {}, &std::pair<int64_t, Offset>::second);
     client::RecordReader reader(true);
-    const std::string error = reader.read(chunk, [&](const client::ConsumedRecord& record) {
+    const auto intact = reader.read(chunk, [&](const client::ConsumedRecord& record) {
       out.emplace_back(as_text(record.value));
       if (!seen.insert(out.back()).second) twice = out.back();
       return true;
     });
-    if (!error.empty()) return std::unexpected(error);
+    KZ_RETURN_IF_ERROR(intact);
     at = chunk.next;
   }
-  if (!twice.empty()) return std::unexpected(fmt::format("{}: duplicate value {}", name, twice));
+  if (!twice.empty()) return failure(fmt::format("{}: duplicate value {}", name, twice));
   return out;
 }
 

@@ -8,13 +8,14 @@
 #include <string>
 #include <vector>
 
+#include "core/base/failure.h"
 #include "core/ports/log.h"
 
 namespace kz::sim {
 
 // The committed values of one partition, in order. Fails on a duplicate or an open transaction.
 using TxnValues = std::vector<std::string>;
-std::expected<TxnValues, std::string> committed_values(PartitionLog& log, const LogStore& store);
+Fallible<TxnValues> committed_values(PartitionLog& log, const LogStore& store);
 
 // Compares the partitions with each other and with the outcomes that one producer saw. Returns the violation, if any.
 std::optional<std::string> check_atomicity(const std::vector<TxnValues>& partitions,

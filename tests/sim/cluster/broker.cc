@@ -38,15 +38,15 @@ void SimBroker::start() {
   disk_.set_cache_miss_chance(0.02);
   options.on_fatal = [this](const std::string& why) { ended_ = "FAILED " + why; };
   broker_ = std::make_unique<server::BrokerServer>(disk_, std::move(options));
-  broker_->start(*home_, [this](const server::BrokerServer::Started& started) {
+  broker_->start(*home_, [this](const Fallible<void>& started) {
     serving_ = started.has_value();
     if (serving_) {
       note("SERVING");
       if (correct_start_ && !has_failed_directory())
         committed_.fail(fmt::format("broker {} has started on a directory that it must not use", id_));
     } else {
-      ended_ = "FAILED " + started.error();
-      has_duplicates_ = started.error().starts_with("Duplicate log directories");
+      ended_ = "FAILED " + started.error().text();
+      has_duplicates_ = started.error().text().starts_with("Duplicate log directories");
     }
   });
 }

@@ -41,11 +41,11 @@ void SimReader::start() {
 
 void SimReader::take(const client::FetchedChunk& chunk) {
   std::vector<std::string>& to = values_[chunk.tp.partition];
-  const std::string error = records_.read(chunk, [&](const client::ConsumedRecord& record) {
+  const auto intact = records_.read(chunk, [&](const client::ConsumedRecord& record) {
     to.emplace_back(as_text(record.value));
     return true;
   });
-  if (!error.empty()) failed_ = error;
+  if (!intact) failed_ = intact.error().text();
   consumer_->release(chunk.tp, chunk.records.size(), chunk.next);
 }
 

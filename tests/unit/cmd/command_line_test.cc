@@ -294,7 +294,7 @@ TEST_CASE("kz.toml fills in the servers that a command line leaves out, and noth
   setenv("KZ_CONTEXT", "b", 1);
   CHECK(toml_defaults(kTool)->at("bootstrap-server") == "i:1");
   setenv("KZ_CONTEXT", "nope", 1);
-  CHECK(toml_defaults(kTool).error().ends_with("there is no [contexts.nope]; available: a, b"));
+  CHECK(toml_defaults(kTool).error().text().ends_with("there is no [contexts.nope]; available: a, b"));
   unsetenv("KZ_CONTEXT");
   write("[contexts.only]\nbootstrap-server = ['h:1', 'i:2']\nsasl.login.refresh.window.factor = 0.5\n");
   CHECK(toml_defaults(kTool)->at("bootstrap-server") == "h:1,i:2");
@@ -302,16 +302,17 @@ TEST_CASE("kz.toml fills in the servers that a command line leaves out, and noth
   write("[contexts.a]\nbootstrap-server = 'h:1'\n[contexts.b]\nbootstrap-server = 'i:1'\n");
   CHECK(toml_defaults(kTool)->empty());
   write("[contexts.a]\nbootstrap-server = 2026-12-24\n");
-  CHECK(toml_defaults(kTool).error().ends_with(":2: bootstrap-server must be a string, a number or a list of them"));
+  CHECK(toml_defaults(kTool).error().text().ends_with(
+      ":2: bootstrap-server must be a string, a number or a list of them"));
   write("context = 'a'\n[contexts.a]\nbootstrap = 'h:1'\n");
   auto wrong = toml_defaults(kTool);
   REQUIRE_FALSE(wrong);
-  CHECK(wrong.error().find(":3: 'bootstrap' is not a valid key") != std::string::npos);
+  CHECK(wrong.error().text().find(":3: 'bootstrap' is not a valid key") != std::string::npos);
   write("context = 'a'\n[contexts.a]\nbootstrap.servers = 'h:1'\n");
   CHECK(toml_defaults(kTool)->at("bootstrap-server") == "h:1");
   for (const char* bare : {"h:1", "10.0.0.1:9092", "first:1"}) {
     write(("context = 'a'\n[contexts.a]\nbootstrap-server = " + std::string(bare) + "\n").c_str());
-    CHECK(toml_defaults(kTool).error().find("strings must be quoted") != std::string::npos);
+    CHECK(toml_defaults(kTool).error().text().find("strings must be quoted") != std::string::npos);
   }
   const Command& dev = *find_command("dev");
   write("[dev]\nzookeeper-port = 0\nport = 1234\nfresh = false\nverbose = true\n");
@@ -321,9 +322,9 @@ TEST_CASE("kz.toml fills in the servers that a command line leaves out, and noth
   CHECK_FALSE(with.has("fresh"));
   CHECK(with.has("verbose"));
   write("[dev]\nport = 'x'\n");
-  CHECK(toml_defaults(dev).error().ends_with(":2: port must be a number"));
+  CHECK(toml_defaults(dev).error().text().ends_with(":2: port must be a number"));
   write("[dev]\nfresh = 'no'\n");
-  CHECK(toml_defaults(dev).error().ends_with(":2: fresh must be true or false"));
+  CHECK(toml_defaults(dev).error().text().ends_with(":2: fresh must be true or false"));
   write("context = \n");
   CHECK_FALSE(toml_defaults(kTool));
   unsetenv("KZ_CONFIG");

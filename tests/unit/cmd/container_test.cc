@@ -450,7 +450,7 @@ TEST_CASE("container: log levels and topic files") {
   CHECK(topics->at(0).partitions == 2);
   CHECK(topics->at(0).configs == decltype(admin::NewTopic::configs){{"retention.ms", "5"}});
   CHECK(topics->at(1).replication_factor == 3);
-  CHECK(parse_topic_file("topics:\n- {name: a}").error().starts_with("line 2: "));
+  CHECK(parse_topic_file("topics:\n- {name: a}").error().text().starts_with("line 2: "));
 }
 
 }  // namespace

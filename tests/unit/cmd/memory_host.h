@@ -12,8 +12,8 @@ namespace kz::cmd::container {
 class MemoryHost final : public Host {
  public:
   bool exists(const std::string& path) const override { return files.contains(path) || !list(path).empty(); }
-  std::expected<std::string, std::string> read(const std::string& path) const override {
-    if (!files.contains(path)) return std::unexpected("not found");
+  Fallible<std::string> read(const std::string& path) const override {
+    if (!files.contains(path)) return failure("not found");
     return files.at(path);
   }
   std::vector<std::string> list(const std::string& directory) const override {
@@ -32,8 +32,8 @@ class MemoryHost final : public Host {
     return innermost;
   }
   bool is_locked(const std::string& path) const override { return read(path) == "locked"; }
-  std::expected<std::string, std::string> output_of(const std::string& command) const override {
-    if (!command.starts_with("echo ")) return std::unexpected("exited with status 127");
+  Fallible<std::string> output_of(const std::string& command) const override {
+    if (!command.starts_with("echo ")) return failure("exited with status 127");
     return command.substr(command.find(' ') + 1) + "\n";
   }
   std::string hostname() const override { return "box"; }

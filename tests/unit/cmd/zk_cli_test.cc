@@ -2,6 +2,7 @@
 #include "cmd/terminal/line_editor.h"
 #include "cmd/zookeeper/common/zk_cli_args.h"
 #include "cmd/zookeeper/common/zk_cli_text.h"
+#include "tests/unit/failure_text.h"
 
 #include <doctest/doctest.h>
 
@@ -91,15 +92,18 @@ TEST_CASE("the eleven lines of a stat") {
 }
 
 TEST_CASE("invalid paths are rejected with ZooKeeper's messages") {
-  CHECK(path_problem("/").empty());
-  CHECK(path_problem("/a/b.c").empty());
-  CHECK(path_problem("/a/..b").empty());
-  CHECK(path_problem("a") == "Path must start with / character");
-  CHECK(path_problem("") == "Path length must be > 0");
-  CHECK(path_problem("/a/") == "Path must not end with / character");
-  CHECK(path_problem("/a//b") == "Invalid path string \"/a//b\" caused by empty node name specified @3");
-  CHECK(path_problem("/a/./b") == "Invalid path string \"/a/./b\" caused by relative paths not allowed @3");
-  CHECK(path_problem("/a/..") == "Invalid path string \"/a/..\" caused by relative paths not allowed @4");
+  CHECK(check_znode_path("/"));
+  CHECK(check_znode_path("/a/b.c"));
+  CHECK(check_znode_path("/a/..b"));
+  CHECK(failure_text(check_znode_path("a")) == "Path must start with / character");
+  CHECK(failure_text(check_znode_path("")) == "Path length must be > 0");
+  CHECK(failure_text(check_znode_path("/a/")) == "Path must not end with / character");
+  CHECK(failure_text(check_znode_path("/a//b")) ==
+        "Invalid path string \"/a//b\" caused by empty node name specified @3");
+  CHECK(failure_text(check_znode_path("/a/./b")) ==
+        "Invalid path string \"/a/./b\" caused by relative paths not allowed @3");
+  CHECK(failure_text(check_znode_path("/a/..")) ==
+        "Invalid path string \"/a/..\" caused by relative paths not allowed @4");
 }
 
 }  // namespace

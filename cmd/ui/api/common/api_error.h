@@ -39,6 +39,7 @@ struct MissingAcl {
   std::string operation, resource_type, name;
 };
 
+// Not a Failure, because clients receive the code and branch on it.
 struct ApiError {
   ApiError(ApiErrc error_code, std::string text, std::string hint_text = {});
   // Implicit, so that KZ_CO_TRY works in handlers.

@@ -38,13 +38,13 @@ std::string audit_message(const AuditEntry& entry, std::string_view result) {
 
 }  // namespace
 
-std::expected<AuditLog, std::string> AuditLog::open(const std::optional<std::string>& path) {
+Fallible<AuditLog> AuditLog::open(const std::optional<std::string>& path) {
   AuditLog out;
   if (!path) return out;
   out.file_ = std::make_unique<RollingFile>(*path, kAuditRollingPolicy);
   if (const std::error_code error = out.file_->open()) {
-    return std::unexpected(
-        fmt::format("cannot open the audit log '{}': {}; set audit-log to a writable file", *path, error.message()));
+    return failure(fmt::format("cannot open the audit log '{}': {}", *path, error.message()),
+                   "set audit-log to a writable file");
   }
   return out;
 }

@@ -1,6 +1,5 @@
 // AuditLog records who changed what through the console.
 #pragma once
-#include <expected>
 #include <memory>
 #include <optional>
 #include <string>
@@ -9,6 +8,7 @@
 #include <map>
 #include "cmd/process/rolling_file.h"
 #include "cmd/ui/api/common/api_error.h"
+#include "core/base/failure.h"
 
 namespace kz::cmd::ui {
 
@@ -26,8 +26,8 @@ struct AuditEntry {
 // therefore go to FILE-user-NAME, or to FILE-anonymous for unauthenticated requests. Not thread-safe.
 class AuditLog {
  public:
-  // Without a path, the entries go to the process's log. The error is one line for the user.
-  static std::expected<AuditLog, std::string> open(const std::optional<std::string>& path);
+  // Without a path, the entries go to the process's log.
+  static Fallible<AuditLog> open(const std::optional<std::string>& path);
 
   // Call this before a change is applied, and reject the change if it fails. It writes an entry with the result
   // "started" to the file, so that no change goes unrecorded if the disk fills up or the process is killed. Without a

@@ -1,7 +1,6 @@
 // Call is one API request as a handler sees it. Services is the state that all calls share.
 #pragma once
 #include <algorithm>
-#include <expected>
 #include <functional>
 #include <map>
 #include <memory>
@@ -16,6 +15,7 @@
 #include "cmd/ui/api/common/input.h"
 #include "cmd/ui/security/logins.h"
 #include "cmd/ui/security/proxy_login.h"
+#include "core/base/failure.h"
 #include "core/kafka/acl.h"
 #include "core/record_schema/record_codec.h"
 #include "core/text/join.h"
@@ -31,8 +31,8 @@ struct DevBrokers {
     bool running;
   };
   std::function<std::vector<Broker>()> list;
-  // Runs `kz dev ACTION ID`. The error is one line for the user.
-  std::function<std::expected<std::string, std::string>(const std::string& action, BrokerId id)> run;
+  // Runs `kz dev ACTION ID`.
+  std::function<Fallible<std::string>(const std::string& action, BrokerId id)> run;
   std::string data_dir;
 };
 

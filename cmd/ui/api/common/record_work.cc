@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cmd/kafka/common/record_schemas.h"
+#include "core/base/failure.h"
 #include "core/text/byte_size.h"
 
 namespace kz::cmd::ui {
@@ -123,7 +124,7 @@ void RecordWork::read_decoding() {
 void RecordWork::read_columns() {
   for (const std::string& name : call_.query.texts("fields")) {
     auto path = schema::FieldPath::parse(name);
-    call_.query.require(path.has_value(), "The field " + name, path ? "" : "is invalid: " + path.error());
+    call_.query.require(path.has_value(), "The field " + name, path ? "" : "is invalid: " + path.error().text());
     if (path) state_->columns.push_back(std::move(*path));
   }
   call_.query.require(state_->columns.size() <= kColumnsMax, "fields",
@@ -174,19 +175,19 @@ ApiResult<void> RecordWork::check_complete() const {
 }
 
 Task<ApiResult<schema::ChosenSchema>> RecordWork::choose(std::string part, PartEncoding encoding) {
-  using Chosen = schema::SchemaResult<schema::ChosenSchema>;
+  using Chosen = Fallible<schema::ChosenSchema>;
   if (encoding.schema.empty()) co_return schema::ChosenSchema();
   const auto chosen = std::make_shared<std::optional<Chosen>>();
   if (const auto key = registered_schema_key(encoding.schema, call_.topic + "-" + part)) {
     const std::function<void()> job = [chosen, key, state = state_] { *chosen = state->schemas.choose(*key); };
     while (!*chosen) co_await run(job);
   } else if (encoding.schema != "file") {
-    *chosen = std::unexpected(std::string("expected file, ") + kRegisteredSchemaForms);
+    *chosen = failure(std::string("expected file, ") + kRegisteredSchemaForms);
   } else if (const auto file = call_.services.schema_files.find({call_.topic, part});
              file != call_.services.schema_files.end()) {
     *chosen = file->second.schema;
   } else {
-    *chosen = std::unexpected(fmt::format("the console was not started with --{}-schema {}=FILE", part, call_.topic));
+    *chosen = failure(fmt::format("the console was not started with --{}-schema {}=FILE", part, call_.topic));
   }
   Chosen result = **chosen ? with_message(std::move(***chosen), encoding.message) : **chosen;
   if (result) co_return std::move(*result);
@@ -201,7 +202,7 @@ Task<ApiResult<std::vector<admin::NewRecord>>> RecordWork::encode(std::vector<ad
   if (key_schema.codec == nullptr && value_schema.codec == nullptr) co_return std::move(records);
   struct Encoding {
     admin::NewRecord record;
-    schema::SchemaResult<void> result{};
+    Fallible<void> result{};
   };
   size_t bytes = 0;
   for (size_t i = 0; i < records.size(); ++i) {
@@ -212,7 +213,7 @@ Task<ApiResult<std::vector<admin::NewRecord>>> RecordWork::encode(std::vector<ad
     // Default values can make a record much larger than its JSON.
     for (const auto* part : {&records[i].key, &records[i].value}) bytes += *part ? (*part)->size() : 0;
     if (bytes > kShownRecordBytesMax)
-      work->result = std::unexpected("the encoded records take more than " + format_byte_size(kShownRecordBytesMax));
+      work->result = failure("the encoded records take more than " + format_byte_size(kShownRecordBytesMax));
     if (!work->result)
       co_return api_failure(ApiErrc::kInvalidRequest, fmt::format("Record {}: {}", i + 1, work->result.error()));
   }

@@ -5,6 +5,7 @@
 #include "cmd/ui/api/handlers/handlers.h"
 #include "core/admin/diagnosis.h"
 #include "core/admin/log_dirs.h"
+#include "core/base/failure.h"
 #include "core/base/saturating_add.h"
 #include "core/text/text.h"
 
@@ -264,11 +265,9 @@ Response control_dev_broker(Call& call) {
   if (action == "kill") call.change.warnings.emplace_back("This simulates a crash: there is no controlled shutdown.");
   call.change.add_command(ShellCommand("kz dev").word(action).word(call.broker).option("--data-dir", dev.data_dir));
   if (call.dry_run) co_return call.change_result();
-  std::function<std::expected<std::string, std::string>()> job = [run = dev.run, action, id = found->id] {
-    return run(action, id);
-  };
+  std::function<Fallible<std::string>()> job = [run = dev.run, action, id = found->id] { return run(action, id); };
   KZ_CO_TRY(const auto result, co_await call.services.workers.run(std::move(job)));
-  if (!result) co_return api_failure(ApiErrc::kRejected, result.error());
+  if (!result) co_return api_failure(ApiErrc::kRejected, result.error().text());
   co_return call.change_result();
 }
 

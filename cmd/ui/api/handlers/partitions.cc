@@ -63,10 +63,9 @@ Response propose_reassignment(Call& call) {
   call.query.require(!options.brokers.empty(), "brokers", "is required");
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
   KZ_CO_TRY(auto placement, co_await admin::describe_placement(call.client(), std::move(options)));
-  const auto proposed = admin::propose_assignment(placement, call.cluster->rng());
-  if (!proposed) co_return std::unexpected(proposed.error());
+  KZ_CO_TRY(const auto proposed, admin::propose_assignment(placement, call.cluster->rng()));
   json::array rows;
-  for (const auto& entry : *proposed)
+  for (const auto& entry : proposed)
     rows.push_back(json::value_from(admin::ProposalRow{entry.first, placement.current[entry.first], entry.second}));
   co_return std::move(rows);
 }

@@ -152,14 +152,13 @@ Response get_stop_safety_counts(Call& call) {
 
 Response get_stop_safety(Call& call) {
   KZ_CO_RETURN_IF_ERROR(call.check_input());
-  const auto id = broker_id_of(call);
-  if (!id) co_return std::unexpected(id.error());
+  KZ_CO_TRY(const auto id, broker_id_of(call));
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
   call.needs(kafka::AclOperation::kDescribeConfigs, kafka::ResourceType::kTopic);
-  const admin::StopSafetyOptions options{.broker = *id, .recheck_delay = Duration()};
+  const admin::StopSafetyOptions options{.broker = id, .recheck_delay = Duration()};
   KZ_CO_TRY(const auto safety, co_await admin::check_stop_safety(call.client(), options));
   json::object out = json::value_from(safety).as_object();
-  out["command"] = call.cluster->command("can-stop").word(std::to_string(*id)).text();
+  out["command"] = call.cluster->command("can-stop").word(std::to_string(id)).text();
   co_return std::move(out);
 }
 
@@ -190,11 +189,10 @@ Response start_rebalance(Call& call) {
 
 Response start_decommission(Call& call) {
   RebalanceRequest request = read_rebalance_request(call.body);
-  const auto id = broker_id_of(call);
-  if (!id) co_return std::unexpected(id.error());
-  request.options.decommission.insert(*id);
+  KZ_CO_TRY(const auto id, broker_id_of(call));
+  request.options.decommission.insert(id);
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
-  call.change.summary = fmt::format("Decommission broker {}", *id);
+  call.change.summary = fmt::format("Decommission broker {}", id);
   co_return co_await preview_or_start(call, std::move(request));
 }
 

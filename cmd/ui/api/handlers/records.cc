@@ -36,7 +36,7 @@ ContentFilter read_filter(Input& query) {
   }
   if (const auto text = query.maybe_text("where")) {
     auto condition = schema::FieldCondition::parse(*text);
-    query.require(condition.has_value(), "The condition is invalid:", condition ? "" : condition.error());
+    query.require(condition.has_value(), "The condition is invalid:", condition ? "" : condition.error().text());
     if (condition) filter.add(std::move(*condition));
   }
   return filter;
@@ -242,11 +242,10 @@ Response produce_records(Call& call) {
   std::string lines;
   for (json::value& each : given) {
     if (each.is_object()) each.get_object().erase("decoded");
-    auto record = admin::record_from_json(each);
-    if (!record) co_return std::unexpected(record.error());
-    partitions.push_back({call.topic, record->partition.value_or(0)});
+    KZ_CO_TRY(auto record, admin::record_from_json(each));
+    partitions.push_back({call.topic, record.partition.value_or(0)});
     append_separated(lines, "\n", json::serialize(each));
-    options.records.push_back(std::move(*record));
+    options.records.push_back(std::move(record));
   }
   RecordWork work(call);
   KZ_CO_TRY(options.records, co_await work.encode(std::move(options.records), key, value));

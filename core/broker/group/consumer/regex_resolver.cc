@@ -60,8 +60,8 @@ bool RegexResolver::step() {
   return next_ != image_->topics().end();
 }
 
-std::expected<ResolvedRegex, std::string> RegexResolver::take_result() {
-  if (!error_.empty()) return std::unexpected(std::move(error_));
+Fallible<ResolvedRegex> RegexResolver::take_result() {
+  if (!error_.empty()) return failure(std::move(error_));
   return std::move(resolved_);
 }
 

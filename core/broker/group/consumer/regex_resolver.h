@@ -2,13 +2,13 @@
 // done in steps, outside the group's lock. Source: GroupMetadataManager.refreshRegularExpressions @ 4.4.0.
 #pragma once
 #include <cstdint>
-#include <expected>
 #include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/base/failure.h"
 #include "core/broker/metadata_image.h"
 
 namespace kz::broker {
@@ -39,7 +39,7 @@ class RegexResolver {
   // Does some milliseconds of work. Returns true if there is more to do.
   bool step();
   // Call it once, after the last step. The error is the message for INVALID_REGULAR_EXPRESSION.
-  std::expected<ResolvedRegex, std::string> take_result();
+  Fallible<ResolvedRegex> take_result();
 
  private:
   struct Program;

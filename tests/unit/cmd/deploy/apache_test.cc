@@ -86,13 +86,13 @@ struct AdoptedCluster {
   }
 
   Targets targets(Implementation implementation = Implementation::kUnchanged) const {
-    const DeployResult<Targets> wanted = wanted_releases(spec, facts, implementation);
-    REQUIRE_MESSAGE(wanted, wanted.error().message);
+    const Fallible<Targets> wanted = wanted_releases(spec, facts, implementation);
+    REQUIRE_MESSAGE(wanted, wanted.error().what());
     return *wanted;
   }
   std::string rejection(Implementation implementation = Implementation::kUnchanged) const {
-    const DeployResult<Targets> wanted = wanted_releases(spec, facts, implementation);
-    return wanted ? "" : wanted.error().message;
+    const Fallible<Targets> wanted = wanted_releases(spec, facts, implementation);
+    return wanted ? "" : wanted.error().what();
   }
   Settings settings(const std::string& host, Role role = Role::kBroker) const {
     return release_settings(targets().at({host, role}));
@@ -231,7 +231,7 @@ TEST_CASE("adopt: what cannot be adopted") {
   for (const auto& each : cases) {
     const auto spec = adopted_spec("c", {found_machine("m", {found_broker(1), found_zookeeper(1), each.first})});
     REQUIRE_FALSE(spec);
-    CHECK_MESSAGE(spec.error().message.contains(each.second), spec.error().message);
+    CHECK_MESSAGE(spec.error().what().contains(each.second), spec.error().what());
   }
 }
 

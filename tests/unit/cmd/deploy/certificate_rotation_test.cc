@@ -30,7 +30,7 @@ struct SilentFrontend : Frontend {
   void completed(const std::string&) override {}
   void print(const std::string&) override {}
   void print_findings(const cmd::Findings&) override {}
-  DeployResult<void> confirm(const std::string&, const std::string&) override { return {}; }
+  Fallible<void> confirm(const std::string&, const std::string&) override { return {}; }
 };
 
 // What all connections to the agents share.
@@ -45,16 +45,16 @@ class InProcessAgent : public Agent {
   InProcessAgent(AgentSession session, Wire& wire) : session_(std::move(session)), wire_(wire) {
     add_certificate_handlers(handlers_);
   }
-  DeployResult<boost::json::value> exchange(std::string_view name, boost::json::value body) override {
+  Fallible<boost::json::value> exchange(std::string_view name, boost::json::value body) override {
     const std::lock_guard lock(wire_.mutex);
     const Handlers::Entry* const entry = handlers_.find(name);
     if (entry == nullptr) return failure("unknown request");
     if (entry->access == Access::kChange && --wire_.changes_left < 0) return failure("killed");
-    DeployResult<boost::json::value> response = entry->function(session_, body);
+    Fallible<boost::json::value> response = entry->function(session_, body);
     wire_.traffic += boost::json::serialize(body) + boost::json::serialize(response.value_or(nullptr));
     return response;
   }
-  DeployResult<Done> install_binary(const std::string&, const std::string&) override { return Done{}; }
+  Fallible<Done> install_binary(const std::string&, const std::string&) override { return Done{}; }
 
  private:
   AgentSession session_;
@@ -75,11 +75,10 @@ struct Hosts {
 
   Deployment connect() {
     Transport transport;
-    transport.connect = [this](const ClusterSpec& cluster,
-                               const HostSpec& host) -> DeployResult<std::unique_ptr<Agent>> {
+    transport.connect = [this](const ClusterSpec& cluster, const HostSpec& host) -> Fallible<std::unique_ptr<Agent>> {
       return std::make_unique<InProcessAgent>(AgentSession{cluster, host, true}, wire);
     };
-    transport.save = [this](const std::string&, const std::string& list) -> DeployResult<void> {
+    transport.save = [this](const std::string&, const std::string& list) -> Fallible<void> {
       if (--wire.changes_left < 0) return failure("killed");
       spec.ca_fingerprints = comma_list(list);
       return {};
@@ -97,8 +96,8 @@ struct Hosts {
     wire.changes_left = changes;
     const CertificatePlan plan = plan_certificates(spec, facts(), options);
     Deployment deployment = connect();
-    const DeployResult<void> outcome = run_certificate_plan(deployment, plan, nullptr);
-    REQUIRE_MESSAGE((outcome || wire.changes_left < 0), outcome.error().message);
+    const Fallible<void> outcome = run_certificate_plan(deployment, plan, nullptr);
+    REQUIRE_MESSAGE((outcome || wire.changes_left < 0), outcome.error().what());
     return outcome.has_value();
   }
 

@@ -40,7 +40,7 @@ class FakeCluster::FakeAgent final : public Agent {
     if (locked_) host_.lock_owner.clear();
   }
 
-  DeployResult<boost::json::value> exchange(std::string_view name, boost::json::value body) override {
+  Fallible<boost::json::value> exchange(std::string_view name, boost::json::value body) override {
     const std::lock_guard lock(cluster_.mutex_);
     KZ_RETURN_IF_ERROR(count_request(name == BeginStep::kName));
     cluster_.advance();
@@ -50,23 +50,23 @@ class FakeCluster::FakeAgent final : public Agent {
                     ListConsumerProtocolGroups, WriteRecord, RetireBroker, CheckSandbox, ClaimData>(name, body);
   }
 
-  DeployResult<Done> install_binary(const std::string&, const std::string&) override {
+  Fallible<Done> install_binary(const std::string&, const std::string&) override {
     const std::lock_guard lock(cluster_.mutex_);
     KZ_RETURN_IF_ERROR(count_request(false));
     return Done{};
   }
 
  private:
-  DeployResult<void> count_request(bool begins_step) {
+  Fallible<void> count_request(bool begins_step) {
     if (std::exchange(cluster_.changed_, false) || begins_step) ++cluster_.request_count;
     if (cluster_.killed_at_request == 0 || cluster_.request_count < cluster_.killed_at_request) return {};
-    return failure(name_ + ": connection lost", "", FailureKind::kUnreachable);
+    return failure(name_ + ": connection lost", "", Errc::kUnreachable);
   }
 
   template <class Request, class... Others>
-  DeployResult<boost::json::value> dispatch(std::string_view name, const boost::json::value& body) {
+  Fallible<boost::json::value> dispatch(std::string_view name, const boost::json::value& body) {
     if (name == Request::kName) {
-      const DeployResult<typename Request::Response> response = handle(*decode_message<Request>(body));
+      const Fallible<typename Request::Response> response = handle(*decode_message<Request>(body));
       KZ_RETURN_IF_ERROR(response);
       return boost::json::value_from(*response);
     }
@@ -80,13 +80,13 @@ class FakeCluster::FakeAgent final : public Agent {
     return {};
   }
   FakeServer& broker(int32_t id) { return cluster_.server(cluster_.host_of(id), Role::kBroker); }
-  DeployResult<void> require_kafka() const {
+  Fallible<void> require_kafka() const {
     if (cluster_.kafka_responds && !cluster_.controller.empty()) return {};
-    return failure("no broker responds", "", FailureKind::kUnavailable);
+    return failure("no broker responds", "", Errc::kUnavailable);
   }
 
-  DeployResult<Done> handle(const LockHost& request) {
-    if (!host_.lock_owner.empty()) return failure(name_ + ": locked by " + host_.lock_owner, "", FailureKind::kLocked);
+  Fallible<Done> handle(const LockHost& request) {
+    if (!host_.lock_owner.empty()) return failure(name_ + ": locked by " + host_.lock_owner, "", Errc::kLocked);
     host_.lock_owner = request.owner;
     locked_ = true;
     return Done{};
@@ -169,13 +169,13 @@ class FakeCluster::FakeAgent final : public Agent {
     return change((request.retired ? "retire " : "allow ") + cluster_.host_of(request.broker));
   }
 
-  DeployResult<Done> handle(const StageRelease& request) {
+  Fallible<Done> handle(const StageRelease& request) {
     if (host_.disk_full) return failure(name_ + ": no space left on device");
     host_.servers.at(request.release.role).staged[request.release.id] = request.release;
     return change("stage " + server_label(name_, request.release.role));
   }
 
-  DeployResult<Done> handle(const BeginStep& request) {
+  Fallible<Done> handle(const BeginStep& request) {
     const FakeServer& server = host_.servers.at(request.role);
     if (server.step) return failure(name_ + ": the last step is still running");
     if (!request.release_id.empty() && !server.staged.contains(request.release_id)) return failure("not staged");
@@ -190,7 +190,7 @@ class FakeCluster::FakeAgent final : public Agent {
     return server.step ? StepStatus{.running = true, .progress = "working"} : server.status;
   }
 
-  DeployResult<Done> handle(const Uninstall& request) {
+  Fallible<Done> handle(const Uninstall& request) {
     FakeServer& server = host_.servers.at(request.role);
     if (server.started) return failure(name_ + ": the server is running");
     server = {.replica_count = server.replica_count};
@@ -206,7 +206,7 @@ class FakeCluster::FakeAgent final : public Agent {
     return {host_.zookeeper_responds ? cluster_.zookeeper_mode(name_) : "", 7};
   }
 
-  DeployResult<KafkaState> handle(const QueryKafka&) {
+  Fallible<KafkaState> handle(const QueryKafka&) {
     KZ_RETURN_IF_ERROR(require_kafka());
     KafkaState state{.cluster_id = "the-id", .controller = cluster_.hosts.at(cluster_.controller).id};
     for (const auto& [name, host] : cluster_.hosts) {
@@ -219,7 +219,7 @@ class FakeCluster::FakeAgent final : public Agent {
   }
 
   // Only a broker that is down blocks the stop, so that waiting for the recovery of the others is up to the caller.
-  DeployResult<StopVerdict> handle(const CheckBrokerStop&) {
+  Fallible<StopVerdict> handle(const CheckBrokerStop&) {
     KZ_TRY(const KafkaState state, handle(QueryKafka{}));
     StopVerdict verdict{.outage_count = cluster_.outage_partitions};
     if (verdict.outage_count > 0) verdict.outages = {"single-0 has one replica"};
@@ -230,7 +230,7 @@ class FakeCluster::FakeAgent final : public Agent {
     return verdict;
   }
 
-  DeployResult<Recovery> handle(const CheckBrokerRecovery& request) {
+  Fallible<Recovery> handle(const CheckBrokerRecovery& request) {
     KZ_RETURN_IF_ERROR(require_kafka());
     if (cluster_.leaderless_checks > 0) {
       --cluster_.leaderless_checks;
@@ -249,18 +249,18 @@ class FakeCluster::FakeAgent final : public Agent {
     return change("override " + cluster_.host_of(request.broker));
   }
 
-  DeployResult<ConsumerProtocolGroups> handle(const ListConsumerProtocolGroups&) {
+  Fallible<ConsumerProtocolGroups> handle(const ListConsumerProtocolGroups&) {
     KZ_RETURN_IF_ERROR(require_kafka());
     return cluster_.consumer_protocol_groups;
   }
 
-  DeployResult<Done> handle(const RunCanary& request) {
+  Fallible<Done> handle(const RunCanary& request) {
     for (const int32_t id : request.brokers) {
       if (cluster_.has_disks && !broker(id).started) return failure(fmt::format("broker {} is down", id));
     }
     return change("canary");
   }
-  DeployResult<DrainStatus> handle(const PlanDrain& request) {
+  Fallible<DrainStatus> handle(const PlanDrain& request) {
     KZ_TRY(const KafkaState state, handle(QueryKafka{}));
     const auto others = std::ssize(state.brokers) - std::ranges::count(state.brokers, request.broker, &BrokerState::id);
     if (cluster_.has_disks && others < 3) return failure("orders needs 3 brokers for its replication factor");
@@ -304,17 +304,17 @@ ClusterSpec FakeCluster::spec_of(int host_count, int zookeepers) {
 
 Transport FakeCluster::transport() {
   Transport functions;
-  functions.connect = [this](const ClusterSpec& spec, const HostSpec& host) -> DeployResult<std::unique_ptr<Agent>> {
+  functions.connect = [this](const ClusterSpec& spec, const HostSpec& host) -> Fallible<std::unique_ptr<Agent>> {
     const std::lock_guard lock(mutex_);
     FakeHost& found = hosts.at(host.name);
-    if (!found.reachable) return failure(host.name + ": no route to host", "", FailureKind::kUnreachable);
+    if (!found.reachable) return failure(host.name + ": no route to host", "", Errc::kUnreachable);
     found.id = server_id(host, host.broker ? Role::kBroker : Role::kZooKeeper);
     for (const auto& [role, disk] : found.disks) {
       if (host.has(role)) KZ_RETURN_IF_ERROR(check_data_owner(spec, server_label(host.name, role), disk.owners));
     }
     return std::make_unique<FakeAgent>(*this, host);
   };
-  functions.select_binary = [](const ClusterSpec& cluster, const std::string&) -> DeployResult<Binary> {
+  functions.select_binary = [](const ClusterSpec& cluster, const std::string&) -> Fallible<Binary> {
     const std::string path = cluster.binaries.empty() ? "self" : cluster.binaries.begin()->second;
     return Binary{path, path, "1.0", 1};
   };
@@ -326,7 +326,7 @@ std::unique_ptr<Deployment> FakeCluster::connect(const ClusterSpec& spec) {
   request_count = 0;
   changed_ = true;
   Transport functions = transport();
-  functions.save = [this](const std::string&, const std::string& value) -> DeployResult<void> {
+  functions.save = [this](const std::string&, const std::string& value) -> Fallible<void> {
     deploy_id = value;
     return {};
   };
@@ -507,7 +507,7 @@ void FakeCluster::print_findings(const cmd::Findings& findings) {
   for (const cmd::Finding& finding : findings) print(finding.where + ": " + finding.what);
 }
 
-DeployResult<void> FakeCluster::confirm(const std::string& question, const std::string& required_reply) {
+Fallible<void> FakeCluster::confirm(const std::string& question, const std::string& required_reply) {
   questions.push_back(question + required_reply);
   if (!confirms) return failure("not confirmed");
   return {};

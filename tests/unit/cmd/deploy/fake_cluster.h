@@ -115,7 +115,7 @@ class FakeCluster : public Frontend {
   void completed(const std::string& line) override { print(line); }
   void print(const std::string& text) override;
   void print_findings(const cmd::Findings& findings) override;
-  DeployResult<void> confirm(const std::string& question, const std::string& required_reply) override;
+  Fallible<void> confirm(const std::string& question, const std::string& required_reply) override;
 
  private:
   class FakeAgent;

@@ -47,7 +47,7 @@ struct Operator : FakeCluster {
     for (const Role role : kRoles) server(host, role).started.reset();
   }
 
-  DeployResult<int> check_status(const VerbCall& call) {
+  Fallible<int> check_status(const VerbCall& call) {
     KZ_TRY(const DeploymentStatus status, query_status(*call.connect(call.load_spec().value())));
     print_findings(status.findings);
     if (status.healthy()) return 0;
@@ -55,7 +55,7 @@ struct Operator : FakeCluster {
   }
 
   // Options have the form --NAME=VALUE.
-  DeployResult<int> run(const std::string& command) {
+  Fallible<int> run(const std::string& command) {
     cmd::Parsed options;
     options.defaults_ = {{"file", path}, {"pause", "0"}, {"timeout", "30"}, {"max-disk-usage", "100"}};
     std::istringstream words(command);
@@ -69,29 +69,29 @@ struct Operator : FakeCluster {
     }
     cmd::Output out;
     const VerbCall call{verb, arguments, options, cmd::Format::kClassic, out, *this, transport()};
-    const std::map<std::string, DeployResult<int> (*)(const VerbCall&)> verbs{{"apply", run_apply},
-                                                                              {"replace", run_replace},
-                                                                              {"remove", run_remove},
-                                                                              {"start", run_start},
-                                                                              {"restart", run_restart}};
+    const std::map<std::string, Fallible<int> (*)(const VerbCall&)> verbs{{"apply", run_apply},
+                                                                          {"replace", run_replace},
+                                                                          {"remove", run_remove},
+                                                                          {"start", run_start},
+                                                                          {"restart", run_restart}};
     printed_findings.clear();
     output.clear();
-    const DeployResult<int> result = verb == "status" ? check_status(call) : verbs.at(verb)(call);
+    const Fallible<int> result = verb == "status" ? check_status(call) : verbs.at(verb)(call);
     settle();
     for (auto& entry : hosts) {
       if (FakeServer& broker = entry.second.servers.at(Role::kBroker); broker.started) broker.replica_count = 5;
     }
-    transcript += fmt::format("$ {}\n{}{}\n", command, output, result ? "" : result.error().message);
+    transcript += fmt::format("$ {}\n{}{}\n", command, output, result ? "" : result.error().what());
     return result;
   }
 
   // Runs the command until it succeeds. After each failure, does what the first problem advises.
   void follow(std::string command) {
-    for (DeployResult<int> result = run(command); !result; result = run(command)) {
+    for (Fallible<int> result = run(command); !result; result = run(command)) {
       const auto problem = std::ranges::find(printed_findings, cmd::Level::kProblem, &cmd::Finding::level);
       const bool found = problem != printed_findings.end() && !problem->remedy.empty();
       const std::string remedy = found ? problem->remedy : result.error().remedy;
-      const std::string subject = found ? problem->where + problem->what : result.error().message;
+      const std::string subject = found ? problem->where + problem->what : result.error().what();
       transcript += "hint: " + remedy + "\n";
       REQUIRE_MESSAGE(remedies_left-- > 0, "the remedies lead in a circle:\n", transcript);
       if (remedy.contains("move the old data away")) {

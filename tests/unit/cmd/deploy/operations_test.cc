@@ -38,8 +38,8 @@ struct Installed : FakeCluster {
   }
 
   template <class T>
-  std::string text_of(const DeployResult<T>& result) const {
-    return result ? "" : result.error().message + "\n" + result.error().remedy + "\n" + output;
+  std::string text_of(const Fallible<T>& result) const {
+    return result ? "" : result.error().what() + "\n" + result.error().remedy + "\n" + output;
   }
   std::string apply() { return text_of(apply_cluster(*connect(spec), {.lock_owner = "me", .run = run})); }
   std::string rollback() { return text_of(roll_back_cluster(*connect(spec), {.lock_owner = "me", .run = run})); }
@@ -341,7 +341,7 @@ TEST_CASE("a failure of the extra check puts the server back, and restarts_max e
     const ClusterFacts facts = begin_change(*deployment, "me").value();
     return run_plan(*deployment, facts, wanted_plan(cluster.spec, facts, false).value(), options);
   };
-  CHECK(!run_with({.check_server = [](const ServerChange&) -> DeployResult<void> { return failure("bad"); }}));
+  CHECK(!run_with({.check_server = [](const ServerChange&) -> Fallible<void> { return failure("bad"); }}));
   CHECK(cluster.take_events("restart").size() == 2);
   CHECK(run_with({.restarts_max = 1}).value().remaining == 2);
   CHECK(cluster.take_events("restart").size() == 1);
@@ -356,7 +356,7 @@ TEST_CASE("a broker that replaces a stopped one of Apache gets the extra check, 
   cluster.spec.hosts[2].broker->apache.emplace();
   const auto deployment = cluster.connect(cluster.spec);
   const ClusterFacts facts = begin_change(*deployment, "me").value();
-  cluster.run.check_server = [](const ServerChange&) -> DeployResult<void> { return failure("bad"); };
+  cluster.run.check_server = [](const ServerChange&) -> Fallible<void> { return failure("bad"); };
   CHECK(cluster.text_of(run_plan(*deployment, facts, plan, cluster.run)).contains("was put back"));
   CHECK(cluster.events().ends_with("start h3 broker, stop h3 broker, select h3 broker"));
 }

@@ -14,7 +14,7 @@ namespace kz::deploy::fixtures {
 
 inline ClusterSpec parsed_spec(const std::string& text) {
   const auto spec = parse_spec(text, {"cluster.toml", "/work/demo", "/home/ana"});
-  REQUIRE_MESSAGE(spec, (spec ? "" : spec.error().message));
+  REQUIRE_MESSAGE(spec, (spec ? "" : spec.error().what()));
   return *spec;
 }
 

@@ -116,12 +116,12 @@ TEST_CASE("each mistake in cluster.toml is one error with its line") {
     const auto spec = parse_spec(three_hosts(c.tables, c.host), {"cluster.toml", "/work/demo", "/home/ana"});
     CHECK(!spec);
     if (spec) continue;
-    CHECK_CONTAINS_TEXT(spec.error().message, c.error);
-    CHECK(!spec.error().message.contains('\n'));
+    CHECK_CONTAINS_TEXT(spec.error().what(), c.error);
+    CHECK(!spec.error().what().contains('\n'));
   }
-  CHECK_CONTAINS_TEXT(parse_spec("").error().message, "cluster.toml:1: the cluster needs a name");
-  CHECK_CONTAINS_TEXT(parse_spec("name = 'x'").error().message, "at least one [hosts.NAME] table");
-  CHECK_CONTAINS_TEXT(parse_spec(three_hosts("zz = 1\naa = 1")).error().message, "\ncluster.toml:3: unknown key 'aa'");
+  CHECK_CONTAINS_TEXT(parse_spec("").error().what(), "cluster.toml:1: the cluster needs a name");
+  CHECK_CONTAINS_TEXT(parse_spec("name = 'x'").error().what(), "at least one [hosts.NAME] table");
+  CHECK_CONTAINS_TEXT(parse_spec(three_hosts("zz = 1\naa = 1")).error().what(), "\ncluster.toml:3: unknown key 'aa'");
 }
 
 TEST_CASE("a written spec reads back the same") {
@@ -152,9 +152,9 @@ TEST_CASE("init chooses the ensemble and the factors, and its file passes the ch
   }
   CHECK(spec_text(initial_spec({.hosts = {"a", "b", "c"}}).value())
             .ends_with("\n[hosts.c]\nzookeeper-id = 3\nbroker-id = 3\n"));
-  CHECK_CONTAINS_TEXT(initial_spec({.hosts = {"a", "x@a"}}).error().message, "given twice");
-  CHECK_CONTAINS_TEXT(initial_spec({.hosts = {"a", "localhost"}}).error().message, "cannot reach this machine");
-  CHECK_CONTAINS_TEXT(initial_spec({.hosts = {"a;b"}}).error().message, "must be HOST or USER@HOST");
+  CHECK_CONTAINS_TEXT(initial_spec({.hosts = {"a", "x@a"}}).error().what(), "given twice");
+  CHECK_CONTAINS_TEXT(initial_spec({.hosts = {"a", "localhost"}}).error().what(), "cannot reach this machine");
+  CHECK_CONTAINS_TEXT(initial_spec({.hosts = {"a;b"}}).error().what(), "must be HOST or USER@HOST");
 }
 
 TEST_CASE("recording the cluster id keeps the rest of the file") {
@@ -190,7 +190,7 @@ TEST_CASE("an edit keeps the file's permissions and a link to it") {
   CHECK_CONTAINS_TEXT(read_spec_file(path).error().remedy, "kz deploy init");
   const ClusterSpec spec = parsed_spec(three_hosts());
   REQUIRE(write_spec_file(path, spec));
-  CHECK_CONTAINS_TEXT(write_spec_file(path, spec).error().message, "already exists");
+  CHECK_CONTAINS_TEXT(write_spec_file(path, spec).error().what(), "already exists");
   fs::permissions(path, fs::perms(0640));
   fs::create_symlink(path, link);
   REQUIRE(record_top_level_key(link, "cluster-id", "abc"));

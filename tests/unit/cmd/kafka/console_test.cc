@@ -122,7 +122,7 @@ std::string print(const std::map<std::string, std::string>& properties, bool nul
                     if (!ok) out += "!" + ok.error().exception;
                     return true;
                   })
-            .empty());
+            .has_value());
   return out;
 }
 
@@ -163,7 +163,8 @@ TEST_CASE("console consumer options are validated in Kafka's order") {
     values.emplace("bootstrap-server", std::vector<std::string>{"h:1"});
     p.values_ = std::move(values);
     ConsumePlan plan;
-    return read_consume_plan(p, plan);
+    const auto valid = read_consume_plan(p, plan);
+    return valid ? "" : valid.error().text();
   };
   CHECK(problem({}) == "Exactly one of --include/--topic is required. ");
   CHECK(problem({{"topic", {"t"}}, {"offset", {"5"}}}) == "The partition is required when offset is specified.");

@@ -7,6 +7,7 @@
 #include "cmd/kafka/groups/java_time.h"
 #include "cmd/kafka/groups/re2_syntax.h"
 #include "cmd/kafka/groups/reset_plan.h"
+#include "tests/unit/failure_text.h"
 
 namespace kz::cmd {
 namespace {
@@ -15,8 +16,9 @@ std::string group_problem(std::vector<std::string> args) {
   args.insert(args.begin(), {"--bootstrap-server", "b:1"});
   const auto outcome = parse_command_line(kConsumerGroupsCommand, args);
   REQUIRE(outcome.errors.empty());
-  const std::string problem = consumer_groups_usage_problem(outcome.parsed);
-  return problem.empty() ? reset_usage_problem(outcome.parsed) : problem;
+  Fallible<void> valid = check_consumer_groups_usage(outcome.parsed);
+  if (valid) valid = check_reset_usage(outcome.parsed);
+  return valid ? "" : valid.error().text();
 }
 
 TEST_CASE("the first violated rule is reported, and no option excludes itself") {
@@ -68,14 +70,14 @@ TEST_CASE("regular expressions of RE2") {
   for (const char* valid :
        {"", "orders-.*", "(?i)a{2,}?|[^[:alpha:]\\d-]", "\\Q(\\E\\x{41}\\p{Greek}", "(?P<n>a)", "a{,2}"}) {
     CAPTURE(valid);
-    CHECK(re2_problem(valid).empty());
+    CHECK(check_re2_syntax(valid));
   }
-  CHECK(re2_problem("(?=a)") == "invalid or unsupported Perl syntax");
-  CHECK(re2_problem("(a)\\1") == "invalid escape sequence");
-  CHECK(re2_problem("a*+") == "invalid nested repetition operator");
+  CHECK(failure_text(check_re2_syntax("(?=a)")) == "invalid or unsupported Perl syntax");
+  CHECK(failure_text(check_re2_syntax("(a)\\1")) == "invalid escape sequence");
+  CHECK(failure_text(check_re2_syntax("a*+")) == "invalid nested repetition operator");
   for (const char* invalid : {"*", "(a", "[a", "[b-a]", "a\\"}) {
     CAPTURE(invalid);
-    CHECK(!re2_problem(invalid).empty());
+    CHECK(!check_re2_syntax(invalid));
   }
 }
 

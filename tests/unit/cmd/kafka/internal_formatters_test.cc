@@ -130,8 +130,8 @@ TEST_CASE("regular expressions of topics are Java's") {
   CHECK(matches("[a-z&]+", "a&b"));
   CHECK_FALSE(JavaRegex::compile("(").has_value());
   CHECK_FALSE(JavaRegex::compile("*a").has_value());
-  CHECK(JavaRegex::compile("[a-z&&[^b]]").error() == "&& in a character class is not supported");
-  CHECK(JavaRegex::compile("[a[bc]]").error() == "a character class within a class is not supported");
+  CHECK(JavaRegex::compile("[a-z&&[^b]]").error().text() == "&& in a character class is not supported");
+  CHECK(JavaRegex::compile("[a[bc]]").error().text() == "a character class within a class is not supported");
 }
 
 }  // namespace

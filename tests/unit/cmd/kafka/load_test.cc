@@ -64,8 +64,8 @@ TEST_CASE("dates by the patterns of SimpleDateFormat") {
   CHECK(date("yyyy-MM-dd HH:mm:ss:SSS") == "2023-02-07 10:11:12:045");
   CHECK(date("d.M.yy h 'o''clock' a, EEE EEEE MMM") == "7.2.23 10 o'clock AM, Tue Tuesday Feb");
   CHECK(date("HH:mmX Z") == "10:11Z +0000");
-  CHECK(java_date("b", 0).error() == "Illegal pattern character 'b'");
-  CHECK(java_date("'x", 0).error() == "Unterminated quote");
+  CHECK(java_date("b", 0).error().text() == "Illegal pattern character 'b'");
+  CHECK(java_date("'x", 0).error().text() == "Unterminated quote");
 }
 
 }  // namespace kz::cmd

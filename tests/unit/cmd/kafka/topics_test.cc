@@ -4,6 +4,7 @@
 #include <doctest/doctest.h>
 
 #include "tests/unit/cmd/printed.h"
+#include "tests/unit/failure_text.h"
 
 namespace kz::cmd {
 namespace {
@@ -15,22 +16,22 @@ Parsed given(std::map<std::string, std::vector<std::string>, std::less<>> values
 }
 
 TEST_CASE("topics: invalid option combinations are rejected") {
-  CHECK(topic_usage_problem(given({{"create", {}}}), false) == "Missing required argument \"[topic]\"");
-  CHECK(topic_usage_problem(given({{"alter", {}}, {"topic", {"t"}}}), false) ==
+  CHECK(failure_text(check_topic_usage(given({{"create", {}}}), false)) == "Missing required argument \"[topic]\"");
+  CHECK(failure_text(check_topic_usage(given({{"alter", {}}, {"topic", {"t"}}}), false)) ==
         "Missing required argument \"[partitions]\"");
-  CHECK(topic_usage_problem(given({{"alter", {}}, {"topic", {"t"}}, {"config", {"a=b"}}, {"bootstrap-server", {"h"}}}),
-                            false) ==
+  CHECK(failure_text(check_topic_usage(
+            given({{"alter", {}}, {"topic", {"t"}}, {"config", {"a=b"}}, {"bootstrap-server", {"h"}}}), false)) ==
         "Option combination \"[bootstrap-server],[config]\" can't be used with option \"[alter]\" (the kafka-configs "
         "CLI supports altering topic configs with a --bootstrap-server option)");
-  CHECK(topic_usage_problem(given({{"list", {}}, {"partitions", {"1"}}}), false) ==
+  CHECK(failure_text(check_topic_usage(given({{"list", {}}, {"partitions", {"1"}}}), false)) ==
         "Option \"[partitions]\" can't be used with option \"[list]\"");
-  CHECK(topic_usage_problem(
-            given({{"create", {}}, {"topic", {"t"}}, {"replica-assignment", {"0"}}, {"partitions", {"1"}}}), false) ==
+  CHECK(failure_text(check_topic_usage(
+            given({{"create", {}}, {"topic", {"t"}}, {"replica-assignment", {"0"}}, {"partitions", {"1"}}}), false)) ==
         "Option \"[replica-assignment]\" can't be used with option \"[partitions]\"");
-  CHECK(topic_usage_problem(given({{"create", {}}, {"topic", {"t"}}}), true) ==
+  CHECK(failure_text(check_topic_usage(given({{"create", {}}, {"topic", {"t"}}}), true)) ==
         "Missing required argument \"[partitions]\"");
-  CHECK(topic_usage_problem(given({{"create", {}}, {"topic", {"t"}}}), false).empty());
-  CHECK(topic_usage_problem(given({{"describe", {}}, {"if-exists", {}}}), false) ==
+  CHECK(check_topic_usage(given({{"create", {}}, {"topic", {"t"}}}), false));
+  CHECK(failure_text(check_topic_usage(given({{"describe", {}}, {"if-exists", {}}}), false)) ==
         "--topic or --topic-id is required to describe a topic");
 }
 

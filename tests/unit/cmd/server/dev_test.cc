@@ -49,7 +49,7 @@ TEST_CASE("only an empty directory, a dev directory or a copy of Kafka data is a
     REQUIRE(first);
     auto second = DevServer::prepare_directory(fs(), path, false);
     REQUIRE_FALSE(second);
-    CHECK(second.error().find(path + " is in use") == 0);
+    CHECK(second.error().text().find(path + " is in use") == 0);
   }
   REQUIRE(fs().write_atomically(path + "/old", "x"));
   CHECK(DevServer::prepare_directory(fs(), path, false));
@@ -74,7 +74,7 @@ TEST_CASE("the dev server elects a controller, stops and restarts with the same 
   std::string cluster;
   for (int round = 0; round < 2; ++round) {
     auto dev = DevServer::start(fs(), options_in(dir.path + "/d"));
-    REQUIRE_MESSAGE(dev, dev.error());
+    REQUIRE_MESSAGE(dev, dev.error().text());
     CHECK((*dev)->brokers().front().id == 0);
     CHECK(net::test::eventually([&] { return has_controller((*dev)->brokers().front().port); }));
     SocketClient zk((*dev)->zookeeper_port());
@@ -97,7 +97,7 @@ TEST_CASE("one of three brokers can be stopped or killed, and restarts with its 
   options.brokers = 3;
   options.port = net::test::unused_port(3);  // the ports must stay free while a broker is down
   auto dev = DevServer::start(fs(), options);
-  REQUIRE_MESSAGE(dev, dev.error());
+  REQUIRE_MESSAGE(dev, dev.error().text());
   const auto before = (*dev)->brokers();
   REQUIRE(before.size() == 3);
   for (const DevServer::Broker& b : before) CHECK(brokers_known(b.port) == 3);
@@ -107,7 +107,7 @@ TEST_CASE("one of three brokers can be stopped or killed, and restarts with its 
     CHECK_FALSE((*dev)->brokers()[1].running);
     CHECK(fs().exists(dir.path + "/d/kafka-1/.kafka_cleanshutdown") == clean);
     const auto started = (*dev)->start_broker(1);
-    REQUIRE_MESSAGE(started, started.error());
+    REQUIRE_MESSAGE(started, started.error().text());
     CHECK((*dev)->brokers()[1].running);
     CHECK((*dev)->brokers()[1].port == before[1].port);
     CHECK(brokers_known(before[1].port) == 3);
@@ -121,7 +121,7 @@ TEST_CASE("a data directory cannot be reopened with a different broker count") {
   CHECK(DevServer::prepare_directory(fs(), path, false, 3));
   const auto other = DevServer::prepare_directory(fs(), path, false, 1);
   REQUIRE_FALSE(other);
-  CHECK(other.error().find("--brokers 3 opens it") != std::string::npos);
+  CHECK(other.error().text().find("--brokers 3 opens it") != std::string::npos);
   CHECK(DevServer::prepare_directory(fs(), path, true, 1));
   REQUIRE(fs().create_directories(path + "/kafka"));
   CHECK(DevServer::prepare_directory(fs(), path, false, 1));
@@ -131,18 +131,18 @@ TEST_CASE("a data directory cannot be reopened with a different broker count") {
 TEST_CASE("the error for a port in use names the port") {
   TempDir dir;
   auto dev = DevServer::start(fs(), options_in(dir.path + "/d"));
-  REQUIRE_MESSAGE(dev, dev.error());
+  REQUIRE_MESSAGE(dev, dev.error().text());
   DevOptions taken = options_in(dir.path + "/e");
   taken.port = (*dev)->brokers().front().port;
   auto second = DevServer::start(fs(), taken);
   REQUIRE_FALSE(second);
-  CHECK(second.error().find(std::to_string(taken.port)) != std::string::npos);
-  CHECK(second.error().find('\n') == std::string::npos);
+  CHECK(second.error().text().find(std::to_string(taken.port)) != std::string::npos);
+  CHECK(second.error().text().find('\n') == std::string::npos);
   taken = options_in(dir.path + "/f");
   taken.zookeeper_port = (*dev)->zookeeper_port();
   auto third = DevServer::start(fs(), taken);
   REQUIRE_FALSE(third);
-  CHECK(third.error().find(std::to_string(taken.zookeeper_port)) != std::string::npos);
+  CHECK(third.error().text().find(std::to_string(taken.zookeeper_port)) != std::string::npos);
 }
 
 TEST_CASE("a mismatched broker id or cluster id is rejected with Kafka's message") {
@@ -154,9 +154,9 @@ TEST_CASE("a mismatched broker id or cluster id is rejected with Kafka's message
   other.config.add("test", config::ConfigMap{{"broker.id", "5"}});
   const auto wrong_id = DevServer::start(fs(), other);
   REQUIRE_FALSE(wrong_id);
-  CHECK(wrong_id.error().find("Configured broker.id 5 doesn't match stored broker.id") != std::string::npos);
+  CHECK(wrong_id.error().text().find("Configured broker.id 5 doesn't match stored broker.id") != std::string::npos);
   REQUIRE(fs().remove_tree(dir.path + "/d/zookeeper"));
   const auto wrong_cluster = DevServer::start(fs(), options_in(dir.path + "/d"));
   REQUIRE_FALSE(wrong_cluster);
-  CHECK(wrong_cluster.error().find("doesn't match stored clusterId") != std::string::npos);
+  CHECK(wrong_cluster.error().text().find("doesn't match stored clusterId") != std::string::npos);
 }

@@ -121,7 +121,7 @@ TEST_CASE("--add-scram rejects an incomplete argument without showing the passwo
         "SCRAM-SHA-256=[name=a,password=hunter2,salt=*]"}) {
     const auto user = sasl::parse_scram_user(argument, "salt");
     REQUIRE(!user);
-    CHECK(!user.error().contains("hunter2"));
+    CHECK(!user.error().text().contains("hunter2"));
   }
 }
 

@@ -229,8 +229,8 @@ TEST_CASE("aborted batches are not decompressed") {
       {.codec = kafka::Codec::kZstd, .producer_id = 7, .producer_epoch = 0, .base_sequence = 0, .transactional = true});
   client::RecordReader reader(true, 100);
   const auto on_record = [](const client::ConsumedRecord&) { return true; };
-  CHECK(reader.read({{"t", 0}, log.batches[0], 0, 1, true, {}}, on_record) != "");
-  CHECK(reader.read({{"t", 0}, log.batches[0], 0, 1, true, {{7, 0}}}, on_record) == "");
+  CHECK_FALSE(reader.read({{"t", 0}, log.batches[0], 0, 1, true, {}}, on_record));
+  CHECK(reader.read({{"t", 0}, log.batches[0], 0, 1, true, {{7, 0}}}, on_record));
 }
 
 TEST_CASE("a following scan survives a leader change and a canceled call") {

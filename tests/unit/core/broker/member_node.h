@@ -64,13 +64,13 @@ struct Node {
     };
     data.apis = std::make_unique<KafkaApis>(std::move(services));
     Registration paths(*session, data.reactor, rng);
-    paths.ensure_paths([](RegistrationResult<void> r) { REQUIRE(r.has_value()); });
+    paths.ensure_paths([](Fallible<void> r) { REQUIRE(r.has_value()); });
     data.reactor.run();
     bool joined = false;
-    member->load_configs([&](RegistrationResult<void> loaded) {
+    member->load_configs([&](Fallible<void> loaded) {
       REQUIRE(loaded.has_value());
       member->join({{"PLAINTEXT", "PLAINTEXT", "broker.example", 9092}},
-                   [&](RegistrationResult<void> r) { joined = r.has_value(); });
+                   [&](Fallible<void> r) { joined = r.has_value(); });
     });
     data.reactor.run();
     if (!joined) data.reactor.advance(ms(100));  // the restart fence has raised a leader epoch

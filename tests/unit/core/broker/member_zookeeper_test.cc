@@ -164,9 +164,9 @@ TEST_CASE("a broker does not join a different cluster that appears in its ZooKee
   n.create("t");
   n.zk.lose_everything();
   Registration others(*n.session, n.data.reactor, n.rng);
-  others.ensure_paths([](RegistrationResult<void> r) { REQUIRE(r.has_value()); });
+  others.ensure_paths([](Fallible<void> r) { REQUIRE(r.has_value()); });
   std::string theirs;
-  others.cluster_id([&](RegistrationResult<std::string> id) { theirs = *id; });
+  others.cluster_id([&](Fallible<std::string> id) { theirs = *id; });
   n.data.reactor.run();
   n.session->expire();
   n.data.reactor.run();

@@ -19,7 +19,7 @@ TEST_CASE("the broker id comes from the log directories, then the config, then Z
   CHECK(known_broker_id(1001, config).value() == 1001);
   CHECK_FALSE(known_broker_id(-1, config).value().has_value());
   config.broker_id_generation_enable = false;
-  CHECK(known_broker_id(-1, config).error() == "broker.id is -1 and broker.id.generation.enable is false");
+  CHECK(known_broker_id(-1, config).error().text() == "broker.id is -1 and broker.id.generation.enable is false");
 }
 
 TEST_CASE("no more network threads than cores, and at least one") {

@@ -75,7 +75,7 @@ TEST_CASE("unreadable: startup fails on session expiry, a failed listing or an u
     FailingReadsNode n;
     n.session->failing = {failure};
     std::string why;
-    n.member->load_configs([&](const RegistrationResult<void>& loaded) { why = loaded ? "" : loaded.error(); });
+    n.member->load_configs([&](const Fallible<void>& loaded) { why = loaded ? "" : loaded.error().text(); });
     n.data.reactor.run();
     CHECK(why.contains(failure.first));
   }

@@ -52,12 +52,12 @@ struct ConsumerFixture {
     consumer = std::make_unique<Consumer>(*client, config);
     consumer->set_chunk_listener([this](FetchedChunk chunk) {
       RecordReader reader(true);
-      const std::string error = reader.read(chunk, [&](const ConsumedRecord& r) {
+      const auto intact = reader.read(chunk, [&](const ConsumedRecord& r) {
         read.push_back(std::to_string(chunk.tp.partition) + ":" + std::to_string(r.offset) + "=" +
                        std::string(as_text(r.value)));
         return true;
       });
-      if (!error.empty()) failures.push_back(error);
+      if (!intact) failures.push_back(intact.error().text());
       if (auto_release) consumer->release(chunk.tp, chunk.records.size(), chunk.next);
     });
     consumer->set_failure_listener([this](const ConsumerFailure& f) { failures.push_back(f.exception); });

@@ -11,6 +11,7 @@
 #include "core/kafka/record/builder.h"
 #include "core/kafka/record/control.h"
 #include "tests/unit/core/client/consumer_fixture.h"
+#include "tests/unit/failure_text.h"
 
 namespace kz::client {
 namespace {
@@ -348,12 +349,12 @@ TEST_CASE("a corrupt batch is reported with its offset unless CRC checks are dis
   chunk.records = bytes;
   chunk.from = 4;
   RecordReader strict(true);
-  const std::string error = strict.read(chunk, [](const auto&) { return true; });
+  const std::string error = failure_text(strict.read(chunk, [](const auto&) { return true; }));
   CHECK(
       error.starts_with("Record batch for partition t-0 at offset 4 is invalid, cause: Record is corrupt (stored crc"));
   RecordReader lenient(false);
   int records = 0;
-  CHECK(lenient.read(chunk, [&](const auto&) { return ++records > 0; }).empty());
+  CHECK(lenient.read(chunk, [&](const auto&) { return ++records > 0; }));
   CHECK(records == 1);
 }
 
@@ -385,7 +386,7 @@ TEST_CASE("read_committed leaves aborted transactions and markers out") {
                       out.emplace_back(as_text(r.value));
                       return true;
                     })
-              .empty());
+              .has_value());
     return out;
   };
   CHECK(values(false) == std::vector<std::string>{"aborted", "committed", "later"});

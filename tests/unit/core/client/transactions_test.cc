@@ -84,7 +84,8 @@ struct TransactionFixture {
     r.value = as_bytes("v");
     producer->send(r);
     std::string result = "open";
-    producer->end_transaction(true, [&](std::string error) { result = error.empty() ? "committed" : error; });
+    producer->end_transaction(
+        true, [&](const Fallible<void>& ended) { result = ended ? "committed" : ended.error().text(); });
     executor.advance(ms(5000));
     return result;
   }

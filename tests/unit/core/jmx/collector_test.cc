@@ -25,7 +25,7 @@ Source source_of(TestAttributes attributes) {
 Collector collector_of(std::string_view yaml, ExporterVersion version = ExporterVersion::k0,
                        size_t cache_bytes = Collector::kCacheBytesMax) {
   auto rules = parse_rules(yaml);
-  REQUIRE_MESSAGE(rules.has_value(), rules.error());
+  REQUIRE_MESSAGE(rules.has_value(), rules.error().text());
   return {std::move(*rules), version, cache_bytes};
 }
 
@@ -46,7 +46,7 @@ std::string samples(std::string_view yaml, TestAttributes attributes, ExporterVe
 
 std::string error_of(std::string_view yaml) {
   const auto rules = parse_rules(yaml);
-  return rules ? "(none)" : rules.error();
+  return rules ? "(none)" : rules.error().text();
 }
 
 TEST_CASE("without rules, the first key is part of the name and the others are labels") {

@@ -63,7 +63,7 @@ TEST_CASE("Avro names resolve through namespaces and references") {
   const auto codec = required(compile_avro(
       R"({"type":"record","name":"a.R","fields":[{"name":"x","type":"Id"},{"name":"y","type":"a.Id"}]})", references));
   CHECK(decoded(*codec, "0000") == R"({"x":"AA==","y":"AA=="})");
-  CHECK(compile_avro(R"("a.Id")").error() == "unknown type 'a.Id'");
+  CHECK(compile_avro(R"("a.Id")").error().text() == "unknown type 'a.Id'");
 }
 
 TEST_CASE("Hostile Avro data ends at a limit") {
@@ -121,9 +121,9 @@ TEST_CASE("Errors are short and keep their reason") {
   CHECK(deep.size() < kErrorBytesMax);
   CHECK(deep.ends_with("nested more than 100 levels deep"));
   CHECK(encoded(*avro(R"({"type":"enum","name":"E","symbols":[")" + name + R"("]})"), "7").ends_with("..., not 7"));
-  CHECK(compile_avro('"' + name + '"').error().size() == kErrorBytesMax + 3);
-  const auto thrown = compile_guarded("", {}, []() -> SchemaResult<std::unique_ptr<Codec>> { throw std::bad_alloc(); });
-  CHECK(thrown.error().starts_with("internal error"));
+  CHECK(compile_avro('"' + name + '"').error().text().size() == kErrorBytesMax + 3);
+  const auto thrown = compile_guarded("", {}, []() -> Fallible<std::unique_ptr<Codec>> { throw std::bad_alloc(); });
+  CHECK(thrown.error().text().starts_with("internal error"));
 }
 
 TEST_CASE("Avro limits the work, and not only the number of values") {

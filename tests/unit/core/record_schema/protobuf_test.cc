@@ -8,7 +8,7 @@
 namespace kz::schema {
 namespace {
 
-SchemaResult<std::unique_ptr<Codec>> proto3(const std::string& body) {
+Fallible<std::unique_ptr<Codec>> proto3(const std::string& body) {
   return compile_protobuf("syntax = \"proto3\"; " + body, [](const std::string& name) -> std::optional<std::string> {
     if (name == "id.proto") return "syntax = \"proto3\"; message Id { uint64 n = 1; }";
     if (name == "cycle.proto") return "import \"cycle.proto\";";
@@ -31,7 +31,7 @@ TEST_CASE("Protobuf accepts a byte order mark, and counts defaults as values, as
   std::string text = "\xEF\xBB\xBFsyntax = \"proto3\"; message M { repeated W w = 1; } message W {", data;
   for (int i = 1; i <= 50; ++i) text += " bool f" + std::to_string(i) + " = " + std::to_string(i) + ";";
   for (int i = 0; i < 21'000; ++i) data += "\x0a\x02\x08\x01";
-  CHECK(required(compile_protobuf(text + "}", {}))->decode(data, {0}).error().contains("values"));
+  CHECK(required(compile_protobuf(text + "}", {}))->decode(data, {0}).error().text().contains("values"));
 }
 
 TEST_CASE("Protobuf's well-known types have their JSON forms") {
@@ -66,17 +66,17 @@ TEST_CASE("Message indexes do not count the entries of maps") {
   CHECK(decoded(*codec, "0801", {1, 0}) == R"({"c":true})");
   CHECK(decoded(*codec, "0801", {1, 1}) == R"({"c":true})");
   CHECK(decoded(*codec, "", {-1}) == "error: the schema has no message at [-1]");
-  CHECK(codec->find_message("D").error() == "the schema has no message D; it has p.A, p.B");
+  CHECK(codec->find_message("D").error().text() == "the schema has no message D; it has p.A, p.B");
 }
 
 TEST_CASE("An invalid or hostile .proto file is an error") {
-  CHECK(proto3("\nmessage M { int32 }").error().starts_with("line 2: "));
-  CHECK(proto3("import \"absent.proto\";").error() == "the import absent.proto was not found");
-  CHECK(proto3("import \"cycle.proto\";").error() == "the imports form a cycle");
+  CHECK(proto3("\nmessage M { int32 }").error().text().starts_with("line 2: "));
+  CHECK(proto3("import \"absent.proto\";").error().text() == "the import absent.proto was not found");
+  CHECK(proto3("import \"cycle.proto\";").error().text() == "the imports form a cycle");
   std::string deep;
   for (int i = 0; i < 10'000; ++i) deep += "message M { /* } */";
-  CHECK(proto3(deep).error() == "nested more than 32 levels deep");
-  CHECK(proto3("} " + deep).error() == "nested more than 32 levels deep");
+  CHECK(proto3(deep).error().text() == "nested more than 32 levels deep");
+  CHECK(proto3("} " + deep).error().text() == "nested more than 32 levels deep");
 }
 
 TEST_CASE("Protobuf without a schema is shown by field number") {
@@ -147,7 +147,7 @@ TEST_CASE("Options that do not affect the data are not interpreted") {
 TEST_CASE("The work of compiling a .proto file is limited") {
   const auto error = [](const std::string& body) {
     const auto codec = proto3(body);
-    return codec ? "none" : codec.error();
+    return codec ? "none" : codec.error().text();
   };
   CHECK(error("message M { reserved 1" + repeated(",1", 1500) + "; }").ends_with("reserved or extension ranges"));
   CHECK(error("message " + std::string(300, 'M') + " { bool " + std::string(300, 'f') + " = 1; }") ==

@@ -28,7 +28,7 @@ TEST_CASE("A lookup asks for a schema and then for its references") {
   add_response(catalog, SchemaKey::id(7),
                R"({"schema":"\"E\"","references":[{"name":"E","subject":"a/b","version":2}]})");
   CHECK(shown_value(catalog, "0000000007 02") == "fetch /subjects/a%2Fb/versions/2?deleted=true");
-  catalog.add_failure(SchemaKey::version("a/b", 2), RegisteredSchema::from_response({}, "<html>").error());
+  catalog.add_failure(SchemaKey::version("a/b", 2), RegisteredSchema::from_response({}, "<html>").error().text());
   CHECK(shown_value(catalog, "0000000007 02").starts_with("error: version 2 of subject a/b: invalid response"));
   add_response(catalog, SchemaKey::version("a/b", 2),
                R"({"schema":"{\"type\":\"enum\",\"name\":\"E\",\"symbols\":[\"A\",\"B\"]}"})");

@@ -23,13 +23,13 @@ inline std::string repeated(std::string_view text, size_t count) {
   return out;
 }
 
-inline std::string or_error(const SchemaResult<std::string>& result) {
-  return result ? *result : "error: " + result.error();
+inline std::string or_error(const Fallible<std::string>& result) {
+  return result ? *result : "error: " + result.error().text();
 }
 
 template <class T>
-T required(SchemaResult<T> result) {
-  if (!result) FAIL(result.error());
+T required(Fallible<T> result) {
+  if (!result) FAIL(result.error().text());
   return std::move(*result);
 }
 

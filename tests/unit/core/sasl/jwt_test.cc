@@ -66,7 +66,7 @@ TEST_CASE("a token is accepted if a known key signed it and its claims are valid
   const TokenRules usual{"", {"kafka"}, 30'000, "sub"};
   const auto problem = [&](const std::string& token, const TokenRules& rules, int64_t now = kNow) {
     const auto claims = check_token(token, *keys, rules, now);
-    return claims ? "" : claims.error();
+    return claims ? "" : claims.error().text();
   };
   const std::string token = issuer.token(kClaims);
   CHECK(problem(token, usual).empty());
@@ -102,7 +102,7 @@ TEST_CASE("a signed token with a malformed claim is rejected") {
   const auto problem = [&](const std::string& more, const std::string& key_id = "k1") {
     const auto claims = check_token(issuer.token(R"({"sub":"a","iat":1699999000,"exp":1700000100)" + more + "}"),
                                     KeySet::parse(issuer.keys(key_id)).value(), {}, kNow);
-    return claims ? "" : claims.error();
+    return claims ? "" : claims.error().text();
   };
   CHECK(problem(R"(,"x":{"sub":"\":{"})").empty());
   CHECK(problem(R"(,"nbf":"1")") == "the token's claim nbf is not a number of seconds since 1970");
@@ -126,8 +126,8 @@ TEST_CASE("an unsecured token carries the claims of the login module, and the cl
 }
 
 TEST_CASE("OAUTHBEARER: a rejected token gets an error response, which the client acknowledges") {
-  const auto check = [](std::string_view token) -> std::expected<TokenClaims, std::string> {
-    if (token != "good") return std::unexpected("bad");
+  const auto check = [](std::string_view token) -> Fallible<TokenClaims> {
+    if (token != "good") return failure("bad");
     return TokenClaims{"alice", 5};
   };
   const auto run = [&](const std::string& token) {

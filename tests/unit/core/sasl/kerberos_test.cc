@@ -52,7 +52,7 @@ TEST_CASE("an invalid rule is quoted") {
     CAPTURE(rule);
     const auto parsed = KerberosRules::parse({"DEFAULT", rule});
     REQUIRE_FALSE(parsed);
-    CHECK(parsed.error().starts_with("'" + rule + "' is not a valid rule"));
+    CHECK(parsed.error().text().starts_with("'" + rule + "' is not a valid rule"));
   }
 }
 

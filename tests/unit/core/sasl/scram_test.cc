@@ -113,7 +113,7 @@ TEST_CASE("a malformed message fails the exchange") {
 
 TEST_CASE("PLAIN: valid credentials are accepted, and failures use Kafka's messages") {
   const auto verify = [](const std::string& user, std::string_view password) {
-    return user == "alice" && password == "secret" ? std::string() : "no";
+    return user == "alice" && password == "secret" ? Fallible<void>() : failure("no");
   };
   const auto say = [&](std::string_view message) { return PlainServer(verify).step(message); };
   using namespace std::string_view_literals;

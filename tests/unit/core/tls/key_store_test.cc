@@ -24,11 +24,11 @@ std::string golden(const std::string& name) {
   return {std::istreambuf_iterator<char>(in), {}};
 }
 
-std::expected<std::vector<KeyEntry>, std::string> read(const std::string& name, const std::string& password) {
+Fallible<std::vector<KeyEntry>> read(const std::string& name, const std::string& password) {
   return read_key_store(as_bytes(golden(name)), store_type(name), password);
 }
 
-std::expected<Settings, std::string> settings(const std::string& prefix, std::map<std::string, std::string> keys) {
+Fallible<Settings> settings(const std::string& prefix, std::map<std::string, std::string> keys) {
   return read_settings(prefix, [&keys](const std::string& key) {
     const auto it = keys.find(key);
     return it == keys.end() ? std::nullopt : std::optional(it->second);
@@ -43,7 +43,7 @@ TEST_CASE("JKS, current PKCS12 and Java 8 PKCS12 stores can be read") {
                                        {"legacy.p12", "changeit"}}) {
     CAPTURE(name);
     const auto store = read(name, password);
-    REQUIRE_MESSAGE(store, store.error());
+    REQUIRE_MESSAGE(store, store.error().text());
     REQUIRE(store->size() == 1);
     REQUIRE(store->front().chain.size() == 1);
     CHECK(X509_check_private_key(store->front().chain[0].get(), store->front().key.get()) == 1);
@@ -53,10 +53,10 @@ TEST_CASE("JKS, current PKCS12 and Java 8 PKCS12 stores can be read") {
     CAPTURE(name);
     CHECK(read(name, "changeit").value().empty());
     CHECK(read_trust_store(as_bytes(golden(name)), "JKS", "changeit").value().size() == 1);
-    CHECK(read_trust_store(as_bytes(golden(name)), "JKS", "guess").error().contains("the password is wrong"));
+    CHECK(read_trust_store(as_bytes(golden(name)), "JKS", "guess").error().text().contains("the password is wrong"));
   }
   CHECK(read_trust_store(as_bytes(golden("trust.jks")), "JKS", "").value().size() == 1);
-  CHECK(read_trust_store(as_bytes(golden("trust.p12")), "JKS", "").error().ends_with("it needs its password"));
+  CHECK(read_trust_store(as_bytes(golden("trust.p12")), "JKS", "").error().text().ends_with("it needs its password"));
   // As in Java, either store type can open both formats.
   CHECK(read_key_store(as_bytes(golden("key.p12")), "JKS", "changeit"));
   // Unlike Java, a PEM file can also be read with the default store type.
@@ -66,25 +66,27 @@ TEST_CASE("JKS, current PKCS12 and Java 8 PKCS12 stores can be read") {
   char* data = nullptr;
   const auto size = static_cast<size_t>(BIO_get_mem_data(text, &data));
   const auto pem = read_trust_store(as_bytes(std::string_view(data, size)), "JKS", "");
-  REQUIRE_MESSAGE(pem, pem.error());
+  REQUIRE_MESSAGE(pem, pem.error().text());
   CHECK(pem->size() == 1);
   // A properties file joins continued lines into one.
   std::string one_line(data, size);
   std::ranges::replace(one_line, '\n', ' ');
   CHECK(read_trust_store(as_bytes(one_line + one_line), "PEM", "").value().size() == 2);
   CHECK(read_trust_store(as_bytes(one_line + "-----BEGIN CERTIFICATE----- AAAA -----END CERTIFICATE-----"), "PEM", "")
-            .error() == "PEM certificate number 2 is malformed");
+            .error()
+            .text() == "PEM certificate number 2 is malformed");
   BIO_free(text);
 }
 
 TEST_CASE("a wrong password and a corrupt store give different errors") {
-  CHECK(read("key.jks", "changeit").error() == "JKS key store: the password is wrong or the file was changed");
-  CHECK(read("key.p12", "").error() == "PKCS12 key store: the password is wrong");
+  CHECK(read("key.jks", "changeit").error().text() == "JKS key store: the password is wrong or the file was changed");
+  CHECK(read("key.p12", "").error().text() == "PKCS12 key store: the password is wrong");
   CHECK(read_key_store(as_bytes(golden("key.p12")), "PKCS12", "changeit", "guess")
             .error()
+            .text()
             .contains("check the key password"));
-  CHECK(read_key_store(as_bytes("no store"), "JKS", "").error() == "neither a PKCS12 nor a JKS key store");
-  CHECK(read_key_store(as_bytes("no store"), "PEM", "").error() == "no PEM certificate found");
+  CHECK(read_key_store(as_bytes("no store"), "JKS", "").error().text() == "neither a PKCS12 nor a JKS key store");
+  CHECK(read_key_store(as_bytes("no store"), "PEM", "").error().text() == "no PEM certificate found");
   const std::string whole = golden("key.jks");
   for (size_t size = 0; size < whole.size(); ++size) {
     CHECK(!read_jks(as_bytes(std::string_view(whole).substr(0, size)), kUmlauts));
@@ -115,11 +117,12 @@ TEST_CASE("ssl.* keys are parsed into settings, with Java's defaults") {
   CHECK(quorum->enabled_protocols == std::vector<std::string>{"TLSv1.2", "TLSv1.3"});
   CHECK(quorum->client_auth == ClientAuth::kWant);
   CHECK(quorum->verify_client_name);
-  CHECK(settings("ssl.", {{"ssl.ocsp", "true"}}).error().starts_with("ssl.ocsp=true: kz does not check"));
+  CHECK(settings("ssl.", {{"ssl.ocsp", "true"}}).error().text().starts_with("ssl.ocsp=true: kz does not check"));
   CHECK(settings("ssl.", {{"ssl.clientHostnameVerification", "true"}})->verify_client_name);
   CHECK(!settings("ssl.quorum.", {{"ssl.quorum.hostnameVerification", "false"}})->verify_client_name);
-  CHECK(settings("ssl.", {{"ssl.clientAuth", "maybe"}}).error() == "ssl.clientAuth=maybe: expected none, want or need");
-  CHECK(settings("ssl.", {{"ssl.trustStore.type", "bcfks"}}).error() ==
+  CHECK(settings("ssl.", {{"ssl.clientAuth", "maybe"}}).error().text() ==
+        "ssl.clientAuth=maybe: expected none, want or need");
+  CHECK(settings("ssl.", {{"ssl.trustStore.type", "bcfks"}}).error().text() ==
         "ssl.trustStore.type=BCFKS: unsupported store type; expected JKS, PKCS12 or PEM");
 }
 
@@ -136,6 +139,6 @@ TEST_CASE("ssl.client.auth ignores surrounding whitespace and rejects unknown va
   for (const std::string word : {"REQUIRED", "require", "true"}) {
     const auto refused = with(word);
     REQUIRE_FALSE(refused);
-    CHECK(refused.error() == "ssl.client.auth=" + word + ": expected none, requested or required");
+    CHECK(refused.error().text() == "ssl.client.auth=" + word + ": expected none, requested or required");
   }
 }

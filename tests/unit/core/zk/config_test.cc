@@ -236,7 +236,7 @@ TEST_CASE("the key table has no duplicates and includes the wildcard keys") {
 TEST_CASE("server lines parse in all forms and invalid ones are rejected") {
   const auto line = [](std::string_view text) -> std::string {
     const auto server = parse_server_line(1, text);
-    return server ? server->text() : "error: " + server.error();
+    return server ? server->text() : "error: " + server.error().text();
   };
   CHECK(line("host:2888:3888") == "host:2888:3888:participant");
   CHECK(line("host:2888:3888:Observer;2181") == "host:2888:3888:observer;0.0.0.0:2181");
@@ -333,9 +333,11 @@ TEST_CASE("quorums: majorities and groups with weights") {
         "server.4=h4:1:2:participant\nserver.5=h5:1:2:participant\nserver.6=h6:1:2:participant\n"
         "group.1=1:2:3\ngroup.2=4:5:6\n"
         "weight.1=1\nweight.2=1\nweight.3=1\nweight.4=1\nweight.5=1\nweight.6=0\nversion=0");
-  CHECK(parse_quorum_config(text + "group.1=1:2:3\ngroup.2=3:4\n").error().find("server 3 is in multiple groups") !=
-        std::string::npos);
-  CHECK(parse_quorum_config(text + "group.1=1:2:3\n").error() == "server 4 is not in a group");
+  CHECK(parse_quorum_config(text + "group.1=1:2:3\ngroup.2=3:4\n")
+            .error()
+            .text()
+            .find("server 3 is in multiple groups") != std::string::npos);
+  CHECK(parse_quorum_config(text + "group.1=1:2:3\n").error().text() == "server 4 is not in a group");
   CHECK_FALSE(parse_quorum_config("nonsense=1").has_value());
   CHECK_FALSE(parse_quorum_config("server.1=a:1:2\nversion=xyz").has_value());
 }

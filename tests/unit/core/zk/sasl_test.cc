@@ -5,6 +5,7 @@
 #include "core/zk/config/sasl_config.h"
 #include "core/zk/protocol/digest_md5.h"
 #include "tests/unit/core/zk/harness.h"
+#include "tests/unit/failure_text.h"
 
 using namespace kz;
 using namespace kz::zk;
@@ -110,7 +111,7 @@ TEST_CASE("JAAS files parse sections, comments and quotes, and report syntax err
   CHECK(jaas_login(*file, "Client").value()->password == "bobsecret");
   CHECK_FALSE(jaas_users(*file, "Other").value().has_value());
   CHECK_FALSE(jaas_login(*file, "Server").has_value());
-  const auto parse_error = [](const char* text) { return parse_jaas(text).error(); };
+  const auto parse_error = [](const char* text) { return parse_jaas(text).error().text(); };
   CHECK(parse_error("Server") == "expected '{' after the section name but reached the end of the file");
   CHECK(parse_error("Server {\n x needed;\n};") ==
         "line 2: expected required, requisite, sufficient or optional but found 'needed'");
@@ -129,7 +130,7 @@ TEST_CASE("JAAS files parse sections, comments and quotes, and report syntax err
   }
   CHECK_FALSE(parse_jaas_config("x required; }; Other { y required;"));
   const auto custom = parse_jaas("Server { com.example.Login required; };");
-  CHECK(jaas_users(*custom, "Server").error().starts_with("section Server: com.example.Login is not supported"));
+  CHECK(jaas_users(*custom, "Server").error().text().starts_with("section Server: com.example.Login is not supported"));
 }
 
 TEST_CASE("a small JAAS file cannot expand without bound") {
@@ -142,7 +143,7 @@ TEST_CASE("a small JAAS file cannot expand without bound") {
   for (const std::string& options : {" a=\"" + one_value + "\"", many_values}) {
     const auto file = parse_jaas("A { x required" + options + "; };", properties);
     REQUIRE_FALSE(file);
-    CHECK(file.error() == "line 1: the values have more than 16777216 bytes once ${NAME} is replaced");
+    CHECK(file.error().text() == "line 1: the values have more than 16777216 bytes once ${NAME} is replaced");
   }
   CHECK(parse_jaas("A { x required a=\"${p}${p}\"; };", properties));
 }
@@ -150,15 +151,16 @@ TEST_CASE("a small JAAS file cannot expand without bound") {
 TEST_CASE("a JAAS file in the configuration") {
   ZooConfig config = config_of("java.security.auth.login.config=/etc/zk.jaas\n");
   CHECK(config.jaas_file == "/etc/zk.jaas");
-  CHECK(apply_jaas(config, kJaas).empty());
+  CHECK(apply_jaas(config, kJaas));
   CHECK(config.sasl_users->size() == 2);
   config = config_of("sasl.serverconfig=Mine\n");
-  CHECK(apply_jaas(config, kJaas).find("No JAAS configuration section named 'Mine'") != std::string::npos);
+  CHECK(failure_text(apply_jaas(config, kJaas)).find("No JAAS configuration section named 'Mine'") !=
+        std::string::npos);
   config = config_of("SASLAuthenticationProvider.superPassword=other\n");
-  CHECK(apply_jaas(config, kJaas).empty());
+  CHECK(apply_jaas(config, kJaas));
   CHECK(config.sasl_users->at("super") == "other");
   config = config_of("quorum.auth.enableSasl=true\n");
-  CHECK(apply_jaas(config, kJaas).find("'QuorumServer'") != std::string::npos);
+  CHECK(failure_text(apply_jaas(config, kJaas)).find("'QuorumServer'") != std::string::npos);
   CHECK_THROWS(config_of("sessionRequireClientSASLAuth=true\n"));
   CHECK_THROWS(config_of("enforce.auth.enabled=true\nenforce.auth.schemes=digest,sasl\n"));
 }

@@ -9,10 +9,10 @@ TEST_CASE("an HTTP response is complete by its length, its last chunk or the end
   for (const size_t step : {1u, 1000u}) {
     const auto parse = [step](std::string_view bytes, bool closed) -> std::string {
       HttpResponseParser parser;
-      std::optional<HttpResponseParser::ParseResult> outcome;
+      std::optional<Fallible<std::string>> outcome;
       for (size_t at = 0; at < bytes.size() && !outcome; at += step) outcome = parser.feed(bytes.substr(at, step));
       if (!outcome && closed) outcome = parser.finish();
-      return !outcome ? "waits" : *outcome ? **outcome : outcome->error();
+      return !outcome ? "waits" : *outcome ? **outcome : outcome->error().text();
     };
     const std::string ok = "HTTP/1.1 200 OK\r\n",
                       chunked = ok + "Transfer-Encoding: chunked\r\n\r\n2\r\nab\r\n1\r\nc\r\n";
@@ -27,6 +27,21 @@ TEST_CASE("an HTTP response is complete by its length, its last chunk or the end
     CHECK(parse(ok + "Content-Length: 2000000\r\n\r\n", false) == "its response is larger than 1 MB");
     CHECK(parse("SSH-2.0-OpenSSH\r\n\r\n", true).starts_with("its response is not valid HTTP"));
   }
+}
+
+TEST_CASE("the code of a failure tells the HTTP statuses apart") {
+  const auto error_of = [](int status) {
+    const auto outcome = HttpResponseParser().feed(fmt::format("HTTP/1.1 {} x\r\n\r\n", status));
+    REQUIRE((outcome && !*outcome));
+    return outcome->error();
+  };
+  CHECK(error_of(401).code == Errc::kUnauthenticated);
+  CHECK(error_of(403).code == Errc::kPermission);
+  CHECK(error_of(404).code == Errc::kNotFound);
+  CHECK(error_of(500).code == Errc::kRejected);
+  CHECK(error_of(503).code == Errc::kUnavailable);
+  CHECK(is_response_error(error_of(500)));
+  CHECK_FALSE(is_response_error(HttpResponseParser().finish().error()));
 }
 
 }  // namespace kz::net

@@ -23,7 +23,7 @@ TlsConfig use_tls(const tls::StoreSettings& key, const tls::StoreSettings& trust
   settings.trust_store = trust;
   change(settings);
   auto context = TlsContext::make(settings, side);
-  REQUIRE_MESSAGE(context, context.error());
+  REQUIRE_MESSAGE(context, context.error().text());
   return {std::move(*context)};
 }
 TlsConfig use_tls(const tls::StoreSettings& key, const tls::StoreSettings& trust, TlsSide side) {
@@ -240,7 +240,7 @@ TEST_CASE("errors in the TLS settings name the configuration key") {
     change(settings);
     const auto made = TlsContext::make(settings, TlsSide::kServer);
     REQUIRE_FALSE(made);
-    return made.error();
+    return made.error().text();
   };
   CHECK(error([](auto& s) { s.key_store = {}; }) ==
         "ssl.keyStore.location is not set: a TLS port needs a key and its certificate");

@@ -35,7 +35,7 @@ std::shared_ptr<const TlsContext> server_context(Authority& ca, const char* prot
   settings.key_store = ca.issue("server", "");
   settings.client_auth = tls::ClientAuth::kNone;
   auto context = TlsContext::make(settings, TlsSide::kServer);
-  REQUIRE_MESSAGE(context, context.error());
+  REQUIRE_MESSAGE(context, context.error().text());
   return *context;
 }
 

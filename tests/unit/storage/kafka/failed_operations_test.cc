@@ -327,7 +327,7 @@ TEST_CASE("failed operations: an unreadable meta.properties is neither ignored n
   CHECK(f.started()->directories()[0].offline);
   const auto alone = f.manager({"/a"})->open();
   REQUIRE(!alone);
-  CHECK(alone.error().contains("/a/meta.properties: permission denied"));
+  CHECK(alone.error().text().contains("/a/meta.properties: permission denied"));
 }
 
 TEST_CASE("readers see the old segments until a full truncation completes") {

@@ -79,12 +79,12 @@ TEST_CASE("locked, duplicate or unusable log directories are rejected") {
   auto other = f.manager({"/b"});
   const auto locked = other->open();
   REQUIRE(!locked);
-  CHECK(locked.error() ==
+  CHECK(locked.error().text() ==
         "Failed to acquire lock on file .lock in /b. A Kafka instance in another process or thread is using this "
         "directory. Stop it, or give this broker different log.dirs");
-  CHECK(f.manager({"/c", "/c"})->open().error() == "Duplicate log directory found: /c");
+  CHECK(f.manager({"/c", "/c"})->open().error().text() == "Duplicate log directory found: /c");
   f.disk.fail_paths("/d");
-  CHECK(f.manager({"/d"})->open().error() ==
+  CHECK(f.manager({"/d"})->open().error().text() ==
         "Shutdown broker because none of the specified log dirs from /d can be created or validated (/d: Input/output "
         "error). Set log.dirs to directories that the broker's user can write to");
 }
@@ -315,12 +315,12 @@ TEST_CASE("meta.properties is compatible with Kafka and mismatches use its error
   const std::string file = "/a/meta.properties";
   CHECK(check_meta_properties(*read, 4, "abc", file));
   CHECK(check_meta_properties(*read, -1, "", file));
-  const std::string other_id = check_meta_properties(*read, 5, "abc", file).error();
+  const std::string other_id = check_meta_properties(*read, 5, "abc", file).error().text();
   CHECK(other_id.starts_with("Configured broker.id 5 doesn't match stored broker.id Some(4) in meta.properties."));
   CHECK(
       other_id.ends_with("The data belongs to broker 4 according to /a/meta.properties: set broker.id=4. "
                          "For a new broker, point log.dirs at an empty directory"));
-  const std::string other_cluster = check_meta_properties(*read, 4, "xyz", file).error();
+  const std::string other_cluster = check_meta_properties(*read, 4, "xyz", file).error().text();
   CHECK(other_cluster.starts_with("The Cluster ID xyz doesn't match stored clusterId Some(abc) in meta.properties."));
   CHECK(other_cluster.find("according to /a/meta.properties: correct zookeeper.connect") != std::string::npos);
   REQUIRE(write_meta_properties(disk, {"/a", "/b"}, *read, kTime));
@@ -328,13 +328,13 @@ TEST_CASE("meta.properties is compatible with Kafka and mismatches use its error
         "#\n#Tue Nov 14 22:13:20 UTC 2023\ncluster.id=abc\nbroker.id=4\nversion=0\n");
   CHECK(disk.contents("/a/meta.properties").starts_with("#\n#Sun Nov 22"));  // not rewritten
   disk.put("/b/meta.properties", "version=0\nbroker.id=5\ncluster.id=abc\n");
-  const std::string differ = read_meta_properties(disk, {"/a", "/b"}).error();
+  const std::string differ = read_meta_properties(disk, {"/a", "/b"}).error().text();
   CHECK(differ.starts_with("BrokerMetadata is not consistent across log.dirs"));
   CHECK(
       differ.ends_with("- /b -> {broker.id=5, cluster.id=abc, version=0}\nRemove the directories of other "
                        "brokers from log.dirs"));
   disk.put("/b/meta.properties", "version=1\nnode.id=5\ncluster.id=abc\n");
-  CHECK(read_meta_properties(disk, {"/b"}).error().find("KRaft") != std::string::npos);
+  CHECK(read_meta_properties(disk, {"/b"}).error().text().find("KRaft") != std::string::npos);
 }
 
 TEST_CASE("partition directory names, segment names and partition.metadata are parsed") {

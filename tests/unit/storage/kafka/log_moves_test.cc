@@ -268,7 +268,7 @@ TEST_CASE("duplicate partition directories resolve to the complete one and fail 
   REQUIRE(f.m->open());
   const auto loaded = f.m->load();
   REQUIRE(!loaded);
-  CHECK(loaded.error().starts_with("Duplicate log directories for t-0 are found in both /a/t-0 and /b/t-0"));
+  CHECK(loaded.error().text().starts_with("Duplicate log directories for t-0 are found in both /a/t-0 and /b/t-0"));
 }
 
 TEST_CASE("a directory that fails during startup has a second log of a partition") {

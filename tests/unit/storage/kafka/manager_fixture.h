@@ -26,7 +26,7 @@ struct ManagerFixture {
   std::unique_ptr<storage::LogManager> started(std::vector<std::string> dirs = {"/a", "/b"}) {
     auto m = manager(std::move(dirs));
     const auto opened = m->open();
-    REQUIRE_MESSAGE(opened.has_value(), (opened ? "" : opened.error()));
+    REQUIRE_MESSAGE(opened.has_value(), (opened ? "" : opened.error().text()));
     REQUIRE(m->load());
     return m;
   }

@@ -106,7 +106,7 @@ TEST_CASE("every topic config matches Kafka's definition and synonyms") {
 TEST_CASE("invalid values are rejected with Kafka's error messages") {
   const auto error = [](const char* key, const char* value) {
     const auto parsed = parse_config(*find_broker_key(key), value);
-    return parsed ? std::string("ok") : parsed.error();
+    return parsed ? std::string("ok") : parsed.error().text();
   };
   CHECK(error("num.partitions", "abc") ==
         "Invalid value abc for configuration num.partitions: Not a number of type INT");
@@ -324,15 +324,15 @@ TEST_CASE("per-address and per-listener connection limits, and dynamic thread co
   CHECK(configs.current()->max_connections == 9);
 
   CHECK(configs.check_thread_counts({{"num.network.threads", "6"}}).has_value());
-  CHECK(configs.check_thread_counts({{"num.network.threads", "7"}}).error() ==
+  CHECK(configs.check_thread_counts({{"num.network.threads", "7"}}).error().text() ==
         "Dynamic thread count update validation failed for num.network.threads=7, value should not be greater than "
         "double the current value 3");
   CHECK(!configs.check_thread_counts({{"num.replica.fetchers", "0"}}));
-  CHECK(configs.check_thread_counts({{"num.io.threads", "3"}}).error() ==
+  CHECK(configs.check_thread_counts({{"num.io.threads", "3"}}).error().text() ==
         "Dynamic thread count update validation failed for num.io.threads=3, value should be at least half the current "
         "value 8");
   CHECK(configs.check_thread_counts({{"log.cleaner.threads", "2"}}).has_value());
-  CHECK(configs.check_thread_counts({{"log.cleaner.threads", "3"}}).error() ==
+  CHECK(configs.check_thread_counts({{"log.cleaner.threads", "3"}}).error().text() ==
         "Log cleaner threads cannot be increased to more than double the current value 1");
 }
 
@@ -342,7 +342,7 @@ TEST_CASE("dynamic listener changes are validated") {
                          {"listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,EXTRA:PLAINTEXT,SECURE:SSL"}});
   CHECK(configs.check_listeners({{"listeners", "PLAINTEXT://:9092,EXTRA://:9093"}}).has_value());
   CHECK(configs.check_listeners({{"listeners", "PLAINTEXT://:9092,SECURE://:9093"}}).has_value());
-  CHECK(configs.check_listeners({{"listeners", "PLAINTEXT://:9092,OTHER://:9093"}}).error() ==
+  CHECK(configs.check_listeners({{"listeners", "PLAINTEXT://:9092,OTHER://:9093"}}).error().text() ==
         "Error creating broker listeners from 'PLAINTEXT://:9092,OTHER://:9093': No security protocol defined for "
         "listener OTHER");
   CHECK_FALSE(configs.check_listeners({{"listeners", "EXTRA://:9093"}}).has_value());  // no inter-broker listener
@@ -352,7 +352,8 @@ TEST_CASE("dynamic listener changes are validated") {
   CHECK(configs
             .check_listeners({{"listeners", "PLAINTEXT://:9092,EXTRA://:9093"},
                               {"listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,EXTRA:SASL_PLAINTEXT"}})
-            .error() == "Security protocol cannot be updated for existing listener ListenerName(EXTRA)");
+            .error()
+            .text() == "Security protocol cannot be updated for existing listener ListenerName(EXTRA)");
   CHECK(configs.check_listeners({}).has_value());
 }
 

@@ -15,7 +15,7 @@ TEST_CASE("an invalid dynamic value is rejected; if already stored, only that ke
     for (const bool own : {false, true}) {
       BrokerConfigs configs(ConfigMap{{"zookeeper.connect", "z"}});
       ConfigMap stored{{key, value}, {"log.retention.ms", "-1"}};
-      CHECK(configs.check_consistency(own, stored).error().find(key) != std::string::npos);
+      CHECK(configs.check_consistency(own, stored).error().text().find(key) != std::string::npos);
       const auto left_out = configs.set_dynamic(own, stored);
       CHECK((left_out.size() == 1 && left_out.contains(key)));
       CHECK(configs.log_config("t").retention_ms == -1);
@@ -60,7 +60,7 @@ TEST_CASE("a config provider placeholder is rejected as a dynamic password") {
 TEST_CASE("dynamic updates respect each key's update mode") {
   const auto why = [](const ConfigMap& m, bool per_broker) {
     const auto r = BrokerConfigs::validate_dynamic(m, per_broker);
-    return r ? std::string() : r.error();
+    return r ? std::string() : r.error().text();
   };
   CHECK(why({{"log.retention.ms", "5"}}, false).empty());
   CHECK(why({{"broker.id", "5"}}, true) == "Cannot update these configs dynamically: Set(broker.id)");

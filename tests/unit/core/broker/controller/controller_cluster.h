@@ -72,15 +72,14 @@ struct Member {
       return std::make_unique<RecordingChannel>(received[to.id]);
     };
     host.reregister = [this](std::move_only_function<void(bool)> done) {
-      registration.register_broker(node, 0,
-                                   [d = std::move(done)](RegistrationResult<int64_t> r) mutable { d(r.has_value()); });
+      registration.register_broker(node, 0, [d = std::move(done)](Fallible<int64_t> r) mutable { d(r.has_value()); });
     };
     controller = std::make_unique<Controller>(config, session, executor, rng, std::move(host));
     node.id = id;
     node.endpoints = {{"PLAINTEXT", "PLAINTEXT", "localhost", 9092 + id}};
   }
   void join() {
-    registration.register_broker(node, 0, [this](RegistrationResult<int64_t> e) {
+    registration.register_broker(node, 0, [this](Fallible<int64_t> e) {
       epoch = e.value_or(-1);
       if (e) controller->startup();
     });
@@ -105,7 +104,7 @@ struct Cluster {
   Cluster() {
     Registration paths(admin, executor, rng);
     bool ok = false;
-    paths.ensure_paths([&](RegistrationResult<void> r) { ok = r.has_value(); });
+    paths.ensure_paths([&](Fallible<void> r) { ok = r.has_value(); });
     executor.run();
     REQUIRE(ok);
   }

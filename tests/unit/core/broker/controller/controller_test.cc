@@ -233,8 +233,8 @@ TEST_CASE("registration waits for the broker's previous session and rejects a du
   zkdata::BrokerNode node = first.node;
   FakeZkSession session(c.zk);
   Registration again(session, c.executor, c.rng);
-  std::optional<RegistrationResult<int64_t>> result;
-  again.register_broker(node, 36'000, [&](RegistrationResult<int64_t> r) { result = std::move(r); });
+  std::optional<Fallible<int64_t>> result;
+  again.register_broker(node, 36'000, [&](Fallible<int64_t> r) { result = std::move(r); });
   c.executor.advance(ms(5000));
   CHECK(!result);
   first.session.close();
@@ -246,12 +246,12 @@ TEST_CASE("registration waits for the broker's previous session and rejects a du
   Registration other(other_session, c.executor, c.rng);
   node.endpoints[0].port = 1;
   result.reset();
-  other.register_broker(node, 36'000, [&](RegistrationResult<int64_t> r) { result = std::move(r); });
+  other.register_broker(node, 36'000, [&](Fallible<int64_t> r) { result = std::move(r); });
   c.executor.run();
   REQUIRE(result);
   REQUIRE(!result->has_value());
   // The error names the conflicting broker and the fix.
-  CHECK(result->error() ==
+  CHECK(result->error().text() ==
         "Broker id 1 is taken by the broker at PLAINTEXT://localhost:9093: give this one another broker.id in its "
         "server.properties (and its own log.dirs), or stop the other");
 }
@@ -264,18 +264,18 @@ TEST_CASE("registration fails while another broker advertises the same address")
   node.id = 2;
   node.endpoints = {{"INSIDE", "PLAINTEXT", "inside.example", 9092}, first.node.endpoints[0]};
   Registration second(session, c.executor, c.rng);
-  std::optional<RegistrationResult<int64_t>> result;
+  std::optional<Fallible<int64_t>> result;
   const auto join = [&] {
     result.reset();
-    second.register_broker(node, 36'000, [&](RegistrationResult<int64_t> r) { result = std::move(r); });
+    second.register_broker(node, 36'000, [&](Fallible<int64_t> r) { result = std::move(r); });
     c.executor.run();
     REQUIRE(result);
   };
   join();
   REQUIRE(!result->has_value());
   CHECK(
-      result->error().starts_with("Configured end points localhost:9093 in advertised listeners are already "
-                                  "registered by broker 1: give each broker a unique, reachable address"));
+      result->error().text().starts_with("Configured end points localhost:9093 in advertised listeners are already "
+                                         "registered by broker 1: give each broker a unique, reachable address"));
   session.failing["/brokers/ids"] = ZkCode::kNoAuth;  // must not be treated as an empty list
   join();
   CHECK(!result->has_value());
@@ -292,15 +292,15 @@ TEST_CASE("cluster id and generated broker ids") {
   Registration r(c.admin, c.executor, c.rng);
   std::string first;
   std::string second;
-  r.cluster_id([&](RegistrationResult<std::string> id) { first = *id; });
+  r.cluster_id([&](Fallible<std::string> id) { first = *id; });
   c.executor.run();
-  r.cluster_id([&](RegistrationResult<std::string> id) { second = *id; });
+  r.cluster_id([&](Fallible<std::string> id) { second = *id; });
   c.executor.run();
   CHECK(first.size() == 22);
   CHECK(first == second);
   std::vector<BrokerId> ids;
   for (int i = 0; i < 2; ++i) {
-    r.generate_broker_id(1000, [&](RegistrationResult<BrokerId> id) { ids.push_back(*id); });
+    r.generate_broker_id(1000, [&](Fallible<BrokerId> id) { ids.push_back(*id); });
     c.executor.run();
   }
   CHECK(ids == std::vector<BrokerId>{1001, 1002});

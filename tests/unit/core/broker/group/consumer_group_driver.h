@@ -47,7 +47,7 @@ struct ConsumerGroupDriver {
       }
       auto resolved = resolver.take_result();
       if (!resolved) {
-        *response = heartbeat_error(kafka::ErrorCode::kInvalidRegularExpression, resolved.error());
+        *response = heartbeat_error(kafka::ErrorCode::kInvalidRegularExpression, resolved.error().text());
         return response;
       }
       input.resolved = std::move(*resolved);

@@ -3,6 +3,8 @@
 
 #include <doctest/doctest.h>
 
+#include "tests/unit/failure_text.h"
+
 namespace kz::broker::test {
 
 TEST_CASE("per-listener configs are dynamic even if the broker-wide key is read-only, and values are trimmed") {
@@ -22,9 +24,11 @@ TEST_CASE("per-listener configs are dynamic even if the broker-wide key is read-
 }
 
 TEST_CASE("a PLAINTEXT listener rejects a custom principal builder but ignores SASL classes") {
-  const auto with = [](const char* key) { return unusable_listener(BrokerConfigs(ConfigMap{{key, "my.Own"}}), {}); };
-  CHECK(with("principal.builder.class").starts_with("principal.builder.class=my.Own: Java classes"));
-  CHECK(with("sasl.login.class").empty());
+  const auto with = [](const char* key) {
+    return check_listener_security(BrokerConfigs(ConfigMap{{key, "my.Own"}}), {});
+  };
+  CHECK(failure_text(with("principal.builder.class")).starts_with("principal.builder.class=my.Own: Java classes"));
+  CHECK(with("sasl.login.class"));
 }
 
 TEST_CASE("a listener with its own JAAS section does not inherit users from KafkaServer") {

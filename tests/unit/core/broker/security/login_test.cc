@@ -22,7 +22,7 @@ struct LoginFixture : DataFixture {
   explicit LoginFixture(const ConfigMap& more = {}) : DataFixture(all(more)) {
     const Endpoint endpoint{"SASL", "SASL_PLAINTEXT", "", 9094};
     auto settings = listener_security(broker->configs(), {}, endpoint);
-    REQUIRE_MESSAGE(settings.has_value(), settings.error());
+    REQUIRE_MESSAGE(settings.has_value(), settings.error().text());
     broker->security().set_listener("SASL", std::move(*settings));
     const std::string salted = sasl::salted_password(sasl::ScramMechanism::kSha512, "wonder", "s", 4096);
     const auto credential = sasl::make_scram_credential(sasl::ScramMechanism::kSha512, salted, "s", 4096);
