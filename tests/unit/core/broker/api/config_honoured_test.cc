@@ -32,7 +32,7 @@ std::set<std::string> identifiers() {
       std::string all = text.str();
       if (path.filename() == "kafka_config.cc") {
         const size_t relations = all.find("std::optional<Conflict> check_relations");
-        const size_t after = all.find("std::string derive_listeners");
+        const size_t after = all.find("Fallible<void> derive_listeners");
         REQUIRE(relations != std::string::npos);
         REQUIRE(after != std::string::npos);
         all.erase(relations, after - relations);
