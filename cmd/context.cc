@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <functional>
 
+#include "cmd/cli/command_line.h"
 #include "cmd/cli/config_toml.h"
 #include "cmd/environment/system_properties.h"
 #include "cmd/kafka/common/tool.h"
@@ -110,11 +111,16 @@ int run_context(const Invocation& invocation, const Parsed& parsed) {
   return 1;
 }
 
+int reject_removal(const Invocation& invocation, const Parsed&) {
+  return usage_and_die(invocation, "kz does not remove contexts", "delete the context's table in " + config_path());
+}
+
 constexpr Verb kContextVerbs[] = {
     {"", "", "", "output", run_context},
     {"list", "", "List the contexts. This is the default.", "output", run_context},
     {"use", "NAME", "Make a context the current one.", "", run_context},
-    {"add", "NAME", "Add a context.", "bootstrap-server|zookeeper|command-config", run_context}};
+    {"add", "NAME", "Add a context.", "bootstrap-server|zookeeper|command-config", run_context},
+    {"remove", "[NAME]", "", "", reject_removal}};
 
 }  // namespace
 

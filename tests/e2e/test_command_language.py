@@ -123,7 +123,7 @@ def test_misspelled_names(shell):
         *((f"{command} acounting", "accounting") for command in ("lag", "group describe", "group delete")),
         ("configs set invoices retension.ms=1", "retention.ms"),
         ("topics create other -c retension.ms=1", "retention.ms"),
-        ("config retension.ms", "retention.ms"),
+        ("config explain retension.ms", "retention.ms"),
         ("topics descibe invoices", "`kz topics describe`"),
     ):
         assert f"did you mean {name}?" in shell(line, 1).stderr, line

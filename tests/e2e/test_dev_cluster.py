@@ -173,19 +173,19 @@ def test_control_socket_is_private_and_tolerates_bad_clients(three):
         s.close()
 
 
-def error_of(kz, *args, **kw):
+def error_of(kz, *args, lines=1, **kw):
     """Runs a `kz dev` command that must fail with one line on standard error and no other output. Returns the line."""
     p = kzlib.run(kz, "dev", *args, check=1, **kw)
-    assert p.stdout == "" and len(p.stderr.splitlines()) == 1 and p.stderr.startswith("kz dev: "), p
+    assert p.stdout == "" and len(p.stderr.splitlines()) == lines and p.stderr.startswith("kz dev: "), p
     return p.stderr
 
 
 def test_errors_say_what_to_do(kz, three, tmp_path):
     data = ["--data-dir", three.data]
     assert "there is no broker 3; available: 0, 1 and 2" in error_of(kz, "stop", 3, *data)
-    assert "start requires BROKER" in error_of(kz, "start", *data)
-    assert "unknown verb 'halt'" in error_of(kz, "halt", *data)
-    assert "--port does not apply to stop" in error_of(kz, "stop", 1, "--port", 1, *data)
+    assert "start requires BROKER" in error_of(kz, "start", *data, lines=2)
+    assert "unknown verb 'halt'" in error_of(kz, "halt", *data, lines=2)
+    assert "--port does not apply to stop" in error_of(kz, "stop", 1, "--port", 1, *data, lines=2)
     assert "in use by another kz dev" in error_of(kz, "--brokers", 3, "--port", 0, "--zookeeper-port", 0, *data)
     assert three.control("start", 1).stdout == "broker 1 is already running\n"
     # Another process takes the port while the broker is down.

@@ -25,8 +25,8 @@ constexpr Verb kConsumerGroupsVerbs[] = {
     {"list", "", "List the consumer groups.", "state|type|watch", nullptr, "--list"},
     {"describe", "GROUP...", "Show the offsets and lag, the members or the state of groups.",
      "all-groups|members|offsets|state|verbose|watch", nullptr, "--describe --group"},
-    {"reset", "GROUP",
-     "Move the committed offsets to the position of --to. It applies to all topics of the group unless --topic is "
+    {"reset", "GROUP --to POSITION",
+     "Move the committed offsets. It applies to all topics of the group unless --topic is "
      "given, and needs no --execute. It never creates a group.",
      "all-groups|topic|to|to-current|to-datetime|to-earliest|to-latest|to-offset|by-duration|shift-by|"
      "from-file|export|dry-run|yes",
