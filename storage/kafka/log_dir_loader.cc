@@ -92,6 +92,7 @@ bool LogDirLoader::load(LogDirectory& d, const LogThreads& threads, const OnLoad
       return map.contains(job.tp) ? map.at(job.tp) : 0;
     };
     LoadOptions options = options_for_(job.tp.topic);
+    options.now_ms = options_.wall_ms();
     options.clean_shutdown = clean;
     options.log_start_checkpoint = value(*log_starts);
     options.recovery_point = value(*recovery_points);

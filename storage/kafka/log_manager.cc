@@ -428,7 +428,6 @@ Fallible<void> LogManager::load(const LogThreads& threads, size_t queued_bytes_m
   }
   LogDirLoader loader(fs_, options_, [this](const std::string& topic) {
     return LoadOptions{.config = config_for(topic),
-                       .now_ms = wall_ms(),
                        .producer_expiration_ms = producer_expiration_ms_,
                        .producer_budget = producer_budget_};
   });
