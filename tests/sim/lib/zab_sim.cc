@@ -89,6 +89,8 @@ void ZabSim::boot(Node& node) {
   o.reconfig_enabled = scenario_.reconfig_share > 0;
   o.tick = ms(200);
   o.election.notification_interval_max = ms(2000);
+  // The node may have logged a new epoch without writing currentEpoch. QuorumStorage::recover() repairs that too.
+  node.current_epoch = std::max(node.current_epoch, zab::epoch_of(node.last_applied()));
   node.peer = std::make_unique<zab::QuorumPeer>(
       o, node.config, zab::QuorumPeer::Durable{node.accepted_epoch, node.current_epoch, node.last_applied()},
       *node.committed, node.next);
