@@ -23,7 +23,7 @@ using namespace kz::deploy;
 template <class Request>
 std::optional<typename Request::Response> accepted(std::string_view line) {
   auto response = decode_message<typename Request::Response>(parse_message(line).value_or(nullptr));
-  if (!response || !invalid_part(Request{}, *response).empty()) return std::nullopt;
+  if (!response || !check_response(Request{}, *response)) return std::nullopt;
   return std::move(*response);
 }
 

@@ -83,7 +83,7 @@ Fallible<Backup> read_backup(const std::string& path) {
       backup.authority_keys.push_back(std::move(*content));
     } else {
       backup.admin_password = trim(*content);
-      valid = invalid_part(ReadAdminPassword{}, backup.admin_password).empty();
+      valid = check_response(ReadAdminPassword{}, backup.admin_password).has_value();
     }
     if (!valid) return failure(file + " is corrupt", "use another backup");
   }

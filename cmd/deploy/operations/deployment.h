@@ -73,10 +73,8 @@ class Deployment {
   Fallible<typename Request::Response> call(const std::string& name, const Request& request) const {
     KZ_TRY(const auto connection, agent(name));
     Fallible<typename Request::Response> response = connection->call(request);
-    const std::string invalid = response ? invalid_part(request, *response) : "";
-    if (invalid.empty()) return response;
-    return failure(name + ": the host returned an invalid " + invalid,
-                   "it may be compromised; check it before you go on");
+    if (response) KZ_RETURN_IF_ERROR(with_context(check_response(request, *response), name));
+    return response;
   }
 
   // Runs the function for each host on its own thread, and waits for all. The names must differ. The failure has the

@@ -33,60 +33,70 @@ bool is_valid_removal(const RemovedHost& removed) {
          is_moderate(removed.removed_ms);
 }
 
-}  // namespace
-
-std::string invalid_part(const GatherFacts&, const HostFacts& facts) {
-  if (!is_moderate(facts.clock_ms)) return "clock";
-  for (const Role role : kRoles) {
-    if (!is_valid_server(facts.server(role), role)) return std::string(role_name(role)) + " release";
-  }
-  const auto is_name = [](const std::string& name) { return check_name(name).has_value(); };
-  if (!std::ranges::all_of(facts.members, is_name)) return "list of hosts";
-  return std::ranges::all_of(facts.record.removed, is_valid_removal) ? "" : "list of removed hosts";
+Fallible<void> require_valid(bool valid, const std::string& part) {
+  if (valid) return {};
+  return failure("the host returned an invalid " + part, "it may be compromised; check it before you go on");
 }
 
-std::string invalid_part(const Connect& request, const std::vector<ConnectionFacts>& connections) {
+}  // namespace
+
+Fallible<void> check_response(const GatherFacts&, const HostFacts& facts) {
+  KZ_RETURN_IF_ERROR(require_valid(is_moderate(facts.clock_ms), "clock"));
+  for (const Role role : kRoles) {
+    KZ_RETURN_IF_ERROR(
+        require_valid(is_valid_server(facts.server(role), role), std::string(role_name(role)) + " release"));
+  }
+  const auto is_name = [](const std::string& name) { return check_name(name).has_value(); };
+  KZ_RETURN_IF_ERROR(require_valid(std::ranges::all_of(facts.members, is_name), "list of hosts"));
+  return require_valid(std::ranges::all_of(facts.record.removed, is_valid_removal), "list of removed hosts");
+}
+
+Fallible<void> check_response(const Connect& request, const std::vector<ConnectionFacts>& connections) {
   const auto same = [](const ConnectionFacts& a, const ConnectionFacts& b) {
     return a.from == b.from && a.to == b.to && a.address == b.address && a.port == b.port;
   };
-  return std::ranges::equal(request.targets, connections, same) ? "" : "list of connections";
+  return require_valid(std::ranges::equal(request.targets, connections, same), "list of connections");
 }
 
-std::string invalid_part(const QueryKafka&, const KafkaState& state) {
-  return check_name("id" + state.cluster_id).has_value() ? "" : "cluster id";
+Fallible<void> check_response(const QueryKafka&, const KafkaState& state) {
+  return require_valid(check_name("id" + state.cluster_id).has_value(), "cluster id");
 }
 
-std::string invalid_part(const CheckBrokerStop&, const StopVerdict& verdict) {
+Fallible<void> check_response(const CheckBrokerStop&, const StopVerdict& verdict) {
   const auto is_count = [](int64_t count) { return count >= 0 && count < 2'000'000; };
   const bool valid = is_count(verdict.blocking_count) && is_count(verdict.outage_count);
-  return valid && is_moderate(verdict.blocking_bytes_behind) ? "" : "number of partitions";
+  return require_valid(valid && is_moderate(verdict.blocking_bytes_behind), "number of partitions");
 }
 
-std::string invalid_part(const GatherCertificates&, const CertificateFacts& facts) {
-  if (!is_moderate(facts.clock_ms)) return "clock";
+Fallible<void> check_response(const GatherCertificates&, const CertificateFacts& facts) {
+  KZ_RETURN_IF_ERROR(require_valid(is_moderate(facts.clock_ms), "clock"));
   const auto& own = facts.certificate;
-  if (own && !(is_moderate(own->not_before_ms) && is_moderate(own->not_after_ms))) return "certificate";
+  KZ_RETURN_IF_ERROR(
+      require_valid(!own || (is_moderate(own->not_before_ms) && is_moderate(own->not_after_ms)), "certificate"));
   const bool valid =
       std::ranges::all_of(facts.trusted, is_valid_authority) && std::ranges::all_of(facts.signers, is_valid_authority);
-  return valid ? "" : "CA";
+  return require_valid(valid, "CA");
 }
 
-std::string invalid_part(const CreateAuthority& request, const Authority& authority) {
-  return is_valid_authority(authority) && authority.generation == request.generation ? "" : "CA";
+Fallible<void> check_response(const CreateAuthority& request, const Authority& authority) {
+  return require_valid(is_valid_authority(authority) && authority.generation == request.generation, "CA");
 }
 
-std::string invalid_part(const TakeSnapshot&, const SnapshotSummary& summary) {
-  return summary.zxid >= 0 && summary.size_bytes > 0 && summary.size_bytes <= kSnapshotBytesMax ? "" : "snapshot";
+Fallible<void> check_response(const TakeSnapshot&, const SnapshotSummary& summary) {
+  return require_valid(summary.zxid >= 0 && summary.size_bytes > 0 && summary.size_bytes <= kSnapshotBytesMax,
+                       "snapshot");
 }
 
-std::string invalid_part(const ReadSnapshot&, const std::string& part) { return part.empty() ? "snapshot" : ""; }
-
-std::string invalid_part(const CreateUser&, const std::string& password) {
-  return !password.empty() && is_valid_password(password) ? "" : "password";
+Fallible<void> check_response(const ReadSnapshot&, const std::string& part) {
+  return require_valid(!part.empty(), "snapshot");
 }
 
-std::string invalid_part(const ReadAdminPassword&, const std::string& password) {
-  return is_valid_password(password) ? "" : "tls/admin.password";
+Fallible<void> check_response(const CreateUser&, const std::string& password) {
+  return require_valid(!password.empty() && is_valid_password(password), "password");
+}
+
+Fallible<void> check_response(const ReadAdminPassword&, const std::string& password) {
+  return require_valid(is_valid_password(password), "tls/admin.password");
 }
 
 }  // namespace kz::deploy

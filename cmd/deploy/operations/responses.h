@@ -12,21 +12,20 @@
 
 namespace kz::deploy {
 
-// Each returns the name of what is invalid, or "". The text of the other responses is only printed, and the terminal's
-// output escapes it.
+// The text of the other responses is only printed, and the terminal's output escapes it.
 template <class Request>
-std::string invalid_part(const Request&, const typename Request::Response&) {
+Fallible<void> check_response(const Request&, const typename Request::Response&) {
   return {};
 }
-std::string invalid_part(const GatherFacts& request, const HostFacts& facts);
-std::string invalid_part(const Connect& request, const std::vector<ConnectionFacts>& connections);
-std::string invalid_part(const QueryKafka& request, const KafkaState& state);
-std::string invalid_part(const CheckBrokerStop& request, const StopVerdict& verdict);
-std::string invalid_part(const GatherCertificates& request, const CertificateFacts& facts);
-std::string invalid_part(const CreateAuthority& request, const Authority& authority);
-std::string invalid_part(const CreateUser& request, const std::string& password);
-std::string invalid_part(const ReadAdminPassword& request, const std::string& password);
-std::string invalid_part(const TakeSnapshot& request, const SnapshotSummary& summary);
-std::string invalid_part(const ReadSnapshot& request, const std::string& part);
+Fallible<void> check_response(const GatherFacts& request, const HostFacts& facts);
+Fallible<void> check_response(const Connect& request, const std::vector<ConnectionFacts>& connections);
+Fallible<void> check_response(const QueryKafka& request, const KafkaState& state);
+Fallible<void> check_response(const CheckBrokerStop& request, const StopVerdict& verdict);
+Fallible<void> check_response(const GatherCertificates& request, const CertificateFacts& facts);
+Fallible<void> check_response(const CreateAuthority& request, const Authority& authority);
+Fallible<void> check_response(const CreateUser& request, const std::string& password);
+Fallible<void> check_response(const ReadAdminPassword& request, const std::string& password);
+Fallible<void> check_response(const TakeSnapshot& request, const SnapshotSummary& summary);
+Fallible<void> check_response(const ReadSnapshot& request, const std::string& part);
 
 }  // namespace kz::deploy
