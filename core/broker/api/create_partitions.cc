@@ -38,10 +38,7 @@ void handle(const Services& services, RequestContext& context, CreatePartitionsR
     errors.merge(more);
     CreatePartitionsResponse response;
     for (auto& [name, error] : errors) {
-      auto& result = response.results.emplace_back();
-      result.name = name;
-      result.error_code = error.code;
-      result.error_message = error.text();
+      response.results.push_back({.name = name, .error_code = error.code, .error_message = error.text()});
     }
     later->respond(response);
   };

@@ -44,10 +44,7 @@ void change_token(const Services& services, RequestContext& context, bool renew,
   auto later = std::make_shared<RequestContext>(context.respond_later());
   services.tokens->change(renew, principal, std::string(hmac.text()), period_ms,
                           [later](ErrorCode code, int64_t expires_ms) {
-                            Response result;
-                            result.error_code = code;
-                            result.expiry_timestamp_ms = expires_ms;
-                            later->respond(result);
+                            later->respond(Response{.error_code = code, .expiry_timestamp_ms = expires_ms});
                           });
 }
 

@@ -17,9 +17,7 @@ void handle(const Services& services, RequestContext& context, kafka::FetchReque
   Broker& broker = services.broker;
   auto lease = broker.fetch_sessions().begin(request, context.version(), context.now().mono);
   if (!lease) {
-    kafka::FetchResponse response;
-    response.error_code = lease.error();
-    context.respond(response);
+    context.respond(kafka::FetchResponse{.error_code = lease.error()});
     return;
   }
   FetchSession& session = lease->session();

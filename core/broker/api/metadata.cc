@@ -184,9 +184,7 @@ void respond_to_metadata(Broker& broker, TopicAdmin* admin, RequestContext& cont
       topics.push_back(topic_error(ErrorCode::kInvalidRequest, topic.name.value_or(""), topic.topic_id));
     }
     // Like MetadataRequest.getErrorResponse, the response has no brokers and no controller.
-    MetadataResponse response;
-    response.topics = std::move(topics);
-    context.respond(response);
+    context.respond(MetadataResponse{.topics = std::move(topics)});
     return;
   }
 

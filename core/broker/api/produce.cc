@@ -344,10 +344,7 @@ ProduceResponse::TopicProduceResponse rejected_topic(const ProduceRequest::Topic
   ProduceResponse::TopicProduceResponse out;
   out.name = topic.name;
   for (const auto& partition : topic.partition_data) {
-    auto& p = out.partition_responses.emplace_back();
-    p.index = partition.index;
-    p.error_code = code;
-    p.base_offset = -1;
+    out.partition_responses.push_back({.index = partition.index, .error_code = code, .base_offset = -1});
   }
   return out;
 }

@@ -8,9 +8,7 @@
 namespace kz::broker {
 
 void handle(const Services&, RequestContext& context, kafka::SaslHandshakeRequest&&) {
-  kafka::SaslHandshakeResponse response;
-  response.error_code = kafka::ErrorCode::kIllegalSaslState;
-  context.respond(response);
+  context.respond(kafka::SaslHandshakeResponse{.error_code = kafka::ErrorCode::kIllegalSaslState});
 }
 
 void handle(const Services&, RequestContext& context, kafka::SaslAuthenticateRequest&&) {

@@ -9,9 +9,7 @@ namespace kz::broker {
 void handle(const Services& services, RequestContext& context, kafka::SyncGroupRequest&& request) {
   // Both fields are mandatory from v5 on (KIP-559).
   if (context.version() >= 5 && (!request.protocol_type || !request.protocol_name)) {
-    kafka::SyncGroupResponse response;
-    response.error_code = kafka::ErrorCode::kInconsistentGroupProtocol;
-    context.respond(response);
+    context.respond(kafka::SyncGroupResponse{.error_code = kafka::ErrorCode::kInconsistentGroupProtocol});
     return;
   }
   SyncInput input;

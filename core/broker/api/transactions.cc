@@ -32,9 +32,7 @@ Transaction::Done respond_with_code(RequestContext& context) {
   const bool supports_fenced = context.version() >= 2;
   auto later = std::make_shared<RequestContext>(context.respond_later());
   return [later, supports_fenced](ErrorCode code) {
-    Response response;
-    response.error_code = fenced_error_for_client(code, supports_fenced);
-    later->respond(response);
+    later->respond(Response{.error_code = fenced_error_for_client(code, supports_fenced)});
   };
 }
 

@@ -10,9 +10,7 @@ namespace kz::broker {
 void handle(const Services& services, RequestContext& context, kafka::UpdateMetadataRequest&& request) {
   auto later = std::make_shared<RequestContext>(context.respond_later());
   services.control_requests->submit(from_wire(request), [later](const LeadershipResult& result) {
-    kafka::UpdateMetadataResponse response;
-    response.error_code = result.code;
-    later->respond(response);
+    later->respond(kafka::UpdateMetadataResponse{.error_code = result.code});
   });
 }
 

@@ -81,11 +81,7 @@ kafka::UpdateMetadataRequest::UpdateMetadataBroker to_broker(const BrokerInfo& b
 
 template <class Message>
 Message head(BrokerId controller, int32_t controller_epoch, int64_t broker_epoch) {
-  Message out;
-  out.controller_id = controller;
-  out.controller_epoch = controller_epoch;
-  out.broker_epoch = broker_epoch;
-  return out;
+  return {.controller_id = controller, .controller_epoch = controller_epoch, .broker_epoch = broker_epoch};
 }
 
 }  // namespace

@@ -6,13 +6,6 @@
 namespace kz::broker {
 namespace {
 
-ZkRequest make(ZkRequest::Kind kind, std::string path) {
-  ZkRequest out;
-  out.kind = kind;
-  out.path = std::move(path);
-  return out;
-}
-
 struct Gather {
   std::vector<ZkResult> results;
   size_t missing = 0;
@@ -51,42 +44,24 @@ void walk_on(const std::shared_ptr<Walk>& walk) {
 }  // namespace
 
 ZkRequest ZkRequest::create(std::string path, std::string data, ZkMode mode) {
-  ZkRequest out = make(Kind::kCreate, std::move(path));
-  out.data = std::move(data);
-  out.mode = mode;
-  return out;
+  return {.kind = Kind::kCreate, .path = std::move(path), .data = std::move(data), .mode = mode};
 }
 ZkRequest ZkRequest::remove(std::string path, int32_t version) {
-  ZkRequest out = make(Kind::kRemove, std::move(path));
-  out.version = version;
-  return out;
+  return {.kind = Kind::kRemove, .path = std::move(path), .version = version};
 }
 ZkRequest ZkRequest::get(std::string path, bool watch) {
-  ZkRequest out = make(Kind::kGet, std::move(path));
-  out.watch = watch;
-  return out;
+  return {.kind = Kind::kGet, .path = std::move(path), .watch = watch};
 }
 ZkRequest ZkRequest::set(std::string path, std::string data, int32_t version) {
-  ZkRequest out = make(Kind::kSet, std::move(path));
-  out.data = std::move(data);
-  out.version = version;
-  return out;
+  return {.kind = Kind::kSet, .path = std::move(path), .data = std::move(data), .version = version};
 }
 ZkRequest ZkRequest::exists(std::string path, bool watch) {
-  ZkRequest out = make(Kind::kExists, std::move(path));
-  out.watch = watch;
-  return out;
+  return {.kind = Kind::kExists, .path = std::move(path), .watch = watch};
 }
 ZkRequest ZkRequest::children(std::string path, bool watch) {
-  ZkRequest out = make(Kind::kChildren, std::move(path));
-  out.watch = watch;
-  return out;
+  return {.kind = Kind::kChildren, .path = std::move(path), .watch = watch};
 }
-ZkRequest ZkRequest::multi(std::vector<ZkOp> ops) {
-  ZkRequest out = make(Kind::kMulti, {});
-  out.ops = std::move(ops);
-  return out;
-}
+ZkRequest ZkRequest::multi(std::vector<ZkOp> ops) { return {.kind = Kind::kMulti, .ops = std::move(ops)}; }
 
 void zk_all(ZkPort& zk, std::vector<ZkRequest> requests, ZkAllDone done) {
   if (requests.empty()) {

@@ -14,12 +14,12 @@ namespace kz::broker {
 struct ZkRequest {
   enum class Kind : uint8_t { kCreate, kRemove, kGet, kSet, kExists, kChildren, kMulti };
   Kind kind = Kind::kGet;
-  std::string path;
-  std::string data;
+  std::string path{};
+  std::string data{};
   int32_t version = -1;
   ZkMode mode = ZkMode::kPersistent;
   bool watch = false;
-  std::vector<ZkOp> ops;
+  std::vector<ZkOp> ops{};
 
   static ZkRequest create(std::string path, std::string data = {}, ZkMode mode = ZkMode::kPersistent);
   static ZkRequest remove(std::string path, int32_t version = -1);

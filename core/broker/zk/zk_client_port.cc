@@ -20,6 +20,11 @@ ZkStat to_stat(const zk::Stat& s) {
   return {s.czxid, s.mzxid, s.ctime, s.mtime, s.version, s.cversion, s.ephemeral_owner, s.num_children, s.pzxid};
 }
 
+ZkResult to_result(zk::KeeperCode code, std::string path, const ZkStat& stat = {}, std::string data = {},
+                   std::vector<std::string> children = {}) {
+  return {to_code(code), std::move(path), std::move(data), std::move(children), stat, {}};
+}
+
 }  // namespace
 
 ZkClientPort::ZkClientPort(Config config, Connector& connector, Executor& executor, Rng& rng, NewSession on_new_session)
@@ -260,29 +265,20 @@ void ZkClientPort::create(std::string path, std::string data, ZkMode mode, Done 
     const zk::CreateRequest body{chroot + path, std::nullopt, znode_acl(path, config_.set_acl), 0};
     client_.raw(zk::OpCode::kCreate, zk::jute::encode(body),
                 [path, d = timed(std::move(done))](zk::KeeperCode code, const Slice&) mutable {
-                  ZkResult r;
-                  r.code = to_code(code);
-                  r.path = std::move(path);
-                  d(std::move(r));
+                  d(to_result(code, std::move(path)));
                 });
     return;
   }
   std::vector<zk::Acl> acl = znode_acl(path, config_.set_acl);
   client_.create(std::move(path), std::move(data), std::move(acl), static_cast<int32_t>(mode),
                  [d = timed(std::move(done))](zk::KeeperCode code, std::string name) mutable {
-                   ZkResult r;
-                   r.code = to_code(code);
-                   r.path = std::move(name);
-                   d(std::move(r));
+                   d(to_result(code, std::move(name)));
                  });
 }
 
 void ZkClientPort::remove(std::string path, int32_t version, Done done) {
   client_.remove(path, version, [path, d = timed(std::move(done))](zk::KeeperCode code) mutable {
-    ZkResult r;
-    r.code = to_code(code);
-    r.path = std::move(path);
-    d(std::move(r));
+    d(to_result(code, std::move(path)));
   });
 }
 
@@ -290,22 +286,13 @@ void ZkClientPort::get(std::string path, bool watch, Done done) {
   client_.get(path, client::ZkClient::Watch::by_default(watch),
               [path, d = timed(std::move(done))](zk::KeeperCode code, std::optional<std::string> data,
                                                  const zk::Stat& stat) mutable {
-                ZkResult r;
-                r.code = to_code(code);
-                r.path = std::move(path);
-                r.data = std::move(data).value_or("");
-                r.stat = to_stat(stat);
-                d(std::move(r));
+                d(to_result(code, std::move(path), to_stat(stat), std::move(data).value_or("")));
               });
 }
 
 void ZkClientPort::set(std::string path, std::string data, int32_t version, Done done) {
   auto finish = [path, d = timed(std::move(done))](zk::KeeperCode code, const zk::Stat& stat) mutable {
-    ZkResult r;
-    r.code = to_code(code);
-    r.path = std::move(path);
-    r.stat = to_stat(stat);
-    d(std::move(r));
+    d(to_result(code, std::move(path), to_stat(stat)));
   };
   client_.set(std::move(path), std::move(data), version, std::move(finish));
 }
@@ -313,11 +300,7 @@ void ZkClientPort::set(std::string path, std::string data, int32_t version, Done
 void ZkClientPort::exists(std::string path, bool watch, Done done) {
   client_.exists(path, client::ZkClient::Watch::by_default(watch),
                  [path, d = timed(std::move(done))](zk::KeeperCode code, const zk::Stat& stat) mutable {
-                   ZkResult r;
-                   r.code = to_code(code);
-                   r.path = std::move(path);
-                   r.stat = to_stat(stat);
-                   d(std::move(r));
+                   d(to_result(code, std::move(path), to_stat(stat)));
                  });
 }
 
@@ -325,12 +308,7 @@ void ZkClientPort::children(std::string path, bool watch, Done done) {
   client_.children(path, client::ZkClient::Watch::by_default(watch),
                    [path, d = timed(std::move(done))](zk::KeeperCode code, std::vector<std::string> names,
                                                       const zk::Stat& stat) mutable {
-                     ZkResult r;
-                     r.code = to_code(code);
-                     r.path = std::move(path);
-                     r.children = std::move(names);
-                     r.stat = to_stat(stat);
-                     d(std::move(r));
+                     d(to_result(code, std::move(path), to_stat(stat), {}, std::move(names)));
                    });
 }
 

@@ -37,9 +37,7 @@ namespace {
 // Responds with only a top-level error code.
 template <class Response>
 bool reject_with(const Access& access, ErrorCode code) {
-  Response response;
-  response.error_code = code;
-  access.context.respond(response);
+  access.context.respond(Response{.error_code = code});
   return false;
 }
 
@@ -102,10 +100,7 @@ bool authorize(const Access& access, kafka::FindCoordinatorRequest& request) {
   if (denied.empty()) return true;
   const auto add = [denied = std::move(denied), code](kafka::FindCoordinatorResponse& out) {
     for (const std::string& key : denied) {
-      auto& one = out.coordinators.emplace_back();
-      one.key = key;
-      one.node_id = one.port = -1;
-      one.error_code = code;
+      out.coordinators.push_back({.key = key, .node_id = -1, .port = -1, .error_code = code});
     }
   };
   if (!request.coordinator_keys.empty()) {
@@ -163,10 +158,8 @@ std::vector<ResponseTopic> take_hidden_offsets(const Access& access, std::option
     auto& one = out.emplace_back();
     one.name = topic.name;
     for (const int32_t index : topic.partition_indexes) {
-      auto& p = one.partitions.emplace_back();
-      p.partition_index = index;
-      p.committed_offset = -1;
-      p.error_code = ErrorCode::kTopicAuthorizationFailed;
+      one.partitions.push_back(
+          {.partition_index = index, .committed_offset = -1, .error_code = ErrorCode::kTopicAuthorizationFailed});
     }
   }
   return out;
@@ -272,9 +265,7 @@ bool authorize(const Access& access, kafka::DescribeGroupsRequest& request) {
           }
         }
         for (const std::string& id : denied) {
-          auto& out = response.groups.emplace_back();
-          out.group_id = id;
-          out.error_code = ErrorCode::kGroupAuthorizationFailed;
+          response.groups.push_back({.error_code = ErrorCode::kGroupAuthorizationFailed, .group_id = id});
         }
       });
   return true;
@@ -430,9 +421,8 @@ bool authorize(const Access& access, kafka::DescribeTransactionsRequest& request
                         [&](const auto& topic) { return !later.topic(AclOperation::kDescribe, topic.topic); });
         }
         for (const std::string& id : denied) {
-          auto& out = response.transaction_states.emplace_back();
-          out.transactional_id = id;
-          out.error_code = ErrorCode::kTransactionalIdAuthorizationFailed;
+          response.transaction_states.push_back(
+              {.error_code = ErrorCode::kTransactionalIdAuthorizationFailed, .transactional_id = id});
         }
       });
   return true;

@@ -46,9 +46,8 @@ bool authorize(const Access& access, kafka::ListOffsetsRequest& request) {
       auto& out = response.topics.emplace_back();
       out.name = topic.name;
       for (const auto& partition : topic.partitions) {
-        auto& p = out.partitions.emplace_back();
-        p.partition_index = partition.partition_index;
-        p.error_code = ErrorCode::kTopicAuthorizationFailed;
+        out.partitions.push_back(
+            {.partition_index = partition.partition_index, .error_code = ErrorCode::kTopicAuthorizationFailed});
       }
     }
   });
