@@ -29,15 +29,15 @@ Fallible<int> run_restore(const VerbCall& call) {
   const std::string& path = call.arguments.front();
   KZ_TRY(ClusterSpec spec, call.load_valid_spec());
   KZ_TRY(const Backup backup, read_backup(path));
-  auto snapshot = MetadataSnapshot::parse(backup.snapshot, backup.zxid, spec.zookeeper_chroot);
-  if (!snapshot) return failure(path, snapshot.error());
-  if (!spec.cluster_id.empty() && spec.cluster_id != snapshot->cluster_id()) {
+  KZ_TRY(auto snapshot,
+         with_context(MetadataSnapshot::parse(backup.snapshot, backup.zxid, spec.zookeeper_chroot), path));
+  if (!spec.cluster_id.empty() && spec.cluster_id != snapshot.cluster_id()) {
     return failure(fmt::format("{} is a backup of the cluster {}, but {} has cluster-id = \"{}\"", path,
-                               snapshot->cluster_id(), call.spec_path(), spec.cluster_id),
+                               snapshot.cluster_id(), call.spec_path(), spec.cluster_id),
                    "check that the backup and the file belong together");
   }
-  spec.cluster_id = snapshot->cluster_id();
-  KZ_RETURN_IF_ERROR(restore_backup(*call.connect(std::move(spec)), backup, std::move(*snapshot), call.lock_owner(),
+  spec.cluster_id = snapshot.cluster_id();
+  KZ_RETURN_IF_ERROR(restore_backup(*call.connect(std::move(spec)), backup, std::move(snapshot), call.lock_owner(),
                                     call.run_options()));
   Fallible<int> applied = run_apply(call);
   if (!applied) {

@@ -72,9 +72,7 @@ Fallible<TokenSource> token_source(const std::string& url, const std::map<std::s
   KZ_TRY(auto request, token_request(url, options));
   return [what = std::move(request), url]() -> Fallible<std::string> {
     const auto body = net::http_request_blocking(what);
-    auto token = body ? token_from_response(*body) : std::unexpected(body.error());
-    if (!token) return failure(url, token.error());
-    return token;
+    return with_context(body ? token_from_response(*body) : std::unexpected(body.error()), url);
   };
 }
 

@@ -45,8 +45,7 @@ Fallible<zk::JaasFile> load_jaas_file(const zk::SystemProperties& properties) {
         path + ": " +
         (text.error().detail != 0 ? std::strerror(static_cast<int>(text.error().detail)) : "cannot be read"));
   }
-  auto file = zk::parse_jaas(*text, properties);
-  if (!file) return failure(path, file.error());
+  KZ_TRY(auto file, with_context(zk::parse_jaas(*text, properties), path));
   static std::atomic_flag hinted;  // the file is loaded for each kind of login
   if (const std::string advice = zk::jaas_file_advice(*text); !advice.empty() && !hinted.test_and_set())
     fmt::print(stderr, "hint: {}: {}\n", path, advice);

@@ -66,9 +66,9 @@ void add_kafka_properties(const std::map<std::string, std::string>& kafka, ZkPro
 }
 
 Fallible<void> add_kafka_tls_file(const std::string& file, ZkProperties& properties) {
-  const auto text = storage::posix_fs().read_file(file);
-  if (!text) return failure(fmt::format("-zk-tls-config-file {}", file), text.error());
-  const auto parsed = parse_properties(*text);
+  KZ_TRY(const auto text,
+         with_context(storage::posix_fs().read_file(file), fmt::format("-zk-tls-config-file {}", file)));
+  const auto parsed = parse_properties(text);
   if (!parsed) return failure(fmt::format("{}:{}: {}", file, parsed.error().detail, parsed.error().what));
   add_kafka_properties(to_map(*parsed), properties);
   return {};

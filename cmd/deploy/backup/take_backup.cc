@@ -49,15 +49,15 @@ Fallible<MetadataSnapshot> add_snapshot(const Deployment& deployment, const Clus
     backup.snapshot += part;
   }
   const ClusterSpec& spec = deployment.spec();
-  auto snapshot = MetadataSnapshot::parse(backup.snapshot, backup.zxid, spec.zookeeper_chroot);
-  if (!snapshot) return failure(host, snapshot.error());
-  if (!spec.cluster_id.empty() && snapshot->cluster_id() != spec.cluster_id) {
+  KZ_TRY(auto snapshot,
+         with_context(MetadataSnapshot::parse(backup.snapshot, backup.zxid, spec.zookeeper_chroot), host));
+  if (!spec.cluster_id.empty() && snapshot.cluster_id() != spec.cluster_id) {
     return failure(fmt::format("{}: ZooKeeper has the data of the cluster {}, but the file has cluster-id = \"{}\"",
-                               host, snapshot->cluster_id(), spec.cluster_id),
+                               host, snapshot.cluster_id(), spec.cluster_id),
                    "check that the file names the right hosts");
   }
   deployment.frontend().completed(fmt::format("Read ZooKeeper's data from {}: {}, {}", host,
-                                              count_text(std::ssize(snapshot->replicas()), "partition"),
+                                              count_text(std::ssize(snapshot.replicas()), "partition"),
                                               format_byte_size(summary.size_bytes)));
   return snapshot;
 }

@@ -141,9 +141,8 @@ Fallible<void> refresh_server(const Deployment& deployment, const ServerName& se
 
 Fallible<void> select_binaries(const Deployment& deployment, ClusterFacts& facts) {
   for (const auto& [name, host] : facts.hosts) {
-    Fallible<Binary> binary = deployment.transport().select_binary(deployment.spec(), host.processor);
-    if (!binary) return failure(name, binary.error());
-    facts.binaries[name] = std::move(*binary);
+    KZ_TRY(facts.binaries[name],
+           with_context(deployment.transport().select_binary(deployment.spec(), host.processor), name));
   }
   return {};
 }

@@ -8,7 +8,7 @@
 #include "cmd/deploy/planning/topology.h"
 #include "core/base/failure.h"
 #include "core/config/kafka_config.h"
-#include "core/text/host_port.h"
+#include "core/kafka/znode/payloads.h"
 #include "core/text/text.h"
 
 namespace kz::deploy {
@@ -61,10 +61,6 @@ Fallible<std::vector<ExtraListener>> parse_extra_listeners(const HostSpec& host)
   return listeners;
 }
 
-std::string listener_url(const kafka::Endpoint& endpoint) {
-  return endpoint.listener + "://" + host_port_text(endpoint.host, endpoint.port);
-}
-
 }  // namespace
 
 bool is_listener_list_key(std::string_view key) {
@@ -78,8 +74,8 @@ std::vector<ExtraListener> extra_listeners(const HostSpec& host) {
 
 void append_extra_listeners(const HostSpec& host, Settings& settings) {
   for (const ExtraListener& listener : extra_listeners(host)) {
-    settings[kBoundListenersKey] += "," + listener_url(listener.bound);
-    settings[kAdvertisedListenersKey] += "," + listener_url(listener.advertised);
+    settings[kBoundListenersKey] += "," + zkdata::endpoint_url(listener.bound);
+    settings[kAdvertisedListenersKey] += "," + zkdata::endpoint_url(listener.advertised);
     settings.try_emplace(kListenerProtocolsKey, "PLAINTEXT:PLAINTEXT");
     settings[kListenerProtocolsKey] += "," + listener.bound.listener + ":" + listener.bound.security_protocol;
   }

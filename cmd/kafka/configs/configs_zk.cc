@@ -228,8 +228,7 @@ std::expected<int, ToolError> configs_in_zookeeper(CommandContext& context, cons
   }
   KZ_TRY(auto znodes, open_cluster_znodes(parsed.get("zookeeper"), std::move(tls)));
   ZkConfigs configs(*znodes, request, context);
-  const Done done = parsed.has("alter") ? configs.alter(parsed.has("dry-run")) : configs.describe();
-  if (!done) return std::unexpected(done.error());
+  KZ_RETURN_IF_ERROR(parsed.has("alter") ? configs.alter(parsed.has("dry-run")) : configs.describe());
   return 0;
 }
 

@@ -44,16 +44,15 @@ std::expected<std::string, ToolError> encrypted_password(const std::string& pass
     const auto* definition = config::find_broker_key(key);
     return given != settings.end() ? given->second : std::string(definition->default_value);
   };
-  const auto key_bits = java_int(setting("key.length")), iterations = java_int(setting("iterations"));
-  if (!key_bits) return std::unexpected(key_bits.error());
-  if (!iterations) return std::unexpected(iterations.error());
+  KZ_TRY(const auto key_bits, java_int(setting("key.length")));
+  KZ_TRY(const auto iterations, java_int(setting("iterations")));
   broker::PasswordEncoding encoding;
   if (const auto given = settings.find("password.encoder.keyfactory.algorithm"); given != settings.end()) {
     encoding.key_factory = given->second;
   }
   encoding.cipher = setting("cipher.algorithm");
-  encoding.key_bits = *key_bits;
-  encoding.iterations = *iterations;
+  encoding.key_bits = key_bits;
+  encoding.iterations = iterations;
   const auto encoder = broker::PasswordEncoder::make(settings.at("password.encoder.secret"), encoding);
   if (!encoder) return std::unexpected(illegal_argument(encoder.error().text()));
   return encoder->encode(password, server::random_bytes);

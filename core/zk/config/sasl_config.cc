@@ -126,9 +126,8 @@ Fallible<void> apply_jaas(ZooConfig& c, std::string_view text, SystemProperties 
   if (applied && c.quorum_sasl_enabled) applied = apply_quorum_sections(c, *file);
   if (!applied) return failure(c.jaas_file, applied.error());
   if (c.sasl_kerberos) {
-    auto rules = sasl::KerberosRules::parse({c.auth_to_local});
-    if (!rules) return failure("zookeeper.security.auth_to_local", rules.error());
-    c.kerberos_rules = std::move(*rules);
+    KZ_TRY(c.kerberos_rules,
+           with_context(sasl::KerberosRules::parse({c.auth_to_local}), "zookeeper.security.auth_to_local"));
   }
   if (c.quorum_kerberos_learner) {
     KZ_TRY(auto service, sasl::zookeeper_service("quorum.auth.kerberos.servicePrincipal", c.quorum_kerberos_service));
