@@ -1,7 +1,6 @@
 #include "cmd/complete.h"
 
 #include <algorithm>
-#include <optional>
 
 #include "cmd/cli/command_line.h"
 #include "cmd/cli/config_toml.h"
@@ -10,8 +9,6 @@
 #include "cmd/cli/own_syntax.h"
 #include "cmd/environment/system_properties.h"
 #include "cmd/kafka/common/client_config.h"
-#include "cmd/kafka/common/client_keys.h"
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/tool.h"
 #include "cmd/kafka/common/znodes.h"
 #include "cmd/kafka/configs/config_explain.h"

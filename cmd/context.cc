@@ -13,7 +13,6 @@
 #include "cmd/environment/system_properties.h"
 #include "cmd/kafka/common/tool.h"
 #include "cmd/run_command.h"
-#include "core/base/error_text.h"
 #include "core/base/failure.h"
 #include "core/client/zk/zk_client.h"
 #include "storage/fs.h"

@@ -6,7 +6,6 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "cmd/cli/command_line.h"
 #include "cmd/environment/system_properties.h"
 #include "cmd/run_command.h"
 

@@ -13,7 +13,6 @@
 #include "cmd/doctor/zoo_file.h"
 #include "cmd/kafka/common/client_keys.h"
 #include "cmd/kafka/common/health_check.h"
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/tool.h"
 #include "cmd/kafka/common/zk_clusters.h"
 #include "cmd/process/logging.h"

@@ -3,7 +3,6 @@
 #include "cmd/environment/allowed_urls.h"
 #include "cmd/environment/issuer_keys.h"
 #include "cmd/process/wall_clock.h"
-#include "core/broker/admin/client_configs.h"
 #include "core/bytes/base64.h"
 #include "core/sasl/unsecured_token.h"
 #include "core/text/json_fields.h"

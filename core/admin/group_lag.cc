@@ -15,7 +15,6 @@
 #include "core/kafka/internal_topics.h"
 #include "core/kafka/message/fetch.h"
 #include "core/kafka/storage_format/group_records.h"
-#include "core/text/utf8.h"
 
 namespace kz::admin {
 namespace {

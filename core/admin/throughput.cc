@@ -1,6 +1,5 @@
 #include "core/admin/throughput.h"
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 

@@ -5,8 +5,6 @@
 #include <boost/json.hpp>
 #include <utility>
 
-#include "core/admin/client.h"
-
 namespace kz::admin {
 namespace {
 

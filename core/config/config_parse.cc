@@ -1,7 +1,6 @@
 // Parsing, checking and printing of configuration values. Source: ConfigDef.parseType, ConfigDef.Range, ValidString,
 // ValidList @ 3.4.0; ThrottledReplicaListValidator.scala, MetadataVersionValidator.java.
 #include <algorithm>
-#include <limits>
 
 #include "core/base/failure.h"
 #include "core/config/config_table.h"

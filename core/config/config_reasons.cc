@@ -1,5 +1,4 @@
 // Explains why a Kafka configuration key has no effect in kz. Logged at startup and when such a key is altered.
-#include <algorithm>
 
 #include "core/config/config_table.h"
 #include "core/config/kraft_config.h"

@@ -1,11 +1,9 @@
 #include "core/config/config_table.h"
 
 #include <algorithm>
-#include <array>
 
 #include "core/config/config_keys.h"
 #include "core/config/kafka_config.h"
-#include "core/text/text.h"
 
 namespace kz::config {
 

@@ -9,7 +9,6 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
-#include <optional>
 #include <set>
 
 #include "core/bytes/base64.h"

@@ -4,7 +4,6 @@
 #include <openssl/hmac.h>
 
 #include <array>
-#include <vector>
 
 #include "core/base/check.h"
 #include "core/bytes/base64.h"

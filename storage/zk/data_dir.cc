@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstring>
 
 #include "core/base/corruption.h"
 #include "core/base/error_text.h"

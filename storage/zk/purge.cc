@@ -1,7 +1,5 @@
 #include "storage/zk/purge.h"
 
-#include <algorithm>
-
 #include "storage/zk/file_names.h"
 #include "storage/zk/snapshot.h"
 #include "storage/zk/txn_log.h"

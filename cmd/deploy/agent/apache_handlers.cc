@@ -7,8 +7,6 @@
 #include <algorithm>
 #include <boost/json/parse.hpp>
 #include <cerrno>
-#include <cstdio>
-#include <filesystem>
 #include <sstream>
 #include <string>
 #include <utility>
@@ -16,7 +14,6 @@
 
 #include "cmd/deploy/agent/apache_files.h"
 #include "cmd/deploy/agent/apache_process.h"
-#include "cmd/deploy/agent/apache_service.h"
 #include "cmd/deploy/agent/daemon_service.h"
 #include "cmd/deploy/agent/systemd.h"
 #include "cmd/deploy/planning/apache_config.h"

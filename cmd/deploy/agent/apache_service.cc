@@ -10,7 +10,6 @@
 #include <filesystem>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "cmd/checks/addresses.h"
 #include "cmd/deploy/agent/apache_process.h"

@@ -1,7 +1,6 @@
 // CreateUser and CheckLogin.
 #include <fmt/format.h>
 
-#include <memory>
 #include <utility>
 
 #include "cmd/deploy/agent/certificates.h"

@@ -9,7 +9,6 @@
 #include <chrono>
 #include <iterator>
 #include <memory>
-#include <set>
 #include <thread>
 
 #include "cmd/deploy/agent/canary.h"

@@ -12,7 +12,6 @@
 #include <future>
 #include <memory>
 #include <sstream>
-#include <utility>
 
 #include "cmd/checks/addresses.h"
 #include "cmd/deploy/system/files.h"

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <utility>
 
 #include "cmd/deploy/model/backup_requests.h"
 #include "cmd/deploy/operations/certificates.h"

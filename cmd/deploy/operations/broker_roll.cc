@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "cmd/deploy/model/cluster_requests.h"
-#include "cmd/deploy/operations/steps.h"
 #include "cmd/deploy/planning/identity.h"
 #include "cmd/deploy/planning/live_settings.h"
 #include "cmd/deploy/planning/render.h"

@@ -15,10 +15,8 @@
 #include "cmd/deploy/operations/steps.h"
 #include "cmd/deploy/operations/survey.h"
 #include "cmd/deploy/planning/identity.h"
-#include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/base/result.h"
-#include "core/text/text.h"
 
 namespace kz::deploy {
 namespace {

@@ -11,7 +11,6 @@
 #include "cmd/deploy/operations/ensemble.h"
 #include "cmd/deploy/operations/lifecycle.h"
 #include "cmd/deploy/operations/records.h"
-#include "cmd/deploy/operations/steps.h"
 #include "cmd/deploy/operations/survey.h"
 #include "cmd/deploy/planning/apache_release.h"
 #include "cmd/deploy/planning/identity.h"

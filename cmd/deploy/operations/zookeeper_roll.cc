@@ -1,7 +1,5 @@
 #include "cmd/deploy/operations/zookeeper_roll.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <iterator>
 #include <optional>
@@ -10,7 +8,6 @@
 #include "cmd/deploy/model/cluster_requests.h"
 #include "cmd/deploy/operations/ensemble.h"
 #include "cmd/deploy/operations/steps.h"
-#include "cmd/deploy/operations/survey.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/base/result.h"
 

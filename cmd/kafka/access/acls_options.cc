@@ -1,8 +1,6 @@
 // The options of kz acls and their validation. Source: AclCommandOptions in AclCommand.scala @ 3.4.0.
-#include <algorithm>
 
 #include "cmd/kafka/access/acls.h"
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
 #include "core/base/failure.h"
 #include "core/text/join.h"

@@ -5,7 +5,6 @@
 #include <thread>
 
 #include "cmd/kafka/access/acls.h"
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/zk_clusters.h"
 #include "cmd/kafka/common/znodes.h"
 #include "core/broker/security/acl.h"

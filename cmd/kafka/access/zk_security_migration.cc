@@ -5,7 +5,6 @@
 #include "cmd/cli/command_line.h"
 #include "cmd/environment/system_properties.h"
 #include "cmd/environment/zk_login.h"
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/plain_error.h"
 #include "cmd/kafka/common/znodes.h"
 #include "cmd/process/logging.h"

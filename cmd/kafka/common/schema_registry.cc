@@ -1,8 +1,5 @@
 #include "cmd/kafka/common/schema_registry.h"
 
-#include <algorithm>
-#include <array>
-
 #include "core/base/result.h"
 #include "core/bytes/base64.h"
 #include "core/text/text.h"

@@ -4,7 +4,6 @@
 #include <boost/json.hpp>
 #include <limits>
 
-#include "cmd/kafka/common/java_text.h"
 #include "core/base/error_text.h"
 #include "core/text/copy_mistakes.h"
 #include "storage/fs.h"

@@ -4,7 +4,6 @@
 
 #include "cmd/environment/system_properties.h"
 #include "cmd/environment/zk_login.h"
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/process/wait_policy.h"
 #include "core/broker/zk/zk_reads.h"
 #include "core/broker/zk/znode_acl.h"

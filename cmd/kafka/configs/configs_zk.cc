@@ -1,7 +1,6 @@
 // kz configs --zookeeper: reads and writes configs directly in ZooKeeper. Source: ConfigCommand.scala @ 3.4.0 and
 // 2.7.1. The latter could also change topics, clients and quotas this way.
 #include <algorithm>
-#include <set>
 
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/scram_salt.h"

@@ -1,7 +1,5 @@
 #include "cmd/kafka/partitions/reassign_plan.h"
 
-#include <algorithm>
-
 #include "cmd/kafka/common/java_text.h"
 #include "core/text/join.h"
 

@@ -1,6 +1,5 @@
 // The output that kz reassign-partitions prints with both --bootstrap-server and --zookeeper.
 // Source: ReassignPartitionsCommand.scala @ 3.4.0.
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/partitions/reassign_partitions.h"
 #include "core/text/join.h"
 

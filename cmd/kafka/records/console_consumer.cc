@@ -4,7 +4,6 @@
 #include <cstdio>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/error_hints.h"
 #include "cmd/kafka/common/grant_hint.h"
 #include "cmd/kafka/common/plain_error.h"
 #include "cmd/kafka/common/properties_file.h"

@@ -1,5 +1,4 @@
 // The option table of kz console-consumer and the validation of its command line.
-#include <algorithm>
 
 #include "cmd/kafka/records/console_consumer.h"
 #include "cmd/kafka/records/shared_options.h"

@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/plain_error.h"
 #include "cmd/kafka/common/value_errors.h"
 #include "cmd/kafka/records/client_setup.h"

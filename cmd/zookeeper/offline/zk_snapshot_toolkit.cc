@@ -14,7 +14,6 @@
 #include "cmd/zookeeper/offline/zk_tools.h"
 #include "core/base/failure.h"
 #include "core/bytes/base64.h"
-#include "storage/fs.h"
 #include "storage/zk/file_names.h"
 
 namespace kz::cmd {

@@ -1,12 +1,10 @@
 // zk-cli's commands on the session and the ensemble. Source: AddAuthCommand, AddWatchCommand, CloseCommand,
 // GetAllChildrenNumberCommand, GetConfigCommand, GetEphemeralsCommand, ReconfigCommand, RemoveWatchesCommand,
 // SyncCommand, VersionCommand, WhoAmICommand @ release-3.8.0.
-#include <algorithm>
 #include <cctype>
 
 #include "cmd/process/release.h"
 #include "cmd/zookeeper/common/zk_cli_text.h"
-#include "cmd/zookeeper/common/zk_snapshot_tree.h"
 #include "cmd/zookeeper/shell/zk_cli_commands.h"
 #include "core/text/java_hash_order.h"
 #include "core/text/join.h"

@@ -2,7 +2,6 @@
 // (configs in the response), KIP-516 (topic ids).
 #include "core/kafka/message/create_topics.h"
 
-#include <algorithm>
 #include <map>
 #include <string_view>
 

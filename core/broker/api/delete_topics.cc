@@ -1,8 +1,6 @@
 // Handles DeleteTopics. Source: KafkaApis.handleDeleteTopicsRequest @ 3.4.0; KIP-516 (by id, v6).
 #include "core/kafka/message/delete_topics.h"
 
-#include <algorithm>
-
 #include "core/broker/admin/admin_manager.h"
 #include "core/broker/api/authorize/access.h"
 #include "core/broker/api/handlers.h"

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/check.h"
 #include "core/broker/api/authorize/access.h"
 #include "core/broker/api/leader_hints.h"
 #include "core/broker/replica/down_conversion.h"

@@ -3,7 +3,6 @@
 #include "core/kafka/message/find_coordinator.h"
 
 #include "core/broker/admin/topic_admin.h"
-#include "core/broker/admin/topic_rules.h"
 #include "core/broker/api/handlers.h"
 #include "core/broker/coordinator_runtime/coordinator_log.h"
 #include "core/kafka/internal_topics.h"

@@ -1,6 +1,5 @@
 // Handles AlterPartitionReassignments and ListPartitionReassignments.
 // Source: KafkaApis.handleAlterPartitionReassignmentsRequest, handleListPartitionReassignmentsRequest @ 3.4.0; KIP-455.
-#include <algorithm>
 #include <set>
 
 #include "core/broker/admin/admin_manager.h"

@@ -2,7 +2,6 @@
 #include "core/broker/txn/write_markers.h"
 
 #include "core/broker/api/handlers.h"
-#include "core/broker/group/coordinator.h"
 
 namespace kz::broker {
 

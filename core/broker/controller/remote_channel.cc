@@ -1,6 +1,5 @@
 #include "core/broker/controller/remote_channel.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "core/base/backoff.h"

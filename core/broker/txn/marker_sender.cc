@@ -1,6 +1,5 @@
 #include "core/broker/txn/marker_sender.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "core/base/backoff.h"

@@ -1,7 +1,6 @@
 #include "core/broker/txn/transaction.h"
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 #include "core/base/check.h"

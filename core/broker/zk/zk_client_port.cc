@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "core/broker/zk/znode_acl.h"
 #include "core/client/peer_hint.h"
 #include "core/zk/protocol/jute.h"

@@ -1,7 +1,5 @@
 #include "core/zk/config/config_keys.h"
 
-#include <algorithm>
-
 namespace kz::zk {
 namespace {
 

@@ -1,11 +1,9 @@
 #include "core/zk/config/secrets.h"
 
-#include <algorithm>
 #include <map>
 
 #include "core/text/copy_mistakes.h"
 #include "core/text/properties.h"
-#include "core/text/text.h"
 
 namespace kz::zk {
 

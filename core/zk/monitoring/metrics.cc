@@ -3,11 +3,9 @@
 #include <fmt/format.h>
 
 #include <cmath>
-#include <numeric>
 
 #include "core/text/java_hash_order.h"
 #include "core/text/prometheus.h"
-#include "core/text/utf8.h"
 
 namespace kz::zk {
 namespace {

@@ -1,5 +1,4 @@
 // Authorizes Metadata requests and the requests that create, expand, delete and configure topics.
-#include <map>
 #include <set>
 
 #include "core/broker/api/authorize/access.h"
