@@ -178,7 +178,9 @@ class Translator {
       return std::unexpected(UsageError{"this command has no verb " + words_.front(), "",
                                         fmt::format("did you mean `kz {} {}`?", other->nickname, join(words_, " "))});
     }
-    const std::string near = nearest(words_.front(), verbs);
+    // A word with a dot is probably a configuration key: `kz config retention.ms`.
+    const bool is_key = words_.front().contains('.') && find_verb(command_, "explain") != nullptr;
+    const std::string near = is_key ? "explain " + words_.front() : nearest(words_.front(), verbs);
     const std::string option = unknown_option_hint(command_, words_.front());
     return std::unexpected(UsageError{"'" + words_.front() + "' is neither a verb nor an option", "",
                                       !near.empty()     ? fmt::format("did you mean `kz {} {}`?", command_.name, near)
