@@ -32,11 +32,7 @@ std::string denial_message(ErrorCode code, const char* denied) {
   return code == ErrorCode::kTopicAuthorizationFailed ? denied : std::string(kafka::error_message(code));
 }
 
-}  // namespace
-
 // ---- metadata ----
-
-namespace {
 
 struct MetadataView {
   std::vector<kafka::MetadataResponse::MetadataResponseTopic> denied;
