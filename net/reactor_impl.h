@@ -8,6 +8,7 @@
 #include "core/base/mutex.h"
 #include "net/asio.h"
 #include "net/reactor.h"
+#include "net/socket_gate.h"
 #include "net/standby_threads.h"
 
 namespace kz::net {
@@ -43,6 +44,7 @@ struct Reactor::Impl {
   std::thread thread;
   std::atomic<std::thread::id> owner{};
   std::atomic<bool> stopping{false};
+  std::atomic<SocketGate*> gate{nullptr};
   Now now;
 
   Mutex inbox_mutex;

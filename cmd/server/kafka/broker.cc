@@ -101,6 +101,9 @@ class BrokerServer::Impl {
 
   unsigned cores() const { return options_.cores ? *options_.cores : std::thread::hardware_concurrency(); }
 
+  void announce(net::Reactor& reactor) const {
+    if (options_.hooks != nullptr) options_.hooks->on_reactor(reactor);
+  }
   void report_waiting(const std::string& what) const {
     if (options_.on_waiting) options_.on_waiting(what);
     if (metrics_server_) metrics_server_->set_waiting(what);
@@ -138,7 +141,7 @@ class BrokerServer::Impl {
   std::unique_ptr<BrokerPeers> peers_;
   std::unique_ptr<broker::ClusterMember> member_;
   std::optional<HostLookups> host_lookups_;
-  std::unique_ptr<broker::KafkaApis> apis_;
+  std::unique_ptr<RequestService> apis_;
   std::unique_ptr<net::SocketServer> socket_server_;
   std::optional<BrokerListeners> listeners_;
   std::optional<DynamicConfigListener> config_listener_;    // control reactor
@@ -210,6 +213,7 @@ Task<Fallible<void>> BrokerServer::Impl::connect_zookeeper() {
   const config::KafkaConfig& config = loaded_->config;
   control_.forbid_blocking();
   control_.start_thread();
+  announce(control_);
   log_.info("Connecting to zookeeper on {}", config.zookeeper_connect.value_or(""));
   report_waiting("ZooKeeper at " + config.zookeeper_connect.value_or(""));
   const std::optional<SessionRecord> predecessor = read_session(fs_, storage_->session_file());
@@ -312,6 +316,7 @@ Task<Fallible<void>> BrokerServer::Impl::load() {
     member_ = std::make_unique<broker::ClusterMember>(*broker_, zookeeper_->port(), control_, rng_, std::move(host));
   });
   peers_->start(*member_, config::fetcher_threads(cores()));
+  for (net::Reactor* const reactor : peers_->reactors()) announce(*reactor);
   auto loading = zookeeper_->call<void>("configurations", [&](auto done) { member_->load_configs(std::move(done)); });
   KZ_CO_RETURN_IF_ERROR(co_await loading);
   if (memory_.producers > 0) storage_->limit_producers(memory_.producers);
@@ -330,10 +335,12 @@ Fallible<void> BrokerServer::Impl::bind() {
     network_.push_back(std::make_unique<net::Reactor>(fmt::format("network-{}", i)));
     network_.back()->forbid_blocking();
     network_.back()->start_thread();
+    announce(*network_.back());
     pointers.push_back(network_.back().get());
   }
   host_lookups_.emplace(control_);
-  apis_ = std::make_unique<broker::KafkaApis>(services());
+  apis_ =
+      options_.hooks != nullptr ? options_.hooks->serve(services()) : std::make_unique<broker::KafkaApis>(services());
   socket_server_ = std::make_unique<net::SocketServer>(std::move(pointers), *apis_, id_);
   if (broker::RequestTimes* const times = broker_->request_times()) {
     socket_server_->observe_responses([times](const net::SentResponse& sent) {
@@ -480,7 +487,8 @@ void BrokerServer::Impl::release_resources() {
 Task<> BrokerServer::Impl::stop_all(bool clean, std::move_only_function<void()> done) {
   log_.info("{}", clean ? "shutting down" : "killed");
   if (metrics_server_) metrics_server_->begin_shutdown();
-  if (clean && serving_ && loaded_->config.controlled_shutdown_enable) {
+  const bool cut_off = options_.hooks != nullptr && options_.hooks->cut_off();
+  if (clean && serving_ && !cut_off && loaded_->config.controlled_shutdown_enable) {
     log_.info("Starting controlled shutdown");
     peers_->begin_shutdown();
     auto leaving = await<bool>(*home_, control_, ms(30000), [this](auto left) {
@@ -489,7 +497,7 @@ Task<> BrokerServer::Impl::stop_all(bool clean, std::move_only_function<void()> 
     co_await leaving;
   }
   stop_service(clean && logs_loaded_);  // also after a failed startup, so that the next one needs no recovery
-  if (zookeeper_) {
+  if (zookeeper_ && !cut_off) {
     auto closing = zookeeper_->close(*home_, clean);
     co_await closing;
   }

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "cmd/server/kafka/broker_hooks.h"
 #include "cmd/server/kafka/broker_listeners.h"
 #include "core/base/executor.h"
 #include "core/base/failure.h"
@@ -45,6 +46,7 @@ struct BrokerOptions {
   // Set for a node with KRaft configuration: connects to its embedded ZooKeeper, instead of to zookeeper.connect.
   net::LocalDialer embedded_zookeeper;
   JmxExporter* jmx_exporter = nullptr;  // optional; outlives the broker
+  BrokerHooks* hooks = nullptr;         // likewise
   // For reproducible runs: the random seed, and the number of CPU cores to assume.
   std::optional<uint64_t> seed;
   std::optional<unsigned> cores;

@@ -200,6 +200,7 @@ void ClientService::on_frame(ConnId conn, Slice frame) {
     return link_->close(conn);
   }
   if (!accepts_sessions_) return drop(conn);
+  if (hooks_ != nullptr && hooks_->takes_request(conn, frame)) return;
   step(&zk::Pipeline::on_frame, conn, std::move(frame));
 }
 
@@ -224,6 +225,7 @@ void ClientService::flush() {
 }
 
 void ClientService::execute(zk::Send& e) {
+  if (hooks_ != nullptr && hooks_->takes_output(e.conn, e.bytes)) return;
   Chain& out = outgoing_[e.conn];
   out.append(std::move(e.bytes));
   // Flush large batches early: backpressure on a slow client starts only when the socket layer has the responses.

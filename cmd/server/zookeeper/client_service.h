@@ -2,6 +2,7 @@
 // pipeline, it responds to four-letter words and closes all other connections.
 // Source: ServerCnxnFactory, NettyServerCnxnFactory @ 3.8.0. Owned by the server; all calls on its reactor.
 #pragma once
+#include "cmd/server/zookeeper/client_hooks.h"
 #include "cmd/server/zookeeper/deadline_timer.h"
 #include "cmd/server/zookeeper/quorum_monitor.h"
 #include "cmd/server/zookeeper/zk_database.h"
@@ -37,6 +38,8 @@ class ClientService final : public net::ZkConnectionHandler {
   void move_port(const HostPort& to);
   // Serves a connected socket, and takes ownership of it.
   void adopt(int fd);
+  // `hooks` outlives the service.
+  void set_hooks(ClientHooks& hooks) { hooks_ = &hooks; }
   void close();
   uint16_t port() const { return port_; }  // the bound clientPort, or 0
 
@@ -80,6 +83,7 @@ class ClientService final : public net::ZkConnectionHandler {
   ServerContext& context_;
   ZkDatabase& db_;
   std::optional<Ensemble> ensemble_;
+  ClientHooks* hooks_ = nullptr;
   zk::GssapiFactory gssapi_;
   std::unique_ptr<zk::Pipeline> pipeline_;
   bool accepts_sessions_ = true;

@@ -79,6 +79,8 @@ class ZooKeeperServer {
   zk::ServerInfo info(zk::InfoNeeds needs, std::string_view word);
   // Returns a non-blocking socket that is connected to this server without a port. The caller owns it. Any thread.
   Result<int> connect_locally();
+  // Use the result only on the reactor.
+  ClientService& clients() { return impl_->clients(); }
 
   // One of the two kinds of server. open() and shut_down() run on the reactor.
   class Impl {
