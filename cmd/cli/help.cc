@@ -207,7 +207,8 @@ std::string option_description(const Option& option) {
 }
 
 std::string command_help(const Command& command, std::string_view verb_name) {
-  if (const Verb* verb = find_verb(command, verb_name); verb != nullptr && verb->summary[0] != '\0') {
+  if (const Verb* verb = find_verb(command, verb_name);
+      verb != nullptr && !verb_name.empty() && verb->summary[0] != '\0') {
     const auto options = options_where(command, [&](const Option& o) { return applies_to(command, verb, o); });
     return "Usage: " + verb_usage(command, *verb) + "\n\n" + fill_paragraphs(verb_description(*verb)) +
            (options.empty() ? "" : "\nOptions:\n") + option_rows(command, options);

@@ -28,7 +28,7 @@ std::vector<std::string> verbs_of(const Command& command, const std::string& par
   const std::string prefix = parent.empty() ? "" : parent + " ";
   std::vector<std::string> words;
   for (const Verb& verb : command.verbs) {
-    if (verb.summary[0] == '\0' || !std::string_view(verb.name).starts_with(prefix)) continue;
+    if (verb.name[0] == '\0' || verb.summary[0] == '\0' || !std::string_view(verb.name).starts_with(prefix)) continue;
     const std::string word = words_of(verb.name + prefix.size(), ' ').at(0);
     if (std::ranges::count(words, word) == 0) words.push_back(word);
   }
