@@ -16,6 +16,7 @@
 #include "cmd/cli/option_table.h"
 #include "cmd/cli/own_syntax.h"
 #include "cmd/environment/config_providers.h"
+#include "cmd/environment/dev_login.h"
 #include "cmd/kafka/common/client_config.h"
 #include "cmd/kafka/common/grant_hint.h"
 #include "cmd/kafka/common/properties_file.h"
@@ -116,6 +117,13 @@ std::optional<UsageError> misplaced_watch(const Command& command, const Parsed& 
                     "java.lang.IllegalArgumentException"};
 }
 
+// Logs in to the brokers of `kz dev --secure`, unless the user has configured the client.
+void add_dev_login(const Parsed& parsed, std::map<std::string, std::string>& client_defaults) {
+  const bool has_file = parsed.has("command-config") || parsed.has("producer.config") || parsed.has("consumer.config");
+  if (has_file || client_defaults.contains("security.protocol")) return;
+  client_defaults.merge(find_dev_login(parsed.get("bootstrap-server")));
+}
+
 }  // namespace
 
 int print_text(const std::string& text) {
@@ -171,7 +179,9 @@ int run_command(const Invocation& typed) {
          (stray->hint.empty() ? "put its option before it, or quote a value that has spaces" : stray->hint));
   }
   if (const auto error = misplaced_watch(command, outcome.parsed)) return report_usage_error(invocation, *error);
-  if (outcome.uses_context) set_client_defaults(*configured);
+  auto client_defaults = outcome.uses_context ? *configured : std::map<std::string, std::string>();
+  if (own_name && connects(command)) add_dev_login(outcome.parsed, client_defaults);
+  set_client_defaults(client_defaults);
   if (outcome.uses_context && context_has_address) invocation.context = current_context();
   if (connects(command)) {
     hint_target() = {explicit_target(*translation, outcome), outcome.parsed.get("bootstrap-server"), ""};

@@ -4,23 +4,26 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <climits>
 #include <cstdio>
 
 #include "cmd/cli/config_toml.h"
+#include "cmd/dev/dev_admin.h"
 #include "cmd/dev/dev_console.h"
 #include "cmd/dev/dev_verbs.h"
 #include "cmd/environment/config_providers.h"
+#include "cmd/environment/dev_login.h"
 #include "cmd/process/container_user.h"
 #include "cmd/process/daemon.h"
 #include "cmd/process/logging.h"
 #include "cmd/process/shutdown_deadline.h"
-#include "cmd/server/dev_server.h"
 #include "cmd/terminal/rows.h"
 #include "core/base/error_text.h"
 #include "core/base/failure.h"
 #include "core/text/host_port.h"
 #include "core/text/join.h"
+#include "core/text/text.h"
 #include "net/socket.h"
 #include "storage/fs.h"
 
@@ -28,30 +31,74 @@ namespace kz::cmd {
 namespace {
 
 constexpr int64_t kBrokersMax = 32;  // each has about 15 threads
+constexpr int64_t kZooKeepersMax = 9;
 
 constexpr Option kOptions[] = {
     {"brokers", ArgKind::kInt, "N",
      "Number of brokers. They get the ids 0, 1, ... and consecutive ports starting at --port. The default replication "
      "factor is the number of brokers, up to 3.",
      "1"},
+    {"zookeepers", ArgKind::kInt, "N",
+     "Number of ZooKeeper servers. They get the ids 1, 2, ... and consecutive ports starting at --zookeeper-port.",
+     "1"},
+    {.name = "topic",
+     .kind = ArgKind::kString,
+     .metavar = "TOPIC",
+     .help = "At the start, a topic to create unless it exists, as NAME[:PARTITIONS[:REPLICAS]]. For a fault, the "
+             "topic to match.",
+     .repeatable = true},
+    {"secure", ArgKind::kFlag, "",
+     "Require TLS and a SCRAM login on the brokers. Writes client settings for Java and librdkafka to security/ in the "
+     "data directory. kz's tools use them by themselves."},
     {"port", ArgKind::kInt, "PORT", "Port of the first broker. 0 picks a free port and prints it.", "9092"},
-    {"zookeeper-port", ArgKind::kInt, "PORT", "ZooKeeper's client port. 0 picks a free port and prints it.", "2181"},
+    {"zookeeper-port", ArgKind::kInt, "PORT",
+     "Client port of the first ZooKeeper server. 0 picks a free port and prints it.", "2181"},
     {"metrics-port", ArgKind::kInt, "PORT",
      "Port of the first broker's metrics endpoint (/metrics for Prometheus, /live and /ready). The other brokers and "
      "then ZooKeeper use the following ports. 0 picks free ports and prints them. Disabled by default."},
     {"ui-port", ArgKind::kInt, "PORT",
      "Port of the web console. 0 picks a free port and prints it. Default: 8080, or a free port if that is taken."},
     {"no-ui", ArgKind::kFlag, "", "Do not start the web console."},
+    {"api-port", ArgKind::kInt, "PORT",
+     "Serve the verbs as an HTTP API on this port, without a login. 0 picks a free port and prints it. Disabled by "
+     "default."},
+    {"api-host", ArgKind::kString, "ADDRESS",
+     "The address of --api-port. Anyone who can reach it controls the cluster and can read the password of --secure.",
+     "127.0.0.1"},
     {"data-dir", ArgKind::kString, "DIR",
-     "Data directory. Default: $XDG_DATA_HOME/kz/dev or ~/.local/share/kz/dev, with the suffix -N for N brokers."},
+     "Data directory. Default: $XDG_DATA_HOME/kz/dev or ~/.local/share/kz/dev, with the suffix -N for N brokers, or "
+     "-N-M with M ZooKeeper servers."},
     {"host", ArgKind::kString, "ADDRESS", "The address that all servers listen on.", "127.0.0.1"},
     {"advertised-host", ArgKind::kString, "NAME",
      "The host name advertised to clients. Default: --host, or this machine's name if --host is 0.0.0.0."},
     {"config", ArgKind::kString, "FILE",
-     "A server.properties file for the brokers. kz dev overrides the listeners, zookeeper.connect and log.dirs, and "
-     "also broker.id if there are several brokers."},
+     "A server.properties file for the brokers. kz dev rejects listeners and advertised.listeners. It overrides "
+     "zookeeper.connect and log.dirs, and also broker.id if there are several brokers."},
     {"fresh", ArgKind::kFlag, "", "Delete all existing data first. Only allowed on a directory that kz dev created."},
     {"verbose", ArgKind::kFlag, "", "Log to standard output instead of kz-dev.log in the data directory."},
+    {"api", ArgKind::kString, "API", "The requests to match, such as produce, offset-commit or zookeeper.create."},
+    {"broker", ArgKind::kInt, "ID", "Match only requests to this broker."},
+    {"partition", ArgKind::kInt, "N", "Match only this partition."},
+    {"group", ArgKind::kString, "GROUP", "Match only this group."},
+    {"client-id", ArgKind::kString, "ID", "Match only clients with this client.id."},
+    {"path", ArgKind::kString, "ZNODE",
+     "A fault matches only this znode and those below it. expire-session selects the owner of this ephemeral znode."},
+    {"error", ArgKind::kString, "NAME",
+     "Respond with this error, such as NOT_ENOUGH_REPLICAS, instead of executing the matching part of the request."},
+    {.name = "delay",
+     .kind = ArgKind::kLong,
+     .metavar = "DURATION",
+     .help = "Execute the request, and delay its response.",
+     .unit = Unit::kMilliseconds},
+    {"drop-response", ArgKind::kFlag, "", "Execute the request, and close the connection instead of responding."},
+    {"times", ArgKind::kInt, "N", "Apply the fault to this number of requests. Default: until it is removed."},
+    {"hits", ArgKind::kInt, "N", "The number of hits to wait for. Default: the fault's --times, or 1."},
+    {"members", ArgKind::kInt, "N", "The number of members to wait for. Default: at least one."},
+    {.name = "timeout",
+     .kind = ArgKind::kLong,
+     .metavar = "DURATION",
+     .help = "Fail after this time. Default: 30s.",
+     .unit = Unit::kMilliseconds},
     {.name = "output",
      .kind = ArgKind::kString,
      .metavar = kFormatNames,
@@ -61,11 +108,30 @@ constexpr Option kOptions[] = {
 };
 
 constexpr Verb kDevVerbs[] = {
-    {"status", "", "List the servers.", "output", run_dev_verb},
-    {"start", "BROKER", "Start a stopped broker with its data.", "", run_dev_verb},
-    {"stop", "[BROKER]", "Perform a controlled shutdown of a broker, or stop the whole cluster.", "", run_dev_verb},
-    {"restart", "[BROKER]", "Restart one broker, or each in turn.", "", run_dev_verb},
-    {"kill", "BROKER", "Simulate a crash of a broker.", "", run_dev_verb}};
+    {"", "", "Start the cluster.",
+     "topic|secure|port|zookeeper-port|metrics-port|ui-port|no-ui|api-port|api-host|host|advertised-host|config|fresh|"
+     "verbose"},
+    {"status", "", "List the servers with their states and roles.", "output", run_dev_verb},
+    {"start", "SERVER", "Start a stopped server with its data.", "", run_dev_verb},
+    {"stop", "[SERVER]", "Shut down a server gracefully, or the whole cluster.", "", run_dev_verb},
+    {"restart", "[SERVER]", "Restart one server, or each broker in turn.", "", run_dev_verb},
+    {"kill", "SERVER", "Simulate a crash of a server.", "", run_dev_verb},
+    {"pause", "SERVER",
+     "Freeze a server, like a long GC pause. Its connections stay open. The failover follows after some seconds.", "",
+     run_dev_verb},
+    {"resume", "[SERVER]", "Let a paused server continue, or all of them.", "", run_dev_verb},
+    {"isolate", "SERVER", "Cut a server off from the other servers. Clients still reach it.", "", run_dev_verb},
+    {"heal", "[SERVER]", "End the isolation of a server, or of all.", "", run_dev_verb},
+    {"expire-session", "[SESSION]", "Expire a ZooKeeper session.", "path", run_dev_verb},
+    {"fault add", "", "Fail, delay or drop the responses to clients. The oldest fault that matches a request applies.",
+     "api|broker|topic|partition|group|client-id|path|error|delay|drop-response|times|output", run_dev_verb},
+    {"fault list", "", "List the faults with their hit counts.", "output", run_dev_verb},
+    {"fault wait", "ID", "Wait until requests have hit a fault.", "hits|timeout", run_dev_verb},
+    {"fault remove", "ID", "Remove a fault.", "", run_dev_verb},
+    {"fault clear", "", "Remove all faults.", "", run_dev_verb},
+    {"wait group", "GROUP", "Wait until a consumer group is stable.", "members|timeout", run_dev_verb},
+    {"wait stable", "", "Wait until all failovers are complete and the running replicas are in sync.", "timeout",
+     run_dev_verb}};
 
 int print_dev_error(const std::string& why) {
   std::fprintf(stderr, "kz dev: %s\n", why.c_str());
@@ -80,40 +146,50 @@ Fallible<config::ServerProperties> read_config(const std::string& file) {
   if (!parsed) return failure(file + ":" + std::to_string(parsed.error().detail) + ": malformed \\uxxxx escape");
   properties.add(file, *parsed);
   KZ_RETURN_IF_ERROR(with_context(resolve_variables(properties.values), file));
+  for (const char* key : {"listeners", "advertised.listeners"}) {
+    if (!properties.values.contains(key)) continue;
+    return failure(fmt::format("{}: {} cannot be set for kz dev", file, key),
+                   "remove it, and use --host, --port, --advertised-host or --secure");
+  }
   return properties;
 }
 
-Fallible<uint16_t> port_of(const Parsed& parsed, const char* name) {
+// Reads the first of `count` consecutive ports. Returns nullopt if the option is absent and has no default.
+Fallible<std::optional<uint16_t>> port_of(const Parsed& parsed, const char* name, int count = 1) {
+  if (parsed.get(name).empty()) return std::nullopt;
   const int64_t n = parsed.number(name);
-  if (n >= 0 && n <= UINT16_MAX) return static_cast<uint16_t>(n);
-  return failure("--" + std::string(name) + " " + std::to_string(n) + ": the port must be between 0 and 65535");
+  if (n < 0 || n > UINT16_MAX) return failure(fmt::format("--{} {}: the port must be between 0 and 65535", name, n));
+  if (n + count - 1 > UINT16_MAX)
+    return failure(fmt::format("--{} {}: {} consecutive ports would exceed 65535", name, n, count));
+  return static_cast<uint16_t>(n);
 }
 
-// Returns the line that lists the metrics endpoints, or "" if they are disabled.
-std::string metrics_of(const server::DevServer& dev, const std::string& host) {
-  if (dev.zookeeper_metrics_port() == 0) return "";
-  std::string out = "metrics on ";
-  for (const auto& b : dev.brokers()) out += "http://" + host_port_text(host, b.metrics_port) + "/metrics, ";
-  return out + "ZooKeeper on http://" + host_port_text(host, dev.zookeeper_metrics_port()) + "/metrics\n";
+Fallible<int> count_of(const Parsed& parsed, const char* name, int64_t max) {
+  const int64_t n = parsed.number(name);
+  if (n < 1 || n > max) return failure(fmt::format("--{} {}: must be from 1 to {}", name, n, max));
+  return static_cast<int>(n);
 }
 
-// `kz` is the command by which the user started this program.
-void print_banner(const std::string& kz, const server::DevServer& dev, const server::DevOptions& options,
-                  const std::string& log, const ui::Console* console) {
-  const std::string here = options.listens_everywhere() ? "localhost" : options.host;
-  std::string_view name = options.advertised_host.empty() ? here : options.advertised_host;
-  if (name.starts_with('[')) name = split_host_port(name).host;
-  const std::string addresses = join(dev.brokers(), ",", [&](const auto& b) { return host_port_text(name, b.port); });
+// `kz` is the command by which the user started this program. `endpoints` has a line for each further service.
+void print_banner(const std::string& kz, dev::DevCluster& running, const std::string& endpoints, const char* log) {
+  const dev::DevOptions& options = running.options();
+  const dev::Snapshot now = running.snapshot();
+  const std::string name = options.client_host();
+  const std::string addresses = dev::addresses_of(now.brokers, name);
   const bool cluster = options.brokers > 1;
   // Without an address, the commands would go to the current context, or else to the default port.
   const bool by_default =
-      dev.brokers().front().port == 9092 && (name == "127.0.0.1" || name == "localhost") && current_context().empty();
+      options.port == 9092 && (name == "127.0.0.1" || name == "localhost") && current_context().empty();
   const std::string server = by_default ? "" : " -b " + addresses;
+  const auto url = [&](const auto& s) {
+    return "http://" + host_port_text(options.local_host(), s.metrics_port) + "/metrics";
+  };
+  const std::string metrics =
+      fmt::format("metrics on {}, ZooKeeper on {}\n", join(now.brokers, ", ", url), join(now.zookeepers, ", ", url));
   fmt::print("kz dev started: ZooKeeper on {}, {} on {}\n{}{}data in {}{}\n\n",
-             host_port_text(options.host, dev.zookeeper_port()),
+             dev::addresses_of(now.zookeepers, options.host),
              cluster ? "brokers 0 to " + std::to_string(options.brokers - 1) : "broker", addresses,
-             metrics_of(dev, here), console != nullptr ? "web console on " + console->url() + "\n" : "",
-             options.data_dir, log);
+             options.metrics_port ? metrics : "", endpoints, options.data_dir, log);
   fmt::print(
       "Try:\n"
       "  {0} topics create hello -p 3{1}\n"
@@ -121,10 +197,11 @@ void print_banner(const std::string& kz, const server::DevServer& dev, const ser
       "  {0} consume hello{1}\n",
       kz, server);
   if (cluster) {
-    const std::string where =
-        options.data_dir == default_dev_directory(options.brokers) ? "" : " --data-dir " + options.data_dir;
+    const std::string where = options.data_dir == default_dev_directory(options.brokers, options.zookeepers)
+                                  ? ""
+                                  : " --data-dir " + options.data_dir;
     fmt::print(
-        "  {0} dev stop 1{1}        # also: start, restart, kill, status\n"
+        "  {0} dev stop 1{1}        # also: start, kill, pause, isolate, fault, status\n"
         "  {0} topics describe hello{2}\n",
         kz, where, server);
   }
@@ -132,23 +209,31 @@ void print_banner(const std::string& kz, const server::DevServer& dev, const ser
   std::fflush(stdout);
 }
 
-Fallible<server::DevOptions> dev_options(const Parsed& parsed, int64_t brokers) {
-  server::DevOptions options;
-  options.brokers = static_cast<int>(brokers);
-  KZ_TRY(const auto port, port_of(parsed, "port"));
-  KZ_TRY(const auto zookeeper_port, port_of(parsed, "zookeeper-port"));
-  if (port != 0 && port + brokers - 1 > UINT16_MAX) {
-    return failure(fmt::format("--port {}: {} consecutive ports would exceed 65535", port, brokers));
-  }
-  if (parsed.has("metrics-port")) {
-    KZ_TRY(const auto metrics, port_of(parsed, "metrics-port"));
-    if (metrics + brokers > UINT16_MAX) {
-      return failure(fmt::format("--metrics-port {}: {} consecutive ports would exceed 65535", metrics, brokers + 1));
+struct DevCommandLine {
+  dev::DevOptions options;
+  std::vector<admin::NewTopic> topics;
+  std::optional<uint16_t> ui_port, api_port;
+};
+
+Fallible<DevCommandLine> read_command_line(const Parsed& parsed) {
+  DevCommandLine out;
+  dev::DevOptions& options = out.options;
+  KZ_TRY(options.brokers, count_of(parsed, "brokers", kBrokersMax));
+  KZ_TRY(options.zookeepers, count_of(parsed, "zookeepers", kZooKeepersMax));
+  KZ_TRY(const auto port, port_of(parsed, "port", options.brokers));
+  KZ_TRY(const auto zookeeper_port, port_of(parsed, "zookeeper-port", options.zookeepers));
+  KZ_TRY(options.metrics_port, port_of(parsed, "metrics-port", options.brokers + options.zookeepers));
+  KZ_TRY(out.ui_port, port_of(parsed, "ui-port"));
+  KZ_TRY(out.api_port, port_of(parsed, "api-port"));
+  if (parsed.has("api-host") && !out.api_port) return failure("--api-host requires --api-port");
+  if (parsed.get("api-host").empty()) return failure("--api-host is empty", "0.0.0.0 means all addresses");
+  for (const std::string& list : parsed.all("topic")) {
+    for (const std::string& topic : comma_list(list)) {
+      KZ_TRY(out.topics.emplace_back(), dev::parse_topic(topic));
     }
-    options.metrics_port = metrics;
   }
-  options.port = port;
-  options.zookeeper_port = zookeeper_port;
+  options.port = *port;
+  options.zookeeper_port = *zookeeper_port;
   options.host = parsed.get("host");
   options.advertised_host = parsed.get("advertised-host");
   for (const char* name : {"host", "advertised-host"}) {
@@ -156,19 +241,21 @@ Fallible<server::DevOptions> dev_options(const Parsed& parsed, int64_t brokers) 
       return failure("--" + std::string(name) + " '" + host + "': expected a host name or an IP address");
     }
   }
-  options.data_dir = parsed.has("data-dir") || !parsed.get("data-dir").empty() ? parsed.get("data-dir")
-                                                                               : default_dev_directory(options.brokers);
+  options.data_dir = parsed.has("data-dir") || !parsed.get("data-dir").empty()
+                         ? parsed.get("data-dir")
+                         : default_dev_directory(options.brokers, options.zookeepers);
   if (options.data_dir.empty() || options.data_dir.contains(',')) {
     return failure("--data-dir '" + options.data_dir +
                    "': expected a directory name with no comma (log.dirs is a list)");
   }
   options.fresh = parsed.has("fresh");
+  options.secure = parsed.has("secure");
   KZ_TRY(options.config, read_config(parsed.get("config")));
-  return options;
+  return out;
 }
 
 // Whether another process is listening on one of the requested ports.
-bool has_port_conflict(const server::DevOptions& options) {
+bool has_port_conflict(const dev::DevOptions& options) {
   const auto in_use = [&](uint16_t first, int count) {
     for (int i = 0; first != 0 && i < count; ++i) {
       const auto fd = net::listen_socket(options.host, static_cast<uint16_t>(first + i), 1, -1);
@@ -177,30 +264,70 @@ bool has_port_conflict(const server::DevOptions& options) {
     }
     return false;
   };
-  return in_use(options.zookeeper_port, 1) || in_use(options.port, options.brokers) ||
-         in_use(options.metrics_port.value_or(0), options.brokers + 1);
+  return in_use(options.zookeeper_port, options.zookeepers) || in_use(options.port, options.brokers) ||
+         in_use(options.metrics_port.value_or(0), options.brokers + options.zookeepers);
 }
 
+// The ways to reach a running cluster, other than its servers' ports.
+class DevFrontends {
+ public:
+  explicit DevFrontends(dev::DevCluster& cluster) : cluster_(cluster), api_(cluster) {}
+  ~DevFrontends() { api_.close(); }  // first, because the requests respond through the other members
+
+  // Returns the lines for the banner. `stoppers` receives the clients that wait for the end of the cluster.
+  Fallible<std::string> open(const Parsed& parsed, const DevCommandLine& line,
+                             std::vector<DevControl::Respond>& stoppers) {
+    const dev::DevOptions& options = cluster_.options();
+    std::string banner;
+    if (!parsed.has("no-ui")) {
+      if (auto started = start_dev_console(cluster_, api_, line.ui_port)) {
+        console_ = std::move(*started);
+        banner += "web console on " + console_->url() + "\n";
+      } else {
+        print_dev_error("the web console is not available: " + started.error().text());
+      }
+    }
+    if (line.api_port) {
+      KZ_TRY(http_, with_context(start_dev_api(options, api_, {parsed.get("api-host"), *line.api_port}), "--api-port"));
+      banner += "HTTP API on " + http_->url() + "api/dev\n";
+    }
+    if (const auto& security = cluster_.security()) {
+      KZ_TRY(const auto text, with_context(storage::posix_fs().read_file(security->java_file), security->java_file));
+      login_.emplace(security->java.at("bootstrap.servers"), text);
+      banner += "TLS and SCRAM settings in " + security->java_file + " and librdkafka.properties\n";
+    }
+    auto control = DevControl::listen(options.data_dir, [this, &stoppers](const std::string& request, auto respond) {
+      if (request != "stop") return handle_dev_verb(api_, request, respond);
+      stoppers.push_back(respond);
+      request_stop();
+    });
+    if (control) {
+      control_ = std::move(*control);
+    } else {
+      print_dev_error(fmt::format("{}/control: {}; `kz dev status` and the other verbs will not reach this instance",
+                                  options.data_dir, error_text(control.error())));
+    }
+    return banner;
+  }
+
+ private:
+  dev::DevCluster& cluster_;
+  dev::DevApi api_;
+  std::unique_ptr<ui::Console> console_, http_;
+  std::optional<DevLoginServer> login_;
+  std::unique_ptr<DevControl> control_;
+};
+
 int run_dev(const Invocation& invocation, const Parsed& parsed) {
-  const int64_t brokers = parsed.number("brokers");
-  if (brokers < 1 || brokers > kBrokersMax) {
-    return print_dev_error(fmt::format("--brokers {}: must be from 1 to {}", brokers, kBrokersMax));
-  }
-  auto read = dev_options(parsed, brokers);
-  if (!read) return print_dev_error(read.error().text());
-  server::DevOptions& options = *read;
-  std::optional<uint16_t> ui_port;
-  if (parsed.has("ui-port")) {
-    const auto port = port_of(parsed, "ui-port");
-    if (!port) return print_dev_error(port.error().text());
-    ui_port = *port;
-  }
-  bool failed = false;
+  auto line = read_command_line(parsed);
+  if (!line) return print_dev_error(line.error().text());
+  dev::DevOptions& options = line->options;
+  std::atomic<bool> failed = false, stopping = false;
   options.on_fatal = [&failed](const std::string& why) {
-    if (!std::exchange(failed, true)) std::fprintf(stderr, "kz dev: %s\n", why.c_str());
+    if (!failed.exchange(true)) std::fprintf(stderr, "kz dev: %s\n", why.c_str());
     request_stop();
   };
-  options.give_up = stop_requested;
+  options.give_up = [&stopping] { return stopping || stop_requested(); };
 
   if (!prepare_server_in_image({options.data_dir})) return 1;
   hold_stop_signals();
@@ -208,8 +335,7 @@ int run_dev(const Invocation& invocation, const Parsed& parsed) {
   if (!parsed.has("verbose")) {
     // The log file is in the data directory, so verify and mark the directory before logging starts. --fresh is applied
     // here, because applying it later would delete the log file.
-    auto lock =
-        server::DevServer::prepare_directory(storage::posix_fs(), options.data_dir, options.fresh, options.brokers);
+    auto lock = dev::prepare_directory(options);
     if (!lock) return print_dev_error(lock.error().text());
     options.fresh = false;
     log = options.data_dir + "/kz-dev.log";
@@ -222,41 +348,32 @@ int run_dev(const Invocation& invocation, const Parsed& parsed) {
       return print_dev_error(opened.error().text());
     }
   }
-  auto dev = server::DevServer::start(storage::posix_fs(), options);
-  if (!dev) {
+  auto cluster = dev::DevCluster::start(options);
+  if (!cluster) {
     stop_logging();
     if (stop_requested()) return failed ? 1 : 128 + wait_for_stop_signal();
-    std::string why = dev.error().text();
+    std::string why = cluster.error().text();
     if (has_port_conflict(options)) {
       why = why.substr(0, why.find_last_not_of('.') + 1) +
             " (--port 0, --zookeeper-port 0 and --metrics-port 0 pick free ports)";
     }
     return print_dev_error(why);
   }
-  const auto control = DevControl::listen(
-      options.data_dir, [&](const auto& words) { return handle_dev_verb(**dev, options.host, words); });
-  if (!control) {
-    std::fprintf(stderr, "kz dev: %s/control: %s; `kz dev status`, start, stop and kill will not reach this instance\n",
-                 options.data_dir.c_str(), error_text(control.error()).c_str());
-  }
-  std::unique_ptr<ui::Console> console;
-  if (!parsed.has("no-ui")) {
-    auto started = start_dev_console(**dev, options, ui_port);
-    if (started) {
-      console = std::move(*started);
-    } else {
-      std::fprintf(stderr, "kz dev: the web console is not available: %s\n", started.error().text().c_str());
-    }
-  }
+  if (const auto created = dev::create_topics(**cluster, line->topics); !created)
+    return print_dev_error(created.error().text());
+  std::vector<DevControl::Respond> stoppers;
+  std::optional<DevFrontends> frontends(**cluster);
+  const auto endpoints = frontends->open(parsed, *line, stoppers);
+  if (!endpoints) return print_dev_error(endpoints.error().text());
   const bool in_path = std::string_view(program_invocation_name).find('/') == std::string_view::npos;
-  print_banner(in_path ? "kz" : invocation.called_path, **dev, options, log.empty() ? "" : " (log file: kz-dev.log)",
-               console.get());
+  print_banner(in_path ? "kz" : invocation.called_path, **cluster, *endpoints,
+               log.empty() ? "" : " (log file: kz-dev.log)");
   wait_for_stop_signal();
   const ShutdownDeadline deadline(kShutdownTimeout, "The next start recovers the logs");
-  console.reset();
-  if (control) (*control)->close();
-  (*dev)->stop();
-  dev->reset();
+  stopping = true;
+  frontends.reset();
+  cluster->reset();
+  for (const auto& respond : stoppers) respond("kz dev has stopped\n");
   return failed ? 1 : 0;
 }
 
@@ -269,23 +386,26 @@ const Command kDevCommand{
     .synopsis = "[VERB] [OPTION]...",
     .description =
         "Starts a ZooKeeper server and a Kafka broker in one process, prints their addresses and the data directory, "
-        "and runs until Ctrl-C. The defaults suit local development: the internal topics have one replica, and "
-        "consumer groups have no initial rebalance delay.\n\n"
+        "and runs until Ctrl-C. The defaults suit local development: topics have up to three replicas, and consumer "
+        "groups have no initial rebalance delay.\n\n"
         "It also starts the web console (see `kz help ui`). If --host is not a loopback address, the console listens "
         "on it only if it has users, and otherwise on 127.0.0.1.\n\n"
-        "With --brokers 3, it runs a cluster whose brokers you can stop and start individually from another terminal. "
-        "If you started the cluster with --data-dir, pass the same option with each verb.\n\n"
+        "The verbs make the running cluster fail, from another terminal. A SERVER is a broker id, controller, "
+        "leader:TOPIC-PARTITION, zookeeper:ID, zookeeper:leader or zookeeper:follower. If you started the cluster with "
+        "--data-dir, pass the same option with each verb.\n\n"
         "The exit status is 1 if a port is in use, or if the data directory is in use, is not writable or was created "
-        "for a different number of brokers.",
+        "for a different number of servers.",
     .options = kOptions,
     .grammar = Grammar::kPlain,
     .run = run_dev,
     .examples =
         "kz dev\n"
-        "kz dev --brokers 3 --fresh\n"
-        "kz dev kill 2\n"
+        "kz dev --brokers 3 --zookeepers 3 --topic orders:6\n"
+        "kz dev kill zookeeper:leader\n"
+        "kz dev pause leader:orders-0\n"
+        "kz dev fault add --api produce --drop-response --times 1\n"
         "kz dev status -o json\n",
     .verbs = kDevVerbs,
-    .common_options = "brokers|data-dir"};
+    .common_options = "brokers|zookeepers|data-dir"};
 
 }  // namespace kz::cmd

@@ -2,43 +2,43 @@
 
 #include <utility>
 
-#include "cmd/dev/dev_verbs.h"
+#include "cmd/dev/faults/kafka_faults.h"
 #include "cmd/ui/security/request_checks.h"
-#include "core/text/host_port.h"
-#include "core/text/join.h"
 
 namespace kz::cmd {
 
-Fallible<std::unique_ptr<ui::Console>> start_dev_console(server::DevServer& dev, const server::DevOptions& options,
+Fallible<std::unique_ptr<ui::Console>> start_dev_console(dev::DevCluster& cluster, dev::DevApi& api,
                                                          std::optional<uint16_t> port) {
+  const dev::DevOptions& options = cluster.options();
   KZ_TRY(ui::Settings settings, ui::read_settings(Parsed()));
   settings.host = settings.users.empty() && settings.proxy.peers.empty() && !ui::is_loopback_host(options.host)
                       ? "127.0.0.1"
                       : options.host;
   settings.port = port.value_or(ui::kDefaultPort);
 
-  const std::string host = options.listens_everywhere() ? "localhost" : options.host;
-  const std::string brokers = join(dev.brokers(), ",", [&](const auto& b) { return host_port_text(host, b.port); });
-  const std::string zookeeper = host_port_text(host, dev.zookeeper_port());
-  KZ_TRY(settings.clusters.emplace_back(),
-         ui::cluster_settings("dev", {{"bootstrap-server", brokers}, {"zookeeper", zookeeper}}));
+  const dev::Snapshot now = cluster.snapshot();
+  const std::map<std::string, std::string> context{
+      {"bootstrap-server", dev::addresses_of(now.brokers, options.local_host())},
+      {"zookeeper", dev::addresses_of(now.zookeepers, options.local_host())},
+      {"command-config", cluster.security() ? cluster.security()->java_file : ""},
+      {"client.id", dev::kOwnClientId}};
+  KZ_TRY(settings.clusters.emplace_back(), ui::cluster_settings(ui::kDevClusterName, context));
   settings.clusters[0].is_default = true;
-
-  ui::DevBrokers& control = settings.dev.emplace();
-  control.data_dir = options.data_dir;
-  control.list = [&dev] {
-    std::vector<ui::DevBrokers::Broker> all;
-    for (const auto& b : dev.brokers()) all.push_back({b.id, b.port, b.running});
-    return all;
-  };
-  control.run = [&dev, host](const std::string& action, BrokerId id) {
-    return *handle_dev_verb(dev, host, {action, std::to_string(id)});
-  };
+  settings.dev = std::bind_front(&dev::DevApi::submit, &api);
 
   auto console = ui::Console::start(settings);
   if (console || port) return console;
   settings.port = 0;
   return ui::Console::start(std::move(settings));
+}
+
+Fallible<std::unique_ptr<ui::Console>> start_dev_api(const dev::DevOptions& options, dev::DevApi& api,
+                                                     const HostPort& address) {
+  return ui::Console::start({.host = address.host,
+                             .port = address.port,
+                             .public_urls = {{false, options.client_host(), address.port, "/"}},
+                             .dev = std::bind_front(&dev::DevApi::submit, &api),
+                             .dev_api_only = true});
 }
 
 }  // namespace kz::cmd

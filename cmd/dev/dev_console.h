@@ -1,19 +1,23 @@
-// Starts the web console for the cluster of `kz dev`.
+// Starts the web console and the HTTP API for the cluster of `kz dev`. `api` must outlive them.
 #pragma once
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 
-#include "cmd/server/dev_server.h"
+#include "cmd/dev/dev_api.h"
 #include "cmd/ui/console.h"
 #include "core/base/failure.h"
 
 namespace kz::cmd {
 
 // Without `port`, it uses 8080, or a free port if that is taken. It listens on the cluster's address only if there are
-// users, and otherwise on loopback. `dev` must outlive the console.
-Fallible<std::unique_ptr<ui::Console>> start_dev_console(server::DevServer& dev, const server::DevOptions& options,
+// users, and otherwise on loopback.
+Fallible<std::unique_ptr<ui::Console>> start_dev_console(dev::DevCluster& cluster, dev::DevApi& api,
                                                          std::optional<uint16_t> port);
+
+// Serves only /api/dev, without a login.
+Fallible<std::unique_ptr<ui::Console>> start_dev_api(const dev::DevOptions& options, dev::DevApi& api,
+                                                     const HostPort& address);
 
 }  // namespace kz::cmd

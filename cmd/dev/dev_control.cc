@@ -12,13 +12,11 @@
 #include <cerrno>
 #include <cstring>
 
-#include "core/text/join.h"
-
 namespace kz::cmd {
 namespace {
 
 constexpr const char* kSocketName = "control";
-constexpr size_t kRequestMax = 1024;
+constexpr size_t kRequestMax = 8192;
 
 // Calls bind or connect on the control socket. sun_path holds only 107 bytes, so a longer path is resolved through
 // /proc.
@@ -48,10 +46,6 @@ void send_all(int socket, std::string_view text) {
   }
 }
 
-void send_response(int socket, const DevResponse& response) {
-  send_all(socket, response ? "+" + *response : "-" + response.error().text());
-}
-
 // Reads up to, but not including, the delimiter `end`; without a delimiter, reads until the peer closes. Returns
 // nullopt on an error, a timeout, a premature close or too much data.
 std::optional<std::string> read_until(int socket, std::optional<char> end, size_t max) {
@@ -65,16 +59,6 @@ std::optional<std::string> read_until(int socket, std::optional<char> end, size_
     text += byte;
   }
   return std::nullopt;
-}
-
-std::vector<std::string> split_words(std::string_view line) {
-  std::vector<std::string> words;
-  while (!line.empty()) {
-    const size_t end = std::min(line.find(' '), line.size());
-    if (end > 0) words.emplace_back(line.substr(0, end));
-    line.remove_prefix(std::min(end + 1, line.size()));
-  }
-  return words;
 }
 
 }  // namespace
@@ -98,19 +82,11 @@ Result<std::unique_ptr<DevControl>> DevControl::listen(const std::string& direct
 DevControl::DevControl(std::string directory, int socket, Handler handler)
     : directory_(std::move(directory)), socket_(socket), handler_(std::move(handler)) {}
 
-void DevControl::close() {
+DevControl::~DevControl() {
   ::shutdown(socket_, SHUT_RDWR);  // makes accept() return
   if (thread_.joinable()) thread_.join();
-}
-
-DevControl::~DevControl() {
-  close();
   ::unlink((directory_ + "/" + kSocketName).c_str());
   ::close(socket_);
-  for (const int client : waiting_) {
-    send_response(client, "kz dev has stopped\n");
-    ::close(client);
-  }
 }
 
 void DevControl::serve() {
@@ -131,18 +107,15 @@ void DevControl::handle_client(int client) {
   constexpr timeval kClientTimeout{.tv_sec = 1, .tv_usec = 0};  // for clients that connect but send nothing
   ::setsockopt(client, SOL_SOCKET, SO_RCVTIMEO, &kClientTimeout, sizeof kClientTimeout);
   ::setsockopt(client, SOL_SOCKET, SO_SNDTIMEO, &kClientTimeout, sizeof kClientTimeout);
-  if (const auto line = read_until(client, '\n', kRequestMax)) {
-    const std::optional<DevResponse> response = handler_(split_words(*line));
-    if (!response) {
-      waiting_.push_back(client);
-      return;
-    }
-    send_response(client, *response);
-  }
-  ::close(client);
+  const auto respond = [client](const DevResponse& response) {
+    send_all(client, response ? "+" + *response : "-" + response.error().text());
+    ::close(client);
+  };
+  const auto line = read_until(client, '\n', kRequestMax);
+  line ? handler_(*line, respond) : respond(failure("the request is incomplete or too long"));
 }
 
-std::optional<DevResponse> send_dev_request(const std::string& directory, const std::vector<std::string>& words) {
+std::optional<DevResponse> send_dev_request(const std::string& directory, const std::string& request) {
   const int socket = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (socket < 0) return failure(std::string("cannot create a socket: ") + std::strerror(errno));
   if (call_with_socket_address(::connect, socket, directory) != 0) {
@@ -151,7 +124,7 @@ std::optional<DevResponse> send_dev_request(const std::string& directory, const 
     if (error == ENOENT || error == ECONNREFUSED || error == ENOTDIR) return std::nullopt;
     return failure(directory + "/" + kSocketName + ": " + std::strerror(error));
   }
-  send_all(socket, join(words, " ") + "\n");
+  send_all(socket, request + "\n");
   const auto response = read_until(socket, std::nullopt, size_t{1} << 20);
   ::close(socket);
   if (!response || response->empty()) return failure("the kz dev on " + directory + " exited before it responded");

@@ -1,6 +1,6 @@
 // The control channel through which commands such as `kz dev stop 2` reach a running `kz dev`. It is a Unix socket in
 // the data directory, accessible only to the owner.
-// Each connection carries one request: a line of space-separated words. The response is '+' (success) or '-' (error),
+// Each connection carries one request: a line of text. The response is '+' (success) or '-' (error),
 // followed by text until the connection closes.
 #pragma once
 #include <functional>
@@ -8,7 +8,6 @@
 #include <optional>
 #include <string>
 #include <thread>
-#include <vector>
 
 #include "core/base/failure.h"
 
@@ -19,15 +18,14 @@ using DevResponse = Fallible<std::string>;
 
 class DevControl {
  public:
-  // Returning nullopt defers the response until the DevControl is destroyed, which signals that shutdown is complete.
-  using Handler = std::function<std::optional<DevResponse>(const std::vector<std::string>& words)>;
+  // Call it once, on any thread. It may outlive the DevControl.
+  using Respond = std::function<void(const DevResponse&)>;
+  using Handler = std::function<void(const std::string& request, Respond)>;
 
   // The caller must hold the directory lock, so an existing socket file is stale and is replaced. The handler runs on a
-  // dedicated thread, one request at a time, and may block. On failure, Error::detail is the errno.
+  // dedicated thread, and must not block. On failure, Error::detail is the errno.
   static Result<std::unique_ptr<DevControl>> listen(const std::string& directory, Handler handler);
   ~DevControl();
-  // Stops accepting requests and waits for the current one to finish.
-  void close();
   DevControl(const DevControl&) = delete;
   DevControl& operator=(const DevControl&) = delete;
 
@@ -39,11 +37,10 @@ class DevControl {
   const std::string directory_;
   const int socket_;
   const Handler handler_;
-  std::vector<int> waiting_;  // clients waiting for shutdown to complete
   std::thread thread_;
 };
 
 // Sends a request and waits for the response. Returns nullopt if no kz dev is running in this directory.
-std::optional<DevResponse> send_dev_request(const std::string& directory, const std::vector<std::string>& words);
+std::optional<DevResponse> send_dev_request(const std::string& directory, const std::string& request);
 
 }  // namespace kz::cmd

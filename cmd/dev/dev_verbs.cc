@@ -8,84 +8,106 @@
 #include <boost/json/serialize.hpp>
 #include <cstdio>
 #include <cstdlib>
-#include <mutex>
 
-#include "cmd/process/daemon.h"
+#include "cmd/cli/command_line.h"
+#include "cmd/cli/option_table.h"
 #include "cmd/terminal/rows.h"
+#include "cmd/ui/api/common/call.h"
 #include "core/base/failure.h"
 #include "core/text/join.h"
+#include "core/text/url_encoding.h"
+#include "net/http/http_server.h"
 #include "storage/fs.h"
 
 namespace kz::cmd {
 namespace {
 
-using server::BrokerServer;
-using server::DevServer;
+namespace json = boost::json;
 
 int print_verb_error(const std::string& why) {
   std::fprintf(stderr, "kz dev: %s\n", why.c_str());
   return 1;
 }
 
-std::string names_of(const std::vector<DevServer::Broker>& brokers) {
-  std::string out;
-  for (size_t i = 0; i < brokers.size(); ++i) {
-    append_separated(out, i + 1 == brokers.size() ? " and " : ", ", std::to_string(brokers[i].id));
+void print_servers(Output& out, Format format, const json::value& status) {
+  static constexpr Column kColumns[] = {{"name"}, {"server", true}, {"broker", true}, {"id", true},
+                                        {"host"}, {"port"},         {"state"},        {"role"}};
+  Rows rows(format == Format::kClassic ? Format::kTable : format, kColumns);
+  for (json::value server : status.at("servers").as_array()) {
+    const json::value broker = server.at("server") == "broker" ? server.at("id") : json::value();
+    server.as_object()["broker"] = broker;
+    rows.add_object(server);
   }
-  return out;
-}
-
-std::string status_of(const DevServer& dev, const std::string& host) {
-  std::string out = fmt::format("ZooKeeper  {}:{}\n", host, dev.zookeeper_port());
-  for (const DevServer::Broker& b : dev.brokers()) {
-    out += fmt::format("broker {}   {}:{}  {}\n", b.id, host, b.port, b.running ? "running" : "stopped");
-  }
-  return out;
-}
-
-// The same information as status_of(), as a JSON array of rows for print_servers().
-std::string servers_of(const DevServer& dev, const std::string& host) {
-  using boost::json::array;
-  array rows;
-  rows.push_back(array{"zookeeper", nullptr, host, dev.zookeeper_port(), "running"});
-  for (const DevServer::Broker& b : dev.brokers()) {
-    rows.push_back(array{"broker", b.id, host, b.port, b.running ? "running" : "stopped"});
-  }
-  return boost::json::serialize(rows);
-}
-
-int print_servers(const std::string& response, Format format) {
-  static constexpr Column kColumns[] = {{"server"}, {"broker"}, {"host"}, {"port"}, {"state"}};
-  Rows rows(format, kColumns);
-  const boost::json::value servers = boost::json::parse(response);
-  for (const boost::json::value& row : servers.as_array()) rows.add_values(row.as_array());
-  Output out;
   rows.print(out);
-  return finish_output(out, 0);
 }
 
-// Restarts the brokers one after the other, and starts those that are stopped.
-DevResponse restart_brokers(DevServer& dev, const std::string& host, const std::vector<DevServer::Broker>& brokers) {
-  std::string out;
-  for (const DevServer::Broker& b : brokers) {
-    if (b.running) dev.stop_broker(b.id, BrokerServer::End::kClean);
-    KZ_RETURN_IF_ERROR(dev.start_broker(b.id));
-    out += fmt::format("broker {} restarted on {}:{}\n", b.id, host, b.port);
+void print_faults(Output& out, Format format, const json::value& faults) {
+  static constexpr Column kAll[] = {{"id"},        {"api"},   {"broker"}, {"topic"},    {"partition"},     {"group"},
+                                    {"client_id"}, {"path"},  {"error"},  {"delay_ms"}, {"drop_response"}, {"times"},
+                                    {"hits"},      {"active"}};
+  std::vector<Column> columns(std::begin(kAll), std::end(kAll));
+  for (Column& column : columns) {
+    const auto lacks_it = [&](const json::value& fault) { return fault.at(column.key).is_null(); };
+    column.wide = !faults.as_array().empty() && std::ranges::all_of(faults.as_array(), lacks_it);
   }
-  return out;
+  Rows rows(format == Format::kClassic ? Format::kTable : format, columns);
+  for (const json::value& fault : faults.as_array()) rows.add_object(fault);
+  rows.print(out);
+}
+
+void print_message(Output& out, Format, const json::value& change) {
+  out.put(std::string(change.at("message").as_string()) + "\n");
+}
+
+void print_new_fault(Output& out, Format format, const json::value& change) {
+  if (format == Format::kClassic) return print_message(out, format, change);
+  print_faults(out, format, json::array(1, change.at("fault")));
+}
+
+struct VerbRequest {
+  const char* verbs;
+  const char* operation;
+  const char* argument;  // the field that receives the verb's argument
+  const char* fields;    // those that come from options
+  void (*print)(Output&, Format, const json::value&) = nullptr;
+};
+constexpr VerbRequest kVerbRequests[] = {
+    {"status", "GET status", "", "", print_servers},
+    {"start|stop|restart|kill|pause|resume|isolate|heal", "POST servers", "server", "", print_message},
+    {"expire-session", "POST expire-session", "session", "path", print_message},
+    {"fault add", "POST faults", "",
+     "api|broker|topic|partition|group|client_id|path|error|delay_ms|drop_response|times", print_new_fault},
+    {"fault list", "GET faults", "", "", print_faults},
+    {"fault remove|fault clear", "POST remove-faults", "id", "", print_message},
+    {"fault wait", "GET wait-fault", "id", "hits|timeout_ms"},
+    {"wait group", "GET wait-group", "group", "members|timeout_ms"},
+    {"wait stable", "GET wait-stable", "", "timeout_ms"}};
+
+std::string request_line(const VerbRequest& request, const Invocation& invocation) {
+  // Without kz.toml, whose `topic` is one to create and must not narrow a rule.
+  const Parsed given = parse_command_line(*invocation.command, invocation.args).parsed;
+  std::map<std::string, std::string> query;
+  if (std::string_view(request.argument) == "server") query["action"] = invocation.verb;
+  if (!given.words().empty()) query[request.argument] = given.words().front();
+  for (const std::string& field : words_of(request.fields)) {
+    const Option& option = *find_option(*invocation.command, dev::option_of_field(field));
+    if (given.has(option.name)) query[field] = option.kind == ArgKind::kFlag ? "true" : given.get(option.name);
+  }
+  const auto parameter = [](const auto& entry) { return entry.first + "=" + url_encode(entry.second); };
+  return fmt::format("{}?{}", request.operation, join(query, "&", parameter));
 }
 
 // Returns the default data directories in which a kz dev is currently running.
 std::vector<std::string> running_by_default() {
-  const std::string base = default_dev_directory(1);
+  const std::string base = default_dev_directory(1, 1);
   const size_t slash = base.rfind('/');
   const std::string folder = base.substr(0, slash);
   std::vector<std::string> out;
   for (const std::string& name : storage::posix_fs().list(folder).value_or(std::vector<std::string>())) {
     const std::string path = folder + "/" + name;
     const bool ours = path == base || (path.starts_with(base + "-") &&
-                                       path.find_first_not_of("0123456789", base.size() + 1) == std::string::npos);
-    if (ours && send_dev_request(path, {"status"})) out.push_back(path);
+                                       path.find_first_not_of("0123456789-", base.size() + 1) == std::string::npos);
+    if (ours && send_dev_request(path, "GET status")) out.push_back(path);
   }
   std::ranges::sort(out);
   return out;
@@ -93,11 +115,12 @@ std::vector<std::string> running_by_default() {
 
 Fallible<std::string> find_running(const Parsed& parsed) {
   if (!parsed.get("data-dir").empty()) return parsed.get("data-dir");
-  if (parsed.has("brokers")) return default_dev_directory(parsed.number32("brokers"));
+  if (parsed.has("brokers") || parsed.has("zookeepers"))
+    return default_dev_directory(parsed.number32("brokers"), parsed.number32("zookeepers"));
   const std::vector<std::string> running = running_by_default();
   if (running.size() == 1) return running.front();
   if (running.empty()) {
-    return failure("not running in " + default_dev_directory(1) +
+    return failure("not running in " + default_dev_directory(1, 1) +
                    " or any other default directory (dev-N); specify the directory with --data-dir");
   }
   return failure("several instances are running", "choose one with --data-dir: " + join(running, ", "));
@@ -105,8 +128,10 @@ Fallible<std::string> find_running(const Parsed& parsed) {
 
 }  // namespace
 
-std::string default_dev_directory(int brokers) {
-  const std::string suffix = brokers == 1 ? "" : "-" + std::to_string(brokers);
+std::string default_dev_directory(int brokers, int zookeepers) {
+  const std::string suffix = zookeepers > 1 ? fmt::format("-{}-{}", brokers, zookeepers)
+                             : brokers == 1 ? ""
+                                            : "-" + std::to_string(brokers);
   if (const char* data = std::getenv("XDG_DATA_HOME"); data != nullptr && *data != 0) {
     return std::string(data) + "/kz/dev" + suffix;
   }
@@ -117,49 +142,36 @@ std::string default_dev_directory(int brokers) {
 }
 
 int run_dev_verb(const Invocation& invocation, const Parsed& parsed) {
-  std::vector<std::string> words = parsed.words();
-  words.insert(words.begin(), invocation.verb);
+  if (parsed.all("topic").size() > 1)
+    return print_verb_error("a fault has at most one --topic; add one fault for each");
   const auto directory = find_running(parsed);
   if (!directory) return print_verb_error(directory.error().text());
-  const auto response =
-      send_dev_request(*directory, parsed.has("output") ? std::vector<std::string>{"servers"} : words);
+  const VerbRequest& request =
+      *std::ranges::find_if(kVerbRequests, [&](const auto& r) { return is_listed(invocation.verb, r.verbs); });
+  const bool stops_all = invocation.verb == "stop" && parsed.words().empty();
+  const auto response = send_dev_request(*directory, stops_all ? "stop" : request_line(request, invocation));
   if (!response) return print_verb_error("not running in " + *directory);
   if (!*response) return print_verb_error(response->error().text());
-  if (parsed.has("output")) return print_servers(**response, format_of(parsed.get("output")));
-  std::fputs((*response)->c_str(), stdout);
-  return 0;
+  Output out;
+  if (stops_all) {
+    out.put(**response);
+  } else if (request.print != nullptr) {
+    boost::system::error_code error;
+    const json::value result = json::parse(**response, error);
+    if (error) return print_verb_error("the response is not valid JSON: " + error.message());
+    request.print(out, format_of(parsed.get("output")), result);
+  }
+  return finish_output(out, 0);
 }
 
-std::optional<DevResponse> handle_dev_verb(DevServer& dev, const std::string& host,
-                                           const std::vector<std::string>& words) {
-  const std::string verb = words.empty() ? "" : words[0];
-  if (verb == "status") return status_of(dev, host);
-  if (verb == "servers") return servers_of(dev, host);
-  if (verb == "stop" && words.size() == 1) {
-    request_stop();
-    return std::nullopt;
-  }
-  // The control channel and the web console call this concurrently, and a broker must not be stopped twice.
-  static std::mutex one_at_a_time;
-  const std::lock_guard held(one_at_a_time);
-  const std::vector<DevServer::Broker> brokers = dev.brokers();
-  if (verb == "restart" && words.size() == 1) return restart_brokers(dev, host, brokers);
-  if (words.size() < 2) return failure(verb + " requires a broker id; available: " + names_of(brokers));
-  const auto found = std::ranges::find(brokers, words[1], [](const auto& b) { return std::to_string(b.id); });
-  if (found == brokers.end()) {
-    return failure(fmt::format("there is no broker {}; available: {}", words[1], names_of(brokers)));
-  }
-  const BrokerId id = found->id;
-  if (verb == "restart") return restart_brokers(dev, host, {*found});
-  if (verb == "start") {
-    if (found->running) return fmt::format("broker {} is already running\n", id);
-    KZ_RETURN_IF_ERROR(dev.start_broker(id));
-    return fmt::format("broker {} started on {}:{}\n", id, host, found->port);
-  }
-  if (!found->running) return fmt::format("broker {} is already stopped\n", id);
-  if (verb != "stop" && verb != "kill") return failure("unknown subcommand '" + verb + "'");
-  dev.stop_broker(id, verb == "stop" ? BrokerServer::End::kClean : BrokerServer::End::kKilled);
-  return fmt::format("broker {} {}\n", id, verb == "stop" ? "stopped" : "killed");
+void handle_dev_verb(dev::DevApi& api, const std::string& request, DevControl::Respond respond) {
+  const net::HttpRequest target = net::parse_target(request);
+  api.submit({.operation = target.path,
+              .input = ui::Input::from_query(target.parameters),
+              .respond = [respond](const ui::ApiResult<json::value>& result) {
+                result ? respond(ui::json_text_of(*result))
+                       : respond(failure(result.error().message, result.error().hint));
+              }});
 }
 
 }  // namespace kz::cmd

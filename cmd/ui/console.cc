@@ -99,6 +99,7 @@ class Console::Server {
   Server(net::Reactor& reactor, Settings settings, AuditLog audit_log)
       : services_(reactor),
         public_urls_(std::move(settings.public_urls)),
+        dev_api_only_(settings.dev_api_only),
         http_(reactor, kConsoleLimits, [this](const auto& exchange) { on_request(exchange); }) {
     services_.audit_log = std::move(audit_log);
     services_.users = std::move(settings.users);
@@ -152,9 +153,14 @@ class Console::Server {
     if (!is_known_host(request.header("host"), public_urls_)) {
       return respond_with_error(*exchange, headers,
                                 {ApiErrc::kUnknownHost, "The console does not serve this host name",
-                                 "start it with --public-url URL, or use its IP address"});
+                                 fmt::format("start it with {}, or use its IP address",
+                                             dev_api_only_ ? "--advertised-host NAME" : "--public-url URL")});
     }
     const std::string_view path = std::string_view(request.target).substr(0, request.target.find('?'));
+    if (dev_api_only_ && !path.starts_with("/api/dev/"))
+      return respond_with_error(*exchange, headers, {ApiErrc::kNotFound, "This port serves only /api/dev"});
+    if (dev_api_only_ && request.headers.contains("origin"))
+      return respond_with_error(*exchange, headers, {ApiErrc::kCrossOrigin, "A web page cannot use this API"});
     if (!path.starts_with("/api/")) return serve_static_file(*exchange, path, std::move(headers));
     headers.emplace_back("Cache-Control", "no-store");
     auto active = admit(exchange, path);
@@ -187,8 +193,7 @@ class Console::Server {
     call.route = route.pattern;
     call.token = cookie_value(request.header("cookie"), services_.cookie_name);
     call.identify();
-    call.scope =
-        path.starts_with("/api/dev/") ? services_.clusters.front()->settings.name : match.segments["{cluster}"];
+    call.scope = path.starts_with("/api/dev/") ? kDevClusterName : match.segments["{cluster}"];
     if (changes_cluster(route.permission)) call.dry_run = call.query.flag("dry_run");
     const bool deferred = route.checks_topics && call.covers(route.permission, call.scope);
     if (const auto allowed = call.require(route.permission, match.segments["{topic}"]); !allowed && !deferred) {
@@ -336,6 +341,7 @@ class Console::Server {
 
   Services services_;
   const std::vector<net::HttpUrl> public_urls_;
+  const bool dev_api_only_;
   std::map<uint64_t, std::unique_ptr<ActiveCall>> calls_;
   uint64_t last_id_ = 0;
   net::AsyncHttpServer http_;
@@ -359,7 +365,7 @@ Fallible<std::unique_ptr<Console>> Console::start(Settings settings) {
   for (const net::HttpUrl& url : settings.public_urls) {
     if (exposed.empty() && !is_loopback_host(url.host)) exposed = "--public-url with the host " + url.host;
   }
-  if (!exposed.empty() && settings.users.empty() && settings.proxy.peers.empty()) {
+  if (!exposed.empty() && !settings.dev_api_only && settings.users.empty() && settings.proxy.peers.empty()) {
     return failure(exposed +
                    " requires a login: add a user to kz.toml (see `kz help ui`), or set KAFKA_MAP_USERNAME and "
                    "KAFKA_MAP_PASSWORD");

@@ -25,7 +25,8 @@ struct Settings {
   bool read_only = false;
   std::optional<std::string> audit_log{};  // without a file, audit lines go to the process's log
   std::vector<ClusterSettings> clusters{};
-  std::optional<DevBrokers> dev{};
+  DevHandler dev{};
+  bool dev_api_only = false;  // serves nothing but /api/dev, on any address without a login, and never to a web page
 };
 
 // The options of `kz ui`. The [ui] table of kz.toml has their defaults.

@@ -1145,21 +1145,22 @@ paths:
                 version: {type: integer}
                 recursive: {type: boolean, description: 'Also delete its descendants, up to 10,000.'}
       responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
-  /api/dev/brokers:
+  /api/dev/status:
     get:
-      summary: The brokers of kz dev
-      description: Fails with the code unsupported outside kz dev.
+      summary: The addresses and the servers of kz dev
+      description: Every operation under /api/dev fails with the code unsupported outside kz dev. `kz dev --api-port` serves only these, without a login.
       x-permission: view
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/DevBroker'}}}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/DevStatus'}}}
         default: {$ref: '#/components/responses/Error'}
-  /api/dev/brokers/{broker}:
+  /api/dev/servers:
     post:
-      summary: Stop, kill or start a broker of kz dev
+      summary: Change the state of a broker or a ZooKeeper server
+      description: pause and isolate return when the server is silent, before any failover. The others return when the cluster has reacted.
       x-permission: admin
-      parameters: [{$ref: '#/components/parameters/broker'}, {$ref: '#/components/parameters/dry_run'}]
+      parameters: [{$ref: '#/components/parameters/dry_run'}]
       requestBody:
         required: true
         content:
@@ -1168,8 +1169,117 @@ paths:
               type: object
               required: [action]
               additionalProperties: false
-              properties: {action: {enum: [stop, kill, start]}}
+              properties:
+                action: {enum: [start, stop, restart, kill, pause, resume, isolate, heal]}
+                server:
+                  type: string
+                  description: A broker id, `controller`, `leader:TOPIC-PARTITION`, `zookeeper:ID`, `zookeeper:leader` or `zookeeper:follower`. Without it, resume and heal apply to all servers, and restart to all brokers.
       responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
+  /api/dev/expire-session:
+    post:
+      summary: Expire a ZooKeeper session
+      description: Give one of the two fields.
+      x-permission: admin
+      parameters: [{$ref: '#/components/parameters/dry_run'}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                session: {type: string, description: 'Hexadecimal with 0x, or decimal.'}
+                path: {type: string, description: An ephemeral znode of the session.}
+      responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
+  /api/dev/faults:
+    get:
+      summary: The fault rules with their hit counts
+      x-permission: view
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/DevFault'}}}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      summary: Add a fault rule
+      description: Give one of error, delay_ms and drop_response. The oldest active rule that matches a request applies.
+      x-permission: admin
+      parameters: [{$ref: '#/components/parameters/dry_run'}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [api]
+              additionalProperties: false
+              properties:
+                api: {type: string, description: 'Such as produce, offset-commit or zookeeper.create.'}
+                broker: {type: integer}
+                topic: {type: string}
+                partition: {type: integer}
+                group: {type: string}
+                client_id: {type: string}
+                path: {type: string, description: This znode and those below it.}
+                error: {type: string, description: Such as NOT_ENOUGH_REPLICAS or NO_NODE.}
+                delay_ms: {type: integer}
+                drop_response: {type: boolean, description: Execute the request and then close the connection.}
+                times: {type: integer, description: 'The number of requests. Default: no limit.'}
+      responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
+  /api/dev/remove-faults:
+    post:
+      summary: Remove a fault rule
+      description: Without an id, removes all rules.
+      x-permission: admin
+      parameters: [{$ref: '#/components/parameters/dry_run'}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                id: {type: integer}
+      responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
+  /api/dev/wait-fault:
+    get:
+      summary: Wait until a rule has been hit
+      x-permission: view
+      parameters:
+        - {name: id, in: query, required: true, schema: {type: integer}}
+        - {name: hits, in: query, description: 'Default: the times of the rule, or 1.', schema: {type: integer}}
+        - {$ref: '#/components/parameters/timeout_ms'}
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {$ref: '#/components/schemas/DevFault'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/dev/wait-group:
+    get:
+      summary: Wait until a consumer group is stable
+      x-permission: view
+      parameters:
+        - {name: group, in: query, required: true, schema: {type: string}}
+        - {name: members, in: query, description: 'Default: at least one.', schema: {type: integer}}
+        - {$ref: '#/components/parameters/timeout_ms'}
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {$ref: '#/components/schemas/DevGroup'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/dev/wait-stable:
+    get:
+      summary: Wait until all failovers are complete and the reachable replicas are in sync
+      x-permission: view
+      parameters:
+        - {$ref: '#/components/parameters/timeout_ms'}
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {$ref: '#/components/schemas/DevStatus'}}}
+        default: {$ref: '#/components/responses/Error'}
 components:
   securitySchemes:
     session:
@@ -1193,6 +1303,7 @@ components:
       schema: {type: string}
     offset: {name: offset, in: query, description: 'Items to skip. Default: 0.', schema: {type: integer}}
     limit: {name: limit, in: query, description: 'Default: 50, at most 500.', schema: {type: integer}}
+    timeout_ms: {name: timeout_ms, in: query, description: 'Default: 30000, at most 600000.', schema: {type: integer}}
     internal: {name: internal, in: query, description: Include internal topics., schema: {type: boolean}}
     details:
       name: details
@@ -1468,6 +1579,10 @@ components:
           description: The equivalent shell command; it may have several lines. A secret is replaced by a shell variable. null if there is none.
         produced: {$ref: '#/components/schemas/Produced'}
         plan: {$ref: '#/components/schemas/RebalancePlan'}
+        message: {type: string, description: 'From /api/dev: what the command prints.'}
+        servers: {type: array, items: {type: string}, description: 'From /api/dev/servers: the names of the selected servers.'}
+        session: {type: string, description: From /api/dev/expire-session.}
+        fault: {$ref: '#/components/schemas/DevFault'}
     ClusterEntry:
       type: object
       required: [name, bootstrap_server, zookeeper, default]
@@ -2042,8 +2157,58 @@ components:
               scheme: {type: string}
               id: {type: string}
               permissions: {type: string, description: Letters from cdrwa.}
-    DevBroker:
+    DevServer:
       type: object
-      required: [broker, port, state]
+      required: [name, server, id, host, port, state, role]
       additionalProperties: false
-      properties: {broker: {type: integer}, port: {type: integer}, state: {enum: [running, stopped]}}
+      properties:
+        name: {type: string, description: 'Such as `1` or `zookeeper:2`.'}
+        server: {enum: [broker, zookeeper]}
+        id: {type: integer}
+        host: {type: string}
+        port: {type: integer}
+        state: {enum: [running, stopped, paused, isolated]}
+        role:
+          description: As the server itself sees it.
+          enum: [controller, broker, leader, follower, standalone, looking, null]
+    DevStatus:
+      type: object
+      required: [bootstrap_servers, zookeeper, servers, security]
+      additionalProperties: false
+      properties:
+        bootstrap_servers: {type: string}
+        zookeeper: {type: string}
+        servers: {type: array, items: {$ref: '#/components/schemas/DevServer'}}
+        security:
+          description: The client settings of `--secure`. Only administrators receive them.
+          type: [object, 'null']
+          required: [ca_pem, java, librdkafka]
+          additionalProperties: false
+          properties:
+            ca_pem: {type: string}
+            java: {type: object, additionalProperties: {type: string}}
+            librdkafka: {type: object, additionalProperties: {type: string}}
+    DevFault:
+      type: object
+      required: [id, api, broker, topic, partition, group, client_id, path, error, delay_ms, drop_response, times, hits, active]
+      additionalProperties: false
+      properties:
+        id: {type: integer}
+        api: {type: string}
+        broker: {type: [integer, 'null']}
+        topic: {type: [string, 'null']}
+        partition: {type: [integer, 'null']}
+        group: {type: [string, 'null']}
+        client_id: {type: [string, 'null']}
+        path: {type: [string, 'null']}
+        error: {type: [string, 'null']}
+        delay_ms: {type: [integer, 'null']}
+        times: {type: [integer, 'null']}
+        drop_response: {type: boolean}
+        hits: {type: integer}
+        active: {type: boolean, description: False when hits has reached times.}
+    DevGroup:
+      type: object
+      required: [group, state, members]
+      additionalProperties: false
+      properties: {group: {type: string}, state: {type: string}, members: {type: integer}}

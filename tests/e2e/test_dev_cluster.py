@@ -84,7 +84,7 @@ def test_status_as_json_and_table(three):
         ("broker", 1, "stopped"),
         ("broker", 2, "running"),
     ]
-    assert three.control("status", "-o", "table").stdout.split()[:5] == ["SERVER", "BROKER", "HOST", "PORT", "STATE"]
+    assert three.control("status", "-o", "table").stdout.split()[:5] == ["NAME", "HOST", "PORT", "STATE", "ROLE"]
     assert "--output does not apply to start" in three.control("start", 1, "-o", "json", check=1).stderr
 
 
@@ -114,7 +114,7 @@ def test_brokers_restart_under_load(three):
     three.tool("topics", "--create", "--topic", "idle", check=0)
     three.round_trip("idle", "first")
     assert all(len(replicas) == 3 for _, replicas, _ in three.partitions("__consumer_offsets").values())
-    addresses = three.control("status").stdout
+    addresses = re.findall(r".* running", three.control("status").stdout)
     writer = Load(three.bootstrap, "t", 3)
     for broker, action in ((0, "stop"), (1, "kill"), (2, "stop"), (0, "kill")):
         seen = writer.count()
@@ -123,7 +123,7 @@ def test_brokers_restart_under_load(three):
         assert (
             three.control(action, broker).stdout == f"broker {broker} {'killed' if action == 'kill' else 'stopped'}\n"
         )
-        assert re.search(rf"broker {broker} .* stopped", three.control("status").stdout)
+        assert re.search(rf"\n{broker} .* stopped", three.control("status").stdout)
         with pytest.raises(OSError):
             kzlib.can_connect(int(three.addresses.split(",")[broker].split(":")[1]))
         three.wait_in_sync("t", others)
@@ -138,7 +138,7 @@ def test_brokers_restart_under_load(three):
         three.wait_in_sync("t")
     writer.stop()
     writer.check(three.bootstrap)
-    assert three.control("status").stdout == addresses
+    assert re.findall(r".* running", three.control("status").stdout) == addresses
 
 
 def test_restart_keeps_topics_and_offsets(three):
@@ -168,7 +168,7 @@ def test_control_socket_is_private_and_tolerates_bad_clients(three):
         for s in silent:
             s.connect("control")
     silent[0].sendall(b"\0\xff" * 5000)
-    assert three.control("status").stdout.count("running") == 3
+    assert three.control("status").stdout.count("running") == 4
     for s in silent:
         s.close()
 
@@ -182,8 +182,8 @@ def error_of(kz, *args, lines=1, **kw):
 
 def test_errors_say_what_to_do(kz, three, tmp_path):
     data = ["--data-dir", three.data]
-    assert "there is no broker 3; available: 0, 1 and 2" in error_of(kz, "stop", 3, *data)
-    assert "start requires BROKER" in error_of(kz, "start", *data, lines=2)
+    assert "there is no server 3; available: zookeeper:1, 0, 1, 2, controller" in error_of(kz, "stop", 3, *data)
+    assert "start requires SERVER" in error_of(kz, "start", *data, lines=2)
     assert "unknown verb 'halt'" in error_of(kz, "halt", *data, lines=2)
     assert "--port does not apply to stop" in error_of(kz, "stop", 1, "--port", 1, *data, lines=2)
     assert "in use by another kz dev" in error_of(kz, "--brokers", 3, "--port", 0, "--zookeeper-port", 0, *data)

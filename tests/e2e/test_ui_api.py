@@ -38,9 +38,13 @@ def api(cluster):
     return console.Api(console.dev_url(cluster))
 
 
+def running_brokers(api):
+    return [s for s in api.get("/api/dev/status")["servers"] if (s["server"], s["state"]) == ("broker", "running")]
+
+
 def wait_for_all_brokers(api):
     """The console reads from the controller, but a command or another client may pick any broker."""
-    wait_for_same_metadata([b["port"] for b in api.get("/api/dev/brokers") if b["state"] == "running"])
+    wait_for_same_metadata([b["port"] for b in running_brokers(api)])
 
 
 @pytest.fixture(params=["api", "shell"])
@@ -415,14 +419,14 @@ def test_a_failover_is_streamed(api, change, topic):
     create(api, topic)
 
     def running():
-        return [b["broker"] for b in api.get("/api/dev/brokers") if b["state"] == "running"]
+        return [b["id"] for b in running_brokers(api)]
 
     with api.events("replicas", topic=topic) as stream:
         views = (data["partitions"][0] for name, data in stream if name == "replicas" and data["partitions"])
         leader = next(views)["leader"]
-        change(f"/api/dev/brokers/{leader}", {"action": "stop"}, running, sorted({0, 1, 2} - {leader}))
+        change("/api/dev/servers", {"server": str(leader), "action": "stop"}, running, sorted({0, 1, 2} - {leader}))
         next(view for view in views if view["leader"] != leader and leader not in view["isr"])
-        change(f"/api/dev/brokers/{leader}", {"action": "start"}, running, [0, 1, 2])
+        change("/api/dev/servers", {"server": str(leader), "action": "start"}, running, [0, 1, 2])
         next(view for view in views if leader in view["isr"])
 
 
@@ -435,14 +439,14 @@ def test_sizes_and_changes_while_a_broker_is_down(api, topic):
     size = kzlib.wait_for("the followers", lambda: (r := row())["size_bytes"] > 9000 and r)["size_bytes"] // 3
     assert (row()["replica_size_bytes"], row()["size_complete"]) == (size // 2, True)
     broker, began = partitions(api, topic, "leader")[0], time.time() * 1000
-    api.post(f"/api/dev/brokers/{broker}", {"action": "stop"})
+    api.post("/api/dev/servers", {"server": str(broker), "action": "stop"})
     try:
         down = kzlib.wait_for("the failover", lambda: (r := row())["under_replicated"] == 2 and r)
         assert (down["size_bytes"], down["replica_size_bytes"], down["size_complete"]) == (2 * size, size // 2, False)
         assert "at least" in json.dumps(api.post("delete-topics", {"topics": [topic]}, dry_run=True))
         kzlib.wait_for("the broker to be down", lambda: api.get("brokers")[-1]["state"] == "down")
     finally:
-        api.post(f"/api/dev/brokers/{broker}", {"action": "start"})
+        api.post("/api/dev/servers", {"server": str(broker), "action": "start"})
     kzlib.wait_for("the replicas", lambda: row()["under_replicated"] == 0)
     with api.events("replicas") as stream:
         changes = [c for c in next(stream)[1]["changes"] if c["time_ms"] >= began - 1]
@@ -454,7 +458,7 @@ def test_records_stay_readable_while_brokers_crash_and_return(api, topic):
     create(api, topic, 3, values=["a"])
     for broker in range(3):
         for action in "kill", "start":
-            api.post(f"/api/dev/brokers/{broker}", {"action": action})
+            api.post("/api/dev/servers", {"server": str(broker), "action": action})
             assert [r["value"] for r in api.get(f"topics/{topic}/records")["records"]] == ["a"]
         kzlib.wait_for("all replicas in sync", lambda: api.get("")["under_replicated"] == api.get("")["offline"] == 0)
 
@@ -493,7 +497,7 @@ def test_an_unreachable_cluster_is_reported_and_recovers(kz, tmp_path):
             next(data for name, data in stream if name == "replicas")
             kzlib.wait_for("the list of topics", lambda: api.get("topics")["total"] == 0)
             kzlib.wait_for("ZooKeeper", lambda: api.get("zookeeper/children", path="/")["total"])
-            assert api.error("acls")["code"] == api.error("/api/dev/brokers")["code"] == "unsupported"
+            assert api.error("acls")["code"] == api.error("/api/dev/status")["code"] == "unsupported"
         finally:
             dev.stop()
 

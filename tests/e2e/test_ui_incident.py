@@ -105,7 +105,7 @@ def test_an_offline_partition_hides_only_itself(api, cluster, topic):
     cluster.tool("topics", "create", topic, "--replica-assignment", "0,1", check=0)
     for partition in 0, 1:
         cluster.tool("produce", topic, "-p", partition, input=f"record-{partition}\n", check=0)
-    api.post("/api/dev/brokers/1", {"action": "stop"})
+    api.post("/api/dev/servers", {"server": "1", "action": "stop"})
     kzlib.wait_for("the partition to be offline", lambda: api.get("topics", filter=topic)["items"][0]["offline"])
     page = api.get(f"topics/{topic}/records")
     assert [record["value"] for record in page["records"]] == ["record-0"]
@@ -117,7 +117,7 @@ def test_an_offline_partition_hides_only_itself(api, cluster, topic):
 
     cluster.tool("produce", topic, "-p", 0, input="newest\n", check=0)
     first = api.get(f"topics/{topic}/records", limit=1)
-    api.post("/api/dev/brokers/1", {"action": "start"})
+    api.post("/api/dev/servers", {"server": "1", "action": "start"})
     kzlib.wait_for("the partition", lambda: not api.get(f"topics/{topic}/records")["progress"]["left_out"])
     rest = api.get(f"topics/{topic}/records", cursor=first["next"])["records"]
     assert sorted(record["value"] for record in rest) == ["record-0", "record-1"]
@@ -137,7 +137,7 @@ def test_the_list_of_groups_says_when_a_coordinator_is_offline(kz, tmp_path):
         fill(dev, "orders", 1)
         api.post("reset-offsets", {"group": "billing", "topic": "orders", "to": "earliest"})
         kzlib.wait_for("all coordinators", lambda: "incomplete" not in api.get("groups"))
-        api.post("/api/dev/brokers/1", {"action": "stop"})
+        api.post("/api/dev/servers", {"server": "1", "action": "stop"})
         kzlib.wait_for("the note", lambda: api.request("GET", "groups").json.get("incomplete"))
     finally:
         dev.stop()

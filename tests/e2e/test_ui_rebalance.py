@@ -30,9 +30,9 @@ def api(cluster):
     """The console of `kz dev`. Each test starts without topics, because a decommission moves all of them."""
     api = console.Api(console.dev_url(cluster))
     yield api
-    for broker in api.get("/api/dev/brokers"):
+    for broker in api.get("/api/dev/status")["servers"]:
         if broker["state"] == "stopped":
-            api.post(f"/api/dev/brokers/{broker['broker']}", {"action": "start"})
+            api.post("/api/dev/servers", {"server": broker["name"], "action": "start"})
     if topics := [t["topic"] for t in api.get("topics")["items"]]:
         api.post("delete-topics", {"topics": topics})
     kzlib.wait_for(
@@ -106,7 +106,7 @@ def test_whether_a_broker_can_stop(api, cluster, shell, topic):
     shell(safety["command"])
     assert [p["topic"] for p in api.get("brokers/1/can-stop")["outage"]] == [topic + "-single"]
 
-    api.post("/api/dev/brokers/2", {"action": "stop"})
+    api.post("/api/dev/servers", {"server": "2", "action": "stop"})
     kzlib.wait_for("the risk", lambda: counts() == {0: (1, 0), 1: (1, 1)})
     safety = api.get("brokers/0/can-stop")
     assert not safety["can_stop"] and [(p["topic"], p["waiting_for"]) for p in safety["under_min_isr"]] == [
@@ -148,7 +148,7 @@ def test_rebalance_and_decommission(api, cluster, shell, topic, through):
 def test_a_broker_that_is_down_can_be_decommissioned(api, cluster, topic):
     create(api, cluster, topic, "2:0")
     create(api, cluster, topic + "-single", "2")
-    api.post("/api/dev/brokers/2", {"action": "stop"})
+    api.post("/api/dev/servers", {"server": "2", "action": "stop"})
     kzlib.wait_for("the broker to be down", lambda: sorted(api.get("")["brokers"]) == [0, 1])
     assert f"{topic}-single-0 has no leader" in api.post("brokers/2/decommission", ANY_DISK)["warnings"][0]
     run = ended_run(api)

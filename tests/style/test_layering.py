@@ -151,12 +151,20 @@ def test_only_kz_dev_embeds_the_console():
         for path, header in INCLUDES
         for folder, allowed in users.items()
         if header.startswith(folder) and not path.startswith(allowed)
+        if not (path.startswith("cmd/dev/") and header.startswith("cmd/ui/api/common/"))  # it implements /api/dev
     ] == []
     assert [
         f"{path} includes {header}"
         for path, header in INCLUDES
         if path.startswith(("cmd/ui/", "cmd/checks/")) and header.startswith("cmd/doctor/")
     ] == []
+
+
+@pytest.mark.parametrize("hook", ["BrokerHooks", "ClientHooks", "SocketGate"])
+def test_only_kz_dev_implements_the_hooks_for_faults(hook):
+    """No server includes cmd/dev (see above), so no setting or request can inject a fault into one."""
+    derived = re.compile(rf"\b(?:class|struct)\b[^;{{(]*\s:\s[^;{{]*\b{hook}\b")
+    assert {"/".join(path.split("/")[:2]) for path, text in SOURCES.items() if derived.search(text)} == {"cmd/dev"}
 
 
 def test_each_folder_of_kz_deploy_includes_only_lower_folders():

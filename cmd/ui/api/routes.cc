@@ -81,8 +81,15 @@ constexpr Route kRoutes[] = {
     {"POST", "/api/clusters/{cluster}/zookeeper/create", kAdmin, create_znode},
     {"POST", "/api/clusters/{cluster}/zookeeper/set", kAdmin, set_znode},
     {"POST", "/api/clusters/{cluster}/zookeeper/delete", kAdmin, delete_znode},
-    {"GET", "/api/dev/brokers", kView, get_dev_brokers},
-    {"POST", "/api/dev/brokers/{broker}", kAdmin, control_dev_broker},
+    {"GET", "/api/dev/status", kView, call_dev},
+    {"POST", "/api/dev/servers", kAdmin, call_dev},
+    {"POST", "/api/dev/expire-session", kAdmin, call_dev},
+    {"GET", "/api/dev/faults", kView, call_dev},
+    {"POST", "/api/dev/faults", kAdmin, call_dev},
+    {"POST", "/api/dev/remove-faults", kAdmin, call_dev},
+    {"GET", "/api/dev/wait-fault", kView, call_dev},
+    {"GET", "/api/dev/wait-group", kView, call_dev},
+    {"GET", "/api/dev/wait-stable", kView, call_dev},
 };
 
 // Routes that change something are POSTs, which are checked for their origin and audited.

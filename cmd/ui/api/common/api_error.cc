@@ -81,6 +81,11 @@ ApiError::ApiError(const admin::AdminError& error) {
 
 ApiError::ApiError(const admin::ZnodeError& error) : ApiError(znode_api_error(error.code, error.path)) {}
 
+ApiError::ApiError(const Failure& error) : ApiError(ApiErrc::kConflict, error.what(), error.remedy) {
+  if (error.code == Errc::kNotFound) code = ApiErrc::kNotFound;
+  if (error.code == Errc::kTimeout) code = ApiErrc::kTimeout;
+}
+
 int ApiError::status() const { return kApiErrors[static_cast<size_t>(code)].second; }
 
 std::string_view ApiError::code_name() const { return kApiErrors[static_cast<size_t>(code)].first; }

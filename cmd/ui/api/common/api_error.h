@@ -9,6 +9,7 @@
 
 #include "core/admin/client.h"
 #include "core/admin/znodes.h"
+#include "core/base/failure.h"
 
 namespace kz::cmd::ui {
 
@@ -45,6 +46,7 @@ struct ApiError {
   // Implicit, so that KZ_CO_TRY works in handlers.
   ApiError(const admin::AdminError& error);  // NOLINT(google-explicit-constructor)
   ApiError(const admin::ZnodeError& error);  // NOLINT(google-explicit-constructor)
+  ApiError(const Failure& error);            // NOLINT(google-explicit-constructor)
 
   int status() const;
   std::string_view code_name() const;

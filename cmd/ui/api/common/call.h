@@ -12,6 +12,7 @@
 
 #include "cmd/ui/api/common/audit_log.h"
 #include "cmd/ui/api/common/cluster.h"
+#include "cmd/ui/api/common/dev_request.h"
 #include "cmd/ui/api/common/input.h"
 #include "cmd/ui/security/logins.h"
 #include "cmd/ui/security/proxy_login.h"
@@ -22,19 +23,6 @@
 #include "net/http/async_http_server.h"
 
 namespace kz::cmd::ui {
-
-// Control over the brokers of `kz dev`. The functions block and are called on worker threads.
-struct DevBrokers {
-  struct Broker {
-    BrokerId id;
-    uint16_t port;
-    bool running;
-  };
-  std::function<std::vector<Broker>()> list;
-  // Runs `kz dev ACTION ID`.
-  std::function<Fallible<std::string>(const std::string& action, BrokerId id)> run;
-  std::string data_dir;
-};
 
 // A schema from --key-schema or --value-schema.
 struct SchemaFile {
@@ -67,7 +55,7 @@ struct Services {
   std::string cookie_name;
   SchemaFiles schema_files;
   bool read_only = false;
-  std::optional<DevBrokers> dev;
+  DevHandler dev;  // empty outside `kz dev`
 };
 
 // The description of a change, for its preview, its response and the audit log. It must not contain secrets.

@@ -49,8 +49,7 @@ Response get_log_dirs(Call& call);
 Response watch_throughput(Call& call);
 Response get_throughput_history(Call& call);
 Response watch_replicas(Call& call);
-Response get_dev_brokers(Call& call);
-Response control_dev_broker(Call& call);
+Response call_dev(Call& call);
 
 Response get_acls(Call& call);
 Response create_acls(Call& call);

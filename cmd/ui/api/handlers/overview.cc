@@ -104,12 +104,6 @@ Task<void> report_and_pause(Call& call, ApiError error) {
   co_await call.client().sleep(kFailurePause);
 }
 
-Task<ApiResult<std::vector<DevBrokers::Broker>>> list_dev_brokers(Call& call) {
-  KZ_CO_RETURN_IF_ERROR(call.check_input());
-  if (!call.services.dev) co_return api_failure(ApiErrc::kUnsupported, "This console does not run inside kz dev");
-  co_return co_await call.services.workers.run(call.services.dev->list);
-}
-
 }  // namespace
 
 Response get_clusters(Call& call) {
@@ -242,33 +236,25 @@ Response watch_replicas(Call& call) {
   }
 }
 
-Response get_dev_brokers(Call& call) {
-  KZ_CO_TRY(const auto brokers, co_await list_dev_brokers(call));
-  json::array rows;
-  for (const DevBrokers::Broker& b : brokers)
-    rows.push_back(json::object{{"broker", b.id}, {"port", b.port}, {"state", b.running ? "running" : "stopped"}});
-  co_return std::move(rows);
-}
-
-Response control_dev_broker(Call& call) {
-  static constexpr std::pair<const char*, const char*> kActions[] = {
-      {"stop", "Stop"}, {"kill", "Kill"}, {"start", "Start"}};
-  const auto& chosen = kActions[call.body.choice("action", {"stop", "kill", "start"})];
-  const std::string action = chosen.first;
-  KZ_CO_TRY(const auto brokers, co_await list_dev_brokers(call));
-  const auto found = std::ranges::find(brokers, call.broker, [](const auto& b) { return std::to_string(b.id); });
-  if (found == brokers.end()) co_return api_failure(ApiErrc::kNotFound, "There is no broker " + call.broker);
-  const DevBrokers& dev = *call.services.dev;
-  call.change.summary = std::string(chosen.second) + " broker " + call.broker;
-  call.change.add("broker " + call.broker, found->running ? "running" : "stopped",
-                  action == "start" ? "running" : "stopped");
-  if (action == "kill") call.change.warnings.emplace_back("This simulates a crash: there is no controlled shutdown.");
-  call.change.add_command(ShellCommand("kz dev").word(action).word(call.broker).option("--data-dir", dev.data_dir));
-  if (call.dry_run) co_return call.change_result();
-  std::function<Fallible<std::string>()> job = [run = dev.run, action, id = found->id] { return run(action, id); };
-  KZ_CO_TRY(const auto result, co_await call.services.workers.run(std::move(job)));
-  if (!result) co_return api_failure(ApiErrc::kRejected, result.error().text());
-  co_return call.change_result();
+Response call_dev(Call& call) {
+  const std::string& method = call.exchange->request.method;
+  if (method == "POST" || !call.services.dev) KZ_CO_RETURN_IF_ERROR(call.query.check());
+  if (!call.services.dev) co_return api_failure(ApiErrc::kUnsupported, "This console does not run inside kz dev");
+  Future<ApiResult<json::value>> response;
+  DevRequest request{fmt::format("{} {}", method, call.route.substr(call.route.rfind('/') + 1)),
+                     method == "POST" ? call.body : call.query, call.dry_run};
+  request.respond = [&reactor = call.services.reactor, done = response.callback()](ApiResult<json::value> outcome) {
+    reactor.post([done, outcome] { done(outcome); });
+  };
+  call.services.dev(std::move(request));
+  KZ_CO_TRY(json::value result, co_await response);
+  if (method == "POST") {
+    call.change.summary = result.at("summary").as_string();
+    call.change.changes = result.at("changes").as_array();
+  }
+  json::value* const security = result.is_object() ? result.get_object().if_contains("security") : nullptr;
+  if (security != nullptr && !call.require(Permission::kAdmin, "")) *security = nullptr;
+  co_return std::move(result);
 }
 
 }  // namespace kz::cmd::ui

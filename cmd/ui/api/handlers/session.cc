@@ -34,7 +34,7 @@ json::value session_of(const Call& call) {
                       {"permissions", names(anywhere)},
                       {"cluster_permissions", std::move(by_cluster)},
                       {"read_only", services.read_only},
-                      {"dev", services.dev.has_value()},
+                      {"dev", services.dev != nullptr},
                       {"version", KZ_VERSION}};
 }
 

@@ -1,15 +1,13 @@
-// DevServer: its data directory, start and stop on real ports, and startup errors.
-#include "cmd/server/dev_server.h"
+// DevCluster: its data directory, start and stop on real ports, and startup errors.
+#include "cmd/dev/cluster/dev_cluster.h"
 
 #include <doctest/doctest.h>
 
-#include "cmd/server/kafka/broker.h"
 #include "tests/unit/net/socket_client.h"
-#include "tests/unit/net/unused_port.h"
 #include "tests/unit/temp_dir.h"
 
 using namespace kz;
-using namespace kz::server;
+using namespace kz::dev;
 using kz::test::TempDir;
 using net::test::SocketClient;
 
@@ -22,6 +20,13 @@ DevOptions options_in(const std::string& directory) {
   options.data_dir = directory;
   options.port = options.zookeeper_port = 0;
   return options;
+}
+
+auto prepare(const std::string& directory, bool fresh, int brokers = 1) {
+  DevOptions options = options_in(directory);
+  options.fresh = fresh;
+  options.brokers = brokers;
+  return prepare_directory(options);
 }
 
 // Returns the response to a Metadata v1 request for no topics.
@@ -45,27 +50,27 @@ TEST_CASE("only an empty directory, a dev directory or a copy of Kafka data is a
   TempDir dir;
   const std::string path = dir.path + "/d";
   {
-    auto first = DevServer::prepare_directory(fs(), path, false);
+    auto first = prepare(path, false);
     REQUIRE(first);
-    auto second = DevServer::prepare_directory(fs(), path, false);
+    auto second = prepare(path, false);
     REQUIRE_FALSE(second);
     CHECK(second.error().text().find(path + " is in use") == 0);
   }
   REQUIRE(fs().write_atomically(path + "/old", "x"));
-  CHECK(DevServer::prepare_directory(fs(), path, false));
+  CHECK(prepare(path, false));
   CHECK(fs().exists(path + "/old"));
-  CHECK(DevServer::prepare_directory(fs(), path, true));
+  CHECK(prepare(path, true));
   CHECK_FALSE(fs().exists(path + "/old"));
 
   const std::string foreign = dir.path + "/foreign";
   REQUIRE(fs().create_directories(foreign + "/kafka"));
-  CHECK_FALSE(DevServer::prepare_directory(fs(), foreign, true));
+  CHECK_FALSE(prepare(foreign, true));
   CHECK(fs().exists(foreign + "/kafka"));
-  CHECK(DevServer::prepare_directory(fs(), foreign, false));
+  CHECK(prepare(foreign, false));
 
   const std::string precious = dir.path + "/precious";
   REQUIRE(fs().create_directories(precious + "/photos"));
-  CHECK_FALSE(DevServer::prepare_directory(fs(), precious, false));
+  CHECK_FALSE(prepare(precious, false));
   CHECK_FALSE(fs().exists(precious + "/.kz-dev"));
 }
 
@@ -73,11 +78,11 @@ TEST_CASE("the dev server elects a controller, stops and restarts with the same 
   TempDir dir;
   std::string cluster;
   for (int round = 0; round < 2; ++round) {
-    auto dev = DevServer::start(fs(), options_in(dir.path + "/d"));
+    auto dev = DevCluster::start(options_in(dir.path + "/d"));
     REQUIRE_MESSAGE(dev, dev.error().text());
-    CHECK((*dev)->brokers().front().id == 0);
-    CHECK(net::test::eventually([&] { return has_controller((*dev)->brokers().front().port); }));
-    SocketClient zk((*dev)->zookeeper_port());
+    CHECK((*dev)->snapshot().brokers.front().id == 0);
+    CHECK(net::test::eventually([&] { return has_controller((*dev)->snapshot().brokers.front().port); }));
+    SocketClient zk((*dev)->snapshot().zookeepers.front().port);
     zk.write("ruok");
     CHECK(zk.read(10) == "imok");
     const auto meta = fs().read_file(dir.path + "/d/kafka/meta.properties");
@@ -85,7 +90,7 @@ TEST_CASE("the dev server elects a controller, stops and restarts with the same 
     const std::string id = meta->substr(meta->find("cluster.id"), 33);
     if (round > 0) CHECK(id == cluster);
     cluster = id;
-    (*dev)->stop();
+    dev->reset();
     CHECK(fs().exists(dir.path + "/d/kafka/.kafka_cleanshutdown"));
     CHECK_FALSE(fs().exists(dir.path + "/d/kafka/.kz_zookeeper_session"));
   }
@@ -95,21 +100,20 @@ TEST_CASE("one of three brokers can be stopped or killed, and restarts with its 
   TempDir dir;
   DevOptions options = options_in(dir.path + "/d");
   options.brokers = 3;
-  options.port = net::test::unused_port(3);  // the ports must stay free while a broker is down
-  auto dev = DevServer::start(fs(), options);
+  auto dev = DevCluster::start(options);
   REQUIRE_MESSAGE(dev, dev.error().text());
-  const auto before = (*dev)->brokers();
+  const auto before = (*dev)->snapshot().brokers;
   REQUIRE(before.size() == 3);
-  for (const DevServer::Broker& b : before) CHECK(brokers_known(b.port) == 3);
-  for (const auto end : {BrokerServer::End::kClean, BrokerServer::End::kKilled}) {
-    const bool clean = end == BrokerServer::End::kClean;
-    (*dev)->stop_broker(1, end);
-    CHECK_FALSE((*dev)->brokers()[1].running);
+  for (const ServerStatus& b : before) CHECK(brokers_known(b.port) == 3);
+  for (const auto end : {Action::kStop, Action::kKill}) {
+    const bool clean = end == Action::kStop;
+    REQUIRE((*dev)->apply(end, before[1]));
+    CHECK_FALSE((*dev)->snapshot().brokers[1].running());
     CHECK(fs().exists(dir.path + "/d/kafka-1/.kafka_cleanshutdown") == clean);
-    const auto started = (*dev)->start_broker(1);
+    const auto started = (*dev)->apply(Action::kStart, before[1]);
     REQUIRE_MESSAGE(started, started.error().text());
-    CHECK((*dev)->brokers()[1].running);
-    CHECK((*dev)->brokers()[1].port == before[1].port);
+    CHECK((*dev)->snapshot().brokers[1].running());
+    CHECK((*dev)->snapshot().brokers[1].port == before[1].port);
     CHECK(brokers_known(before[1].port) == 3);
   }
 }
@@ -117,30 +121,30 @@ TEST_CASE("one of three brokers can be stopped or killed, and restarts with its 
 TEST_CASE("a data directory cannot be reopened with a different broker count") {
   TempDir dir;
   const std::string path = dir.path + "/d";
-  CHECK(DevServer::prepare_directory(fs(), path, false, 3));
-  CHECK(DevServer::prepare_directory(fs(), path, false, 3));
-  const auto other = DevServer::prepare_directory(fs(), path, false, 1);
+  CHECK(prepare(path, false, 3));
+  CHECK(prepare(path, false, 3));
+  const auto other = prepare(path, false, 1);
   REQUIRE_FALSE(other);
   CHECK(other.error().text().find("--brokers 3 opens it") != std::string::npos);
-  CHECK(DevServer::prepare_directory(fs(), path, true, 1));
+  CHECK(prepare(path, true, 1));
   REQUIRE(fs().create_directories(path + "/kafka"));
-  CHECK(DevServer::prepare_directory(fs(), path, false, 1));
-  CHECK_FALSE(DevServer::prepare_directory(fs(), path, false, 2));
+  CHECK(prepare(path, false, 1));
+  CHECK_FALSE(prepare(path, false, 2));
 }
 
 TEST_CASE("the error for a port in use names the port") {
   TempDir dir;
-  auto dev = DevServer::start(fs(), options_in(dir.path + "/d"));
+  auto dev = DevCluster::start(options_in(dir.path + "/d"));
   REQUIRE_MESSAGE(dev, dev.error().text());
   DevOptions taken = options_in(dir.path + "/e");
-  taken.port = (*dev)->brokers().front().port;
-  auto second = DevServer::start(fs(), taken);
+  taken.port = (*dev)->snapshot().brokers.front().port;
+  auto second = DevCluster::start(taken);
   REQUIRE_FALSE(second);
   CHECK(second.error().text().find(std::to_string(taken.port)) != std::string::npos);
   CHECK(second.error().text().find('\n') == std::string::npos);
   taken = options_in(dir.path + "/f");
-  taken.zookeeper_port = (*dev)->zookeeper_port();
-  auto third = DevServer::start(fs(), taken);
+  taken.zookeeper_port = (*dev)->snapshot().zookeepers.front().port;
+  auto third = DevCluster::start(taken);
   REQUIRE_FALSE(third);
   CHECK(third.error().text().find(std::to_string(taken.zookeeper_port)) != std::string::npos);
 }
@@ -148,15 +152,15 @@ TEST_CASE("the error for a port in use names the port") {
 TEST_CASE("a mismatched broker id or cluster id is rejected with Kafka's message") {
   TempDir dir;
   {
-    REQUIRE(DevServer::start(fs(), options_in(dir.path + "/d")));
+    REQUIRE(DevCluster::start(options_in(dir.path + "/d")));
   }
   DevOptions other = options_in(dir.path + "/d");
   other.config.add("test", config::ConfigMap{{"broker.id", "5"}});
-  const auto wrong_id = DevServer::start(fs(), other);
+  const auto wrong_id = DevCluster::start(other);
   REQUIRE_FALSE(wrong_id);
   CHECK(wrong_id.error().text().find("Configured broker.id 5 doesn't match stored broker.id") != std::string::npos);
   REQUIRE(fs().remove_tree(dir.path + "/d/zookeeper"));
-  const auto wrong_cluster = DevServer::start(fs(), options_in(dir.path + "/d"));
+  const auto wrong_cluster = DevCluster::start(options_in(dir.path + "/d"));
   REQUIRE_FALSE(wrong_cluster);
   CHECK(wrong_cluster.error().text().find("doesn't match stored clusterId") != std::string::npos);
 }

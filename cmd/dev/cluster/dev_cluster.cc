@@ -1,0 +1,293 @@
+#include "cmd/dev/cluster/dev_cluster.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <ranges>
+#include <thread>
+
+#include "cmd/dev/cluster/dev_broker.h"
+#include "cmd/dev/cluster/dev_zookeeper.h"
+#include "cmd/server/kafka/session_file.h"
+#include "core/base/backoff.h"
+#include "net/socket.h"
+
+namespace kz::dev {
+namespace {
+
+constexpr Duration kFailoverTimeout = ms(30'000), kElectionTimeout = ms(10'000);
+constexpr const char* kQuorumHost = "127.0.0.1";
+
+// Returns kz.metrics.port if it is set and valid. The broker reports an invalid value.
+std::optional<uint16_t> configured_metrics_port(const config::ServerProperties& config) {
+  const auto given = config.values.find("kz.metrics.port");
+  if (given == config.values.end()) return std::nullopt;
+  const auto port = config::parse_config(*config::find_broker_key("kz.metrics.port"), given->second);
+  return port ? std::optional(static_cast<uint16_t>(std::get<int64_t>(*port))) : std::nullopt;
+}
+
+}  // namespace
+
+Fallible<State> state_after(Action action, const ServerStatus& server) {
+  if (action == Action::kStop || action == Action::kKill) return State::kStopped;
+  if (action == Action::kRestart) return State::kRunning;
+  const auto [from, to] = action == Action::kStart     ? std::pair(State::kStopped, State::kRunning)
+                          : action == Action::kPause   ? std::pair(State::kRunning, State::kPaused)
+                          : action == Action::kResume  ? std::pair(State::kPaused, State::kRunning)
+                          : action == Action::kIsolate ? std::pair(State::kRunning, State::kIsolated)
+                                                       : std::pair(State::kIsolated, State::kRunning);
+  if (server.state == from || server.state == to) return to;
+  const char* const verb = server.state == State::kStopped  ? "start"
+                           : server.state == State::kPaused ? "resume"
+                                                            : "heal";
+  return failure(server.title() + " is " + state_name(server.state),
+                 fmt::format("`kz dev {} {}` brings it back", verb, server.name()), Errc::kUnavailable);
+}
+
+struct DevCluster::Member : ServerStatus {
+  explicit Member(Host::Network& network) : host(network) {}
+
+  Host host;
+  // Both are null while the server is stopped.
+  std::unique_ptr<DevBroker> broker;
+  std::unique_ptr<DevZooKeeper> zookeeper;
+};
+
+DevCluster::DevCluster(DevOptions options) : options_(std::move(options)) {
+  if (!options_.metrics_port) options_.metrics_port = configured_metrics_port(options_.config);
+}
+
+Fallible<std::unique_ptr<DevCluster>> DevCluster::start(DevOptions options) {
+  std::unique_ptr<DevCluster> cluster(new DevCluster(std::move(options)));
+  KZ_TRY(cluster->lock_, prepare_directory(cluster->options_));
+  KZ_RETURN_IF_ERROR(cluster->add_members());
+  KZ_RETURN_IF_ERROR(cluster->start_all());
+  return cluster;
+}
+
+DevCluster::~DevCluster() {
+  // Reverse order: broker 0 stops last and starts first, so it is in every remaining ISR and can lead after a restart.
+  for (const auto& member : members_ | std::views::reverse) stop(*member, false);
+  for (const int fd : reserved_sockets_) ::close(fd);
+}
+
+// A bound socket keeps other programs off a free port while its server is stopped. SO_REUSEADDR admits the server.
+Fallible<uint16_t> DevCluster::choose_port(const std::string& host, uint16_t first, int index) {
+  if (first != 0) return static_cast<uint16_t>(first + index);
+  const std::string subject = "Cannot listen on " + host;
+  KZ_TRY(const auto addresses, with_context(net::resolve(host.empty() ? "0.0.0.0" : host, 0), subject));
+  const int fd = ::socket(addresses[0].storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (fd >= 0) reserved_sockets_.push_back(fd);
+  const int on = 1;
+  if (fd < 0 || ::bind(fd, addresses[0].get(), addresses[0].size) != 0 ||
+      ::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0) {
+    return failure(subject, Error{Errc::kIo, "bind", errno});
+  }
+  return with_context(net::local_port(fd), subject);
+}
+
+Fallible<void> DevCluster::add_members() {
+  for (const bool zookeeper : {true, false}) {
+    for (int i = 0; i < (zookeeper ? options_.zookeepers : options_.brokers); ++i) {
+      Member& member = *members_.emplace_back(std::make_unique<Member>(network_));
+      member.is_zookeeper = zookeeper;
+      member.id = zookeeper ? i + 1 : i;
+      KZ_TRY(member.port, choose_port(options_.host, zookeeper ? options_.zookeeper_port : options_.port, i));
+      if (!options_.metrics_port) continue;
+      KZ_TRY(member.metrics_port,
+             choose_port(options_.host, *options_.metrics_port, zookeeper ? options_.brokers + i : i));
+    }
+  }
+  for (ServerId id = 1; options_.zookeepers > 1 && id <= options_.zookeepers; ++id) {
+    KZ_TRY(const uint16_t quorum, choose_port(kQuorumHost, 0, 0));
+    KZ_TRY(const uint16_t election, choose_port(kQuorumHost, 0, 0));
+    KZ_TRY(ensemble_.servers[id], zk::parse_server_line(id, fmt::format("{}:{}:{}", kQuorumHost, quorum, election)));
+  }
+  return {};
+}
+
+Fallible<void> DevCluster::start_all() {
+  for (const auto& member : members_ | std::views::take(options_.zookeepers)) KZ_RETURN_IF_ERROR(start(*member));
+  KZ_RETURN_IF_ERROR(wait_until(kFailoverTimeout, [&] { return snapshot().check_ensemble(); }));
+  if (options_.secure) {
+    const Snapshot now = snapshot();
+    KZ_TRY(security_, set_up_security(options_, addresses_of(now.brokers, options_.client_host()),
+                                      addresses_of(now.zookeepers, options_.local_host())));
+  }
+  // Otherwise the first broker would wait for the old sessions of the others to expire, because they start after it.
+  for (const auto& member : members_ | std::views::drop(options_.zookeepers)) end_session_of(*member);
+  for (const auto& member : members_ | std::views::drop(options_.zookeepers)) KZ_RETURN_IF_ERROR(start(*member));
+  // Until the controller has noticed a broker, it rejects replication factors that need it. A cluster that does not
+  // settle still runs, so that the user can examine it.
+  (void)wait_until(kElectionTimeout, [&] { return snapshot().check_settled(false); });
+  return {};
+}
+
+Fallible<void> DevCluster::start(Member& member) {
+  member.host.forget_reactors();
+  std::unique_ptr<DevZooKeeper> zookeeper;
+  std::unique_ptr<DevBroker> broker;
+  if (member.is_zookeeper) {
+    zookeeper = std::make_unique<DevZooKeeper>(options_, member.host, rules_);
+    KZ_RETURN_IF_ERROR(zookeeper->start(member.id, member.port, member.metrics_port, ensemble_));
+  } else {
+    broker = std::make_unique<DevBroker>(options_, member.host, rules_);
+    KZ_RETURN_IF_ERROR(broker->start(member.id, member.port, member.metrics_port,
+                                     addresses_of(snapshot().zookeepers, options_.host),
+                                     security_ ? security_->broker : config::ConfigMap()));
+  }
+  const std::lock_guard held(mutex_);
+  if (broker) member.id = broker->id();  // --config may set the id of a single broker
+  member.zookeeper = std::move(zookeeper);
+  member.broker = std::move(broker);
+  member.state = State::kRunning;
+  return {};
+}
+
+void DevCluster::stop(Member& member, bool kill) {
+  const Snapshot before = snapshot();
+  const bool was_running = member.running();
+  std::unique_lock held(mutex_);
+  auto zookeeper = std::move(member.zookeeper);
+  const auto broker = std::move(member.broker);
+  member.state = State::kStopped;
+  held.unlock();
+
+  // A paused or isolated server must not catch up on its input in its last moments.
+  if (!was_running) member.host.set_reach(Host::Reach::kNobody);
+  member.host.resume();
+  zookeeper.reset();
+  if (broker) {
+    const auto is_silent_controller = [&](const ServerStatus& b) {
+      return b.id == broker->image()->controller_id() && (b.state == State::kPaused || b.state == State::kIsolated);
+    };
+    const bool alone =
+        !was_running || !before.check_ensemble() || std::ranges::any_of(before.brokers, is_silent_controller);
+    broker->stop(kill ? server::BrokerServer::End::kKilled : server::BrokerServer::End::kClean, alone);
+    end_session_of(member);
+  }
+  member.host.set_reach(Host::Reach::kEveryone);
+}
+
+// Without a quorum, the session lasts until its timeout or the broker's next start.
+void DevCluster::end_session_of(const Member& broker) {
+  const std::string file = options_.broker_directory(broker.id) + "/" + server::kSessionFile;
+  if (const auto saved = server::read_session(storage::posix_fs(), file)) (void)expire_session(saved->session.id);
+}
+
+Snapshot DevCluster::snapshot() {
+  const std::lock_guard held(mutex_);
+  Snapshot out;
+  for (const auto& m : members_) {
+    m->image = m->broker ? m->broker->image() : nullptr;
+    if (m->state == State::kStopped) m->role.clear();
+    if (m->image) m->role = m->image->controller_id() == m->id ? "controller" : "broker";
+    if (m->zookeeper && m->state != State::kPaused) m->role = m->zookeeper->role();
+    (m->is_zookeeper ? out.zookeepers : out.brokers).push_back(*m);
+  }
+  return out;
+}
+
+Fallible<ServerStatus> DevCluster::find(const std::string& selector) {
+  Fallible<ServerStatus> found;
+  (void)wait_until(kElectionTimeout, [&]() -> Fallible<void> {
+    const Snapshot now = snapshot();
+    found = now.find(selector);
+    if (found || found.error().code == Errc::kNotFound || !now.check_quorum()) return {};
+    return now.check_settled(false);
+  });
+  return found;
+}
+
+Fallible<void> DevCluster::change(Action action, Member& member) {
+  const Snapshot before = snapshot();  // also records the role that a paused server will show
+  KZ_TRY(const State next, state_after(action, member));
+  if (next == member.state && action != Action::kRestart) return {};
+  const auto set_state = [&] {
+    const std::lock_guard held(mutex_);
+    member.state = next;
+  };
+  switch (action) {
+    case Action::kStart:
+    case Action::kRestart:
+      if (!member.is_zookeeper) KZ_RETURN_IF_ERROR(before.check_quorum());
+      stop(member, false);
+      return start(member);
+    case Action::kStop:
+    case Action::kKill:
+      stop(member, action == Action::kKill);
+      break;
+    case Action::kPause:
+      set_state();  // first, so that nobody waits for a blocked reactor
+      member.host.pause();
+      break;
+    case Action::kResume:
+    case Action::kIsolate:
+    case Action::kHeal:
+      member.host.resume();
+      member.host.set_reach(action == Action::kIsolate ? Host::Reach::kClients : Host::Reach::kEveryone);
+      set_state();
+      break;
+  }
+  return {};
+}
+
+Fallible<void> DevCluster::apply(Action action, const ServerStatus& server) {
+  {
+    const std::lock_guard one_at_a_time(changing_);
+    Member& member = **std::ranges::find(members_, server.name(), &Member::name);
+    KZ_RETURN_IF_ERROR(change(action, member));
+    const std::lock_guard held(mutex_);
+    member.selected_as = server.selected_as;
+  }
+  if (action == Action::kPause || action == Action::kIsolate) return {};
+  return wait_until(kFailoverTimeout, [&]() -> Fallible<void> {
+    const Snapshot now = snapshot();
+    if (!now.check_quorum()) return {};
+    return server.is_zookeeper ? now.check_ensemble() : now.check_settled(false);
+  });
+}
+
+Fallible<SessionId> DevCluster::find_session(SessionId session, const std::optional<std::string>& path) {
+  KZ_RETURN_IF_ERROR(snapshot().check_quorum());
+  KZ_RETURN_IF_ERROR(wait_until(kElectionTimeout, [&] { return snapshot().check_ensemble(); }));
+  const std::lock_guard held(mutex_);
+  for (const auto& m : members_) {
+    if (!m->zookeeper || !m->running() || m->role == "follower") continue;
+    if (path) session = m->zookeeper->owner_of(*path);
+    if (m->zookeeper->has_session(session)) return session;
+  }
+  if (path)
+    return failure("there is no ephemeral znode " + *path, "for a lock or an election, name one of its children",
+                   Errc::kNotFound);
+  return failure(fmt::format("there is no session {:#x}", static_cast<uint64_t>(session)), "", Errc::kNotFound);
+}
+
+Fallible<void> DevCluster::expire_session(SessionId session) {
+  KZ_RETURN_IF_ERROR(snapshot().check_quorum());
+  return wait_until(kElectionTimeout, [&]() -> Fallible<void> {
+    Fallible<void> ended = snapshot().check_ensemble();
+    const std::lock_guard held(mutex_);
+    for (const auto& m : members_) {
+      if (!m->zookeeper || !m->running() || !m->zookeeper->has_session(session)) continue;
+      m->zookeeper->expire(session);
+      ended = failure(m->title() + " still has the session");
+    }
+    return ended;
+  });
+}
+
+Fallible<void> DevCluster::wait_until(Duration timeout, const std::function<Fallible<void>()>& check) const {
+  constexpr ExponentialBackoff kPolling{.initial = ms(1), .max = ms(8)};
+  const auto deadline = std::chrono::steady_clock::now() + timeout;
+  for (int attempt = 0;; ++attempt) {
+    const Fallible<void> done = check();
+    if (done) return done;
+    if (options_.give_up && options_.give_up()) return failure("kz dev is stopping", "", Errc::kCancelled);
+    if (std::chrono::steady_clock::now() >= deadline)
+      return failure("timed out: " + done.error().what(), done.error().remedy, Errc::kTimeout);
+    std::this_thread::sleep_for(kPolling.delay(attempt));
+  }
+}
+
+}  // namespace kz::dev

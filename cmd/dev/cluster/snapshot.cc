@@ -1,0 +1,112 @@
+#include "cmd/dev/cluster/snapshot.h"
+
+#include <algorithm>
+
+#include "core/text/host_port.h"
+#include "core/text/join.h"
+#include "core/text/number.h"
+
+namespace kz::dev {
+namespace {
+
+Fallible<void> check_partitions(const Snapshot& cluster, const broker::MetadataImage& image, bool in_sync) {
+  const auto is_down = [&](BrokerId id) { return cluster.is_down(id); };
+  for (const auto& [name, topic] : image.topics()) {
+    for (const auto& [number, p] : topic->partitions) {
+      const bool offline = p.leader == kNoLeader;
+      if (offline ? in_sync && std::ranges::none_of(p.replicas, is_down) : is_down(p.leader))
+        return failure(fmt::format("{}-{} has no new leader", name, number));
+      for (const BrokerId id : p.replicas) {
+        if (in_sync && !offline && image.alive(id) != (std::ranges::count(p.isr, id) > 0))
+          return failure(fmt::format("the ISR of {}-{} is {}", name, number, join(p.isr, ",")));
+      }
+    }
+  }
+  return {};
+}
+
+// `partition` is "TOPIC-NUMBER".
+const broker::PartitionInfo* find_partition(const broker::MetadataImage& image, std::string_view partition) {
+  const size_t dash = partition.rfind('-');
+  return image.partition(partition.substr(0, dash), parse_integer<int32_t>(partition.substr(dash + 1)).value_or(-1));
+}
+
+}  // namespace
+
+const char* state_name(State state) {
+  static constexpr const char* kNames[] = {"running", "stopped", "paused", "isolated"};
+  return kNames[std::to_underlying(state)];
+}
+
+std::string addresses_of(const std::vector<ServerStatus>& servers, const std::string& host) {
+  return join(servers, ",", [&](const ServerStatus& s) { return host_port_text(host, s.port); });
+}
+
+std::vector<ServerStatus> Snapshot::servers() const {
+  std::vector<ServerStatus> all = zookeepers;
+  all.insert(all.end(), brokers.begin(), brokers.end());
+  return all;
+}
+
+bool Snapshot::is_down(BrokerId id) const {
+  return std::ranges::any_of(brokers, [&](const ServerStatus& b) { return b.id == id && !b.running(); });
+}
+
+Fallible<void> Snapshot::check_quorum() const {
+  if (2 * std::ranges::count_if(zookeepers, &ServerStatus::running) > std::ssize(zookeepers)) return {};
+  const auto state = [](const ServerStatus& s) { return s.name() + " is " + state_name(s.state); };
+  return failure("ZooKeeper has no quorum: " + join(zookeepers, ", ", state), "start, resume or heal its servers first",
+                 Errc::kUnavailable);
+}
+
+Fallible<void> Snapshot::check_ensemble() const {
+  KZ_RETURN_IF_ERROR(check_quorum());
+  const auto count = [&](const char* role) {
+    return std::ranges::count_if(zookeepers, [&](const ServerStatus& s) { return s.running() && s.role == role; });
+  };
+  if (count("looking") > 0 || count("leader") + count("standalone") != 1)
+    return failure("ZooKeeper is electing a leader");
+  return {};
+}
+
+Fallible<void> Snapshot::check_settled(bool in_sync) const {
+  KZ_RETURN_IF_ERROR(check_ensemble());
+  std::optional<BrokerId> controller;
+  for (const ServerStatus& observer : brokers) {
+    if (!observer.running()) continue;
+    const BrokerId known = observer.image->controller_id();
+    if (known < 0 || is_down(known) || controller.value_or(known) != known)
+      return failure("the brokers are electing a controller");
+    controller = known;
+    for (const ServerStatus& b : brokers) {
+      if (observer.image->alive(b.id) != b.running())
+        return failure(
+            fmt::format("{} has not learned that {} is {}", observer.title(), b.title(), state_name(b.state)));
+    }
+    KZ_RETURN_IF_ERROR(check_partitions(*this, *observer.image, in_sync));
+  }
+  return {};
+}
+
+Fallible<ServerStatus> Snapshot::find(const std::string& selector) const {
+  constexpr std::string_view kLeaderOf = "leader:";
+  bool is_role = selector == "controller" || selector == "zookeeper:leader" ||
+                 (selector == "zookeeper:follower" && zookeepers.size() > 1);
+  for (const ServerStatus& s : servers()) {
+    if (s.name() == selector) return s;
+    if (s.image && selector.starts_with(kLeaderOf)) {
+      const broker::PartitionInfo* const partition = find_partition(*s.image, selector.substr(kLeaderOf.size()));
+      if (partition != nullptr && partition->leader == s.id && s.running()) return s;
+      is_role = is_role || partition != nullptr;
+    }
+    const std::string role = s.is_zookeeper ? "zookeeper:" + (s.role == "standalone" ? "leader" : s.role) : s.role;
+    if (is_role && s.running() && role == selector) return s;
+  }
+  if (is_role) return failure("no running server is " + selector, "see `kz dev status`", Errc::kUnavailable);
+  return failure("there is no server " + selector,
+                 "available: " + join(servers(), ", ", &ServerStatus::name) +
+                     ", controller, leader:TOPIC-PARTITION, zookeeper:leader and zookeeper:follower",
+                 Errc::kNotFound);
+}
+
+}  // namespace kz::dev
