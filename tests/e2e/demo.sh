@@ -1,55 +1,84 @@
 #!/usr/bin/env bash
-# `make demo`: starts ZooKeeper and a broker in a temporary directory, produces a text file to a topic with 3 partitions and consumes it.
-# Then it kills the server with SIGKILL, restarts it and verifies that every record is still there.
+# `make demo`: sends records through three brokers and three ZooKeeper servers to a consumer group. It kills the partition's leader and
+# ZooKeeper's leader while they flow, and then compares the output with the input.
 set -euo pipefail
-kz=$(realpath "${1:-build/kz}")
+kz=${1:-build/kz}
 dir=$(mktemp -d /tmp/kz-demo.XXXXXX)
-server=
 cleanup() {
-  [ -z "$server" ] || kill -9 "$server" 2> /dev/null || true
-  wait 2> /dev/null || true
+  exec 2> /dev/null
+  jobs -p | xargs -r kill -9 || true
+  wait
   rm -rf "$dir"
 }
 trap cleanup EXIT
+export KZ_CONFIG=$dir/kz.toml LC_ALL=C
+touch "$KZ_CONFIG" "$dir/server.log" "$dir/out"
 
-input=/var/lib/dpkg/status
-[ -r $input ] || { input=$dir/words; seq 1 20000 | sed 's/.*/line number & of the sample input/' > "$input"; }
-awk '{ print NR "\t" $0 }' $input > "$dir/in"
-lines=$(wc -l < "$dir/in")
-
-now() { date +%s%N; }
-report() { printf '  %-46s %6d ms\n' "$1" $((($(now) - $2) / 1000000)); }
-
-start_server() {
-  "$kz" dev --data-dir "$dir/data" --zookeeper-port "${zk_port:-0}" --port "${port:-0}" > "$dir/server.log" 2>&1 &
-  server=$!
-  for _ in $(seq 1 2000); do
-    address=$(sed -nE 's/.*broker on ([^ ,]+).*/\1/p' "$dir/server.log" | head -1)
-    [ -n "$address" ] && return 0
-    kill -0 $server 2> /dev/null || break
-    read -rt 0.005 < <(:) || true
-  done
-  echo "kz dev did not start:" >&2
-  cat "$dir/server.log" >&2
+dev() { "$kz" dev "$@" --data-dir "$dir/data"; }
+fail() {
+  echo "demo failed: $1" >&2
+  tail -n 20 "$dir"/*.log "$dir"/data/*.log >&2
   exit 1
 }
+await() {  # $1: what to wait for; the rest: a command that succeeds when it has happened
+  local deadline=$((SECONDS + 60))
+  until "${@:2}"; do
+    kill -0 "$server" && [ $SECONDS -lt $deadline ] || fail "gave up waiting for $1"
+    sleep 0.02
+  done
+}
+consumed() { [ "$(wc -l < "$dir/out")" -ge "$1" ]; }
+partition_leader() { "$kz" topics describe orders -b "$brokers" -o jsonl | sed -E 's/.*"leader":([0-9]+).*/broker \1/'; }
+zookeeper_leader() { dev status | awk '$NF == "leader" { sub(/.*:/, "server ", $1); print $1 }'; }
 
-read_back() {  # $1: output file. The key is the line number, so sorting by key restores the order of the input.
-  timeout 120 "$kz" console-consumer --bootstrap-server "$address" --topic demo --from-beginning --max-messages "$lines" \
-    --property print.key=true > "$1" 2> "$dir/consumer.err" || { cat "$dir/consumer.err" >&2; exit 1; }
-  sort -n -k1,1 -s "$1" | cmp - "$dir/in" || { echo "the consumed records differ from the produced records" >&2; exit 1; }
+fail_over() {  # $1: the server to kill; $2: a function that prints the leader
+  local first killed pause
+  first=$(wc -l < "$dir/out")
+  killed=$(dev kill "$1")
+  await "records after the failover" consumed $(($(wc -l < "$dir/in") + 100))
+  pause=$(tail -n "+$first" "$dir/out" | awk 'NR > 1 && $1 - last > max { max = $1 - last } { last = $1 } END { printf "%d", max * 1000 }')
+  printf '\n$ kz dev kill %s\n%s; the new leader is %s. The longest pause between two records was %d ms.\n' "$1" "$killed" "$($2)" "$pause"
 }
 
-echo "kz demo: sending the $lines lines of $input through a Kafka topic"
-t=$(now); start_server; report "start ZooKeeper and a broker ($address)" "$t"
-t=$(now); "$kz" topics --bootstrap-server "$address" --create --topic demo --partitions 3 --replication-factor 1 > "$dir/create.out"
-grep -q '^Created topic demo\.$' "$dir/create.out"; report "create topic demo with 3 partitions" "$t"
-t=$(now); "$kz" console-producer --bootstrap-server "$address" --topic demo --property parse.key=true < "$dir/in"; report "produce $lines records" "$t"
-t=$(now); read_back "$dir/out1"; report "consume them and compare with the input" "$t"
-port=${address##*:}
-t=$(now); kill -9 $server; wait $server 2> /dev/null || true; start_server; report "kill the server with SIGKILL and restart it" "$t"
-t=$(now); read_back "$dir/out2"; report "consume and compare again" "$t"
-kill -TERM $server
-wait $server 2> /dev/null || true
-server=
-echo "demo passed: all $lines records survived the crash"
+echo '$ kz dev --brokers 3 --zookeepers 3 --topic orders:1'
+"$kz" dev --brokers 3 --zookeepers 3 --topic orders:1 --no-ui --port 0 --zookeeper-port 0 --data-dir "$dir/data" > "$dir/server.log" 2>&1 &
+server=$!
+await "the cluster" grep -q Ctrl-C "$dir/server.log"
+brokers=$(sed -n 's/.*brokers 0 to 2 on //p' "$dir/server.log")
+dev status
+
+# Each line of the output starts with its time of arrival.
+"$kz" console-consumer -b "$brokers" --topic orders --group billing --from-beginning 2> "$dir/consumer.log" |
+  while read -r record; do echo "$EPOCHREALTIME $record"; done > "$dir/out" &
+dev wait group billing --members 1
+sent=0
+until [ -e "$dir/enough" ]; do
+  echo "order $((++sent))"
+  sleep 0.005
+done | tee "$dir/in" | "$kz" console-producer -b "$brokers" --topic orders --producer-property linger.ms=0 \
+  --producer-property acks=all --producer-property enable.idempotence=true --producer-property retries=100 2> "$dir/producer.log" &
+producer=$!
+await "the first records" consumed 100
+printf '\nA producer writes to orders, which has three replicas and is led by %s. The group billing reads it.\n' "$(partition_leader)"
+
+fail_over leader:orders-0 partition_leader
+fail_over zookeeper:leader zookeeper_leader
+
+touch "$dir/enough"
+wait $producer || fail "the producer failed"
+records=$(wc -l < "$dir/in")
+await "the last record" consumed "$records"
+cut -d ' ' -f 2- "$dir/out" | cmp - "$dir/in" || fail "the consumed records differ from the produced records"
+
+cat << END
+
+demo passed: all $records records arrived once and in order
+
+Try it yourself:
+  $kz dev --brokers 3 --zookeepers 3 --topic orders:6    # also starts the web console
+and in another terminal:
+  echo hello | $kz produce orders
+  $kz dev pause controller
+  $kz dev fault add --api produce --drop-response --times 1
+  $kz help dev
+END
