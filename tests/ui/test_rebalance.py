@@ -94,7 +94,7 @@ def test_a_viewer_sees_the_risks_of_a_degraded_cluster_and_no_buttons(open_tab, 
             NewTopic("shipments", 1, replica_assignment=[[1, 2]]),
         ],
     )
-    console.Api(cluster.url).post("/api/dev/brokers/2", {"action": "stop"})
+    console.Api(cluster.url).post("/api/dev/servers", {"action": "stop", "server": "2"})
     ui = open_tab(start_console("-b", cluster.bootstrap, "--read-only")).open("brokers")
     expect(ui.cells("Brokers", 7)).to_have_text(["No: 1 partition at risk", "No: 2 partitions at risk", "–"])
     expect(ui.button("Rebalance")).to_have_count(0)

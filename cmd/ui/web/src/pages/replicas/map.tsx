@@ -3,18 +3,22 @@ import { useMemo, useState } from "preact/hooks";
 import type { Schema } from "../../api/types";
 import { BrokerName, BrokerState, replicaRole, replicaRoleNames, TopicLink } from "../../components/kafka";
 import { t } from "../../i18n";
-import { DevControls } from "./dev";
+import { ServerControls, ServerState, type DevServer } from "./dev";
 import { partitionName } from "./events";
 
 type Replicas = Schema<"Replicas">;
 type Broker = Schema<"Broker">;
 
-const BrokerHeading = ({ broker }: { broker: Broker }) => (
+const BrokerHeading = ({ broker, devServer }: { broker: Broker; devServer?: DevServer }) => (
   <th scope="col" class={broker.state}>
     <div class="stack tight">
       <div class="row wrap">
         <BrokerName broker={broker} />
-        {broker.state === "down" && <BrokerState broker={broker} />}
+        {devServer && devServer.state !== "running" ? (
+          <ServerState server={devServer} />
+        ) : (
+          broker.state === "down" && <BrokerState broker={broker} />
+        )}
       </div>
       <span class="muted">
         {[
@@ -25,7 +29,11 @@ const BrokerHeading = ({ broker }: { broker: Broker }) => (
           .filter(Boolean)
           .join(" · ")}
       </span>
-      <DevControls id={broker.broker} running={broker.state === "up"} />
+      {devServer && (
+        <div class="row wrap">
+          <ServerControls server={devServer} />
+        </div>
+      )}
     </div>
   </th>
 );
@@ -34,9 +42,11 @@ const BrokerHeading = ({ broker }: { broker: Broker }) => (
 export function ReplicaMap({
   replicas: { brokers, partitions },
   elected,
+  devBrokers,
 }: {
   replicas: Replicas;
   elected: Set<string>;
+  devBrokers: DevServer[];
 }) {
   const [hovered, setHovered] = useState<string>();
   const topics = useMemo(() => {
@@ -76,7 +86,11 @@ export function ReplicaMap({
               {t("Topic")}
             </th>
             {brokers.map((broker) => (
-              <BrokerHeading key={broker.broker} broker={broker} />
+              <BrokerHeading
+                key={broker.broker}
+                broker={broker}
+                devServer={devBrokers.find(({ id }) => id === broker.broker)}
+              />
             ))}
           </tr>
         </thead>

@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import { change, urlOf } from "../../api/client";
 import { useDebounced } from "../../api/query";
-import { can } from "../../api/session";
+import { can, session } from "../../api/session";
 import { useStream } from "../../api/stream";
 import type { Schema } from "../../api/types";
 import { Button } from "../../components/button";
@@ -14,7 +14,7 @@ import { EmptyList, Loaded, Panel } from "../../components/panel";
 import { t } from "../../i18n";
 import { formatCount, formatSecond } from "../../lib/format";
 import { useParameter } from "../../lib/router";
-import { StoppedBrokers } from "./dev";
+import { FaultRules, ServersPanel, useDevServers } from "./dev";
 import { describeChange, newlyLed } from "./events";
 import { ReplicaMap } from "./map";
 
@@ -46,6 +46,11 @@ export function ReplicasPage() {
   const failure = useStream(url, () => url, {
     replicas: (next: Schema<"Replicas">) => setPicture((old) => advance(old, next)),
   });
+  const dev = useDevServers();
+  // The picture lacks a broker that is down and has no replicas, and all brokers if none responds.
+  const missingBrokers = dev.brokers.filter(
+    ({ id, state }) => state !== "running" && (failure || replicas?.brokers.every(({ broker }) => broker !== id)),
+  );
   return (
     <>
       <PageHeader
@@ -60,7 +65,6 @@ export function ReplicasPage() {
         }
         description={t("Where each partition is stored, and which broker leads it.")}
       >
-        <StoppedBrokers shown={failure ? [] : (replicas?.brokers.map(({ broker }) => broker) ?? [])} />
         {can("admin") && (
           <Button
             icon="replicas"
@@ -95,7 +99,7 @@ export function ReplicasPage() {
                   })}
                 </Notice>
               )}
-              <ReplicaMap replicas={shown} elected={elected} />
+              <ReplicaMap replicas={shown} elected={elected} devBrokers={dev.brokers} />
               {!shown.total && (
                 <EmptyList
                   filter={filter}
@@ -108,6 +112,9 @@ export function ReplicasPage() {
           )}
         </Loaded>
       </Panel>
+      <ServersPanel title={t("Unavailable brokers")} servers={missingBrokers} />
+      <ServersPanel title={t("ZooKeeper servers")} servers={dev.zookeepers} />
+      {session.value?.dev && <FaultRules />}
       <Panel title={t("Recent changes")}>
         <div role="log">
           <ul class="events">
