@@ -52,7 +52,7 @@ def test_a_large_order_is_rejected(kz_cluster: kz.Cluster):
 def test_orders_survive_a_crash_of_the_leader(kz_cluster: kz.Cluster):
     kz_cluster.run("topics", "--create", "--topic", "orders", "--replica-assignment", "0:1:2")
     place_order(kz_cluster.bootstrap_servers, "tea")
-    kz_cluster.kill_broker(0)
+    kz_cluster.kill(0)
     place_order(kz_cluster.bootstrap_servers, "milk")
-    kz_cluster.start_broker(0)
+    kz_cluster.start(0)
     assert read_orders(kz_cluster.bootstrap_servers, 2) == ["tea", "milk"]

@@ -24,6 +24,7 @@ SESSIONS = {
     "schemas": (1, ["docs/schemas.md"]),
     "consumer-protocol": (1, ["docs/consumer-protocol.md"]),
     "rebalancing": (1, ["docs/rebalancing.md"]),
+    "testing": (1, ["docs/testing-with-kz.md"]),
     "install": (1, ["docs/install.md"]),
     "security": (1, ["docs/security.md"]),
     "kerberos": (1, ["docs/kerberos.md"]),

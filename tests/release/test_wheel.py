@@ -71,7 +71,7 @@ def test_the_example_and_the_guide_pass_in_parallel(venv, tmp_path):
     shutil.copy(EXAMPLE / "test_orders.py", tmp_path)
     blocks = re.findall(r"^```python\n(.*?)^```", (kzlib.REPO / "docs/testing-with-kz.md").read_text(), re.M | re.S)
     (tmp_path / "test_guide.py").write_text("".join(blocks) + "def test_shared(kafka): kafka.run('status')\n")
-    assert "5 passed" in kzlib.run(*pytest_command(venv, tmp_path, "-n", 2), timeout=3 * kzlib.LIMIT, check=0).stdout
+    assert "6 passed" in kzlib.run(*pytest_command(venv, tmp_path, "-n", 2), timeout=3 * kzlib.LIMIT, check=0).stdout
 
 
 def test_brokers_stop_and_start_on_their_reserved_ports(venv, tmp_path):
@@ -79,23 +79,18 @@ def test_brokers_stop_and_start_on_their_reserved_ports(venv, tmp_path):
         import socket, kz, pytest
         with kz.Cluster(3) as cluster:
             address = cluster.brokers[2].split(":")[0], int(cluster.brokers[2].split(":")[1])
-            for end, controlled_shutdowns in (cluster.kill_broker, 0), (cluster.stop_broker, 1):
+            for end, controlled_shutdowns in (cluster.kill, 0), (cluster.stop, 1):
                 end(2)
                 pytest.raises(ConnectionRefusedError, socket.create_connection, address)
                 pytest.raises(OSError, socket.socket().bind, address)
-                cluster.start_broker(2)
+                cluster.start(2)
                 socket.create_connection(address).close()
                 assert cluster.log().count("Starting controlled shutdown") == controlled_shutdowns
-            with pytest.raises(kz.ClusterError, match="there is no broker 3"):
-                cluster.stop_broker(3)
-            print(cluster.zookeeper)
+            with pytest.raises(kz.ClusterError, match="here is no server 3"):
+                cluster.stop(3)
     """
-    port = int(
-        kzlib.run(venv / "python", "-c", textwrap.dedent(script), env={"TMPDIR": str(tmp_path)}, check=0).stdout.split(
-            ":"
-        )[1]
-    )
-    assert list(tmp_path.iterdir()) == [] and kzlib.processes(f"--zookeeper-port {port} ") == []
+    kzlib.run(venv / "python", "-c", textwrap.dedent(script), env={"TMPDIR": str(tmp_path)}, check=0)
+    assert list(tmp_path.iterdir()) == [] and kzlib.processes(f"--data-dir {tmp_path}/") == []
 
 
 def test_a_failed_start_shows_the_log(venv, tmp_path):
@@ -117,7 +112,7 @@ def test_no_process_survives_a_killed_pytest(venv, tmp_path):
     try:
         port = int(kzlib.wait_for("the test to start", lambda: re.search(r"<127\.0\.0\.1:(\d+)>", runner.output()))[1])
         socket.create_connection(("127.0.0.1", port)).close()
-        assert kzlib.processes(f"--zookeeper-port {port} ")
+        assert kzlib.processes(f"--data-dir {tmp_path}/")
     finally:
         runner.stop(signal.SIGKILL)
-    kzlib.wait_for("the servers to end", lambda: kzlib.processes(f"--zookeeper-port {port} ") == [])
+    kzlib.wait_for("the servers to end", lambda: kzlib.processes(f"--data-dir {tmp_path}/") == [])

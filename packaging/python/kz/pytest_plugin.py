@@ -9,7 +9,7 @@ from kz import Cluster
 
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line(
-        "markers", "kz(brokers=1, config=None, timeout=60): the arguments of the kz_cluster fixture's kz.Cluster"
+        "markers", "kz(brokers=1, zookeepers=1, ...): the arguments of the kz_cluster fixture's kz.Cluster"
     )
 
 
