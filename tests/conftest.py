@@ -1,8 +1,10 @@
 """Fixtures shared by the end-to-end, transcript and interop tests: the binary under test and running servers."""
 
+import contextlib
 import os
 
 import pytest
+from kz import Cluster
 
 import kzlib
 
@@ -74,6 +76,13 @@ def own_dev(kz, tmp_path):
     server.start()
     yield server
     server.stop()
+
+
+@pytest.fixture
+def start_dev(kz):
+    """Starts `kz dev` through the Python package, with the arguments of its Cluster."""
+    with contextlib.ExitStack() as stack:
+        yield lambda **options: stack.enter_context(Cluster(binary=kz, timeout=kzlib.LIMIT, **options))
 
 
 @pytest.fixture(scope="session")

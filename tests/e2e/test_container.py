@@ -984,3 +984,32 @@ def test_brokers_that_start_together_store_the_same_scram_user(kz, tmp_path):
     finally:
         server.process.kill(signal.SIGCONT)
         server.stop()
+
+
+def test_kz_dev_serves_its_api_beyond_loopback_on_request(kz, box):
+    port, api_port = kzlib.free_port(), kzlib.free_port()
+    container = box().start(
+        "/docker-entrypoint.sh kz dev --host 0.0.0.0 --advertised-host localhost --api-host 0.0.0.0 "
+        f"--api-port {api_port} --port {port} --zookeeper-port 0 --ui-port 0 --topic orders",
+        {"KZ_ROLE": "all", "HOME": "/data"},
+        healthy=False,
+    )
+    container.wait_for("the API", lambda: "HTTP API on" in container.log())
+
+    def add_rule(*headers):
+        # A server that binds only 127.0.0.1 is not reachable at 127.0.0.2.
+        return kzlib.run(
+            "curl", "--silent", "--noproxy", "*", "--json", '{"api": "produce", "error": "INVALID_RECORD"}',
+            *(word for header in headers for word in ("--header", header)),
+            f"http://127.0.0.2:{api_port}/api/dev/faults", check=0,
+        ).stdout  # fmt: skip
+
+    def produce_status():
+        return kzlib.run(kz, "produce", "orders", "-b", f"localhost:{port}", input="tea\n").returncode
+
+    assert "cross_origin" in add_rule("Origin: http://example.com")
+    assert "unknown_host" in add_rule("Host: example.com")
+    assert produce_status() == 0
+    assert '"fault"' in add_rule("Host: localhost:32768")  # Testcontainers publishes a random port
+    assert produce_status() == 1
+    assert container.stop() == 0
