@@ -158,7 +158,8 @@ class Console::Server {
     }
     const std::string_view path = std::string_view(request.target).substr(0, request.target.find('?'));
     if (dev_api_only_ && !path.starts_with("/api/dev/"))
-      return respond_with_error(*exchange, headers, {ApiErrc::kNotFound, "This port serves only /api/dev"});
+      return respond_with_error(*exchange, headers,
+                                {ApiErrc::kNotFound, "This port serves only /api/dev", "try /api/dev/status"});
     if (dev_api_only_ && request.headers.contains("origin"))
       return respond_with_error(*exchange, headers, {ApiErrc::kCrossOrigin, "A web page cannot use this API"});
     if (!path.starts_with("/api/")) return serve_static_file(*exchange, path, std::move(headers));

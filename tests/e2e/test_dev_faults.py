@@ -163,7 +163,8 @@ def test_a_role_fails_over_and_the_server_returns(full, role, fault, repair):
 def test_an_isolated_broker_serves_clients_and_a_paused_one_is_silent(full):
     name = full.find("leader:t-0")["name"]
     with full.connect(name) as c:
-        full.do(f"isolate {name}")
+        full.do(f"pause {name}")
+        full.do(f"isolate {name}")  # replaces the pause
         assert produce(c, 0, acks=1) == {0: (0, 0)}
         assert produce(c, 0, timeout_ms=300)[0][0] == TIMED_OUT
         assert f"`kz dev heal {name}`" in full.do(f"pause {name}", check=1)

@@ -31,6 +31,7 @@ std::optional<uint16_t> configured_metrics_port(const config::ServerProperties& 
 Fallible<State> state_after(Action action, const ServerStatus& server) {
   if (action == Action::kStop || action == Action::kKill) return State::kStopped;
   if (action == Action::kRestart) return State::kRunning;
+  if (action == Action::kIsolate && server.state == State::kPaused) return State::kIsolated;
   const auto [from, to] = action == Action::kStart     ? std::pair(State::kStopped, State::kRunning)
                           : action == Action::kPause   ? std::pair(State::kRunning, State::kPaused)
                           : action == Action::kResume  ? std::pair(State::kPaused, State::kRunning)
@@ -224,8 +225,8 @@ Fallible<void> DevCluster::change(Action action, Member& member) {
     case Action::kResume:
     case Action::kIsolate:
     case Action::kHeal:
-      member.host.resume();
       member.host.set_reach(action == Action::kIsolate ? Host::Reach::kClients : Host::Reach::kEveryone);
+      member.host.resume();
       set_state();
       break;
   }
