@@ -146,6 +146,13 @@ def test_zookeeper_rules_keep_the_order_and_sessions_expire(full):
             other.reply()
 
 
+def test_wait_stable_waits_for_a_broker_whose_session_has_expired(full):
+    with full.connect("zookeeper:leader") as c:
+        full.do("expire-session --path /brokers/ids/2")
+        full.do("wait stable")
+        assert c.call("exists", zkwire.buf("/brokers/ids/2") + b"\0")[2] == 0
+
+
 @pytest.mark.parametrize("fault, repair", [("kill", "start"), ("pause", "resume"), ("isolate", "heal")])
 @pytest.mark.parametrize("role", ["controller", "zookeeper:leader"])
 def test_a_role_fails_over_and_the_server_returns(full, role, fault, repair):

@@ -10,6 +10,7 @@
 #include "cmd/dev/cluster/dev_zookeeper.h"
 #include "cmd/server/kafka/session_file.h"
 #include "core/base/backoff.h"
+#include "core/kafka/znode/paths.h"
 #include "net/socket.h"
 
 namespace kz::dev {
@@ -179,11 +180,14 @@ void DevCluster::end_session_of(const Member& broker) {
 Snapshot DevCluster::snapshot() {
   const std::lock_guard held(mutex_);
   Snapshot out;
+  DevZooKeeper* leader = nullptr;  // the ZooKeeper servers precede the brokers
   for (const auto& m : members_) {
     m->image = m->broker ? m->broker->image() : nullptr;
     if (m->state == State::kStopped) m->role.clear();
     if (m->image) m->role = m->image->controller_id() == m->id ? "controller" : "broker";
     if (m->zookeeper && m->state != State::kPaused) m->role = m->zookeeper->role();
+    if (m->running() && (m->role == "leader" || m->role == "standalone")) leader = m->zookeeper.get();
+    m->registered = m->broker && leader != nullptr && leader->owner_of(zkpath::broker(m->id)) != 0;
     (m->is_zookeeper ? out.zookeepers : out.brokers).push_back(*m);
   }
   return out;

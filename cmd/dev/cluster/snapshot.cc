@@ -74,6 +74,7 @@ Fallible<void> Snapshot::check_settled(bool in_sync) const {
   std::optional<BrokerId> controller;
   for (const ServerStatus& observer : brokers) {
     if (!observer.running()) continue;
+    if (!observer.registered) return failure(observer.title() + " is not registered in ZooKeeper");
     const BrokerId known = observer.image->controller_id();
     if (known < 0 || is_down(known) || controller.value_or(known) != known)
       return failure("the brokers are electing a controller");

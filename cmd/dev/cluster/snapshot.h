@@ -19,6 +19,7 @@ struct ServerStatus {
   State state = State::kStopped;
   std::string role;                // as the server itself sees it; empty if it is stopped
   broker::MetadataImagePtr image;  // of a broker that is not stopped
+  bool registered = false;         // ZooKeeper has the znode of this broker
   std::string selected_as;         // the selector of its last change
 
   bool running() const { return state == State::kRunning; }
