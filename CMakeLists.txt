@@ -89,10 +89,12 @@ target_compile_options(kz_options INTERFACE
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # GCC 12 wrongly reports values in std::expected as uninitialized, and takes the sources in a unity build for headers.
   target_compile_options(kz_options INTERFACE -Wno-maybe-uninitialized -Wno-subobject-linkage)
+  # Designated initializers may omit fields.
+  target_compile_options(kz_options INTERFACE -Wno-missing-field-initializers)
 else()
   # A precompiled header stays valid if only its inputs' modification times change, which ccache relies on.
   target_compile_options(kz_options INTERFACE "SHELL:-Xclang -fno-pch-timestamp")
-  # As in GCC: -Wconversion does not include sign conversions, and designated initializers may omit fields.
+  # As with GCC: -Wconversion does not include sign conversions, and designated initializers may omit fields.
   target_compile_options(kz_options INTERFACE -Wno-sign-conversion -Wno-missing-field-initializers)
   # libstdc++ 12 implements std::stable_sort with a function that it marks as deprecated.
   target_compile_options(kz_options INTERFACE -Wno-deprecated-declarations)
