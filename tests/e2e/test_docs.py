@@ -15,10 +15,13 @@ from kzlib.tools import guides
 REPO = kzlib.REPO
 PAGES = sorted([*REPO.glob("*.md"), *REPO.glob("docs/**/*.md"), *REPO.glob("examples/**/*.md")])
 
+CONCEPTS = sorted(path.stem for path in REPO.glob("docs/concepts/*.md"))
+
 # The pages of a session run in order on the same hosts. Commands run on the first host.
 SESSIONS = {
     "readme": (1, ["README.md"]),
     "getting-started": (1, ["docs/getting-started.md"]),
+    **{f"concepts-{name}": (1, [f"docs/concepts/{name}.md"]) for name in CONCEPTS},
     "kraft-configuration": (1, ["docs/kraft-configuration.md"]),
     "records": (1, ["docs/records.md"]),
     "schemas": (1, ["docs/schemas.md"]),
@@ -33,7 +36,7 @@ SESSIONS = {
     "troubleshooting": (1, ["docs/troubleshooting.md"]),
     "manual-setup": (3, ["docs/manual-setup.md", "docs/backup-restore.md", "docs/migration.md"]),
 }
-QUICK_SESSIONS = ("readme", "getting-started", "install")
+QUICK_SESSIONS = ("readme", "getting-started", "install", "concepts-topics", "concepts-zookeeper", "concepts-failures")
 
 # Hides the machine's /tmp, where the sample configurations store data, but keeps the directory with the fake ssh ($1).
 PRIVATE_DIRECTORIES = """
