@@ -9,14 +9,14 @@ RUNS ?= 200
 TIME ?= 60
 JOBS ?= $(shell scripts/jobs.sh)
 export JOBS := $(JOBS)
-SUITES ?= lint test test-long test-sim test-ui interop test-apps model tidy asan tsan fuzz-short soak-short test-release test-packages \
+SUITES ?= lint site test test-long test-sim test-ui interop test-apps model tidy asan tsan fuzz-short soak-short test-release test-packages \
           test-deploy test-images test-kubernetes test-builds test-arm64
 
 .DEFAULT_GOAL := build
 .NOTPARALLEL:
 .PHONY: build install uninstall release demo run test test-long test-all test-status test-sim test-ui interop test-apps lint tidy sanitize asan tsan \
         test-release test-packages test-builds test-deploy image test-images test-kubernetes unit sim sim-coverage model soak soak-overload soak-short \
-        test-arm64 fuzz fuzz-short bench golden docs fmt clean help help-all dev
+        test-arm64 fuzz fuzz-short bench golden docs site fmt clean help help-all dev
 
 build: ## Build build/kz with full optimization; installs no packages
 	@scripts/build.sh optimized kz
@@ -136,6 +136,9 @@ golden: packages-interop ## Record the golden test data again from Apache's prog
 
 docs: dev ## Generate the man pages, completions and reference pages
 	@scripts/docs.sh build/kz
+
+site: packages-site ## Build the documentation as build/site/index.html, and check its links
+	@scripts/site.sh
 
 fmt: packages-lint ## Format the C++, Python and TypeScript sources
 	@git ls-files '*.h' '*.cc' | xargs clang-format-19 -i

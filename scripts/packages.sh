@@ -2,7 +2,7 @@
 # Installs the packages that a task needs with apt, and prints their names first. Needs root or sudo only if some are missing.
 # If the system has no apt, or its libraries are too old, the compiler and the libraries come from conda: see conda-env.sh.
 # "arm64" adds what a cross build needs: the tools, and the packages that sysroot.sh unpacks. An arm64 host needs neither.
-# usage: packages.sh build|release|test|test-release|lint|interop|apps|ui|clang|systemd|deploy|image|containers|kubernetes|arm64
+# usage: packages.sh build|release|test|test-release|lint|site|interop|apps|ui|clang|systemd|deploy|image|containers|kubernetes|arm64
 set -eu
 cd "$(dirname "$0")/.."
 
@@ -29,6 +29,7 @@ case $task in
   test) wanted=$test ;;
   test-release) wanted="$interop $release qemu-user" ;;
   lint) wanted="git clang-format-19 python3-pip shellcheck nodejs npm" ;;
+  site) wanted="python3-pip nodejs npm" ;;
   interop) wanted=$interop ;;
   apps) wanted="$test python3-pip default-jdk-headless maven patroni python3-psycopg2 libxml2" ;;
   ui) wanted="$interop chromium fonts-inter fonts-jetbrains-mono fonts-noto-cjk" ;;
@@ -45,7 +46,7 @@ case $task in
       sysroot="$libraries libkeyutils-dev libstdc++-12-dev doctest-dev bash busybox-static coreutils netcat-openbsd"
     fi
     ;;
-  *) echo "usage: packages.sh build|release|test|test-release|lint|interop|apps|ui|clang|systemd|deploy|image|containers|kubernetes|arm64" >&2; exit 2 ;;
+  *) echo "usage: packages.sh build|release|test|test-release|lint|site|interop|apps|ui|clang|systemd|deploy|image|containers|kubernetes|arm64" >&2; exit 2 ;;
 esac
 
 # Some programs are often installed without apt.
@@ -98,7 +99,7 @@ as_root() {
 
 # For a system whose own packages cannot be used. A compiler in $CXX says that the user has provided the requirements.
 use_conda() {  # REASON
-  if [ "$task" != lint ] && [ -z "${CXX:-}" ]; then
+  if [ "$task" != lint ] && [ "$task" != site ] && [ -z "${CXX:-}" ]; then
     scripts/conda-env.sh build/environment || {
       [ $? = 3 ] || exit 1
       echo "$1, and conda, mamba and micromamba are missing: install one of them, or the requirements in docs/install.md."
@@ -118,7 +119,7 @@ if [ -n "$missing$absent" ] && { [ -n "$boost" ] || ! echo "$offered" | grep ^li
   as_root apt-get update -qq || echo "apt-get update failed. Continuing with the lists that apt has." >&2
   resolve
 fi
-[ -n "$boost" ] || [ "$task" = lint ] || use_conda "apt offers no Boost $boost_min or later"
+[ -n "$boost" ] || [ "$task" = lint ] || [ "$task" = site ] || use_conda "apt offers no Boost $boost_min or later"
 
 if [ -n "$missing" ]; then
   say "Installing packages:$missing"
