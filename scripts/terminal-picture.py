@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Draws the README's terminal picture from the real output of a temporary `kz dev` cluster. Ports 2181 and 9092 to 9094
-must be free.
+"""Draws the README's terminal picture from the real output of a temporary `kz dev` cluster. Ports 2181 to 2183 and
+9092 to 9094 must be free.
 
 Usage: scripts/terminal-picture.py build/kz > docs/images/terminal.svg"""
 
@@ -12,8 +12,13 @@ import sys
 import tempfile
 import time
 
-DESCRIBE = "kz topics describe orders -o table"
-COMMANDS = ["kz topics create orders -p 3 -r 3", "seq 100000 | kz produce orders", DESCRIBE, "kz dev kill 2", DESCRIBE]
+START = "kz dev --brokers 3 --zookeepers 3 --topic orders:3:3"
+COMMANDS = [
+    "seq 100000 | kz produce orders",
+    "kz dev kill 2 && kz dev kill zookeeper:leader",
+    "kz topics describe orders -o table",
+    "kz consume orders | wc -l",
+]
 COLUMN, ROW, MARGIN, TITLE_BAR = 8.4, 20, 20, 36  # pixels
 
 
@@ -21,11 +26,11 @@ def record(kz, home):
     """Returns the lines of the session. Commands start with `$ `."""
     (home / "kz").symlink_to(kz)
     env = {"HOME": str(home), "NO_COLOR": "1", "PATH": f"{home}:{os.defpath}"}
-    with subprocess.Popen([kz, "dev", "--brokers", "3"], env=env, stdout=subprocess.PIPE, text=True) as dev:
+    with subprocess.Popen(START.split(), env=env, stdout=subprocess.PIPE, text=True) as dev:
         try:
             if not dev.stdout.readline():
                 sys.exit("kz dev did not start")
-            lines = []
+            lines = [f"$ {START} > dev.log &"]
             for command in COMMANDS:
                 on_terminal = ["script", "--quiet", "--return", "--command", command, "/dev/null"]
                 output = subprocess.run(
