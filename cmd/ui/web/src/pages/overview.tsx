@@ -7,6 +7,7 @@ import { PageHeader } from "../components/page";
 import { Empty, Loaded, Panel } from "../components/panel";
 import { Table } from "../components/table";
 import { t } from "../i18n";
+import { translateFinding } from "../i18n/findings";
 import { formatByteRate, formatByteSum, formatCompact, formatCount, NONE } from "../lib/format";
 import { groupColumns } from "./groups/columns";
 import { NoGroups } from "./groups/empty";
@@ -56,14 +57,14 @@ export function OverviewPage() {
     ...(health?.problems ?? []).map(({ problem, remedy }) => ({
       level: "problem" as const,
       where: "",
-      finding: problem,
-      remedy,
+      finding: translateFinding(problem),
+      remedy: translateFinding(remedy),
     })),
     ...(health?.warnings ?? []).map(({ warning, remedy }) => ({
       level: "warning" as const,
       where: "",
-      finding: warning,
-      remedy,
+      finding: translateFinding(warning),
+      remedy: translateFinding(remedy),
     })),
   ];
   const down = health?.brokers.filter((broker) => broker.state === "down").length;

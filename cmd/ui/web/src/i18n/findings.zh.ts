@@ -1,0 +1,154 @@
+// Patterns for findings.ts, and their Simplified Chinese. The first pattern that matches the whole text applies.
+//   {name} is any text, {#name} is a number or a list of numbers, and {*name} is text that is translated in turn.
+//   [is|are] matches either form.
+// tests/style/test_console_findings.py compares the patterns with the C++ sources.
+export const findingsZh: Record<string, string> = {
+  // Sentences that contain other findings. They come first, because a pattern below could match their end.
+  "broker {#id}: {*problem}": "Broker {#id}：{*problem}",
+  "could not query {*subject}: {error}": "查询失败（{*subject}）：{error}",
+  "could not check for stalled groups: {error}": "未能检查消费组是否停滞：{error}",
+  "could not check min.insync.replicas: {error}": "未能检查 min.insync.replicas：{error}",
+  "{*remedy}; no replica is available. If the data is gone, delete the topics":
+    "{*remedy}；当前没有可用的副本。如果数据已无法找回，请删除这些主题",
+  "{*remedy}, or accept data loss: `{command}` (--dry-run previews the loss)":
+    "{*remedy}；如果可以接受数据丢失，也可执行 `{command}`（加 --dry-run 可预览损失）",
+  "{*remedy}, or wait {#seconds} s: the controller then elects the best running replica. Newer records of a replica that returns later are set aside":
+    "{*remedy}，或等待 {#seconds} 秒，控制器会从运行中的副本里选出数据最新的一个。之后才恢复的副本如有更新的消息，这些消息会被另存",
+  "{*remedy}; message.timestamp.after.max.ms rejects such records":
+    "{*remedy}；设置 message.timestamp.after.max.ms 可拒绝此类消息",
+
+  // ZooKeeper
+  "ZooKeeper at {addresses} does not respond": "ZooKeeper（{addresses}）无响应",
+  "start it, or check that it is reachable from this host and allows the `srvr` command":
+    "启动该节点，或检查本机能否连通它、它是否允许 `srvr` 命令",
+  "ZooKeeper at {addresses} has no quorum": "ZooKeeper（{addresses}）的可用节点未过半",
+  "a majority of the ensemble must be running and able to reach each other: start the other servers; `{command}` on a ZooKeeper host shows which are missing":
+    "必须有过半节点在运行且网络互通，请启动其余节点；在 ZooKeeper 主机上执行 `{command}` 可查看缺少哪些节点",
+  "the servers in zookeeper.connect are not one ensemble, so each has different data: {servers}":
+    "zookeeper.connect 中的节点不属于同一个集群，数据各不相同：{servers}",
+  "give all of them the same server.N lines in zoo.cfg and a myid file, or list only one of them in zookeeper.connect":
+    "在各节点的 zoo.cfg 中写入相同的 server.N 配置并创建 myid 文件，或在 zookeeper.connect 中只保留一个节点",
+  "ZooKeeper no longer has any data for this Kafka cluster: it restarted with an empty dataDir, or a different server is running at its address. Restore ZooKeeper's old dataDir and restart it; the brokers will rejoin automatically. Until then they keep serving their partitions, but topics cannot be created or changed":
+    "ZooKeeper 中已没有此 Kafka 集群的数据：它重启时 dataDir 为空，或者该地址上运行的是另一个实例。请恢复 ZooKeeper 原来的 dataDir 并重启，Broker 会自动重新加入。在此之前，现有分区仍可读写，但无法创建或修改主题",
+  "ZooKeeper now contains Kafka cluster {other}, but this broker belongs to {own}: ZooKeeper lost its data, or a different server is running at its address. Restore ZooKeeper's old dataDir and restart it; the brokers will rejoin automatically. Until then they keep serving their partitions, but topics cannot be created or changed":
+    "ZooKeeper 中现在是 Kafka 集群 {other}，而此 Broker 属于 {own}：ZooKeeper 丢失了数据，或者该地址上运行的是另一个实例。请恢复 ZooKeeper 原来的 dataDir 并重启，Broker 会自动重新加入。在此之前，现有分区仍可读写，但无法创建或修改主题",
+
+  // Brokers
+  "see the log of broker {#id} for details": "详见 Broker {#id} 的日志",
+  "the cluster has no active controller": "集群当前没有控制器",
+  "check that ZooKeeper has a leader: `{command}`": "检查 ZooKeeper 是否已选出 Leader：`{command}`",
+  "[broker|brokers] {#ids} [is|are] down": "Broker {#ids} 已宕机",
+  "[broker|brokers] {#ids} [is down: start it|are down: start them]": "Broker {#ids} 已宕机，请将其启动",
+  "start [broker|brokers] {#ids}": "启动 Broker {#ids}",
+  "start [broker|brokers] {#ids}, or move [its|their] replicas with `{command}`":
+    "启动 Broker {#ids}，或用 `{command}` 迁走其上的副本",
+  "start [broker|brokers] {#ids} and {*repair}": "启动 Broker {#ids}，并{*repair}",
+  "repair [broker|brokers] {#ids} (a disk has failed, or a log has another topic id; the broker's log has details)":
+    "修复 Broker {#ids}（磁盘故障，或分区日志的主题 ID 不一致，详见 Broker 日志）",
+  "broker {#id} advertises {address}, but broker {#other} responds there":
+    "Broker {#id} 对外公布的地址是 {address}，但在该地址响应的是 Broker {#other}",
+  "broker {#id} advertises {address}, but a broker of cluster {cluster} responds there":
+    "Broker {#id} 对外公布的地址是 {address}，但在该地址响应的是集群 {cluster} 的 Broker",
+  "set advertised.listeners of broker {#id} to its own address, and restart it":
+    "把 Broker {#id} 的 advertised.listeners 改为它自己的地址，然后重启",
+  "[broker|brokers] {#ids} [receives|receive] no metadata from the controller":
+    "Broker {#ids} 收不到控制器下发的元数据",
+  "the controller must be able to reach the broker's advertised.listeners and must be allowed ClusterAction (super.users); run `{command}` on the broker's host to check both":
+    "控制器必须能连通该 Broker 的 advertised.listeners，并拥有 ClusterAction 权限（super.users）；在该 Broker 的主机上执行 `{command}` 可检查这两项",
+  "broker {#follower} is running, but is not in sync with any partition of broker {#leader}":
+    "Broker {#follower} 正在运行，但与 Broker {#leader} 的所有分区都不同步",
+  "unless it is catching up after a start, it cannot reach broker {#leader}; `{command}` on the host of broker {#follower} tests the connection":
+    "如果不是刚启动、还在追赶数据，就是连不上 Broker {#leader}；在 Broker {#follower} 的主机上执行 `{command}` 可测试连通性",
+
+  // Partitions
+  "{#count} [partition is|partitions are] offline (no leader): {names}": "{#count} 个分区离线（没有 Leader）：{names}",
+  "all replicas are running, so an election is in progress; if this persists, see the controller's log":
+    "所有副本都在运行，选举正在进行；如果迟迟不恢复，请查看控制器的日志",
+  "{#count} [partition is|partitions are] assigned fewer replicas than min.insync.replicas: {names}; writes with acks=all are rejected unless the brokers cap the setting":
+    "{#count} 个分区的副本数小于 min.insync.replicas：{names}；除非 Broker 自动以副本数为该配置的上限，否则 acks=all 的写入会被拒绝",
+  "lower the setting with `{command}`": "用 `{command}` 调低该配置",
+  "add replicas with `{command}`, or {*alternative}": "用 `{command}` 增加副本，或{*alternative}",
+  "{#count} [partition is|partitions are] under min ISR (min.insync.replicas): {names}; writes with acks=all are rejected, and consumers do not see other new records":
+    "{#count} 个分区的同步副本数小于 min.insync.replicas：{names}；acks=all 的写入会被拒绝，其他新消息对消费者也不可见",
+  "{#count} [partition is|partitions are] under-replicated: {names}": "{#count} 个分区副本不足：{names}",
+  "check the followers' logs for the reason why they are not catching up": "查看 Follower 的日志，找出同步跟不上的原因",
+
+  // Consumer groups
+  "no group coordinator for {#count} of {#total} partitions of {topic}: their groups cannot commit and are not shown":
+    "{topic} 的 {#total} 个分区中有 {#count} 个没有组协调器：相应的消费组无法提交偏移量，也不会显示",
+  "`{command}` shows why these partitions are offline": "执行 `{command}` 可查看这些分区离线的原因",
+  "{topic} has one replica in a cluster of {#count} brokers: if a broker stops, the groups that it coordinates become unavailable":
+    "集群有 {#count} 个 Broker，但 {topic} 只有一个副本：任一 Broker 停止后，由它协调的消费组都将不可用",
+  "add replicas with `{command}`; offsets.topic.replication.factor applies only when the topic is created":
+    "用 `{command}` 增加副本；offsets.topic.replication.factor 只在创建该主题时生效",
+  "group {group} has not advanced for more than {#seconds} s on {partition} (at offset {#offset})":
+    "消费组 {group} 在 {partition} 上已超过 {#seconds} 秒没有进展（停在偏移量 {#offset}）",
+  "group {group} has not advanced for more than {#seconds} s on {partition} (at offset {#offset}) and on {#count} more":
+    "消费组 {group} 在 {partition}（停在偏移量 {#offset}）和另外 {#count} 个分区上已超过 {#seconds} 秒没有进展",
+  "check the log of its member {member} for stuck processing or failed commits":
+    "查看成员 {member} 的日志，确认是否处理卡住或提交失败",
+  "group {group} waits on {partition} for {*transaction}, which has been open since offset {#offset}":
+    "消费组 {group} 在 {partition} 上等待{*transaction}，该事务从偏移量 {#offset} 开始，至今未结束",
+  "transaction {id}": "事务 {id}",
+  "a transaction of producer {#id}": "生产者 {#id} 的事务",
+  "a transaction": "一个事务",
+  "the group is not at fault: let the producer end the transaction, or abort it with `{command}`":
+    "问题不在消费组：请让生产者结束该事务，或用 `{command}` 将其中止",
+
+  // Disks and logs
+  "log directory {path} on broker {#id} is offline": "Broker {#id} 的日志目录 {path} 已离线",
+  "repair or replace the disk, then restart the broker": "修复或更换磁盘，然后重启 Broker",
+  "the disk of log directory {path} on broker {#id} is {#percent}% full":
+    "Broker {#id} 的日志目录 {path} 所在磁盘已使用 {#percent}%",
+  "lower retention.ms or retention.bytes of the largest topics; `{command}` shows their sizes":
+    "调低最大几个主题的 retention.ms 或 retention.bytes；执行 `{command}` 可查看各主题的大小",
+  "log directory {path} is stalled: a file operation has been running for {#seconds} s":
+    "日志目录 {path} 卡住了：一次文件操作已持续 {#seconds} 秒",
+  "check the disk and the kernel log (dmesg); the partitions in this directory wait until the disk responds":
+    "检查磁盘和内核日志（dmesg）；磁盘恢复响应之前，该目录下的分区会一直阻塞",
+  "{*work} of {partition} is stalled: the segment at offset {#offset} has a record with the future timestamp {#time}":
+    "{partition} 的{*work}已停滞：起始偏移量为 {#offset} 的日志段中有消息使用了未来的时间戳 {#time}",
+  "compaction of {partition} is stalled: {error}": "{partition} 的压缩清理已停滞：{error}",
+  "{#count} more {*work} tasks in {path} are stalled": "{path} 下还有 {#count} 个{*work}任务已停滞",
+  'search the broker\'s log for "Stalled background work"': "在 Broker 日志中搜索 `Stalled background work`",
+  "retention": "过期清理",
+  "compaction": "压缩清理",
+  "lower the topic's segment.bytes until the segment rolls": "调低该主题的 segment.bytes，直到日志段滚动",
+  "lower the topic's segment.bytes until the segment rolls, then remove it with `{command}`":
+    "调低该主题的 segment.bytes，待日志段滚动后用 `{command}` 将其删除",
+  "remove the records before offset {#offset} with `{command}`, or set retention.bytes":
+    "用 `{command}` 删除偏移量 {#offset} 之前的消息，或设置 retention.bytes",
+  "set the topic's min.compaction.lag.ms to 0": "把该主题的 min.compaction.lag.ms 设为 0",
+  "look for the cause in the broker's log; the cleaner tries again after a restart":
+    "在 Broker 日志中查找原因；重启后清理线程会重试",
+  "{partition} lacks records that may have been acknowledged; they are saved in {path}":
+    "{partition} 缺少一些可能已确认写入的消息，这些消息另存在 {path}",
+  "on that broker's host, list them with `{command}`, then use `--dismiss` to accept the loss":
+    "在该 Broker 的主机上用 `{command}` 列出这些消息，再用 `--dismiss` 确认放弃",
+  "on that broker's host, list them with `{command}`, then use `--replay` to produce them again or `--dismiss` to accept the loss":
+    "在该 Broker 的主机上用 `{command}` 列出这些消息，再用 `--replay` 重新写入，或用 `--dismiss` 确认放弃",
+  "{#count} more directories in {path} hold set-aside records": "{path} 下还有 {#count} 个目录含有另存的消息",
+  "`{command}` lists them on that broker's host": "在该 Broker 的主机上执行 `{command}` 可列出这些目录",
+  "{partition} has a gap from offset {#first} to {#last}, which consumers skip while this replica leads":
+    "{partition} 缺少偏移量 {#first} 到 {#last} 的消息；该副本担任 Leader 期间，消费者会跳过这一段",
+  "restart this broker while a replica that has these records can lead; if none has them, remove the records before offset {#offset} with `{command}`, or wait for retention":
+    "确认有保存着这些消息的副本可以接任 Leader，再重启此 Broker；如果没有这样的副本，用 `{command}` 删除偏移量 {#offset} 之前的消息，或等待其过期",
+  "{#count} more logs in {path} have a gap": "{path} 下还有 {#count} 个分区日志存在空洞",
+  'search the broker\'s log for "has a gap"': "在 Broker 日志中搜索 `has a gap`",
+
+  // Failed queries and missing permissions
+  "the controller (broker {#id})": "控制器 Broker {#id}",
+  "the log directories of broker {#id}": "Broker {#id} 的日志目录",
+  "the consumer groups": "消费组",
+  "the consumer lag": "消费积压",
+  "check that the broker is running, and that this host can reach its advertised.listeners":
+    "检查该 Broker 是否在运行，以及本机能否连通它的 advertised.listeners",
+  "this user lacks the Describe permission on {*resources}, so the output may be incomplete":
+    "当前用户没有{*resources}的 Describe 权限，显示的内容可能不完整",
+  "the cluster, {*others}": "集群、{*others}",
+  "the cluster": "集群",
+  "topics, groups": "主题、消费组",
+  "topics": "主题",
+  "groups": "消费组",
+  "an administrator can grant it with `{command}`": "管理员可以用 `{command}` 授权",
+};
