@@ -1,18 +1,22 @@
-"""Runs the commands of the guides for `kz deploy` as an operator with four bare hosts."""
+"""Runs the commands of the guides for `kz deploy` on bare hosts."""
 
 import shutil
+
+import pytest
 
 import kzlib
 from kzlib.deploy import ssh_hosts
 from kzlib.tools import guides
 
 
-def run_step(operator, step):
+def run_step(shell, step):
+    """`shell` is an operator or a host."""
+
     def check():
         script = (
             f'exec 2>&1\n. ~/.state\nset -e -o pipefail\n{step.script}\n{{ export -p; echo "cd $PWD"; }} > ~/.state\n'
         )
-        result = operator.run("bash", "-c", script, check=None)
+        result = shell.run("bash", "-c", script, check=None, timeout=ssh_hosts.TIMEOUT)
         return guides.check_result(step, result.returncode, result.stdout)
 
     if "retry" in step.options:
@@ -31,3 +35,24 @@ def test_commands_work_as_shown(binary, newer_binary):
             assert commands, f"{page} has no commands"
             for step in commands:
                 run_step(operator, step)
+
+
+@pytest.mark.slow
+def test_the_chinese_guide_works_on_empty_hosts(binary, tmp_path):
+    """Its reader is root on kafka1, and has only the archives. The hosts do not know each other's names."""
+    kzlib.run(kzlib.REPO / "scripts/dist.sh", binary, tmp_path, "tar", check=0, timeout=ssh_hosts.TIMEOUT)
+    with ssh_hosts.SshHosts(binary, 3) as hosts:
+        for host in hosts:
+            host.write("/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 {host.name}\n")
+        first = hosts["kafka1"]
+        for archive in tmp_path.glob("*.tar.gz"):
+            first.upload(archive)
+        # In place of ssh-copy-id, which needs passwords.
+        first.write("/root/.ssh/id_ed25519", hosts.key.read_text())
+        first.write("/root/.ssh/known_hosts", "".join(f"{host.name} {host.host_key}" for host in hosts))
+        first.sh("chmod 600 ~/.ssh/id_ed25519; echo cd > ~/.state")
+        commands = list(guides.steps(guides.CHINESE_DEPLOY_PAGE))
+        assert commands
+        for step in commands:
+            step.script = step.script.replace("192.168.10.10", f"{ssh_hosts.NETWORK}.")
+            run_step(first, step)

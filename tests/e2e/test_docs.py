@@ -34,6 +34,8 @@ SESSIONS = {
     "monitoring": (1, ["docs/monitoring.md"]),
     "console": (1, ["docs/console.md"]),
     "troubleshooting": (1, ["docs/troubleshooting.md"]),
+    "readme-zh": (1, ["README.zh-CN.md"]),
+    "getting-started-zh": (1, ["docs/zh/getting-started.md"]),
     "manual-setup": (3, ["docs/manual-setup.md", "docs/backup-restore.md", "docs/migration.md"]),
 }
 QUICK_SESSIONS = ("readme", "getting-started", "install", "concepts-topics", "concepts-zookeeper", "concepts-failures")
@@ -95,8 +97,11 @@ def test_commands_work_as_shown(kz, session):
 
 
 def test_every_guide_with_commands_has_a_session():
-    tested = {page for _, pages in SESSIONS.values() for page in pages} | set(guides.DEPLOY_PAGES)
-    for path in REPO.glob("docs/*.md"):
+    tested = {page for _, pages in SESSIONS.values() for page in pages} | {
+        *guides.DEPLOY_PAGES,
+        guides.CHINESE_DEPLOY_PAGE,
+    }
+    for path in [*REPO.glob("docs/*.md"), *REPO.glob("docs/zh/*.md")]:
         page = str(path.relative_to(REPO))
         has_commands = any(guides.steps(page))
         assert page in tested or not has_commands, f"add {page} to SESSIONS"

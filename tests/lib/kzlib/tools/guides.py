@@ -21,6 +21,7 @@ FENCE = re.compile(r"^```(\w*)([^\n]*)\n(.*?)^```$", re.M | re.S)
 
 # These guides need hosts with systemd and sshd, so tests/deploy runs them. They run in this order, on the same hosts.
 DEPLOY_PAGES = ["docs/three-hosts.md", "docs/deploy.md"]
+CHINESE_DEPLOY_PAGE = "docs/zh/three-hosts.md"  # on hosts of its own
 
 
 @dataclasses.dataclass
