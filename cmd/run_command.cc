@@ -74,6 +74,7 @@ Fallible<Configured> read_configured(const Invocation& invocation, const Transla
 // Parses the arguments, with the defaults from `configured` unless they name a server.
 ParseOutcome parse_invocation(const Invocation& invocation, Configured& configured) {
   const Command& command = *invocation.command;
+  const bool names_servers = has_address(configured);
   // Without arguments, a tool shows its usage instead of connecting.
   if (invocation.by_own_name() && needs_bootstrap_server(command) && !invocation.args.empty() &&
       !configured.contains("zookeeper")) {
@@ -83,6 +84,13 @@ ParseOutcome parse_invocation(const Invocation& invocation, Configured& configur
   if (command.grammar == Grammar::kRaw) {
     outcome.uses_context =
         std::ranges::none_of(invocation.args, [](const auto& a) { return a == "-server" || a == "--server"; });
+  }
+  // The default address may be that of a broker which the user has just killed with `kz dev`.
+  const std::string local = kLocalServerOption.default_value;
+  if (invocation.by_own_name() && !names_servers && outcome.uses_context &&
+      outcome.parsed.get("bootstrap-server") == local) {
+    if (const std::string running = find_dev_brokers(local); running != local)
+      outcome.parsed.values_["bootstrap-server"] = {running};
   }
   if (!outcome.uses_context || !configured.contains("bootstrap-server")) return outcome;
   // Servers in such a file disable the context, just like servers on the command line.
@@ -121,7 +129,9 @@ std::optional<UsageError> misplaced_watch(const Command& command, const Parsed& 
 void add_dev_login(const Parsed& parsed, std::map<std::string, std::string>& client_defaults) {
   const bool has_file = parsed.has("command-config") || parsed.has("producer.config") || parsed.has("consumer.config");
   if (has_file || client_defaults.contains("security.protocol")) return;
-  client_defaults.merge(find_dev_login(parsed.get("bootstrap-server")));
+  auto login = find_dev_login(parsed.get("bootstrap-server"));
+  login.erase("bootstrap.servers");
+  client_defaults.merge(login);
 }
 
 }  // namespace

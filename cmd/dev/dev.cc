@@ -30,6 +30,7 @@
 namespace kz::cmd {
 namespace {
 
+constexpr uint16_t kToolsDefaultPort = 9092;
 constexpr int64_t kBrokersMax = 32;  // each has about 15 threads
 constexpr int64_t kZooKeepersMax = 9;
 
@@ -179,7 +180,7 @@ void print_banner(const std::string& kz, dev::DevCluster& running, const std::st
   const bool cluster = options.brokers > 1;
   // Without an address, the commands would go to the current context, or else to the default port.
   const bool by_default =
-      options.port == 9092 && (name == "127.0.0.1" || name == "localhost") && current_context().empty();
+      options.port == kToolsDefaultPort && (name == "127.0.0.1" || name == "localhost") && current_context().empty();
   const std::string server = by_default ? "" : " -b " + addresses;
   const auto url = [&](const auto& s) {
     return "http://" + host_port_text(options.local_host(), s.metrics_port) + "/metrics";
@@ -291,10 +292,14 @@ class DevFrontends {
       KZ_TRY(http_, with_context(start_dev_api(options, api_, {parsed.get("api-host"), *line.api_port}), "--api-port"));
       banner += "HTTP API on " + http_->url() + "api/dev\n";
     }
+    std::string login;
     if (const auto& security = cluster_.security()) {
-      KZ_TRY(const auto text, with_context(storage::posix_fs().read_file(security->java_file), security->java_file));
-      login_.emplace(security->java.at("bootstrap.servers"), text);
+      KZ_TRY(login, with_context(storage::posix_fs().read_file(security->java_file), security->java_file));
       banner += "TLS and SCRAM settings in " + security->java_file + " and librdkafka.properties\n";
+    }
+    if (options.secure || (options.brokers > 1 && options.port == kToolsDefaultPort)) {
+      login_.emplace(dev::addresses_of(cluster_.snapshot().brokers, options.client_host()),
+                     [this, login] { return login + running_brokers_property(); });
     }
     auto control = DevControl::listen(options.data_dir, [this, &stoppers](const std::string& request, auto respond) {
       if (request != "stop") return handle_dev_verb(api_, request, respond);
@@ -311,6 +316,14 @@ class DevFrontends {
   }
 
  private:
+  // Empty while the tools' default address works, and if no other would.
+  std::string running_brokers_property() {
+    auto brokers = cluster_.snapshot().brokers;
+    if (brokers.front().running()) return "";
+    std::erase_if(brokers, std::not_fn(&dev::ServerStatus::running));
+    return brokers.empty() ? "" : "bootstrap.servers=" + dev::addresses_of(brokers, cluster_.options().client_host());
+  }
+
   dev::DevCluster& cluster_;
   dev::DevApi api_;
   std::unique_ptr<ui::Console> console_, http_;

@@ -35,9 +35,12 @@ bool peer_is_same_user(int fd) {
 
 }  // namespace
 
-DevLoginServer::DevLoginServer(const std::string& bootstrap_servers, const std::string& properties) {
+DevLoginServer::DevLoginServer(const std::string& bootstrap_servers, const std::function<std::string()>& properties) {
   const auto send = [properties](int client, const net::Address&) {
-    if (peer_is_same_user(client)) ::send(client, properties.data(), properties.size(), MSG_NOSIGNAL);
+    if (peer_is_same_user(client)) {
+      const std::string text = properties();
+      ::send(client, text.data(), text.size(), MSG_NOSIGNAL);
+    }
     ::close(client);
   };
   for (const HostPort& broker : parse_bootstrap(bootstrap_servers).servers) {
@@ -67,9 +70,11 @@ std::map<std::string, std::string> find_dev_login(const std::string& bootstrap_s
     ::close(server.fd);
     if (size <= 0) return {};
   }
-  auto login = to_map(parse_properties({text, static_cast<size_t>(size)}).value_or(std::vector<Property>()));
-  login.erase("bootstrap.servers");
-  return login;
+  return to_map(parse_properties({text, static_cast<size_t>(size)}).value_or(std::vector<Property>()));
+}
+
+std::string find_dev_brokers(const std::string& address) {
+  return find_dev_login(address).try_emplace("bootstrap.servers", address).first->second;
 }
 
 }  // namespace kz::cmd
