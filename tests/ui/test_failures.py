@@ -111,7 +111,7 @@ def test_recovers_when_the_cluster_and_the_console_return(kz, tmp_path, open_tab
         ui = open_tab(f"http://127.0.0.1:{port}/")
         ui.requests_may_fail = True
         ui.open("replicas").change("Stop", within=ui.main.get_by_role("columnheader", name="Broker 0"))
-        expect(ui.main.get_by_role("alert")).to_contain_text("No broker is responding")
+        expect(ui.main.get_by_role("alert")).to_contain_text("The cluster did not respond in time")
         expect(ui.main).to_contain_text("The cluster is unreachable")
         ui.review("cluster-down")
         ui.change("Start", within=ui.row("Unavailable brokers", "Broker 0"))

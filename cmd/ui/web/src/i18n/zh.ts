@@ -271,7 +271,7 @@ export const zh = {
   "Next matches": "下一批结果",
   "Next record": "下一条消息",
   "No ACLs": "暂无 ACL",
-  "No broker is responding.": "所有 Broker 均无响应。",
+  "The cluster did not respond in time.": "集群未能及时响应。",
   "No client is throttled.": "所有客户端均不限流。",
   "No committed offsets": "尚未提交偏移量",
   "No comparison": "不对比",

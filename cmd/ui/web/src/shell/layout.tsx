@@ -18,7 +18,9 @@ function ConnectionNotice() {
   return (
     <Notice tone="bad">
       <strong>
-        {failure.code === "console_unreachable" ? t("The connection to kz ui is lost.") : t("No broker is responding.")}
+        {failure.code === "console_unreachable"
+          ? t("The connection to kz ui is lost.")
+          : t("The cluster did not respond in time.")}
       </strong>{" "}
       {t("This page recovers by itself when the connection is back.")}
     </Notice>
