@@ -76,6 +76,7 @@ def test_the_tables_have_every_command_that_connects(kz):
     connecting = {
         name for name in names if "--timeout DURATION" in " ".join(kzlib.run(kz, "help", name).stdout.split())
     }
+    connecting.remove("dev")  # its option limits `kz dev wait`, which takes no address
     assert connecting == {*KAFKA_COMMANDS, *ZOOKEEPER_COMMANDS, *WITHOUT_SERVER}
 
 
