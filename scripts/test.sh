@@ -98,7 +98,7 @@ case ${1:?which suite?} in
     git ls-files '*.h' '*.cc' | xargs clang-format-19 --dry-run -Werror
     scripts/ruff.sh check
     shellcheck scripts/*.sh examples/*/*.sh .ci/run
-    git ls-files packaging/image/rootfs | xargs shellcheck
+    git ls-files packaging/image/rootfs | grep -v /etc/kz-image | xargs shellcheck
     shellcheck packaging/helm/kz/files/*.sh
     shellcheck --shell=sh packaging/*.sh packaging/cpack/*.sh packaging/cpack/*/p*
     step "The web console's types and formatting"
