@@ -93,8 +93,8 @@ def test_zk_cli_over_tls(kz, ca, which, request, tmp_path):
         check=0,
     )
     # Failures report their cause.
-    stranger = certs.Authority(tmp_path, "another authority").issue("stranger")
-    flags = " ".join(["-Dzookeeper.client.secure=true", *certs.flags(certs.java_keys(stranger, ca.pem))])
+    untrusted = certs.Authority(tmp_path, "another authority").issue("untrusted")
+    flags = " ".join(["-Dzookeeper.client.secure=true", *certs.flags(certs.java_keys(untrusted, ca.pem))])
     p = cli("get", "/shell", flags=flags, status=1)
     assert "certificate" in p.stderr or which == "apache", p.stderr
     p = cli("get", "/shell", flags="", status=1)
