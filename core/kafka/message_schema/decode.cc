@@ -123,8 +123,10 @@ class Decoder {
   }
   void elements(const Type& type, std::byte* at, size_t count, const Versions& in) {
     const Type& element = *type.element;
-    // Reject a count that the remaining bytes cannot hold before allocating memory for it.
-    if (count > r_.remaining() / bytes_min(element) || !weigh(element, count)) {
+    // Reject a count that the remaining bytes cannot hold before allocating memory for it. A short array costs less
+    // than this check, and fails when its elements are read.
+    constexpr size_t kShortArray = 8;
+    if ((count > kShortArray && count > r_.remaining() / bytes_min(element)) || !weigh(element, count)) {
       type.renew(at, 0);
       return r_.set_failed();
     }

@@ -1,4 +1,8 @@
 // Encodes messages. The same traversal computes the size and writes the bytes, so the two cannot disagree.
+#include <array>
+#include <bit>
+#include <concepts>
+
 #include "core/base/broker_ids.h"
 #include "core/base/check.h"
 #include "core/bytes/writer.h"
@@ -8,24 +12,6 @@
 namespace kz::kafka::schema {
 namespace {
 
-class CountSink {
- public:
-  template <class T>
-  void number(T) {
-    size_ += sizeof(T);
-  }
-  void uvarint(uint64_t v) { size_ += uvarint_size(v); }
-  void raw(Bytes b) { size_ += b.size(); }
-  void link(const Chain&) {}
-  void link(const Slice& bytes) { linked_ += bytes.size(); }
-  size_t size() const { return size_ + linked_; }
-  size_t block_size() const { return size_; }
-
- private:
-  size_t size_ = 0;
-  size_t linked_ = 0;
-};
-
 // Data that is referenced instead of copied. It is inserted after `at` bytes of the block.
 struct Link {
   size_t at;
@@ -33,28 +19,45 @@ struct Link {
   const Slice* slice;
 };
 
-class WriteSink {
+// Counts all bytes, and writes them as long as they fit into the block, like snprintf. Without a block, it only counts.
+class Sink {
  public:
-  explicit WriteSink(MutableBytes block) : w_(block) {}
-  void number(int8_t v) { w_.i8(v); }
-  void number(int16_t v) { w_.i16(v); }
-  void number(int32_t v) { w_.i32(v); }
-  void number(int64_t v) { w_.i64(v); }
-  void number(uint64_t v) { w_.u64(v); }
-  void number(double v) { w_.f64(v); }
-  void uvarint(uint64_t v) { w_.uvarint(v); }
-  void raw(Bytes b) { w_.raw(b); }
-  void link(const Chain& chain) { links_.push_back({w_.position(), &chain, nullptr}); }
-  void link(const Slice& bytes) { links_.push_back({w_.position(), nullptr, &bytes}); }
-  size_t remaining() const { return w_.remaining(); }
-  const std::vector<Link>& links() const { return links_; }
+  explicit Sink(MutableBytes block = {}) : block_(block) {}
+  void number(std::integral auto v) {
+    static_assert(std::endian::native == std::endian::little);
+    const auto big_endian = std::byteswap(v);
+    raw({address_of(big_endian), sizeof v});
+  }
+  void uvarint(uint64_t v) {
+    if (const MutableBytes space = claim(uvarint_size(v)); !space.empty()) Writer(space).uvarint(v);
+  }
+  void raw(Bytes b) {
+    if (const MutableBytes space = claim(b.size()); !space.empty()) std::memcpy(space.data(), b.data(), b.size());
+  }
+  void link(const Chain& chain) {
+    if (fits()) links_.push_back({block_size_, &chain, nullptr});
+  }
+  void link(const Slice& bytes) {
+    linked_ += bytes.size();
+    if (fits()) links_.push_back({block_size_, nullptr, &bytes});
+  }
+  bool fits() const { return block_size_ <= block_.size(); }
+  size_t block_size() const { return block_size_; }
+  size_t size() const { return block_size_ + linked_; }
+  std::vector<Link> take_links() { return std::move(links_); }
 
  private:
-  Writer w_;
+  MutableBytes claim(size_t n) {
+    block_size_ += n;
+    return fits() ? block_.subspan(block_size_ - n, n) : MutableBytes();
+  }
+
+  MutableBytes block_;
+  size_t block_size_ = 0;
+  size_t linked_ = 0;
   std::vector<Link> links_;
 };
 
-template <class Sink>
 class Encoder {
  public:
   Encoder(Sink& sink, int16_t version, bool flexible) : sink_(sink), version_(version), flexible_(flexible) {}
@@ -74,8 +77,8 @@ class Encoder {
     if (count == 0) return;
     for (const Field& f : fields.tagged) {
       if (!is_written(fields, f, at)) continue;
-      CountSink counter;
-      Encoder<CountSink>(counter, version_, flexible_).value(*f.type, at + f.offset, f.in);
+      Sink counter;
+      Encoder(counter, version_, flexible_).value(*f.type, at + f.offset, f.in);
       sink_.uvarint(f.tag);
       sink_.uvarint(counter.size());
       value(*f.type, at + f.offset, f.in);
@@ -100,7 +103,7 @@ class Encoder {
       case Kind::kInt64:
         return sink_.number(value_at<int64_t>(at));
       case Kind::kDouble:
-        return sink_.number(value_at<double>(at));
+        return sink_.number(std::bit_cast<uint64_t>(value_at<double>(at)));
       case Kind::kUuid:
         sink_.number(value_at<Uuid>(at).high);
         return sink_.number(value_at<Uuid>(at).low);
@@ -174,21 +177,12 @@ class Encoder {
       sink_.number(int32_t{-1});
   }
 
-  template <class Other>
-  friend class Encoder;
-
   Sink& sink_;
   int16_t version_;
   bool flexible_;
 };
 
-size_t request_header_size(int16_t header_version, std::optional<std::string_view> client_id) {
-  if (header_version == 0) return 8;
-  const size_t id = client_id ? client_id->substr(0, kStringBytesMax).size() : 0;
-  return 8 + 2 + id + (header_version >= 2 ? 1 : 0);
-}
-
-void write_request_header(WriteSink& sink, int16_t header_version, const RequestHeader& header,
+void write_request_header(Sink& sink, int16_t header_version, const RequestHeader& header,
                           std::optional<std::string_view> client_id) {
   sink.number(header.api_key);
   sink.number(header.api_version);
@@ -235,20 +229,24 @@ struct Encoded {
   std::vector<Link> links;
 };
 
-// Encodes the message after a prefix of `front` bytes, which write_front(sink) writes.
+// Encodes the message after the prefix that write_front(sink) writes. Most messages are small, and copying them costs
+// less than a second traversal.
 template <class WriteFront>
-Encoded encode(const Message& message, const std::byte* value, int16_t version, size_t front,
-               const WriteFront& write_front) {
+Encoded encode(const Message& message, const std::byte* value, int16_t version, const WriteFront& write_front) {
   KZ_ASSERT(message.has(version));
-  const bool flexible = message.is_flexible(version);
-  CountSink count;
-  Encoder<CountSink>(count, version, flexible).object(*message.fields, value);
-  Slice block = Slice::allocate(front + count.block_size());
-  WriteSink sink(block.mutable_bytes());
-  write_front(sink);
-  Encoder<WriteSink>(sink, version, flexible).object(*message.fields, value);
-  KZ_ASSERT(sink.remaining() == 0);
-  return {std::move(block), sink.links()};
+  const auto write_into = [&](MutableBytes block) {
+    Sink sink(block);
+    write_front(sink);
+    Encoder(sink, version, message.is_flexible(version)).object(*message.fields, value);
+    return sink;
+  };
+  std::array<std::byte, 4096> small;
+  Sink sink = write_into(small);
+  if (sink.fits()) return {Slice::copy_of(Bytes(small).first(sink.block_size())), sink.take_links()};
+  Slice block = Slice::allocate(sink.block_size());
+  sink = write_into(block.mutable_bytes());
+  KZ_ASSERT(sink.block_size() == block.size());
+  return {std::move(block), sink.take_links()};
 }
 
 Slice in_one_block(Encoded encoded) {
@@ -259,24 +257,24 @@ Slice in_one_block(Encoded encoded) {
 }  // namespace
 
 size_t size_of(const Struct& fields, const std::byte* value, int16_t version, bool flexible) {
-  CountSink sink;
-  Encoder<CountSink>(sink, version, flexible).object(fields, value);
+  Sink sink;
+  Encoder(sink, version, flexible).object(fields, value);
   return sink.size();
 }
 
 Slice encode_body(const Message& message, const std::byte* value, int16_t version) {
-  return in_one_block(encode(message, value, version, 0, [](WriteSink&) {}));
+  return in_one_block(encode(message, value, version, [](Sink&) {}));
 }
 
 Slice encode_versioned(const Message& message, const std::byte* value, int16_t version) {
-  return in_one_block(encode(message, value, version, sizeof version, [&](WriteSink& sink) { sink.number(version); }));
+  return in_one_block(encode(message, value, version, [&](Sink& sink) { sink.number(version); }));
 }
 
 namespace {
 Encoded encoded_request(const Message& message, const std::byte* value, int16_t api_version, int32_t correlation_id,
                         std::optional<std::string_view> client_id) {
   const int16_t header_version = request_header_version(message.api_key, api_version);
-  return encode(message, value, api_version, request_header_size(header_version, client_id), [&](WriteSink& sink) {
+  return encode(message, value, api_version, [&](Sink& sink) {
     write_request_header(sink, header_version, {message.api_key, api_version, correlation_id, {}}, client_id);
   });
 }
@@ -295,7 +293,7 @@ Chain encode_linked_request(const Message& message, const std::byte* value, int1
 
 Chain encode_response(const Message& message, const std::byte* value, int16_t api_version, int32_t correlation_id) {
   const bool tagged_header = response_header_version(message.api_key, api_version) > 0;
-  Encoded encoded = encode(message, value, api_version, tagged_header ? 5 : 4, [&](WriteSink& sink) {
+  Encoded encoded = encode(message, value, api_version, [&](Sink& sink) {
     sink.number(correlation_id);
     if (tagged_header) sink.uvarint(0);
   });

@@ -1,6 +1,7 @@
 // Property tests for every message at every version: round trips, truncation, corrupt bytes and bounded memory.
 #include <doctest/doctest.h>
 
+#include "core/kafka/message/produce.h"
 #include "tests/unit/core/kafka/all_messages.h"
 #include "tests/unit/core/kafka/random_message.h"
 
@@ -82,6 +83,22 @@ TEST_CASE("every message round-trips at every version and tolerates corrupt inpu
       CAPTURE(v);
       for (int round = 0; round < 4; ++round) check_laws(type, v, rng);
     }
+  }
+}
+
+TEST_CASE("a message with linked records round-trips at each size around the limit for one encoding pass") {
+  const std::string records(10'000, 'r');
+  ProduceRequest request;
+  request.topic_data.resize(2);
+  for (auto& topic : request.topic_data) topic.partition_data.push_back({0, Slice::copy_of(records)});
+  for (size_t length = 4000; length < 4200; ++length) {
+    request.topic_data[1].name.assign(length, 'n');
+    const Slice bytes = encode_body(request, 9);
+    Reader reader(bytes);
+    const auto back = decode_body<ProduceRequest>(reader, 9);
+    REQUIRE(back);
+    CHECK(reader.at_end());
+    CHECK(equal(*schema_of<ProduceRequest>().fields, schema::address_of(*back), schema::address_of(request)));
   }
 }
 
