@@ -42,15 +42,19 @@ void FetchOperation::run(std::shared_ptr<FetchOperation> operation) {
   for (Slot& slot : op.slots_) slot.report_position = op.from_follower();
   op.read_all();
   op.update_follower_state();
+  if (op.from_follower() && op.is_long_poll()) {
+    const Duration linger = session.linger().on_request(op.executor().now().mono, op.readable_bytes_ > 0);
+    op.linger_ = std::min(linger, op.options_.max_wait);
+  }
   const bool none_resolved = op.slots_.size() == session.size() && std::ranges::all_of(op.slots_, &Slot::unresolved);
   if (none_resolved || op.is_satisfied() || op.has_many_duplicates()) return op.complete();
   op.waiting_ = true;
   op.context_.park_evictable(op.held_bytes());
-  op.set_wanted_bytes(op.options_.min_bytes - op.readable_bytes_);
+  op.set_wanted_bytes(op.min_bytes() - op.readable_bytes_);
   session.set_waiter(&op);
   op.context_.session().add_pending(operation);
   op.count_as_waiting(op.broker_.replicas().traffic(), TopicMetric::kDelayedFetches);
-  op.start(op.is_long_poll() ? op.options_.max_wait : kFetchDiskWaitMax);
+  op.start(op.lingering() ? op.linger_ : op.is_long_poll() ? op.options_.max_wait : kFetchDiskWaitMax);
 }
 
 // Each entry of a waiting request adds to the cost of every append to its partition.
@@ -67,6 +71,7 @@ bool FetchOperation::has_many_duplicates() const {
 
 void FetchOperation::force_complete() {
   disk_deadline_ = {};
+  linger_ = {};
   check(true);
 }
 
@@ -205,7 +210,8 @@ void FetchOperation::read_all() {
   BytesByDirectory prefetched;
   readable_bytes_ = 0;
   must_respond_ = false;
-  const bool needs_disk_before = std::exchange(needs_disk_, false);  // then each finished prefetch causes a pass
+  // Each finished prefetch causes another pass, and so does the end of the linger.
+  const bool keep_records = std::exchange(needs_disk_, false) || lingering();
   for (Slot& slot : slots_) {
     if (!slot.partition) {
       must_respond_ = must_respond_ || !slot.unresolved;
@@ -213,7 +219,7 @@ void FetchOperation::read_all() {
     }
     const PartitionRead& result = slot.result;
     const auto had_bytes = static_cast<int64_t>(result.records.size());
-    const bool is_still_valid = had_bytes > 0 && readable_bytes_ + had_bytes <= options_.max_bytes && needs_disk_before;
+    const bool is_still_valid = had_bytes > 0 && readable_bytes_ + had_bytes <= options_.max_bytes && keep_records;
     if (slot.entry->changed() || !(result.at_end || result.needs_prefetch || is_still_valid)) {
       // The first non-empty partition returns a batch even if it exceeds the limits.
       read(slot, std::max<int64_t>(0, options_.max_bytes - readable_bytes_), readable_bytes_ == 0);
@@ -227,12 +233,17 @@ void FetchOperation::read_all() {
   }
 }
 
+int64_t FetchOperation::min_bytes() const {
+  return lingering() ? std::max(options_.min_bytes, std::min(FetchLinger::kBatchBytes, options_.max_bytes))
+                     : options_.min_bytes;
+}
+
 bool FetchOperation::is_satisfied() const {
   if (needs_disk_ && executor().now().mono < disk_deadline_) {
     // Apache Kafka reads from the disk before it responds, so clients may take an empty result for the end of the log.
     if (!is_long_poll() || (readable_bytes_ == 0 && !must_respond_ && !from_follower())) return false;
   }
-  return max_wait_over_ || must_respond_ || readable_bytes_ >= options_.min_bytes;
+  return max_wait_over_ || must_respond_ || readable_bytes_ >= min_bytes();
 }
 
 bool FetchOperation::try_complete(bool timed_out) {
@@ -247,13 +258,14 @@ bool FetchOperation::try_complete(bool timed_out) {
   add_slots();
   read_all();
   update_follower_state();
-  max_wait_over_ = max_wait_over_ || timed_out;
+  const Duration lingered = timed_out ? std::exchange(linger_, {}) : Duration{};
+  if (timed_out && lingered == Duration{}) max_wait_over_ = true;
   if (is_satisfied()) {
     complete();
     return true;
   }
-  if (timed_out) set_timer(disk_deadline_ - executor().now().mono);
-  set_wanted_bytes(max_wait_over_ ? 1 : options_.min_bytes - readable_bytes_);
+  if (timed_out) set_timer(max_wait_over_ ? disk_deadline_ - executor().now().mono : options_.max_wait - lingered);
+  set_wanted_bytes(max_wait_over_ ? 1 : min_bytes() - readable_bytes_);
   return false;
 }
 
@@ -410,6 +422,7 @@ void FetchOperation::respond() {
       }
     }
   }
+  lease_.session().linger().on_response(executor().now().mono, readable_bytes_ > 0);
   const bool privileged = from_follower() && context_.session().traffic_class() == TrafficClass::kInterBroker;
   response.session_id = broker_.fetch_sessions().finish(std::move(lease_), privileged, executor().now().mono);
   context_.respond(response);

@@ -67,6 +67,8 @@ class FetchOperation final : public DelayedOperation {
   // Whether the leader's replication quota withholds this partition's records from the follower.
   bool should_throttle(const Slot& slot) const;
   bool is_long_poll() const { return options_.max_wait > Duration{} && options_.min_bytes > 0; }
+  int64_t min_bytes() const;
+  bool lingering() const { return linger_ > Duration{}; }
   bool is_satisfied() const;
   bool has_many_duplicates() const;
   void complete();
@@ -89,6 +91,7 @@ class FetchOperation final : public DelayedOperation {
   FetchSessionCache::Lease lease_;  // empty after the response
   const Options options_;
   TimePoint disk_deadline_;
+  Duration linger_{};  // the first part of a follower's wait (FetchLinger); zero once it is over
   std::vector<Slot> slots_;
   int64_t readable_bytes_ = 0;
   bool must_respond_ = false;  // a partition has a backlog, an error, a diverging epoch or a preferred read replica

@@ -49,7 +49,7 @@ void DelayedOperation::check(bool timed_out) {
   if (finished_) return;
   do {
     arrived_bytes_.store(0);
-    if (try_complete(timed_out)) return end_wait();
+    if (try_complete(std::exchange(timed_out, false))) return end_wait();
     // An append between the check and set_wanted_bytes() was compared with the old threshold, so it may not have posted
     // a check.
   } while (arrived_bytes_.load() >= wanted_bytes_.load());

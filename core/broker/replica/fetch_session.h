@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "core/base/guarded.h"
+#include "core/broker/replica/fetch_linger.h"
 #include "core/broker/replica/partition.h"
 #include "core/kafka/message/fetch.h"
 
@@ -93,6 +94,7 @@ class FetchSession {
   void on_response(Entry& entry, const PartitionRead& result, bool idle);
   void end_request();
 
+  FetchLinger& linger() { return linger_; }
   LastFetchTime last_fetch_time() const { return last_fetch_time_; }
   size_t size() const { return entries_.size(); }
   size_t bytes() const { return bytes_; }  // estimated memory use
@@ -117,6 +119,7 @@ class FetchSession {
   uint64_t next_order_ = 0;
   size_t bytes_ = 0;
   Reader reader_;
+  FetchLinger linger_;
   Entries::iterator refresh_next_ = entries_.end();
   TimePoint refreshed_until_;
   const std::shared_ptr<std::atomic<TimePoint>> last_fetch_time_ = std::make_shared<std::atomic<TimePoint>>();

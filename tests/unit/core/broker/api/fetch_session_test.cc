@@ -186,6 +186,113 @@ TEST_CASE("a fetch does not visit the idle partitions of its session") {
   }
 }
 
+// A session that reads partition 0, and takes 1 ms from a response to its next request.
+struct ReadingSession : IdleSession {
+  using IdleSession::IdleSession;
+  auto send_next() {
+    reactor.advance(ms(1));
+    return send(next({fetch_at(0, offset)}, 500), 12);
+  }
+  Duration time_until_response(const auto& outcome) {
+    const TimePoint start = reactor.now().mono;
+    for (reactor.run(); outcome->pending();) reactor.advance(ms(1));
+    offset = partition(0).log().log_end_offset();
+    return reactor.now().mono - start;
+  }
+  // Appends a record during each of many round trips. Returns the wait of the last request.
+  Duration keep_busy() {
+    Duration wait{};
+    for (int round = 0; round < 30; ++round) {
+      append(0);
+      wait = time_until_response(send_next());
+    }
+    return wait;
+  }
+  // Appends a record after a request has arrived. Returns how long the response then takes.
+  Duration append_after_request() {
+    const auto outcome = send_next();
+    append(0);
+    return time_until_response(outcome);
+  }
+  Offset offset = 0;
+};
+
+TEST_CASE("the fetch of a busy follower lingers") {
+  ReadingSession f(8);
+  const Duration wait = f.keep_busy();
+  CHECK(wait >= ms(1));
+  CHECK(wait <= ms(2));
+
+  SUBCASE("it acknowledges at once, and collects the records that arrive meanwhile") {
+    f.append(0);
+    const auto outcome = f.send_next();
+    CHECK(f.partition(0).log().high_watermark() == f.offset);
+    f.append(1);
+    f.time_until_response(outcome);
+    CHECK(partitions_of(f.decode<FetchResponse>(*outcome, 12)).size() == 2);
+  }
+  SUBCASE("a full batch ends the linger") {
+    const auto outcome = f.send_next();
+    while (f.partition(1).log().size_bytes() < FetchLinger::kBatchBytes) f.append(1);
+    CHECK(f.time_until_response(outcome) == ms(0));
+  }
+  SUBCASE("a new leader epoch ends it, without the records that were read before") {
+    f.append(0);
+    auto in_epoch = fetch_at(0, f.offset);
+    in_epoch.current_leader_epoch = 1;
+    const auto outcome = f.send(f.next({in_epoch}, 500), 12);
+    REQUIRE(outcome->pending());
+    f.make_topic("t", 3, {1, 2}, {f.kSelf, 8}, 2);
+    CHECK(f.time_until_response(outcome) == ms(0));
+    const auto response = f.decode<FetchResponse>(*outcome, 12);
+    const auto& data = response.responses.at(0).partitions.back();
+    CHECK(data.error_code == ErrorCode::kFencedLeaderEpoch);
+    CHECK(data.records.size() == 0);
+  }
+  SUBCASE("max_wait_ms limits it") {
+    f.append(0);
+    CHECK(f.time_until_response(f.send(f.next({fetch_at(0, f.offset)}, 1), 12)) == ms(1));
+  }
+  SUBCASE("a record after its end does not wait") {
+    const auto outcome = f.send_next();
+    f.reactor.advance(ms(2));
+    REQUIRE(outcome->pending());
+    f.append(0);
+    CHECK(f.time_until_response(outcome) == ms(0));
+  }
+  SUBCASE("a long poll without records keeps its length, and ends the lingering") {
+    CHECK(f.time_until_response(f.send_next()) == ms(500));
+    CHECK(f.append_after_request() == ms(0));
+  }
+  SUBCASE("it fades when only a producer is left that waits for each acknowledgment") {
+    for (int round = 0; round < 20; ++round) f.append_after_request();
+    for (int round = 0; round < 20; ++round) CHECK(f.append_after_request() == ms(0));
+  }
+}
+
+TEST_CASE("a consumer's fetch never lingers, nor does that of a follower that keeps up") {
+  CHECK(ReadingSession(-1).keep_busy() == ms(0));
+  ReadingSession f(8);
+  for (int round = 0; round < 30; ++round) CHECK(f.append_after_request() == ms(0));
+}
+
+TEST_CASE("the lingers of two followers end together, and are limited on a slow network") {
+  std::vector<TimePoint> ends;
+  for (const int64_t phase_ns : {100'000, 900'000}) {
+    FetchLinger linger;
+    TimePoint now{phase_ns};
+    Duration wait{};
+    for (int round = 0; round < 30; ++round) {
+      linger.on_response(now, true);
+      now = now + ms(100);
+      wait = linger.on_request(now, true);
+      CHECK(wait <= ms(2));
+    }
+    ends.push_back(now + wait);
+  }
+  CHECK(ends[0] == ends[1]);
+}
+
 TEST_CASE("the requests of a session keep the follower of an idle partition in sync") {
   IdleSession f(8);
   CHECK_FALSE(f.partition(0).maybe_shrink_isr(f.reactor.now().mono));
