@@ -1,28 +1,80 @@
 #!/usr/bin/env python3
 """Measures the failover after a host of `kz deploy` goes silent, on three hosts with systemd. Requires root.
 
-Usage: host_failover.py KZ [--rounds N] [--apache-timeouts] [--client KEY=VALUE]...
+Usage: host_failover.py KZ [--rounds N] [--implementation apache] [--apache-timeouts] [--client KEY=VALUE]...
 The producer is librdkafka with acks=all. A round fails if a record is lost."""
 
 import argparse
 import sys
 import time
 
+import tomllib
+
 import kzlib
+from kzlib.deploy import apache_install as apache
 from kzlib.deploy import deployed_cluster, ssh_hosts, verified_load
 from kzlib.deploy.deployed_cluster import HOSTS
 
 TIMEOUT_KEYS = {"zookeeper": ("tickTime", "initLimit", "syncLimit"), "kafka": ("zookeeper.session.timeout.ms",)}
 
+APACHE_KAFKA, APACHE_ZOOKEEPER = "3.9.1", "3.9.4"
+
+
+def start_apache(cluster):
+    """Starts Apache's servers on the hosts, with the settings that cluster.toml has for kz."""
+    spec = tomllib.loads(cluster.operator.file.read_text())
+    apache.install(cluster.hosts, APACHE_KAFKA, APACHE_ZOOKEEPER, lambda _: "", ("root", "root"))
+    for host in cluster.hosts:
+        defaults = "initLimit=10\nsyncLimit=5\n"  # of Apache's sample
+        host.write(apache.ZOOKEEPER_CONFIG, apache.ZOO_CFG + defaults + properties(spec["zookeeper"]))
+        host.sh(f"USER=root {apache.ZOOKEEPER_HOME}/bin/zkServer.sh start")
+    kzlib.wait_for("the ensemble", lambda: zookeeper_leader(cluster))
+    for number, host in enumerate(cluster.hosts, 1):  # in turn, or starting JVMs would cost the others their sessions
+        own = {
+            "broker.id": number,
+            "listeners": f"PLAINTEXT://{host.name}:9092",
+            "log.dirs": apache.KAFKA_DATA,
+            "zookeeper.connect": ",".join(f"{name}:2181" for name in HOSTS),
+            "zookeeper.connection.timeout.ms": 18000,
+        }
+        host.write(apache.KAFKA_CONFIG, properties(spec["kafka"]) + properties(own))
+        host.sh(
+            f"KAFKA_JVM_PERFORMANCE_OPTS='{' '.join(kzlib.Jvm.SHIPPED)}' "
+            f"{apache.KAFKA_HOME}/bin/kafka-server-start.sh -daemon {apache.KAFKA_CONFIG}"
+        )
+        log = lambda: host.sh(f"cat {apache.KAFKA_HOME}/logs/server.log || true")
+        kzlib.wait_for(f"the broker on {host.name}", lambda: "started (kafka.server.KafkaServer)" in log())
+
+
+def properties(table, prefix=""):
+    """Formats a TOML table as a properties file."""
+    return "".join(
+        properties(value, f"{prefix}{key}.") if isinstance(value, dict) else f"{prefix}{key}={value}\n"
+        for key, value in table.items()
+    )
+
+
+def zookeeper_leader(cluster):
+    """Returns the leader's host if all servers are serving, and otherwise None."""
+    states = {host.name: host.sh("echo srvr | nc localhost 2181 || true") for host in cluster.hosts}
+    if all("Mode:" in state for state in states.values()):
+        return next((name for name, state in states.items() if "Mode: leader" in state), None)
+
 
 def measure(cluster, load, worst):
     """Returns the seconds until all partitions have a leader on another host, and until the producer has caught up."""
-    leader = cluster.zookeeper_leader()
+    leader = kzlib.wait_for("the ensemble", lambda: zookeeper_leader(cluster))
     cluster.move_controller(leader)
     victim = leader if worst else next(host for host in HOSTS if host != leader)
     survivors = [host for host in HOSTS if host != victim]
     cluster.await_full_isrs()
-    cluster.tool("leader-election", "--election-type", "preferred", "--all-topic-partitions", quiet=True)
+
+    def balanced():  # a host that has just returned may have reported the ISRs from before its absence
+        cluster.tool("leader-election", "--election-type=preferred", "--all-topic-partitions", check=None, quiet=True)
+        return all(cluster.leaders(host) == {1, 2, 3} for host in HOSTS)
+
+    kzlib.wait_for("leaders on all hosts", balanced)
+    cluster.await_full_isrs()
     load.await_progress()
     with cluster.hosts[victim].unplugged():
         start = time.monotonic()
@@ -34,16 +86,18 @@ def measure(cluster, load, worst):
         except AssertionError:  # the hosts are deleted afterward, so show whether the cluster or the client is stuck
             for host in survivors:
                 script = "kz topics describe --timeout 5s || true; journalctl -u 'kz*' --no-pager -n 100"
+                script += f"; tail -n 100 {apache.KAFKA_HOME}/logs/server.log"
                 print(f"{host}:\n{cluster.hosts[host].sh(script, check=None)}", file=sys.stderr)
             print(load.log.read_text(), file=sys.stderr)
             raise
         producer = time.monotonic() - start
-    kzlib.wait_for("the host to rejoin", lambda: cluster.deploy("status", check=None, quiet=True).returncode == 0)
+    kzlib.wait_for("the host to rejoin", lambda: zookeeper_leader(cluster))
+    cluster.await_full_isrs()
     load.verify_records()
     return leaders, producer
 
 
-def measure_all(kz, rounds, apache_timeouts=False, client=None):
+def measure_all(kz, rounds, implementation="kz", apache_timeouts=False, client=None):
     """Yields (metric, seconds). The metrics that begin with "worst" are for the host of ZooKeeper's leader and the
     controller."""
     with ssh_hosts.SshHosts(kz, 3) as hosts:
@@ -52,7 +106,10 @@ def measure_all(kz, rounds, apache_timeouts=False, client=None):
         for table, keys in TIMEOUT_KEYS.items() if apache_timeouts else ():
             for key in keys:
                 cluster.set(table, key, None)
-        cluster.deploy("apply", quiet=True)
+        if implementation == "kz":
+            cluster.deploy("apply", quiet=True)
+        else:
+            start_apache(cluster)
         with verified_load.DeploymentLoad(hosts, config=client or {}) as load:
             for worst, prefix in (False, ""), (True, "worst_"):
                 for _ in range(rounds):
@@ -63,11 +120,12 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("kz")
     parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("--implementation", choices=["kz", "apache"], default="kz")
     parser.add_argument("--apache-timeouts", action="store_true")
     parser.add_argument("--client", action="append", default=[], help="a setting of librdkafka")
     args = parser.parse_args()
     client = dict(item.split("=") for item in args.client)
-    for metric, seconds in measure_all(args.kz, args.rounds, args.apache_timeouts, client):
+    for metric, seconds in measure_all(args.kz, args.rounds, args.implementation, args.apache_timeouts, client):
         print(f"{metric:17} {seconds:5.1f}", flush=True)
 
 
