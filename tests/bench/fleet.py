@@ -30,15 +30,24 @@ import kzlib
 import machine
 from kzlib.kafka import kafkawire
 from kzlib.kafka.cluster import Cluster
+from kzlib.security import secured
 from kzlib.system import slow_disk
 from programs import go_program
 from run import request
 
 APACHE = "3.9.1"
 BROKERS = 3
-# Kafka's defaults, which test clusters override. Only the rebalance delay is shorter; a group still forms in one
-# rebalance.
+# The sample server.properties. Where it leaves out a key of Apache's sample, that has Apache's default.
+SHIPPED = re.findall(
+    r"^(?!broker\.id=|log\.dirs=|zookeeper\.connect=)\w.*",
+    (kzlib.REPO / "packaging/config/server.properties").read_text(),
+    re.M,
+)
+# Then Kafka's defaults where test clusters or the sample for one broker override them. Only the rebalance delay is
+# shorter; a group still forms in one rebalance.
 PROPERTIES = [
+    *SHIPPED,
+    "offsets.topic.replication.factor=3",
     "zookeeper.session.timeout.ms=18000",
     "offsets.topic.num.partitions=50",
     "group.initial.rebalance.delay.ms=300",
@@ -63,16 +72,31 @@ class Workload:
     linger: str = "1ms"
     zstd: bool = False
     txn: int = 0
+    wait: bool = False
+    backlog: int = 0
+    tls: bool = False  # between the clients and the brokers
+
+    @property
+    def is_peak(self):
+        """Whether the clients never wait for a clock or for a single response, so that no core should be idle."""
+        return not (self.rate or self.txn or self.wait)
 
 
+FLOOD = Workload(producers=2, groups=0, rate=0, linger="5ms")
 WORKLOADS = {
     "live": Workload(),
     "wide": Workload(partitions=1000),
     "cold": Workload(),  # with a Replay
     "steady": Workload(partitions=100, rate=5000),
     "crowd": Workload(partitions=100, producers=500, groups=10, members=5, rate=500, size=200),
-    "flood": Workload(producers=2, groups=0, rate=0, linger="5ms"),
-    "zstd": Workload(producers=2, groups=0, rate=0, linger="5ms", size=300, zstd=True),
+    "flood": FLOOD,
+    "small": dataclasses.replace(FLOOD, size=100),
+    "zstd": dataclasses.replace(FLOOD, size=300, zstd=True),
+    "tls": dataclasses.replace(FLOOD, tls=True),
+    "catch-up": dataclasses.replace(FLOOD, members=2, backlog=300_000),
+    "sync-1": Workload(producers=1, groups=0, rate=0, linger="0s", wait=True),
+    "sync-shared": Workload(producers=1, groups=0, rate=0, linger="0s", wait=True),  # beside `steady`
+    "sync-8": Workload(producers=8, groups=0, rate=0, linger="0s", wait=True),
     "txn": Workload(producers=8, members=2, rate=0, linger="0s", size=200, txn=10),
     "crowd-5k": Workload(partitions=100, producers=5000, groups=10, members=5, rate=500, size=200),
     "wide-10k": Workload(partitions=10000),
@@ -92,6 +116,10 @@ COLUMNS = {  # key of a result: heading, format
     "user_us": ("user µs", ",.1f"),
     "system_us": ("system µs", ",.1f"),
     "jit_us": ("JIT compiler µs", ",.1f"),
+    "clients": ("clients' share", ".0%"),
+    "idle": ("idle", ".0%"),
+    "iowait": ("I/O wait", ".0%"),
+    "steal": ("steal", ".0%"),
     "switches": ("context switches", ".3g"),
     "system_calls": ("system calls", ".3g"),
     "client_requests": ("client requests", ".3g"),
@@ -110,12 +138,17 @@ def ask(broker, name, version, **fields):
 class BenchCluster(Cluster):
     def __init__(self, kz, directory, implementation, properties):
         self.metrics_ports = [kzlib.free_port() for _ in range(BROKERS)] if implementation == "kz" else []
+        self.authority, stores = secured.stores(pathlib.Path(directory) / "certs")
+        self.tls_addresses = [f"127.0.0.1:{kzlib.free_port()}" for _ in range(BROKERS)]
         super().__init__(
             kz,
             directory,
             [implementation] * BROKERS,
-            "".join(f"{line}\n" for line in PROPERTIES + properties),
-            lambda broker: f"kz.metrics.port={self.metrics_ports[broker.id]}\n" if self.metrics_ports else "",
+            "".join(f"{line}\n" for line in PROPERTIES + properties) + stores,
+            lambda broker: (
+                f"listeners=PLAINTEXT://127.0.0.1:{broker.port},SSL://{self.tls_addresses[broker.id]}\n"
+                + (f"kz.metrics.port={self.metrics_ports[broker.id]}\n" if self.metrics_ports else "")
+            ),
         )
         self.pids = [broker.process.pid for broker in self.brokers]
 
@@ -200,6 +233,8 @@ class LoadGenerators:
                 groups=0 if i else workload.groups,
             )
             options = {"brokers": cluster.bootstrap, "topic": topic, **dataclasses.asdict(share)}
+            if options.pop("tls"):
+                options |= {"brokers": ",".join(cluster.tls_addresses), "authority": cluster.authority.pem}
             self.processes.append(
                 stack.enter_context(
                     subprocess.Popen(
@@ -288,8 +323,9 @@ def null_broker_us(program, requests_per_second, record_bytes):
         return 1e6 * (machine.cpu_seconds(broker.pid) - cpu_before) / count
 
 
-def measure(cluster, load, replay, seconds):
-    """Measures a running load. Returns values for COLUMNS, and the requests per record by type."""
+def measure(cluster, load, replay, seconds, sleep):
+    """Measures a running load during sleep(seconds). Returns values for COLUMNS, and the requests per record by
+    type."""
 
     def sample():
         load.toggle_measurement()
@@ -297,11 +333,13 @@ def measure(cluster, load, replay, seconds):
 
     requests_before = cluster.request_counts()
     start, usage_before, replayed_before = sample()
-    time.sleep(seconds)
+    interval = machine.Interval(servers=cluster.pids, clients=[process.pid for process in load.processes])
+    sleep(seconds)
     end, usage, replayed = sample()
+    shares = interval.end()
     requests_after = cluster.request_counts()
 
-    result = load.results()
+    result = load.results() | shares
     assert result["records"], f"no record was acknowledged in {seconds} s"
     result["records_s"] = result["records"] / (end - start)
     result |= {key: (usage[key] - usage_before[key]) / result["records"] for key in usage}
@@ -322,10 +360,8 @@ def measure(cluster, load, replay, seconds):
 
 def run_workload(args, cluster, name, workload):
     """Returns the result of measure(), or {} if this machine cannot run the workload."""
-    warm, seconds = args.warm, args.seconds
-    if name == "flood":  # a longer run would measure the disk's write-back
-        warm, seconds = min(warm, 2), min(seconds, 4)
-        machine.warm_page_cache(cluster.dir, int(600 * (warm + seconds)))
+    writes_at_peak = workload.is_peak and not workload.backlog
+    warm, seconds = machine.PEAK_WARM_SECONDS if writes_at_peak else args.warm, args.seconds
     cluster.create_coordinator_topics()
     with cluster.topic(name, workload.partitions), contextlib.ExitStack() as stack:
         try:
@@ -333,11 +369,18 @@ def run_workload(args, cluster, name, workload):
         except slow_disk.Unsupported as reason:
             print(f"Skipping {name}: {reason}", file=sys.stderr)
             return {}
+        if name == "sync-shared":
+            stack.enter_context(cluster.topic("steady", WORKLOADS["steady"].partitions))
+            LoadGenerators(stack, cluster, "steady", WORKLOADS["steady"])
+        if writes_at_peak:
+            machine.prepare_page_cache(cluster.dir)
         load = LoadGenerators(stack, cluster, name, workload)
         if replay:
             replay.start()
         time.sleep(warm)
-        result = measure(cluster, load, replay, seconds)
+        result = measure(
+            cluster, load, replay, seconds, machine.sleep_until_write_back if writes_at_peak else time.sleep
+        )
         if args.system_calls and workload.rate:  # the load is paced, so its rate stays the same after the measurement
             result["system_calls"] = machine.system_calls_per_second(cluster.pids, 2) / result["records_s"]
         return result
@@ -416,8 +459,13 @@ def parse_arguments(words=None):
         "-w", "--workloads", nargs="*", choices=WORKLOADS, default=list(WORKLOADS), metavar="NAME",
         help=f"{', '.join(WORKLOADS)} (default: all)",
     )  # fmt: skip
-    add("--seconds", type=float, default=15, help="length of a measurement (default: 15; flood: at most 4)")
-    add("--warm", type=float, default=5, help="seconds of load before a measurement (default: 5; flood: at most 2)")
+    add(
+        "--seconds",
+        type=float,
+        default=15,
+        help="length of a measurement (default: 15; a peak ends before write-back starts)",
+    )
+    add("--warm", type=float, default=5, help="seconds of load before a measurement (default: 5; less for a peak)")
     add(
         "--property",
         action="append",

@@ -7,6 +7,9 @@ import re
 import subprocess
 import time
 
+PEAK_WARM_SECONDS = 0.3  # short, because it uses up the time before write-back
+DISTURBED_SHARE = 0.25  # of the cores' time
+
 
 def cpu_seconds(pid):
     """Returns the CPU seconds of all live threads. Uses schedstat, which has nanosecond resolution, unlike the ticks in
@@ -81,3 +84,61 @@ def warm_page_cache(directory, megabytes):
         for _ in range(megabytes):
             f.write(chunk)
     path.unlink()
+
+
+def write_back_headroom_mb():
+    """Returns how much can be written before the kernel starts to write dirty pages to the disk."""
+    pages = dict(map(str.split, pathlib.Path("/proc/vmstat").read_text().splitlines()))
+    return (int(pages["nr_dirty_background_threshold"]) - int(pages["nr_dirty"])) * os.sysconf("SC_PAGE_SIZE") >> 20
+
+
+def prepare_page_cache(directory):
+    """Gives each peak the same start: no dirty pages, and enough free ones that have been used before."""
+    os.sync()
+    warm_page_cache(directory, min(write_back_headroom_mb(), 8000))
+
+
+def sleep_until_write_back(seconds):
+    """Sleeps until the kernel is about to start write-back: at most for `seconds`, and at least for a tenth of them."""
+    deadline = time.monotonic() + seconds
+    time.sleep(seconds / 10)
+    while time.monotonic() < deadline and write_back_headroom_mb() > 100:
+        time.sleep(0.05)
+
+
+class Interval:
+    """Measures where the time of the machine's cores goes from now on. Each argument names a list of process ids.
+
+    Some kernels sample the idle time at their clock tick, which makes it inexact for a paced load."""
+
+    def __init__(self, **groups):
+        self.groups = groups
+        self.start, self.before = time.monotonic(), self.read()
+
+    def read(self):
+        cores = {f"cpu{number}" for number in os.sched_getaffinity(0)}
+        lines = map(str.split, pathlib.Path("/proc/stat").read_text().splitlines())
+        rows = [map(int, line[1:9]) for line in lines if line[0] in cores]  # the columns are in proc_stat(5)
+        seconds = [sum(column) / os.sysconf("SC_CLK_TCK") for column in zip(*rows)]
+        return {"idle": seconds[3], "iowait": seconds[4], "steal": seconds[7]} | {
+            name: sum(sum(user_and_system_seconds(pid)) for pid in pids) for name, pids in self.groups.items()
+        }
+
+    def end(self):
+        """Returns the length in "seconds", each group's CPU time in "GROUP_seconds", and the shares of the cores' time
+        in "idle", "iowait", "steal" and "GROUP"."""
+        used = {name: value - self.before[name] for name, value in self.read().items()}
+        seconds = time.monotonic() - self.start
+        total = seconds * len(os.sched_getaffinity(0))
+        return (
+            {"seconds": seconds}
+            | {f"{name}_seconds": used[name] for name in self.groups}
+            | {name: value / total for name, value in used.items()}
+        )
+
+
+def disturbance(shares, causes):
+    """Returns the name of the largest cause if together they dominate a sample, and otherwise "". `causes` are the keys
+    of Interval.end() that are no part of what the sample measures."""
+    names = {"idle": "idle time", "iowait": "I/O wait", "steal": "steal time"}
+    return names[max(causes, key=shares.get)] if sum(map(shares.get, causes)) > DISTURBED_SHARE else ""

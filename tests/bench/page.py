@@ -1,11 +1,14 @@
 """Turns the samples of report.py into docs/benchmarks.md (from page.md), its plots and the README's table.
 
-`samples` maps (metric, system) to a list of values. The end of a metric's name gives its unit."""
+`samples` maps (metric, system) to a list of values. The end of a metric's name gives its unit. The state of the
+machine during these samples is under "METRIC.disturbed", and under "METRIC.KEY" for the keys of SHARES."""
 
 import math
 import pathlib
 import re
 import statistics
+
+import machine
 
 RATES = 1000, 5000, 20000, 50000  # records/s of the plots
 SYSTEMS = {"kz": "kz", "apache": "Apache", "etcd": "etcd"}
@@ -19,10 +22,20 @@ LOADS = {
     "rate-50000": "50,000 records/s, 12 partitions",
     "crowd": "500 records/s of 200 bytes, 500 producers, 10 groups",
 }
+PEAKS = {
+    "flood": "writing records of 1 KiB",
+    "small": "writing records of 100 bytes",
+    "zstd": "writing zstd batches",
+    "tls": "writing 1 KiB over TLS",
+    "catch-up": "reading a backlog",
+}
+SHARES = {"servers": "Brokers", "clients": "Clients", "idle": "Idle", "iowait": "I/O wait", "steal": "Steal"}
 TABLES = {  # name in page.md: {metric: label}
-    "peak": {
-        "load.flood.records_s": "Peak throughput of three brokers with `acks=all`, in records of 1 KiB",
-        "load.flood.cpu_us": "CPU time per record at that peak",
+    "peak": {f"load.{name}.records_s": f"Peak throughput, {label}" for name, label in PEAKS.items()},
+    "peak_cpu": {f"load.{name}.cpu_us": f"CPU time per record, {label}" for name, label in PEAKS.items()},
+    "waiting": {
+        "load.sync-1.records_s": "Records of one producer that waits for each acknowledgment",
+        "load.sync-shared.records_s": "The same, beside 5,000 records/s of other clients",
         "load.txn.txn_s": "Transactions of 10 records of 200 bytes, from 8 producers",
     },
     "cpu": {f"load.{name}.cpu_us": f"CPU time per record: {label}" for name, label in LOADS.items()},
@@ -95,17 +108,38 @@ def shortfall(samples, metric, system):
     return f", at only {number(reached)}/s" if reached < 0.95 * int(label.split()[0].replace(",", "")) else ""
 
 
+def remarks(samples, metric, system):
+    median = lambda share: statistics.median(samples[f"{metric}.{share}", system])
+    client_bound = metric in TABLES["peak"] and median("clients") > median("servers")
+    causes = " and ".join(sorted(set(filter(None, samples.get((f"{metric}.disturbed", system), ())))))
+    return (
+        shortfall(samples, metric, system) + ", client-bound" * client_bound + (causes and f", disturbed by {causes}")
+    )
+
+
+def markdown(headings, rows):
+    lines = [["", *headings], ["---", *["--:"] * len(headings)], *rows]
+    return "\n".join(f"| {' | '.join(line)} |" for line in lines)
+
+
 def table(samples, metrics, with_range=True):
     systems = [system for system in SYSTEMS if any(samples.get((metric, system)) for metric in metrics)]
+    text = lambda metric, s: cell(metric, samples.get((metric, s)), with_range) + remarks(samples, metric, s)
+    return markdown([SYSTEMS[s] for s in systems], [[LABELS[m], *(text(m, s) for s in systems)] for m in metrics])
+
+
+def floor_table(samples):
+    """Compares the first peak with the floor, and shows where the time of the cores went."""
+    peak, cpu = "load.flood.records_s", "load.flood.cpu_us"
+    systems = {"floor": "Floor", "kz": "kz", "apache": "Apache"}
+    median = lambda metric, system: statistics.median(samples[metric, system])
     rows = [
-        [
-            LABELS[metric],
-            *(cell(metric, samples.get((metric, s)), with_range) + shortfall(samples, metric, s) for s in systems),
-        ]
-        for metric in metrics
+        ["Throughput", *(cell(peak, samples[peak, s]) + remarks(samples, peak, s) for s in systems)],
+        ["Share of the floor's", *(f"{median(peak, s) / median(peak, 'floor'):.0%}" for s in systems)],
+        ["CPU time per record", *(cell(cpu, samples[cpu, s], with_range=False) for s in systems)],
     ]
-    lines = [["", *map(SYSTEMS.get, systems)], ["---", *["--:"] * len(systems)], *rows]
-    return "\n".join(f"| {' | '.join(line)} |" for line in lines)
+    rows += [[label, *(f"{median(f'{peak}.{key}', s):.0%}" for s in systems)] for key, label in SHARES.items()]
+    return markdown(list(systems.values()), rows)
 
 
 def not_ahead(samples):
@@ -153,6 +187,7 @@ def write(repository, samples, setup):
     """`setup` has the values of page.md that describe the machine and the versions."""
     template = pathlib.Path(__file__).with_name("page.md").read_text()
     tables = {name: table(samples, metrics) for name, metrics in TABLES.items()}
+    tables |= {"floor": floor_table(samples), "disturbed_share": machine.DISTURBED_SHARE}
     docs = repository / "docs"
     (docs / "benchmarks.md").write_text(template.format(**setup, **tables, not_ahead=not_ahead(samples)))
     plot(samples, docs / "images/latency.svg", "End-to-end latency (ms)", {", p99": "p99_ms", ", median": "p50_ms"})

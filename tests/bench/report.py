@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """`make bench`: measures a release binary beside Apache's servers and etcd, and writes docs/benchmarks.md, its plots
-and the README's table. It needs root, and an otherwise idle machine for about 40 minutes.
+and the README's table. It needs root, and an otherwise idle machine for about an hour.
 
 The samples of each finished part are kept in build/bench, so an interrupted run with the same binary resumes. Delete
 them after a change to a measurement."""
@@ -19,59 +19,106 @@ import time
 import coordination
 import failover
 import fleet
+import floor
 import host_failover
 import kzlib
 import machine
 import page
 
 ROUNDS = 3
+ATTEMPTS = 3  # for a sample that the machine does not disturb
 WORKLOADS = {f"rate-{rate}": fleet.Workload(rate=rate) for rate in page.RATES} | {
-    name: fleet.WORKLOADS[name] for name in ("wide", "steady", "crowd", "txn")
+    name: fleet.WORKLOADS[name] for name in ("wide", "steady", "crowd", "txn", "sync-1", "sync-shared", *page.PEAKS)
 }
 KAFKA = {"kz": "kz", "apache": fleet.APACHE}  # a column of the page: its implementation
 
 
+def undisturbed(measure, workload):
+    """Calls measure() until the machine has not disturbed it. Returns the last result, with the cause if it has."""
+    for _ in range(ATTEMPTS):
+        result = measure()
+        result["disturbed"] = machine.disturbance(result, ["steal", "iowait"] + ["idle"] * workload.is_peak)
+        if not result["disturbed"]:
+            break
+    return result
+
+
 def measure_load(kz):
-    """kz and Apache Kafka alternate, because the speed of a virtual machine drifts."""
+    """kz, Apache Kafka and the floor alternate, because the speed of a virtual machine drifts."""
     args = fleet.parse_arguments([kz, "--seconds=5", "--warm=2", "--property=log.segment.delete.delay.ms=500"])
     with fleet.start_cluster(kz, fleet.APACHE, args.property) as apache:
+
+        def run(system, name):
+            machine.await_idle(apache.pids)
+            if system == "floor":
+                return floor.measure(args.seconds)
+            if system == "apache":
+                return fleet.run_workload(args, apache, name, WORKLOADS[name])
+            [result] = fleet.run_kz(args, {name: WORKLOADS[name]})
+            return result
+
         apache.create_coordinator_topics()
         if not fleet.warm_up_jvms(args, apache):
             sys.exit(1)
-        # `flood` is last, because its write-back would disturb the others.
-        for name, workload in [*WORKLOADS.items()] * ROUNDS + [("flood", fleet.WORKLOADS["flood"])] * ROUNDS:
-            [ours] = fleet.run_kz(args, {name: workload})
-            theirs = fleet.run_workload(args, apache, name, workload)
-            machine.await_idle(apache.pids)
-            for system, result in ("kz", ours), ("apache", theirs):
-                result["cpu_us"] -= result["jit_us"]
+        for name, workload in WORKLOADS.items():
+            for _ in range(8 if workload.is_peak else 0):  # zstd, TLS and large batches have code of their own
+                result = run("apache", name)
+                if result["jit_us"] < fleet.WARM_JIT_SHARE * result["cpu_us"]:
+                    break
+            for system in [*KAFKA, *["floor"] * (name == "flood")] * ROUNDS:
+                result = undisturbed(lambda: run(system, name), workload)
+                print(f"{time.strftime('%T')} {name}, {system}: {result['records_s']:,.0f} records/s", flush=True)
+                if workload.is_peak and result.get("jit_us", 0) > machine.DISTURBED_SHARE * result["cpu_us"]:
+                    result["disturbed"] = "JIT compilation"
+                result["cpu_us"] -= result.get("jit_us", 0)
+                conditions = {key: result[key] for key in result.keys() & {*page.SHARES, "disturbed", "jit_us"}}
                 for metric in result.keys() & {"cpu_us", "p50_ms", "p99_ms", "records_s", "txn_s"}:
-                    yield system, f"{name}.{metric}", result[metric]
+                    yield system, f"{name}.{metric}", result[metric], conditions
 
 
+def with_conditions(measure):
+    """Adds the machine's state since the previous sample to each (system, metric, value) of measure(). These parts wait
+    for timeouts and disks by design, so only steal time disturbs them."""
+
+    def wrapper(kz):
+        interval, shares = machine.Interval(), None
+        for sample in measure(kz):
+            if (latest := interval.end())["seconds"] > 0.5 or not shares:  # the kernel counts in steps of 10 ms
+                interval, shares = machine.Interval(), latest
+            yield *sample, shares | {"disturbed": machine.disturbance(shares, ["steal"])}
+
+    return wrapper
+
+
+@with_conditions
 def measure_leader(kz):
     for system, implementation in KAFKA.items():
         for metric, value in failover.measure_leader(kz, implementation, ROUNDS):
             yield system, metric, value
 
 
+@with_conditions
 def measure_controller(kz):
     for system, partitions in ("kz", 2000), ("apache", 2000), ("kz", 60000):
         for metric, value in failover.measure_controller(kz, KAFKA[system], ROUNDS, partitions):
             yield system, f"{partitions}.{metric}", value
 
 
+@with_conditions
 def measure_host(kz):
-    for metric, value in host_failover.measure_all(kz, ROUNDS, client={"socket.timeout.ms": 5000}):
-        yield "kz", metric, value
+    for system in KAFKA:
+        for metric, value in host_failover.measure_all(kz, ROUNDS, system, client={"socket.timeout.ms": 5000}):
+            yield system, metric, value
 
 
+@with_conditions
 def measure_zookeeper(kz):
     for system in "kz", "apache", "etcd":
         for metric, value in coordination.measure(kz, system, ROUNDS):
             yield system, metric, value
 
 
+@with_conditions
 def measure_tools(kz):
     with failover.start_cluster(kz, "kz") as cluster:
         cluster.create_topic("t")
@@ -128,8 +175,10 @@ def main():
         if not file.exists():
             print(f"{time.strftime('%T')} Measuring: {part}", flush=True)
             file.write_text(json.dumps(list(measure(str(kz)))))
-        for system, metric, value in json.loads(file.read_text()):
+        for system, metric, value, conditions in json.loads(file.read_text()):
             samples[f"{part}.{metric}", system].append(value)
+            for name, condition in conditions.items():
+                samples[f"{part}.{metric}.{name}", system].append(condition)
     page.write(kzlib.REPO, samples, describe_setup())
     print("Wrote docs/benchmarks.md, its plots and the table in README.md")
 

@@ -1,10 +1,12 @@
 """Smoke tests of tests/bench. They assert no speed. They are in this suite because it has Go and builds the null
 broker."""
 
+import dataclasses
 import importlib
 import json
 import pathlib
 import sys
+import time
 
 import pytest
 
@@ -42,6 +44,40 @@ def bench(monkeypatch):
     return importlib.import_module
 
 
+@pytest.mark.parametrize("name", ["tls", "catch-up", "sync-1"])
+def test_a_sample_says_where_the_time_of_the_cores_went(kz, bench, monkeypatch, name):
+    fleet = bench("fleet")
+    monkeypatch.setattr(fleet.machine, "prepare_page_cache", lambda _: None)  # it writes gigabytes
+    workload = dataclasses.replace(fleet.WORKLOADS[name], backlog=min(fleet.WORKLOADS[name].backlog, 1000))
+    monkeypatch.setattr(fleet.machine, "sleep_until_write_back", time.sleep)  # other tests may have started it
+    [result] = fleet.run_kz(fleet.parse_arguments([str(kz), "--seconds=2", "--warm=0"]), {name: workload})
+    assert result["records_s"] > 0 and 0 < result["servers"] + result["clients"] < 1.1
+    assert {"idle", "iowait", "steal"} <= result.keys()
+    assert ("Produce" in result["requests"]) == (name != "catch-up")
+
+
+def test_floor(bench, monkeypatch):
+    floor = bench("floor")
+    monkeypatch.setattr(floor.machine, "prepare_page_cache", lambda _: None)
+    monkeypatch.setattr(floor.machine, "sleep_until_write_back", time.sleep)
+    result = floor.measure(1)
+    assert result["records_s"] > 0 and result["cpu_us"] > 0
+
+
+@pytest.mark.parametrize(
+    ("name", "causes", "calls", "flagged"),
+    [
+        ("live", ["idle"], 1, ""),
+        ("flood", ["idle", "none"], 2, ""),
+        ("live", ["steal", "iowait", "steal", "none"], 3, "steal time"),
+    ],
+)
+def test_a_disturbed_sample_is_repeated_and_then_flagged(bench, name, causes, calls, flagged):
+    samples = ({"idle": 0, "iowait": 0, "steal": 0, cause: 0.5, "call": i} for i, cause in enumerate(causes, 1))
+    result = bench("report").undisturbed(lambda: next(samples), bench("fleet").WORKLOADS[name])
+    assert (result["call"], result["disturbed"]) == (calls, flagged)
+
+
 def test_controller_failover(kz, bench):
     samples = dict(bench("failover").measure_controller(kz, "kz", rounds=2, partitions=200))
     assert samples.keys() == {"memory_mb", "leaders_s", "isrs_s", "in_sync_s"} and min(samples.values()) > 0
@@ -60,6 +96,11 @@ def test_the_page_shows_medians_ranges_and_where_kz_is_not_ahead(bench, tmp_path
     samples["load.wide.records_s", "apache"] = [592]
     samples["leader.freeze_s", "kz"] = [15, 16, 16.5]  # hardly better
     samples["zookeeper.reads_s", "etcd"] = [123456]  # better
+    samples |= {("load.flood.records_s", "floor"): [36.52], ("load.flood.cpu_us", "floor"): [1]}
+    for system in "kz", "apache", "floor":
+        samples |= {(f"{metric}.{share}", system): [0.2] for metric in page.TABLES["peak"] for share in page.SHARES}
+    samples["load.zstd.records_s.clients", "kz"] = [0.7]
+    samples["load.tls.records_s.disturbed", "kz"] = ["", "steal time", ""]
     (tmp_path / "docs/images").mkdir(parents=True)
     (tmp_path / "README.md").write_text("# kz\n\n## Why kz\n\nstale\n\n## Why not\n\nkept\n")
     setup = "commit date cores processor memory_gib java kafka zookeeper etcd rounds".split()
@@ -70,6 +111,9 @@ def test_the_page_shows_medians_ranges_and_where_kz_is_not_ahead(bench, tmp_path
     assert [line.split(".")[0] for line in text.splitlines() if ". kz: " in line] == [
         f"- {page.LABELS[metric]}" for metric in ("leader.freeze_s", "zookeeper.reads_s")
     ]
+    assert "| Share of the floor's | 100% | 50% | 0% |" in text
+    assert "zstd batches | 18.3/s (17.0 to 19.0), client-bound |" in text and text.count(", client-bound") == 1
+    assert "over TLS | 18.3/s (17.0 to 19.0), disturbed by steal time |" in text and text.count(", disturbed") == 1
     assert "etcd: 123,000/s" in text
     assert text.count(", at only 592/s") == text.count("at only") == 2  # CPU time and latency
     assert "`kill -9` of the leader | 23.4 ms | 18.3 s |" in readme and "stale" not in readme and "kept" in readme

@@ -10,6 +10,8 @@ package main
 import (
 	"bufio"
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"encoding/binary"
 	"encoding/json"
 	"flag"
@@ -38,13 +40,16 @@ var (
 	zstd       = flag.Bool("zstd", false, "send compressed JSON instead of random bytes")
 	linger     = flag.Duration("linger", time.Millisecond, "linger time of the producers")
 	txn        = flag.Int("txn", 0, "records per transaction; 0 for idempotent producers without transactions")
+	wait       = flag.Bool("wait", false, "each producer waits for the acknowledgment before it sends its next record")
+	backlog    = flag.Int("backlog", 0, "write this many records, and measure -members consumers that read them repeatedly")
+	authority  = flag.String("authority", "", "connect with TLS, and trust the CA in this PEM file")
 
 	ctx = context.Background()
 )
 
 // statistics is shared by all clients.
 type statistics struct {
-	records, transactions atomic.Int64 // acknowledged, committed
+	records, transactions atomic.Int64 // acknowledged (consumed with -backlog), committed
 
 	mutex     sync.Mutex // guards latencies
 	latencies []time.Duration
@@ -82,6 +87,13 @@ func check(action string, err error) {
 
 func newClient(options ...kgo.Opt) *kgo.Client {
 	all := strings.Split(*brokers, ",")
+	if *authority != "" {
+		pem, err := os.ReadFile(*authority)
+		check("read the CA", err)
+		roots := x509.NewCertPool()
+		roots.AppendCertsFromPEM(pem)
+		options = append(options, kgo.DialTLSConfig(&tls.Config{RootCAs: roots}))
+	}
 	client, err := kgo.NewClient(append(options,
 		kgo.SeedBrokers(all[rand.Intn(len(all))]),
 		kgo.MetadataMinAge(250*time.Millisecond),
@@ -181,14 +193,22 @@ func (p *producer) connect() {
 	check("flush", p.client.Flush(ctx))
 }
 
-// run sends records to random partitions and never returns.
+// run sends records to random partitions and never returns. At the peak, it stays with a partition for 64 KiB, as
+// franz-go's default partitioner does for records without a key.
 func (p *producer) run() {
 	var interval time.Duration
 	if *rate > 0 {
 		interval = time.Duration(float64(time.Second) * float64(*producers) / *rate)
 	}
 	due := time.Now().Add(time.Duration(rand.Float64() * float64(interval)))
+	partition, sticky := 0, 1
+	if *rate == 0 && *txn == 0 && !*wait {
+		sticky += (64 << 10) / *size
+	}
 	for sent := 0; ; sent++ {
+		if sent%sticky == 0 {
+			partition = rand.Intn(*partitions)
+		}
 		if *txn > 0 && sent%*txn == 0 {
 			check("flush", p.client.Flush(ctx))
 			check("commit a transaction", p.client.EndTransaction(ctx, kgo.TryCommit))
@@ -200,7 +220,10 @@ func (p *producer) run() {
 		} else {
 			time.Sleep(time.Until(due))
 		}
-		p.send(rand.Intn(*partitions), due)
+		p.send(partition, due)
+		if *wait {
+			check("flush", p.client.Flush(ctx))
+		}
 		due = due.Add(interval)
 	}
 }
@@ -224,9 +247,38 @@ func startProducers(prefix string, stats *statistics) {
 	connected.Wait()
 }
 
+// catchUp reads the backlog from its start, each time with a new consumer, and never returns.
+func catchUp(stats *statistics) {
+	for {
+		client := newClient(kgo.ConsumeTopics(*topic))
+		for read := 0; read < *backlog; {
+			fetches := client.PollFetches(ctx)
+			check("fetch", fetches.Err())
+			read += fetches.NumRecords()
+			stats.records.Add(int64(fetches.NumRecords()))
+		}
+		go client.Close()
+	}
+}
+
+func startCatchingUp(stats *statistics) {
+	p := newProducer("", randomValues(), &statistics{})
+	for i := 0; i < *backlog; i++ {
+		p.send(i%*partitions, time.Now())
+	}
+	check("flush", p.client.Flush(ctx))
+	for i := 0; i < *members; i++ {
+		go catchUp(stats)
+	}
+}
+
 func startClients(stats *statistics) {
 	prefix := fmt.Sprintf("%s-%d", *topic, os.Getpid())
-	startProducers(prefix, stats)
+	if *backlog > 0 {
+		startCatchingUp(stats)
+	} else {
+		startProducers(prefix, stats)
+	}
 	started := make([]group, *groups)
 	for i := range started {
 		started[i] = startGroup(fmt.Sprintf("%s-%d", prefix, i), stats)
