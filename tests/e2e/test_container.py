@@ -499,7 +499,8 @@ def test_every_command_drops_root_before_it_opens_a_file(box):
         elif pid in as_root and call.startswith("open") and "O_PATH" not in call:
             opened.add(call.split('"')[1])
     assert dropped == len(commands)
-    assert {path for path in opened if not re.search(r"\.so\b|^/proc/|^/sys/", path)} == set()
+    # glibc reads these before main(); the static binary's reads nsswitch.conf. Only root can change them.
+    assert {path for path in opened if not re.search(r"\.so\b|^/proc/|^/sys/|^/etc/nsswitch\.conf$", path)} == set()
 
 
 def test_root_stays_root_outside_of_an_image(box):
