@@ -61,20 +61,26 @@ def zookeeper_leader(cluster):
         return next((name for name, state in states.items() if "Mode: leader" in state), None)
 
 
-def measure(cluster, load, worst):
-    """Returns the seconds until all partitions have a leader on another host, and until the producer has caught up."""
-    leader = kzlib.wait_for("the ensemble", lambda: zookeeper_leader(cluster))
-    cluster.move_controller(leader)
-    victim = leader if worst else next(host for host in HOSTS if host != leader)
-    survivors = [host for host in HOSTS if host != victim]
-    cluster.await_full_isrs()
+def await_recovery(cluster):
+    """Returns the host of ZooKeeper's leader, once all hosts lead partitions and all replicas are in sync."""
 
-    def balanced():  # a host that has just returned may have reported the ISRs from before its absence
+    def balanced():
         cluster.tool("leader-election", "--election-type=preferred", "--all-topic-partitions", check=None, quiet=True)
         return all(cluster.leaders(host) == {1, 2, 3} for host in HOSTS)
 
+    leader = kzlib.wait_for("the ensemble", lambda: zookeeper_leader(cluster))
     kzlib.wait_for("leaders on all hosts", balanced)
     cluster.await_full_isrs()
+    return leader
+
+
+def measure(cluster, load, worst):
+    """Returns the seconds until all partitions have a leader on another host, and until the producer has caught up."""
+    leader = await_recovery(cluster)
+    cluster.move_controller(leader)
+    await_recovery(cluster)
+    victim = leader if worst else next(host for host in HOSTS if host != leader)
+    survivors = [host for host in HOSTS if host != victim]
     load.await_progress()
     with cluster.hosts[victim].unplugged():
         start = time.monotonic()
@@ -91,10 +97,25 @@ def measure(cluster, load, worst):
             print(load.log.read_text(), file=sys.stderr)
             raise
         producer = time.monotonic() - start
-    kzlib.wait_for("the host to rejoin", lambda: zookeeper_leader(cluster))
-    cluster.await_full_isrs()
-    load.verify_records()
+        load.verify_records()
     return leaders, producer
+
+
+def measure_with_new_clients(cluster, client, worst):
+    """After a request timeout, the idempotent producer of librdkafka 2.0.2 can fail permanently with either
+    implementation. So each round has its own producer, and is repeated once if that happens too early."""
+    for may_repeat in True, False:
+        with verified_load.DeploymentLoad(cluster.hosts, config=client, topic=f"load-{time.time_ns()}") as load:
+            try:
+                result = measure(cluster, load, worst)
+            except AssertionError as error:
+                if not may_repeat or "sequence desynchronization" not in str(error):
+                    raise
+                print("The producer failed with a sequence error; repeating the round", file=sys.stderr)
+                result = None
+        await_recovery(cluster)
+        if result:
+            return result
 
 
 def measure_all(kz, rounds, implementation="kz", apache_timeouts=False, client=None):
@@ -110,10 +131,10 @@ def measure_all(kz, rounds, implementation="kz", apache_timeouts=False, client=N
             cluster.deploy("apply", quiet=True)
         else:
             start_apache(cluster)
-        with verified_load.DeploymentLoad(hosts, config=client or {}) as load:
-            for worst, prefix in (False, ""), (True, "worst_"):
-                for _ in range(rounds):
-                    yield from zip((f"{prefix}leaders_s", f"{prefix}producer_s"), measure(cluster, load, worst))
+        for worst, prefix in (False, ""), (True, "worst_"):
+            for _ in range(rounds):
+                result = measure_with_new_clients(cluster, client, worst)
+                yield from zip((f"{prefix}leaders_s", f"{prefix}producer_s"), result)
 
 
 def main():
