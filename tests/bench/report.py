@@ -45,7 +45,9 @@ def undisturbed(measure, workload):
 
 def measure_load(kz):
     """kz, Apache Kafka and the floor alternate, because the speed of a virtual machine drifts."""
-    args = fleet.parse_arguments([kz, "--seconds=5", "--warm=2", "--property=log.segment.delete.delay.ms=500"])
+    args = fleet.parse_arguments(
+        [kz, "--apache-warm=1800", "--seconds=5", "--warm=2", "--property=log.segment.delete.delay.ms=500"]
+    )
     with fleet.start_cluster(kz, fleet.APACHE, args.property) as apache:
 
         def run(system, name):

@@ -115,6 +115,6 @@ def test_the_page_shows_medians_ranges_and_where_kz_is_not_ahead(bench, tmp_path
     assert "zstd batches | 18.3/s (17.0 to 19.0), client-bound |" in text and text.count(", client-bound") == 1
     assert "over TLS | 18.3/s (17.0 to 19.0), disturbed by steal time |" in text and text.count(", disturbed") == 1
     assert "etcd: 123,000/s" in text
-    assert text.count(", at only 592/s") == text.count("at only") == 2  # CPU time and latency
+    assert text.count(", at only 592/s") == text.count(", at only") == 2  # CPU time and latency
     assert "`kill -9` of the leader | 23.4 ms | 18.3 s |" in readme and "stale" not in readme and "kept" in readme
     assert "kz, p99" in (tmp_path / "docs/images/latency.svg").read_text()
