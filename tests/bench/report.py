@@ -70,7 +70,7 @@ def measure_load(kz):
             for system in [*KAFKA, *["floor"] * (name == "flood")] * ROUNDS:
                 result = undisturbed(lambda: run(system, name), workload)
                 print(f"{time.strftime('%T')} {name}, {system}: {result['records_s']:,.0f} records/s", flush=True)
-                if workload.is_peak and result.get("jit_us", 0) > machine.DISTURBED_SHARE * result["cpu_us"]:
+                if result.get("jit_us", 0) > machine.DISTURBED_SHARE * result["cpu_us"]:
                     result["disturbed"] = "JIT compilation"
                 result["cpu_us"] -= result.get("jit_us", 0)
                 conditions = {key: result[key] for key in result.keys() & {*page.SHARES, "disturbed", "jit_us"}}
