@@ -16,7 +16,7 @@ SUITES ?= lint site test test-long test-sim test-ui interop test-apps model tidy
 .NOTPARALLEL:
 .PHONY: build install uninstall release demo run test test-long test-all test-status test-sim test-ui interop test-apps lint tidy sanitize asan tsan \
         test-release test-packages test-builds test-deploy image test-images test-kubernetes unit sim sim-coverage model soak soak-overload soak-short \
-        test-arm64 fuzz fuzz-short bench golden docs site fmt clean help help-all dev
+        test-arm64 fuzz fuzz-minimize fuzz-short bench golden docs site fmt clean help help-all dev
 
 build: ## Build build/kz with full optimization; installs no packages
 	@scripts/build.sh optimized kz
@@ -124,6 +124,9 @@ soak-short:
 
 fuzz: packages-clang ## Run libFuzzer on each parser: make fuzz [T=kafka_request] [TIME=60]
 	@tests/tools/fuzz.sh $(TIME) $(T)
+
+fuzz-minimize: packages-clang ## Save the inputs that `make fuzz` has found in tests/fuzz/minimized [T=kafka_request]
+	@tests/tools/fuzz.sh minimize $(T)
 
 fuzz-short:
 	@$(MAKE) --no-print-directory fuzz TIME=10
