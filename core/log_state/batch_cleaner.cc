@@ -34,7 +34,7 @@ Result<Bytes> BodyReader::read(const BatchView& batch) {
 bool KeyScan::put_keys() {
   for (const Key& key : keys_) {
     if (!map_.put(key.hash, key.offset)) return false;
-    reached(key.offset + 1);
+    reached(saturating_add(key.offset, 1));
   }
   return true;
 }
@@ -63,7 +63,7 @@ Result<bool> KeyScan::add(Bytes bytes) {
     }
   }
   if (!put_keys()) return false;
-  reached(last + 1);
+  reached(saturating_add(last, 1));
   return true;
 }
 
@@ -208,16 +208,18 @@ Status BatchCleaner::clean_legacy(Bytes message, Buffer& out) {
     if (!legacy_) {
       legacy_.emplace(kafka::BatchOptions{.codec = outer.codec, .base_offset = r.offset});
       if (r.append_time) legacy_->options().log_append_time_ms = r.timestamp;
-      legacy_last_ = r.offset - 1;
+      legacy_last_ = -1;
     }
-    const Offset delta = r.offset - legacy_->options().base_offset;
-    if (r.offset <= legacy_last_ || delta > INT32_MAX) {
+    // The CRC does not cover the offset, so it can have any value.
+    const Offset base = legacy_->options().base_offset;
+    if (r.offset <= legacy_last_ || r.offset - base > INT32_MAX) {
       in_order = fail(Errc::kMalformed, "offsets of messages", r.offset);
       return false;
     }
     legacy_last_ = r.offset;
     const auto field = [](bool present, Bytes bytes) { return present ? std::optional(bytes) : std::nullopt; };
-    legacy_->append_at(static_cast<int32_t>(delta), r.timestamp, field(r.has_key, r.key), field(r.has_value, r.value));
+    legacy_->append_at(static_cast<int32_t>(r.offset - base), r.timestamp, field(r.has_key, r.key),
+                       field(r.has_value, r.value));
     return true;
   };
   KZ_RETURN_IF_ERROR(kafka::for_each_legacy_record(message, bodies_.decompressor(), bodies_.bytes_max(), each));

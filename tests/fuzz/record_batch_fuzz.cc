@@ -1,9 +1,10 @@
 // Fuzzes record batch handling: validation, decompression, record and header iteration, legacy message sets,
-// down-conversion and compaction. The CRC is corrected first so that the later checks are reached. The first byte
+// down-conversion and compaction. The CRCs are corrected first so that the later checks are reached. The first byte
 // selects the validation rules.
 #include <cstdint>
 #include <cstdlib>
 
+#include "core/bytes/checksum.h"
 #include "core/kafka/record/control.h"
 #include "core/kafka/record/legacy.h"
 #include "core/kafka/record/validate.h"
@@ -17,6 +18,18 @@ using namespace kz;
 using namespace kz::kafka;
 
 constexpr size_t kLimit = size_t{1} << 22;
+
+void correct_crcs(MutableBytes bytes) {
+  BatchIterator batches(bytes);
+  while (const auto next = batches.next()) {
+    const MutableBytes batch = bytes.subspan(next->data() - bytes.data(), next->size());
+    if (magic_at(batch) == 2) {
+      MutableBatch(batch).update_crc();
+    } else {
+      kafka::detail::store_be<uint32_t>(batch.data() + kLogOverhead, crc32(batch.subspan(kMagicPosition)));
+    }
+  }
+}
 
 void read_records(const Slice& batch, Decompressor& decompressor) {
   const BatchView view(batch.bytes());
@@ -56,10 +69,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (size < 1) return 0;
   const uint8_t choice = data[0];
   Slice bytes = Slice::copy_of(std::as_bytes(std::span(data + 1, size - 1)));
-  if (bytes.size() >= kBatchHeaderSize && magic_at(bytes) == 2) {
-    MutableBatch batch(bytes.mutable_bytes());
-    if (batch.whole()) batch.update_crc();
-  }
+  correct_crcs(bytes.mutable_bytes());
   Decompressor decompressor;
   BatchIterator batches(bytes);
   while (const auto one = batches.next()) {

@@ -93,9 +93,12 @@ Status for_each_legacy_record(Bytes message, Decompressor& decompressor, size_t 
   }
   if (records.empty()) return fail(Errc::kMalformed, "compressed message without records");
   // A producer may leave the wrapper's offset at 0. As in Java, the inner offsets are then used unchanged.
-  const Offset shift = wrapper.magic == 1 ? std::max<Offset>(wrapper.offset - records.back().offset, 0) : 0;
+  // It can also send any other offsets, so the arithmetic wraps around.
+  const auto distance =
+      static_cast<Offset>(static_cast<uint64_t>(wrapper.offset) - static_cast<uint64_t>(records.back().offset));
+  const Offset shift = wrapper.magic == 1 ? std::max<Offset>(distance, 0) : 0;
   for (auto& record : records) {
-    record.offset += shift;
+    record.offset = detail::wrapping_add(record.offset, shift);
     record.append_time = wrapper.append_time;
     if (wrapper.append_time) record.timestamp = wrapper.timestamp;
     if (!each(record)) break;

@@ -255,6 +255,21 @@ TEST_CASE("legacy messages are converted to v2 batches") {
   CHECK(show(clean(left)) == Lines{"0-6: a=2@0", "7-7: b=2@-500"});
 }
 
+TEST_CASE("a legacy message with a corrupt offset is an error") {
+  const auto accepts = [](std::initializer_list<Offset> offsets) {
+    OffsetMap map(1 << 20, 0.9, {1, 2});
+    BatchCleaner cleaner({&map, 10, kNow, kRetention}, {});
+    return std::ranges::all_of(offsets, [&](Offset offset) {
+      Buffer message, out;
+      kafka::write_legacy(message, 1, offset, kNow, false, as_bytes("k"), as_bytes("v"));
+      return cleaner.clean(message.bytes(), out).has_value();
+    });
+  };
+  CHECK(accepts({0, INT32_MAX}));
+  CHECK_FALSE(accepts({5, INT64_MIN}));
+  CHECK_FALSE(accepts({-5, INT64_MAX}));
+}
+
 TEST_CASE("a batch with a wrong record count is an error") {
   Slice batch = records({}, "a=1 b=2");
   kafka::MutableBatch(batch.mutable_bytes()).set_count(3);
