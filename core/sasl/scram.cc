@@ -248,6 +248,13 @@ Step ScramClient::client_final_message(std::string_view message) {
     return Step::failed("Requested iterations " + std::to_string(*iterations) + " is less than the minimum " +
                         std::to_string(kScramIterationsMin) + " for " + std::string(scram_name(mechanism_)));
   }
+  // The server is not authenticated yet, and must not occupy this thread for minutes (RFC 5802, section 9). The limit
+  // exceeds kScramIterationsMax, which does not apply to credentials that were written directly to ZooKeeper.
+  constexpr int32_t kRequestedIterationsMax = 1'000'000;
+  if (*iterations > kRequestedIterationsMax) {
+    return Step::failed("Requested iterations " + std::to_string(*iterations) + " is more than the maximum " +
+                        std::to_string(kRequestedIterationsMax) + "; set the password again with fewer iterations");
+  }
   const std::string salted = salted_password(mechanism_, password_, *salt, *iterations);
   const std::string client_key = hmac(mechanism_, salted, "Client Key");
   const std::string final = "c=" + to_base64("n,,") + ",r=" + std::string(*nonces);

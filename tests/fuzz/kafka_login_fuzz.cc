@@ -28,7 +28,7 @@ void check_scram_server(const std::string& text) {
 void check_scram_client(const std::string& text) {
   ScramClient client(kMechanism, "alice", "secret", false, "nonce");
   (void)client.step({});
-  // Skip other iteration counts, since a large one only makes the fuzzer time out.
+  // Most other iteration counts would only slow the fuzzer down.
   if (text.find(",i=4096") == std::string::npos) return;
   if (client.step(text).kind == Step::Kind::kContinue) KZ_ASSERT(client.step(text).kind == Step::Kind::kFailed);
 }

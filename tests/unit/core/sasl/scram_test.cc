@@ -16,6 +16,16 @@ ScramCredential credential(ScramMechanism mechanism, const std::string& password
   return make_scram_credential(mechanism, salted_password(mechanism, password, salt, 4096), salt, 4096);
 }
 
+TEST_CASE("a SCRAM client limits the iterations that a server can request") {
+  const auto respond = [](const std::string& iterations) {
+    ScramClient client(ScramMechanism::kSha256, "alice", "secret", false, "n");
+    (void)client.step("");
+    return client.step("r=n,s=c2FsdA==,i=" + iterations);
+  };
+  CHECK(respond("16385").kind == Kind::kContinue);
+  CHECK(respond("1000001").why.contains("1000001 is more than the maximum 1000000"));
+}
+
 TEST_CASE("the server reproduces the example from RFC 7677") {
   const std::string salt = *from_base64("W22ZaJ0SNY7soEsUEjb6gQ==");
   ScramServer server(
