@@ -5,6 +5,7 @@
 #include "core/base/backoff.h"
 #include "core/base/check.h"
 #include "core/base/planted_bugs.h"
+#include "core/base/saturating_add.h"
 
 namespace kz::election {
 
@@ -143,7 +144,7 @@ void FastLeaderElection::start_election(Zxid last_zxid, int64_t epoch, TimePoint
   running_ = true;
   last_zxid_ = last_zxid;
   epoch_ = epoch;
-  ++round_;
+  round_ = saturating_add(round_, 1);  // a peer can announce any round
   received_.clear();
   out_of_round_.clear();
   finalize_at_ = TimePoint::max();

@@ -46,7 +46,7 @@ std::optional<Notification> notification_of(Bytes frame) {
 }
 
 FastLeaderElection make_election(bool observer, bool reconfig) {
-  auto config = zk::parse_quorum_config(
+  static const auto config = zk::parse_quorum_config(
       "server.1=127.0.0.1:2888:3888:participant\nserver.2=127.0.0.1:2889:3889:participant\n"
       "server.3=127.0.0.1:2890:3890:participant\nserver.4=127.0.0.1:2891:3891:observer\nversion=100000000");
   KZ_ASSERT(config.has_value());

@@ -391,3 +391,12 @@ TEST_CASE("planted bug: ordering votes by id before zxid is detected within 20 s
   CHECK(found);
 }
 #endif
+
+TEST_CASE("the round does not overflow after a peer announces the highest one") {
+  FastLeaderElection fle({.self = 1}, ensemble(3));
+  ElectionEffects out;
+  fle.start_election(0, 0, {}, out);
+  fle.on_notification(2, {.vote = {2, 0, INT64_MAX, 0}}, {}, out);
+  fle.start_election(0, 0, {}, out);
+  CHECK(fle.round() == INT64_MAX);
+}
