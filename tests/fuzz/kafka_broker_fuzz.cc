@@ -31,7 +31,8 @@ using namespace kz;
 using namespace kz::broker;
 
 constexpr size_t kStepsMax = 64;
-constexpr int kStepCpuSecondsMax = 20;  // CPU time: a busy machine does not cause findings
+constexpr size_t kRunRequestsMax = 256;  // the simulated disk copies a directory for each new segment
+constexpr int kStepCpuSecondsMax = 20;   // CPU time: a busy machine does not cause findings
 constexpr size_t kHeapGrowthMax = size_t{256} << 20;
 constexpr int64_t kDiskBytes = int64_t{64} << 20;  // the simulated disk is on the heap
 
@@ -185,7 +186,8 @@ class Program {
   void step(uint8_t action, uint8_t a, uint8_t b, uint8_t c) {
     switch (action % 16) {
       case 0:  // a run of batches in sequence
-        for (int i = 0; i <= b % 64; ++i) produce(a, batch_of(a, next_sequence_[a % 4]++, 1));
+        for (int i = 0; i <= b % 64 && sent_.size() < kRunRequestsMax; ++i)
+          produce(a, batch_of(a, next_sequence_[a % 4]++, 1));
         break;
       case 1:  // a retry or a gap
         produce(a, batch_of(a, std::max(next_sequence_[a % 4] + 4 - b, 0), 1));
