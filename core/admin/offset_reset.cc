@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/admin/records.h"
+#include "core/base/saturating_add.h"
 
 namespace kz::admin {
 namespace {
@@ -116,7 +117,8 @@ class OffsetResolver {
       out.insert(out.end(), ends.begin(), ends.end());
     } else {
       positions.insert(ends.begin(), ends.end());
-      for (const TopicPartition& tp : options_.partitions) out.emplace_back(tp, positions[tp] + options_.target.value);
+      for (const TopicPartition& tp : options_.partitions)
+        out.emplace_back(tp, saturating_add(positions[tp], options_.target.value));
     }
     co_return std::move(out);
   }

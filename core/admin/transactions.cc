@@ -302,7 +302,8 @@ Task<AdminResult<HangingTransactions>> find_hanging_transactions(Client& client,
     return found != registered.end() && found->second.contains(t.partition);
   });
   const int64_t now_ms = client.now().wall_ms;
-  for (HangingTransaction& t : candidates) t.idle_minutes = (now_ms - t.producer.last_timestamp) / kMillisPerMinute;
+  for (HangingTransaction& t : candidates)
+    t.idle_minutes = (now_ms - std::max<int64_t>(t.producer.last_timestamp, -1)) / kMillisPerMinute;
   co_return std::move(candidates);
 }
 

@@ -4,6 +4,8 @@ import json
 import re
 import signal
 
+import confluent_kafka
+
 import kzlib
 
 NUMBER = r"\d+(\.\d+)?"
@@ -11,6 +13,15 @@ NUMBER = r"\d+(\.\d+)?"
 
 def shape(text):
     return re.sub(NUMBER, "N", text)
+
+
+def test_a_timestamp_in_nanoseconds_gives_no_record_age(dev, topic):
+    dev.create_topic(topic, 1)
+    producer = confluent_kafka.Producer({"bootstrap.servers": dev.bootstrap})
+    producer.produce(topic, b"x", timestamp=1_800_000_000 * 10**9)
+    assert producer.flush(kzlib.LIMIT) == 0
+    (total,) = json.loads(dev.tool("consumer-perf-test", "--topic", topic, "--messages", 1, "-o", "json").stdout)
+    assert total["record_age_max_ms"] == 0
 
 
 def test_perf_tools(dev, topic):

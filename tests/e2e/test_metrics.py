@@ -100,6 +100,20 @@ def monitored(kz, tmp_path_factory):
     server.stop()
 
 
+def test_extreme_committed_offsets_do_not_overflow(monitored, topic):
+    monitored.create_topic(topic, 4)
+    produce(monitored.bootstrap, topic, [b"x"], 0)
+    consume(monitored.bootstrap, topic, topic, 1).close()
+    offsets = [{"PartitionIndex": p, "CommittedOffset": o} for p, o in enumerate([2**63 - 1, 2**63 - 1, -1, -(2**63)])]
+    with contextlib.closing(kafkawire.Connection(monitored.port)) as client:
+        client.ask("OffsetCommit", 2, GroupId=topic, Topics=[{"Name": topic, "Partitions": offsets}])
+    metrics = scrape(monitored.metrics)
+    assert metrics("kafka_consumergroup_current_offset_sum", consumergroup=topic, topic=topic) == pytest.approx(2**63)
+    assert metrics("kafka_consumergroup_lag_sum", consumergroup=topic, topic=topic) == 0
+    shift = ("--reset-offsets", "--group", topic, "--topic", f"{topic}:0", "--shift-by", 5, "--dry-run")
+    assert monitored.tool("consumer-groups", *shift, check=0).stdout.split()[-1] == "1"  # the end, not the start
+
+
 def test_topic_and_group_metrics_match_client_activity(monitored, topic):
     monitored.create_topic(topic, 2)
     before = scrape(monitored.metrics)

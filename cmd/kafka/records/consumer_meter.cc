@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cmath>
 
 #include "cmd/cli/command.h"
@@ -42,7 +43,7 @@ bool ConsumerMeter::run() {
     const auto intact = reader_.read(chunk, [&](const client::ConsumedRecord& r) {
       ++total_.records;
       total_.bytes += static_cast<int64_t>(r.key.size() + r.value.size());
-      if (ages_wanted && r.timestamp >= 0) age_.add((now - r.timestamp) * 1000);
+      if (ages_wanted && r.timestamp >= 0) age_.add(std::max<int64_t>(now - r.timestamp, 0) * 1000);
       return total_.records < plan_.records;
     });
     source_.release(chunk.tp, chunk.records.size(), chunk.next);

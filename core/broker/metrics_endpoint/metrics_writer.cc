@@ -8,6 +8,7 @@
 #include <array>
 #include <numeric>
 
+#include "core/base/saturating_add.h"
 #include "core/kafka/api.h"
 #include "core/kafka/message/fetch.h"
 #include "core/kafka/znode/paths.h"
@@ -700,10 +701,12 @@ void MetricsWriter::add_groups() {
       const auto own = snapshot_.ends.find(tp);
       const std::optional<Offset> end = own != snapshot_.ends.end() ? std::optional(own->second) : ends_->find(tp);
       // The committed offset may be newer than the sampled end offset, so clamp the lag at zero.
-      const auto lag = end ? std::optional(std::max<Offset>(0, *end - offset)) : std::nullopt;
+      // A client can commit any number. A negative one is no position.
+      const auto lag = end && offset >= 0 ? std::optional(std::max(*end, offset) - offset) : std::nullopt;
       committed_.push_back({fmt::format("{},partition=\"{}\"", of_topic, tp.partition), offset, lag});
-      group_topics_.back().offsets += offset;
-      group_topics_.back().lag += lag.value_or(0);
+      GroupTopic& sums = group_topics_.back();
+      sums.offsets = saturating_add(sums.offsets, std::max<Offset>(offset, 0));
+      sums.lag = saturating_add(sums.lag, lag.value_or(0));
     }
   }
   add_each({"kafka_consumergroup_members"}, "Number of members in the group.", snapshot_.groups,
