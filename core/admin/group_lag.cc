@@ -139,12 +139,13 @@ Task<bool> has_record_at(Client& client, TopicPartition tp, Offset offset) {
   if (!response || response->body.responses.empty() || response->body.responses[0].partitions.empty()) co_return false;
   const auto& data = response->body.responses[0].partitions[0];
   bool found = false;
-  client::RecordReader(false).read({tp, data.records.slice(), offset, offset + 1, false, {}},
-                                   [&found, offset](const client::ConsumedRecord& record) {
-                                     found = record.offset == offset;
-                                     return !found;
-                                   });
-  co_return found;
+  const auto on_record = [&found, offset](const client::ConsumedRecord& record) {
+    found = record.offset == offset;
+    return !found;
+  };
+  client::RecordReader reader(false);
+  const auto intact = reader.read({tp, data.records.slice(), offset, offset + 1, false, {}}, on_record);
+  co_return intact.has_value() && found;
 }
 
 // No consumer commits past a transaction marker at the end of a log. Each check costs two requests, so only the first
