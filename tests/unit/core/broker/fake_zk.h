@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/base/executor.h"
+#include "core/base/lifetime.h"
 #include "core/broker/zk/zk_port.h"
 
 namespace kz::test {
@@ -275,11 +276,11 @@ class FakeZkSession final : public ZkPort {
                                                        : data_.erase(path) > 0;
     if (!hit) return;
     const SessionId session = id_;
-    zk_.executor_.post([this, what, path, session] {
+    zk_.executor_.post(lifetime_.guard([this, what, path, session] {
       if (session != id_ || abandoned_) return;
       const auto listeners = listeners_;
       for (Listener* l : listeners) l->on_watch(what, path);
-    });
+    }));
   }
 
   FakeZk& zk_;
@@ -288,6 +289,7 @@ class FakeZkSession final : public ZkPort {
   std::set<std::string> data_;
   std::set<std::string> child_;
   std::vector<Listener*> listeners_;
+  Lifetime lifetime_;
 };
 
 inline void FakeZk::fire(const std::vector<std::pair<ZkWatch, std::string>>& events) {
