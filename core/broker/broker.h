@@ -61,8 +61,10 @@ class Broker {
   }
   void set_unregistered(bool unregistered) { unregistered_ = unregistered; }
   // True while the controller may have moved leadership without notifying this broker: while it is disconnected from
-  // ZooKeeper, and from the loss of its registration until the next LeaderAndIsr request.
-  bool leadership_may_be_stale() const { return leadership_may_be_stale_; }
+  // ZooKeeper, from the loss of its registration until the next LeaderAndIsr request, and after the lease has ended,
+  // which means that the process was paused. Take `now` from Executor::clock(): an event can start before a pause.
+  bool leadership_may_be_stale(TimePoint now) const { return leadership_may_be_stale_ || now > lease_end_.load(); }
+  void set_lease_end(TimePoint end) { lease_end_ = end; }
   void set_leadership_may_be_stale(bool stale) { leadership_may_be_stale_ = stale; }
   // Enables request and traffic metrics. Call it before the first request and before the first partition is created.
   void enable_metrics() {
@@ -103,6 +105,7 @@ class Broker {
   const std::string cluster_id_;
   std::atomic<bool> unregistered_{false};
   std::atomic<bool> leadership_may_be_stale_{false};
+  std::atomic<TimePoint> lease_end_{TimePoint::max()};
   ReplicaManager replicas_;
   FetchSessionCache fetch_sessions_;
   RequestResources resources_;

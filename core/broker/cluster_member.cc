@@ -308,6 +308,7 @@ void ClusterMember::join(std::vector<Endpoint> endpoints, Done done) {
   auto start = [this, d = std::move(done)](Fallible<void> registered) mutable {
     if (registered) {
       joined_ = true;
+      renew_lease(executor_.clock());
       groups_.startup();
       consumer_protocol_.start();
       transactions_.startup();
@@ -421,6 +422,22 @@ void ClusterMember::on_connection_changed(bool connected) {
 void ClusterMember::set_awaiting_roles(bool awaiting) {
   awaiting_roles_ = awaiting;
   broker_.set_leadership_may_be_stale(!zk_connected_ || awaiting_roles_);
+}
+
+// A process that resumes after a pause handles the requests in its sockets before it notices that its session has
+// expired. The lease ends before the session can, and a lease that has ended is renewed only after a round trip to
+// ZooKeeper, which reveals an expiry.
+void ClusterMember::renew_lease(TimePoint now) {
+  constexpr int32_t kLeaseMinMs = 100;
+  constexpr int32_t kLeaseMaxMs = 6000;  // ZooKeeper shortens a long session timeout, usually to 40 s
+  const Duration lease = ms(std::clamp(broker_.config().zookeeper_session_timeout_ms / 3, kLeaseMinMs, kLeaseMaxMs));
+  const TimePoint end = now + lease;
+  broker_.set_lease_end(end);
+  executor_.after(lease / 2, lifetime_.guard([this, end] {
+    if (const TimePoint woken = executor_.clock(); woken <= end) return renew_lease(woken);
+    zk_.exists(zkpath::broker(node_.id), false,
+               lifetime_.guard([this](const ZkResult&) { renew_lease(executor_.clock()); }));
+  }));
 }
 
 void ClusterMember::watch_registration() {

@@ -98,6 +98,7 @@ class ClusterMember : private ZkPort::Listener {
   void on_session_expired() override;
   void on_connection_changed(bool connected) override;
   void set_awaiting_roles(bool awaiting);
+  void renew_lease(TimePoint now);
   Controller::Host controller_host(BrokerChannelFactory channels);
   MarkerSender::Host marker_host(decltype(MarkerSender::Host::send_remote) send_remote);
   void apply_config(const std::string& type, const std::string& entity, const ConfigMap& config);

@@ -1,4 +1,4 @@
-"""A leader that was replaced without its knowledge must not make an idempotent producer fail or reset."""
+"""A leader that was replaced without its knowledge must not make a producer or a consumer fail or reset."""
 
 import contextlib
 import signal
@@ -8,7 +8,7 @@ import kzlib
 from kzlib.kafka import kafkawire
 from kzlib.kafka.cluster import Cluster
 
-NOT_LEADER_OR_FOLLOWER, OUT_OF_ORDER_SEQUENCE_NUMBER = 6, 45
+OFFSET_OUT_OF_RANGE, NOT_LEADER_OR_FOLLOWER, OUT_OF_ORDER_SEQUENCE_NUMBER = 1, 6, 45
 
 
 def produce(broker, sequence):
@@ -24,19 +24,36 @@ def produce(broker, sequence):
     return response["Responses"][0]["PartitionResponses"][0]["ErrorCode"]
 
 
+def start_fetch(broker, offset, topic="t"):
+    """Sends a fetch without a leader epoch, like librdkafka before 2.1. Returns a function that waits for its error."""
+    connection = kafkawire.Connection(broker.port)
+    partition = dict(CurrentLeaderEpoch=-1, FetchOffset=offset, PartitionMaxBytes=1000)
+    sent = connection.send("Fetch", 11, ReplicaId=-1, Topics=[dict(Topic=topic, Partitions=[partition])])
+
+    def error():
+        with contextlib.closing(connection):
+            return connection.receive(sent)["Responses"][0]["Partitions"][0]["ErrorCode"]
+
+    return error
+
+
 def test_a_deposed_leader_does_not_report_its_own_gap(kz, tmp_path):
     with contextlib.closing(Cluster(kz, tmp_path)) as cluster:
         old, new, _ = cluster.brokers
         cluster.tool("topics", "--create", "--topic", "t", "--replica-assignment", "0:1:2", check=0)
+        cluster.tool("topics", "--create", "--topic", "unreplicated", "--replica-assignment", "0", check=0)
         cluster.wait_in_sync("t")
+        kzlib.wait_for("its leader", lambda: start_fetch(old, 0, "unreplicated")() == 0)
         assert produce(old, 0) == 0
 
         old.process.kill(signal.SIGSTOP)
         kzlib.wait_for("the new leader to accept the next batch", lambda: produce(new, 1) == 0)
         cluster.zk.kill(signal.SIGSTOP)  # the old leader cannot learn that its session has expired
+        queued = [start_fetch(old, 2) for _ in range(10)]
         old.process.kill(signal.SIGCONT)
-        # It takes the old leader a moment to notice the lost connection.
-        kzlib.wait_for("the old leader to redirect the producer", lambda: produce(old, 2) == NOT_LEADER_OR_FOLLOWER, 30)
+        assert {error() for error in queued} == {NOT_LEADER_OR_FOLLOWER}
+        assert produce(old, 2) == NOT_LEADER_OR_FOLLOWER
+        assert start_fetch(old, 2, "unreplicated")() == OFFSET_OUT_OF_RANGE
         cluster.zk.kill(signal.SIGCONT)
 
         def leads_again():
@@ -45,3 +62,5 @@ def test_a_deposed_leader_does_not_report_its_own_gap(kz, tmp_path):
 
         kzlib.wait_for("the old leader to lead again", leads_again)
         kzlib.wait_for("a real gap to be reported", lambda: produce(old, 9) == OUT_OF_ORDER_SEQUENCE_NUMBER)
+        kzlib.wait_for("an invalid offset to be reported", lambda: start_fetch(old, 9)() == OFFSET_OUT_OF_RANGE)
+        assert start_fetch(new, 9)() == NOT_LEADER_OR_FOLLOWER  # a follower cannot know where the leader's log ends

@@ -98,7 +98,8 @@ void handle(const Services& services, RequestContext& context, AddPartitionsToTx
     auto partitions = check_txn_partitions(*image, transaction.topics, pending->from_broker(), result.topic_results);
     if (!partitions) continue;
     if (transaction.verify_only) {
-      const auto codes = services.verifier->verify_locally(transaction.transactional_id, producer, *partitions);
+      const auto codes = services.verifier->verify_locally(transaction.transactional_id, producer, *partitions,
+                                                           from.executor->clock());
       set_txn_results(result.topic_results,
                       [&](size_t position) { return abortable_error_for_client(codes[position], supports_abortable); });
       continue;

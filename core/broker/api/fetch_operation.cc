@@ -179,6 +179,19 @@ PartitionReadRequest FetchOperation::read_request(const Slot& slot) const {
           .any_replica = options_.any_replica};
 }
 
+// Whether an offset that is out of range here may be valid on the real leader. OFFSET_OUT_OF_RANGE would then make the
+// consumer reset its position, and skip or repeat records. A consumer that sends a leader epoch is already protected
+// (KIP-320), and one with a rack may have been sent to a follower, and then asks the leader (KIP-392).
+bool FetchOperation::may_be_on_another_leader(const Slot& slot) const {
+  const auto& params = slot.entry->params;
+  if (options_.isolation == FetchIsolation::kLogEnd || params.current_leader_epoch >= 0) return false;
+  if (params.fetch_offset < slot.partition->log().log_start_offset()) return false;
+  // In this order, because the doubt ends after the role has changed.
+  const bool in_doubt = broker_.leadership_may_be_stale(executor().clock());
+  const Partition::State state = slot.partition->state();
+  return state.is_leader ? in_doubt && state.replicas.size() > 1 : in_doubt || options_.rack.empty();
+}
+
 void FetchOperation::read(Slot& slot, int64_t max_bytes, bool at_least_one) {
   slot.entry->subscribe(slot.partition, from_follower());
   slot.prefetching = slot.follower_current = false;
@@ -188,6 +201,9 @@ void FetchOperation::read(Slot& slot, int64_t max_bytes, bool at_least_one) {
   request.max_bytes = skip_records ? 0 : std::min(request.max_bytes, max_bytes);
   request.at_least_one = at_least_one && !skip_records;
   slot.result = slot.partition->read(request);
+  if (slot.result.code == ErrorCode::kOffsetOutOfRange && may_be_on_another_leader(slot)) {
+    slot.result.code = ErrorCode::kNotLeaderOrFollower;
+  }
   // A debugging consumer reads to the log end offset, but is notified only of the high watermark.
   if (options_.isolation == FetchIsolation::kLogEnd && !from_follower()) slot.result.at_end = false;
   if (preferred && slot.result.code == ErrorCode::kNone) {

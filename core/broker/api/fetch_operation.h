@@ -58,6 +58,7 @@ class FetchOperation final : public DelayedOperation {
   void resolve(std::span<Slot> slots);
   static void fail_slot(Slot& slot, kafka::ErrorCode code);
   PartitionReadRequest read_request(const Slot& slot) const;
+  bool may_be_on_another_leader(const Slot& slot) const;
   void read_all();
   void read(Slot& slot, int64_t max_bytes, bool at_least_one);
   void prefetch(Slot& slot, BytesByDirectory& prefetched);

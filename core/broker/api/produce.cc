@@ -97,7 +97,8 @@ void finish(const std::shared_ptr<Pending>& pending, std::vector<AppendOutcome> 
         ErrorCode& code = outcomes[i++].code;
         // A deposed leader lacks the batches that its successor accepted, so the gap may be its own. Reporting it would
         // make the producer fail, or bump its epoch and write duplicates.
-        if (code == ErrorCode::kOutOfOrderSequenceNumber && pending->broker.leadership_may_be_stale()) {
+        if (code == ErrorCode::kOutOfOrderSequenceNumber &&
+            pending->broker.leadership_may_be_stale(pending->context.reactor().clock())) {
           code = ErrorCode::kNotLeaderOrFollower;
         }
         code = rejections.resolve_error({topic.name, partition.index}, code);

@@ -87,7 +87,8 @@ bool TransactionVerifier::verify(Request request, Caller caller, Done done) {
     if (!coordinator) {
       resolve(job, [&](size_t) { return coordinator.error(); });
     } else if (*coordinator == broker_.id()) {
-      const auto codes = verify_locally(request.transactional_id, request.producer, job.unverified);
+      const auto codes =
+          verify_locally(request.transactional_id, request.producer, job.unverified, job.caller.executor->clock());
       resolve(job, [&](size_t i) { return codes[i]; });
     } else if (enqueue(*coordinator, request, job)) {
       return true;
@@ -100,10 +101,11 @@ bool TransactionVerifier::verify(Request request, Caller caller, Done done) {
 }
 
 std::vector<ErrorCode> TransactionVerifier::verify_locally(const std::string& id, TxnProducer producer,
-                                                           const std::vector<TopicPartition>& partitions) const {
+                                                           const std::vector<TopicPartition>& partitions,
+                                                           TimePoint now) const {
   std::vector<ErrorCode> codes = coordinator_.verify(id, producer, partitions);
   // A deposed coordinator lacks its successor's changes. Its rejection would make a correct producer fail.
-  if (broker_.leadership_may_be_stale()) {
+  if (broker_.leadership_may_be_stale(now)) {
     std::ranges::replace_if(codes, [](ErrorCode code) { return code != ErrorCode::kNone; }, ErrorCode::kNotCoordinator);
   }
   return codes;

@@ -67,7 +67,7 @@ class TransactionVerifier {
 
   // Returns the local coordinator's result for each partition.
   std::vector<kafka::ErrorCode> verify_locally(const std::string& id, TxnProducer producer,
-                                               const std::vector<TopicPartition>& partitions) const;
+                                               const std::vector<TopicPartition>& partitions, TimePoint now) const;
 
   // Collected only if the metrics endpoint is enabled.
   struct Metrics {

@@ -41,6 +41,18 @@ TEST_CASE("session expiry logs only a few warnings, regardless of the partition 
   CHECK(lines <= 3);
 }
 
+TEST_CASE("a broker doubts its leadership right after a pause, and then renews its lease") {
+  Node n(ConfigMap{{"zookeeper.session.timeout.ms", "120000"}});
+  const auto in_doubt_after = [&](Duration pause) {
+    return n.data.broker->leadership_may_be_stale(n.data.reactor.clock() + pause);
+  };
+  for (const int64_t step_ms : {1000, 3000, 3000, 60'000, 3000}) {
+    n.data.reactor.advance(ms(step_ms));
+    CHECK_FALSE(in_doubt_after(ms(1000)));
+    CHECK(in_doubt_after(ms(12'000)));  // enough to end the session if ZooKeeper has granted only 18 s
+  }
+}
+
 TEST_CASE("a broker re-registers whenever its znode is deleted, also after a listener change") {
   Node n;
   FakeZkSession other_client(n.zk);
