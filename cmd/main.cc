@@ -26,6 +26,7 @@
 #include "core/text/copy_mistakes.h"
 #include "core/text/escape.h"
 #include "core/text/join.h"
+#include "net/job_queue.h"
 
 namespace {
 
@@ -216,10 +217,12 @@ int main(int argc, char** argv) {
   save_argv_location(argc, argv);
   occupy_standard_streams();
   raise_file_limit();
+  int status = 1;
   try {
-    return dispatch(argc, argv);
+    status = dispatch(argc, argv);
   } catch (const std::exception& e) {
     std::fprintf(stderr, "kz: %s\n", e.what());
-    return 1;
   }
+  kz::net::exit_now_if_jobs_run(status);
+  return status;
 }

@@ -3,6 +3,7 @@
 #include <pthread.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <cstdio>
 #include <cstdlib>
 #include <system_error>
@@ -10,6 +11,9 @@
 #include <utility>
 
 namespace kz::net {
+namespace {
+std::atomic<size_t> all_job_threads = 0;
+}  // namespace
 
 JobQueue::JobId JobQueue::submit(const void* key, std::move_only_function<void()> run) {
   const MutexLock lock(mutex_);
@@ -18,6 +22,7 @@ JobQueue::JobId JobQueue::submit(const void* key, std::move_only_function<void()
     try {
       std::thread([this] { work(); }).detach();
       ++threads_;
+      ++all_job_threads;
     } catch (const std::system_error&) {
       if (threads_ == 0) return 0;
     }
@@ -30,11 +35,6 @@ void JobQueue::cancel(JobId id) {
   MutexLock lock(mutex_);
   const auto job = queued_.extract(id);
   lock.unlock();  // before the job's captures are destroyed
-}
-
-bool JobQueue::idle() {
-  const MutexLock lock(mutex_);
-  return threads_ == 0;
 }
 
 // A thread may end while jobs are queued: each of those has the key of a running job, whose thread takes it.
@@ -55,17 +55,18 @@ void JobQueue::work() {
     next = queued_.begin();
   }
   --threads_;
+  --all_job_threads;
 }
 
 JobQueue& new_job_queue(size_t threads_max, size_t queued_max) {
-  auto* const jobs = new JobQueue(threads_max, queued_max);
-  const auto skip_destructors = [](int status, void* queue) {
-    if (static_cast<JobQueue*>(queue)->idle()) return;
-    std::fflush(nullptr);
-    ::_exit(status);
-  };
-  ::on_exit(skip_destructors, jobs);
-  return *jobs;
+  ::on_exit([](int status, void*) { exit_now_if_jobs_run(status); }, nullptr);
+  return *new JobQueue(threads_max, queued_max);
+}
+
+void exit_now_if_jobs_run(int status) {
+  if (all_job_threads == 0) return;
+  std::fflush(nullptr);
+  ::_exit(status);
 }
 
 }  // namespace kz::net

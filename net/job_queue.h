@@ -21,7 +21,6 @@ class JobQueue {
   JobId submit(const void* key, std::move_only_function<void()> run);
   // Drops the job unless it has started.
   void cancel(JobId id);
-  bool idle();
 
  private:
   struct Job {
@@ -38,8 +37,12 @@ class JobQueue {
   JobId last_id_ KZ_GUARDED_BY(mutex_) = 0;
 };
 
-// Returns a queue that is never destroyed. If one of its jobs is running at exit, the process skips its exit handlers,
-// because those of OpenSSL and Kerberos must not run while a thread is inside the library.
+// Returns a queue that is never destroyed, and registers exit_now_if_jobs_run() as an exit handler.
 JobQueue& new_job_queue(size_t threads_max, size_t queued_max);
+
+// If a job of any queue is running, ends the process without its exit handlers, because those of OpenSSL and Kerberos
+// must not run while a thread is inside the library. Call it at the end of main(): as an exit handler, it comes too
+// late for a library that a job was the first to use.
+void exit_now_if_jobs_run(int status);
 
 }  // namespace kz::net

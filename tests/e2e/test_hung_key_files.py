@@ -157,3 +157,24 @@ def test_brokers_follow_their_token_file_and_survive_it(kz, tmp_path):
         file.write_text(provider.token("broker"))
         second.start()  # the controller connects with the token that it has read
         cluster.create_topic("t", 1, 2)
+
+
+def test_a_broker_exits_cleanly_while_it_loads_certificates(kz, dev, tmp_path, authority):
+    """The loading thread is the first to use OpenSSL, whose exit handler must not free what it still uses."""
+    (tmp_path / "system.pem").write_text(authority.pem.read_text() * 20_000)
+    file = tmp_path / "server.properties"
+    file.write_text(
+        f"log.dirs={tmp_path}/data\nzookeeper.connect={dev.zookeeper}/{tmp_path.name}\n"
+        "listeners=PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0\nsasl.enabled.mechanisms=OAUTHBEARER\n"
+        "sasl.oauthbearer.jwks.endpoint.url=https://127.0.0.1:1/keys\n"
+        "listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config="
+        "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;\n"
+    )
+    for attempt in range(5):  # the crash depends on timing
+        log = tmp_path / f"broker-{attempt}.log"
+        broker = kzlib.Process([kz, "kafka-server-start", file], log, env={"SSL_CERT_FILE": f"{tmp_path}/system.pem"})
+        try:
+            kzlib.wait_for("the broker", lambda b=broker: b.assert_alive() or "] started" in b.output())
+        finally:
+            status = broker.stop()
+        assert status == 143, broker.output()
