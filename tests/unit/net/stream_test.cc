@@ -168,6 +168,19 @@ TEST_CASE("a peer that does not read cannot keep a closing stream open forever")
   CHECK(eventually([&] { return watched.expired(); }));
 }
 
+TEST_CASE("a closing stream does not outlive its reactor") {
+  auto f = std::make_unique<StreamFixture>();
+  SocketClient not_reading(f->port, 4096);
+  REQUIRE(f->until([&] { return f->there.stream != nullptr; }));
+  const std::weak_ptr<Stream> watched = f->there.stream;
+  f->on([&] {
+    f->there.stream->send(Chain(Slice::copy_of(std::string(32 << 20, 'x'))));
+    std::exchange(f->there.stream, nullptr)->close_after_send();
+  });
+  f.reset();
+  CHECK(watched.expired());
+}
+
 TEST_CASE("a disconnect by the peer is reported once, and nothing is reported after close()") {
   StreamFixture f;
   f.connect();
