@@ -389,19 +389,14 @@ int stop(const Invocation& invocation, const Parsed&) {
     std::fputs(command_help(invocation).c_str(), stdout);
     return 0;
   }
-  const std::vector<pid_t> pids = brokers();
-  if (pids.empty()) {
-    std::puts("No kafka server to stop");
+  // Newer scripts of Apache select servers with these options. Ignoring them would also stop the others.
+  for (const std::string& argument : invocation.args) {
+    if (!argument.starts_with("--node-id") && !argument.starts_with("--process-role")) continue;
+    std::fprintf(stderr, "kafka-server-stop: %s is not supported. To stop one broker, send SIGTERM to its process.\n",
+                 argument.c_str());
     return 1;
   }
-  int status = 0;
-  for (const pid_t pid : pids) {
-    if (::kill(pid, SIGTERM) == 0) continue;
-    std::fprintf(stderr, "kafka-server-stop: process %d: ", pid);
-    std::perror("");
-    status = 1;
-  }
-  return status;
+  return signal_servers("kafka", brokers(), process_variable("SIGNAL"));
 }
 
 }  // namespace
@@ -485,7 +480,10 @@ const Command kKafkaServerStopCommand{
     .aliases = {"kafka-server-stop.sh"},
     .summary = "Stop all Kafka brokers on this machine",
     .synopsis = "",
-    .description = "Sends SIGTERM to every broker process on this machine that the user is allowed to signal.",
+    .description =
+        "Sends SIGTERM to every broker process on this machine that the user is allowed to signal. It does not wait "
+        "for them to exit. The exit status is 1 if there is none, so "
+        "`while kz kafka-server-stop; do sleep 1; done` waits. Set SIGNAL to send another signal.",
     .options = {},
     .grammar = Grammar::kRaw,
     .run = stop,

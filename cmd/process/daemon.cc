@@ -13,6 +13,7 @@
 #include <cerrno>
 #include <chrono>
 #include <cstdio>
+#include <cstring>
 #include <sstream>
 #include <thread>
 #include <utility>
@@ -54,6 +55,15 @@ bool become_daemon(int out) {
   }
   return null >= 0 && ::dup2(null, 0) >= 0 && ::dup2(out, 1) >= 0 && ::dup2(out, 2) >= 0 &&
          ::signal(SIGHUP, SIG_IGN) != SIG_ERR;
+}
+
+std::optional<int> parse_signal(const std::string& name) {
+  const char* const unprefixed = name.c_str() + (::strncasecmp(name.c_str(), "SIG", 3) == 0 ? 3 : 0);
+  for (int number = 0; number < NSIG; ++number) {
+    const char* const known = ::sigabbrev_np(number);
+    if (name == std::to_string(number) || (known != nullptr && ::strcasecmp(unprefixed, known) == 0)) return number;
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -221,6 +231,25 @@ bool wait_for_exit(pid_t pid, int timeout_ms) {
     std::this_thread::sleep_for(kPollInterval);
   }
   return true;
+}
+
+int signal_servers(const char* kind, const std::vector<pid_t>& servers, const std::string& signal_name) {
+  const std::optional<int> number = signal_name.empty() ? SIGTERM : parse_signal(signal_name);
+  if (!number) {
+    std::fprintf(stderr, "%s-server-stop: SIGNAL=%s is not a signal. `kill -l` lists them.\n", kind,
+                 signal_name.c_str());
+    return 1;
+  }
+  if (servers.empty()) std::printf("No %s server to stop\n", kind);
+  int status = 1;
+  for (const pid_t pid : servers) {
+    if (::kill(pid, *number) == 0) {
+      status = 0;
+    } else {
+      std::fprintf(stderr, "%s-server-stop: process %d: %s\n", kind, pid, std::strerror(errno));
+    }
+  }
+  return status;
 }
 
 void hold_stop_signals() {

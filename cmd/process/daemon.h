@@ -75,6 +75,9 @@ std::string command_line_of(pid_t pid);
 std::vector<pid_t> find_processes(const std::vector<std::string>& words);
 // Waits for the process to exit. Returns false on timeout.
 bool wait_for_exit(pid_t pid, int timeout_ms);
+// Does the work of Apache's `kind`-server-stop.sh, and prints its errors. `signal_name` is an argument of `kill -s`, or
+// empty for SIGTERM. Returns the exit status: 0 if any of the servers got the signal.
+int signal_servers(const char* kind, const std::vector<pid_t>& servers, const std::string& signal_name);
 
 // Blocks SIGTERM, SIGINT and SIGHUP in this thread and in the threads that it starts, so that wait_for_stop_signal()
 // receives them. SIGHUP stays ignored in daemons and under nohup. Also ignores SIGPIPE, and blocks SIGQUIT, which

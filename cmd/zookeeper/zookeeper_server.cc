@@ -1,6 +1,5 @@
 // zookeeper-server-start.sh and zookeeper-server-stop.sh, as Kafka ships them.
 // Source: bin/zookeeper-server-start.sh, bin/zookeeper-server-stop.sh, bin/kafka-run-class.sh @ 3.4.0.
-#include <signal.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -101,20 +100,7 @@ int stop_script(const Invocation& invocation, const Parsed&) {
     std::fputs(command_help(invocation).c_str(), stdout);
     return 0;
   }
-  const std::vector<pid_t> servers = running_servers();
-  if (servers.empty()) {
-    std::puts("No zookeeper server to stop");
-    return 1;
-  }
-  const std::string name = process_variable("SIGNAL");
-  const int signal = name == "KILL" ? SIGKILL : name == "INT" ? SIGINT : SIGTERM;
-  int status = 0;
-  for (const pid_t pid : servers) {
-    if (::kill(pid, signal) == 0) continue;
-    std::fprintf(stderr, "kill: (%d) - %s\n", pid, std::strerror(errno));
-    status = 1;
-  }
-  return status;
+  return signal_servers("zookeeper", running_servers(), process_variable("SIGNAL"));
 }
 
 constexpr Option kStartOptions[] = {
@@ -148,7 +134,7 @@ const Command kZooKeeperServerStopCommand{
     .synopsis = "",
     .description =
         "Sends SIGTERM to every kz or Apache ZooKeeper server on this machine that the user is allowed to signal. Set "
-        "SIGNAL to INT or KILL to send that signal instead.",
+        "SIGNAL to send another signal.",
     .options = {},
     .grammar = Grammar::kRaw,
     .run = stop_script,

@@ -224,6 +224,43 @@ def isolated():
     processes.close()
 
 
+@pytest.mark.skipif(not hosts.possible(), reason="needs a PID namespace and a second user")
+def test_the_stop_script_succeeds_while_it_can_signal_a_broker(kz):
+    # Without CAP_KILL, root cannot signal the process of another user.
+    script = """
+        setpriv --reuid 1234 bash -c 'exec -a "$0" sleep 600' "$BROKER" &
+        (exec -a "$BROKER" sleep 600) &
+        until [ "$(pgrep -cx sleep)" = 2 ]; do :; done
+        for _ in 1 2; do setpriv --bounding-set -kill --inh-caps -kill "$0" kafka-server-stop; echo $?; wait $!; done
+    """
+    namespace = ("unshare", "-p", "--mount-proc", "--kill-child")
+    done = kzlib.run(*namespace, "bash", "-c", script, kz, env={"BROKER": "java kafka.Kafka"})
+    assert done.stdout.split() == ["0", "1"] and "not permitted" in done.stderr
+
+
+@pytest.mark.skipif(not hosts.possible(), reason="needs a PID namespace")
+@pytest.mark.parametrize(
+    "command, signal, statuses",  # of the command and of the server, which gets SIGVTALRM (154) if it is still there
+    [
+        ("kafka-server-stop", "KILL", "0 137"),
+        ("kafka-server-stop", "9", "0 137"),
+        ("zookeeper-server-stop", "sigusr1", "0 138"),
+        ("zookeeper-server-stop", "KIL", "1 154"),
+        ("kafka-server-stop --node-id=1", "", "1 154"),
+    ],
+)
+def test_the_stop_scripts_send_only_the_requested_signal(kz, command, signal, statuses):
+    script = f"""
+        (exec -a "$SERVER" sleep 600) &
+        until pgrep -x sleep > /dev/null; do :; done
+        "$0" {command}; echo $?
+        kill -VTALRM $!; wait $!; echo $?
+    """
+    env = {"SERVER": "java kafka.Kafka QuorumPeerMain", "SIGNAL": signal}
+    done = kzlib.run("unshare", "-p", "--mount-proc", "--kill-child", "bash", "-c", script, kz, env=env)
+    assert done.stdout.split() == statuses.split()
+
+
 def test_daemons_start_and_stop(home, tmp_path, isolated):
     """Runs zkServer.sh and kafka-server-start.sh -daemon as the deployment scenarios do. Checks status, stop and the
     file locations."""
