@@ -74,7 +74,6 @@ Fallible<Configured> read_configured(const Invocation& invocation, const Transla
 // Parses the arguments, with the defaults from `configured` unless they name a server.
 ParseOutcome parse_invocation(const Invocation& invocation, Configured& configured) {
   const Command& command = *invocation.command;
-  const bool names_servers = has_address(configured);
   // Without arguments, a tool shows its usage instead of connecting.
   if (invocation.by_own_name() && needs_bootstrap_server(command) && !invocation.args.empty() &&
       !configured.contains("zookeeper")) {
@@ -85,10 +84,10 @@ ParseOutcome parse_invocation(const Invocation& invocation, Configured& configur
     outcome.uses_context =
         std::ranges::none_of(invocation.args, [](const auto& a) { return a == "-server" || a == "--server"; });
   }
-  // The default address may be that of a broker which the user has just killed with `kz dev`.
-  const std::string local = kLocalServerOption.default_value;
-  if (invocation.by_own_name() && !names_servers && outcome.uses_context &&
-      outcome.parsed.get("bootstrap-server") == local) {
+  // The default address, which a context may repeat, can be that of a broker which `kz dev` has just killed.
+  const std::string local = outcome.parsed.get("bootstrap-server");
+  const bool is_default = local == kLocalServerOption.default_value || local == "127.0.0.1:9092";
+  if (invocation.by_own_name() && outcome.uses_context && is_default) {
     if (const std::string running = find_dev_brokers(local); running != local)
       outcome.parsed.values_["bootstrap-server"] = {running};
   }

@@ -15,6 +15,7 @@ import pytest
 
 import kzlib
 from kzlib.kafka import kafkawire
+from kzlib.system import hosts
 from kzlib.tools import console
 from kzlib.zookeeper import zkwire
 
@@ -247,6 +248,27 @@ def test_secure_brokers_admit_only_the_tools_and_clients_with_the_settings(kz, t
     secure.options.remove("--secure")
     with secure:
         assert secure.tool("topics", "list", check=0).stdout.split() == ["t"]
+
+
+@pytest.mark.skipif(not hosts.possible(), reason="needs a network namespace, for the default port")
+def test_tools_find_another_broker_when_the_default_one_has_failed(kz, tmp_path):
+    script = f"""
+        ip link set lo up
+        touch kz.toml log
+        {kz} dev --no-ui --brokers 2 --topic t --data-dir data > log 2>&1 &
+        until grep -q Ctrl-C log; do sleep 0.05; done
+        {kz} dev kill 0 --data-dir data >&2
+        {kz} topics list
+        {kz} context add local -b localhost:9092 --zookeeper localhost:2181 >&2
+        {kz} topics list
+        sed -i s/localhost/127.0.0.1/ kz.toml
+        {kz} topics list
+    """
+    env = {"KZ_CONFIG": str(tmp_path / "kz.toml")}
+    done = kzlib.run(
+        "unshare", "-np", "--mount-proc", "--kill-child", "sh", "-ec", script, cwd=tmp_path, env=env, check=0
+    )
+    assert done.stdout.split() == ["t", "t", "t"]
 
 
 def test_the_api_port_is_for_local_programs_only(small):
