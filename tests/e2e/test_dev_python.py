@@ -88,6 +88,35 @@ def test_a_verb_returns_the_server_that_had_the_role(start_dev):
     assert cluster.servers()[killed]["role"] == "follower"
 
 
+def test_tools_do_not_ask_an_isolated_broker(start_dev):
+    cluster = start_dev(brokers=2, topics={"orders": 1}, config=dev_faults.FAILOVER_CONFIG)
+    isolated = cluster.isolate("leader:orders-0")
+    cluster.wait_until_stable()
+    # A tool picks one of its bootstrap servers at random.
+    assert isolated not in {dev_faults.leader(cluster, "orders") for _ in range(12)}
+
+
+def test_the_zookeeper_shells_reach_the_cluster(start_dev):
+    cluster = start_dev()
+    cluster.run("zk-cli", "create", "/drink", "tea")
+    assert connect(cluster).get("/drink")[0] == b"tea"
+    assert "tea" in cluster.run("zookeeper-shell", "get", "/drink").split()
+    cluster.run("configs", "--zookeeper", cluster.zookeeper, "--describe", "--entity-type", "users")
+
+
+def test_a_cluster_is_not_stable_while_the_controller_waits_for_replicas(start_dev):
+    cluster = start_dev(brokers=2, topics={"orders": 1}, config={"kz.leader.election.wait.ms": 1500})
+    cluster.kill(0)
+    cluster.kill(1)
+    cluster.start(1)
+    cluster.wait_until_stable()
+    assert dev_faults.leader(cluster, "orders") == "1"
+    # Without an in-sync replica, no election is in progress.
+    cluster.kill(1)
+    cluster.start(0)
+    cluster.wait_until_stable()
+
+
 def test_a_secure_cluster_needs_no_further_options(start_dev):
     cluster = start_dev(secure=True, topics={"orders": 1})
     assert cluster.client_config["security.protocol"].upper() == "SASL_SSL"

@@ -102,6 +102,17 @@ void DevBroker::stop(server::BrokerServer::End end, bool alone) {
   server_->stop(end);
 }
 
+bool DevBroker::leads_as_in(const broker::MetadataImage& image) const {
+  for (const auto& [name, topic] : image.topics()) {
+    for (const auto& [number, info] : topic->partitions) {
+      if (info.leader != id()) continue;
+      const auto partition = server_->broker()->replicas().find(name, number);
+      if (!partition || partition->check_leader(-1) != kafka::ErrorCode::kNone) return false;
+    }
+  }
+  return true;
+}
+
 std::unique_ptr<RequestService> DevBroker::serve(broker::Services services) {
   return std::make_unique<DevApis>(std::move(services), options_.brokers, host_, rules_);
 }

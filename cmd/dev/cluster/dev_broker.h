@@ -21,6 +21,9 @@ class DevBroker final : private server::BrokerHooks {
 
   BrokerId id() const { return server_->id(); }
   broker::MetadataImagePtr image() const { return server_->broker()->image(); }
+  // Whether the broker leads all partitions that it should according to `image`. A new controller first repeats the
+  // leaders from before a restart, and then replaces them.
+  bool leads_as_in(const broker::MetadataImage& image) const;
 
  private:
   void on_reactor(net::Reactor& reactor) override { host_.add_reactor(reactor); }

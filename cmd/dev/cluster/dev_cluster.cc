@@ -183,6 +183,7 @@ Snapshot DevCluster::snapshot() {
   DevZooKeeper* leader = nullptr;  // the ZooKeeper servers precede the brokers
   for (const auto& m : members_) {
     m->image = m->broker ? m->broker->image() : nullptr;
+    m->leads_as_in_image = m->image && m->running() && m->broker->leads_as_in(*m->image);
     if (m->state == State::kStopped) m->role.clear();
     if (m->image) m->role = m->image->controller_id() == m->id ? "controller" : "broker";
     if (m->zookeeper && m->state != State::kPaused) m->role = m->zookeeper->role();

@@ -11,13 +11,16 @@ namespace {
 
 Fallible<void> check_partitions(const Snapshot& cluster, const broker::MetadataImage& image, bool in_sync) {
   const auto is_down = [&](BrokerId id) { return cluster.is_down(id); };
+  const auto is_alive = [&](BrokerId id) { return image.alive(id); };
   for (const auto& [name, topic] : image.topics()) {
     for (const auto& [number, p] : topic->partitions) {
       const bool offline = p.leader == kNoLeader;
-      if (offline ? in_sync && std::ranges::none_of(p.replicas, is_down) : is_down(p.leader))
+      // Once an in-sync replica is back, the controller only waits a while for the others.
+      const bool electable = std::ranges::none_of(p.replicas, is_down) || std::ranges::any_of(p.isr, is_alive);
+      if (offline ? in_sync && electable : is_down(p.leader))
         return failure(fmt::format("{}-{} has no new leader", name, number));
       for (const BrokerId id : p.replicas) {
-        if (in_sync && !offline && image.alive(id) != (std::ranges::count(p.isr, id) > 0))
+        if (in_sync && !offline && is_alive(id) != (std::ranges::count(p.isr, id) > 0))
           return failure(fmt::format("the ISR of {}-{} is {}", name, number, join(p.isr, ",")));
       }
     }
@@ -85,6 +88,7 @@ Fallible<void> Snapshot::check_settled(bool in_sync) const {
             fmt::format("{} has not learned that {} is {}", observer.title(), b.title(), state_name(b.state)));
     }
     KZ_RETURN_IF_ERROR(check_partitions(*this, *observer.image, in_sync));
+    if (in_sync && !observer.leads_as_in_image) return failure(observer.title() + " does not lead its partitions yet");
   }
   return {};
 }

@@ -20,6 +20,7 @@ struct ServerStatus {
   std::string role;                // as the server itself sees it; empty if it is stopped
   broker::MetadataImagePtr image;  // of a broker that is not stopped
   bool registered = false;         // ZooKeeper has the znode of this broker
+  bool leads_as_in_image = false;  // see DevBroker::leads_as_in()
   std::string selected_as;         // the selector of its last change
 
   bool running() const { return state == State::kRunning; }

@@ -199,7 +199,7 @@ class Cluster:
 
     def run(self, command: str, *arguments: object, input: str = "") -> str:
         """Runs a kz tool against this cluster and returns its standard output, as in `run("topics", "--list")`."""
-        words = [command, *map(str, arguments), "--bootstrap-server", self.bootstrap_servers]
+        words = [command, *self._with_addresses(command, [str(argument) for argument in arguments])]
         try:
             result = subprocess.run(
                 [self._binary, *words],
@@ -241,6 +241,20 @@ class Cluster:
                 raise self._error(f"kz dev did not start within {self._timeout} seconds")
             time.sleep(0.005)
         return banner[1]
+
+    def _with_addresses(self, command: str, arguments: list[str]) -> list[str]:
+        if command in ("zk-cli", "zkCli.sh"):
+            return ["-server", self._running("zookeeper") or self.zookeeper, *arguments]
+        if command in ("zookeeper-shell", "zookeeper-shell.sh"):
+            return [self._running("zookeeper") or self.zookeeper, *arguments]
+        if {"--bootstrap-server", "-b", "--zookeeper"} & {argument.split("=")[0] for argument in arguments}:
+            return arguments
+        return [*arguments, "--bootstrap-server", self._running("broker") or self.bootstrap_servers]
+
+    def _running(self, kind: str) -> str:
+        """Returns the addresses of the running servers. An isolated one would respond with outdated data."""
+        running = [s for s in self.servers().values() if s["server"] == kind and s["state"] == "running"]
+        return ",".join(f"{s['host']}:{s['port']}" for s in running)
 
     def _control(self, action: str, server: int | str | None) -> list[str]:
         change = self._request("servers", {"action": action, "server": None if server is None else str(server)})
