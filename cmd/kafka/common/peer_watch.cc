@@ -100,7 +100,9 @@ void PeerWatch::on_identified(client::PeerKind kind, const std::string& address)
   PeerProblem problem{kind, client::peer_hint(kind, address, "Kafka"), {}};
   if (problem.hint.empty()) {
     if (client_.connections().any_ready()) return;  // another bootstrap server has taken over
-    return hint(address + " does not respond like a Kafka broker: it may be an SSL listener or another service");
+    return hint(
+        address +
+        " does not respond like a Kafka broker: it may still be starting, or be an SSL listener or another service");
   }
   std::vector<HostPort> others = client_.config().bootstrap;
   std::erase_if(others, [&](const HostPort& other) { return other.text() == address; });
