@@ -111,6 +111,10 @@ def test_a_mount_overrides_the_anonymous_volumes(compose, client, tmp_path, zook
     mounts = [{"volumes": [f"{tmp_path}/{name}:{path}"]} for name, path in (("z", zookeeper), ("k", kafka))]
     project_of(compose, tmp_path, {}, {})
     project, kcat = project_of(compose, tmp_path, *mounts), client("localhost:9092")
+    if project.engine.compose == "docker-compose" and kafka == "/var/lib/kafka":
+        # Compose 1 keeps the old volume instead of a new mount at exactly the same path, with any image.
+        assert "is on an anonymous volume" in project.logs("kafka")
+        project.up("--renew-anon-volumes").wait_until_healthy("zookeeper", "kafka")
     kcat.produce("kept")
     project.run("down", "--volumes")
     project.up().wait_until_healthy("kafka")
