@@ -2,6 +2,7 @@
 server stays up, serves other clients and releases the resources."""
 
 import contextlib
+import os
 import pathlib
 import signal
 import socket
@@ -135,6 +136,7 @@ def test_fetch_of_more_partitions_than_file_descriptors(kz, tmp_path, topic, idl
 @pytest.mark.parametrize(
     "limits, properties", [("-v unlimited", "queued.max.request.bytes=104857600\n"), ("-d 800000", None)]
 )
+@pytest.mark.skipif("KZ_SANITIZER" in os.environ, reason="sanitizers increase memory use")
 def test_large_incomplete_requests_do_not_exhaust_memory(kz, tmp_path, limits, properties):
     dev = kzlib.Dev(wrapped(kz, tmp_path, limits), tmp_path, properties=properties).start()
     try:
@@ -161,6 +163,7 @@ def test_large_incomplete_requests_do_not_exhaust_memory(kz, tmp_path, limits, p
         dev.stop()
 
 
+@pytest.mark.skipif("KZ_SANITIZER" in os.environ, reason="sanitizers increase memory use")
 def test_memory_of_large_requests_is_returned_to_the_os(kz, tmp_path):
     dev = kzlib.Dev(kz, tmp_path).start()
     try:

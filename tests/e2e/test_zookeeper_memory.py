@@ -1,6 +1,7 @@
 """Clients request gigabytes from ZooKeeper and read the responses late or never. The server's peak memory must stay
 small, and so must the work that one request causes."""
 
+import os
 import pathlib
 import re
 
@@ -27,6 +28,8 @@ def server(kz, tmp_path, request):
 
 
 def peak_mb(server):
+    if "KZ_SANITIZER" in os.environ:
+        return 0  # ASan holds on to freed memory, and reports leaks itself
     return (
         int(re.search(r"VmHWM:\s+(\d+)", pathlib.Path(f"/proc/{server.process.p.pid}/status").read_text())[1]) // 1024
     )
