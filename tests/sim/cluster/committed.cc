@@ -42,6 +42,19 @@ bool Committed::matches(const TopicPartition& tp, const Batch& batch, std::strin
   return scenario_.cleaner_removes_records(tp.topic) ? same_origin(batch.bytes, bytes) : batch.bytes == bytes;
 }
 
+bool Committed::fits_compacted_gap(const TopicPartition& tp, const kafka::BatchView& batch) const {
+  const History& known = history(tp);
+  if (!scenario_.cleaner_removes_records(tp.topic) || batch.base_offset() < known.first_loss) return false;
+  const auto next = known.batches.lower_bound(batch.base_offset());
+  if (next == known.batches.end() || next->second.view().base_offset() <= batch.last_offset()) return false;
+  if (next != known.batches.begin() && std::prev(next)->second.view().leader_epoch() > batch.leader_epoch())
+    return false;
+  const LeaderEpoch next_epoch = next->second.view().leader_epoch();
+  if (batch.leader_epoch() >= next_epoch) return batch.leader_epoch() == next_epoch;
+  const auto start = known.epoch_starts.find(next_epoch);
+  return start != known.epoch_starts.end() && batch.last_offset() < start->second;
+}
+
 Offset Committed::held(const TopicPartition& tp, const StoredLog& log) const {
   const Offset deletable = scenario_.cleaner_removes_records(tp.topic) ? INT64_MAX : deletable_below(tp);
   Offset out = 0;
@@ -82,6 +95,7 @@ void Committed::leads(BrokerId broker, const TopicPartition& tp, LeaderEpoch epo
   if (it->second != broker)
     return fail(fmt::format("{}: brokers {} and {} lead in epoch {}", tp.text(), it->second, broker, epoch));
   if (first) ++elections_;
+  known.epoch_starts.try_emplace(epoch, log.end);
   // A paused broker may process a stale LeaderAndIsr request. It then leads an old epoch without followers.
   if (std::next(it) != known.leaders.end()) return;
   // An unclean election may replace a leader that still runs, and that commits more records before it notices.
@@ -116,6 +130,7 @@ void Committed::holds(BrokerId broker, LeaderEpoch leads_in, const TopicPartitio
   if (first < end(tp)) {
     const auto it = known.batches.find(view.last_offset());
     if (it != known.batches.end() && matches(tp, it->second, as_text(bytes))) return;
+    if (fits_compacted_gap(tp, view)) return;
     if (view.last_offset() >= known.first_loss && view.last_offset() < deletable_below(tp)) return;
     if (!leader && first < deletable_below(tp)) return;  // a stale tail that the leader's log start offset has passed
     return fail(fmt::format("{}: on broker {}, offset {} differs from the committed record (epoch {}, expected {})",

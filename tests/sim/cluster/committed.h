@@ -82,6 +82,7 @@ class Committed {
   struct History {
     std::map<Offset, Batch> batches;  // by last offset
     std::map<LeaderEpoch, BrokerId> leaders;
+    std::map<LeaderEpoch, Offset> epoch_starts;
     std::set<std::pair<Offset, LeaderEpoch>> destroyed;  // last offsets and epochs of batches
     Offset acknowledged_end = 0;
     Offset first_loss = INT64_MAX;
@@ -90,6 +91,9 @@ class Committed {
   };
   const History& history(const TopicPartition& tp) const;
   bool matches(const TopicPartition& tp, const Batch& batch, std::string_view bytes) const;
+  // After a loss, the history is learned again from the new leader, without the batches that its cleaner has removed.
+  // Returns whether `batch` can be one of those: it fits into a gap by its offsets and by its leader epoch.
+  bool fits_compacted_gap(const TopicPartition& tp, const kafka::BatchView& batch) const;
   // Returns why the leader must not lack the records from `log.held` on, or nullopt if it may. `before` is
   // the epoch of the previous leader.
   std::optional<std::string> objection_to_loss(const TopicPartition& tp, LeaderLog log, LeaderEpoch before) const;

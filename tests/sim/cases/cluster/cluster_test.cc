@@ -1,6 +1,7 @@
 // Runs the Kafka cluster simulator on a fixed set of seeds. `kz_sim --cluster --runs M` runs more.
 #include <doctest/doctest.h>
 
+#include "core/kafka/record/builder.h"
 #include "tests/sim/cluster/cluster_sim.h"
 #include "tests/sim/cluster/planted_bugs.h"
 #include "tests/sim/lib/effort.h"
@@ -17,6 +18,31 @@ TEST_CASE("a single broker acknowledges records without faults") {
   const auto violation = sim.run();
   CHECK_MESSAGE(!violation, violation.value_or(""));
   CHECK(sim.acknowledged() > 100);
+}
+
+TEST_CASE("after an unclean election, the checker tells compacted records from a diverging tail") {
+  ClusterScenario s;
+  s.unclean = s.shared_keys = true;
+  const auto accepts = [&](Offset offset, LeaderEpoch epoch) {
+    Committed committed(s);
+    const TopicPartition tp{kTopic, 0};
+    const auto holds = [&](BrokerId broker, LeaderEpoch leads_in, Offset at, LeaderEpoch written_in) {
+      kafka::BatchBuilder batch({.base_offset = at, .leader_epoch = written_in});
+      batch.append(0, as_bytes("key"), as_bytes("value"));
+      committed.holds(broker, leads_in, tp, batch.finish().bytes());
+    };
+    committed.leads(1, tp, 1, {.held = 0, .last_epoch = 0, .end = 5});
+    holds(1, 1, 9, 1);  // all that its cleaner has left
+    committed.leads(0, tp, 2, {.held = 10, .last_epoch = 1, .end = 10});
+    REQUIRE(!committed.violation());
+    holds(0, 2, offset, epoch);
+    return !committed.violation();
+  };
+  CHECK(accepts(4, 0));
+  CHECK(accepts(5, 1));
+  CHECK_FALSE(accepts(5, 0));
+  CHECK_FALSE(accepts(5, 2));
+  CHECK_FALSE(accepts(9, 0));
 }
 
 TEST_CASE("replication invariants hold under faults") {
