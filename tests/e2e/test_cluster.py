@@ -2,7 +2,6 @@
 reordered."""
 
 import contextlib
-import os
 import random
 import signal
 import time
@@ -136,13 +135,11 @@ def test_controlled_shutdown_reports_an_unreachable_controller(kz, tmp_path):
         with contextlib.closing(kafkawire.Connection(cluster.brokers[0].port)) as connection:
             controller = cluster.brokers[connection.ask("Metadata", 1, Topics=[])["ControllerId"]]
         other = cluster.brokers[1 - controller.id]
-        os.kill(controller.process.pid, signal.SIGSTOP)
-        try:
-            other.stop()
-        finally:
-            os.kill(controller.process.pid, signal.SIGCONT)
-        assert f"the controller could not be reached (broker {controller.id})" in other.process.output()
-        assert "the controller returned" not in other.process.output()
+        controller.process.kill(signal.SIGSTOP)
+        other.stop()
+        log = other.process.output()
+        assert f"the controller could not be reached (broker {controller.id})" in log, log
+        assert "the controller returned" not in log, log
 
 
 def test_killed_broker_is_deregistered_immediately(cluster, topic):

@@ -900,7 +900,8 @@ def test_everything_in_one(kz, box):
     servers = kzlib.run("pgrep", "--parent", one.init(), check=0).stdout.split()
     kzlib.run("kill", "-QUIT", one.init(), *servers, check=0)  # asks a JVM for a thread dump
     one.wait_for("the warnings", lambda: one.log().count("Ignoring SIGQUIT") == len(servers))
-    kzlib.run("kill", "-STOP", *servers, check=0)
+    for server in servers:
+        kzlib.freeze(int(server))
     frozen = one.run("kz container live").stdout
     kzlib.run("kill", "-CONT", *servers, check=0)
     assert "broker: not live" in frozen

@@ -238,7 +238,7 @@ def test_frozen_broker_is_not_reported_as_running(cluster):
         for server in cluster.status()["servers"]
         if server["role"] == "broker" and server["mode"] != "controller"
     )
-    os.kill(frozen["pid"], signal.SIGSTOP)
+    kzlib.freeze(frozen["pid"])
     try:
         assert [server["state"] for server in cluster.status(check=1)["servers"] if server["pid"] == frozen["pid"]] == [
             "not serving"

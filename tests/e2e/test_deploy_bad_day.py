@@ -5,7 +5,6 @@ import json
 import os
 import re
 import shutil
-import signal
 import subprocess
 
 import pytest
@@ -224,7 +223,7 @@ def test_restart_kills_a_broker_that_hangs(kz, tmp_path, count):
     with running(kz, tmp_path, count) as cluster:
         cluster.create_topic("t")
         hung = cluster.status()["servers"][-1]
-        os.kill(hung["pid"], signal.SIGSTOP)
+        kzlib.freeze(hung["pid"])
         cluster.deploy("restart", "--host", hung["host"], "--role", "broker", "--kill", "--yes")
         assert cluster.pids()[hung["host"], "broker"] != hung["pid"]
 

@@ -356,7 +356,7 @@ def test_zookeeper_session_events(kz, logged_in):
     zookeeper, broker = logged_in
     before = {name: broker.events(name) for name in ("syncconnects", "disconnects", "expires")}
     assert before["syncconnects"] >= 1
-    os.kill(broker.pid, signal.SIGSTOP)
+    kzlib.freeze(broker.pid)
     try:
         kzlib.wait_for(
             "the session to expire",

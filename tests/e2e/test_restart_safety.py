@@ -446,7 +446,7 @@ def test_a_killed_broker_closes_its_old_session_even_after_a_failed_start(single
 
 def test_a_stopped_watchdog_does_not_delay_the_shutdown(single):
     (broker,) = single.brokers
-    os.kill(lossy_restart.watchdog(broker), signal.SIGSTOP)
+    kzlib.freeze(lossy_restart.watchdog(broker))
     broker.process.p.terminate()
     broker.process.p.wait(kzlib.LIMIT)
 

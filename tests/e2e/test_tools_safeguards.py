@@ -227,7 +227,7 @@ def member_of(dev, group, topic, directory):
     )
     try:
         kzlib.wait_for("the partition assignment", lambda: any(m["partitions"] for m in members()))
-        consumer.p.send_signal(signal.SIGSTOP)
+        consumer.kill(signal.SIGSTOP)
         yield members
     finally:
         consumer.kill()
@@ -391,7 +391,7 @@ def test_watch_continues_after_an_error(dev, topic, tmp_path):
 def test_status_fails_while_a_broker_hangs(kz, tmp_path):
     cluster = Cluster(kz, tmp_path, implementations=("kz", "kz"), extra="zookeeper.session.timeout.ms=120000\n")
     try:
-        cluster.brokers[1].process.p.send_signal(signal.SIGSTOP)
+        cluster.brokers[1].process.kill(signal.SIGSTOP)
         p = kzlib.run(kz, "status", "--bootstrap-server", f"127.0.0.1:{cluster.brokers[0].port}", check=1)
         assert "could not query the log directories of broker 1" in p.stdout, p.stdout + p.stderr
     finally:

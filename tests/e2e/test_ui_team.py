@@ -140,9 +140,8 @@ def test_pipelined_requests_take_turns_with_those_of_others(team):
     request, port = "POST /api/clusters/prod/elect-leaders", team.api().port
     with connect(port, "127.0.0.1") as hog, connect(port, "127.0.0.1") as other:
         assert session_status(other, "other") == session_status(hog, "hog") == 200
-        os.kill(team.pid, signal.SIGSTOP)
+        kzlib.freeze(team.pid)
         try:
-            os.waitid(os.P_PID, team.pid, os.WSTOPPED)
             hog.sendall(proxied(request, "hog") * 200)
             other.sendall(proxied(request, "other"))
         finally:

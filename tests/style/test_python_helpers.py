@@ -3,6 +3,7 @@
 import ast
 import collections
 import pathlib
+import re
 
 import pytest
 
@@ -32,12 +33,26 @@ def uses_sys_path(tree):
     )
 
 
+def sends_sigstop_without_waiting(tree):
+    return any(
+        re.fullmatch(r"(os\.kill\(.*, |.*\.send_signal\()signal\.SIGSTOP\)|.*'kill', '-STOP'.*", ast.unparse(node))
+        for node in ast.walk(tree)
+        if isinstance(node, ast.Call) and getattr(node.func, "attr", None) in ("kill", "send_signal", "run")
+    )
+
+
 def test_class_names_are_unique(modules):
     assert not duplicate_classes(modules), "use the existing class, or choose a name that says what is different"
 
 
 def test_no_file_changes_the_import_path(modules):
     assert not [path for path, tree in modules.items() if uses_sys_path(tree)], "move shared code to tests/lib/kzlib"
+
+
+def test_frozen_processes_are_waited_for(modules):
+    # The soak test freezes several brokers at once, and allows for any timing.
+    found = {path for path, tree in modules.items() if sends_sigstop_without_waiting(tree)}
+    assert found <= {"lib/kzlib/process.py", "soak/kafka.py"}, "use Process.kill(signal.SIGSTOP) or kzlib.freeze(pid)"
 
 
 def test_helpers_are_in_the_package():
@@ -58,3 +73,17 @@ def test_rule_for_class_names(first, second, rejected):
 )
 def test_rule_for_the_import_path(source, rejected):
     assert uses_sys_path(ast.parse(source)) == rejected
+
+
+@pytest.mark.parametrize(
+    "source, rejected",
+    [
+        ("os.kill(server.pid, signal.SIGSTOP)", True),
+        ("server.p.send_signal(signal.SIGSTOP)", True),
+        ("kzlib.run('kill', '-STOP', pid)", True),
+        ("server.kill(signal.SIGSTOP)", False),
+        ("os.kill(server.pid, signal.SIGCONT)", False),
+    ],
+)
+def test_rule_for_sigstop(source, rejected):
+    assert sends_sigstop_without_waiting(ast.parse(source)) == rejected

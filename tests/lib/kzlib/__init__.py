@@ -25,6 +25,7 @@ from kzlib.process import (
     can_connect,
     four_letter,
     free_port,
+    freeze,
     kill_processes,
     module_command,
     processes,

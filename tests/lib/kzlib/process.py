@@ -134,6 +134,27 @@ def kill_processes(text):
             os.kill(pid, signal.SIGKILL)
 
 
+def _read_threads(pid, file):
+    """Returns {thread id: the text of its `file` in /proc}, without the threads that end meanwhile."""
+    found = {}
+    for task in pathlib.Path(f"/proc/{pid}/task").iterdir():
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            found[int(task.name)] = (task / file).read_text().strip()
+    return found
+
+
+def _thread_states(pid):
+    return {thread: stat.rpartition(")")[2].split()[0] for thread, stat in _read_threads(pid, "stat").items()}
+
+
+def freeze(pid):
+    """Sends SIGSTOP and waits until all threads of the process have stopped.
+
+    The kernel gives the signal to one thread. Until that thread gets a processor, the others still serve requests."""
+    os.kill(pid, signal.SIGSTOP)
+    wait_for(f"all threads of process {pid} to stop", lambda: set(_thread_states(pid).values()) == {"T"})
+
+
 def four_letter(port, word):
     """Sends a four-letter word and returns the response. Retries, because Apache ZooKeeper ignores some connections
     during startup."""
@@ -181,20 +202,17 @@ class Process:
     def kill(self, sig=signal.SIGKILL):
         if not self.alive():
             return
-        os.kill(self.pid, sig)
-        if sig == signal.SIGSTOP:  # the threads do not stop atomically
-            wait_for("all threads to stop", lambda: set(self.thread_states().values()) == {"T"})
+        if sig == signal.SIGSTOP:
+            freeze(self.pid)
+        else:
+            os.kill(self.pid, sig)
 
-    def threads(self, file="comm"):
-        """Returns {thread id: the text of its `file` in /proc}, without the threads that end meanwhile."""
-        found = {}
-        for task in pathlib.Path(f"/proc/{self.pid}/task").iterdir():
-            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
-                found[int(task.name)] = (task / file).read_text().strip()
-        return found
+    def threads(self):
+        """Returns {thread id: name}."""
+        return _read_threads(self.pid, "comm")
 
     def thread_states(self):
-        return {thread: stat.rpartition(")")[2].split()[0] for thread, stat in self.threads("stat").items()}
+        return _thread_states(self.pid)
 
     def wait_for_exit(self):
         """Waits for the process to exit and returns its exit status."""
