@@ -8,7 +8,7 @@ import confluent_kafka.admin
 import pytest
 
 import kzlib
-from kzlib.kafka.load import Load
+from kzlib.kafka.load import Load, poll_records
 from kzlib.zookeeper import zklib
 from kzlib.zookeeper.ensemble import Ensemble
 
@@ -24,7 +24,7 @@ def consume(bootstrap, topic, count):
     got = set()
 
     def all_there():
-        got.update(m.value() for m in c.consume(10000, 0.5) if not m.error())
+        got.update(m.value() for m in poll_records(c, 0.5))
         return len(got) >= count
 
     kzlib.wait_for("all records to be consumed", all_there)

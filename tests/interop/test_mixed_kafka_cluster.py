@@ -12,7 +12,7 @@ import pytest
 
 import kzlib
 from kzlib.kafka.cluster import Cluster
-from kzlib.kafka.load import Load
+from kzlib.kafka.load import Load, poll_records
 
 # The 2.7.1 cluster also has a 3.4.0 broker, as during an upgrade, and uses Apache ZooKeeper.
 CLUSTERS = {
@@ -219,9 +219,7 @@ class CommittingReader:
 
     def run(self):
         while not self.end.is_set():
-            for m in self.consumer.consume(500, 0.1):
-                if m.error():
-                    continue
+            for m in poll_records(self.consumer, 0.1):
                 if m.offset() < self.committed[m.partition()]:
                     self.again.append((m.partition(), m.offset()))
                 self.seen[m.partition()][m.offset()] = m.value()

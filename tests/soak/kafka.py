@@ -34,7 +34,7 @@ import confluent_kafka
 
 import kzlib
 from kzlib.kafka import kafkawire
-from kzlib.kafka.load import Load
+from kzlib.kafka.load import Load, poll_records
 from kzlib.scenarios import lossy_restart
 from kzlib.system import ext4
 from ledger import LARGE, SMALL, Ledger
@@ -526,11 +526,10 @@ class OffsetCommitter:
 
     def run(self):
         while not self.end.is_set():
-            records = self.consumer.consume(500, 0.5)
+            records = poll_records(self.consumer, 0.5)
             for r in records:
-                if not r.error():
-                    self.seen[r.partition()].add(r.offset())
-            if not any(not r.error() for r in records):
+                self.seen[r.partition()].add(r.offset())
+            if not records:
                 continue
             try:
                 for p in self.consumer.commit(asynchronous=False) or []:

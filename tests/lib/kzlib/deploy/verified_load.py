@@ -17,6 +17,7 @@ import confluent_kafka.admin
 
 import kzlib
 from kzlib.deploy import isr_history
+from kzlib.kafka.load import poll_records
 
 PARTITIONS = 6
 MIN_ISR = 2
@@ -169,7 +170,7 @@ class Clients:
         )
         consumer.subscribe([self.topic])
         while True:
-            self.received.update(int(record.value()) for record in consumer.consume(1000, 0.1) if not record.error())
+            self.received.update(int(record.value()) for record in poll_records(consumer, 0.1))
 
     def acknowledgements(self):
         wanted = range(self.sent + PARTITIONS)

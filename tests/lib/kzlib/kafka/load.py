@@ -18,6 +18,19 @@ MISSING_METADATA_ERRORS = (
 )
 
 
+def poll_records(consumer, seconds):
+    """Returns the records that arrive within `seconds`, without the errors.
+
+    A member of a group that commits its position must use this instead of Consumer.consume(). With librdkafka 2.0,
+    that call drops the records that it has collected when a rebalance begins, but still commits their offsets."""
+    records = []
+    deadline = time.monotonic() + seconds
+    while (left := deadline - time.monotonic()) > 0:
+        if (record := consumer.poll(left)) is not None and not record.error():
+            records.append(record)
+    return records
+
+
 class Load:
     """Produces increasing numbers with an idempotent acks=all producer until stopped, and records the acknowledgments.
 
