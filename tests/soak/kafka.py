@@ -20,6 +20,7 @@ import contextlib
 import os
 import pathlib
 import random
+import re
 import shutil
 import signal
 import socket
@@ -647,6 +648,24 @@ def start_load(soak):
     return History(soak, writer, OffsetCommitter(soak.bootstrap))
 
 
+def unexpected_loss_reports(logs):
+    """Returns the lines of {broker id: log} that report a possible loss in topic t.
+
+    After an election that compared the logs, a follower reports even an unacknowledged tail. Such reports are left out
+    until that follower has rejoined the ISR."""
+    lines = [(line, broker) for broker, log in logs.items() for line in log.splitlines()]
+    rejoining, unexpected = collections.defaultdict(set), []
+    for line, broker in sorted(lines, key=lambda entry: entry[0].partition("]")[0]):  # by time
+        if found := re.search(r"Elected broker (\d+) as the leader of (t-\d+) after comparing the logs", line):
+            rejoining[found[2]] = set(logs) - {int(found[1])}
+        elif found := re.search(r"ISR of (t-\d+) updated to ([\d,]+)", line):
+            rejoining[found[1]] -= set(map(int, found[2].split(",")))
+        elif found := re.search(r"partition=(t-\d+),.*Possible data loss", line):
+            if broker not in rejoining[found[1]]:
+                unexpected.append(line)
+    return unexpected
+
+
 def check_at_end(soak, history):
     writer, group = history.writer, history.group
     soak.settle()
@@ -664,9 +683,8 @@ def check_at_end(soak, history):
         wait_for(
             f"equal logs of {name}", lambda: len({h.log(name) for h in soak.hosts if (h.data / name).exists()}) <= 1
         )
-    assert not list(soak.dir.glob("disk-*/kafka/t-*/set-aside-offsets-*")), (
-        "a follower had to truncate committed records"
-    )
+    reports = unexpected_loss_reports({h.id: h.process.output() for h in soak.hosts})
+    assert not reports, f"a follower had to truncate committed records: {reports[0]}"
 
 
 def inject_faults(soak, args):
