@@ -1,10 +1,13 @@
 """Differential tests against Apache ZooKeeper (see tests/lib/kzlib/zookeeper/differential.py): paths, create modes,
 versions, container and TTL znodes, and watches."""
 
+import itertools
+
 import pytest
 
 import kzlib
 from kzlib.zookeeper.differential import (
+    LONG_MS,
     compare,
     create,
     create_ttl,
@@ -160,12 +163,17 @@ def test_versions_and_multi(kz, tmp_path):
 def lifetimes(recorder):
     """The server deletes a container after its last child is deleted, and a childless TTL znode after its TTL."""
     s, w = recorder.session(), recorder.session("watcher")
-    poll = ZkConnection(recorder.port)
+    poll = ZkConnection(recorder.port, timeout_ms=LONG_MS)
+    round_zxids = itertools.count(100, 100)
 
     def gone(*paths):
         kzlib.wait_for(
             f"{paths} to be deleted", lambda: all(poll.call("exists", path_watch(path))[2] == -101 for path in paths)
         )
+        # Until a deletion is on disk, each check proposes it again, which consumes a zxid. Failed writes even that out.
+        zxid = next(round_zxids)
+        while poll.call("delete", path_int("/missing"))[1] < zxid:
+            pass
         w.ping()
         for path in paths:
             s("exists", path_watch(path))
@@ -174,9 +182,10 @@ def lifetimes(recorder):
     s("createContainer", create("/c", flags=4))
     s("createContainer", create("/c/inner", flags=4))
     s("create", create("/c/inner/x"))
-    w("addWatch", path_int("/", 1))
+    w("addWatch", path_int("/c/inner", 1))  # the event for /c would have no predictable zxid
     s("delete", path_int("/c/inner/x"))
     gone("/c/inner", "/c")  # wait for both, because the parent is deleted shortly after the child
+    w("addWatch", path_int("/", 1))
     s("createTTL", create_ttl("/ttl", 100))
     gone("/ttl")
     s("createTTL", create_ttl("/parent", 6000))  # long enough to create the child first
