@@ -121,7 +121,7 @@ struct LineEditor::Impl {
       const ssize_t n = ::read(STDIN_FILENO, &byte, 1);
       if (n < 0 && (errno == EINTR || errno == EAGAIN)) continue;
       if (n <= 0) return static_cast<int>(n);
-      // libedit prints the prompt before it switches the terminal mode. A Ctrl-D typed in between is read as NUL.
+      // A Ctrl-D that was typed before the switch to raw mode is read as NUL.
       if (byte == '\0') byte = kEndOfTransmission;
       const size_t used = std::mbrtowc(out, &byte, 1, &self.decoder);
       if (used == static_cast<size_t>(-2)) continue;  // incomplete multibyte sequence
@@ -209,6 +209,8 @@ LineEditor::Result LineEditor::read(std::string& line) {
   struct sigaction before{};
   ours.sa_handler = on_interrupt;
   sigaction(SIGINT, &ours, &before);
+  // libedit would print the prompt first, and the terminal would consume a Ctrl-R that is typed at once.
+  el_set(self.el, EL_PREP_TERM, 1);
   int length = 0;
   const char* text = el_gets(self.el, &length);
   sigaction(SIGINT, &before, nullptr);

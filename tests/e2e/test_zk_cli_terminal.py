@@ -1,6 +1,8 @@
 """The zk-cli shell on a terminal: prompt, line editing, completion, history, watch events during input, Ctrl-D and
 Ctrl-C."""
 
+import termios
+
 import pytest
 
 import kzlib
@@ -42,6 +44,19 @@ def test_prompt_counts_commands_and_ctrl_d_exits(terminal, server):
     terminal.expect(r"CONNECTED\) 2\] ")
     terminal.type("\x04")
     assert terminal.end() == 127  # the status of the last command, as in Apache's zkCli
+
+
+def test_the_terminal_is_raw_from_the_prompt_until_the_exit(kz, server, tmp_path):
+    slow_ioctls = ["/usr/bin/env", "strace", "-o", "/dev/null", "-e", "inject=ioctl:delay_enter=50ms"]
+    t = Terminal([*slow_ioctls, kz, "zk-cli", "-server", server.address], tmp_path)
+    t.expect(r" 0\] ")
+    assert not termios.tcgetattr(t.fd)[3] & termios.ICANON
+    t.type("ls /\r")
+    t.expect(r"CONNECTED\) 1\] ")
+    t.type("quit\r")
+    t.expect("state:Closed")
+    assert termios.tcgetattr(t.fd)[3] & termios.ICANON
+    t.end()
 
 
 def test_completion_of_commands_and_paths(terminal):
