@@ -69,6 +69,7 @@ struct LineEditor::Impl {
   std::mutex mutex;
   std::string above;  // text waiting to be printed; guarded by `mutex`
   bool interrupted = false;
+  int typed_ahead = 0;  // the unread bytes from before the prompt
   mbstate_t decoder{};
 
   static Impl& of(EditLine* el) {
@@ -121,8 +122,11 @@ struct LineEditor::Impl {
       const ssize_t n = ::read(STDIN_FILENO, &byte, 1);
       if (n < 0 && (errno == EINTR || errno == EAGAIN)) continue;
       if (n <= 0) return static_cast<int>(n);
-      // A Ctrl-D that was typed before the switch to raw mode is read as NUL.
-      if (byte == '\0') byte = kEndOfTransmission;
+      // A Ctrl-D that was typed before the switch to raw mode is read as NUL. A later NUL is Ctrl-Space.
+      if (self.typed_ahead > 0) {
+        --self.typed_ahead;
+        if (byte == '\0') byte = kEndOfTransmission;
+      }
       const size_t used = std::mbrtowc(out, &byte, 1, &self.decoder);
       if (used == static_cast<size_t>(-2)) continue;  // incomplete multibyte sequence
       if (used == static_cast<size_t>(-1)) {
@@ -211,6 +215,7 @@ LineEditor::Result LineEditor::read(std::string& line) {
   sigaction(SIGINT, &ours, &before);
   // libedit would print the prompt first, and the terminal would consume a Ctrl-R that is typed at once.
   el_set(self.el, EL_PREP_TERM, 1);
+  if (::ioctl(STDIN_FILENO, FIONREAD, &self.typed_ahead) != 0) self.typed_ahead = 0;
   int length = 0;
   const char* text = el_gets(self.el, &length);
   sigaction(SIGINT, &before, nullptr);

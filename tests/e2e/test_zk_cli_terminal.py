@@ -1,6 +1,8 @@
 """The zk-cli shell on a terminal: prompt, line editing, completion, history, watch events during input, Ctrl-D and
 Ctrl-C."""
 
+import os
+import signal
 import termios
 
 import pytest
@@ -59,6 +61,21 @@ def test_the_terminal_is_raw_from_the_prompt_until_the_exit(kz, server, tmp_path
     t.end()
 
 
+def test_ctrl_space_does_not_exit(terminal):
+    terminal.type("\0ls /brokers\r")
+    terminal.expect(r"\[ids, topics\]\r\n")
+    terminal.type("\x04")
+    assert terminal.end() == 0
+
+
+def test_history_survives_a_killed_shell(terminal, tmp_path):
+    terminal.type("ls /brokers\r")
+    terminal.expect(r"\[ids, topics\]\r\n")
+    os.kill(terminal.pid, signal.SIGKILL)
+    terminal.end()
+    assert "/brokers" in (tmp_path / ".local/state/kz/zk-cli_history").read_text()
+
+
 def test_completion_of_commands_and_paths(terminal):
     terminal.type("getEp\t")
     terminal.expect("hemerals ")
@@ -72,6 +89,7 @@ def test_completion_of_commands_and_paths(terminal):
     terminal.expect("data of /brokers/topics/alpha\r\n")
     terminal.type("get /gr\t\r")
     terminal.expect("data of /größe\r\n")
+    terminal.expect(r"CONNECTED\) 2\] ")
     terminal.type("get /nosuch/\t\x15quit\r")
     assert terminal.end() == 0
 
@@ -100,8 +118,10 @@ def test_editing(terminal):
     terminal.type("gt /brokers/ids/1")
     terminal.type("\x01\x1b[C" + "e" + "\x05\r")  # Home, right, e, End
     terminal.expect("data of /brokers/ids/1\r\n")
+    terminal.expect(r"CONNECTED\) 1\] ")
     terminal.type("get /brokers/ids/12\x7f\r")
     terminal.expect("data of /brokers/ids/1\r\n")
+    terminal.expect(r"CONNECTED\) 2\] ")
     terminal.type("get /größf\x7fe\r")
     terminal.expect("data of /größe\r\n")
     terminal.type("quit\r")
@@ -149,6 +169,7 @@ def test_watch_event_does_not_garble_the_input_line(terminal, server):
     terminal.type("ds/1\r")
     terminal.expect("data of /brokers/ids/1\r\n")
     # The same for a line that is wider than the terminal.
+    terminal.expect(r"CONNECTED\) 2\] ")
     terminal.type("create /long " + "y" * 120)
     terminal.expect("y{10}")
     c.delete("/watched")

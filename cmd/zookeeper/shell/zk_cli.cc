@@ -172,9 +172,9 @@ int edit_lines(ZkShell& shell, CliSession& session) {
     if (result != LineEditor::Result::kLine) break;
     // Keep passwords out of the history file.
     if (!line.empty() && line.find("addauth") == std::string::npos) editor.add_history(line);
+    if (!file.empty()) editor.save_history(file);  // now, because Ctrl-C during a command ends the process
     shell.execute_line(line);
   }
-  if (!file.empty()) editor.save_history(file);
   if (result != LineEditor::Result::kLine) session.console().print("\n");
   return result == LineEditor::Result::kInterrupted ? kInterruptedStatus : shell.exit_status();
 }
