@@ -230,7 +230,7 @@ def test_the_stop_script_succeeds_while_it_can_signal_a_broker(kz):
     script = """
         setpriv --reuid 1234 bash -c 'exec -a "$0" sleep 600' "$BROKER" &
         (exec -a "$BROKER" sleep 600) &
-        until [ "$(pgrep -cx sleep)" = 2 ]; do :; done
+        until [ "$(pgrep -cf '^java kafka')" = 2 ]; do :; done
         for _ in 1 2; do setpriv --bounding-set -kill --inh-caps -kill "$0" kafka-server-stop; echo $?; wait $!; done
     """
     namespace = ("unshare", "-p", "--mount-proc", "--kill-child")
@@ -252,7 +252,7 @@ def test_the_stop_script_succeeds_while_it_can_signal_a_broker(kz):
 def test_the_stop_scripts_send_only_the_requested_signal(kz, command, signal, statuses):
     script = f"""
         (exec -a "$SERVER" sleep 600) &
-        until pgrep -x sleep > /dev/null; do :; done
+        until pgrep -f '^java kafka' > /dev/null; do :; done
         "$0" {command}; echo $?
         kill -VTALRM $!; wait $!; echo $?
     """
