@@ -6,6 +6,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/ioctl.h>
+#include <termios.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -22,12 +23,41 @@ namespace {
 constexpr int kHistoryLines = 500;                   // same as JLine's MemoryHistory
 constexpr size_t kCandidatesWithoutPromptMax = 100;  // like JLine, ask before listing more candidates than this
 
-std::atomic<int> g_interrupt_fd = -1;  // the SIGINT handler writes to this pipe; -1 outside read()
+std::atomic<int> g_interrupt_fd = -1;  // the signal handlers write to this pipe; -1 outside read()
+termios g_original_mode;
 
-void on_interrupt(int) {
+// Passes SIGINT or SIGCONT on to the reader.
+void on_interrupt(int number) {
   const int saved = errno;
-  if (const int fd = g_interrupt_fd; fd >= 0) (void)!::write(fd, "!", 1);
+  if (const int fd = g_interrupt_fd; fd >= 0) (void)!::write(fd, number == SIGINT ? "!" : "r", 1);
   errno = saved;
+}
+
+// Takes the default action of a signal that ends or suspends the process, with the terminal in its original mode.
+// libedit's own handlers work only at the prompt, and with our reader only once.
+void on_exit_or_suspend(int number) {
+  const int saved = errno;
+  termios mode{};
+  const bool foreground = ::tcgetpgrp(STDIN_FILENO) == ::getpgrp() && ::tcgetattr(STDIN_FILENO, &mode) == 0;
+  if (foreground) ::tcsetattr(STDIN_FILENO, TCSANOW, &g_original_mode);
+  struct sigaction by_default{}, ours{};
+  by_default.sa_handler = SIG_DFL;
+  sigaction(number, &by_default, &ours);
+  ::raise(number);
+  sigaction(number, &ours, nullptr);
+  if (foreground) ::tcsetattr(STDIN_FILENO, TCSANOW, &mode);
+  errno = saved;
+}
+
+void restore_terminal_on_signals() {
+  if (::tcgetattr(STDIN_FILENO, &g_original_mode) != 0) return;
+  for (const int number : {SIGINT, SIGQUIT, SIGTERM, SIGHUP, SIGTSTP, SIGCONT}) {
+    struct sigaction action{};
+    if (sigaction(number, nullptr, &action) != 0 || action.sa_handler != SIG_DFL) continue;
+    action.sa_handler = number == SIGCONT ? on_interrupt : on_exit_or_suspend;
+    action.sa_flags = SA_NODEFER | SA_RESTART;
+    sigaction(number, &action, nullptr);
+  }
 }
 
 void write_all(std::string_view text) {
@@ -69,7 +99,7 @@ struct LineEditor::Impl {
   std::mutex mutex;
   std::string above;  // text waiting to be printed; guarded by `mutex`
   bool interrupted = false;
-  int typed_ahead = 0;  // the unread bytes from before the prompt
+  int typed_ahead = 0;  // the unread bytes from before the editor took the terminal
   mbstate_t decoder{};
 
   static Impl& of(EditLine* el) {
@@ -90,6 +120,13 @@ struct LineEditor::Impl {
         characters(prompt_text) + characters({line->buffer, static_cast<size_t>(line->cursor - line->buffer)});
     if (const size_t rows = before / terminal_width(); rows > 0) write_all("\x1b[" + std::to_string(rows) + "A");
     write_all("\r\x1b[J");
+  }
+  // The user's shell has used the terminal while this process was stopped.
+  void resume() {
+    el_set(el, EL_PREP_TERM, 0);  // or libedit would assume that its mode is still set
+    el_set(el, EL_PREP_TERM, 1);
+    write_all("\r");
+    el_set(el, EL_REFRESH);
   }
   void show_pending() {
     std::string text;
@@ -112,17 +149,21 @@ struct LineEditor::Impl {
       if ((fds[1].revents & POLLIN) != 0) {
         char marks[64];
         const ssize_t n = ::read(self.wake[0], marks, sizeof marks);
-        for (ssize_t i = 0; i < n; ++i) self.interrupted = self.interrupted || marks[i] == '!';
+        for (ssize_t i = 0; i < n; ++i) {
+          if (marks[i] == '!') self.interrupted = true;
+          if (marks[i] == 'r') self.resume();
+        }
         if (self.interrupted) return -1;
         self.show_pending();
         continue;
       }
       if ((fds[0].revents & (POLLIN | POLLHUP | POLLERR)) == 0) continue;
+      el_resize(el);  // does nothing unless the window has changed
       char byte = 0;
       const ssize_t n = ::read(STDIN_FILENO, &byte, 1);
       if (n < 0 && (errno == EINTR || errno == EAGAIN)) continue;
       if (n <= 0) return static_cast<int>(n);
-      // A Ctrl-D that was typed before the switch to raw mode is read as NUL. A later NUL is Ctrl-Space.
+      // A Ctrl-D that was typed in canonical mode is read as NUL. A later NUL is Ctrl-Space.
       if (self.typed_ahead > 0) {
         --self.typed_ahead;
         if (byte == '\0') byte = kEndOfTransmission;
@@ -174,12 +215,12 @@ LineEditor::LineEditor(const char* program, Prompt prompt, Completer completer) 
   self.prompt = std::move(prompt);
   self.completer = std::move(completer);
   if (::pipe2(self.wake, O_CLOEXEC | O_NONBLOCK) != 0) self.wake[0] = self.wake[1] = -1;
+  restore_terminal_on_signals();
   self.el = el_init_fd(program, stdin, stdout, stderr, STDIN_FILENO, STDOUT_FILENO,
                        STDERR_FILENO);  // fileno(stderr) may be -1
   el_set(self.el, EL_CLIENTDATA, impl_.get());
   el_set(self.el, EL_PROMPT, &Impl::prompt_callback);
   el_set(self.el, EL_EDITOR, "emacs");
-  el_set(self.el, EL_SIGNAL, 1);
   el_set(self.el, EL_GETCFN, &Impl::next_character);
   self.history = history_init();
   HistEvent event;
@@ -195,6 +236,11 @@ LineEditor::LineEditor(const char* program, Prompt prompt, Completer completer) 
       {"\\e[B", "ed-next-history"}, {"\\eOA", "ed-prev-history"}, {"\\eOB", "ed-next-history"}};
   for (const auto& [key, command] : kKeys) el_set(self.el, EL_BIND, key, command, nullptr);
   el_source(self.el, nullptr);
+  // In canonical mode, the kernel would truncate a line that is pasted during a command to 4 KB.
+  int editing = 0;
+  if (el_get(self.el, EL_EDITMODE, &editing) == 0 && editing != 0)
+    el_set(self.el, EL_SETTY, "-x", "-icanon", "-echo", nullptr);
+  if (::ioctl(STDIN_FILENO, FIONREAD, &self.typed_ahead) != 0) self.typed_ahead = 0;
 }
 
 LineEditor::~LineEditor() {
@@ -213,9 +259,6 @@ LineEditor::Result LineEditor::read(std::string& line) {
   struct sigaction before{};
   ours.sa_handler = on_interrupt;
   sigaction(SIGINT, &ours, &before);
-  // libedit would print the prompt first, and the terminal would consume a Ctrl-R that is typed at once.
-  el_set(self.el, EL_PREP_TERM, 1);
-  if (::ioctl(STDIN_FILENO, FIONREAD, &self.typed_ahead) != 0) self.typed_ahead = 0;
   int length = 0;
   const char* text = el_gets(self.el, &length);
   sigaction(SIGINT, &before, nullptr);

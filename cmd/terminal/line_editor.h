@@ -1,5 +1,6 @@
 // LineEditor reads lines from a terminal, with editing, history and completion. Other threads can print text above the
 // line that is being edited. Wraps libedit (histedit.h).
+// It owns the terminal's mode for its lifetime, and installs signal handlers that restore it. Create one per process.
 // Only one thread may call read(); show_above() is thread-safe.
 #pragma once
 #include <functional>

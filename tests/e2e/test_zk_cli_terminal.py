@@ -17,6 +17,10 @@ def zk_cli(kz, address, home):
     return Terminal([kz, "zk-cli", "-server", address], home)
 
 
+def is_canonical(terminal):
+    return termios.tcgetattr(terminal.fd)[3] & termios.ICANON
+
+
 @pytest.fixture(scope="module")
 def server(kz, tmp_path_factory):
     s = zklib.ZkServer(kz, tmp_path_factory.mktemp("zk")).start()
@@ -52,13 +56,53 @@ def test_the_terminal_is_raw_from_the_prompt_until_the_exit(kz, server, tmp_path
     slow_ioctls = ["/usr/bin/env", "strace", "-o", "/dev/null", "-e", "inject=ioctl:delay_enter=50ms"]
     t = Terminal([*slow_ioctls, kz, "zk-cli", "-server", server.address], tmp_path)
     t.expect(r" 0\] ")
-    assert not termios.tcgetattr(t.fd)[3] & termios.ICANON
+    assert not is_canonical(t)
     t.type("ls /\r")
     t.expect(r"CONNECTED\) 1\] ")
     t.type("quit\r")
-    t.expect("state:Closed")
-    assert termios.tcgetattr(t.fd)[3] & termios.ICANON
+    kzlib.wait_for("the original mode", lambda: is_canonical(t))
     t.end()
+
+
+def test_a_long_line_that_is_pasted_during_a_command_stays_whole(terminal, server):
+    server.process.kill(signal.SIGSTOP)
+    try:
+        terminal.type("ls /\r")
+        terminal.expect("ls /\r\n")
+        terminal.type(f"create -e /pasted {'x' * 6000}\r")
+    finally:
+        server.process.kill(signal.SIGCONT)
+    terminal.expect("Created /pasted")
+    terminal.type("stat /pasted\rquit\r")
+    assert terminal.expect(r"dataLength = (\d+)\r")[1] == "6000"
+    assert terminal.end() == 0
+
+
+def test_signals_leave_the_terminal_in_its_original_mode(kz, server, tmp_path):
+    t = Terminal(["/bin/sh", "-i"], tmp_path, PS1="shell> ")
+    t.expect("shell> ")
+    original = termios.tcgetattr(t.fd)
+    t.type(f"{kz} zk-cli -server {server.address}\r")
+    t.expect("state:SyncConnected")
+    for number in signal.SIGTSTP, signal.SIGTSTP, signal.SIGTERM:
+        t.expect(r"CONNECTED\) 0\] ")
+        assert not is_canonical(t)
+        os.killpg(os.tcgetpgrp(t.fd), number)
+        t.expect("shell> ")
+        assert termios.tcgetattr(t.fd) == original
+        t.type("fg\r" if number == signal.SIGTSTP else "exit\r")
+    t.end()
+
+
+def test_a_stopped_shell_takes_the_terminal_again(terminal):
+    kzlib.freeze(terminal.pid)
+    mode = termios.tcgetattr(terminal.fd)
+    mode[3] |= termios.ICANON  # as bash leaves it
+    termios.tcsetattr(terminal.fd, termios.TCSANOW, mode)
+    os.kill(terminal.pid, signal.SIGCONT)
+    kzlib.wait_for("raw mode", lambda: not is_canonical(terminal))
+    terminal.type("\x04")
+    assert terminal.end() == 0
 
 
 def test_ctrl_space_does_not_exit(terminal):
