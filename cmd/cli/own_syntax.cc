@@ -17,7 +17,7 @@
 namespace kz::cmd {
 namespace {
 
-using Words = std::vector<std::string>;
+using WordList = std::vector<std::string>;
 using Translated = std::expected<void, UsageError>;
 
 bool starts_with_dash(std::string_view word) { return word.size() > 1 && word[0] == '-'; }
@@ -30,7 +30,7 @@ struct Placeholder {
 
 // The options in Verb::means that take a value receive the arguments, in order.
 std::vector<Placeholder> placeholders_of(const Command& command, const Verb& verb) {
-  const Words usage = words_of(verb.arguments, ' ');
+  const WordList usage = words_of(verb.arguments, ' ');
   std::vector<Placeholder> out;
   for (const std::string& word : words_of(verb.means, ' ')) {
     const Option* option = option_named_by(command, word);
@@ -169,7 +169,7 @@ class Translator {
   }
 
   Translated unknown_verb() const {
-    const Words verbs = verbs_of(command_);
+    const WordList verbs = verbs_of(command_);
     for (const Command* other : commands()) {
       // `kz groups reset`: kafka-groups.sh has only --list.
       if (other->nickname == nullptr || other->nickname + std::string("s") != command_.name ||
@@ -190,7 +190,7 @@ class Translator {
 
   Translated add_verb(const Verb& verb) {
     const std::string usage = "use `" + verb_usage(command_, verb) + "`";
-    Words added{words_of(verb.means, ' ').front()};
+    WordList added{words_of(verb.means, ' ').front()};
     auto word = words_.begin() + 1;
     for (const Placeholder& p : placeholders_of(command_, verb)) {
       const std::string name = p.option->spelled();
@@ -216,10 +216,10 @@ class Translator {
   }
 
   const Command& command_;
-  const Words& args_;
+  const WordList& args_;
   const bool own_name_;
   size_t next_ = 0;
-  Words words_;  // the verb and its arguments
+  WordList words_;  // the verb and its arguments
   bool parser_decides_ = false;
   Translation out_;
 };

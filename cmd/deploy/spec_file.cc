@@ -86,7 +86,7 @@ Fallible<void> check_single_line(std::string_view text) {
   return {};
 }
 
-Fallible<void> check_user_name(std::string_view user) {
+Fallible<void> check_account_name(std::string_view user) {
   if (user.empty()) return {};
   return check_name(user);
 }
@@ -374,7 +374,7 @@ class SpecReader {
     read(entry_in(table, "home"), out.home, check_apache_path);
     read(entry_in(table, "directory"), out.directory, check_apache_path);
     read(entry_in(table, "unit"), out.unit, check_unit_name);
-    read(entry_in(table, "user"), out.user, check_user_name);
+    read(entry_in(table, "user"), out.user, check_account_name);
     read_map(entry_in(table, "environment"), out.environment, [](const SpecEntry& variable, const std::string&) {
       const bool valid = check_name(variable.key).has_value() && variable.key.find_first_of(".-") == std::string::npos;
       return valid ? Fallible<void>() : failure(variable.key + " is not the name of an environment variable");
@@ -402,7 +402,7 @@ class SpecReader {
       host.user = kDefaultUser;
     }
     read(host_entry(table, "address"), host.address, check_host_address);
-    read(host_entry(table, "user"), host.user, check_user_name);
+    read(host_entry(table, "user"), host.user, check_account_name);
     const Rule service_rule = [](std::string_view value) -> Fallible<void> {
       if (value == "auto" || value == "systemd" || value == "none") return {};
       return failure(R"(must be "auto", "systemd" or "none")");

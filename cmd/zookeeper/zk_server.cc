@@ -407,7 +407,7 @@ int run_zk_server(const Invocation& invocation, const Parsed&) {
   return zk_server_usage(script);
 }
 
-constexpr Option kServerOptions[] = {
+constexpr Option kZkServerOptions[] = {
     {.name = "config",
      .kind = ArgKind::kString,
      .metavar = "conf-dir",
@@ -432,7 +432,7 @@ const Command kZkServerCommand{
         "connects to the client port and prints the server's mode (leader, follower, observer or standalone).\n\n"
         "The server's exit status is 143 after SIGTERM, 130 after SIGINT, 2 for an invalid configuration, 3 for an "
         "unusable data directory, 14 if the election port cannot be bound, and 1 for other errors.",
-    .options = kServerOptions,
+    .options = kZkServerOptions,
     .grammar = Grammar::kRaw,
     .run = run_zk_server,
     .examples =

@@ -89,7 +89,7 @@ constexpr Option kStreamsResetOptions[] = {
      .deprecated = "--bootstrap-server"},
 };
 
-Names comma_list(const Parsed& options, const char* name) {
+Names listed_names(const Parsed& options, const char* name) {
   Names out;
   for (const std::string& text : options.all(name)) {
     for (std::string& item : java_split(text)) out.push_back(std::move(item));
@@ -118,8 +118,8 @@ class StreamsReset {
         options_(tool.options),
         out_(tool.out),
         group_(options_.get("application-id")),
-        inputs_(comma_list(options_, "input-topics")),
-        intermediate_(comma_list(options_, "intermediate-topics")) {}
+        inputs_(listed_names(options_, "input-topics")),
+        intermediate_(listed_names(options_, "intermediate-topics")) {}
 
   std::expected<int, ToolError> run() {
     if (!options_.has("dry-run")) {  // a dry run prints Apache's text instead
@@ -272,7 +272,7 @@ class StreamsReset {
         internal.push_back(name);
       }
     }
-    const Names chosen = comma_list(options_, "internal-topics");
+    const Names chosen = listed_names(options_, "internal-topics");
     if (!std::ranges::all_of(chosen, [&](const std::string& name) { return has_name(internal, name); })) {
       return std::unexpected(illegal_argument(
           "Invalid topic specified in the --internal-topics option. Ensure that the topics specified are all internal "

@@ -142,7 +142,7 @@ constexpr std::pair<const char*, const char*> kConsumeConflicts[] = {
     {"group", "partition"},      {"group", "until-offset"},    {"format", "output"}, {"from-beginning", "tail"},
     {"from-beginning", "since"}, {"from-beginning", "offset"}, {"format", "fields"}};
 
-struct ConsumePlan {
+struct ConsumeSettings {
   std::vector<std::string> topics{};
   admin::ScanOptions scan{};  // for each topic
   std::optional<int64_t> since_ms{};
@@ -232,7 +232,7 @@ admin::RecordFilter filter_before_decoding(const Parsed& parsed, const std::vect
 
 // Adds the filters and columns that need a decoded record.
 std::optional<UsageError> plan_content(const Parsed& parsed, std::vector<admin::RecordCondition> conditions,
-                                       ConsumePlan& plan) {
+                                       ConsumeSettings& plan) {
   for (admin::RecordCondition& condition : conditions) {
     if (const auto added = plan.content.add(std::move(condition)); !added) return UsageError{added.error().message};
   }
@@ -251,14 +251,14 @@ std::optional<UsageError> plan_content(const Parsed& parsed, std::vector<admin::
   return std::nullopt;
 }
 
-std::expected<ConsumePlan, UsageError> plan_consume(const Parsed& parsed) {
+std::expected<ConsumeSettings, UsageError> plan_consume(const Parsed& parsed) {
   if (auto error = check_consume_options(parsed)) return std::unexpected(std::move(*error));
   KZ_TRY(const auto since_ms, time_option(parsed, "since"));
   KZ_TRY(const auto until_ms, time_option(parsed, "until"));
   auto filter = admin::RecordFilter::compile(filter_conditions(parsed), since_ms);
   if (!filter) return std::unexpected(UsageError{filter.error().message, "", "-F searches for plain text"});
 
-  ConsumePlan plan;
+  ConsumeSettings plan;
   const bool decodes = parsed.get("decode") != "none";
   if (auto error =
           plan_content(parsed, decodes ? filter_conditions(parsed) : std::vector<admin::RecordCondition>(), plan)) {
@@ -335,7 +335,7 @@ Done narrow_to_tail(Tool& tool, int64_t count, ContentDecoder& decoder, admin::S
   return {};
 }
 
-std::string empty_result_text(const ConsumePlan& plan, const admin::ScanProgress& progress) {
+std::string empty_result_text(const ConsumeSettings& plan, const admin::ScanProgress& progress) {
   if (progress.records_scanned > 0) return fmt::format("none of the {} records matches", progress.records_scanned);
   if (plan.since_ms > wall_ms())
     return "--since is " + format_duration_ms(*plan.since_ms - wall_ms()) + " in the future";
@@ -347,7 +347,7 @@ std::string empty_result_text(const ConsumePlan& plan, const admin::ScanProgress
                                                  : "the topic is empty";
 }
 
-void print_scan_notices(const ConsumePlan& plan, const admin::ScanProgress& progress, bool finished, bool empty) {
+void print_scan_notices(const ConsumeSettings& plan, const admin::ScanProgress& progress, bool finished, bool empty) {
   if (progress.offsets_expired > 0) {
     fmt::print(stderr, "kz consume: retention deleted {} offsets before they were read\n", progress.offsets_expired);
   }
@@ -360,7 +360,7 @@ void print_scan_notices(const ConsumePlan& plan, const admin::ScanProgress& prog
 }
 
 // Prints one topic after the other. While following, the topics take turns.
-Done scan_and_print(Tool& tool, const ConsumePlan& plan, ContentDecoder& decoder, RecordPrinter& printer,
+Done scan_and_print(Tool& tool, const ConsumeSettings& plan, ContentDecoder& decoder, RecordPrinter& printer,
                     LeftOut& left_out) {
   std::vector<std::unique_ptr<admin::RecordScan>> scans;
   for (const std::string& topic : plan.topics) {

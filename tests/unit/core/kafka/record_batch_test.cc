@@ -318,7 +318,7 @@ TEST_CASE("murmur2 and key partitioning match Java") {
   for (const auto& [name, bytes] : golden_records("java.txt")) {
     if (name != "murmur2") continue;
     const Bytes all = as_bytes(bytes);
-    CHECK(murmur2(all.subspan(4)) == detail::load_be<int32_t>(all.data()));
+    CHECK(murmur2(all.subspan(4)) == kafka::detail::load_be<int32_t>(all.data()));
     ++n;
   }
   CHECK(n == 11);

@@ -50,7 +50,7 @@ Slice with(Slice batch, F&& edit) {
   MutableBatch(batch.mutable_bytes()).update_crc();
   return batch;
 }
-void put32(MutableBytes b, size_t at, int32_t v) { detail::store_be<int32_t>(b.data() + at, v); }
+void put32(MutableBytes b, size_t at, int32_t v) { kafka::detail::store_be<int32_t>(b.data() + at, v); }
 
 }  // namespace
 
@@ -311,7 +311,8 @@ TEST_CASE("batches are rewritten for LogAppendTime, another codec or nonconsecut
 }
 
 TEST_CASE("a wrong max timestamp in the batch header is corrected") {
-  const Slice batch = with(simple(Codec::kNone), [](MutableBytes b) { detail::store_be<int64_t>(b.data() + 35, 1); });
+  const Slice batch =
+      with(simple(Codec::kNone), [](MutableBytes b) { kafka::detail::store_be<int64_t>(b.data() + 35, 1); });
   const auto v = run(batch);
   REQUIRE(v.batch);
   CHECK(BatchView(v.batch->batch.bytes()).max_timestamp() == kNow + 2);

@@ -93,11 +93,11 @@ TEST_CASE("FetchSessionHandler: a lost response or session forces a full request
 }
 
 TEST_CASE("a follower truncates to where the epochs diverge, never beyond either log's end") {
-  test::FakeLog log({"t", 0}, {}, {});
+  kz::broker::test::FakeLog log({"t", 0}, {}, {});
   const auto append = [&](LeaderEpoch epoch, int records) {
     log.begin_leader_epoch(epoch, {});
     for (int i = 0; i < records; ++i) {
-      log.append_as_leader(test::DataFixture::batch({"v"}), epoch, AppendOrigin::kClient, 9, Now{},
+      log.append_as_leader(kz::broker::test::DataFixture::batch({"v"}), epoch, AppendOrigin::kClient, 9, Now{},
                            [](const AppendResult& r) { REQUIRE(r); });
     }
   };
@@ -116,7 +116,7 @@ TEST_CASE("a log tail that may lie in a gap of the leader's log is refetched, bu
   LogConfig config;
   SUBCASE("compacted") { config.compact = true; }
   SUBCASE("not compacted") {}
-  test::FakeLog log({"t", 0}, {}, config);
+  kz::broker::test::FakeLog log({"t", 0}, {}, config);
   log.begin_leader_epoch(1, {});
   const auto batch = [](Offset base, LeaderEpoch epoch) {
     kafka::BatchBuilder out({.base_offset = base, .leader_epoch = epoch});
