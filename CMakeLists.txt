@@ -114,35 +114,42 @@ if(KZ_SANITIZE)
   endif()
 endif()
 
-# kz_sources(TARGET FOLDER...): adds the .cc files below the folders to the target.
+# kz_sources(TARGET [FOLDERS folder...] [FILES file...] [UNITS count]): adds the files, and the .cc files below the folders,
+# to the target.
+#
+# With CMAKE_UNITY_BUILD, the files of one call are compiled as `count` translation units, by default one. Their file-local
+# names must therefore be unique. Most of the compiler's time goes into the templates that a unit instantiates, so few units
+# make a full build short. Raise the count when a unit takes more than half a minute without optimization, or more than 1 GiB.
 function(kz_sources target)
-  list(TRANSFORM ARGN APPEND /*.cc OUTPUT_VARIABLE patterns)
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${patterns})
-  kz_unity_sources(${target} ${sources})
-endfunction()
-
-# kz_unity_sources(TARGET FILE...): adds the files to the target.
-# With CMAKE_UNITY_BUILD, up to KZ_UNITY_FILES neighbors in one folder form a translation unit. File-local names must
-# therefore be unique within a folder. Larger units shorten a full build, but lengthen a rebuild and need more memory.
-set(KZ_UNITY_FILES 8)
-function(kz_unity_sources target)
-  foreach(source ${ARGN})
-    cmake_path(GET source PARENT_PATH folder)
-    string(MAKE_C_IDENTIFIER "${folder}_" folder)
-    list(LENGTH files_in_${folder} index)
-    list(APPEND files_in_${folder} ${source})
-    math(EXPR part "${index} / ${KZ_UNITY_FILES}")
-    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${folder}${part})
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" UNITS "FOLDERS;FILES")
+  if(NOT arg_UNITS)
+    set(arg_UNITS 1)
+  endif()
+  set(sources ${arg_FILES})
+  foreach(folder ${arg_FOLDERS})
+    file(GLOB_RECURSE found CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${folder}/*.cc)
+    list(APPEND sources ${found})
   endforeach()
-  target_sources(${target} PRIVATE ${ARGN})
+  target_sources(${target} PRIVATE ${sources})
+
+  # Neighbors in the list share a unit, which is named after its first file.
+  list(LENGTH sources count)
+  math(EXPR files_per_unit "(${count} + ${arg_UNITS} - 1) / ${arg_UNITS}")
+  while(sources)
+    list(GET sources 0 first)
+    string(MAKE_C_IDENTIFIER ${first} unit)
+    list(SUBLIST sources 0 ${files_per_unit} members)
+    list(REMOVE_ITEM sources ${members})
+    set_source_files_properties(${members} PROPERTIES UNITY_GROUP ${unit})
+  endwhile()
   set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
 endfunction()
 
-# kz_library(NAME FOLDERS folder... LINKS library...): a static library of kz's.
+# kz_library(NAME FOLDERS folder... [UNITS count] LINKS library...): a static library of kz's.
 function(kz_library name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "FOLDERS;LINKS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" UNITS "FOLDERS;LINKS")
   add_library(${name} STATIC)
-  kz_sources(${name} ${arg_FOLDERS})
+  kz_sources(${name} FOLDERS ${arg_FOLDERS} UNITS ${arg_UNITS})
   target_link_libraries(${name} PUBLIC kz_options ${arg_LINKS})
   if(name STREQUAL kz_base)
     target_precompile_headers(kz_base PRIVATE ${PROJECT_SOURCE_DIR}/core/precompiled.h)

@@ -1,16 +1,20 @@
 kz_library(kz_process FOLDERS process environment LINKS kz_net kz_storage kz_client ${KZ_SPDLOG_AND_TOML})
-kz_library(kz_server FOLDERS server LINKS kz_process kz_broker kz_jmx)
+kz_library(kz_server FOLDERS server UNITS 2 LINKS kz_process kz_broker kz_jmx)
 if(KZ_UI)
   add_subdirectory(ui/web)
 else()
   add_library(kz_web_assets STATIC ui/no_assets/no_assets.cc)
   target_link_libraries(kz_web_assets PRIVATE kz_options)
 endif()
-kz_library(kz_cmd FOLDERS cli terminal kafka zookeeper dev checks container deploy doctor ui/api ui/security
+kz_library(kz_cmd FOLDERS cli terminal zookeeper checks container
   LINKS kz_server kz_admin kz_record_schema kz_web_assets CLI11::CLI11 PkgConfig::libedit)
-# Not a folder above, because that would include the assets and the front end.
+kz_sources(kz_cmd FOLDERS kafka UNITS 3)
+kz_sources(kz_cmd FOLDERS deploy UNITS 4)
+kz_sources(kz_cmd FOLDERS dev doctor
+  FILES complete.cc config_reference.cc context.cc jvm_only.cc run_class.cc run_command.cc table.cc)
+# The whole folder would include the assets and the front end.
 file(GLOB ui_sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ui/*.cc)
-kz_unity_sources(kz_cmd ${ui_sources} complete.cc config_reference.cc context.cc jvm_only.cc run_class.cc run_command.cc table.cc)
+kz_sources(kz_cmd FOLDERS ui/api ui/security FILES ${ui_sources})
 
 # string(TIMESTAMP) honors SOURCE_DATE_EPOCH. Only one small object depends on the date.
 string(TIMESTAMP built_on "%Y-%m-%d 00:00 UTC" UTC)

@@ -1,5 +1,6 @@
-// The library headers that most sources include. CMake precompiles them; no source includes this file.
-// It lists no header of kz, so that editing kz never invalidates it.
+// The headers that most sources include. CMake precompiles them; no source includes this file.
+// A change to any of them rebuilds all of kz. The list therefore has only libraries, kz's basic types, and the messages
+// of the two protocols.
 #pragma once
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -13,14 +14,18 @@
 #include <charconv>
 #include <chrono>
 #include <cmath>
+#include <condition_variable>
 #include <coroutine>
 #include <cstring>
 #include <deque>
 #include <expected>
+#include <filesystem>
 #include <functional>
+#include <future>
 #include <list>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <ranges>
 #include <set>
@@ -28,6 +33,43 @@
 #include <sstream>
 #include <string>
 #include <string_view>
+#include <thread>
 #include <unordered_map>
 #include <variant>
 #include <vector>
+
+#include "core/base/broker_ids.h"
+#include "core/base/check.h"
+#include "core/base/error_text.h"
+#include "core/base/executor.h"
+#include "core/base/failure.h"
+#include "core/base/guarded.h"
+#include "core/base/ids.h"
+#include "core/base/lifetime.h"
+#include "core/base/log.h"
+#include "core/base/result.h"
+#include "core/base/rng.h"
+#include "core/base/task.h"
+#include "core/base/time.h"
+#include "core/base/topic_partition.h"
+#include "core/bytes/reader.h"
+#include "core/bytes/slab.h"
+#include "core/bytes/writer.h"
+#include "core/kafka/api_error.h"
+#include "core/kafka/endpoint.h"
+#include "core/kafka/errors_in.h"
+#include "core/kafka/header.h"
+#include "core/kafka/message/all.h"
+#include "core/kafka/record/batch.h"
+#include "core/kafka/record/builder.h"
+#include "core/kafka/replica_assignment.h"
+#include "core/text/escape.h"
+#include "core/text/host_port.h"
+#include "core/text/java_regex.h"
+#include "core/text/join.h"
+#include "core/text/number.h"
+#include "core/text/properties.h"
+#include "core/text/text.h"
+#include "core/text/utf8.h"
+#include "core/zk/protocol/proto.h"
+#include "core/zk/protocol/txn.h"

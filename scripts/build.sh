@@ -32,7 +32,7 @@ show_progress() {
 remove_stale_precompiled_headers() {
   local pch headers
   while IFS= read -r pch; do
-    mapfile -t headers < <(ninja -C "$tree" -t deps "$pch" | sed -n 's|^  */|/|p')
+    mapfile -t headers < <(ninja -C "$tree" -t deps "$pch" | sed -n 's|^  */|/|p' | grep -vF "$PWD/")
     ((${#headers[@]} > 0)) || continue
     if [ -n "$(find -L "${headers[@]}" -cnewer "$tree/$pch" -print -quit 2> /dev/null)" ]; then rm "$tree/$pch"; fi
   done < <(find "$tree" -name '*.pch' -printf '%P\n')

@@ -12,17 +12,19 @@ set_target_properties(kz_test_main PROPERTIES UNITY_BUILD OFF)
 # The simulated disk, network and clock.
 kz_library(kz_simlib FOLDERS sim/lib LINKS kz_storage kz_zab)
 
-# kz_unit(FOLDER LIBRARY...): one test program, with the folder's last name, from the .cc files below it that no earlier
-# program has. Its cases in the test suite "slow" are a test of their own, which `make test` leaves to `make test-long`.
+# kz_unit(FOLDER LIBRARY... [UNITS count]): one test program, with the folder's last name, from the .cc files below it that
+# no earlier program has. Its cases in the test suite "slow" are a test of their own, which `make test` leaves to
+# `make test-long`.
 add_custom_target(kz_unit_tests)
 function(kz_unit folder)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" UNITS "")
   cmake_path(GET folder FILENAME name)
   add_executable(kz_test_${name})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${folder}/*.cc)
   list(REMOVE_ITEM sources ${used_sources})
   set(used_sources ${used_sources} ${sources} PARENT_SCOPE)
-  kz_unity_sources(kz_test_${name} ${sources})
-  target_link_libraries(kz_test_${name} PRIVATE kz_test_main ${ARGN})
+  kz_sources(kz_test_${name} FILES ${sources} UNITS ${arg_UNITS})
+  target_link_libraries(kz_test_${name} PRIVATE kz_test_main ${arg_UNPARSED_ARGUMENTS})
   target_precompile_headers(kz_test_${name} REUSE_FROM kz_test_main)
   add_dependencies(kz_unit_tests kz_test_${name})
 
@@ -65,7 +67,7 @@ kz_unit(unit/storage kz_simlib)
 kz_unit(unit/net kz_net)
 kz_unit(unit/core/client kz_admin)
 kz_unit(unit/core/admin kz_admin)
-kz_unit(unit/core/broker kz_broker kz_simlib)
+kz_unit(unit/core/broker kz_broker kz_simlib UNITS 3)
 kz_unit(unit/cmd/server kz_server kz_simlib)
 kz_unit(unit/cmd/deploy kz_cmd)
 kz_unit(unit/cmd kz_cmd)
@@ -74,7 +76,7 @@ kz_unit(unit/cmd kz_cmd)
 # the simulator's, which is why this is an object library.
 if(KZ_PLANTED_BUGS)
   add_library(kz_simulator OBJECT)
-  kz_sources(kz_simulator sim/os sim/ensemble sim/cluster)
+  kz_sources(kz_simulator FOLDERS sim/os sim/ensemble sim/cluster)
   target_link_libraries(kz_simulator PUBLIC kz_server kz_admin kz_simlib)
   target_precompile_headers(kz_simulator REUSE_FROM kz_base)
   foreach(symbol socket close bind listen getsockname accept4 connect setsockopt getsockopt recv sendmsg

@@ -65,8 +65,8 @@ def test_the_compiler_of_a_failed_configuration_is_not_kept(run, tmp_path):
     assert str(other) not in (tmp_path / "build/dev/CMakeCache.txt").read_text()
 
 
-def test_a_header_of_an_upgraded_package_is_precompiled_again(run, tmp_path):
-    header = tmp_path / "library.h"
+def test_a_header_of_an_upgraded_package_is_precompiled_again(run, tmp_path, tmp_path_factory):
+    header = tmp_path_factory.mktemp("include") / "library.h"
     (tmp_path / "CMakeLists.txt").write_text(f"{PROJECT}target_precompile_headers(kz PRIVATE {header})\n")
     for version in 1, 22:
         header.write_text(f"constexpr int kVersion = {version};\n")

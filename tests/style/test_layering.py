@@ -14,6 +14,7 @@ SOURCES = {
     for path in sorted((REPO / top).rglob("*"))
     if path.suffix in (".h", ".cc") and "node_modules" not in path.parts
 }
+del SOURCES["core/precompiled.h"]  # a list for the build, which no source includes
 INCLUDES = [(path, header) for path, text in SOURCES.items() for header in re.findall(r'^#include "(.+)"', text, re.M)]
 SYSTEM_INCLUDES = [
     (path, header) for path, text in SOURCES.items() for header in re.findall(r"^#include <(.+)>", text, re.M)
