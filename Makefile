@@ -27,10 +27,10 @@ install: build ## Install [PREFIX= KAFKA_HOME= ZOOKEEPER_HOME= DESTDIR=]
 uninstall: ## Undo `make install`, given the same variables
 	@scripts/install.sh --remove "$(DESTDIR)" "$(PREFIX)" "$(KAFKA_HOME)" "$(ZOOKEEPER_HOME)"
 
-release: ## Build the static dist/kz, its archives, the deb, the rpm and the wheel [ARCH=arm64]
+release: packages-release $(CROSS:%=packages-%) ## Install packages, and build the static dist/kz, its archives, the deb, the rpm and the wheel [ARCH=arm64]
 	@scripts/release.sh $(ARCH)
 
-image: packages-image $(CROSS:%=packages-%) release ## Build the container images [ENGINE=docker|podman ARCH=arm64]
+image: packages-image release ## Build the container images [ENGINE=docker|podman ARCH=arm64]
 	@scripts/image.sh dist/$(CROSS:%=%/)kz build/image
 
 demo: dev ## Install packages, build without optimization, and run a demonstration

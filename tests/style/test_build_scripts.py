@@ -84,3 +84,10 @@ def test_configuring_kz_again_with_the_tests_rebuilds_nothing(tmp_path):
     assert set(commands[0].splitlines()) ^ set(commands[1].splitlines()) == set()
     assert "-o kz " in commands[1]
     assert "-o kz " not in subprocess.check_output(["ninja", "-C", tmp_path, "-t", "commands", "tests/all"], text=True)
+
+
+@pytest.mark.parametrize("target, task", [("demo", "build"), ("test", "test"), ("release", "release")])
+def test_a_target_first_installs_its_packages(target, task):
+    command = ["make", "--dry-run", "--no-print-directory", target]
+    commands = subprocess.check_output(command, cwd=REPO, env=os.environ | {"MAKEFLAGS": ""}, text=True)
+    assert commands.splitlines()[0] == f"scripts/packages.sh {task}"
