@@ -10,6 +10,7 @@
 
 #include "core/base/backoff.h"
 #include "core/base/mutex.h"
+#include "net/connect_errors.h"
 #include "net/connection.h"
 #include "net/lookup.h"
 #include "net/socket.h"
@@ -34,7 +35,12 @@ struct TcpConnector::Impl : std::enable_shared_from_this<TcpConnector::Impl> {
     size_t next = 0;
     std::optional<Watch> watch;
     TimerId timer = 0;
-    Error last_error{Errc::kUnreachable, "no address"};
+    ConnectErrors errors;
+    size_t reported = 0;  // the index of the address that has the most informative error
+
+    void address_failed(const Error& error) {
+      if (errors.add(error)) reported = next - 1;
+    }
   };
   struct Open {
     std::unique_ptr<Attempt> attempt;
@@ -119,13 +125,13 @@ void TcpConnector::Impl::connect_next(ConnId id) {
     const Address& address = attempt.addresses[attempt.next++];
     const int fd = ::socket(address.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0) {
-      attempt.last_error = {Errc::kIo, "socket", errno};
+      attempt.address_failed({Errc::kIo, "socket", errno});
       continue;
     }
     configure_stream(fd, address, options.send_buffer_bytes, options.receive_buffer_bytes);
     if (::connect(fd, address.get(), address.size) == 0) return start_tls(id, fd, address);
     if (errno != EINPROGRESS) {
-      attempt.last_error = error_of_connect(errno);
+      attempt.address_failed(error_of_connect(errno));
       ::close(fd);
       continue;
     }
@@ -139,12 +145,12 @@ void TcpConnector::Impl::connect_next(ConnId id) {
       found->second.attempt->timer = 0;
       ++self->timeouts[{found->second.attempt->host, found->second.attempt->port}];
       found->second.attempt->watch.reset();
-      found->second.attempt->last_error = {Errc::kTimeout, "connect"};
+      found->second.attempt->address_failed({Errc::kTimeout, "connect"});
       self->connect_next(id);
     });
     return;
   }
-  failed(id, attempt.last_error);
+  failed(id, attempt.errors.most_informative());
 }
 
 Duration TcpConnector::Impl::connect_timeout(const Attempt& attempt) const {
@@ -165,7 +171,7 @@ void TcpConnector::Impl::connect_finished(ConnId id) {
   socklen_t size = sizeof e;
   ::getsockopt(attempt.watch->fd(), SOL_SOCKET, SO_ERROR, &e, &size);
   if (e != 0) {
-    attempt.last_error = error_of_connect(e);
+    attempt.address_failed(error_of_connect(e));
     attempt.watch.reset();
     connect_next(id);
     return;
@@ -186,7 +192,7 @@ void TcpConnector::Impl::start_tls(ConnId id, int fd, const Address& address) {
                        return;
                      }
                      if (socket) return established(id, std::move(*socket), address);
-                     it->second.attempt->last_error = socket.error();
+                     it->second.attempt->address_failed(socket.error());
                      connect_next(id);
                    });
 }
@@ -215,7 +221,7 @@ void TcpConnector::Impl::failed(ConnId id, Error why) {
   reactor.cancel(attempt.timer);
   // The handler may still call peer() to log the address that failed.
   if (!attempt.addresses.empty()) {
-    const std::string ip = attempt.addresses.back().ip();
+    const std::string ip = attempt.addresses[attempt.reported].ip();
     it->second.peer = fmt::format("{}/{}:{}", attempt.host == ip ? "" : attempt.host, ip, attempt.port);
   }
   handler->on_closed(id, why, {});

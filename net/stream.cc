@@ -6,6 +6,7 @@
 
 #include "core/base/error_text.h"
 #include "core/base/mutex.h"
+#include "net/connect_errors.h"
 #include "net/linger.h"
 #include "net/lookup.h"
 
@@ -146,7 +147,7 @@ struct Dial::Attempt : std::enable_shared_from_this<Dial::Attempt> {
   std::optional<Watch> watch;
   TimerId timer = 0;
   std::optional<TlsHandshakes> handshake;
-  Error last{Errc::kUnreachable, "no address"};
+  ConnectErrors errors;
   Mutex mutex;
   bool canceled KZ_GUARDED_BY(mutex) = false;  // a lookup that outlives the Dial must not post to a destroyed reactor
 
@@ -176,7 +177,7 @@ void Dial::Attempt::resolved(Result<std::vector<Address>> found) {
   if (found) {
     addresses = std::move(*found);
   } else {
-    last = found.error();
+    errors.add(found.error());
   }
   next_address();
 }
@@ -186,12 +187,12 @@ void Dial::Attempt::next_address() {
     const Address& a = addresses[address++];
     const int fd = ::socket(a.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0) {
-      last = {Errc::kIo, "socket", errno};
+      errors.add({Errc::kIo, "socket", errno});
       continue;
     }
     configure_stream(fd, a);
     if (::connect(fd, a.get(), a.size) != 0 && errno != EINPROGRESS) {
-      last = error_of_connect(errno);
+      errors.add(error_of_connect(errno));
       ::close(fd);
       continue;
     }
@@ -202,12 +203,12 @@ void Dial::Attempt::next_address() {
       if (!self || self->is_canceled()) return;
       self->timer = 0;
       self->watch.reset();
-      self->last = {Errc::kTimeout, "connect"};
+      self->errors.add({Errc::kTimeout, "connect"});
       self->next_address();
     });
     return;
   }
-  complete(std::unexpected(last));
+  complete(std::unexpected(errors.most_informative()));
 }
 
 void Dial::Attempt::on_connect_done() {
@@ -217,7 +218,7 @@ void Dial::Attempt::on_connect_done() {
   socklen_t size = sizeof e;
   ::getsockopt(watch->fd(), SOL_SOCKET, SO_ERROR, &e, &size);
   if (e != 0) {
-    last = error_of_connect(e);
+    errors.add(error_of_connect(e));
     watch.reset();
     return next_address();
   }
@@ -231,7 +232,7 @@ void Dial::Attempt::on_connect_done() {
       if (!me || me->is_canceled()) return;
       me->timer = 0;
       me->handshake.emplace(me->reactor);
-      me->last = {Errc::kTimeout, "TLS handshake"};
+      me->errors.add({Errc::kTimeout, "TLS handshake"});
       me->next_address();
     });
   }
@@ -242,7 +243,7 @@ void Dial::Attempt::on_connect_done() {
                      me->reactor.cancel(std::exchange(me->timer, 0));
                      if (socket)
                        return me->complete(std::make_shared<Stream>(me->reactor, std::move(*socket), loopback));
-                     me->last = socket.error();
+                     me->errors.add(socket.error());
                      me->next_address();
                    });
 }
@@ -280,7 +281,7 @@ struct Dial::Impl : std::enable_shared_from_this<Dial::Impl> {
   std::vector<std::shared_ptr<Attempt>> attempts;
   size_t failed = 0;
   TimerId timer = 0;
-  Error last{Errc::kUnreachable, "no address"};
+  ConnectErrors errors;
 };
 
 void Dial::Impl::start_next() {
@@ -288,7 +289,7 @@ void Dial::Impl::start_next() {
   if (attempts.size() == targets.size()) {
     if (failed < attempts.size() || !done) return;
     auto callback_once = std::exchange(done, nullptr);
-    return callback_once(std::unexpected(last));
+    return callback_once(std::unexpected(errors.most_informative()));
   }
   attempts.push_back(std::make_shared<Attempt>(reactor, targets[attempts.size()], timeout, tls,
                                                [weak = weak_from_this()](Result<std::shared_ptr<Stream>> result) {
@@ -314,7 +315,7 @@ void Dial::Impl::on_attempt_done(Result<std::shared_ptr<Stream>> result) {
     return callback_once(std::move(result));
   }
   ++failed;
-  last = result.error();
+  errors.add(result.error());
   start_next();
 }
 

@@ -60,7 +60,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
 std::string stream_error_text(const Error& why);
 
 // Dial is one attempt to connect. It resolves the targets on a helper thread (without caching), tries each address, and
-// passes the first established stream or the last error to the callback. Destroying it cancels the attempt.
+// passes the first established stream or the most informative error to the callback. Destroying it cancels the attempt.
 class Dial {
  public:
   struct Target {
