@@ -164,6 +164,15 @@ def test_a_download_fails_if_the_filter_lacked_a_schema(api, dev, topic):
     assert "not requested" in api.error(f"topics/{topic}/download", order="oldest", where="n = 1")["message"]
 
 
+def test_a_download_that_fails_after_an_empty_fetch_returns_the_error(kz, dev, topic, tmp_path):
+    fill(dev, topic, b"value")
+    fault = [kz, "dev", "fault", "add", "--data-dir", dev.data, "--api", "fetch", "--topic", topic]
+    kzlib.run(*fault, "--error", "NOT_LEADER_OR_FOLLOWER", "--times", 1, check=0)
+    kzlib.run(*fault, "--error", "TOPIC_AUTHORIZATION_FAILED", check=0)
+    with console.Console(kz, tmp_path, "-b", dev.bootstrap) as ui:  # faults do not apply to kz dev's own console
+        assert topic in ui.api().error(f"topics/{topic}/download")["message"]
+
+
 def test_search_finds_characters_that_json_escapes(api, dev, topic):
     register_in_topic(dev, topic, 1, 80, json.dumps({"type": "array", "items": "string"}))
     dev.create_topic(topic)

@@ -216,7 +216,8 @@ Response download_records(Call& call) {
     KZ_CO_TRY(const auto records, co_await scan->next(limits));
     KZ_CO_RETURN_IF_ERROR(work.check_complete());
     remaining -= std::ssize(records);
-    // The response starts after the first fetch, so that a missing ACL is an error and not a broken file.
+    // The response starts with the first record. Until then, a failure is an error response and not a broken file.
+    if (records.empty() && !scan->done()) continue;
     if (!call.streaming()) {
       call.headers.emplace_back("Content-Disposition", "attachment; filename=\"" + call.topic + ".jsonl\"");
       call.begin_stream("application/jsonl");
