@@ -2,6 +2,7 @@
 
 import base64
 import json
+import time
 
 import pytest
 
@@ -162,6 +163,21 @@ def test_a_failing_registry_is_not_asked_again_at_once(kz, dev, topic, tmp_path)
 def test_a_download_fails_if_the_filter_lacked_a_schema(api, dev, topic):
     fill(dev, topic, *(b"\0" + (1000 + i).to_bytes(4, "big") for i in range(201)))
     assert "not requested" in api.error(f"topics/{topic}/download", order="oldest", where="n = 1")["message"]
+
+
+@pytest.mark.slow
+def test_the_requests_to_a_slow_registry_are_bounded_too(kz, dev, topic, tmp_path):
+    class SlowRegistry(Registry):
+        def find(self, path):
+            time.sleep(0.16)  # 200 requests take longer than the 30 s for which a query remembers the results
+            return super().find(path)
+
+    fill(dev, topic, *(b"\0" + (1000 + i).to_bytes(4, "big") for i in range(201)))
+    with SlowRegistry() as registry:
+        (tmp_path / "client").write_text(f"schema.registry.url={registry.url}\n")
+        with console.Console(kz, tmp_path, "-b", dev.bootstrap, "--command-config", tmp_path / "client") as ui:
+            error = ui.api().error(f"topics/{topic}/download", order="oldest", where="n = 1")
+        assert "not requested" in error["message"] and len(registry.requests) == 200
 
 
 def test_a_download_that_fails_after_an_empty_fetch_returns_the_error(kz, dev, topic, tmp_path):

@@ -145,7 +145,10 @@ Task<void> RecordSchemas::fetch(SchemaStore& store) {
   if (!missing_) co_return;
   const schema::SchemaKey key = *std::exchange(missing_, std::nullopt);
   if (outage_) co_return catalog_.add_failure(key, outage_->reason);
+  const int64_t started_ms = wall_ms();
   auto fetched = co_await store.get(key);
+  // The wait does not age the catalog. With a slow registry, it would expire before it reached kSchemaFailuresMax.
+  expiry_ms_ += wall_ms() - started_ms;
   if (fetched) {
     bytes_ += fetched->bytes();
     co_return catalog_.add(key, std::move(*fetched));
