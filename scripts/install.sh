@@ -5,6 +5,7 @@
 # usage: install.sh KZ DESTDIR PREFIX KAFKA_HOME ZOOKEEPER_HOME
 #        install.sh --remove DESTDIR PREFIX KAFKA_HOME ZOOKEEPER_HOME
 set -eu
+umask 022 # the installation is for all users, and sudo keeps a stricter umask of its caller
 kz=$1 dest=$2 prefix=$3 kafka=$4 zookeeper=$5
 here=$(dirname "$0")/..
 man=$dest$prefix/share/man/man1

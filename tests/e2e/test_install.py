@@ -27,6 +27,13 @@ def test_each_home_directory_is_self_contained(home, tmp_path):
         kzlib.run(tmp_path / name / "bin" / script, "--version" if name == "kafka" else "print-cmd", check=0)
 
 
+def test_other_users_can_use_an_installation_despite_a_strict_umask(kz, tmp_path):
+    prefix = tmp_path / "local"
+    install = [kzlib.REPO / "scripts/install.sh", kz, "", prefix, prefix / "kafka", prefix / "zookeeper"]
+    kzlib.run("sh", "-c", 'umask 077; exec "$@"', "sh", *install, check=0)
+    assert [path for path in prefix.rglob("*") if not path.stat().st_mode & 0o004] == []
+
+
 def test_homes_are_complete(home):
     for name in (
         "kafka-topics.sh",
