@@ -11,7 +11,7 @@ until name_is_gone "$1"; do
     case $? in
       0) break ;;
       2) ;;
-      *) timeout 5 wget -q -O /dev/null http://127.0.0.1:9404/ready || break ;; # it serves no one
+      *) timeout 5 wget -Y off -q -O /dev/null http://127.0.0.1:9404/ready || break ;; # it serves no one
     esac
     report_wait "$(head -n 2 <<< "$verdict")"
   fi

@@ -18,7 +18,7 @@ keep_keystore_current() {
 name_is_gone() { [[ $(nslookup -type=a "$1" 2>&1) == *NXDOMAIN* ]]; }
 
 # Only a ZooKeeper server that is part of a quorum reports this metric.
-is_serving() { timeout 3 wget -q -O - "http://$1:7000/metrics" 2> /dev/null | grep -q ^znode_count; }
+is_serving() { timeout 3 wget -Y off -q -O - "http://$1:7000/metrics" 2> /dev/null | grep -q ^znode_count; }
 
 # Writes to the container's log, because Kubernetes discards the output of a preStop hook.
 report_wait() {
@@ -33,7 +33,7 @@ set_flag() {
   pidof httpd > /dev/null || (exec -a httpd busybox httpd -p 7001 -h /tmp/flags) < /dev/null &> /dev/null
 }
 
-read_flag() { timeout 3 wget -q -O - "http://$1:7001/$2" 2> /dev/null; } # HOST FLAG
+read_flag() { timeout 3 wget -Y off -q -O - "http://$1:7001/$2" 2> /dev/null; } # HOST FLAG
 
 # Fails if another pod of the headless Service $1 is stopping. Two pods that check at the same time would each count on
 # the other. Each sets its flag before it reads the others, so at most one succeeds. It keeps the flag until it has

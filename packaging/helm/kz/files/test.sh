@@ -17,5 +17,5 @@ if [ -v TEST_KAFKA ]; then
   kz consume kz-helm-test | grep "$record"
 fi
 if [ -v TEST_CONSOLE ]; then
-  wget -q -O /dev/null --header 'Host: localhost' "http://$TEST_CONSOLE:8080/"
+  wget -Y off -q -O /dev/null --header 'Host: localhost' "http://$TEST_CONSOLE:8080/"
 fi
