@@ -89,7 +89,7 @@ int unknown_command(const std::string& name, const std::vector<std::string>& arg
       noun != nullptr && std::ranges::count(verbs_of(*noun), name) > 0) {
     std::vector<std::string> swapped = args;
     swapped.insert(swapped.begin() + 1, name);
-    hint("did you mean `kz " + kz::join(swapped, " ") + "`?");
+    hint("did you mean `kz " + kz::join(swapped, " ", kz::shell_quote_for_display) + "`?");
     return 1;
   }
   std::vector<std::string> names{"help"};

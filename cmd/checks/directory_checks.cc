@@ -3,6 +3,7 @@
 
 #include "cmd/checks/machine.h"
 #include "core/admin/diagnosis.h"
+#include "core/text/escape.h"
 
 namespace kz::cmd {
 
@@ -16,7 +17,7 @@ void check_directory(const DirectoryFacts& directory, const std::string& file, c
                                directory.first_unwritable, directory.first_unwritable_owner, more),
                    fmt::format("if the server runs as {0}: `chown -R {0} {1} && chmod -R u+rwX {1}`; otherwise run kz "
                                "doctor as the server's user",
-                               directory.user, directory.path)});
+                               shell_quote_for_display(directory.user), shell_quote_for_display(directory.path))});
     if (!directory.user_known) out.back().level = Level::kWarning;
   }
   if (directory.used_percent.value_or(0) >= admin::kDiskFullPercent) {

@@ -11,6 +11,7 @@
 #include "cmd/cli/option_table.h"
 #include "core/text/byte_size.h"
 #include "core/text/duration.h"
+#include "core/text/escape.h"
 #include "core/text/join.h"
 #include "core/text/number.h"
 
@@ -175,8 +176,9 @@ class Translator {
       if (other->nickname == nullptr || other->nickname + std::string("s") != command_.name ||
           find_verb(*other, words_.front()) == nullptr)
         continue;
-      return std::unexpected(UsageError{"this command has no verb " + words_.front(), "",
-                                        fmt::format("did you mean `kz {} {}`?", other->nickname, join(words_, " "))});
+      return std::unexpected(UsageError{
+          "this command has no verb " + words_.front(), "",
+          fmt::format("did you mean `kz {} {}`?", other->nickname, join(words_, " ", shell_quote_for_display))});
     }
     // A word with a dot is probably a configuration key: `kz config retention.ms`.
     const bool is_key = words_.front().contains('.') && find_verb(command_, "explain") != nullptr;

@@ -15,6 +15,7 @@
 #include "cmd/deploy/system/files.h"
 #include "core/base/result.h"
 #include "core/text/byte_size.h"
+#include "core/text/escape.h"
 
 namespace kz::deploy {
 namespace {
@@ -33,7 +34,7 @@ Fallible<int64_t> parse_drain_throttle(const std::string& rate) {
 
 void print_apply_result(const VerbCall& call, const ClusterSpec& spec, const ApplyResult& result) {
   const std::string servers = bootstrap_servers(spec);
-  const std::string options = servers + client_file_option(call, spec);
+  const std::string options = shell_quote_for_display(servers) + client_file_option(call, spec);
   if (!result.empty_brokers.empty()) {
     const bool several = result.empty_brokers.size() > 1;
     call.frontend.print(

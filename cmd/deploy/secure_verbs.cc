@@ -15,6 +15,7 @@
 #include "cmd/deploy/planning/topology.h"
 #include "cmd/deploy/system/files.h"
 #include "core/base/result.h"
+#include "core/text/escape.h"
 #include "core/text/host_port.h"
 #include "core/text/join.h"
 
@@ -58,7 +59,8 @@ std::string grant_command_text(const VerbCall& call, const ClusterSpec& spec, co
   const HostSpec& host = *hosts_with(spec, Role::kBroker).front();
   return fmt::format(
       "  kz acls -b {}{} \\\n    --add --allow-principal User:{} --producer --consumer --topic TOPIC --group GROUP\n",
-      host_port_text(host.address, host.broker->port), client_file_option(call, spec), user);
+      shell_quote_for_display(host_port_text(host.address, host.broker->port)), client_file_option(call, spec),
+      shell_quote_for_display(user));
 }
 
 Fallible<ClusterSpec> load_secure_spec(const VerbCall& call) {
@@ -234,7 +236,7 @@ Fallible<int> run_client_config(const VerbCall& call) {
 }
 
 std::string client_file_option(const VerbCall& call, const ClusterSpec& spec) {
-  return spec.secure ? " --command-config " + client_file_path(call, kAdminUser) : "";
+  return spec.secure ? " --command-config " + shell_quote_for_display(client_file_path(call, kAdminUser)) : "";
 }
 
 Fallible<void> provide_client_access(const VerbCall& call, Deployment& deployment) {

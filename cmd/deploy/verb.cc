@@ -16,6 +16,7 @@
 #include "cmd/deploy/spec_file.h"
 #include "cmd/deploy/system/account.h"
 #include "core/base/result.h"
+#include "core/text/escape.h"
 #include "core/text/text.h"
 
 namespace kz::deploy {
@@ -64,7 +65,7 @@ std::unique_ptr<Deployment> VerbCall::connect(ClusterSpec spec) const {
 }
 
 std::string VerbCall::command_line(const std::string& other_verb) const {
-  return "kz deploy " + other_verb + (options.has("file") ? " -f " + spec_path() : "");
+  return "kz deploy " + other_verb + (options.has("file") ? " -f " + shell_quote_for_display(spec_path()) : "");
 }
 
 std::string VerbCall::lock_owner() const {

@@ -21,6 +21,7 @@
 #include "cmd/terminal/rows.h"
 #include "core/base/error_text.h"
 #include "core/base/failure.h"
+#include "core/text/escape.h"
 #include "core/text/host_port.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
@@ -181,7 +182,7 @@ void print_banner(const std::string& kz, dev::DevCluster& running, const std::st
   // Without an address, the commands would go to the current context, or else to the default port.
   const bool by_default =
       options.port == kToolsDefaultPort && (name == "127.0.0.1" || name == "localhost") && current_context().empty();
-  const std::string server = by_default ? "" : " -b " + addresses;
+  const std::string server = by_default ? "" : " -b " + shell_quote_for_display(addresses);
   const auto url = [&](const auto& s) {
     return "http://" + host_port_text(options.local_host(), s.metrics_port) + "/metrics";
   };
@@ -200,7 +201,7 @@ void print_banner(const std::string& kz, dev::DevCluster& running, const std::st
   if (cluster) {
     const std::string where = options.data_dir == default_dev_directory(options.brokers, options.zookeepers)
                                   ? ""
-                                  : " --data-dir " + options.data_dir;
+                                  : " --data-dir " + shell_quote_for_display(options.data_dir);
     fmt::print(
         "  {0} dev stop 1{1}        # also: start, kill, pause, isolate, fault, status\n"
         "  {0} topics describe hello{2}\n",
@@ -379,7 +380,7 @@ int run_dev(const Invocation& invocation, const Parsed& parsed) {
   const auto endpoints = frontends->open(parsed, *line, stoppers);
   if (!endpoints) return print_dev_error(endpoints.error().text());
   const bool in_path = std::string_view(program_invocation_name).find('/') == std::string_view::npos;
-  print_banner(in_path ? "kz" : invocation.called_path, **cluster, *endpoints,
+  print_banner(in_path ? "kz" : shell_quote_for_display(invocation.called_path), **cluster, *endpoints,
                log.empty() ? "" : " (log file: kz-dev.log)");
   wait_for_stop_signal();
   const ShutdownDeadline deadline(kShutdownTimeout, "The next start recovers the logs");

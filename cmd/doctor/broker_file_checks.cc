@@ -9,6 +9,7 @@
 #include "cmd/checks/cluster_checks.h"
 #include "cmd/doctor/broker_file.h"
 #include "core/broker/zk/registration.h"
+#include "core/text/escape.h"
 #include "storage/kafka/set_aside.h"
 
 namespace kz::cmd {
@@ -29,7 +30,7 @@ void check_dirs(const BrokerFileFacts& facts, Findings& out) {
                      committed
                          ? "contains committed records that the partition's leader lost"
                          : "contains records that recovery or a truncation removed, which is normal after a failover",
-                     "see what the partition lacks with `kz set-aside " + path +
+                     "see what the partition lacks with `kz set-aside " + shell_quote_for_display(path) +
                          " --missing -b HOST:PORT`, and produce it again with --replay if you need it" +
                          (committed ? "; --dismiss accepts the loss" : "")});
     }

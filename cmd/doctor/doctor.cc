@@ -20,6 +20,7 @@
 #include "core/admin/diagnosis.h"
 #include "core/base/error_text.h"
 #include "core/text/copy_mistakes.h"
+#include "core/text/escape.h"
 #include "core/text/host_port.h"
 #include "core/text/join.h"
 #include "core/text/number.h"
@@ -225,7 +226,8 @@ void check_client_file(const std::string& file, const std::vector<Property>& pro
     check_addresses(addresses, true, file, out);
   } else if (list.bad.empty()) {
     out.push_back({Level::kWarning, file, "only the keys were checked: the file has no bootstrap.servers",
-                   "`kz doctor --bootstrap-server HOSTS --command-config " + file + "` tests it against a cluster"});
+                   "`kz doctor --bootstrap-server HOSTS --command-config " + shell_quote_for_display(file) +
+                       "` tests it against a cluster"});
   }
 }
 

@@ -2,13 +2,15 @@
 #include "cmd/checks/cluster_checks.h"
 #include "cmd/doctor/zoo_file.h"
 #include "core/base/failure.h"
+#include "core/text/escape.h"
 #include "core/zk/config/mistakes.h"
 
 namespace kz::cmd {
 namespace {
 
 void check_data_dirs(const ZooFileFacts& facts, Findings& out) {
-  const std::string free_space_hint = "`kz zk-cleanup " + facts.file + " -n 3` removes old logs and snapshots";
+  const std::string free_space_hint =
+      "`kz zk-cleanup " + shell_quote_for_display(facts.file) + " -n 3` removes old logs and snapshots";
   for (const DirectoryFacts& dir : facts.dirs) {
     check_directory(dir, facts.file, {"dataDir", free_space_hint, "/var/lib/zookeeper"}, out);
   }

@@ -5,6 +5,7 @@
 #include "cmd/process/wait_policy.h"
 #include "core/client/peer_hint.h"
 #include "core/text/copy_mistakes.h"
+#include "core/text/escape.h"
 
 namespace kz::cmd {
 
@@ -59,10 +60,10 @@ void BlockingZkClient::check_stall(uint64_t earlier_wait, TimePoint since) {
       callbacks_.on_hint("waiting for the SASL login to ZooKeeper at " + client_->server());
     } else if (!hinted_) {
       callbacks_.on_hint("waiting for a ZooKeeper session: " + connect_ +
-                         (accepted_
-                              ? " closes the connection; `kz doctor " +
-                                    connect_.substr(0, connect_.find_first_of(",/")) + "` shows whether it has a quorum"
-                              : " does not respond; check the address, and that no firewall blocks the port"));
+                         (accepted_ ? " closes the connection; `kz doctor " +
+                                          shell_quote_for_display(connect_.substr(0, connect_.find_first_of(",/"))) +
+                                          "` shows whether it has a quorum"
+                                    : " does not respond; check the address, and that no firewall blocks the port"));
     }
   }
   stall_timer_ = runtime_.executor().after(kStallPollInterval, [this, wait, since] { check_stall(wait, since); });

@@ -10,6 +10,7 @@
 #include <filesystem>
 
 #include "core/base/result.h"
+#include "core/text/escape.h"
 #include "storage/fs.h"
 #include "storage/kafka/meta_properties.h"
 #include "storage/kafka/names.h"
@@ -38,7 +39,7 @@ Fallible<void> check_writable(const std::string& path, const std::string& direct
   return failure(
       fmt::format("{0} is not writable for user {1}: {2} belongs to user {3}. Run the container as that user, or run "
                   "`chown -R {1}:{4} {5}` on the volume",
-                  path, ::geteuid(), existing.string(), status.st_uid, ::getegid(), target));
+                  path, ::geteuid(), existing.string(), status.st_uid, ::getegid(), shell_quote_for_display(target)));
 }
 
 // The top level shows a volume of another user, without a system call for each segment.

@@ -21,6 +21,7 @@
 #include "cmd/process/four_letter_client.h"
 #include "cmd/zookeeper/common/zk_script_env.h"
 #include "cmd/zookeeper/zk_run.h"
+#include "core/text/escape.h"
 #include "core/text/host_port.h"
 #include "core/text/text.h"
 #include "storage/fs.h"
@@ -128,7 +129,8 @@ void hint_at_config_file(const ZkScriptEnv& env) {
         "a plain file name is looked up in the configuration directory; pass a path (./zoo.cfg), or set the "
         "directory with --config");
   } else if (storage::posix_fs().exists(sample)) {
-    hint(fmt::format("to start with the sample configuration, run: cp {} {}", sample, env.config_file));
+    hint(fmt::format("to start with the sample configuration, run: cp {} {}", shell_quote_for_display(sample),
+                     shell_quote_for_display(env.config_file)));
   } else {
     hint("pass the path of zoo.cfg after the subcommand, or its directory with --config");
   }
@@ -342,7 +344,7 @@ int status(const Script& script) {
     }
     if (lacks_quorum(*response)) {
       out("Error contacting service. It is running, but serves no requests: it has no quorum of servers yet.\n");
-      hint("start more than half of the servers; `kz doctor " + script.env.config_file +
+      hint("start more than half of the servers; `kz doctor " + shell_quote_for_display(script.env.config_file) +
            "` shows which cannot be reached, and why");
       return 1;
     }

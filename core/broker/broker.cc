@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/clamp_config.h"
+#include "core/text/escape.h"
 #include "core/text/text.h"
 
 namespace kz::broker {
@@ -114,7 +115,7 @@ void Broker::set_dynamic_broker_config(bool per_broker, const ConfigMap& stored)
     if (logged.contains(key) && logged.at(key) == why) continue;
     log_.warn(
         "Dynamic configuration {} is invalid and is ignored: {}. `kz configs --alter --delete-config {}` removes it",
-        key, why, key);
+        key, why, shell_quote_for_display(key));
   }
   warn_about_ineffective_changes(std::exchange(per_broker ? own_dynamic_ : default_dynamic_, properties), properties);
   const auto current = configs_.current();

@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/corruption.h"
 #include "core/base/file_descriptors.h"
+#include "core/text/escape.h"
 #include "storage/read_chain.h"
 
 namespace kz::storage {
@@ -53,7 +54,7 @@ void LogReader::report_corruption(Segment& segment, const Error& error, uint64_t
       "{} is corrupt: {} at {}. Run `kz dump-log --files {}` to see the intact batches. If another replica is in sync, "
       "stop this broker and remove {} to replicate it again. Otherwise stop it and remove the segment's .index file: "
       "the next start sets the rest of the segment aside",
-      file, error.what, error.detail, file, parent_directory(file));
+      file, error.what, error.detail, shell_quote_for_display(file), parent_directory(file));
 }
 
 namespace {

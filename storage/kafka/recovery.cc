@@ -9,6 +9,7 @@
 #include "core/base/error_text.h"
 #include "core/base/log.h"
 #include "core/base/planted_bugs.h"
+#include "core/text/escape.h"
 #include "storage/kafka/gap.h"
 #include "storage/kafka/names.h"
 #include "storage/kafka/partition_metadata.h"
@@ -377,7 +378,7 @@ class LogLoader {
       loader_log().error(
           "Recovery removes valid batches that follow missing or corrupt data. Unless another replica has them, "
           "restore them with `kz set-aside {} --replay -b HOST:PORT`",
-          saved);
+          shell_quote_for_display(saved));
     }
     if (!later_segments) return {};
     while (out_.segments.rbegin()->first > base) {  // from the end, so that a crash cannot leave a gap

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/error_text.h"
+#include "core/text/escape.h"
 
 namespace kz::storage {
 
@@ -22,7 +23,7 @@ Status SetAsideRecords::save_from(Offset offset, SetAsideKind kind, Offset commi
         "Possible data loss: the leader does not have offsets {} to {}, which may have been acknowledged (the leader "
         "lost part of its log, or was elected uncleanly). Run `kz set-aside {}` to see this replica's copy, and "
         "add --replay to produce it again or --dismiss to accept the loss",
-        offset, committed_end - 1, path);
+        offset, committed_end - 1, shell_quote_for_display(path));
   }
   MutexLock lock(segments_.mutex);
   set_aside_.add(path.substr(path.rfind('/') + 1));

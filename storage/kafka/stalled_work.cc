@@ -6,6 +6,7 @@
 
 #include "core/base/saturating_add.h"
 #include "core/kafka/internal_topics.h"
+#include "core/text/escape.h"
 #include "storage/kafka/names.h"
 
 namespace kz::storage {
@@ -64,7 +65,7 @@ void find_lost_records(const Log& log, std::vector<StalledWork>& out) {
                                partition_directory(tp), path),
                    fmt::format("on that broker's host, list them with `kz set-aside {} --missing`, then use {}"
                                "`--dismiss` to accept the loss",
-                               path, replay)});
+                               shell_quote_for_display(path), replay)});
   }
   if (const std::vector<LogGap> gaps = log.gaps(); !gaps.empty()) {
     out.push_back({StalledWork::Kind::kRepair, tp,

@@ -5,6 +5,7 @@
 
 #include "core/base/corruption.h"
 #include "core/base/error_text.h"
+#include "core/text/escape.h"
 #include "storage/zk/file_names.h"
 #include "storage/zk/txn_log_reader.h"
 
@@ -59,10 +60,10 @@ std::string remedy(const TxnLogReader& reader, Zxid last) {
     return fmt::format(
         "The transaction itself is intact. Repair the file with: zkTxnLogToolkit.sh -r -y {0} (put {0}.fixed in its "
         "place)",
-        file);
+        shell_quote_for_display(file));
   return "Restore it from a backup, or discard all transactions after that zxid: " +
          (last > 0 ? fmt::format("zkTxnLogToolkit.sh -c -z 0x{0} {1} (put {1}.chopped{2} in its place)", hex(last),
-                                 file, last)
+                                 shell_quote_for_display(file), last)
                    : "move the file and later ones away");
 }
 

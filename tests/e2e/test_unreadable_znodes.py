@@ -56,7 +56,7 @@ def test_unreadable_config_is_neither_overwritten_nor_shown_as_empty(dev, znodes
     with unreadable(znodes, path):
         assert path in error_of(dev, line, topic=topic, plan=plan, at=dev.bootstrap)
     znodes.set(path, malformed)
-    assert f"kz zk-cli set '{path}'" in error_of(dev, line, topic=topic, plan=plan, at=dev.bootstrap)
+    assert f"kz zk-cli set {path} '" in error_of(dev, line, topic=topic, plan=plan, at=dev.bootstrap)
     assert znodes.get(path)[0] == malformed
 
 

@@ -239,7 +239,7 @@ Fallible<bool> provide_data_directory(const std::string& path, const Account& ac
   }
   return failure(fmt::format("the user {} cannot write to {}", account.name, path),
                  fmt::format("run `mkdir -p {1} && chown -R {0} {1}` there, and check that {0} can enter its parents",
-                             account.name, path));
+                             account.name, shell_quote_for_display(path)));
 }
 
 Fallible<bool> provide_myid(const std::string& data_dir, int32_t id, const Account& account) {

@@ -8,6 +8,7 @@
 #include "cmd/deploy/planning/topology.h"
 #include "core/config/config_table.h"
 #include "core/config/variables.h"
+#include "core/text/escape.h"
 #include "core/text/text.h"
 
 namespace kz::deploy {
@@ -114,8 +115,8 @@ void report_hidden_settings(const std::string& where, const BrokerState& state, 
                          *hiding, of_broker ? "this broker" : "all brokers"),
              fmt::format("`kz configs --bootstrap-server {} --alter --entity-type brokers {} "
                          "--delete-config {}` removes the dynamic setting",
-                         state.address, of_broker ? "--entity-name " + std::to_string(state.id) : "--entity-default",
-                         other)});
+                         shell_quote_for_display(state.address),
+                         of_broker ? "--entity-name " + std::to_string(state.id) : "--entity-default", other)});
       }
       break;
     }

@@ -9,6 +9,7 @@
 #include "cmd/deploy/planning/network_checks.h"
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
+#include "core/text/escape.h"
 
 namespace kz::deploy {
 namespace {
@@ -103,8 +104,8 @@ void check_data_dir(const HostSpec& host, Role role, const ServerFacts& server, 
     const ApacheInstall* apache = apache_install(host, role);
     const std::string user = apache != nullptr ? apache->user : host.user;
     report(true, "is not writable by " + (user.empty() ? "the server's user" : user),
-           fmt::format("change its owner with `chown -R {} {}`, or set another {}", user.empty() ? "USER" : user,
-                       dir.path, key));
+           fmt::format("change its owner with `chown -R {} {}`, or set another {}",
+                       user.empty() ? "USER" : shell_quote_for_display(user), shell_quote_for_display(dir.path), key));
   } else {
     for (const auto& [property, cause] : dir.unchecked) {
       out.push_back(cmd::unchecked_finding(server_label(host.name, role),

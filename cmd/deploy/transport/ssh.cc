@@ -31,6 +31,7 @@
 #include "cmd/deploy/transport/binaries.h"
 #include "cmd/process/end_signal.h"
 #include "core/base/result.h"
+#include "core/text/escape.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
 
@@ -158,8 +159,8 @@ LoginProblem login_problem(const std::string& output) {
 
 std::string login_remedy(const SshSpec& spec, LoginProblem problem) {
   std::string command = "ssh ";
-  for (const std::string& option : spec.options) command += option + " ";
-  command += spec.destination;
+  for (const std::string& option : spec.options) command += shell_quote_for_display(option) + " ";
+  command += shell_quote_for_display(spec.destination);
   switch (problem) {
     case LoginProblem::kChangedHostKey:
       return fmt::format("the host key has changed. Find out why; `{}` shows how to replace the known key", command);

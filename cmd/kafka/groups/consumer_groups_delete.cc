@@ -7,6 +7,7 @@
 #include "cmd/kafka/common/grant_hint.h"
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/groups/consumer_groups.h"
+#include "core/text/escape.h"
 #include "core/text/join.h"
 
 namespace kz::cmd {
@@ -75,7 +76,7 @@ Done check_deletable(Tool& tool, const admin::GroupSet& groups) {
     if (result) continue;
     ToolError error = result.error();
     if (error.is_caused_by(ErrorCode::kNonEmptyGroup)) {
-      error.hint = "stop its consumers first; `kz lag " + group + "` lists them";
+      error.hint = "stop its consumers first; `kz lag " + shell_quote_for_display(group) + "` lists them";
     }
     return std::unexpected(std::move(error));
   }
@@ -118,7 +119,7 @@ std::expected<int, ToolError> delete_groups(Tool& tool) {
                     (plain ? result.error().message : execution_exception(result.error()).to_string()));
       if (result.error().kafka_error != ErrorCode::kNonEmptyGroup) continue;
       tool.out.flush();
-      hint("stop its consumers first; `kz lag " + group + "` lists them");
+      hint("stop its consumers first; `kz lag " + shell_quote_for_display(group) + "` lists them");
     }
     if (!deleted.empty()) {
       tool.out.line("\nThese consumer groups were deleted successfully: " + quoted(deleted));

@@ -21,6 +21,7 @@
 #include "core/admin/browse/record_lag.h"
 #include "core/admin/diagnosis.h"
 #include "core/text/duration.h"
+#include "core/text/escape.h"
 
 namespace kz::cmd {
 namespace {
@@ -213,7 +214,7 @@ std::expected<int, ToolError> show_lag(Tool& tool, LagTrends& trends) {
   if (named.empty() && !measured.empty() && !measured.front().lag.records && !tool.options.has("watch")) {
     tool.out.flush();
     hint("the lag is unknown if a partition is offline or the group has not committed yet; `kz lag " +
-         measured.front().group + "` shows each partition");
+         shell_quote_for_display(measured.front().group) + "` shows each partition");
   }
   return 0;
 }

@@ -18,6 +18,7 @@
 #include "core/base/failure.h"
 #include "core/client/consumer/consumer.h"
 #include "core/kafka/internal_topics.h"
+#include "core/text/escape.h"
 
 namespace kz::cmd {
 namespace {
@@ -279,7 +280,8 @@ int run_consumer(const Invocation& invocation, const Parsed& parsed) {
                       });
   // A generated group id changes with each run, so the ACL hint uses a wildcard for it.
   Printer printer(source, **formatter, plan, config->boolean("check.crcs"),
-                  "--consumer --topic " + plan.topic.value_or("TOPIC") + " --group " + group->value_or("'*'"),
+                  "--consumer --topic " + plan.topic.value_or("TOPIC") + " --group " +
+                      shell_quote_for_display(group->value_or("*")),
                   strict_exit(invocation) ? 1 : 0);
   const int status = printer.run();
   source.stop();

@@ -9,6 +9,7 @@
 #include "cmd/kafka/records/record_source.h"
 #include "cmd/process/end_signal.h"
 #include "core/admin/browse/partition_fetcher.h"
+#include "core/text/escape.h"
 #include "core/text/join.h"
 
 namespace kz::cmd {
@@ -103,8 +104,8 @@ Done consume_in_group(Tool& tool, const std::vector<std::string>& topics, const 
         on_change(source.take_change());
         break;
       case RecordSource::PollStatus::kFailure: {
-        const std::string acl =
-            "--consumer --topic " + join(topics, " --topic ") + " --group " + tool.options.get("group");
+        const std::string acl = "--consumer --topic " + join(topics, " --topic ") + " --group " +
+                                shell_quote_for_display(tool.options.get("group"));
         result = std::unexpected(ToolError(failure.exception, failure.message, acl_hint(failure.error, acl)));
         break;
       }

@@ -13,6 +13,7 @@
 #include "cmd/process/logging.h"
 #include "core/admin/propagation.h"
 #include "core/client/zk/zk_client.h"
+#include "core/text/escape.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
 
@@ -201,7 +202,7 @@ int run_topics(const Invocation& invocation, const Parsed& parsed) {
     if (parsed.has("alter") && parsed.has("replication-factor")) {
       return usage_and_die(
           invocation, invocation.by_own_name() ? "--alter cannot change the replication factor" : valid.error().text(),
-          "use `kz rebalance --topic " + parsed.get("topic") + " --replication-factor " +
+          "use `kz rebalance --topic " + shell_quote_for_display(parsed.get("topic")) + " --replication-factor " +
               parsed.get("replication-factor") + "`");
     }
     return usage_and_die(invocation, valid.error().text(),

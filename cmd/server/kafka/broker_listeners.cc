@@ -12,6 +12,7 @@
 #include "core/base/assert_may_block.h"
 #include "core/base/error_text.h"
 #include "core/broker/security/listener_security.h"
+#include "core/text/escape.h"
 #include "core/text/text.h"
 #include "net/kerberos/kerberos.h"
 #include "net/socket.h"
@@ -38,7 +39,7 @@ std::string stored_listeners_remedy(broker::Broker& self, const config::KafkaCon
   return fmt::format(
       " listeners={0} comes from ZooKeeper (/config/brokers/{1}) and overrides the properties file. To remove it: "
       "kz configs --zookeeper {2} --alter --entity-type brokers --entity-name {1} --delete-config listeners{3}",
-      stored["listeners"], self.id(), config.zookeeper_connect.value_or("HOST:PORT"),
+      stored["listeners"], self.id(), shell_quote_for_display(config.zookeeper_connect.value_or("HOST:PORT")),
       stored.contains("advertised.listeners") ? ",advertised.listeners" : "");
 }
 

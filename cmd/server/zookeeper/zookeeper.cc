@@ -8,6 +8,7 @@
 #include "cmd/server/zookeeper/quorum_zookeeper.h"
 #include "core/base/error_text.h"
 #include "core/text/copy_mistakes.h"
+#include "core/text/escape.h"
 #include "core/text/number.h"
 
 namespace kz::server {
@@ -90,7 +91,7 @@ Fallible<ServerId> read_myid(storage::FileSystem& fs, const std::string& data_di
   if (!text) {
     return failure(fmt::format(
         "{} file is missing: it must contain the N of this server's server.N line, e.g. `echo 1 > {}` for server.1",
-        path, path));
+        path, shell_quote_for_display(path)));
   }
   const size_t begin = text->find_first_not_of(" \t\r\n");
   const size_t end = text->find_first_of("\r\n", begin == std::string::npos ? 0 : begin);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "core/broker/zk/zk_batch.h"
+#include "core/text/escape.h"
 
 namespace kz::broker {
 namespace {
@@ -39,8 +40,8 @@ std::string read_failure(const ZkResult& r) {
 
 std::string invalid_config_message(const std::string& path) {
   return fmt::format(R"(The znode {0} holds no valid configuration: rewrite it with every value in quotes )"
-                     R"((kz zk-cli set '{0}' '{{"version":1,"config":{{"KEY":"VALUE"}}}}'))",
-                     path);
+                     R"((kz zk-cli set {1} '{{"version":1,"config":{{"KEY":"VALUE"}}}}'))",
+                     path, shell_quote_for_display(path));
 }
 
 std::string invalid_assignment_message(const std::string& path) {
