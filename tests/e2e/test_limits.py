@@ -96,6 +96,7 @@ def test_more_idle_connections_than_file_descriptors(kz, tmp_path, topic):
 def test_fetch_of_more_partitions_than_file_descriptors(kz, tmp_path, topic, idle):
     dev = kzlib.Dev(wrapped(kz, tmp_path, "-n 400"), tmp_path).start()
     wanted = set(range(500))
+    batch = kafkawire.batch((None, b"value", int(time.time() * 1000)))  # retention would delete an old record
     try:
         dev.create_topic(topic, len(wanted))
         with contextlib.ExitStack() as stack:
@@ -105,14 +106,7 @@ def test_fetch_of_more_partitions_than_file_descriptors(kz, tmp_path, topic, idl
                 8,
                 Acks=1,
                 TimeoutMs=5000,
-                TopicData=[
-                    {
-                        "Name": topic,
-                        "PartitionData": [
-                            {"Index": i, "Records": kafkawire.batch((None, b"value", 1))} for i in wanted
-                        ],
-                    }
-                ],
+                TopicData=[{"Name": topic, "PartitionData": [{"Index": i, "Records": batch} for i in wanted]}],
             )
             assert {p["ErrorCode"] for p in written["Responses"][0]["PartitionResponses"]} == {0}
             for _ in range(idle):
@@ -122,12 +116,15 @@ def test_fetch_of_more_partitions_than_file_descriptors(kz, tmp_path, topic, idl
                     "Fetch",
                     4,
                     ReplicaId=-1,
+                    # Without these, the broker waits only 1 s for files that it must open again.
+                    MinBytes=len(wanted) * len(batch),
+                    MaxWaitMs=2 * kzlib.LIMIT * 1000,
                     MaxBytes=1 << 20,
                     Topics=[
                         {"Topic": topic, "Partitions": [{"Partition": i, "PartitionMaxBytes": 1000} for i in wanted]}
                     ],
                 )["Responses"][0]["Partitions"]
-                assert {p["ErrorCode"] for p in read} == {0} and read[0]["Records"]
+                assert {p["ErrorCode"] for p in read} == {0} and any(p["Records"] for p in read)
                 wanted -= {p["PartitionIndex"] for p in read if p["Records"]}
     finally:
         dev.stop()
