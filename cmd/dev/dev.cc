@@ -70,7 +70,8 @@ constexpr Option kOptions[] = {
     {"data-dir", ArgKind::kString, "DIR",
      "Data directory. Default: $XDG_DATA_HOME/kz/dev or ~/.local/share/kz/dev, with the suffix -N for N brokers, or "
      "-N-M with M ZooKeeper servers."},
-    {"host", ArgKind::kString, "ADDRESS", "The address that all servers listen on.", "127.0.0.1"},
+    {"host", ArgKind::kString, "ADDRESS",
+     "The address that all servers listen on. Brokers on 127.0.0.1 also listen on ::1.", "127.0.0.1"},
     {"advertised-host", ArgKind::kString, "NAME",
      "The host name advertised to clients. Default: --host, or this machine's name if --host is 0.0.0.0."},
     {"config", ArgKind::kString, "FILE",

@@ -1,6 +1,7 @@
 """librdkafka, through kcat: list, produce, consume, groups, every codec."""
 
 import json
+import socket
 
 import pytest
 
@@ -9,6 +10,22 @@ import kzlib
 
 def kcat(dev, *args, **kw):
     return kzlib.run(kzlib.require("kcat"), "-b", dev.bootstrap, *args, **kw)
+
+
+@pytest.mark.parametrize("options", [(), ("--host", "localhost"), ("--host", "0.0.0.0")], ids=" ".join)
+def test_kz_dev_serves_both_addresses_of_localhost(kz, tmp_path, options):
+    """kcat tries the addresses of a name in random order, and exits if one refuses the connection."""
+    try:
+        socket.create_server(("::1", 0), family=socket.AF_INET6).close()
+    except OSError:
+        pytest.skip("this machine has no IPv6")
+    dev = kzlib.Dev(kz, tmp_path, [*options, "--advertised-host", "127.0.0.1"]).start()
+    try:
+        for host in "127.0.0.1", "[::1]":
+            listed = kzlib.run("kcat", "-b", f"{host}:{dev.port}", "-L", "-m", kzlib.LIMIT // 2, check=0)
+            assert f"at {dev.bootstrap}" in listed.stdout
+    finally:
+        dev.stop()
 
 
 def test_metadata(dev, topic):

@@ -350,7 +350,7 @@ Fallible<void> BrokerServer::Impl::bind() {
                              sent.queued, sent.sending);
     });
   }
-  listeners_.emplace(*socket_server_, *broker_, memory_, options_.properties.values);
+  listeners_.emplace(*socket_server_, *broker_, memory_, options_.properties.values, options_.add_ipv6_loopback);
   control_.run_sync([this] {
     config_listener_.emplace(DynamicConfigListener::Parts{control_, *broker_, *member_, *peers_, *storage_,
                                                           *socket_server_, *listeners_, *host_lookups_, cores(),

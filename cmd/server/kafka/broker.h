@@ -30,6 +30,8 @@ class JmxExporter;
 struct BrokerOptions {
   config::ServerProperties properties;
   int brokers_in_process = 1;  // brokers in this process, which share the request memory limit
+  // Whether each listener also accepts connections to ::1, which is the other address of localhost.
+  bool add_ipv6_loopback = false;
   // Called once, on any thread, if the broker cannot continue because every log directory failed. The process should
   // exit with status 1.
   std::function<void(const std::string& why)> on_fatal;

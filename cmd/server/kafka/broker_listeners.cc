@@ -229,6 +229,17 @@ Fallible<void> BrokerListeners::bind(const kafka::Endpoint& endpoint, const conf
   listen.unauthenticated_bytes_max = memory_.unauthenticated;
   const auto port = socket_server_.bind(listen);
   if (!port) return failure(bind_failure(endpoint, port.error()));
+
+  if (add_ipv6_loopback_) {
+    listen.host = "::1";
+    listen.port = *port;
+    // Any other error means that the machine has no IPv6, and then no client can connect to ::1 either.
+    if (const auto added = socket_server_.bind(listen); !added && added.error().code == Errc::kAddressInUse) {
+      log_.warn("Another program uses [::1]:{0}. Connect to 127.0.0.1:{0}, because localhost may reach that program.",
+                *port);
+    }
+  }
+
   configured_.push_back(endpoint);
   bound_.with([&](auto& bound) { bound.push_back({endpoint.listener, endpoint.host, *port}); });
   log::Logger("kafka.network.DataPlaneAcceptor")

@@ -60,10 +60,14 @@ Fallible<void> try_listener(const config::BrokerConfigs& configs, const zk::Jaas
 class BrokerListeners {
  public:
   // All references outlive the object. `file` is server.properties, which shows whether a socket option was set
-  // explicitly.
+  // explicitly. See BrokerOptions for `add_ipv6_loopback`.
   BrokerListeners(net::SocketServer& socket_server, broker::Broker& broker, const BrokerMemory& memory,
-                  const config::ConfigMap& file)
-      : socket_server_(socket_server), broker_(broker), memory_(memory), file_(file) {}
+                  const config::ConfigMap& file, bool add_ipv6_loopback)
+      : socket_server_(socket_server),
+        broker_(broker),
+        memory_(memory),
+        file_(file),
+        add_ipv6_loopback_(add_ipv6_loopback) {}
 
   // Binds all listeners at startup. The error starts with Kafka's message.
   Fallible<void> open(const config::KafkaConfig& config);
@@ -88,6 +92,7 @@ class BrokerListeners {
   broker::Broker& broker_;
   const BrokerMemory memory_;
   const config::ConfigMap& file_;
+  const bool add_ipv6_loopback_;
   std::vector<kafka::Endpoint> configured_;       // the configured endpoints of the bound listeners
   std::map<std::string, LoadedListener> loaded_;  // what the bound listeners use, by name
   Guarded<std::vector<Listening>> bound_;
