@@ -8,8 +8,12 @@ from kz import Cluster
 
 import kzlib
 
-pytest_plugins = ["kzlib.plugins.client_cleanup", "kzlib.plugins.jvm_guard", "kzlib.plugins.retry"]
-os.environ.setdefault("KZ_ASSERT_NONBLOCKING", "1")  # a broker aborts if a reactor or control thread accesses a file
+pytest_plugins = [
+    "kzlib.plugins.client_cleanup",
+    "kzlib.plugins.jvm_guard",
+    "kzlib.plugins.environment",  # after jvm_guard, which pytest must import first to rewrite its assertions
+    "kzlib.plugins.retry",
+]
 
 
 def scheduling_rank(item):

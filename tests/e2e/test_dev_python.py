@@ -130,3 +130,13 @@ def test_a_secure_cluster_needs_no_further_options(start_dev):
     errors = []
     intruder = confluent_kafka.Producer({**cluster.client_config, "sasl.password": "wrong", "error_cb": errors.append})
     kzlib.wait_for("the rejection", lambda: intruder.poll(0.1) and any(e.name() == "_AUTHENTICATION" for e in errors))
+
+
+def test_the_package_and_the_tools_ignore_a_proxy(start_dev, monkeypatch):
+    """The other tests bypass the user's proxy. This one is down."""
+    for name in "http_proxy", "https_proxy", "all_proxy", "no_proxy":
+        for spelling in name, name.upper():
+            monkeypatch.setenv(spelling, "" if name == "no_proxy" else f"http://127.0.0.1:{kzlib.free_port()}")
+    cluster = start_dev(topics={"orders": 1})
+    cluster.restart(0)
+    assert cluster.run("topics", "list").split() == ["orders"]
