@@ -11,7 +11,7 @@ cleanup() {
   rm -rf "$dir"
 }
 trap cleanup EXIT
-export KZ_CONFIG=$dir/kz.toml LC_ALL=C
+export KZ_CONFIG=$dir/kz.toml KZ_CONTEXT='' LC_ALL=C
 touch "$KZ_CONFIG" "$dir/server.log" "$dir/out"
 
 dev() { "$kz" dev "$@" --data-dir "$dir/data"; }
@@ -70,6 +70,7 @@ records=$(wc -l < "$dir/in")
 await "the last record" consumed "$records"
 cut -d ' ' -f 2- "$dir/out" | cmp - "$dir/in" || fail "the consumed records differ from the produced records"
 
+kz=$(printf %q "$kz")  # the path may contain spaces
 cat << END
 
 demo passed: all $records records arrived once and in order

@@ -2,6 +2,7 @@
 and exits with a non-zero status."""
 
 import fcntl
+import shlex
 import signal
 import socket
 import subprocess
@@ -244,7 +245,7 @@ def test_consumer_hints_at_a_missing_topic_without_auto_creation(kz, tmp_path):
 def test_closed_pipe_ends_watch_without_an_error(dev, topic):
     dev.create_topic(topic)
     p = subprocess.run(
-        f"{dev.kz} topics --list --watch --bootstrap-server {dev.bootstrap} | head -1",
+        f"{shlex.quote(dev.kz)} topics --list --watch --bootstrap-server {dev.bootstrap} | head -1",
         shell=True,
         capture_output=True,
         text=True,
@@ -387,7 +388,8 @@ def test_broken_pipe_and_full_device(dev, topic):
         "kcat", "-b", dev.bootstrap, "-P", "-t", topic, input="".join(f"line {i}\n" for i in range(50000)), check=0
     )
     p = subprocess.run(
-        f"{dev.kz} console-consumer --bootstrap-server {dev.bootstrap} --topic {topic} --from-beginning | head -1",
+        f"{shlex.quote(dev.kz)} console-consumer --bootstrap-server {dev.bootstrap} --topic {topic} "
+        "--from-beginning | head -1",
         shell=True,
         capture_output=True,
         text=True,

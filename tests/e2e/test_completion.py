@@ -1,5 +1,7 @@
 """Tab completion in bash, fish and zsh, including names from a running cluster."""
 
+import shlex
+
 import pytest
 
 import kzlib
@@ -120,7 +122,7 @@ def test_servers_from_kz_toml_are_completed_without_escaping(kz, tmp_path):
     """Uses a terminal, because bash splits words at colons and would escape each colon with a backslash."""
     (tmp_path / "kz").symlink_to(kz)
     (tmp_path / "kz.toml").write_text('[contexts.a]\nbootstrap-server = "localhost:19092"\n')
-    (tmp_path / "rc").write_text(f"PS1='> '; source <({kz} help --bash)\n")
+    (tmp_path / "rc").write_text(f"PS1='> '; source <({shlex.quote(kz)} help --bash)\n")
     t = Terminal(
         ["/bin/bash", "--rcfile", tmp_path / "rc", "-i"],
         tmp_path,

@@ -19,7 +19,7 @@ CONFLUENT = "/etc/confluent/docker"
 BITNAMI_CHECK = "/opt/bitnami/scripts/zookeeper/healthcheck.sh"
 ENTER = """root=$1; shift
 mount --rbind /usr $root/usr; mount --rbind /dev $root/dev; mount -t proc proc $root/proc
-mount --bind $KZ $root/kz-bin/kz
+mount --bind "$KZ" $root/kz-bin/kz
 for volume in $VOLUMES; do mount --bind $root${volume%:*} $root${volume#*:}; done
 for path in $READ_ONLY; do mount --bind -o ro $root$path $root$path; done
 exec chroot "$@"

@@ -252,19 +252,19 @@ def test_secure_brokers_admit_only_the_tools_and_clients_with_the_settings(kz, t
 
 @pytest.mark.skipif(not hosts.possible(), reason="needs a network namespace, for the default port")
 def test_tools_find_another_broker_when_the_default_one_has_failed(kz, tmp_path):
-    script = f"""
+    script = """
         ip link set lo up
         touch kz.toml log
-        {kz} dev --no-ui --brokers 2 --topic t --data-dir data > log 2>&1 &
+        "$KZ" dev --no-ui --brokers 2 --topic t --data-dir data > log 2>&1 &
         until grep -q Ctrl-C log; do sleep 0.05; done
-        {kz} dev kill 0 --data-dir data >&2
-        {kz} topics list
-        {kz} context add local -b localhost:9092 --zookeeper localhost:2181 >&2
-        {kz} topics list
+        "$KZ" dev kill 0 --data-dir data >&2
+        "$KZ" topics list
+        "$KZ" context add local -b localhost:9092 --zookeeper localhost:2181 >&2
+        "$KZ" topics list
         sed -i s/localhost/127.0.0.1/ kz.toml
-        {kz} topics list
+        "$KZ" topics list
     """
-    env = {"KZ_CONFIG": str(tmp_path / "kz.toml")}
+    env = {"KZ": kz, "KZ_CONFIG": str(tmp_path / "kz.toml")}
     done = kzlib.run(
         "unshare", "-np", "--mount-proc", "--kill-child", "sh", "-ec", script, cwd=tmp_path, env=env, check=0
     )

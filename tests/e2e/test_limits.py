@@ -4,6 +4,7 @@ server stays up, serves other clients and releases the resources."""
 import contextlib
 import os
 import pathlib
+import shlex
 import signal
 import socket
 import struct
@@ -19,7 +20,7 @@ from kzlib.kafka import kafkawire
 def wrapped(kz, tmp_path, limits):
     """Returns a script that runs kz with the given ulimit options."""
     script = tmp_path / "kz"
-    script.write_text(f'#!/bin/sh\nulimit {limits}\nexec {kz} "$@"\n')
+    script.write_text(f'#!/bin/sh\nulimit {limits}\nexec {shlex.quote(kz)} "$@"\n')
     script.chmod(0o755)
     return script
 

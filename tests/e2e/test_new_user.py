@@ -5,6 +5,7 @@ import fcntl
 import json
 import os
 import re
+import shlex
 import signal
 import socket
 import struct
@@ -169,7 +170,7 @@ def test_a_topic_of_100_partitions(dev, topic):
 
 def test_more_partitions_than_the_soft_open_file_limit(kz, tmp_path, topic):
     limited = tmp_path / "kz"
-    limited.write_text(f'#!/bin/sh\nulimit -Sn 200\nexec {kz} "$@"\n')
+    limited.write_text(f'#!/bin/sh\nulimit -Sn 200\nexec {shlex.quote(kz)} "$@"\n')
     limited.chmod(0o755)
     dev = kzlib.Dev(limited, tmp_path).start()
     try:

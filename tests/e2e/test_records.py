@@ -106,7 +106,7 @@ def test_follow_shows_new_records_and_ends_quietly_with_its_pipe(dev, topic, tmp
     dev.create_topic(topic, 2)
     dev.tool("produce", topic, input="old\nlast\n", check=0)
     pipe = kzlib.Process(
-        ["bash", "-o", "pipefail", "-c", f"{dev.kz} consume -b {dev.bootstrap} {topic} --tail 1 -f | sed -u 2q"],
+        ["bash", "-o", "pipefail", "-c", f'"$0" consume -b {dev.bootstrap} {topic} --tail 1 -f | sed -u 2q', dev.kz],
         tmp_path / "out",
     )
     try:

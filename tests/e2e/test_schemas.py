@@ -3,6 +3,7 @@ tests/interop/test_schema_serializers.py runs the serializers themselves."""
 
 import base64
 import json
+import shlex
 import subprocess
 
 import pytest
@@ -50,7 +51,7 @@ def test_the_example_prints_what_its_page_shows(shop):
     assert len(commands) >= 3
     for command in commands:
         line, *output = command.splitlines()
-        script = f"{shop.kz} {line.removeprefix('kz ')} -b {shop.bootstrap}"
+        script = f"{shlex.quote(shop.kz)} {line.removeprefix('kz ')} -b {shop.bootstrap}"
         assert kzlib.run("sh", "-c", script, check=0).stdout.splitlines() == output
 
 

@@ -2,6 +2,7 @@
 closed pipes."""
 
 import itertools
+import shlex
 import signal
 import subprocess
 import threading
@@ -289,7 +290,8 @@ def test_errors_of_kz_subcommands_are_one_line(dev, tmp_path):
 
 def test_closed_pipe_is_not_a_failure_but_a_full_device_is(dev, topic):
     dev.create_topic(topic, 2000)  # the output exceeds the pipe buffer
-    described = f"set -o pipefail; {dev.kz} topics --bootstrap-server {dev.bootstrap} --describe --topic {topic}"
+    command = shlex.join([dev.kz, "topics", "--bootstrap-server", dev.bootstrap, "--describe", "--topic", topic])
+    described = f"set -o pipefail; {command}"
     assert kzlib.run("bash", "-c", f"{described} | head -1", check=0).stdout.startswith(f"Topic: {topic}\t")
     assert "No space left on device" in kzlib.run("bash", "-c", f"{described} > /dev/full", check=1).stderr
 

@@ -2,6 +2,7 @@
 
 import base64
 import json
+import shlex
 import time
 
 import pytest
@@ -93,7 +94,7 @@ def test_encoding_restores_the_serializers_bytes(api, dev, topic, name):
     body = {"records": [{"value": record["decoded"]["value"]["json"]} for record in original]}
     body.update(value_schema=shown["schema"], value_message=shown.get("message", ""))
     change = api.post(f"topics/{topic}/records", body)
-    kzlib.run("sh", "-c", change["command"].replace("kz produce", f"{dev.kz} produce"), check=0)
+    kzlib.run("sh", "-c", change["command"].replace("kz produce", f"{shlex.quote(dev.kz)} produce"), check=0)
     api.post(f"topics/{topic}/records", {"records": original})
     assert [record["value"] for record in records(api, topic)] == [record["value"] for record in original] * 3
 

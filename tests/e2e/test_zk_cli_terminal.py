@@ -2,6 +2,7 @@
 Ctrl-C."""
 
 import os
+import shlex
 import signal
 import termios
 
@@ -82,7 +83,7 @@ def test_signals_leave_the_terminal_in_its_original_mode(kz, server, tmp_path):
     t = Terminal(["/bin/sh", "-i"], tmp_path, PS1="shell> ")
     t.expect("shell> ")
     original = termios.tcgetattr(t.fd)
-    t.type(f"{kz} zk-cli -server {server.address}\r")
+    t.type(f"{shlex.quote(kz)} zk-cli -server {server.address}\r")
     t.expect("state:SyncConnected")
     for number in signal.SIGTSTP, signal.SIGTSTP, signal.SIGTERM:
         t.expect(r"CONNECTED\) 0\] ")
