@@ -17,6 +17,8 @@ from kzlib.kafka import kafkawire, log_dirs
 from kzlib.kafka.cluster import Cluster, wait_for_same_metadata
 from kzlib.system import ext4, slow_disk
 
+pytestmark = pytest.mark.root
+
 TIMEOUT = 30 * kzlib.SLOW  # seconds for a request that must not wait for the disk
 LONG_POLL_MS = 2000 * TIMEOUT
 KAFKA_STORAGE_ERROR = 56

@@ -203,7 +203,7 @@ def test_non_local_bind_address_is_explained(dev, tmp_path):
         assert "not an address of this machine" in kzlib.run(dev.kz, "kafka-server-start", path, check=1).stderr
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+@pytest.mark.root
 def test_doctor_run_as_root_finds_files_owned_by_root(dev, tmp_path):
     (tmp_path / "data/t-0").mkdir(parents=True, mode=0o755)
     os.chown(tmp_path / "data", 65534, 65534)

@@ -333,7 +333,7 @@ def test_log_cursor_continues_across_a_restart(host):
     assert "started" in host.agent.call("log", role="kBroker", line_count=2, cursor=chunk["cursor"])["text"]
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+@pytest.mark.root
 @pytest.mark.parametrize(
     "protocol, settings",
     [
@@ -383,7 +383,7 @@ def test_a_servers_jaas_file_cannot_stall_the_agent(bare, tmp_path, kind):
     assert "3.4.0" in str(bare.connect().call("facts", resolve_names=False))
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+@pytest.mark.root
 def test_kerberos_runs_only_as_the_user_of_an_adopted_broker(kz, bare, tmp_path_factory):
     """That user chooses the keytab and krb5.conf, which can include any file and load plugins."""
     directory = tmp_path_factory.mktemp("servers")

@@ -94,6 +94,7 @@ def cut_power(cluster):
         b.launcher = ext4.after_reboot(cluster.dir)
 
 
+@pytest.mark.root
 @pytest.mark.parametrize("then", ["restart", "roll"])
 def test_a_batch_that_a_full_disk_cuts_short_leaves_no_trace(start_cluster, then):
     cluster = start_cluster(1, on_ext4=True)
@@ -121,6 +122,7 @@ def test_a_batch_that_a_full_disk_cuts_short_leaves_no_trace(start_cluster, then
     assert after_failure == before
 
 
+@pytest.mark.root
 @pytest.mark.parametrize(
     "topic_configs, broker_config",
     [(["flush.messages=1"], ""), ([], "log.flush.interval.messages=1\n")],

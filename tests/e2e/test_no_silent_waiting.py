@@ -250,6 +250,7 @@ def test_too_few_replicas(own_dev, tmp_path):
     own_dev.tool("produce", "t", input="x\n", check=0)
 
 
+@pytest.mark.root
 def test_full_disk(kz, tmp_path):
     with contextlib.ExitStack() as stack:
         try:

@@ -119,7 +119,7 @@ def test_restart_waits_for_the_old_process(home):
     assert min(took) < 3
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="needs root to switch users")
+@pytest.mark.root
 def test_stop_by_another_user_reports_that_the_server_is_still_running(home):
     home("start")
     pid = int(home.pid_file.read_text())

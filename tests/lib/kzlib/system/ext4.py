@@ -85,8 +85,7 @@ class Disk:
 @contextlib.contextmanager
 def mounted(path, megabytes=128):
     """Creates the directory, mounts an empty file system on it, and yields the Disk. Raises Unsupported."""
-    if os.geteuid() != 0:
-        raise Unsupported("needs root to mount a loop device")
+    assert os.geteuid() == 0, "only root can mount a loop device; a test needs @pytest.mark.root"
     path.mkdir()
     disk = Disk(path, megabytes)
     with finally_run('umount --lazy "$1"', path):
