@@ -212,8 +212,6 @@ def test_a_broker_without_an_optional_api_is_healthy(kz, tmp_path):
 @pytest.fixture
 def two_hosts(kz):
     """ZooKeeper and broker 0 run on the host a. Yields the network and a function that starts a broker."""
-    if not hosts.possible():
-        pytest.skip("needs root and network namespaces")
     with contextlib.ExitStack() as stack:
         net = stack.enter_context(contextlib.closing(hosts.Network({"a": "10.9.0.1", "b": "10.9.0.2"})))
 

@@ -12,6 +12,7 @@ import pytest
 import kzlib
 from kzlib import jmx
 from kzlib.security import certs, kerberos
+from kzlib.system import namespaces
 from kzlib.zookeeper import zklib
 
 PATH = "/kz-bin:/usr/sbin:/usr/bin"
@@ -22,12 +23,15 @@ mount --rbind /usr $root/usr; mount --rbind /dev $root/dev; mount -t proc proc $
 mount --bind "$KZ" $root/kz-bin/kz
 for volume in $VOLUMES; do mount --bind $root${volume%:*} $root${volume#*:}; done
 for path in $READ_ONLY; do mount --bind -o ro $root$path $root$path; done
-exec chroot "$@"
+exec "$@"
 """
 
 
 class Box:
-    """A root file system like the image's. It shares the network with the test."""
+    """A root file system like the image's. It shares the network with the test.
+
+    Without root, the only user is the image's, 1000, who owns all files. A test that needs a second user or tests file
+    permissions has the marker root."""
 
     def __init__(self, kz, root):
         self.kz, self.root, self.process, self.starts = kz, root, None, 0
@@ -51,8 +55,10 @@ class Box:
         ):
             (root / name).mkdir(parents=True, exist_ok=True)
         self.write("/etc/hosts", f"127.0.0.1 localhost {os.uname().nodename}\n")
-        kzlib.run("chown", "-hR", "1000:0", root, check=0)
-        os.chown(root, 0, 0)
+        kzlib.run("chmod", "-R", "go+rX", root, check=0)  # the modes in a checkout depend on the umask
+        if namespaces.IS_ROOT:
+            kzlib.run("chown", "-hR", "1000:0", root, check=0)
+            os.chown(root, 0, 0)
         (root / "tmp").chmod(0o1777)
 
     def owned_by_root(self):
@@ -65,14 +71,21 @@ class Box:
         return [(self.root / path).stat().st_uid for path in paths]
 
     def write(self, path, text):
+        self.root.chmod(0o755)
         file = self.root / path.lstrip("/")
         file.parent.mkdir(parents=True, exist_ok=True)
         file.write_text(text)
 
     def argv(self, command, env, user=1000, group=0, volumes="", read_only=""):
+        if namespaces.IS_ROOT:
+            chroot = "chroot", f"--userspec={user}:{group}", self.root
+        else:
+            assert user == 1000, "this test needs @pytest.mark.root"
+            self.root.chmod(0o555)  # as in the image, the user cannot write to /
+            chroot = "unshare", f"--map-user={user}", f"--map-group={group}", f"--root={self.root}"
         return [
-            "env", f"KZ={self.kz}", f"VOLUMES={volumes}", f"READ_ONLY={read_only}", "unshare", "--mount", "--pid",
-            "--kill-child", "sh", "-ec", ENTER, "sh", self.root, f"--userspec={user}:{group}", self.root,
+            "env", f"KZ={self.kz}", f"VOLUMES={volumes}", f"READ_ONLY={read_only}",
+            *namespaces.unshare("--mount", "--pid", "--kill-child"), "sh", "-ec", ENTER, "sh", self.root, *chroot,
             "env", "-i", f"PATH={PATH}",
             *(f"{k}={v}" for k, v in env.items()), *command.split(),
         ]  # fmt: skip
@@ -115,8 +128,10 @@ def oldest_child(pid):
 
 @pytest.fixture(scope="module")
 def box(kz, tmp_path_factory):
-    if os.geteuid() != 0 or kzlib.run("unshare", "--mount-proc", "--pid", "--fork", "true").returncode != 0:
-        pytest.skip("needs root for namespaces")
+    umask = os.umask(0o022)  # as in a container
+    if not os.stat(kz).st_mode & 0o001:  # the image's user must be able to run it
+        kz = shutil.copyfile(kz, tmp_path_factory.mktemp("program") / "kz")
+        kz.chmod(0o755)
     boxes = []
 
     def make():
@@ -124,6 +139,7 @@ def box(kz, tmp_path_factory):
         return boxes[-1]
 
     yield make
+    os.umask(umask)
     for each in boxes:
         if each.process and each.process.alive():
             # Changing the user has cleared the signal that --kill-child sets up, so the end of unshare would not end
@@ -180,6 +196,7 @@ def sasl_topics(kz, port, authority, mechanism, user, password, *action):
     return kzlib.run(kz, "topics", "-b", f"localhost:{port}", "--command-config", file, *action)
 
 
+@pytest.mark.root
 def test_a_wurstmeister_broker_started_as_root(kz, box, zookeeper):
     port, broker = kzlib.free_port(), box()
     os.chown(broker.root / "kafka", 0, 0)
@@ -340,7 +357,8 @@ def test_a_single_node_with_a_secrets_directory_and_scram(kz, box, tmp_path):
     node.write("/etc/kafka/secrets/password", certs.STORE_PASSWORD + "\n")
     shutil.copy(authority.store("broker", "jks"), node.root / "etc/kafka/secrets")
     shutil.copy(authority.trust("jks"), node.root / "etc/kafka/secrets")
-    kzlib.run("chown", "-R", "1000:0", node.root / "etc/kafka/secrets", check=0)
+    if namespaces.IS_ROOT:
+        kzlib.run("chown", "-R", "1000:0", node.root / "etc/kafka/secrets", check=0)
     node.start(
         "/etc/kafka/docker/run",
         {
@@ -368,6 +386,7 @@ def test_a_single_node_with_a_secrets_directory_and_scram(kz, box, tmp_path):
     assert public == ["kz-health.properties"]
 
 
+@pytest.mark.root
 @pytest.mark.parametrize("user, read_only", [(1001, ""), (0, "/etc")])
 def test_generated_files_move_if_etc_kafka_is_not_writable(box, user, read_only):
     node = box()
@@ -392,6 +411,7 @@ def test_generated_files_move_if_etc_kafka_is_not_writable(box, user, read_only)
     assert f"is not a directory of user {user or 1000}" in node.run("start-zk.sh", env, check=1, **options).stdout
 
 
+@pytest.mark.root
 def test_root_hands_over_only_the_servers_files(box):
     node = box().owned_by_root()
     for path in "/data/version-2/acceptedEpoch", "/data/photos/a", "/other/version-2/acceptedEpoch":
@@ -413,6 +433,7 @@ def test_root_hands_over_only_the_servers_files(box):
     assert node.owners("data/photos", "data/photos/a", "other/version-2", "pictures", "scripts") == [0] * 5
 
 
+@pytest.mark.root
 def test_root_hands_over_nothing_that_a_server_has_chosen(box):
     node = box().owned_by_root()
     # A server has edited the files of the next start, renamed a private directory, and marked a shared one as its own.
@@ -433,6 +454,7 @@ def test_root_hands_over_nothing_that_a_server_has_chosen(box):
     assert not (node.root / "created").exists()
 
 
+@pytest.mark.root
 @pytest.mark.parametrize(
     "command, env, volume, data",
     [
@@ -456,6 +478,7 @@ def test_root_hands_over_the_data_of_another_user(box, command, env, volume, dat
     assert node.owners(f"{data}/t-0", f"{data}/t-0/0.log") == [1000] * 2
 
 
+@pytest.mark.root
 @pytest.mark.parametrize("source", ["", "/volumes/named/_data", f"/volumes/{'0a' * 32}", "/project"])
 def test_a_server_cannot_rename_the_parent_of_a_mount_point(box, source):
     node, top = box().owned_by_root(), source or "/var/lib/kafka"
@@ -481,6 +504,7 @@ def test_a_server_cannot_rename_the_parent_of_a_mount_point(box, source):
     assert node.owners(f"{top[1:]}/data/meta.properties") == [1000]
 
 
+@pytest.mark.root
 def test_every_command_drops_root_before_it_opens_a_file(box):
     node = box().owned_by_root()
     commands = ["kz container health", "kz container configure", "kz help --complete topics", "kz context list"]
@@ -503,6 +527,7 @@ def test_every_command_drops_root_before_it_opens_a_file(box):
     assert {path for path in opened if not re.search(r"\.so\b|^/proc/|^/sys/|^/etc/nsswitch\.conf$", path)} == set()
 
 
+@pytest.mark.root
 def test_root_stays_root_outside_of_an_image(box):
     node = box().owned_by_root()
     (node.root / "etc/kz-image").unlink()
@@ -512,6 +537,7 @@ def test_root_stays_root_outside_of_an_image(box):
     assert (node.root / "tmp/users").read_text().split() == ["0", "0"] and node.owners("data") == [0]
 
 
+@pytest.mark.root
 def test_a_tool_that_fails_without_root_names_the_remedy(box):
     node = box().owned_by_root()
     node.write("/host/client.properties", "")
@@ -524,6 +550,7 @@ def test_a_tool_that_fails_without_root_names_the_remedy(box):
     assert "KZ_KEEP_ROOT" not in node.run(f"{command} /host/client.properties", check=1).stderr
 
 
+@pytest.mark.root
 def test_root_starts_a_broker_that_has_crashed_as_another_user(box, zookeeper):
     node, port = box().owned_by_root(), kzlib.free_port()
     (node.root / "data").chmod(0o777)  # as in a new volume
@@ -534,6 +561,7 @@ def test_root_starts_a_broker_that_has_crashed_as_another_user(box, zookeeper):
     assert node.owners("data/.kz_zookeeper_session") == [1000] and node.stop() == 143
 
 
+@pytest.mark.root
 def test_root_hands_over_the_mount_that_a_file_in_etc_kafka_names(box):
     node = box().owned_by_root()
     node.write("/etc/kafka/kafka.properties", "log.dirs=/disk\nbroker.id=none\n")
@@ -542,6 +570,7 @@ def test_root_hands_over_the_mount_that_a_file_in_etc_kafka_names(box):
     assert node.owners("disk") == [1000]
 
 
+@pytest.mark.root
 def test_root_runs_no_script_of_a_server(box):
     node = box().owned_by_root()
     node.write("/conf/zookeeper-env.sh", "id -u >> /tmp/users; id -G >> /tmp/users")
@@ -552,6 +581,7 @@ def test_root_runs_no_script_of_a_server(box):
     assert (node.root / "tmp/users").read_text().split() == ["1000"] * 4 + ["0"] * 2
 
 
+@pytest.mark.root
 def test_root_reads_a_secret_unless_a_server_can_replace_it(box):
     node = box().owned_by_root()
     node.write("/run/secrets/rack", "hush\n")
@@ -565,6 +595,7 @@ def test_root_reads_a_secret_unless_a_server_can_replace_it(box):
     assert "broker.rack=hush" in node.run("kz container print", env, user=0, read_only="/run/secrets").stdout
 
 
+@pytest.mark.root
 def test_roots_scripts_can_pass_pipes_and_edit_the_generated_file(box):
     node, port = box().owned_by_root(), kzlib.free_port()
     node.write(
@@ -582,6 +613,7 @@ def test_roots_scripts_can_pass_pipes_and_edit_the_generated_file(box):
     assert node.owners("etc/kafka/zookeeper.properties") == [1000] and node.stop() == 143
 
 
+@pytest.mark.root
 @pytest.mark.parametrize(
     "command, user",
     [
@@ -615,6 +647,7 @@ def test_no_server_keeps_the_privileges_of_root(box, zookeeper, command, user):
     node.stop()
 
 
+@pytest.mark.root
 def test_root_follows_no_link_that_the_server_left(box):
     node, env = box(), {"KZ_ROLE": "zookeeper", "ZOO_LOG_DIR": "/data/logs"}
     node.write("/secret", "password=hunter2\n")
@@ -645,6 +678,7 @@ def test_root_follows_no_link_that_the_server_left(box):
     assert node.run("kz container health", env, check=1).stdout.startswith("zookeeper: not ready")
 
 
+@pytest.mark.root
 def test_reconfiguration_can_write_beside_a_mounted_file(box):
     node, ports = box().owned_by_root(), [kzlib.free_port() for _ in range(3)]
     member = "server.1=127.0.0.1:{}:{};{}".format(*ports)
@@ -678,6 +712,7 @@ def test_a_mount_overrides_the_anonymous_volumes(box):
     assert directory("/var/lib/kafka /kafka /tmp/kafka-logs") == "/tmp/kafka-logs"
 
 
+@pytest.mark.root
 def test_unreadable_init_scripts_stop_the_start(box):
     node = box()
     node.write("/docker-entrypoint-initdb.d/a.sh", "")
@@ -804,6 +839,7 @@ def mount_jaas(node, path, login, *sections):
     return f"-Djava.security.auth.login.config={path}"
 
 
+@pytest.mark.root
 def test_kerberos_in_three_dialects(kz, box, realm, tmp_path):
     clients = [kzlib.free_port() for _ in range(3)]
     peers = [f"localhost:{kzlib.free_port()}:{kzlib.free_port()}" for _ in range(3)]
@@ -871,6 +907,7 @@ def test_kerberos_in_three_dialects(kz, box, realm, tmp_path):
     assert [node.stop() for node in brokers + ensemble] == [143] * 5
 
 
+@pytest.mark.root
 def test_a_server_does_not_get_a_keytab_that_only_root_can_read(box, realm):
     """A server may be able to edit its JAAS configuration, and must not obtain other secrets that way."""
     node = box()

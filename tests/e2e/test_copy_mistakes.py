@@ -8,6 +8,7 @@ import time
 import pytest
 
 import kzlib
+from kzlib.system import namespaces
 
 SECRET = "hunter2"
 
@@ -265,10 +266,10 @@ def test_zookeeper_starts_with_hints(shell, tmp_path):
     assert [a for a in advice if a not in findings or a not in start.stderr] == []
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="needs a mount namespace")
 def test_own_name_on_loopback(kz, tmp_path):
     (tmp_path / "hosts").write_text("127.0.1.1 zk1\n192.0.2.2 zk2\n")
     write_zoo_cfg(tmp_path, "clientPort=2181", "server.1=zk1:2888:3888", "server.2=zk2:2888:3888", "server.3=zk3:1:2")
     script = f"ip link set lo up; mount --bind hosts /etc/hosts; {shlex.quote(kz)} zk-server start ./zoo.cfg"
-    p = kzlib.run("unshare", "-nmpf", "sh", "-c", script, cwd=tmp_path, env={"ZOO_LOG_DIR": str(tmp_path)}, check=0)
+    command = namespaces.unshare("-nmpf", "sh", "-c", script)
+    p = kzlib.run(*command, cwd=tmp_path, env={"ZOO_LOG_DIR": str(tmp_path)}, check=0)
     assert "zk1 resolves to 127.0.1.1" in p.stderr and "zk3:2: Unknown host" in p.stderr

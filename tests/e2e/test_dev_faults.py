@@ -15,7 +15,7 @@ import pytest
 
 import kzlib
 from kzlib.kafka import kafkawire
-from kzlib.system import hosts
+from kzlib.system import namespaces
 from kzlib.tools import console
 from kzlib.zookeeper import zkwire
 
@@ -250,7 +250,6 @@ def test_secure_brokers_admit_only_the_tools_and_clients_with_the_settings(kz, t
         assert secure.tool("topics", "list", check=0).stdout.split() == ["t"]
 
 
-@pytest.mark.skipif(not hosts.possible(), reason="needs a network namespace, for the default port")
 def test_tools_find_another_broker_when_the_default_one_has_failed(kz, tmp_path):
     script = """
         ip link set lo up
@@ -266,7 +265,7 @@ def test_tools_find_another_broker_when_the_default_one_has_failed(kz, tmp_path)
     """
     env = {"KZ": kz, "KZ_CONFIG": str(tmp_path / "kz.toml")}
     done = kzlib.run(
-        "unshare", "-np", "--mount-proc", "--kill-child", "sh", "-ec", script, cwd=tmp_path, env=env, check=0
+        *namespaces.unshare("-np", "--mount-proc", "--kill-child"), "sh", "-ec", script, cwd=tmp_path, env=env, check=0
     )
     assert done.stdout.split() == ["t", "t", "t"]
 

@@ -40,21 +40,22 @@ SESSIONS = {
 }
 QUICK_SESSIONS = ("readme", "getting-started", "install", "concepts-topics", "concepts-zookeeper", "concepts-failures")
 
-# Hides the machine's /tmp, where the sample configurations store data, but keeps the directory with the fake ssh ($1).
-PRIVATE_DIRECTORIES = """
-mkdir /opt/home /opt/ssh
-mount --bind "$1" /opt/ssh
-mount -t tmpfs none /tmp
-mount -t tmpfs none /srv
-mkdir -p "$1"
-mount --bind /opt/ssh "$1"
-echo 'export HOME=/opt/home; unset "${!XDG_@}" "${!KZ_@}" "${!KAFKA_@}"; cd' > /opt/state
-"""
+# Removes what only the tests set. The variables of earlier steps are restored afterwards, from /opt/state.
+UNSET = 'unset TMPDIR KRB5RCACHEDIR JDK_JAVA_OPTIONS "${!KZ_@}"'
+
+
+def prepare(host, kz):
+    """Installs kz, and hides the machine's directories in which the guides store data."""
+    host.install(kz)
+    for directory in "/tmp", "/var/tmp", "/srv":
+        host.hide(directory, keep=host.cluster.dir)  # has the fake ssh
+    host.run("mkdir", "/opt/home")
+    host.write("/opt/state", "export HOME=/opt/home; cd\n")
 
 
 def run_step(host, step):
     # Output goes to a file, because a daemon would keep a pipe open.
-    script = f"source /opt/state\nset -e -o pipefail\n{step.script}\n"
+    script = f"{UNSET}\nsource /opt/state\nset -e -o pipefail\n{step.script}\n"
     if "background" in step.options:
         host.write("/opt/background", script)
         host.run("bash", "-c", ": > /opt/background.out; bash /opt/background > /opt/background.out 2>&1 &")
@@ -76,7 +77,6 @@ def run_step(host, step):
         check()
 
 
-@pytest.mark.skipif(not hosts.possible(), reason="needs root for namespaces")
 @pytest.mark.parametrize(
     "session", [name if name in QUICK_SESSIONS else pytest.param(name, marks=pytest.mark.slow) for name in SESSIONS]
 )
@@ -85,8 +85,7 @@ def test_commands_work_as_shown(kz, session):
     cluster = hosts.Network({f"kafka{i}": f"10.23.0.{i}" for i in range(1, count + 1)})
     try:
         for host in cluster.hosts.values():
-            host.install(kz)
-            host.run("sh", "-ec", PRIVATE_DIRECTORIES, "sh", cluster.dir)
+            prepare(host, kz)
         for page in pages:
             commands = list(guides.steps(page))
             assert commands, f"{page} has no commands"

@@ -7,11 +7,9 @@ import socket
 import ssl
 import threading
 
-import pytest
-
 import kzlib
 from kzlib.security import certs
-from kzlib.system import hosts
+from kzlib.system import namespaces
 
 
 def doctor(kz, *args, status=1, **kw):
@@ -122,10 +120,9 @@ def test_zoo_cfg(dev, tmp_path):
     )
 
 
-@pytest.mark.skipif(not hosts.possible(), reason="needs root")
 def test_no_route_to_host(kz):
     script = f"ip link set lo up; ip route add unreachable 10.1.2.3; exec {shlex.quote(kz)} doctor 10.1.2.3:9092"
-    p = kzlib.run("unshare", "-n", "sh", "-c", script, check=1)
+    p = kzlib.run(*namespaces.unshare("-n"), "sh", "-c", script, check=1)
     assert "no route to host: a firewall on 10.1.2.3" in p.stdout and "systemctl stop firewalld" in p.stdout
 
 

@@ -2,42 +2,53 @@
 a log directory disappears, its partitions go offline."""
 
 import os
+import shlex
 import subprocess
 
 import confluent_kafka
 import pytest
 
 import kzlib
+from kzlib.system import namespaces
+
+
+class SmallDisk:
+    """A file system of 24 MB at `path`, in the mount namespace of the process `holder`. The program `kz` sees it."""
+
+    def __init__(self, kz, directory, holder):
+        self.path, self.kz, self.holder = directory / "small", directory / "kz", holder
+        self.enter = namespaces.nsenter(holder, f"--mount=/proc/{holder}/ns/mnt")
+        self.kz.write_text(f'#!/bin/sh\nexec {shlex.join([*self.enter, kz])} "$@"\n')
+        self.kz.chmod(0o755)
+        self.path.mkdir()
+        self.mount("-t", "tmpfs", "-o", "size=24m", "none")
+
+    def mount(self, *options):
+        kzlib.run(*self.enter, "mount", *options, self.path, check=0)
+
+    def fill(self):
+        with open(f"/proc/{self.holder}/root{self.path}/filler", "wb", buffering=0) as f:
+            try:
+                while f.write(bytes(4096)):
+                    pass
+            except OSError:
+                pass
 
 
 @pytest.fixture
-def small_disk(tmp_path):
-    """A file system of 24 MB."""
-    directory = tmp_path / "small"
-    directory.mkdir()
-    if (
-        os.geteuid() != 0
-        or subprocess.run(["mount", "-t", "tmpfs", "-o", "size=24m", "none", directory], capture_output=True).returncode
-    ):
-        pytest.skip("needs root to mount a small file system")
-    yield directory
-    subprocess.run(["umount", "-l", directory], check=True)
+def small_disk(kz, tmp_path):
+    command = namespaces.unshare("--mount", "sh", "-c", "echo ready; exec cat")  # ends when its input is closed
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as holder:
+        assert holder.stdout.readline() == b"ready\n"
+        yield SmallDisk(kz, tmp_path, holder.pid)
 
 
-def fill(disk):
-    with open(disk / "filler", "wb", buffering=0) as f:
-        try:
-            while f.write(bytes(4096)):
-                pass
-        except OSError:
-            pass
-
-
-def test_kz_dev_exits_with_an_error_on_a_full_disk(kz, tmp_path, small_disk):
-    dev = kzlib.Dev(kz, small_disk).start()
-    dev.stop()
-    fill(small_disk)
-    p = kzlib.run(kz, "dev", "--data-dir", dev.data, "--port", 0, "--zookeeper-port", 0, check=1)
+def test_kz_dev_exits_with_an_error_on_a_full_disk(tmp_path, small_disk):
+    dev = kzlib.Dev(small_disk.kz, tmp_path)
+    dev.data = small_disk.path / "data"
+    dev.start().stop()
+    small_disk.fill()
+    p = kzlib.run(dev.kz, "dev", "--data-dir", dev.data, "--port", 0, "--zookeeper-port", 0, check=1)
     assert p.stderr.count("no space left on device") == 1 and "kz dev: " in p.stderr
 
 
@@ -61,14 +72,14 @@ def broker(kz, tmp_path):
         def tool(self, *args):
             return self.kz("topics", "--bootstrap-server", self.bootstrap, *args)
 
-        def start(self, *directories):
+        def start(self, *directories, program=None):
             properties.write_text(
                 f"broker.id=0\nlisteners=PLAINTEXT://{self.bootstrap}\nlog.dirs={','.join(map(str, directories))}\n"
                 f"zookeeper.connect={self.zookeeper}\noffsets.topic.replication.factor=1\n"
                 "replica.high.watermark.checkpoint.interval.ms=300\n"
             )
             self.process = kzlib.Process(
-                [kz, "kafka-server-start", properties], tmp_path / f"broker-{len(processes)}.log"
+                [program or kz, "kafka-server-start", properties], tmp_path / f"broker-{len(processes)}.log"
             )
             processes.append(self.process)
             kzlib.wait_for("the broker", lambda: kzlib.run("kcat", "-b", self.bootstrap, "-L").returncode == 0)
@@ -85,7 +96,7 @@ def broker(kz, tmp_path):
 def test_full_disk_serves_fetches_and_rejects_produce_requests(broker, small_disk):
     """This also holds for a broker that starts on the full disk. Produce requests succeed again when space is
     available."""
-    broker.start(small_disk / "a")
+    broker.start(small_disk.path / "a", program=small_disk.kz)
     broker.tool("--create", "--topic", "t", "--partitions", 1)
     acknowledged, payload = {}, os.urandom(50000)
 
@@ -124,15 +135,15 @@ def test_full_disk_serves_fetches_and_rejects_produce_requests(broker, small_dis
         assert all(found.get(str(offset)) == key for offset, key in acknowledged.items())
 
     assert produce(800), "the disk never filled up"
-    fill(small_disk)
+    small_disk.fill()
     check()
     broker.kill()
-    broker.start(small_disk / "a")
+    broker.start(small_disk.path / "a", program=small_disk.kz)
     check()
-    fill(small_disk)  # truncating a partially written batch freed some space
+    small_disk.fill()  # truncating a partially written batch freed some space
     assert produce(1)
     assert "rejected until disk space is freed" in broker.process.output()
-    subprocess.run(["mount", "-o", "remount,size=96m", str(small_disk)], check=True)
+    small_disk.mount("--options-mode=ignore", "-o", "remount,size=96m")
     assert not produce(10, kzlib.LIMIT)
     check()
 

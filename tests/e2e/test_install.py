@@ -7,7 +7,7 @@ import shutil
 import pytest
 
 import kzlib
-from kzlib.system import hosts
+from kzlib.system import hosts, namespaces
 
 
 @pytest.fixture(scope="module")
@@ -224,14 +224,12 @@ def test_uninstall_keeps_edited_files(kz, tmp_path):
 
 @pytest.fixture
 def isolated():
-    if not hosts.possible() and "PYTEST_XDIST_WORKER" in os.environ:
-        pytest.skip("without root, kafka-server-stop would also stop the brokers of other tests")
     processes = hosts.Processes()
     yield processes
     processes.close()
 
 
-@pytest.mark.skipif(not hosts.possible(), reason="needs a PID namespace and a second user")
+@pytest.mark.root
 def test_the_stop_script_succeeds_while_it_can_signal_a_broker(kz):
     # Without CAP_KILL, root cannot signal the process of another user.
     script = """
@@ -240,12 +238,11 @@ def test_the_stop_script_succeeds_while_it_can_signal_a_broker(kz):
         until [ "$(pgrep -cf '^java kafka')" = 2 ]; do :; done
         for _ in 1 2; do setpriv --bounding-set -kill --inh-caps -kill "$0" kafka-server-stop; echo $?; wait $!; done
     """
-    namespace = ("unshare", "-p", "--mount-proc", "--kill-child")
+    namespace = namespaces.unshare("-p", "--mount-proc", "--kill-child")
     done = kzlib.run(*namespace, "bash", "-c", script, kz, env={"BROKER": "java kafka.Kafka"})
     assert done.stdout.split() == ["0", "1"] and "not permitted" in done.stderr
 
 
-@pytest.mark.skipif(not hosts.possible(), reason="needs a PID namespace")
 @pytest.mark.parametrize(
     "command, signal, statuses",  # of the command and of the server, which gets SIGVTALRM (154) if it is still there
     [
@@ -264,7 +261,7 @@ def test_the_stop_scripts_send_only_the_requested_signal(kz, command, signal, st
         kill -VTALRM $!; wait $!; echo $?
     """
     env = {"SERVER": "java kafka.Kafka QuorumPeerMain", "SIGNAL": signal}
-    done = kzlib.run("unshare", "-p", "--mount-proc", "--kill-child", "bash", "-c", script, kz, env=env)
+    done = kzlib.run(*namespaces.unshare("-p", "--mount-proc", "--kill-child"), "bash", "-c", script, kz, env=env)
     assert done.stdout.split() == statuses.split()
 
 

@@ -3,16 +3,14 @@
 import contextlib
 import fcntl
 import os
-import pwd
 import signal
 
 import pytest
 
 import kzlib
-from kzlib.system import hosts
+from kzlib.system import namespaces
 
-pytestmark = pytest.mark.skipif(not hosts.possible(), reason="a private /tmp needs root")
-DIRECTORY = f"hsperfdata_{pwd.getpwuid(os.geteuid()).pw_name}"
+DIRECTORY = "hsperfdata_root"  # in its namespaces, the server runs as root
 NO_PROCESS = 2**22 + 1  # above the largest pid_max
 
 
@@ -31,7 +29,8 @@ def zookeeper(kz, shared, prepare=":", env=None):
         f"dataDir=/proc/self/cwd/data\nclientPort={kzlib.free_port()}\nadmin.enableServer=false\n"
     )
     script = f'exec 3< "$0"; mount --bind tmp /tmp; {prepare}; exec /proc/self/fd/3 zookeeper-server-start zoo.cfg'
-    server = kzlib.Process(["unshare", "-m", "sh", "-ec", script, os.path.abspath(kz)], home / "log", env=env, cwd=home)
+    command = namespaces.unshare("-m", "env", "--unset=JDK_JAVA_OPTIONS", "sh", "-ec", script, os.path.abspath(kz))
+    server = kzlib.Process(command, home / "log", env=env, cwd=home)
     try:
         kzlib.wait_for("the server", lambda: server.assert_alive() or "Serving clients" in server.output())
         yield server
@@ -61,7 +60,7 @@ def test_the_file_exists_while_the_server_runs(kz, shared):
     "prepare",
     [
         "ln -s victim {0}",
-        "mkdir {0}; chown 12345 {0}",
+        pytest.param("mkdir {0}; chown 12345 {0}", marks=pytest.mark.root),
         "mkdir -m 777 {0}",
         "mkdir {0}; ln -s ../victim/file {0}/$$",
         "mkfifo {0}",

@@ -12,7 +12,7 @@ from kzlib import run, wait_for
 from kzlib.kafka import kafkawire
 from kzlib.kafka.cluster import Cluster, described
 from kzlib.security import kerberos, secured
-from kzlib.system import hosts
+from kzlib.system import namespaces
 from kzlib.tools.console import Console
 from kzlib.zookeeper import zklib, zkwire
 from kzlib.zookeeper.ensemble import Ensemble
@@ -304,7 +304,6 @@ def test_the_right_key_under_another_version_number_works(kz, servers, initiator
         server.kill()
 
 
-@pytest.mark.skipif(not hosts.possible(), reason="requires root for a private /etc/hosts")
 @pytest.mark.parametrize(
     "address, canonicalize, host",
     [
@@ -319,21 +318,20 @@ def test_the_brokers_principal_has_the_host_that_java_would_use(servers, tmp_pat
     conf = tmp_path / "krb5.conf"
     conf.write_text(servers.realm.conf.read_text().replace("hostname = false", f"hostname = {canonicalize}"))
     failed = run(
-        "unshare", "-m", "sh", "-c", f'mount --bind {tmp_path}/hosts /etc/hosts && exec "$@"', "sh",
+        *namespaces.with_hosts_file(tmp_path / "hosts"),
         servers.kz, "topics", "--list", "-b", f"{address}:{servers.broker.port}", "--command-config", servers.alice,
         env={"KAFKA_OPTS": f"-Djava.security.krb5.conf={conf}"}, check=1,
     )  # fmt: skip
     assert f"cannot get a ticket for kafka/{host}@KZ.TEST" in failed.stderr
 
 
-@pytest.mark.skipif(not hosts.possible(), reason="requires root for a private /etc/hosts")
 def test_a_tool_bootstraps_through_an_alias(servers, tmp_path):
     (tmp_path / "hosts").write_text("127.0.0.1 localhost alias\n")
     file = servers.realm.client_file(
         tmp_path / "c", "alice", "client.dns.lookup=resolve_canonical_bootstrap_servers_only"
     )
     listed = run(
-        "unshare", "-m", "sh", "-c", f'mount --bind {tmp_path}/hosts /etc/hosts && exec "$@"', "sh",
+        *namespaces.with_hosts_file(tmp_path / "hosts"),
         servers.kz, "topics", "--list", "-b", f"alias:{servers.broker.port}", "--command-config", file, check=0,
     )  # fmt: skip
     assert "no effect" not in listed.stderr

@@ -9,7 +9,7 @@ import sys
 import pytest
 
 import kzlib
-from kzlib.system import hosts
+from kzlib.system import namespaces
 from kzlib.zookeeper import zklib
 from kzlib.zookeeper.dynamic import EXTRA, Dynamic, administrator, close, members_of
 from kzlib.zookeeper.load import ZkLoad
@@ -91,14 +91,14 @@ def scenario(kz, directory, kinds):
 
 
 @pytest.mark.slow
-@pytest.mark.skipif(not hosts.possible(), reason="needs root and network namespaces")
 def test_one_of_two_networks_fails(kz, tmp_path):
     r = subprocess.run(
-        ["unshare", "-n", sys.executable, __file__, kz, tmp_path, "kz", "kz", "kz"],
+        [*namespaces.unshare("-n"), sys.executable, __file__, kz, tmp_path, "kz", "kz", "kz"],
         capture_output=True,
         text=True,
         timeout=10 * kzlib.LIMIT,
-        env={**os.environ, "PYTHONPATH": str(kzlib.REPO / "tests/lib")},
+        # TMPDIR has the file of reserved ports. In a user namespace, its name would be that of the real root's.
+        env={**os.environ, "PYTHONPATH": str(kzlib.REPO / "tests/lib"), "TMPDIR": str(tmp_path)},
     )
     assert r.returncode == 0, r.stdout[-2000:] + r.stderr[-4000:]
 

@@ -1,15 +1,11 @@
 """Some of the outages that tests/interop/test_outages.py compares with Apache Kafka, with fixed expectations."""
 
-import os
-
 import pytest
 
 import kzlib
 from kzlib.scenarios import outages
 from kzlib.scenarios.outage_comparison import disadvantages
 from kzlib.scenarios.outage_scripts import TABLE
-
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="a new boot id needs a mount namespace")
 
 
 @pytest.fixture

@@ -11,7 +11,6 @@ import kzlib
 from kzlib.kafka.cluster import described
 from kzlib.system import hosts
 
-pytestmark = pytest.mark.skipif(not hosts.possible(), reason="needs root and namespaces")
 HERE = pathlib.Path(os.environ.get("KZ_SCENARIOS", pathlib.Path(__file__).parent / "scenarios"))
 
 
@@ -196,12 +195,14 @@ def test_b_pseudo_cluster(kz, cluster):
     here = HERE / "b-pseudo-cluster"
     host = cluster["one"]
     host.install(kz)
+
+    def read(name):
+        return (here / name).read_text().replace("/usr/zookeeper", "/opt/zookeeper")  # /usr is the machine's
+
     for i in range(3):
-        host.write(f"/opt/b/zoo{i}.cfg", (here / f"zoo{i}.cfg").read_text())
-    session = (
-        (here / "session.sh")
-        .read_text()
-        .replace("#!/bin/bash\n", "#!/bin/bash\ncd /opt/b\nexport PATH=/usr/local/zookeeper/bin:$PATH\n")
+        host.write(f"/opt/b/zoo{i}.cfg", read(f"zoo{i}.cfg"))
+    session = read("session.sh").replace(
+        "#!/bin/bash\n", "#!/bin/bash\ncd /opt/b\nexport PATH=/usr/local/zookeeper/bin:$PATH\n"
     )
     host.write("/opt/b/session.sh", session, 0o755)
     host.run("/opt/b/session.sh", check=None)

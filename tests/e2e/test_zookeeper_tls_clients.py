@@ -1,7 +1,6 @@
 """kz's ZooKeeper clients over TLS, against kz and Apache ZooKeeper: zk-cli, zookeeper-shell, topics, the broker and
 zk-server status."""
 
-import os
 import ssl
 import urllib.request
 
@@ -10,6 +9,7 @@ import pytest
 import kzlib
 from kzlib import run, wait_for
 from kzlib.security import certs
+from kzlib.system import namespaces
 from kzlib.zookeeper import zklib
 
 NETTY = "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory\n"
@@ -157,7 +157,6 @@ def test_certificate_for_another_host_is_rejected(kz, ca, tmp_path):
         server.stop()
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="needs a mount namespace")
 def test_a_reverse_dns_name_must_resolve_to_the_address(kz, ca, tmp_path):
     """The server has the certificate of another address, and gives that address as its reverse DNS name."""
     ca.issue("other", names="IP:192.0.2.1")
@@ -166,7 +165,7 @@ def test_a_reverse_dns_name_must_resolve_to_the_address(kz, ca, tmp_path):
     server = zklib.ZkServer(kz, tmp_path, f"secureClientPort={secure}\n" + server_keys(ca, "other")).start()
     try:
         p = run(
-            "unshare", "-m", "sh", "-c", f'mount --bind {tmp_path}/hosts /etc/hosts && exec "$@"', "sh",
+            *namespaces.with_hosts_file(tmp_path / "hosts"),
             kz, "zk-cli", "-server", f"127.0.0.1:{secure}", "-timeout", 4000, "ls", "/",
             env={"CLIENT_JVMFLAGS": client_flags(ca)}, check=1,
         )  # fmt: skip

@@ -16,13 +16,13 @@ import time
 import pytest
 
 import kzlib
-from kzlib.system import hosts
+from kzlib.system import hosts, namespaces
 
 SECONDS = float(os.environ.get("KZ_HISTORY_SECONDS", "15"))
 SEED = int(os.environ.get("KZ_HISTORY_SEED", "1"))
 HERE = pathlib.Path(__file__).parent / "history"
 
-assert hosts.possible(), "network namespaces need root"
+assert not namespaces.why_unavailable(), namespaces.why_unavailable()
 assert shutil.which("go"), "install the Debian package golang-go"
 
 

@@ -10,6 +10,7 @@ import xml.etree.ElementTree
 import pytest
 
 import kzlib
+from kzlib.system import namespaces
 
 LIB = kzlib.peers() / "kazoo" / "lib"
 
@@ -63,7 +64,8 @@ class Suite:
     def start(self, name, *which):
         return kzlib.Process(
             [
-                "unshare", "-n", "sh", "-c", 'ip link set lo up && exec "$0" "$@"', "/usr/bin/python3", "-m", "pytest",
+                *namespaces.unshare("-n"), "sh", "-c", 'ip link set lo up && exec "$0" "$@"',
+                "/usr/bin/python3", "-m", "pytest",
                 "-q", "-p", "no:cacheprovider", "--timeout", "120", f"--junitxml={self.dir}/{name}.xml", *which,
             ],
             self.dir / f"{name}.txt",

@@ -10,8 +10,6 @@ import pytest
 from kzlib.scenarios import outage_comparison, outage_scripts
 from kzlib.scenarios.outage_comparison import APACHE
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="a new boot id needs a mount namespace")
-
 # Broker 0 is the first controller. Each broker has the other implementation in the other mixed cluster, so both
 # implementations also get to be the controller after an outage.
 CLUSTERS = {"only-kz": ("kz", "kz", "kz"), "kz-first": ("kz", "kz", APACHE), "apache-first": (APACHE, APACHE, "kz")}

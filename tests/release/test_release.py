@@ -16,7 +16,7 @@ import kzlib
 from kzlib.security import certs, kerberos
 from kzlib.system import hosts
 
-pytestmark = pytest.mark.skipif(not hosts.possible(), reason="requires root for chroot and network namespaces")
+pytestmark = pytest.mark.root
 
 DNS = """
 import socket

@@ -9,6 +9,7 @@ import tempfile
 import uuid
 
 import kzlib
+from kzlib.system import namespaces
 from kzlib.system.slow_disk import Unsupported, finally_run
 
 EXT4_IOC_SHUTDOWN = 0x8004587D  # from linux/ext4.h
@@ -102,7 +103,7 @@ def after_reboot(directory):
     last run is gone."""
     boot_id = directory / f"boot-{uuid.uuid4()}"
     boot_id.write_text(f"{uuid.uuid4()}\n")
-    return [
-        "unshare", "--mount", "--propagation", "slave", "sh",
+    return namespaces.unshare(
+        "--mount", "--propagation", "slave", "sh",
         "-c", 'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"', boot_id,
-    ]  # fmt: skip
+    )  # fmt: skip

@@ -1,6 +1,6 @@
-"""Simulates several hosts on one machine, using Linux namespaces connected by a bridge. Requires root.
+"""Simulates several hosts on one machine, using Linux namespaces connected by a bridge.
 
-Each host has its own IP address, process table, /usr/local, /opt and /usr/zookeeper."""
+Each host has its own IP address, process table, /usr/local and /opt."""
 
 import contextlib
 import json
@@ -14,10 +14,14 @@ import tempfile
 import threading
 
 import kzlib
+from kzlib.system import namespaces
 
-
-def possible():
-    return os.geteuid() == 0 and subprocess.run(["unshare", "-n", "-m", "true"], capture_output=True).returncode == 0
+HIDE = """
+case $2 in
+  "$1"/*) cd "$2"; mount -t tmpfs none "$1"; mkdir -p "$2"; mount --no-canonicalize --rbind . "$2" ;;
+  *) mount -t tmpfs none "$1" ;;
+esac
+"""
 
 
 def namespaces_ready(holder, *argv):
@@ -31,33 +35,26 @@ def namespaces_ready(holder, *argv):
 
 
 class Processes:
-    """Runs commands in a private PID namespace, because kafka-server-stop stops every broker it can see. Without root
-    there is no isolation."""
+    """Runs commands in a private PID namespace, because kafka-server-stop stops every broker it can see."""
 
     def __init__(self, *more):
-        self.holder = None
-        if possible():
-            self.holder = subprocess.Popen(
-                [
-                    "unshare", "-m", "--propagation", "private", *more, "-p", "-f", "--kill-child",
-                    "--mount-proc", "sleep", "100000",
-                ]
-            )  # fmt: skip
-            kzlib.wait_for("the namespaces", lambda: namespaces_ready(self.holder.pid))
+        options = "-m", "--propagation", "private", *more, "-p", "-f", "--kill-child", "--mount-proc"
+        self.holder = subprocess.Popen(namespaces.unshare(*options, "sleep", "100000"))
+        self.has_network = "-n" in more
+        kzlib.wait_for("the namespaces", lambda: namespaces_ready(self.holder.pid))
 
     def argv(self, *argv):
-        if not self.holder:
-            return list(map(str, argv))
         ns = f"/proc/{self.holder.pid}/ns"
-        return ["nsenter", f"--mount={ns}/mnt", f"--net={ns}/net", f"--pid={ns}/pid_for_children", *map(str, argv)]
+        network = [f"--net={ns}/net"] if self.has_network else []  # only root may enter the machine's own
+        options = f"--mount={ns}/mnt", *network, f"--pid={ns}/pid_for_children"
+        return namespaces.nsenter(self.holder.pid, *options, *map(str, argv))
 
     def run(self, *argv, **kw):
         return kzlib.run(*self.argv(*argv), **kw)
 
     def close(self):
-        if self.holder:
-            self.holder.kill()  # --kill-child also kills every process in the namespace
-            self.holder.wait()
+        self.holder.kill()  # --kill-child also kills every process in the namespace
+        self.holder.wait()
 
 
 class HostProcess(kzlib.Process):
@@ -116,9 +113,7 @@ class NetworkHost:
             self.run("ip", *argv)
         self.run("hostname", name)
         for directory in ("/usr/local", "/opt"):
-            self.run("mount", "-t", "tmpfs", "none", directory)
-        os.makedirs("/usr/zookeeper", exist_ok=True)
-        self.run("mount", "-t", "tmpfs", "none", "/usr/zookeeper")
+            self.hide(directory, keep=kzlib.REPO)
         self.run("mount", "--bind", cluster.hosts_file, "/etc/hosts")
 
     def argv(self, *argv):
@@ -135,6 +130,10 @@ class NetworkHost:
 
     def run(self, *argv, check=0, env=None, **kw):
         return kzlib.run(*self.argv(*argv), check=check, env={"PATH": self.cluster.path, **(env or {})}, **kw)
+
+    def hide(self, directory, keep):
+        """Replaces the directory with an empty one. If the directory `keep` is inside, it remains."""
+        self.run("sh", "-ec", HIDE, "sh", directory, keep)
 
     def start(self, *argv, log, env=None):
         return HostProcess(self.argv(*argv), log, env={"PATH": self.cluster.path, **(env or {})})
