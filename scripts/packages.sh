@@ -12,13 +12,15 @@ libraries="libboostBOOST-dev libboost-jsonBOOST-dev libspdlog-dev libfmt-dev lib
 libzstd-dev libsnappy-dev libdeflate-dev libssl-dev libedit-dev libre2-dev libprotobuf-dev libprotoc-dev libkrb5-dev libyaml-dev"
 build="clang-CLANG lld-CLANG g++ nodejs npm cmake ninja-build ccache pkg-config $libraries"
 release="$build python3 python3-pip python3-venv rpm dpkg-dev file make libkeyutils-dev"
-# No package of this list may depend on Java. zookeeper-bin has only the C client.
+# No package of this list may depend on Java or enable a service. zookeeper-bin has only the C client.
 test="$build doctest-dev python3 python3-pytest python3-pytest-xdist python3-kafka python3-kazoo python3-pure-sasl
 python3-jsonschema python3-yaml
 python3-confluent-kafka python3-prometheus-client python3-snappy python3-lz4 python3-zstandard kcat zookeeper-bin
 librdkafka-dev libzookeeper-mt-dev openssl netcat-openbsd procps time zsh fish iproute2 util-linux tzdata curl
-e2fsprogs mount spin krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit python3-gssapi faketime strace"
-interop="$test python3-pip default-jdk-headless maven golang-go python3-pygal"
+mount spin krb5-user libverto-dev libsasl2-modules-gssapi-mit python3-gssapi faketime strace"
+# These would start a KDC at every boot, and so they are only unpacked. krb5-user and libverto-dev bring their libraries.
+kdc="krb5-kdc krb5-admin-server" kdc_directory=build/krb5-kdc
+interop="$test e2fsprogs python3-pip default-jdk-headless maven golang-go python3-pygal"
 image="$release busybox-static netcat-openbsd ca-certificates tzdata"
 sysroot=
 
@@ -91,6 +93,21 @@ resolve() {
   done
 }
 
+lacks_kdc() {
+  case $wanted in *krb5-user*) ;; *) return 1 ;; esac
+  [ ! -d $kdc_directory ] && ! { has "$installed" krb5-kdc && has "$installed" krb5-admin-server; }
+}
+
+# The directory gets its name when it is complete.
+unpack_kdc() {
+  say "Unpacking into $kdc_directory: $kdc"
+  rm -rf $kdc_directory.new && mkdir -p $kdc_directory.new || return
+  # shellcheck disable=SC2086
+  (cd $kdc_directory.new && apt-get download -qq -o APT::Sandbox::User=root $kdc) || return
+  for file in "$kdc_directory".new/*.deb; do dpkg-deb --extract "$file" $kdc_directory.new || return; done
+  mv $kdc_directory.new $kdc_directory
+}
+
 as_root() {
   if [ "$(id -u)" = 0 ]; then "$@"; return; fi
   command -v sudo > /dev/null || { echo "sudo is not available. Run this as root: scripts/packages.sh $task" >&2; exit 1; }
@@ -113,7 +130,7 @@ if ! command -v apt-get > /dev/null || ! command -v dpkg-query > /dev/null; then
 resolve
 # The lists of a new system are empty, and those of others may name versions that the mirrors no longer have. If the lists have only
 # older versions of Boost, an update does not help. apt also offers the installed packages, even without lists.
-if [ -n "$missing$absent" ] && { [ -n "$boost" ] || ! echo "$offered" | grep ^libboost | grep -qvxF "$installed"; }; then
+if { [ -n "$missing$absent" ] || lacks_kdc; } && { [ -n "$boost" ] || ! echo "$offered" | grep ^libboost | grep -qvxF "$installed"; }; then
   [ "$(id -u)" = 0 ] || echo "Packages are missing. Updating apt's package lists with sudo."
   # One broken repository of a third party is enough for an error.
   as_root apt-get update -qq || echo "apt-get update failed. Continuing with the lists that apt has." >&2
@@ -132,9 +149,11 @@ if [ -n "$missing" ]; then
       case $answer in [yY]*) ;; *) exit 1 ;; esac
     fi
   fi
+  # Ubuntu's needrestart would restart every service that still uses an old library.
   # shellcheck disable=SC2086
-  as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $missing > /dev/null
+  as_root env DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 apt-get install -y -qq --no-install-recommends $missing > /dev/null
 fi
+if lacks_kdc; then unpack_kdc || echo "Cannot unpack $kdc, so the tests of Kerberos will fail." >&2; fi
 # The user may have installed these in another way, so the task goes on.
 [ -z "$absent" ] || say "apt does not offer these packages, so the steps that need them will fail:$absent." \
   "On Ubuntu, check that the component \"universe\" is enabled." >&2

@@ -9,6 +9,7 @@ import urllib.request
 import pytest
 
 import kzlib
+from kzlib.security import kerberos
 from kzlib.system import hosts
 from kzlib.tools import guides
 
@@ -45,8 +46,9 @@ UNSET = 'unset TMPDIR KRB5RCACHEDIR JDK_JAVA_OPTIONS "${!KZ_@}"'
 
 
 def prepare(host, kz):
-    """Installs kz, and hides the machine's directories in which the guides store data."""
+    """Installs kz and a KDC, and hides the machine's directories in which the guides store data."""
     host.install(kz)
+    kerberos.install_kdc(host)
     for directory in "/tmp", "/var/tmp", "/srv":
         host.hide(directory, keep=host.cluster.dir)  # has the fake ssh
     host.run("mkdir", "/opt/home")

@@ -9,7 +9,7 @@ import subprocess
 import pytest
 
 REPO = pathlib.Path(__file__).resolve().parents[2]
-TOOLS = "awk bash cat cmp cp dirname env fold grep mkdir rm sed sort tr".split()
+TOOLS = "awk bash cat cmp cp dirname env fold grep mkdir mv rm sed sort tr".split()
 # Every word of the script, so that apt offers all packages whose names have no version.
 UNVERSIONED = {
     word
@@ -18,6 +18,7 @@ UNVERSIONED = {
 }
 APT = {
     "apt-cache": 'cat "$SYSTEM/lists"',
+    "dpkg-deb": "",
     "dpkg-query": "sed 's/^/installed /' \"$SYSTEM/installed\"",
     "apt-get": """[ "$1" != --simulate ] || { echo "$SIMULATION"; exit; }
         echo "apt-get $*" >> "$SYSTEM/log"
@@ -97,6 +98,13 @@ def test_java_is_installed_only_for_comparisons_with_apache(system, task, needs_
     system.add_apt(["1.83"], [19])
     commands = system.run("packages.sh", task)[1]
     assert bool(re.search(r"jre|jdk|java|maven| zookeeper\s", commands)) == needs_java
+
+
+def test_the_kdc_is_unpacked_once_because_its_packages_start_services(system):
+    system.add_apt(["1.83"], [19])
+    commands = system.run("packages.sh", "test")[1]
+    assert re.findall(r"apt-get (\w+) .*krb5-(?:kdc|admin-server)", commands) == ["download"]
+    assert "krb5-kdc" not in system.run("packages.sh", "test")[1]
 
 
 def test_a_package_that_apt_lacks_is_named_and_the_others_are_installed(system):

@@ -1,9 +1,7 @@
 """A Kerberos realm with MIT's KDC in a private directory, and the JAAS files and properties that use it."""
 
 import contextlib
-import os
 import pathlib
-import shutil
 import signal
 import socket
 
@@ -18,10 +16,20 @@ QUORUM = (
     "quorum.auth.enableSasl=true\nquorum.auth.learnerRequireSasl=true\nquorum.auth.serverRequireSasl=true\n"
     "quorum.auth.kerberos.servicePrincipal=zookeeper/_HOST\n"
 )
+# Where scripts/packages.sh unpacks the KDC, unless it is installed.
+UNPACKED = kzlib.REPO / "build/krb5-kdc"
+UNPACKED_PLUGINS = next(UNPACKED.glob("usr/lib/*/krb5/plugins"), None)
 
 
 def admin_program(name):
-    return shutil.which(name, path=os.environ["PATH"] + ":/usr/sbin")
+    return UNPACKED / "usr/sbin" / name if UNPACKED_PLUGINS else kzlib.require(name)
+
+
+def install_kdc(host):
+    """Makes the KDC's programs work on a host of hosts.Network as if their packages were installed."""
+    if UNPACKED_PLUGINS:
+        host.run("cp", "-r", f"{UNPACKED}/usr/sbin/.", "/usr/local/bin")
+        host.run("mount", "--bind", UNPACKED_PLUGINS, f"/{UNPACKED_PLUGINS.relative_to(UNPACKED)}")
 
 
 class Realm:
@@ -47,6 +55,7 @@ class Realm:
             f"[realms]\n{NAME} = {{\ndatabase_name = {self.dir}/principals\nkey_stash_file = {self.dir}/stash\n"
             f"acl_file = {self.dir}/acl\nkdc_listen = {host}:{self.port}\nkdc_tcp_listen = {host}:{self.port}\n"
             f"max_life = {lifetime}\ndefault_principal_flags = +preauth\n}}\n[logging]\nkdc = STDERR\n"
+            + (f"[dbmodules]\ndb_module_dir = {UNPACKED_PLUGINS}/kdb\n" if UNPACKED_PLUGINS else "")
         )
         self.jvm = f"-Djava.security.krb5.conf={self.conf}"
         self.env = {"KRB5_CONFIG": str(self.conf), "KRB5CCNAME": f"FILE:{self.dir}/no-tickets"}

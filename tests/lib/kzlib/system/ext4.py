@@ -4,6 +4,7 @@ import contextlib
 import errno
 import fcntl
 import os
+import shutil
 import struct
 import tempfile
 import uuid
@@ -25,9 +26,7 @@ class Disk:
         self.path = path
         self.filler = path / "filler"
         self.image = self.mount(
-            lambda image: kzlib.run(
-                kzlib.require("mkfs.ext4"), "-q", "-b", BLOCK_BYTES, image, f"{megabytes}M", check=0
-            )
+            lambda image: kzlib.run("mkfs.ext4", "-q", "-b", BLOCK_BYTES, image, f"{megabytes}M", check=0)
         )
 
     def mount(self, write_image):
@@ -87,6 +86,8 @@ class Disk:
 def mounted(path, megabytes=128):
     """Creates the directory, mounts an empty file system on it, and yields the Disk. Raises Unsupported."""
     assert os.geteuid() == 0, "only root can mount a loop device; a test needs @pytest.mark.root"
+    if not shutil.which("mkfs.ext4"):
+        raise Unsupported("needs mkfs.ext4; install e2fsprogs")
     path.mkdir()
     disk = Disk(path, megabytes)
     with finally_run('umount --lazy "$1"', path):
