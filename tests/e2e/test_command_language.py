@@ -7,6 +7,7 @@ import shlex
 import pytest
 
 import kzlib
+from kzlib.system import namespaces
 from kzlib.tools.terminal import Terminal
 
 
@@ -30,10 +31,17 @@ def test_apache_s_scripts_use_a_context_only_on_request(shell, topic):
             "--bootstrap-server must be specified"
             in shell(f"kafka-topics.sh --delete --topic {topic}", 1, env=env).stderr
         )
-        assert "Connecting to localhost:2181\n" in shell("zkCli.sh -timeout 500 quit", None, env=env).stdout
     assert topic in shell("kafka-topics.sh --context production --list").stdout
     assert "zookeeper" in shell("zkCli.sh --context production ls /").stdout
     assert "p is not a recognized option" in shell("kafka-topics.sh --context production --create -p 3", 1).stderr
+
+
+@pytest.mark.parametrize("context", ["", "production"])
+def test_zkcli_sh_connects_to_its_default_address_despite_a_context(kz, shell, context):
+    own_network = namespaces.unshare("--net")  # the machine's port 2181 may be the user's
+    env = {**shell.env, "KZ_CONTEXT": context}
+    output = kzlib.run(*own_network, kz, "zkCli.sh", "-timeout", 500, "quit", env=env).stdout
+    assert "Connecting to localhost:2181\n" in output
 
 
 def test_confirmation_names_the_context_and_the_cluster(dev, shell, topic, tmp_path):
