@@ -171,4 +171,5 @@ def site(directory, **options):
 def kcat(realm, principal, *args, **kw):
     """Runs kcat with the ticket of kinit."""
     options = "-X security.protocol=SASL_PLAINTEXT -X sasl.kerberos.min.time.before.relogin=0".split()
-    return kzlib.run("kcat", *options, *args, env=realm.kinit(principal), **kw)
+    # As in Apache Kafka, a listener on localhost binds only 127.0.0.1. Without -E, kcat exits after it has tried ::1.
+    return kzlib.run("kcat", "-E", *options, *args, env=realm.kinit(principal), **kw)

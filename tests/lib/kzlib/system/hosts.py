@@ -177,7 +177,8 @@ class Network(Processes):
         super().__init__("-n")
         self.dir = pathlib.Path(tempfile.mkdtemp(prefix="kz-hosts-"))
         self.hosts_file = self.dir / "hosts"
-        self.hosts_file.write_text("127.0.0.1 localhost\n" + "".join(f"{a} {n}\n" for n, a in hosts.items()))
+        loopback = "127.0.0.1 localhost\n::1 localhost\n"  # as on Debian
+        self.hosts_file.write_text(loopback + "".join(f"{a} {n}\n" for n, a in hosts.items()))
         self.ip("link", "add", "br0", "type", "bridge")
         self.ip("link", "set", "br0", "up")
         self.path = f"{self.dir}:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
