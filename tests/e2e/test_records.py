@@ -70,7 +70,8 @@ def test_transactions_and_lag(dev, topic):
     ],
 )
 def test_selection(dev, numbers, options, expected):
-    assert dev.tool("consume", numbers, *options.split(), check=0).stdout.split() == [f"n{i}" for i in expected]
+    output = dev.tool("consume", numbers, *options.split(), env={"TZ": "UTC"}, check=0).stdout  # for local times
+    assert output.split() == [f"n{i}" for i in expected]
 
 
 @pytest.mark.parametrize(
