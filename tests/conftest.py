@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import warnings
 
 import pytest
 from kz import Cluster
@@ -15,6 +16,11 @@ pytest_plugins = [
     "kzlib.plugins.retry",
     "kzlib.plugins.root",
 ]
+
+
+def pytest_configure():
+    """pytest does not apply the filters of pytest.ini while it configures plugins, and xdist imports modules then."""
+    warnings.filterwarnings("ignore", "_SixMetaPathImporter", ImportWarning)
 
 
 def scheduling_rank(item):
