@@ -62,6 +62,8 @@ def round_trip(server, topic, config, value="hello"):
     errors = []
 
     def failed(error):
+        if "Connect to ipv6#[::1]" in error.str():  # the broker binds 127.0.0.1, which librdkafka tries next
+            return
         if error.code() != confluent_kafka.KafkaError._ALL_BROKERS_DOWN:  # the cause is reported as a separate error
             errors.append(error.str())
 
