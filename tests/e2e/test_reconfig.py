@@ -1,5 +1,6 @@
 """Dynamic reconfiguration of a running ensemble: adding and removing members, and changing their roles and ports."""
 
+import os
 import pathlib
 import signal
 import socket
@@ -66,7 +67,9 @@ def test_config_node_of_a_fresh_ensemble(three):
         assert not pathlib.Path(f"{m.config}.dynamic.next").exists()
 
 
-def test_a_private_config_file_stays_private(kz, tmp_path):
+def test_a_private_config_file_stays_private(kz, tmp_path, request):
+    umask = os.umask(0o022)  # a stricter one would make every new file private
+    request.addfinalizer(lambda: os.umask(umask))
     with Dynamic(kz, tmp_path, {1: "kz", 2: "kz"}) as e:
         e[1].config.chmod(0o600)
         e[2].config.chmod(0o644)
