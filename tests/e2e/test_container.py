@@ -35,6 +35,7 @@ class Box:
 
     def __init__(self, kz, root):
         self.kz, self.root, self.process, self.starts = kz, root, None, 0
+        self.namespaces = ["--mount", "--pid"]
         shutil.copytree(kzlib.REPO / "packaging/image/rootfs", root)
         (root / "usr/bin").rename(root / "kz-bin")
         for name in ("bin", "sbin", "lib", "lib64"):
@@ -67,6 +68,11 @@ class Box:
         (self.root / "etc/kafka").chmod(0o1777)
         return self
 
+    def without_network(self):
+        """For commands that probe the default ports, where the user's own servers may listen."""
+        self.namespaces.append("--net")
+        return self
+
     def owners(self, *paths):
         return [(self.root / path).stat().st_uid for path in paths]
 
@@ -85,7 +91,7 @@ class Box:
             chroot = "unshare", f"--map-user={user}", f"--map-group={group}", f"--root={self.root}"
         return [
             "env", f"KZ={self.kz}", f"VOLUMES={volumes}", f"READ_ONLY={read_only}",
-            *namespaces.unshare("--mount", "--pid", "--kill-child"), "sh", "-ec", ENTER, "sh", self.root, *chroot,
+            *namespaces.unshare(*self.namespaces, "--kill-child"), "sh", "-ec", ENTER, "sh", self.root, *chroot,
             "env", "-i", f"PATH={PATH}",
             *(f"{k}={v}" for k, v in env.items()), *command.split(),
         ]  # fmt: skip
@@ -467,7 +473,7 @@ def test_root_hands_over_nothing_that_a_server_has_chosen(box):
     ],
 )
 def test_root_hands_over_the_data_of_another_user(box, command, env, volume, data):
-    node = box().owned_by_root()
+    node = box().owned_by_root().without_network()
     for name in "meta.properties", "t-0/0.log":
         node.write(f"{data}/{name}", "")
     kzlib.run("chown", "-R", "1001", f"{node.root}{volume}", check=0)
@@ -506,7 +512,7 @@ def test_a_server_cannot_rename_the_parent_of_a_mount_point(box, source):
 
 @pytest.mark.root
 def test_every_command_drops_root_before_it_opens_a_file(box):
-    node = box().owned_by_root()
+    node = box().owned_by_root().without_network()
     commands = ["kz container health", "kz container configure", "kz help --complete topics", "kz context list"]
     commands += ["zkServer.sh status", "kafka-storage format -c /a", "kz --script /kz-bin/kafka-topics.sh --version"]
     node.write("/all", "".join(f"{command}\n" for command in commands))
@@ -572,7 +578,7 @@ def test_root_hands_over_the_mount_that_a_file_in_etc_kafka_names(box):
 
 @pytest.mark.root
 def test_root_runs_no_script_of_a_server(box):
-    node = box().owned_by_root()
+    node = box().owned_by_root().without_network()
     node.write("/conf/zookeeper-env.sh", "id -u >> /tmp/users; id -G >> /tmp/users")
     node.run("zkServer.sh --config /conf status", user=0)
     env = {"CUSTOM_INIT_SCRIPT": "id -u >> /tmp/users", "RACK_COMMAND": "id -u | tee -a /tmp/users"}
@@ -950,7 +956,7 @@ def test_everything_in_one(kz, box):
 
 
 def test_a_container_without_a_server_is_healthy_unless_it_will_start_one(box):
-    node = box()
+    node = box().without_network()
     assert node.run("kz container health", check=0).stdout == "no server to check\n"
     node.write("/wait", "kz container health; true")
     assert node.run(f"sh /wait {CONFLUENT}/run").stdout.startswith("broker: ")

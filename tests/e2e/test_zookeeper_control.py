@@ -438,7 +438,8 @@ def test_configuration_as_the_only_argument(home):
 
 def test_status_finds_ports_as_the_script_does(home, tmp_path):
     config = tmp_path / "q.cfg"
-    config.write_text(f"dataDir={tmp_path}/q\nserver.3=h:1:2;[::1]:4711\n")
+    static_port, dynamic_port = free_port(), free_port()
+    config.write_text(f"dataDir={tmp_path}/q\nserver.3=h:1:2;[::1]:{static_port}\n")
     p = home("status", config)
     assert p.stdout == (
         "myid could not be determined, will not able to locate clientPort in the server configs.\n"
@@ -448,14 +449,14 @@ def test_status_finds_ports_as_the_script_does(home, tmp_path):
     (tmp_path / "q").mkdir()
     (tmp_path / "q/myid").write_text("3\n")
     p = home("status", config)
-    assert p.stdout.startswith("Client port found: 4711. Client address: ::1. Client SSL: false.\n")
+    assert p.stdout.startswith(f"Client port found: {static_port}. Client address: ::1. Client SSL: false.\n")
     dynamic = tmp_path / "q.dynamic"
-    dynamic.write_text("server.3=h:1:2:participant;0.0.0.0:4712\n")
+    dynamic.write_text(f"server.3=h:1:2:participant;0.0.0.0:{dynamic_port}\n")
     config.write_text(f"dataDir={tmp_path}/q\ndynamicConfigFile={dynamic}\n")
     p = home("status", config)
     assert p.stdout.startswith(
         "Client port not found in static config file. Looking in dynamic config file.\n"
-        "Client port found: 4712. Client address: 0.0.0.0. Client SSL: false.\n"
+        f"Client port found: {dynamic_port}. Client address: 0.0.0.0. Client SSL: false.\n"
     )
     assert p.returncode == 1
 
