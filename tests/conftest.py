@@ -13,7 +13,6 @@ pytest_plugins = [
     "kzlib.plugins.client_cleanup",
     "kzlib.plugins.jvm_guard",
     "kzlib.plugins.environment",  # after jvm_guard, which pytest must import first to rewrite its assertions
-    "kzlib.plugins.retry",
     "kzlib.plugins.root",
 ]
 

@@ -12,6 +12,7 @@ from kzlib.process import LIMIT, REPO, Process, can_connect, four_letter, free_p
 downloads_allowed = True  # set by plugins/jvm_guard.py
 ZOOKEEPER_RELEASE = "3.9.4"  # the release that kz reports and is compared with
 ALLOW_DIGEST_MD5 = "-Dzookeeper.fips-mode=false"  # for the clients and learners of Apache ZooKeeper 3.9.4
+JVM_START_LIMIT = 5 * LIMIT  # seconds; a broker needs a few on an idle machine
 
 
 class Jvm:
@@ -133,26 +134,15 @@ def zookeeper_tool(main_class, *jvm):
     return [*Jvm.command("256M"), quiet, *jvm, "-cp", zookeeper_classpath(), f"org.apache.zookeeper.{main_class}"]
 
 
-class JvmTimeout(AssertionError):
-    """One of Apache's servers was still starting at its deadline. plugins/retry.py retries only this failure."""
-
-
 class JavaServer(Process):
     """Base class for Apache's servers. A subclass defines started()."""
 
-    def wait_ready(self, seconds=2 * LIMIT):
-        """Raises JvmTimeout only if the server is running and has logged no error, which kz's data could cause."""
-
+    def wait_ready(self):
         def ready():
             self.assert_alive()
             return self.started()
 
-        try:
-            wait_for(f"Apache's server to start (log {self.log})", ready, seconds, error=JvmTimeout)
-        except JvmTimeout:
-            errors = re.findall(r"^.*(?:ERROR|FATAL|Exception).*", self.output(), re.M)
-            assert not errors, f"Apache's server did not start: {errors[:5]}"
-            raise
+        wait_for(f"Apache's server to start (log {self.log})", ready, JVM_START_LIMIT)
         return self
 
 

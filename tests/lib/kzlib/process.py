@@ -53,9 +53,9 @@ class ProcessExited(AssertionError):
     """A server exited unexpectedly. wait_for() fails immediately on this exception instead of retrying."""
 
 
-def wait_for(what, condition, seconds=LIMIT, pause=0.02, error=AssertionError):
-    """Polls condition() until it returns a true value, and returns that value. Raises `error` with the description
-    `what` on timeout.
+def wait_for(what, condition, seconds=LIMIT, pause=0.02):
+    """Polls condition() until it returns a true value, and returns that value. Fails with the description `what` on
+    timeout.
 
     Exceptions from condition() count as false, because clients raise many different errors while a server is not
     ready."""
@@ -71,7 +71,9 @@ def wait_for(what, condition, seconds=LIMIT, pause=0.02, error=AssertionError):
         except Exception as e:
             last = e
         time.sleep(pause)
-    raise error(f"timed out after {seconds} s waiting for: {what}" + (f" (last error: {last!r})" if last else ""))
+    raise AssertionError(
+        f"timed out after {seconds} s waiting for: {what}" + (f" (last error: {last!r})" if last else "")
+    )
 
 
 def read_with_retries(read, enough):

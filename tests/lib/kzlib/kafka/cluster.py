@@ -92,7 +92,8 @@ class Broker:
             self.process.assert_alive()
             return re.search(r"\[KafkaServer id=\d+\] started", self.process.output()) and kzlib.can_connect(self.port)
 
-        kzlib.wait_for(f"broker {self.id} to start (its log: {self.process.log})", ready, 2 * kzlib.LIMIT)
+        seconds = 2 * kzlib.LIMIT if self.implementation == "kz" else kzlib.apache.JVM_START_LIMIT
+        kzlib.wait_for(f"broker {self.id} to start (its log: {self.process.log})", ready, seconds)
 
     def kill(self):
         self.process.kill()
