@@ -11,6 +11,7 @@ import kzlib
 
 pytest_plugins = [
     "kzlib.plugins.client_cleanup",
+    "kzlib.plugins.fresh_fixtures",
     "kzlib.plugins.jvm_guard",
     "kzlib.plugins.environment",  # after jvm_guard, which pytest must import first to rewrite its assertions
     "kzlib.plugins.root",

@@ -221,6 +221,7 @@ class Process:
         return self.p.wait(LIMIT)
 
     def stop(self, sig=signal.SIGTERM):
+        self.kill(signal.SIGCONT)  # a failed test may have left it frozen
         if self.alive():
             os.kill(self.pid, sig)
             try:
