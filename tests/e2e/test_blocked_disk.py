@@ -171,7 +171,7 @@ def blocked_writes(cluster):
 @pytest.fixture(scope="module")
 def cluster(kz, tmp_path_factory):
     directory = tmp_path_factory.mktemp("cluster")
-    extra = "num.network.threads=1\nlog.index.interval.bytes=1\nzookeeper.session.timeout.ms=20000\n"
+    extra = "num.network.threads=1\nlog.index.interval.bytes=1\n"
     extra += "queued.max.request.bytes=8000000\nsocket.request.max.bytes=2000000\n"
     with (
         skip_if_unsupported(),

@@ -16,8 +16,7 @@ from kzlib.kafka.load import Load
 
 @pytest.fixture(scope="module")
 def cluster(kz, tmp_path_factory):
-    # Use long sessions, so that no session expires by timeout during a test.
-    c = Cluster(kz, tmp_path_factory.mktemp("cluster"), extra="zookeeper.session.timeout.ms=20000\n")
+    c = Cluster(kz, tmp_path_factory.mktemp("cluster"))
     yield c
     c.close()
 
@@ -130,7 +129,7 @@ def test_controlled_shutdown_of_an_idle_leader_does_not_block_acks_all(cluster, 
 
 
 def test_controlled_shutdown_reports_an_unreachable_controller(kz, tmp_path):
-    extra = "controller.socket.timeout.ms=500\ncontrolled.shutdown.max.retries=0\nzookeeper.session.timeout.ms=60000\n"
+    extra = "controller.socket.timeout.ms=500\ncontrolled.shutdown.max.retries=0\n"
     with contextlib.closing(Cluster(kz, tmp_path, ("kz", "kz"), extra)) as cluster:
         with contextlib.closing(kafkawire.Connection(cluster.brokers[0].port)) as connection:
             controller = cluster.brokers[connection.ask("Metadata", 1, Topics=[])["ControllerId"]]

@@ -6,7 +6,7 @@ import time
 
 import kzlib
 from kzlib.kafka import kafkawire
-from kzlib.kafka.cluster import Cluster
+from kzlib.kafka.cluster import SHORT_SESSION, Cluster
 
 OFFSET_OUT_OF_RANGE, NOT_LEADER_OR_FOLLOWER, OUT_OF_ORDER_SEQUENCE_NUMBER = 1, 6, 45
 
@@ -38,7 +38,7 @@ def start_fetch(broker, offset, topic="t"):
 
 
 def test_a_deposed_leader_does_not_report_its_own_gap(kz, tmp_path):
-    with contextlib.closing(Cluster(kz, tmp_path)) as cluster:
+    with contextlib.closing(Cluster(kz, tmp_path, extra_of=lambda b: SHORT_SESSION if b.id == 0 else "")) as cluster:
         old, new, _ = cluster.brokers
         cluster.tool("topics", "--create", "--topic", "t", "--replica-assignment", "0:1:2", check=0)
         cluster.tool("topics", "--create", "--topic", "unreplicated", "--replica-assignment", "0", check=0)

@@ -27,8 +27,8 @@ FULL = ("--brokers", 3, "--zookeepers", 3, "--topic", "t:1")
 class FaultyDev(kzlib.Dev):
     """A `kz dev` with its HTTP API."""
 
-    def __init__(self, kz, directory, *options):
-        super().__init__(kz, directory, ["--no-ui", "--api-port", 0, *options])
+    def __init__(self, kz, directory, *options, **more):
+        super().__init__(kz, directory, ["--no-ui", "--api-port", 0, *options], **more)
         self.port, self.zk_port = kzlib.free_port(3), kzlib.free_port(3)
 
     def __enter__(self):
@@ -156,16 +156,17 @@ def test_wait_stable_waits_for_a_broker_whose_session_has_expired(full):
 
 @pytest.mark.parametrize("fault, repair", [("kill", "start"), ("pause", "resume"), ("isolate", "heal")])
 @pytest.mark.parametrize("role", ["controller", "zookeeper:leader"])
-def test_a_role_fails_over_and_the_server_returns(full, role, fault, repair):
-    old = full.find(role)["name"]
-    full.do(f"{fault} {role}")
-    full.do("wait stable")
-    assert full.find(role)["name"] != old
-    with full.connect("leader:t-0") as c:
-        kzlib.wait_for("an acknowledged record", lambda: produce(c, 0) == {0: (0, 0)})
-    full.do(f"{repair} {role}")
-    assert full.find(old)["role"] in ("broker", "follower")
-    assert {s["state"] for s in full.api.get("/api/dev/wait-stable")["servers"]} == {"running"}
+def test_a_role_fails_over_and_the_server_returns(kz, tmp_path, role, fault, repair):
+    with FaultyDev(kz, tmp_path, *FULL, fast_failover=True) as full:
+        old = full.find(role)["name"]
+        full.do(f"{fault} {role}")
+        full.do("wait stable")
+        assert full.find(role)["name"] != old
+        with full.connect("leader:t-0") as c:
+            kzlib.wait_for("an acknowledged record", lambda: produce(c, 0) == {0: (0, 0)})
+        full.do(f"{repair} {role}")
+        assert full.find(old)["role"] in ("broker", "follower")
+        assert {s["state"] for s in full.api.get("/api/dev/wait-stable")["servers"]} == {"running"}
 
 
 def test_an_isolated_broker_serves_clients_and_a_paused_one_is_silent(full):

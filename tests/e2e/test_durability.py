@@ -16,8 +16,7 @@ from kzlib.kafka.reassignments import reassign, reassignments_in_progress
 from kzlib.scenarios import lossy_restart
 from kzlib.system import ext4, slow_disk
 
-# Sessions must not expire on a slow machine, except where a test ends them.
-CONFIG = "zookeeper.session.timeout.ms=20000\ncontrolled.shutdown.max.retries=0\nlog.cleaner.backoff.ms=100\n"
+CONFIG = "controlled.shutdown.max.retries=0\nlog.cleaner.backoff.ms=100\n"
 KAFKA_STORAGE_ERROR = 56
 
 

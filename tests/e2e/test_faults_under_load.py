@@ -11,7 +11,7 @@ import threading
 import confluent_kafka
 
 import kzlib
-from kzlib.kafka.cluster import Cluster
+from kzlib.kafka.cluster import SHORT_SESSION, Cluster
 from kzlib.kafka.load import Load
 
 TOPIC, COPY, PARTITIONS = "numbers", "copy", 3
@@ -101,7 +101,10 @@ def wait_out_of_isr(cluster, broker):
 
 
 def test_failovers_lose_and_duplicate_nothing(kz, tmp_path):
-    with contextlib.closing(Cluster(kz, tmp_path, extra="transaction.state.log.num.partitions=3\n")) as cluster:
+    def settings(broker):
+        return "transaction.state.log.num.partitions=3\n" + (SHORT_SESSION if broker.id == 2 else "")  # the frozen one
+
+    with contextlib.closing(Cluster(kz, tmp_path, extra_of=settings)) as cluster:
         for topic in TOPIC, COPY:
             cluster.create_topic(
                 topic, PARTITIONS, 3, "--config", "min.insync.replicas=2", "--config", "segment.bytes=20000"

@@ -239,7 +239,11 @@ def test_started_twice_on_one_directory(dev, tmp_path):
             dev,
             other,
             kzlib.free_port(),
-            **{"zookeeper.connect": f"{dev.zookeeper}/{tmp_path.name}", "zookeeper.session.timeout.ms": 2000},
+            **{
+                "zookeeper.connect": f"{dev.zookeeper}/{tmp_path.name}",
+                "zookeeper.session.timeout.ms": 2000,  # limits the wait for the other registration to expire
+                "zookeeper.connection.timeout.ms": kzlib.LONG_TIMEOUT_MS,
+            },
         )
         third = kzlib.run(dev.kz, "kafka-server-start", path, check=1)
         assert "5" in third.stderr and first.alive()

@@ -10,12 +10,12 @@ import pytest
 
 import kzlib
 from kzlib.kafka import kafkawire
-from kzlib.kafka.cluster import Cluster
+from kzlib.kafka.cluster import SHORT_SESSION, Cluster
 
 
 @pytest.fixture
-def cluster(kz, tmp_path):
-    c = Cluster(kz, tmp_path, implementations=("kz", "kz"), log_dirs=2)
+def cluster(kz, tmp_path, request):
+    c = Cluster(kz, tmp_path, implementations=("kz", "kz"), extra=getattr(request, "param", ""), log_dirs=2)
     yield c
     c.close()
 
@@ -138,6 +138,8 @@ def test_removed_log_directory_is_reported_and_can_be_restored(cluster):
     kzlib.wait_for("all records", lambda: read() == out)
 
 
+# The restored data has the old session of the first broker, which must expire.
+@pytest.mark.parametrize("cluster", [SHORT_SESSION], indirect=True, ids=["short sessions"])
 def test_broker_does_not_start_on_an_empty_zookeeper(cluster):
     """A broker restarts after ZooKeeper has lost its data. It must not create a new cluster, because the running
     brokers would join it. Restoring the old dataDir restores the cluster."""
@@ -281,7 +283,7 @@ def test_offsets_committed_after_a_corrupt_batch_are_loaded(kz, tmp_path, length
 
 
 def test_session_expiry_logs_at_most_one_warning(kz, tmp_path):
-    c = Cluster(kz, tmp_path, implementations=("kz",), extra="zookeeper.session.timeout.ms=2000\n")
+    c = Cluster(kz, tmp_path, implementations=("kz",), extra=SHORT_SESSION)
     try:
         c.create_topic("t", 440, 1)
         broker = c.brokers[0]

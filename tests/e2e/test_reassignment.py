@@ -15,9 +15,7 @@ from kzlib.kafka.reassignments import ask, controller_of, pause, reassign, reass
 
 @pytest.fixture(scope="module")
 def cluster(kz, tmp_path_factory):
-    c = Cluster(
-        kz, tmp_path_factory.mktemp("cluster"), extra="zookeeper.session.timeout.ms=20000\n"
-    )  # a paused broker keeps its session
+    c = Cluster(kz, tmp_path_factory.mktemp("cluster"))
     yield c
     c.close()
 

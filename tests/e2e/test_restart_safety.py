@@ -16,8 +16,8 @@ from kzlib.kafka.cluster import Broker, Cluster
 from kzlib.scenarios import lossy_restart
 from kzlib.scenarios.lossy_restart import create, produce
 
-# Frozen brokers must keep their sessions, also on a slow machine. For the same reason no wait for a replica ends.
-CONFIG = "zookeeper.session.timeout.ms=20000\ncontrolled.shutdown.max.retries=0\nkz.leader.election.wait.ms=-1\n"
+# No wait for a replica ends, also on a slow machine.
+CONFIG = "controlled.shutdown.max.retries=0\nkz.leader.election.wait.ms=-1\n"
 UNCLEAN_ELECTION = "leader-election", "--election-type", "unclean", "--all-topic-partitions"
 
 

@@ -11,7 +11,7 @@ from kzlib.kafka import kafkawire
 from kzlib.kafka.cluster import Cluster
 
 AUTHORIZER = "authorizer.class.name=kafka.security.authorizer.AclAuthorizer\nsuper.users=User:ANONYMOUS\n"
-SETTINGS = AUTHORIZER + "zookeeper.session.timeout.ms=60000\nauto.leader.rebalance.enable=false\n"
+SETTINGS = AUTHORIZER + "auto.leader.rebalance.enable=false\n"
 
 
 @pytest.fixture(scope="module")

@@ -20,10 +20,9 @@ FAILURES = "kafka_server_addpartitionstotxnmanager_verificationfailurerate_count
 
 
 @pytest.fixture
-def cluster(kz, tmp_path):
+def cluster(kz, tmp_path, request):
     ports = kzlib.free_port(), kzlib.free_port()
-    # The paused broker keeps its session, and verification times out quickly.
-    settings = late_writes.SETTINGS + "zookeeper.session.timeout.ms=20000\nrequest.timeout.ms=2000\n"
+    settings = late_writes.SETTINGS + getattr(request, "param", "")
     brokers = Cluster(kz, tmp_path, ("kz", "kz"), extra=settings, extra_of=lambda b: f"kz.metrics.port={ports[b.id]}\n")
     try:
         for broker in brokers.brokers:
@@ -63,6 +62,7 @@ def test_late_writes_are_rejected_with_a_local_and_a_remote_coordinator(cluster)
     assert [metric(broker, 'kz_transactional_ids{state="Empty"}') for broker in cluster.brokers] == [1, 1]
 
 
+@pytest.mark.parametrize("cluster", ["request.timeout.ms=2000\n"], indirect=True, ids=["short verification timeout"])
 def test_pipelined_batches_stay_in_order_while_the_coordinator_is_paused(cluster):
     leader, coordinator = cluster.brokers
     p = late_writes.RawProducer(coordinator, leader)

@@ -12,7 +12,7 @@ from confluent_kafka import TopicPartition
 
 import kzlib
 from kzlib.kafka import kafkawire
-from kzlib.kafka.cluster import Cluster
+from kzlib.kafka.cluster import SHORT_SESSION, Cluster
 from kzlib.kafka.transactions import Copier, check_appends_with_broker_failures, committed_records, producer
 from kzlib.scenarios.late_writes import produce_code, verification_disabled
 
@@ -200,7 +200,7 @@ def test_long_transaction_is_listed_and_terminated(dev, topic):
 def test_transactions_are_atomic_across_broker_failures(kz, tmp_path):
     """Each of three brokers is killed and paused in turn. The partitions, the consumer and the copy must agree on every
     transaction."""
-    cluster = Cluster(kz, tmp_path, extra="transaction.state.log.num.partitions=5\n")
+    cluster = Cluster(kz, tmp_path, extra=SHORT_SESSION + "transaction.state.log.num.partitions=5\n")
     try:
         check_appends_with_broker_failures(cluster, cluster.brokers, pauses=True)
     finally:

@@ -11,7 +11,7 @@ from kzlib.tools import console
 def ensemble(kz, tmp_path_factory):
     port = kzlib.free_port()
     options = ["--brokers", 3, "--zookeepers", 3, "--topic", "orders:6", "--ui-port", port]
-    dev = kzlib.Dev(kz, tmp_path_factory.mktemp("ensemble"), options)
+    dev = kzlib.Dev(kz, tmp_path_factory.mktemp("ensemble"), options, fast_failover=True)
     dev.port, dev.zk_port = kzlib.free_port(3), kzlib.free_port(3)
     dev.url = f"http://127.0.0.1:{port}/"
     try:

@@ -18,6 +18,7 @@ from kzlib.apache import (
 from kzlib.dev import Dev
 from kzlib.process import (
     LIMIT,
+    LONG_TIMEOUT_MS,
     REPO,
     SLOW,
     Process,

@@ -8,13 +8,17 @@ from kzlib.process import Process, can_connect, free_port, run, wait_for
 class Dev:
     """`kz dev`: a ZooKeeper server and a broker in one process. Both keep their ports across restarts."""
 
-    def __init__(self, kz, directory, options=(), properties=None):
+    def __init__(self, kz, directory, options=(), properties=None, fast_failover=False):
+        """fast_failover: for a test that waits until the session of a paused or isolated broker expires."""
         self.kz = kz
         self.dir = pathlib.Path(directory)
         self.data = self.dir / "data"
         self.zk_port = free_port()
         self.port = free_port()
         self.options = list(options)
+        if "--brokers" in self.options and not fast_failover:
+            # The longest session that its ZooKeeper grants. Its own default is 6 s, which a slow machine can exceed.
+            properties = "zookeeper.session.timeout.ms=40000\n" + (properties or "")
         if properties is not None:
             path = self.dir / "server.properties"
             path.write_text(properties)

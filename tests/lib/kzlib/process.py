@@ -17,6 +17,8 @@ import time
 REPO = pathlib.Path(__file__).resolve().parents[3]
 SLOW = 5 if os.environ.get("KZ_SANITIZER") else 1  # sanitizer builds get longer deadlines
 LIMIT = 90 * SLOW  # default timeout in seconds; generous, because tests run in parallel on busy machines
+# For a timeout of a server or a client that is not the test's subject. It is below LIMIT, so wait_for() outlasts it.
+LONG_TIMEOUT_MS = 60_000 * SLOW
 
 
 def run(*argv, input=None, timeout=LIMIT, env=None, check=None, cwd=None, waiting=False):

@@ -8,6 +8,10 @@ import re
 import kzlib
 from kzlib.kafka import kafkawire
 
+# For a broker that a test pauses until its session expires.
+SHORT_SESSION = "zookeeper.session.timeout.ms=6000\n"
+LONG_SESSION = f"zookeeper.session.timeout.ms={kzlib.LONG_TIMEOUT_MS}\n"
+
 
 class Broker:
     """One broker of a Cluster. `implementation` is "kz" or an Apache Kafka version, and may be changed between
@@ -31,10 +35,12 @@ class Broker:
         directory = self.cluster.dir / f"run-{self.id}-{self.starts}"
         directory.mkdir()
         log_dirs = ",".join(map(str, self.dirs))
+        # A killed kz broker's watchdog closes its session. Apache's broker stays registered until the session expires.
+        session = LONG_SESSION if self.implementation == "kz" else SHORT_SESSION
         extra = (
             "offsets.topic.num.partitions=5\noffsets.topic.replication.factor=3\ngroup.initial.rebalance.delay.ms=0\n"
-            "controlled.shutdown.retry.backoff.ms=500\nzookeeper.session.timeout.ms=6000\n"
-            f"{self.cluster.extra}{self.extra}"
+            "controlled.shutdown.retry.backoff.ms=500\n"
+            f"{session}{self.cluster.extra}{self.extra}"
         )
         if self.implementation == "kz":
             properties = directory / "server.properties"
@@ -210,7 +216,7 @@ class Cluster:
             kzlib.run(self.kz, "topics", "--bootstrap-server", server, "--describe", "--topic", topic, check=0).stdout
         )
 
-    def wait_everywhere(self, what, topic, holds, seconds=60):
+    def wait_everywhere(self, what, topic, holds, seconds=kzlib.LIMIT):
         """Waits until holds(partitions) is true on every running broker. Metadata changes reach the brokers at
         different times."""
         for b in self.brokers:
@@ -221,7 +227,7 @@ class Cluster:
                     seconds,
                 )
 
-    def wait_in_sync(self, topic, seconds=60):
+    def wait_in_sync(self, topic, seconds=kzlib.LIMIT):
         self.wait_everywhere(
             "all replicas in sync",
             topic,

@@ -8,7 +8,7 @@ import time
 import kzlib
 from kzlib.kafka import kafkawire
 
-CONFIG = "zookeeper.session.timeout.ms=20000\nauto.leader.rebalance.enable=false\n"
+CONFIG = "auto.leader.rebalance.enable=false\n"
 RECORDS = 40
 
 
