@@ -12,7 +12,7 @@ import urllib.request
 
 import kzlib
 import machine
-from kzlib.zookeeper.ensemble import Ensemble
+from kzlib.zookeeper.ensemble import SHORT_SYNC_LIMIT, Ensemble
 from programs import go_program
 
 APACHE = "3.9.4"
@@ -86,7 +86,7 @@ def make_cluster(kz, system, directory):
         return EtcdCluster(directory)
     kind = "kz" if system == "kz" else f"apache-{APACHE}"
     # tickTime * syncLimit is 10 s, as in Apache's sample configuration. zkServer.sh sets no initial heap size.
-    return Ensemble(kz, directory, dict.fromkeys((1, 2, 3), kind), tick_ms=1000, jvm=["-Xms0"])
+    return Ensemble(kz, directory, dict.fromkeys((1, 2, 3), kind), extra=SHORT_SYNC_LIMIT, tick_ms=1000, jvm=["-Xms0"])
 
 
 def outage_seconds(client, cluster, sig):

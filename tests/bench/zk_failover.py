@@ -15,7 +15,7 @@ import time
 
 import kzlib
 from kzlib.zookeeper import zklib
-from kzlib.zookeeper.ensemble import Ensemble
+from kzlib.zookeeper.ensemble import SHORT_SYNC_LIMIT, Ensemble
 
 
 def one_round(ensemble):
@@ -67,7 +67,9 @@ def main():
     kzlib.Jvm.as_shipped = True
     kind = "apache" if args.apache else "kz"
     with tempfile.TemporaryDirectory() as directory:
-        with Ensemble(args.kz, pathlib.Path(directory) / "e", {1: kind, 2: kind, 3: kind}, tick_ms=2000) as e:
+        with Ensemble(
+            args.kz, pathlib.Path(directory) / "e", {1: kind, 2: kind, 3: kind}, extra=SHORT_SYNC_LIMIT, tick_ms=2000
+        ) as e:
             e.start()
             gaps = [one_round(e) for _ in range(args.rounds)]
     print(

@@ -27,7 +27,7 @@ def others(ensemble, sid):
 
 
 def nodes_of(member, parent):
-    c = zklib.client(member.address, timeout=20)
+    c = zklib.client(member.address)
     try:
         c.sync(parent)
         return sorted(c.get_children(parent)), c.get(parent)[1]
@@ -46,7 +46,7 @@ def test_follower_catches_up_from_the_log_on_disk(kz, tmp_path, kinds):
         kzlib.wait_for("server 3 to become leader", lambda: e.modes().get(3) == "leader")
         e.start(1)
         e.wait_serving()
-        c = zklib.client(others(e, 1), timeout=20)
+        c = zklib.client(others(e, 1))
         c.create("/a", b"")
         fill(c, "/a/base-", 8000)
         e.wait_equal()
@@ -74,7 +74,7 @@ def test_snapshot_size_factor_selects_log_or_snapshot_sync(kz, tmp_path, factor,
         kzlib.wait_for("server 3 to become leader", lambda: e.modes().get(3) == "leader")
         e.start(1)
         e.wait_serving()
-        c = zklib.client(others(e, 1), timeout=20)
+        c = zklib.client(others(e, 1))
         c.create("/a", b"")
         e.wait_equal()
         e[1].kill()
@@ -93,7 +93,7 @@ def test_trunc_below_the_first_snapshot_falls_back_to_snap(kz, tmp_path):
     with Ensemble(kz, tmp_path, {1: "kz", 2: "kz", 3: "kz"}) as e:
         leader = e.start().wait_serving()
         rest = [sid for sid in e.members if sid != leader]
-        c = zklib.client(e[leader].address, timeout=20)
+        c = zklib.client(e[leader].address)
         c.create("/common", b"")
         e.wait_equal()
         committed = int(e[leader].srvr("Zxid"), 16)
@@ -123,7 +123,7 @@ def test_trunc_below_the_first_snapshot_falls_back_to_snap(kz, tmp_path):
         e.wait_equal()
         text = e[leader].process.output()
         assert "requesting a snapshot instead" in text and "Getting a snapshot" in text
-        d = zklib.client(e[leader].address, timeout=20)
+        d = zklib.client(e[leader].address)
         assert d.exists("/common") and not [p for p in d.get_children("/") if p.startswith("lonely")]
         d.stop()
         d.close()

@@ -688,7 +688,7 @@ def test_root_follows_no_link_that_the_server_left(box):
 def test_reconfiguration_can_write_beside_a_mounted_file(box):
     node, ports = box().owned_by_root(), [kzlib.free_port() for _ in range(3)]
     member = "server.1=127.0.0.1:{}:{};{}".format(*ports)
-    settings = "dataDir=/data tickTime=200 initLimit=50 syncLimit=10 reconfigEnabled=True standaloneEnabled=false"
+    settings = "dataDir=/data tickTime=200 initLimit=150 syncLimit=300 reconfigEnabled=True standaloneEnabled=false"
     node.write("/conf/zoo.cfg", "\n".join([*settings.split(), "admin.enableServer=false", member]))
     assert node.start("start-zk.sh", {"ZOO_MY_ID": 1}, user=0, volumes="/conf").stop() == 143
     assert list((node.root / "conf").glob("zoo.cfg.dynamic*"))

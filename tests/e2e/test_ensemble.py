@@ -8,12 +8,12 @@ import pytest
 
 import kzlib
 from kzlib.zookeeper import zklib
-from kzlib.zookeeper.ensemble import Ensemble
+from kzlib.zookeeper.ensemble import SHORT_SYNC_LIMIT, Ensemble
 
 
 @pytest.fixture
-def three(kz, tmp_path):
-    with Ensemble(kz, tmp_path, {0: "kz", 1: "kz", 2: "kz"}) as e:
+def three(kz, tmp_path, request):
+    with Ensemble(kz, tmp_path, {0: "kz", 1: "kz", 2: "kz"}, extra=getattr(request, "param", "")) as e:
         yield e
 
 
@@ -66,7 +66,7 @@ def test_a_write_anywhere_is_read_everywhere(three):
 def test_no_acknowledged_write_is_lost_when_the_leader_is_killed(three):
     leader = three.start().wait_serving()
     survivors = ",".join(m.address for sid, m in three.members.items() if sid != leader)
-    c = zklib.client(survivors, timeout=20)
+    c = zklib.client(survivors)
     c.create("/load", b"")
     acknowledged = []
     stop = threading.Event()
@@ -103,7 +103,7 @@ def test_a_member_catches_up_by_diff_and_by_snapshot(three):
     three.start().wait_serving()
     follower = next(sid for sid, mode in three.modes().items() if mode == "follower")
     others = ",".join(m.address for sid, m in three.members.items() if sid != follower)
-    c = zklib.client(others, timeout=20)
+    c = zklib.client(others)
     c.create("/a", b"")
     three[follower].kill()
     for n in range(20):
@@ -125,7 +125,7 @@ def test_a_member_catches_up_by_diff_and_by_snapshot(three):
 
 def test_session_moves_to_another_server_with_its_ephemerals(three):
     three.start().wait_serving()
-    c = zklib.client(three.addresses, timeout=10)
+    c = zklib.client(three.addresses)
     c.create("/eph", b"", ephemeral=True)
     session = c.client_id
     here = next(m for m in three.members.values() if m.port == c._connection._socket.getpeername()[1])
@@ -142,6 +142,7 @@ def test_session_moves_to_another_server_with_its_ephemerals(three):
     other.close()
 
 
+@pytest.mark.parametrize("three", [SHORT_SYNC_LIMIT], indirect=True, ids=["short syncLimit"])
 def test_no_server_serves_without_a_quorum(three):
     leader = three.start().wait_serving()
     for sid in list(three.members):
@@ -253,7 +254,7 @@ def test_leader_serves_no(kz, tmp_path):
         for sid, m in e.members.items():
             from kazoo.client import KazooClient
 
-            c = KazooClient(m.address, timeout=5)
+            c = KazooClient(m.address, timeout=kzlib.LONG_TIMEOUT_MS / 1000)
             if sid == leader:
                 with pytest.raises(c.handler.timeout_exception):
                     c.start(1)
@@ -268,7 +269,7 @@ def test_leader_serves_no(kz, tmp_path):
 def test_uncommitted_transactions_of_the_old_leader_are_discarded(three, truncate):
     leader = three.start().wait_serving()
     others = [sid for sid in three.members if sid != leader]
-    c = zklib.client(three[leader].address, timeout=20)
+    c = zklib.client(three[leader].address)
     c.create("/common", b"")
     three.wait_equal()
     for sid in others:
@@ -289,7 +290,7 @@ def test_uncommitted_transactions_of_the_old_leader_are_discarded(three, truncat
     if truncate:
         three[leader].start()  # the new epoch has no transaction yet, so TRUNC is enough
         kzlib.wait_for("the old leader to follow", lambda: three[leader].mode() == "follower")
-    d = zklib.client(",".join(three[sid].address for sid in others), timeout=20)
+    d = zklib.client(",".join(three[sid].address for sid in others))
     d.create("/later", b"")
     d.stop()
     d.close()

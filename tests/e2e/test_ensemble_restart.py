@@ -14,13 +14,13 @@ from kzlib.zookeeper.ensemble import Ensemble
 
 
 @pytest.fixture
-def three(kz, tmp_path):
-    with Ensemble(kz, tmp_path, {0: "kz", 1: "kz", 2: "kz"}, extra="nio.sessionlessCnxnTimeout=500\n") as e:
+def three(kz, tmp_path, request):
+    with Ensemble(kz, tmp_path, {0: "kz", 1: "kz", 2: "kz"}, extra=getattr(request, "param", "")) as e:
         yield e
 
 
 def tree(member):
-    c = zklib.client(member.address, timeout=20)
+    c = zklib.client(member.address)
     c.sync("/")
     out = {p: v for p, v in zklib.tree(c).items() if not p.startswith("/zookeeper")}
     c.stop()
@@ -34,7 +34,7 @@ def epoch_file(member, name):
 
 def test_stale_current_epoch_is_repaired_unless_accepted_epoch_is_stale_too(three):
     three.start().wait_serving()
-    c = zklib.client(three.addresses, timeout=20)
+    c = zklib.client(three.addresses)
     c.create("/in-the-epoch", b"")
     c.stop()
     c.close()
@@ -67,7 +67,7 @@ def test_stale_current_epoch_is_repaired_unless_accepted_epoch_is_stale_too(thre
 def test_inexact_truncation_falls_back_to_a_snapshot(three):
     leader = three.start().wait_serving()
     others = [sid for sid in three.members if sid != leader]
-    c = zklib.client(three[leader].address, timeout=20)
+    c = zklib.client(three[leader].address)
     for n in range(5):
         c.create(f"/common-{n}", b"")
     three.wait_equal()
@@ -96,7 +96,7 @@ def test_inexact_truncation_falls_back_to_a_snapshot(three):
     three[leader].start()
     kzlib.wait_for("the old leader to follow", lambda: three[leader].mode() == "follower")
     assert "Truncating log" in three[leader].process.output()
-    d = zklib.client(three[others[0]].address, timeout=20)
+    d = zklib.client(three[others[0]].address)
     d.create("/later", b"")
     d.stop()
     d.close()
@@ -115,7 +115,7 @@ def test_member_with_a_gap_in_its_log_does_not_become_leader(three):
             m.stop()
             m.start()
         three.wait_serving()
-        c = zklib.client(three.addresses, timeout=20)
+        c = zklib.client(three.addresses)
         c.create(name, b"")
         c.stop()
         c.close()
@@ -134,6 +134,7 @@ def test_member_with_a_gap_in_its_log_does_not_become_leader(three):
     assert {"/before", "/lost", "/behind"} <= tree(m).keys()
 
 
+@pytest.mark.parametrize("three", ["nio.sessionlessCnxnTimeout=500\n"], indirect=True, ids=["500 ms"])
 def test_idle_connections_time_out_while_there_is_no_leader(three):
     three.start(0)
     kzlib.wait_for("the server to respond", lambda: "not currently serving" in kzlib.four_letter(three[0].port, "srvr"))

@@ -116,7 +116,7 @@ def test_expires_without_a_transaction(kz, tmp_path):
     ) as e:
         leader = e.start().wait_serving()
         follower = next(sid for sid in e.members if sid != leader)
-        sessions = {sid: connect(e[sid].port, False)[1:3] for sid in (leader, follower)}
+        sessions = {sid: connect(e[sid].port, False, timeout_ms=500)[1:3] for sid in (leader, follower)}
         before = zxid(e, leader)
         for sid in sessions:
             kzlib.wait_for(

@@ -12,6 +12,7 @@ import kzlib
 from kzlib.system import namespaces
 from kzlib.zookeeper import zklib
 from kzlib.zookeeper.dynamic import EXTRA, Dynamic, administrator, close, members_of
+from kzlib.zookeeper.ensemble import SHORT_SYNC_LIMIT
 from kzlib.zookeeper.load import ZkLoad
 
 NETWORKS = ("10.91.1", "10.91.2")
@@ -43,7 +44,7 @@ def scenario(kz, directory, kinds):
     pathlib.Path("/proc/sys/net/ipv4/conf/kz0/promote_secondaries").write_text("1")
     for network in NETWORKS:
         connect(network)
-    extra = EXTRA + "multiAddress.enabled=true\nmultiAddress.reachabilityCheckTimeoutMs=500\n"
+    extra = EXTRA + SHORT_SYNC_LIMIT + "multiAddress.enabled=true\nmultiAddress.reachabilityCheckTimeoutMs=500\n"
     with Dynamic(kz, directory, dict(zip((1, 2, 3), kinds)), extra=extra, tick_ms=1000) as e:
         # Apache ZooKeeper reads the system property when it parses server lines, and the zoo.cfg key elsewhere.
         e.jvm = [*e.jvm, "-Dzookeeper.multiAddress.enabled=true"]

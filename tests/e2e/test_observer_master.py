@@ -48,7 +48,7 @@ def close(*clients):
 
 
 def data_tree(address):
-    c = zklib.client(address, timeout=20)
+    c = zklib.client(address)
     c.sync("/")
     out = {p: v for p, v in zklib.tree(c).items() if not p.startswith("/zookeeper")}
     close(c)
@@ -58,8 +58,8 @@ def data_tree(address):
 def exercise(e, observer, prefix):
     """Runs the client operations on an observer, which forwards them through its follower."""
     voter = next(sid for sid, mode in e.modes().items() if mode == "leader")
-    c = zklib.client(e[observer].address, timeout=10)
-    other = zklib.client(e[voter].address, timeout=10)
+    c = zklib.client(e[observer].address)
+    other = zklib.client(e[voter].address)
     c.create(f"/{prefix}", b"1")
     assert c.get(f"/{prefix}")[0] == b"1"  # read-your-writes
     for i in range(30):
@@ -98,7 +98,7 @@ def test_an_observer_of_a_follower(kz, tmp_path, voters, observer):
         e.start(1, 2, 3)
         leader = e.wait_serving()
         kzlib.wait_for("both followers", lambda: [e[sid].mode() for sid in (1, 2, 3)].count("follower") == 2)
-        first = zklib.client(e[leader].address, timeout=20)
+        first = zklib.client(e[leader].address)
         first.create("/before", b"x" * 1000)
         e.start(4)
         kzlib.wait_for("the observer to serve", lambda: e[4].mode() == "observer")

@@ -53,7 +53,7 @@ def tls_version(authority, port):
 
 def write(ensemble, path):
     """Writes a znode and waits until every running member has applied it."""
-    c = zklib.client(ensemble.addresses, timeout=20)
+    c = zklib.client(ensemble.addresses)
     wait_for(f"a write of {path}", lambda: c.retry(c.ensure_path, path))
     ensemble.wait_equal()
     c.stop()
@@ -93,7 +93,7 @@ def test_servers_use_sasl_over_tls(kz, authority, keys, tmp_path, kinds):
         assert tls_version(authority, election_port(e[3])) == "TLSv1.3"
         # The restarted member has missed more transactions than the leader keeps in memory.
         e[1].kill()
-        c = zklib.client(e[leader].address, timeout=20)
+        c = zklib.client(e[leader].address)
         for i in range(700):
             c.create_async(f"/missed{i}", b"x" * 1000)
         c.retry(c.ensure_path, "/last")

@@ -251,9 +251,8 @@ def test_invalid_reconfig_requests_are_rejected(three):
 
 
 def test_a_proposal_without_a_quorum_of_the_new_members_waits(kz, tmp_path):
-    """A reconfig needs a quorum of both the old and the new configuration. Long ticks keep paused servers in sync for a
-    while."""
-    with Dynamic(kz, tmp_path, {1: "kz", 2: "kz", 3: "kz"}, tick_ms=3000) as e:
+    """A reconfig needs a quorum of both the old and the new configuration."""
+    with Dynamic(kz, tmp_path, {1: "kz", 2: "kz", 3: "kz"}) as e:
         e.start().wait_serving()
         wait_for_both_quorums(e)
 

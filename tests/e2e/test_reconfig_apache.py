@@ -16,7 +16,7 @@ def configs(e):
     out = {}
     for sid, m in e.members.items():
         if m.running():
-            c = zklib.client(m.address, timeout=20)
+            c = zklib.client(m.address)
             c.sync("/")
             out[sid] = c.get("/zookeeper/config")[0].decode()
             close(c)
@@ -42,7 +42,7 @@ def test_a_mixed_ensemble_changes_under_load(kz, tmp_path, kinds, joining):
         e.start().wait_serving()
         leader = e.wait_serving()
         load = ZkLoad(e.addresses, writers=1, pause=0)
-        admin = administrator(e.addresses, timeout=40)
+        admin = administrator(e.addresses)
         assert {k for k in agreed(e)} == {"server.1", "server.2", "server.3", "version"}
 
         e.join(4, joining)
@@ -78,7 +78,7 @@ def test_a_mixed_ensemble_changes_under_load(kz, tmp_path, kinds, joining):
         config = agreed(e)
         assert config == members_of(data) and len(config) == 5
         e.wait_config(config["version"])
-        c = zklib.client(e.addresses, timeout=20)
+        c = zklib.client(e.addresses)
         c.sync("/")
         load.assert_kept_by(c)
         close(c)
@@ -95,7 +95,7 @@ def test_a_mixed_ensemble_changes_under_load(kz, tmp_path, kinds, joining):
 def test_a_mixed_ensemble_moves_ports(kz, tmp_path, kinds):
     with Dynamic(kz, tmp_path, dict(zip((1, 2, 3), kinds.split())), tick_ms=1000) as e:
         leader = e.start().wait_serving()
-        admin = administrator(e[leader].address, timeout=40)
+        admin = administrator(e[leader].address)
         for sid in [s for s in e.members if s != leader]:
             client, quorum, election = free_ports(3)
             e.lines[sid] = f"127.0.0.1:{quorum}:{election}:participant;127.0.0.1:{client}"

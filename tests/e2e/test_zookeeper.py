@@ -15,7 +15,7 @@ from kzlib.zookeeper import zklib, zkwire
 
 @pytest.fixture(scope="module")
 def server(kz, tmp_path_factory):
-    s = zklib.ZkServer(kz, tmp_path_factory.mktemp("zk"), "maxSessionTimeout=60000\n").start()
+    s = zklib.ZkServer(kz, tmp_path_factory.mktemp("zk")).start()
     yield s
     s.stop()
 
@@ -255,7 +255,7 @@ def test_reconnect_keeps_the_session_and_its_watches(kz, tmp_path):
 def test_wrong_session_password_is_rejected(server, zk, caplog):
     from kazoo.client import KazooClient
 
-    c = KazooClient(server.address, client_id=(zk.client_id[0], b"0" * 16))
+    c = KazooClient(server.address, timeout=kzlib.LONG_TIMEOUT_MS / 1000, client_id=(zk.client_id[0], b"0" * 16))
     c.start(kzlib.LIMIT)
     assert "Session has expired" in caplog.text
     assert c.client_id[0] != zk.client_id[0]

@@ -9,7 +9,7 @@ import socket
 import pytest
 
 import kzlib
-from kzlib.zookeeper.ensemble import free_ports
+from kzlib.zookeeper.ensemble import free_ports, long_timeouts
 from test_zookeeper_four_letter_words import traffic
 
 COMMANDS = (
@@ -246,7 +246,7 @@ def test_admin_server_port_in_use_disabled_or_relocated(kz, tmp_path):
                 (directory / "data").mkdir(parents=True)
                 (directory / "data" / "myid").write_text(str(n))
                 (directory / "zoo.cfg").write_text(
-                    f"tickTime=500\ninitLimit=10\nsyncLimit=5\ndataDir={directory}/data\nclientPort={ports[n - 1]}\n"
+                    f"{long_timeouts(500)}dataDir={directory}/data\nclientPort={ports[n - 1]}\n"
                     f"admin.serverPort={admin}\n"
                     "admin.serverAddress=127.0.0.1\nserver.1=127.0.0.1:%d:%d\nserver.2=127.0.0.1:%d:%d\n"
                     % tuple(ports[2:])
@@ -284,7 +284,7 @@ def test_commands_in_an_ensemble(kz, tmp_path):
             (d / "data").mkdir(parents=True)
             (d / "data" / "myid").write_text(str(n))
             (d / "zoo.cfg").write_text(
-                f"tickTime=500\ninitLimit=10\nsyncLimit=5\ndataDir={d}/data\nclientPort={ports[4 * n - 4]}\n"
+                f"{long_timeouts(500)}dataDir={d}/data\nclientPort={ports[4 * n - 4]}\n"
                 f"admin.serverPort={ports[4 * n - 3]}\nadmin.serverAddress=127.0.0.1\n"
                 + ("peerType=observer\n" if n == 3 else "")
                 + servers

@@ -25,7 +25,7 @@ def start(kz, tmp_path):
     servers = []
 
     def start_one(extra=NO_LIMIT):
-        server = zklib.ZkServer(kz, tmp_path / str(len(servers)), "maxSessionTimeout=60000\n")
+        server = zklib.ZkServer(kz, tmp_path / str(len(servers)))
         server.admin = enable(server.config, kzlib.free_port(), extra)
         servers.append(server)
         return server.start()
@@ -239,7 +239,7 @@ def test_a_restore_on_the_leader_restores_the_ensemble(kz, tmp_path):
 
 @pytest.mark.parametrize("epoch", [None, 9], ids=["own backup", "backup of a later epoch"])
 def test_a_restore_that_no_follower_received_is_discarded(kz, tmp_path, epoch):
-    with Ensemble(kz, tmp_path, {n: "kz" for n in (1, 2, 3)}, extra="syncLimit=120\n") as e:
+    with Ensemble(kz, tmp_path, {n: "kz" for n in (1, 2, 3)}) as e:
         admin = {sid: enable(m.config, kzlib.free_port(), NO_LIMIT) for sid, m in e.members.items()}
         old = e.start().wait_serving()
         others = sorted({1, 2, 3} - {old})

@@ -12,6 +12,7 @@ import pytest
 
 import kzlib
 from kzlib import four_letter, free_port, run, wait_for
+from kzlib.zookeeper.ensemble import long_timeouts
 
 JMX = "ZooKeeper JMX enabled by default\n"
 
@@ -363,8 +364,7 @@ def test_several_servers_of_one_home(home, tmp_path):
         (tmp_path / f"d{n}").mkdir()
         (tmp_path / f"d{n}/myid").write_text(f"{n}\n")
         (tmp_path / f"zoo{n}.cfg").write_text(
-            f"tickTime=500\ninitLimit=10\nsyncLimit=5\ndataDir={tmp_path}/d{n}\n"
-            f"clientPort={free_port()}\nadmin.enableServer=false\n{lines}"
+            f"{long_timeouts(500)}dataDir={tmp_path}/d{n}\nclientPort={free_port()}\nadmin.enableServer=false\n{lines}"
         )
     home("start")
     home("stop")

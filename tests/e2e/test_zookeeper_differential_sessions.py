@@ -125,7 +125,7 @@ def sessions(recorder):
 
 
 def test_sessions(kz, tmp_path):
-    compare(kz, tmp_path, sessions, lasting="")
+    compare(kz, tmp_path, sessions, lasting="maxSessionTimeout=-1\n")  # the default of 20 ticks
 
 
 def quotas_in_an_ensemble(recorder):

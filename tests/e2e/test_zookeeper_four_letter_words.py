@@ -263,7 +263,7 @@ def test_in_an_ensemble(kz, tmp_path):
             )
             for m in e.members.values():
                 assert kzlib.four_letter(m.port, "srst") == "Server stats reset.\n"
-            clients = {n: zklib.client(e[n].address, timeout=10) for n in (1, 2, 4)}
+            clients = {n: zklib.client(e[n].address) for n in (1, 2, 4)}
             for n, c in clients.items():
                 c.create(f"/x{n}", b"")
                 c.create(f"/e{n}", b"", ephemeral=True)

@@ -51,6 +51,7 @@ def server(kz, ca, tmp_path_factory):
 def client(port, ca, who):
     c = KazooClient(
         f"127.0.0.1:{port}",
+        timeout=kzlib.LONG_TIMEOUT_MS / 1000,
         use_ssl=True,
         ca=str(ca.pem),
         certfile=str(ca.dir / f"{who}.crt"),

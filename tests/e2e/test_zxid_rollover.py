@@ -13,7 +13,7 @@ def test_rollover(kz, tmp_path):
         first = e[leader].srvr("Zxid")
         follower = next(sid for sid in e.members if sid != leader)
         # Pipeline the requests, so that some are in flight when the counter overflows.
-        c = zklib.client(f"{e[follower].address},{e[leader].address}", timeout=20)
+        c = zklib.client(f"{e[follower].address},{e[leader].address}")
         acknowledged = [c.create(f"/first{i}", b"") for i in range(5)]
         pending = [(f"/n{i:03}", c.create_async(f"/n{i:03}", b"")) for i in range(40)]
         for path, result in pending:

@@ -9,7 +9,7 @@ from kzlib.zookeeper.load import ZkLoad
 
 
 def write_some(ensemble, prefix, n=50):
-    clients = {sid: zklib.client(m.address, timeout=20) for sid, m in ensemble.members.items() if m.running()}
+    clients = {sid: zklib.client(m.address) for sid, m in ensemble.members.items() if m.running()}
     for sid, c in clients.items():
         c.ensure_path(f"/{prefix}-{sid}")
         for i in range(n):
@@ -28,7 +28,7 @@ def equal_trees(ensemble):
     ensemble.wait_equal()
     trees = {}
     for sid, m in ensemble.members.items():
-        c = zklib.client(m.address, timeout=20)
+        c = zklib.client(m.address)
         c.sync("/")
         trees[sid] = {p: v for p, v in zklib.tree(c).items() if not p.startswith("/zookeeper")}
         c.stop()
@@ -77,7 +77,7 @@ def test_observers_of_the_other_implementation(kz, tmp_path, voter, observer):
         write_some(e, "one")
         equal_trees(e)
         e[3].kill()
-        survivors = zklib.client(e[1].address, timeout=20)
+        survivors = zklib.client(e[1].address)
         survivors.create("/meanwhile", b"")
         survivors.stop()
         survivors.close()

@@ -282,7 +282,7 @@ def test_abort_a_hanging_transaction(ui, cluster, new_topic):
 
 @pytest.fixture
 def zk(cluster):
-    with contextlib.closing(kazoo.client.KazooClient(cluster.zookeeper)) as client:
+    with contextlib.closing(kazoo.client.KazooClient(cluster.zookeeper, timeout=kzlib.LIMIT)) as client:
         client.start(kzlib.LIMIT)
         yield client
         client.stop()

@@ -12,6 +12,7 @@ from kzlib.process import LIMIT, REPO, Process, can_connect, four_letter, free_p
 downloads_allowed = True  # set by plugins/jvm_guard.py
 ZOOKEEPER_RELEASE = "3.9.4"  # the release that kz reports and is compared with
 ALLOW_DIGEST_MD5 = "-Dzookeeper.fips-mode=false"  # for the clients and learners of Apache ZooKeeper 3.9.4
+ANY_SESSION_TIMEOUT = "maxSessionTimeout=600000\n"  # by default, ZooKeeper cuts a session's timeout to 20 ticks
 JVM_START_LIMIT = 5 * LIMIT  # seconds; a broker needs a few on an idle machine
 
 
@@ -157,7 +158,7 @@ class ApacheZooKeeper(JavaServer):
         cfg = directory / "apache-zoo.cfg"
         cfg.write_text(
             f"tickTime=2000\ndataDir={self.data}\nclientPort={self.port}\nadmin.enableServer=false\n"
-            f"4lw.commands.whitelist=*\n{extra}"
+            f"4lw.commands.whitelist=*\n{ANY_SESSION_TIMEOUT}{extra}"
         )
         super().__init__(
             [

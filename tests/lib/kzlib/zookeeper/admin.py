@@ -47,7 +47,7 @@ def restore(port, body, **options):
 
 def contents(address):
     """Returns all znodes except those under /zookeeper, as the superuser sees them."""
-    c = zklib.client(address, timeout=20, auth_data=[("digest", "root:secret")])
+    c = zklib.client(address, auth_data=[("digest", "root:secret")])
     try:
         c.sync("/")
         return {path: node for path, node in zklib.tree(c).items() if not path.startswith("/zookeeper")}

@@ -7,15 +7,15 @@ import pathlib
 from kazoo.client import KazooClient
 
 import kzlib
-from kzlib.zookeeper.ensemble import Ensemble, Member, free_ports
+from kzlib.zookeeper.ensemble import Ensemble, Member, free_ports, long_timeouts
 
 SUPER = "super:test"
 DIGEST = base64.b64encode(hashlib.sha1(SUPER.encode()).digest()).decode()
 EXTRA = f"reconfigEnabled=true\nDigestAuthenticationProvider.superDigest=super:{DIGEST}\n"
 
 
-def administrator(addresses, timeout=20):
-    c = KazooClient(hosts=addresses, timeout=timeout, auth_data=[("digest", SUPER)])
+def administrator(addresses):
+    c = KazooClient(hosts=addresses, timeout=kzlib.LONG_TIMEOUT_MS / 1000, auth_data=[("digest", SUPER)])
     c.start(kzlib.LIMIT)
     return c
 
@@ -47,7 +47,7 @@ class Dynamic(Ensemble):
     def write_config(self, sid, known, extra=EXTRA, tick_ms=500):
         m = self.members[sid]
         m.config.write_text(
-            f"# as the administrator wrote it\ntickTime={tick_ms}\ninitLimit=20\nsyncLimit=10\n"
+            f"# as the administrator wrote it\n{long_timeouts(tick_ms)}"
             f"dataDir={m.data}\ndataLogDir={m.log_dir}\n"
             f"4lw.commands.whitelist=*\nadmin.enableServer=false\n"
             + "".join(f"server.{k}={self.lines[k]}\n" for k in known)

@@ -4,6 +4,18 @@ import pathlib
 import signal
 
 import kzlib
+from kzlib.apache import ANY_SESSION_TIMEOUT
+
+# For a test that waits until a paused or disconnected server is dropped.
+SHORT_SYNC_LIMIT = "syncLimit=10\n"
+
+
+def long_timeouts(tick_ms):
+    """Returns the lines of a zoo.cfg with which a slow server stays in the ensemble, and a slow client keeps its
+    session."""
+    ticks = kzlib.LONG_TIMEOUT_MS // tick_ms
+    # initLimit is shorter, because a leader that loses its voters during an election waits that long before the next.
+    return f"tickTime={tick_ms}\ninitLimit={ticks // 2}\nsyncLimit={ticks}\n{ANY_SESSION_TIMEOUT}"
 
 
 def free_ports(n):
@@ -94,7 +106,7 @@ class Ensemble:
             m.log_dir.mkdir()
             (m.data / "myid").write_text(f"{sid}\n")
             m.config.write_text(
-                f"tickTime={tick_ms}\ninitLimit=20\nsyncLimit=10\ndataDir={m.data}\ndataLogDir={m.log_dir}\n"
+                f"{long_timeouts(tick_ms)}dataDir={m.data}\ndataLogDir={m.log_dir}\n"
                 f"clientPort={m.port}\n4lw.commands.whitelist=*\nadmin.enableServer=false\n"
                 + ("peerType=observer\n" if sid in observers else "")
                 + "\n".join(lines)

@@ -27,7 +27,7 @@ class ZkLoad:
     @staticmethod
     def connect(addresses, n):
         """Returns the arguments of write() for writer `n`."""
-        c = zklib.client(addresses, timeout=30, connection_retry={"max_tries": -1, "max_delay": 0.2})
+        c = zklib.client(addresses, connection_retry={"max_tries": -1, "max_delay": 0.2})
         c.ensure_path(f"/load{n}")
         return c, n, c.get(f"/load{n}")[1].version
 
@@ -93,7 +93,7 @@ def equal_trees(ensemble):
     ensemble.wait_equal()
     trees = {}
     for sid, m in ensemble.members.items():
-        c = zklib.client(m.address, timeout=30)
+        c = zklib.client(m.address)
         c.sync("/")
         trees[sid] = {p: v for p, v in zklib.tree(c).items() if not p.startswith("/zookeeper")}
         c.stop()

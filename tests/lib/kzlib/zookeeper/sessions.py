@@ -6,18 +6,18 @@ import struct
 import kzlib
 
 
-def connect_frame(read_only, session=0, password=b"\0" * 16):
-    body = struct.pack(">iqiqi", 0, 0, 10000, session, len(password)) + password
+def connect_frame(read_only, session=0, password=b"\0" * 16, timeout_ms=kzlib.LONG_TIMEOUT_MS):
+    body = struct.pack(">iqiqi", 0, 0, timeout_ms, session, len(password)) + password
     if read_only is not None:
         body += bytes([read_only])
     return struct.pack(">i", len(body)) + body
 
 
-def connect(port, read_only, session=0, password=b"\0" * 16):
+def connect(port, read_only, session=0, password=b"\0" * 16, timeout_ms=kzlib.LONG_TIMEOUT_MS):
     """Returns (timeout, session, password, read_only) from the connect response, or None if the server closes the
     connection."""
     with socket.create_connection(("127.0.0.1", port), timeout=kzlib.LIMIT) as s:
-        s.sendall(connect_frame(read_only, session, password))
+        s.sendall(connect_frame(read_only, session, password, timeout_ms))
         head = s.recv(4, socket.MSG_WAITALL)
         if len(head) < 4:
             return None
@@ -29,9 +29,9 @@ def connect(port, read_only, session=0, password=b"\0" * 16):
 class Raw:
     """A minimal client that sends only the requests that the test specifies."""
 
-    def __init__(self, port, session=0, password=b"\0" * 16):
+    def __init__(self, port, session=0, password=b"\0" * 16, timeout_ms=kzlib.LONG_TIMEOUT_MS):
         self.s = socket.create_connection(("127.0.0.1", port), timeout=kzlib.LIMIT)
-        self.s.sendall(connect_frame(False, session, password))
+        self.s.sendall(connect_frame(False, session, password, timeout_ms))
         body = self.frame()
         _, self.timeout, self.session, n = struct.unpack(">iiqi", body[:20])
         self.password = body[20 : 20 + n]

@@ -4,6 +4,7 @@ import pathlib
 import signal
 
 import kzlib
+from kzlib.apache import ANY_SESSION_TIMEOUT
 
 
 class ZkServer:
@@ -18,7 +19,7 @@ class ZkServer:
         self.config = self.dir / "zoo.cfg"
         self.config.write_text(
             f"tickTime=500\ndataDir={self.data}\nclientPort={self.port}\n"
-            f"4lw.commands.whitelist=*\nadmin.enableServer=false\n{extra}"
+            f"4lw.commands.whitelist=*\nadmin.enableServer=false\n{ANY_SESSION_TIMEOUT}{extra}"
         )
         self.env = env
         self.process = None
@@ -75,7 +76,7 @@ class ZkServer:
         return sorted(self.version_2.glob("snapshot.*"), key=lambda p: int(p.name.split(".")[1], 16))
 
 
-def client(address, timeout=10, **options):
+def client(address, timeout=kzlib.LONG_TIMEOUT_MS / 1000, **options):
     """Returns a connected kazoo client."""
     from kazoo.client import KazooClient
 

@@ -4,6 +4,8 @@ import hashlib
 import socket
 import struct
 
+import kzlib
+
 OPS = {
     "create": 1,
     "delete": 2,
@@ -91,7 +93,7 @@ class ZkConnection:
     """One client connection. Replies are (xid, zxid, err, body) tuples. Watch events are collected in `events`."""
 
     def __init__(self, port, timeout_ms=30000, session=0, password=b"\0" * 16, last_zxid=0, tail=b"\0", connect=True):
-        self.socket = socket.create_connection(("127.0.0.1", port), timeout=20)
+        self.socket = socket.create_connection(("127.0.0.1", port), timeout=kzlib.LIMIT)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.xid = 0
         self.events = []
