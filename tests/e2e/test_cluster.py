@@ -83,10 +83,10 @@ def test_min_insync_replicas_is_enforced(cluster, topic):
     """min.insync.replicas applies to acks=all, but not to acks=1."""
     cluster.create_topic(topic, 1, 2, "--config", "min.insync.replicas=3")
     rejected = kzlib.run(
-        "kcat", "-b", cluster.bootstrap, "-P", "-t", topic, "-X", "acks=all", "-X", "message.timeout.ms=2000",
+        "kcat", "-b", cluster.bootstrap, "-P", "-t", topic, "-X", "acks=all", "-X", "retries=0",
         input="x\n",
     )  # fmt: skip
-    assert rejected.returncode != 0 and "Delivery failed" in rejected.stderr, rejected.stderr
+    assert rejected.returncode != 0 and "Not enough in-sync replicas" in rejected.stderr, rejected.stderr
     kzlib.run("kcat", "-b", cluster.bootstrap, "-P", "-t", topic, "-X", "acks=1", input="y\n", check=0)
 
 

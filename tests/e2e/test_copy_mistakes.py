@@ -115,12 +115,14 @@ def test_users_can_be_added_before_the_first_broker(kz, shell, tmp_path):
         zookeeper.stop()
 
 
-def test_topic_names_in_the_console_clients(kz, shell, chrooted):
+def test_topic_names_in_the_console_clients(kz, shell, chrooted, tmp_path):
     p = kzlib.run(kz, "console-producer", "--bootstrap-server", chrooted[1], "--topic", "测试", input="a\n")
     assert "hint: choose another name" in p.stderr
-    consume = f"kafka-console-consumer.sh --bootstrap-server {chrooted[1]} --topic frist --partition 0 --timeout-ms 500"
-    assert shell(consume).stderr.count("Topic frist is new and empty") == 1
-    assert "is new" not in shell(consume).stderr
+    consume = f"kafka-console-consumer.sh --bootstrap-server {chrooted[1]} --topic frist --partition 0"
+    first = kzlib.Process([kz, *consume.split()], tmp_path / "consumer.log")
+    kzlib.wait_for("the hint", lambda: "is new" in first.output())
+    assert "is new" not in shell(f"{consume} --timeout-ms 500").stderr
+    assert first.output().count("Topic frist is new and empty") == 1
 
 
 def test_curly_quotes_in_a_jaas_file_that_parses(shell, tmp_path, monkeypatch):

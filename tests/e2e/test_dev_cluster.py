@@ -99,7 +99,7 @@ def test_replica_verification_continues_without_a_broker(three, tmp_path):
         tmp_path / "verified",
     )  # fmt: skip
     try:
-        kzlib.wait_for("reports", lambda: p.output().count("max lag is") > 2, 30)
+        kzlib.wait_for("reports", lambda: p.output().count("max lag is") > 2)
         assert p.output().count("broker 2 does not respond") == 1
     finally:
         p.kill()

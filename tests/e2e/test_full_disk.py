@@ -148,6 +148,12 @@ def test_full_disk_serves_fetches_and_rejects_produce_requests(broker, small_dis
     check()
 
 
+def start_producer(broker, topic, directory):
+    """Sends a record, so that the broker has a checkpoint to write. The record may never be acknowledged."""
+    (directory / "record").write_text("x")
+    kzlib.Process(["kcat", "-b", broker.bootstrap, "-P", "-t", topic, directory / "record"], directory / "kcat.log")
+
+
 def test_missing_log_directory_goes_offline(broker, tmp_path):
     broker.start(tmp_path / "a", tmp_path / "b")
     # Create enough topics to use both directories.
@@ -157,10 +163,7 @@ def test_missing_log_directory_goes_offline(broker, tmp_path):
     outside = [f"t{i}" for i in range(4) if f"t{i}" not in inside]
     assert inside and outside
     (tmp_path / "a").rename(tmp_path / "gone")
-    kzlib.run(
-        "kcat", "-b", broker.bootstrap, "-P", "-t", inside[0], "-X", "message.timeout.ms=2000",
-        input="a checkpoint has news\n",
-    )  # fmt: skip
+    start_producer(broker, inside[0], tmp_path)
 
     # The broker notifies the controller, so the partitions in that directory lose their leader.
     def unavailable():
@@ -182,10 +185,7 @@ def test_broker_exits_with_the_reason_when_all_log_directories_fail(broker, tmp_
     broker.start(tmp_path / "a")
     broker.tool("--create", "--topic", "t", "--partitions", 1)
     (tmp_path / "a").rename(tmp_path / "gone")
-    kzlib.run(
-        "kcat", "-b", broker.bootstrap, "-P", "-t", "t", "-X", "message.timeout.ms=2000",
-        input="a checkpoint has news\n",
-    )  # fmt: skip
+    start_producer(broker, "t", tmp_path)
     assert broker.process.wait_for_exit() == 1
     [reason] = [line for line in broker.process.output().splitlines() if "Shutdown broker because" in line]
     assert f"all log dirs in {tmp_path}/a have failed" in reason and "then start this broker again" in reason

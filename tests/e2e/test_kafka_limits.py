@@ -52,8 +52,9 @@ def test_zookeeper_restarts_without_its_data(kz, tmp_path):
         kzlib.wait_for("the broker to log the data loss", lambda: lost in broker.output())
         rejected = kzlib.run(kz, "topics", *server, "--create", "--topic", "after", check=1)
         assert lost in rejected.stdout + rejected.stderr
-        # must fail well before the default API timeout of 60 s
-        rejected = kzlib.run(kz, "topics", *server, "--describe", check=1, timeout=20)
+        # It must fail without waiting for the API timeout.
+        (tmp_path / "patient").write_text("default.api.timeout.ms=3600000\n")
+        rejected = kzlib.run(kz, "topics", *server, "--describe", "--command-config", tmp_path / "patient", check=1)
         assert lost in rejected.stdout + rejected.stderr
         assert lost in kzlib.run(kz, "status", *server, check=1).stdout
         # The broker still serves its cached metadata.

@@ -195,13 +195,10 @@ def test_mirror_maker_loses_nothing(dev, own_dev, tmp_path, topic):
         )  # fmt: skip
 
     def copied():
-        out = own_dev.tool(
-            "console-consumer", "--topic", topic, "--from-beginning", "--timeout-ms", 2000,
-            "--property", "print.headers=true", "--property", "print.key=true",
-        ).stdout  # fmt: skip
+        out = kzlib.run("kcat", "-b", own_dev.bootstrap, "-C", "-t", topic, "-e", "-q", "-f", "%h\t%k\t%s\n").stdout
         return sorted(out.splitlines())
 
-    expected = sorted(f"h:{v}\tk{v}\t{v}" for v in range(4000))
+    expected = sorted(f"h={v}\tk{v}\t{v}" for v in range(4000))
     first = mirror(1)
     try:
         produce(range(2000))

@@ -257,8 +257,9 @@ def test_broker_exits_after_the_zookeeper_connection_timeout(kz, tmp_path):
     path.write_text(
         f"broker.id=1\nlisteners=PLAINTEXT://127.0.0.1:0\nlog.dirs={tmp_path}/d\nzookeeper.connect=127.0.0.1:{port}\n"
         "zookeeper.connection.timeout.ms=1000\n"
+        "zookeeper.session.timeout.ms=3600000\n"  # the default of the connection timeout
     )
-    p = kzlib.run(kz, "kafka-server-start", path, timeout=15 * kzlib.SLOW, check=1)  # the default is 18 s
+    p = kzlib.run(kz, "kafka-server-start", path, check=1)
     assert "Timed out waiting for connection while in state: CONNECTING" in p.stderr
     assert f"127.0.0.1:{port}: connection refused; no server listens there" in p.stdout
 

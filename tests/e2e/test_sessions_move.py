@@ -9,7 +9,7 @@ import pytest
 import kzlib
 from kzlib.zookeeper import zklib
 from kzlib.zookeeper.ensemble import Ensemble
-from kzlib.zookeeper.sessions import Raw, connect, event_of, text
+from kzlib.zookeeper.sessions import Raw, connect, text
 
 
 @pytest.fixture
@@ -102,20 +102,7 @@ def test_ephemerals_are_deleted_once_after_a_leader_change(three):
     assert raw.reply() == (1, 0)
     raw.send(2, 12, text("/") + b"\0")
     assert raw.reply() == (2, 0)
-    raw.s.settimeout(1)
-    deleted = []
-
-    def all_gone():
-        raw.send(-2, 11)
-        try:
-            body = raw.frame()
-        except TimeoutError:
-            return False
-        if struct.unpack(">i", body[:4])[0] == -1:
-            deleted.append(event_of(body))
-        return len(deleted) >= len(paths)
-
-    kzlib.wait_for("all ephemerals to be deleted", all_gone)
+    deleted = [raw.event() for _ in paths]
     assert sorted(deleted) == sorted((2, path) for path in paths)
     c = zklib.client(survivor.address)
     c.sync("/")
@@ -156,12 +143,14 @@ def test_containers_and_ttl_nodes_created_through_a_follower_are_deleted(three):
     assert raw.reply() == (1, 0)
     raw.create(2, "/container/child")
     assert raw.reply() == (2, 0)
-    raw.send(3, 21, text("/ttl") + struct.pack(">i", 0) + acl + struct.pack(">iq", 5, 3000))
-    assert raw.reply() == (3, 0)
     gone = []
-    for path in ("/container", "/ttl"):
-        assert c.exists(path, watch=lambda e: gone.append((e.path, e.type)))
-    kzlib.wait_for("the TTL node to be deleted", lambda: ("/ttl", "DELETED") in gone)
+    assert c.exists("/container", watch=lambda e: gone.append((e.path, e.type)))
+    watcher = Raw(m.port)
+    watcher.send(1, 106, text("/ttl") + struct.pack(">i", 0))  # persistent, so that it can precede the creation
+    assert watcher.reply() == (1, 0)
+    raw.send(3, 21, text("/ttl") + struct.pack(">i", 0) + acl + struct.pack(">iq", 5, 300))
+    assert raw.reply() == (3, 0)
+    assert [watcher.event(), watcher.event()] == [(1, "/ttl"), (2, "/ttl")]  # created, deleted
     assert c.exists("/container")  # it has a child
     raw.send(4, 2, text("/container/child") + struct.pack(">i", -1))
     assert raw.reply() == (4, 0)

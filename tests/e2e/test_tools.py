@@ -121,9 +121,7 @@ def test_a_group_misses_nothing_between_two_runs(dev, topic):
         )
         p.send_signal(signal.SIGINT)
     produce(dev, topic, "meanwhile\n")
-    p = dev.tool(
-        "console-consumer", "--topic", topic, "--group", topic, "--max-messages", 1, "--timeout-ms", 20000, check=0
-    )
+    p = dev.tool("console-consumer", "--topic", topic, "--group", topic, "--max-messages", 1, check=0)
     assert p.stdout == "meanwhile\n"
 
 
@@ -240,7 +238,7 @@ def test_bootstrap_servers_in_a_config_file_override_the_context(dev, topic, tmp
     (tmp_path / "kz.toml").write_text(
         f'context = "other"\n[contexts.other]\nbootstrap-server = "127.0.0.1:{kzlib.free_port()}"\n'
     )
-    (tmp_path / "here").write_text(f"bootstrap.servers={dev.bootstrap}\ndefault.api.timeout.ms=5000\n")
+    (tmp_path / "here").write_text(f"bootstrap.servers={dev.bootstrap}\n")
     env = {"KZ_CONFIG": str(tmp_path / "kz.toml")}
     assert kzlib.run(
         dev.kz, "cluster", "cluster-id", "--config", tmp_path / "here", env=env, check=0

@@ -20,12 +20,15 @@ from kzlib.scenarios.late_writes import produce_code, verification_disabled
 def assert_consumes(dev, topic, wanted, *args):
     """Asserts that kz's console consumer reads exactly `wanted` from partition 0."""
 
-    def read(ms):
-        return dev.tool(
-            "console-consumer", "--topic", topic, "--partition", 0, "--offset", "earliest", "--timeout-ms", ms, *args
-        ).stdout.split()
+    def read(*limit):
+        words = "--topic", topic, "--partition", 0, "--offset", "earliest", *limit, *args
+        return dev.tool("console-consumer", *words, check=0).stdout.splitlines()
 
-    assert kzlib.read_with_retries(read, lambda found: len(found) >= len(wanted)) == wanted
+    if wanted:
+        assert read("--max-messages", len(wanted)) == wanted
+    # No further record is visible. On a slow machine, the idle timeout can end this run early.
+    until_idle = read("--timeout-ms", 1000)
+    assert until_idle == wanted[: len(until_idle)]
 
 
 def test_read_committed_consumers_see_only_committed_records(dev, topic):
@@ -103,7 +106,7 @@ def test_transactions_tool_aborts_an_open_transaction(dev, topic):
     dev.tool("console-producer", "--topic", topic, input="behind it\n", check=0)
     assert_consumes(dev, topic, [], "--isolation-level", "read_committed")
     dev.tool("transactions", "abort", "--topic", topic, "--partition", 0, "--start-offset", 0, check=0)
-    assert_consumes(dev, topic, ["behind", "it"], "--isolation-level", "read_committed")
+    assert_consumes(dev, topic, ["behind it"], "--isolation-level", "read_committed")
 
 
 def test_a_hanging_transaction_is_found_and_aborted(dev, topic):

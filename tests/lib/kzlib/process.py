@@ -82,7 +82,7 @@ def read_with_retries(read, enough):
     """Calls read(idle_timeout_ms) with increasing timeouts until enough(result) is true, and returns the last result.
 
     On a busy machine, a consumer's idle timeout can expire before the first record arrives."""
-    for ms in 5000, 20000, 80000:
+    for ms in 1000, 5000, 20000, 80000:
         found = read(ms * SLOW)
         if enough(found):
             break
