@@ -188,8 +188,8 @@ def lifetimes(recorder):
     w("addWatch", path_int("/", 1))
     s("createTTL", create_ttl("/ttl", 100))
     gone("/ttl")
-    s("createTTL", create_ttl("/parent", 6000))  # long enough to create the child first
-    s("create", create("/parent/child"))
+    # In one transaction, so that the parent cannot expire before it has its child. It then outlives its TTL.
+    s("multi", multi(("createTTL", create_ttl("/parent", 100)), ("create", create("/parent/child"))))
     s("createTTL", create_ttl("/seq-", 100, flags=6))
     gone("/seq-0000000004")
     read_znode(s, "/parent")
