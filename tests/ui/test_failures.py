@@ -2,11 +2,11 @@
 
 import json
 import re
-import time
 
 from playwright.sync_api import expect
 
 import kzlib
+from kzlib.tools import console
 
 
 def test_a_denied_request_breaks_only_its_panel(ui, cluster, new_topic):
@@ -76,6 +76,18 @@ def test_failover_is_shown_as_it_happens(ui, cluster):
     kzlib.wait_for("the preferred leaders", lambda: sorted(leaders()) == [0, 1, 2])
 
 
+def wait_until_the_console_has_seen_the_outage(dev):
+    """Counts the console's Metadata requests at the brokers. Polling the console would act like an open page."""
+    for port in dev.port, dev.port + 2:
+        describe = "topics", "--bootstrap-server", f"127.0.0.1:{port}", "describe", "orders"
+        kzlib.wait_for("the new leader", lambda: "Leader: 2" in dev.tool(*describe).stdout)
+    api = console.Api(console.dev_url(dev))
+    rule = api.post("/api/dev/faults", {"api": "metadata", "client_id": "kz-dev", "delay_ms": 1})["fault"]
+    # The console sends the second request after it has handled the response to the first.
+    api.get("/api/dev/wait-fault", id=rule["id"], hits=2, timeout_ms=kzlib.LONG_TIMEOUT_MS)
+    kzlib.run(dev.kz, "dev", "fault", "clear", "--data-dir", dev.data, check=0)
+
+
 def test_an_outage_is_shown_to_a_page_that_opens_later(kz, tmp_path, open_tab):
     port = kzlib.free_port()
     dev = kzlib.Dev(kz, tmp_path, ["--brokers", 3, "--ui-port", port])
@@ -89,7 +101,7 @@ def test_an_outage_is_shown_to_a_page_that_opens_later(kz, tmp_path, open_tab):
         expect(sizes).to_contain_text(re.compile(r"9\.\d+ kB3\.\d+ kB"))
         ui.set_hidden(True)  # no page sends requests
         kzlib.run(kz, "dev", "stop", 1, "--data-dir", dev.data, check=0)
-        time.sleep(5 * kzlib.SLOW)  # the console looks every three seconds
+        wait_until_the_console_has_seen_the_outage(dev)
         kzlib.run(kz, "dev", "start", 1, "--data-dir", dev.data, check=0)
         ui.set_hidden(False)
         for text in "Broker 1 is down", "Broker 2 became the leader of 1 partition", "Broker 1 is up":
