@@ -9,6 +9,7 @@
 #include "cmd/ui/security/logins.h"
 #include "core/admin/throughput.h"
 #include "net/reactor.h"
+#include "tests/unit/net/socket_client.h"
 
 namespace kz::cmd::ui {
 
@@ -29,7 +30,7 @@ TEST_CASE("the jobs of one holder take one thread, and a canceled job does not s
     tasks[0].reset();
     tasks[2].reset();
   });
-  CHECK(other_ran.get_future().wait_for(ms(20'000)) == std::future_status::ready);
+  CHECK(other_ran.get_future().wait_for(net::test::kWaitTimeout) == std::future_status::ready);
   release.set_value();
   last_ran.get_future().wait();
   reactor.post([&] {

@@ -5,6 +5,7 @@
 #include <future>
 
 #include "net/reactor.h"
+#include "tests/unit/net/socket_client.h"
 
 namespace kz::net {
 
@@ -39,7 +40,7 @@ TEST_CASE("a reactor serves tasks and timers while blocking work is stalled") {
       }
       reactor.after(ms(1), [&] { fired.set_value(); });
     });
-    CHECK(fired.get_future().wait_for(std::chrono::seconds(30)) == std::future_status::ready);
+    CHECK(fired.get_future().wait_for(test::kWaitTimeout) == std::future_status::ready);
     CHECK(stalls == 2 * round);
     release.set_value();
     reactor.run_sync([] {});

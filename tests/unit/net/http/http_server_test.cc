@@ -138,7 +138,7 @@ TEST_CASE("clients that do not read share a limit, and the one that holds the mo
   net::test::SocketClient small(port), large(port, 4096);
   small.write("GET /small HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
   large.write("GET /large HTTP/1.1\r\nHost: x\r\n\r\n");
-  CHECK(closed.get_future().wait_for(ms(20'000)) == std::future_status::ready);
+  CHECK(closed.get_future().wait_for(net::test::kWaitTimeout) == std::future_status::ready);
   read_head(small);
   CHECK(small.read((20 << 20) + 1).size() == 20 << 20);
   CHECK(small.closed_by_peer());
