@@ -2,7 +2,7 @@
 
 import pathlib
 
-from kzlib.process import Process, can_connect, free_port, run, wait_for
+from kzlib.process import Process, can_connect, free_port, long_timeout_options, run, wait_for
 
 
 class Dev:
@@ -70,7 +70,7 @@ class Dev:
             if any(a in ("--bootstrap-server", "--zookeeper", "--broker-list") for a in args)
             else ["--bootstrap-server", self.bootstrap]
         )
-        return run(self.kz, name, *server, *args, **kw)
+        return run(self.kz, name, *server, *long_timeout_options(name), *args, **kw)
 
     def create_topic(self, name, partitions=1, *more):
         return self.tool(

@@ -51,6 +51,12 @@ def run(*argv, input=None, timeout=LIMIT, env=None, check=None, cwd=None, waitin
     return p
 
 
+def long_timeout_options(tool):
+    """Returns the options that a tool needs on a slow machine. Like Apache's, the console producer waits only 1.5 s for
+    a response by default."""
+    return ["--request-timeout-ms", LONG_TIMEOUT_MS] if tool == "console-producer" else []
+
+
 class ProcessExited(AssertionError):
     """A server exited unexpectedly. wait_for() fails immediately on this exception instead of retrying."""
 

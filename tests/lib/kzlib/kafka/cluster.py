@@ -7,6 +7,7 @@ import re
 
 import kzlib
 from kzlib.kafka import kafkawire
+from kzlib.process import long_timeout_options
 
 # For a broker that a test pauses until its session expires.
 SHORT_SESSION = "zookeeper.session.timeout.ms=6000\n"
@@ -194,7 +195,7 @@ class Cluster:
         return {b.id for b in self.brokers if b.implementation != "kz"}
 
     def tool(self, name, *args, **kw):
-        return kzlib.run(self.kz, name, "--bootstrap-server", self.bootstrap, *args, **kw)
+        return kzlib.run(self.kz, name, "--bootstrap-server", self.bootstrap, *long_timeout_options(name), *args, **kw)
 
     def create_topic(self, name, partitions=1, replicas=3, *more):
         """Creates a topic and waits until every running broker knows its leaders. The controller responds before
