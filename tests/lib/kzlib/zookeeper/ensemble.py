@@ -1,10 +1,12 @@
 """Test ensembles of kz servers, Apache ZooKeeper servers, or a mix of both."""
 
+import contextlib
 import pathlib
 import signal
 
 import kzlib
 from kzlib.apache import ANY_SESSION_TIMEOUT
+from kzlib.zookeeper.zkwire import ZkConnection
 
 # For a test that waits until a paused or disconnected server is dropped.
 SHORT_SYNC_LIMIT = "syncLimit=10\n"
@@ -155,6 +157,13 @@ class Ensemble:
 
         def equal():
             zxids = {m.srvr("Zxid") for m in self.members.values() if m.running()}
-            return len(zxids) == 1 and None not in zxids
+            if None in zxids:
+                return False
+            # A new leader reports its epoch with the counter 0. The others report the epoch only after a transaction.
+            if len(zxids) > 1 and max(int(zxid, 16) for zxid in zxids) & 0xFFFFFFFF == 0:
+                port = next(m.port for m in self.members.values() if m.running())
+                with contextlib.closing(ZkConnection(port)) as session:
+                    session.call("closeSession")
+            return len(zxids) == 1
 
         kzlib.wait_for("equal zxids on all servers", equal)
