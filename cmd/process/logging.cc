@@ -2,6 +2,7 @@
 // conf/log4j.properties.
 #include "cmd/process/logging.h"
 
+#include <pthread.h>
 #include <spdlog/async.h>
 #include <spdlog/sinks/base_sink.h>
 #include <spdlog/sinks/dist_sink.h>
@@ -240,7 +241,7 @@ std::string log_timestamp() {
 
 void start_server_logging(const ServerLog& to) {
   g_myid = to.myid;
-  spdlog::init_thread_pool(kQueueLinesMax, 1);
+  spdlog::init_thread_pool(kQueueLinesMax, 1, [] { ::pthread_setname_np(::pthread_self(), "logger"); });
   const LogRouting routing = to.log4j ? *to.log4j : default_routing(to);
   LogSinks sinks(to);
   for (const auto& [name, appenders] : routing.appenders) {

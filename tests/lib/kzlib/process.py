@@ -153,8 +153,12 @@ def _read_threads(pid, file):
     return found
 
 
+def _state(stat):
+    return stat.rpartition(")")[2].split()[0]
+
+
 def _thread_states(pid):
-    return {thread: stat.rpartition(")")[2].split()[0] for thread, stat in _read_threads(pid, "stat").items()}
+    return {thread: _state(stat) for thread, stat in _read_threads(pid, "stat").items()}
 
 
 def freeze(pid):
@@ -184,6 +188,7 @@ class Process:
     def __init__(self, argv, log, env=None, cwd=None):
         self.log = pathlib.Path(log)
         self.file = open(self.log, "ab")
+        self._logger = None  # the id of the thread that writes a kz server's log
         self.p = subprocess.Popen(
             [str(a) for a in argv],
             stdin=subprocess.DEVNULL,
@@ -198,7 +203,24 @@ class Process:
         return self.p.pid
 
     def output(self):
+        """Returns the output, including every line that the process has logged before this call."""
+        self._wait_for_logger()
         return self.log.read_text(errors="replace")
+
+    def _wait_for_logger(self):
+        """A kz server can respond to a request before its logger thread has written the request's lines. That thread
+        sleeps when its queue is empty."""
+
+        def is_idle():
+            try:
+                self._logger = self._logger or next((t for t, name in self.threads().items() if name == "logger"), None)
+                stat = pathlib.Path(f"/proc/{self.pid}/task/{self._logger}/stat")
+                return not self._logger or _state(stat.read_text()) not in ("R", "D")
+            except (FileNotFoundError, ProcessLookupError):  # the process has exited
+                return True
+
+        if self.p.returncode is None:
+            wait_for(f"process {self.pid} to write its log", is_idle, pause=0.001)
 
     def alive(self):
         return self.p.poll() is None
