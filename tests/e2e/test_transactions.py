@@ -59,6 +59,7 @@ def test_commit_marker_completes_a_delayed_fetch(dev, topic):
             "bootstrap.servers": dev.bootstrap,
             "group.id": topic,
             "isolation.level": "read_committed",
+            "enable.auto.commit": False,  # close() would wait for a FindCoordinator request behind the delayed fetch
             "fetch.min.bytes": 100000,
             "fetch.wait.max.ms": 250000,
             "socket.timeout.ms": 300000,
