@@ -130,7 +130,7 @@ def test_two_group_members_share_the_partitions(dev, topic):
 
 
 def test_offsets_for_times_and_bounds(dev, topic):
-    dev.create_topic(topic, 1)
+    dev.create_topic(topic, 1, "--config", "retention.ms=-1")
     producer = kafka.KafkaProducer(bootstrap_servers=dev.bootstrap)
     for i in range(10):
         producer.send(topic, b"x", timestamp_ms=1_700_000_000_000 + i * 1000)

@@ -1,13 +1,15 @@
 """Clients that predate record format v2: producing and consuming magic 0 and 1, and ListOffsets v0."""
 
 import contextlib
+import time
 
 import kafka
 import pytest
 
 import kzlib
 
-TIMES = [1_600_000_000_000 + i for i in range(40)]
+AN_HOUR_AGO = int(time.time() - 3600) * 1000  # retention would delete much older records during a test
+TIMES = [AN_HOUR_AGO + i for i in range(40)]
 
 
 def produce(dev, topic, release, codec, values):
