@@ -1,6 +1,7 @@
 """Safeguards in the tools: confirmation before destructive changes, dry runs, JSON output without prose, and reports of
 missing data and partial failures."""
 
+import concurrent.futures
 import contextlib
 import json
 import re
@@ -342,10 +343,15 @@ def test_group_without_commits_is_not_shown_as_caught_up(dev, topic, tmp_path):
 
 def test_unknown_broker_id_is_reported(dev, topic, tmp_path):
     dev.create_topic(topic)
-    (tmp_path / "hurry").write_text("default.api.timeout.ms=300\n")
-    for line in f"describe-producers --topic {topic} --partition 0", "find-hanging":
-        p = dev.tool("transactions", "--command-config", tmp_path / "hurry", *line.split(), "--broker-id", 9, check=1)
-        assert re.search(r"broker 9 is not registered|no broker 9 is registered", p.stderr), p.stderr
+    (tmp_path / "hurry").write_text("default.api.timeout.ms=3000\n")  # the metadata must arrive within it
+
+    def error(line):
+        words = "--command-config", tmp_path / "hurry", *line.split(), "--broker-id", 9
+        return dev.tool("transactions", *words, check=1).stderr
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        for text in pool.map(error, [f"describe-producers --topic {topic} --partition 0", "find-hanging"]):
+            assert re.search(r"broker 9 is not registered|no broker 9 is registered", text), text
 
 
 def test_selected_context_is_used_or_reported_as_missing(dev, topic, tmp_path):
