@@ -45,6 +45,7 @@ TEST_CASE("a new request does not overtake a buffered request when the connectio
   SocketServer server{{&reactor}, service, 0};
   KafkaListenOptions options;
   options.host = "127.0.0.1";
+  options.port = 0;
   const uint16_t port = server.bind(options).value();
   SocketClient client(port), other(port);
   server.start_accepting();
