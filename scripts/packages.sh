@@ -150,8 +150,13 @@ if [ -n "$missing" ]; then
     fi
   fi
   # Ubuntu's needrestart would restart every service that still uses an old library.
+  # The packages' own scripts print warnings that matter only if the installation fails. sudo prompts on the terminal.
   # shellcheck disable=SC2086
-  as_root env DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 apt-get install -y -qq --no-install-recommends $missing > /dev/null
+  if ! output=$(as_root env DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 \
+    apt-get install -y -qq --no-install-recommends $missing 2>&1); then
+    echo "$output" >&2
+    exit 1
+  fi
 fi
 if lacks_kdc; then unpack_kdc || echo "Cannot unpack $kdc, so the tests of Kerberos will fail." >&2; fi
 # The user may have installed these in another way, so the task goes on.
