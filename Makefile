@@ -43,7 +43,7 @@ run: dev ## Run `kz dev` in the foreground
 test: packages-test ## Install packages and run the unit, simulation and end-to-end tests
 	@scripts/test.sh test
 
-test-long: packages-interop ## Run what `make test` leaves out: slow tests, fuzz corpora and tests that need Java
+test-long: packages-interop ## Run what `make test` leaves out: slow tests, fuzz corpora, and tests that need Java or root
 	@scripts/test.sh long
 
 test-all: ## Run every suite that has not passed at this commit (hours; can be resumed) [SUITES="lint tidy"]
@@ -110,12 +110,12 @@ sim-coverage: packages-clang ## Measure what the Kafka simulator reaches of stor
 model: packages-test ## Check the election protocol with spin, with larger bounds than the other suites
 	@KZ_FULL_MODEL=1 /usr/bin/python3 -m pytest -q -s -p no:cacheprovider tests/model
 
-soak: packages-test ## Inject random faults: make soak RUNS=5000 (simulated) MINUTES=60 (real)
+soak: packages-interop ## Inject random faults: make soak RUNS=5000 (simulated) MINUTES=60 (real)
 	@scripts/build.sh soak kz kz_sim
 	@build/soak/tests/kz_sim --seed $(or $(SEED),1) --runs $(RUNS) --quiet $(ARGS)
 	@/usr/bin/python3 tests/soak/kafka.py build/soak/kz --minutes $(or $(MINUTES),10) $(if $(SEED),--seed $(SEED))
 
-soak-overload: packages-test ## Check that saturated CPUs and slow disks cause no failover [MINUTES=60]
+soak-overload: packages-interop ## Check that saturated CPUs and slow disks cause no failover [MINUTES=60]
 	@scripts/build.sh optimized kz
 	@/usr/bin/python3 tests/soak/overload.py build/optimized/kz --minutes $(or $(MINUTES),60)
 

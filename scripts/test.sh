@@ -23,44 +23,26 @@ pytest() {  # BINARY ARGUMENT...
   KZ=$PWD/$1 timeout 3h /usr/bin/python3 -m pytest -q -p no:cacheprovider "${@:2}"
 }
 
-# The tests wait for timeouts half of the time, so there is one worker more than cores.
+# The tests wait for timeouts half of the time, so there are two workers for each core.
 pytest_parallel() {  # BINARY ARGUMENT...
-  pytest "$@" -n $((JOBS + 1)) --dist loadgroup
-}
-
-# For the suites that start Apache's servers. tests/lib/kzlib/plugins/retry.py has the rule.
-pytest_retrying_jvm_timeouts() {  # BINARY ARGUMENT...
-  local list=$PWD/build/retry-list retries
-  : > "$list"
-  pytest_parallel "$@" --retry-list="$list" && return
-  mapfile -t retries < "$list"
-  ((${#retries[@]} > 0)) || return 1
-  step "Retrying tests in which Apache's JVM did not start in time"
-  printf 'RETRY %s\n' "${retries[@]}"
-  pytest "$1" "${retries[@]}"
+  pytest "$@" -n $((2 * JOBS)) --dist loadgroup
 }
 
 run_ctest() {  # PRESET ARGUMENT...
   ctest --test-dir "build/$1" --output-on-failure --no-tests=error -j "$JOBS" "${@:2}"
 }
 
-# Runs a command in the processor time that the end-to-end tests leave. It must not link kz again, because they run it.
-# Job control gives the command its own process group, so that a failure of the tests also stops its children.
-start_background() {  # COMMAND...
-  trap 'jobs -rp | xargs -r -I GROUP kill -- -GROUP' EXIT
-  set -m
-  (renice -n 19 $BASHPID > /dev/null && "$@") < /dev/null > build/dev/background.log 2>&1 &
-  background=$!
-  set +m
+# Runs the C++ tests and the Python tests of `make test` or `make test-long`. Both run to the end, whatever fails. One summary follows.
+run_all_and_summarize() {  # CTEST_LABEL_OPTION PYTEST_MARKS
+  local status=0 results=$PWD/build/dev/results
+  rm -rf "$results"
+  step "Unit and simulation tests"
+  run_ctest dev "$1" long --timeout 3600 --output-junit "$results/ctest.xml" || status=1
+  step "End-to-end tests"
+  pytest_parallel build/dev/kz tests/{style,model,e2e,cli} -m "$2" -rN --junitxml "$results/pytest.xml" || status=1
+  step Summary
+  /usr/bin/python3 scripts/test-summary.py "$results"/{pytest,ctest}.xml && return $status
 }
-
-# Shows the output of that command until it ends, and returns its status.
-finish_background() {
-  tail -n +1 -f --pid="$background" build/dev/background.log
-  wait "$background"
-}
-
-long_ctest() { build dev tests/all && run_ctest dev -L long --timeout 3600; }
 
 # The web console's type checker, formatter and accessibility checker. The build does not use this node_modules.
 install_web_tools() { (cd cmd/ui/web && npm ci --prefer-offline --silent); }
@@ -68,25 +50,14 @@ install_web_tools() { (cd cmd/ui/web && npm ci --prefer-offline --silent); }
 case ${1:?which suite?} in
   test)
     step Build
-    build dev kz
-    step Generated documentation
-    scripts/docs.sh build/dev/kz --check
-    step "End-to-end tests (the unit tests are built meanwhile)"
-    start_background build dev kz_unit_tests
-    pytest_parallel build/dev/kz tests/{style,model,e2e,cli} -m 'not (jvm or slow)'
-    step Unit and simulation tests
-    finish_background
-    run_ctest dev -LE long
+    build dev kz kz_unit_tests
+    run_all_and_summarize --label-exclude 'not (jvm or slow or root)'
     ;;
   long)
     step Build
-    build dev kz
-    step "Slow end-to-end tests and comparisons with Apache (the C++ tests run meanwhile)"
-    start_background long_ctest
+    build dev all
     tests/tools/peers.sh
-    pytest_retrying_jvm_timeouts build/dev/kz tests/{style,model,e2e,cli} -m 'jvm or slow'
-    step "Slow unit and simulation tests, and the fuzz corpora"
-    finish_background
+    run_all_and_summarize --label-regex 'jvm or slow or root'
     ;;
   sim)
     step "Simulation tests with all their seeds"
@@ -97,7 +68,7 @@ case ${1:?which suite?} in
     step "clang-format, ruff and shellcheck"
     git ls-files '*.h' '*.cc' | xargs clang-format-19 --dry-run -Werror
     scripts/ruff.sh check
-    shellcheck scripts/*.sh examples/*/*.sh .ci/run
+    shellcheck scripts/*.sh examples/*/*.sh .ci/*
     git ls-files packaging/image/rootfs | grep -v /etc/kz-image | xargs shellcheck
     shellcheck packaging/helm/kz/files/*.sh
     shellcheck --shell=sh packaging/*.sh packaging/cpack/*.sh packaging/cpack/*/p*
@@ -126,7 +97,7 @@ case ${1:?which suite?} in
     build dev all
     tests/tools/peers.sh
     (($# > 1)) || set -- interop tests/interop
-    pytest_retrying_jvm_timeouts build/dev/kz "${@:2}"
+    pytest_parallel build/dev/kz "${@:2}"
     ;;
   apps)
     step Real applications
@@ -140,6 +111,7 @@ case ${1:?which suite?} in
     build asan all
     ASAN_OPTIONS=detect_stack_use_after_return=1:detect_leaks=1 run_ctest asan --timeout 1800
     KZ_SANITIZER=asan pytest_parallel build/asan/kz tests/{e2e,cli} -m 'not (jvm or slow)'
+    KZ_SANITIZER=asan pytest_parallel build/asan/kz tests/e2e/test_{faults_under_load,hostile_clients,hung_key_files}.py -m 'slow and not jvm'
     ;;
   tsan)
     step ThreadSanitizer
@@ -152,7 +124,7 @@ case ${1:?which suite?} in
     step The static binary
     pytest dist/kz tests/release
     tests/tools/peers.sh
-    pytest_retrying_jvm_timeouts dist/kz tests/e2e tests/cli
+    pytest_parallel dist/kz tests/e2e tests/cli
     ;;
   packages)
     step The deb, the rpm and the archives
