@@ -30,7 +30,11 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/cache@v4
         with:
-          path: ~/.cache/ccache
+          path: |
+            ~/.cache/ccache
+            build/laptop/.cache/ccache
           key: ccache-${{ matrix.command }}-${{ github.sha }}
           restore-keys: ccache-${{ matrix.command }}-
+      # The host is Ubuntu, which forbids user namespaces for ordinary users.
+      - run: echo 0 > /proc/sys/kernel/apparmor_restrict_unprivileged_userns
       - run: ${{ matrix.command }}
