@@ -74,6 +74,7 @@ def test_every_command_has_help(kz):
         assert p.stdout.startswith(f"kz {name} - ") and "Usage:" in p.stdout and p.stderr == ""
 
 
+@pytest.mark.slow
 def test_every_alias_resolves_to_its_command(kz, tmp_path):
     for line in kzlib.run(kz, "help", "--names", check=0).stdout.splitlines():
         name, *aliases = line.split()

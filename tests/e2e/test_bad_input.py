@@ -254,6 +254,7 @@ def test_closed_pipe_ends_watch_without_an_error(dev, topic):
     assert p.stdout and p.stderr == ""
 
 
+@pytest.mark.slow
 def test_broker_that_goes_down_is_not_mistaken_for_another_service(kz):
     with socket.create_server(("127.0.0.1", 0)) as listener:
         address = "127.0.0.1:%d" % listener.getsockname()[1]
@@ -269,6 +270,7 @@ def test_broker_that_goes_down_is_not_mistaken_for_another_service(kz):
     assert "nothing is listening" in err and "does not respond like" not in err, err
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("tool", ["console-producer", "console-consumer"])
 @pytest.mark.parametrize("handler,word", [(None, "ZooKeeper"), (silent_http, "HTTP"), (tls, "TLS")])
 def test_console_tools_fail_fast_on_a_port_with_another_protocol(dev, tool, handler, word):

@@ -87,6 +87,7 @@ def test_throttled_move_away_from_a_dead_broker(half_offline, tmp_path):
         )
 
 
+@pytest.mark.slow
 def test_the_remedies_remove_their_findings(kz, tmp_path):
     with contextlib.closing(Cluster(kz, tmp_path, extra=ONE_COORDINATOR_REPLICA)) as c:
         find = lambda: findings(kz, "-b", c.bootstrap)  # noqa: E731
@@ -127,6 +128,7 @@ def warnings(dev, group, member, *offsets):
     return [{"finding": w["warning"], "remedy": w["remedy"]} for w in found if f"group {group} " in w["warning"]]
 
 
+@pytest.mark.slow
 def test_a_group_that_is_stuck_on_one_partition(dev, topic):
     dev.create_topic(topic, 2)
     for partition in (0, 1):
@@ -143,6 +145,7 @@ def test_a_group_that_is_stuck_on_one_partition(dev, topic):
         assert warning["finding"] == f"group {topic} has not advanced for more than 3 s on {topic}-1 (at offset 5)"
 
 
+@pytest.mark.slow
 def test_a_last_unread_record_counts_but_a_marker_does_not(dev, topic):
     dev.create_topic(topic, 2)
     producer = confluent_kafka.Producer({"bootstrap.servers": dev.bootstrap, "transactional.id": topic})
@@ -158,6 +161,7 @@ def test_a_last_unread_record_counts_but_a_marker_does_not(dev, topic):
         assert warning["finding"].endswith(f"on {topic}-1 (at offset 1)")
 
 
+@pytest.mark.slow
 def test_a_group_behind_an_open_transaction(dev, topic):
     dev.create_topic(topic)
     dev.tool("produce", topic, input="before\n", check=0)
@@ -282,6 +286,7 @@ def test_a_selection_that_is_entirely_offline_is_left_out(half_offline):
     assert p.stdout == "" and "left out t-1" in p.stderr
 
 
+@pytest.mark.slow
 def test_a_producer_that_gives_up_names_the_first_unacknowledged_line(half_offline):
     error = half_offline.tool("produce", "t", "-p", 1, input="a\nb\n", check=1).stderr
     assert re.search(r"standard input, line 1: gave up .* t-1 is offline; unacknowledged records: 2", error), error
@@ -326,6 +331,7 @@ def test_follow_reads_a_partition_that_returns(two_brokers, tmp_path):
             reader.stop()
 
 
+@pytest.mark.slow
 def test_a_producer_that_has_worked_waits_for_a_restart(two_brokers):
     c = two_brokers
     argv = [c.kz, "produce", "t", "--input", "jsonl", "-b", c.bootstrap]

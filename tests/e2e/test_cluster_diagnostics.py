@@ -93,6 +93,7 @@ def test_running_reassignment_is_not_a_problem(kz, tmp_path):
         ]
 
 
+@pytest.mark.slow
 def test_an_authorizer_locks_out_the_controller(kz, tmp_path):
     """Broker 1 rejects the controller's requests, so it never receives the cluster metadata."""
     with contextlib.closing(Cluster(kz, tmp_path, implementations=("kz",))) as cluster:
@@ -121,6 +122,7 @@ def test_the_principal_of_a_broker_with_a_certificate(dev, tmp_path):
         assert ["User:CN=broker on listener SSL is denied" in p for p in problems(dev.kz, path)] == [True] * expected
 
 
+@pytest.mark.slow
 def test_a_group_that_has_stopped_committing(dev, topic):
     dev.create_topic(topic)
     dev.tool("console-producer", "--topic", topic, input="a\nb\nc\nd\n", check=0)

@@ -212,6 +212,7 @@ def test_jaas_file_and_jvm_options(kz, tmp_path):
         assert advice in p.stderr and SECRET not in p.stderr
 
 
+@pytest.mark.slow
 def test_broker_port_as_zookeeper(shell, chrooted, tmp_path):
     broker = chrooted[1]
     cause = f"{broker} is a Kafka broker, not ZooKeeper"

@@ -354,6 +354,7 @@ def test_destroy_keeps_the_data_unless_it_is_asked_for(cluster):
     assert not list(cluster.dir.glob("hosts/node[123]/*/*")) and "cluster-id" not in cluster.file.read_text()
 
 
+@pytest.mark.slow
 def test_single_server_grows_into_an_ensemble_and_keeps_its_data(kz, tmp_path):
     """Without delete.topic.enable, the canary topic is reused."""
     small = PseudoCluster(kz, tmp_path, 1)

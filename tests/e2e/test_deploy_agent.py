@@ -87,6 +87,7 @@ def test_lock_names_its_owner_and_ends_with_the_agent(bare):
     second.call("lock", owner="bo@desktop")
 
 
+@pytest.mark.slow
 def test_lock_waits_for_the_agent_of_a_killed_tool(bare):
     first, second, observer = bare.connect(), bare.connect(lock=False), bare.connect(lock=False)
 
@@ -466,6 +467,7 @@ def test_groups_that_are_hidden_by_acls_are_not_taken_for_absent(kz, bare, tmp_p
         dev.stop()
 
 
+@pytest.mark.slow
 def test_overrides_are_verified_by_value(kz, bare, tmp_path_factory):
     dev = kzlib.Dev(kz, tmp_path_factory.mktemp("dev"), properties="broker.id=1\npassword.encoder.secret=secret\n")
     try:

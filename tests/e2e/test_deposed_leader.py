@@ -4,6 +4,8 @@ import contextlib
 import signal
 import time
 
+import pytest
+
 import kzlib
 from kzlib.kafka import kafkawire
 from kzlib.kafka.cluster import SHORT_SESSION, Cluster
@@ -37,6 +39,7 @@ def start_fetch(broker, offset, topic="t"):
     return error
 
 
+@pytest.mark.slow
 def test_a_deposed_leader_does_not_report_its_own_gap(kz, tmp_path):
     with contextlib.closing(Cluster(kz, tmp_path, extra_of=lambda b: SHORT_SESSION if b.id == 0 else "")) as cluster:
         old, new, _ = cluster.brokers

@@ -154,7 +154,14 @@ def test_wait_stable_waits_for_a_broker_whose_session_has_expired(full):
         assert c.call("exists", zkwire.buf("/brokers/ids/2") + b"\0")[2] == 0
 
 
-@pytest.mark.parametrize("fault, repair", [("kill", "start"), ("pause", "resume"), ("isolate", "heal")])
+@pytest.mark.parametrize(
+    "fault, repair",
+    [
+        ("kill", "start"),
+        pytest.param("pause", "resume", marks=pytest.mark.slow),
+        pytest.param("isolate", "heal", marks=pytest.mark.slow),
+    ],
+)
 @pytest.mark.parametrize("role", ["controller", "zookeeper:leader"])
 def test_a_role_fails_over_and_the_server_returns(kz, tmp_path, role, fault, repair):
     with FaultyDev(kz, tmp_path, *FULL, fast_failover=True) as full:

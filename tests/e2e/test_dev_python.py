@@ -24,7 +24,7 @@ def connect(cluster):
     "scenario",
     [
         dev_faults.a_dropped_response_duplicates_only_without_idempotence,
-        dev_faults.an_isolated_leader_acknowledges_nothing,
+        pytest.param(dev_faults.an_isolated_leader_acknowledges_nothing, marks=pytest.mark.slow),
         pytest.param(dev_faults.a_transaction_survives_a_paused_coordinator, marks=pytest.mark.slow),
     ],
 )
@@ -88,6 +88,7 @@ def test_a_verb_returns_the_server_that_had_the_role(start_dev):
     assert cluster.servers()[killed]["role"] == "follower"
 
 
+@pytest.mark.slow
 def test_tools_do_not_ask_an_isolated_broker(start_dev):
     cluster = start_dev(brokers=2, topics={"orders": 1}, config=dev_faults.FAILOVER_CONFIG)
     isolated = cluster.isolate("leader:orders-0")

@@ -250,6 +250,7 @@ def zookeeper_that_has_run(shared, busy_port, ensemble):
     return s
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("faults, starts", cases(ZOOKEEPER_HARMLESS, STANDALONE_FATAL | ZOOKEEPER_FATAL))
 def test_standalone_zookeeper(shared, busy_port, faults, starts):
     assert starts in (zookeeper_that_has_run(shared, busy_port, False).check(faults), None)

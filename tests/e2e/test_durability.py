@@ -176,6 +176,7 @@ def test_an_added_replica_that_was_last_in_sync_does_not_lead_without_its_log(st
     kzlib.wait_for("the acknowledged records", lambda: consume(cluster) == acknowledged)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("then", ["policy changed", "moved", "checkpoint lost"])
 def test_gaps_from_an_earlier_compaction_are_no_lost_tail(start_cluster, then):
     cluster = start_cluster(2 if then == "moved" else 1)

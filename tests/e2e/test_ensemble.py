@@ -142,6 +142,7 @@ def test_session_moves_to_another_server_with_its_ephemerals(three):
     other.close()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("three", [SHORT_SYNC_LIMIT], indirect=True, ids=["short syncLimit"])
 def test_no_server_serves_without_a_quorum(three):
     leader = three.start().wait_serving()

@@ -9,6 +9,7 @@ import signal
 import threading
 
 import confluent_kafka
+import pytest
 
 import kzlib
 from kzlib.kafka.cluster import SHORT_SESSION, Cluster
@@ -100,6 +101,7 @@ def wait_out_of_isr(cluster, broker):
     )
 
 
+@pytest.mark.slow
 def test_failovers_lose_and_duplicate_nothing(kz, tmp_path):
     def settings(broker):
         return "transaction.state.log.num.partitions=3\n" + (SHORT_SESSION if broker.id == 2 else "")  # the frozen one

@@ -93,6 +93,7 @@ def broker(kz, tmp_path):
         p.kill()
 
 
+@pytest.mark.slow
 def test_full_disk_serves_fetches_and_rejects_produce_requests(broker, small_disk):
     """This also holds for a broker that starts on the full disk. Produce requests succeed again when space is
     available."""

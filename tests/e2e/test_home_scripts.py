@@ -174,6 +174,7 @@ def test_tools_read_their_log4j_file(homes, dev):
     assert "tools-log4j.properties that kz cannot apply: log4j.appender.stderr=org" in warnings()
 
 
+@pytest.mark.slow
 def test_upgrade_replaces_links_and_old_scripts_but_keeps_edited_ones(kz, homes):
     directory = homes / "kafka/bin"
     link, old, edited = (directory / f"kafka-{name}.sh" for name in ("topics", "acls", "server-start"))

@@ -190,6 +190,7 @@ def test_searches_for_old_batches_are_limited(broker):
     kzlib.wait_for("the budget to recover", lambda: broker.produce(batches[0], "small") == 0)
 
 
+@pytest.mark.slow
 @needs_memory_limit
 def test_down_conversion_for_clients_that_never_read_has_bounded_memory(broker):
     batch = record(bytes(250_000))
@@ -322,6 +323,7 @@ def init_producer(client, name):
     return client.ask("InitProducerId", 0, TransactionalId=name, TransactionTimeoutMs=60_000)["ErrorCode"]
 
 
+@pytest.mark.slow
 @needs_memory_limit
 @pytest.mark.parametrize(
     "create, key_type, use",
@@ -454,6 +456,7 @@ def test_offloaded_batches_keep_their_order(broker, acks):
     assert broker.offset(NOW + 1) == 2
 
 
+@pytest.mark.slow
 @needs_memory_limit
 def test_a_huge_batch_is_never_held_in_memory(broker):
     assert broker.produce(zeros(250)) == 0

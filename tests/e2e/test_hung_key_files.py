@@ -75,6 +75,7 @@ def set_key_store(broker, path):
         return connection.ask("IncrementalAlterConfigs", 0, Resources=[resource])["Responses"][0]
 
 
+@pytest.mark.slow
 def test_requests_that_name_a_hung_key_store_are_limited(cluster, authority, tmp_path):
     (broker,), fifo = cluster.brokers, tmp_path / "hung.pem"
     hang(fifo)
@@ -93,6 +94,7 @@ def test_requests_that_name_a_hung_key_store_are_limited(cluster, authority, tmp
     assert broker.stop() == 143
 
 
+@pytest.mark.slow
 def test_a_key_store_that_hangs_while_it_is_renewed_can_be_replaced(cluster, authority):
     (broker,) = cluster.brokers
     hang(authority.key)
@@ -128,6 +130,7 @@ def test_zookeeper_and_its_client_keep_their_stores(kz, tmp_path, authority):
         server.stop()
 
 
+@pytest.mark.slow
 def test_brokers_follow_their_token_file_and_survive_it(kz, tmp_path):
     provider, file = Provider(tmp_path), tmp_path / "token"
     file.write_text(provider.token("broker", -1000))

@@ -143,6 +143,7 @@ def test_edited_configuration_is_kept(kz, home):
     assert path.read_text() == "broker.id=42\n"
 
 
+@pytest.mark.slow
 def test_apache_scripts_are_moved_aside_and_restored(kz, tmp_path):
     """Installs into existing Apache Kafka and ZooKeeper home directories, then uninstalls. No Apache file may be
     lost."""
@@ -196,6 +197,7 @@ def test_apache_scripts_are_moved_aside_and_restored(kz, tmp_path):
     assert tree() == before
 
 
+@pytest.mark.slow
 def test_no_script_is_lost_if_apache_is_upgraded_over_kz(kz, tmp_path):
     where = ["", tmp_path, tmp_path / "kafka", tmp_path / "zookeeper"]
     script = tmp_path / "kafka/bin/kafka-topics.sh"
@@ -212,6 +214,7 @@ def test_no_script_is_lost_if_apache_is_upgraded_over_kz(kz, tmp_path):
     }
 
 
+@pytest.mark.slow
 def test_uninstall_keeps_edited_files(kz, tmp_path):
     where = ["", tmp_path, tmp_path / "kafka", tmp_path / "zookeeper"]
     install = kzlib.REPO / "scripts/install.sh"
@@ -320,6 +323,7 @@ def test_daemons_start_and_stop(home, tmp_path, isolated):
     assert isolated.run(zk_server, "status").returncode == 1
 
 
+@pytest.mark.slow
 def test_daemon_start_reports_why_the_broker_is_not_ready(home, tmp_path, isolated):
     """The command reports what the broker is waiting for. After a failure it prints only the cause, not the log of the
     running broker."""

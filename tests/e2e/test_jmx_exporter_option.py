@@ -188,6 +188,7 @@ def connect_with_small_buffers(port):
     return client
 
 
+@pytest.mark.slow
 def test_scrapes_that_nobody_reads_give_way(kz, files, rules):
     port = kzlib.free_port()
     large = f"rules: [{{pattern: '<>(\\w+)', name: $1{'x' * 25_000}}}]"  # more than sockets buffer

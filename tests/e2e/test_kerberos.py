@@ -576,6 +576,7 @@ def test_a_server_does_not_start_without_its_key(kz, servers, tmp_path):
 # Time and failures
 
 
+@pytest.mark.slow
 def test_tickets_expire_and_keys_rotate_under_load(kz, tmp_path):
     """Brokers and the producer re-authenticate about once a second, the most that Kafka allows."""
     with kerberos.site(tmp_path, lifetime="4s") as realm:
@@ -609,6 +610,7 @@ def test_tickets_expire_and_keys_rotate_under_load(kz, tmp_path):
             assert "Shrinking ISR" not in "".join(b.process.output() for b in servers.cluster.brokers)
 
 
+@pytest.mark.slow
 def test_brokers_recover_when_the_old_key_is_gone(kz, tmp_path):
     with kerberos.site(tmp_path) as realm, contextlib.closing(KerberosServers(kz, realm, tmp_path, 2)) as servers:
         servers.create("t", replicas=2)
@@ -621,6 +623,7 @@ def test_brokers_recover_when_the_old_key_is_gone(kz, tmp_path):
             servers.wait_in_sync("t")
 
 
+@pytest.mark.slow
 def test_a_hung_kdc_stalls_only_the_logins_that_need_a_ticket(kz, tmp_path):
     with kerberos.site(tmp_path) as realm:
         with contextlib.closing(KerberosServers(kz, realm, tmp_path, 2, "connections.max.reauth.ms=1500\n")) as servers:

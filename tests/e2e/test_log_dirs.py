@@ -71,6 +71,7 @@ class PartitionReader:
         assert self.offsets == list(range(len(self.offsets)))
 
 
+@pytest.mark.slow
 def test_moves_under_load_and_sigkill(cluster, topic):
     """No acknowledged record is lost, duplicated or reordered, and every move completes wherever SIGKILL interrupts
     it."""

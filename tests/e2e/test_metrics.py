@@ -352,6 +352,7 @@ def logged_in(kz, jaas, tmp_path):
         zookeeper.stop()
 
 
+@pytest.mark.slow
 def test_zookeeper_session_events(kz, logged_in):
     zookeeper, broker = logged_in
     before = {name: broker.events(name) for name in ("syncconnects", "disconnects", "expires")}
@@ -369,6 +370,7 @@ def test_zookeeper_session_events(kz, logged_in):
     assert broker.events("authfailures") == 0
 
 
+@pytest.mark.slow
 def test_rejected_zookeeper_logins_are_counted_and_retried(kz, logged_in, tmp_path):
     zookeeper, broker = logged_in
     (tmp_path / "other.conf").write_text(

@@ -126,6 +126,7 @@ def test_connection_refused(kz, tmp_path):
     assert_cause(run_all(kz, tmp_path, address, ZOOKEEPER_COMMANDS), f"{address}: connection refused")
 
 
+@pytest.mark.slow
 def test_dropped_packets(kz, tmp_path):
     with dropping_packets() as address:
         assert_cause(run_all(kz, tmp_path, address, KAFKA_COMMANDS), "firewall")
@@ -133,11 +134,13 @@ def test_dropped_packets(kz, tmp_path):
             assert status != 0 and "firewall" in output, output
 
 
+@pytest.mark.slow
 def test_unknown_name(kz, tmp_path):
     assert_cause(run_all(kz, tmp_path, "nohost.invalid:9092", KAFKA_COMMANDS), r"nohost\.invalid.* resolve")
     assert_cause(run_all(kz, tmp_path, "nohost.invalid:2181", ZOOKEEPER_COMMANDS), r"nohost\.invalid.* resolve")
 
 
+@pytest.mark.slow
 def test_wrong_protocol(kz, tmp_path):
     class Quiet(http.server.BaseHTTPRequestHandler):
         def log_message(self, *_):
@@ -190,6 +193,7 @@ SASL = (
 )
 
 
+@pytest.mark.slow
 def test_no_login_and_no_permission(kz, tmp_path):
     with one_broker(kz, tmp_path, "SASL_PLAINTEXT", SASL) as (_, address):
         # ApiVersions needs no login, and decides the outcome of these three.
@@ -216,6 +220,7 @@ def test_advertised_name_that_does_not_resolve(kz, tmp_path):
         assert_cause(failed, r"broker\.invalid.* not resolve")
 
 
+@pytest.mark.slow
 def test_no_leader(kz, tmp_path):
     with contextlib.closing(Cluster(kz, tmp_path, ("kz", "kz"), extra="offsets.topic.replication.factor=1\n")) as c:
         c.brokers[1].stop()
@@ -241,6 +246,7 @@ def test_no_leader(kz, tmp_path):
         assert_cause(results, r"t-0 is offline|offline \(no leader\): t-0")
 
 
+@pytest.mark.slow
 def test_too_few_replicas(own_dev, tmp_path):
     own_dev.create_topic("t", 1, "--config", "min.insync.replicas=2")
     results = run_all(own_dev.kz, tmp_path, own_dev.bootstrap, only({*PRODUCERS, "status"}))
@@ -264,6 +270,7 @@ def test_full_disk(kz, tmp_path):
         kzlib.wait_for("the report", lambda: "% full" in cluster.tool("status").stdout)
 
 
+@pytest.mark.slow
 def test_apache_s_scripts_keep_waiting_and_say_why(kz, tmp_path):
     """Scripts rely on the tools to wait for a broker that is starting."""
     dev = kzlib.Dev(kz, tmp_path)
@@ -293,6 +300,7 @@ def test_timeout_ends_a_wait_that_might_be_cured(kz):
         assert f"gave up after 1s waiting for a ZooKeeper session at {address}" in p.stderr
 
 
+@pytest.mark.slow
 def test_a_bootstrap_server_that_drops_packets_does_not_end_the_command(dev):
     with dropping_packets() as dead:
         for command in ("list", "describe"):

@@ -174,6 +174,7 @@ def test_admin_server_of_the_observer_master_lists_the_observer(kz, tmp_path):
             kzlib.wait_for(f"server {sid} to report its observers", reports_its_observers)
 
 
+@pytest.mark.slow
 def test_sessions_of_idle_clients_stay_alive(kz, tmp_path):
     with ensemble(kz, tmp_path, {1: "kz", 2: "kz", 3: "kz", 4: "kz"}, (4,), extra="minSessionTimeout=500\n") as e:
         leader = e.start().wait_serving()

@@ -100,6 +100,7 @@ def test_unreachable_advertised_listener_is_logged(cluster):
     assert "its advertised.listeners must be reachable from this host" in line
 
 
+@pytest.mark.slow
 def test_removed_log_directory_is_reported_and_can_be_restored(cluster):
     """The directory holds the only replica of a partition. Its records are available again after the directory is
     restored."""
@@ -139,6 +140,7 @@ def test_removed_log_directory_is_reported_and_can_be_restored(cluster):
 
 
 # The restored data has the old session of the first broker, which must expire.
+@pytest.mark.slow
 @pytest.mark.parametrize("cluster", [SHORT_SESSION], indirect=True, ids=["short sessions"])
 def test_broker_does_not_start_on_an_empty_zookeeper(cluster):
     """A broker restarts after ZooKeeper has lost its data. It must not create a new cluster, because the running
@@ -282,6 +284,7 @@ def test_offsets_committed_after_a_corrupt_batch_are_loaded(kz, tmp_path, length
         assert len(lines(broker, "Skipping offsets 1 to ")) == 1
 
 
+@pytest.mark.slow
 def test_session_expiry_logs_at_most_one_warning(kz, tmp_path):
     c = Cluster(kz, tmp_path, implementations=("kz",), extra=SHORT_SESSION)
     try:

@@ -28,17 +28,20 @@ def test_partitions_are_served_empty_after_all_logs_were_deleted(play):
     assert (outcome.offline, outcome.lost) == (set(), writes([0, 1], outages.PARTITIONS))
 
 
+@pytest.mark.slow
 def test_a_new_disk_that_starts_last_loses_only_unreplicated_records(play):
     outcome = play("new-disk-starts-last")
     assert (outcome.offline, outcome.lost) == (set(), writes([0, 1], ["t1[2]"]))
 
 
+@pytest.mark.slow
 def test_the_best_log_leads_if_it_returns_within_the_wait(play):
     outcome = play("tail-lost-starts-first", extra=f"kz.leader.election.wait.ms={kzlib.LIMIT * 1000}\n")
     on_no_disk = writes([0], ["t1[0]"]) | writes([1], ["t1[0]", "t1[1]", "t2[0,1]", "t2[1,0]"])
     assert (outcome.offline, outcome.lost) == (set(), on_no_disk)
 
 
+@pytest.mark.slow
 def test_a_replica_that_was_out_of_sync_does_not_lead(play):
     outcome = play("stale-replica-returns-first")
     only_2_runs = {(2, str(p)) for p in outages.PARTITIONS if 2 in p.replicas and len(p.replicas) > 1}
@@ -46,6 +49,7 @@ def test_a_replica_that_was_out_of_sync_does_not_lead(play):
     assert (outcome.offline, outcome.lost) == (only_2_runs | only_0_is_down, set())
 
 
+@pytest.mark.slow
 def test_only_a_member_that_was_not_awaited_excuses_a_partition(kz, tmp_path):
     script = "poweroff 0 1 2; tail 0; start 2 0; check; poweroff 0; start 1; check"
     outcome = outages.play(kz, tmp_path, script, election_s=outages.PATIENCE_S)

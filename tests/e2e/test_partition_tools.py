@@ -77,6 +77,7 @@ def test_simultaneous_throttles_are_all_added_to_the_throttled_replicas(cluster,
     kzlib.wait_for("the throttles to be cleared", lambda: "Clearing" in run(0, "--verify"))
 
 
+@pytest.mark.slow
 def test_a_move_has_a_progress_bar_on_a_terminal(kz, cluster, tmp_path):
     """The throttle lets only an occasional 1 MB fetch through. It takes effect before the reassignment starts."""
     topic = "moves"  # a short name, because lines are truncated to the terminal width

@@ -85,6 +85,7 @@ def consume(dev, topic, client_id, count):
     return taken, max(waits)
 
 
+@pytest.mark.slow
 def test_producers_and_consumers_are_throttled_to_their_byte_rates(dev, topic):
     dev.create_topic(topic)
     with quota(dev, "--client", "slow", producer_byte_rate=200 * KILOBYTE, consumer_byte_rate=200 * KILOBYTE):

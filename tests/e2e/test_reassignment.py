@@ -77,6 +77,7 @@ def test_moves_under_load(cluster, topic):
     writer.check(cluster.bootstrap)
 
 
+@pytest.mark.slow
 def test_controller_failover_during_a_reassignment(cluster, topic):
     """The new controller continues the reassignment. `topics --describe` shows it while it is in progress."""
     old = controller_of(cluster)

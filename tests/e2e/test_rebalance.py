@@ -163,6 +163,7 @@ def test_decommission_fails_if_a_partition_has_no_leader(cluster, topic):
         )
 
 
+@pytest.mark.slow
 def test_earlier_throttles_are_restored_after_ctrl_c_and_after_a_kill(cluster, topic, tmp_path):
     rebalancing.check_earlier_throttles_are_restored(cluster, topic, tmp_path)
 
@@ -176,6 +177,7 @@ def test_replicas_that_someone_throttles_during_a_run_stay_throttled(cluster, to
     wait_for_throttles(cluster, topic, {(topic, key): "7:0"})
 
 
+@pytest.mark.slow
 def test_at_most_five_moves_per_broker_and_a_later_run_takes_over(cluster, topic, tmp_path):
     create(cluster, topic, ",".join("0" * 7), megabytes=3)
     first = start_slow_move(cluster, topic, tmp_path / "first.log")
@@ -201,6 +203,7 @@ def test_a_stalled_run_names_the_partition_and_reverts(cluster, topic):
     wait_for_throttles(cluster, topic, {})
 
 
+@pytest.mark.slow
 def test_a_move_completes_although_producers_write_more_than_the_throttle(cluster, topic, tmp_path):
     create(cluster, topic, "0", megabytes=3)
     producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap})

@@ -118,6 +118,7 @@ def test_follow_shows_new_records_and_ends_quietly_with_its_pipe(dev, topic, tmp
         pipe.kill()
 
 
+@pytest.mark.slow
 def test_follow_finds_new_partitions(dev, topic, tmp_path):
     dev.create_topic(topic)
     dev.tool("produce", topic, input="old\n", check=0)

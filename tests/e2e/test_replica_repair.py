@@ -24,6 +24,7 @@ def test_a_follower_replaces_other_records_of_the_same_leader_epoch(cluster, fir
     replica_repair.replace_records(cluster, first, end)
 
 
+@pytest.mark.slow
 def test_tools_name_min_insync_replicas_when_a_new_leader_cannot_commit_its_log(cluster):
     leader = cluster.brokers[0]
     replica_repair.write_and_stop_follower(cluster, "t", 1000)

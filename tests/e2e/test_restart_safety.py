@@ -297,6 +297,7 @@ def test_status_advises_no_unclean_election_without_a_replica(cluster):
     assert "start broker 2; no replica is available" in status and "unclean" not in status
 
 
+@pytest.mark.slow
 def test_followers_save_the_committed_records_that_an_unclean_election_gives_up(cluster):
     full_log = stop_leader_last(cluster)
     last = cluster.brokers[0]
@@ -327,6 +328,7 @@ def test_followers_save_the_committed_records_that_an_unclean_election_gives_up(
     ]
 
 
+@pytest.mark.slow
 def test_a_replica_that_returns_after_the_wait_reports_the_records_that_the_leader_lacks(kz, tmp_path):
     """No checkpoint tells it that they were committed."""
     config = CONFIG + "kz.leader.election.wait.ms=500\nreplica.high.watermark.checkpoint.interval.ms=3600000\n"
@@ -495,6 +497,7 @@ def elected(cluster, controller):
     return cluster.partitions("t", controller)[0][0]
 
 
+@pytest.mark.slow
 def test_an_unclean_election_ignores_the_report_of_a_replica_that_has_lost_records_since(four):
     controller, (_, victim, silent), full_log = take_offline(four)
     victim.start()

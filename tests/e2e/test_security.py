@@ -120,7 +120,7 @@ def test_invalid_client_certificates_are_logged(cluster, tmp_path, topic):
         secured.wait_for_log(cluster.broker, reason)
 
 
-@pytest.mark.parametrize("protocol", ["SASL_PLAINTEXT", "SASL_SSL"])
+@pytest.mark.parametrize("protocol", [pytest.param("SASL_PLAINTEXT", marks=pytest.mark.slow), "SASL_SSL"])
 def test_users_and_passwords(cluster, topic, protocol):
     cluster.create_topic(topic, 1, 1)
     with cluster.admin() as admin:
@@ -294,6 +294,7 @@ def test_brokers_authenticate_to_each_other(kz, tmp_path):
         cluster.close()
 
 
+@pytest.mark.slow
 def test_controller_uses_the_control_plane_listener(kz, tmp_path, topic):
     authority, stores = secured.stores(tmp_path / "certs")
     ports = [kzlib.free_port() for _ in range(2)]
@@ -431,6 +432,7 @@ def test_brokers_use_renewed_certificates_between_each_other(kz, tmp_path):
         cluster.close()
 
 
+@pytest.mark.slow
 def test_stores_that_would_break_inter_broker_tls_are_rejected(kz, tmp_path):
     authority, stores = secured.stores(tmp_path / "certs", "pem")
     other = certs.Authority(tmp_path / "other", "another authority")

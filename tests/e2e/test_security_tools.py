@@ -217,6 +217,7 @@ def test_every_tool_logs_in(cluster, tool):
     assert "Exception" not in done.stdout + done.stderr
 
 
+@pytest.mark.slow
 def test_context_supplies_credentials(cluster, tmp_path):
     """A context in kz.toml can hold the properties of a --command-config file. With an explicit --bootstrap-server, its
     credentials are not sent."""
@@ -303,6 +304,7 @@ def test_failed_authentication_is_delayed(cluster):
     assert time.monotonic() - began >= 0.4  # a lower bound, so a slow machine cannot fail it
 
 
+@pytest.mark.slow
 def test_brokers_authenticate_to_each_other_with_oauth(kz, tmp_path):
     """One broker reads its token from a file. The other requests tokens from the provider, which expire after a few
     seconds."""

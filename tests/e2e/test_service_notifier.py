@@ -88,6 +88,7 @@ def test_broker_is_ready_only_when_it_serves(start, tmp_path, tmp_path_factory):
     zk_manager.expect("STOPPING", "1")
 
 
+@pytest.mark.slow
 def test_first_server_of_an_ensemble_is_ready_without_a_quorum(kz, start, tmp_path):
     ensemble = Ensemble(kz, tmp_path, {1: "kz", 2: "kz", 3: "kz"})
     first, second = Manager(), Manager()

@@ -86,6 +86,7 @@ def test_watches_move_with_their_client(three):
     close(other)
 
 
+@pytest.mark.slow
 def test_ephemerals_are_deleted_once_after_a_leader_change(three):
     holders = {sid: Raw(m.port, timeout_ms=10_000) for sid, m in three.members.items()}
     paths = [f"/e{sid}-{i}" for sid in holders for i in range(3)]

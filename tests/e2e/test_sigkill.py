@@ -6,10 +6,12 @@ import threading
 import time
 
 import confluent_kafka
+import pytest
 
 import kzlib
 
 
+@pytest.mark.slow
 def test_twenty_kills(own_dev, topic):
     own_dev.create_topic(topic, 2)
     producer = confluent_kafka.Producer(

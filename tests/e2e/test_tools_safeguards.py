@@ -376,6 +376,7 @@ def test_config_explain_reports_the_kind_of_key(kz):
         ] == of
 
 
+@pytest.mark.slow
 def test_watch_continues_after_an_error(dev, topic, tmp_path):
     dev.create_topic(topic)
     t = Terminal(
@@ -394,6 +395,7 @@ def test_watch_continues_after_an_error(dev, topic, tmp_path):
     assert t.end() == -2
 
 
+@pytest.mark.slow
 def test_status_fails_while_a_broker_hangs(kz, tmp_path):
     cluster = Cluster(kz, tmp_path, implementations=("kz", "kz"), extra="zookeeper.session.timeout.ms=120000\n")
     try:

@@ -98,6 +98,7 @@ def test_transactions_tool_rejects_a_producer_epoch_that_does_not_fit_16_bits(de
     assert "--producer-epoch 65536: expected an integer from -32768 to 32767" in result.stderr
 
 
+@pytest.mark.slow
 def test_transactions_tool_aborts_an_open_transaction(dev, topic):
     dev.create_topic(topic, 1)
     p = producer(dev.bootstrap, topic)
@@ -211,6 +212,7 @@ def test_transactions_are_atomic_across_broker_failures(kz, tmp_path):
         cluster.close()
 
 
+@pytest.mark.slow
 def test_copies_survive_kills(own_dev, topic):
     """The broker is killed at random moments. Every record must be copied exactly once, in order."""
     source, target, count = topic, topic + "-copy", 6000

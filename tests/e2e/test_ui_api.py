@@ -207,6 +207,7 @@ def test_produced_records_are_partitioned_as_in_java_and_a_rejection_counts_the_
     assert api.error(route, {"records": [{"value": "", "partition": 5}]})["code"] == "not_found"
 
 
+@pytest.mark.slow
 def test_a_tail_finds_new_partitions(api, topic):
     create(api, topic)
     with api.events(f"topics/{topic}/tail") as tail:
@@ -454,6 +455,7 @@ def test_sizes_and_changes_while_a_broker_is_down(api, topic):
     assert any(c["kind"] == "elected" and c["broker"] != broker for c in changes)
 
 
+@pytest.mark.slow
 def test_records_stay_readable_while_brokers_crash_and_return(api, topic):
     create(api, topic, 3, values=["a"])
     for broker in range(3):
@@ -463,6 +465,7 @@ def test_records_stay_readable_while_brokers_crash_and_return(api, topic):
         kzlib.wait_for("all replicas in sync", lambda: api.get("")["under_replicated"] == api.get("")["offline"] == 0)
 
 
+@pytest.mark.slow
 def test_a_stalled_tail_is_not_buffered_and_blocks_nobody(kz, api, cluster, tmp_path, topic):
     create(api, topic, replicas=1)
     with console.Console(kz, tmp_path, "-b", cluster.bootstrap) as ui, socket.socket() as stalled:
@@ -480,6 +483,7 @@ def test_a_stalled_tail_is_not_buffered_and_blocks_nobody(kz, api, cluster, tmp_
         assert os.environ.get("KZ_SANITIZER") or ui.resident_mb() - before < 25
 
 
+@pytest.mark.slow
 def test_an_unreachable_cluster_is_reported_and_recovers(kz, tmp_path):
     dev = kzlib.Dev(kz, tmp_path, ["--no-ui"])
     with (

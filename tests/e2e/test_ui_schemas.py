@@ -234,6 +234,7 @@ def test_committed_offsets_are_decoded(api, dev, topic):
     assert ["orders", "3"] in [record["decoded"]["fields"] for record in found]
 
 
+@pytest.mark.slow
 def test_decompression_and_matching_do_not_run_on_the_reactor(kz, dev, topic, tmp_path):
     fill(dev, topic, *[bytes(range(97, 123)) * 300_000] * 4, options=("--compression", "zstd"))
     with console.Console(kz, tmp_path, "-b", dev.bootstrap) as ui:

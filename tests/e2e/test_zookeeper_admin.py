@@ -221,6 +221,7 @@ def test_one_connection_many_requests(admin_port):
     assert get(admin_port, "/commands/ruok")[0] == 200
 
 
+@pytest.mark.slow
 def test_admin_server_port_in_use_disabled_or_relocated(kz, tmp_path):
     with socket.socket() as taken:
         port, admin = kzlib.free_port(), kzlib.free_port()

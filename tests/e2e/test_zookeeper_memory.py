@@ -49,6 +49,7 @@ def send_together(c, requests):
     c.socket.sendall(b"".join(buf(i32(xid) + i32(OPS[op]) + body) for xid, (op, body) in enumerate(requests)))
 
 
+@pytest.mark.slow
 def test_a_long_acl_does_not_slow_down_every_operation(server):
     """With a scan of the ACL for each operation, these requests take ten minutes or more."""
     c = ZkConnection(server.port)
@@ -80,6 +81,7 @@ def test_reads_between_two_writes_all_get_a_response(server):
     assert peak_mb(server) - before < 100
 
 
+@pytest.mark.slow
 def test_a_watcher_that_never_reads_loses_its_connection(server):
     path = "/" + "p" * 20_000
     writer, stalled, reading = creator(server, path), ZkConnection(server.port), ZkConnection(server.port)

@@ -12,7 +12,7 @@ MODEL = pathlib.Path(__file__).with_name("election.pml")
 KZ = {"BROKERS": 3, "RECORDS": 2}
 MIXED = KZ | {"APACHE": 0b010}
 RESTORED = {"BROKERS": 2, "RECORDS": 2, "BACKUPS": 0b001}
-QUICK = [KZ, MIXED, KZ | {"APACHE": 0b011}, RESTORED]
+QUICK = [KZ, RESTORED, *(pytest.param(bounds, marks=pytest.mark.slow) for bounds in (MIXED, KZ | {"APACHE": 0b011}))]
 FULL = [
     *({"BROKERS": 3, "RECORDS": 3, "APACHE": apache} for apache in (0b000, 0b010, 0b011)),
     *({"BROKERS": 3, "RECORDS": 2, "BACKUPS": 0b001, "APACHE": apache} for apache in (0b000, 0b010)),

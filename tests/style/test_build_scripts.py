@@ -46,6 +46,7 @@ def test_a_warning_fails_each_run_until_it_is_fixed(run, tmp_path):
     assert run("test.sh", "unit") == 0
 
 
+@pytest.mark.slow
 def test_the_link_changes_only_if_kz_was_built(run, tmp_path):
     for preset, target, linked in [
         ("optimized", "kz", "optimized"),
@@ -56,6 +57,7 @@ def test_the_link_changes_only_if_kz_was_built(run, tmp_path):
         assert os.readlink(tmp_path / "build/kz") == f"{linked}/kz"
 
 
+@pytest.mark.slow
 def test_the_compiler_of_a_failed_configuration_is_not_kept(run, tmp_path):
     other = tmp_path / "other-compiler"
     other.symlink_to(shutil.which("c++"))
@@ -75,6 +77,7 @@ def test_a_header_of_an_upgraded_package_is_precompiled_again(run, tmp_path, tmp
         assert run("build.sh", "dev", "kz") == 0
 
 
+@pytest.mark.slow
 def test_configuring_kz_again_with_the_tests_rebuilds_nothing(tmp_path):
     environment = os.environ | {"SOURCE_DATE_EPOCH": "0"}
     commands = []

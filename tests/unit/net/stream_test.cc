@@ -126,7 +126,7 @@ TEST_CASE("close_after_send delivers the queued data and ignores later sends") {
   f.on([&] { CHECK_FALSE(f.here.closed); });  // the side that closes gets no callback
 }
 
-TEST_CASE("a closing stream waits for a peer that reads slowly") {
+TEST_CASE("a closing stream waits for a peer that reads slowly" * doctest::test_suite("slow")) {
   const std::string large = pattern(32 << 20);
   std::string received;
   // Repeat if the machine stalled for so long that the reader appeared to have stopped.

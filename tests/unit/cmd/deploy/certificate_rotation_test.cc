@@ -119,7 +119,8 @@ TEST_CASE("deploy certificates: the first run resumes after a kill at any step")
   }
 }
 
-TEST_CASE("deploy certificates: a rotation that is killed at any step keeps the hosts connected, and resumes") {
+TEST_CASE("deploy certificates: a rotation that is killed at any step keeps the hosts connected, and resumes" *
+          doctest::test_suite("slow")) {
   Hosts hosts;
   REQUIRE(hosts.run({}));
   bool completed = false;

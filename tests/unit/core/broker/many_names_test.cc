@@ -6,7 +6,7 @@ using namespace kz;
 using namespace kz::broker;
 using namespace kz::broker::test;
 
-TEST_CASE("a request with 50,000 invalid entries gets an error for each") {
+TEST_CASE("a request with 50,000 invalid entries gets an error for each" * doctest::test_suite("slow")) {
   constexpr size_t kNames = 50'000;
   Node n;
   n.find_host = [](const std::string&, std::move_only_function<void(bool)> done) { done(false); };
@@ -79,7 +79,7 @@ TEST_CASE("the decoding limit applies to stored records, but not to responses or
   CHECK(readable(update));
 }
 
-TEST_CASE("the number of duplicate entries in a request is limited") {
+TEST_CASE("the number of duplicate entries in a request is limited" * doctest::test_suite("slow")) {
   Node n;
   const kafka::Uuid id = n.create("t").topic_id;
   for (const size_t times : {size_t{2}, size_t{20'000}}) {

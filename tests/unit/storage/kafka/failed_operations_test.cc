@@ -121,14 +121,14 @@ TEST_CASE("failed operations: startup after a crash") {
   });
 }
 
-TEST_CASE("failed operations: startup that rebuilds an index") {
+TEST_CASE("failed operations: startup that rebuilds an index" * doctest::test_suite("slow")) {
   sweep_start([](SweepFixture& f) {
     f.m->shutdown();
     f.disk.put(SweepFixture::file(3, ".index"), "odd");
   });
 }
 
-TEST_CASE("failed operations: startup that completes an interrupted compaction") {
+TEST_CASE("failed operations: startup that completes an interrupted compaction" * doctest::test_suite("slow")) {
   sweep_start([](SweepFixture& f) {
     f.m->write_checkpoints();
     f.disk.put(SweepFixture::file(0, ".log.swap"),
@@ -136,7 +136,7 @@ TEST_CASE("failed operations: startup that completes an interrupted compaction")
   });
 }
 
-TEST_CASE("failed operations: startup that rolls back an interrupted compaction") {
+TEST_CASE("failed operations: startup that rolls back an interrupted compaction" * doctest::test_suite("slow")) {
   sweep_start([](SweepFixture& f) {
     f.m->write_checkpoints();
     f.disk.put(SweepFixture::file(0, ".log.cleaned"), "");
@@ -145,11 +145,11 @@ TEST_CASE("failed operations: startup that rolls back an interrupted compaction"
   });
 }
 
-TEST_CASE("failed operations: startup during a log directory move") {
+TEST_CASE("failed operations: startup during a log directory move" * doctest::test_suite("slow")) {
   sweep_start([](SweepFixture& f) { REQUIRE(f.m->move_to(kSwept, "/b")); });
 }
 
-TEST_CASE("failed operations: startup with only a future log") {
+TEST_CASE("failed operations: startup with only a future log" * doctest::test_suite("slow")) {
   sweep_start([](SweepFixture& f) { REQUIRE(f.disk.rename("/a/t-0", "/b/t-0.1-future")); });
 }
 
@@ -215,7 +215,7 @@ TEST_CASE("failed operations: an append that a full disk interrupts leaves no tr
   }
 }
 
-TEST_CASE("failed operations: completing a log directory move") {
+TEST_CASE("failed operations: completing a log directory move" * doctest::test_suite("slow")) {
   sweep_failures([](DiskFault& fault) {
     SweepFixture f;
     const std::string written = visible_state(f.log());

@@ -449,7 +449,8 @@ TEST_CASE("the total size of all fetch sessions is limited") {
 
 }  // namespace
 
-TEST_CASE("topic ids crafted to collide do not slow down a session" * doctest::timeout(120)) {
+TEST_CASE("topic ids crafted to collide do not slow down a session" * doctest::timeout(120) *
+          doctest::test_suite("slow")) {
   FetchRequest many;
   for (uint64_t high = 1; high <= 400'000; ++high) many.topics.push_back({"", {high, 1}, {fetch_at(0, 0)}});
   FetchSession session(many);

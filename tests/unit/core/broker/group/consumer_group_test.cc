@@ -274,7 +274,7 @@ TEST_CASE("members cannot exceed the group's size, the memory budget or the size
   CHECK(d.log.size() == 2);
 }
 
-TEST_CASE_FIXTURE(TwoConsumers, "a group subscribes to at most 100,000 topics") {
+TEST_CASE_FIXTURE(TwoConsumers, "a group subscribes to at most 100,000 topics" * doctest::test_suite("slow")) {
   a.topics.clear();
   b.topics.clear();
   for (int i = 0; i < 99'999; ++i) (i % 2 == 0 ? a : b).topics.push_back(std::to_string(i));
