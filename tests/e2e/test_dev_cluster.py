@@ -3,6 +3,7 @@
 import contextlib
 import json
 import re
+import shlex
 import socket
 import stat
 
@@ -227,3 +228,15 @@ def test_running_instance_is_found_without_data_dir(kz, tmp_path):
     finally:
         for p in filter(None, (three, one)):
             assert p.stop() == 0
+
+
+def test_the_hint_for_a_directory_in_use_stops_that_cluster(kz, tmp_path):
+    directory = tmp_path / "my cluster"
+    directory.mkdir()
+    dev = kzlib.Dev(kz, directory).start()
+    try:
+        second = kzlib.run(kz, "dev", "--data-dir", dev.data, "--port", 0, "--zookeeper-port", 0, "--no-ui", check=1)
+        kzlib.run(kz, *shlex.split(re.search("`kz (.*?)`", second.stderr)[1]), check=0)
+        assert dev.process.wait_for_exit() == 0
+    finally:
+        dev.stop()

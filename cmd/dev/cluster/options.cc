@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/text/escape.h"
 #include "core/text/host_port.h"
 #include "core/text/number.h"
 
@@ -69,9 +70,9 @@ Fallible<std::unique_ptr<storage::FileLock>> prepare_directory(const DevOptions&
   if (!lock) {
     if (lock.error().code == Errc::kLocked) {
       return failure(
-          fmt::format("{} is in use by another kz dev; end that one with `kz dev stop`, or give this one "
+          fmt::format("{} is in use by another kz dev; end that one with `kz dev stop --data-dir {}`, or give this one "
                       "its own --data-dir",
-                      directory));
+                      directory, shell_quote_for_display(directory)));
     }
     return failure(marker, lock.error());
   }
