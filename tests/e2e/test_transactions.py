@@ -26,9 +26,13 @@ def assert_consumes(dev, topic, wanted, *args):
 
     if wanted:
         assert read("--max-messages", len(wanted)) == wanted
-    # No further record is visible. On a slow machine, the idle timeout can end this run early.
     until_idle = read("--timeout-ms", 1000)
     assert until_idle == wanted[: len(until_idle)]
+
+    # On a slow machine, that idle timeout can end the run before the first fetch. kcat reads to the partition's end.
+    isolation = "read_committed" if "read_committed" in args else "read_uncommitted"
+    words = "-C", "-t", topic, "-p", 0, "-e", "-q", "-X", f"isolation.level={isolation}"
+    assert kzlib.run("kcat", "-b", dev.bootstrap, *words, check=0).stdout.splitlines() == wanted
 
 
 def test_read_committed_consumers_see_only_committed_records(dev, topic):
