@@ -130,7 +130,7 @@ if ! command -v apt-get > /dev/null || ! command -v dpkg-query > /dev/null; then
 resolve
 # The lists of a new system are empty, and those of others may name versions that the mirrors no longer have. If the lists have only
 # older versions of Boost, an update does not help. apt also offers the installed packages, even without lists.
-if { [ -n "$missing$absent" ] || lacks_kdc; } && { [ -n "$boost" ] || ! echo "$offered" | grep ^libboost | grep -qvxF "$installed"; }; then
+if [ -n "$missing$absent" ] && { [ -n "$boost" ] || ! echo "$offered" | grep ^libboost | grep -qvxF "$installed"; }; then
   [ "$(id -u)" = 0 ] || echo "Packages are missing. Updating apt's package lists with sudo."
   # One broken repository of a third party is enough for an error.
   as_root apt-get update -qq || echo "apt-get update failed. Continuing with the lists that apt has." >&2
@@ -158,7 +158,7 @@ if [ -n "$missing" ]; then
     exit 1
   fi
 fi
-if lacks_kdc; then unpack_kdc || echo "Cannot unpack $kdc, so the tests of Kerberos will fail." >&2; fi
+if lacks_kdc; then unpack_kdc || echo "Cannot unpack $kdc, so the tests of Kerberos will fail. Run: sudo apt-get update" >&2; fi
 # The user may have installed these in another way, so the task goes on.
 [ -z "$absent" ] || say "apt does not offer these packages, so the steps that need them will fail:$absent." \
   "On Ubuntu, check that the component \"universe\" is enabled." >&2

@@ -107,6 +107,12 @@ def test_the_kdc_is_unpacked_once_because_its_packages_start_services(system):
     assert "krb5-kdc" not in system.run("packages.sh", "test")[1]
 
 
+def test_the_kdc_needs_no_root(system):
+    system.add_apt([], [], [*(UNVERSIONED - {"krb5-kdc"}), "libboost1.83-dev", "libboost-json1.83-dev"])
+    system.add_program("id", "echo 1000")
+    assert system.run("packages.sh", "test")[1].startswith("apt-get download ")
+
+
 def test_a_package_that_apt_lacks_is_named_and_the_others_are_installed(system):
     system.add_apt(["1.83"], [19], absent=["spin"])
     output, commands = system.run("packages.sh", "test")
