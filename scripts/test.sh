@@ -110,8 +110,7 @@ case ${1:?which suite?} in
     step AddressSanitizer and UndefinedBehaviorSanitizer
     build asan all
     ASAN_OPTIONS=detect_stack_use_after_return=1:detect_leaks=1 run_ctest asan --timeout 1800
-    KZ_SANITIZER=asan pytest_parallel build/asan/kz tests/{e2e,cli} -m 'not (jvm or slow)'
-    KZ_SANITIZER=asan pytest_parallel build/asan/kz tests/e2e/test_{faults_under_load,hostile_clients,hung_key_files}.py -m 'slow and not jvm'
+    KZ_SANITIZER=asan pytest_parallel build/asan/kz tests/{e2e,cli} -m 'not jvm'
     ;;
   tsan)
     step ThreadSanitizer
