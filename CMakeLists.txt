@@ -114,6 +114,12 @@ if(KZ_SANITIZE)
   endif()
 endif()
 
+# The numbers of units below fit Clang. GCC needs twice the memory, so each unit is divided further.
+set(KZ_PARTS_PER_UNIT 1)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  set(KZ_PARTS_PER_UNIT 3)
+endif()
+
 # kz_sources(TARGET [FOLDERS folder...] [FILES file...] [UNITS count]): adds the files, and the .cc files below the folders,
 # to the target.
 #
@@ -135,13 +141,17 @@ function(kz_sources target)
   # Neighbors in the list share a unit, which is named after its first file.
   list(LENGTH sources count)
   math(EXPR files_per_unit "(${count} + ${arg_UNITS} - 1) / ${arg_UNITS}")
-  while(sources)
-    list(GET sources 0 first)
-    string(MAKE_C_IDENTIFIER ${first} unit)
-    list(SUBLIST sources 0 ${files_per_unit} members)
-    list(REMOVE_ITEM sources ${members})
-    set_source_files_properties(${members} PROPERTIES UNITY_GROUP ${unit})
-  endwhile()
+  set(index 0)
+  set(previous -1)
+  foreach(source ${sources})
+    math(EXPR number "${index} * ${KZ_PARTS_PER_UNIT} / ${files_per_unit}")
+    if(NOT number EQUAL previous)
+      string(MAKE_C_IDENTIFIER ${source} unit)
+    endif()
+    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${unit})
+    set(previous ${number})
+    math(EXPR index "${index} + 1")
+  endforeach()
   set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
 endfunction()
 
