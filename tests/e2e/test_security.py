@@ -1,6 +1,7 @@
 """TLS, SASL and ACLs with Debian's clients and kz's tools: which clients are authenticated and authorized, and what the
 broker logs."""
 
+import re
 import ssl
 import uuid
 
@@ -414,11 +415,13 @@ def test_brokers_use_renewed_certificates_between_each_other(kz, tmp_path):
             ),
         )
         authority.issue("broker", subject="/CN=renewed", names=certs.HERE)
-        # reloads the stores immediately
+        # Any change starts a reload of the stores. Only a change of the stores themselves waits for it.
         tool(
             "configs", "--alter", "--entity-type", "brokers", "--entity-name", 0,
             "--add-config", "log.cleaner.threads=2",
         )  # fmt: skip
+        handshake = "openssl", "s_client", "-connect", f"127.0.0.1:{cluster.brokers[0].port}"
+        kzlib.wait_for("the renewed certificate", lambda: re.search("CN ?= ?renewed", kzlib.run(*handshake).stdout))
         other = cluster.brokers[1]
         other.stop()
         other.extra = other.extra.replace(";User:broker", "")
