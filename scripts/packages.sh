@@ -17,7 +17,7 @@ test="$build doctest-dev python3 python3-pytest python3-pytest-xdist python3-kaf
 python3-jsonschema python3-yaml
 python3-confluent-kafka python3-prometheus-client python3-snappy python3-lz4 python3-zstandard kcat zookeeper-bin
 librdkafka-dev libzookeeper-mt-dev openssl netcat-openbsd procps time zsh fish iproute2 util-linux tzdata curl
-mount spin krb5-user libverto-dev libsasl2-modules-gssapi-mit python3-gssapi faketime strace"
+mount xz-utils spin krb5-user libverto-dev libsasl2-modules-gssapi-mit python3-gssapi faketime strace"
 # These would start a KDC at every boot, and so they are only unpacked. krb5-user and libverto-dev bring their libraries.
 kdc="krb5-kdc krb5-admin-server" kdc_directory=build/krb5-kdc
 interop="$test e2fsprogs python3-pip default-jdk-headless maven golang-go python3-pygal"
