@@ -147,10 +147,12 @@ case ${1:?which suite?} in
     pytest dist/kz "${@:2}"
     ;;
   builds)
-    step "Plain CMake with GCC, without tests/ and without a unity build"
+    step "Plain CMake with GCC, without tests/, a unity build or a precompiled header"
+    # Both of them hide missing #include lines, which tests/style/test_layering.py relies on.
     mkdir -p build/plain/source
     git ls-files -z -- . ':!tests' | xargs -0 cp -p --parents -t build/plain/source
-    CXX=g++ cmake -S build/plain/source -B build/plain/build -G Ninja -DCMAKE_BUILD_TYPE=None -DKZ_WERROR=ON
+    CXX=g++ cmake -S build/plain/source -B build/plain/build -G Ninja -DCMAKE_BUILD_TYPE=None -DKZ_WERROR=ON \
+      -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON
     cmake --build build/plain/build -j "$JOBS"
     pytest build/plain/build/kz tests/e2e/test_cmake_install.py
     step "conda-forge's current compiler and libraries"

@@ -224,10 +224,13 @@ def test_core_has_no_sockets_files_threads_or_clocks():
         if path.startswith("core/")
         and (header in BANNED_IN_CORE or (header == "mutex" and path != "core/base/mutex.h"))
     ] == []
+    # The precompiled header declares these for every source, so a use needs no #include line.
+    banned_names = r"_clock::now|random_device|std::(j?thread|this_thread|async|filesystem|[io]?fstream|mutex)\b"
     assert [
-        path
+        f"{path} uses {match[0]}"
         for path, text in SOURCES.items()
-        if path.startswith("core/") and re.search("_clock::now|random_device", text)
+        if path.startswith("core/") and (match := re.search(banned_names, text))
+        if not (match[0] == "std::mutex" and path in ("core/base/mutex.h", "core/base/cond_var.h"))
     ] == []
 
 
