@@ -10,15 +10,12 @@ import pytest
 
 import kzlib
 from kzlib.security import certs
+from kzlib.system import namespaces
 
 NAME = "twice.test"
 # The second loopback address stands in for ::1, which not every machine has.
 ADDRESSES = ("127.0.0.1", "127.0.0.2")
 UNTRUSTED = "self-signed certificate in certificate chain"
-
-pytestmark = pytest.mark.skipif(
-    kzlib.run("unshare", "--map-root-user", "--mount", "true").returncode != 0, reason="needs user namespaces"
-)
 
 
 @pytest.fixture
@@ -26,10 +23,7 @@ def with_hosts(tmp_path):
     """The prefix of a command that has its own /etc/hosts."""
     (tmp_path / "hosts").write_text("127.0.0.1 localhost\n" + "".join(f"{ip} {NAME}\n" for ip in ADDRESSES))
     (tmp_path / "host.conf").write_text("multi on\n")  # otherwise glibc returns only the first address
-    return [
-        "env", f"RESOLV_HOST_CONF={tmp_path / 'host.conf'}", "unshare", "--map-root-user", "--mount",
-        "sh", "-ec", 'mount --bind "$0" /etc/hosts; exec "$@"', tmp_path / "hosts",
-    ]  # fmt: skip
+    return ["env", f"RESOLV_HOST_CONF={tmp_path / 'host.conf'}", *namespaces.with_hosts_file(tmp_path / "hosts")]
 
 
 @pytest.fixture
