@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <cerrno>
 
 #include "cmd/environment/allowed_urls.h"
 #include "cmd/environment/issuer_keys.h"
@@ -89,6 +90,19 @@ std::string bind_failure(const kafka::Endpoint& endpoint, const Error& error) {
   }
   return fmt::format("Socket server failed to bind to {}:{}: {}.{}", display_host(endpoint.host), endpoint.port, why,
                      remedy);
+}
+
+// Says why a listener of 127.0.0.1 could not also bind ::1. On a machine without IPv6, no client can connect there
+// either.
+void warn_without_ipv6_loopback(const log::Logger& log, uint16_t port, const Error& error) {
+  if (error.detail == EAFNOSUPPORT || error.detail == EADDRNOTAVAIL) return;
+  if (error.code == Errc::kAddressInUse) {
+    log.warn("Another program uses [::1]:{0}. Connect to 127.0.0.1:{0}, because localhost may reach that program.",
+             port);
+  } else {
+    log.warn("Cannot listen on [::1]:{0}: {1}. Connect to 127.0.0.1:{0} instead of localhost.", port,
+             error_text(error));
+  }
 }
 
 // Names the SASL settings that Apache Kafka starts with, but that let no client in.
@@ -233,11 +247,7 @@ Fallible<void> BrokerListeners::bind(const kafka::Endpoint& endpoint, const conf
   if (add_ipv6_loopback_) {
     listen.host = "::1";
     listen.port = *port;
-    // Any other error means that the machine has no IPv6, and then no client can connect to ::1 either.
-    if (const auto added = socket_server_.bind(listen); !added && added.error().code == Errc::kAddressInUse) {
-      log_.warn("Another program uses [::1]:{0}. Connect to 127.0.0.1:{0}, because localhost may reach that program.",
-                *port);
-    }
+    if (const auto added = socket_server_.bind(listen); !added) warn_without_ipv6_loopback(log_, *port, added.error());
   }
 
   configured_.push_back(endpoint);
