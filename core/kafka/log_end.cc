@@ -60,7 +60,7 @@ BrokerLogReports read_log_reports(const OffsetForLeaderEpochResponse& response) 
       if (p.error_code == ErrorCode::kNone && p.end_offset >= 0) {
         LogEnd end{.epoch = p.leader_epoch,
                    .offset = p.end_offset,
-                   .complete_epoch = p.complete_epoch,
+                   .completeness = LogCompleteness::decode(p.complete_epoch),
                    .other_topic = p.other_topic,
                    .has_gap = p.has_gap};
         for (const auto& start : p.epoch_starts) end.epoch_starts.emplace_back(start.epoch, start.offset);

@@ -13,6 +13,7 @@
 
 #include "core/base/ids.h"
 #include "core/base/topic_partition.h"
+#include "core/kafka/log_completeness.h"
 
 namespace kz::kafka {
 
@@ -26,9 +27,9 @@ struct LogEnd {
   Offset offset = 0;       // the log end offset
   // The last few epochs that have records, each with its first offset. The newest comes first.
   std::vector<std::pair<LeaderEpoch, Offset>> epoch_starts{};
-  LeaderEpoch complete_epoch = -2;  // see PartitionLog::complete_epoch(); -2 if it may have lost records
-  bool other_topic = false;         // the log is of a deleted topic with this name, and is reported as empty
-  bool has_gap = false;             // see PartitionLog::gaps()
+  LogCompleteness completeness{};
+  bool other_topic = false;  // the log is of a deleted topic with this name, and is reported as empty
+  bool has_gap = false;      // see PartitionLog::gaps()
   friend bool operator==(const LogEnd&, const LogEnd&) = default;
 };
 // Whether `log` has all records of `other`, apart from those that retention or compaction has removed.

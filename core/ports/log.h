@@ -15,6 +15,7 @@
 #include "core/base/topic_partition.h"
 #include "core/bytes/slab.h"
 #include "core/kafka/error.h"
+#include "core/kafka/log_completeness.h"
 #include "core/kafka/uuid.h"
 
 namespace kz {
@@ -130,8 +131,6 @@ struct SegmentTime {
   Offset first_offset = 0;  // at least the log start offset
   int64_t modified_ms = 0;
 };
-
-inline constexpr LeaderEpoch kMayHaveLostRecords = -2;  // see PartitionLog::complete_epoch()
 
 struct EpochEnd {
   LeaderEpoch epoch = -1;
@@ -282,10 +281,9 @@ class PartitionLog {
   virtual LeaderEpoch latest_epoch() const = 0;  // -1 if there is none
   virtual EpochEnd end_offset_for_epoch(LeaderEpoch epoch) const = 0;
   virtual LeaderEpoch epoch_for_offset(Offset offset) const = 0;
-  // The last epoch in which this replica was the leader, or -1 if it has only followed. Only a clean shutdown keeps it
-  // across a restart. Otherwise it is kMayHaveLostRecords until the partition has a leader again.
-  virtual LeaderEpoch complete_epoch() const = 0;
-  virtual void set_complete_epoch(LeaderEpoch epoch) = 0;
+  // Whether the log has lost nothing. After a crash, it is not complete until the partition has a leader again.
+  virtual kafka::LogCompleteness completeness() const = 0;
+  virtual void set_completeness(kafka::LogCompleteness completeness) = 0;
 
   virtual void set_config(const LogConfig& config) = 0;
   virtual LogConfig config() const = 0;

@@ -10,7 +10,7 @@ Status write_clean_shutdown(FileSystem& fs, const std::string& dir, const Comple
   KZ_TRY(const auto marker, fs.open(dir + "/" + kCleanShutdownName, OpenMode::kTruncate));
   if (!logs.empty()) {
     boost::json::object entries;
-    for (const auto& [name, end] : logs) entries[name] = boost::json::array{end.epoch, end.end_offset};
+    for (const auto& [name, log] : logs) entries[name] = boost::json::array{log.completeness.encode(), log.end_offset};
     const std::string text =
         boost::json::serialize(boost::json::object{{"version", 0}, {"brokerEpoch", -1}, {"kzLogs", entries}});
     KZ_RETURN_IF_ERROR(marker->pwrite(as_bytes(text), 0));
@@ -29,7 +29,7 @@ CompleteLogs read_clean_shutdown(FileSystem& fs, const std::string& dir) {
     const boost::json::array* pair = entry.value().if_array();
     if (pair == nullptr || pair->size() != 2 || !(*pair)[1].is_int64()) continue;
     const auto epoch = (*pair)[0].to_number<LeaderEpoch>(malformed);
-    if (!malformed) out[entry.key()] = {epoch, (*pair)[1].get_int64()};
+    if (!malformed) out[entry.key()] = {kafka::LogCompleteness::decode(epoch), (*pair)[1].get_int64()};
   }
   return out;
 }

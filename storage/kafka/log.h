@@ -46,8 +46,8 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   int64_t size_bytes() const override { return segments().size_bytes(); }
   size_t segment_count() const override { return segments().count(); }
   bool has_set_aside_records() const override { return !set_aside_.committed().empty(); }
-  LeaderEpoch complete_epoch() const override { return complete_epoch_; }
-  void set_complete_epoch(LeaderEpoch epoch) override { complete_epoch_ = epoch; }
+  kafka::LogCompleteness completeness() const override { return completeness_; }
+  void set_completeness(kafka::LogCompleteness completeness) override { completeness_ = completeness; }
 
   Result<TimestampOffset> find_by_timestamp(int64_t timestamp) override { return reader_.find_by_timestamp(timestamp); }
   Result<TimestampOffset> find_max_timestamp() override;
@@ -134,7 +134,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   LocalLog local_;
   LogReader reader_;
   SetAsideRecords set_aside_;
-  std::atomic<LeaderEpoch> complete_epoch_{kMayHaveLostRecords};
+  std::atomic<kafka::LogCompleteness> completeness_{kafka::LogCompleteness()};
   HistoryBudget history_budget_ KZ_GUARDED_BY(job_mutex());
   std::optional<GapWriter> gap_writer_ KZ_GUARDED_BY(job_mutex());  // between the calls of fill_gap() for one gap
   // Epoch of the latest role change; jobs of older epochs are fenced.

@@ -114,7 +114,7 @@ bool LogDirLoader::load(LogDirectory& d, const LogThreads& threads, const OnLoad
     }
     if (const auto end = complete.find(job.name);
         end != complete.end() && end->second.end_offset == (*log)->log_end_offset())
-      (*log)->set_complete_epoch(end->second.epoch);
+      (*log)->set_completeness(end->second.completeness);
     const int64_t now_ms = options_.wall_ms();  // the wall clock may step backward
     if (++loaded == jobs.size() || std::abs(now_ms - reported_ms) >= kLoadProgressMs) {
       reported_ms = now_ms;

@@ -154,8 +154,8 @@ void LogDirectory::close() {
   }
   CompleteLogs complete;
   for (const auto& log : logs) {
-    const EpochEnd end{log->complete_epoch(), log->log_end_offset()};
-    if (end.epoch != kMayHaveLostRecords) complete[partition_directory(log->topic_partition())] = end;
+    const CompleteLog entry{log->completeness(), log->log_end_offset()};
+    if (entry.completeness.is_complete()) complete[partition_directory(log->topic_partition())] = entry;
   }
   (void)write_clean_shutdown(fs_, path_, complete);  // without it, the next startup assumes less
   lock_.reset();

@@ -19,7 +19,7 @@ KafkaResult<void> find_epoch_end(const ReplicaManager& replicas, const std::stri
     out.leader_epoch = end.epoch;
     out.end_offset = end.offset;
     for (const auto& [epoch, start] : end.epoch_starts) out.epoch_starts.push_back({epoch, start});
-    out.complete_epoch = end.complete_epoch;
+    out.complete_epoch = end.completeness.encode();
     out.other_topic = end.other_topic;
     out.has_gap = end.has_gap;
     return {};

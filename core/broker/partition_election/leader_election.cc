@@ -75,7 +75,7 @@ int64_t end_of_wait(const ElectionInput& input, const Replicas& members) {
   const std::optional<int64_t> begun = input.current.wait_until_ms;
   if (!begun) {
     // If all brokers stop at once, the last one may not learn that it was elected. Only a backup looks the same.
-    const bool stopped_last = input.current.isr.size() == 1 && report_of(members.front())->complete_epoch >= -1;
+    const bool stopped_last = input.current.isr.size() == 1 && report_of(members.front())->completeness.is_complete();
     return stopped_last && input.wait_ms >= 0 ? input.asked_ms : limit_ms;
   }
   // A wait that ended during another outage has not given the others a chance.
@@ -103,7 +103,7 @@ ElectionResult elect_by_reports(const ElectionInput& input) {
   std::vector<BrokerId> candidates = ids_where(input.replicas, electable);
   // Removing the leader has taken one epoch. A backup has a clean shutdown marker too, but from an earlier epoch.
   for (const BrokerId id : candidates) {
-    const LeaderEpoch led = reports.at(id) ? reports.at(id)->complete_epoch : -1;
+    const LeaderEpoch led = reports.at(id) ? reports.at(id)->completeness.last_led_epoch().value_or(-1) : -1;
     if (led >= 0 && led == input.current.leader_epoch - 1 && !reports.at(id)->has_gap)
       return elect_first(input, equal_logs(id), false);
   }

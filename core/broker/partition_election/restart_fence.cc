@@ -25,8 +25,8 @@ bool lists_broker(const ZkResult& ids, BrokerId id) {
 // The highest leader epoch that the replica has seen. Without topic ids, it may be that of a deleted topic.
 LeaderEpoch epoch_of(const std::shared_ptr<PartitionLog>& log) {
   constexpr LeaderEpoch kPlausibleMax = 1'000'000'000;  // a higher one is corrupt, and would make the state invalid
-  const LeaderEpoch seen =
-      log && !log->topic_id().is_zero() ? std::max(log->latest_epoch(), log->complete_epoch()) : -1;
+  if (!log || log->topic_id().is_zero()) return -1;
+  const LeaderEpoch seen = std::max(log->latest_epoch(), log->completeness().last_led_epoch().value_or(-1));
   return seen > kPlausibleMax ? -1 : seen;
 }
 

@@ -75,7 +75,7 @@ KafkaResult<kafka::LogEnd> ReplicaManager::log_end(std::string_view topic, int32
   if (!log || !find(topic, partition)) return std::unexpected(ErrorCode::kReplicaNotAvailable);
   if (log->offline()) return std::unexpected(ErrorCode::kKafkaStorageError);
   kafka::LogEnd end{
-      .offset = log->log_end_offset(), .complete_epoch = log->complete_epoch(), .has_gap = !log->gaps().empty()};
+      .offset = log->log_end_offset(), .completeness = log->completeness(), .has_gap = !log->gaps().empty()};
   // Not latest_epoch(): an epoch in which this replica led but wrote nothing says nothing about its records.
   for (Offset start = end.offset; start > log->log_start_offset() && end.epoch_starts.size() < kEpochsReportedMax;) {
     const LeaderEpoch epoch = log->epoch_for_offset(start - 1);
@@ -198,7 +198,7 @@ bool is_new_replica(const LeaderAndIsrPartition& requested, BrokerId self) {
 }
 
 void prepare_to_follow(PartitionLog& log, const LeaderAndIsrPartition& requested) {
-  if (log.complete_epoch() == kMayHaveLostRecords) log.set_complete_epoch(-1);
+  if (!log.completeness().is_complete()) log.set_completeness(kafka::LogCompleteness::as_follower());
   // The leader may lack committed records if it was elected without proof, or if ZooKeeper went back in time.
   const LeaderEpoch own = log.latest_epoch();
   if (requested.lossy_epoch) log.distrust_high_watermark(own < *requested.lossy_epoch || own > requested.leader_epoch);
@@ -283,7 +283,7 @@ ErrorCode ReplicaManager::apply_one(const LeaderAndIsrPartition& requested, Lead
   if (requested.leader == self_) {
     const auto leader_changed = partition->make_leader(requested);
     if (!leader_changed) return leader_changed.error();
-    partition->log().set_complete_epoch(requested.leader_epoch);
+    partition->log().set_completeness(kafka::LogCompleteness::as_leader_of(requested.leader_epoch));
     change.leaders.push_back(partition);
   } else {
     if (requested.leader >= 0) prepare_to_follow(partition->log(), requested);

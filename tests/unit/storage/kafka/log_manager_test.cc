@@ -53,14 +53,14 @@ TEST_CASE("a log stays complete only across a clean shutdown, and only if it end
     auto m = f.started();
     for (int i = 0; i < 2; ++i) {
       REQUIRE(append(*make(*m, {"t", i}), batch_of(3)));
-      m->find({"t", i})->set_complete_epoch(42);
+      m->find({"t", i})->set_completeness(kafka::LogCompleteness::as_leader_of(42));
     }
     m->shutdown();
   }
   CHECK(*f.disk.read_file("/a/.kafka_cleanshutdown") == R"({"version":0,"brokerEpoch":-1,"kzLogs":{"t-0":[42,3]}})");
   f.started()->shutdown();  // a startup that fails
-  LeaderEpoch expected = kMayHaveLostRecords;
-  SUBCASE("unchanged") { expected = 42; }
+  kafka::LogCompleteness expected;
+  SUBCASE("unchanged") { expected = kafka::LogCompleteness::as_leader_of(42); }
   SUBCASE("a crash, and then a startup that fails") {
     f.started();
     f.started()->shutdown();
@@ -70,7 +70,7 @@ TEST_CASE("a log stays complete only across a clean shutdown, and only if it end
   SUBCASE("an invalid marker") {
     REQUIRE(f.disk.replace_file("/b/.kafka_cleanshutdown", R"({"kzLogs":{"a":1,"b":[],"t-1":[4294967338,3]}})"));
   }
-  CHECK(f.started()->find({"t", 1})->complete_epoch() == expected);
+  CHECK(f.started()->find({"t", 1})->completeness() == expected);
 }
 
 TEST_CASE("locked, duplicate or unusable log directories are rejected") {

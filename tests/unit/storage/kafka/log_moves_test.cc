@@ -123,14 +123,14 @@ TEST_CASE("segments that the future log deleted do not outlive the move (KAFKA-1
 TEST_CASE("a future log that replaces a lost current log does not count as complete") {
   Moving f;
   REQUIRE(f.m->move_to(kTp, "/b"));
-  f.log->set_complete_epoch(0);
+  f.log->set_completeness(kafka::LogCompleteness::as_leader_of(0));
   f.log.reset();
   f.m->shutdown();
   f.m.reset();
   REQUIRE(f.disk.remove_tree("/a"));
   f.m = f.started();
   CHECK(f.m->directory_of(kTp) == "/b");
-  CHECK(f.m->find(kTp)->complete_epoch() == kMayHaveLostRecords);
+  CHECK_FALSE(f.m->find(kTp)->completeness().is_complete());
 }
 
 TEST_CASE("a move restores the topic id of a future log that has lost it") {

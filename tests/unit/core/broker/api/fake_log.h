@@ -140,8 +140,8 @@ class FakeLog final : public PartitionLog {
     busy = false;
     for (auto& job : std::exchange(held, {})) job();
   }
-  LeaderEpoch complete_epoch() const override { return complete_epoch_; }
-  void set_complete_epoch(LeaderEpoch epoch) override { complete_epoch_ = epoch; }
+  kafka::LogCompleteness completeness() const override { return completeness_; }
+  void set_completeness(kafka::LogCompleteness completeness) override { completeness_ = completeness; }
   LeaderEpoch latest_epoch() const override { return epochs_.empty() ? -1 : epochs_.back().first; }
   EpochEnd end_offset_for_epoch(LeaderEpoch epoch) const override {
     if (epochs_.empty() || epoch < 0 || epoch > epochs_.back().first) return {};
@@ -247,7 +247,7 @@ class FakeLog final : public PartitionLog {
   kafka::BatchValidator validator_;
   std::vector<Slice> batches_;
   std::vector<std::pair<LeaderEpoch, Offset>> epochs_;
-  LeaderEpoch complete_epoch_ = kMayHaveLostRecords;
+  kafka::LogCompleteness completeness_;
   mutable std::mutex mutex_;
   std::atomic<Offset> start_ = 0;
   std::atomic<Offset> end_ = 0;

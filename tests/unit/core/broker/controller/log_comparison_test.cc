@@ -6,6 +6,7 @@ namespace kz::broker::test {
 namespace {
 
 using kafka::ErrorCode;
+using kafka::LogCompleteness;
 using kafka::LogEnd;
 
 using Ids = std::vector<BrokerId>;
@@ -129,9 +130,9 @@ TEST_CASE("with a wait of -1, only an operator continues without a replica") {
 
 TEST_CASE("the last leader leads at once after a clean shutdown, but not from a backup") {
   Outage c;
-  c.start_with(2, LogEnd{.epoch = 2, .offset = 30, .complete_epoch = 2});
+  c.start_with(2, LogEnd{.epoch = 2, .offset = 30, .completeness = LogCompleteness::as_leader_of(2)});
   CHECK(c.leader() == kNoLeader);
-  c.start_with(1, LogEnd{.epoch = 3, .offset = 50, .complete_epoch = 4});
+  c.start_with(1, LogEnd{.epoch = 3, .offset = 50, .completeness = LogCompleteness::as_leader_of(4)});
   CHECK(c.leader() == 1);
   CHECK(c.state("t", 0).lossy_epoch == -1);
 }
@@ -139,7 +140,7 @@ TEST_CASE("the last leader leads at once after a clean shutdown, but not from a 
 TEST_CASE("the only ISR member leads at once after a clean shutdown, even if it never learned that it was elected") {
   for (const int64_t wait_ms : {18'000, -1}) {
     Outage c({1}, {}, wait_ms);
-    c.start_with(1, LogEnd{.epoch = 2, .offset = 50, .complete_epoch = -1});
+    c.start_with(1, LogEnd{.epoch = 2, .offset = 50, .completeness = LogCompleteness::as_follower()});
     CHECK(c.leader() == (wait_ms < 0 ? kNoLeader : 1));
   }
 }
@@ -158,7 +159,7 @@ TEST_CASE("a wait that has ended during a second outage begins again") {
 
 TEST_CASE("a log with a gap neither leads nor joins the ISR if an equal one is intact") {
   Outage c;
-  c.start_with(1, LogEnd{.epoch = 4, .offset = 50, .complete_epoch = 4, .has_gap = true});
+  c.start_with(1, LogEnd{.epoch = 4, .offset = 50, .completeness = LogCompleteness::as_leader_of(4), .has_gap = true});
   c.start_with(2, LogEnd{4, 50});
   c.start_with(3, LogEnd{4, 40});
   CHECK(c.leader() == 2);
