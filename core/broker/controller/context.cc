@@ -36,13 +36,21 @@ bool ControllerContext::replica_online(BrokerId broker, const TopicPartition& tp
   return dirs == offline_dirs.end() || !dirs->second.contains(tp);
 }
 
+bool ControllerContext::online_since_last_write(BrokerId broker, const TopicPartition& tp) const {
+  if (!replica_online(broker, tp)) return false;
+  return planted_bugs.skip_restart_fence || live.at(broker).epoch <= partition(tp)->leadership_zxid;
+}
+
 bool ControllerContext::stayed_up(BrokerId broker, const TopicPartition& tp) const {
   const Partition* p = partition(tp);
-  if (!p || !p->leadership || !replica_online(broker, tp)) return false;
-  if (p->assignment.replicas.size() == 1) return true;
-  if (p->leadership->leader == kNoLeader && !p->leadership->wait_until_ms) return false;
-  if (planted_bugs.skip_restart_fence) return true;
-  return live.at(broker).epoch <= p->leadership_zxid;
+  if (!p || !p->leadership) return false;
+  if (p->assignment.replicas.size() == 1) return replica_online(broker, tp);
+  return p->leadership->leader != kNoLeader && online_since_last_write(broker, tp);
+}
+
+bool ControllerContext::is_waiting(BrokerId broker, const TopicPartition& tp) const {
+  const Partition* p = partition(tp);
+  return p && p->leadership && p->leadership->wait_until_ms && online_since_last_write(broker, tp);
 }
 
 std::vector<BrokerId> ControllerContext::restarted_members(const TopicPartition& tp) const {

@@ -66,10 +66,12 @@ class ControllerContext {
   bool being_reassigned(const std::string& topic) const;
   // Whether the broker is live and not shutting down, and the replica is not in an offline log directory.
   bool replica_online(BrokerId broker, const TopicPartition& tp) const;
-  // Whether the replica is online, and has lost nothing since the state gave it its place in the ISR. A broker that has
-  // registered since may have. The ISR of a partition without a leader may have no such member until a wait begins.
-  // A single replica has nothing to be compared with, and only needs to be online.
+  // Whether the partition has a leader, and the replica has been online since the state was written. Such an ISR member
+  // has every committed record. A single replica has nothing to be compared with, and only needs to be online.
   bool stayed_up(BrokerId broker, const TopicPartition& tp) const;
+  // Whether the partition waits for replicas after an outage, and the replica has been online since the state was
+  // written. Such an ISR member still has the log that made it a candidate.
+  bool is_waiting(BrokerId broker, const TopicPartition& tp) const;
   // The ISR members that have restarted without a controller noticing. They must not get the partition's state, which
   // is known, until an election has removed them.
   std::vector<BrokerId> restarted_members(const TopicPartition& tp) const;
@@ -86,6 +88,10 @@ class ControllerContext {
   ReplicaState replica_state(const PartitionReplica& replica) const;
   void set_replica_state(const PartitionReplica& replica, ReplicaState state);
   void remove_topic(const std::string& topic);
+
+ private:
+  // A broker that has registered since the write may have restarted, and may have lost records.
+  bool online_since_last_write(BrokerId broker, const TopicPartition& tp) const;
 };
 
 }  // namespace kz::broker

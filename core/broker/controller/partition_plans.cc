@@ -34,7 +34,8 @@ std::optional<ElectionInput> election_input(const ControllerContext& context, co
                         .broker_epoch = context.live.contains(id) ? context.live.at(id).epoch : -1,
                         .shutting_down = context.shutting_down.contains(id),
                         .online = context.replica_online(id, tp),
-                        .stayed_up = context.stayed_up(id, tp)});
+                        .stayed_up = context.stayed_up(id, tp),
+                        .waiting = context.is_waiting(id, tp)});
     if (!reports || reports->partition_epoch != input.current.partition_epoch) continue;
     input.asked_ms = reports->asked_ms;
     replica.asked = reports->asked.contains(id) && reports->asked.at(id) == replica.broker_epoch;
@@ -188,7 +189,8 @@ StatePlan plan_isr_removal(const ControllerContext& context, const std::vector<P
     if (contains(brokers, change.state.leader)) change.state.leader = kNoLeader;
     // A controller that failed during a reassignment may have left a former replica in the ISR.
     const auto can_lead = [&](BrokerId id) {
-      return contains(p->assignment.replicas, id) && context.stayed_up(id, change.tp);
+      return contains(p->assignment.replicas, id) &&
+             (context.stayed_up(id, change.tp) || context.is_waiting(id, change.tp));
     };
     const bool keep_isr = change.state.leader == kNoLeader && std::ranges::none_of(change.state.isr, can_lead);
     for (const BrokerId id : brokers) {

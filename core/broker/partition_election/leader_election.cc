@@ -44,101 +44,194 @@ ElectionResult elect_first(const ElectionInput& input, std::vector<BrokerId> isr
   return out;
 }
 
-// Removes the candidates that may lack a record which Apache would keep. `members` are the ISR members that have
-// responded. Those that Apache's controller would have in the ISR come first in the result.
-std::vector<BrokerId> safe_candidates(const ElectionInput& input, Replicas members, std::vector<BrokerId> candidates) {
+// ---- the reports ----
+
+// Returns the replica's report, or null if it has not responded or is on Apache's broker, which cannot report.
+const kafka::LogEnd* reported_log(const ElectionInput& input, BrokerId id) {
+  const auto report = input.reports.find(id);
+  return report != input.reports.end() && report->second ? &*report->second : nullptr;
+}
+
+bool has_log_of_other_topic(const ElectionInput& input, BrokerId id) {
+  const kafka::LogEnd* log = reported_log(input, id);
+  return log != nullptr && log->other_topic;
+}
+
+// Returns the replicas that have responded and could lead, in the order of the assignment.
+std::vector<BrokerId> electable_replicas(const ElectionInput& input) {
+  return ids_where(input.replicas, [&](const ElectionReplica& r) {
+    return r.online && input.reports.contains(r.id) && !has_log_of_other_topic(input, r.id);
+  });
+}
+
+// Whether a running replica has yet to be asked, or has yet to respond.
+bool lacks_reports(const ElectionInput& input) {
+  return std::ranges::any_of(input.replicas, [&](const ElectionReplica& r) {
+    if (r.online) return !input.reports.contains(r.id);
+    // A replica that is offline on a running broker may be an ISR member with the log of a deleted topic. It is asked
+    // only once, because a failed disk never reports.
+    return r.broker_epoch >= 0 && !r.shutting_down && !r.asked;
+  });
+}
+
+// Returns the ISR members that have responded.
+Replicas responding_members(const ElectionInput& input) {
+  // The log of a deleted topic counts as an empty log of this one, but only if another log confirms the topic's id.
+  // Otherwise it may be ZooKeeper that has the wrong id (KAFKA-14190).
+  const bool id_confirmed = std::ranges::any_of(electable_replicas(input), [&](BrokerId id) {
+    const kafka::LogEnd* log = reported_log(input, id);
+    return log != nullptr && log->offset > 0;
+  });
+
+  Replicas members;
+  for (const ElectionReplica& r : input.replicas) {
+    const bool counts = id_confirmed || !has_log_of_other_topic(input, r.id);
+    if (in_isr(input, r.id) && input.reports.contains(r.id) && counts) members.push_back(r);
+  }
+  return members;
+}
+
+// The epoch of the last leader. Removing that leader has taken one more epoch.
+LeaderEpoch last_leaders_epoch(const ElectionInput& input) { return input.current.leader_epoch - 1; }
+
+// Returns the last leader if it has reported that it has lost nothing.
+std::optional<BrokerId> complete_last_leader(const ElectionInput& input) {
+  for (const BrokerId id : electable_replicas(input)) {
+    const kafka::LogEnd* log = reported_log(input, id);
+    // A log that was restored from a backup can be complete too, but it then names an earlier epoch.
+    if (log != nullptr && log->completeness.last_led_epoch() == last_leaders_epoch(input) && !log->has_gap) return id;
+  }
+  return std::nullopt;
+}
+
+// ---- the candidates ----
+
+// Whether the replica `id` is known to have every committed record of the replica `base`.
+bool has_all_records_of(const ElectionInput& input, BrokerId id, BrokerId base) {
+  const kafka::LogEnd* log = reported_log(input, id);
+  const kafka::LogEnd* kept = reported_log(input, base);
+  if (kept == nullptr) return false;
+  if (log == nullptr) return kept->offset == 0;
+
+  // The last leader had every earlier committed record. A log with one of its records therefore has them too.
+  const bool supersedes = log->epoch >= last_leaders_epoch(input) && log->epoch > kept->epoch && kept->epoch >= 0;
+  return supersedes || kafka::extends(*log, *kept);
+}
+
+// Returns the replicas that may lead without losing a record which Apache would keep, in order of preference.
+std::vector<BrokerId> safe_candidates(const ElectionInput& input, Replicas members) {
+  std::vector<BrokerId> candidates = electable_replicas(input);
+  if (members.empty()) return candidates;  // only an unclean election can use them, and it promises nothing
+
+  // The bases are the members that Apache's controller would have in the ISR by now: those that have been waiting, or
+  // else the one that registered first.
   std::ranges::sort(members, {}, &ElectionReplica::broker_epoch);
-  std::vector<BrokerId> bases = ids_where(members, &ElectionReplica::stayed_up);  // since the wait began
+  std::vector<BrokerId> bases = ids_where(members, &ElectionReplica::waiting);
   if (bases.empty()) bases = {members.front().id};
   const auto is_base = [&](BrokerId id) { return std::ranges::count(bases, id) > 0; };
+
   std::erase_if(candidates, [&](BrokerId id) {
-    const kafka::LogReport& log = input.reports.at(id);
-    return !is_base(id) && std::ranges::none_of(bases, [&](BrokerId base) {
-      const kafka::LogReport& kept = input.reports.at(base);
-      if (!kept || !log) return kept && kept->offset == 0;
-      // The last leader had every earlier committed record, and so has a log with a record from it.
-      const bool supersedes =
-          log->epoch >= input.current.leader_epoch - 1 && log->epoch > kept->epoch && kept->epoch >= 0;
-      return supersedes || kafka::extends(*log, *kept);
-    });
+    const auto is_extended = [&](BrokerId base) { return has_all_records_of(input, id, base); };
+    return !is_base(id) && std::ranges::none_of(bases, is_extended);
   });
   std::ranges::stable_partition(candidates, is_base);
   return candidates;
 }
 
-// Returns the time until which the partition waits for the replicas that have not reported.
-int64_t end_of_wait(const ElectionInput& input, const Replicas& members) {
-  const auto report_of = [&](const ElectionReplica& r) -> const kafka::LogReport& { return input.reports.at(r.id); };
-  if (input.unclean_allowed || !std::ranges::all_of(members, [&](const auto& r) { return report_of(r).has_value(); }))
-    return input.asked_ms;
-  const int64_t limit_ms = input.wait_ms < 0 ? INT64_MAX : saturating_add(input.asked_ms, input.wait_ms);
-  const std::optional<int64_t> begun = input.current.wait_until_ms;
-  if (!begun) {
-    // If all brokers stop at once, the last one may not learn that it was elected. Only a backup looks the same.
-    const bool stopped_last = input.current.isr.size() == 1 && report_of(members.front())->completeness.is_complete();
-    return stopped_last && input.wait_ms >= 0 ? input.asked_ms : limit_ms;
-  }
-  // A wait that ended during another outage has not given the others a chance.
-  const bool missed = *begun <= input.asked_ms && std::ranges::none_of(members, &ElectionReplica::stayed_up);
-  return missed ? limit_ms : std::min(limit_ms, *begun);
+// Returns the new ISR for the log of `best`: all replicas with an equal log, in the order of the assignment. A log with
+// a gap is repaired outside the ISR, unless no equal log is intact.
+std::vector<BrokerId> equal_logs(const ElectionInput& input, BrokerId best) {
+  const kafka::LogEnd* end = reported_log(input, best);
+  if (end == nullptr) return {best};
+
+  std::vector<BrokerId> intact = electable_replicas(input);
+  std::erase_if(intact, [&](BrokerId id) {
+    const kafka::LogEnd* log = reported_log(input, id);
+    return log == nullptr || log->epoch != end->epoch || log->offset != end->offset || log->has_gap;
+  });
+  return intact.empty() ? std::vector{best} : intact;
 }
 
-// Implements the table in the header. The partition has no leader, so no log grows.
+// ---- the wait ----
+
+bool any_is_waiting(const Replicas& members) { return std::ranges::any_of(members, &ElectionReplica::waiting); }
+
+// Returns the wall clock time until which the partition waits for the replicas that have not reported.
+int64_t end_of_wait(const ElectionInput& input, const Replicas& members) {
+  const int64_t full_wait_ms = input.wait_ms < 0 ? INT64_MAX : saturating_add(input.asked_ms, input.wait_ms);
+  const std::optional<int64_t> stored_ms = input.current.wait_until_ms;
+  if (!stored_ms) return full_wait_ms;
+
+  // A wait that ran out during a second outage has given the other replicas no chance to return, so it begins again.
+  const bool ran_out_unattended = *stored_ms <= input.asked_ms && !any_is_waiting(members);
+  return ran_out_unattended ? full_wait_ms : std::min(full_wait_ms, *stored_ms);
+}
+
+// Stores the candidates as the ISR. A successor of this controller, kz's or Apache's, then elects no worse log.
+ElectionResult wait_for_replicas(const ElectionInput& input, const Replicas& members,
+                                 std::vector<BrokerId> candidates) {
+  zkdata::PartitionStateNode next = input.current;
+  std::ranges::sort(candidates);
+  next.isr = std::move(candidates);
+  next.wait_until_ms = end_of_wait(input, members);
+
+  // If all members have restarted, even an unchanged state is written, because the write makes them count as waiting.
+  ElectionResult out{.needs_reports = lacks_reports(input)};
+  if (next != input.current || !any_is_waiting(members)) out.state = std::move(next);
+  return out;
+}
+
+// ---- the table in the header ----
+
+enum class Row : uint8_t {
+  kLastLeaderIsComplete,
+  kNoMember,
+  kNoCandidate,
+  kAllReported,
+  kUncleanAllowed,
+  kMemberCannotReport,
+  kSoleMemberStoppedCleanly,
+  kWaitIsOver,
+  kWait,
+};
+
+// If all brokers stop at once, the last one may stop before it learns that it was elected. Its log is then complete,
+// but does not name the last epoch. A log that was restored from a backup looks the same. An operator who has chosen a
+// wait without a limit prefers safety, and so gets the wait.
+bool sole_member_stopped_cleanly(const ElectionInput& input, const Replicas& members) {
+  if (input.current.wait_until_ms || input.wait_ms < 0 || input.current.isr.size() != 1) return false;
+  return reported_log(input, members.front().id)->completeness.is_complete();
+}
+
+Row first_matching_row(const ElectionInput& input, const Replicas& members, const std::vector<BrokerId>& candidates) {
+  const auto cannot_report = [&](const ElectionReplica& r) { return reported_log(input, r.id) == nullptr; };
+
+  if (complete_last_leader(input)) return Row::kLastLeaderIsComplete;
+  if (members.empty() && !input.unclean_allowed) return Row::kNoMember;
+  if (candidates.empty()) return Row::kNoCandidate;
+  if (input.reports.size() >= input.replicas.size()) return Row::kAllReported;
+  if (input.unclean_allowed) return Row::kUncleanAllowed;
+  if (std::ranges::any_of(members, cannot_report)) return Row::kMemberCannotReport;
+  if (sole_member_stopped_cleanly(input, members)) return Row::kSoleMemberStoppedCleanly;
+  if (input.asked_ms >= end_of_wait(input, members)) return Row::kWaitIsOver;
+  return Row::kWait;
+}
+
 ElectionResult elect_by_reports(const ElectionInput& input) {
   KZ_ASSERT(input.current.leader == kNoLeader);
-  const kafka::ReplicaLogReports& reports = input.reports;
-  const auto electable = [&](const ElectionReplica& r) {
-    return r.online && reports.contains(r.id) && !(reports.at(r.id) && reports.at(r.id)->other_topic);
-  };
-  // A log with a gap is repaired outside the ISR, unless no equal log is intact.
-  const auto equal_logs = [&](BrokerId best) {
-    const kafka::LogReport& end = reports.at(best);
-    const std::vector<BrokerId> intact = ids_where(input.replicas, [&](const ElectionReplica& r) {
-      if (!end || !electable(r) || !reports.at(r.id)) return false;
-      const kafka::LogEnd& log = *reports.at(r.id);
-      return log.epoch == end->epoch && log.offset == end->offset && !log.has_gap;
-    });
-    return intact.empty() ? std::vector{best} : intact;
-  };
-  std::vector<BrokerId> candidates = ids_where(input.replicas, electable);
-  // Removing the leader has taken one epoch. A backup has a clean shutdown marker too, but from an earlier epoch.
-  for (const BrokerId id : candidates) {
-    const LeaderEpoch led = reports.at(id) ? reports.at(id)->completeness.last_led_epoch().value_or(-1) : -1;
-    if (led >= 0 && led == input.current.leader_epoch - 1 && !reports.at(id)->has_gap)
-      return elect_first(input, equal_logs(id), false);
-  }
-
-  Replicas members = input.replicas;
-  // If no log with the topic's id has a record, it may be ZooKeeper that has the wrong id (KAFKA-14190).
-  const bool id_confirmed =
-      std::ranges::any_of(candidates, [&](BrokerId id) { return reports.at(id) && reports.at(id)->offset > 0; });
-  std::erase_if(members, [&](const ElectionReplica& r) {
-    if (!reports.contains(r.id) || !in_isr(input, r.id)) return true;
-    return reports.at(r.id) && reports.at(r.id)->other_topic && !id_confirmed;
-  });
-  ElectionResult out;
-  out.needs_reports = std::ranges::any_of(input.replicas, [&](const ElectionReplica& r) {
-    return r.online ? !reports.contains(r.id) : r.broker_epoch >= 0 && !r.shutting_down && !r.asked;
-  });
+  const Replicas members = responding_members(input);
+  const std::vector<BrokerId> candidates = safe_candidates(input, members);
   const bool unclean = members.empty();
-  if (!unclean) candidates = safe_candidates(input, members, std::move(candidates));
-  if (candidates.empty() || (unclean && !input.unclean_allowed)) return out;
+
+  const Row row = first_matching_row(input, members, candidates);
+  if (row == Row::kLastLeaderIsComplete)
+    return elect_first(input, equal_logs(input, *complete_last_leader(input)), false);
+  if (row == Row::kNoMember || row == Row::kNoCandidate) return {.needs_reports = lacks_reports(input)};
   if (planted_bugs.elect_without_comparing) return elect_first(input, {candidates.front()}, unclean);
+  if (row == Row::kWait) return wait_for_replicas(input, members, candidates);
 
-  const int64_t until_ms = end_of_wait(input, members);
-  if (reports.size() < input.replicas.size() && input.asked_ms < until_ms) {
-    // A successor of this controller, kz's or Apache's, continues from this state.
-    zkdata::PartitionStateNode next = input.current;
-    std::ranges::sort(candidates);
-    next.isr = std::move(candidates);
-    next.wait_until_ms = until_ms;
-    // After a write, a member that has restarted counts as staying up again.
-    if (next != input.current || std::ranges::none_of(members, &ElectionReplica::stayed_up))
-      out.state = std::move(next);
-    return out;
-  }
-
-  out = elect_first(input, equal_logs(kafka::best_log(candidates, reports)), unclean);
+  // Nothing proves that the best log has every committed record. The lossy epoch tells the followers so.
+  ElectionResult out = elect_first(input, equal_logs(input, kafka::best_log(candidates, input.reports)), unclean);
   out.state->lossy_epoch = out.state->leader_epoch;
   return out;
 }
@@ -146,11 +239,13 @@ ElectionResult elect_by_reports(const ElectionInput& input) {
 // No ISR member has stayed up.
 ElectionResult elect_after_outage(const ElectionInput& input) {
   const BrokerId leader = input.current.leader;
-  // That leader still serves, and its followers may catch up.
-  if (std::ranges::any_of(input.replicas, [&](const auto& r) { return r.id == leader && r.shutting_down; })) return {};
-  const std::vector<BrokerId> online = ids_where(input.replicas, &ElectionReplica::online);
   if (leader == kNoLeader) return elect_by_reports(input);
+
+  // A leader that is shutting down still serves, and its followers may catch up.
+  if (std::ranges::any_of(input.replicas, [&](const auto& r) { return r.id == leader && r.shutting_down; })) return {};
+
   // The ISR stays as it is, because any member may be the first to return.
+  const std::vector<BrokerId> online = ids_where(input.replicas, &ElectionReplica::online);
   return {.state = with_leader(input, kNoLeader, input.current.isr),
           .recipients = online,
           .needs_reports = !online.empty()};
@@ -160,10 +255,11 @@ ElectionResult elect_after_outage(const ElectionInput& input) {
 
 ElectionResult elect_leader(ElectionKind kind, const ElectionInput& input) {
   const Replicas& replicas = input.replicas;
-  const bool needs_reports = input.current.leader == kNoLeader && replicas.size() > 1;
   const std::vector<BrokerId> eligible =
-      ids_where(replicas, [&](const auto& r) { return !needs_reports && r.stayed_up && in_isr(input, r.id); });
+      ids_where(replicas, [&](const auto& r) { return r.stayed_up && in_isr(input, r.id); });
   const auto is_eligible = [&](BrokerId id) { return std::ranges::count(eligible, id) > 0; };
+
+  // Each kind has its own order of preference, its own new ISR and its own recipients.
   std::vector<BrokerId> isr = input.current.isr;
   std::vector<BrokerId> preference = ids_where(replicas, [](const auto&) { return true; });
   ElectionResult out;
@@ -186,6 +282,7 @@ ElectionResult elect_leader(ElectionKind kind, const ElectionInput& input) {
       isr = zkdata::without(isr, ids_where(replicas, &ElectionReplica::shutting_down));
       break;
   }
+
   const auto leader = std::ranges::find_if(preference, is_eligible);
   if (leader != preference.end()) out.state = with_leader(input, *leader, std::move(isr));
   return out;

@@ -17,7 +17,8 @@ struct ElectionReplica {
   int64_t broker_epoch = -1;  // of its broker's registration; -1 if there is none
   bool shutting_down = false;
   bool online = false;     // registered, not shutting down, and its log is usable
-  bool stayed_up = false;  // see ControllerContext::stayed_up()
+  bool stayed_up = false;  // see ControllerContext::stayed_up(); such an ISR member can lead without a comparison
+  bool waiting = false;    // see ControllerContext::is_waiting(); such an ISR member was a candidate already
   bool asked = false;      // for its log end, in the current run of its broker and the current version of the state
 };
 
@@ -40,21 +41,35 @@ struct ElectionResult {
   bool needs_reports = false;        // ask the replicas where their logs end, and elect again
 };
 
-// Only an ISR member that stayed up is elected directly. If there is none, an election of the kind kOffline removes the
-// leader, and then decides by the replicas' reports. The first row that applies decides:
+// Elects a leader. An ISR member that stayed up is elected directly, as in Apache Kafka.
 //
-//   reports                                           decision
-//   the last leader has lost nothing                  its log leads
-//   none of an ISR member, unclean election allowed   the best log leads
-//   none of an ISR member                             the partition stays offline
-//   of every replica, or unclean election allowed     the best log leads
-//   an ISR member is Apache's, which cannot report    the best log leads
-//   the only ISR member has stopped cleanly           the best log leads, unless the wait has no limit
-//   asked after the end of the wait                   the best log leads
-//   otherwise                                         wait; the candidates become the ISR
+// If there is none, any replica may have lost records. An election of the kind kOffline then removes the leader, so
+// that no log grows, and decides by the replicas' reports. Two terms:
+// - A "member" is an ISR member that has reported.
+// - The "candidates" are the member that returned first, and the replicas that have all of its records. Apache's
+//   controller would elect that member, so no candidate lacks a record that Apache keeps.
 //
-// Apache's controller elects the first ISR member that returns. The candidates for the best log are therefore that
-// member and the replicas that have all of its records, so that nothing is lost that Apache keeps.
+// The first row that applies decides. The names are those of `enum Row` in leader_election.cc.
+//
+//   row                         reports                                                 decision
+//   kLastLeaderIsComplete       the last leader has lost nothing                        its log leads
+//   kNoMember                   no member, and unclean elections are not allowed        the partition stays offline
+//   kNoCandidate                no candidate has a usable log                           the partition stays offline
+//   kAllReported                every replica has reported                              the best candidate leads
+//   kUncleanAllowed             unclean elections are allowed                           the best candidate leads
+//   kMemberCannotReport         a member is on Apache's broker                          the best candidate leads
+//   kSoleMemberStoppedCleanly   the ISR is one complete log, and the wait has a limit   the best candidate leads
+//   kWaitIsOver                 the replicas were asked after the end of the wait       the best candidate leads
+//   kWait                       otherwise                                               the candidates become the ISR
+//
+// Example: brokers 1, 2 and 3 are the ISR, and all lose power. Each log loses the records that it has not synced.
+//
+//   1. Broker 2 returns, and its log ends at offset 90. kWait: the wait begins, and the ISR becomes {2}.
+//   2. Broker 3 returns with 80. It lacks records of broker 2, so it is no candidate. kWait: nothing changes.
+//   3. Broker 1 returns with 100, and is a candidate. kAllReported: broker 1 leads, and the others catch up.
+//
+// Apache's controller elects broker 2 in step 1, and loses the offsets 90 to 99. If broker 1 does not return in time,
+// so does this election (kWaitIsOver), and broker 1 later sets those records aside and reports them.
 ElectionResult elect_leader(ElectionKind kind, const ElectionInput& input);
 
 }  // namespace kz::broker
