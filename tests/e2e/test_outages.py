@@ -50,6 +50,15 @@ def test_a_replica_that_was_out_of_sync_does_not_lead(play):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("killed", [0, 1], ids=["controller", "other-broker"])
+def test_a_killed_broker_serves_although_the_other_replica_has_lost_power(kz, tmp_path, killed):
+    """The killed broker's session ends first, so the controller sees it as the first failure."""
+    script = f"kill {killed} + poweroff 2; start {killed}; check"
+    outcome = outages.play(kz, tmp_path, script, election_s=outages.PATIENCE_S)
+    assert (outcome.offline, outcome.lost) == (set(), set())
+
+
+@pytest.mark.slow
 def test_only_a_member_that_was_not_awaited_excuses_a_partition(kz, tmp_path):
     script = "poweroff 0 1 2; tail 0; start 2 0; check; poweroff 0; start 1; check"
     outcome = outages.play(kz, tmp_path, script, election_s=outages.PATIENCE_S)

@@ -317,6 +317,14 @@ active [BROKERS] proctype Broker() {
     }
 #if defined(BUG_FOLLOWERS_ARE_COMPLETE)
   :: d_step { LEADS && HAS(stayed, me) -> complete = BIT(me) }
+#elif defined(BUG_ISR_SHRINKS_TO_SILENT_MEMBERS)
+  /* The other members fail unnoticed, and then this one is killed. Apache sees that order. Without the bug, the
+   * controller changes nothing until all their sessions have ended, which is the same as crashes in a row. */
+  :: d_step {
+      LEADS && stayed == isr && HAS(isr, me) && isr != BIT(me) ->
+      up = up & ~isr; members = isr & ~BIT(me); best = SUCCESSOR(members); elect(best, members);
+      apache_isr = BIT(me); serving = 0
+    }
 #elif defined(LIMIT_FAST_FAILOVER)
   /* All brokers are killed, this one last. Apache's sessions expire together. */
   :: d_step { LEADS && stayed == isr && HAS(isr, me) -> elect(me, BIT(me)); up = 0; stayed = 0; serving = 0 }

@@ -1,6 +1,7 @@
 #include "core/broker/controller/context.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/planted_bugs.h"
 
@@ -60,6 +61,39 @@ std::vector<BrokerId> ControllerContext::restarted_members(const TopicPartition&
     if (state.leader != kNoLeader && replica_online(id, tp) && !stayed_up(id, tp)) out.push_back(id);
   }
   return out;
+}
+
+bool ControllerContext::has_only_unconfirmed_survivors(const TopicPartition& tp,
+                                                       const std::vector<BrokerId>& returning) const {
+  bool has_survivor = false;
+  for (const BrokerId id : partition(tp)->leadership->isr) {
+    if (std::ranges::count(returning, id) > 0) return false;
+    if (!live.contains(id)) continue;
+    // A member that has restarted, or is shutting down, is handled as usual.
+    if (!unconfirmed.contains(id) || !(stayed_up(id, tp) || is_waiting(id, tp))) return false;
+    has_survivor = true;
+  }
+  return has_survivor;
+}
+
+std::vector<PartitionReplica> ControllerContext::postpone_failures(std::vector<PartitionReplica> failed,
+                                                                   const std::vector<BrokerId>& returning) {
+  for (const auto& [tp, ids] : std::exchange(postponed_failures, {})) {
+    for (const BrokerId id : ids) failed.push_back({tp, id});
+  }
+
+  std::vector<PartitionReplica> due;
+  for (PartitionReplica& replica : failed) {
+    const auto& [tp, id] = replica;
+    const Partition* p = partition(tp);
+    const bool in_isr = p && p->leadership && std::ranges::count(p->leadership->isr, id) > 0;
+    if (in_isr && !queued_for_deletion(tp.topic) && has_only_unconfirmed_survivors(tp, returning)) {
+      postponed_failures[tp].push_back(id);
+    } else {
+      due.push_back(std::move(replica));
+    }
+  }
+  return due;
 }
 
 std::vector<BrokerId> ControllerContext::live_brokers() const {

@@ -50,6 +50,10 @@ class ControllerContext {
   int32_t epoch_zk_version = 0;
   std::map<BrokerId, zkdata::BrokerNode> live;  // includes those shutting down
   std::set<BrokerId> shutting_down;
+  // Live brokers that have not responded since the controller last saw a broker fail. They may be dead too.
+  std::set<BrokerId> unconfirmed;
+  // The failed ISR members that the controller has not removed yet. See postpone_failures().
+  std::map<TopicPartition, std::vector<BrokerId>> postponed_failures;
   std::map<BrokerId, std::set<TopicPartition>> offline_dirs;  // replicas on failed log directories
   std::map<std::string, Topic> topics;
   std::map<kafka::Uuid, std::string> topic_names;  // by id
@@ -89,7 +93,22 @@ class ControllerContext {
   void set_replica_state(const PartitionReplica& replica, ReplicaState state);
   void remove_topic(const std::string& topic);
 
+  // Returns the failed replicas that the controller may handle now, of those in `failed` and in postponed_failures. The
+  // others are left in postponed_failures.
+  //
+  // A killed broker's session ends at once, and that of a lost host only after its timeout. The controller can
+  // therefore see two failures in the wrong order. An ISR that shrank to the lost host would leave the partition
+  // offline, although the killed broker returns with every record. So an ISR does not shrink while all remaining
+  // members are unconfirmed. Once one of them responds, it shrinks. If they all fail, it stays whole, and any member
+  // can be the first to return.
+  //
+  // A broker in `returning` has registered again. It may have lost records, so it leaves its ISRs in any case.
+  std::vector<PartitionReplica> postpone_failures(std::vector<PartitionReplica> failed,
+                                                  const std::vector<BrokerId>& returning = {});
+
  private:
+  // Whether the ISR has only failed and unconfirmed members, at least one unconfirmed one, and no returning one.
+  bool has_only_unconfirmed_survivors(const TopicPartition& tp, const std::vector<BrokerId>& returning) const;
   // A broker that has registered since the write may have restarted, and may have lost records.
   bool online_since_last_write(BrokerId broker, const TopicPartition& tp) const;
 };

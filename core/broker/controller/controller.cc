@@ -132,6 +132,7 @@ Task<> Controller::failover(int32_t epoch, int32_t version) {
   co_await load();
   co_await partitions_.reload_states(context_.all_partitions());
   for (const auto& [id, node] : context_.live) channels_.add(node);
+  confirm_live_brokers();
   co_await start_state_machines();
   co_await reassignments_.resume(reassignments_to(context_, std::nullopt));
   co_await reassignments_.process_znode();
@@ -200,6 +201,7 @@ Task<> Controller::start_state_machines() {
   }
   // The old states go first. A broker may replace the log of a deleted topic only as a follower.
   batch_.flush();
+  offline = postpone_failures(std::move(offline));
   // Clients wait for these elections. Apache Kafka first removes the failed brokers from all ISRs, which takes longer.
   co_await partitions_.elect_offline(std::move(electable));
   co_await replicas_.set_offline(std::move(offline));
@@ -226,6 +228,7 @@ Task<> Controller::process_broker_change() {
     context_.live.erase(id);
   }
   co_await on_broker_failure(std::move(failed));
+  co_await resume_postponed_failures(returned);
   for (const BrokerId id : returned) {
     context_.live[id] = found.at(id);
     channels_.add(found.at(id));
@@ -279,7 +282,46 @@ Task<> Controller::on_broker_failure(std::vector<BrokerId> brokers) {
     context_.offline_dirs.erase(id);
     context_.shutting_down.erase(id);
   }
-  co_await on_replicas_offline(context_.replicas_on(brokers));
+  confirm_live_brokers();
+  co_await on_replicas_offline(postpone_failures(context_.replicas_on(brokers)));
+}
+
+// Sends an empty request to each other broker. The response shows that the broker has outlived those that have failed.
+void Controller::confirm_live_brokers() {
+  const uint64_t round = ++confirmation_round_;
+  context_.unconfirmed.clear();
+  for (const BrokerId id : context_.live_brokers()) {
+    if (id == config_.broker_id || !channels_.contains(id)) continue;
+    context_.unconfirmed.insert(id);
+    const auto on_response = [this, id, round](const kafka::BrokerLogReports&) {
+      events_.enqueue({{}, [this, id, round] { return on_broker_confirmed(id, round); }, true});
+    };
+    channels_.at(id).query_log_ends({}, lifetime_.guard(on_response));
+  }
+}
+
+Task<> Controller::on_broker_confirmed(BrokerId id, uint64_t round) {
+  if (round != confirmation_round_) co_return;  // the broker may have responded before the latest failure
+  context_.unconfirmed.erase(id);
+  co_await resume_postponed_failures({});
+}
+
+// Returns the failed replicas that can be handled now.
+std::vector<PartitionReplica> Controller::postpone_failures(std::vector<PartitionReplica> failed) {
+  std::vector<PartitionReplica> due = context_.postpone_failures(std::move(failed));
+  if (!context_.postponed_failures.empty()) {
+    const TopicPartition& first = context_.postponed_failures.begin()->first;
+    log_.info(
+        "The failover of {} partitions continues when a remaining in-sync replica responds or fails (first: {} with "
+        "ISR [{}])",
+        context_.postponed_failures.size(), first.text(), fmt::join(context_.partition(first)->leadership->isr, ","));
+  }
+  return due;
+}
+
+Task<> Controller::resume_postponed_failures(std::vector<BrokerId> returning) {
+  std::vector<PartitionReplica> due = context_.postpone_failures({}, returning);
+  if (!due.empty()) co_await on_replicas_offline(std::move(due));
 }
 
 Task<> Controller::on_replicas_offline(std::vector<PartitionReplica> replicas) {

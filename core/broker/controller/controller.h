@@ -90,6 +90,10 @@ class Controller final : private ZkPort::Listener {
   Task<> process_broker_modified(BrokerId id);
   Task<> on_broker_startup(std::vector<BrokerId> brokers);
   Task<> on_broker_failure(std::vector<BrokerId> brokers);
+  void confirm_live_brokers();
+  Task<> on_broker_confirmed(BrokerId id, uint64_t round);
+  Task<> resume_postponed_failures(std::vector<BrokerId> returning);
+  std::vector<PartitionReplica> postpone_failures(std::vector<PartitionReplica> failed);
   Task<> on_replicas_offline(std::vector<PartitionReplica> replicas);
   Task<> process_log_dir_events();
   Task<> process_isr_changes();
@@ -126,6 +130,7 @@ class Controller final : private ZkPort::Listener {
   ReassignmentManager reassignments_;
   TopicDeletionManager deletions_;
   TimerId rebalance_timer_ = 0;
+  uint64_t confirmation_round_ = 0;  // counts the calls of confirm_live_brokers()
   std::atomic<bool> ready_{false};
   EventTimer broker_changes_;
   Lifetime lifetime_;

@@ -356,7 +356,8 @@ Task<> PartitionStateMachine::elect_offline(std::vector<TopicPartition> partitio
 Task<> PartitionStateMachine::elect_offline(std::vector<TopicPartition> partitions, LogReports reports) {
   std::erase_if(partitions, [this](const TopicPartition& tp) {
     const ControllerContext::Partition* p = context_.partition(tp);
-    return !p || p->state != PartitionState::kOffline || context_.queued_for_deletion(tp.topic);
+    return !p || p->state != PartitionState::kOffline || context_.queued_for_deletion(tp.topic) ||
+           context_.postponed_failures.contains(tp);
   });
   PartitionErrors results = co_await elect(std::move(partitions), ElectionKind::kOffline, false, &reports);
   comparison_.track_waits(results, [this](std::vector<TopicPartition> due) { return elect_offline(std::move(due)); });

@@ -21,6 +21,8 @@ struct ReceivedRequests {
   kafka::BrokerLogReports log_reports;  // the response to a query, unless it is held; other logs are empty
   bool hold_reports = false;
   std::vector<BrokerChannel::ReportsDone> held_reports;
+  bool silent = false;  // holds the responses to the empty queries, with which the controller confirms that it is alive
+  std::vector<BrokerChannel::ReportsDone> held_confirmations;
   bool hold_leadership = false;  // holds the responses to LeaderAndIsr for the test
   std::vector<BrokerChannel::Done> held_leadership;
   template <class T>
@@ -49,6 +51,8 @@ class RecordingChannel final : public BrokerChannel {
     done(std::move(result));
   }
   void query_log_ends(std::set<TopicPartition> partitions, ReportsDone done) override {
+    if (partitions.empty())
+      return received_.silent ? received_.held_confirmations.push_back(std::move(done)) : done({});
     if (received_.hold_reports) return received_.held_reports.push_back(std::move(done));
     kafka::BrokerLogReports reports = received_.log_reports;
     for (const TopicPartition& tp : partitions) reports.try_emplace(tp, kafka::LogEnd());

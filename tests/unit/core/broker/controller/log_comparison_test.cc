@@ -312,6 +312,85 @@ TEST_CASE("a new controller removes a broker that has restarted unnoticed from t
   }
 }
 
+// Partition t-0 on brokers 1 and 2. The host of `lost` is gone, but still has its session. The other broker is killed.
+struct UnnoticedFailure : Cluster {
+  const BrokerId lost;
+  const BrokerId killed;
+
+  UnnoticedFailure(BrokerId lost_broker, bool new_controller) : lost(lost_broker), killed(3 - lost_broker) {
+    for (const BrokerId id : {9, 1, 2}) start(id);
+    create_topic("t", {{1, 2}});
+    create_topic("with-controller", {{killed, 9}});
+    received[lost].silent = true;
+    members.at(lost)->controller->shutdown();
+    if (new_controller) members.at(9)->controller->shutdown();
+    end_session(killed);
+    if (new_controller) {
+      start(8);
+      admin.remove(zkpath::kController, -1, [](const ZkResult&) {});
+      executor.advance(ms(1000));
+    }
+  }
+  void end_session(BrokerId id) {
+    members.erase(id);
+    if (zk.has(zkpath::broker(id))) admin.remove(zkpath::broker(id), -1, [](const ZkResult&) {});
+    executor.advance(ms(1000));
+  }
+  void respond(size_t query) {
+    received[lost].held_confirmations.at(query)({});
+    executor.advance(ms(1000));
+  }
+  size_t last_query() { return received[lost].held_confirmations.size() - 1; }
+};
+
+TEST_CASE("an ISR does not shrink to a member that may have failed first") {
+  for (const bool new_controller : {false, true}) {
+    for (const BrokerId lost : {1, 2}) {
+      CAPTURE(new_controller);
+      CAPTURE(lost);
+      UnnoticedFailure c(lost, new_controller);
+      CHECK(c.state("t", 0).isr == Ids{1, 2});
+      CHECK(c.state("with-controller", 0).leader == 9);
+
+      c.end_session(c.lost);
+      CHECK(c.state("t", 0).leader == kNoLeader);
+      c.start(c.killed);
+      c.executor.advance(ms(1000));
+      CHECK(c.state("t", 0).leader == c.killed);
+    }
+  }
+}
+
+TEST_CASE("a postponed failover continues when the remaining member responds") {
+  for (const bool new_controller : {false, true}) {
+    for (const BrokerId slow : {1, 2}) {
+      UnnoticedFailure c(slow, new_controller);
+      c.respond(c.last_query());
+      CHECK(c.state("t", 0).leader == slow);
+      CHECK(c.state("t", 0).isr == Ids{slow});
+    }
+  }
+}
+
+TEST_CASE("a response from before the latest failure confirms no broker") {
+  UnnoticedFailure c(2, false);
+  const size_t earlier = c.last_query();
+  c.start(7);
+  c.end_session(7);
+  c.respond(earlier);
+  CHECK(c.state("t", 0).isr == Ids{1, 2});
+}
+
+TEST_CASE("a broker that returns during a postponed failover leaves the ISR before it is told anything") {
+  UnnoticedFailure c(2, false);
+  c.received[1].requests.clear();
+  c.start(1);
+  CHECK(c.state("t", 0).isr == Ids{2});
+  for (const LeaderAndIsrUpdate& update : c.received[1].all<LeaderAndIsrUpdate>()) {
+    for (const LeaderAndIsrPartition& told : update.partitions) CHECK(told.leader != 1);
+  }
+}
+
 TEST_CASE("the last replica in an ISR stays there, even if a former replica is in it too") {
   Outage c({1, 9}, {}, 18'000, {1, 2});
   c.start_with(1, LogEnd{4, 50});
