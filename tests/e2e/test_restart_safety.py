@@ -328,26 +328,51 @@ def test_followers_save_the_committed_records_that_an_unclean_election_gives_up(
     ]
 
 
-@pytest.mark.slow
-def test_a_replica_that_returns_after_the_wait_reports_the_records_that_the_leader_lacks(kz, tmp_path):
-    """No checkpoint tells it that they were committed."""
+def write_keyed(cluster, count):
+    """Writes `count` records with the same key, one per batch."""
+    kzlib.run(
+        "kcat", "-b", cluster.bootstrap, "-P", "-t", "t", "-K", ":", "-X", "acks=all", "-X", "batch.num.messages=1",
+        input="key:value\n" * count, check=0,
+    )  # fmt: skip
+
+
+@contextlib.contextmanager
+def late_replica(kz, directory, policy, kept):
+    """All brokers crash. Two return with the fraction `kept` of the log, and take a write after the wait. Yields the
+    third broker once it has caught up, and the log from before the crash. No checkpoint says what was committed."""
     config = CONFIG + "kz.leader.election.wait.ms=500\nreplica.high.watermark.checkpoint.interval.ms=3600000\n"
-    with contextlib.closing(Cluster(kz, tmp_path, extra=config)) as cluster:
+    with contextlib.closing(Cluster(kz, directory, extra=config + f"log.cleanup.policy={policy}\n")) as cluster:
         create(cluster, cluster.brokers)
-        produce(cluster)
+        write_keyed(cluster, 100)
         full_log = wait_equal_logs(cluster)
         kill_all_unseen(cluster)
         late, *early = cluster.brokers
         for b in early:
-            shorten_log(b, full_log, 0.5)
+            if kept < 1:
+                shorten_log(b, full_log, kept)
             b.start(wait=False)
         for b in early:
             b.wait_ready()
-        produce(cluster, 1, "after")
+        write_keyed(cluster, 1)
         late.start()
         wait_equal_logs(cluster)
+        yield late, full_log
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("policy", ["delete", "compact"])
+def test_a_replica_that_returns_after_the_wait_reports_the_records_that_the_leader_lacks(kz, tmp_path, policy):
+    with late_replica(kz, tmp_path, policy, kept=0.5) as (late, full_log):
         (saved,) = late.data.glob("t-0/set-aside-offsets-*/*.log")
         assert full_log.endswith(saved.read_bytes())
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("policy", ["delete", "compact"])
+def test_a_replica_that_returns_after_the_wait_reports_nothing_if_the_leader_has_its_records(kz, tmp_path, policy):
+    with late_replica(kz, tmp_path, policy, kept=1) as (late, _):
+        assert not list(late.data.glob("t-0/set-aside-offsets-*"))
+        assert "Possible data loss" not in late.process.output()
 
 
 def test_an_old_copy_of_a_recreated_topic_is_set_aside_and_replicated_again(cluster):

@@ -227,8 +227,11 @@ void ReplicaFetcher::process_partition(const TopicPartition& tp, PartitionFetchS
   if (f.repair) return process_repair(tp, f, data);
   const bool empty = data.records.size() == 0;
   if (!f.tail_checked && tail_may_be_stale(log, empty ? Bytes() : data.records.slice().bytes(), data.high_watermark)) {
-    if (!empty) truncate(tp, f, log.high_watermark());
-    return;
+    if (empty) return;
+    // The leader has reported no divergence: by its epochs, it has these records, or has compacted them away. Fetching
+    // them again is a precaution, so their copy is an ordinary tail and raises no alarm.
+    log.distrust_high_watermark(false);
+    return truncate(tp, f, log.high_watermark());
   }
   if (empty) {
     f.partition->follow_high_watermark(f.epoch, data.high_watermark);
