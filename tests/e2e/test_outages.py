@@ -23,6 +23,13 @@ def test_two_of_three_brokers_serve_everything_after_a_power_failure(play):
     assert (outcome.offline, outcome.lost) == (set(), set())
 
 
+@pytest.mark.slow
+def test_no_record_is_lost_while_the_isr_is_below_its_minimum(play):
+    outcome = play("power-failure-one-returns-at-a-time", min_isr=2)
+    assert (outcome.offline, outcome.lost) == (set(), set())
+    assert (2, "t3[0,1,2]") not in outcome.acknowledged and (4, "t3[0,1,2]") in outcome.acknowledged
+
+
 def test_partitions_are_served_empty_after_all_logs_were_deleted(play):
     outcome = play("all-directories-emptied")
     assert (outcome.offline, outcome.lost) == (set(), writes([0, 1], outages.PARTITIONS))

@@ -13,6 +13,12 @@ from kzlib.scenarios.outage_comparison import APACHE
 # Broker 0 is the first controller. Each broker has the other implementation in the other mixed cluster, so both
 # implementations also get to be the controller after an outage.
 CLUSTERS = {"only-kz": ("kz", "kz", "kz"), "kz-first": ("kz", "kz", APACHE), "apache-first": (APACHE, APACHE, "kz")}
+# With min.insync.replicas=2 the high watermark stops in some outages, which changes what the replicas have and report.
+# The mixed clusters have only the default, because each run with Apache's brokers takes a minute.
+SETUPS = [
+    *(pytest.param(brokers, 1, id=name) for name, brokers in CLUSTERS.items()),
+    pytest.param(CLUSTERS["only-kz"], 2, id="only-kz-min-isr-2"),
+]
 
 
 def seeds():
@@ -26,12 +32,12 @@ def jvm(kz, tmp_path_factory):
 
 
 @pytest.mark.parametrize("row", outage_scripts.TABLE)
-@pytest.mark.parametrize("cluster", CLUSTERS)
-def test_table(kz, tmp_path, jvm, cluster, row):
-    outage_comparison.assert_not_worse(kz, tmp_path, outage_scripts.TABLE[row], CLUSTERS[cluster], jvm)
+@pytest.mark.parametrize("brokers, min_isr", SETUPS)
+def test_table(kz, tmp_path, jvm, brokers, min_isr, row):
+    outage_comparison.assert_not_worse(kz, tmp_path, outage_scripts.TABLE[row], brokers, jvm, min_isr)
 
 
 @pytest.mark.parametrize("seed", seeds())
-@pytest.mark.parametrize("cluster", CLUSTERS)
-def test_random_sequence(kz, tmp_path, jvm, cluster, seed):
-    outage_comparison.assert_not_worse(kz, tmp_path, outage_scripts.random_script(seed), CLUSTERS[cluster], jvm)
+@pytest.mark.parametrize("brokers, min_isr", SETUPS)
+def test_random_sequence(kz, tmp_path, jvm, brokers, min_isr, seed):
+    outage_comparison.assert_not_worse(kz, tmp_path, outage_scripts.random_script(seed), brokers, jvm, min_isr)

@@ -47,12 +47,13 @@ def fast_jvm(kz, directory):
     return [*FAST_JVM, f"-XX:SharedArchiveFile={archive}"]
 
 
-def apache_outcome(kz, directory, script, number, jvm):
+def apache_outcome(kz, directory, script, number, jvm, min_isr):
     """Returns the outcome of Apache's run `number`. It is recorded, and stays valid until outages.py changes."""
-    path = CACHE / digest(APACHE + pathlib.Path(outages.__file__).read_text()) / f"{digest(script)}-{number}.json"
+    name = f"{digest(script)}-min-isr-{min_isr}-run-{number}.json"
+    path = CACHE / digest(APACHE + pathlib.Path(outages.__file__).read_text()) / name
     with cache_entry(path) as new:
         if new:
-            outcome = outages.play(kz, directory, script, implementations=[APACHE] * 3, jvm=jvm)
+            outcome = outages.play(kz, directory, script, implementations=[APACHE] * 3, jvm=jvm, min_isr=min_isr)
             for log in directory.glob("run-*/*.log"):  # an additional failure could excuse kz in all later runs
                 assert "Session expired." not in log.read_text(), f"the machine is too busy for Apache's broker: {log}"
             new.write_text(json.dumps(dataclasses.asdict(outcome), default=sorted))
@@ -73,15 +74,17 @@ def disadvantages(ours, apaches):
     return f"offline: {describe('check', offline)}. lost: {describe('write', lost)}" if offline or lost else ""
 
 
-def assert_not_worse(kz, directory, script, implementations, jvm):
+def assert_not_worse(kz, directory, script, implementations, jvm, min_isr):
     """Fails if the cluster is worse than Apache's in each of three runs of both, since outcomes can depend on timing.
     Warns if it is worse in fewer. Apache's cluster is not needed if ours serves everything and loses nothing."""
     found = []
     for number in range(RUNS):
-        ours = outages.play(kz, directory / f"ours-{number}", script, implementations=implementations, jvm=jvm)
+        ours = outages.play(
+            kz, directory / f"ours-{number}", script, implementations=implementations, jvm=jvm, min_isr=min_isr
+        )
         if not ours.offline and not ours.lost:
             break
-        worse = disadvantages(ours, apache_outcome(kz, directory / f"apache-{number}", script, number, jvm))
+        worse = disadvantages(ours, apache_outcome(kz, directory / f"apache-{number}", script, number, jvm, min_isr))
         if not worse:
             break
         found.append(worse)

@@ -112,10 +112,14 @@ class OutageRun:
     implementations: "kz" or an Apache Kafka version for each broker.
     extra: lines added to every server.properties.
     jvm: additional JVM flags for Apache's brokers.
-    election_s: how long kz's controller may take to elect the leaders, including its wait for more replicas."""
+    election_s: how long kz's controller may take to elect the leaders, including its wait for more replicas.
+    min_isr: min.insync.replicas of the topics that have at least that many replicas."""
 
-    def __init__(self, kz, directory, implementations=("kz", "kz", "kz"), extra="", jvm=(), election_s=ELECTION_S):
+    def __init__(
+        self, kz, directory, implementations=("kz", "kz", "kz"), extra="", jvm=(), election_s=ELECTION_S, min_isr=1
+    ):
         self.dir = directory
+        self.min_isr = min_isr
         self.election_s = election_s
         self.zk = zklib.ZkServer(kz, directory / "zk", "forceSync=no\nmaxSessionTimeout=600000\n")
         self.zk_client = None
@@ -224,7 +228,11 @@ class OutageRun:
         self._settle(self.election_s)
 
     def check(self):
-        served = self._settle(self.election_s)
+        led = self._settle(self.election_s)
+        # Below min.insync.replicas, neither implementation accepts a write or advances the high watermark. Such a
+        # partition only needs a leader. A later check reads its records.
+        read_only = [p for p in led if len(self.running & set(p.replicas)) < self._min_isr_of(p.replicas)]
+        served = [p for p in led if p not in read_only]
         for write in range(self.writes, self.writes + WRITES_PER_CHECK):
             for i in self.running:
                 self.unsynced[i].append(self._segment_sizes(i))
@@ -235,7 +243,8 @@ class OutageRun:
         for partition, found in served.items():
             missing = {(write, str(partition)) for write in range(self.writes) if write not in found}
             self.outcome.lost |= missing & self.outcome.acknowledged
-        offline = [str(p) for p in PARTITIONS if p not in served and self.running & set(p.replicas)]
+        available = {*served, *read_only}
+        offline = [str(p) for p in PARTITIONS if p not in available and self.running & set(p.replicas)]
         self.outcome.offline |= {(self.checks, name) for name in offline}
         self.outcome.excused_offline |= {
             (self.checks, str(p)) for p in PARTITIONS if self.not_awaited[p] & self.running
@@ -264,6 +273,9 @@ class OutageRun:
     def _server(self, target):
         return self.zk if target == "zk" else self.brokers[target]
 
+    def _min_isr_of(self, replicas):
+        return min(self.min_isr, len(replicas))
+
     def _segment_sizes(self, broker_id):
         return {segment: segment.stat().st_size for segment in self.brokers[broker_id].data.glob("*/*.log")}
 
@@ -282,6 +294,7 @@ class OutageRun:
                 NumPartitions=-1,
                 ReplicationFactor=-1,
                 Assignments=[dict(PartitionIndex=i, BrokerIds=replicas) for i, replicas in enumerate(assignment)],
+                Configs=[dict(Name="min.insync.replicas", Value=str(self._min_isr_of(assignment[0])))],
             )
             for topic, assignment in ASSIGNMENTS.items()
         ]
