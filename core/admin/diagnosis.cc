@@ -16,11 +16,11 @@
 namespace kz::admin {
 namespace {
 
-// A stalled disk is a problem. Other stalled work is a warning, because clients are still served.
-void add_stalled_work(const ClusterStatus& status, bool disks, std::vector<Diagnosis>& out) {
+// Adds either the stalled work that is a problem, or the rest, which is a warning.
+void add_stalled_work(const ClusterStatus& status, bool problems, std::vector<Diagnosis>& out) {
   for (const LogDirHealth& dir : status.log_dirs) {
     for (const StallReport& stall : dir.stalled) {
-      if (stall.is_disk == disks)
+      if (stall.is_problem == problems)
         out.push_back({fmt::format("broker {}: {}", dir.broker, stall.problem), stall.advice});
     }
   }

@@ -27,7 +27,7 @@ struct TopicLogs {
 
 // Background work in a log directory that makes no progress. Only kz's brokers report it.
 struct StallReport {
-  bool is_disk = false;  // the whole directory waits for its disk
+  bool is_problem = false;  // a disk or a replica is unusable; otherwise clients are still served
   std::string problem;
   std::string advice;
 };

@@ -329,9 +329,6 @@ class LogStore {
   // Renames the log's directory to *-delete and removes it after file.delete.delay.ms. For a log with a topic id, a
   // timeout counts as success.
   virtual Status remove(const TopicPartition& tp) = 0;
-  // Replaces the log of a deleted topic with an empty log for the recreated topic `topic_id`. The old log must not be
-  // in use, and its files are set aside. Fails with kNotFound if there is no such log.
-  virtual Result<std::shared_ptr<PartitionLog>> replace_stale(const TopicPartition& tp, kafka::Uuid topic_id) = 0;
   virtual std::vector<std::shared_ptr<PartitionLog>> all() const = 0;
   virtual std::string directory_of(const TopicPartition& tp) const = 0;
 

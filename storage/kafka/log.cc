@@ -567,13 +567,6 @@ Status Log::check_truncation(Offset offset, LeaderEpoch epoch) const {
   return check_writable(epoch, false) ? fail(Errc::kCancelled, "truncation for an old leader epoch", epoch) : Status{};
 }
 
-Result<std::string> Log::set_aside_stale_log(const std::string& path, kafka::Uuid stale_id) {
-  KZ_TRY(std::string target, set_aside_.save_stale_log(path, stale_id));
-  MutexLock lock(mutex());
-  flusher().mark_directory_dirty();
-  return target;
-}
-
 // Errors are logged by SetAsideRecords::review().
 void Log::refresh_set_aside() {
   if (!has_set_aside_records()) return;

@@ -87,7 +87,6 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   // Queues LocalLog::swap_in().
   void replace_segments(SegmentList old, std::shared_ptr<Segment> cleaned, uint64_t truncation_count, ChangeDone done);
   // See SetAsideRecords.
-  Result<std::string> set_aside_stale_log(const std::string& path, kafka::Uuid stale_id);
   std::vector<std::string> committed_set_aside() const { return set_aside_.committed(); }
   // Lists the directory again if committed records were set aside, because an operator may have dismissed them.
   void refresh_set_aside();

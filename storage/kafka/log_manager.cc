@@ -202,35 +202,6 @@ Status LogManager::remove(const TopicPartition& tp) {
   return queued && !(found.log && found.log->topic_id().is_zero()) ? Status{} : removed;
 }
 
-Result<std::shared_ptr<PartitionLog>> LogManager::replace_stale(const TopicPartition& tp, kafka::Uuid topic_id) {
-  KZ_RETURN_IF_ERROR(cancel_move(tp, nullptr));
-  LogDirectory* const directory = current_entry(tp).directory;
-  if (directory == nullptr) return fail(Errc::kNotFound, "log");
-  KZ_RETURN_IF_ERROR(change_log(*directory, tp, [this, tp, topic_id] { return replace_stale_log(tp, topic_id); }));
-  if (auto log = find(tp)) return log;
-  return fail(Errc::kCancelled, "the log was removed");
-}
-
-// A crash between the two renames deletes the old log instead of keeping it; its topic was deleted anyway.
-Status LogManager::replace_stale_log(const TopicPartition& tp, kafka::Uuid topic_id) {
-  // An earlier call may have timed out and finished since.
-  if (const auto log = find_log(tp); log && log->topic_id() == topic_id) return {};
-  const Entry stale = remove_from_maps(tp);
-  if (!stale.log) return fail(Errc::kNotFound, "log");
-  KZ_TRY(const std::string renamed, stale.log->local().rename_for_deletion(name_for_deletion(tp)));
-  stale.directory->checkpoint();  // the old log's offsets must not be applied to the new one after a crash
-  KZ_TRY(Entry created, create(*stale.directory, partition_directory(tp), tp, config_for(tp.topic), topic_id));
-  {
-    MutexLock lock(mutex_);
-    logs_.emplace(tp, created);
-  }
-  (void)fs_.set_modified(renamed, wall_ms());  // its retention starts now
-  const auto saved = created.log->set_aside_stale_log(renamed, stale.log->topic_id());
-  log_.warn("The log of {} belonged to a deleted topic of the same name (topic id {}, now {}). It was moved to {}",
-            partition_directory(tp), stale.log->topic_id().to_string(), topic_id.to_string(), saved.value_or(renamed));
-  return {};
-}
-
 std::string LogManager::name_for_deletion(const TopicPartition& tp) {
   MutexLock lock(mutex_);
   return deleted_directory_name(tp, rng_);

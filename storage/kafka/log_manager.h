@@ -42,7 +42,6 @@ class LogManager final : public LogStore {
   Result<std::shared_ptr<PartitionLog>> get_or_create(const TopicPartition& tp, const LogConfig& config,
                                                       kafka::Uuid topic_id, bool is_new) override;
   Status remove(const TopicPartition& tp) override;
-  Result<std::shared_ptr<PartitionLog>> replace_stale(const TopicPartition& tp, kafka::Uuid topic_id) override;
   std::vector<std::shared_ptr<PartitionLog>> all() const override;
   std::string directory_of(const TopicPartition& tp) const override;
   FutureLog future_of(const TopicPartition& tp) const override;
@@ -93,7 +92,6 @@ class LogManager final : public LogStore {
   Entry future_entry(const TopicPartition& tp) const KZ_EXCLUDES(mutex_);
   Status cancel_move(const TopicPartition& tp, const LogDirectory* unless_to) KZ_EXCLUDES(mutex_);
   Status remove_future(const TopicPartition& tp) KZ_EXCLUDES(mutex_);  // only in change_log()
-  Status replace_stale_log(const TopicPartition& tp, kafka::Uuid topic_id);
   Status create_future(const TopicPartition& tp, LogDirectory& to, const std::string& name);
   void maintain(LogDirectory& directory, Maintenance task, Now now) KZ_EXCLUDES(mutex_);
   void check_stalled_logs(LogDirectory& directory) KZ_EXCLUDES(mutex_);

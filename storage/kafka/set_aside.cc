@@ -68,7 +68,7 @@ Status for_each_valid_batch(File& file, Offset base, int64_t position,
 bool SetAsideDirectories::add(std::string_view name) {
   if (name.starts_with(kSetAsideOffsetsPrefix))
     committed.emplace_back(name);
-  else if (name.starts_with(kSetAsideTailPrefix) || name.starts_with(kSetAsideTopicPrefix))
+  else if (name.starts_with(kSetAsideTailPrefix))
     ++others;
   else
     return false;
@@ -143,15 +143,14 @@ Status expire_set_aside(FileSystem& fs, const std::string& dir, int64_t now_ms, 
   const log::Logger logger("kafka.log.LogManager");
   std::vector<std::pair<int64_t, std::string>> tails;  // with their modification times
   for (const std::string& name : names) {
-    if (!name.starts_with(kSetAsideTailPrefix) && !name.starts_with(kSetAsideTopicPrefix)) continue;
+    if (!name.starts_with(kSetAsideTailPrefix)) continue;
     const std::string path = dir + "/" + name;
     KZ_TRY(const FileInfo info, fs.stat(path));
-    const int64_t age_ms_max =
-        retention_ms.value_or(name.starts_with(kSetAsideTailPrefix) ? kTailRetentionMs : INT64_MAX);
+    const int64_t age_ms_max = retention_ms.value_or(kTailRetentionMs);
     if (info.mtime_ms < now_ms - age_ms_max) {
       KZ_RETURN_IF_ERROR(fs.remove_tree(path));
       logger.info("Deleted {}: it is older than {} ms", path, age_ms_max);
-    } else if (retention_bytes && name.starts_with(kSetAsideTailPrefix)) {
+    } else if (retention_bytes) {
       tails.emplace_back(info.mtime_ms, path);
     }
   }

@@ -2,11 +2,10 @@
 // in subdirectories of the partition's directory, which Apache Kafka ignores:
 //   set-aside-offsets-<first>-<end>/  the offsets [first, end), truncated although some of them were committed
 //   set-aside-tail-<first>-<end>/     valid batches that any other truncation, or recovery, has removed
-//   set-aside-topic-<topic id>/       the whole log of a deleted topic that had the same name
 // A replica cannot tell whether a tail was acknowledged: its high watermark lags behind the leader's, and acks=1 does
 // not wait for it. Most tails were not, or are replicated again, so only the first kind raises an alert.
-// The first kind stays until the operator replays or dismisses it, which turns it into a tail. The others are deleted
-// retention.ms after they were created. All are deleted with the replica.
+// The first kind stays until the operator replays or dismisses it, which turns it into a tail. Tails are deleted
+// retention.ms after they were created. Both are deleted with the replica.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -23,7 +22,6 @@ namespace kz::storage {
 
 inline constexpr std::string_view kSetAsideOffsetsPrefix = "set-aside-offsets-";
 inline constexpr std::string_view kSetAsideTailPrefix = "set-aside-tail-";
-inline constexpr std::string_view kSetAsideTopicPrefix = "set-aside-topic-";
 
 enum class SetAsideKind : uint8_t { kCommitted, kTail };
 
@@ -51,9 +49,8 @@ Result<std::string> set_aside_segments(FileSystem& fs, const std::string& dir, S
 // path. The broker may be running.
 Result<std::string> dismiss_set_aside(FileSystem& fs, const std::string& path);
 
-// Deletes the set-aside subdirectories of `dir` that are older than `retention_ms`, except those with committed
-// records. Without a retention time, tails are deleted after a week and the others never. Also deletes the oldest tails
-// while all tails together exceed `retention_bytes`, but not the newest.
+// Deletes the tails in `dir` that are older than `retention_ms`, or than a week if there is no retention time. Also
+// deletes the oldest tails while all tails together exceed `retention_bytes`, but not the newest.
 Status expire_set_aside(FileSystem& fs, const std::string& dir, int64_t now_ms, std::optional<int64_t> retention_ms,
                         std::optional<int64_t> retention_bytes);
 

@@ -30,14 +30,6 @@ Status SetAsideRecords::save_from(Offset offset, SetAsideKind kind, Offset commi
   return {};
 }
 
-Result<std::string> SetAsideRecords::save_stale_log(const std::string& path, kafka::Uuid stale_id) {
-  const std::string target = fmt::format("{}/{}{}", segments_.dir(), kSetAsideTopicPrefix, stale_id.to_string());
-  KZ_RETURN_IF_ERROR(segments_.fs().rename(path, target));
-  MutexLock lock(segments_.mutex);
-  ++set_aside_.others;
-  return target;
-}
-
 std::vector<std::string> SetAsideRecords::committed() const {
   MutexLock lock(segments_.mutex);
   std::vector<std::string> paths;

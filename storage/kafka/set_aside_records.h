@@ -13,8 +13,6 @@ class SetAsideRecords {
 
   // Saves the records from `offset` on. With kCommitted, reports those below `committed_end` as possibly lost.
   Status save_from(Offset offset, SetAsideKind kind, Offset committed_end) KZ_REQUIRES(&LogJobQueue::job_mutex);
-  // Moves `path`, the log of a deleted topic with the same name, into the log's directory. Returns the new path.
-  Result<std::string> save_stale_log(const std::string& path, kafka::Uuid stale_id);
   // The paths of the set-aside directories with committed records. Performs no I/O.
   std::vector<std::string> committed() const KZ_EXCLUDES(&LogSegments::mutex);
   Status refresh() KZ_REQUIRES(&LogJobQueue::job_mutex) KZ_EXCLUDES(&LogSegments::mutex);  // lists the directory

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <utility>
@@ -17,9 +18,10 @@ using kafka::ErrorCode;
 
 namespace {
 
+constexpr size_t kDescribedMax = 5;
+
 // One bad producer can stall thousands of partitions, so only the first ones of each kind are described.
 std::vector<DescribeLogDirsResponse::KzStalledWork> describe_stalled_work(const LogStore::DirInfo& dir) {
-  constexpr size_t kDescribedMax = 5;
   std::vector<DescribeLogDirsResponse::KzStalledWork> out;
   std::map<StalledWork::Kind, size_t> counts;
   for (const StalledWork& work : dir.stalled) {
@@ -41,6 +43,33 @@ std::vector<DescribeLogDirsResponse::KzStalledWork> describe_stalled_work(const 
     }
   }
   return out;
+}
+
+// Adds the replicas in `dir` whose logs have another id than their topic. Only an operator can bring them back.
+void describe_topic_id_mismatches(const ReplicaManager& replicas, const std::string& dir,
+                                  std::vector<DescribeLogDirsResponse::KzStalledWork>& out) {
+  const MetadataImagePtr image = replicas.image();
+  size_t count = 0;
+  for (const auto& log : replicas.store().all()) {
+    const TopicPartition& tp = log->topic_partition();
+    const TopicInfo* topic = image->topic(tp.topic);
+    if (!topic || !is_other_topic(log->topic_id(), topic->id) || replicas.store().directory_of(tp) != dir) continue;
+    const PartitionInfo* partition = topic->partition(tp.partition);
+    if (!partition || std::ranges::count(partition->replicas, replicas.self()) == 0) continue;
+    if (++count > kDescribedMax) continue;
+
+    const std::string id = topic->id.to_string();
+    out.push_back({"topic-id",
+                   fmt::format("the log in {} has topic id {}, but the topic's id is {}", dir + "/" + tp.text(),
+                               log->topic_id().to_string(), id),
+                   fmt::format("stop the broker. If the topic was deleted and created again, move that directory out "
+                               "of log.dirs. If ZooKeeper has lost the topic's id instead, keep the records by setting "
+                               "topic_id to {} in the directory's partition.metadata. Then start the broker",
+                               id)});
+  }
+  if (count <= kDescribedMax) return;
+  out.push_back({"topic-id", fmt::format("{} more logs in {} have another topic id", count - kDescribedMax, dir),
+                 "search the broker's log for \"has topic id\""});
 }
 
 }  // namespace
@@ -83,6 +112,7 @@ void handle(const Services& services, RequestContext& context, kafka::DescribeLo
     out.total_bytes = dir.total_bytes;
     out.usable_bytes = dir.usable_bytes;
     out.stalled = describe_stalled_work(dir);
+    describe_topic_id_mismatches(services.broker.replicas(), dir.path, out.stalled);
     for (auto& [topic, partitions] : found[dir.path]) out.topics.push_back({topic, std::move(partitions)});
   }
   context.respond(response);

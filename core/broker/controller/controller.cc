@@ -199,7 +199,7 @@ Task<> Controller::start_state_machines() {
       if (partition.state == PartitionState::kOffline) electable.push_back(tp);
     }
   }
-  // The old states go first. A broker may replace the log of a deleted topic only as a follower.
+  // The old states do not wait for the elections.
   batch_.flush();
   offline = postpone_failures(std::move(offline));
   // Clients wait for these elections. Apache Kafka first removes the failed brokers from all ISRs, which takes longer.
@@ -428,7 +428,7 @@ Task<> Controller::on_leader_and_isr_response(BrokerId broker, LeadershipResult 
   }
   if (!leaderless.empty()) batch_.add_update_metadata(context_.live_brokers(), leaderless);
   co_await on_replicas_offline(fresh);
-  // Outside the ISR, a replica may replace the log of a deleted topic. Its response then brings it back online.
+  // The failure may have been temporary, so each replica gets one more attempt. Its response can bring it back online.
   for (const auto& [tp, id] : fresh) {
     if (!context_.queued_for_deletion(tp.topic)) batch_.add_leader_and_isr_only({id}, tp, false);
   }

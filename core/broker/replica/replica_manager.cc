@@ -204,44 +204,30 @@ void prepare_to_follow(PartitionLog& log, const LeaderAndIsrPartition& requested
   if (requested.lossy_epoch) log.distrust_high_watermark(own < *requested.lossy_epoch || own > requested.leader_epoch);
 }
 
-// Whether `log`, which has another topic id, may make way for an empty one. The id in ZooKeeper may be the wrong one
-// (KAFKA-14190), and an empty ISR member could be elected. A higher epoch proves that the log is of another topic.
-// A log whose records have all expired is needed too, because offsets would restart at 0.
-bool may_replace_log(const PartitionLog& log, const LeaderAndIsrPartition& requested, BrokerId self) {
-  const bool may_be_needed = std::ranges::count(requested.isr, self) > 0 && log.log_end_offset() > 0 &&
-                             log.latest_epoch() <= requested.leader_epoch;
-  return is_new_replica(requested, self) || (requested.leader >= 0 && requested.leader != self && !may_be_needed);
-}
-
 }  // namespace
 
+// Nothing proves that the log belongs to a deleted topic. ZooKeeper may have lost the topic's id (KAFKA-14190) or the
+// whole topic, and another replica may lead only because its log was lost. So the operator decides.
 void ReplicaManager::log_topic_id_mismatch(const PartitionLog& kept, const LeaderAndIsrPartition& requested) const {
   const TopicPartition& tp = requested.tp;
   log_.error(
-      "Cannot {0} {1}-{2}: its log in {3} has topic id {4}, but the topic's id is {5}. If the topic was deleted and "
-      "created again, the log is replaced when another replica leads; if none can, stop this broker, move the "
-      "partition's directory away and start the broker again. If only this log has that id, delete its "
-      "partition.metadata instead. If all logs of the topic have it, set topic_id to {4} in the znode "
-      "/brokers/topics/{1}, and delete the znode /controller",
-      requested.leader == self_ || requested.leader < 0 ? "lead" : "replicate", tp.topic, tp.partition,
-      store_.directory_of(tp), kept.topic_id().to_string(), requested.topic_id.to_string());
+      "Cannot {0} {1}: its log in {2}/{1} has topic id {3}, but the topic's id is {4}. The log is left as it is. Stop "
+      "this broker. If the topic was deleted and created again, move that directory out of log.dirs. If ZooKeeper "
+      "has lost the topic's id instead, keep the records by setting topic_id to {4} in the directory's "
+      "partition.metadata. Then start the broker",
+      requested.leader == self_ || requested.leader < 0 ? "lead" : "replicate", tp.text(), store_.directory_of(tp),
+      kept.topic_id().to_string(), requested.topic_id.to_string());
 }
 
-// Opens or creates the log of a partition that is not hosted yet.
+// Opens or creates the log of a partition. A log without a topic id gets the requested one.
 KafkaResult<std::shared_ptr<PartitionLog>> ReplicaManager::open_log(const LeaderAndIsrPartition& requested) {
   const TopicPartition& tp = requested.tp;
-  const std::shared_ptr<PartitionLog> found = store_.find(tp);
-  // A power failure can remove a log's id. A new partition then recognizes a deleted topic's log by its epoch.
-  const bool stale = found && (is_other_topic(found->topic_id(), requested.topic_id) ||
-                               (found->topic_id().is_zero() && !requested.topic_id.is_zero() &&
-                                is_new_replica(requested, self_) && found->latest_epoch() > requested.leader_epoch));
-  if (stale && !may_replace_log(*found, requested, self_)) {
+  if (const auto found = store_.find(tp); found && is_other_topic(found->topic_id(), requested.topic_id)) {
     log_topic_id_mismatch(*found, requested);
     return std::unexpected(ErrorCode::kKafkaStorageError);  // the only error after which a controller elects another
   }
   const LogConfig config = store_.config_of ? store_.config_of(tp.topic) : LogConfig{};
-  auto log = stale ? store_.replace_stale(tp, requested.topic_id)
-                   : store_.get_or_create(tp, config, requested.topic_id, is_new_replica(requested, self_));
+  auto log = store_.get_or_create(tp, config, requested.topic_id, is_new_replica(requested, self_));
   if (log) return std::move(*log);
   log_.error("Cannot open the log of {}-{}: {} {}", tp.topic, tp.partition, log.error().what, error_text(log.error()));
   return std::unexpected(ErrorCode::kKafkaStorageError);
@@ -257,11 +243,11 @@ ErrorCode ReplicaManager::apply_one(const LeaderAndIsrPartition& requested, Lead
     return ErrorCode::kInvalidRequest;
   std::shared_ptr<Partition> partition = find(requested.tp.topic, requested.tp.partition);
   if (partition && partition->log().offline()) return ErrorCode::kKafkaStorageError;
-  // A replica outlives its topic if it has missed the StopReplica of a reassignment.
   if (partition && is_other_topic(partition->topic_id(), requested.topic_id)) {
-    if (!may_replace_log(partition->log(), requested, self_)) {
+    // An ISR member keeps its role, as in Apache Kafka, because it can still serve the clients that use no topic ids.
+    if (!is_new_replica(requested, self_) && std::ranges::count(requested.isr, self_) > 0) {
       log_topic_id_mismatch(partition->log(), requested);
-      return ErrorCode::kInconsistentTopicId;  // it keeps its role, as in Apache Kafka
+      return ErrorCode::kInconsistentTopicId;
     }
     stop_hosting(requested.tp.topic, {requested.tp.partition});
     change.resigned.push_back(requested.tp);

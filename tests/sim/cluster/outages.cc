@@ -133,18 +133,10 @@ std::set<BrokerId> ClusterFaults::blocked_brokers() const {
   return out;
 }
 
-// Only the steps of docs/reference/restarts.md. Anything more would hide a partition that stays offline without cause.
+// Only the steps that the documents ask for. Anything more would hide a partition that stays offline without cause.
 void ClusterFaults::repair() {
   for (const TopicPartition& tp : topic_exists() ? partitions() : std::vector<TopicPartition>()) {
-    // While the other logs are empty, that of a deleted topic looks as if ZooKeeper had lost the topic's id.
-    const auto state = zk_.state(tp);
-    const auto has_records = [&](BrokerId id) {
-      const auto partition = brokers_[id]->partition(tp.partition, tp.topic);
-      return partition && partition->log().log_end_offset() > 0 &&
-             partition->topic_id() == zk_.topic(tp.topic)->topic_id;
-    };
-    if (!state || std::ranges::any_of(zk_.replicas(tp), has_records)) continue;
-    for (const BrokerId id : state->isr) brokers_[id]->remove_stale_log(tp);
+    for (const BrokerId id : zk_.replicas(tp)) brokers_[id]->remove_stale_log(tp);
   }
   const std::set<BrokerId> blocked_before = std::exchange(blocked_, blocked_brokers());
   for (const auto& [id, broker] : brokers_) {

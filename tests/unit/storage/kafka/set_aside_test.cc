@@ -1,4 +1,4 @@
-// Committed records that a follower must truncate, and logs of deleted topics, are kept for the operator.
+// Committed records that a follower must truncate are kept for the operator.
 #include <doctest/doctest.h>
 
 #include "storage/kafka/names.h"
@@ -149,23 +149,4 @@ TEST_CASE("retention.bytes deletes the oldest tails, but not the newest one or c
     CHECK(f.disk.present(newer));
     CHECK(f.log->has_set_aside_records());
   }
-}
-
-TEST_CASE("the log of a deleted topic is moved into the directory of the new topic's log") {
-  ManagerFixture f;
-  const TopicPartition tp{"t", 0};
-  const kafka::Uuid new_id{7, 7};
-  auto manager = f.started({"/a"});
-  REQUIRE(append(*make(*manager, tp), batch_of(5)));
-  const std::string first = "/00000000000000000000.log";
-  const std::string records = f.disk.contents("/a/t-0" + first);
-  REQUIRE(manager->replace_stale(tp, new_id));
-  manager->shutdown();
-  manager.reset();
-
-  manager = f.started({"/a"});
-  CHECK(manager->find(tp)->topic_id() == new_id);
-  CHECK(manager->find(tp)->log_end_offset() == 0);
-  CHECK_FALSE(manager->find(tp)->has_set_aside_records());  // no loss to report
-  CHECK(f.disk.contents("/a/t-0/set-aside-topic-" + kId.to_string() + first) == records);
 }

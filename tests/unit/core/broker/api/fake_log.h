@@ -272,10 +272,6 @@ class FakeStore final : public LogStore {
     logs.erase(tp);
     return {};
   }
-  Result<std::shared_ptr<PartitionLog>> replace_stale(const TopicPartition& tp, kafka::Uuid id) override {
-    logs.erase(tp);
-    return get_or_create(tp, {}, id, true);
-  }
   std::vector<std::shared_ptr<PartitionLog>> all() const override {
     std::vector<std::shared_ptr<PartitionLog>> out;
     for (const auto& [tp, log] : logs) out.push_back(log);

@@ -96,27 +96,23 @@ TEST_CASE("a RequestContext destroyed without a response closes its connection")
   CHECK(outcome->closed);
 }
 
-TEST_CASE("a replica of a new topic replaces a running replica of a deleted topic with its name") {
+TEST_CASE("a log with another topic id is never replaced, and only an ISR member keeps its role") {
   DataFixture f;
-  LeaderAndIsrUpdate update;
-  update.partitions.push_back({{"t", 0}, {1, 1}, 5, 8, 3, {8}, 0, {7, 8}, false});
-  REQUIRE(f.broker->become_leader_or_follower(update).partitions.at(0).code == ErrorCode::kNone);
-  update.partitions[0] = {{"t", 0}, {2, 2}, 5, 7, 0, {7, 8}, 0, {7, 8}, true};
-  CHECK(f.broker->become_leader_or_follower(update).partitions.at(0).code == ErrorCode::kNone);
-  CHECK(f.broker->replicas().find("t", 0)->topic_id() == kafka::Uuid{2, 2});
-  CHECK(f.broker->replicas().find("t", 0)->state().is_leader);
-}
+  const auto apply = [&](LeaderAndIsrPartition state) {
+    return f.broker->become_leader_or_follower({1, 5, {std::move(state)}, {}}).partitions.at(0).code;
+  };
+  REQUIRE(apply({{"t", 0}, {1, 1}, 5, 8, 3, {7, 8}, 0, {7, 8}, false}) == ErrorCode::kNone);
+  const auto log = f.store.find({"t", 0});
+  CHECK(apply({{"t", 0}, {2, 2}, 5, 8, 4, {7, 8}, 0, {7, 8}, false}) == ErrorCode::kInconsistentTopicId);
+  CHECK(f.broker->replicas().find("t", 0) != nullptr);
 
-TEST_CASE("a new partition does not inherit the log of a deleted topic that has lost its id") {
-  DataFixture f;
-  const auto old = f.store.get_or_create({"t", 0}, {}, {}, true).value();
-  old->append_as_follower(DataFixture::batch({"old"}), 3, {}, [](const AppendResult&) {});
-  old->begin_leader_epoch(3, {});
-  REQUIRE(old->log_end_offset() == 1);
-  LeaderAndIsrUpdate update;
-  update.partitions.push_back({{"t", 0}, {2, 2}, 5, 7, 0, {7, 8}, 0, {7, 8}, true});
-  CHECK(f.broker->become_leader_or_follower(update).partitions.at(0).code == ErrorCode::kNone);
-  CHECK(f.broker->replicas().find("t", 0)->log().log_end_offset() == 0);
+  const LeaderAndIsrPartition created{{"t", 0}, {2, 2}, 5, 7, 0, {7, 8}, 0, {7, 8}, true};
+  const LeaderAndIsrPartition led_by_another{{"t", 0}, {2, 2}, 5, 8, 4, {8}, 0, {7, 8}, false};
+  for (const bool first : {true, false}) {
+    CHECK(apply(first ? created : led_by_another) == ErrorCode::kKafkaStorageError);
+    CHECK(f.broker->replicas().find("t", 0) == nullptr);
+    CHECK(f.store.find({"t", 0}) == log);
+  }
 }
 
 TEST_CASE("LeaderAndIsr validates leader epochs, topic ids and the assignment") {
