@@ -505,6 +505,17 @@ Task<> Controller::process_partition_change(std::string topic) {
   const auto known = context_.topics.find(topic);
   auto node = r.ok() ? zkdata::decode_topic(r.data) : fail(Errc::kNotFound);
   if (!node || known == context_.topics.end()) co_return;
+
+  // Tools that predate topic ids rewrite the znode without the id (KAFKA-14190). The next controller would assign
+  // another one, which no log has. If the znode has changed again in the meantime, its watch repeats this event.
+  if (node->topic_id.is_zero() && !known->second.id.is_zero()) {
+    node->topic_id = known->second.id;
+    log_.warn("The znode of topic {} was rewritten without its topic id; writing {} back", topic,
+              node->topic_id.to_string());
+    ZkOp restore = ZkOp::set(zkpath::topic(topic), zkdata::encode_topic(*node), r.stat.version);
+    co_await zk_.write(std::move(restore));
+  }
+
   std::vector<TopicPartition> added;
   for (const auto& [index, assignment] : node->partitions) {
     if (!known->second.partitions.contains(index)) added.push_back({topic, index});
