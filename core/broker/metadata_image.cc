@@ -55,12 +55,12 @@ std::shared_ptr<const MetadataImage> MetadataImage::apply(const MetadataUpdate& 
     const auto* old = next->topics_.find(change.name);
     auto info = old ? std::make_shared<TopicInfo>(**old) : std::make_shared<TopicInfo>();
     // A re-created topic has a new id and must not inherit the old topic's partitions.
-    if (!info->id.is_zero() && !change.id.is_zero() && info->id != change.id) {
-      next->by_id_.erase(info->id);
-      info->partitions.clear();
-    }
+    if (!info->id.is_zero() && !change.id.is_zero() && info->id != change.id) info->partitions.clear();
+    // A controller with inter.broker.protocol.version 2.7 sends no ids. A broker that starts under it cannot resolve
+    // them, so the others must not give them to clients any longer.
+    if (info->id != change.id) next->by_id_.erase(info->id);
     info->name = change.name;
-    if (!change.id.is_zero()) info->id = change.id;
+    info->id = change.id;
     for (const auto& [number, state] : change.partitions) {
       KZ_ASSERT(number >= 0 && number < kPartitionNumberLimit);
       if (state.leader == kLeaderDuringDelete || state.replicas.empty()) {

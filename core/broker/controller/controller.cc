@@ -32,7 +32,7 @@ Controller::Controller(ControllerConfig config, ZkPort& zk, Executor& executor, 
       elector_(config_, zk_, executor, events_, std::bind_front(&Controller::failover, this),
                [this] { on_resigned(); }),
       channels_(config_, context_, events_, host_.channels, std::bind_front(&Controller::on_response, this)),
-      batch_(context_, config_.broker_id, config_.inter_broker_listener,
+      batch_(context_, config_.broker_id, config_.inter_broker_listener, config_.uses_topic_ids,
              std::bind_front(&ControllerChannelManager::send, &channels_)),
       comparison_(config_, context_, executor, events_, channels_),
       partitions_(config_, context_, zk_, executor, events_, batch_, comparison_, host_.unclean_by_default,
@@ -490,7 +490,9 @@ Task<> Controller::add_topics(std::vector<std::string> names) {
       ops.push_back(ZkOp::set(zkpath::topic(names[i]), zkdata::encode_topic(*node)));
     }
     ControllerContext::Topic& topic = context_.topics[names[i]];
-    if (config_.uses_topic_ids) {
+    // A controller that assigns no ids must know the existing ones, because Apache's leaders use them in
+    // AlterPartition.
+    if (!node->topic_id.is_zero()) {
       topic.id = node->topic_id;
       context_.topic_names[topic.id] = names[i];
     }

@@ -8,6 +8,11 @@ constexpr LeaderEpoch kNoEpoch = -1;
 
 BrokerInfo to_broker_info(const zkdata::BrokerNode& node) { return {node.id, node.endpoints, node.rack, node.epoch}; }
 
+kafka::Uuid RequestBatch::id_to_send(const std::string& topic) const {
+  const auto known = context_.topics.find(topic);
+  return uses_topic_ids_ && known != context_.topics.end() ? known->second.id : kafka::Uuid{};
+}
+
 void RequestBatch::add_leader_and_isr(const std::vector<BrokerId>& brokers, const TopicPartition& tp, bool is_new) {
   const ControllerContext::Partition* p = context_.partition(tp);
   if (!p || !p->leadership) return;
@@ -24,7 +29,7 @@ void RequestBatch::add_leader_and_isr_only(const std::vector<BrokerId>& brokers,
     LeaderAndIsrPartition& out = leader_and_isr_[id][tp];
     const bool already_new = out.is_new;
     out.tp = tp;
-    out.topic_id = context_.topics.at(tp.topic).id;
+    out.topic_id = id_to_send(tp.topic);
     out.controller_epoch = p->leadership->controller_epoch;
     out.leader = p->leadership->leader;
     out.leader_epoch = p->leadership->leader_epoch;
@@ -119,8 +124,7 @@ void RequestBatch::send_update_metadata() {
   for (const auto& [id, node] : context_.live) update.live_brokers.push_back(to_broker_info(node));
   for (auto& [tp, info] : partitions) {
     if (update.topics.empty() || update.topics.back().name != tp.topic) {
-      const auto topic = context_.topics.find(tp.topic);
-      update.topics.push_back({tp.topic, topic == context_.topics.end() ? kafka::Uuid{} : topic->second.id, {}});
+      update.topics.push_back({tp.topic, id_to_send(tp.topic), {}});
     }
     update.topics.back().partitions.emplace_back(tp.partition, std::move(info));
   }

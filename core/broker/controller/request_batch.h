@@ -16,10 +16,16 @@ namespace kz::broker {
 
 class RequestBatch {
  public:
-  // `context` must outlive the batch. `send` delivers a request to one live broker.
+  // `context` must outlive the batch. `send` delivers a request to one live broker. Without `uses_topic_ids`, the
+  // requests have no topic ids, so that the local broker gets the same as the remote ones.
   using Send = std::function<void(BrokerId, ControlRequest)>;
-  RequestBatch(const ControllerContext& context, BrokerId own_id, std::string inter_broker_listener, Send send)
-      : context_(context), own_id_(own_id), listener_(std::move(inter_broker_listener)), send_(std::move(send)) {}
+  RequestBatch(const ControllerContext& context, BrokerId own_id, std::string inter_broker_listener,
+               bool uses_topic_ids, Send send)
+      : context_(context),
+        own_id_(own_id),
+        listener_(std::move(inter_broker_listener)),
+        uses_topic_ids_(uses_topic_ids),
+        send_(std::move(send)) {}
 
   // Adds the partition's current state to LeaderAndIsr for `brokers`, and to UpdateMetadata for all live brokers.
   void add_leader_and_isr(const std::vector<BrokerId>& brokers, const TopicPartition& tp, bool is_new);
@@ -32,6 +38,7 @@ class RequestBatch {
   void clear();
 
  private:
+  kafka::Uuid id_to_send(const std::string& topic) const;
   void send_leader_and_isr();
   void send_update_metadata();
   void send_stop_replica();
@@ -40,6 +47,7 @@ class RequestBatch {
   const ControllerContext& context_;
   const BrokerId own_id_;
   const std::string listener_;
+  const bool uses_topic_ids_;
   const Send send_;
   std::map<BrokerId, std::map<TopicPartition, LeaderAndIsrPartition>> leader_and_isr_;
   std::map<BrokerId, std::map<TopicPartition, StopReplicaPartition>> stop_replica_;

@@ -269,7 +269,7 @@ std::optional<IsrChange> Partition::make_isr_change(const Inner& s) const {
                 "a leader never removes itself");
   KZ_ASSERT_MSG(proposed.size() < s.isr.size() || proposed.size() == s.isr.size() + 1,
                 "a proposal removes replicas or adds one");
-  return IsrChange{tp_, log_->topic_id(), s.leader_epoch, s.partition_epoch, proposed};
+  return IsrChange{tp_, request_topic_id(), s.leader_epoch, s.partition_epoch, proposed};
 }
 
 void Partition::advance_high_watermark(Inner& s, TimePoint now) const {

@@ -106,6 +106,10 @@ class Partition : public std::enable_shared_from_this<Partition> {
 
   const TopicPartition& topic_partition() const { return tp_; }
   kafka::Uuid topic_id() const { return log_->topic_id(); }
+  // The id for requests to other brokers. It is zero, so that they name the topic, while the controller sends no ids
+  // (inter.broker.protocol.version 2.7). The other brokers may not know the id then.
+  kafka::Uuid request_topic_id() const { return controller_sends_id_ ? topic_id() : kafka::Uuid{}; }
+  void set_controller_sends_id(bool sends) { controller_sends_id_ = sends; }
   PartitionLog& log() const { return *log_; }
   const std::shared_ptr<TopicStats>& traffic() const { return traffic_; }
   PartitionMetrics metrics() const;
@@ -241,6 +245,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   const std::shared_ptr<PartitionLog> log_;
   const Duration lag_max_;
   const std::shared_ptr<TopicStats> traffic_;
+  std::atomic<bool> controller_sends_id_{true};
   std::atomic<bool> throttled_as_leader_{false};
   std::atomic<bool> throttled_as_follower_{false};
   Guarded<Inner> guarded_;

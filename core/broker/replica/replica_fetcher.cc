@@ -107,7 +107,7 @@ ReplicaFetcher::PartitionFetchState* ReplicaFetcher::current(const TopicPartitio
 
 void ReplicaFetcher::add_to_session(const TopicPartition& tp, PartitionFetchState& f) {
   const PartitionLog& log = f.partition->log();
-  FetchSessionHandler::PartitionFetch fetch{.topic_id = log.topic_id(), .params = {}};
+  FetchSessionHandler::PartitionFetch fetch{.topic_id = f.partition->request_topic_id(), .params = {}};
   fetch.params.partition = tp.partition;
   fetch.params.current_leader_epoch = f.epoch;
   fetch.params.fetch_offset = f.repair ? f.repair->fetch_offset() : log.log_end_offset();

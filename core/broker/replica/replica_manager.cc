@@ -254,7 +254,9 @@ ErrorCode ReplicaManager::apply_one(const LeaderAndIsrPartition& requested, Lead
     partition = nullptr;
   }
   if (partition) {
-    if (requested.leader_epoch <= partition->state().leader_epoch) return ErrorCode::kStaleControllerEpoch;
+    // The first controller that uses topic ids sends them without a new leader epoch. After a failure, which
+    // open_log() logs, the replica works without its id until the next request.
+    if (partition->topic_id().is_zero() && !requested.topic_id.is_zero()) static_cast<void>(open_log(requested));
   } else {
     // The name becomes a directory name: "../x" would escape log.dirs, and a failed mkdir takes the directory offline.
     if (!valid_topic_name(requested.tp.topic)) return ErrorCode::kInvalidTopicException;
@@ -266,6 +268,8 @@ ErrorCode ReplicaManager::apply_one(const LeaderAndIsrPartition& requested, Lead
         std::make_shared<Partition>(self_, requested.tp, std::move(*log), lag_max_, traffic_of(requested.tp.topic));
   }
   if (is_other_topic(partition->topic_id(), requested.topic_id)) return ErrorCode::kInconsistentTopicId;
+  partition->set_controller_sends_id(!requested.topic_id.is_zero());
+  if (requested.leader_epoch <= partition->state().leader_epoch) return ErrorCode::kStaleControllerEpoch;
   if (requested.leader == self_) {
     const auto leader_changed = partition->make_leader(requested);
     if (!leader_changed) return leader_changed.error();

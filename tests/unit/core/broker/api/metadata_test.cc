@@ -279,6 +279,9 @@ TEST_CASE("the metadata image is immutable, removes deleted topics and resets re
   CHECK(second->topic(kafka::Uuid{1, 1}) == nullptr);
   CHECK(second->topic(kafka::Uuid{2, 2}) != nullptr);
   CHECK_FALSE(second->alive(1));  // the live brokers are replaced as a whole
+  again.topics[0].id = {};        // from a controller with inter.broker.protocol.version 2.7
+  CHECK(second->apply(again)->topic("t")->id.is_zero());
+  CHECK(second->apply(again)->topic(kafka::Uuid{2, 2}) == nullptr);
   MetadataUpdate gone;
   PartitionInfo deleted;
   deleted.leader = kLeaderDuringDelete;

@@ -50,7 +50,7 @@ struct PartsFixture : Cluster {
 // Broker 1 leads t-0.
 struct StateMachinesFixture : PartsFixture {
   StateMachinesFixture() { run(partitions.create({tp})); }
-  RequestBatch batch{context, 0, "PLAINTEXT", std::bind_front(&ControllerChannelManager::send, &channels)};
+  RequestBatch batch{context, 0, "PLAINTEXT", true, std::bind_front(&ControllerChannelManager::send, &channels)};
   PartitionStateMachine partitions{
       config, context, client, executor, events, batch, comparison, {}, [](const auto&) { return no_work(); }};
   ReplicaStateMachine replicas{context, client, batch, partitions};
