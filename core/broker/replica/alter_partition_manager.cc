@@ -131,6 +131,13 @@ bool AlterPartitionManager::handle_partition_result(const IsrChange& sent,
   if (!partition) return true;
   switch (result.error_code) {
     case ErrorCode::kNone:
+      // No controller removes a leader from the ISR within its epoch, so this is not the state of our leadership.
+      if (std::ranges::count(result.isr, replicas_.self()) != 1) {
+        log_.warn("Ignoring the ISR [{}] of {}-{} from the controller: it must contain this broker, the leader, once",
+                  join(result.isr, ","), sent.tp.topic, sent.tp.partition);
+        rejected_.insert_or_assign(sent.tp, sent);
+        return true;
+      }
       log_.info("ISR of {}-{} updated to {} (partition epoch {})", sent.tp.topic, sent.tp.partition,
                 join(result.isr, ","), result.partition_epoch);
       partition->on_isr_committed(result.leader_epoch, result.partition_epoch, result.isr, executor_.now().mono);

@@ -264,9 +264,7 @@ std::optional<IsrChange> Partition::make_isr_change(const Inner& s) const {
   if (!s.followers.pending()) return std::nullopt;
   KZ_ASSERT_MSG(s.is_leader && s.isr == s.followers.committed(), "a proposal is based on the committed ISR");
   const std::vector<BrokerId>& proposed = *s.followers.pending();
-  // The committed ISR comes from the network, so it may lack the leader.
-  KZ_ASSERT_MSG(std::ranges::count(proposed, self_) == std::ranges::count(s.isr, self_),
-                "a leader never removes itself");
+  KZ_ASSERT_MSG(std::ranges::count(proposed, self_) == 1, "a leader never removes itself");
   KZ_ASSERT_MSG(proposed.size() < s.isr.size() || proposed.size() == s.isr.size() + 1,
                 "a proposal removes replicas or adds one");
   return IsrChange{tp_, request_topic_id(), s.leader_epoch, s.partition_epoch, proposed};

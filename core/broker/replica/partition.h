@@ -152,7 +152,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   void broker_left(BrokerId id);
   // Proposes removing lagging followers from the ISR. Called every replica.lag.time.max.ms / 2.
   std::optional<IsrChange> maybe_shrink_isr(TimePoint now);
-  // Applies the ISR from a successful AlterPartition response.
+  // Applies the ISR from a successful AlterPartition response. It must contain this broker once.
   void on_isr_committed(LeaderEpoch leader_epoch, int32_t partition_epoch, std::vector<BrokerId> isr, TimePoint now);
   // Drops the pending ISR. Call it only if the controller certainly did not apply the change.
   void on_isr_rejected(LeaderEpoch leader_epoch, int32_t partition_epoch);

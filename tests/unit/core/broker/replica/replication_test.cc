@@ -84,6 +84,27 @@ TEST_CASE("a leader repeats an ISR change that the controller has rejected, unti
   CHECK(requests == 0);
 }
 
+TEST_CASE("a leader ignores an AlterPartition response whose ISR lacks the leader") {
+  ReplicationFixture f;
+  std::vector<BrokerId> isr{1, 2};
+  const auto accept = [&](const kafka::AlterPartitionRequest&, AlterPartitionManager::ResponseHandler respond) {
+    kafka::AlterPartitionResponse response;
+    response.topics.push_back({"t", {}, {{0, kafka::ErrorCode::kNone}}});
+    auto& result = response.topics[0].partitions[0];
+    result.leader_epoch = 0;
+    result.partition_epoch = 1;
+    result.isr = isr;
+    f.executor.post([response, r = std::move(respond)]() mutable { r(response, 1); });
+  };
+  const AlterPartitionManager manager(f.replicas, f.executor, ms(30000), accept);
+  f.set_leader(0, 0, 0);  // no follower ever fetches
+  for (int s = 0; s < 120; ++s) f.executor.advance(ms(1000));
+  CHECK(f.replicas.find("t", 0)->state().isr == std::vector<BrokerId>{0, 1, 2, 3});
+  isr = {0};
+  for (int s = 0; s < 30; ++s) f.executor.advance(ms(1000));
+  CHECK(f.replicas.find("t", 0)->state().isr == isr);
+}
+
 TEST_CASE("a leader is suspected when its connection breaks during a fetch") {
   ReplicationFixture f;
   client::test::FakeCluster leaders(f.connector);
