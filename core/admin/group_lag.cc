@@ -26,6 +26,7 @@ constexpr size_t kGroupsInFirstBatch = 20;
 
 constexpr int32_t kCommitFetchBytes = 1 << 20;
 constexpr int kCommitFetchesMax = 32;  // per partition of __consumer_offsets
+constexpr int kUnreadFetchesMax = 20;  // for one pass over the suspected partitions
 
 // A partition that may be stalled, and what __consumer_offsets says about its committed offset.
 struct Suspect {
@@ -120,9 +121,10 @@ void examine_group_record(const client::ConsumedRecord& record, int64_t since_ms
   if (group->second.empty()) suspects.erase(group);
 }
 
-auto fetch_from(Client& client, const TopicPartition& tp, kafka::Uuid topic_id, Offset from) {
+auto fetch_from(Client& client, const TopicPartition& tp, kafka::Uuid topic_id, Offset from, bool read_committed) {
   kafka::FetchRequest request;
   request.replica_id = -1;
+  request.isolation_level = read_committed ? 1 : 0;
   auto& topic = topic_entry(request.topics, tp.topic);
   topic.topic_id = topic_id;
   topic.partitions.push_back(
@@ -130,37 +132,78 @@ auto fetch_from(Client& client, const TopicPartition& tp, kafka::Uuid topic_id, 
   return client.send<kafka::FetchResponse>("fetch", Route::leader_of(tp), 4, std::move(request));
 }
 
-// Returns false for a transaction marker, and if the partition cannot be read.
-Task<bool> has_record_at(Client& client, TopicPartition tp, Offset offset) {
+// Where a read_committed consumer has to stop or to work next.
+struct NextUnread {
+  Offset offset = 0;       // of a record, or else the last stable offset
+  int64_t timestamp = -1;  // -1 if there is no record
+};
+
+// Skips the transaction markers and aborted records from `from` on. Returns nullopt if the partition cannot be read, or
+// if `fetches_left` is used up.
+Task<std::optional<NextUnread>> find_next_unread(Client& client, TopicPartition tp, Offset from, int& fetches_left) {
+  if (fetches_left <= 0) co_return std::nullopt;
+  --fetches_left;
   std::vector<std::string> names(1, tp.topic);
   const auto metadata = co_await describe_topics(client, std::move(names));
-  if (!metadata || !metadata->contains(tp.topic)) co_return false;
-  const auto response = co_await fetch_from(client, tp, metadata->at(tp.topic).id, offset);
-  if (!response || response->body.responses.empty() || response->body.responses[0].partitions.empty()) co_return false;
-  const auto& data = response->body.responses[0].partitions[0];
-  bool found = false;
-  const auto on_record = [&found, offset](const client::ConsumedRecord& record) {
-    found = record.offset == offset;
-    return !found;
+  if (!metadata || !metadata->contains(tp.topic)) co_return std::nullopt;
+
+  std::optional<NextUnread> found;
+  const auto on_record = [&found](const client::ConsumedRecord& record) {
+    found = NextUnread{record.offset, record.timestamp};
+    return false;
   };
   client::RecordReader reader(false);
-  const auto intact = reader.read({tp, data.records.slice(), offset, offset + 1, false, {}}, on_record);
-  co_return intact.has_value() && found;
+  for (;; --fetches_left) {
+    const auto response = co_await fetch_from(client, tp, metadata->at(tp.topic).id, from, true);
+    if (!response || response->body.responses.empty() || response->body.responses[0].partitions.empty()) break;
+    const auto& data = response->body.responses[0].partitions[0];
+    if (data.error_code != kafka::ErrorCode::kNone) break;
+
+    const Offset next = client::end_of_records(data.records.slice().bytes(), from);
+    client::FetchedChunk chunk{tp, data.records.slice(), from, next, true, {}};
+    if (data.aborted_transactions) {
+      for (const auto& a : *data.aborted_transactions) chunk.aborted.emplace_back(a.producer_id, a.first_offset);
+    }
+    std::ranges::sort(chunk.aborted, {}, [](const auto& aborted) { return aborted.second; });
+    if (!reader.read(chunk, on_record) || found) break;
+    if (next >= data.last_stable_offset) co_return NextUnread{next};
+    if (fetches_left == 0) break;
+    from = next;
+  }
+  co_return found;
 }
 
-// No consumer commits past a transaction marker at the end of a log. Each check costs two requests, so only the first
-// ones are made.
+// No consumer commits past a transaction marker at the end of a log. That is so common that it must not require access
+// to __consumer_offsets. A lag of one that cannot be checked counts as a marker.
 Task<void> drop_trailing_markers(Client& client, Suspects& suspects) {
-  int checks_left = 20;
+  int fetches_left = kUnreadFetchesMax;
   for (auto& group : suspects) {
     for (auto entry = group.second.begin(); entry != group.second.end();) {
-      bool keep = entry->second.stalled.end > entry->second.stalled.committed + 1;
-      if (!keep && checks_left-- > 0)
-        keep = co_await has_record_at(client, entry->first, entry->second.stalled.committed);
+      const StalledPartition& s = entry->second.stalled;
+      bool keep = s.end > s.committed + 1;
+      if (!keep) {
+        const auto unread = co_await find_next_unread(client, s.partition, s.committed, fetches_left);
+        keep = unread && unread->offset < s.end;
+      }
       entry = keep ? std::next(entry) : group.second.erase(entry);
     }
   }
   std::erase_if(suspects, [](const auto& group) { return group.second.empty(); });
+}
+
+// A read_committed consumer does not commit past aborted records either. Drops the partitions that have no other old
+// record, and notes where a consumer of the others stands. A partition that cannot be checked stays.
+Task<void> skip_aborted_records(Client& client, int64_t since_ms, std::vector<StalledPartition>& stalled) {
+  int fetches_left = kUnreadFetchesMax;
+  std::vector<StalledPartition> kept;
+  for (StalledPartition& s : stalled) {
+    const auto unread = co_await find_next_unread(client, s.partition, s.committed, fetches_left);
+    if (unread && (unread->offset >= s.end || (unread->offset > s.committed && unread->timestamp >= since_ms)))
+      continue;
+    s.position = unread ? unread->offset : s.committed + 1;  // the committed offset may be that of a marker
+    kept.push_back(std::move(s));
+  }
+  stalled = std::move(kept);
 }
 
 // Examines a partition of __consumer_offsets from `from` to its end.
@@ -172,7 +215,7 @@ Task<Fallible<void>> examine_commits(Client& client, TopicPartition tp, kafka::U
     return !groups.empty();
   };
   for (int fetches = 0; fetches < kCommitFetchesMax; ++fetches) {
-    const auto response = co_await fetch_from(client, tp, topic_id, from);
+    const auto response = co_await fetch_from(client, tp, topic_id, from, false);
     if (!response) co_return failure(response.error().message);
     const auto& topics = response->body.responses;
     if (topics.empty() || topics[0].partitions.empty()) co_return failure("the fetch response is empty");
@@ -194,9 +237,8 @@ Task<void> find_blocking_transactions(Client& client, std::vector<StalledPartiti
   const ByPartition<int64_t> stable = co_await list_offsets(client, std::move(lookup));
   for (StalledPartition& s : stalled) {
     const auto end = stable.find(s.partition);
-    // A transaction marker may lie between the committed offset and the last stable offset. A consumer that is further
-    // ahead reads uncommitted records.
-    if (end == stable.end() || !end->second || *end->second < s.committed || *end->second > s.committed + 1) continue;
+    // A consumer that has passed the last stable offset reads uncommitted records.
+    if (end == stable.end() || !end->second || *end->second < s.committed || *end->second > s.position) continue;
     if (*end->second >= s.end) continue;  // no transaction is open
     s.transaction = {*end->second};
     DescribeProducersOptions describe;
@@ -391,6 +433,7 @@ Task<StalledGroups> find_stalled_groups(Client& client, const GroupLags& lags, s
     }
   }
   std::ranges::stable_sort(out.partitions, {}, &StalledPartition::group);
+  co_await skip_aborted_records(client, since_ms, out.partitions);
   co_await find_blocking_transactions(client, out.partitions);
   co_return std::move(out);
 }

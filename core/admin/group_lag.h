@@ -102,23 +102,25 @@ struct StalledPartition {
   int64_t committed = 0;
   std::string member;  // its client id and host
 
-  // An open transaction that starts at the committed offset. A read_committed consumer cannot pass it.
+  // An open transaction that starts at `position`. A read_committed consumer cannot pass it.
   struct Transaction {
     int64_t start_offset = 0;
     int64_t producer_id = -1;        // -1 if the user may not describe producers
     std::string transactional_id{};  // empty if it is hanging or the user may not see it
   };
   std::optional<Transaction> transaction{};
-  int64_t end = 0;  // the high watermark
+  int64_t end = 0;       // the high watermark
+  int64_t position = 0;  // the committed offset, plus the transaction markers and aborted records that follow it
 };
 struct StalledGroups {
   std::vector<StalledPartition> partitions;  // sorted by group
   std::string check_error;                   // why some groups could not be checked; empty if all were
 };
 // A group is stalled on a partition if a member has had unread records there for longer than `window`, the committed
-// offset has not changed in that time, and the group has not rebalanced. No API returns the time of a commit, so this
-// reads the tail of __consumer_offsets. That requires Read permission, but only if some group has such records. `lags`
-// must outlive the task.
+// offset has not changed in that time, and the group has not rebalanced. Aborted records do not count. No API returns
+// the time of a commit, so this reads the tail of __consumer_offsets, and then the next records of the partitions that
+// are still suspected. That requires Read permission, but only if some group has such records. `lags` must outlive the
+// task.
 Task<StalledGroups> find_stalled_groups(Client& client, const GroupLags& lags, std::chrono::seconds window);
 
 }  // namespace kz::admin

@@ -162,6 +162,34 @@ def test_a_last_unread_record_counts_but_a_marker_does_not(dev, topic):
 
 
 @pytest.mark.slow
+def test_aborted_records_do_not_count_as_unread(dev, topic):
+    """After the aborted records, partition 0 has nothing, 1 has a record and 2 has an open transaction."""
+    dev.create_topic(topic, 3)
+    producer = confluent_kafka.Producer({"bootstrap.servers": dev.bootstrap, "transactional.id": topic})
+    producer.init_transactions()
+    for count, end in ((1, producer.commit_transaction), *[(2, producer.abort_transaction)] * 2):
+        producer.begin_transaction()
+        for partition in (0, 1, 2) * count:
+            producer.produce(topic, b"x" * 400_000, partition=partition)  # more than one fetch returns
+        producer.flush()
+        end()
+    dev.tool("produce", topic, "-p", 1, input="poison\n", check=0)
+    producer.begin_transaction()
+    producer.produce(topic, b"open", partition=2)
+    producer.flush()
+    with consumer(dev, topic, topic) as member:
+        kzlib.wait_for("a record", lambda: member.poll(0.1))
+        offsets = [confluent_kafka.TopicPartition(topic, partition, 1) for partition in (0, 1, 2)]
+        expected = [
+            f"group {topic} waits on {topic}-2 for transaction {topic}, which has been open since offset 8",
+            f"group {topic} has not advanced for more than 3 s on {topic}-1 (at offset 1)",
+        ]
+        find = lambda: [w["finding"] for w in warnings(dev, topic, member, *offsets)]  # noqa: E731
+        kzlib.wait_for(f"only {expected}", lambda: find() == expected, pause=0.2)
+    producer.abort_transaction()
+
+
+@pytest.mark.slow
 def test_a_group_behind_an_open_transaction(dev, topic):
     dev.create_topic(topic)
     dev.tool("produce", topic, input="before\n", check=0)
