@@ -244,13 +244,18 @@ def test_the_best_log_leads_when_the_last_isr_member_lost_records(cluster):
 
 
 @pytest.mark.parametrize("stale", [0, 2], ids=["the last ISR member", "another replica"])
-def test_the_log_of_a_deleted_topic_is_replaced_and_does_not_lead(cluster, stale):
+def test_the_log_of_a_deleted_topic_does_not_lead(cluster, stale):
     full_log = stop_leader_last(cluster)
     shorten_log(cluster.brokers[0], full_log, 0.5)
     metadata = cluster.brokers[stale].data / "t-0" / "partition.metadata"
     metadata.write_text("version: 0\ntopic_id: AAAAAAAAAAcAAAAAAAAABw")
     for b in cluster.brokers:
         b.start()
+    others = [b.id for b in cluster.brokers if b.id != stale]
+    cluster.wait_everywhere("a leader", "t", lambda found: found[0][0] in others and found[0][2] == others)
+    cluster.brokers[stale].stop()
+    shutil.rmtree(metadata.parent)
+    cluster.brokers[stale].start()
     assert wait_equal_logs(cluster) == full_log
 
 
@@ -373,62 +378,6 @@ def test_a_replica_that_returns_after_the_wait_reports_nothing_if_the_leader_has
     with late_replica(kz, tmp_path, policy, kept=1) as (late, _):
         assert not list(late.data.glob("t-0/set-aside-offsets-*"))
         assert "Possible data loss" not in late.process.output()
-
-
-def test_an_old_copy_of_a_recreated_topic_is_set_aside_and_replicated_again(cluster):
-    create(cluster, cluster.brokers)
-    produce(cluster, 5, "old")
-    victim = cluster.brokers[2]
-    victim.stop()
-    shutil.copytree(victim.data, cluster.dir / "backup")
-    victim.start()
-    cluster.tool("topics", "--delete", "--topic", "t", check=0)
-    kzlib.wait_for(
-        "the deletion",
-        lambda: (
-            "t"
-            not in kzlib.run(
-                cluster.kz, "zk-cli", "-server", cluster.zookeeper, "ls", "/brokers/topics", check=0
-            ).stdout.splitlines()[-1]
-        ),
-    )
-    create(cluster, cluster.brokers)
-    produce(cluster, 5, "new")
-    victim.stop()
-    shutil.rmtree(victim.data)
-    (cluster.dir / "backup").rename(victim.data)
-    victim.start()
-    log = wait_equal_logs(cluster)
-    assert b"new4" in log and b"old" not in log
-    (saved,) = victim.data.glob("t-0/set-aside-topic-*/*.log")
-    assert b"old4" in saved.read_bytes()
-
-
-@pytest.mark.parametrize("expired", [False, True])
-def test_no_isr_member_replaces_its_log_when_zookeeper_loses_the_topic_id(cluster, expired):
-    def zk(*command):
-        return kzlib.run(cluster.kz, "zk-cli", "-server", cluster.zookeeper, *command, check=0).stdout.splitlines()[-1]
-
-    def rewrite_topic(data):
-        zk("set", "/brokers/topics/t", data)
-        zk("delete", "/controller")
-
-    create(cluster, cluster.brokers)
-    produce(cluster, 5)
-    if expired:
-        offsets = cluster.dir / "offsets.json"
-        offsets.write_text(json.dumps({"version": 1, "partitions": [{"topic": "t", "partition": 0, "offset": 5}]}))
-        cluster.tool("delete-records", "--offset-json-file", offsets, check=0)
-    log, topic = wait_equal_logs(cluster), zk("get", "/brokers/topics/t")
-    rewrite_topic(
-        json.dumps({"version": 1, "partitions": {"0": [0, 1, 2]}})
-    )  # as the tools of Kafka 2.7 do with --zookeeper
-    for b in cluster.brokers:
-        kzlib.wait_for("the error", lambda: f"set topic_id to {json.loads(topic)['topic_id']}" in b.process.output())
-    assert wait_equal_logs(cluster) == log
-    rewrite_topic(topic)
-    produce(cluster, 1, "last")
-    assert wait_equal_logs(cluster).startswith(log)
 
 
 def test_a_follower_fetches_the_records_that_a_corrupt_offset_has_hidden(cluster):

@@ -4,14 +4,13 @@ Includes a rolling replacement in both directions under load. No acknowledged re
 reordered, and consumer groups must resume from their committed offsets."""
 
 import re
-import signal
 import threading
 
 import confluent_kafka
 import pytest
 
 import kzlib
-from kzlib.kafka.cluster import Cluster
+from kzlib.kafka.cluster import Cluster, make_controller
 from kzlib.kafka.load import Load, poll_records
 
 # The 2.7.1 cluster also has a 3.4.0 broker, as during an upgrade, and uses Apache ZooKeeper.
@@ -40,26 +39,6 @@ def cluster(kz, tmp_path_factory, request):
         and not late.search(line)
     ]
     assert not rejected, "\n".join(rejected[:10])
-
-
-def controller(cluster):
-    node = kzlib.run(cluster.kz, "zk-cli", "-server", cluster.zookeeper, "get", "/controller").stdout
-    found = re.search(r'"brokerid":(\d+)', node)
-    return int(found[1]) if found else None
-
-
-def make_controller(cluster, broker):
-    """Makes `broker` the controller by pausing the other brokers during the election."""
-    others = [b for b in cluster.brokers if b is not broker and b.process.alive()]
-    for b in others:
-        b.process.kill(signal.SIGSTOP)
-    if controller(cluster) != broker.id:
-        kzlib.run(cluster.kz, "zk-cli", "-server", cluster.zookeeper, "delete", "/controller", check=0)
-    kzlib.wait_for(f"broker {broker.id} to be the controller", lambda: controller(cluster) == broker.id)
-    for b in others:
-        b.process.kill(signal.SIGCONT)
-    for b in others:
-        b.wait_known()  # they re-register if the pause outlasted their sessions
 
 
 def group_on(cluster, broker, prefix):

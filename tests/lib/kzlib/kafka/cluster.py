@@ -4,6 +4,7 @@ restarts."""
 import contextlib
 import pathlib
 import re
+import signal
 
 import kzlib
 from kzlib.kafka import kafkawire
@@ -143,6 +144,26 @@ def wait_for_same_metadata(ports):
         return all(other == first for other in others)
 
     kzlib.wait_for(f"the same metadata on the ports {ports}", agreed)
+
+
+def controller_id(cluster):
+    node = kzlib.run(cluster.kz, "zk-cli", "-server", cluster.zookeeper, "get", "/controller").stdout
+    found = re.search(r'"brokerid":(\d+)', node)
+    return int(found[1]) if found else None
+
+
+def make_controller(cluster, broker):
+    """Makes `broker` the controller by pausing the other brokers during the election."""
+    others = [b for b in cluster.brokers if b is not broker and b.process.alive()]
+    for b in others:
+        b.process.kill(signal.SIGSTOP)
+    if controller_id(cluster) != broker.id:
+        kzlib.run(cluster.kz, "zk-cli", "-server", cluster.zookeeper, "delete", "/controller", check=0)
+    kzlib.wait_for(f"broker {broker.id} to be the controller", lambda: controller_id(cluster) == broker.id)
+    for b in others:
+        b.process.kill(signal.SIGCONT)
+    for b in others:
+        b.wait_known()  # they re-register if the pause outlasted their sessions
 
 
 class Cluster:
