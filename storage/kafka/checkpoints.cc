@@ -26,15 +26,16 @@ Status write_checkpoint(FileSystem& fs, const std::string& dir, const char* name
 }
 
 Status CheckpointWriter::write(std::span<const Content> files) {
-  bool changed = false;
   for (const auto& [name, entries] : files) {
     std::string text = log_state::offset_checkpoint_text(*entries);
     if (text == written_[name]) continue;
     KZ_RETURN_IF_ERROR(write_checkpoint(fs_, dir_, name, *entries));
     written_[name] = std::move(text);
-    changed = true;
+    directory_synced_ = false;
   }
-  return changed ? fs_.sync_directory(dir_) : Status{};
+  if (!directory_synced_) KZ_RETURN_IF_ERROR(fs_.sync_directory(dir_));
+  directory_synced_ = true;
+  return {};
 }
 
 }  // namespace kz::storage

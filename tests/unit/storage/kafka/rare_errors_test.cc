@@ -150,3 +150,18 @@ TEST_CASE("a new log directory is used only after its name and those of its pare
     CHECK(f.disk.present("/srv/kafka/t-0"));
   }
 }
+
+TEST_CASE("a checkpoint does not count as written before its directory is synced") {
+  for (uint64_t seed = 1; seed <= 10; ++seed) {
+    LogFixture f(seed);
+    f.disk.sync_all();
+    CheckpointWriter writer(f.disk, "/data");
+    const log_state::OffsetCheckpoint entries{{f.tp, 7}};
+    const CheckpointWriter::Content files[] = {{kLogStartCheckpoint, &entries}};
+    f.disk.fail_operations(FileOperation::kSyncDirectory, 0, 1, Errc::kTooManyOpenFiles);
+    REQUIRE_FALSE(writer.write(files));
+    REQUIRE(writer.write(files));
+    f.disk.power_loss();
+    CHECK(f.disk.present("/data/log-start-offset-checkpoint"));
+  }
+}
