@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <map>
 #include <set>
 
 #include "core/base/error_text.h"
@@ -29,7 +30,51 @@ void load_failed(LogDirectory& d, const Error& error, std::string_view doing) {
                              error.detail));
 }
 
+// Returns a text such as "3 segments, 1200 bytes".
+std::string describe_segment_files(FileSystem& fs, const std::string& dir) {
+  int count = 0;
+  int64_t bytes = 0;
+  for (const std::string& name : fs.list(dir).value_or(std::vector<std::string>())) {
+    if (!name.ends_with(kLogSuffix)) continue;
+    ++count;
+    bytes += fs.stat(dir + "/" + name).value_or(FileInfo()).size;
+  }
+  return fmt::format("{} segment{}, {} bytes", count, count == 1 ? "" : "s", bytes);
+}
+
 }  // namespace
+
+Fallible<void> LogDirLoader::check_duplicates(std::span<const std::unique_ptr<LogDirectory>> directories) {
+  std::map<TopicPartition, std::string> paths;
+  std::vector<std::string> duplicates;
+  const auto is_directory = [this](const std::string& path) {
+    return fs_.stat(path).value_or(FileInfo{.directory = true}).directory;
+  };
+  for (const auto& d : directories) {
+    if (d->offline()) continue;
+    const auto names = fs_.list(d->path());
+    if (!names) load_failed(*d, names.error(), "listing");
+    for (const std::string& name : names.value_or(std::vector<std::string>())) {
+      const auto tp = parse_partition_directory(name);
+      if (!tp) continue;
+      const std::string path = d->path() + "/" + name;
+      std::string& first = paths[*tp];
+      if (first.empty() || !is_directory(first)) {
+        first = path;
+      } else if (is_directory(path)) {
+        duplicates.push_back(fmt::format("Duplicate log directories for {} are found in both {} ({}) and {} ({})",
+                                         partition_directory(*tp), first, describe_segment_files(fs_, first), path,
+                                         describe_segment_files(fs_, path)));
+      }
+    }
+  }
+  if (duplicates.empty()) return {};
+
+  for (const std::string& other : std::span(duplicates).subspan(1)) log_.error("{}", other);
+  return failure(duplicates.front(),
+                 "an interrupted move leaves this state, and the broker has changed neither. Compare them with `kz "
+                 "dump-log`, move the incomplete one out of log.dirs, and start the broker again");
+}
 
 Result<std::vector<LogDirLoader::FoundLog>> LogDirLoader::find_logs(LogDirectory& d, std::vector<std::string> names) {
   std::vector<FoundLog> out;

@@ -1,5 +1,6 @@
 // LogDirLoader finds and loads the logs of log directories at startup. Source: LogManager.loadLogs @ 3.4.0.
 #pragma once
+#include "core/base/failure.h"
 #include "storage/kafka/log_directory.h"
 
 namespace kz::storage {
@@ -20,6 +21,9 @@ class LogDirLoader {
   LogDirLoader(FileSystem& fs, const LogManagerOptions& options, OptionsFor options_for)
       : fs_(fs), options_(options), options_for_(std::move(options_for)) {}
 
+  // Fails if a partition has more than one current replica in the online directories. Nothing proves which copy is
+  // complete, so the operator must choose. Changes no file.
+  Fallible<void> check_duplicates(std::span<const std::unique_ptr<LogDirectory>> directories);
   // Promotes each future replica that has no current replica. This happens if the source disk was replaced during a
   // move; the partial copy is then all that this broker has. All directories must be online.
   void promote_orphaned_futures(std::span<const std::unique_ptr<LogDirectory>> directories);

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "core/base/error_text.h"
-#include "core/log_state/log_divergence.h"
 #include "core/text/join.h"
 #include "storage/kafka/log_move.h"
 #include "storage/kafka/names.h"
@@ -402,44 +401,33 @@ Fallible<void> LogManager::load(const LogThreads& threads, size_t queued_bytes_m
                        .producer_expiration_ms = producer_expiration_ms_,
                        .producer_budget = producer_budget_};
   });
+  KZ_RETURN_IF_ERROR(loader.check_duplicates(directories_));
+
   was_clean_ = true;
+  std::vector<Entry> extra_futures;  // a power failure can undo the cancellation of a move
   if (all_online()) loader.promote_orphaned_futures(directories_);
   for (auto& d : directories_) {
     if (d->offline()) continue;
     was_clean_ &= loader.load(*d, threads, [&](const std::shared_ptr<Log>& log, bool is_future) {
       const Entry entry{log, d.get()};
       MutexLock lock(mutex_);
-      if (!(is_future ? futures_ : logs_).emplace(log->topic_partition(), entry).second)
-        duplicates_.push_back({entry, is_future});
+      if (!(is_future ? futures_ : logs_).emplace(log->topic_partition(), entry).second && is_future)
+        extra_futures.push_back(entry);
     });
     maintain(*d, Maintenance::kDiskSpace, {});
   }
   if (std::ranges::all_of(directories_, &LogDirectory::offline))
     return failure("Shutdown broker because all log dirs have failed");
-  KZ_RETURN_IF_ERROR(resolve_duplicates());
-  delete_needless_futures();
+  delete_needless_futures(std::move(extra_futures));
   return {};
 }
 
 // ---- Moving logs between log directories (KIP-113) ----
 // Source: LogManager.scala, ReplicaManager.alterReplicaLogDirs @ 3.4.0. A move has three states on disk:
 // 1. T-P/ in the source directory and T-P.<id>-future/ in the destination.
-// 2. T-P/ in both, with the same records. The source contains the file `moving`.
+// 2. T-P/ in both. The destination has every record, and is the one that grows.
 // 3. T-P.<id>-delete/ in the source and T-P/ in the destination.
-// Apache Kafka can start from states 1 and 3, and in state 2 requires the operator to delete one directory. load()
-// resolves state 2 automatically.
-
-namespace {
-
-// Returns whether `log` contains every record of `other`, another log of the same partition.
-bool covers(const Log& log, const Log& other) {
-  const kafka::Uuid id = log.topic_id();
-  const kafka::Uuid other_id = other.topic_id();
-  if (!id.is_zero() && !other_id.is_zero() && id != other_id) return false;
-  return log_state::find_divergence(log, other) == other.log_end_offset();
-}
-
-}  // namespace
+// Neither Apache Kafka nor kz starts from state 2, because an operator's interrupted `mv` looks the same.
 
 LogDirectory* LogManager::online(const std::string& path) const {
   const auto it = std::ranges::find(directories_, path, [](const auto& d) { return d->path(); });
@@ -508,9 +496,6 @@ void LogManager::complete_move(const TopicPartition& tp, int64_t rest_max_bytes,
     return done(std::unexpected(ok.error()));
   // Do the slow flush now, before the final step blocks appends.
   if (auto ok = future.log->flush(); !ok) return done(std::unexpected(ok.error()));
-  const std::string old = current.log->dir();
-  // The marker only breaks the tie between two identical logs, so failing to create it (full disk) is harmless.
-  if (fs_.open(old + "/" + kMovingName, OpenMode::kCreate)) (void)fs_.sync_directory(old);
   future.directory->checkpoint();
   auto promote = [this, tp, current, future] { return promote_future(tp, current, future); };
   auto finish = [this, tp, current, future, done = std::move(done)](Result<bool> replaced) mutable {
@@ -564,44 +549,10 @@ Result<std::string> LogManager::promote_future(const TopicPartition& tp, const E
   return std::unexpected(ok.error());
 }
 
-// Resolves partitions with two logs, which result from a crash in the last step of a move.
-Fallible<void> LogManager::resolve_duplicates() {
-  MutexLock lock(mutex_);  // no other thread uses the maps yet, so it may be held during I/O
-  for (auto& [entry, is_future] : std::exchange(duplicates_, {})) {
-    const std::string name = partition_directory(entry.log->topic_partition());
-    // A directory failure does not see duplicates, and may have removed the other future replica from the map.
-    if (entry.directory->offline()) entry.log->set_offline();
-    if (is_future && entry.directory->offline()) continue;
-    const auto [found, is_only] = (is_future ? futures_ : logs_).try_emplace(entry.log->topic_partition(), entry);
-    if (is_only) continue;
-    Entry& kept = found->second;
-    const bool kept_has_all = covers(*kept.log, *entry.log);
-    const bool other_has_all = covers(*entry.log, *kept.log);
-    if (!is_future && !kept_has_all && !other_has_all)
-      return failure(
-          fmt::format("Duplicate log directories for {} are found in both {} and {}, and each has records that the "
-                      "other lacks. It is likely because log directory failure happened while broker was replacing "
-                      "current replica with future replica. Recover broker from this failure by manually deleting one "
-                      "of the two directories for this partition. It is recommended to delete the partition in the log "
-                      "directory that is known to have failed recently.",
-                      name, kept.log->dir(), entry.log->dir()));
-    // Of two equal logs, keep the one whose directory is online, or else the destination of the move.
-    const bool prefers_other =
-        !entry.directory->offline() && (kept.directory->offline() || fs_.exists(kept.log->dir() + "/" + kMovingName));
-    if (!kept_has_all || (other_has_all && prefers_other)) std::swap(kept, entry);
-    log_.warn("Partition {} was being moved when the broker stopped: keeping {} and deleting the redundant copy {}",
-              name, kept.log->dir(), entry.log->dir());
-    --entry.directory->log_count;
-    lock.unlock();
-    (void)schedule_deletion(entry);
-    lock.lock();
-  }
-  return {};
-}
-
-// Deletes each future replica whose current replica is already in the destination directory. The deletions come last,
-// because one that fails removes entries from futures_.
-void LogManager::delete_needless_futures() {
+// Deletes the future replicas that no move can use: those in the directory of their current replica, and the `extra`
+// ones of a partition. Each is kz's own copy of a log that is still here. The deletions come last, because one that
+// fails removes entries from futures_.
+void LogManager::delete_needless_futures(std::vector<Entry> extra) {
   std::vector<Entry> needless;
   MutexLock lock(mutex_);
   for (const auto& [tp, future] : futures_) {
@@ -609,6 +560,8 @@ void LogManager::delete_needless_futures() {
     if (current != logs_.end() && current->second.directory == future.directory) needless.push_back(future);
   }
   for (const Entry& future : needless) futures_.erase(future.log->topic_partition());
+  for (Entry& future : extra)
+    if (logs_.contains(future.log->topic_partition())) needless.push_back(std::move(future));
   lock.unlock();
   for (const Entry& future : needless) {
     --future.directory->log_count;

@@ -26,7 +26,8 @@ class LogManager final : public LogStore {
   // Creates missing log directories and locks all of them. An unusable directory is marked offline. Returns an error
   // message if a directory is locked by another process or listed twice, or if none is usable.
   Fallible<void> open();
-  // Loads all logs, in parallel within each directory. Calls config_of for each topic.
+  // Loads all logs, in parallel within each directory. Calls config_of for each topic. Fails without
+  // changing a file if a partition has two directories.
   // `queued_bytes_max` limits the clients' batches that wait for the disk of each directory.
   Fallible<void> load(const LogThreads& threads = {}, size_t queued_bytes_max = SIZE_MAX);
   // Closes the logs, writes the checkpoints and the clean shutdown marker, and releases the directory locks.
@@ -109,8 +110,7 @@ class LogManager final : public LogStore {
   // Renames a log that is no longer in the maps, and removes its files after file.delete.delay.ms.
   Status schedule_deletion(const Entry& entry) KZ_EXCLUDES(mutex_);
   Result<std::string> promote_future(const TopicPartition& tp, const Entry& now, const Entry& future);
-  Fallible<void> resolve_duplicates() KZ_EXCLUDES(mutex_);
-  void delete_needless_futures() KZ_EXCLUDES(mutex_);
+  void delete_needless_futures(std::vector<Entry> extra) KZ_EXCLUDES(mutex_);
 
   FileSystem& fs_;
   const LogManagerOptions options_;
@@ -118,11 +118,6 @@ class LogManager final : public LogStore {
   std::vector<std::unique_ptr<LogDirectory>> directories_;  // fixed after open()
   std::atomic<int64_t> producer_expiration_ms_;
   std::shared_ptr<log_state::ProducerBudget> producer_budget_;
-  struct DuplicateLog {
-    Entry entry;
-    bool is_future;
-  };
-  std::vector<DuplicateLog> duplicates_ KZ_GUARDED_BY(mutex_);  // additional logs that load() found for a partition
   bool was_clean_ = false;
   bool stopped_ = false;
 

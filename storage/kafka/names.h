@@ -24,9 +24,6 @@ inline constexpr const char* kEpochCheckpointName = "leader-epoch-checkpoint";
 inline constexpr const char* kPartitionMetadataName = "partition.metadata";
 inline constexpr const char* kCleanShutdownName = ".kafka_cleanshutdown";
 inline constexpr const char* kLockName = ".lock";
-// An empty marker file, specific to kz, in the directory of a partition that is about to move. If a partition has two
-// directories, the one with the marker is the source.
-inline constexpr const char* kMovingName = "moving";
 inline constexpr size_t kNameBytesMax = 255;
 
 // Returns the base offset, zero-padded to 20 digits, followed by the suffix.

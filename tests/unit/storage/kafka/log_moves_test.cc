@@ -219,6 +219,7 @@ TEST_CASE("a move survives a power loss at any of its final steps") {
       done = !f.disk.powered_off();
       if (kill) f.disk.sync_all();  // a kill loses no written data
       f.disk.power_loss();
+      if (f.disk.present("/a/t-0") && f.disk.present("/b/t-0")) REQUIRE(f.disk.remove_tree("/a/t-0"));  // the operator
       f.restart();
       REQUIRE(f.log != nullptr);
       CHECK(f.contents() == before);
@@ -234,64 +235,43 @@ TEST_CASE("a move survives a power loss at any of its final steps") {
   }
 }
 
-TEST_CASE("duplicate partition directories resolve to the complete one and fail startup if they diverge") {
+TEST_CASE("a partition with two directories fails the start, and neither is changed") {
   Moving f;
   const std::string before = f.contents();
-  REQUIRE(f.log->flusher().write_epochs(true));
-  const auto copy_to_b = [&](Offset below) {
-    const auto names = f.disk.list("/a/t-0");
-    for (const auto& name : *names)
-      if (name.ends_with("checkpoint") || (name.ends_with(".log") && *offset_of_file(name) < below))
-        f.disk.put("/b/t-0/" + name, f.disk.contents("/a/t-0/" + name));
-  };
-  copy_to_b(10);  // Apache Kafka leaves this state if the target disk fails
-  f.restart();
-  CHECK(f.m->directory_of(kTp) == "/a");
-  CHECK(f.contents() == before);
-  f.m->remove_due(INT64_MAX);
-  CHECK(directories(f.disk, "/b").empty());
+  f.m->shutdown();
+  // An interrupted `mv` has copied everything, and has begun to remove the source.
+  const std::vector<std::string> names = f.disk.list("/a/t-0").value();
+  for (const std::string& name : names) f.disk.put("/b/t-0/" + name, f.disk.contents("/a/t-0/" + name));
+  REQUIRE(f.disk.remove("/a/t-0/" + segment_file_name(0, kLogSuffix)));
 
-  copy_to_b(INT64_MAX);
-  f.disk.put("/a/t-0/moving", "");
-  f.restart();
-  CHECK(f.m->directory_of(kTp) == "/b");
-  CHECK(f.contents() == before);
-
-  // The logs have diverged: they have different epochs at the same offsets.
-  std::string other = bytes_of(f.log->read(0, 1, INT64_MAX, true)->records);
-  kafka::MutableBatch(std::as_writable_bytes(std::span(other))).set_leader_epoch(5);
-  f.disk.put("/a/t-0/00000000000000000000.log", other);
-  f.disk.put("/a/t-0/leader-epoch-checkpoint", "0\n1\n5 0\n");
-  f.log.reset();
-  f.m.reset();
   f.m = f.manager();
   REQUIRE(f.m->open());
   const auto loaded = f.m->load();
   REQUIRE(!loaded);
-  CHECK(loaded.error().text().starts_with("Duplicate log directories for t-0 are found in both /a/t-0 and /b/t-0"));
+  CHECK(loaded.error().text().starts_with("Duplicate log directories for t-0 are found in both /a/t-0 (1 segment, "));
+  CHECK(f.disk.list("/a/t-0")->size() == names.size() - 1);
+  CHECK(f.disk.list("/b/t-0")->size() == names.size());
+  CHECK(f.disk.present("/b/.kafka_cleanshutdown"));
+
+  REQUIRE(f.disk.rename("/a/t-0", "/incomplete"));
+  f.restart();
+  CHECK(f.contents() == before);
 }
 
-TEST_CASE("a directory that fails during startup has a second log of a partition") {
-  ManagerFixture f;
-  std::vector<std::string> dirs{"/a", "/b"};
-  SUBCASE("it is loaded last") {}
-  SUBCASE("it is loaded first") { dirs = {"/b", "/a"}; }
-  Rng rng(1);
-  // The last step of a move has left two equal logs of t-0. Partition t-1 has two future logs.
-  const std::vector<std::string> logs{"/a/t-0",
-                                      "/b/t-0",
-                                      "/a/t-1",
-                                      "/b/" + future_directory_name({"t", 1}, rng),
-                                      "/b/" + future_directory_name({"t", 1}, rng),
-                                      "/b/unreadable-0"};
-  for (const std::string& dir : logs) f.disk.put(dir + "/" + segment_file_name(0, kLogSuffix), "");
-  f.disk.put("/a/t-0/moving", "");
-  f.disk.fail_paths("/b/unreadable-0/");
-  const auto m = f.started(dirs);
-  CHECK(f.failed == std::vector<std::string>{"/b"});
-  REQUIRE(m->directory_of(kTp) == "/a");
-  CHECK(append(*m->find_log(kTp), batch_of(1)));
-  CHECK(m->future_of({"t", 1}).log == nullptr);
+TEST_CASE("a second future log of a partition is deleted, unless its directory fails during startup") {
+  for (const bool fails : {false, true}) {
+    ManagerFixture f;
+    Rng rng(1);
+    const std::vector<std::string> logs{"/a/t-0", "/b/" + future_directory_name(kTp, rng),
+                                        "/b/" + future_directory_name(kTp, rng), "/b/unreadable-0"};
+    for (const std::string& dir : logs) f.disk.put(dir + "/" + segment_file_name(0, kLogSuffix), "");
+    if (fails) f.disk.fail_paths("/b/unreadable-0/");
+    const auto m = f.started();
+    m->remove_due(INT64_MAX);
+    CHECK(append(*m->find_log(kTp), batch_of(1)));
+    CHECK((m->future_of(kTp).log == nullptr) == fails);
+    CHECK(directories(f.disk, "/b").size() == (fails ? 2u : 1u));
+  }
 }
 
 TEST_CASE("a future log replaces a current log that was lost with its disk") {
