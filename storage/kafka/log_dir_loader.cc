@@ -83,7 +83,7 @@ Result<std::vector<LogDirLoader::FoundLog>> LogDirLoader::find_logs(LogDirectory
     const auto info = fs_.stat(d.path() + "/" + name);
     if (!info && info.error().code != Errc::kNotFound) return std::unexpected(info.error());
     if (!info || !info->directory || name == kMetadataStoreName) continue;
-    if (name.ends_with(kDeleteDirectorySuffix)) {
+    if (is_deleted_directory(name)) {
       d.remove_tree_after(options_for_({}).config.file_delete_delay_ms, d.path() + "/" + name);
       continue;
     }

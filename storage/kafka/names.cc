@@ -14,6 +14,11 @@ std::optional<Offset> offset_of_file(std::string_view name) {
   return parse_integer_in<Offset>(name.substr(0, name.find('.')), 0);
 }
 
+std::optional<Offset> parse_segment_file_name(std::string_view name, std::string_view suffix) {
+  const auto base = name.ends_with(suffix) ? offset_of_file(name) : std::nullopt;
+  return base && name == segment_file_name(*base, suffix) ? base : std::nullopt;
+}
+
 std::string partition_directory(const TopicPartition& tp) { return fmt::format("{}-{}", tp.topic, tp.partition); }
 
 std::optional<TopicPartition> parse_partition_directory(std::string_view name) {
@@ -27,6 +32,12 @@ std::optional<TopicPartition> parse_partition_directory(std::string_view name) {
 std::string deleted_directory_name(const TopicPartition& tp, Rng& rng) {
   const std::string tail = fmt::format("-{}.{:016x}{:016x}{}", tp.partition, rng(), rng(), kDeleteDirectorySuffix);
   return tp.topic.substr(0, std::min(tp.topic.size(), kNameBytesMax - tail.size())) + tail;
+}
+
+bool is_deleted_directory(std::string_view name) {
+  const size_t dot = name.rfind('.');
+  return name.ends_with(kDeleteDirectorySuffix) && dot != std::string_view::npos &&
+         parse_partition_directory(name.substr(0, dot));
 }
 
 std::string future_directory_name(const TopicPartition& tp, Rng& rng) {

@@ -30,12 +30,15 @@ inline constexpr size_t kNameBytesMax = 255;
 std::string segment_file_name(Offset base_offset, std::string_view suffix);
 // Parses the number before the first '.', or returns nullopt if that part is not a non-negative number.
 std::optional<Offset> offset_of_file(std::string_view name);
+// The inverse of segment_file_name(). Returns nullopt for any other name, such as that of an operator's copy.
+std::optional<Offset> parse_segment_file_name(std::string_view name, std::string_view suffix);
 
 // Parses "topic-partition", splitting at the last '-'. Returns nullopt for any other name.
 std::optional<TopicPartition> parse_partition_directory(std::string_view name);
 std::string partition_directory(const TopicPartition& tp);
 // Returns "topic-partition.<32 hex>-delete". The topic name is shortened if the result would exceed 255 bytes.
 std::string deleted_directory_name(const TopicPartition& tp, Rng& rng);
+bool is_deleted_directory(std::string_view name);  // the suffix alone proves nothing
 // Returns "topic-partition.<32 hex>-future", the directory of a future replica (KIP-113). For topic names longer than
 // about 200 bytes, the result exceeds kNameBytesMax.
 std::string future_directory_name(const TopicPartition& tp, Rng& rng);

@@ -1,0 +1,46 @@
+// Tests files that were damaged, or that an operator has changed, while the broker was stopped or running.
+#include <algorithm>
+
+#include "storage/kafka/names.h"
+#include "storage/kafka/stalled_work.h"
+#include "tests/unit/storage/kafka/cleaner_fixture.h"
+#include "tests/unit/storage/kafka/manager_fixture.h"
+
+using namespace kz;
+using namespace kz::test;
+using namespace kz::storage;
+
+namespace {
+
+// A log after a clean shutdown. Its segments at the offsets 0, 10 and 20 have five batches of two records each.
+struct StoppedLog : LogFixture {
+  StoppedLog() {
+    config.index_interval_bytes = 1;
+    config.segment_bytes = 5 * batch_bytes;
+    const auto log = create();
+    for (int i = 0; i < 15; ++i) REQUIRE(append(*log, batch_of(2, kTime + 10 * i), i / 4));
+    REQUIRE(log->close());
+  }
+  std::string file(Offset base, std::string_view suffix = kLogSuffix) const {
+    return dir + "/" + segment_file_name(base, suffix);
+  }
+  std::shared_ptr<Log> start() {
+    const auto log = load(true, 30);
+    log->set_high_watermark(log->log_end_offset());
+    disk.open_files().close_idle(SIZE_MAX);
+    return log;
+  }
+  const int64_t batch_bytes = std::ssize(batch_of(2).bytes());
+};
+
+}  // namespace
+
+TEST_CASE("startup deletes only the directories that a broker has renamed for deletion") {
+  ManagerFixture f;
+  for (const char* name : {"t-0.0123abcd-delete", "do-not-delete", "t-0-delete"})
+    f.disk.put(std::string("/a/") + name + "/file", "x");
+  f.started()->remove_due(INT64_MAX);
+  CHECK(!f.disk.present("/a/t-0.0123abcd-delete"));
+  CHECK(f.disk.present("/a/do-not-delete/file"));
+  CHECK(f.disk.present("/a/t-0-delete/file"));
+}
