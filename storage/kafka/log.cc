@@ -265,6 +265,10 @@ std::optional<AppendResult> Log::write_batch(LeaderAppend& p, DiskWait wait) {
   Slice& bytes = p.batch.batch;
   std::shared_ptr<const LogConfig> config;
   const Offset first = log_end_offset();
+  // Only a corrupt checkpoint or file name leads here.
+  if (first > INT64_MAX - p.batch.count)
+    return reject(ErrorCode::kUnknownServerError,
+                  fmt::format("{} has no offsets left after {}.", segments().name(), first));
   const Offset last = first + p.batch.count - 1;
   kafka::MutableBatch batch(bytes.mutable_bytes());
   batch.set_base_offset(first);

@@ -35,8 +35,7 @@ Result<std::vector<Offset>> list_snapshots(FileSystem& fs, const std::string& di
   KZ_TRY(const auto names, fs.list(dir));
   std::vector<Offset> out;
   for (const auto& name : names)
-    if (name.ends_with(kSnapshotSuffix))
-      if (const auto offset = offset_of_file(name)) out.push_back(*offset);
+    if (const auto offset = parse_segment_file_name(name, kSnapshotSuffix)) out.push_back(*offset);
   std::sort(out.begin(), out.end());
   return out;
 }

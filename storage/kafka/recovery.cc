@@ -168,8 +168,8 @@ class LogLoader {
       : fs_(fs),
         dir_(dir),
         options_(options),
-        start_(options.log_start_checkpoint),
-        recovery_point_(options.recovery_point),
+        start_(std::max<Offset>(options.log_start_checkpoint, 0)),
+        recovery_point_(std::max<Offset>(options.recovery_point, 0)),
         clean_(options.clean_shutdown) {
     out_.dir = dir;
     out_.tp = tp;
@@ -202,13 +202,12 @@ class LogLoader {
   }
 
  private:
-  // These hold whatever the files contained. The constructors of the log's parts assert what they rely on. Offsets are
-  // only compared with each other, because a checkpoint may contain a negative one.
+  // These hold whatever the files contained. The constructors of the log's parts assert what they rely on.
   void assert_invariants() const {
     const Offset start = out_.log_start_offset;
     const Offset end = out_.log_end_offset;
     const Offset active_base = out_.segments.rbegin()->first;
-    KZ_ASSERT(out_.segments.begin()->first <= start && start <= end && active_base <= end);
+    KZ_ASSERT(0 <= start && out_.segments.begin()->first <= start && start <= end && active_base <= end);
     KZ_ASSERT(start >= options_.log_start_checkpoint);  // deleted records do not return
     KZ_ASSERT(out_.recovery_point <= end);
     KZ_ASSERT(!out_.directory_synced || (out_.recovery_point == end && out_.roll_markers.empty()));
@@ -253,8 +252,10 @@ class LogLoader {
     for (const auto& name : names_) {
       const auto base = offset_of_file(name);
       if (!base) continue;
-      if (name.ends_with(kLogSuffix)) {
+      if (parse_segment_file_name(name, kLogSuffix)) {
         KZ_RETURN_IF_ERROR(open_segment(*base));
+      } else if (name.ends_with(kLogSuffix)) {
+        loader_log().warn("Ignoring {}/{}: the name of a segment is its base offset in 20 digits", dir_, name);
       } else if (name.ends_with(kIndexSuffix) || name.ends_with(kTimeIndexSuffix) || name.ends_with(kTxnIndexSuffix)) {
         if (names_.contains(segment_file_name(*base, kLogSuffix))) continue;
         loader_log().warn("Found an orphaned index file {}/{}, with no corresponding log file.", dir_, name);
@@ -435,7 +436,9 @@ class LogLoader {
   // Returns the end offset of the last segment. If its tail is corrupt, recovers it even after a clean shutdown.
   Result<Offset> end_of(Segment& last) {
     auto end = last.read_next_offset();
-    const bool possible = end && *end >= last.base() && (*end == last.base() || last.fits(*end - 1));
+    // New batches must follow the indexed ones.
+    const bool possible =
+        end && (last.size() == 0 || (*end > last.offset_index().last_offset() && last.fits(*end - 1)));
     if (end ? possible : !is_corruption(end.error())) return end;
     loader_log().warn("The end of {} is corrupt; recovering the segment", last.file().path());
     clean_ = false;

@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/corruption.h"
 #include "core/base/planted_bugs.h"
+#include "core/base/saturating_add.h"
 #include "core/kafka/record/batch.h"
 #include "core/kafka/record/compress.h"
 #include "core/kafka/record/legacy.h"
@@ -170,7 +171,7 @@ Result<Offset> Segment::read_next_offset() {
   for (;;) {
     KZ_TRY(const auto batch, scan.next());
     if (!batch) break;
-    next = batch->last_offset + 1;
+    next = saturating_add(batch->last_offset, 1);
   }
   if (planted_bugs.keep_torn_batch) return next;
   if (scan.position() < size()) return fail(Errc::kTruncated, "partial batch", scan.position());

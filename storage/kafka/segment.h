@@ -67,7 +67,7 @@ class Segment {
   int64_t modified_ms() const;  // of the log file
   bool should_roll(const LogConfig& config, int64_t jitter_ms, size_t incoming_bytes, int64_t incoming_max_timestamp,
                    Offset incoming_last, int64_t now_ms);
-  bool fits(Offset offset) const { return offset >= base_ && offset - base_ <= INT32_MAX; }
+  bool fits(Offset offset) const { return offset >= base_ && offset - base_ <= INT32_MAX && offset < INT64_MAX; }
 
   // Makes the segment inactive: appends the largest timestamp to the time index, trims the file, and writes the
   // indexes.

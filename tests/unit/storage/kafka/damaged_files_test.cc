@@ -44,3 +44,21 @@ TEST_CASE("startup deletes only the directories that a broker has renamed for de
   CHECK(f.disk.present("/a/do-not-delete/file"));
   CHECK(f.disk.present("/a/t-0-delete/file"));
 }
+
+TEST_CASE("no offset in a checkpoint or a file name aborts the broker") {
+  for (const Offset offset : {INT64_MIN, Offset{-1}, INT64_MAX - 1, INT64_MAX}) {
+    for (const bool clean : {false, true}) {
+      CAPTURE(offset);
+      LogFixture f;
+      f.disk.put(f.dir + "/5.log", "not a segment");
+      f.disk.put(f.dir + "/5.snapshot", "not a snapshot");
+      const auto log = f.load(clean, offset, offset);
+      CHECK(log->log_start_offset() == std::max<Offset>(offset, 0));
+      CHECK(append(*log, batch_of(2)).has_value() == (offset < 0));
+      CHECK(log->close());
+      CHECK(f.load(clean)->log_end_offset() == (offset < 0 ? 2 : offset));
+      CHECK(f.disk.present(f.dir + "/5.log"));
+      CHECK(f.failures.empty());
+    }
+  }
+}
