@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "storage/file_error.h"
+
 namespace kz::storage {
 
 CachedFile::~CachedFile() { fs_.open_files().closed(*this); }
@@ -72,7 +74,8 @@ Status CachedFile::append(Bytes bytes, int64_t end) {
   const Status written = file->pwrite(bytes, end);
   if (written) return {};
   const Status undone = file->truncate(end);
-  return undone ? written : fail(Errc::kIo, "removing a partial write", undone.error().detail);
+  return undone ? written
+                : failed_on(current_path(), {Errc::kIo, "removing a partial write from", undone.error().detail});
 }
 
 Status CachedFile::sync() {

@@ -27,6 +27,7 @@
 #include "core/base/log.h"
 #include "core/base/untrusted_files.h"
 #include "storage/file_descriptor_reserve.h"
+#include "storage/file_error.h"
 #include "storage/open_files.h"
 #include "storage/page_cache.h"
 
@@ -63,9 +64,9 @@ Errc code_of(int error) {
   }
 }
 
-[[nodiscard]] std::unexpected<Error> fail_errno(const char* what) {
+[[nodiscard]] std::unexpected<Error> fail_errno(const char* what, const std::string& path) {
   const int error = errno;
-  return fail(code_of(error), what, error);
+  return failed_on(path, {code_of(error), what, error});
 }
 
 // Owns a file descriptor (-1 for none) and closes it on destruction.
@@ -95,7 +96,7 @@ class PosixFile final : public File {
       if (n < 0 && errno == ESPIPE) n = ::read(fd_.get(), into.data() + done, into.size() - done);  // see read_file()
       if (n < 0) {
         if (errno == EINTR) continue;
-        return fail_errno("pread");
+        return fail_errno("pread", path_);
       }
       if (n == 0) break;
       done += static_cast<size_t>(n);
@@ -127,7 +128,7 @@ class PosixFile final : public File {
       const ssize_t n = ::pwritev(fd_.get(), vectors.data(), static_cast<int>(count), position);
       if (n < 0) {
         if (errno == EINTR) continue;
-        return fail_errno("pwritev");
+        return fail_errno("pwritev", path_);
       }
       position += n;
       for (auto left = static_cast<size_t>(n); left > 0;) {
@@ -142,7 +143,7 @@ class PosixFile final : public File {
   Status sync() override {
     assert_may_block(path_);
     while (::fdatasync(fd_.get()) != 0) {
-      if (errno != EINTR) return fail(Errc::kIo, "fdatasync", errno);
+      if (errno != EINTR) return failed_on(path_, {Errc::kIo, "fdatasync", errno});
     }
     return {};
   }
@@ -150,14 +151,14 @@ class PosixFile final : public File {
   Status truncate(int64_t size) override {
     assert_may_block(path_);
     while (::ftruncate(fd_.get(), size) != 0) {
-      if (errno != EINTR) return fail_errno("ftruncate");
+      if (errno != EINTR) return fail_errno("ftruncate", path_);
     }
     return {};
   }
 
   Result<int64_t> size() override {
     struct stat st{};
-    if (::fstat(fd_.get(), &st) != 0) return fail_errno("fstat");
+    if (::fstat(fd_.get(), &st) != 0) return fail_errno("fstat", path_);
     return st.st_size;
   }
 
@@ -210,7 +211,7 @@ class PosixFs final : public FileSystem {
         break;
     }
     Descriptor fd(retry_open(path, flags, mode == OpenMode::kCreatePrivate ? 0600 : 0666));
-    if (fd.get() < 0) return fail_errno("open");
+    if (fd.get() < 0) return fail_errno("open", path);
     if (struct stat info{};
         UntrustedFiles::in_effect() && path != "/dev/null" && (::fstat(fd.get(), &info) != 0 || !S_ISREG(info.st_mode)))
       return fail(Errc::kIo, "open", EMEDIUMTYPE);
@@ -219,7 +220,7 @@ class PosixFs final : public FileSystem {
 
   Status rename(const std::string& from, const std::string& to) override {
     assert_may_block(from);
-    if (::rename(from.c_str(), to.c_str()) != 0) return fail_errno("rename");
+    if (::rename(from.c_str(), to.c_str()) != 0) return fail_errno("rename", from);
     return {};
   }
 
@@ -232,14 +233,14 @@ class PosixFs final : public FileSystem {
 
   Status remove(const std::string& path) override {
     assert_may_block(path);
-    if (::remove(path.c_str()) != 0) return fail_errno("remove");
+    if (::remove(path.c_str()) != 0) return fail_errno("remove", path);
     return {};
   }
 
   Status remove_tree(const std::string& path) override {
     assert_may_block(path);
     struct stat st{};
-    if (::lstat(path.c_str(), &st) != 0) return fail_errno("lstat");
+    if (::lstat(path.c_str(), &st) != 0) return fail_errno("lstat", path);
     if (S_ISDIR(st.st_mode)) {
       KZ_TRY(const auto names, list(path));
       for (const auto& name : names) KZ_RETURN_IF_ERROR(remove_tree(path + "/" + name));
@@ -256,23 +257,23 @@ class PosixFs final : public FileSystem {
 
   Status sync_directory(const std::string& path) override {
     const Descriptor fd(retry_open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (fd.get() < 0) return fail_errno("open directory");
+    if (fd.get() < 0) return fail_errno("open directory", path);
     while (::fsync(fd.get()) != 0) {
-      if (errno != EINTR) return fail(Errc::kIo, "fsync directory", errno);
+      if (errno != EINTR) return failed_on(path, {Errc::kIo, "fsync directory", errno});
     }
     return {};
   }
 
   Status sync_file_system(const std::string& path) override {
     const Descriptor fd(retry_open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (fd.get() < 0) return fail_errno("open directory");
-    return ::syncfs(fd.get()) == 0 ? Status{} : fail(Errc::kIo, "syncfs", errno);
+    if (fd.get() < 0) return fail_errno("open directory", path);
+    return ::syncfs(fd.get()) == 0 ? Status{} : failed_on(path, {Errc::kIo, "syncfs", errno});
   }
 
   Result<FileInfo> stat(const std::string& path) override {
     assert_may_block(path);
     struct stat st{};
-    if (::stat(path.c_str(), &st) != 0) return fail_errno("stat");
+    if (::stat(path.c_str(), &st) != 0) return fail_errno("stat", path);
     return FileInfo{st.st_size, st.st_mtim.tv_sec * 1000 + st.st_mtim.tv_nsec / 1'000'000, S_ISDIR(st.st_mode)};
   }
 
@@ -280,19 +281,19 @@ class PosixFs final : public FileSystem {
     assert_may_block(path);
     const timespec modified{mtime_ms / 1000, mtime_ms % 1000 * 1'000'000};
     const std::array<timespec, 2> times{timespec{0, UTIME_OMIT}, modified};
-    if (::utimensat(AT_FDCWD, path.c_str(), times.data(), 0) != 0) return fail_errno("utimensat");
+    if (::utimensat(AT_FDCWD, path.c_str(), times.data(), 0) != 0) return fail_errno("utimensat", path);
     return {};
   }
 
   Result<std::vector<std::string>> list(const std::string& directory) override {
     // Avoids opendir(), whose file descriptor would bypass the reserve.
     const Descriptor fd(retry_open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (fd.get() < 0) return fail_errno("opendir");
+    if (fd.get() < 0) return fail_errno("opendir", directory);
     std::vector<std::string> names;
     std::array<char, 16384> entries;
     for (;;) {
       const ssize_t size = ::getdents64(fd.get(), entries.data(), entries.size());
-      if (size < 0) return fail_errno("readdir");
+      if (size < 0) return fail_errno("readdir", directory);
       if (size == 0) return names;
       decltype(dirent64::d_reclen) length = 0;
       for (const char* entry = entries.data(); entry < entries.data() + size; entry += length) {
@@ -306,12 +307,12 @@ class PosixFs final : public FileSystem {
   Result<std::unique_ptr<FileLock>> lock(const std::string& path) override {
     std::call_once(budget_once_, [this] { set_file_descriptor_budget(); });
     Descriptor fd(retry_open(path, O_RDWR | O_CREAT | O_CLOEXEC));
-    if (fd.get() < 0) return fail_errno("open lock file");
+    if (fd.get() < 0) return fail_errno("open lock file", path);
     // A killed process keeps its locks until the kernel has closed all of its files, possibly thousands. Retry for one
     // second so that an immediate restart succeeds.
     for (int tries_left = 100; ::flock(fd.get(), LOCK_EX | LOCK_NB) != 0;) {
       if (errno == EINTR) continue;
-      if (errno != EWOULDBLOCK) return fail_errno("flock");
+      if (errno != EWOULDBLOCK) return fail_errno("flock", path);
       if (--tries_left == 0) return fail(Errc::kLocked, "lock file", EWOULDBLOCK);
       ::usleep(10'000);
     }
@@ -321,7 +322,7 @@ class PosixFs final : public FileSystem {
   Result<std::pair<int64_t, int64_t>> space(const std::string& path) override {
     assert_may_block(path);
     struct statvfs st{};
-    if (::statvfs(path.c_str(), &st) != 0) return fail_errno("statvfs");
+    if (::statvfs(path.c_str(), &st) != 0) return fail_errno("statvfs", path);
     const auto unit = static_cast<int64_t>(st.f_frsize);
     return std::pair{static_cast<int64_t>(st.f_blocks) * unit, static_cast<int64_t>(st.f_bavail) * unit};
   }
@@ -372,10 +373,11 @@ class PosixFs final : public FileSystem {
     assert_may_block(path);
     if (::mkdir(path.c_str(), 0777) == 0 || errno == EEXIST) {
       struct stat st{};
-      if (::stat(path.c_str(), &st) == 0 && !S_ISDIR(st.st_mode)) return fail(Errc::kExists, "mkdir", ENOTDIR);
+      if (::stat(path.c_str(), &st) == 0 && !S_ISDIR(st.st_mode))
+        return failed_on(path, {Errc::kExists, "mkdir", ENOTDIR});
       return {};
     }
-    return fail_errno("mkdir");
+    return fail_errno("mkdir", path);
   }
 };
 

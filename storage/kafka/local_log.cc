@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "storage/file_error.h"
 #include "storage/kafka/names.h"
 
 namespace kz::storage {
@@ -275,7 +276,7 @@ Status LocalLog::delete_segment(std::shared_ptr<Segment> segment, const char* re
 void LocalLog::remove_later(std::shared_ptr<Segment> segment, int64_t delay_ms) {
   auto remove = [segment = std::move(segment), logger = segments_.logger()] {
     if (auto ok = segment->remove_files(); !ok)
-      logger.warn("Cannot remove a deleted segment at base offset {}: {}", segment->base(), ok.error().what);
+      logger.warn("{}", explain("Cannot remove a deleted segment", ok.error()));
   };
   if (segments_.env().schedule_after)
     segments_.env().schedule_after(delay_ms, std::move(remove));

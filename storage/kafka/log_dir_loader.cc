@@ -5,8 +5,8 @@
 #include <map>
 #include <set>
 
-#include "core/base/error_text.h"
 #include "storage/bounds.h"
+#include "storage/file_error.h"
 #include "storage/kafka/clean_shutdown.h"
 #include "storage/kafka/meta_properties.h"
 #include "storage/kafka/names.h"
@@ -26,8 +26,7 @@ size_t loading_threads(const LogThreads& threads, bool clean) {
 }
 
 void load_failed(LogDirectory& d, const Error& error, std::string_view doing) {
-  d.take_offline(fmt::format("Error while {} in dir {}: {} ({}, {})", doing, d.path(), error_text(error), error.what,
-                             error.detail));
+  d.take_offline(explain(fmt::format("Error while {} in dir {}", doing, d.path()), error).text());
 }
 
 // Returns a text such as "3 segments, 1200 bytes".
@@ -147,14 +146,15 @@ bool LogDirLoader::load(LogDirectory& d, const LogThreads& threads, const OnLoad
     return log;
   };
   Mutex result_mutex;
-  std::optional<Error> first_error;
+  std::optional<Failure> first_error;
   size_t loaded = 0;
   int64_t reported_ms = options_.wall_ms();
   const auto run = [&](const FoundLog& job) {
     auto log = load_one(job);
     MutexLock lock(result_mutex);
     if (!log) {
-      if (!first_error) first_error = log.error();
+      if (!first_error)
+        first_error = explain(fmt::format("Error while loading {} in dir {}", job.name, d.path()), log.error());
       return;
     }
     if (const auto end = complete.find(job.name);
@@ -177,7 +177,7 @@ bool LogDirLoader::load(LogDirectory& d, const LogThreads& threads, const OnLoad
       if (!pool.submit([&run, &job] { run(job); })) run(job);
     pool.drain();
   }
-  if (first_error) return failed(*first_error, "loading logs");
+  if (first_error) d.take_offline(first_error->text());
   return clean;
 }
 

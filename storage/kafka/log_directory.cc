@@ -9,6 +9,7 @@
 #include "core/base/error_text.h"
 #include "core/base/saturating_add.h"
 #include "core/text/join.h"
+#include "storage/file_error.h"
 #include "storage/kafka/clean_shutdown.h"
 #include "storage/kafka/meta_properties.h"
 #include "storage/kafka/names.h"
@@ -53,8 +54,7 @@ Status LogDirectory::open(std::string& reasons) {
       ok = std::unexpected(meta.error());
   }
   if (!ok) {
-    log_.error("Failed to create or validate data directory {}: {} ({})", failed_path, error_text(ok.error()),
-               ok.error().what);
+    log_.error("{}", explain("Failed to create or validate data directory " + path_, ok.error()));
     append_separated(reasons, ", ", fmt::format("{}: {}", failed_path, error_text(ok.error())));
     offline_ = true;
   }
@@ -138,16 +138,18 @@ constexpr std::ptrdiff_t kSingleSyncsMax = 32;
 void LogDirectory::close() {
   if (offline_) return;
   bool clean = true;
+  const auto check = [&](const Status& step) {
+    if (!step && clean) log_.warn("{}", explain("Error while closing the logs in dir " + path_, step.error()));
+    clean = clean && step;
+  };
   const auto logs = logs_();
   const bool together =
       std::ranges::count_if(logs, [](const auto& log) { return log->flusher().unsynced(); }) > kSingleSyncsMax;
   environment_->sync_whole_file_system = together;
-  for (const auto& log : logs) {
-    if (auto ok = log->close(); !ok) clean = false;
-  }
+  for (const auto& log : logs) check(log->close());
   // The recovery points must not be ahead of the durable data.
-  const bool synced = !together || fs_.sync_file_system(path_);
-  if (!synced || !write_checkpoints(CheckpointKind::kAll)) clean = false;
+  const Status synced = together ? fs_.sync_file_system(path_) : Status{};
+  check(synced ? write_checkpoints(CheckpointKind::kAll) : synced);
   if (!clean || offline_) {
     log_.warn("Log directory {} was not closed cleanly; it will be recovered at the next startup", path_);
     return;
@@ -174,23 +176,20 @@ Result<std::shared_ptr<Log>> LogDirectory::create(const std::string& name, const
   if (stale_checkpoints_.exchange(false)) {
     if (auto ok = write_checkpoints(CheckpointKind::kAll); !ok) {
       stale_checkpoints_ = true;
-      report_error(ok.error(),
-                   fmt::format("Error while writing checkpoints in dir {}: {}", path_, error_text(ok.error())));
+      report_error(ok.error(), "Error while writing checkpoints in dir " + path_);
       return std::unexpected(ok.error());
     }
   }
   auto state = create_log(fs_, log_path, tp, options_.wall_ms(), producer_expiration_ms, preallocation_of(config));
   if (!state) {
     report_error(state.error(),
-                 fmt::format("Error while creating log for {} in dir {}: {} ({})", partition_directory(tp), path_,
-                             error_text(state.error()), state.error().what));
+                 fmt::format("Error while creating log for {} in dir {}", partition_directory(tp), path_));
     return std::unexpected(state.error());
   }
   auto log = std::make_shared<Log>(std::move(*state), environment_, config);
   if (!topic_id.is_zero()) {
     if (auto ok = log->flusher().set_topic_id(topic_id); !ok) {
-      report_error(ok.error(), fmt::format("Error while writing partition metadata for {}: {}", partition_directory(tp),
-                                           error_text(ok.error())));
+      report_error(ok.error(), "Error while writing partition metadata for " + partition_directory(tp));
       return std::unexpected(ok.error());
     }
   }
@@ -204,8 +203,7 @@ Status LogDirectory::schedule_deletion(Log& log, const std::string& name) {
   KZ_TRY(const std::string to, log.local().rename_for_deletion(name));
   // If a power failure undid the rename, a new topic with this name could inherit the records.
   if (const Status synced = log.log_end_offset() > 0 ? fs_.sync_directory(path_) : Status{}; !synced) {
-    report_error(synced.error(), fmt::format("Error while deleting {} in dir {}: {}", partition_directory(tp), path_,
-                                             error_text(synced.error())));
+    report_error(synced.error(), fmt::format("Error while deleting {} in dir {}", partition_directory(tp), path_));
     if (offline_) return synced;
   }
   log_.info("Log for partition {} is renamed to {} and is scheduled for deletion", partition_directory(tp), to);
@@ -215,7 +213,7 @@ Status LogDirectory::schedule_deletion(Log& log, const std::string& name) {
 
 void LogDirectory::remove_tree_after(int64_t delay_ms, const std::string& tree) {
   environment_->schedule_after(delay_ms, [this, tree] {
-    if (auto ok = fs_.remove_tree(tree); !ok) log_.warn("Cannot remove {}: {}", tree, ok.error().what);
+    if (auto ok = fs_.remove_tree(tree); !ok) log_.warn("{}", explain("Cannot remove " + tree, ok.error()));
   });
 }
 
@@ -244,8 +242,7 @@ Status LogDirectory::write_checkpoints(CheckpointKind kind) {
 void LogDirectory::checkpoint(CheckpointKind kind) {
   if (offline_) return;
   if (auto ok = write_checkpoints(kind); !ok)
-    report_error(ok.error(),
-                 fmt::format("Error while writing checkpoints in dir {}: {}", path_, error_text(ok.error())));
+    report_error(ok.error(), "Error while writing checkpoints in dir " + path_);
 }
 
 // ---- Health ----
@@ -257,10 +254,11 @@ void LogDirectory::take_offline(const std::string& why) {
   on_failure_(why);
 }
 
-void LogDirectory::report_error(const Error& error, const std::string& why) {
-  if (!is_resource_exhausted(error)) return take_offline(why);
-  if (error.code == Errc::kDiskFull) return environment_->report_disk_full(why);
-  log_.warn("{}; will retry", why);
+void LogDirectory::report_error(const Error& error, std::string subject) {
+  const Failure why = explain(std::move(subject), error);
+  if (!is_resource_exhausted(error)) return take_offline(why.text());
+  if (error.code == Errc::kDiskFull) return environment_->report_disk_full(why.what());
+  log_.warn("{}; will retry", why.what());
 }
 
 LogStore::DirInfo LogDirectory::info() const {

@@ -85,8 +85,9 @@ class LogDirectory {
 
   bool offline() const { return offline_; }
   void take_offline(const std::string& why);
-  // Takes the directory offline, unless the error is only a lack of disk space or file descriptors.
-  void report_error(const Error& error, const std::string& why);
+  // Takes the directory offline, unless the error is only a lack of disk space or file descriptors. `subject`
+  // says what has failed; the file, the cause and the remedy are added.
+  void report_error(const Error& error, std::string subject);
   bool is_slow() const { return overdue || longest_disk_wait() > options_.change_wait_max; }
   LogStore::DirInfo info() const;
   void update_space();

@@ -4,7 +4,7 @@
 #include <chrono>
 
 #include "core/base/check.h"
-#include "core/base/error_text.h"
+#include "storage/file_error.h"
 #include "storage/kafka/names.h"
 #include "storage/kafka/partition_metadata.h"
 
@@ -169,22 +169,23 @@ void LogFlusher::snapshot_producers_async(Offset offset) {
     bytes = producers_.encode_snapshot();
     truncation_count = segments_.truncation_count();
   }
-  segments_.env().run_in_background([this, owner = retain_owner_(), offset, truncation_count,
-                                     bytes = std::move(bytes)] {
-    MutexLock no_rename(flush_mutex);
-    std::string directory;
-    {
-      MutexLock lock(segments_.mutex);
-      if (segments_.renamed_for_deletion() || segments_.truncation_count() != truncation_count) return;
-      directory = segments_.dir_locked();
-    }
-    const Status written = write_snapshot(segments_.fs(), directory, offset, bytes, true);
-    if (written || segments_.offline()) return;
-    segments_.logger().warn("Cannot write the producer snapshot at offset {}: {}", offset, error_text(written.error()));
-    // A clean shutdown must write one, because the next startup takes a log without snapshots to have no producers.
-    MutexLock lock(segments_.mutex);
-    last_snapshot_offset_ = 0;
-  });
+  segments_.env().run_in_background(
+      [this, owner = retain_owner_(), offset, truncation_count, bytes = std::move(bytes)] {
+        MutexLock no_rename(flush_mutex);
+        std::string directory;
+        {
+          MutexLock lock(segments_.mutex);
+          if (segments_.renamed_for_deletion() || segments_.truncation_count() != truncation_count) return;
+          directory = segments_.dir_locked();
+        }
+        const Status written = write_snapshot(segments_.fs(), directory, offset, bytes, true);
+        if (written || segments_.offline()) return;
+        segments_.logger().warn(
+            "{}", explain(fmt::format("Cannot write the producer snapshot at offset {}", offset), written.error()));
+        // A clean shutdown must write one, because the next startup takes a log without snapshots to have no producers.
+        MutexLock lock(segments_.mutex);
+        last_snapshot_offset_ = 0;
+      });
 }
 
 bool LogFlusher::unsynced() const {

@@ -5,7 +5,6 @@
 #include <tuple>
 #include <utility>
 
-#include "core/base/error_text.h"
 #include "core/text/join.h"
 #include "storage/kafka/log_move.h"
 #include "storage/kafka/names.h"
@@ -544,8 +543,7 @@ Result<std::string> LogManager::promote_future(const TopicPartition& tp, const E
       if (!futures_.emplace(tp, future).second) --future.directory->log_count;
     }
   }
-  future.directory->report_error(ok.error(),
-                                 fmt::format("Error while renaming {} to {}: {}", from, to, error_text(ok.error())));
+  future.directory->report_error(ok.error(), fmt::format("Error while renaming {} to {}", from, to));
   return std::unexpected(ok.error());
 }
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "core/base/error_text.h"
+#include "storage/file_error.h"
 #include "storage/kafka/names.h"
 
 namespace kz::storage {
@@ -32,18 +32,18 @@ bool LogSegments::stays_online_when_full() const {
 }
 
 std::string LogSegments::report_error(const Error& error, const char* doing) {
-  const auto why = fmt::format("Error while {} for {} in dir {}: {} ({}, {})", doing, tp_name_, parent_directory(dir()),
-                               error_text(error), error.what, error.detail);
+  const Failure why =
+      explain(fmt::format("Error while {} for {} in dir {}", doing, tp_name_, parent_directory(dir())), error);
   // The disk is healthy and the log is unchanged, so the caller can retry.
-  if (error.code == Errc::kTooManyOpenFiles) return why;
+  if (error.code == Errc::kTooManyOpenFiles) return why.what();
   if (error.code == Errc::kDiskFull && stays_online_when_full()) {
-    env().report_disk_full(why);
-    return why;
+    env().report_disk_full(why.what());
+    return why.what();
   }
   set_offline();
   logger().error("{}", why);
-  if (env().on_failure) env().on_failure(why);
-  return why;
+  if (env().on_failure) env().on_failure(why.text());
+  return why.what();
 }
 
 std::string LogSegments::dir() const {

@@ -40,7 +40,7 @@ Result<std::shared_ptr<Segment>> Segment::create(FileSystem& fs, const std::stri
   // Remove the partial files. The previous segment may now grow past `base`, and at the next startup a leftover file
   // would hide those records. Startup removes files with a suffix.
   if (const Status removed = s->remove_files(); !removed && suffix.empty())
-    return fail(Errc::kIo, "removing an incomplete segment", removed.error().detail);
+    return fail(Errc::kIo, removed.error().what, removed.error().detail);
   return std::unexpected(created_files.error());
 }
 

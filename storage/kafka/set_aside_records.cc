@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "core/base/error_text.h"
 #include "core/text/escape.h"
+#include "storage/file_error.h"
 
 namespace kz::storage {
 
@@ -57,8 +57,7 @@ void SetAsideRecords::review(const LogConfig& config, Now now) {
                                limit(config.retention_bytes));
   if (ok) ok = refresh();
   if (!ok)
-    return segments_.logger().warn("Cannot check the set-aside data in {}: {}", segments_.dir(),
-                                   error_text(ok.error()));
+    return segments_.logger().warn("{}", explain("Cannot check the set-aside data in " + segments_.dir(), ok.error()));
   for (const std::string& path : committed())
     segments_.logger().warn(
         "Committed records that the leader lost are saved in {}: replay or dismiss them with `kz set-aside`", path);

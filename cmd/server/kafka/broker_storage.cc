@@ -169,9 +169,7 @@ class BrokerStorage::Impl {
     log_.error("Log directory {} failed: {}", directory, why);
     if (!online().empty() || !on_fatal_) return;
     const std::string end = fmt::format(
-        "Shutdown broker because all log dirs in {} have failed: {}. Free up space or repair the disk, then start "
-        "this broker again",
-        directory, why);
+        "Shutdown broker because all log dirs in {} have failed: {}, then start this broker again", directory, why);
     log_.error("{}", end);
     on_fatal_(end);
   }

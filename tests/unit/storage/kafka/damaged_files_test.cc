@@ -1,6 +1,8 @@
 // Tests files that were damaged, or that an operator has changed, while the broker was stopped or running.
 #include <algorithm>
+#include <cerrno>
 
+#include "storage/file_error.h"
 #include "storage/kafka/names.h"
 #include "storage/kafka/stalled_work.h"
 #include "tests/unit/storage/kafka/cleaner_fixture.h"
@@ -61,4 +63,15 @@ TEST_CASE("no offset in a checkpoint or a file name aborts the broker") {
       CHECK(f.failures.empty());
     }
   }
+}
+
+TEST_CASE("a storage error names its file, and its remedy fits its cause") {
+  const Error missing = posix_fs().open("/nonexistent/0.log", OpenMode::kRead).error();
+  REQUIRE(!posix_fs().remove("/nonexistent/cleanup"));
+  // An error that cannot be undone becomes kIo, but keeps its cause.
+  CHECK(
+      explain("Error", as_fatal(missing)).text().starts_with("Error: open /nonexistent/0.log: not found; check that"));
+  CHECK(explain("Error", {Errc::kPermission, "open", EACCES}).remedy.contains("owner"));
+  CHECK(explain("Error", {Errc::kPermission, "open", EROFS}).remedy.contains("mount"));
+  CHECK(explain("Error", {Errc::kIo, "fdatasync", ENOSPC}).remedy == "free up disk space");
 }

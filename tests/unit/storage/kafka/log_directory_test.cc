@@ -24,7 +24,8 @@ TEST_CASE_FIXTURE(LogDirectoryFixture, "LogDirectory: goes offline once, and not
   CHECK(!directory.offline());
   directory.report_error({Errc::kIo, "write"}, "first");
   directory.report_error({Errc::kIo, "write"}, "second");
-  CHECK(failures == std::vector<std::string>{"first"});
+  CHECK(failures ==
+        std::vector<std::string>{"first: input/output error (write, 0); check the disk and the kernel log (dmesg)"});
   CHECK(logs.front()->offline());
 }
 

@@ -1,0 +1,18 @@
+// Turns the Error of a file operation into a message that names the file, with a remedy that fits the cause.
+// An Error has no room for a path, so each thread remembers the paths of its latest failures.
+#pragma once
+#include <string>
+#include <string_view>
+
+#include "core/base/failure.h"
+
+namespace kz::storage {
+
+// Called by the file system for each error that it returns. Returns `error`.
+std::unexpected<Error> failed_on(std::string_view path, const Error& error);
+
+// Returns "SUBJECT: OPERATION PATH: CAUSE" and the remedy. Call it on the thread on which the operation failed;
+// otherwise the path is missing.
+Failure explain(std::string subject, const Error& error);
+
+}  // namespace kz::storage
