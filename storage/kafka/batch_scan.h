@@ -29,6 +29,11 @@ struct BatchInfo {
 // fewer, and with kCorrupt if the length or magic is invalid.
 Result<BatchInfo> parse_batch_info(Bytes header, int64_t position);
 
+// Whether the offsets of `batch` lie in [from, end). No CRC covers them, so they can have any value.
+inline bool has_offsets_in(const BatchInfo& batch, Offset from, Offset end) {
+  return from <= batch.base_offset && batch.base_offset <= batch.last_offset && batch.last_offset < end;
+}
+
 // Iterates over the batch headers in [position, end). Reads 4 KiB at a time, which may cover several small batches.
 class HeaderScan {
  public:

@@ -71,7 +71,7 @@ Status CleaningPass::build_offset_map() {
   for (size_t i = 0; has_capacity && i + 1 < segments.size() && segments[i]->base() < range_.first_uncleanable; ++i) {
     const Offset next = segments[i + 1]->base();
     if (next <= range_.first_dirty) continue;
-    const int64_t from = segments[i]->offset_index().lookup(range_.first_dirty).position;
+    const int64_t from = segments[i]->position_before(range_.first_dirty);
     const auto add_keys = [&](Bytes batch) -> Result<bool> {
       KZ_TRY(has_capacity, keys.add(batch));
       return has_capacity;

@@ -9,6 +9,7 @@
 #include "core/base/error_text.h"
 #include "core/base/log.h"
 #include "core/base/planted_bugs.h"
+#include "core/base/saturating_add.h"
 #include "core/text/escape.h"
 #include "storage/kafka/gap.h"
 #include "storage/kafka/names.h"
@@ -315,13 +316,49 @@ class LogLoader {
   // Stores the end of an inactive segment for find_gaps(). Returns false if the segment ends inside a batch. Recovery
   // turns that into a gap, which only an uncompacted log can notice and fill.
   bool read_end(Segment& segment) {
-    if (options_.config.compact || segment.base() == out_.segments.rbegin()->first) return true;
+    if (segment.base() == out_.segments.rbegin()->first) return true;
     const Result<Offset> end = segment.read_next_offset();
     segment.offset_index().file().release_memory();
     segment.file().close();
+    if (options_.config.compact) return true;
     if (end) ends_[segment.base()] = *end;
     // After a corrupt header, the index may still lead to valid batches.
     return end || end.error().code != Errc::kTruncated;
+  }
+
+  // Returns whether the indexes of a flushed segment must be rebuilt, because its batches contradict them. The rebuild
+  // would truncate a segment that is corrupt itself, so such a segment keeps its files, and its valid batches count for
+  // retention.
+  bool has_wrong_indexes(Segment& segment) {
+    const Result<bool> match = segment.indexes_match();
+    if (match ? *match : !is_corruption(match.error())) return false;
+
+    int64_t intact_bytes = 0;
+    Offset next = segment.base();
+    const auto visit = [&](const BatchScan::Batch& batch) {
+      const BatchInfo& info = batch.info;
+      segment.raise_max_timestamp({info.max_timestamp, segment.fits(info.last_offset) ? info.last_offset : next});
+      if (info.position == intact_bytes && has_offsets_in(info, next, offset_limit(segment))) {
+        intact_bytes += info.size;
+        next = info.last_offset + 1;
+      }
+      return Status{};
+    };
+    if (!for_each_valid_batch(segment.file(), segment.base(), 0, visit)) return false;
+    if (intact_bytes < segment.size()) {
+      loader_log().warn("{} has an invalid batch at position {}; its indexes cannot be verified", segment.file().path(),
+                        intact_bytes);
+      return false;
+    }
+    loader_log().warn("The indexes of {} do not match its batches; rebuilding them", segment.file().path());
+    return true;
+  }
+
+  // Returns the first offset that cannot be in `segment`.
+  Offset offset_limit(const Segment& segment) const {
+    const auto next = out_.segments.upper_bound(segment.base());
+    const Offset indexable_end = saturating_add(segment.base(), Offset{INT32_MAX} + 1);
+    return next == out_.segments.end() ? indexable_end : std::min(next->first, indexable_end);
   }
 
   // Recovers unflushed segments and those with a corrupt index or end. If an unflushed segment has lost records, all
@@ -332,6 +369,8 @@ class LogLoader {
       const bool last = std::next(it) == out_.segments.end();
       const Offset next_base = last ? INT64_MAX : std::next(it)->first;
       const bool unflushed = !clean_ && (last || next_base > recovery_point_);
+      if (!unflushed && !corrupt_indexes_.contains(it->first) && has_wrong_indexes(*it->second))
+        corrupt_indexes_.insert(it->first);
       if (!unflushed && !corrupt_indexes_.contains(it->first) && read_end(*it->second)) {
         producers_ready = false;
         continue;

@@ -1,7 +1,7 @@
-// Loads and recovers the log in a partition directory. After a clean shutdown the files are trusted. Otherwise every
-// segment from the recovery point on is scanned, the log is truncated where records are missing, and the indexes,
-// leader epochs and producer state are rebuilt. The topic's configuration has no say in which records are kept.
-// Source: LogLoader.scala, LogSegment.recover @ 3.4.0.
+// Loads and recovers the log in a partition directory. After a clean shutdown only the ends of the files are checked.
+// Otherwise every segment from the recovery point on is scanned, the log is truncated where records are missing, and
+// the indexes, leader epochs and producer state are rebuilt. The topic's configuration has no say in which records are
+// kept. Source: LogLoader.scala, LogSegment.recover @ 3.4.0.
 #pragma once
 #include <string>
 

@@ -1,6 +1,7 @@
 #include "storage/kafka/segment.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "core/base/check.h"
@@ -83,6 +84,74 @@ Status Segment::open_indexes() {
   return {};
 }
 
+Result<bool> Segment::indexes_match() {
+  const OffsetPosition last = offset_index_.lookup(offset_index_.last_offset());
+  if (offset_index_.count() > 0) {
+    KZ_TRY(const OffsetPosition usable, confirmed(last, DiskWait::kAllowed));
+    if (last.position == 0 || usable.position != last.position) return false;  // the first batch never gets an entry
+  }
+
+  const TimeEntry largest = time_index_.last();
+  Offset last_offset = base_;
+  HeaderScan scan(file_, last.position, size());
+  for (;;) {
+    KZ_TRY(const auto batch, scan.next());
+    if (!batch) break;
+    if (batch->max_timestamp > largest.timestamp) return false;
+    last_offset = batch->last_offset;
+  }
+  if (last_offset < last.offset) return false;
+
+  if (time_index_.count() > 0) {
+    KZ_TRY(const bool found, has_timestamp(largest));
+    if (!found) return false;
+  }
+  return txn_index_matches();
+}
+
+Result<bool> Segment::has_timestamp(TimeEntry entry) {
+  KZ_TRY(const auto batch, find(entry.offset, size()));
+  return batch && batch->max_timestamp == entry.timestamp;
+}
+
+Result<bool> Segment::txn_index_matches() {
+  const std::vector<AbortedEntry> entries = txn_index_.entries();
+  if (entries.empty()) return true;
+  if (std::ranges::adjacent_find(entries, std::greater_equal(), &AbortedEntry::last_offset) != entries.end())
+    return false;
+
+  // The last entry must name a marker of its producer.
+  KZ_TRY(const auto found, find(entries.back().last_offset, size()));
+  if (!found || found->magic != 2 || found->last_offset != entries.back().last_offset) return false;
+  std::array<std::byte, kafka::kBatchHeaderSize> header{};
+  KZ_RETURN_IF_ERROR(file_.pread(header, found->position));
+  const kafka::BatchView marker{Bytes(header)};
+  return marker.control() && marker.producer_id() == entries.back().producer_id;
+}
+
+// An index has no checksum. A wrong entry would make a read skip records, or take an intact segment for corrupt.
+Result<OffsetPosition> Segment::confirmed(OffsetPosition entry, DiskWait wait) {
+  constexpr int kEntriesTried = 4;
+  for (int tried = 0; tried < kEntriesTried && entry.position > 0; ++tried) {
+    std::array<std::byte, kafka::kBatchHeaderSize> header;
+    const Result<size_t> got = file_.read_at(header, entry.position, wait);
+    if (!got && got.error().code == Errc::kWouldBlock) return std::unexpected(got.error());
+    if (!got) return entry;  // the caller's own read reports the error
+    // A message of magic 0 or 1 stores only its last offset, which may be above that of the entry.
+    const auto batch = parse_batch_info(Bytes(header).first(*got), entry.position);
+    if (batch && fits(batch->last_offset) && (batch->magic < 2 || batch->base_offset <= entry.offset)) return entry;
+
+    KZ_TRY(const OffsetPosition previous, offset_index_.lookup(entry.offset - 1, wait));
+    if (previous.position >= entry.position) break;
+    entry = previous;
+  }
+  return OffsetPosition{base_, 0};
+}
+
+int64_t Segment::position_before(Offset target) {
+  return confirmed(offset_index_.lookup(target), DiskWait::kAllowed)->position;
+}
+
 void Segment::add_recent_batch(const BatchInfo& batch) {
   MutexLock lock(mutex_);
   recent_.resize(kRecent);
@@ -123,7 +192,8 @@ std::optional<BatchInfo> Segment::recent(Offset target, int64_t limit) const {
 
 Result<std::optional<BatchInfo>> Segment::find(Offset target, int64_t limit, int64_t* valid_end, DiskWait wait) {
   if (auto hit = recent(target, limit)) return hit;
-  KZ_TRY(const OffsetPosition start, offset_index_.lookup(target, wait));
+  KZ_TRY(const OffsetPosition indexed, offset_index_.lookup(target, wait));
+  KZ_TRY(const OffsetPosition start, confirmed(indexed, wait));
   HeaderScan scan(file_, start.position < limit ? start.position : 0, limit, wait);
   for (;;) {
     KZ_TRY(const auto batch, scan.next());
@@ -133,7 +203,8 @@ Result<std::optional<BatchInfo>> Segment::find(Offset target, int64_t limit, int
 }
 
 Result<OffsetPosition> Segment::last_boundary(int64_t from, int64_t position, DiskWait wait) {
-  KZ_TRY(const OffsetPosition indexed, offset_index_.lookup_position(position, wait));
+  KZ_TRY(const OffsetPosition entry, offset_index_.lookup_position(position, wait));
+  KZ_TRY(const OffsetPosition indexed, entry.position > from ? confirmed(entry, wait) : entry);
   HeaderScan scan(file_, std::max(from, indexed.position), position, wait);
   OffsetPosition out{-1, from};
   if (indexed.position > from) out.position = indexed.position;
@@ -205,8 +276,8 @@ Result<std::optional<TimestampOffset>> first_record_at(const kafka::BatchView& b
 
 Result<std::optional<TimestampOffset>> Segment::find_by_timestamp(int64_t timestamp, Offset from, int64_t limit) {
   const TimeEntry entry = time_index_.lookup(timestamp);
-  const OffsetPosition start = offset_index_.lookup(std::max(entry.offset, from));
-  HeaderScan headers(file_, start.position, limit);
+  KZ_TRY(const bool usable, entry.offset > from ? has_timestamp(entry) : false);
+  HeaderScan headers(file_, position_before(usable ? entry.offset : from), limit);
   constexpr size_t kBatchMax = size_t{1} << 30;
   for (;;) {
     KZ_TRY(const auto info, headers.next());
@@ -232,6 +303,11 @@ Result<std::optional<TimestampOffset>> Segment::find_by_timestamp(int64_t timest
 TimeEntry Segment::max_timestamp() const {
   MutexLock lock(mutex_);
   return max_timestamp_;
+}
+
+void Segment::raise_max_timestamp(TimeEntry entry) {
+  MutexLock lock(mutex_);
+  if (entry.timestamp > max_timestamp_.timestamp) max_timestamp_ = entry;
 }
 
 int64_t Segment::largest_timestamp() const {
@@ -298,7 +374,7 @@ Status Segment::write_buffered() {
 
 Status Segment::load_max_timestamp() {
   TimeEntry largest = time_index_.last();
-  HeaderScan scan(file_, offset_index_.lookup(largest.offset).position, size());
+  HeaderScan scan(file_, position_before(largest.offset), size());
   while (true) {
     const auto batch = scan.next();
     if (!batch && !is_corruption(batch.error())) return std::unexpected(batch.error());
@@ -323,7 +399,8 @@ Result<Offset> Segment::end_after_truncation(Offset offset) {
   KZ_TRY(const auto removed, find(offset, size()));
   if (!removed || removed->base_offset == offset) return offset;
   if (removed->position == 0) return base_;
-  KZ_TRY(const OffsetPosition indexed, offset_index_.lookup_position(removed->position - 1, DiskWait::kAllowed));
+  KZ_TRY(const OffsetPosition indexed,
+         confirmed(offset_index_.lookup_position(removed->position - 1), DiskWait::kAllowed));
   HeaderScan scan(file_, indexed.position, removed->position);
   for (Offset end = offset;;) {
     KZ_TRY(const auto batch, scan.next());

@@ -35,6 +35,9 @@ class Segment {
   // Opens the index files. Fails with kCorrupt, or with kNotFound if the offset index is missing. A missing time index
   // is created empty.
   Status open_indexes();
+  // Compares the last entry of each index with the batches, and the largest timestamp with the last batches. Reads a
+  // few blocks. An error means that the answer is unknown, or that the segment itself may be corrupt.
+  Result<bool> indexes_match();
 
   Offset base() const { return base_; }
   int64_t size() const { return size_.load(std::memory_order_acquire); }
@@ -48,6 +51,8 @@ class Segment {
   // and sets `valid_end` (optional) to the end of the last complete batch, which is below `limit` in a corrupt file.
   Result<std::optional<BatchInfo>> find(Offset target, int64_t limit, int64_t* valid_end = nullptr,
                                         DiskWait wait = DiskWait::kAllowed);
+  // Returns the position of a batch at or before the one that contains `target`.
+  int64_t position_before(Offset target);
   // Returns the last batch boundary in [from, position] and the offset that starts there (-1 if unknown). `from` must
   // be a batch boundary. Returns {-1, from} if no batch fits.
   Result<OffsetPosition> last_boundary(int64_t from, int64_t position, DiskWait wait);
@@ -61,6 +66,7 @@ class Segment {
 
   // Returns the largest known timestamp and its offset, or {-1, base} if there is none.
   TimeEntry max_timestamp() const KZ_EXCLUDES(mutex_);
+  void raise_max_timestamp(TimeEntry entry) KZ_EXCLUDES(mutex_);  // if the time index is wrong and cannot be rebuilt
   // Returns the timestamp used for retention: the largest record timestamp, or else the file's modification time. If
   // that cannot be read, returns INT64_MAX so that the segment is not deleted.
   int64_t largest_timestamp() const;
@@ -107,6 +113,10 @@ class Segment {
   std::string path(std::string_view suffix) const;
   void add_recent_batch(const BatchInfo& batch) KZ_EXCLUDES(mutex_);
   std::optional<BatchInfo> recent(Offset target, int64_t limit) const KZ_EXCLUDES(mutex_);
+  // Returns `entry` if the file agrees with it, or else an earlier one. Fails only with kWouldBlock.
+  Result<OffsetPosition> confirmed(OffsetPosition entry, DiskWait wait);
+  Result<bool> has_timestamp(TimeEntry entry);  // whether the batch at its offset has that largest timestamp
+  Result<bool> txn_index_matches();
   Status create_files(int64_t preallocate_bytes);
   Status load_max_timestamp() KZ_EXCLUDES(mutex_);
 

@@ -75,3 +75,59 @@ TEST_CASE("a storage error names its file, and its remedy fits its cause") {
   CHECK(explain("Error", {Errc::kPermission, "open", EROFS}).remedy.contains("mount"));
   CHECK(explain("Error", {Errc::kIo, "fdatasync", ENOSPC}).remedy == "free up disk space");
 }
+
+TEST_CASE("an index that its segment contradicts is rebuilt, and retention does not act on it") {
+  for (const std::string_view suffix : {kIndexSuffix, kTimeIndexSuffix}) {
+    for (const std::string_view damage : {"zeros", "another segment's", "first entry only", "missing"}) {
+      CAPTURE(suffix);
+      CAPTURE(damage);
+      StoppedLog f;
+      const std::string path = f.file(10, suffix);
+      const std::string intact = f.disk.contents(path);
+      if (damage == "zeros") f.disk.put(path, std::string(intact.size(), '\0'));
+      if (damage == "another segment's") f.disk.put(path, f.disk.contents(f.file(0, suffix)));
+      if (damage == "first entry only" && suffix == kTimeIndexSuffix) f.disk.put(path, intact.substr(0, 12));
+      if (damage == "missing") REQUIRE(f.disk.remove(path));
+      const auto log = f.start();
+      CHECK(f.disk.contents(path) == intact);
+      CHECK(delete_old_segments(*log, kTime + 85 + f.config.retention_ms) == 1);
+    }
+  }
+}
+
+TEST_CASE("a wrong time index of a corrupt segment costs no record") {
+  StoppedLog f;
+  f.disk.put(f.file(0, kTimeIndexSuffix), std::string(24, '\0'));
+  f.disk.flip_bit(f.file(0), f.batch_bytes + 70, 0);
+  const auto log = f.start();
+  CHECK(delete_old_segments(*log, kTime) == 0);
+  CHECK(read_bases(*log, 0).size() == 5);
+}
+
+TEST_CASE("a read does not follow a wrong entry in the middle of an index") {
+  for (const bool times : {false, true}) {
+    for (int64_t bit = 0; bit < (times ? 96 : 64); ++bit) {
+      CAPTURE(bit);
+      StoppedLog f;
+      f.disk.flip_bit(f.file(0, times ? kTimeIndexSuffix : kIndexSuffix), (times ? 12 : 8) + bit / 8,
+                      static_cast<int>(bit % 8));
+      const auto log = f.start();
+      for (Offset offset = 8; offset >= 0; offset -= 2) {
+        REQUIRE(read_bases(*log, offset + 1, 2 * f.batch_bytes).front() == offset);
+        REQUIRE(log->find_by_timestamp(kTime + 5 * offset).value().offset == offset);
+      }
+    }
+  }
+}
+
+TEST_CASE("a transaction index of zeros is rebuilt") {
+  LogFixture f;
+  const auto log = f.create();
+  REQUIRE(append(
+      *log, batch_of(1, kTime, {.producer_id = 1, .producer_epoch = 0, .base_sequence = 0, .transactional = true})));
+  REQUIRE(append(*log, kafka::build_end_txn_marker(0, kTime, 0, 1, 0, {kafka::ControlType::kAbort, 0}), 0,
+                 AppendOrigin::kCoordinator));
+  REQUIRE(log->close());
+  f.disk.put(f.dir + "/" + segment_file_name(0, kTxnIndexSuffix), std::string(TxnIndex::kEntrySize, '\0'));
+  CHECK(f.load(true)->aborted_transactions(0, 2).at(0).producer_id == 1);
+}
