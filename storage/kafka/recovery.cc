@@ -186,6 +186,7 @@ class LogLoader {
     KZ_RETURN_IF_ERROR(read_topic_id());
     KZ_RETURN_IF_ERROR(read_epochs());
     KZ_RETURN_IF_ERROR(open_segments());
+    if (epochs_corrupt_) KZ_RETURN_IF_ERROR(rebuild_epochs());
     read_roll_markers();
     KZ_RETURN_IF_ERROR(recover_segments());
     KZ_RETURN_IF_ERROR(find_end());
@@ -242,8 +243,19 @@ class LogLoader {
       loader_log().warn("{}/{} is corrupt ({} in line {}); scanning the whole log to rebuild the leader epoch cache",
                         dir_, kEpochCheckpointName, epochs.error().what, epochs.error().detail);
       epochs_corrupt_ = true;
-      clean_ = false;
-      recovery_point_ = 0;
+    }
+    return {};
+  }
+
+  // Only reads the segments. A corrupt checkpoint says nothing about them, so it is no reason to truncate one.
+  Status rebuild_epochs() {
+    for (const auto& [base, segment] : out_.segments) {
+      const auto assign = [this, from = base, end = offset_limit(*segment)](const BatchScan::Batch& batch) {
+        if (batch.info.leader_epoch >= 0 && has_offsets_in(batch.info, from, end))
+          out_.epochs.assign(batch.info.leader_epoch, batch.info.base_offset);
+        return Status{};
+      };
+      KZ_RETURN_IF_ERROR(for_each_valid_batch(segment->file(), base, 0, assign));
     }
     return {};
   }

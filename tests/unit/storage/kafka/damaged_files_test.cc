@@ -131,3 +131,12 @@ TEST_CASE("a transaction index of zeros is rebuilt") {
   f.disk.put(f.dir + "/" + segment_file_name(0, kTxnIndexSuffix), std::string(TxnIndex::kEntrySize, '\0'));
   CHECK(f.load(true)->aborted_transactions(0, 2).at(0).producer_id == 1);
 }
+
+TEST_CASE("a corrupt epoch checkpoint is rebuilt without truncating a segment") {
+  StoppedLog f;
+  f.disk.put(f.dir + "/" + kEpochCheckpointName, "?");
+  f.disk.flip_bit(f.file(0), f.batch_bytes + 70, 0);
+  const auto log = f.start();
+  CHECK(log->size_bytes() == 15 * f.batch_bytes);
+  CHECK(log->end_offset_for_epoch(1).end_offset == 16);
+}
