@@ -215,7 +215,7 @@ void LogCleaner::finish(const std::shared_ptr<Job>& job, Status result) {
     in_progress_.erase(job->log->topic_partition());
   }
   if (!result) {
-    failed(job->log, result.error());
+    failed(*job, result.error());
     job->worker.busy = false;  // retry at the next wake_workers()
     return;
   }
@@ -235,7 +235,8 @@ void LogCleaner::report(const Job& job) const {
             seconds, read / std::max(seconds, 1e-6));
 }
 
-void LogCleaner::failed(const std::shared_ptr<Log>& log, const Error& error) {
+void LogCleaner::failed(const Job& job, const Error& error) {
+  const std::shared_ptr<Log>& log = job.log;
   if (error.code == Errc::kCancelled || stopping_ || log->local().is_closed_or_offline()) return;
   const std::string name = partition_directory(log->topic_partition());
   switch (error.code) {
@@ -252,11 +253,13 @@ void LogCleaner::failed(const std::shared_ptr<Log>& log, const Error& error) {
     default:
       break;
   }
-  log_.warn("Marking log {} in {} as uncleanable until the broker restarts: {} ({}, {})", name,
-            parent_directory(log->dir()), error_text(error), error.what, error.detail);
+  const std::string why =
+      fmt::format("{}: {} ({}, {})", job.pass.source_path(), error_text(error), error.what, error.detail);
+  log_.warn("Marking log {} in {} as uncleanable until the broker restarts: {}", name, parent_directory(log->dir()),
+            why);
   MutexLock lock(mutex_);
   std::erase_if(uncleanable_, [](const auto& entry) { return entry.first.expired(); });
-  uncleanable_[log] = fmt::format("{} ({})", error_text(error), error.what);
+  uncleanable_[log] = why;
 }
 
 // Each call reserves a time slot that starts where the previous one ends, and sleeps until its slot starts. A rate

@@ -85,7 +85,7 @@ class LogCleaner : public std::enable_shared_from_this<LogCleaner> {
   void resume(const std::shared_ptr<Job>& job);
   void finish(const std::shared_ptr<Job>& job, Status result) KZ_EXCLUDES(mutex_);
   void report(const Job& job) const;
-  void failed(const std::shared_ptr<Log>& log, const Error& error) KZ_EXCLUDES(mutex_);
+  void failed(const Job& job, const Error& error) KZ_EXCLUDES(mutex_);
   bool throttle(Worker& worker, int64_t bytes);
   Status lower_checkpoint(const std::string& log_dir, const TopicPartition& tp, Offset offset);
   Status write(const std::string& path, Directory& directory) KZ_REQUIRES(directory.mutex) KZ_EXCLUDES(mutex_);

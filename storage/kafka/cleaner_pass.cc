@@ -49,6 +49,11 @@ template <class Each>
 Status CleaningPass::for_each_batch(Segment& segment, int64_t position, Each each) {
   const int64_t size = segment.size();
   BatchScan scan(segment.file(), position, size, limits_.io_bytes, [this] { yield_cpu(); });
+  Offset next = segment.base();
+  const auto later = std::ranges::upper_bound(view_.segments, next, {}, &Segment::base);
+  if (later == view_.segments.end()) return fail(Errc::kCancelled, "truncated log");
+  const Offset end = (*later)->base();
+  last_read_ = &segment;
   while (scan.position() < size) {
     const auto read = scan.next(true);
     if ((!read || !*read) && !log_->segments().contains(segment))
@@ -56,6 +61,10 @@ Status CleaningPass::for_each_batch(Segment& segment, int64_t position, Each eac
     if (!read) return std::unexpected(read.error());
     const auto& batch = *read;
     if (!batch) return fail(Errc::kCorrupt, "incomplete batch", scan.position());
+    // A wrong offset would let an old record supersede newer ones, and put the checkpoint beyond the end of the log.
+    if (!has_offsets_in(batch->info, next, end))
+      return fail(Errc::kCorrupt, "offset out of order", batch->info.position);
+    next = batch->info.last_offset + 1;
     KZ_RETURN_IF_ERROR(throttle(batch->info.size));
     KZ_TRY(const bool keep_going, each(batch->bytes));
     if (!keep_going) break;

@@ -45,6 +45,8 @@ class CleaningPass {
   Result<std::optional<CleanedSegment>> next();
 
   Log& log() { return *log_; }
+  // The file that was read last, to which an error about a batch refers.
+  std::string source_path() const { return last_read_ ? last_read_->file().current_path() : log_->dir(); }
   // Returns the offset up to which the log is clean after all new segments are in place. If the offset map filled up,
   // this is below the end of the range, and the next pass continues from here.
   Offset end() const { return end_; }
@@ -59,7 +61,8 @@ class CleaningPass {
   Totals totals() const;
 
  private:
-  // Calls `each` (Bytes -> Result<bool>) for every batch of the segment from `position` on, until it returns false.
+  // Calls `each` (Bytes -> Result<bool>) for every batch of an inactive segment from `position` on, until it returns
+  // false.
   template <class Each>
   Status for_each_batch(Segment& segment, int64_t position, Each each);
   void yield_cpu();
@@ -78,7 +81,8 @@ class CleaningPass {
   log_state::OffsetMap map_;
   Offset end_;
   std::optional<log_state::BatchCleaner> batches_;
-  std::vector<size_t> groups_;  // number of segments in each group; set by build_offset_map()
+  std::vector<size_t> groups_;    // number of segments in each group; set by build_offset_map()
+  Segment* last_read_ = nullptr;  // one of view_
   size_t next_group_ = 0;
   size_t next_segment_ = 0;
   int64_t unthrottled_bytes_ = 0;

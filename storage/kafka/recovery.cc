@@ -25,19 +25,23 @@ const log::Logger& loader_log() {
   return instance;
 }
 
-// Receives the position and the offset at which the valid batches end.
-using BeforeTruncation = std::function<Status(int64_t position, Offset end)>;
+// Receives the position and the offset at which the valid batches end. `torn` is false if the next batch is whole, and
+// only its offsets are wrong.
+using BeforeTruncation = std::function<Status(int64_t position, Offset end, bool torn)>;
 
-// Scans a segment, truncates it at the first incomplete or invalid batch, and rebuilds its indexes. Advances
-// `producers` from the segment's base offset to its end. Returns the number of bytes truncated.
-Result<int64_t> recover_segment(Segment& segment, const LoadOptions& options, log_state::EpochCache& epochs,
-                                log_state::ProducerStateTable& producers, const BeforeTruncation& before_truncation) {
+// Scans a segment, truncates it at the first incomplete or invalid batch, and rebuilds its indexes. Valid
+// offsets ascend and are below `limit`. Advances `producers` from the segment's base offset to its end. Returns the
+// number of bytes truncated.
+Result<int64_t> recover_segment(Segment& segment, Offset limit, const LoadOptions& options,
+                                log_state::EpochCache& epochs, log_state::ProducerStateTable& producers,
+                                const BeforeTruncation& before_truncation) {
   KZ_RETURN_IF_ERROR(segment.reset_indexes());
   const int64_t size = segment.size();
   BatchScan scan(segment.file(), 0, size);
   int64_t good = 0;
   Offset next = segment.base();
   std::string why = "incomplete batch";
+  bool torn = true;
   for (;;) {
     auto batch = scan.next(true);
     if (!batch) {
@@ -47,9 +51,9 @@ Result<int64_t> recover_segment(Segment& segment, const LoadOptions& options, lo
     }
     if (!*batch) break;
     const BatchInfo& info = (*batch)->info;
-    // A batch of magic 0 or 1 stores only its last offset.
-    if ((info.magic == 2 && info.base_offset < next) || info.last_offset < next || !segment.fits(info.last_offset)) {
+    if (!has_offsets_in(info, next, limit)) {
       why = fmt::format("offset {} out of order", info.base_offset);
+      torn = false;
       break;
     }
     auto aborted = replay_batch(info, (*batch)->bytes, producers);
@@ -73,7 +77,7 @@ Result<int64_t> recover_segment(Segment& segment, const LoadOptions& options, lo
   if (good < size) {
     loader_log().warn("Found invalid messages in log segment {} at byte offset {}: {}.", segment.file().path(), good,
                       why);
-    KZ_RETURN_IF_ERROR(before_truncation(good, next));
+    KZ_RETURN_IF_ERROR(before_truncation(good, next, torn));
   }
   KZ_RETURN_IF_ERROR(segment.truncate_file(good));
   // The truncation must be durable before new records are appended. Otherwise another power failure could bring the old
@@ -332,6 +336,12 @@ class LogLoader {
     const Result<Offset> end = segment.read_next_offset();
     segment.offset_index().file().release_memory();
     segment.file().close();
+    if (end && *end > offset_limit(segment)) {
+      loader_log().error(
+          "{} is corrupt: it ends at offset {}, which belongs to a later segment. If another replica is in sync, stop "
+          "this broker and move {} away. Otherwise stop it and remove the segment's .index file",
+          segment.file().path(), *end - 1, dir_);
+    }
     if (options_.config.compact) return true;
     if (end) ends_[segment.base()] = *end;
     // After a corrupt header, the index may still lead to valid batches.
@@ -390,12 +400,13 @@ class LogLoader {
       if (unflushed && it->second->size() > 0)
         loader_log().info("Recovering unflushed segment {} of {}", it->first, partition_directory(out_.tp));
       if (!producers_ready) KZ_RETURN_IF_ERROR(replay_until(it->first));
-      const auto before_truncation = [&](int64_t position, Offset end) {
-        return remove_tail(it->first, position, lost_tail(it->first, position, end, true));
+      const auto before_truncation = [&](int64_t position, Offset end, bool torn) {
+        return remove_tail(it->first, position, lost_tail(it->first, position, end, torn));
       };
-      KZ_TRY(const int64_t truncated_bytes,
-             unflushed ? recover_segment(*it->second, options_, out_.epochs, out_.producers, before_truncation)
-                       : rebuild_flushed_segment(*it->second));
+      KZ_TRY(const int64_t truncated_bytes, unflushed
+                                                ? recover_segment(*it->second, offset_limit(*it->second), options_,
+                                                                  out_.epochs, out_.producers, before_truncation)
+                                                : rebuild_flushed_segment(*it->second));
       producers_ready = true;
       if (unflushed && lost_tail(it->first, it->second->size(), out_.producers.end_offset(), false)) {
         loader_log().warn("Segment {} of {} has lost its records from offset {} on", it->first,
@@ -443,8 +454,8 @@ class LogLoader {
   }
 
   Result<int64_t> recover_keeping_later_segments(Segment& segment) {
-    const auto save = [&](int64_t position, Offset) { return remove_tail(segment.base(), position, false); };
-    return recover_segment(segment, options_, out_.epochs, out_.producers, save);
+    const auto save = [&](int64_t position, Offset, bool) { return remove_tail(segment.base(), position, false); };
+    return recover_segment(segment, offset_limit(segment), options_, out_.epochs, out_.producers, save);
   }
 
   // Rebuilds the indexes of a flushed segment. The next startup would trust half-written indexes and miss aborted

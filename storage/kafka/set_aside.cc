@@ -84,12 +84,12 @@ Result<std::string> set_aside_segments(FileSystem& fs, const std::string& dir, S
   int64_t valid_bytes = 0;
   const auto extend = [&](const BatchScan::Batch& batch) {
     valid_bytes += batch.info.size;
-    first = std::min(first, batch.info.base_offset);
+    first = std::clamp<Offset>(batch.info.base_offset, 0, first);
     end = std::max(end, saturating_add(batch.info.last_offset, 1));
     return Status{};
   };
   KZ_RETURN_IF_ERROR(for_each_valid_batch(partial.file(), partial.base(), position, extend));
-  const bool copies = end > 0;
+  const bool copies = valid_bytes > 0;
   // A copy that fills the disk, even briefly, would fail the appends to other logs and take the directory offline.
   if (const auto space = fs.space(dir); copies && space && space->second / 2 < valid_bytes)
     return fail(Errc::kDiskFull, "free bytes needed to set records aside", 2 * valid_bytes);
@@ -98,7 +98,7 @@ Result<std::string> set_aside_segments(FileSystem& fs, const std::string& dir, S
     if (end > segment->base()) first = std::min(first, segment->base());
     if (end <= segment->base()) KZ_RETURN_IF_ERROR(for_each_valid_batch(segment->file(), segment->base(), 0, extend));
   }
-  if (end == 0) return std::string();
+  if (valid_bytes == 0) return std::string();
 
   const std::string_view prefix = kind == SetAsideKind::kCommitted ? kSetAsideOffsetsPrefix : kSetAsideTailPrefix;
   const std::string target = unused_set_aside_path(fs, fmt::format("{}/{}{}-{}", dir, prefix, first, end));

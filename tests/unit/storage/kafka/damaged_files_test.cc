@@ -140,3 +140,29 @@ TEST_CASE("a corrupt epoch checkpoint is rebuilt without truncating a segment") 
   CHECK(log->size_bytes() == 15 * f.batch_bytes);
   CHECK(log->end_offset_for_epoch(1).end_offset == 16);
 }
+
+TEST_CASE("the cleaner gives up a log with a wrong offset, and changes none of its records") {
+  for (const int byte : {0, 6, 7}) {  // negative, beyond the end of the log, and in a later segment
+    CleanerFixture f;
+    f.start();
+    f.write(40);
+    f.disk.flip_bit("/a/t-0/" + segment_file_name(0, kLogSuffix), byte, byte == 0 ? 7 : 5);
+    const int64_t size = f.log->size_bytes();
+    f.cleaner->wake_workers();
+    CHECK(f.log->size_bytes() == size);
+    CHECK(f.logs->cleaning_error(f.log).value_or("").contains("00000000000000000000.log"));
+    CHECK(f.failures.empty());
+  }
+}
+
+TEST_CASE("recovery sets a batch with an impossible offset aside, and keeps the later segments") {
+  for (const int byte : {0, 6}) {
+    StoppedLog f;
+    f.disk.flip_bit(f.file(0), 4 * f.batch_bytes + byte, 7);
+    const auto log = f.load(false);
+    CHECK(log->log_end_offset() == 30);
+    CHECK(log->gaps() == std::vector<LogGap>{{8, 10}});
+    const auto names = f.disk.list(f.dir).value();
+    CHECK(std::ranges::any_of(names, [](const std::string& name) { return name.starts_with(kSetAsideTailPrefix); }));
+  }
+}
