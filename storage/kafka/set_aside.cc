@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <ranges>
 #include <utility>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "core/base/log.h"
 #include "core/base/saturating_add.h"
 #include "core/kafka/record/batch.h"
+#include "core/kafka/record/legacy.h"
 #include "storage/kafka/names.h"
 
 namespace kz::storage {
@@ -20,16 +22,28 @@ namespace {
 
 constexpr int64_t kTailRetentionMs = int64_t{7} * 24 * 3600 * 1000;
 
-// Returns the first header of a v2 batch at or after `position` that fits the segment and ends within the file.
+// Whether the file starts with a message of magic 0 or 1. Those formats never follow v2 batches in practice.
+Result<bool> starts_with_legacy_message(File& file) {
+  std::array<std::byte, kafka::kMagicPosition + 1> start{};
+  KZ_RETURN_IF_ERROR(file.pread(start, 0));
+  return start != decltype(start){} && kafka::magic_at(Bytes(start)) != 2;
+}
+
+// Returns the first header at or after `position` that fits the segment and ends within the file. Any zero byte could
+// be the magic of an old format, so those are only sought in a segment that has them.
 Result<std::optional<BatchInfo>> find_batch_header(File& file, Offset base, int64_t position, int64_t size) {
+  KZ_TRY(const bool legacy, starts_with_legacy_message(file));
+  constexpr std::string_view kAllMagics("\0\1\2", 3);
   std::vector<std::byte> chunk(64 << 10);
   for (;;) {
     KZ_TRY(const size_t got, file.pread(chunk, position));
-    if (got < kafka::kBatchHeaderSize) return std::nullopt;
-    const size_t candidates = got - kafka::kBatchHeaderSize + 1;
+    const size_t header_bytes = got < chunk.size() ? kafka::kLegacyMinimumSize : kafka::kBatchHeaderSize;
+    if (got < header_bytes) return std::nullopt;
+    const size_t candidates = got - header_bytes + 1;
     const std::string_view magics = as_text(Bytes(chunk).subspan(kafka::kMagicPosition, candidates));
-    for (size_t at = 0; (at = magics.find('\2', at)) != std::string_view::npos; ++at) {
-      const auto info = parse_batch_info(Bytes(chunk).subspan(at), position + static_cast<int64_t>(at));
+    for (size_t at = 0;
+         (at = legacy ? magics.find_first_of(kAllMagics, at) : magics.find('\2', at)) != std::string_view::npos; ++at) {
+      const auto info = parse_batch_info(Bytes(chunk).subspan(at, got - at), position + static_cast<int64_t>(at));
       if (info && info->base_offset >= base && info->base_offset - base <= INT32_MAX &&
           info->size <= size - info->position)
         return *info;

@@ -34,7 +34,7 @@ struct SetAsideDirectories {
 };
 
 // Calls `each` for every batch with a valid CRC in a segment file from `position` on. After invalid bytes, it searches
-// for the next v2 batch. `base` is the segment's base offset. Stops at the first error of `each` or of a read.
+// for the next batch. `base` is the segment's base offset. Stops at the first error of `each` or of a read.
 Status for_each_valid_batch(File& file, Offset base, int64_t position,
                             const std::function<Status(const BatchScan::Batch&)>& each);
 
