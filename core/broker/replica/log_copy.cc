@@ -67,6 +67,9 @@ void copy_round(const std::shared_ptr<Partition>& partition, const std::shared_p
   const auto bytes = static_cast<int64_t>(records->size());
   auto appended = [partition, copy, bytes, end, done = std::move(done)](AppendResult result) mutable {
     if (!result) return done({Next::kFailed, 0, "failed to append to the future log"});
+    // The next round truncates such a batch and copies it again, so it must not start at once.
+    if (copy->log_end_offset() > end)
+      return done({Next::kFailed, 0, "a batch of the current log has a corrupt offset"});
     propagate_offsets(partition->log(), *copy);
     done({copy->log_end_offset() >= end ? Next::kCaughtUp : Next::kMore, bytes, ""});
   };

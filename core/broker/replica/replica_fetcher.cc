@@ -7,6 +7,7 @@
 #include "core/base/check.h"
 #include "core/base/error_text.h"
 #include "core/base/planted_bugs.h"
+#include "core/base/saturating_add.h"
 #include "core/broker/replica/truncation.h"
 #include "core/kafka/record/batch.h"
 #include "core/kafka/releases.h"
@@ -23,6 +24,19 @@ constexpr Duration kAppendWaitMax = ms(100);
 constexpr int32_t kSlowAppendPollMs = 20;
 // How long a repair waits for records. An empty response does not tell whether the leader has none, or is throttled.
 constexpr Duration kRepairWaitMax = ms(10'000);
+
+// Whether `records`, which follow offset `next`, have a batch that skips offsets and ends just before `end`.
+bool jumps_to(Bytes records, Offset next, Offset end) {
+  kafka::BatchIterator batches(records);
+  while (const auto batch = batches.next()) {
+    const Offset first = Reader(*batch).i64();  // the last offset, for magic 0 and 1
+    const bool is_v2 = batch->size() >= kafka::kBatchHeaderSize && kafka::magic_at(*batch) == 2;
+    const Offset last = is_v2 ? kafka::BatchView(*batch).last_offset() : first;
+    if (first > next && last == end - 1) return true;
+    next = saturating_add(last, 1);
+  }
+  return false;
+}
 }  // namespace
 
 ReplicaFetcher::ReplicaFetcher(const FetcherConfig& config, BrokerId leader, client::BrokerConnections& connections,
@@ -53,6 +67,8 @@ void ReplicaFetcher::follow(const std::shared_ptr<Partition>& partition, LeaderE
   f.generation = ++last_generation_;
   f.busy = true;
   f.tail_checked = false;
+  f.retracted_end = -1;
+  f.retraction_logged = false;
   f.throttled = false;
   f.transient_errors = 0;
   f.repair.reset();
@@ -247,6 +263,8 @@ void ReplicaFetcher::process_partition(const TopicPartition& tp, PartitionFetchS
   if (const Offset end = log.log_end_offset();
       data.log_start_offset >= end && log.log_start_offset() < end && Reader(data.records.slice().bytes()).i64() < end)
     return truncate_fully(tp, f, data.log_start_offset);
+  if (f.retracted_end >= 0 && jumps_to(data.records.slice().bytes(), log.log_end_offset(), f.retracted_end))
+    return reject_retracted_batch(tp, f);
   if (const auto& traffic = f.partition->traffic()) {
     traffic->all().add(TopicMetric::kReplicationBytesIn, static_cast<int64_t>(data.records.size()));
   }
@@ -258,6 +276,20 @@ void ReplicaFetcher::process_partition(const TopicPartition& tp, PartitionFetchS
   };
   log.append_as_follower(data.records.slice(), f.epoch, executor_.now(),
                          await_log({tp, f.generation, data.high_watermark, data.log_start_offset}, apply));
+}
+
+// A corrupt base offset on the leader lies beyond its own log. The follower would append that batch, be told to
+// truncate it, and fetch it again without end. It waits instead, because behind that batch it would skip the leader's
+// records.
+void ReplicaFetcher::reject_retracted_batch(const TopicPartition& tp, PartitionFetchState& f) {
+  if (!std::exchange(f.retraction_logged, true)) {
+    log_.error(
+        "Cannot replicate {}-{} from offset {} on: broker {} sends a batch that ends at offset {}, beyond its own log. "
+        "Its segment is corrupt. Stop that broker, and move its copy of the partition away if another replica is in "
+        "sync, or else remove that segment's .index file",
+        tp.topic, tp.partition, f.partition->log().log_end_offset(), leader_, f.retracted_end - 1);
+  }
+  delay(tp, f);
 }
 
 // An ISR member skips the repair, because the high watermark waits for its first ordinary fetch.
@@ -438,6 +470,7 @@ void ReplicaFetcher::truncate(const TopicPartition& tp, PartitionFetchState& f, 
   } else if (offset < log.log_end_offset()) {
     log_.info("Truncating {}-{} to offset {}, where it diverges from the leader's log", tp.topic, tp.partition, offset);
   }
+  if (f.tail_checked && offset < log.log_end_offset()) f.retracted_end = log.log_end_offset();
   f.busy = true;
   session_.remove_partition(tp);
   executor_.cancel(std::exchange(f.delay_timer, 0));

@@ -70,6 +70,9 @@ class ReplicaFetcher {
     int transient_errors = 0;  // consecutive errors caused by a leadership change
     // The log start offset in the fetch session. Retention advances the log's own without notifying the fetcher.
     Offset reported_log_start = -1;
+    // The log end offset before the leader of this epoch made the follower truncate records that it had sent itself.
+    Offset retracted_end = -1;
+    bool retraction_logged = false;
     std::optional<LogRepair> repair;  // chooses the fetch offsets until it is done
   };
   // The append of one partition's records, or a step of its repair.
@@ -92,6 +95,7 @@ class ReplicaFetcher {
   auto await_log(const Append& append, Apply apply);
   void on_appended(uint64_t number, const std::function<void(const Append&, PartitionFetchState&)>& apply);
   void apply_append(const Append& append, PartitionFetchState& f, const AppendResult& result);
+  void reject_retracted_batch(const TopicPartition& tp, PartitionFetchState& f);
   void begin_repair(PartitionFetchState& f);
   void process_repair(const TopicPartition& tp, PartitionFetchState& f,
                       const kafka::FetchResponse::PartitionData& data);
