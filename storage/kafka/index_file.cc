@@ -4,9 +4,11 @@
 #include <array>
 #include <cstring>
 #include <optional>
+#include <tuple>
 
 #include "core/base/blocking.h"
 #include "core/base/check.h"
+#include "core/base/log.h"
 
 namespace kz::storage {
 
@@ -32,7 +34,25 @@ Status IndexFile::create(bool fresh) {
   tail_.clear();
   block_.clear();
   unsynced_ = !fresh;
+  deleted_ = false;
   return {};
+}
+
+Status IndexFile::unless_deleted(Status status) const {
+  if (status || status.error().code != Errc::kNotFound) return status;
+  // A file with another suffix belongs to a segment that has left the log.
+  if (const std::string path = file_.current_path(); !deleted_.exchange(true) && path.ends_with("index")) {
+    log::Logger("kafka.log.LogSegment")
+        .warn("{} was deleted. Searches in its segment are slower until the next start rebuilds it", path);
+  }
+  return {};
+}
+
+Result<std::shared_ptr<File>> IndexFile::pin() {
+  const auto pinned = file_.pin();
+  if (pinned) return pinned;
+  KZ_RETURN_IF_ERROR(unless_deleted(std::unexpected(pinned.error())));
+  return nullptr;
 }
 
 size_t IndexFile::count() const {
@@ -80,7 +100,7 @@ Result<int64_t> IndexFile::floor(Key key, int64_t target, MutableBytes entry, Di
       std::memcpy(entry.data(), tail_.data() + lo * entry_size_, entry_size_);
       return static_cast<int64_t>(in_file_ + lo);
     }
-    if (in_file_ == 0) return -1;
+    if (in_file_ == 0 || deleted_) return -1;
     if (const int64_t hit = floor_in_block(key, target, entry); hit >= 0) return hit;
     high = in_file_;
     truncation_count = truncation_count_;
@@ -88,7 +108,11 @@ Result<int64_t> IndexFile::floor(Key key, int64_t target, MutableBytes entry, Di
   // Binary search with single-entry reads until the range fits in one block, then search that block in memory.
   const size_t per_block = kBlockBytes / entry_size_;
   const auto pinned = file_.pin(wait);
-  if (!pinned) return pinned.error().code == Errc::kWouldBlock ? would_block : Result<int64_t>(-1);
+  if (!pinned) {
+    if (pinned.error().code == Errc::kWouldBlock) return would_block;
+    std::ignore = unless_deleted(std::unexpected(pinned.error()));
+    return -1;
+  }
   File& file = **pinned;
   // One check of the whole file is cheaper than one per step.
   std::optional<BlockingScope> from_page_cache;
@@ -147,8 +171,8 @@ Status IndexFile::truncate(size_t count) {
   tail_.clear();
   block_.clear();
   ++truncation_count_;
-  KZ_RETURN_IF_ERROR(file_.truncate(static_cast<int64_t>(count * entry_size_)));
-  in_file_ = count;
+  KZ_RETURN_IF_ERROR(unless_deleted(file_.truncate(static_cast<int64_t>(count * entry_size_))));
+  in_file_ = deleted_ ? 0 : count;
   unsynced_ = true;
   return {};
 }
@@ -167,14 +191,16 @@ Status IndexFile::flush(bool sync) {
 
 Status IndexFile::flush_locked(bool sync) {
   KZ_ASSERT(tail_.size() % entry_size_ == 0);  // only whole entries reach the file
+  if (deleted_) return {};
   if (!tail_.empty()) {
-    KZ_RETURN_IF_ERROR(file_.append(tail_, static_cast<int64_t>(in_file_ * entry_size_)));
+    const Status written = file_.append(tail_, static_cast<int64_t>(in_file_ * entry_size_));
+    if (!written) return unless_deleted(written);
     in_file_ += tail_.size() / entry_size_;
     tail_.clear();
     unsynced_ = true;
   }
   if (sync && unsynced_) {
-    KZ_RETURN_IF_ERROR(file_.sync());
+    KZ_RETURN_IF_ERROR(unless_deleted(file_.sync()));
     unsynced_ = false;
   }
   return {};

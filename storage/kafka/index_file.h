@@ -1,7 +1,11 @@
 // IndexFile stores the fixed-size, ascending entries of one index. New entries are buffered in memory and written in
 // blocks. Older entries are read with pread instead of mmap, because the kernel allows only 65,530 mappings. Unlike in
 // Kafka, the file is never preallocated; after a clean shutdown both implementations leave identical files.
+//
+// If the file is deleted while the log is open, its entries are gone and new ones stay in memory. The index is then
+// only sparser, and the next startup rebuilds it.
 #pragma once
+#include <atomic>
 #include <memory>
 #include <string>
 #include <vector>
@@ -36,7 +40,7 @@ class IndexFile {
   Result<int64_t> floor(Key key, int64_t target, MutableBytes entry,
                         DiskWait wait) const;  // fails only with kWouldBlock
   Status truncate(size_t count);
-  Result<std::shared_ptr<File>> pin() { return file_.pin(); }
+  Result<std::shared_ptr<File>> pin();  // null if the file was deleted
 
   Status write_behind();              // writes the buffered entries if they fill a block
   Status flush(bool sync);            // writes all buffered entries
@@ -47,12 +51,14 @@ class IndexFile {
  private:
   static constexpr size_t kBlockBytes = 4096;
   Status flush_locked(bool sync) KZ_REQUIRES(mutex_);
+  Status unless_deleted(Status status) const;  // turns kNotFound into success, and sets deleted_
   int64_t floor_in_block(Key key, int64_t target, MutableBytes entry) const KZ_REQUIRES(mutex_);
 
   FileSystem& fs_;
   const size_t entry_size_;
   mutable Mutex mutex_;  // held while the file is written or synced
   mutable CachedFile file_;
+  mutable std::atomic<bool> deleted_{false};
   size_t in_file_ KZ_GUARDED_BY(mutex_) = 0;  // number of entries in the file; tail_ holds the rest
   std::vector<std::byte> tail_ KZ_GUARDED_BY(mutex_);
   bool unsynced_ KZ_GUARDED_BY(mutex_) = false;

@@ -47,6 +47,11 @@ Status TxnIndex::append(const AbortedEntry& e) {
 Status TxnIndex::write_rest() {
   const std::vector<AbortedEntry>& all = stable_entries();
   KZ_ASSERT(written_ <= all.size());
+  if (written_ > 0 && written_ < all.size()) {
+    // A file that was deleted is created again, and would start with zeros.
+    KZ_TRY(const int64_t size, file_.size());
+    if (size < static_cast<int64_t>(written_ * kEntrySize)) written_ = 0;
+  }
   for (; written_ < all.size(); ++written_) {
     const AbortedEntry& e = all[written_];
     std::array<std::byte, kEntrySize> bytes;

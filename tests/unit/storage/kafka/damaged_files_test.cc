@@ -166,3 +166,18 @@ TEST_CASE("recovery sets a batch with an impossible offset aside, and keeps the 
     CHECK(std::ranges::any_of(names, [](const std::string& name) { return name.starts_with(kSetAsideTailPrefix); }));
   }
 }
+
+TEST_CASE("a log goes on after its index files were deleted, and the next start rebuilds them") {
+  StoppedLog f;
+  auto log = f.start();
+  for (const Offset base : {0, 10, 20})
+    for (const std::string_view suffix : {kIndexSuffix, kTimeIndexSuffix}) REQUIRE(f.disk.remove(f.file(base, suffix)));
+  CHECK(read_bases(*log, 7).front() == 6);
+  REQUIRE(truncate(*log, 26));
+  for (int i = 0; i < 4; ++i) REQUIRE(append(*log, batch_of(2, kTime + 200 + 10 * i), 101));
+  CHECK(log->find_by_timestamp(kTime + 210).value().offset == 28);
+  REQUIRE(log->close());
+  CHECK(f.failures.empty());
+  CHECK(f.start()->log_end_offset() == 34);
+  CHECK(!f.disk.contents(f.file(20, kIndexSuffix)).empty());
+}
