@@ -58,6 +58,9 @@ Status CleaningPass::for_each_batch(Segment& segment, int64_t position, Each eac
     const auto read = scan.next(true);
     if ((!read || !*read) && !log_->segments().contains(segment))
       return fail(Errc::kCancelled, "deleted segment", segment.base());
+    if (!read && read.error().code == Errc::kNotFound &&
+        log_->local().segments().report_unreadable(segment, next, read.error()))
+      return fail(Errc::kCorrupt, "the file was deleted", scan.position());
     if (!read) return std::unexpected(read.error());
     const auto& batch = *read;
     if (!batch) return fail(Errc::kCorrupt, "incomplete batch", scan.position());

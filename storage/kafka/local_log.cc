@@ -162,8 +162,13 @@ Result<bool> LocalLog::write_run(std::span<NewBatch> run, Bytes bytes, Now now) 
     if (run.size() > 1) several.push_back(batch.info);
   }
   const auto started = std::chrono::steady_clock::now();
-  KZ_RETURN_IF_ERROR(segment.append(bytes, several.empty() ? std::span(&run.front().info, 1) : std::span(several),
-                                    config->index_interval_bytes));
+  const Status appended = segment.append(bytes, several.empty() ? std::span(&run.front().info, 1) : std::span(several),
+                                         config->index_interval_bytes);
+  if (!appended) {
+    if (appended.error().code != Errc::kNotFound || rolls) return std::unexpected(appended.error());
+    KZ_RETURN_IF_ERROR(handle_deleted_active(segment, appended.error()));
+    return write_run(run, bytes, now);
+  }
   segments_.env().record_write_latency(std::chrono::steady_clock::now() - started);
   if (segments_.env().full.load(std::memory_order_relaxed) && segments_.env().full.exchange(false))
     segments_.logger().info("Disk space is available again; accepting appends");
@@ -195,6 +200,18 @@ Result<bool> LocalLog::write_run(std::span<NewBatch> run, Bytes bytes, Now now) 
   segments_.on_appended(segment, position, first, end);
   publish_stable_offset();
   return ended_txn;
+}
+
+// Prepares another attempt to append after the file of the active segment was not found. An empty file is created
+// again. Any other segment is reported, and rolls.
+Status LocalLog::handle_deleted_active(Segment& active, const Error& error) {
+  if (active.size() > 0)
+    return segments_.report_unreadable(active, active.base(), error) ? Status{} : std::unexpected(error);
+  KZ_RETURN_IF_ERROR(segments_.fs().open(active.file().path(), OpenMode::kCreateNew));
+  segments_.report_readable(active);
+  MutexLock lock(mutex());
+  flusher_.mark_directory_dirty();
+  return {};
 }
 
 Status LocalLog::roll(Offset base, int64_t now_ms) {

@@ -90,6 +90,7 @@ class LocalLog {
 
  private:
   Status roll(Offset base, int64_t now_ms) KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(flusher_.flush_mutex, mutex());
+  Status handle_deleted_active(Segment& active, const Error& error) KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(mutex());
   Status delete_segments(const std::vector<Offset>& bases, const char* reason) KZ_REQUIRES(job_mutex())
       KZ_EXCLUDES(mutex());
   Status delete_segment(std::shared_ptr<Segment> segment, const char* reason) KZ_REQUIRES(job_mutex())

@@ -295,8 +295,10 @@ std::optional<AppendResult> Log::write_batch(LeaderAppend& p, DiskWait wait) {
     if (kept && history_budget_.available(p.now.mono)) {
       if (wait == DiskWait::kNever) return std::nullopt;
       const auto known = find_batch(segments().list(), *producer, kept->first_offset(), history_budget_);
-      if (!known) return handle_storage_error(known.error(), "looking for a producer's batch");
-      if (*known) result = duplicate_of(**known);
+      // A segment that was deleted by hand has no batch to find.
+      if (!known && known.error().code != Errc::kNotFound)
+        return handle_storage_error(known.error(), "looking for a producer's batch");
+      if (known && *known) result = duplicate_of(**known);
     }
     if (result) return result;
   }

@@ -75,7 +75,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   LocalLog& local() { return local_; }
   const LogSegments& segments() const { return local_.segments(); }
   LogFlusher& flusher() { return local_.flusher(); }
-  const LogReader& reader() const { return reader_; }
+  LogReader& reader() { return reader_; }
   std::string dir() const KZ_EXCLUDES(mutex()) { return segments().dir(); }
   Offset recovery_point() const;
   log_state::LastRecords last_records() const;

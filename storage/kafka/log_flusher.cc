@@ -119,10 +119,17 @@ Status LogFlusher::flush_to(Offset offset, bool with_active) {
     ok = together ? segment->write_buffered() : segment->sync();
     // Retention or the cleaner may have deleted the segment during this flush.
     if (!ok && ok.error().code == Errc::kNotFound && !segments_.contains(*segment)) ok = {};
+    // If another program has deleted the file, nothing of it is left to sync.
+    if (!ok && ok.error().code == Errc::kNotFound && segments_.report_unreadable(*segment, segment->base(), ok.error()))
+      ok = {};
     if (!ok) break;
   }
   if (ok) ok = write_epochs(false);
-  if (ok && metadata && !together) ok = sync_partition_metadata(segments_.fs(), directory);
+  if (ok && metadata && !together) {
+    ok = sync_partition_metadata(segments_.fs(), directory);
+    if (!ok && ok.error().code == Errc::kNotFound)
+      ok = {};  // it was deleted; the controller repeats the id after a restart
+  }
   if (ok && names && !together) ok = segments_.fs().sync_directory(directory);
   if (ok && parent && !together) ok = segments_.fs().sync_directory(parent_directory(directory));
   if (ok && !together) ok = remove_roll_markers(0, active_base);

@@ -255,6 +255,7 @@ void LogManager::check_stalled_logs(LogDirectory& d) {
   std::vector<StalledWork> stalled;
   for (const auto& log : logs_in(d.path())) {
     if (find_log(log->topic_partition()) != log) continue;  // a future replica
+    log->reader().recheck_unreadable();
     find_timestamp_stalls(*log, now_ms, stalled);
     if (const auto error = cleaning_error ? cleaning_error(log) : std::nullopt)
       stalled.push_back(uncleanable_stall(log->topic_partition(), *error));

@@ -6,7 +6,6 @@
 #include "core/base/check.h"
 #include "core/base/corruption.h"
 #include "core/base/file_descriptors.h"
-#include "core/text/escape.h"
 #include "storage/read_chain.h"
 
 namespace kz::storage {
@@ -19,45 +18,38 @@ Prefetches& LogReader::prefetches() {
 
 // Readers reference segments but do not keep their files open, and writers do not wait for readers. A file that is
 // deleted or truncated during a read is therefore not a disk error, and the read is retried. Fails with kCancelled if
-// the log is being truncated or has been deleted.
+// the log is being truncated or has been deleted. Any other error is reported for the read at `offset`. `lookup` must
+// skip the segments whose file another program has deleted.
 template <class Lookup>
-auto LogReader::retry_if_segments_changed(Lookup lookup) {
-  uint64_t layout = segments_.layout_version();
-  std::shared_ptr<Segment> segment;  // the last segment accessed
-  auto out = lookup(segment);
-  while (!out && (out.error().code == Errc::kNotFound || is_corruption(out.error()))) {
-    {
+auto LogReader::retry_if_segments_changed(Offset offset, Lookup lookup) {
+  for (;;) {
+    const uint64_t layout = segments_.layout_version();
+    std::shared_ptr<Segment> segment;  // the last segment accessed
+    auto out = lookup(segment);
+    if (out) return out;
+
+    if (out.error().code == Errc::kNotFound || is_corruption(out.error())) {
       MutexLock lock(segments_.mutex);
+      if (layout != segments_.layout_version()) continue;
       if (segments_.files_may_vanish())
         out = fail(Errc::kCancelled, "reading a log that is being truncated or deleted");
-      if (layout == segments_.layout_version()) break;
-      layout = segments_.layout_version();
     }
-    out = lookup(segment);
+    const bool deleted = segment && segments_.report_unreadable(*segment, offset, out.error());
+    if (!deleted) return out;
   }
-  if (!out && is_corruption(out.error()) && segment) report_corruption(*segment, out.error(), layout);
-  return out;
-}
-
-// Logs each corrupt segment only once, because clients retry immediately. Ignores errors that a truncation since
-// `layout` may have caused.
-void LogReader::report_corruption(Segment& segment, const Error& error, uint64_t layout) {
-  {
-    MutexLock lock(segments_.mutex);
-    if (segments_.files_may_vanish() || layout != segments_.layout_version() ||
-        std::ranges::count(corruption_reported_, segment.base()) > 0)
-      return;
-    corruption_reported_.push_back(segment.base());
-  }
-  const std::string file = segment.file().current_path();
-  segments_.logger().error(
-      "{} is corrupt: {} at {}. Run `kz dump-log --files {}` to see the intact batches. If another replica is in sync, "
-      "stop this broker and remove {} to replicate it again. Otherwise stop it and remove the segment's .index file: "
-      "the next start sets the rest of the segment aside",
-      file, error.what, error.detail, shell_quote_for_display(file), parent_directory(file));
 }
 
 namespace {
+
+// Reads about as much of `segment` as a fetch from `offset` does.
+Status try_to_read(Segment& segment, Offset offset) {
+  constexpr int64_t kFetchBytes = 1 << 20;
+  KZ_RETURN_IF_ERROR(segment.file().pin());
+  const int64_t position = segment.position_before(offset);
+  KZ_TRY(const Chain bytes,
+         segment.slice(position, std::min(segment.size() - position, kFetchBytes), DiskWait::kAllowed));
+  return load_into_page_cache(bytes);
+}
 
 std::vector<AbortedEntry> aborted_in(const SegmentList& segments, Offset from, Offset upper_bound) {
   std::vector<AbortedEntry> found;
@@ -84,6 +76,13 @@ bool holds_scarce_descriptor(Chain& records) {
 
 }  // namespace
 
+void LogReader::recheck_unreadable() {
+  for (const auto& [segment, offset, problem] : segments_.unreadable()) {
+    const bool corrupt = is_corruption({problem.code});  // which no retry changes
+    if (!corrupt && try_to_read(*segment, offset)) segments_.report_readable(*segment);
+  }
+}
+
 Result<LogReadInfo> LogReader::read_cached(const LogReadRequest& request) {
   if (request.from != known_miss_) {
     auto cached = read(request, segments_.env().read_pool ? DiskWait::kNever : DiskWait::kAllowed);
@@ -109,7 +108,7 @@ void LogReader::prefetch(const LogReadRequest& request, std::move_only_function<
   }
   auto job = [this, owner = retain_owner_(), load, done = std::move(done)]() mutable {
     const uint64_t layout = segments_.layout_version();
-    const Status status = retry_if_segments_changed([&](std::shared_ptr<Segment>& in) -> Status {
+    const Status status = retry_if_segments_changed(load.from, [&](std::shared_ptr<Segment>& in) -> Status {
       KZ_TRY(const LogReadInfo found, read_from(load, DiskWait::kAllowed, in, nullptr));
       return load_into_page_cache(found.records);
     });
@@ -130,7 +129,7 @@ void LogReader::prefetch(const LogReadRequest& request, std::move_only_function<
 Result<LogReadInfo> LogReader::read(const LogReadRequest& request, DiskWait wait) {
   SegmentList segments;
   const auto lookup = [&](auto& in) { return read_from(request, wait, in, request.committed ? &segments : nullptr); };
-  KZ_TRY(LogReadInfo out, retry_if_segments_changed(lookup));
+  KZ_TRY(LogReadInfo out, retry_if_segments_changed(request.from, lookup));
   if (!request.committed || out.records.empty()) return out;
   const Offset end = out.end_offset >= 0 ? std::min(out.end_offset, request.upper_bound) : request.upper_bound;
   out.aborted = to_aborted_txns(aborted_in(segments, request.from, end));
@@ -171,6 +170,7 @@ Result<LogReadInfo> LogReader::read_from(const LogReadRequest& request, DiskWait
         limit = segments_.hints().find(upper, segment->base());
       start = segments_.hints().find(seek, segment->base());
     }
+    if (segment->file_deleted()) start = limit = 0;  // as if it were empty
     if (!limit) {
       KZ_TRY(const auto bound, segment->find(upper, size, nullptr, wait));
       limit = bound ? bound->position : size;
@@ -222,7 +222,7 @@ Result<LogReadInfo> LogReader::read_from(const LogReadRequest& request, DiskWait
 }
 
 Result<TimestampOffset> LogReader::find_by_timestamp(int64_t timestamp) {
-  return retry_if_segments_changed([&](auto& in) { return search_timestamp(timestamp, in); });
+  return retry_if_segments_changed(0, [&](auto& in) { return search_timestamp(timestamp, in); });
 }
 
 Result<TimestampOffset> LogReader::search_timestamp(int64_t timestamp, std::shared_ptr<Segment>& in) {
@@ -230,7 +230,7 @@ Result<TimestampOffset> LogReader::search_timestamp(int64_t timestamp, std::shar
   const auto segments = segments_.list();
   for (const auto& segment : segments) {
     const int64_t largest = segment->largest_timestamp();
-    if (largest < timestamp) continue;
+    if (largest < timestamp || segment->file_deleted()) continue;
     in = segment;
     KZ_TRY(const auto found, segment->find_by_timestamp(timestamp, segments_.start_offset(), segment->size()));
     // As in Kafka, search only the first segment whose largest timestamp reaches the target. Continue only if that
@@ -241,12 +241,12 @@ Result<TimestampOffset> LogReader::search_timestamp(int64_t timestamp, std::shar
 }
 
 Result<TimestampOffset> LogReader::find_max_timestamp(const std::function<LeaderEpoch(Offset)>& epoch_for_offset) {
-  return retry_if_segments_changed([&](std::shared_ptr<Segment>& in) -> Result<TimestampOffset> {
+  return retry_if_segments_changed(0, [&](std::shared_ptr<Segment>& in) -> Result<TimestampOffset> {
     if (segments_.offline()) return fail(Errc::kIo, "log directory is offline");
     TimestampOffset best;
     for (const auto& segment : segments_.list()) {
       const TimeEntry t = segment->max_timestamp();
-      if (t.timestamp <= best.timestamp) continue;
+      if (t.timestamp <= best.timestamp || segment->file_deleted()) continue;
       best = {t.timestamp, t.offset, -1};
       in = segment;
     }

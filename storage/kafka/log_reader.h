@@ -24,15 +24,16 @@ class LogReader {
   std::vector<SegmentTime> segment_times() const;
   std::vector<AbortedTxn> aborted_transactions(Offset from, Offset upper_bound);
   std::vector<AbortedEntry> aborted_entries(Offset from, Offset upper_bound) const KZ_EXCLUDES(segments_.mutex);
+  // Ends the report of each unreadable segment that can be read again. Waits for the disk.
+  void recheck_unreadable();
 
  private:
   // Sets `segment` to the segment that was read, and `remaining_segments` (optional) to that one and all later ones.
   Result<LogReadInfo> read_from(const LogReadRequest& request, DiskWait wait, std::shared_ptr<Segment>& segment,
                                 SegmentList* remaining_segments) KZ_EXCLUDES(segments_.mutex);
   Result<TimestampOffset> search_timestamp(int64_t timestamp, std::shared_ptr<Segment>& in);
-  void report_corruption(Segment& segment, const Error& error, uint64_t layout) KZ_EXCLUDES(segments_.mutex);
   template <class Lookup>
-  auto retry_if_segments_changed(Lookup lookup) KZ_EXCLUDES(segments_.mutex);
+  auto retry_if_segments_changed(Offset offset, Lookup lookup) KZ_EXCLUDES(segments_.mutex);
   Prefetches& prefetches() KZ_REQUIRES(segments_.mutex);  // without the loads of an earlier layout
 
   LogSegments& segments_;
@@ -40,7 +41,6 @@ class LogReader {
   // The offset of the latest read that missed the page cache, until a prefetch finishes. A fetch of many cold
   // partitions prefetches only some of them, and must not check the others again with each request.
   std::atomic<Offset> known_miss_{-1};
-  std::vector<Offset> corruption_reported_ KZ_GUARDED_BY(segments_.mutex);  // base offsets of the segments
   Prefetches prefetches_ KZ_GUARDED_BY(segments_.mutex);
   uint64_t prefetches_layout_ KZ_GUARDED_BY(segments_.mutex) = 0;
 };

@@ -4,10 +4,39 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/corruption.h"
+#include "core/base/error_text.h"
+#include "core/text/escape.h"
 #include "storage/file_error.h"
 #include "storage/kafka/names.h"
 
 namespace kz::storage {
+
+namespace {
+
+Failure describe_unreadable(const std::string& file, const Error& error, bool deleted) {
+  if (deleted) {
+    return {.message = fmt::format("{} was deleted while the broker was running, so consumers skip its records", file),
+            .remedy =
+                "put the file back, or restart this broker to accept its loss. To free up space, lower "
+                "retention.bytes or use `kz delete-records`",
+            .code = error.code};
+  }
+  if (is_corruption(error)) {
+    return {
+        .message = fmt::format("{} is corrupt: {} at {}", file, error.what, error.detail),
+        .remedy = fmt::format("run `kz dump-log --files {}` to see the intact batches. If another replica is in "
+                              "sync, stop this broker and move {} away to replicate it again. Otherwise stop it "
+                              "and remove the segment's .index file: the next start sets the rest of the segment aside",
+                              shell_quote_for_display(file), parent_directory(file)),
+        .code = error.code};
+  }
+  return {.message = fmt::format("{} cannot be read: {}", file, error_text(error)),
+          .remedy = explain({}, error).remedy,
+          .code = error.code};
+}
+
+}  // namespace
 
 LogSegments::LogSegments(LogState& state, std::shared_ptr<const LogEnvironment> environment)
     : tp_(state.tp),
@@ -44,6 +73,40 @@ std::string LogSegments::report_error(const Error& error, const char* doing) {
   logger().error("{}", why);
   if (env().on_failure) env().on_failure(why.text());
   return why.what();
+}
+
+bool LogSegments::report_unreadable(Segment& segment, Offset offset, const Error& error) {
+  const bool missing = error.code == Errc::kNotFound;
+  if (!missing && !is_corruption(error) && error.code != Errc::kIo && error.code != Errc::kPermission) return false;
+  // If the whole directory is gone, its disk may only be unmounted. Nothing is skipped then.
+  const std::string file = segment.file().current_path();
+  const bool deleted = missing && !fs_.exists(file) && fs_.exists(parent_directory(file));
+
+  MutexLock lock(mutex);
+  if (offline() || files_may_vanish() || !contains_locked(segment)) return false;
+  if (deleted) segment.set_file_deleted(true);
+  const auto is_known = [&](const UnreadableSegment& known) {
+    return known.segment.get() == &segment && (!deleted || known.failure.code == Errc::kNotFound);
+  };
+  if (std::ranges::any_of(unreadable_, is_known)) return deleted;  // clients retry at once
+  const Failure problem = describe_unreadable(file, error, deleted);
+  unreadable_.push_back({segments_.at(segment.base()), offset, problem});
+  lock.unlock();
+  logger().error("{}", problem);
+  return deleted;
+}
+
+void LogSegments::report_readable(Segment& segment) {
+  MutexLock lock(mutex);
+  segment.set_file_deleted(false);
+  std::erase_if(unreadable_, [&](const UnreadableSegment& known) { return known.segment.get() == &segment; });
+  lock.unlock();
+  logger().info("{} can be read again", segment.file().current_path());
+}
+
+std::vector<UnreadableSegment> LogSegments::unreadable() const {
+  MutexLock lock(mutex);
+  return unreadable_;
 }
 
 std::string LogSegments::dir() const {
@@ -89,6 +152,10 @@ bool LogSegments::truncated_since(const View& view) const {
 
 bool LogSegments::contains(const Segment& segment) const {
   MutexLock lock(mutex);
+  return contains_locked(segment);
+}
+
+bool LogSegments::contains_locked(const Segment& segment) const {
   const auto it = segments_.find(segment.base());
   return it != segments_.end() && it->second.get() == &segment;
 }
@@ -121,8 +188,9 @@ void LogSegments::raise_end_to_active() {
 std::shared_ptr<Segment> LogSegments::remove(Offset base) {
   MutexLock lock(mutex);
   KZ_ASSERT(segments_.contains(base) && segments_.size() > 1);
+  std::shared_ptr<Segment> removed = std::move(segments_.extract(base).mapped());
   layout_changed();
-  return std::move(segments_.extract(base).mapped());
+  return removed;
 }
 
 void LogSegments::replace(const SegmentList& old, const std::shared_ptr<Segment>& cleaned) {
@@ -147,6 +215,8 @@ void LogSegments::finish_truncation(Offset offset, SegmentMap remaining) {
   ++truncation_count_;  // a cleaning pass may have begun since invalidate_views()
   KZ_ASSERT(truncating_ && !segments_.empty() && active()->base() <= offset);
   truncating_ = false;
+  const Segment* const truncated = active().get();  // its corrupt part may be gone
+  std::erase_if(unreadable_, [truncated](const UnreadableSegment& known) { return known.segment.get() == truncated; });
   layout_changed();
   active_size_ = active()->size();
   log_end_.store(offset, std::memory_order_release);
@@ -182,6 +252,8 @@ void LogSegments::exchange(LogSegments& future, const std::string& path) {
 
 void LogSegments::layout_changed() {
   hints_.clear();
+  for (auto it = unreadable_.begin(); it != unreadable_.end();)
+    it = contains_locked(*it->segment) ? it + 1 : unreadable_.erase(it);
   ++layout_version_;
 }
 

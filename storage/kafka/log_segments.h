@@ -4,7 +4,9 @@
 #include <atomic>
 #include <memory>
 #include <string>
+#include <vector>
 
+#include "core/base/failure.h"
 #include "storage/kafka/log_environment.h"
 #include "storage/kafka/read_position_hints.h"
 #include "storage/kafka/recovery.h"
@@ -13,6 +15,13 @@ namespace kz::storage {
 
 // Returns an error that takes the directory offline even if it is a lack of resources, because it cannot be undone.
 inline Error as_fatal(const Error& error) { return {Errc::kIo, error.what, error.detail}; }
+
+// A segment of a log that cannot be read.
+struct UnreadableSegment {
+  std::shared_ptr<Segment> segment;
+  Offset offset = 0;  // of the read that failed
+  Failure failure;
+};
 
 // A member of LocalLog. Thread-safe. There is always a segment; the last one is the active segment.
 class LogSegments {
@@ -35,6 +44,11 @@ class LogSegments {
   void set_offline() { offline_.store(true, std::memory_order_release); }
   // Takes the log directory offline, unless the operation can be retried. Returns the message for the client.
   std::string report_error(const Error& error, const char* doing) KZ_EXCLUDES(mutex);
+  // Logs once that `segment` is corrupt, deleted or on a failing disk, and lists it in unreadable(). Ignores other
+  // errors, and segments that are leaving the log. Returns Segment::file_deleted(), which it sets.
+  bool report_unreadable(Segment& segment, Offset offset, const Error& error) KZ_EXCLUDES(mutex);
+  void report_readable(Segment& segment) KZ_EXCLUDES(mutex);
+  std::vector<UnreadableSegment> unreadable() const KZ_EXCLUDES(mutex);
 
   std::string dir() const KZ_EXCLUDES(mutex);
   Status sync_directory_entries() KZ_EXCLUDES(mutex);
@@ -80,6 +94,7 @@ class LogSegments {
 
  private:
   bool stays_online_when_full() const KZ_EXCLUDES(mutex);
+  bool contains_locked(const Segment& segment) const KZ_REQUIRES(mutex);
   void layout_changed() KZ_REQUIRES(mutex);
 
   const TopicPartition tp_;
@@ -96,6 +111,7 @@ class LogSegments {
   int64_t active_size_ KZ_GUARDED_BY(mutex) = 0;
   bool truncating_ KZ_GUARDED_BY(mutex) = false;  // the files are being truncated; segments_ and the offsets are stale
   bool renamed_for_deletion_ KZ_GUARDED_BY(mutex) = false;  // or about to be renamed
+  std::vector<UnreadableSegment> unreadable_ KZ_GUARDED_BY(mutex);
   ReadPositionHints hints_ KZ_GUARDED_BY(mutex);
 };
 

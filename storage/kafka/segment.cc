@@ -329,6 +329,7 @@ bool Segment::should_roll(const LogConfig& config, int64_t jitter_ms, size_t inc
   if (offset_index_.full(config.segment_index_bytes) || time_index_.full(config.segment_index_bytes)) return true;
   if (!fits(incoming_last)) return true;
   if (have == 0) return false;
+  if (file_deleted_) return true;
   if (!first_timestamp_) {
     HeaderScan scan(file_, 0, have);
     const auto first = scan.next();
@@ -342,7 +343,7 @@ bool Segment::should_roll(const LogConfig& config, int64_t jitter_ms, size_t inc
 Status Segment::seal() {
   const TimeEntry t = max_timestamp();
   KZ_RETURN_IF_ERROR(time_index_.maybe_append(t.timestamp, t.offset));
-  if (preallocated_) {
+  if (preallocated_ && !file_deleted_) {
     KZ_RETURN_IF_ERROR(file_.truncate(size()));
     preallocated_ = false;
     unsynced_ = true;
@@ -355,7 +356,7 @@ Status Segment::seal() {
 }
 
 Status Segment::sync() {
-  if (unsynced_.exchange(false)) {
+  if (!file_deleted_ && unsynced_.exchange(false)) {
     if (auto ok = file_.sync(); !ok) {
       unsynced_ = true;
       return ok;

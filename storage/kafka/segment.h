@@ -42,6 +42,9 @@ class Segment {
   Offset base() const { return base_; }
   int64_t size() const { return size_.load(std::memory_order_acquire); }
   CachedFile& file() { return file_; }
+  // Whether another program has deleted the log file. Reads then skip the segment, and appends go to a new one.
+  bool file_deleted() const { return file_deleted_; }
+  void set_file_deleted(bool deleted) { file_deleted_ = deleted; }
 
   // Appends batches in one write. `batches` gives the file position that each one will have. If the error is a lack of
   // resources, the segment is unchanged. After any other error it needs recovery.
@@ -131,6 +134,7 @@ class Segment {
   TxnIndex txn_index_;
   std::atomic<int64_t> size_{0};
   std::atomic<bool> unsynced_{false};
+  std::atomic<bool> file_deleted_{false};
   bool preallocated_ = false;
   int64_t created_ms_ = 0;
   int64_t bytes_since_index_entry_ = 0;

@@ -75,6 +75,8 @@ void find_lost_records(const Log& log, std::vector<StalledWork>& out) {
                                "remove the records before offset {} with `kz delete-records`, or wait for retention",
                                gaps[0].end)});
   }
+  if (const std::vector<UnreadableSegment> unreadable = log.segments().unreadable(); !unreadable.empty())
+    out.push_back({StalledWork::Kind::kRepair, tp, unreadable[0].failure.what(), unreadable[0].failure.remedy});
 }
 
 StalledWork uncleanable_stall(const TopicPartition& tp, const std::string& error) {

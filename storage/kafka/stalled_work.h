@@ -10,7 +10,7 @@ namespace kz::storage {
 
 // Appends the work that a record with a future timestamp holds back in `log`. Performs no I/O.
 void find_timestamp_stalls(const Log& log, int64_t now_ms, std::vector<StalledWork>& out);
-// Appends the records that `log` has lost. Performs no I/O.
+// Appends the records that `log` has lost or cannot read. Performs no I/O.
 void find_lost_records(const Log& log, std::vector<StalledWork>& out);
 // Describes a log that the cleaner has given up because of `error`.
 StalledWork uncleanable_stall(const TopicPartition& tp, const std::string& error);

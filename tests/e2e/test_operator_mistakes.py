@@ -235,7 +235,7 @@ def test_corruption_found_by_a_fetch_is_logged_once(own_dev, length, what):
         assert [read(offset)["ErrorCode"] for offset in (2, 32) * 3] == [2] * 6  # CORRUPT_MESSAGE
     dev.stop()
     for segment in segments:
-        assert (dev.data / "kz-dev.log").read_text().count(f"{segment} is corrupt: {what} at {2 * len(batch)}.") == 1
+        assert (dev.data / "kz-dev.log").read_text().count(f"{segment} is corrupt: {what} at {2 * len(batch)};") == 1
     assert "remove the segment's .index file" in (dev.data / "kz-dev.log").read_text()
     segments[0].with_suffix(".index").unlink()
     dev.start()

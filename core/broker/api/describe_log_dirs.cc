@@ -35,8 +35,8 @@ std::vector<DescribeLogDirsResponse::KzStalledWork> describe_stalled_work(const 
       out.push_back({name, fmt::format("{} more directories in {} hold set-aside records", more, dir.path),
                      "`kz doctor server.properties` lists them on that broker's host"});
     } else if (kind == StalledWork::Kind::kRepair) {
-      out.push_back({name, fmt::format("{} more logs in {} have a gap", more, dir.path),
-                     "search the broker's log for \"has a gap\""});
+      out.push_back({name, fmt::format("{} more logs in {} have a gap or an unreadable segment", more, dir.path),
+                     "search the broker's log for \"has a gap\", and for errors"});
     } else {
       out.push_back({name, fmt::format("{} more {} tasks in {} are stalled", more, name, dir.path),
                      "search the broker's log for \"Stalled background work\""});

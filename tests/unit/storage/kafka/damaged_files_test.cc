@@ -32,6 +32,12 @@ struct StoppedLog : LogFixture {
     disk.open_files().close_idle(SIZE_MAX);
     return log;
   }
+  // What `kz status` and the metrics report for `log`.
+  static std::string problem(const Log& log) {
+    std::vector<StalledWork> found;
+    find_lost_records(log, found);
+    return found.empty() ? "" : found[0].problem;
+  }
   const int64_t batch_bytes = std::ssize(batch_of(2).bytes());
 };
 
@@ -180,4 +186,58 @@ TEST_CASE("a log goes on after its index files were deleted, and the next start 
   CHECK(f.failures.empty());
   CHECK(f.start()->log_end_offset() == 34);
   CHECK(!f.disk.contents(f.file(20, kIndexSuffix)).empty());
+}
+
+TEST_CASE("reads skip a segment that was deleted by hand, until it is back") {
+  StoppedLog f;
+  const auto log = f.start();
+  REQUIRE(f.disk.rename(f.file(0), "/data/away"));
+  CHECK(read_bases(*log, 0).front() == 10);
+  CHECK(log->find_by_timestamp(kTime).value().offset == 10);
+  CHECK(log->log_start_offset() == 0);  // otherwise the followers would delete their copies
+  log->reader().recheck_unreadable();
+  CHECK(f.problem(*log).starts_with(f.file(0) + " was deleted"));
+
+  SUBCASE("the operator puts it back") {
+    REQUIRE(f.disk.rename("/data/away", f.file(0)));
+    log->reader().recheck_unreadable();
+    CHECK(read_bases(*log, 0).front() == 0);
+  }
+  SUBCASE("retention passes it") { CHECK(delete_old_segments(*log, kTime + 50 + f.config.retention_ms) == 1); }
+  CHECK(f.problem(*log).empty());
+  CHECK(f.failures.empty());
+}
+
+TEST_CASE("reads skip nothing if the whole directory is gone") {
+  StoppedLog f;
+  const auto log = f.start();
+  CHECK(read_bases(*log, 20).front() == 20);
+  REQUIRE(f.disk.rename(f.dir, "/data/away"));
+  CHECK(log->read(0, 1, INT64_MAX, true).error().code == Errc::kNotFound);
+}
+
+TEST_CASE("appends continue after the active segment was deleted by hand") {
+  for (const Offset end : {20, 24}) {
+    StoppedLog f;
+    const auto log = f.start();
+    REQUIRE(truncate(*log, end));
+    f.disk.open_files().close_idle(SIZE_MAX);
+    REQUIRE(f.disk.remove(f.file(20)));
+    REQUIRE(append(*log, batch_of(2), 101));
+    CHECK(read_bases(*log, 20) == std::vector<Offset>{end});
+    CHECK(log->close());
+    CHECK(f.failures.empty());
+  }
+}
+
+TEST_CASE("a read error is reported until the segment can be read again") {
+  StoppedLog f;
+  const auto log = f.start();
+  f.disk.fail_paths(f.file(10));
+  REQUIRE(!log->read(12, 1, INT64_MAX, true));
+  log->reader().recheck_unreadable();
+  CHECK(f.problem(*log).starts_with(f.file(10) + " cannot be read: "));
+  f.disk.fail_paths("");
+  log->reader().recheck_unreadable();
+  CHECK(f.problem(*log).empty());
 }

@@ -42,13 +42,13 @@ TEST_CASE("races: retention deletes segments during compaction") {
   CHECK(f.checkpoint() == f.entry(f.active_base()));
 }
 
-TEST_CASE("races: a missing file of a live segment fails the directory") {
+TEST_CASE("races: a missing file of a live segment stops the compaction of that log only") {
   Raced f;
   REQUIRE(f.disk.remove("/a/t-0/" + segment_file_name(0, kLogSuffix)));
   f.remove_deleted();
-  CHECK(f.log->read(0, 100, INT64_MAX, true).error().code == Errc::kNotFound);
   f.cleaner->wake_workers();
-  CHECK(f.failures.size() == 1);
+  CHECK(f.logs->cleaning_error(f.log).has_value());
+  CHECK(f.failures.empty());
 }
 
 TEST_CASE("races: compaction and a read start during a truncation") {

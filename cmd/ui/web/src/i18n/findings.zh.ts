@@ -133,14 +133,15 @@ export const findingsZh: Record<string, string> = {
     "{partition} 缺少偏移量 {#first} 到 {#last} 的消息；该副本担任 Leader 期间，消费者会跳过这一段",
   "restart this broker while a replica that has these records can lead; if none has them, remove the records before offset {#offset} with `{command}`, or wait for retention":
     "确认有保存着这些消息的副本可以接任 Leader，再重启此 Broker；如果没有这样的副本，用 `{command}` 删除偏移量 {#offset} 之前的消息，或等待其过期",
-  "{#count} more logs in {path} have a gap": "{path} 下还有 {#count} 个分区日志存在空洞",
-  'search the broker\'s log for "has a gap"': "在 Broker 日志中搜索 `has a gap`",
   "the log in {path} has topic id {old}, but the topic's id is {id}":
     "{path} 中分区日志的主题 ID 是 {old}，但该主题的 ID 是 {id}",
   "stop the broker. If the topic was deleted and created again, move that directory out of log.dirs. If ZooKeeper has lost the topic's id instead, keep the records by setting topic_id to {id} in the directory's partition.metadata. Then start the broker":
     "停止该 Broker。如果主题曾被删除后重建，请把该目录移出 log.dirs。如果是 ZooKeeper 丢失了主题 ID，请把该目录下 partition.metadata 中的 topic_id 改为 {id}，以保留消息。然后启动 Broker",
   "{#count} more logs in {path} have another topic id": "{path} 下还有 {#count} 个分区日志的主题 ID 不一致",
   'search the broker\'s log for "has topic id"': "在 Broker 日志中搜索 `has topic id`",
+  "{#count} more logs in {path} have a gap or an unreadable segment":
+    "{path} 下还有 {#count} 个分区日志存在空洞或无法读取的日志段",
+  'search the broker\'s log for "has a gap", and for errors': "在 Broker 日志中搜索 `has a gap` 以及错误信息",
 
   // Failed queries and missing permissions
   "the controller (broker {#id})": "控制器 Broker {#id}",
