@@ -402,8 +402,6 @@ Status LocalLog::truncate(Offset offset) {
   };
   const auto work = [&]() KZ_REQUIRES(job_mutex(), flusher_.flush_mutex) -> Status {
     // Kafka ends the log at `offset` in any case. A follower then never fetches the records that it lacks before it.
-    for (const LogGap& gap : gaps())
-      if (gap.first < offset && offset < gap.end) offset = gap.first;
     KZ_TRY(const Offset kept_end, target.end_after_truncation(offset));
     offset = std::max(kept_end, std::min(offset, segments_.start_offset()));
     KZ_RETURN_IF_ERROR(before_truncation(offset));

@@ -398,11 +398,11 @@ Result<Segment::PinnedFiles> Segment::pin_files() {
 
 Result<Offset> Segment::end_after_truncation(Offset offset) {
   KZ_TRY(const auto removed, find(offset, size()));
-  if (!removed || removed->base_offset == offset) return offset;
-  if (removed->position == 0) return base_;
-  KZ_TRY(const OffsetPosition indexed,
-         confirmed(offset_index_.lookup_position(removed->position - 1), DiskWait::kAllowed));
-  HeaderScan scan(file_, indexed.position, removed->position);
+  if (removed && removed->base_offset == offset) return offset;
+  const int64_t kept_bytes = removed ? removed->position : size();
+  if (kept_bytes == 0) return base_;
+  KZ_TRY(const OffsetPosition indexed, confirmed(offset_index_.lookup_position(kept_bytes - 1), DiskWait::kAllowed));
+  HeaderScan scan(file_, indexed.position, kept_bytes);
   for (Offset end = offset;;) {
     KZ_TRY(const auto batch, scan.next());
     if (!batch) return end;

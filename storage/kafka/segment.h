@@ -89,7 +89,7 @@ class Segment {
   Result<PinnedFiles> pin_files();
   // Removes all batches whose last offset is >= `offset`.
   Status truncate_to(Offset offset, int64_t now_ms);
-  // Returns the end of the batches that truncate_to() would keep, or `offset` if it would keep all of them.
+  // Returns the end of the batches that truncate_to() would keep.
   Result<Offset> end_after_truncation(Offset offset);
   // Renames the files, the log file first, replacing their current suffix with `suffix`. Readers are not affected.
   Status change_suffix(std::string suffix);

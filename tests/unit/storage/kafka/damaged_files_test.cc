@@ -241,3 +241,12 @@ TEST_CASE("a read error is reported until the segment can be read again") {
   log->reader().recheck_unreadable();
   CHECK(f.problem(*log).empty());
 }
+
+TEST_CASE("a truncation into a gap between two segments ends the log after the first") {
+  StoppedLog f;
+  const auto log = f.start();
+  REQUIRE(follow(*log, batch_of(2, kTime, {.base_offset = 1054, .leader_epoch = 3})));  // a corrupt offset
+  REQUIRE(log->segment_count() == 4);
+  REQUIRE(truncate(*log, 40));
+  CHECK(log->log_end_offset() == 30);
+}
