@@ -435,7 +435,7 @@ class LogLoader {
     std::vector<std::shared_ptr<Segment>> segments;
     for (const auto& [offset, segment] : out_.segments)
       if (offset == base || (offset > base && later_segments)) segments.push_back(segment);
-    KZ_TRY(const std::string saved, set_aside_segments(fs_, dir_, SetAsideKind::kTail, segments, position));
+    KZ_TRY(const std::string saved, set_aside_segments(fs_, dir_, SetAsideKind::kRecoveryTail, segments, position));
     if (!saved.empty()) {
       ++out_.set_aside.others;
       loader_log().error(

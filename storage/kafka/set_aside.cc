@@ -21,6 +21,7 @@ namespace kz::storage {
 namespace {
 
 constexpr int64_t kTailRetentionMs = int64_t{7} * 24 * 3600 * 1000;
+constexpr std::string_view kRecoveryTailSuffix = "-recovery";
 
 // Whether the file starts with a message of magic 0 or 1. Those formats never follow v2 batches in practice.
 Result<bool> starts_with_legacy_message(File& file) {
@@ -115,7 +116,8 @@ Result<std::string> set_aside_segments(FileSystem& fs, const std::string& dir, S
   if (valid_bytes == 0) return std::string();
 
   const std::string_view prefix = kind == SetAsideKind::kCommitted ? kSetAsideOffsetsPrefix : kSetAsideTailPrefix;
-  const std::string target = unused_set_aside_path(fs, fmt::format("{}/{}{}-{}", dir, prefix, first, end));
+  const std::string_view suffix = kind == SetAsideKind::kRecoveryTail ? kRecoveryTailSuffix : "";
+  const std::string target = unused_set_aside_path(fs, fmt::format("{}/{}{}-{}{}", dir, prefix, first, end, suffix));
 
   const auto save = [&]() -> Status {
     KZ_RETURN_IF_ERROR(fs.create_directories(target));
@@ -157,14 +159,15 @@ Status expire_set_aside(FileSystem& fs, const std::string& dir, int64_t now_ms, 
   const log::Logger logger("kafka.log.LogManager");
   std::vector<std::pair<int64_t, std::string>> tails;  // with their modification times
   for (const std::string& name : names) {
-    if (!name.starts_with(kSetAsideTailPrefix)) continue;
+    const bool from_recovery = name.contains(kRecoveryTailSuffix);
+    if (!name.starts_with(kSetAsideTailPrefix) || (from_recovery && !retention_ms)) continue;
     const std::string path = dir + "/" + name;
     KZ_TRY(const FileInfo info, fs.stat(path));
     const int64_t age_ms_max = retention_ms.value_or(kTailRetentionMs);
     if (info.mtime_ms < now_ms - age_ms_max) {
       KZ_RETURN_IF_ERROR(fs.remove_tree(path));
       logger.info("Deleted {}: it is older than {} ms", path, age_ms_max);
-    } else if (retention_bytes) {
+    } else if (retention_bytes && !from_recovery) {
       tails.emplace_back(info.mtime_ms, path);
     }
   }

@@ -1,7 +1,8 @@
 // Set-aside data: records that a replica had to remove from its log but that an operator may still want. They are kept
 // in subdirectories of the partition's directory, which Apache Kafka ignores:
-//   set-aside-offsets-<first>-<end>/  the offsets [first, end), truncated although some of them were committed
-//   set-aside-tail-<first>-<end>/     valid batches that any other truncation, or recovery, has removed
+//   set-aside-offsets-<first>-<end>/        the offsets [first, end), truncated although some of them were committed
+//   set-aside-tail-<first>-<end>/           valid batches that any other truncation has removed
+//   set-aside-tail-<first>-<end>-recovery/  valid batches that recovery has removed, because they follow corrupt data
 // A replica cannot tell whether a tail was acknowledged: its high watermark lags behind the leader's, and acks=1 does
 // not wait for it. Most tails were not, or are replicated again, so only the first kind raises an alert.
 // The first kind stays until the operator replays or dismisses it, which turns it into a tail. Tails are deleted
@@ -23,7 +24,7 @@ namespace kz::storage {
 inline constexpr std::string_view kSetAsideOffsetsPrefix = "set-aside-offsets-";
 inline constexpr std::string_view kSetAsideTailPrefix = "set-aside-tail-";
 
-enum class SetAsideKind : uint8_t { kCommitted, kTail };
+enum class SetAsideKind : uint8_t { kCommitted, kTail, kRecoveryTail };
 
 // The set-aside subdirectories of one partition.
 struct SetAsideDirectories {
@@ -50,7 +51,8 @@ Result<std::string> set_aside_segments(FileSystem& fs, const std::string& dir, S
 Result<std::string> dismiss_set_aside(FileSystem& fs, const std::string& path);
 
 // Deletes the tails in `dir` that are older than `retention_ms`, or than a week if there is no retention time. Also
-// deletes the oldest tails while all tails together exceed `retention_bytes`, but not the newest.
+// deletes the oldest tails while all tails together exceed `retention_bytes`, but not the newest. A tail from
+// recovery may be the only copy of acknowledged records, so only `retention_ms` deletes it.
 Status expire_set_aside(FileSystem& fs, const std::string& dir, int64_t now_ms, std::optional<int64_t> retention_ms,
                         std::optional<int64_t> retention_bytes);
 

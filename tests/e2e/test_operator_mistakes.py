@@ -241,7 +241,7 @@ def test_corruption_found_by_a_fetch_is_logged_once(own_dev, length, what):
     dev.start()
     with contextlib.closing(kafkawire.Connection(dev.port)) as client:
         assert int.from_bytes(kzlib.wait_for("the next segment", lambda: read(2)["Records"])[:8], "big") == 30
-    assert list(dev.data.glob("kafka/t-0/set-aside-tail-3-30"))
+    assert list(dev.data.glob("kafka/t-0/set-aside-tail-3-30-recovery"))
 
 
 @pytest.mark.parametrize("length", [-1, 1 << 30])

@@ -150,7 +150,7 @@ TEST_CASE("recovery logs an error when it truncates valid batches after a corrup
   f.disk.flip_bit(segment(0), static_cast<int64_t>(batch + 70), 0);
   CHECK(f.load(false)->log_end_offset() == 2);
   log::set_sink(nullptr);
-  CHECK(errors.contains("kz set-aside /data/t-0/set-aside-tail-4-10 --replay"));
+  CHECK(errors.contains("kz set-aside /data/t-0/set-aside-tail-4-10-recovery --replay"));
 }
 
 TEST_CASE("recovery leaves no offset gap after an unsynced segment that lost whole batches") {

@@ -102,9 +102,17 @@ TEST_CASE("recovery saves the valid batches after a corrupt one, wherever the co
       REQUIRE(f.disk.remove(f.dir + "/00000000000000000000.index"));
       CHECK(f.load(false, flushed ? 6 : 0)->log_end_offset() == (flushed ? 6 : 1));
       f.disk.power_loss();
-      const std::string saved = f.dir + (flushed ? "/set-aside-tail-2-4" : "/set-aside-tail-2-6");
+      const std::string saved = f.dir + (flushed ? "/set-aside-tail-2-4-recovery" : "/set-aside-tail-2-6-recovery");
       CHECK(f.disk.contents(saved + first) == rest);
       if (!flushed) CHECK(f.disk.contents(saved + second) == later);
+
+      // No other replica may have them, so they stay as long as the topic would have kept them.
+      const int64_t year_later_ms = kTime + int64_t{365} * 24 * 3600 * 1000;
+      REQUIRE(f.disk.set_modified(saved, kTime));
+      REQUIRE(storage::expire_set_aside(f.disk, f.dir, year_later_ms, std::nullopt, 0));
+      CHECK(f.disk.present(saved));
+      REQUIRE(storage::expire_set_aside(f.disk, f.dir, year_later_ms, 1000, std::nullopt));
+      CHECK_FALSE(f.disk.present(saved));
     }
   }
 }
