@@ -111,6 +111,9 @@ struct LogReadRequest {
   Offset upper_bound = 0;
   bool at_least_one = false;
   bool committed = false;  // also return the aborted transactions
+  // Continue after a segment whose file was deleted by hand, instead of failing with kCorrupt. Only for consumers: a
+  // replica would copy the gap, and would then pass for complete.
+  bool skip_deleted_files = false;
 };
 
 struct LogReadInfo {

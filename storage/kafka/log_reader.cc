@@ -19,7 +19,7 @@ Prefetches& LogReader::prefetches() {
 // Readers reference segments but do not keep their files open, and writers do not wait for readers. A file that is
 // deleted or truncated during a read is therefore not a disk error, and the read is retried. Fails with kCancelled if
 // the log is being truncated or has been deleted. Any other error is reported for the read at `offset`. `lookup` must
-// skip the segments whose file another program has deleted.
+// not open a segment whose file another program has deleted.
 template <class Lookup>
 auto LogReader::retry_if_segments_changed(Offset offset, Lookup lookup) {
   for (;;) {
@@ -42,8 +42,11 @@ auto LogReader::retry_if_segments_changed(Offset offset, Lookup lookup) {
 namespace {
 
 // Reads about as much of `segment` as a fetch from `offset` does.
-Status try_to_read(Segment& segment, Offset offset) {
+Status try_to_read(FileSystem& fs, Segment& segment, Offset offset) {
   constexpr int64_t kFetchBytes = 1 << 20;
+  KZ_TRY(const FileInfo info, fs.stat(segment.file().current_path()));
+  if (info.size < segment.size()) return fail(Errc::kTruncated, "another file has the segment's name", info.size);
+
   KZ_RETURN_IF_ERROR(segment.file().pin());
   const int64_t position = segment.position_before(offset);
   KZ_TRY(const Chain bytes,
@@ -79,7 +82,7 @@ bool holds_scarce_descriptor(Chain& records) {
 void LogReader::recheck_unreadable() {
   for (const auto& [segment, offset, problem] : segments_.unreadable()) {
     const bool corrupt = is_corruption({problem.code});  // which no retry changes
-    if (!corrupt && try_to_read(*segment, offset)) segments_.report_readable(*segment);
+    if (!corrupt && try_to_read(segments_.fs(), *segment, offset)) segments_.report_readable(*segment);
   }
 }
 
@@ -100,8 +103,11 @@ Result<LogReadInfo> LogReader::read_cached(const LogReadRequest& request) {
 }
 
 void LogReader::prefetch(const LogReadRequest& request, std::move_only_function<void()> done) {
-  const LogReadRequest load{
-      .from = request.from, .max_bytes = request.max_bytes, .upper_bound = request.upper_bound, .at_least_one = true};
+  const LogReadRequest load{.from = request.from,
+                            .max_bytes = request.max_bytes,
+                            .upper_bound = request.upper_bound,
+                            .at_least_one = true,
+                            .skip_deleted_files = true};
   {
     MutexLock lock(segments_.mutex);
     if (!segments_.env().read_pool || !prefetches().begin(load)) return;
@@ -138,7 +144,7 @@ Result<LogReadInfo> LogReader::read(const LogReadRequest& request, DiskWait wait
 
 Result<LogReadInfo> LogReader::read_from(const LogReadRequest& request, DiskWait wait,
                                          std::shared_ptr<Segment>& segment, SegmentList* remaining_segments) {
-  const auto [from, max_bytes, upper_bound, at_least_one, committed] = request;
+  const auto [from, max_bytes, upper_bound, at_least_one, committed, skip_deleted_files] = request;
   LogReadInfo out;
   const uint64_t layout = segments_.layout_version();
   for (Offset seek = from;;) {
@@ -170,7 +176,10 @@ Result<LogReadInfo> LogReader::read_from(const LogReadRequest& request, DiskWait
         limit = segments_.hints().find(upper, segment->base());
       start = segments_.hints().find(seek, segment->base());
     }
-    if (segment->file_deleted()) start = limit = 0;  // as if it were empty
+    if (segment->file_deleted()) {
+      if (!skip_deleted_files && size > 0) return fail(Errc::kCorrupt, "the file was deleted", segment->base());
+      start = limit = 0;  // as if it were empty
+    }
     if (!limit) {
       KZ_TRY(const auto bound, segment->find(upper, size, nullptr, wait));
       limit = bound ? bound->position : size;

@@ -16,11 +16,15 @@ namespace {
 
 Failure describe_unreadable(const std::string& file, const Error& error, bool deleted) {
   if (deleted) {
-    return {.message = fmt::format("{} was deleted while the broker was running, so consumers skip its records", file),
-            .remedy =
-                "put the file back, or restart this broker to accept its loss. To free up space, lower "
-                "retention.bytes or use `kz delete-records`",
-            .code = error.code};
+    return {
+        .message = fmt::format(
+            "{} was deleted while the broker was running, so consumers skip its records and followers wait for them",
+            file),
+        .remedy = fmt::format("put the file back. Otherwise, if another replica is in sync, stop this broker and move "
+                              "{} away to replicate it again. If none is, restart this broker to accept the loss. To "
+                              "free up space, lower retention.bytes or use `kz delete-records`",
+                              parent_directory(file)),
+        .code = error.code};
   }
   if (is_corruption(error)) {
     return {

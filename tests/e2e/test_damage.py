@@ -47,6 +47,26 @@ def test_a_follower_does_not_fetch_a_batch_with_a_corrupt_offset_again(kz, tmp_p
         cluster.wait_in_sync("t")
 
 
+@pytest.mark.slow
+def test_a_follower_waits_for_a_segment_that_was_deleted_on_the_leader(kz, tmp_path):
+    with contextlib.closing(Cluster(kz, tmp_path, ("kz", "kz"), replica_repair.CONFIG)) as cluster:
+        leader, follower = cluster.brokers
+        replicated = replica_repair.write_and_stop_follower(cluster, "t", 200)
+        for segment in replicated[5:]:
+            segment.unlink()
+        leader.stop()
+        leader.start()
+        deleted = leader.data / "t-0" / replicated[9].name
+        away = deleted.rename(tmp_path / "away")
+        follower.start()
+        kzlib.wait_for("the follower to stop", lambda: "cannot serve t-0" in follower.process.output())
+        assert cluster.partitions("t", leader)[0][2] == [leader.id]
+
+        away.rename(deleted)
+        cluster.wait_in_sync("t")
+        assert len(set(cluster.logs("t", 0).values())) == 1
+
+
 def test_a_deleted_segment_is_reported_in_the_log_the_metrics_and_the_status(kz, tmp_path):
     port = kzlib.free_port()
     with contextlib.closing(Cluster(kz, tmp_path, ("kz",), f"kz.metrics.port={port}\n")) as cluster:

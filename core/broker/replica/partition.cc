@@ -504,7 +504,8 @@ PartitionRead Partition::read(const PartitionReadRequest& request) const {
                                  .max_bytes = max_bytes,
                                  .upper_bound = upper,
                                  .at_least_one = request.at_least_one,
-                                 .committed = committed});
+                                 .committed = committed,
+                                 .skip_deleted_files = request.isolation != FetchIsolation::kLogEnd});
   if (!read) {
     out.needs_prefetch = read.error().code == Errc::kWouldBlock;
     if (!out.needs_prefetch) reject(read_error(read.error()));

@@ -38,6 +38,12 @@ struct StoppedLog : LogFixture {
     find_lost_records(log, found);
     return found.empty() ? "" : found[0].problem;
   }
+  // The base offsets of the batches that a consumer gets.
+  static std::vector<Offset> consume(Log& log, Offset from) {
+    const LogReadRequest request{
+        .from = from, .max_bytes = INT64_MAX, .upper_bound = INT64_MAX, .skip_deleted_files = true};
+    return base_offsets(log.reader().read(request, DiskWait::kAllowed).value().records);
+  }
   const int64_t batch_bytes = std::ssize(batch_of(2).bytes());
 };
 
@@ -188,17 +194,21 @@ TEST_CASE("a log goes on after its index files were deleted, and the next start 
   CHECK(!f.disk.contents(f.file(20, kIndexSuffix)).empty());
 }
 
-TEST_CASE("reads skip a segment that was deleted by hand, until it is back") {
+TEST_CASE("only consumers skip a segment that was deleted by hand, until it is back") {
   StoppedLog f;
   const auto log = f.start();
   REQUIRE(f.disk.rename(f.file(0), "/data/away"));
-  CHECK(read_bases(*log, 0).front() == 10);
+  CHECK(log->read(0, 1, INT64_MAX, true).error().code == Errc::kCorrupt);
+  CHECK(f.consume(*log, 0).front() == 10);
   CHECK(log->find_by_timestamp(kTime).value().offset == 10);
   CHECK(log->log_start_offset() == 0);  // otherwise the followers would delete their copies
   log->reader().recheck_unreadable();
   CHECK(f.problem(*log).starts_with(f.file(0) + " was deleted"));
 
   SUBCASE("the operator puts it back") {
+    f.disk.put(f.file(0), "");
+    log->reader().recheck_unreadable();
+    CHECK(!f.problem(*log).empty());
     REQUIRE(f.disk.rename("/data/away", f.file(0)));
     log->reader().recheck_unreadable();
     CHECK(read_bases(*log, 0).front() == 0);
@@ -224,7 +234,7 @@ TEST_CASE("appends continue after the active segment was deleted by hand") {
     f.disk.open_files().close_idle(SIZE_MAX);
     REQUIRE(f.disk.remove(f.file(20)));
     REQUIRE(append(*log, batch_of(2), 101));
-    CHECK(read_bases(*log, 20) == std::vector<Offset>{end});
+    CHECK(f.consume(*log, 20) == std::vector<Offset>{end});
     CHECK(log->close());
     CHECK(f.failures.empty());
   }
