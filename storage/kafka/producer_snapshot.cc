@@ -91,18 +91,25 @@ Result<Offset> rebuild_producers(FileSystem& fs, const std::string& dir, const S
     used = *it;
   }
   if (used < 0) table.clear(log_start);
-  // Replay the batches after the snapshot. A batch that spans `end` is not applied.
+
+  // Replay the batches after the snapshot. A batch that spans `end` is not applied. A segment that was deleted by hand
+  // is skipped, as the next startup would skip it.
+  const auto was_deleted = [&](const auto& read) {
+    return !read && read.error().code == Errc::kNotFound && fs.exists(dir);
+  };
   for (auto it = segments.begin(); it != segments.end() && it->first < end; ++it) {
     const auto next = std::next(it);
     if (next != segments.end() && next->first <= table.end_offset()) continue;
     Segment& segment = *it->second;
     const auto first = segment.find(table.end_offset(), segment.size());
+    if (was_deleted(first)) continue;
     if (!first && !is_corruption(first.error())) return std::unexpected(first.error());
     if (!first) report_corruption(segment, first.error());
     if (!first || !*first) continue;
     BatchScan scan(segment.file(), (*first)->position, segment.size());
     for (;;) {
       const auto found = scan.next(false);
+      if (was_deleted(found)) break;
       if (!found && !is_corruption(found.error())) return std::unexpected(found.error());
       if (!found) report_corruption(segment, found.error());
       if (!found || !*found || (*found)->info.last_offset >= end) break;

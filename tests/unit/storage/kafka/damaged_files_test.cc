@@ -218,6 +218,15 @@ TEST_CASE("only consumers skip a segment that was deleted by hand, until it is b
   CHECK(f.failures.empty());
 }
 
+TEST_CASE("a log is truncated although an old segment and the producer snapshots were deleted by hand") {
+  StoppedLog f;
+  const auto log = f.start();
+  REQUIRE(f.disk.remove(f.file(0)));
+  for (const Offset offset : {10, 20, 30}) static_cast<void>(f.disk.remove(f.file(offset, kSnapshotSuffix)));
+  CHECK(truncate(*log, 24));
+  CHECK(f.failures.empty());
+}
+
 TEST_CASE("reads skip nothing if the whole directory is gone") {
   StoppedLog f;
   const auto log = f.start();
