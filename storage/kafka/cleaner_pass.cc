@@ -65,8 +65,11 @@ Status CleaningPass::for_each_batch(Segment& segment, int64_t position, Each eac
     const auto& batch = *read;
     if (!batch) return fail(Errc::kCorrupt, "incomplete batch", scan.position());
     // A wrong offset would let an old record supersede newer ones, and put the checkpoint beyond the end of the log.
-    if (!has_offsets_in(batch->info, next, end))
-      return fail(Errc::kCorrupt, "offset out of order", batch->info.position);
+    if (!has_offsets_in(batch->info, next, end)) {
+      const Error error{Errc::kCorrupt, "offset out of order", batch->info.position};
+      log_->local().segments().report_unreadable(segment, next, error);  // which names the remedy
+      return std::unexpected(error);
+    }
     next = batch->info.last_offset + 1;
     KZ_RETURN_IF_ERROR(throttle(batch->info.size));
     KZ_TRY(const bool keep_going, each(batch->bytes));

@@ -57,6 +57,14 @@ LogSegments::LogSegments(LogState& state, std::shared_ptr<const LogEnvironment> 
   KZ_ASSERT(segments_.begin()->first <= log_start_ && log_start_ <= log_end_);
   KZ_ASSERT(segments_.rbegin()->first <= log_end_);
   active_size_ = active()->size();
+
+  // The loader has logged them.
+  for (const Offset base : state.overlapping_segments) {
+    const auto found = segments_.find(base);
+    if (found == segments_.end()) continue;
+    const Error error{Errc::kCorrupt, "an offset of a later segment in the batch that ends", found->second->size()};
+    unreadable_.push_back({found->second, base, describe_unreadable(found->second->file().path(), error, false)});
+  }
 }
 
 bool LogSegments::stays_online_when_full() const {

@@ -337,6 +337,7 @@ class LogLoader {
     segment.offset_index().file().release_memory();
     segment.file().close();
     if (end && *end > offset_limit(segment)) {
+      out_.overlapping_segments.push_back(segment.base());
       loader_log().error(
           "{} is corrupt: it ends at offset {}, which belongs to a later segment. If another replica is in sync, stop "
           "this broker and move {} away. Otherwise stop it and remove the segment's .index file",

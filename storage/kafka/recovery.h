@@ -28,8 +28,9 @@ struct LogState {
   Offset last_snapshot_offset = 0;
   SetAsideDirectories set_aside;
   std::vector<LogGap> gaps;
-  bool created = false;           // the directory is new
-  bool directory_synced = false;  // the directory is unchanged since a clean shutdown
+  std::vector<Offset> overlapping_segments;  // the base offsets of those that end in a later segment
+  bool created = false;                      // the directory is new
+  bool directory_synced = false;             // the directory is unchanged since a clean shutdown
 };
 
 struct LoadOptions {

@@ -39,6 +39,7 @@ def test_a_follower_does_not_fetch_a_batch_with_a_corrupt_offset_again(kz, tmp_p
         kzlib.wait_for("the follower to stop", lambda: message in follower.process.output())
         assert len(list(follower.data.glob("t-0/set-aside-*"))) == 1
         assert f"{corrupt} is corrupt: it ends at offset 1033" in leader.process.output()
+        kzlib.wait_for("the status", lambda: f"broker 0: {corrupt} is corrupt" in cluster.tool("status").stdout)
 
         # The remedy that both brokers name.
         leader.stop()

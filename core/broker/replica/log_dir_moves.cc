@@ -153,7 +153,11 @@ void LogDirMoves::on_move_finished(const TopicPartition& tp, const Result<bool>&
 void LogDirMoves::handle_failure(const TopicPartition& tp, Move& move, const std::string& reason) {
   const LogStore::FutureLog future = replicas_.store().future_of(tp);
   if (!future.log || future.log->offline()) return;
-  log_.warn("Failed to move {}-{} to {}: {}; retrying", tp.topic, tp.partition, future.directory, reason);
+  if (reason != move.logged_failure) {
+    log_.warn("Failed to move {} to {}: {}; retrying. `kz status` lists the segments that cannot be read", tp.text(),
+              future.directory, reason);
+    move.logged_failure = reason;
+  }
   delay(tp, move, config_.backoff);
 }
 

@@ -52,6 +52,7 @@ class LogDirMoves {
     bool busy = false;        // a round is in progress
     TimerId delay_timer = 0;  // delays the next round
     int64_t last_bytes_max = kLastBytes;
+    std::string logged_failure;  // a failure that repeats is logged once
   };
   void next();
   bool begin_round(const TopicPartition& tp, Move& move);
