@@ -57,7 +57,7 @@ Result<bool> GapWriter::append(BatchInfo info, Bytes batch, const LogConfig& con
     return false;
   // Not kCleanedSuffix yet: at startup, such a file would cancel the cleaner's swaps of later segments.
   if (!segment_) {
-    KZ_TRY(segment_, Segment::create(fs_, dir_, info.base_offset, 0, 0, ".tmp"));
+    KZ_TRY(segment_, Segment::create(fs_, dir_, info.base_offset, 0, 0, kUnfinishedSuffix));
   }
   info.position = segment_->size();
   // The segment may have been deleted to free space, and a full disk would take the directory offline.

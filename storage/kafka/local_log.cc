@@ -444,7 +444,8 @@ Status LocalLog::truncate_fully(Offset offset) {
   const auto work = [&]() KZ_REQUIRES(job_mutex(), flusher_.flush_mutex) -> Status {
     KZ_RETURN_IF_ERROR(before_truncation(0));
     KZ_TRY(const auto snapshots, list_snapshots(segments_.fs(), directory));
-    KZ_TRY(remaining, Segment::create(segments_.fs(), directory, offset, 0, preallocation_of(*config()), ".tmp"));
+    KZ_TRY(remaining,
+           Segment::create(segments_.fs(), directory, offset, 0, preallocation_of(*config()), kUnfinishedSuffix));
     KZ_RETURN_IF_ERROR(
         run_irreversibly([&]() KZ_REQUIRES(job_mutex(), flusher_.flush_mutex) { return truncate_files(snapshots); }));
     MutexLock lock(mutex());

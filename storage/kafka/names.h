@@ -20,6 +20,8 @@ inline constexpr std::string_view kCleanedSuffix = ".cleaned";
 inline constexpr std::string_view kSwapSuffix = ".swap";
 inline constexpr std::string_view kDeleteDirectorySuffix = "-delete";
 inline constexpr std::string_view kFutureDirectorySuffix = "-future";
+// The suffix of a segment that kz is still writing. After a crash, kz's and Apache's startup both remove such files.
+inline constexpr const char* kUnfinishedSuffix = ".unfinished.deleted";
 inline constexpr const char* kEpochCheckpointName = "leader-epoch-checkpoint";
 inline constexpr const char* kPartitionMetadataName = "partition.metadata";
 inline constexpr const char* kCleanShutdownName = ".kafka_cleanshutdown";

@@ -102,6 +102,15 @@ Status sync_if_possible(FileSystem& fs, const std::string& dir) {
   return synced || is_resource_exhausted(synced.error()) ? Status{} : synced;
 }
 
+// Whether `name` is the temporary form of a file without records. Any other .tmp file may be an operator's.
+bool is_unfinished_metadata(std::string_view name) {
+  constexpr std::string_view kTemporary = ".tmp";
+  if (!name.ends_with(kTemporary)) return false;
+  name.remove_suffix(kTemporary.size());
+  return name == kEpochCheckpointName || name == kPartitionMetadataName || name.ends_with("index") ||
+         name.ends_with(kSnapshotSuffix);
+}
+
 // Removes deleted files, and completes or rolls back an interrupted segment swap. Returns the remaining file names.
 Result<std::set<std::string>> remove_temporary_files(FileSystem& fs, const std::string& dir) {
   KZ_TRY(const auto listed, fs.list(dir));
@@ -120,7 +129,8 @@ Result<std::set<std::string>> remove_temporary_files(FileSystem& fs, const std::
   for (const auto& name : listed) {
     const bool incomplete_swap = name.ends_with(kSwapSuffix) && offset_of_file(name).value_or(0) >= min_cleaned;
     if (RollMarker::parse(name)) continue;
-    if (name.ends_with(kDeletedSuffix) || name.ends_with(".tmp") || incomplete_swap) KZ_RETURN_IF_ERROR(drop(name));
+    if (name.ends_with(kDeletedSuffix) || is_unfinished_metadata(name) || incomplete_swap)
+      KZ_RETURN_IF_ERROR(drop(name));
   }
   // Remove .cleaned files last: after another crash, they show that the .swap files are incomplete.
   for (const auto& name : listed)

@@ -59,6 +59,13 @@ TEST_CASE("startup deletes only the directories that a broker has renamed for de
   CHECK(f.disk.present("/a/t-0-delete/file"));
 }
 
+TEST_CASE("startup keeps a segment that an operator has renamed") {
+  StoppedLog f;
+  REQUIRE(f.disk.rename(f.file(10), f.file(10) + ".tmp"));
+  f.start();
+  CHECK(f.disk.present(f.file(10) + ".tmp"));
+}
+
 TEST_CASE("no offset in a checkpoint or a file name aborts the broker") {
   for (const Offset offset : {INT64_MIN, Offset{-1}, INT64_MAX - 1, INT64_MAX}) {
     for (const bool clean : {false, true}) {
