@@ -37,8 +37,10 @@ Status LogDirectory::open(std::string& reasons) {
     log_.info("Log directory {} not found, creating it.", path_);
     ok = fs_.create_directories_durably(path_);
   }
+  std::string failed_path = path_;
   if (ok) {
-    auto lock = fs_.lock(path_ + "/" + kLockName);
+    failed_path = path_ + "/" + kLockName;
+    auto lock = fs_.lock(failed_path);
     if (lock)
       lock_ = std::move(*lock);
     else if (lock.error().code == Errc::kLocked)
@@ -46,10 +48,9 @@ Status LogDirectory::open(std::string& reasons) {
     else
       ok = std::unexpected(lock.error());
   }
-  std::string failed_path = path_;
   if (ok) {
     // If meta.properties is unreadable, the owner of these logs cannot be verified.
-    failed_path += std::string("/") + kMetaPropertiesName;
+    failed_path = path_ + "/" + kMetaPropertiesName;
     if (const auto meta = fs_.read_file(failed_path); !meta && meta.error().code != Errc::kNotFound)
       ok = std::unexpected(meta.error());
   }

@@ -268,6 +268,7 @@ void LogManager::directory_failed(const std::string& path, const std::string& wh
     // Cancel the moves to this directory. The current replicas stay where they are.
     MutexLock lock(mutex_);
     std::erase_if(futures_, [&](const auto& future) { return future.second.directory->path() == path; });
+    last_failure_ = why;
   }
   if (on_directory_failed) on_directory_failed(path, why);
 }
@@ -373,8 +374,9 @@ Fallible<void> LogManager::open() {
         fmt::format("Shutdown broker because none of the specified log dirs from {} can be created or validated ({}). "
                     "{}",
                     list, reasons,
-                    options_.owner_file.empty() ? "Set log.dirs to directories that the broker's user can write to"
-                                                : "Mount the disks, or run `kz deploy status`"));
+                    options_.owner_file.empty()
+                        ? "Set log.dirs to directories that the broker's user can write to, with all their files"
+                        : "Mount the disks, or run `kz deploy status`"));
   }
   return {};
 }
@@ -416,8 +418,10 @@ Fallible<void> LogManager::load(const LogThreads& threads, size_t queued_bytes_m
     });
     maintain(*d, Maintenance::kDiskSpace, {});
   }
-  if (std::ranges::all_of(directories_, &LogDirectory::offline))
-    return failure("Shutdown broker because all log dirs have failed");
+  if (std::ranges::all_of(directories_, &LogDirectory::offline)) {
+    MutexLock lock(mutex_);
+    return failure("Shutdown broker because all log dirs have failed: " + last_failure_);
+  }
   delete_needless_futures(std::move(extra_futures));
   return {};
 }

@@ -118,6 +118,7 @@ class LogManager final : public LogStore {
   std::vector<std::unique_ptr<LogDirectory>> directories_;  // fixed after open()
   std::atomic<int64_t> producer_expiration_ms_;
   std::shared_ptr<log_state::ProducerBudget> producer_budget_;
+  std::string last_failure_ KZ_GUARDED_BY(mutex_);  // why a directory was taken offline
   bool was_clean_ = false;
   bool stopped_ = false;
 

@@ -86,7 +86,7 @@ TEST_CASE("locked, duplicate or unusable log directories are rejected") {
   f.disk.fail_paths("/d");
   CHECK(f.manager({"/d"})->open().error().text() ==
         "Shutdown broker because none of the specified log dirs from /d can be created or validated (/d: Input/output "
-        "error). Set log.dirs to directories that the broker's user can write to");
+        "error). Set log.dirs to directories that the broker's user can write to, with all their files");
 }
 
 TEST_CASE("a new log does not inherit the checkpoints of an earlier log with its name") {
