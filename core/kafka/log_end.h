@@ -28,7 +28,7 @@ struct LogEnd {
   // The last few epochs that have records, each with its first offset. The newest comes first.
   std::vector<std::pair<LeaderEpoch, Offset>> epoch_starts{};
   LogCompleteness completeness{};
-  bool other_topic = false;  // the log is of a deleted topic with this name, and is reported as empty
+  bool other_topic = false;  // the log has another topic id, and is reported as empty
   bool has_gap = false;      // see PartitionLog::gaps()
   friend bool operator==(const LogEnd&, const LogEnd&) = default;
 };

@@ -38,7 +38,7 @@ void LogComparison::request_reports(const std::vector<TopicPartition>& partition
     collection->reports[tp].partition_epoch = p->leadership->partition_epoch;
     collection->reports[tp].asked_ms = executor_.now().wall_ms;
     for (const BrokerId id : p->assignment.replicas) {
-      // An offline replica may be an ISR member with the log of a deleted topic.
+      // An offline replica responds too, if it is offline because its log has another topic id.
       if (!context_.live.contains(id) || context_.shutting_down.contains(id)) continue;
       collection->reports[tp].asked[id] = context_.live.at(id).epoch;
       if (channels_.contains(id)) queries[id].insert(tp);

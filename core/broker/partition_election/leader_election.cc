@@ -68,26 +68,19 @@ std::vector<BrokerId> electable_replicas(const ElectionInput& input) {
 bool lacks_reports(const ElectionInput& input) {
   return std::ranges::any_of(input.replicas, [&](const ElectionReplica& r) {
     if (r.online) return !input.reports.contains(r.id);
-    // A replica that is offline on a running broker may be an ISR member with the log of a deleted topic. It is asked
-    // only once, because a failed disk never reports.
+    // A replica that is offline on a running broker responds if its log has another topic id. It is asked only once,
+    // because one on a failed disk never responds.
     return r.broker_epoch >= 0 && !r.shutting_down && !r.asked;
   });
 }
 
-// Returns the ISR members that have responded.
+// Returns the ISR members that have responded. A log with another topic id may be the best one, if it is ZooKeeper that
+// has the wrong id (KAFKA-14190). Its replica therefore counts as absent, and not as empty.
 Replicas responding_members(const ElectionInput& input) {
-  // The log of a deleted topic counts as an empty log of this one, but only if another log confirms the topic's id.
-  // Otherwise it may be ZooKeeper that has the wrong id (KAFKA-14190).
-  const bool id_confirmed = std::ranges::any_of(electable_replicas(input), [&](BrokerId id) {
-    const kafka::LogEnd* log = reported_log(input, id);
-    return log != nullptr && log->offset > 0;
+  Replicas members = input.replicas;
+  std::erase_if(members, [&](const ElectionReplica& r) {
+    return !in_isr(input, r.id) || !input.reports.contains(r.id) || has_log_of_other_topic(input, r.id);
   });
-
-  Replicas members;
-  for (const ElectionReplica& r : input.replicas) {
-    const bool counts = id_confirmed || !has_log_of_other_topic(input, r.id);
-    if (in_isr(input, r.id) && input.reports.contains(r.id) && counts) members.push_back(r);
-  }
   return members;
 }
 

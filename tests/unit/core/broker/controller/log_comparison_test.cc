@@ -226,17 +226,16 @@ TEST_CASE("an ISR member on Apache's broker is treated as Apache's controller wo
   }
 }
 
-TEST_CASE("the log of a deleted topic counts as empty, and never leads") {
+TEST_CASE("a partition waits for its only ISR member, even if that one's log has another topic id") {
   Outage c({1});
   c.start_with(1, LogEnd{.other_topic = true});
+  c.start_with(2, LogEnd{-1, 0});
+  c.start_with(3, LogEnd{4, 1});  // an operator has corrected the id of this log first
   c.executor.advance(ms(60'000));
   CHECK(c.leader() == kNoLeader);
-  c.start_with(2, LogEnd{-1, 0});  // as if ZooKeeper had lost the topic's id
-  c.executor.advance(ms(60'000));
-  CHECK(c.leader() == kNoLeader);
-  c.start_with(3, LogEnd{4, 1});
-  CHECK(c.isr() == Ids{3});
-  CHECK(c.leader() == 3);
+  c.stop(1);
+  c.start_with(1, LogEnd{4, 50});
+  CHECK(c.leader() == 1);
 }
 
 TEST_CASE("a report from before a replica's restart elects nobody") {
