@@ -217,11 +217,23 @@ ElectionResult elect_by_reports(const ElectionInput& input) {
   const bool unclean = members.empty();
 
   const Row row = first_matching_row(input, members, candidates);
-  if (row == Row::kLastLeaderIsComplete)
-    return elect_first(input, equal_logs(input, *complete_last_leader(input)), false);
-  if (row == Row::kNoMember || row == Row::kNoCandidate) return {.needs_reports = lacks_reports(input)};
+  switch (row) {
+    case Row::kLastLeaderIsComplete:
+      return elect_first(input, equal_logs(input, *complete_last_leader(input)), false);
+    case Row::kNoMember:
+    case Row::kNoCandidate:
+      return {.needs_reports = lacks_reports(input)};
+    case Row::kWait:
+      if (planted_bugs.elect_without_comparing) break;
+      return wait_for_replicas(input, members, candidates);
+    case Row::kAllReported:
+    case Row::kUncleanAllowed:
+    case Row::kMemberCannotReport:
+    case Row::kSoleMemberStoppedCleanly:
+    case Row::kWaitIsOver:
+      break;
+  }
   if (planted_bugs.elect_without_comparing) return elect_first(input, {candidates.front()}, unclean);
-  if (row == Row::kWait) return wait_for_replicas(input, members, candidates);
 
   // Nothing proves that the best log has every committed record. The lossy epoch tells the followers so.
   ElectionResult out = elect_first(input, equal_logs(input, kafka::best_log(candidates, input.reports)), unclean);

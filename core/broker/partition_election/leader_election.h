@@ -44,21 +44,25 @@ struct ElectionResult {
 // Elects a leader. An ISR member that stayed up is elected directly, as in Apache Kafka.
 //
 // If there is none, any replica may have lost records. An election of the kind kOffline then removes the leader, so
-// that no log grows, and decides by the replicas' reports. Two terms:
+// that no log grows, and decides by the replicas' reports. The terms:
 // - A "member" is an ISR member that has reported.
-// - The "candidates" are the member that returned first, and the replicas that have all of its records. Apache's
-//   controller would elect that member, so no candidate lacks a record that Apache keeps.
+// - The "bases" are the members that Apache's controller would rely on: those that have been waiting, or else the one
+//   that returned first.
+// - The "candidates" are the bases, and the replicas that have all records of a base. No candidate therefore lacks a
+//   record that Apache keeps.
+// - The "best" log has the newest leader epoch, and then the highest end offset.
+// - A log is "complete" if it has provably lost nothing (LogCompleteness).
 //
 // The first row that applies decides. The names are those of `enum Row` in leader_election.cc.
 //
 //   row                         reports                                                 decision
-//   kLastLeaderIsComplete       the last leader has lost nothing                        its log leads
+//   kLastLeaderIsComplete       the last leader's log is complete                       its log leads
 //   kNoMember                   no member, and unclean elections are not allowed        the partition stays offline
 //   kNoCandidate                no candidate has a usable log                           the partition stays offline
 //   kAllReported                every replica has reported                              the best candidate leads
 //   kUncleanAllowed             unclean elections are allowed                           the best candidate leads
 //   kMemberCannotReport         a member is on Apache's broker                          the best candidate leads
-//   kSoleMemberStoppedCleanly   the ISR is one complete log, and the wait has a limit   the best candidate leads
+//   kSoleMemberStoppedCleanly   the ISR is one complete log, before a bounded wait      the best candidate leads
 //   kWaitIsOver                 the replicas were asked after the end of the wait       the best candidate leads
 //   kWait                       otherwise                                               the candidates become the ISR
 //
@@ -66,10 +70,10 @@ struct ElectionResult {
 //
 //   1. Broker 2 returns, and its log ends at offset 90. kWait: the wait begins, and the ISR becomes {2}.
 //   2. Broker 3 returns with 80. It lacks records of broker 2, so it is no candidate. kWait: nothing changes.
-//   3. Broker 1 returns with 100, and is a candidate. kAllReported: broker 1 leads, and the others catch up.
+//   3. Broker 1 returns with 100. It has left the ISR, but is a candidate. kAllReported: broker 1 leads.
 //
 // Apache's controller elects broker 2 in step 1, and loses the offsets 90 to 99. If broker 1 does not return in time,
-// so does this election (kWaitIsOver), and broker 1 later sets those records aside and reports them.
+// this election loses them too (kWaitIsOver). Broker 1 later sets those records aside and reports them.
 ElectionResult elect_leader(ElectionKind kind, const ElectionInput& input);
 
 }  // namespace kz::broker
