@@ -127,6 +127,16 @@ def test_the_log_of_a_deleted_topic_stays_until_the_operator_moves_it(cluster):
 
 
 @pytest.mark.slow
+def test_a_topic_is_deleted_although_a_log_has_another_id(cluster):
+    absent = cluster.brokers[1]
+    topic_ids.recreate_while_down(cluster, absent)
+    wait_for_mismatches(cluster, [absent])
+    cluster.tool("topics", "--delete", "--topic", "t", check=0)
+    kzlib.wait_for("the deletion", lambda: zk(cluster, "ls", "/brokers/topics") == "[]")
+    assert not (absent.data / "t-0").exists()
+
+
+@pytest.mark.slow
 def test_the_protocol_version_is_raised_and_lowered_under_load(kz, tmp_path):
     with contextlib.closing(Cluster(kz, tmp_path, extra_of=lambda _: topic_ids.OLD_PROTOCOL)) as cluster:
         topic_ids.upgrade_and_roll_back(cluster)

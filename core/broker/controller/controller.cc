@@ -418,6 +418,8 @@ Task<> Controller::on_leader_and_isr_response(BrokerId broker, LeadershipResult 
   batch_.flush();
   if (!returned.empty()) co_await partitions_.trigger_online_state_change(std::move(returned));
   co_await deletions_.resume_topics(std::move(deleting));
+  // The response to StopReplica decides whether a deletion can continue.
+  std::erase_if(fresh, [this](const PartitionReplica& r) { return context_.queued_for_deletion(r.first.topic); });
   if (fresh.empty()) co_return;
   state_log_.info("Mark {} replicas on broker {} as offline", fresh.size(), broker);
   // The state of a partition without a leader may not change, but its metadata must list the offline replica.
@@ -429,9 +431,7 @@ Task<> Controller::on_leader_and_isr_response(BrokerId broker, LeadershipResult 
   if (!leaderless.empty()) batch_.add_update_metadata(context_.live_brokers(), leaderless);
   co_await on_replicas_offline(fresh);
   // The failure may have been temporary, so each replica gets one more attempt. Its response can bring it back online.
-  for (const auto& [tp, id] : fresh) {
-    if (!context_.queued_for_deletion(tp.topic)) batch_.add_leader_and_isr_only({id}, tp, false);
-  }
+  for (const auto& [tp, id] : fresh) batch_.add_leader_and_isr_only({id}, tp, false);
   batch_.flush();
 }
 

@@ -112,7 +112,8 @@ Task<> TopicDeletionManager::start_deletion(std::vector<std::string> topics) {
     std::ranges::move(context_.partitions_of(topic), std::back_inserter(partitions));
     for (const PartitionReplica& r : context_.replicas_of(topic)) {
       if (context_.replica_state(r) == ReplicaState::kDeletionSuccessful) continue;
-      if (context_.replica_online(r.second, r.first)) {
+      // A replica may be offline only because its log has another topic id. Its broker knows whether it can delete it.
+      if (context_.live.contains(r.second) && !context_.shutting_down.contains(r.second)) {
         alive.push_back(r);
       } else {
         context_.set_replica_state(r, ReplicaState::kDeletionIneligible);

@@ -311,7 +311,11 @@ LeadershipResult ReplicaManager::stop_replicas(const StopReplicaUpdate& update, 
     auto& [tp, code] = result.partitions[i];
     if (code != ErrorCode::kNone || !update.partitions[i].delete_partition) continue;
     const Status removed = store_.remove(tp);
-    if (!removed && removed.error().code != Errc::kNotFound) code = ErrorCode::kKafkaStorageError;
+    if (removed) continue;
+    // As in Apache Kafka, a log that is not found may be in a directory that is offline.
+    const bool absent = removed.error().code == Errc::kNotFound &&
+                        std::ranges::none_of(store_.directories(), &LogStore::DirInfo::offline);
+    if (!absent) code = ErrorCode::kKafkaStorageError;
   }
   if (change_out != nullptr) *change_out = std::move(change);
   return result;
