@@ -59,13 +59,15 @@ void describe_topic_id_mismatches(const ReplicaManager& replicas, const std::str
     if (++count > kDescribedMax) continue;
 
     const std::string id = topic->id.to_string();
-    out.push_back({"topic-id",
-                   fmt::format("the log in {} has topic id {}, but the topic's id is {}", dir + "/" + tp.text(),
-                               log->topic_id().to_string(), id),
-                   fmt::format("stop the broker. If the topic was deleted and created again, move that directory out "
-                               "of log.dirs. If ZooKeeper has lost the topic's id instead, keep the records by setting "
-                               "topic_id to {} in the directory's partition.metadata. Then start the broker",
-                               id)});
+    out.push_back(
+        {"topic-id",
+         fmt::format("the log in {} has topic id {}, but the topic's id is {}", dir + "/" + tp.text(),
+                     log->topic_id().to_string(), id),
+         fmt::format(
+             "stop the broker. If a replica without this problem leads, or the topic was deleted and created again, "
+             "move that directory out of log.dirs. Otherwise ZooKeeper has lost the topic's id: keep the records by "
+             "setting topic_id to {} in the directory's partition.metadata. Then start the broker",
+             id)});
   }
   if (count <= kDescribedMax) return;
   out.push_back({"topic-id", fmt::format("{} more logs in {} have another topic id", count - kDescribedMax, dir),

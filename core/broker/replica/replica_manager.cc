@@ -212,9 +212,9 @@ void ReplicaManager::log_topic_id_mismatch(const PartitionLog& kept, const Leade
   const TopicPartition& tp = requested.tp;
   log_.error(
       "Cannot {0} {1}: its log in {2}/{1} has topic id {3}, but the topic's id is {4}. The log is left as it is. Stop "
-      "this broker. If the topic was deleted and created again, move that directory out of log.dirs. If ZooKeeper "
-      "has lost the topic's id instead, keep the records by setting topic_id to {4} in the directory's "
-      "partition.metadata. Then start the broker",
+      "this broker. If a replica without this problem leads, or the topic was deleted and created again, move that "
+      "directory out of log.dirs. Otherwise ZooKeeper has lost the topic's id: keep the records by setting topic_id to "
+      "{4} in the directory's partition.metadata. Then start the broker",
       requested.leader == self_ || requested.leader < 0 ? "lead" : "replicate", tp.text(), store_.directory_of(tp),
       kept.topic_id().to_string(), requested.topic_id.to_string());
 }

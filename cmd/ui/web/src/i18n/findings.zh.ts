@@ -135,8 +135,8 @@ export const findingsZh: Record<string, string> = {
     "确认有保存着这些消息的副本可以接任 Leader，再重启此 Broker；如果没有这样的副本，用 `{command}` 删除偏移量 {#offset} 之前的消息，或等待其过期",
   "the log in {path} has topic id {old}, but the topic's id is {id}":
     "{path} 中分区日志的主题 ID 是 {old}，但该主题的 ID 是 {id}",
-  "stop the broker. If the topic was deleted and created again, move that directory out of log.dirs. If ZooKeeper has lost the topic's id instead, keep the records by setting topic_id to {id} in the directory's partition.metadata. Then start the broker":
-    "停止该 Broker。如果主题曾被删除后重建，请把该目录移出 log.dirs。如果是 ZooKeeper 丢失了主题 ID，请把该目录下 partition.metadata 中的 topic_id 改为 {id}，以保留消息。然后启动 Broker",
+  "stop the broker. If a replica without this problem leads, or the topic was deleted and created again, move that directory out of log.dirs. Otherwise ZooKeeper has lost the topic's id: keep the records by setting topic_id to {id} in the directory's partition.metadata. Then start the broker":
+    "停止该 Broker。如果 Leader 是一个没有此问题的副本，或者主题曾被删除后重建，请把该目录移出 log.dirs。否则是 ZooKeeper 丢失了主题 ID，请把该目录下 partition.metadata 中的 topic_id 改为 {id}，以保留消息。然后启动 Broker",
   "{#count} more logs in {path} have another topic id": "{path} 下还有 {#count} 个分区日志的主题 ID 不一致",
   'search the broker\'s log for "has topic id"': "在 Broker 日志中搜索 `has topic id`",
   "{#count} more logs in {path} have a gap or an unreadable segment":
