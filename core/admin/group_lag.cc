@@ -25,8 +25,8 @@ constexpr size_t kOffsetsPerBatch = 5000;
 constexpr size_t kGroupsInFirstBatch = 20;
 
 constexpr int32_t kCommitFetchBytes = 1 << 20;
-constexpr int kCommitFetchesMax = 32;  // per partition of __consumer_offsets
-constexpr int kUnreadFetchesMax = 20;  // for one pass over the suspected partitions
+constexpr int kCommitFetchesMax = 32;   // per partition of __consumer_offsets
+constexpr int kUnreadFetchesMax = 200;  // for one pass over the suspected partitions
 
 // A partition that may be stalled, and what __consumer_offsets says about its committed offset.
 struct Suspect {
@@ -138,9 +138,10 @@ struct NextUnread {
   int64_t timestamp = -1;  // -1 if there is no record
 };
 
-// Skips the transaction markers and aborted records from `from` on. Returns nullopt if the partition cannot be read, or
-// if `fetches_left` is used up.
-Task<std::optional<NextUnread>> find_next_unread(Client& client, TopicPartition tp, Offset from, int& fetches_left) {
+// Skips the transaction markers from `from` on, and with `read_committed` the aborted records. Returns nullopt if the
+// partition cannot be read, or if `fetches_left` is used up.
+Task<std::optional<NextUnread>> find_next_unread(Client& client, TopicPartition tp, Offset from, bool read_committed,
+                                                 int& fetches_left) {
   if (fetches_left <= 0) co_return std::nullopt;
   --fetches_left;
   std::vector<std::string> names(1, tp.topic);
@@ -154,19 +155,19 @@ Task<std::optional<NextUnread>> find_next_unread(Client& client, TopicPartition 
   };
   client::RecordReader reader(false);
   for (;; --fetches_left) {
-    const auto response = co_await fetch_from(client, tp, metadata->at(tp.topic).id, from, true);
+    const auto response = co_await fetch_from(client, tp, metadata->at(tp.topic).id, from, read_committed);
     if (!response || response->body.responses.empty() || response->body.responses[0].partitions.empty()) break;
     const auto& data = response->body.responses[0].partitions[0];
     if (data.error_code != kafka::ErrorCode::kNone) break;
 
     const Offset next = client::end_of_records(data.records.slice().bytes(), from);
-    client::FetchedChunk chunk{tp, data.records.slice(), from, next, true, {}};
+    client::FetchedChunk chunk{tp, data.records.slice(), from, next, read_committed, {}};
     if (data.aborted_transactions) {
       for (const auto& a : *data.aborted_transactions) chunk.aborted.emplace_back(a.producer_id, a.first_offset);
     }
     std::ranges::sort(chunk.aborted, {}, [](const auto& aborted) { return aborted.second; });
     if (!reader.read(chunk, on_record) || found) break;
-    if (next >= data.last_stable_offset) co_return NextUnread{next};
+    if (next >= (read_committed ? data.last_stable_offset : data.high_watermark)) co_return NextUnread{next};
     if (fetches_left == 0) break;
     from = next;
   }
@@ -182,7 +183,7 @@ Task<void> drop_trailing_markers(Client& client, Suspects& suspects) {
       const StalledPartition& s = entry->second.stalled;
       bool keep = s.end > s.committed + 1;
       if (!keep) {
-        const auto unread = co_await find_next_unread(client, s.partition, s.committed, fetches_left);
+        const auto unread = co_await find_next_unread(client, s.partition, s.committed, false, fetches_left);
         keep = unread && unread->offset < s.end;
       }
       entry = keep ? std::next(entry) : group.second.erase(entry);
@@ -197,7 +198,12 @@ Task<void> skip_aborted_records(Client& client, int64_t since_ms, std::vector<St
   int fetches_left = kUnreadFetchesMax;
   std::vector<StalledPartition> kept;
   for (StalledPartition& s : stalled) {
-    const auto unread = co_await find_next_unread(client, s.partition, s.committed, fetches_left);
+    auto unread = co_await find_next_unread(client, s.partition, s.committed, true, fetches_left);
+    if (unread && unread->timestamp < 0 && unread->offset < s.end) {
+      // An open transaction follows. Its first record shows how long the group has been waiting.
+      const auto open = co_await find_next_unread(client, s.partition, unread->offset, false, fetches_left);
+      if (open) unread = open;
+    }
     if (unread && (unread->offset >= s.end || (unread->offset > s.committed && unread->timestamp >= since_ms)))
       continue;
     s.position = unread ? unread->offset : s.committed + 1;  // the committed offset may be that of a marker
