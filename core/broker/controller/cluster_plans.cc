@@ -51,7 +51,9 @@ RequestedElections plan_requested_elections(const ControllerContext& context, co
     const std::vector<BrokerId>& replicas = p->assignment.replicas;
     const bool needed =
         unclean ? leader == kNoLeader || !context.live.contains(leader) : !replicas.empty() && leader != replicas[0];
-    if (needed) {
+    if (needed && unclean && context.postponed_failures.contains(tp)) {
+      out.rejected[tp] = ErrorCode::kEligibleLeadersNotAvailable;  // it would elect a broker that does not respond
+    } else if (needed) {
       out.partitions.push_back(tp);
     } else if (!all) {
       out.rejected[tp] = ErrorCode::kElectionNotNeeded;

@@ -371,6 +371,15 @@ TEST_CASE("a postponed failover continues when the remaining member responds") {
   }
 }
 
+TEST_CASE("an unclean election does not end a postponed failover") {
+  UnnoticedFailure c(2, false);
+  PartitionErrors results;
+  c.members.at(9)->controller->elect_leaders(true, {{"t", 0}}, false, [&](PartitionErrors r) { results = r; });
+  c.executor.advance(ms(1000));
+  CHECK(results.at({"t", 0}) == ErrorCode::kEligibleLeadersNotAvailable);
+  CHECK(c.state("t", 0).isr == Ids{1, 2});
+}
+
 TEST_CASE("a response from before the latest failure confirms no broker") {
   UnnoticedFailure c(2, false);
   const size_t earlier = c.last_query();
