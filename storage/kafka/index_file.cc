@@ -42,7 +42,7 @@ Status IndexFile::unless_deleted(Status status) const {
   if (status || status.error().code != Errc::kNotFound) return status;
   // A file with another suffix belongs to a segment that has left the log.
   if (const std::string path = file_.current_path(); !deleted_.exchange(true) && path.ends_with("index")) {
-    log::Logger("kafka.log.LogSegment")
+    log::Logger("kafka.log.UnifiedLog")
         .warn("{} was deleted. Searches in its segment are slower until the next start rebuilds it", path);
   }
   return {};
