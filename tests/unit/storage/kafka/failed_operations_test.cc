@@ -227,6 +227,12 @@ TEST_CASE("failed operations: completing a log directory move" * doctest::test_s
     };
     const bool on_renamed = fault.during(f.disk, end);
     if (!on_renamed && fault.code == Errc::kTooManyOpenFiles) REQUIRE(end());
+    // The broker does not start with two directories. The documented remedy keeps the destination.
+    if (f.disk.present("/a/t-0") && f.disk.present("/b/t-0")) {
+      REQUIRE(fault.code != Errc::kTooManyOpenFiles);
+      f.m.reset();
+      REQUIRE(f.disk.remove_tree("/a/t-0"));
+    }
     f.start_again();
     REQUIRE(visible_state(f.log()) == written);
   });
