@@ -39,7 +39,8 @@ bool ControllerContext::replica_online(BrokerId broker, const TopicPartition& tp
 
 bool ControllerContext::online_since_last_write(BrokerId broker, const TopicPartition& tp) const {
   if (!replica_online(broker, tp)) return false;
-  return planted_bugs.skip_restart_fence || live.at(broker).epoch <= partition(tp)->leadership_zxid;
+  if (planted_bugs.skip_restart_fence) return true;
+  return live.at(broker).epoch <= partition(tp)->leadership_zxid;
 }
 
 bool ControllerContext::stayed_up(BrokerId broker, const TopicPartition& tp) const {
