@@ -244,15 +244,19 @@ def test_the_best_log_leads_when_the_last_isr_member_lost_records(cluster):
 
 
 @pytest.mark.parametrize("stale", [0, 2], ids=["the last ISR member", "another replica"])
-def test_the_log_of_a_deleted_topic_does_not_lead(cluster, stale):
+def test_a_log_with_another_topic_id_does_not_lead(cluster, stale):
     full_log = stop_leader_last(cluster)
     shorten_log(cluster.brokers[0], full_log, 0.5)
     metadata = cluster.brokers[stale].data / "t-0" / "partition.metadata"
     metadata.write_text("version: 0\ntopic_id: AAAAAAAAAAcAAAAAAAAABw")
     for b in cluster.brokers:
         b.start()
-    others = [b.id for b in cluster.brokers if b.id != stale]
-    cluster.wait_everywhere("a leader", "t", lambda found: found[0][0] in others and found[0][2] == others)
+    if stale == 0:  # as with Apache, the partition waits for its ISR
+        expected = [("no log", None, True), ("up", 101, False), ("up", 101, False)]
+        kzlib.wait_for("the status", lambda: offline_replicas(cluster) == expected)
+    else:
+        cluster.wait_everywhere("a leader", "t", lambda found: found[0][0] in (0, 1) and found[0][2] == [0, 1])
+
     cluster.brokers[stale].stop()
     shutil.rmtree(metadata.parent)
     cluster.brokers[stale].start()
