@@ -135,6 +135,12 @@ def test_removed_log_directory_is_reported_and_can_be_restored(cluster):
     assert str(broker.data) in lines(broker, "restore the directory before new records are written")[0]
     broker.stop()
     broker.dirs.append(away)
+
+    # The broker has created an empty log in the meantime. As with Apache, the operator must choose one of the two.
+    broker.start(wait=False)
+    assert broker.process.p.wait(kzlib.LIMIT) == 1
+    assert f"found in both {broker.data / lost} (1 segment, 0 bytes) and {away / lost}" in broker.process.output()
+    (broker.data / lost).rename(cluster.dir / "empty")
     broker.start()
     kzlib.wait_for("all records", lambda: read() == out)
 
