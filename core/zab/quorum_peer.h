@@ -94,7 +94,8 @@ class QuorumPeer {
   void leave(std::string reason, Effects& out);
   void start_election(TimePoint now, Effects& out);
   void take_role(ServerId leader, TimePoint now, Effects& out);
-  // Returns true if the configuration changes this server's role or its leader, which ends the current role.
+  // Adopts a committed configuration if it is newer. Returns true if that ends the current role: this server's role
+  // changes, another leader is designated, or the leader is no longer a voter at the same quorum addresses.
   bool commit_config(CommitConfig effect, Effects& out);
   bool update_role();
   void note_seen(const zk::QuorumConfig& config);

@@ -89,7 +89,8 @@ class Segment {
   Result<PinnedFiles> pin_files();
   // Removes all batches whose last offset is >= `offset`.
   Status truncate_to(Offset offset, int64_t now_ms);
-  // Returns the end of the batches that truncate_to() would keep.
+  // Returns `offset` if a batch starts there. Otherwise returns the end of the batches that truncate_to() would keep,
+  // or the base offset if it would keep none.
   Result<Offset> end_after_truncation(Offset offset);
   // Renames the files, the log file first, replacing their current suffix with `suffix`. Readers are not affected.
   Status change_suffix(std::string suffix);

@@ -138,6 +138,8 @@ Fallible<void> check_outages(Deployment& deployment, const ClusterFacts& facts, 
   cmd::Findings outages;
   const cmd::Level level = options.accept_outage ? cmd::Level::kWarning : cmd::Level::kProblem;
 
+  // `kz deploy replace` sets accept_quorum_loss if the ZooKeeper host that it replaces cannot be reached. The ensemble
+  // is then a voter short until the others have restarted, and that verb has already told the operator.
   if (const std::string server = zookeeper_outage(deployment.spec(), facts, plan);
       !server.empty() && !options.accept_quorum_loss) {
     outages.push_back({level, server, "ZooKeeper has no quorum while this server restarts",

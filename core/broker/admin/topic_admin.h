@@ -11,7 +11,8 @@ namespace kz::broker {
 
 class TopicAdmin {
  public:
-  // Receives one code per topic, in request order. kNone means that the topic was created or is being created.
+  // Receives one code per topic, in request order. kNone means that the call created the topic or found that it exists.
+  // A topic whose creation another call has started gets kUnknownTopicOrPartition, on which clients retry.
   using Done = std::move_only_function<void(std::vector<kafka::ErrorCode>)>;
   virtual ~TopicAdmin() = default;
   // Creates topics with the broker's defaults and does not wait for their leaders. Internal topics use their own

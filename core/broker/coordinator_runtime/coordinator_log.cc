@@ -197,6 +197,8 @@ bool CoordinatorLog::load_records(const ElectedPartition& elected, int32_t buffe
 
   const int32_t number = elected.coordinator_epoch->partition;
   const std::string reason = fmt::format("Error loading {}-{}: {}", topic_, number, error_text(read.error()));
+  // replay() skips corrupt batches. It only fails with corruption if a segment file is shorter than the open log
+  // believes, because another program has cut it. A retry would fail again, so the state loaded so far is served.
   if (is_corruption(read.error())) {
     log_.error("{}; serving the state loaded so far", reason);
     return true;

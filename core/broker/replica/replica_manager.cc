@@ -287,6 +287,8 @@ ErrorCode ReplicaManager::apply_one(const LeaderAndIsrPartition& requested, Lead
   }
 
   if (is_other_topic(partition->topic_id(), requested.topic_id)) return ErrorCode::kInconsistentTopicId;
+  // A controller with inter.broker.protocol.version 2.7 sends no topic ids. The other brokers may then not know the id
+  // that this log has, so the partition's requests to them must name the topic instead.
   partition->set_controller_sends_id(!requested.topic_id.is_zero());
 
   // Take the new role. A controller may repeat a state, so only a newer leader epoch has an effect.
