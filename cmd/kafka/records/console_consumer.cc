@@ -1,6 +1,7 @@
 #include "cmd/kafka/records/console_consumer.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdio>
 
 #include "cmd/cli/command_line.h"
@@ -130,11 +131,14 @@ class Printer {
       }
       return proceed && !out_.failed() && end_signal() == 0;
     });
-    const bool fully_consumed = intact && proceed && !out_.failed() && end_signal() == 0 &&
-                                (plan_.max_messages < 0 || count_ < plan_.max_messages);
-    source_.release(chunk.tp, chunk.records.size(), fully_consumed ? chunk.next : up_to);
+
+    // Only records that have been written may be committed. After a failed write, the group gets the whole chunk again.
+    out_.flush();
+    const bool fully_consumed =
+        intact && proceed && end_signal() == 0 && (plan_.max_messages < 0 || count_ < plan_.max_messages);
+    if (fully_consumed) up_to = chunk.next;
+    source_.release(chunk.tp, chunk.records.size(), out_.failed() ? -1 : up_to);
     if (!intact) {
-      out_.flush();
       log_exception(
           "Error processing message, terminating consumer process: ", "org.apache.kafka.common.KafkaException",
           "Received exception when fetching the next record from " + chunk.tp.text() +
@@ -148,8 +152,10 @@ class Printer {
 
   int finish() {
     out_.flush();
-    if (out_.failed()) std::fputs("Unable to write to standard out, closing consumer.\n", stderr);
-    return status_;
+    if (!out_.failed()) return status_;
+    std::fputs("Unable to write to standard out, closing consumer.\n", stderr);
+    // A closed pipe, as with `| head`, is not a failure.
+    return status_ != 0 || out_.error() == EPIPE ? status_ : failure_status_;
   }
 
   RecordSource& source_;

@@ -384,6 +384,21 @@ def test_fresh_does_not_delete_a_directory_that_kz_dev_did_not_create(kz, tmp_pa
     assert (tmp_path / "precious/file").read_text() == "x"
 
 
+def test_console_consumer_commits_no_record_that_it_could_not_write(dev, topic):
+    dev.create_topic(topic, 1)
+    kzlib.run("kcat", "-b", dev.bootstrap, "-P", "-t", topic, input="first\nsecond\n", check=0)
+    options = "--topic", topic, "--group", topic, "--from-beginning", "--max-messages", "2"
+    with open("/dev/full", "w") as full:
+        p = subprocess.run(
+            [dev.kz, "console-consumer", "--bootstrap-server", dev.bootstrap, *options],
+            stdout=full,
+            stderr=subprocess.PIPE,
+            timeout=kzlib.LIMIT,
+        )
+    assert p.returncode == 1 and b"Unable to write to standard out" in p.stderr
+    assert dev.tool("console-consumer", *options, check=0).stdout == "first\nsecond\n"
+
+
 def test_broken_pipe_and_full_device(dev, topic):
     dev.create_topic(topic, 1)
     kzlib.run(
