@@ -68,7 +68,8 @@ class AclSteps {
       }
     } else if (options_.has("remove")) {
       for (const auto& [filter, entries] : request_.entries) {
-        if (!confirmed(filter, entries)) continue;
+        KZ_TRY(const bool wanted, confirmed(filter, entries));
+        if (!wanted) continue;
         KZ_RETURN_IF_ERROR(store_.remove(filter, entries));
       }
     }
@@ -100,7 +101,8 @@ class AclSteps {
     return {};
   }
 
-  bool confirmed(const AclResource& filter, const AclSet& entries) {
+  // Fails if there is no answer, so that a script without --force does not take the ACLs for removed.
+  std::expected<bool, ToolError> confirmed(const AclResource& filter, const AclSet& entries) {
     if (options_.has("force")) return true;
     context_.print_target();
     const std::string where = "resource filter `" + filter.text() + "`? (y/n)";
@@ -110,7 +112,12 @@ class AclSteps {
                                 : "Are you sure you want to remove ACLs:" + entry_lines(entries) + " from " + where);
     prompt.flush();
     std::string reply;
-    return std::getline(std::cin, reply) && is_affirmative(reply);
+    if (!std::getline(std::cin, reply)) {
+      return std::unexpected(ToolError(ToolErrc::kInvalidArgument,
+                                       "Standard input has no answer, so the ACLs of `" + filter.text() + "` remain",
+                                       "add --force to remove them without a question"));
+    }
+    return is_affirmative(reply);
   }
 
   Done list() {

@@ -213,6 +213,12 @@ def test_acls_accepts_yes_as_confirmation(acl_dev):
     assert "asked" not in acl_dev.tool("acls", "--list", check=0).stdout
 
 
+def test_acls_removal_fails_without_an_answer(acl_dev):
+    may_only_describe(acl_dev, "--topic", "unanswered")
+    assert "add --force" in acl_dev.tool("acls", "--remove", "--topic", "unanswered", input="", check=1).stderr
+    acl_dev.tool("acls", "--remove", "--topic", "unanswered", "--force", check=0)
+
+
 @contextlib.contextmanager
 def member_of(dev, group, topic, directory):
     """Starts a consumer and pauses it with SIGSTOP, so that it cannot rejoin if it is removed from its group."""
