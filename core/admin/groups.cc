@@ -548,6 +548,7 @@ Task<AdminResult<void>> remove_group_members(Client& client, std::string group, 
   }
   KZ_CO_TRY(const auto response, co_await client.send<kafka::LeaveGroupResponse>(
                                      "removeMembersFromConsumerGroup", Route::group(group), 3, std::move(request)));
+  if (response.body.error_code != ErrorCode::kNone) co_return std::unexpected(AdminError::of(response.body.error_code));
   for (const auto& member : response.body.members) {
     if (member.error_code != ErrorCode::kNone) co_return std::unexpected(AdminError::of(member.error_code));
   }

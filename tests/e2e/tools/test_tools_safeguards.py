@@ -253,6 +253,15 @@ def test_dry_run_does_not_remove_group_members(dev, topic, tmp_path):
         assert json.loads(p.stdout) == [] and "is inactive" in p.stderr
 
 
+def test_streams_reset_deletes_nothing_if_the_members_cannot_be_removed(acl_dev, tmp_path):
+    acl_dev.create_topic("app-store-changelog")
+    with member_of(acl_dev, "app", "app-store-changelog", tmp_path):
+        may_only_describe(acl_dev, "--group", "app")
+        p = acl_dev.tool("streams-application-reset", "--application-id", "app", "--force", "-y", check=1)
+    assert "authoriz" in p.stderr
+    assert "app-store-changelog" in acl_dev.tool("topics", "--list", check=0).stdout
+
+
 def test_a_reset_plan_may_have_spaces_after_its_commas(dev, topic, tmp_path):
     dev.create_topic(topic)
 
