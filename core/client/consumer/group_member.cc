@@ -214,7 +214,7 @@ void GroupMember::on_join(Result<kafka::JoinGroupResponse> response) {
   state_ = State::kSyncing;
   log_.info("Successfully joined group with generation Generation{{generationId={}, memberId='{}', protocol='{}'}}",
             generation_, member_id_, response->protocol_name.value_or(""));
-  if (leader_ && !response->skip_assignment) return lead(*response);
+  if (leader_) return lead(*response);
   sync(response->protocol_name.value_or(""), {});
 }
 
@@ -252,6 +252,9 @@ void GroupMember::assign(const kafka::JoinGroupResponse& response, std::vector<G
     const auto count = info == nullptr ? 0 : static_cast<int32_t>(info->partitions.size());
     assigned_from_[topic] = count;
   }
+  // A static leader that has restarted keeps the group's assignment, but must still notice new partitions (KIP-814).
+  if (response.skip_assignment) return sync(response.protocol_name.value_or(""), {});
+
   const GroupAssignment assignment = assign_partitions(strategy, members, assigned_from_);
   std::vector<kafka::SyncGroupRequest::SyncGroupRequestAssignment> out;
   for (const auto& [member, list] : assignment) {
@@ -397,6 +400,8 @@ bool GroupMember::on_group_error(ErrorCode code) {
       if (joining) retry_join();
       return true;
     case ErrorCode::kUnknownMemberId:
+      member_id_.clear();  // also that of a static member, which would be rejected for ever
+      [[fallthrough]];
     case ErrorCode::kIllegalGeneration:
       reset_membership();
       if (joining) {

@@ -266,6 +266,47 @@ TEST_CASE("a consumer commits before it rejoins, and rejoins after UNKNOWN_MEMBE
   CHECK(f.read == std::vector<std::string>{"0:0=a"});
 }
 
+// Makes the coordinator treat the consumer as a static member and its leader. Returns the member ids that it sends.
+std::shared_ptr<std::vector<std::string>> serve_static_joins(ConsumerFixture& f, bool skip_assignment) {
+  auto ids = std::make_shared<std::vector<std::string>>();
+  f.brokers.on<kafka::JoinGroupRequest, kafka::JoinGroupResponse>([=](const kafka::JoinGroupRequest& r, int16_t) {
+    ids->push_back(r.member_id);
+    kafka::JoinGroupResponse response;
+    response.protocol_type = "consumer";
+    response.protocol_name = r.protocols[0].name;
+    response.leader = response.member_id = "m1";
+    response.skip_assignment = skip_assignment;
+    response.members.push_back({"m1", r.group_instance_id, r.protocols[0].metadata});
+    return response;
+  });
+  return ids;
+}
+
+TEST_CASE("a static member whose session has expired rejoins without its member id") {
+  ConsumerFixture f({.group = {.group_id = "g", .instance_id = "a"}});
+  const auto ids = serve_static_joins(f, /*skip_assignment=*/false);
+  f.consumer->subscribe({"t"});
+  f.executor.advance(ms(500));
+  f.heartbeat_error = ErrorCode::kUnknownMemberId;
+  f.executor.advance(ms(3500));
+  CHECK(*ids == std::vector<std::string>{"", ""});
+}
+
+TEST_CASE("a static leader that skips the assignment rebalances for a new partition") {
+  ConsumerFixture f({.group = {.group_id = "g", .instance_id = "a"}});
+  const auto ids = serve_static_joins(f, /*skip_assignment=*/true);
+  f.consumer->subscribe({"t"});
+  f.executor.advance(ms(500));
+  REQUIRE(ids->size() == 1);
+
+  auto& partitions = f.brokers.cluster.topics.at(0).partitions;
+  partitions.push_back(partitions.back());
+  partitions.back().partition_index = 2;
+  f.client->request_metadata();
+  f.executor.advance(ms(500));
+  CHECK(ids->size() == 2);
+}
+
 TEST_CASE("a new topic that matches the subscription pattern triggers a rebalance") {
   ConsumerFixture f({.reset = OffsetReset::kEarliest});
   f.consumer->subscribe_matching([](const std::string& name) { return name.starts_with("t"); });
