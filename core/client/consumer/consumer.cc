@@ -305,6 +305,7 @@ void Consumer::on_fetch(std::map<TopicPartition, std::pair<uint64_t, Offset>> re
 void Consumer::on_fetched(const TopicPartition& tp, Partition& p, BrokerId node,
                           kafka::FetchResponse::PartitionData& data) {
   const auto retry = [&] {
+    p.preferred = -1;  // that broker may have lost its replica; the leader names a preferred replica again
     p.not_before = now() + ms(config_.retry_backoff_ms);
     client_.request_metadata();
   };

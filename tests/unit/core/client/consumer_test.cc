@@ -249,6 +249,29 @@ TEST_CASE("NOT_LEADER_OR_FOLLOWER refreshes metadata and the fetch resumes") {
   CHECK(f.read == std::vector<std::string>{"0:0=x"});
 }
 
+TEST_CASE("a consumer returns to the leader if its preferred replica fails") {
+  ConsumerFixture f({.rack = "r"});
+  f.brokers.cluster.brokers.push_back({1, "b1", 1001, "r"});
+  std::vector<ConnId> asked;
+  f.brokers.on<kafka::FetchRequest, kafka::FetchResponse>(
+      [&](const kafka::FetchRequest&, int16_t) -> std::optional<kafka::FetchResponse> {
+        asked.push_back(f.brokers.last_request.conn);
+        if (asked.size() > 2) return std::nullopt;
+        kafka::FetchResponse response;
+        response.responses.emplace_back().topic = "t";
+        auto& partition = response.responses[0].partitions.emplace_back();
+        if (asked.size() == 1) partition.preferred_read_replica = 1;
+        if (asked.size() == 2) partition.error_code = ErrorCode::kNotLeaderOrFollower;
+        return response;
+      });
+  f.consumer->assign({{{"t", 0}, 0}});
+  f.client->request_metadata();
+  f.executor.advance(ms(1000));
+  REQUIRE(asked.size() == 3);
+  CHECK(asked[1] != asked[0]);
+  CHECK(asked[2] == asked[0]);
+}
+
 TEST_CASE("a consumer commits before it rejoins, and rejoins after UNKNOWN_MEMBER_ID") {
   ConsumerFixture f({.reset = OffsetReset::kEarliest});
   f.data[{0, 0}] = batch_of(0, {"a"});
