@@ -78,6 +78,7 @@ std::optional<int32_t> ConnectionQuota::try_acquire(const std::string& ip, const
   PerListener& own = listeners_[listener];
   for (Rate* rate : {&rate_, &own.rate}) {
     if (rate->per_second == ConnectionLimits::kNone) continue;
+    if (rate == &rate_ && listener == limits_.unlimited_listener) continue;
     rate->refill(now);
     rate->tokens -= 1;
   }
@@ -102,10 +103,12 @@ void ConnectionQuota::release_slot(const std::string& ip, const std::string& lis
 Duration ConnectionQuota::wait(const std::string& listener, TimePoint now) {
   MutexLock lock(mutex_);
   PerListener& own = listeners_[listener];
-  const bool full = (count_ >= limits_.total && listener != limits_.unlimited_listener) || own.count >= own.total;
+  // Clients must not lock out the controller and the followers, so their listener has only its own limits.
+  const bool shares_limits = listener != limits_.unlimited_listener;
+  const bool full = (shares_limits && count_ >= limits_.total) || own.count >= own.total;
   rate_.refill(now);
   own.rate.refill(now);
-  const Duration time = full ? kUntilSlotIsFree : std::max(rate_.wait(), own.rate.wait());
+  const Duration time = full ? kUntilSlotIsFree : std::max(shares_limits ? rate_.wait() : Duration{}, own.rate.wait());
   own.paused += now - own.paused_since.value_or(now);
   own.paused_since = time > Duration{} ? std::optional(now) : std::nullopt;
   return time;

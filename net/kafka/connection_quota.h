@@ -27,7 +27,7 @@ struct ConnectionLimits {
   // The connection_creation_rate quotas, by IP address. The key "" holds the default.
   std::map<std::string, int32_t> per_second_of_ip{};
   SampleWindow window{};  // the window for those quotas (quota.window.*)
-  // The inter-broker listener, which is exempt from `total`. Empty if it is the only listener.
+  // The inter-broker listener, which is exempt from `total` and `per_second`. Empty if it is the only listener.
   std::string unlimited_listener{};
 };
 

@@ -49,6 +49,16 @@ TEST_CASE("the inter-broker listener is exempt from max.connections") {
   CHECK(q.wait("IN", at(0)) == Duration{});
 }
 
+TEST_CASE("the inter-broker listener neither uses nor waits for the broker-wide creation rate") {
+  ConnectionQuota q;
+  q.set_limits({.per_second = 1, .unlimited_listener = "IN"}, at(0));
+  for (int i = 0; i < 20; ++i) CHECK_FALSE(q.try_acquire("a", "IN", at(0)));
+  CHECK(q.wait("OUT", at(0)) == Duration{});
+  for (int i = 0; i < 20; ++i) CHECK_FALSE(q.try_acquire("a", "OUT", at(0)));
+  CHECK(q.wait("OUT", at(0)) > Duration{});
+  CHECK(q.wait("IN", at(0)) == Duration{});
+}
+
 TEST_CASE("the creation rate allows a burst of ten seconds' worth and then throttles") {
   ConnectionQuota q;
   q.set_limits({.per_second = 2}, at(0));
