@@ -91,6 +91,7 @@ def test_kz_opens_apache_data(kz, tmp_path, release, killed):
     dev = kzlib.Dev(kz, tmp_path, properties=properties)
     dev.port = broker.port  # with the same address, the broker replaces the killed one after its session expires
     dev.data.mkdir()
+    (dev.data / ".kz-dev").touch()  # kz dev opens only a directory that has its marker
     shutil.copytree(zk.data, dev.data / "zookeeper")
     shutil.copytree(broker.data, dev.data / "kafka")
     dev.start()

@@ -54,14 +54,12 @@ Fallible<std::unique_ptr<storage::FileLock>> prepare_directory(const DevOptions&
   if (!names) return failure(directory, names.error());
   const std::string marker = directory + "/" + kMarker;
   const bool marked = fs.exists(marker);
-  if (!marked && !names->empty()) {
-    const bool servers_data = fs.exists(directory + "/zookeeper") || fs.exists(directory + "/kafka");
-    if (options.fresh || !servers_data) {
-      return failure(
-          fmt::format("{} was not created by kz dev and is not empty: nothing in it was changed", directory));
-    }
-  }
   if (!marked) {
+    // --fresh empties a marked directory, so one that has anything else in it must never get the marker.
+    if (!names->empty()) {
+      return failure(fmt::format("{} was not created by kz dev and is not empty: nothing in it was changed", directory),
+                     "give --data-dir a new or empty directory");
+    }
     if (auto wrote = fs.write_atomically(marker, kMarkerText, false); !wrote) {
       return failure(marker, wrote.error());
     }

@@ -39,9 +39,8 @@ struct DevOptions {
   std::string zookeeper_directory(int id) const;
 };
 
-// Creates and locks the data directory. It must be empty, created by `kz dev`, or a copy of a ZooKeeper server's and a
-// broker's data. `fresh` empties it, but only if it has the marker file. The first use fixes the numbers of servers.
-// The lock is held until the returned object is destroyed.
+// Creates and locks the data directory. It must be empty, or have the marker file of an earlier `kz dev`. `fresh`
+// empties it. The first use fixes the numbers of servers. The lock is held until the returned object is destroyed.
 Fallible<std::unique_ptr<storage::FileLock>> prepare_directory(const DevOptions& options);
 
 }  // namespace kz::dev

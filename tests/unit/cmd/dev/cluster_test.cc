@@ -46,7 +46,7 @@ int brokers_known(uint16_t port) { return metadata(port)[7]; }
 
 }  // namespace
 
-TEST_CASE("only an empty directory, a dev directory or a copy of Kafka data is accepted") {
+TEST_CASE("only an empty directory or one that kz dev has created is accepted") {
   TempDir dir;
   const std::string path = dir.path + "/d";
   {
@@ -62,16 +62,12 @@ TEST_CASE("only an empty directory, a dev directory or a copy of Kafka data is a
   CHECK(prepare(path, true));
   CHECK_FALSE(fs().exists(path + "/old"));
 
-  const std::string foreign = dir.path + "/foreign";
-  REQUIRE(fs().create_directories(foreign + "/kafka"));
-  CHECK_FALSE(prepare(foreign, true));
-  CHECK(fs().exists(foreign + "/kafka"));
-  CHECK(prepare(foreign, false));
-
-  const std::string precious = dir.path + "/precious";
-  REQUIRE(fs().create_directories(precious + "/photos"));
-  CHECK_FALSE(prepare(precious, false));
-  CHECK_FALSE(fs().exists(precious + "/.kz-dev"));
+  const std::string project = dir.path + "/project";
+  REQUIRE(fs().create_directories(project + "/kafka"));
+  CHECK_FALSE(prepare(project, false));
+  CHECK_FALSE(prepare(project, true));
+  CHECK(fs().exists(project + "/kafka"));
+  CHECK_FALSE(fs().exists(project + "/.kz-dev"));
 }
 
 TEST_CASE("the dev server elects a controller, stops and restarts with the same data") {
