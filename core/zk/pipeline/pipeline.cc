@@ -313,6 +313,7 @@ void Pipeline::write(ConnId conn, SessionId session, const Ids& ids, const Reque
   if (broadcast_.assigns_zxids()) {
     return propose({session, header.xid, op, body, &ids, SessionTracker::kHere}, conn, now, out);
   }
+  if (op != OpCode::kCreateSession) forwarded_[session].push_back({header.xid, conn});
   broadcast_.forward({session, header.xid, op, body, ids, 0}, out);
 }
 
@@ -354,18 +355,30 @@ void Pipeline::on_committed(Zxid zxid, Now now, Effects& out) {
   release_throttled(now, out);
 }
 
+ConnId Pipeline::take_forwarded(const TxnHeader& header) {
+  const auto found = forwarded_.find(header.client_id);
+  if (found == forwarded_.end() || found->second.front().xid != header.cxid) return 0;
+  if (static_cast<OpCode>(header.type) == OpCode::kCreateSession) return 0;  // a session upgrade is no client request
+
+  const ConnId conn = found->second.front().conn;
+  found->second.pop_front();
+  if (found->second.empty()) forwarded_.erase(found);
+  return conn;
+}
+
 void Pipeline::on_committed_txn(const Txn& txn, Now now, Effects& out) {
   // The transaction does not name a connection. It belongs to the connection of its session if that connection waits
-  // for the session, or if the first request in its queue is a write with the same xid.
+  // for the session, or has sent the write. The xid alone does not show that, because a client that reconnects may
+  // count from the start again, as kazoo does.
   Pending pending{txn, 0};
+  const ConnId sender = take_forwarded(txn.header);
   if (const ServerCnxn* c = cnxns_.of_session(txn.header.client_id)) {
     const auto type = static_cast<OpCode>(txn.header.type);
     const bool creating = c->state == ServerCnxn::State::kConnecting && type == OpCode::kCreateSession;
     const auto own_write = [&] {
-      if (c->queue.empty() || !c->queue.front().write || c->queue.front().header.xid != txn.header.cxid) return false;
-      if (type == OpCode::kCreateSession) return false;  // a session upgrade is not a client request
+      if (sender != c->id || c->queue.empty() || c->queue.front().header.xid != txn.header.cxid) return false;
       const auto requested = static_cast<OpCode>(c->queue.front().header.type);
-      if (requested == OpCode::kSync) return false;  // the transaction is from an earlier connection
+      if (!c->queue.front().write || requested == OpCode::kSync) return false;
       // A session expiration is not a client request, even if its cxid matches.
       const bool closes = requested == OpCode::kCloseSession;
       return type == OpCode::kError || closes == (type == OpCode::kCloseSession);

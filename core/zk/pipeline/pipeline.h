@@ -99,6 +99,12 @@ class Pipeline {
     ConnId conn = 0;
   };
 
+  // A client's write that this learner has sent to the leader. The connection may be closed by now, or be 0.
+  struct Forwarded {
+    int32_t xid = 0;
+    ConnId conn = 0;
+  };
+
   // ---- requests ----
   void request(ServerCnxn& c, const Slice& frame, Now now, Effects& out);
   void process_early(ConnId conn, Now now, Effects& out);
@@ -109,6 +115,9 @@ class Pipeline {
   void write(ConnId conn, SessionId session, const Ids& ids, const RequestHeader& header, const Slice& body, Now now,
              Effects& out);
   void propose(const PrepRequest& request, ConnId conn, Now now, Effects& out);
+  // If the transaction is that of its session's oldest forwarded write, forgets that write and returns its connection.
+  // Otherwise returns 0.
+  ConnId take_forwarded(const TxnHeader& header);
   void apply(Pending& pending, Now now, Effects& out);
   // Dequeues the completed request and runs the reads that waited for it.
   void complete_request(ServerCnxn& c, Now now, Effects& out);
@@ -136,7 +145,8 @@ class Pipeline {
   FinalRequestProcessor final_{config_, database_, sessions_, auth_, cnxns_, metrics_};
   Audit audit_{config_};
   std::deque<Pending> pending_;
-  boost::unordered_flat_map<SessionId, int32_t> touched_;  // learners only
+  boost::unordered_flat_map<SessionId, std::deque<Forwarded>> forwarded_;  // learners only; not yet committed, in order
+  boost::unordered_flat_map<SessionId, int32_t> touched_;                  // learners only
   bool ensemble_ = config_.wants_quorum();
   std::string mode_ = "standalone";
   bool read_only_ = false;

@@ -56,11 +56,14 @@ struct LearnerFixture {
       }
     }
   }
-  ConnId connect() {
+  // Resumes `session`, or creates a new one if it is 0.
+  ConnId connect(SessionId session = 0) {
     const ConnId c = s.open();
     ConnectRequest q;
     q.timeout_ms = 5000;
-    q.password = bytes("");
+    q.session_id = session;
+    const SessionPassword password = session_password(session);
+    q.password = Slice::copy_of(Bytes(password));
     q.read_only = false;
     s.frame(c, encode_connect_request(q).text().substr(4));
     return c;
@@ -136,6 +139,23 @@ TEST_CASE("a late write of an earlier connection does not complete a sync with t
   CHECK(f.s.inbox[c].frames.empty());
   f.settle();
   CHECK(err(f.s.reply(c)) == KeeperCode::kOk);
+}
+
+TEST_CASE("a late write of an earlier connection does not complete a write with the same xid") {
+  LearnerFixture f;
+  const ConnId earlier = f.connect();
+  f.settle();
+  f.s.request(earlier, 1, OpCode::kCreate, create("/a"));
+  const SessionId session = f.leader.queue.front().session;
+  const ConnId c = f.connect(session);
+  f.s.run([&](Effects& out) { f.s.pipeline->on_revalidated(session, true, f.s.now, out); });
+  REQUIRE_FALSE(f.s.next(c).empty());
+  f.s.request(c, 1, OpCode::kCreate, create("/taken"));
+
+  f.commit({session, 1, ++f.zxid, 1, 1}, CreateTxn{"/a", bytes(""), open_acl(), false, 1});
+  CHECK(f.s.inbox[c].frames.empty());
+  f.commit({session, 1, ++f.zxid, 1, -1}, ErrorTxn{static_cast<int32_t>(KeeperCode::kNodeExists)});
+  CHECK(err(f.s.reply(c)) == KeeperCode::kNodeExists);
 }
 
 TEST_CASE("a client that floods an unconfirmed session is disconnected") {
