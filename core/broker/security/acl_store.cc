@@ -257,7 +257,8 @@ Task<> AclStore::do_remove(std::vector<AclFilter> filters, RemoveDone done) {
 
   std::vector<std::vector<Removed>> out(filters.size());
   for (const AclResource& resource : resources) {
-    if (std::ranges::none_of(filters, [&](const AclFilter& f) { return f.matches(resource); })) continue;
+    const auto first = std::ranges::find_if(filters, [&](const AclFilter& f) { return f.matches(resource); });
+    if (first == filters.end()) continue;
     // Kept across the retries of update(): after a write that was sent twice, the retry no longer finds the entries.
     std::map<AclEntry, size_t> removed_by;  // entry -> index of the first matching filter
     const auto drop = [&filters, &resource, &removed_by](const AclSet& current) {
@@ -276,8 +277,12 @@ Task<> AclStore::do_remove(std::vector<AclFilter> filters, RemoveDone done) {
     // With `false`, an unreadable znode is rewritten only if a filter removes one of its cached entries.
     Task<ApiError> updating = update(resource, drop, false);
     const ApiError outcome = co_await updating;
-    // The response has errors only for entries. If the znode could not be read, the cached entries carry the error.
-    if (!outcome.ok() && removed_by.empty()) drop(authorizer_.acls(resource));
+    // Errors are reported for entries. If the znode could not be read, nobody knows which of them match, so all cached
+    // ones carry the error. That may be only the entry of deny_all().
+    if (!outcome.ok() && removed_by.empty()) {
+      for (const AclEntry& entry : authorizer_.acls(resource))
+        removed_by[entry] = static_cast<size_t>(first - filters.begin());
+    }
     for (const auto& [entry, filter] : removed_by) out[filter].push_back({{resource, entry}, outcome});
   }
   done(std::move(out));

@@ -226,8 +226,17 @@ TEST_CASE("deleting an ACL fails if its znode cannot be read") {
   s.start(0);
   s.create(0, {binding("t", "a")});
   s.sessions[0].failing["/kafka-acl/Topic/t"] = ZkCode::kNoAuth;
+  size_t broker = 0;
+  SUBCASE("the ACL is cached") {}
+  SUBCASE("the broker has never read it") {
+    broker = 1;
+    s.sessions[1].failing = s.sessions[0].failing;
+    s.start(1);
+  }
+  AclFilter of_user;
+  of_user.principal = binding("t", "a").entry.principal;
   std::vector<AclStore::Removed> removed;
-  s.stores[0].remove({AclFilter{}}, [&](const auto& r) { removed = r.at(0); });
+  s.stores[broker].remove({of_user}, [&](const auto& r) { removed = r.at(0); });
   s.executor.run();
   REQUIRE(removed.size() == 1);
   CHECK_FALSE(removed[0].error.ok());
