@@ -75,10 +75,11 @@ void AclStore::start(std::move_only_function<void(ZkCode)> done) {
 // Reads all ACLs into the authorizer. `done` is set at startup. It is null for a reload, which follows a new session or
 // a failed read, and is scheduled again if it fails.
 Task<> AclStore::load(std::move_only_function<void(ZkCode)> done) {
+  // A reload goes on after a failure, because the znodes usually exist, and the reads below report it if they do not.
   for (const std::string& path : acl_paths()) {  // parents first
     const ZkResult created = co_await zk_send(zk_, ZkRequest::create(path));
-    if (created.ok() || created.code == ZkCode::kNodeExists) continue;
-    done ? done(created.code) : literal_notifications_.on_read_failure(created);
+    if (created.ok() || created.code == ZkCode::kNodeExists || !done) continue;
+    done(created.code);
     co_return;
   }
 

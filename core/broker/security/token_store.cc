@@ -118,10 +118,11 @@ void TokenStore::schedule_reload() {
 }
 
 Task<> TokenStore::load(std::move_only_function<void(ZkCode)> done) {
+  // A reload (no `done`) goes on after a failure. The znodes usually exist, and a revocation must not wait for them.
   for (const char* path : {"/delegation_token", kTokens, kTokenChanges}) {
     const ZkResult created = co_await zk_send(zk_, ZkRequest::create(path));
-    if (created.ok() || created.code == ZkCode::kNodeExists) continue;
-    done ? done(created.code) : notifications_.on_read_failure(created);
+    if (created.ok() || created.code == ZkCode::kNodeExists || !done) continue;
+    done(created.code);
     co_return;
   }
 

@@ -203,7 +203,7 @@ TEST_CASE("a revocation takes effect once its znode is readable again") {
   CHECK_FALSE(s.may_read(1, "a", "t"));
 }
 
-TEST_CASE("a reload of the ACLs is repeated if it cannot create the parent znodes") {
+TEST_CASE("a reload of the ACLs needs no permission to create the parent znodes") {
   Stores s;
   s.start(0);
   s.start(1);
@@ -213,10 +213,6 @@ TEST_CASE("a reload of the ACLs is repeated if it cannot create the parent znode
   s.executor.run();
   s.sessions[1].failing.clear();
   s.sessions[1].failing_create["/kafka-acl"] = ZkCode::kNoAuth;
-  s.executor.advance(kReadRetryDelay);
-  REQUIRE(s.may_read(1, "a", "t"));
-
-  s.sessions[1].failing_create.clear();
   s.executor.advance(kReadRetryDelay);
   CHECK_FALSE(s.may_read(1, "a", "t"));
 }

@@ -2,7 +2,6 @@
 // DelegationTokenManager.scala, DelegationTokenManagerTest.scala @ 3.4.0.
 #include "core/broker/security/token_store.h"
 
-#include "core/broker/zk/zk_reads.h"
 #include "core/bytes/base64.h"
 #include "tests/unit/core/broker/member_node.h"
 
@@ -158,11 +157,12 @@ TEST_CASE("a broker reloads tokens after its session expired") {
   t.sessions[1].expire(false);  // it misses all notifications
   CHECK(t.change(false, "User:alice", gone.hmac, -1, 0).first == ErrorCode::kNone);
   const auto created = t.create("User:bob");
-  SUBCASE("at once") {}
-  SUBCASE("after a failure") { t.sessions[1].failing_create["/delegation_token"] = ZkCode::kNoAuth; }
+  SUBCASE("with all permissions") {}
+  SUBCASE("without permission to create znodes") {
+    t.sessions[1].failing_create["/delegation_token"] = ZkCode::kNoAuth;
+  }
   t.sessions[1].expire();
   t.executor.run();
-  if (!std::exchange(t.sessions[1].failing_create, {}).empty()) t.executor.advance(kReadRetryDelay);
   CHECK(t.owner(1, gone.token.id).empty());
   CHECK(t.owner(1, created.token.id) == "bob");
 }
