@@ -1,8 +1,10 @@
 #include "net/kerberos/service_name.h"
 
 #include <netdb.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <climits>
 
 #include "core/text/text.h"
 #include "net/socket.h"
@@ -22,6 +24,16 @@ std::string confirmed_name(const Address& address, const std::string& otherwise)
 std::string canonical_host_name(const std::string& host) {
   const auto addresses = resolve(host, 0);
   return !addresses || addresses->empty() ? host : confirmed_name(addresses->front(), host);
+}
+
+const std::string& qualified_machine_name() {
+  static const std::string name = []() -> std::string {
+    char own[HOST_NAME_MAX + 1] = "";
+    if (::gethostname(own, sizeof own - 1) != 0 || own[0] == 0) return "localhost";
+    const std::string canonical = canonical_host_name(own);
+    return lower(canonical).starts_with(lower(own) + ".") ? canonical : own;
+  }();
+  return name;
 }
 
 std::vector<HostPort> canonical_servers(const std::vector<HostPort>& servers) {

@@ -13,6 +13,10 @@ namespace kz::net {
 // The name from a reverse lookup of the host's address, if that name resolves to the address. Otherwise `host`.
 std::string canonical_host_name(const std::string& host);
 
+// This machine's name, with the domain that its canonical name adds. Java's getCanonicalHostName also takes an
+// unrelated name such as localhost, which other machines cannot use. Only the first call blocks.
+const std::string& qualified_machine_name();
+
 // Replaces each server that resolves with the canonical names of all its addresses (KIP-235). An address without such a
 // name stands for itself.
 std::vector<HostPort> canonical_servers(const std::vector<HostPort>& servers);

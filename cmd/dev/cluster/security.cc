@@ -16,6 +16,7 @@
 #include "core/text/join.h"
 #include "core/text/property_escape.h"
 #include "core/text/text.h"
+#include "net/kerberos/service_name.h"
 
 namespace kz::dev {
 namespace {
@@ -36,8 +37,8 @@ Fallible<std::string> read_or_create(const std::string& path, const std::string&
 Fallible<std::string> broker_key_store(const DevOptions& options, const std::string& authority) {
   char machine[HOST_NAME_MAX + 1] = "localhost";
   if (options.listens_everywhere()) ::gethostname(machine, HOST_NAME_MAX);
-  const std::set<std::string> names{"localhost", "127.0.0.1",          "::1",
-                                    machine,     options.local_host(), options.client_host()};
+  std::set<std::string> names{"localhost", "127.0.0.1", "::1", machine, options.local_host(), options.client_host()};
+  if (options.listens_everywhere()) names.insert(net::qualified_machine_name());
   KZ_TRY(const auto key, deploy::generate_key_and_request());
   const deploy::SignCertificate order{.request = key.request, .host = "broker", .names = {names.begin(), names.end()}};
   KZ_TRY(const auto certificate, deploy::sign_host_certificate(authority, {.name = "dev"}, order, wall_ms()));

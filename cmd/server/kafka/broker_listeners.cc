@@ -17,18 +17,13 @@
 #include "core/text/escape.h"
 #include "core/text/text.h"
 #include "net/kerberos/kerberos.h"
+#include "net/kerberos/service_name.h"
 #include "net/socket.h"
 #include "net/tls/tls_self_check.h"
 #include "storage/fs.h"
 
 namespace kz::server {
 namespace {
-
-// Matches Java's getCanonicalHostName on a machine whose name resolves to itself.
-std::string host_name() {
-  char name[256] = "";
-  return ::gethostname(name, sizeof name - 1) == 0 && name[0] != 0 ? name : "localhost";
-}
 
 // Returns a hint if `listeners` is set dynamically, because the operator will not find that value in server.properties.
 // Otherwise returns an empty string.
@@ -294,6 +289,9 @@ Fallible<void> BrokerListeners::bind(const kafka::Endpoint& endpoint, const conf
 }
 
 Fallible<void> BrokerListeners::open(const config::KafkaConfig& config) {
+  // An empty host stands for the machine's name. Its lookup may wait for DNS, so it is done before the broker serves.
+  if (std::ranges::count(config.advertised, "", &kafka::Endpoint::host) > 0) net::qualified_machine_name();
+
   for (const kafka::Endpoint& endpoint : config.bind_endpoints) {
     const auto loaded = load_listener(broker_.configs(), broker_.security().jaas, endpoint);
     const auto bound = loaded ? bind(endpoint, config, *loaded) : std::unexpected(loaded.error());
@@ -344,7 +342,7 @@ std::vector<kafka::Endpoint> BrokerListeners::advertised(const config::KafkaConf
     for (const Listening& l : bound) {
       if (l.name == endpoint.listener && endpoint.port == 0) endpoint.port = l.port;
     }
-    if (endpoint.host.empty()) endpoint.host = host_name();
+    if (endpoint.host.empty()) endpoint.host = net::qualified_machine_name();
   }
   return out;
 }

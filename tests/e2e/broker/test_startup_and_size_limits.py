@@ -17,6 +17,7 @@ import confluent_kafka.admin
 import pytest
 
 import kzlib
+from kzlib.system import namespaces
 
 
 def broker_file(dev, directory, port, **more):
@@ -72,10 +73,22 @@ def test_invalid_container_variable_is_reported(dev, tmp_path):
 def test_wildcard_listener_advertises_the_host_name(kz, tmp_path):
     dev = kzlib.Dev(kz, tmp_path, ["--host", "0.0.0.0"]).start()
     try:
-        assert [b["name"] for b in metadata(dev.bootstrap)["brokers"]] == [f"{socket.gethostname()}:{dev.port}"]
+        (broker,) = metadata(dev.bootstrap)["brokers"]
+        assert re.fullmatch(rf"{re.escape(socket.gethostname())}(\..+)?:{dev.port}", broker["name"], re.IGNORECASE)
         assert f"-b localhost:{dev.port}" in dev.log()
     finally:
         dev.stop()
+
+
+@pytest.mark.parametrize("names, advertised", [("k1.example.com k1", "k1.example.com"), ("localhost k1", "k1")])
+def test_advertised_host_name_has_its_domain(kz, tmp_path, names, advertised):
+    (tmp_path / "hosts").write_text(f"127.0.0.1 {names}\n127.0.0.1 localhost\n")
+    script = """ip link set lo up; hostname k1; mount --bind hosts /etc/hosts
+        "$0" dev --host 0.0.0.0 --data-dir data --no-ui > log 2>&1 &
+        until kcat -b 127.0.0.1:9092 -L -J 2> /dev/null; do sleep 0.1; done"""
+    command = namespaces.unshare("-nmupf", "--mount-proc", "--kill-child", "sh", "-ec", script, kz)
+    brokers = json.loads(kzlib.run(*command, cwd=tmp_path, check=0).stdout)["brokers"]
+    assert [b["name"] for b in brokers] == [f"{advertised}:9092"]
 
 
 @pytest.mark.parametrize("size", [1048500, 1000000, 70000])
