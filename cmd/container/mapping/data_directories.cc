@@ -72,12 +72,16 @@ ZooKeeperLayout keep_together(const Host& host, const ZooKeeperLayout& layout) {
   return layout;
 }
 
+bool lacks_transaction_log(const Host& host, const std::string& directory) {
+  return has_zookeeper_file(host, directory, "snapshot.") && !has_zookeeper_file(host, directory, "log.") &&
+         !host.exists(directory + "/" + kSingleDirectoryMark);
+}
+
 // Snapshots alone would silently return the server to an earlier state.
 void check_transaction_log_is_present(Mapper& mapper, const ZooKeeperLayout& layout) {
   const Host& host = mapper.host;
-  if (layout.data == layout.log || !has_zookeeper_file(host, layout.data, "snapshot.") ||
-      has_zookeeper_file(host, layout.data, "log.") || has_zookeeper_data(host, layout.log) ||
-      host.is_mounted(layout.log) || host.exists(layout.data + "/" + kSingleDirectoryMark)) {
+  if (layout.data == layout.log || !lacks_transaction_log(host, layout.data) || has_zookeeper_data(host, layout.log) ||
+      host.is_mounted(layout.log)) {
     return;
   }
   mapper.reject(
@@ -150,6 +154,10 @@ void choose_zookeeper_directories(Mapper& mapper, Settings& config, bool binding
     chosen = {given_data, given_log.empty() ? given_data : given_log};
     const auto same = std::ranges::find(layouts, given_data, &ZooKeeperLayout::data);
     if (same != layouts.end() && given_log.empty()) chosen.log = same->log;
+    // The official image keeps the log in /datalog whatever ZOO_DATA_DIR is, so snapshots alone are from that image.
+    if (binding && same == layouts.end() && given_log.empty() && lacks_transaction_log(host, given_data)) {
+      chosen.log = "/datalog";
+    }
     std::erase_if(layouts, [&](const ZooKeeperLayout& layout) { return binding || layout.data == given_data; });
     layouts.insert(layouts.begin(), chosen);
   }
