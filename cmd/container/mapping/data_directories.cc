@@ -178,7 +178,9 @@ void choose_zookeeper_directories(Mapper& mapper, Settings& config, bool binding
   std::string source = is_mounted ? kIsMounted : kDefaultSource;
   std::vector<std::string> with_data;
   for (const ZooKeeperLayout& layout : layouts) {
-    if (!has_zookeeper_data(host, layout.data) && !has_zookeeper_data(host, layout.log)) continue;
+    // A log directory that the user has named belongs to no layout.
+    const bool has_log = !(binding && layout.log == given_log) && has_zookeeper_data(host, layout.log);
+    if (!has_zookeeper_data(host, layout.data) && !has_log) continue;
     if (is_mounted && yields_to_mount(mapper, layout.data, storage_of(layout), keep_together(host, best).data))
       continue;
     with_data.push_back(layout.data);

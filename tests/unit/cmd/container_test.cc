@@ -353,6 +353,8 @@ TEST_CASE("container: ZooKeeper's data directories") {
     {"chosen", "ZOO_DATA_DIR=/x\n/data/version-2/log.1", "dataDir=/x\ndataLogDir=/x"},
     {"chosen in the official image", "ZOO_DATA_DIR=/x\n/x/version-2/snapshot.0\n/datalog/version-2/log.1", "dataDir=/x\ndataLogDir=/datalog"},
     {"and its log is gone", "ZOO_DATA_DIR=/x\n/x/version-2/snapshot.4", "error: /x has snapshots, but no transaction log"},
+    {"only the log is chosen", "ZOO_DATA_LOG_DIR=/datalog\n/var/lib/zookeeper/data/version-2/snapshot.0\n/datalog/version-2/log.1",
+     "dataDir=/var/lib/zookeeper/data\ndataLogDir=/datalog"},
     {"paths that do not exist", "ZOOKEEPER_DATA_DIR=/x\nZOOKEEPER_DATA_LOG_DIR=/y",
      "dataDir=/var/lib/zookeeper/data\ndataLogDir=/var/lib/zookeeper/data\nwarning: Ignoring ZOOKEEPER_DATA_DIR and using /var/lib/zookeeper/data: /x is not mounted"},
     {"one of them is mounted", "ZOOKEEPER_DATA_DIR=/x\nZOOKEEPER_DATA_LOG_DIR=/y\nmount /y", "dataDir=/y\ndataLogDir=/y\nwarning: Ignoring ZOOKEEPER_DATA_DIR"},
