@@ -50,6 +50,7 @@ Broker::Broker(BrokerConfigs& configs, LogStore& store, BrokerId id, std::string
       resources_(host.limits, std::move(host.submit_to_workers)),
       security_(std::move(host.security)),
       quotas_(static_config_, host.limits.quota_accounts),
+      // Startup has already rejected unsupported password.encoder.* settings, so make() does not fail here.
       passwords_(ConfigPasswords::make(static_config_).value_or(ConfigPasswords())),
       log_("kafka.server.KafkaApis", "KafkaApi-" + std::to_string(id)) {
   store.config_of = [this](const std::string& topic) { return configs_.log_config(topic); };

@@ -581,7 +581,7 @@ std::optional<log_state::CleanableLog> LocalLog::cleanable(Offset cleaned_to) co
     if (dirty && out.min_lag_ms > 0) summary.largest_timestamp = segment.largest_timestamp();
     if (dirty && out.max_lag_ms != INT64_MAX) {
       HeaderScan headers(segment.file(), 0, segment.size());
-      const auto first = headers.next();
+      const auto first = headers.next();  // a segment whose header is unreadable does not count as overdue
       if (first && *first) summary.first_timestamp = (*first)->max_timestamp;
     }
     out.segments.push_back(summary);

@@ -141,6 +141,7 @@ Result<std::string> set_aside_segments(FileSystem& fs, const std::string& dir, S
       KZ_RETURN_IF_ERROR(for_each_valid_batch(partial.file(), partial.base(), position, write));
       KZ_RETURN_IF_ERROR(copy->sync());
     }
+    // link_or_copy() also syncs the file's data, so only the directories remain to be synced.
     for (const auto& segment : whole) {
       const std::string name = "/" + segment_file_name(segment->base(), kLogSuffix);
       KZ_RETURN_IF_ERROR(fs.link_or_copy(dir + name, target + name));

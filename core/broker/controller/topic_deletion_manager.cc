@@ -128,6 +128,7 @@ Task<> TopicDeletionManager::start_deletion(std::vector<std::string> topics) {
   std::vector<PartitionReplica> alive;
   for (const std::string& topic : topics) {
     log_.info("Deletion of topic {} (re)started", topic);
+    // This only records the state. Elections have skipped the topic since it was queued for deletion.
     if (context_.deletion_started.insert(topic).second) {
       for (auto& [index, p] : context_.topics[topic].partitions) p.state = PartitionState::kNonExistent;
     }

@@ -124,6 +124,8 @@ ErrorCode GroupCoordinator::leave(const std::string& group, const std::vector<Me
   return result;
 }
 
+// `acls_version` changes with the ACLs. A regular expression matches only the topics that the sender may describe, so
+// the group then resolves it again.
 std::optional<std::string> GroupCoordinator::consumer_heartbeat(ConsumerHeartbeat& input, uint64_t acls_version,
                                                                 Caller caller, ConsumerHeartbeatDone done) {
   const auto reject = [&](ErrorCode code, std::string message = {}) {
@@ -153,6 +155,7 @@ std::optional<std::string> GroupCoordinator::consumer_heartbeat(ConsumerHeartbea
     if (!*slot) slot = groups_.find_or_create(request.group_id, EmptyGroupId::kRejected, caller);
     if (!slot) return reject(slot.error());
   } else if (!*slot) {
+    // The texts are Apache Kafka's, which differ for a member that leaves (negative epoch) and for a heartbeat.
     return reject(
         ErrorCode::kGroupIdNotFound,
         fmt::format("{} {} not found.", request.member_epoch < 0 ? "Group" : "Consumer group", request.group_id));

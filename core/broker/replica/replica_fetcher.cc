@@ -244,6 +244,7 @@ void ReplicaFetcher::handle_response(Result<kafka::FetchResponse> response, int1
   apply_deferred_offsets();
 
   // The next request acknowledges these records, so it waits for their appends, but for at most kAppendWaitMax.
+  // It does not wait for a truncation: that partition leaves the fetch session until it is done.
   if (appends_.empty()) return finish_round();
   append_timer_ = executor_.after(kAppendWaitMax, [this] { finish_round(); });
 }

@@ -145,6 +145,7 @@ void TransactionCoordinator::init_with(const std::string& id, TxnInit input, Cal
   while (!entry) {
     const auto coordinator_epoch = check_coordinator(id);
     if (!coordinator_epoch) return done(coordinator_epoch.error(), {});
+    // An entry that exists is of this coordinator epoch, because those of an earlier one are unloaded before the load.
     entry = ids_.find(id);
     if (entry) break;
     const ClientBudget::Reservation memory = id_memory_.reserve(caller.client, Transaction::id_bytes(id));

@@ -162,6 +162,7 @@ void ZkClientPort::start_probe() {
     executor_.post(lifetime_.guard([this, empty] {
       if (!probe_) return;
       probe_.reset();
+      // If ZooKeeper has data, as after a restore from a backup, the client keeps retrying until its zxid catches up.
       if (!empty || closing_ || client_.connected()) return;
       log_.error("Abandoning session 0x{:x}: ZooKeeper has lost its data and rejects the session",
                  static_cast<uint64_t>(known_session_));
