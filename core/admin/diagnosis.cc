@@ -30,7 +30,7 @@ Diagnosis diagnose_disk_usage(const LogDirHealth& dir) {
   return {fmt::format("the disk of log directory {} on broker {} is {}% full", dir.path, dir.broker,
                       dir.used_percent.value_or(0)),
           "lower retention.ms or retention.bytes of the largest topics; `kz log-dirs --describe -o table` shows their "
-          "sizes"};
+          "sizes. If a full disk frees no space that way, delete a topic or another file"};
 }
 
 constexpr size_t kPartitionsNamedMax = 5;

@@ -106,8 +106,8 @@ export const findingsZh: Record<string, string> = {
   "the broker's log has the reason; restart the broker after the repair": "原因见 Broker 日志；修复后请重启 Broker",
   "the disk of log directory {path} on broker {#id} is {#percent}% full":
     "Broker {#id} 的日志目录 {path} 所在磁盘已使用 {#percent}%",
-  "lower retention.ms or retention.bytes of the largest topics; `{command}` shows their sizes":
-    "调低最大几个主题的 retention.ms 或 retention.bytes；执行 `{command}` 可查看各主题的大小",
+  "lower retention.ms or retention.bytes of the largest topics; `{command}` shows their sizes. If a full disk frees no space that way, delete a topic or another file":
+    "调低最大几个主题的 retention.ms 或 retention.bytes；执行 `{command}` 可查看各主题的大小。如果磁盘已满且这样仍无法释放空间，请删除一个主题或其他文件",
   "log directory {path} is stalled: a file operation has been running for {#seconds} s":
     "日志目录 {path} 卡住了：一次文件操作已持续 {#seconds} 秒",
   "check the disk and the kernel log (dmesg); the partitions in this directory wait until the disk responds":
