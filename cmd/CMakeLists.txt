@@ -28,6 +28,6 @@ if(KZ_STATIC)
   # The whole archive, so that glibc's own calls of malloc() also find jemalloc first.
   find_library(KZ_JEMALLOC jemalloc_pic REQUIRED)
   target_link_libraries(kz PRIVATE $<LINK_LIBRARY:WHOLE_ARCHIVE,${KZ_JEMALLOC}>)
-  target_link_options(kz PRIVATE -static-pie)
+  target_link_options(kz PRIVATE -static-pie LINKER:--wrap=secure_getenv)
 endif()
 install(TARGETS kz)

@@ -5,13 +5,32 @@
 // otherwise add that allocator too.
 #include <jemalloc/jemalloc.h>
 #include <malloc.h>
+#include <sys/resource.h>
+
+#include <initializer_list>
+#include <string_view>
 
 // narenas: by default there are four arenas for each core, so an idle server would be larger on a large machine.
-// retain: free address space would still count against `ulimit -d` and `ulimit -v`, from which the servers derive their
-// memory budgets. Clients could then make an allocation fail.
 // thp: where transparent huge pages are always on, as on CentOS, each arena would take memory in steps of 2 MiB.
-// The variable MALLOC_CONF overrides these options.
-const char* malloc_conf = "narenas:8,retain:false,thp:never";
+const char* malloc_conf = "narenas:8,thp:never";
+
+// jemalloc reads more options from the variable MALLOC_CONF before its first allocation. The linker's --wrap sends that
+// call here. The variable itself is not used: it is often set for a JVM, and prof:true would abort a static binary.
+//
+// jemalloc normally retains free address space. That counts against `ulimit -d` and `ulimit -v`, from which the servers
+// derive their memory budgets, so clients could make an allocation fail. It is unmapped only under such a limit,
+// because each hole takes one of the 65,530 mappings that a process may have.
+// NOLINTBEGIN(bugprone-reserved-identifier,readability-identifier-naming): the linker dictates these names.
+extern "C" const char* __real_secure_getenv(const char* name);
+extern "C" const char* __wrap_secure_getenv(const char* name) {
+  if (std::string_view(name) != "MALLOC_CONF") return __real_secure_getenv(name);
+  for (const auto resource : {RLIMIT_AS, RLIMIT_DATA}) {
+    rlimit limit{};
+    if (::getrlimit(resource, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY) return "retain:false";
+  }
+  return nullptr;
+}
+// NOLINTEND(bugprone-reserved-identifier,readability-identifier-naming)
 
 // Returns the free pages of all arenas to the system.
 int malloc_trim(size_t) noexcept {

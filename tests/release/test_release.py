@@ -15,6 +15,7 @@ import pytest
 import kzlib
 from kzlib.security import certs, kerberos
 from kzlib.system import hosts
+from kzlib.zookeeper import zklib
 
 pytestmark = pytest.mark.root
 
@@ -205,9 +206,31 @@ def test_debug_symbols_are_in_a_separate_file(kz):
     assert ".debug_info" in kzlib.run("readelf", "--section-headers", "--wide", f"{kz}.debug").stdout
 
 
-def test_the_allocator_is_jemalloc_with_our_options(kz):
-    report = kzlib.run(kz, "--version", env={"MALLOC_CONF": "stats_print:true"}, check=0).stderr
-    assert "opt.narenas: 8" in report and re.search(r'opt.thp: "(never|not supported)"', report)
+def test_the_allocator_is_jemalloc_and_ignores_the_options_of_other_programs(kz):
+    assert b"<jemalloc>" in pathlib.Path(kz).read_bytes()
+    kzlib.run(kz, "--version", env={"MALLOC_CONF": "prof:true"}, check=0)
+
+
+def test_freed_memory_does_not_use_up_the_mappings_of_the_process(kz, tmp_path):
+    server = zklib.ZkServer(kz, tmp_path, "forceSync=no\n").start()
+    client = zklib.client(server.address)
+    proc = pathlib.Path(f"/proc/{server.process.p.pid}")
+
+    def resident_kb():
+        return int(re.search(r"RssAnon:\s+(\d+)", (proc / "status").read_text())[1])
+
+    try:
+        for i in range(2000):
+            client.create(f"/{i}", bytes(32768))
+        full = resident_kb()
+        for i in range(0, 2000, 2):
+            client.delete(f"/{i}")
+        # The server returns memory once it is idle, if it has grown since the last time.
+        kzlib.wait_for("the memory to be returned", lambda: resident_kb() < full * 3 / 4)
+        assert (proc / "maps").read_text().count("\n") < 300
+    finally:
+        client.stop()
+        server.stop()
 
 
 def test_archive_contains_kafka_and_zookeeper_homes(kz, tmp_path):
