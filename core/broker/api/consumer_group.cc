@@ -57,6 +57,7 @@ void submit_heartbeat(const std::shared_ptr<PendingHeartbeat>& pending, Caller c
         return pending->context->respond(
             heartbeat_error(kafka::ErrorCode::kInvalidRegularExpression, resolved.error().text()));
       }
+      // With `resolved` set, the coordinator does not return an expression again, even if the matches are outdated.
       pending->input.resolved = std::move(*resolved);
       Executor& reactor = pending->context->reactor();
       submit_heartbeat(pending, {reactor.now(), &reactor, pending->context->session().client_name()});

@@ -131,6 +131,7 @@ void handle(const Services& services, RequestContext& context, CreateTopicsReque
           result.replication_factor = one.replication_factor;
           if (later->version() < kFirstConfigsVersion) continue;
           if (lists_left == 0) {
+            // A result without its list needs an error code (KIP-525). No create-topic policy is involved.
             result.topic_config_error_code = ErrorCode::kPolicyViolation;
           } else {
             --lists_left;

@@ -123,7 +123,7 @@ void handle(const Services& services, RequestContext& context, kafka::DescribeDe
   const auto in_filter = [&](const std::string& principal) { return owners.contains(principal); };
 
   // The response contains each token's secret. The caller sees the tokens of which it is the owner, the requester or a
-  // renewer, and those that an ACL allows it to describe.
+  // renewer, and those that an ACL allows it to describe. Without an authorizer it sees all tokens, as in Kafka.
   for (auto& [token, hmac] : services.broker.security().credentials().tokens()) {
     const bool requested = !request.owners || in_filter(token.owner) || in_filter(token.requester) ||
                            std::ranges::any_of(token.renewers, in_filter);

@@ -84,6 +84,7 @@ void handle(const Services& services, RequestContext& context, DeleteTopicsReque
           if (result.error_code != ErrorCode::kNone || !result.name) continue;
           if (const auto it = errors.find(*result.name); it != errors.end()) {
             result.error_code = it->second.code;
+            // Kafka sends only the code. kz adds the message where the code does not tell the cause.
             if (result.error_code == ErrorCode::kUnknownServerError) result.error_message = it->second.text();
           }
         }

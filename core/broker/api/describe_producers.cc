@@ -30,6 +30,7 @@ void handle(const Services& services, RequestContext& context, kafka::DescribePr
       const auto partition = services.broker.replicas().find_or_error(topic.name, number);
       if (!partition) {
         p.error_code = partition.error();
+        // As in Kafka, only the error for an unknown topic has a message.
         if (!services.broker.image()->topic(topic.name))
           p.error_message = std::string(kafka::error_message(p.error_code));
         continue;

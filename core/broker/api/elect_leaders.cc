@@ -44,6 +44,7 @@ void handle(const Services& services, RequestContext& context, ElectLeadersReque
   if (const ApiError not_controller = services.admin->check_controller(); !not_controller.ok()) {
     ElectLeadersResponse response;
     if (all || not_controller.message.empty()) {
+      // Version 0 lacks this field, so its response is empty and shows no error.
       response.error_code = not_controller.code;
     } else {  // only partition results can carry a message
       for (const auto& topic : *request.topic_partitions) {

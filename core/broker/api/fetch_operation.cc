@@ -59,8 +59,9 @@ void FetchOperation::run(std::shared_ptr<FetchOperation> operation) {
   // Otherwise wait for the session to report changes. The first timer ends the linger, or else max_wait. A request that
   // is not a long poll gets here only because it waits for the disk.
   op.waiting_ = true;
-  // Parking charges the memory of the request to its connection instead of the shared budgets. The wanted bytes are how
-  // much must arrive before try_complete() runs again, and add_pending() cancels the wait if the connection closes.
+  // Parking charges the memory of the request to its connection instead of the shared budgets. If all connections
+  // together hold too much, the broker evicts the largest by closing them. The wanted bytes are how much must arrive
+  // before try_complete() runs again, and add_pending() cancels the wait if the connection closes.
   op.context_.park_evictable(op.held_bytes());
   op.set_wanted_bytes(op.min_bytes() - op.readable_bytes_);
   session.set_waiter(&op);
@@ -156,6 +157,8 @@ void FetchOperation::update_follower_state() {
     const bool consistent = slot.partition && slot.result.code == ErrorCode::kNone && !slot.result.diverging_epoch;
     if (!consistent || slot.result.read_epoch < 0) continue;
 
+    // The partition keeps a pointer to the session's last fetch time. While the follower is at the log end offset, each
+    // later request counts as a fetch of this partition, even if it skips the idle entry.
     slot.report_position = false;
     const auto& params = slot.entry->params;
     auto progress = slot.partition->follower_fetched(slot.result.read_epoch, options_.replica_id, params.fetch_offset,
@@ -265,8 +268,8 @@ void FetchOperation::read_all() {
     const PartitionRead& result = slot.result;
     const auto had_bytes = static_cast<int64_t>(result.records.size());
     const bool is_still_valid = had_bytes > 0 && readable_bytes_ + had_bytes <= options_.max_bytes && keep_records;
-    // Unless the partition has changed, another read is useless if the last one reached the end, or needs the disk. A
-    // finished prefetch counts as a change.
+    // Unless the partition has changed, another read is useless if the last one started at the end, or needs the disk.
+    // Neither result has records. A finished prefetch counts as a change.
     const bool can_keep_result = result.at_end || result.needs_prefetch || is_still_valid;
     if (slot.entry->changed() || !can_keep_result) {
       // The first non-empty partition returns a batch even if it exceeds the limits.

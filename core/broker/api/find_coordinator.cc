@@ -70,6 +70,7 @@ void handle(const Services& services, RequestContext& context, FindCoordinatorRe
   if (version < 4) keys = {std::move(request.key)};
 
   FindCoordinatorResponse response;
+  // `with_message` follows Kafka, which sends a per-key message for an unknown key type, but not for a share key.
   const auto fail_all = [&](ErrorCode code, bool with_message) {
     std::vector<Coordinator> all;
     for (std::string& key : keys) {

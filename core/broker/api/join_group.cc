@@ -11,7 +11,8 @@ void handle(const Services& services, RequestContext& context, kafka::JoinGroupR
   JoinInput input;
 
   // Estimate the memory that the member will hold in the coordinator. A member stays until its session times out, even
-  // if its connection closes, and its ids are stored several times.
+  // if its connection closes, and its ids are stored several times. If the budget for group members does not cover it,
+  // the client gets COORDINATOR_NOT_AVAILABLE.
   const size_t ids =
       request.group_id.size() + context.client_id().size() + request.group_instance_id.value_or("").size();
   // reserved_bytes() is the memory of the decoded request, and stands for the member's metadata. A request that only

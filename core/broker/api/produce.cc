@@ -199,9 +199,11 @@ void run_worker_appends(std::shared_ptr<WorkerAppends> job) {
     Pending& pending = *job->pending;
     if (abandoned(pending, job->deadline)) return false;
     Executor& reactor = pending.context.reactor();
+    // reactor.now() may not be called on a worker, so the wall-clock time is that of the request's arrival.
     const AppendStart start = job->start_next({reactor.clock(), pending.context.now().wall_ms});
 
-    // The log directory's queue is full. Free the worker, and try the same entry again after a delay.
+    // The log directory's queue is full. Free the worker, and try the same entry again after a delay. Once the queue
+    // has been full for seconds, start_next() rejects the entry with KAFKA_STORAGE_ERROR instead.
     if (start == AppendStart::kQueueFull) {
       reactor.post(
           [job, &reactor] { reactor.after(kQueuePoll.delay(job->polls++), [job] { run_worker_appends(job); }); });
@@ -416,7 +418,8 @@ void handle(const Services& services, RequestContext& context, ProduceRequest&& 
   BrokerSession& session = pending->context.session();
   RejectedBatches& rejections = session.rejected_batches();
   // Idempotent producers pipeline their batches. The connection remembers its rejected ones, so that
-  // check_first_batch() can tell whether a batch may have overtaken an earlier one.
+  // check_first_batch() can tell whether a batch may have overtaken an earlier one. A rejection expires at the fifth
+  // later batch that note_batch() counts for its partition, or in a periodic sweep by begin_request().
   if (has_sequences) rejections.begin_request();
 
   // Build one entry per partition, and the response's skeleton in the same order. The entries point to the topic names
