@@ -213,7 +213,8 @@ bool CoordinatorLog::load_records(const ElectedPartition& elected, int32_t buffe
     return false;
   }
 
-  // The log directory is still online, so the load is retried. Only the first failure is logged.
+  // The log directory is still online, as it is when file descriptors have run out, so the load is retried. Only the
+  // first failure is logged.
   defer_load(elected);
   bool first = false;
   update_owned(*elected.coordinator_epoch, [&](Owned& owned) { first = !std::exchange(owned.warned, true); });
@@ -222,7 +223,8 @@ bool CoordinatorLog::load_records(const ElectedPartition& elected, int32_t buffe
 }
 
 // Reads the partition's log from its start to its current end, `buffer_bytes` at a time, and passes each record to
-// `each`. It stops early, without an error, if the coordinator resigns or the broker stops.
+// `each`. It stops early, without an error, if the coordinator resigns or the broker stops. Neither this function nor
+// the read verifies the CRC of a batch.
 Status CoordinatorLog::replay(const ElectedPartition& elected, int32_t buffer_bytes, size_t& skipped,
                               const Replay& each) const {
   PartitionLog& log = elected.partition->log();

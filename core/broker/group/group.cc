@@ -116,7 +116,8 @@ void Group::sync(SyncInput input, Now now, SyncDone done, GroupEffects& out) {
     return member.restart_session(now);
   }
 
-  // The group is in CompletingRebalance. Every member waits until the leader has sent the assignment.
+  // The group is in CompletingRebalance. Every member waits until the leader has sent the assignment. If the member's
+  // earlier SyncGroup is still waiting, its callback is destroyed here, which closes that request's connection.
   member.sync = std::move(done);
   if (members_.leader() != member.id) return;
   log_.info(

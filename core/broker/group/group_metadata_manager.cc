@@ -305,6 +305,8 @@ void GroupMetadataManager::append(const GroupSlotPtr& slot, const std::string& g
     });
   };
 
+  // With the guard, the log rejects the batch if a marker of the producer was appended since its verification
+  // (KIP-890).
   coordinator_log_.append(slot->coordinator_epoch, std::move(records), acks, ms(config_.commit_timeout_ms), caller,
                           std::move(finish), item.producer ? item.producer->guard : std::nullopt);
 }
@@ -341,6 +343,8 @@ void GroupMetadataManager::write_tombstones(const GroupSlotPtr& slot, const std:
   if (!builder.empty()) {
     // Use acks=0, and ignore the result. If the tombstones are lost, the next load restores the offsets and the group,
     // which then stay until they expire or are deleted again.
+    // This append bypasses the outbox, so a concurrent commit of a removed offset can reach the log before the
+    // tombstone. The next load then drops that commit.
     coordinator_log_.append(slot->coordinator_epoch, builder.finish(), 0, {}, caller,
                             [](const AppendOutcome&, Caller) {});
   }

@@ -138,6 +138,7 @@ ErrorCode OffsetMetadataManager::fetch(const std::string& group,
   if (partitions) {
     for (const TopicPartition& tp : *partitions) out[tp] = {};
   }
+  // The group is really unknown: for one that may have been unloaded, find() returns NOT_COORDINATOR.
   if (!*slot) return ErrorCode::kNone;
 
   ErrorCode code = ErrorCode::kNone;

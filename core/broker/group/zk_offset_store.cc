@@ -101,7 +101,7 @@ Task<> ZkOffsetStore::write(const std::string& group, std::span<Entry> entries) 
   for (size_t k = 0; k < missing.size(); ++k) {
     const size_t i = missing[k];
     results[i] = created[parents.size() + k];
-    // Another writer created the znode in between.
+    // Another writer created the znode in between, or the session repeated this create after a connection loss.
     if (results[i].code == ZkCode::kNodeExists) results[i] = co_await zk_send(zk_, updates[i]);
   }
 

@@ -20,7 +20,8 @@ std::string partition_labels(const std::string& label, int32_t partition) {
 }
 
 // Adds the metrics of each local replica, and the traffic counters per topic and for the whole broker. `fetchers` is
-// num.replica.fetchers, from which follows the number of the fetcher that serves a partition.
+// num.replica.fetchers, from which follows the number of the fetcher that serves a partition. The traffic counters are
+// null on a broker without a metrics endpoint.
 void gather_replicas(ReplicaManager& replicas, int32_t fetchers, BrokerMetrics& out) {
   const auto all = replicas.all();
   out.replicas.reserve(all.size());
