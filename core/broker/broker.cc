@@ -117,6 +117,7 @@ void Broker::set_dynamic_broker_config(bool per_broker, const ConfigMap& stored)
   }
 
   // Apply the valid keys. An invalid one is logged only when it is new, or is invalid for a new reason.
+  // set_dynamic() returns the invalid keys of both the per-broker and the default configuration.
   const BrokerConfigs::IgnoredKeys logged = std::exchange(left_out_, configs_.set_dynamic(per_broker, properties));
   for (const auto& [key, why] : left_out_) {
     if (logged.contains(key) && logged.at(key) == why) continue;

@@ -373,6 +373,7 @@ void ClusterMember::check_replication_later(std::vector<std::string> logged) {
   replication_timer_ = executor_.after(kInterval, lifetime_.guard([this, logged = std::move(logged)] {
     replication_timer_ = 0;
     if (!controller_.active()) return;
+    // With kz.internal.topics.replication.cap, warn only if the factor for a single live broker is still too high.
     std::vector<std::string> warnings =
         replication_warnings(config::cap_internal_replication(broker_.config(), 1), controller_.context());
     for (const std::string& warning : warnings) {
@@ -563,6 +564,7 @@ void ClusterMember::attempt_controlled_shutdown(int tries, std::move_only_functi
 
   if (controller_.active())
     return controller_.controlled_shutdown(broker_.id(), control_requests_.broker_epoch(), std::move(on_response));
+  // The server always sets this function. Only tests leave it empty.
   send_controlled_shutdown_(control_requests_.broker_epoch(), std::move(on_response));
 }
 

@@ -226,8 +226,10 @@ Task<> Controller::start_state_machines() {
       // adopt_state() marks the partition as offline if its leader is not online, or if an ISR member has restarted
       // unnoticed. Such a member may have lost records, so it is no recipient until an election has removed it.
       const std::vector<BrokerId> recipients = partitions_.adopt_state(tp);
-      // `false` is the request's is_new flag. The UpdateMetadata above has left out the topics that are being deleted.
+      // `false` is the request's is_new flag. As in Apache Kafka, a topic that is being deleted is included.
       batch_.add_leader_and_isr_only(recipients, tp, false);
+      // The UpdateMetadata above has left such a topic out. This one has leader -2, which makes the brokers drop the
+      // partition from their metadata even while the deletion is halted.
       if (deleting && !recipients.empty()) batch_.add_update_metadata(context_.live_brokers(), {tp});
       if (partition.state == PartitionState::kOffline) electable.push_back(tp);
     }
@@ -313,7 +315,8 @@ Task<> Controller::on_broker_startup(std::vector<BrokerId> brokers) {
   batch_.add_update_metadata(brokers, context_.partitions_with_leaders());
   batch_.flush();
 
-  // Tell the new brokers their roles, and which logs to delete because a reassignment removed them meanwhile.
+  // Tell the new brokers their roles, and which logs to delete because a reassignment removed them meanwhile. Those
+  // removals are kept only in memory, so a log that was removed under an earlier controller stays on disk.
   const std::vector<PartitionReplica> replicas = context_.replicas_on(brokers);
   replicas_.set_online(replicas);
   for (const BrokerId id : brokers) replicas_.delete_leftovers(id);

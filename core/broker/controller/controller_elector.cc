@@ -123,6 +123,7 @@ Task<> ControllerElector::try_register_controller(int32_t epoch, int32_t version
   }
 
   // Our multi may have succeeded on an earlier attempt whose response was lost. The two znodes show whether it did.
+  // If it did but this read fails, the broker holds /controller without becoming active until that znode is deleted.
   const std::vector<ZkResult> r = co_await read_znodes();
   const auto existing = r[0].ok() ? zkdata::decode_controller(r[0].data) : fail(Errc::kNotFound);
   const auto stored_epoch = r[1].ok() ? zkdata::decode_controller_epoch(r[1].data) : fail(Errc::kNotFound);

@@ -265,6 +265,7 @@ IsrPlan plan_alter_partitions(const ControllerContext& context, const std::vecto
     }
 
     // Accept the proposal, but leave out the followers that are gone or may have restarted since the leader saw them.
+    // An ineligible follower gets here only with AlterPartition version 0, which all releases before Kafka 3.2 send.
     StateChange change{proposal.tp, current, {}};
     change.state.isr = proposal.isr;
     std::erase_if(change.state.isr, [&](BrokerId id) {

@@ -191,6 +191,7 @@ Task<> PartitionStateMachine::initialize_partitions(std::vector<TopicPartition> 
   }
 
   batch_.flush();
+  // After leader epoch 0, a replica that may have committed records ignores is_new; see is_new_replica().
   if (!existing.empty()) co_await adopt_states(std::move(existing), true);
 }
 

@@ -104,11 +104,14 @@ Task<ReassignmentErrors> ReassignmentManager::reassign(PartitionAssignments next
   }
 
   // Elect leaders for partitions whose leader was dropped, and for leaderless ones that may now have a live replica.
+  // The dropped replicas are deleted even if no leader is elected: plan_reassignments() has checked that `next` keeps a
+  // member of the ISR, as it was cached before the reload above.
   co_await partitions_.trigger_online_state_change(partitions);
   co_await replicas_.remove(dropped);
 
-  // A reassignment whose target replicas are all in sync can finish now. For the others, a new leader epoch makes the
-  // added replicas start to fetch.
+  // A reassignment whose target replicas are all in sync can finish now. So can one that adds and removes nothing,
+  // such as a cancellation, whatever its ISR. For the others, a new leader epoch makes the added replicas start to
+  // fetch.
   std::vector<TopicPartition> complete;
   std::vector<TopicPartition> waiting;
   for (const TopicPartition& tp : partitions) {
@@ -210,7 +213,8 @@ Task<> ReassignmentManager::renew_leader_epochs(std::vector<TopicPartition> part
 }
 
 // Completes reassignments whose target replicas are all in the ISR: it moves the leadership into the target if
-// necessary, and deletes the other replicas.
+// necessary, and deletes the other replicas. It also gets the partitions with no replica to add or remove, as after a
+// cancellation, which may have any ISR, no leader or no state.
 Task<> ReassignmentManager::finish(std::vector<TopicPartition> partitions) {
   if (partitions.empty()) co_return;
   // Switch to the target assignment in memory. `leaderless` gets the partitions whose leader is offline or is not in
@@ -236,7 +240,8 @@ Task<> ReassignmentManager::finish(std::vector<TopicPartition> partitions) {
 
   // Both the election and the renewal start a leader epoch, which sends the new assignment to the replicas. Only then
   // are the old replicas stopped and deleted. The election's result is not checked: replicas leave only after
-  // reassignment_complete() has found the whole target in the ISR, and one of its replicas online.
+  // reassignment_complete() has found the whole target in the ISR, and one of its replicas online. If the election's
+  // write fails, the old leader is deleted all the same, and the election is not repeated.
   replicas_.set_online(arrived);
   co_await partitions_.elect(std::move(leaderless), ElectionKind::kReassign, false);
   co_await renew_leader_epochs(std::move(led));
