@@ -275,7 +275,7 @@ Fallible<ApplyResult> apply_cluster(Deployment& deployment, const ApplyOptions& 
   drop_offline_dir_findings(deployment, facts, findings);
   KZ_RETURN_IF_ERROR(reject_problems(frontend, findings));
   // An outdated copy of cluster.toml would undo later changes or bring removed hosts back. confirm_plan() fails on
-  // these findings.
+  // these findings. `new_host`, which `replace` sets, may have the name of a removed host, but not its server ids.
   if (!options.run.accept_older_file) {
     append_findings(plan.findings, older_file_findings(spec, facts, plan, cmd::Level::kProblem, options.new_host));
   }
@@ -303,7 +303,8 @@ Fallible<ApplyResult> apply_cluster(Deployment& deployment, const ApplyOptions& 
   KZ_RETURN_IF_ERROR(change_members_in_steps(deployment, steps, facts, plan));
   KZ_RETURN_IF_ERROR(run_plan(deployment, facts, plan, steps.run));
 
-  // Except with only_host, the hosts record the spec as applied, even if role_order has left out the brokers.
+  // Except with only_host, the hosts record the spec as applied, even if role_order has left out the brokers. `replace`
+  // leaves them out while it adds a ZooKeeper server, so that they restart only once, with the final ensemble.
   if (options.only_host) return result;
   KZ_RETURN_IF_ERROR(record_apply(deployment, facts));
 

@@ -219,6 +219,7 @@ Fallible<void> check_destroy(const ClusterSpec& spec, const ClusterFacts& facts,
     if (!delete_data) continue;
 
     // Data is deleted only if it is where the file says, no unknown process may be using it, and it is this cluster's.
+    // An adopted server skips the first check, because its release may spell the same directories differently.
     if (found.current && !adopted) KZ_RETURN_IF_ERROR(check_installed_data_dirs(spec, server, *found.current));
     if (!found.running() && std::ranges::any_of(found.ports, &PortFacts::busy)) {
       return failure(

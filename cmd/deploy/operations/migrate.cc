@@ -90,6 +90,7 @@ Fallible<cmd::Findings> migration_findings(Deployment& deployment, const Cluster
     std::map<std::string, cmd::Findings> by_host;
     for (const std::string& host : hosts) by_host[host];
     KZ_RETURN_IF_ERROR(deployment.for_each(hosts, [&](const HostSpec& host) -> Fallible<void> {
+      // With a stopped ensemble, `kz doctor` skips the checks that need other servers to be running.
       const CheckReplacement request{targets.at({host.name, role}), is_ensemble_stopped(facts)};
       KZ_TRY(by_host.at(host.name), deployment.call(host.name, request));
       return {};
@@ -154,7 +155,7 @@ Fallible<void> back_up_ensemble(Deployment& deployment, const ClusterFacts& fact
 
 bool is_broker_change(const ServerChange& change) { return change.server.role == Role::kBroker; }
 
-// Runs a migration's plan, or only its first restart.
+// Runs a migration's plan, or only the part up to and including its first restart.
 Fallible<RunResult> replace_servers(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
                                     const MigrationOptions& migration, bool first_only) {
   RunOptions options = migration.run;
@@ -164,7 +165,8 @@ Fallible<RunResult> replace_servers(Deployment& deployment, const ClusterFacts& 
   // it.
   const bool stopped = is_ensemble_stopped(facts);
   if (!stopped) options.role_order = {Role::kBroker, Role::kZooKeeper};
-  // With first_only, the run ends after one restart, and the second role is left out altogether.
+  // With first_only, the run ends after one restart, and the second role is left out altogether. Starts do not count,
+  // so all stopped brokers of the plan are replaced too, before that restart.
   if (first_only) {
     options.restarts_max = 1;
     options.role_order.pop_back();
@@ -299,6 +301,7 @@ Fallible<void> migrate(Deployment& deployment, const MigrationOptions& options) 
   if (!is_ensemble_stopped(facts)) {
     std::ranges::stable_partition(plan.changes, is_broker_change);  // the order of the run
   } else if (options.selection.servers(spec) != ServerFilter{}.servers(spec)) {
+    // The run starts only the selected servers, so the rest of a stopped cluster would stay down.
     return failure("ZooKeeper is not serving, so the cluster can only be migrated as a whole",
                    "leave out --host, --except and --role, or run `kz deploy start --role zookeeper` first");
   }
@@ -307,7 +310,8 @@ Fallible<void> migrate(Deployment& deployment, const MigrationOptions& options) 
   // Adopted hosts get their record of the cluster here, because `adopt` writes nothing on them.
   KZ_RETURN_IF_ERROR(claim_hosts(deployment, facts));
 
-  // At the start of a migration, replace one broker and let the operator look at it before the others follow.
+  // At the start of a migration, replace the stopped brokers and one running broker. Let the operator look at the
+  // result before the others follow.
   const bool all_on_apache =
       hosts_on_apache(spec, facts, Role::kBroker).size() == hosts_with(spec, Role::kBroker).size();
   const bool starts_migration = all_on_apache && facts.kafka && std::ranges::any_of(plan.changes, is_broker_change);
@@ -334,6 +338,7 @@ Fallible<void> migrate(Deployment& deployment, const MigrationOptions& options) 
 Fallible<void> finish_migration(Deployment& deployment, const MigrationOptions& options) {
   const ClusterSpec& spec = deployment.spec();
   Frontend& frontend = deployment.frontend();
+  // This needs no claim_hosts(), because migrate() calls that before it replaces the first broker.
   KZ_TRY(ClusterFacts facts, begin_migration_change(deployment, options));
   if (const HostNames left = hosts_on_apache(spec, facts, Role::kBroker); !left.empty()) {
     return failure(fmt::format("{} still runs Apache's broker", left.front()), "run `kz deploy migrate` first");

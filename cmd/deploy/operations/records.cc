@@ -74,7 +74,8 @@ Fallible<void> claim_hosts(Deployment& deployment, ClusterFacts& facts) {
   }
 
   // If no host has the cluster's id, generate a new one, unless an unreachable host may have the id of the file.
-  // save_deploy_id() also updates `spec`, but only if it has saved the file.
+  // save_deploy_id() also updates `spec`, but only if it has saved the file. Any existing record has the file's id,
+  // because check_identity() has rejected the host otherwise.
   const bool may_be_elsewhere = !spec.deploy_id.empty() && !deployment.unreachable().empty();
   if (std::ranges::none_of(facts.hosts, claimed) && !may_be_elsewhere) {
     const Fallible<void> saved = deployment.save_deploy_id(hex_text(server::random_bytes(kDeployIdBytes)));

@@ -466,6 +466,7 @@ Task<ApiError> AdminManager::write_topic(const NewTopic& topic, kafka::Uuid id, 
   }
 
   if (code == ZkCode::kOk) co_return ApiError{};
+  // The topic may be this call's own, if the multi was sent again after a connection loss.
   if (code == ZkCode::kNodeExists) {
     co_return ApiError{ErrorCode::kTopicAlreadyExists, fmt::format("Topic '{}' already exists.", topic.name)};
   }

@@ -179,6 +179,7 @@ ApiError ConfigAdminManager::check_alteration(const ConfigAlteration& alteration
   for (const ConfigAlteration::Entry& e : alteration.entries) {
     if (!names.insert(e.name).second) return {ErrorCode::kInvalidRequest, "Error due to duplicate config keys"};
     if (e.op != ConfigAlteration::Op::kDelete && !e.value) nulls.push_back(e.name);
+    // For a logger, alter_logger_levels() rejects an unknown operation, with a different message.
     const bool known = e.op >= ConfigAlteration::Op::kSet && e.op <= ConfigAlteration::Op::kSubtract;
     if (!known && alteration.resource_type != config_resource::kBrokerLogger) {
       return {ErrorCode::kInvalidRequest, fmt::format("Unknown operations type {}", static_cast<int>(e.op))};
@@ -268,7 +269,8 @@ std::expected<ConfigMap, ApiError> ConfigAdminManager::apply_alteration(const Co
   }
 
   // Validate the resulting configuration as a whole. For a broker resource, a name that is not empty means this
-  // broker's own configuration, and an empty one the default of all brokers.
+  // broker's own configuration, and an empty one the default of all brokers. For a topic, an unknown key or invalid
+  // value is accepted if it is unchanged from `stored`, because a newer broker may have written it.
   if (!topic) {
     Fallible<void> valid =
         BrokerConfigs::validate_dynamic(without_stored_variables(out, alteration), !alteration.resource_name.empty());

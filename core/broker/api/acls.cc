@@ -1,4 +1,5 @@
 // Handles DescribeAcls, CreateAcls and DeleteAcls.
+// The handlers run only after authorize() in authorize/cluster.cc has accepted the request.
 // Source: AclApis.scala, DescribeAclsResponse.aclsResources @ 3.4.0; KIP-140, KIP-290.
 #include <map>
 #include <memory>
@@ -80,7 +81,8 @@ void handle(const Services& services, RequestContext& context, kafka::CreateAcls
     return;
   }
 
-  // An invalid binding gets its error at once. The others go to the store, whose outcomes replace their results.
+  // An invalid binding gets its error at once. The others go to the store, whose outcomes replace their results. The
+  // enum values are cast unchecked, and the store rejects unknown ones with INVALID_REQUEST.
   std::vector<AclBinding> bindings;
   std::vector<size_t> result_indexes;  // each binding's index in the response
   for (auto& creation : request.creations) {
@@ -116,11 +118,14 @@ void handle(const Services& services, RequestContext& context, kafka::DeleteAcls
     return;
   }
 
+  // The filters are not validated. One with an unknown enum value matches nothing.
   std::vector<AclFilter> filters;
   for (auto& f : request.filters) {
     filters.push_back(to_filter(f, static_cast<kafka::PatternType>(f.pattern_type_filter)));
   }
 
+  // If the store cannot read a resource's znode, it returns all cached ACLs of that resource with the error. If none
+  // are cached, the client sees no error.
   auto later = std::make_shared<RequestContext>(context.respond_later());
   store->remove(std::move(filters), [later](std::vector<std::vector<AclStore::Removed>> removed) {
     kafka::DeleteAclsResponse response;

@@ -1,4 +1,5 @@
 // Handles AddPartitionsToTxn: one transaction from a producer, or several from a broker (KIP-890).
+// The handler runs only after authorize() in authorize/groups.cc has accepted the request.
 // Source: KafkaApis.handleAddPartitionsToTxnRequest @ 3.9.1.
 #include "core/kafka/message/add_partitions_to_txn.h"
 
@@ -82,7 +83,8 @@ void handle(const Services& services, RequestContext& context, AddPartitionsToTx
   const MetadataImagePtr image = services.broker.image();
   const Caller from = caller_of(context);
   // Older senders do not know PRODUCER_FENCED and TRANSACTION_ABORTABLE. They get INVALID_PRODUCER_EPOCH and
-  // INVALID_TXN_STATE instead.
+  // INVALID_TXN_STATE instead. Only a verification returns TRANSACTION_ABORTABLE. It can return PRODUCER_FENCED too,
+  // but all versions that have `verify_only` know that code.
   const bool supports_fenced = context.version() >= 2;
   const bool supports_abortable = context.version() >= 5;
   const auto pending = std::make_shared<PendingTxnAdds>(context.respond_later());
