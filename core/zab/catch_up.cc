@@ -35,9 +35,10 @@ std::optional<SyncPlan> CatchUp::on_search_result(LinkId link, std::optional<Zxi
     plan.kind = SyncPlan::Kind::kDiff;
     plan.zxid = committed_.max();
   } else if (epoch_of(*common) == epoch_of(learner_last)) {
-    plan.kind = SyncPlan::Kind::kTrunc;  // TRUNC cannot cross an epoch boundary
+    plan.kind = SyncPlan::Kind::kTrunc;
     plan.zxid = *common;
   } else {
+    // SNAP, because Apache's LearnerHandler warns that a learner crashes on a TRUNC across an epoch boundary.
     return plan;
   }
 

@@ -49,7 +49,8 @@ SyncPlan plan_sync(const CommittedLog& log, Zxid last_processed, Zxid peer_last,
     ++next;
   } else if (!peer_at_epoch_start) {
     // The learner has a transaction that was never committed, so it must truncate to the last common zxid. It gets a
-    // snapshot instead if the leader's next transaction is of another epoch than the learner's last.
+    // snapshot instead if the leader's next transaction is of another epoch than the learner's last. That is
+    // the rule of Apache's LearnerHandler, which warns that a learner crashes on a TRUNC across an epoch boundary.
     if (next == txns.end() || next == txns.begin() || epoch_of(next->zxid) != epoch_of(peer_last)) {
       plan.kind = SyncPlan::Kind::kSnap;
       return plan;

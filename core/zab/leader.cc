@@ -99,7 +99,7 @@ void Leader::on_packet(LinkId link, const QuorumPacket& packet, TimePoint now, E
       return;
     case PacketType::kRevalidate: {
       // A client wants to resume its session on the learner. The driver looks the session up and calls
-      // respond_to_revalidate().
+      // respond_to_revalidate(). It ignores the request if this server is not serving yet.
       if (!packet.data) return;
       Reader r(packet.data->bytes());
       const SessionId session = r.i64();
@@ -142,7 +142,8 @@ void Leader::on_info(LinkId link, Learner& learner, const QuorumPacket& packet, 
     return drop(link, "learner uses a protocol older than 3.4", out);
   if (learner.info.config_version > config_.version) return drop(link, "learner has a later configuration", out);
 
-  // Keep only the newest connection from each server.
+  // Keep only the newest connection of each kind from each server. An observer with the same id thus cannot displace
+  // a follower, whose link counts toward the quorum.
   for (auto& [other, l] : learners_) {
     if (other != link && l.identified && l.info.sid == learner.info.sid && l.observer == learner.observer) {
       const LinkId old = other;
@@ -257,7 +258,7 @@ void Leader::on_ack(LinkId link, Learner& learner, Zxid zxid, TimePoint now, Eff
     count_acks(learner, learner.acked);
     if (serving()) {
       commit_ready(out);
-      if (phase_ == Phase::kOver) return;
+      if (phase_ == Phase::kOver) return;  // only defensive: commit_ready() does not step down
       up_to_date(link, learner, out);
     } else {
       try_serve(now, out);
@@ -453,7 +454,7 @@ void Leader::on_tick(TimePoint now, Effects& out) {
   if (serving()) {
     // An oracle (oraclePath) is an external failure detector for an ensemble of two voters. It can allow one of them to
     // lead and commit alone. With an oracle, a reconnecting follower counts toward the quorum as soon as its
-    // synchronization starts.
+    // synchronization starts, because the oracle may withdraw its permission as soon as that server is back.
     const auto is_synced = [&](const Learner& l) {
       return l.acked_leader ? now - l.last_heard <= sync : options_.oracle && l.forwarding;
     };

@@ -149,7 +149,8 @@ bool QuorumPeer::commit_config(CommitConfig effect, Effects& out) {
     return role_changes || leader_changes;
   }
 
-  // Otherwise the current leader stays, provided that it is a voter and keeps its quorum addresses.
+  // Otherwise the current leader stays only if it is a voter with the same quorum addresses in both configurations, as
+  // in Apache's QuorumPeer.processReconfig.
   const auto quorum_ports = [leader](const zk::QuorumConfig& config) {
     std::set<HostPort> ports;
     if (config.is_voter(leader)) {
@@ -240,7 +241,7 @@ void QuorumPeer::forward_effects(Effects& role, TimePoint now, Effects& out) {
       if (update_role() && learning) leave_reason = "a proposed configuration changes this server's role";
     } else if (auto* commit = std::get_if<CommitConfig>(&effect)) {
       designated = commit->designated;
-      // A leader that has been replaced steps down by itself, after its followers have disconnected.
+      // A leader that has been replaced steps down by itself, once its remaining followers are no quorum.
       if (commit_config(std::move(*commit), out) && learning) leave_reason = "changes proposed in reconfig";
       continue;
     } else if (auto* looking = std::get_if<BecomeLooking>(&effect)) {
@@ -294,7 +295,8 @@ void QuorumPeer::on_role_left(TimePoint now, Effects& out) {
 }
 
 // Handles a new connection, which is either one that a learner has opened to this server, or the one that the driver
-// has opened for ConnectToLeader.
+// has opened for ConnectToLeader. The two cannot be confused, because at LeaveRole the driver stops listening and
+// connecting, and it listens again only for a leader or an observer master.
 void QuorumPeer::on_link_open(LinkId link, TimePoint now, Effects& out) {
   if (leader_) {
     leader_->on_link_open(link, now);

@@ -383,6 +383,8 @@ void TransactionCoordinator::load(const CoordinatorLog::ElectedPartition& electe
     if (state == TxnState::kPrepareCommit || state == TxnState::kPrepareAbort) prepared.push_back(std::move(entry));
   }
 
+  // If this broker has resigned since the replay, loaded() does nothing, and the unload job that follows this one
+  // removes the entries.
   coordinator_log_.loaded(*coordinator_epoch);
   const double took_ms = std::chrono::duration<double, std::milli>(executor_.clock() - started).count();
   load_times_.with(

@@ -66,6 +66,7 @@ void MarkerSender::route(Part part, Caller caller) {
   std::map<BrokerId, std::vector<TopicPartition>> by_leader;
   for (TopicPartition& tp : part.partitions) {
     const PartitionInfo* info = image->partition(tp.topic, tp.partition);
+    // The image omits a deleted partition and one without replicas, so the second test is only defensive.
     if (info == nullptr || info->replicas.empty()) {
       // __consumer_offsets is created on first use, so it can join a transaction before it appears in our metadata.
       const bool awaited = tp.topic == kafka::kOffsetsTopic && part.tries < kOffsetsTopicTriesMax;
@@ -97,7 +98,8 @@ void MarkerSender::route(Part part, Caller caller) {
     std::vector<Part> own;
     own.push_back(std::move(one));
     const auto begin = [&](auto written) { host_.write(request_of(own), caller, std::move(written)); };
-    // begin_then() starts the write, and passes its response on in the caller's executor.
+    // begin_then() starts the write at once. It passes the response on inline if the write completes synchronously, and
+    // otherwise on the caller's executor.
     begin_then<kafka::WriteTxnMarkersResponse>(
         caller, lifetime_.token(), begin,
         [this, parts = own](const kafka::WriteTxnMarkersResponse& response, Caller at) {

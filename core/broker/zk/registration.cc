@@ -76,6 +76,7 @@ void Registration::ensure_paths(std::move_only_function<void(Fallible<void>)> do
   for (const std::string& path : paths) checks.push_back(ZkRequest::exists(path));
 
   // Create the missing ones, parents first. Another broker may be doing the same, so NODEEXISTS is no error.
+  // NOAUTH from a check means that the znode exists. Other failed checks are skipped too, and are not reported.
   zk_all(zk_, std::move(checks),
          lifetime_.guard([this, paths, d = std::move(done)](std::vector<ZkResult> found) mutable {
            std::vector<ZkRequest> creates;
@@ -222,7 +223,8 @@ void Registration::create_node(std::shared_ptr<Attempt> attempt) {
 void Registration::inspect(std::shared_ptr<Attempt> attempt) {
   const std::string path = zkpath::broker(attempt->node.id);
   zk_.get(path, false, lifetime_.guard([this, attempt, path](const ZkResult& r) mutable {
-    // The id is free.
+    // The id is free. When a running broker registers again, `prepare` uses id_taken_since() to decide whether the
+    // broker has been replaced, or must first be fenced by a controller (see ClusterMember::register_again).
     if (r.code == ZkCode::kNoNode) {
       if (!attempt->prepare) return create_node(std::move(attempt));
       attempt->prepare(lifetime_.guard([this, attempt](Fallible<void> prepared) {

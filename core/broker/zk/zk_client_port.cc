@@ -330,6 +330,7 @@ void ZkClientPort::multi(std::vector<ZkOp> ops, Done done) {
   for (ZkOp& op : ops) {
     switch (op.kind) {
       case ZkOp::Kind::kCreate: {
+        // Unlike create(), this stores empty data and not null, so it does not suit an empty znode that Kafka parses.
         std::vector<zk::Acl> acl = znode_acl(op.path, config_.set_acl);
         out.push_back(ZkClient::Op::create(std::move(op.path), std::move(op.data), std::move(acl),
                                            static_cast<int32_t>(op.mode)));

@@ -93,6 +93,7 @@ void Audit::on_request(SessionId session, int32_t cxid, OpCode op, const Slice& 
   requests_.emplace(std::pair(session, cxid), AuditedRequest{op, body, users_of(ids, config_), std::move(ip)});
 }
 
+// The caller checks enabled().
 void Audit::applied(const Txn& txn, const TxnResult& result, const std::vector<std::string>& ephemerals) {
   const std::string session = fmt::format("0x{:x}", static_cast<uint64_t>(txn.header.client_id));
   for (const std::string& path : ephemerals) {
@@ -103,7 +104,8 @@ void Audit::applied(const Txn& txn, const TxnResult& result, const std::vector<s
   const auto type = static_cast<OpCode>(txn.header.type);
   if (type == OpCode::kCreateSession || type == OpCode::kCloseSession) return;
 
-  // Only the server that received the request has recorded it, so only that server logs the write.
+  // Only the server that received the request has recorded it, so only that server logs the write. No record
+  // leaks: a rejected write arrives here as an error transaction, and the pipeline is destroyed when the role ends.
   const std::pair<SessionId, int32_t> key(txn.header.client_id, txn.header.cxid);
   const auto it = requests_.lower_bound(key);
   if (it == requests_.end() || it->first != key) return;
