@@ -126,7 +126,8 @@ void AppendOperation::release(bool inline_call) {
   // of an append may run on any thread.
   const auto wait = [this] {
     if (finished()) return;  // canceled
-    // Only a successful append sets its slot's end_offset.
+    // on_wait_ lets the Produce handler start the connection's next request, if that had to wait until all batches were
+    // written. Only a successful append sets its slot's end_offset.
     if (on_wait_) on_wait_(std::ranges::all_of(slots_, [](const Slot& slot) { return slot.end_offset > 0; }));
     registered_ = true;
     TopicStats* traffic = nullptr;
@@ -136,7 +137,7 @@ void AppendOperation::release(bool inline_call) {
       traffic = slot.partition->traffic().get();
     }
     count_as_waiting(traffic ? &traffic->all() : nullptr, TopicMetric::kDelayedProduces);
-    start(options_.timeout);
+    start(options_.timeout);  // checks at once, so a commit before add_waiter() is not missed
   };
   if (inline_call) {
     wait();

@@ -63,6 +63,8 @@ std::optional<zkdata::PartitionStateNode> next_state(const ZkResult& node, Broke
   return std::nullopt;
 }
 
+// A failed notification is not repeated. The controller keeps the old ISR until it next reads the znode, which it does
+// at the latest when a write of its own fails on the znode's version.
 void notify(ZkPort& zk, const ZkIsrUpdatePtr& update) {
   if (update->to_notify.empty()) return update->done(std::move(update->response));
   zk.create(std::string(zkpath::kIsrNotifications) + "/isr_change_", zkdata::encode_partition_list(update->to_notify),

@@ -69,7 +69,8 @@ void copy_round(const std::shared_ptr<Partition>& partition, const std::shared_p
 
   // A compacted log knows each leader epoch only from its first surviving batch, so the epochs cannot reveal stale
   // records of the copy in the gap before that batch. If that is possible, the records above the copy's high watermark
-  // are copied again. has_batch_before() is true after that, so it happens only once.
+  // are copied again. It happens only once: the truncation leaves no such records, and after the next append
+  // has_batch_before() is true.
   const bool must_copy_tail_again = copy_end > start &&
                                     tail_may_be_stale(*copy, records->bytes(), log.high_watermark()) &&
                                     !has_batch_before(log, store, copy_end);

@@ -283,7 +283,8 @@ void ReplicaFetcher::process_partition(const TopicPartition& tp, PartitionFetchS
   if (!f.tail_checked && tail_may_be_stale(log, empty ? Bytes() : data.records.slice().bytes(), data.high_watermark)) {
     if (empty) return;
     // By its epochs, the leader has these records, or has compacted them away. Fetching them again is only a
-    // precaution, so the truncated records are treated as an ordinary uncommitted tail and raise no alarm.
+    // precaution, so the truncated records are treated as an ordinary uncommitted tail and raise no alarm. They are not
+    // set aside even after a lossy election.
     log.distrust_high_watermark(false);
     return truncate(tp, f, log.high_watermark());
   }
@@ -372,6 +373,7 @@ void ReplicaFetcher::process_repair(const TopicPartition& tp, PartitionFetchStat
   PartitionLog& log = f.partition->log();
 
   // The leader's records either fill a gap in this log, or are compared with the local batch at the same offset.
+  // A disk error does not fail the repair: the gap then stays unfilled, or the unreadable batch counts as matching.
   if (f.repair->filling_gap()) {
     const auto filled = [this](const Append& step, PartitionFetchState& now, Offset next_offset) {
       now.repair->on_gap_filled(next_offset);

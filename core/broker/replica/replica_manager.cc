@@ -286,6 +286,7 @@ ErrorCode ReplicaManager::apply_one(const LeaderAndIsrPartition& requested, Lead
         std::make_shared<Partition>(self_, requested.tp, std::move(*log), lag_max_, traffic_of(requested.tp.topic));
   }
 
+  // A disk operation that timed out in an earlier request may have given the log another id since the checks above.
   if (is_other_topic(partition->topic_id(), requested.topic_id)) return ErrorCode::kInconsistentTopicId;
   // A controller with inter.broker.protocol.version 2.7 sends no topic ids. The other brokers may then not know the id
   // that this log has, so the partition's requests to them must name the topic instead.

@@ -84,7 +84,7 @@ Task<> AclStore::load(std::move_only_function<void(ZkCode)> done) {
   }
 
   // Set the notification watches before reading the ACLs, so that no change is missed. The pending notifications are
-  // discarded, because everything is read next.
+  // discarded, because everything is read next. If read() fails, it schedules another load itself.
   for (ZkChangeNotifications* notifications : {&literal_notifications_, &prefixed_notifications_}) {
     Task<std::vector<std::string>> reading = notifications->read();
     co_await reading;

@@ -84,6 +84,7 @@ Fallible<TokenIssuer> token_issuer(const BrokerConfigs& configs, const Endpoint&
   out.refresh_ms = number("sasl.oauthbearer.jwks.endpoint.refresh.ms", 3'600'000);
   out.retry_ms = number("sasl.oauthbearer.jwks.endpoint.retry.backoff.ms", 100);
   out.retry_max_ms = number("sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms", 10'000);
+  // An empty issuer accepts any `iss` claim, but an empty audience list rejects every token that has an `aud` claim.
   out.rules.issuer = text("sasl.oauthbearer.expected.issuer", "");
   out.rules.audiences = comma_list(text("sasl.oauthbearer.expected.audience", ""));
   out.rules.clock_skew_ms =
@@ -255,7 +256,8 @@ Fallible<PeerLogin> peer_login(const BrokerConfigs& configs, const zk::JaasFile&
   const auto config = configs.current();
   const auto endpoint = std::ranges::find(config->advertised, listener, &Endpoint::listener);
   PeerLogin out;
-  // An empty result means neither TLS nor SASL.
+  // An empty result means neither TLS nor SASL. A broker never gets it here, because KafkaConfig rejects an
+  // inter-broker or control plane listener that is not advertised.
   if (endpoint == config->advertised.end()) return out;
   KZ_TRY(out.tls, listener_tls(configs, *endpoint));
   if (!uses_sasl(*endpoint)) return out;
