@@ -98,6 +98,7 @@ void LogCleaner::wake_workers() {
       if (!worker->busy.exchange(true)) idle.push_back(worker.get());
   }
 
+  // A concurrent stop() would destroy these workers, so the broker stops calling wake_workers() before it calls stop().
   for (Worker* worker : idle) run(*worker, [this, worker] { look_for_work(*worker); });
 }
 

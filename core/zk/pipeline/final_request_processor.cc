@@ -164,7 +164,7 @@ void FinalRequestProcessor::reply(ServerCnxn& c, const RequestHeader& header, Ke
 
   // The rest, up to the send, only updates the statistics of the server and of the connection. `latency` selects the
   // metric, which differs for reads and writes. A response counts as stale if it took longer than the session timeout,
-  // and is sent nevertheless.
+  // and is sent nevertheless. As in Apache, closeSession is never stale, and pings do not count as response bytes.
   const int64_t latency_ms = (now.mono.ns - received.ns) / 1'000'000;
   cnxns_.stats().latency.add(latency_ms);
   cnxns_.stats().responses.add(static_cast<int64_t>(size));
@@ -391,6 +391,7 @@ KeeperCode FinalRequestProcessor::read_node(ServerCnxn& c, OpCode op, const Path
   jute::Encoder e(body);
 
   if (op == OpCode::kExists) {
+    // As in Apache, only exists rejects a NUL. The other reads report NoNode for such a path.
     if (q.path.find('\0') != std::string::npos) return KeeperCode::kBadArguments;
     const Node* found = tree.find(q.path);
     // exists requires read permission since 3.8.4 (ZOOKEEPER-2590). A denied request sets no watch.
@@ -469,7 +470,8 @@ KeeperCode FinalRequestProcessor::read_many(ServerCnxn& c, Reader& r) {
     }
 
     // Only reads decode to a PathRequest. Anything else is a write, which a multiRead must not contain. decode_multi()
-    // rejects a mix of reads and writes, so no result precedes the end marker here.
+    // rejects a mix of reads and writes, so no result precedes the end marker here. Apache also sends the empty list
+    // with this error.
     const auto* q = std::get_if<PathRequest>(&op.request);
     if (!q) {
       jute::write(scratch_, MultiHeader{-1, true, -1});
@@ -633,6 +635,7 @@ void FinalRequestProcessor::count_write(int32_t type, const TxnBody& body) {
           // These are the ephemeral nodes that are deleted with the session.
           for (const std::string& path : txn.paths) add(path, 0);
         } else if constexpr (std::is_same_v<T, MultiTxn>) {
+          // This check is only defensive: no other opcode has a MultiTxn body.
           if (static_cast<OpCode>(type) != OpCode::kMulti) return;
           // A multi with an error in it has changed nothing. Otherwise its operations, which are stored in serialized
           // form, are decoded and counted one by one.

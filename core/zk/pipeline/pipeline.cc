@@ -246,8 +246,9 @@ void Pipeline::process(ServerCnxn& c, const ThrottledRequest& held, Now now, Eff
         if (entry.error != KeeperCode::kOk) return in_order();
       }
 
-      // An ephemeral node needs a global session. If upgrading is disabled, the write is still sent. The leader rejects
-      // it, and apply() responds with the error that is set here. A multi keeps the leader's error in its results.
+      // An ephemeral node needs a global session. If upgrading is disabled, the write is still sent, as in Apache.
+      // The leader rejects it, and apply() responds with the error that is set here. A multi keeps the leader's error
+      // in its results.
       if (local && needs_global_session(op, body)) {
         if (config_.local_sessions_upgrading_enabled) {
           upgrade_session(c.session, c.auth, c.timeout_ms, now, out);
@@ -510,6 +511,7 @@ void Pipeline::connect(ServerCnxn& c, const Slice& frame, Now now, Effects& out)
   const bool local =
       read_only_ || (config_.local_sessions_enabled && sessions_.role() != SessionTracker::Role::kStandalone);
   using Kind = ConnectionThrottle::Session;
+  // As in Apache, the charge depends on localSessionsEnabled, even where `local` differs from that setting.
   const Kind kind = request->session_id != 0         ? Kind::kRenewed
                     : config_.local_sessions_enabled ? Kind::kLocal
                                                      : Kind::kGlobal;
@@ -555,8 +557,8 @@ void Pipeline::connect(ServerCnxn& c, const Slice& frame, Now now, Effects& out)
 // Attaches a reconnecting client to its existing session. finish_session() sends the connect response; with `false`,
 // that response tells the client that its session has expired.
 void Pipeline::resume_session(ServerCnxn& c, const ConnectRequest& request, Now now, Effects& out) {
-  // Without a quorum, the server cannot know whether a global session is still valid. Apache reports a session that it
-  // does not know as expired.
+  // Without a quorum, the server cannot know whether a global session is still valid, so it sends no response.
+  // Unlike Apache, it treats an unknown session the same way, instead of reporting it as expired.
   if (read_only_ && !sessions_.is_local(request.session_id)) {
     log_.info("Refusing global session reconnection in RO mode /{}:{}", c.stats.ip, c.stats.port);
     return cnxns_.drop(c, out);

@@ -395,7 +395,8 @@ Prep::PrepResult Prep::multi(Context& c, Reader& r) {
 }
 
 // Prepares the end of a session that its client has closed or that has expired. The transaction lists the session's
-// ephemeral nodes, which are deleted with it.
+// ephemeral nodes, which are deleted with it. As in Apache, the session and its owner are not checked, because an
+// expiration does not come through the owner, and its session is already marked as closing.
 Prep::PrepResult Prep::close_session(Context& c) {
   std::vector<std::string> paths = tree_.ephemerals_of(c.request.session);
 
@@ -443,6 +444,7 @@ KeeperCode Prep::eager_acl_check(OpCode op, const Slice& body, const Ids& ids) c
   int64_t room_bytes = config_.jute.item_max();
   const auto malformed_acl = [&](const AclList& acl) { return !auth_.fix_up(acl, ids, room_bytes).has_value(); };
 
+  // These are the operations that Apache checks (ZooKeeperServer.effectiveACLPath), which omits the other creates.
   if (op == OpCode::kCreate || op == OpCode::kCreate2) {
     CreateRequest q;
     if (!jute::read(r, q, config_.jute)) return KeeperCode::kOk;

@@ -95,6 +95,7 @@ std::expected<QuorumConfig, KeeperCode> bulk_reconfig(std::string text, const Re
   const size_t observers = out.observers().size();
   const bool lacks_voter = voters == 0 && (!rules.standalone_enabled || observers > 0);
   const bool standalone_with_observers = voters == 1 && rules.standalone_enabled && observers > 0;
+  // Apache throws an IllegalArgumentException for these two, which its clients receive as MarshallingError.
   if (lacks_voter || standalone_with_observers) return std::unexpected(KeeperCode::kMarshallingError);
   return out;
 }
