@@ -141,13 +141,13 @@ void ReplicaFetcher::add_to_session(const TopicPartition& tp, PartitionFetchStat
   session_.add_partition(tp, fetch);
 
   // A repair that gets no records must not keep the replica out of the ISR, so it ends after kRepairWaitMax. While the
-  // leader is unreachable, the wait starts again instead.
+  // leader is unreachable, or once the log is known to differ from the leader's, the wait starts again instead.
   if (!f.repair) return;
   executor_.cancel(f.delay_timer);
   f.delay_timer = executor_.after(kRepairWaitMax, [this, tp] {
     PartitionFetchState& waiting = followed_.at(tp);
     waiting.delay_timer = 0;
-    if (failures_ > 0) return add_to_session(tp, waiting);
+    if (failures_ > 0 || waiting.repair->divergence()) return add_to_session(tp, waiting);
     log_.info("Broker {} sends no records for offset {} of {}-{}: following it without a further check of the log",
               leader_, waiting.repair->fetch_offset(), tp.topic, tp.partition);
     end_repair(tp, waiting);

@@ -341,6 +341,19 @@ TEST_CASE("a follower that rejoins compares its last batch with the leader's, an
     respond(response);
     CHECK(offsets == std::vector<Offset>{0, 0, 1});
   }
+  SUBCASE("another batch, after which the leader sends no records") {
+    copy.append_as_follower(batch_with("record"), 6, {}, [](const AppendResult&) {});
+    f.set_leader(0, 1, 7, false);
+    partition.high_watermark = 2;
+    Slice batch = Slice::copy_of(batch_with("other").text());
+    kafka::MutableBatch(batch.mutable_bytes()).set_base_offset(1);
+    partition.records = Chain(batch);
+    respond(response);
+    partition.records = Chain();
+    f.executor.advance(ms(10'000));
+    respond(response);
+    CHECK(offsets == std::vector<Offset>{1, 0, 0});  // a fetch at 2 would let the follower join the ISR
+  }
   SUBCASE("another batch, in a log with a later epoch than the leader's") {
     copy.begin_leader_epoch(5, {});
     copy.append_as_follower(batch_with("record"), 9, {}, [](const AppendResult&) {});
