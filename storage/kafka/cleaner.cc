@@ -104,10 +104,13 @@ void LogCleaner::wake_workers() {
 
 // A worker runs one step at a time, so its queue is never full.
 void LogCleaner::run(Worker& worker, std::move_only_function<void()> step) {
-  worker.progress_at = steady_clock::now();
-  if (!background_) return step();
+  if (!background_) {
+    worker.progress_at = steady_clock::now();
+    return step();
+  }
   MutexLock lock(workers_mutex_);
   if (stopping_) return;  // the worker may already be destroyed
+  worker.progress_at = steady_clock::now();
   [[maybe_unused]] const bool taken = worker.pool->submit(std::move(step));
 }
 
