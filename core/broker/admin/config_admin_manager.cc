@@ -415,13 +415,19 @@ Task<std::vector<ApiError>> ConfigAdminManager::run_client_alteration(std::vecto
 Task<ApiError> ConfigAdminManager::alter_client(const ClientAlteration& alteration, bool validate_only) {
   const std::string& entity = alteration.path;
   const std::string path = "/config/" + entity;
-  for (;;) {
+  for (bool first = true;; first = false) {
     auto reading = zk_send(zk_, ZkRequest::get(path));
     const ZkResult znode = co_await reading;
     const auto stored = stored_config(znode);
     if (!stored) co_return ApiError{ErrorCode::kUnknownServerError, stored.error().text()};
 
     auto config = alteration.change(*stored);
+    // The other writer may have been our own write, sent twice after a lost response. A deleted credential is then not
+    // found, and the brokers must still learn that it is gone.
+    if (!config && !first) {
+      auto notifying = notify_change(entity);
+      co_await notifying;
+    }
     if (!config) co_return std::move(config.error());
     if (validate_only) co_return ApiError{};
 

@@ -259,7 +259,10 @@ class FakeZkSession final : public ZkPort {
     r.code = failing.at(path);
     return r;
   }
-  bool sent_twice(const ZkOp& op) { return op.path == send_twice && !std::exchange(send_twice, {}).empty(); }
+  bool sent_twice(const ZkOp& op) {
+    if (op.kind == ZkOp::Kind::kCreate && zk_.nodes_.contains(op.path)) return false;  // it writes nothing
+    return op.path == send_twice && !std::exchange(send_twice, {}).empty();
+  }
   void one(ZkOp op, Done done) {
     if (sent_twice(op)) one(op, [](const ZkResult&) {});
     ZkResult r;

@@ -332,3 +332,22 @@ TEST_CASE("SCRAM credentials can be set, described and deleted, and apply immedi
   CHECK(node.call<kafka::AlterUserScramCredentialsResponse>(remove).results.at(0).error_code == ErrorCode::kNone);
   CHECK_FALSE(known.scram(sasl::ScramMechanism::kSha512, "a/b"));
 }
+
+TEST_CASE("a SCRAM credential stops working if its deletion is sent to ZooKeeper twice") {
+  Node node;
+  const auto salt = Slice::copy_of(std::string_view("salt"));
+  for (const int8_t mechanism : {int8_t{1}, int8_t{2}}) {
+    kafka::AlterUserScramCredentialsRequest alter;
+    alter.upsertions.push_back(
+        {"a", mechanism, 4096, salt, Slice::copy_of(std::string(mechanism == 1 ? 32 : 64, 'x'))});
+    node.call<kafka::AlterUserScramCredentialsResponse>(alter);
+  }
+  const Credentials& known = node.data.broker->security().credentials();
+  REQUIRE(known.scram(sasl::ScramMechanism::kSha512, "a"));
+
+  node.session->send_twice = "/config/users/a";
+  kafka::AlterUserScramCredentialsRequest remove;
+  remove.deletions.push_back({"a", 2});
+  node.call<kafka::AlterUserScramCredentialsResponse>(remove);
+  CHECK_FALSE(known.scram(sasl::ScramMechanism::kSha512, "a"));
+}
