@@ -206,6 +206,9 @@ class TestKafka27StartedByScripts:
         assert "still runs Apache's broker" in checked.deploy("migrate", "--finish", "--yes", check=1).stderr
         checked.deploy("migrate", "--role", "broker", "--yes")
         assert (checked.count_jvms("kafka.Kafka"), checked.count_jvms()) == (0, 3)
+        checked.operator.set("kafka", "allow.everyone.if.no.acl.found", True)
+        assert "weakens the cluster's security" in checked.deploy("migrate", "--finish", "--yes", check=1).output
+        checked.operator.set("kafka", "allow.everyone.if.no.acl.found", None)
         checked.deploy("migrate", "--finish", "--yes")
         assert not [line for line in checked.kz_config("kafka1") if line.endswith("version=2.7")]
         for arguments in ["--apache"], []:

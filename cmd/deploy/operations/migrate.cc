@@ -16,6 +16,7 @@
 #include "cmd/deploy/operations/survey.h"
 #include "cmd/deploy/planning/apache_config.h"
 #include "cmd/deploy/planning/apache_release.h"
+#include "cmd/deploy/planning/identity.h"
 #include "cmd/deploy/planning/migration.h"
 #include "cmd/deploy/planning/preflight.h"
 #include "cmd/deploy/planning/render.h"
@@ -358,6 +359,10 @@ Fallible<void> finish_migration(Deployment& deployment, const MigrationOptions& 
   if (!plan.changes.empty()) {
     frontend.print(plan_text(plan));
     KZ_RETURN_IF_ERROR(reject_problems(frontend, plan.findings));
+    // The plan also has any edit of the file, and this verb has no --accept-insecure.
+    cmd::Findings insecure = security_loss_findings(spec, facts, plan, cmd::Level::kProblem);
+    for (cmd::Finding& finding : insecure) finding.remedy = "restore the setting, or run `kz deploy apply` first";
+    KZ_RETURN_IF_ERROR(reject_problems(frontend, insecure));
     KZ_RETURN_IF_ERROR(check_outages(deployment, facts, plan, options.run));
     KZ_RETURN_IF_ERROR(frontend.confirm(
         fmt::format("Finish with protocol version {}? Brokers of an earlier release cannot come back afterwards.",
