@@ -379,6 +379,9 @@ def test_a_stopped_cluster_is_migrated_and_then_needs_nothing_of_apache(binary):
         assert "still uses /srv/zookeeper" in cluster.deploy("migrate", "--finish", check=1).output
         edited.sh(f"rm /srv/zookeeper; mv {apache.ZOOKEEPER_HOME}/data /srv/zookeeper")
         assert "You can now remove Apache's" in cluster.deploy("migrate", "--finish", "--yes").output
+        cluster.deploy("stop", "--host", "kafka3", "--role", "broker", "--yes")
+        stopped = cluster.deploy("migrate", "--finish", "--yes").output
+        assert "dynamic settings are unknown" in stopped
         for host in cluster.hosts:
             host.sh(
                 f"rm -r {apache.KAFKA_HOME} {apache.ZOOKEEPER_HOME} /etc/systemd/system/{{kafka,zookeeper}}.service*"

@@ -243,6 +243,14 @@ Fallible<cmd::Findings> take_over_files(Deployment& deployment, ClusterFacts& fa
     // checks `fixed_paths`. What it leaves in place comes back as `still_used`.
     CopyApacheFiles request{.role = server.role, .paths = {paths.begin(), paths.end()}, .dry_run = dry_run};
     if (server.role == Role::kBroker) request.fixed_paths = dynamic_paths(host, facts);
+    const bool unasked =
+        server.role == Role::kBroker &&
+        !(facts.kafka && std::ranges::count(facts.kafka->brokers, host.broker->id, &BrokerState::id) > 0);
+    if (unasked) {
+      findings.push_back({cmd::Level::kWarning, where,
+                          "the broker does not respond, so its dynamic settings are unknown",
+                          "they may name a key store in Apache's installation: start the broker, and run this again"});
+    }
     request.fixed_paths.insert(request.fixed_paths.end(), credentials.begin(), credentials.end());
     KZ_TRY(const ApachePaths used, deployment.call(server.host, request));
 
