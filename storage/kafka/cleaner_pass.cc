@@ -54,6 +54,7 @@ Status CleaningPass::for_each_batch(Segment& segment, int64_t position, Each eac
   // `view_`, which is the list of segments as it was when the pass began.
   Offset next = segment.base();
   const auto later = std::ranges::upper_bound(view_.segments, next, {}, &Segment::base);
+  // A truncation between the choice of `range_` and the view can have made this segment the active one.
   if (later == view_.segments.end()) return fail(Errc::kCancelled, "truncated log");
   const Offset end = (*later)->base();
   last_read_ = &segment;

@@ -204,12 +204,12 @@ Result<bool> LocalLog::write_run(std::span<NewBatch> run, Bytes bytes, Now now) 
   if (!aborted.empty()) {
     lock.unlock();
     for (const AbortedEntry& entry : aborted)
-      KZ_RETURN_IF_ERROR(segment.txn_index().append(entry));  // never lacks resources
+      KZ_RETURN_IF_ERROR(segment.txn_index().append(entry));  // keeps it in memory if resources are lacking
     lock.lock();
   }
 
-  // Advance the log end offset, which makes the batches visible. An append also ends the period after an outage in
-  // which committed_end() counts all records as committed.
+  // Advance the log end offset, which makes the batches visible. The broker distrusts the high watermark when a new
+  // leader may lack committed records. An append shows that this log agrees with the leader's, which ends that period.
   high_watermark_distrusted_ = false;
   segments_.on_appended(segment, position, first, end);
   publish_stable_offset();
@@ -401,6 +401,7 @@ Result<int> LocalLog::delete_by_retention(Now now) {
       return now.wall_ms - i.segment->largest_timestamp() > config.retention_ms;
     });
 
+  // A roll that fails on a full disk takes the directory offline too, unless stays_online_when_full().
   if (!ok) {
     segments_.report_error(ok.error(), "deleting segments");
     return std::unexpected(ok.error());
@@ -459,7 +460,7 @@ Status LocalLog::truncate(Offset offset) {
     KZ_TRY(const Segment::PinnedFiles pinned, target.pin_files());
     KZ_RETURN_IF_ERROR(run_irreversibly(truncate_files));
 
-    // Show the result to readers in one step.
+    // Show the result to readers in one step. finish_truncation() also lowers a log start offset above the new end.
     {
       MutexLock lock(mutex());
       producers.set_expiration(producers_.expiration_ms());
@@ -477,7 +478,8 @@ Status LocalLog::truncate(Offset offset) {
   return ok;
 }
 
-// Orders its steps like truncate().
+// Orders its steps like truncate(). If the disk is too full for the new segment, the records stay, but the directory
+// goes offline unless stays_online_when_full().
 Status LocalLog::truncate_fully(Offset offset) {
   MutexLock no_flush(flusher_.flush_mutex_);
   segments_.logger().info("Truncating the whole log and restarting at offset {}", offset);
@@ -500,7 +502,7 @@ Status LocalLog::truncate_fully(Offset offset) {
     KZ_RETURN_IF_ERROR(before_truncation(0));
     KZ_TRY(const auto snapshots, list_snapshots(segments_.fs(), directory));
     // The new segment has a suffix that ends in .deleted, so the next startup removes it if a crash comes before its
-    // rename. The 0 is its creation time.
+    // rename. The 0 is its creation time, so it rolls early if its first batch has no timestamp.
     KZ_TRY(remaining,
            Segment::create(segments_.fs(), directory, offset, 0, preallocation_of(*config()), kUnfinishedSuffix));
     KZ_RETURN_IF_ERROR(

@@ -282,7 +282,8 @@ std::optional<AppendResult> Log::validate_producer_state(const log_state::Produc
 }
 
 // Runs as the job of one leader append, whose records try_append_as_leader() has validated. It assigns the offsets and
-// the leader epoch, checks the role and the producer state, and writes the batch.
+// the leader epoch, checks the role and the producer state, and writes the batch. `wait` applies only to the search for
+// an old duplicate: the job queue already runs appends where a write may block (JobThread::kAppend).
 std::optional<AppendResult> Log::write_batch(LeaderAppend& p, DiskWait wait) {
   Slice& bytes = p.batch.batch;
   std::shared_ptr<const LogConfig> config;
@@ -379,6 +380,7 @@ std::expected<std::vector<NewBatch>, AppendFailure> Log::check_fetched(Bytes rec
   kafka::BatchIterator it(records);
   Offset previous_last = -1;
   int64_t position = 0;
+  // A partial batch or an invalid length field ends the loop without an error, and the remaining bytes are ignored.
   while (const auto bytes = it.next()) {
     const auto info = parse_batch_info(*bytes, position);
     if (!info) return reject(ErrorCode::kCorruptMessage, info.error().what);
@@ -478,7 +480,7 @@ void Log::fill_gap(Offset offset, Slice records, LeaderEpoch epoch, OffsetDone d
   auto work = [this, offset, records = std::move(records), epoch]() KZ_REQUIRES(job_mutex()) {
     const Result<Offset> next = write_gap(offset, records.bytes(), epoch);
     if (next) return *next;
-    gap_writer_.reset();
+    gap_writer_.reset();  // removes the files of its unfinished segment
     segments().logger().warn("Cannot fill the gap at offset {}: {} ({})", offset, error_text(next.error()),
                              next.error().what);
     return offset;
@@ -534,6 +536,7 @@ Result<Offset> Log::write_gap(Offset offset, Bytes records, LeaderEpoch epoch) {
   if (fits && belongs && next < gap->end) return next;
 
   // The segment is complete. It enters the log like a cleaned segment, in place of an empty one with the same base.
+  // An existing segment with that base has no records, because its base offset lies in the gap.
   KZ_TRY(const auto filled, gap_writer_->finish_segment());
   if (!filled) return fail(Errc::kNotFound, "the leader lacks these records too");
   // If the segment was merely full, the writer stays, and continues with the next segment of this gap.
@@ -544,7 +547,7 @@ Result<Offset> Log::write_gap(Offset offset, Bytes records, LeaderEpoch epoch) {
   segments().logger().info("Filled the gap from offset {} to {} with the leader's records", filled->base(), next - 1);
   local_.shorten_gap({next, gap->end});
 
-  // If not even the first batch fitted, it begins the next segment.
+  // If not even the first batch fitted, it begins the next segment, which accepts a first batch of any size.
   return !fits && next == offset ? write_gap(offset, records, epoch) : next;
 }
 

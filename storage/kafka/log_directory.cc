@@ -76,6 +76,7 @@ bool LogDirectory::submit(DiskPool& pool, DiskPool::Job job) {
 // are set here. Each kind of work has its own threads, so that a long sync or search does not delay an append.
 void LogDirectory::start(int sync_threads) {
   environment_->fs = &fs_;
+  // With defer_write, a reactor appends between two of its events instead of waking the write thread.
   environment_->defer_write = options_.defer_write;
   environment_->on_flush = options_.on_flush;
 
@@ -98,7 +99,8 @@ void LogDirectory::start(int sync_threads) {
     environment_->write_pool = start_pool(write_pool_, "kafka-log-write", 1);
     environment_->read_pool = until_shutdown(start_pool(read_pool_, "kafka-log-read", sync_threads));
     environment_->search_pool = until_shutdown(start_pool(search_pool_, "kafka-log-find", 1));
-    change_pool_ = std::make_unique<DiskPool>("kafka-log-dir", 1, SIZE_MAX);  // one job per partition at most
+    // This queue has no limit, because run_change() would run a rejected change ahead of the queued ones.
+    change_pool_ = std::make_unique<DiskPool>("kafka-log-dir", 1, SIZE_MAX);
     maintenance_pool_ = std::make_unique<DiskPool>("kafka-log-maint", 1);
   }
 

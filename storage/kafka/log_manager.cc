@@ -306,7 +306,7 @@ void LogManager::maintain(LogDirectory& d, Maintenance task, Now now) {
     case Maintenance::kFlush:
       for (const auto& log : logs_in(d.path())) (void)log->flusher().flush_if_due(now, log->local().config()->flush_ms);
       return;
-    case Maintenance::kActiveIndexes:
+    case Maintenance::kActiveIndexes:  // for the tools that read the index files of a running broker
       for (const auto& log : logs_in(d.path())) log->flusher().write_active_indexes();
       return;
     case Maintenance::kRecoveryPoints:
@@ -320,7 +320,7 @@ void LogManager::maintain(LogDirectory& d, Maintenance task, Now now) {
       return;
     case Maintenance::kDelayedDeletions:
       return d.remove_due(now.wall_ms);
-    case Maintenance::kSetAside:
+    case Maintenance::kSetAside:  // ends the alert once an operator has replayed or dismissed saved, truncated records
       for (const auto& log : logs_in(d.path())) log->refresh_set_aside();
       return;
     case Maintenance::kDiskSpace:
@@ -418,6 +418,7 @@ Fallible<void> LogManager::load(const LogThreads& threads, size_t queued_bytes_m
     LogEnvironment& environment = *d->environment();
     environment.queued_bytes_max = queued_bytes_max;
     environment.producer_budget = producer_budget_;
+    // On a full disk, the only in-sync replica rejects appends instead of taking the directory offline.
     environment.is_only_in_sync_replica = [this](const TopicPartition& tp) {
       return is_only_in_sync_replica && is_only_in_sync_replica(tp);
     };

@@ -106,7 +106,8 @@ Result<LogReadInfo> LogReader::read_cached(const LogReadRequest& request) {
 
 // Loads the records of `request` into the page cache after read_cached() has failed with kWouldBlock, and then calls
 // `done` on the disk thread. `done` is dropped if no load starts: begin() declines if the same offset or too many
-// others are being loaded.
+// others are being loaded. The `done` of a running load then wakes that fetch too, because it wakes all fetches of the
+// partition.
 void LogReader::prefetch(const LogReadRequest& request, std::move_only_function<void()> done) {
   const LogReadRequest load{.from = request.from,
                             .max_bytes = request.max_bytes,

@@ -157,7 +157,8 @@ Result<std::set<std::string>> remove_temporary_files(FileSystem& fs, const std::
   for (const auto& name : listed)
     if (name.ends_with(kCleanedSuffix)) KZ_RETURN_IF_ERROR(drop(name));
 
-  // The remaining .swap files are complete. Find their offset range, [from, to).
+  // The remaining .swap files are complete. Find their offset range, [from, to). One range is enough, because
+  // LocalLog::swap_in() syncs the directory in each swap, which makes the renames of the previous swap durable.
   Offset from = INT64_MAX;
   Offset to = INT64_MIN;
   const std::set<std::string> now = names;
