@@ -56,7 +56,7 @@ struct ParsedPacket {
   size_t consumed = 0;
 };
 // Parses the first packet in `head`. Fails with kTooLarge if its data exceeds `limit` bytes or its auth ids are too
-// large, and with kMalformed for an unknown type or an invalid length.
+// large, and with kMalformed for an unknown type or another invalid length. A data length below -1 counts as too large.
 Result<ParsedPacket> parse_packet(const Slice& head, size_t limit);
 
 // The data of FOLLOWERINFO and OBSERVERINFO: long sid, int protocol version, long config version. Older learners omit

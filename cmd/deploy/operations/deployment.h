@@ -45,7 +45,7 @@ class Deployment {
   Fallible<void> save_trust(const std::vector<Authority>& trusted);
   // See HostFacts::new_disk.
   HostNames new_disks;
-  // The operation calls claim_hosts(), so it accepts installed hosts without a record.
+  // The operation accepts installed hosts without a record. claim_hosts() writes one for them.
   bool may_claim = false;
 
   // The connected hosts, or those that have a role, in the order of the spec.

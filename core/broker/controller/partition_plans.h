@@ -77,8 +77,8 @@ struct IsrProposal {
   std::vector<BrokerId> isr;
   bool recovering = false;
   int32_t partition_epoch = 0;
-  // False for a Kafka 2.7 leader. After a rejection it would wait forever, while the ineligible replica holds back its
-  // high watermark. It gets a new partition epoch without that replica instead.
+  // False for AlterPartition version 0. After a rejection, a Kafka 2.7 leader would wait forever, while the ineligible
+  // replica holds back its high watermark. It gets a new partition epoch without that replica instead.
   bool handles_rejection = true;
 };
 struct IsrPlan {

@@ -36,7 +36,7 @@ class MarkerSender {
   // until all partitions are reported or the coordinator resigns.
   using Marked = std::function<void(const std::vector<TopicPartition>&, Caller)>;
   void send(TxnEnd end, CoordinatorEpochPtr coordinator_epoch, Caller caller, Marked marked);
-  // The number of unsent markers whose partitions have no known leader. Callable from any thread.
+  // The number of unsent parts of transactions whose partitions have no known leader. Callable from any thread.
   int64_t awaiting_leader() const { return awaiting_leader_; }
 
  private:

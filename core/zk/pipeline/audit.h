@@ -26,7 +26,7 @@ class Audit {
 
   // Records a client's write request, because the connection may be closed before the write is applied.
   void on_request(SessionId session, int32_t cxid, OpCode op, const Slice& body, const Ids& ids, std::string ip);
-  // Call for every applied transaction. `ephemerals` are the nodes that a closeSession deleted.
+  // If enabled(), call it for every applied transaction. `ephemerals` are the nodes that a closeSession deleted.
   void applied(const Txn& txn, const TxnResult& result, const std::vector<std::string>& ephemerals);
 
  private:

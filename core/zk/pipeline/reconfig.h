@@ -29,7 +29,7 @@ struct ReconfigRules {
 };
 
 // Returns the requested configuration, with `zxid` as its version. Errors: ReconfigInProgress, BadVersion,
-// BadArguments, NewConfigNoQuorum, and, as in Apache, MarshallingError for an invalid number.
+// BadArguments, NewConfigNoQuorum, and, as in Apache, MarshallingError for an invalid number or server list.
 std::expected<QuorumConfig, KeeperCode> reconfigured(const ReconfigRequest& request, Zxid zxid,
                                                      const Membership& membership, const ReconfigRules& rules);
 
