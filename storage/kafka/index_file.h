@@ -15,7 +15,8 @@
 
 namespace kz::storage {
 
-// Only the log's writer may append, truncate and flush. Any thread may call floor(), count() and write_through().
+// Only the log's writer may append and truncate. The flusher also flushes. Any thread may call floor(), count() and
+// write_through().
 class IndexFile {
  public:
   // Performs no I/O.

@@ -631,8 +631,13 @@ Status LocalLog::swap_in(const SegmentList& old, const std::shared_ptr<Segment>&
   if (ready) ready = cleaned->change_suffix(std::string(kSwapSuffix));
   if (ready) ready = segments_.fs().sync_directory(directory);
   if (!ready) {
-    // A leftover .swap file would overwrite later changes to the log at the next startup.
-    const Status removed = cleaned->remove_files();
+    // At the next startup, a leftover .swap file would overwrite later changes to the log, and a leftover .cleaned file
+    // would cancel a later swap. A rename that has failed leaves files with both names.
+    Status removed = cleaned->remove_files();
+    if (removed && unchanged) {
+      removed = cleaned->change_suffix(std::string(kCleanedSuffix));
+      if (removed) removed = cleaned->remove_files();
+    }
     if (ready.error().code != Errc::kCancelled) segments_.report_error(ready.error(), "replacing cleaned segments");
     if (!removed && !is_closed_or_offline())
       segments_.report_error(as_fatal(removed.error()), "removing a cleaned segment");
@@ -659,6 +664,11 @@ Status LocalLog::swap_in(const SegmentList& old, const std::shared_ptr<Segment>&
     return ok;
   }
 
+  // The next swap must find these renames durable, and a flush may have synced the directory before them.
+  {
+    MutexLock lock(mutex());
+    flusher_.mark_directory_dirty();
+  }
   for (const auto& segment : old) remove_later(segment, delay_ms);
   return {};
 }

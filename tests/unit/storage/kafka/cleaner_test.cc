@@ -127,6 +127,24 @@ TEST_CASE("an I/O error in the cleaner takes the directory offline but a full di
   CHECK(f.contents() == f.compacted(f.active_base()));
 }
 
+TEST_CASE("a cleaning that fails on a full disk leaves no temporary file in a directory that stays online") {
+  for (int64_t n = 1;; ++n) {
+    CAPTURE(n);
+    CleanerFixture f;
+    f.start();
+    f.write(20);
+    const int64_t before = f.disk.operations();
+    f.disk.fail_nth_operation(n, Errc::kDiskFull);
+    f.cleaner->wake_workers();
+    f.disk.fail_nth_operation(0);
+    if (f.disk.operations() - before < n) break;
+    if (!f.failures.empty()) continue;
+    const auto names = f.disk.list("/a/t-0");
+    REQUIRE(names);
+    for (const std::string& name : *names) CHECK_MESSAGE(!name.ends_with(kCleanedSuffix), name);
+  }
+}
+
 TEST_CASE("a corrupt log is marked uncleanable with a single warning") {
   static std::vector<std::string> warnings;
   warnings.clear();
