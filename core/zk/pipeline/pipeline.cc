@@ -356,35 +356,44 @@ void Pipeline::on_committed(Zxid zxid, Now now, Effects& out) {
   release_throttled(now, out);
 }
 
-ConnId Pipeline::take_forwarded(const TxnHeader& header) {
+ConnId Pipeline::take_forwarded(const TxnHeader& header, ConnId waiting) {
   const auto found = forwarded_.find(header.client_id);
-  if (found == forwarded_.end() || found->second.front().xid != header.cxid) return 0;
-  if (static_cast<OpCode>(header.type) == OpCode::kCreateSession) return 0;  // a session upgrade is no client request
+  if (found == forwarded_.end()) return 0;
+  std::deque<Forwarded>& writes = found->second;
 
-  const ConnId conn = found->second.front().conn;
-  found->second.pop_front();
-  if (found->second.empty()) forwarded_.erase(found);
-  return conn;
+  // Writes commit in the order in which they were forwarded, so those of closed connections come first.
+  const bool of_closed = writes.front().xid == header.cxid && !cnxns_.find(writes.front().conn);
+  if (of_closed) {
+    writes.pop_front();
+  } else if (const auto own = std::ranges::find(writes, waiting, &Forwarded::conn);
+             waiting != 0 && own != writes.end()) {
+    writes.erase(writes.begin(), own + 1);
+  }
+  if (writes.empty() || static_cast<OpCode>(header.type) == OpCode::kCloseSession) forwarded_.erase(found);
+  return of_closed ? 0 : waiting;
 }
 
 void Pipeline::on_committed_txn(const Txn& txn, Now now, Effects& out) {
   // The transaction does not name a connection. It belongs to the connection of its session if that connection waits
-  // for the session, or has sent the write. The xid alone does not show that, because a client that reconnects may
-  // count from the start again, as kazoo does.
+  // for the session, or if the first request in its queue is a write with the same xid.
+  const auto type = static_cast<OpCode>(txn.header.type);
+  const ServerCnxn* c = cnxns_.of_session(txn.header.client_id);
+  const auto own_write = [&] {
+    if (c->queue.empty() || !c->queue.front().write || c->queue.front().header.xid != txn.header.cxid) return false;
+    const auto requested = static_cast<OpCode>(c->queue.front().header.type);
+    if (requested == OpCode::kSync) return false;  // the transaction is from an earlier connection
+    // A session expiration is not a client request, even if its cxid matches.
+    const bool closes = requested == OpCode::kCloseSession;
+    return type == OpCode::kError || closes == (type == OpCode::kCloseSession);
+  };
+
+  // Nobody waits for the createSession that upgrades a local session. A client that reconnects may count its xids from
+  // the start again, as kazoo does, so take_forwarded() rules out the writes of its earlier connections.
   Pending pending{txn, 0};
-  const ConnId sender = take_forwarded(txn.header);
-  if (const ServerCnxn* c = cnxns_.of_session(txn.header.client_id)) {
-    const auto type = static_cast<OpCode>(txn.header.type);
-    const bool creating = c->state == ServerCnxn::State::kConnecting && type == OpCode::kCreateSession;
-    const auto own_write = [&] {
-      if (sender != c->id || c->queue.empty() || c->queue.front().header.xid != txn.header.cxid) return false;
-      const auto requested = static_cast<OpCode>(c->queue.front().header.type);
-      if (!c->queue.front().write || requested == OpCode::kSync) return false;
-      // A session expiration is not a client request, even if its cxid matches.
-      const bool closes = requested == OpCode::kCloseSession;
-      return type == OpCode::kError || closes == (type == OpCode::kCloseSession);
-    };
-    if (creating || own_write()) pending.conn = c->id;
+  if (type != OpCode::kCreateSession) {
+    pending.conn = take_forwarded(txn.header, c && own_write() ? c->id : 0);
+  } else if (c && c->state == ServerCnxn::State::kConnecting) {
+    pending.conn = c->id;
   }
 
   apply(pending, now, out);

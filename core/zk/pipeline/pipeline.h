@@ -115,9 +115,9 @@ class Pipeline {
   void write(ConnId conn, SessionId session, const Ids& ids, const RequestHeader& header, const Slice& body, Now now,
              Effects& out);
   void propose(const PrepRequest& request, ConnId conn, Now now, Effects& out);
-  // If the transaction is that of its session's oldest forwarded write, forgets that write and returns its connection.
-  // Otherwise returns 0.
-  ConnId take_forwarded(const TxnHeader& header);
+  // Forgets the forwarded write that has become this transaction. `waiting` is the connection that seems to wait for
+  // it, or 0. Returns `waiting`, or 0 if a closed connection has sent the write.
+  ConnId take_forwarded(const TxnHeader& header, ConnId waiting);
   void apply(Pending& pending, Now now, Effects& out);
   // Dequeues the completed request and runs the reads that waited for it.
   void complete_request(ServerCnxn& c, Now now, Effects& out);

@@ -158,6 +158,19 @@ TEST_CASE("a late write of an earlier connection does not complete a write with 
   CHECK(err(f.s.reply(c)) == KeeperCode::kNodeExists);
 }
 
+TEST_CASE("a write behind a sync is answered although another server's write had its xid") {
+  LearnerFixture f;
+  const ConnId c = f.connect();
+  f.settle();
+  f.s.next(c);
+  f.s.request(c, 1, OpCode::kSync, PathOnly{"/"});
+  f.s.request(c, 2, OpCode::kCreate, create("/n2"));
+  f.commit({f.leader.queue.front().session, 2, ++f.zxid, 1, 1},
+           CreateTxn{"/a", bytes(""), open_acl(), false, ++f.children});
+  f.settle();
+  CHECK(f.s.inbox[c].frames.size() == 2);
+}
+
 TEST_CASE("a client that floods an unconfirmed session is disconnected") {
   LearnerFixture f;
   const ConnId patient = f.connect();
