@@ -634,9 +634,11 @@ Status LocalLog::swap_in(const SegmentList& old, const std::shared_ptr<Segment>&
     // At the next startup, a leftover .swap file would overwrite later changes to the log, and a leftover .cleaned file
     // would cancel a later swap. A rename that has failed leaves files with both names.
     Status removed = cleaned->remove_files();
-    if (removed && unchanged) {
-      removed = cleaned->change_suffix(std::string(kCleanedSuffix));
-      if (removed) removed = cleaned->remove_files();
+    for (const auto extension : {kLogSuffix, kIndexSuffix, kTimeIndexSuffix, kTxnIndexSuffix}) {
+      if (!removed || !unchanged) break;
+      removed = segments_.fs().remove(directory + "/" + segment_file_name(cleaned->base(), extension) +
+                                      std::string(kCleanedSuffix));
+      if (!removed && removed.error().code == Errc::kNotFound) removed = {};
     }
     if (ready.error().code != Errc::kCancelled) segments_.report_error(ready.error(), "replacing cleaned segments");
     if (!removed && !is_closed_or_offline())
