@@ -13,6 +13,7 @@
 #include <sstream>
 
 #include "core/text/number.h"
+#include "net/kerberos/service_name.h"
 #include "net/socket.h"
 
 namespace kz::cmd {
@@ -38,6 +39,7 @@ std::string ip_from_words(std::string_view hex) {
 bool names_this_machine(const std::string& host) {
   char own_name[256] = "";
   if (host == "localhost" || (::gethostname(own_name, sizeof own_name - 1) == 0 && host == own_name)) return true;
+  if (host.starts_with(std::string(own_name) + ".") && host == net::qualified_machine_name()) return true;
   if (net::parse_numeric(host, 0).empty()) return false;
   return net::listen_socket(host, 0, 1, -1).has_value();
 }
