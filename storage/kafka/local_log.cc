@@ -248,7 +248,9 @@ Status LocalLog::roll(Offset base, int64_t now_ms) {
   }
 
   // seal() trims the old segment and writes its indexes, but does not sync it. The marker, an empty file, records its
-  // size before the new segment exists, so that recovery can tell whether a power failure has shortened it.
+  // size before the new segment exists, so that recovery can tell whether a power failure has shortened it. The marker
+  // is not synced: it relies on the file system to journal the two creations in order. If the roll fails, the sealed
+  // segment still accepts appends.
   KZ_RETURN_IF_ERROR(old->seal());
   const RollMarker marker{old->base(), old->size()};
   KZ_RETURN_IF_ERROR(marker.create(segments_.fs(), directory));
@@ -640,6 +642,7 @@ Status LocalLog::swap_in(const SegmentList& old, const std::shared_ptr<Segment>&
                                       std::string(kCleanedSuffix));
       if (!removed && removed.error().code == Errc::kNotFound) removed = {};
     }
+    // A full disk takes the log directory offline too, unless this is a future replica or the only in-sync replica.
     if (ready.error().code != Errc::kCancelled) segments_.report_error(ready.error(), "replacing cleaned segments");
     if (!removed && !is_closed_or_offline())
       segments_.report_error(as_fatal(removed.error()), "removing a cleaned segment");

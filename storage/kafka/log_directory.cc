@@ -149,6 +149,7 @@ void LogDirectory::drain() {
 // Above this number of unsynced logs, one syncfs() is faster than syncing each log.
 constexpr std::ptrdiff_t kSingleSyncsMax = 32;
 
+// Only a clean close releases the lock. Otherwise it is held until this object is destroyed.
 void LogDirectory::close() {
   if (offline_) return;
   bool clean = true;

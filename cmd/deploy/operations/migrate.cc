@@ -176,7 +176,8 @@ Fallible<RunResult> replace_servers(Deployment& deployment, const ClusterFacts& 
   // ZooKeeper's data is copied right before its servers are replaced: after staging if they go first, and otherwise
   // after the brokers. The canary is tried before any broker is replaced, and then tests each new one. The canary is a
   // test record that is produced and consumed through a broker. run_plan() puts a broker back on its earlier release if
-  // check_server fails.
+  // check_server fails, unless the error is kUnreachable. It calls after_role even for a role without changes, so
+  // `--role zookeeper` gets its copy too.
   options.after_staging = [&]() -> Fallible<void> {
     if (stopped) return back_up_ensemble(deployment, facts, plan);
     // The canary runs even if the plan is empty, because a run may have been killed right after it replaced a broker.

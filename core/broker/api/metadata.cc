@@ -167,7 +167,8 @@ bool authorized_to_create(const Access& access, const std::string& name) {
 }
 
 // Responds from this broker's current metadata. If missing topics are to be auto-created, the response waits for that.
-// `admin` creates them, and may be null.
+// `admin` creates them, and is null only in tests. With ACLs, authorize() has already removed the denied topics from
+// the request, and its response filter removes them from a list of all topics and corrects the authorized operations.
 void respond_to_metadata(Broker& broker, TopicAdmin* admin, RequestContext& context, MetadataRequest&& request) {
   const int16_t version = context.version();
   const MetadataImagePtr image = broker.image();

@@ -569,6 +569,7 @@ KafkaResult<std::optional<TimestampOffset>> Partition::offset_for_timestamp(int6
                                                                             std::optional<FetchIsolation> isolation,
                                                                             LeaderEpoch current_leader_epoch,
                                                                             bool any_replica) const {
+  // The copy and the check are not atomic, so `s` can predate an election that check_leader() sees.
   const State s = state();
   if (const ErrorCode code = check_leader(current_leader_epoch, any_replica); code != ErrorCode::kNone)
     return std::unexpected(code);

@@ -440,7 +440,8 @@ KeeperCode Prep::eager_acl_check(OpCode op, const Slice& body, const Ids& ids) c
     const bool odd = slash == std::string::npos || child.find('\0') != std::string::npos || special_path(child);
     return odd ? std::string() : std::string(shown(parent_path(child)));
   };
-  // fix_up() fails for an invalid ACL, and for one whose auth: entries expand to more than `room_bytes`.
+  // fix_up() fails for an invalid ACL, and for one whose auth: entries expand to more than `room_bytes`, from which
+  // it subtracts them. The leader checks again with acl_bytes_max().
   int64_t room_bytes = config_.jute.item_max();
   const auto malformed_acl = [&](const AclList& acl) { return !auth_.fix_up(acl, ids, room_bytes).has_value(); };
 
