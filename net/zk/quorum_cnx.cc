@@ -32,7 +32,7 @@ const log::Logger& logger() {
 struct QuorumCnx::Impl : std::enable_shared_from_this<QuorumCnx::Impl> {
   // The last problem logged for a peer. A problem is logged again only if it is more severe, or after the peer has sent
   // data.
-  enum class Problem : uint8_t { kNone, kPeerUnreachable, kPeerRejected };
+  enum class Problem : uint8_t { kNone, kPeerUnreachable, kPeerRejected, kTlsFailed };
   struct Peer {
     bool escalate(Problem now) { return now > std::exchange(problem, std::max(problem, now)); }
 
@@ -148,7 +148,7 @@ void QuorumCnx::Impl::on_dial_done(ServerId id, Result<std::shared_ptr<Stream>> 
   // This runs inside the Dial's callback, so destroy the Dial in a later event.
   reactor.post([done = std::make_shared<std::unique_ptr<Dial>>(std::move(peer.dial))] { done->reset(); });
   if (!result) {
-    if (peer.escalate(result.error().code == kTlsRejected ? Problem::kPeerRejected : Problem::kPeerUnreachable))
+    if (peer.escalate(result.error().code == kTlsRejected ? Problem::kTlsFailed : Problem::kPeerUnreachable))
       logger().warn("Cannot open channel to {} at election address {}: {}", id, peer.address_text,
                     stream_error_text(result.error()));
     retry_later(peer);
@@ -241,8 +241,9 @@ void QuorumCnx::Impl::lost(ServerId id, const Stream* stream, Error why) {
   const auto it = peers.find(id);
   if (it == peers.end() || it->second.stream.get() != stream) return;
   Peer& peer = it->second;
-  const bool rejected = why.code == kTlsRejected || !peer.received_data;
-  if (peer.escalate(rejected ? Problem::kPeerRejected : Problem::kPeerUnreachable)) {
+  // A write can fail before the peer's TLS alert has been read. The alert of a later attempt is then still logged.
+  const Problem closed = peer.received_data ? Problem::kPeerUnreachable : Problem::kPeerRejected;
+  if (peer.escalate(why.code == kTlsRejected ? Problem::kTlsFailed : closed)) {
     std::string reason = stream_error_text(why);
     if (why.code == Errc::kDisconnected && !peer.received_data) {
       reason = "the peer closed the connection without sending data; see its log for the reason";

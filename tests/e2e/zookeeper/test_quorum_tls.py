@@ -221,6 +221,20 @@ def test_misconfigured_member_is_rejected_and_both_sides_log_the_reason(kz, auth
         assert len([line for line in before if f"127.0.0.1:{election_port(e[1])}" in line and own_message in line]) == 1
 
 
+def test_tls_alert_is_logged_after_a_connection_that_ended_without_it(kz, tmp_path):
+    with (
+        Ensemble(kz, tmp_path / "e", {1: "kz", 2: "kz", 3: "kz"}) as e,
+        socket.create_server(("127.0.0.1", election_port(e[1]))) as peer,
+    ):
+        peer.settimeout(kzlib.LIMIT)
+        e.start(3)
+        for response, reason in (b"", "without sending data"), (b"\x15\x03\x03\x00\x02\x02\x46", "check sslQuorum"):
+            with peer.accept()[0] as connection:
+                connection.sendall(response)
+                connection.shutdown(socket.SHUT_WR)
+                wait_for(reason, lambda reason=reason: lines_of(e[3], "Connection broken for id 1", reason))
+
+
 def test_renewed_certificates_are_used_without_a_restart(kz, authority, tmp_path):
     old, new = authority, certs.Authority(tmp_path / "new", "new authority")
     key, trust = tmp_path / "server.pem", tmp_path / "trust.pem"
