@@ -8,7 +8,8 @@
 namespace kz::deploy {
 
 Fallible<std::unique_ptr<Service>> make_service(const LocalServer& server, const Release& release) {
-  // The spec is more recent than a staged copy.
+  // A release of Apache's server has a copy of how that server is installed, from when the release was staged. The
+  // operator may have edited cluster.toml since, so its description has priority if it still has one.
   if (release.apache) return make_apache_service(server, *adopted_release(server).value_or(release).apache);
   return release.unit.empty() ? make_daemon_service(server, release) : make_systemd_service(server, release);
 }
