@@ -217,34 +217,49 @@ Task<> ReassignmentManager::renew_leader_epochs(std::vector<TopicPartition> part
 // cancellation, which may have any ISR, no leader or no state.
 Task<> ReassignmentManager::finish(std::vector<TopicPartition> partitions) {
   if (partitions.empty()) co_return;
+  const auto led_by_target = [this](const TopicPartition& tp) {
+    const ControllerContext::Partition& p = *context_.partition(tp);
+    const BrokerId leader = p.leadership ? p.leadership->leader : kNoLeader;
+    return std::ranges::count(p.assignment.replicas, leader) > 0 && context_.replica_online(leader, tp);
+  };
+
   // Switch to the target assignment in memory. `leaderless` gets the partitions whose leader is offline or is not in
   // the target, and `led` those that keep their leader.
-  PartitionAssignments done;
+  PartitionAssignments before;
   std::vector<PartitionReplica> arrived;
-  std::vector<PartitionReplica> leaving;
   std::vector<TopicPartition> leaderless;
   std::vector<TopicPartition> led;
-
   for (const TopicPartition& tp : partitions) {
     ControllerContext::Partition& p = *context_.partition(tp);
     for (const BrokerId id : p.assignment.adding) arrived.push_back({tp, id});
-    for (const BrokerId id : p.assignment.removing) leaving.push_back({tp, id});
-    const std::vector<BrokerId> replicas = p.assignment.target();
-    const BrokerId leader = p.leadership ? p.leadership->leader : kNoLeader;
-    const bool stays = std::ranges::find(replicas, leader) != replicas.end() && context_.replica_online(leader, tp);
-    (stays ? led : leaderless).push_back(tp);
-    log_.info("Completing the reassignment of {}-{} to replicas {}", tp.topic, tp.partition, fmt::join(replicas, ","));
-    p.assignment = {replicas, {}, {}};
-    done[tp] = p.assignment;
+    before[tp] = p.assignment;
+    p.assignment = {before[tp].target(), {}, {}};
+    (led_by_target(tp) ? led : leaderless).push_back(tp);
+    log_.info("Completing the reassignment of {}-{} to replicas {}", tp.topic, tp.partition,
+              fmt::join(p.assignment.replicas, ","));
   }
 
-  // Both the election and the renewal start a leader epoch, which sends the new assignment to the replicas. Only then
-  // are the old replicas stopped and deleted. The election's result is not checked: replicas leave only after
-  // reassignment_complete() has found the whole target in the ISR, and one of its replicas online. If the election's
-  // write fails, the old leader is deleted all the same, and the election is not repeated.
+  // Both the election and the renewal start a leader epoch, which sends the new assignment to the replicas.
   replicas_.set_online(arrived);
   co_await partitions_.elect(std::move(leaderless), ElectionKind::kReassign, false);
   co_await renew_leader_epochs(std::move(led));
+
+  // Only now are the old replicas stopped and deleted. If the election has failed, they may be the only ones in sync:
+  // before KIP-497, the leader can shrink the ISR at any time. That reassignment goes on until the ISR changes again.
+  PartitionAssignments done;
+  std::vector<PartitionReplica> leaving;
+  for (auto& [tp, assignment] : before) {
+    ControllerContext::Partition& p = *context_.partition(tp);
+    if (!assignment.removing.empty() && !led_by_target(tp)) {
+      log_.warn(
+          "The reassignment of {} stays in progress, because none of the replicas {} could be elected as the leader",
+          tp.text(), fmt::join(p.assignment.replicas, ","));
+      p.assignment = std::move(assignment);
+      continue;
+    }
+    for (const BrokerId id : assignment.removing) leaving.push_back({tp, id});
+    done[tp] = p.assignment;
+  }
   co_await replicas_.remove(std::move(leaving));
 
   // Write the assignment last: until now, the znode must record which replicas remain to be removed.

@@ -83,6 +83,32 @@ TEST_CASE("a reassignment starts the new replicas, moves the leader and deletes 
   CHECK(zkdata::decode_topic(c.zk.data(zkpath::topic("t")))->partitions.at(1).replicas == Moved{1});
 }
 
+TEST_CASE("a reassignment keeps the old replicas until one of the new ones leads") {
+  Moving c;
+  c.reassign(Moved{3, 4});
+  // Before KIP-497, the leader writes the ISR itself. It removes the new replicas again after the controller has seen
+  // the ISR with them, and before the controller's election.
+  std::function<void()> shrink_when_complete = [&] {
+    zkdata::PartitionStateNode s = c.state("t", 0);
+    if (s.isr.size() < 4) return c.executor.post(shrink_when_complete);
+    s.isr = {1, 2};
+    c.admin.set(zkpath::state(kT), zkdata::encode_partition_state(s), -1, [](const ZkResult&) {});
+  };
+  c.executor.post(shrink_when_complete);
+  c.join({1, 2, 3, 4});
+  c.executor.advance(ms(1000));
+  REQUIRE(c.state("t", 0).isr == Moved{1, 2});
+  CHECK(c.state("t", 0).leader == 1);
+  CHECK(c.assignment().being_reassigned());
+  CHECK(!c.log_deleted(1));
+  CHECK(!c.log_deleted(2));
+
+  c.join({1, 2, 3, 4});
+  CHECK(c.assignment() == zkdata::ReplicaAssignment{{3, 4}, {}, {}});
+  CHECK(c.state("t", 0).leader == 3);
+  CHECK(c.log_deleted(1));
+}
+
 TEST_CASE("a reassignment can be replaced and canceled") {
   Moving c;
   CHECK(c.reassign(std::nullopt) == kafka::ErrorCode::kNoReassignmentInProgress);
