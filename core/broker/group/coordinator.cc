@@ -283,13 +283,14 @@ ErrorCode GroupCoordinator::remove(const std::string& group, Caller caller) {
       return !s.group.consumer_protocol()->members().empty() ? ErrorCode::kNonEmptyGroup
                                                              : ErrorCode::kCoordinatorLoadInProgress;
     }
-    s.group.transition_to_dead(caller.now);
     removed = s.group.offsets().remove_all();
+    s.group.append_offset_tombstones(removed);
+    s.group.transition_to_dead(caller.now);
     return ErrorCode::kNone;
   });
   if (code != ErrorCode::kNone) return code;
 
-  groups_.write_tombstones(slot, removed, caller);
+  groups_.write_tombstones(slot, caller);
   groups_.logger().info("The following groups were deleted: {}. A total of {} offsets were removed.", group,
                         removed.size());
   return ErrorCode::kNone;

@@ -731,6 +731,45 @@ std::vector<TopicPartition> Group::remove_expired(int64_t now_ms, int64_t retent
   });
 }
 
+// ---- tombstones ----
+
+// A failed append needs no retry. The next load restores the offsets and the group, which then stay until they expire
+// or are deleted again. If a classic record follows the records of the consumer protocol, that load writes their
+// tombstones again.
+void Group::append_tombstones(std::vector<GroupRecord> tombstones) {
+  constexpr size_t kBatchBytes = 256 << 10;  // well below the default of max.message.bytes
+  size_t bytes = kBatchBytes;
+  for (GroupRecord& tombstone : tombstones) {
+    if (bytes >= kBatchBytes) {
+      outbox_.emplace_back();
+      bytes = 0;
+    }
+    bytes += tombstone.bytes();
+    outbox_.back().records.push_back(std::move(tombstone));
+  }
+}
+
+void Group::append_offset_tombstones(const std::vector<TopicPartition>& removed) {
+  std::vector<GroupRecord> tombstones;
+  for (const TopicPartition& tp : removed) {
+    // Compaction compares keys as bytes, so this must have the version that a commit's key has.
+    tombstones.push_back(
+        {kafka::encode_versioned(kafka::OffsetCommitKey{id_, tp.topic, tp.partition}, 1), std::nullopt});
+  }
+  append_tombstones(std::move(tombstones));
+}
+
+void Group::transition_to_dead(Now now) {
+  KZ_ASSERT(deletable() && members().empty());
+  transition(GroupState::kDead, now);
+  log_.info("Group {} transitioned to Dead in generation {}", id_, generation_);
+
+  std::vector<GroupRecord> tombstones = drop_consumer_protocol();
+  // A group in generation 0 has only stored offsets, so it has no metadata record.
+  if (generation_ > 0) tombstones.push_back(GroupRecord::tombstone(kafka::GroupMetadataKey{id_}));
+  append_tombstones(std::move(tombstones));
+}
+
 // ---- the consumer protocol ----
 // Source: GroupMetadataManager.getOrMaybeCreateConsumerGroup, maybeDeleteEmptyConsumerGroup @ 4.4.0.
 
@@ -785,21 +824,6 @@ ErrorCode Group::convert_to_classic(const JoinInput& input) {
 std::vector<GroupRecord> Group::drop_consumer_protocol() {
   const std::unique_ptr<ConsumerGroup> dropped = std::move(consumer_protocol_);
   return dropped ? dropped->tombstones() : std::vector<GroupRecord>();
-}
-
-// A failed append needs no retry. The next load writes the tombstones again if a classic record follows the old
-// records.
-void Group::append_tombstones(std::vector<GroupRecord> tombstones) {
-  constexpr size_t kBatchBytes = 256 << 10;
-  size_t bytes = kBatchBytes;
-  for (GroupRecord& tombstone : tombstones) {
-    if (bytes >= kBatchBytes) {
-      outbox_.emplace_back().done = [](Group*, ErrorCode, Offset, Now, GroupEffects&) {};
-      bytes = 0;
-    }
-    bytes += tombstone.bytes();
-    outbox_.back().records.push_back(std::move(tombstone));
-  }
 }
 
 void Group::append_consumer_records(Now now) {

@@ -50,9 +50,9 @@ struct GroupAppend {
   std::optional<kafka::GroupMetadataValue> group;  // the group metadata record
   OffsetMap offsets{};
   std::optional<VerifiedProducer> producer{};  // set if the offsets are transactional
-  std::vector<GroupRecord> records{};          // of the consumer protocol
+  std::vector<GroupRecord> records{};          // of the consumer protocol, or tombstones
   // Called under the group's lock when the append has been replicated or has failed. The Group pointer is never null.
-  // `base` is the batch's base offset.
+  // `base` is the batch's base offset. Empty for tombstones, whose result nobody waits for.
   std::move_only_function<void(Group*, kafka::ErrorCode, Offset base, Now, GroupEffects&)> done;
 };
 
@@ -90,9 +90,6 @@ class Group {
   const ConsumerGroup* consumer_protocol() const { return consumer_protocol_.get(); }  // null for a classic group
   // Call on a new group, before loaded().
   void restore_consumer_protocol(const StoredRecords& records, const ConsumerGroupConfig& config);
-  // Destroys the ConsumerGroup, if any, and returns its tombstones. The group must be deletable() or dead.
-  std::vector<GroupRecord> drop_consumer_protocol();
-  void append_tombstones(std::vector<GroupRecord> tombstones);
 
   // The time by which on_tick() must be called.
   TimePoint deadline() const;
@@ -119,16 +116,19 @@ class Group {
 
   // ---- outbox: batches to append, in order ----
   std::deque<GroupAppend>& outbox() { return outbox_; }
+  void append_tombstones(std::vector<GroupRecord> tombstones);
+  // Call under the same lock that removed the offsets, so that no later commit can precede their tombstones.
+  void append_offset_tombstones(const std::vector<TopicPartition>& removed);
 
   const std::string& id() const { return id_; }
   GroupState state() const { return state_; }
   bool is(GroupState state) const { return state_ == state; }
   // Whether the group has no members of either protocol.
   bool deletable() const { return is(GroupState::kEmpty) && (!consumer_protocol_ || consumer_protocol_->deletable()); }
-  void transition_to_dead(Now now) {
-    KZ_ASSERT(deletable() && members().empty());
-    transition(GroupState::kDead, now);
-  }
+  // Whether it has neither members nor offsets, and so should be deleted.
+  bool unused() const { return deletable() && offsets_.empty(); }
+  // Deletes a deletable() group, and queues the tombstones of its metadata.
+  void transition_to_dead(Now now);
   int32_t generation() const { return generation_; }
   const std::string& protocol_type() const { return protocol_type_; }  // empty: none
   const std::optional<std::string>& protocol_name() const { return protocol_name_; }
@@ -159,6 +159,8 @@ class Group {
   // Makes an empty group a classic one, or returns the error for the JoinGroup request.
   kafka::ErrorCode convert_to_classic(const JoinInput& input);
   void append_consumer_records(Now now);
+  // Destroys the ConsumerGroup, if any, and returns its tombstones. The group must be deletable() or dead.
+  std::vector<GroupRecord> drop_consumer_protocol();
 
   // The state of a static member before it rejoined with a new member id.
   struct Replaced {

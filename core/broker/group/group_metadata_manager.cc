@@ -219,22 +219,29 @@ void GroupMetadataManager::update_timer(const GroupSlotPtr& slot) {
 
 void GroupMetadataManager::drain(const GroupSlotPtr& slot, Caller caller) {
   // Only one thread drains at a time, so the group's records reach the log in the order of its state changes.
+  std::string id;
+  bool dead = false;
   for (;;) {
-    std::string id;
     std::optional<GroupAppend> item = slot->with([&](GroupSlot& s) -> std::optional<GroupAppend> {
       KZ_ASSERT(s.draining);
+      id = s.group.id();
+      dead = s.group.is(GroupState::kDead);
       if (s.group.outbox().empty()) {
         s.draining = false;
         return std::nullopt;
       }
-      id = s.group.id();
       GroupAppend front = std::move(s.group.outbox().front());
       s.group.outbox().pop_front();
       return front;
     });
-    if (!item) return;
+    if (!item) break;
     append(slot, id, std::move(*item), caller);
   }
+
+  if (!dead) return;
+  update_timer(slot);
+  // Erase last, so that the records of a new group with this id follow the tombstones in the log.
+  groups_.erase(id, slot);
 }
 
 // Builds the record batch for one item of a group's outbox. The version of a key tells the type of its record: 1 is a
@@ -279,6 +286,11 @@ Slice GroupMetadataManager::encode(const std::string& group, const GroupAppend& 
 // lock. drain() calls it for one item after the other. `of_consumers` means records of the consumer protocol.
 void GroupMetadataManager::append(const GroupSlotPtr& slot, const std::string& group, GroupAppend item, Caller caller) {
   Slice records = encode(group, item, caller.now.wall_ms);
+  if (!item.done) {  // tombstones, which use acks=0
+    return coordinator_log_.append(slot->coordinator_epoch, std::move(records), 0, {}, caller,
+                                   [](const AppendOutcome&, Caller) {});
+  }
+
   const bool of_consumers = !item.records.empty();
   ErrorCode (*const client_error)(ErrorCode) = of_consumers ? consumer_store_error
                                                : item.group ? store_error
@@ -311,48 +323,12 @@ void GroupMetadataManager::append(const GroupSlotPtr& slot, const std::string& g
                           std::move(finish), item.producer ? item.producer->guard : std::nullopt);
 }
 
-void GroupMetadataManager::write_tombstones(const GroupSlotPtr& slot, const std::vector<TopicPartition>& removed,
-                                            Caller caller) {
-  std::string id;
-  bool dead = false;
-  int32_t generation = 0;
-  std::vector<GroupRecord> consumer_tombstones;
-  slot->with([&](GroupSlot& s) {
-    id = s.group.id();
-    if (s.group.deletable() && s.group.offsets().empty()) s.group.transition_to_dead(caller.now);
-    dead = s.group.is(GroupState::kDead);
-    generation = s.group.generation();
-    if (dead) consumer_tombstones = s.group.drop_consumer_protocol();
+void GroupMetadataManager::write_tombstones(const GroupSlotPtr& slot, Caller caller) {
+  const bool already_draining = slot->with([&](GroupSlot& s) {
+    if (s.group.unused()) s.group.transition_to_dead(caller.now);
+    return std::exchange(s.draining, true);
   });
-
-  kafka::BatchBuilder builder;
-  for (const TopicPartition& tp : removed) {
-    const Slice key = kafka::encode_versioned(kafka::OffsetCommitKey{id, tp.topic, tp.partition}, 1);
-    builder.append(caller.now.wall_ms, key.bytes(), std::nullopt);
-  }
-  if (dead) {
-    add_group_records(builder, consumer_tombstones, caller.now.wall_ms);
-    // A group in generation 0 has only stored offsets, so it has no metadata record.
-    if (generation > 0) {
-      const Slice key = kafka::encode_versioned(kafka::GroupMetadataKey{id}, 2);
-      builder.append(caller.now.wall_ms, key.bytes(), std::nullopt);
-    }
-    log_.info("Group {} transitioned to Dead in generation {}", id, generation);
-  }
-
-  if (!builder.empty()) {
-    // Use acks=0, and ignore the result. If the tombstones are lost, the next load restores the offsets and the group,
-    // which then stay until they expire or are deleted again.
-    // This append bypasses the outbox, so a concurrent commit of a removed offset can reach the log before the
-    // tombstone. The next load then drops that commit.
-    coordinator_log_.append(slot->coordinator_epoch, builder.finish(), 0, {}, caller,
-                            [](const AppendOutcome&, Caller) {});
-  }
-
-  if (!dead) return;
-  update_timer(slot);
-  // Erase last, so that the records of a new group with this id follow the tombstones in the log.
-  groups_.erase(id, slot);
+  if (!already_draining) drain(slot, caller);
 }
 
 void GroupMetadataManager::end_txn(int32_t partition, int64_t producer_id, bool committed) {
@@ -384,16 +360,15 @@ void GroupMetadataManager::on_topics_deleted(const std::vector<std::string>& top
 }
 
 void GroupMetadataManager::remove_topic_offsets(const GroupSlotPtr& slot, const std::vector<std::string>& topics) {
-  bool unused = false;  // any deletion removes unused groups, as in GroupMetadataManager.cleanupGroupMetadata
-  const auto removed = slot->with([&](GroupSlot& s) {
-    unused = s.group.deletable() && s.group.offsets().empty();
+  slot->with([&](GroupSlot& s) {
     std::vector<TopicPartition> gone;
     for (const auto& [tp, value] : s.group.offsets().current()) {
       if (std::ranges::find(topics, tp.topic) != topics.end()) gone.push_back(tp);
     }
-    return s.group.offsets().remove(gone);
+    s.group.append_offset_tombstones(s.group.offsets().remove(gone));
   });
-  if (!removed.empty() || unused) write_tombstones(slot, removed, {executor_.now(), &executor_});
+  // Any deletion of a topic removes unused groups, as in GroupMetadataManager.cleanupGroupMetadata.
+  write_tombstones(slot, {executor_.now(), &executor_});
 }
 
 void GroupMetadataManager::on_leadership_change(const ReplicaManager::LeadershipChange& change) {

@@ -93,8 +93,9 @@ class GroupMetadataManager {
     if (drains) drain(slot, caller);
     if (earlier) update_timer(slot);
   }
-  // Writes tombstones for the removed offsets, and for the group if it is now empty and has no offsets.
-  void write_tombstones(const GroupSlotPtr& slot, const std::vector<TopicPartition>& removed, Caller caller);
+  // Call after offsets were removed. Deletes the group if it is now unused, and starts the appends of the tombstones in
+  // its outbox.
+  void write_tombstones(const GroupSlotPtr& slot, Caller caller);
 
   using Groups = CoordinatorStateCache<GroupSlot>;
   const Groups& cache() const { return groups_; }

@@ -37,14 +37,12 @@ void OffsetMetadataManager::expire_offsets(Caller caller) {
   const int64_t now_ms = ages_.read(caller.now).now.wall_ms;
   size_t count = 0;
   for (const GroupSlotPtr& slot : groups_.cache().all()) {
-    bool empty = false;
-    const auto removed = slot->with([&](GroupSlot& s) {
-      auto expired = s.group.remove_expired(now_ms, config_.offsets_retention_ms);
-      empty = s.group.deletable() && s.group.offsets().empty();
-      return expired;
+    slot->with([&](GroupSlot& s) {
+      const std::vector<TopicPartition> expired = s.group.remove_expired(now_ms, config_.offsets_retention_ms);
+      s.group.append_offset_tombstones(expired);
+      count += expired.size();
     });
-    count += removed.size();
-    if (!removed.empty() || empty) groups_.write_tombstones(slot, removed, caller);
+    groups_.write_tombstones(slot, caller);
   }
   if (count > 0) groups_.logger().info("Removed {} expired offsets", count);
 }
@@ -179,7 +177,6 @@ ErrorCode OffsetMetadataManager::remove_offsets(const std::string& group, const 
   const GroupSlotPtr& slot = *found;
   if (!slot) return ErrorCode::kGroupIdNotFound;
 
-  std::vector<TopicPartition> removed;
   const ErrorCode code = slot->with([&](GroupSlot& s) {
     Group& g = s.group;
     if (g.is(GroupState::kDead)) return unless_resigned(slot, ErrorCode::kGroupIdNotFound);
@@ -191,12 +188,12 @@ ErrorCode OffsetMetadataManager::remove_offsets(const std::string& group, const 
       codes[tp] = used ? ErrorCode::kGroupSubscribedToTopic : ErrorCode::kNone;
       if (!used) eligible.push_back(tp);
     }
-    removed = g.offsets().remove(eligible);
+    g.append_offset_tombstones(g.offsets().remove(eligible));
     return ErrorCode::kNone;
   });
 
   if (code != ErrorCode::kNone) return code;
-  groups_.write_tombstones(slot, removed, caller);
+  groups_.write_tombstones(slot, caller);
   return ErrorCode::kNone;
 }
 

@@ -39,6 +39,16 @@ struct CoordinatorFixture {
     f.reactor.run();
     return code;
   }
+  // Commits an offset of group "g" for each of the topic's first `count` partitions.
+  void commit_partitions(const std::string& topic, int32_t count) {
+    OffsetMap offsets;
+    for (int32_t i = 0; i < count; ++i) offsets[{topic, i}].commit_ms = f.reactor.now().wall_ms;
+    OffsetCodes codes;
+    groups->offsets().commit("g", "", std::nullopt, -1, std::move(offsets), {f.reactor.now(), &f.reactor},
+                             [&](OffsetCodes result) { codes = std::move(result); });
+    f.reactor.run();
+    REQUIRE(codes.at({topic, 0}) == kafka::ErrorCode::kNone);
+  }
   Offset committed() {
     std::map<TopicPartition, OffsetMetadataManager::FetchedOffset> out;
     REQUIRE(groups->offsets().fetch("g", std::nullopt, false, out) == kafka::ErrorCode::kNone);
@@ -73,6 +83,38 @@ TEST_CASE("a commit that races with group expiration is rejected or survives the
   CHECK(c.commit(11, c.f.reactor.now().wall_ms) == kafka::ErrorCode::kNone);
   c.boot();
   CHECK(c.committed() == 11);
+}
+
+TEST_CASE("a commit that races with the expiration of the same offset survives the next load") {
+  CoordinatorFixture c;
+  REQUIRE(c.commit(7, c.f.reactor.now().wall_ms) == kafka::ErrorCode::kNone);
+  c.f.reactor.advance(ms(5000));
+  c.commit_partitions("keeps-the-group-alive", 1);
+
+  // The commit arrives after the old offset has been removed from memory, and before its tombstone is in the log.
+  kafka::ErrorCode meanwhile = kafka::ErrorCode::kUnknownServerError;
+  c.f.store.log(kTopic, 0).before_append = [&] {
+    c.f.store.log(kTopic, 0).before_append = nullptr;
+    OffsetMap offsets;
+    offsets[kTp].offset = 9;
+    c.groups->offsets().commit("g", "", std::nullopt, -1, std::move(offsets), {c.f.reactor.now(), &c.f.reactor},
+                               [&](OffsetCodes codes) { meanwhile = codes.at(kTp); });
+  };
+  c.groups->offsets().expire_offsets({c.f.reactor.now(), &c.f.reactor});
+  c.f.reactor.run();
+  REQUIRE(meanwhile == kafka::ErrorCode::kNone);
+  c.boot();
+  CHECK(c.committed() == 9);
+}
+
+TEST_CASE("a deleted group stays deleted even if its tombstones exceed max.message.bytes") {
+  CoordinatorFixture c;
+  REQUIRE(c.commit(7, c.f.reactor.now().wall_ms) == kafka::ErrorCode::kNone);
+  for (const char letter : {'a', 'b', 'c'}) c.commit_partitions(std::string(240, letter), 2000);
+  REQUIRE(c.groups->remove("g", {c.f.reactor.now(), &c.f.reactor}) == kafka::ErrorCode::kNone);
+  c.f.reactor.run();
+  c.boot();
+  CHECK(c.groups->metadata().cache().size() == 0);
 }
 
 TEST_CASE("offsets have a budget that leaves room for other clients, and stored ones always load") {
