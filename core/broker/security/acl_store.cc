@@ -166,7 +166,7 @@ Task<> AclStore::process_notifications(ZkChangeNotifications* notifications) {
   co_await changed;
 }
 
-Task<ApiError> AclStore::update(AclResource resource, Change change, bool repair) {
+Task<ApiError> AclStore::update(AclResource resource, Change change, Repair repair) {
   const std::string path = acl_path(resource);
   // Read, change and write conditionally on the znode's version, until no other broker interferes.
   for (int tries = 0; tries < kUpdateTriesMax; ++tries) {
@@ -178,9 +178,13 @@ Task<ApiError> AclStore::update(AclResource resource, Change change, bool repair
     // entry of fail_closed(), which is then stored like any other until someone deletes it.
     const AclSet current = stored ? *stored : authorizer_.acls(resource);
     const AclSet next = change(current);
-    if (next == current && (stored || !repair)) {
+    if (next == current && (stored || repair != Repair::kAlways)) {
       authorizer_.set(resource, next);
       co_return ApiError{};
+    }
+    if (!stored && repair == Repair::kNever) {
+      co_return ApiError{kafka::ErrorCode::kUnknownServerError,
+                         "The znode " + path + " has invalid data. Repair it, or name its resource in the filter."};
     }
 
     ZkOp write;
@@ -234,7 +238,7 @@ Task<> AclStore::do_create(std::vector<AclBinding> bindings, CreateDone done) {
       next.insert(new_ones.begin(), new_ones.end());
       return next;
     };
-    Task<ApiError> updating = update(resource, std::move(add), true);
+    Task<ApiError> updating = update(resource, std::move(add), Repair::kAlways);
     const ApiError outcome = co_await updating;
     for (size_t i = 0; i < bindings.size(); ++i) {
       if (outcomes[i].ok() && bindings[i].resource == resource) outcomes[i] = outcome;
@@ -250,11 +254,12 @@ void AclStore::remove(std::vector<AclFilter> filters, RemoveDone done) {
 
 Task<> AclStore::do_remove(std::vector<AclFilter> filters, RemoveDone done) {
   // Check every cached resource, and those that a filter names, whose znodes may be newer than the cache.
-  std::set<AclResource> resources;
-  for (const AclBinding& known : authorizer_.find({})) resources.insert(known.resource);
+  std::set<AclResource> named;
   for (const AclFilter& filter : filters) {
-    for (AclResource& named : filter.named_resources()) resources.insert(std::move(named));
+    for (AclResource& resource : filter.named_resources()) named.insert(std::move(resource));
   }
+  std::set<AclResource> resources = named;
+  for (const AclBinding& known : authorizer_.find({})) resources.insert(known.resource);
 
   std::vector<std::vector<Removed>> out(filters.size());
   for (const AclResource& resource : resources) {
@@ -275,8 +280,8 @@ Task<> AclStore::do_remove(std::vector<AclFilter> filters, RemoveDone done) {
       }
       return next;
     };
-    // With `false`, an unreadable znode is rewritten only if a filter removes one of its cached entries.
-    Task<ApiError> updating = update(resource, drop, false);
+    // A znode with invalid data may have DENY entries that nobody knows, so a broad filter must not replace it.
+    Task<ApiError> updating = update(resource, drop, named.contains(resource) ? Repair::kIfChanged : Repair::kNever);
     const ApiError outcome = co_await updating;
     // Errors are reported for entries. If the znode could not be read, nobody knows which of them match, so all cached
     // ones carry the error. That may be only the entry of deny_all().

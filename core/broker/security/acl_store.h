@@ -52,10 +52,11 @@ class AclStore final : private ZkPort::Listener {
   Task<> process_notifications(ZkChangeNotifications* notifications);
   Task<> reload(std::vector<AclResource> resources);
   void fail_closed(const AclResource& resource, std::string_view why);
-  // Maps the current ACLs of a resource to the new ones. update() rewrites an unreadable znode if the ACLs change, or
-  // always if `repair` is set.
+  // Maps the current ACLs of a resource to the new ones.
   using Change = std::function<AclSet(const AclSet&)>;
-  Task<ApiError> update(AclResource resource, Change change, bool repair);
+  // When update() may replace or delete a znode with invalid data. With kNever, a change of its ACLs fails.
+  enum class Repair : uint8_t { kNever, kIfChanged, kAlways };
+  Task<ApiError> update(AclResource resource, Change change, Repair repair);
   Task<> do_create(std::vector<AclBinding> bindings, CreateDone done);
   Task<> do_remove(std::vector<AclFilter> filters, RemoveDone done);
   void enqueue(TaskQueue::Job job);  // any thread

@@ -120,6 +120,17 @@ TEST_CASE("a corrupt ACL znode fails closed: cached ACLs still apply, and a new 
     s.executor.run();
     CHECK(s.zk.data("/kafka-acl/Topic/secret") == corrupt);
   }
+  SUBCASE("a delete filter that does not name the resource fails, because the znode may have other entries") {
+    AclFilter of_everybody;
+    of_everybody.principal = "User:*";  // matches the entry that denies all access in place of the corrupt ones
+    std::vector<AclStore::Removed> removed;
+    s.stores[1].remove({of_everybody}, [&](const auto& r) { removed = r.at(0); });
+    s.executor.run();
+    REQUIRE(removed.size() == 1);
+    CHECK_FALSE(removed[0].error.ok());
+    CHECK(s.zk.data("/kafka-acl/Topic/secret") == corrupt);
+    CHECK_FALSE(s.may_read(1, "mallory", "secret"));
+  }
   SUBCASE("a broker with cached ACLs rewrites the znode even if nothing is added") {
     CHECK(s.create(0, {denial}).at(0).ok());
     CHECK(s.may_read(1, "alice", "secret"));
