@@ -632,6 +632,12 @@ Status LocalLog::swap_in(const SegmentList& old, const std::shared_ptr<Segment>&
   // The .swap name must be durable before other renames, because a file system may persist renames out of order.
   if (ready) ready = cleaned->change_suffix(std::string(kSwapSuffix));
   if (ready) ready = segments_.fs().sync_directory(directory);
+  // change_suffix() ignores a missing file. If somebody has deleted the new segment, only the old ones have its
+  // records.
+  const std::string swap = directory + "/" + segment_file_name(cleaned->base(), kLogSuffix) + std::string(kSwapSuffix);
+  if (ready) {
+    if (const auto found = segments_.fs().stat(swap); !found) ready = std::unexpected(found.error());
+  }
   if (!ready) {
     // At the next startup, a leftover .swap file would overwrite later changes to the log, and a leftover .cleaned file
     // would cancel a later swap. A rename that has failed leaves files with both names.

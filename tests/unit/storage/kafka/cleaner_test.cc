@@ -127,6 +127,28 @@ TEST_CASE("an I/O error in the cleaner takes the directory offline but a full di
   CHECK(f.contents() == f.compacted(f.active_base()));
 }
 
+TEST_CASE("a cleaning keeps the old segments if the file of the new one is missing") {
+  for (int64_t n = 1;; ++n) {
+    CAPTURE(n);
+    CleanerFixture f;
+    f.start();
+    f.write(20);
+    const Contents needed = f.compacted(f.active_base());
+    const int64_t before = f.disk.operations();
+    f.disk.fail_nth_operation(n, Errc::kNotFound);  // for a rename, as if somebody had deleted the file
+    f.cleaner->wake_workers();
+    f.disk.fail_nth_operation(0);
+    if (f.disk.operations() - before < n) break;
+
+    f.cleaner->stop();
+    f.logs->shutdown();
+    f.crash();
+    f.start();
+    const Contents left = f.contents();
+    for (const auto& [offset, record] : needed) REQUIRE(left.contains(offset));
+  }
+}
+
 TEST_CASE("a cleaning that fails on a full disk leaves no temporary file in a directory that stays online") {
   for (int64_t n = 1;; ++n) {
     CAPTURE(n);
