@@ -357,7 +357,12 @@ Task<ApiError> ConfigAdminManager::notify_change(std::string entity_path) {
                                                  ZkMode::kPersistentSequential));
   const ZkResult created = co_await creating;
   if (!created.ok()) co_return ApiError{ErrorCode::kUnknownServerError, {}};
-  if (const auto sequence = zkpath::sequence_of(created.path)) {
+  auto applying = await_applied(created.path);
+  co_return co_await applying;
+}
+
+Task<ApiError> ConfigAdminManager::await_applied(std::string notification) {
+  if (const auto sequence = zkpath::sequence_of(notification)) {
     Future<bool> applied;
     changes_.when_applied(*sequence, [resume = applied.callback()] { resume(true); });
     co_await applied;
@@ -415,32 +420,36 @@ Task<std::vector<ApiError>> ConfigAdminManager::run_client_alteration(std::vecto
 Task<ApiError> ConfigAdminManager::alter_client(const ClientAlteration& alteration, bool validate_only) {
   const std::string& entity = alteration.path;
   const std::string path = "/config/" + entity;
-  for (bool first = true;; first = false) {
+  // A change and its notification are one multi. If the session ended between them, the other brokers would keep
+  // accepting a deleted credential.
+  const auto with_notification = [&entity](ZkOp change) {
+    return ZkRequest::multi(
+        {std::move(change), ZkOp::create(zkpath::kConfigChangePrefix, zkdata::encode_config_change(entity),
+                                         ZkMode::kPersistentSequential)});
+  };
+
+  for (;;) {
     auto reading = zk_send(zk_, ZkRequest::get(path));
     const ZkResult znode = co_await reading;
     const auto stored = stored_config(znode);
     if (!stored) co_return ApiError{ErrorCode::kUnknownServerError, stored.error().text()};
 
     auto config = alteration.change(*stored);
-    // The other writer may have been our own write, sent twice after a lost response. A deleted credential is then not
-    // found, and the brokers must still learn that it is gone.
-    if (!config && !first) {
-      auto notifying = notify_change(entity);
-      co_await notifying;
-    }
     if (!config) co_return std::move(config.error());
     if (validate_only) co_return ApiError{};
 
     // An entity without any configuration is removed, and not left as an empty znode (KAFKA-14285).
     if (config->empty()) {
       if (!znode.ok()) break;
-      auto removing = zk_send(zk_, ZkRequest::remove(path, znode.stat.version));
+      auto removing = zk_send(zk_, with_notification(ZkOp::remove(path, znode.stat.version)));
       const ZkResult removed = co_await removing;
       if (removed.code == ZkCode::kBadVersion) continue;
       if (removed.ok() || removed.code == ZkCode::kNoNode) {
         auto cleaning = remove_empty_parents(zk_, entity);
         co_await cleaning;
-        break;
+        if (!removed.ok()) break;
+        auto applying = await_applied(removed.results.back().path);
+        co_return co_await applying;
       }
       // The znode has children, or may be written but not removed. It gets an empty configuration instead.
     }
@@ -452,9 +461,14 @@ Task<ApiError> ConfigAdminManager::alter_client(const ClientAlteration& alterati
       writes.push_back(ZkRequest::create("/config/" + entity.substr(0, slash)));
     }
     writes.push_back(ZkRequest::create(path, zkdata::encode_config({})));
-    writes.push_back(ZkRequest::set(path, zkdata::encode_config(*config), znode.ok() ? znode.stat.version : 0));
+    writes.push_back(
+        with_notification(ZkOp::set(path, zkdata::encode_config(*config), znode.ok() ? znode.stat.version : 0)));
     const std::vector<ZkResult> written = co_await zk_send(zk_, std::move(writes));
-    if (written.back().ok()) break;
+    const std::vector<ZkOpResult>& steps = written.back().results;  // the set and the notification
+    if (written.back().ok()) {
+      auto applying = await_applied(steps.back().path);
+      co_return co_await applying;
+    }
 
     // BadVersion means that another writer succeeded since the read. Retrying preserves its change.
     if (written.back().code == ZkCode::kBadVersion) continue;
@@ -465,9 +479,13 @@ Task<ApiError> ConfigAdminManager::alter_client(const ClientAlteration& alterati
     if (const auto failure = std::ranges::find_if(written, rejected); failure != written.end()) {
       co_return znode_write_error(failure->code);
     }
-    if (written.front().code == ZkCode::kNoNode) co_return znode_write_error(ZkCode::kNoNode);  // /config is missing
+    // No retry helps if /config or /config/changes is missing.
+    if (written.front().code == ZkCode::kNoNode || (!steps.empty() && steps.back().code == ZkCode::kNoNode)) {
+      co_return znode_write_error(ZkCode::kNoNode);
+    }
   }
 
+  // The entity has no znode any more. A notification makes sure that this broker knows that when it responds.
   auto notifying = notify_change(entity);
   co_return co_await notifying;
 }

@@ -68,6 +68,8 @@ class ConfigAdminManager {
   Task<ApiError> alter_stored(const ConfigAlteration& alteration, bool validate_only);
   // Writes a notification to /config/changes and waits until this broker has applied it.
   Task<ApiError> notify_change(std::string entity_path);
+  // Waits until this broker has applied the notification that has this path.
+  Task<ApiError> await_applied(std::string notification);
   Task<TopicConfigs> load_topic_configs(std::vector<std::string> topics);
   Task<StoredClients> load_client_configs();
 

@@ -344,7 +344,7 @@ TEST_CASE("SCRAM credentials can be set, described and deleted, and apply immedi
   CHECK_FALSE(known.scram(sasl::ScramMechanism::kSha512, "a/b"));
 }
 
-TEST_CASE("a SCRAM credential stops working if its deletion is sent to ZooKeeper twice") {
+TEST_CASE("a SCRAM credential stops working whatever happens after its deletion has reached ZooKeeper") {
   Node node;
   const auto salt = Slice::copy_of(std::string_view("salt"));
   for (const int8_t mechanism : {int8_t{1}, int8_t{2}}) {
@@ -356,7 +356,10 @@ TEST_CASE("a SCRAM credential stops working if its deletion is sent to ZooKeeper
   const Credentials& known = node.data.broker->security().credentials();
   REQUIRE(known.scram(sasl::ScramMechanism::kSha512, "a"));
 
-  node.session->send_twice = "/config/users/a";
+  SUBCASE("the write is sent twice") { node.session->send_twice = "/config/users/a"; }
+  SUBCASE("the session ends before a separate notification could be written") {
+    node.session->failing_create[zkpath::kConfigChangePrefix] = ZkCode::kSessionExpired;
+  }
   kafka::AlterUserScramCredentialsRequest remove;
   remove.deletions.push_back({"a", 2});
   node.call<kafka::AlterUserScramCredentialsResponse>(remove);
