@@ -182,9 +182,11 @@ Task<ApiError> AclStore::update(AclResource resource, Change change, Repair repa
       authorizer_.set(resource, next);
       co_return ApiError{};
     }
-    if (!stored && repair == Repair::kNever) {
+    if (!stored && repair == Repair::kIfKnownAndChanged && current == deny_all()) {
       co_return ApiError{kafka::ErrorCode::kUnknownServerError,
-                         "The znode " + path + " has invalid data. Repair it, or name its resource in the filter."};
+                         "The znode " + path +
+                             " has invalid data. Repair it, or delete its ACLs with a filter that has its resource "
+                             "type, name and pattern type."};
     }
 
     ZkOp write;
@@ -254,12 +256,11 @@ void AclStore::remove(std::vector<AclFilter> filters, RemoveDone done) {
 
 Task<> AclStore::do_remove(std::vector<AclFilter> filters, RemoveDone done) {
   // Check every cached resource, and those that a filter names, whose znodes may be newer than the cache.
-  std::set<AclResource> named;
-  for (const AclFilter& filter : filters) {
-    for (AclResource& resource : filter.named_resources()) named.insert(std::move(resource));
-  }
-  std::set<AclResource> resources = named;
+  std::set<AclResource> resources;
   for (const AclBinding& known : authorizer_.find({})) resources.insert(known.resource);
+  for (const AclFilter& filter : filters) {
+    for (AclResource& named : filter.named_resources()) resources.insert(std::move(named));
+  }
 
   std::vector<std::vector<Removed>> out(filters.size());
   for (const AclResource& resource : resources) {
@@ -281,7 +282,10 @@ Task<> AclStore::do_remove(std::vector<AclFilter> filters, RemoveDone done) {
       return next;
     };
     // A znode with invalid data may have DENY entries that nobody knows, so a broad filter must not replace it.
-    Task<ApiError> updating = update(resource, drop, named.contains(resource) ? Repair::kIfChanged : Repair::kNever);
+    const bool broad = std::ranges::any_of(filters, [&](const AclFilter& f) {
+      return f.matches(resource) && std::ranges::count(f.named_resources(), resource) == 0;
+    });
+    Task<ApiError> updating = update(resource, drop, broad ? Repair::kIfKnownAndChanged : Repair::kIfChanged);
     const ApiError outcome = co_await updating;
     // Errors are reported for entries. If the znode could not be read, nobody knows which of them match, so all cached
     // ones carry the error. That may be only the entry of deny_all().

@@ -54,8 +54,12 @@ class AclStore final : private ZkPort::Listener {
   void fail_closed(const AclResource& resource, std::string_view why);
   // Maps the current ACLs of a resource to the new ones.
   using Change = std::function<AclSet(const AclSet&)>;
-  // When update() may replace or delete a znode with invalid data. With kNever, a change of its ACLs fails.
-  enum class Repair : uint8_t { kNever, kIfChanged, kAlways };
+  // When update() replaces or deletes a znode with invalid data.
+  enum class Repair : uint8_t {
+    kIfKnownAndChanged,  // a change fails if this broker has never read the resource's ACLs
+    kIfChanged,
+    kAlways,
+  };
   Task<ApiError> update(AclResource resource, Change change, Repair repair);
   Task<> do_create(std::vector<AclBinding> bindings, CreateDone done);
   Task<> do_remove(std::vector<AclFilter> filters, RemoveDone done);
