@@ -213,8 +213,8 @@ Task<> ReassignmentManager::renew_leader_epochs(std::vector<TopicPartition> part
 }
 
 // Completes reassignments whose target replicas are all in the ISR: it moves the leadership into the target if
-// necessary, and deletes the other replicas. It also gets the partitions with no replica to add or remove, as after a
-// cancellation, which may have any ISR, no leader or no state.
+// necessary, and then deletes the other replicas. It also gets the partitions with no replica to add or remove, as
+// after a cancellation, which may have any ISR, no leader or no state.
 Task<> ReassignmentManager::finish(std::vector<TopicPartition> partitions) {
   if (partitions.empty()) co_return;
   const auto led_by_target = [this](const TopicPartition& tp) {
@@ -252,7 +252,8 @@ Task<> ReassignmentManager::finish(std::vector<TopicPartition> partitions) {
     ControllerContext::Partition& p = *context_.partition(tp);
     if (!assignment.removing.empty() && !led_by_target(tp)) {
       log_.warn(
-          "The reassignment of {} stays in progress, because none of the replicas {} could be elected as the leader",
+          "The reassignment of {} stays in progress, because none of the replicas {} could be elected as the leader. "
+          "It completes when the ISR changes, or when you submit it again.",
           tp.text(), fmt::join(p.assignment.replicas, ","));
       p.assignment = std::move(assignment);
       continue;

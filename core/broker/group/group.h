@@ -127,7 +127,7 @@ class Group {
   bool deletable() const { return is(GroupState::kEmpty) && (!consumer_protocol_ || consumer_protocol_->deletable()); }
   // Whether it has neither members nor offsets, and so should be deleted.
   bool unused() const { return deletable() && offsets_.empty(); }
-  // Deletes a deletable() group, and queues the tombstones of its metadata.
+  // Marks a deletable() group as dead, and queues the tombstones of its metadata.
   void transition_to_dead(Now now);
   int32_t generation() const { return generation_; }
   const std::string& protocol_type() const { return protocol_type_; }  // empty: none

@@ -282,7 +282,7 @@ Slice GroupMetadataManager::encode(const std::string& group, const GroupAppend& 
   return builder.finish();
 }
 
-// Appends one item of the group's outbox to __consumer_offsets, and later runs the item's callback under the group's
+// Appends one item of the group's outbox to __consumer_offsets, and later runs its callback, if any, under the group's
 // lock. drain() calls it for one item after the other. `of_consumers` means records of the consumer protocol.
 void GroupMetadataManager::append(const GroupSlotPtr& slot, const std::string& group, GroupAppend item, Caller caller) {
   Slice records = encode(group, item, caller.now.wall_ms);

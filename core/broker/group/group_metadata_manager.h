@@ -112,6 +112,8 @@ class GroupMetadataManager {
 
  private:
   void charge_restored(const GroupSlotPtr& slot);
+  // Appends the items of the outbox until it is empty, and then erases the group from the cache if it is dead. The
+  // caller must have set GroupSlot::draining.
   void drain(const GroupSlotPtr& slot, Caller caller);
   void append(const GroupSlotPtr& slot, const std::string& group, GroupAppend item, Caller caller);
   // Replaces the group's timer with one for GroupSlot::armed, or with none if the group is dead.
