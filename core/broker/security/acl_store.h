@@ -56,7 +56,7 @@ class AclStore final : private ZkPort::Listener {
   using Change = std::function<AclSet(const AclSet&)>;
   // When update() replaces or deletes a znode with invalid data.
   enum class Repair : uint8_t {
-    kIfKnownAndChanged,  // a change fails if this broker has never read the resource's ACLs
+    kIfKnownAndChanged,  // update() fails if this broker has never read the resource's ACLs
     kIfChanged,
     kAlways,
   };

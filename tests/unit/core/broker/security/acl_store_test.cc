@@ -121,13 +121,16 @@ TEST_CASE("a corrupt ACL znode fails closed: cached ACLs still apply, and a new 
     CHECK(s.zk.data("/kafka-acl/Topic/secret") == corrupt);
   }
   SUBCASE("a delete filter that does not name the resource fails, because the znode may have other entries") {
-    AclFilter of_everybody;
-    of_everybody.principal = "User:*";  // matches the entry that denies all access in place of the corrupt ones
-    std::vector<AclStore::Removed> removed;
-    s.stores[1].remove({of_everybody}, [&](const auto& r) { removed = r.at(0); });
-    s.executor.run();
-    REQUIRE(removed.size() == 1);
-    CHECK_FALSE(removed[0].error.ok());
+    // The first matches the entry that denies all access in place of the corrupt ones, and the second matches nothing.
+    for (const char* principal : {"User:*", "User:bob"}) {
+      AclFilter broad;
+      broad.principal = principal;
+      std::vector<AclStore::Removed> removed;
+      s.stores[1].remove({broad}, [&](const auto& r) { removed = r.at(0); });
+      s.executor.run();
+      REQUIRE(removed.size() == 1);
+      CHECK_FALSE(removed[0].error.ok());
+    }
     CHECK(s.zk.data("/kafka-acl/Topic/secret") == corrupt);
     CHECK_FALSE(s.may_read(1, "mallory", "secret"));
   }
