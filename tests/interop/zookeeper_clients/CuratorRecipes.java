@@ -63,6 +63,11 @@ public class CuratorRecipes {
     check(entered.get() == 40, "all entered");
   }
 
+  // A client's server may lag behind the others. It has caught up when it answers a write.
+  static void catchUp(CuratorFramework client) throws Exception {
+    client.setData().forPath("/", new byte[0]);
+  }
+
   public static void main(String[] args) throws Exception {
     connect = args[0];
     CuratorFramework a = client(), other = client();
@@ -86,6 +91,7 @@ public class CuratorRecipes {
       } catch (KeeperException.NoNodeException e) {
         check(e.getResults().size() == 2, "per-operation results");
       }
+      catchUp(other);
       check(other.getChildren().forPath("/t").size() == 1, "the failed transaction changed nothing");
       a.delete().guaranteed().deletingChildrenIfNeeded().forPath("/t");
     });
@@ -221,6 +227,7 @@ public class CuratorRecipes {
       PersistentTtlNode ttl = new PersistentTtlNode(a, "/kept", 400, b("x"));
       ttl.start();
       check(ttl.waitForInitialCreate(60, TimeUnit.SECONDS), "created");
+      catchUp(other);
       long mzxid = other.checkExists().forPath("/kept").getMzxid();
       await("touched", () -> other.getChildren().forPath("/kept").size() == 1
           && other.checkExists().forPath("/kept/touch") != null && other.checkExists().forPath("/kept/touch").getVersion() > 1);

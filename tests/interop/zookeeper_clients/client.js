@@ -13,6 +13,8 @@ const connect = () => new Promise((resolve, reject) => {
 })
 const call = (client, name, ...args) => promisify(client[name].bind(client))(...args)
 const failsWith = (code, promise) => assert.rejects(promise, e => e.getCode() === code)
+// A client's server may lag behind the others. It has caught up when it answers a write; this library has no sync.
+const catchUp = client => call(client, 'setData', '/', Buffer.alloc(0))
 const event = set => new Promise(resolve => set(resolve))
 
 async function nodes(a, b) {
@@ -41,6 +43,7 @@ async function transactions(a) {
 async function acls(a, b) {
   a.addAuthInfo('digest', Buffer.from('user:password'))
   await call(a, 'create', '/js/secret', Buffer.from('x'), [new ACL(Permission.ALL, new Id('auth', ''))], CreateMode.PERSISTENT)
+  await catchUp(b)
   await failsWith(Exception.NO_AUTH, call(b, 'getData', '/js/secret'))
   assert.equal((await call(a, 'getACL', '/js/secret'))[0].id.scheme, 'digest')
 }

@@ -40,6 +40,12 @@ func connect(servers []string) (*zk.Conn, <-chan zk.Event) {
 	return conn, events
 }
 
+// Waits until the connection's server has applied the writes that other servers have acknowledged.
+func catchUp(c *zk.Conn) {
+	_, err := c.Sync("/")
+	must(err, "sync")
+}
+
 func event(ch <-chan zk.Event, want zk.EventType, path string) {
 	select {
 	case e := <-ch:
@@ -93,13 +99,15 @@ func acls(c, other *zk.Conn) {
 	must(c.AddAuth("digest", []byte("user:password")), "auth")
 	_, err := c.Create("/secret", []byte("x"), 0, zk.DigestACL(zk.PermAll, "user", "password"))
 	must(err, "create")
+	catchUp(other)
 	_, _, err = other.Get("/secret")
-	check(err == zk.ErrNoAuth, "no auth")
+	check(err == zk.ErrNoAuth, fmt.Sprint("a read without authentication: ", err))
 	acl, stat, err := c.GetACL("/secret")
 	must(err, "getACL")
 	check(len(acl) == 1 && acl[0].Scheme == "digest", "acl")
 	_, err = c.SetACL("/secret", everyone, stat.Aversion)
 	must(err, "setACL")
+	catchUp(other)
 	_, _, err = other.Get("/secret")
 	must(err, "get")
 }
