@@ -468,8 +468,8 @@ Result<uint16_t> AsyncHttpServer::listen(const std::string& host, uint16_t port,
       impl_->reactor, socket.release(), [impl = impl_.get()](int peer, const Address& address) {
         if (impl->handshakes.size() >= impl->limits.connections) impl->handshakes.evict();
         configure_stream(peer, address);
-        impl->handshakes.start(peer, impl->tls, {address, ""}, [impl, address](Result<SecuredSocket> socket) {
-          if (socket) impl->accepted(std::move(*socket), address);
+        impl->handshakes.start(peer, impl->tls, {address, ""}, [impl, address](Result<SecuredSocket> secured) {
+          if (secured) impl->accepted(std::move(*secured), address);
         });
       });
   impl_->listener->start();

@@ -1,6 +1,7 @@
 #include "core/broker/group/group_members.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "core/base/check.h"
