@@ -11,6 +11,24 @@ namespace kz::broker {
 
 using kafka::ErrorCode;
 
+namespace {
+
+// Marks the partitions that these replicas lead as offline, so that the next election replaces them. Returns those
+// partitions.
+std::vector<TopicPartition> mark_led_partitions_offline(ControllerContext& context,
+                                                        const std::vector<PartitionReplica>& replicas) {
+  std::vector<TopicPartition> marked;
+  for (const auto& [tp, id] : replicas) {
+    ControllerContext::Partition* p = context.partition(tp);
+    if (!p || !p->leadership || p->leadership->leader != id) continue;
+    p->state = PartitionState::kOffline;
+    marked.push_back(tp);
+  }
+  return marked;
+}
+
+}  // namespace
+
 Task<> ReassignmentManager::alter(ReassignmentTargets targets, ReassignDone done) {
   std::optional<ReassignmentErrors> results;
   if (events_.is_active()) {
@@ -84,8 +102,13 @@ Task<> ReassignmentManager::unlist(std::vector<TopicPartition> partitions, bool 
 
 // Each assignment in `next` lists the target replicas, followed by those that are to be removed at the end.
 Task<ReassignmentErrors> ReassignmentManager::reassign(PartitionAssignments next) {
-  // Store the assignments first, so that the next controller can resume. Only the stored ones go on.
-  ReassignmentErrors results = co_await store_assignments(next);
+  // An added replica must start outside the ISR. Otherwise it could be elected with an empty log.
+  ReassignmentErrors results = co_await remove_stale_isr_members(next);
+  for (const auto& [tp, error] : results) next.erase(tp);
+
+  // Store the assignments before the first step, so that the next controller can resume. Only the stored ones go on.
+  ReassignmentErrors stored = co_await store_assignments(next);
+  results.merge(stored);
   std::erase_if(next, [&](const auto& entry) { return !results[entry.first].ok(); });
 
   // A replica is dropped if an earlier reassignment was adding it, and `next` cancels or replaces that reassignment.
@@ -98,10 +121,7 @@ Task<ReassignmentErrors> ReassignmentManager::reassign(PartitionAssignments next
 
   // Leaders may have updated their ISRs directly in ZooKeeper.
   co_await partitions_.reload_states(partitions);
-  for (const auto& [tp, id] : dropped) {
-    ControllerContext::Partition* p = context_.partition(tp);
-    if (p && p->leadership && p->leadership->leader == id) p->state = PartitionState::kOffline;
-  }
+  mark_led_partitions_offline(context_, dropped);
 
   // Elect leaders for partitions whose leader was dropped, and for leaderless ones that may now have a live replica.
   // The dropped replicas are deleted even if no leader is elected: plan_reassignments() has checked that `next` keeps a
@@ -120,6 +140,24 @@ Task<ReassignmentErrors> ReassignmentManager::reassign(PartitionAssignments next
   co_await renew_leader_epochs(std::move(waiting));
   co_await finish(std::move(complete));
   co_return results;
+}
+
+Task<ReassignmentErrors> ReassignmentManager::remove_stale_isr_members(PartitionAssignments next) {
+  ReassignmentErrors rejected;
+  std::vector<PartitionReplica> stale = stale_isr_members(context_, next);
+  if (stale.empty()) co_return rejected;
+
+  // A stale member may even be the leader. Its successor is elected first, so that the partition stays online.
+  co_await partitions_.trigger_online_state_change(mark_led_partitions_offline(context_, stale));
+  co_await replicas_.set_offline(std::move(stale));
+
+  for (const auto& [tp, id] : stale_isr_members(context_, next)) {
+    rejected[tp] = {ErrorCode::kInvalidReplicaAssignment,
+                    fmt::format("Broker {} is still in the ISR of {} from an earlier assignment, and the controller "
+                                "could not remove it. Check {} and the controller's log, or choose another broker.",
+                                id, tp.text(), zkpath::state(tp))};
+  }
+  co_return rejected;
 }
 
 Task<> ReassignmentManager::resume(std::vector<TopicPartition> partitions) {

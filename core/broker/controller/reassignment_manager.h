@@ -42,6 +42,8 @@ class ReassignmentManager {
   Task<ZkResult> read_znode();
   // Starts or resumes reassignments, and completes those whose target replicas are already in sync.
   Task<ReassignmentErrors> reassign(PartitionAssignments next);
+  // Removes the stale_isr_members() from their ISRs. Returns an error for each partition that still has one.
+  Task<ReassignmentErrors> remove_stale_isr_members(PartitionAssignments next);
   Task<> finish(std::vector<TopicPartition> partitions);
   Task<ReassignmentErrors> store_assignments(PartitionAssignments next);
   // Bumps the leader epochs in order to send the current assignment to all replicas.

@@ -108,6 +108,18 @@ std::vector<PartitionReplica> plan_dropped_replicas(const ControllerContext& con
   return out;
 }
 
+std::vector<PartitionReplica> stale_isr_members(const ControllerContext& context, const PartitionAssignments& next) {
+  std::vector<PartitionReplica> out;
+  for (const auto& [tp, assignment] : next) {
+    const ControllerContext::Partition* p = context.partition(tp);
+    if (!p || !p->leadership) continue;
+    for (const BrokerId id : zkdata::without(assignment.replicas, p->assignment.replicas)) {
+      if (among(p->leadership->isr, id)) out.push_back({tp, id});
+    }
+  }
+  return out;
+}
+
 bool reassignment_complete(const ControllerContext& context, const TopicPartition& tp) {
   const ControllerContext::Partition* p = context.partition(tp);
   if (!p) return false;

@@ -37,6 +37,10 @@ ReassignmentPlan plan_reassignments(const ControllerContext& context, const Reas
 // Returns the replicas that `next` drops, because their reassignment was canceled or replaced.
 std::vector<PartitionReplica> plan_dropped_replicas(const ControllerContext& context, const PartitionAssignments& next);
 
+// Returns the brokers that `next` adds and that are still in the ISR from an earlier assignment. The controller leaves
+// such a member behind if its write of the smaller ISR fails, or if it fails itself before that write.
+std::vector<PartitionReplica> stale_isr_members(const ControllerContext& context, const PartitionAssignments& next);
+
 // Whether all target replicas are in the ISR and at least one of them is online.
 bool reassignment_complete(const ControllerContext& context, const TopicPartition& tp);
 // Returns the ongoing reassignments whose target includes one of `brokers`, or all of them for nullopt. Topics that are

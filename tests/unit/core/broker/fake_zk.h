@@ -35,7 +35,8 @@ class FakeZk {
   };
   // "create /a", "set /a", "delete /a" in the order in which they took effect.
   std::vector<std::string> writes;
-  size_t data_max = 0xfffff;  // bytes per znode; larger writes fail
+  size_t data_max = 0xfffff;        // bytes per znode; larger writes fail
+  std::set<std::string> read_only;  // the paths at which setData fails with NOAUTH
 
   bool has(const std::string& path) const { return nodes_.contains(path); }
   std::string data(const std::string& path) const { return nodes_.at(path).data; }
@@ -108,6 +109,7 @@ class FakeZk {
         return ZkCode::kOk;
       case ZkOp::Kind::kSetData:
         if (node == nodes_.end()) return ZkCode::kNoNode;
+        if (read_only.contains(op.path)) return ZkCode::kNoAuth;
         if (op.version != -1 && op.version != node->second.stat.version) return ZkCode::kBadVersion;
         node->second.data = op.data;
         ++node->second.stat.version;

@@ -109,6 +109,47 @@ TEST_CASE("a reassignment keeps the old replicas until one of the new ones leads
   CHECK(c.log_deleted(1));
 }
 
+TEST_CASE("a deleted replica that has stayed in the ISR must catch up when it is added again") {
+  Moving c;
+  c.zk.read_only = {zkpath::state(kT)};
+  c.reassign(Moved{1});
+  REQUIRE(c.log_deleted(2));
+  REQUIRE(c.state("t", 0).isr == Moved{1, 2});
+
+  CHECK(c.reassign(Moved{2}) == kafka::ErrorCode::kInvalidReplicaAssignment);
+  CHECK(c.assignment() == zkdata::ReplicaAssignment{{1}, {}, {}});
+
+  c.zk.read_only = {};
+  CHECK(c.reassign(Moved{2}) == kafka::ErrorCode::kNone);
+  CHECK(c.state("t", 0).isr == Moved{1});
+  CHECK(c.state("t", 0).leader == 1);
+  CHECK(!c.log_deleted(1));
+
+  c.join({1, 2});
+  CHECK(c.assignment() == zkdata::ReplicaAssignment{{2}, {}, {}});
+  CHECK(c.state("t", 0).leader == 2);
+}
+
+TEST_CASE("a deleted replica that has stayed the leader loses the leadership when it is added again") {
+  Moving c;
+  c.reassign(Moved{3, 4});
+  zkdata::PartitionStateNode s = c.state("t", 0);
+  s.isr = {1, 2, 3};
+  s.leader = 3;
+  ++s.leader_epoch;
+  c.admin.set(zkpath::state(kT), zkdata::encode_partition_state(s), -1, [](const ZkResult&) {});
+  c.zk.read_only = {zkpath::state(kT)};
+  c.reassign(std::nullopt);
+  REQUIRE(c.log_deleted(3));
+  REQUIRE(c.state("t", 0).leader == 3);
+
+  c.zk.read_only = {};
+  CHECK(c.reassign(Moved{3}) == kafka::ErrorCode::kNone);
+  CHECK(c.state("t", 0).isr == Moved{1, 2});
+  CHECK(c.state("t", 0).leader == 1);
+  CHECK(!c.log_deleted(1));
+}
+
 TEST_CASE("a reassignment can be replaced and canceled") {
   Moving c;
   CHECK(c.reassign(std::nullopt) == kafka::ErrorCode::kNoReassignmentInProgress);
