@@ -177,14 +177,17 @@ Task<ApiError> AclStore::update(AclResource resource, Change change, Repair repa
     // For invalid data, the change applies to the last known ACLs. If there are none, it applies to the deny_all()
     // entry of fail_closed(), which is then stored like any other until someone deletes it.
     const AclSet current = stored ? *stored : authorizer_.acls(resource);
-    if (!stored && repair == Repair::kIfKnownAndChanged && current == deny_all()) {
+    const AclSet next = change(current);
+
+    // If the ACLs are unknown, a deletion that matches nothing must fail too: other brokers may have cached a match.
+    const bool unknown = !stored && current == deny_all();
+    if (unknown && (repair == Repair::kIfKnownAndChanged || (repair == Repair::kIfChanged && next == current))) {
       co_return ApiError{kafka::ErrorCode::kUnknownServerError,
                          "The znode " + path +
-                             " has invalid data. Repair it, or delete its ACLs with a filter that has its resource "
+                             " has invalid data. Repair it, or delete all its ACLs with a filter that has its resource "
                              "type, name and pattern type."};
     }
 
-    const AclSet next = change(current);
     if (next == current && (stored || repair != Repair::kAlways)) {
       authorizer_.set(resource, next);
       co_return ApiError{};

@@ -113,11 +113,17 @@ TEST_CASE("a corrupt ACL znode fails closed: cached ACLs still apply, and a new 
   CHECK_FALSE(s.may_read(1, "alice", "secret"));  // the corrupt znode might deny her too
   CHECK(s.may_read(1, "alice", "other"));
 
-  SUBCASE("a delete filter that matches nothing leaves the corrupt znode for an operator to repair") {
+  SUBCASE("a delete filter that matches nothing fails, and leaves the corrupt znode for an operator to repair") {
     AclFilter of_bob;
+    of_bob.type = kafka::ResourceType::kTopic;
+    of_bob.pattern = kafka::PatternType::kLiteral;
+    of_bob.name = "secret";
     of_bob.principal = "User:bob";
-    s.stores[1].remove({of_bob}, [](auto) {});
+    std::vector<AclStore::Removed> removed;
+    s.stores[1].remove({of_bob}, [&](const auto& r) { removed = r.at(0); });
     s.executor.run();
+    REQUIRE(removed.size() == 1);
+    CHECK_FALSE(removed[0].error.ok());
     CHECK(s.zk.data("/kafka-acl/Topic/secret") == corrupt);
   }
   SUBCASE("a delete filter that does not name the resource fails, because the znode may have other entries") {
