@@ -102,7 +102,7 @@ Task<> ReassignmentManager::unlist(std::vector<TopicPartition> partitions, bool 
 
 // Each assignment in `next` lists the target replicas, followed by those that are to be removed at the end.
 Task<ReassignmentErrors> ReassignmentManager::reassign(PartitionAssignments next) {
-  // An added replica must start outside the ISR. Otherwise it could be elected with an empty log.
+  // An added replica must start outside the ISR. Otherwise it could be elected before it has caught up.
   ReassignmentErrors results = co_await remove_stale_isr_members(next);
   for (const auto& [tp, error] : results) next.erase(tp);
 
@@ -124,7 +124,7 @@ Task<ReassignmentErrors> ReassignmentManager::reassign(PartitionAssignments next
   mark_led_partitions_offline(context_, dropped);
 
   // Elect leaders for partitions whose leader was dropped, and for leaderless ones that may now have a live replica.
-  // The dropped replicas are deleted even if no leader is elected: plan_reassignments() has checked that `next` keeps a
+  // The dropped replicas are removed even if no leader is elected: plan_reassignments() has checked that `next` keeps a
   // member of the ISR, as it was cached before the reload above.
   co_await partitions_.trigger_online_state_change(partitions);
   co_await replicas_.remove(dropped);

@@ -113,8 +113,12 @@ std::vector<PartitionReplica> stale_isr_members(const ControllerContext& context
   for (const auto& [tp, assignment] : next) {
     const ControllerContext::Partition* p = context.partition(tp);
     if (!p || !p->leadership) continue;
+    // If no assigned replica is in the ISR, only the former ones have all records. Adding them is the way to recover.
+    const std::vector<BrokerId>& isr = p->leadership->isr;
+    if (std::ranges::none_of(isr, [&](BrokerId id) { return among(p->assignment.replicas, id); })) continue;
+
     for (const BrokerId id : zkdata::without(assignment.replicas, p->assignment.replicas)) {
-      if (among(p->leadership->isr, id)) out.push_back({tp, id});
+      if (among(isr, id)) out.push_back({tp, id});
     }
   }
   return out;

@@ -46,9 +46,12 @@ Task<> ReplicaStateMachine::remove(std::vector<PartitionReplica> replicas) {
   if (replicas.empty()) co_return;
   co_await set_offline(replicas);
   for (const auto& [tp, id] : replicas) {
+    ControllerContext::Partition* p = context_.partition(tp);
+    if (p) p->replicas.erase(id);
+    // A replica that could not be removed from the ISR keeps its log, because the ISR says that it has all records.
+    if (p && p->leadership && std::ranges::count(p->leadership->isr, id) > 0) continue;
     leftover_logs_[id].insert(tp);
     batch_.add_stop_replica(id, tp, true);
-    if (ControllerContext::Partition* p = context_.partition(tp)) p->replicas.erase(id);
   }
   batch_.flush();
 }

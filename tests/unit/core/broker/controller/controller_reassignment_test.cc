@@ -45,6 +45,15 @@ struct Moving : Cluster {
     REQUIRE(response);
     CHECK(response->topics.at(0).partitions.at(0).error_code == kafka::ErrorCode::kNone);
   }
+  // Writes the state znode without telling the controller.
+  void make_leader(BrokerId id, Moved isr) {
+    zkdata::PartitionStateNode s = state("t", 0);
+    s.isr = std::move(isr);
+    s.leader = id;
+    ++s.leader_epoch;
+    admin.set(zkpath::state(kT), zkdata::encode_partition_state(s), -1, [](const ZkResult&) {});
+    executor.run();
+  }
   bool log_deleted(BrokerId id) {
     for (const StopReplicaUpdate& stop : received[id].all<StopReplicaUpdate>()) {
       for (const StopReplicaPartition& p : stop.partitions) {
@@ -109,12 +118,12 @@ TEST_CASE("a reassignment keeps the old replicas until one of the new ones leads
   CHECK(c.log_deleted(1));
 }
 
-TEST_CASE("a deleted replica that has stayed in the ISR must catch up when it is added again") {
+TEST_CASE("a removed replica that has stayed in the ISR keeps its log, and must catch up when it is added again") {
   Moving c;
   c.zk.read_only = {zkpath::state(kT)};
   c.reassign(Moved{1});
-  REQUIRE(c.log_deleted(2));
   REQUIRE(c.state("t", 0).isr == Moved{1, 2});
+  CHECK(!c.log_deleted(2));
 
   CHECK(c.reassign(Moved{2}) == kafka::ErrorCode::kInvalidReplicaAssignment);
   CHECK(c.assignment() == zkdata::ReplicaAssignment{{1}, {}, {}});
@@ -130,24 +139,28 @@ TEST_CASE("a deleted replica that has stayed in the ISR must catch up when it is
   CHECK(c.state("t", 0).leader == 2);
 }
 
-TEST_CASE("a deleted replica that has stayed the leader loses the leadership when it is added again") {
+TEST_CASE("a removed replica that has stayed the leader is added again") {
   Moving c;
   c.reassign(Moved{3, 4});
-  zkdata::PartitionStateNode s = c.state("t", 0);
-  s.isr = {1, 2, 3};
-  s.leader = 3;
-  ++s.leader_epoch;
-  c.admin.set(zkpath::state(kT), zkdata::encode_partition_state(s), -1, [](const ZkResult&) {});
+  c.make_leader(3, {1, 2, 3});
   c.zk.read_only = {zkpath::state(kT)};
   c.reassign(std::nullopt);
-  REQUIRE(c.log_deleted(3));
   REQUIRE(c.state("t", 0).leader == 3);
-
   c.zk.read_only = {};
-  CHECK(c.reassign(Moved{3}) == kafka::ErrorCode::kNone);
-  CHECK(c.state("t", 0).isr == Moved{1, 2});
-  CHECK(c.state("t", 0).leader == 1);
-  CHECK(!c.log_deleted(1));
+
+  SUBCASE("it hands the leadership to an assigned replica, and must catch up") {
+    CHECK(c.reassign(Moved{3}) == kafka::ErrorCode::kNone);
+    CHECK(c.state("t", 0).isr == Moved{1, 2});
+    CHECK(c.state("t", 0).leader == 1);
+    CHECK(!c.log_deleted(1));
+  }
+  SUBCASE("it goes on leading if it is the only replica in sync") {
+    c.join({3});
+    CHECK(c.reassign(Moved{3}) == kafka::ErrorCode::kNone);
+    CHECK(c.assignment() == zkdata::ReplicaAssignment{{3}, {}, {}});
+    CHECK(c.state("t", 0).leader == 3);
+    CHECK(!c.log_deleted(3));
+  }
 }
 
 TEST_CASE("a reassignment can be replaced and canceled") {
@@ -171,12 +184,7 @@ TEST_CASE("canceling a reassignment moves leadership off the added replica") {
   Moving c;
   c.reassign(Moved{3, 2});
   // Simulate a failure and restart of the old leader.
-  zkdata::PartitionStateNode s = c.state("t", 0);
-  s.isr = {1, 3, 2};
-  s.leader = 3;
-  ++s.leader_epoch;
-  c.admin.set(zkpath::state(kT), zkdata::encode_partition_state(s), -1, [](const ZkResult&) {});
-  c.executor.run();
+  c.make_leader(3, {1, 3, 2});
   CHECK(c.reassign(std::nullopt) == kafka::ErrorCode::kNone);
   CHECK(c.assignment() == zkdata::ReplicaAssignment{{2, 1}, {}, {}});
   CHECK(c.state("t", 0).leader == 2);
