@@ -327,6 +327,7 @@ class Pair:
     def piped(self, lines, redirect):
         """Pipes the lines to both tools. Returns each tool's output, split per command by a marker."""
         text = "create /mark @@@@\n" + "".join(f"{line}\nget /mark\n" for line in lines)
+        text += "sync /\n"  # Apache's zkCli waits for its event thread here, but not when it exits
         out = []
         self.errors = []
         for server, tool in zip(self.servers, shells(self.kz)):
@@ -545,10 +546,11 @@ def test_read_only_server(kz, tmp_path):
         (["-r", "ls", "/"], ""),
         (["ls", "/"], ""),
     ):
-        out = []
-        for tool in shells(kz):
-            p = run(*tool, "-server", server.address, *words, input=text, env=ENV)
-            out.append((p.returncode, without_events(p.stdout), events(p.stdout), without_stack_traces(p.stderr)))
+        theirs, ours = (run(*tool, "-server", server.address, *words, input=text, env=ENV) for tool in shells(kz))
+        out = [(p.returncode, without_events(p.stdout), without_stack_traces(p.stderr)) for p in (theirs, ours)]
         assert out[1] == out[0], words
-        assert ("state:ConnectedReadOnly type:None path:null zxid: -1" in out[1][2]) == ("-r" in words)
+
+        connected = ["state:ConnectedReadOnly type:None path:null zxid: -1"] if "-r" in words else []
+        assert events(ours.stdout) == connected
+        assert events(theirs.stdout) in (connected, [])  # Apache's may exit before its event thread has printed
     server.stop()
