@@ -73,6 +73,15 @@ def longer_client_timeouts():
         client.DEFAULT_CONFIG["api_version_auto_timeout_ms"] = kzlib.LIMIT * 1000
 
 
+@pytest.fixture(scope="session", autouse=True)
+def own_directory_for_nested_pytest(tmp_path_factory):
+    """A pytest that a test starts would otherwise delete the temporary files of earlier runs when it exits. That can
+    take minutes, and they may be the logs of a failure."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("PYTEST_DEBUG_TEMPROOT", str(tmp_path_factory.mktemp("nested")))
+        yield
+
+
 @pytest.fixture(scope="module")
 def dev(kz, tmp_path_factory):
     """One `kz dev` (ZooKeeper and broker) for all tests of a file."""

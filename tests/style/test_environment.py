@@ -39,3 +39,9 @@ def test_only_suites_that_download_keep_the_home_directory_and_the_proxy(tmp_pat
         env=env | {"PYTHONPATH": str(kzlib.REPO / "tests/lib")}, check=0,
     ).stdout  # fmt: skip
     assert "4 passed" in output
+
+
+def test_a_nested_pytest_leaves_the_directories_of_earlier_runs_alone(tmp_path, tmp_path_factory):
+    (tmp_path / "test_nested.py").write_text("def test_print(tmp_path):\n    print(tmp_path)\n")
+    output = kzlib.run(sys.executable, "-m", "pytest", "-s", f"--rootdir={tmp_path}", cwd=tmp_path, check=0).stdout
+    assert f"{tmp_path_factory.getbasetemp()}/nested" in output
