@@ -21,7 +21,7 @@ class ReplicaStateMachine {
   void set_online(const std::vector<PartitionReplica>& replicas);
   // Stops the replicas and removes them from their ISRs.
   Task<> set_offline(std::vector<PartitionReplica> replicas);
-  // Like set_offline(), and deletes the logs.
+  // Like set_offline(), and deletes the logs of those that have left their ISRs.
   Task<> remove(std::vector<PartitionReplica> replicas);
   // Adds the deletions that the broker has not confirmed to the batch, unless it has been assigned the replica again.
   void delete_leftovers(BrokerId id);
