@@ -69,7 +69,7 @@ def test_ensemble_changes_architecture_one_by_one_under_load(binaries, tmp_path)
 
 def produce_with_each_codec(dev):
     for codec in CODECS:
-        options = ["--property", "parse.key=true", "--compression-codec", codec, "--request-timeout-ms", 60000]
+        options = ["--property", "parse.key=true", "--compression-codec", codec]
         dev.tool("console-producer", "--topic", "t", *options, input="\n".join(RECORDS), check=0)
 
 
