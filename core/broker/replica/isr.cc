@@ -65,10 +65,6 @@ size_t Isr::maximal_size() const {
   return pending_ ? std::max(pending_->size(), committed_.size()) : committed_.size();
 }
 
-bool Isr::leader_only(BrokerId self) const {
-  return maximal_size() == 1 && !committed_.empty() && committed_.front() == self;
-}
-
 std::optional<Isr::FetchUpdate> Isr::on_fetch(BrokerId follower, Offset offset, Offset log_start, Offset leader_end,
                                               TimePoint now, const LastFetchTime& session) {
   const auto f = std::ranges::find(followers_, follower, &Follower::id);
@@ -160,6 +156,15 @@ std::optional<std::vector<BrokerId>> Isr::shrink(Offset leader_end, TimePoint no
 
 void Isr::commit(std::vector<BrokerId> isr) {
   committed_ = std::move(isr);
+  pending_.reset();
+}
+
+void Isr::abort_pending() {
+  for (Follower& f : followers_) {
+    if (!in_maximal_isr(f.id) || std::ranges::count(committed_, f.id) > 0) continue;
+    f.session.reset();
+    f.caught_up.reset();
+  }
   pending_.reset();
 }
 

@@ -36,7 +36,6 @@ class Isr {
   const std::vector<BrokerId>& committed() const { return committed_; }
   // Size of the maximal ISR.
   size_t maximal_size() const;
-  bool leader_only(BrokerId self) const;  // whether the maximal ISR contains only the leader
 
   // Records a follower's fetch at `offset`, which is its log end offset. leader_end is the leader's log end offset.
   // Returns nullopt if the follower is not a replica of this partition.
@@ -68,8 +67,11 @@ class Isr {
   // The pending ISR, if any.
   const std::optional<std::vector<BrokerId>>& pending() const { return pending_; }
 
-  void commit(std::vector<BrokerId> isr);     // applies the controller's ISR, which may differ from the proposal
-  void abort_pending() { pending_.reset(); }  // the controller rejected the proposal
+  // Applies the controller's ISR, which may differ from the proposal.
+  void commit(std::vector<BrokerId> isr);
+  // Call when the controller has rejected the proposal. A follower that was to be added, for example one that is
+  // shutting down, does not hold back the high watermark until it fetches again.
+  void abort_pending();
 
  private:
   struct Follower : FollowerPosition {

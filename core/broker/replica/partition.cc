@@ -104,7 +104,7 @@ KafkaResult<bool> Partition::make_leader(const LeaderAndIsrPartition& requested)
     s.reassigning = !requested.adding.empty() || !requested.removing.empty();
     s.behind = 0;
     s.followers.become_leader(self_, requested.replicas, requested.isr, was_leader);
-    advance_if_leader_only(s);
+    advance_high_watermark(s);
     return !was_leader;
   });
 
@@ -130,7 +130,7 @@ void Partition::on_epoch_started(LeaderEpoch epoch, Offset start) {
     s.leader_epoch_start_offset = start;
     s.becoming_leader = false;
     if (s.leader_epoch != epoch) return false;  // make_leader() has not finished yet, or the epoch is over
-    advance_if_leader_only(s);
+    advance_high_watermark(s);
     return true;
   });
   if (awaited) wake_all();
@@ -189,25 +189,7 @@ KafkaResult<LeaderEpoch> Partition::check_append(int16_t acks) const {
 
 AppendProgress Partition::after_append(LeaderEpoch epoch, Offset end_offset, int64_t appended_bytes) {
   return guarded_.with([&](Inner& s) {
-    AppendProgress progress;
-    progress.high_watermark = log_->high_watermark();
     KZ_ASSERT_MSG(epoch <= s.leader_epoch, "leader epochs never decrease");
-
-    // If the leader is the only in-sync replica, no follower fetch will advance the high watermark, so the append
-    // commits its own records.
-    const bool leads = s.has_led_since(epoch);
-    const bool commits_alone = leads && s.followers.leader_only(self_) && !s.high_watermark_stopped();
-    if (commits_alone && progress.high_watermark < end_offset) {
-      log_->set_high_watermark(end_offset);
-      progress.high_watermark = end_offset;
-    }
-
-    // Since check_append(), this broker may have lost the leadership, or the ISR may have shrunk.
-    if (!leads) {
-      progress.code = ErrorCode::kNotLeaderOrFollower;
-    } else if (progress.high_watermark >= end_offset && s.followers.maximal_size() < s.min_isr()) {
-      progress.code = ErrorCode::kNotEnoughReplicasAfterAppend;
-    }
 
     // The log has grown, so the followers that were at its end are now behind, and their waiting fetches are woken.
     if (appended_bytes > 0) {
@@ -215,12 +197,22 @@ AppendProgress Partition::after_append(LeaderEpoch epoch, Offset end_offset, int
       s.follower_listeners.notify(appended_bytes);
     }
 
-    // The records may be committed already, also if the followers replicated them before this call. Otherwise their
-    // size is kept until the high watermark passes them, to wake the consumers with it.
-    if (progress.high_watermark >= end_offset) {
-      on_committed(s, progress.high_watermark, appended_bytes);
+    // The records may be committed already, if the followers replicated them before this call. Otherwise their size is
+    // kept until the high watermark passes them, to wake the consumers with it. That happens at once if the leader has
+    // no follower to wait for.
+    if (const Offset high_watermark = log_->high_watermark(); high_watermark >= end_offset) {
+      on_committed(s, high_watermark, appended_bytes);
     } else {
       s.uncommitted.add(appended_bytes);
+      advance_high_watermark(s);
+    }
+
+    // Since check_append(), this broker may have lost the leadership, or the ISR may have shrunk.
+    AppendProgress progress{.high_watermark = log_->high_watermark()};
+    if (!s.has_led_since(epoch)) {
+      progress.code = ErrorCode::kNotLeaderOrFollower;
+    } else if (progress.high_watermark >= end_offset && s.followers.maximal_size() < s.min_isr()) {
+      progress.code = ErrorCode::kNotEnoughReplicasAfterAppend;
     }
     return progress;
   });
@@ -293,13 +285,13 @@ std::optional<IsrChange> Partition::make_isr_change(const Inner& s) const {
   return IsrChange{tp_, request_topic_id(), s.leader_epoch, s.partition_epoch, proposed};
 }
 
-void Partition::advance_high_watermark(Inner& s, TimePoint now) const {
-  if (s.becoming_leader || s.high_watermark_stopped()) return;
+void Partition::advance_high_watermark(Inner& s) const {
+  if (!s.is_leader || s.becoming_leader || s.high_watermark_stopped()) return;
 
   // The high watermark is the lowest log end offset of the replicas that count as in sync. It never moves backward.
   const Offset end = log_->log_end_offset();
-  Offset replicated_offset = s.followers.leader_only(self_) ? end : s.followers.replicated_offset(end, now, lag_max_);
-  KZ_ASSERT(s.is_leader && replicated_offset <= end);
+  Offset replicated_offset = s.followers.replicated_offset(end, s.latest_time, lag_max_);
+  KZ_ASSERT(replicated_offset <= end);
   KZ_ASSERT_MSG(s.followers.has_reached(replicated_offset), "the maximal ISR has every committed record");
   if (planted_bugs.commit_before_isr) replicated_offset = end;
   if (replicated_offset <= log_->high_watermark()) return;
@@ -325,16 +317,13 @@ void Partition::wake_log_start_waiters(Inner& s) {
   for (auto it = s.waiters.lower_bound(kFollowerLogStart); it != s.waiters.end(); ++it) it->second->wake(0);
 }
 
-void Partition::advance_if_leader_only(Inner& s) const {
-  if (s.followers.leader_only(self_)) advance_high_watermark(s, TimePoint{});
-}
-
 KafkaResult<FollowerProgress> Partition::follower_fetched(LeaderEpoch read_epoch, BrokerId follower, Offset offset,
                                                           Offset log_start, TimePoint now,
                                                           const LastFetchTime& session) {
   return guarded_.with([&](Inner& s) -> KafkaResult<FollowerProgress> {
     KZ_ASSERT_MSG(read_epoch <= s.leader_epoch, "leader epochs never decrease");
     if (!s.has_led_since(read_epoch)) return std::unexpected(ErrorCode::kNotLeaderOrFollower);
+    s.advance_time(now);
     const auto update = s.followers.on_fetch(follower, offset, log_start, log_->log_end_offset(), now, session);
     if (!update) return std::unexpected(ErrorCode::kUnknownLeaderEpoch);
     if (update->start_moved) wake_log_start_waiters(s);
@@ -348,10 +337,10 @@ KafkaResult<FollowerProgress> Partition::follower_fetched(LeaderEpoch read_epoch
     if (!lags && s.followers.expand(follower, log_->high_watermark(), s.leader_epoch_start_offset))
       change = make_isr_change(s);
 
-    advance_high_watermark(s, now);
+    advance_high_watermark(s);
     // The fetch session stops reading a partition only if `in_sync` is set. A recently caught-up follower outside the
-    // ISR can hold back the high watermark until its time runs out. Only a fetch notices that moment, so the other
-    // followers must keep reporting until the high watermark has reached them.
+    // ISR can hold back the high watermark until its time runs out. A fetch notices that moment sooner than the
+    // periodic check, so the other followers keep reporting until the high watermark has reached them.
     const bool in_sync = std::ranges::count(s.isr, follower) > 0 && log_->high_watermark() >= offset;
     return FollowerProgress{std::move(change), in_sync};
   });
@@ -363,13 +352,16 @@ void Partition::broker_left(BrokerId id) {
     s.followers.reset_follower(id);
     s.follower_listeners.notify(PartitionListener::kOffsetsOnly);  // if it still fetches, it must report its position
     wake_log_start_waiters(s);
-    // With time zero, every follower that was ever caught up is included. The next follower fetch uses the real time.
-    advance_high_watermark(s, TimePoint{});
+    advance_high_watermark(s);
   });
 }
 
 std::optional<IsrChange> Partition::maybe_shrink_isr(TimePoint now) {
   return guarded_.with([&](Inner& s) -> std::optional<IsrChange> {
+    // A follower outside the ISR that has stopped fetching holds back the high watermark only until its time runs out.
+    s.advance_time(now);
+    advance_high_watermark(s);
+
     if (!s.is_leader || !s.followers.shrink(log_->log_end_offset(), now, lag_max_)) return std::nullopt;
     return make_isr_change(s);
   });
@@ -385,7 +377,8 @@ void Partition::on_isr_committed(LeaderEpoch leader_epoch, int32_t partition_epo
     }
     s.isr = isr;
     s.followers.commit(std::move(isr));
-    advance_high_watermark(s, now);
+    s.advance_time(now);
+    advance_high_watermark(s);
   });
   wake_all();
 }
@@ -394,7 +387,7 @@ void Partition::on_isr_rejected(LeaderEpoch leader_epoch, int32_t partition_epoc
   guarded_.with([&](Inner& s) {
     if (s.leader_epoch != leader_epoch || s.partition_epoch != partition_epoch) return;
     s.followers.abort_pending();
-    advance_if_leader_only(s);
+    advance_high_watermark(s);
   });
 }
 
@@ -465,7 +458,7 @@ void Partition::configure(const LogConfig& config) {
   guarded_.with([&](Inner& s) {
     s.min_insync_replicas = config.min_insync_replicas;
     s.cap_min_insync_replicas = config.cap_min_insync_replicas;
-    advance_if_leader_only(s);
+    advance_high_watermark(s);
   });
   throttled_as_leader_ = includes_replica(config.leader_throttled_replicas, tp_.partition, self_);
   throttled_as_follower_ = includes_replica(config.follower_throttled_replicas, tp_.partition, self_);

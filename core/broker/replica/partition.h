@@ -217,7 +217,11 @@ class Partition : public std::enable_shared_from_this<Partition> {
     bool high_watermark_stopped() const {
       return isr.size() < capped_min_isr() && isr.size() + adding < replicas.size();
     }
+    void advance_time(TimePoint now) { latest_time = std::max(latest_time, now); }
 
+    // The latest time that a caller has passed in. Followers count as caught up by this time, so that the high
+    // watermark can also advance in calls that have no time.
+    TimePoint latest_time;
     LeaderEpoch first_leader_epoch = -1;  // start of the current uninterrupted leadership
     LeaderEpoch log_leader_epoch = -1;    // latest epoch passed to the log; set before leader_epoch
     int32_t min_insync_replicas = 1;
@@ -233,10 +237,9 @@ class Partition : public std::enable_shared_from_this<Partition> {
   };
   void on_epoch_started(LeaderEpoch epoch, Offset start);
   std::optional<IsrChange> make_isr_change(const Inner& s) const;
-  // Advances the high watermark from the follower positions and wakes its waiters.
-  void advance_high_watermark(Inner& s, TimePoint now) const;
-  // Without in-sync followers, there is no follower fetch to advance the high watermark.
-  void advance_if_leader_only(Inner& s) const;
+  // On the leader, advances the high watermark from the follower positions and wakes its waiters. It is the leader's
+  // only rule for committing records, whatever the size of the ISR.
+  void advance_high_watermark(Inner& s) const;
   // `bytes` is an upper bound on the records that became readable.
   static void on_committed(Inner& s, Offset high_watermark, int64_t bytes);
   static void wake_log_start_waiters(Inner& s);

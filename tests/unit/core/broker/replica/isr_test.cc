@@ -109,12 +109,11 @@ TEST_CASE("isr: a caught-up follower outside the ISR is not waited for after its
   CHECK(isr.replicated_offset(12, second(4), kLag) == 11);
 }
 
-TEST_CASE("isr: leader_only ignores a pending shrink") {
+TEST_CASE("isr: a follower holds back the high watermark until its removal is committed") {
   Isr isr = three({0, 1});
-  CHECK_FALSE(isr.leader_only(0));
   isr.shrink(5, second(0), kLag);
   REQUIRE(isr.shrink(5, second(11), kLag) == Ids{0});
-  CHECK_FALSE(isr.leader_only(0));
+  CHECK(isr.replicated_offset(5, second(11), kLag) == -1);
   isr.commit({0});
-  CHECK(isr.leader_only(0));
+  CHECK(isr.replicated_offset(5, second(11), kLag) == 5);
 }

@@ -131,5 +131,35 @@ TEST_CASE("below min.insync.replicas, a coordinator loads its log as soon as the
   CHECK(f.high_watermark() == 0);
 }
 
+// Source: shouldWaitForReplicaToJoinIsr in Partition.maybeIncrementLeaderHW @ 3.9.1.
+TEST_CASE("a leader that is alone in its ISR waits for a follower that keeps up") {
+  MinIsrFixture f(1);
+  f.lead({7}, {7, 8});
+
+  // A write arrives during each round trip, so the follower is never at the log end offset.
+  f.write(1);
+  CHECK(!f.fetch(8, 0));
+  f.write(1);
+  CHECK(!f.fetch(8, 1));
+  CHECK(f.high_watermark() == 2);
+  f.write(-1);
+  CHECK(f.high_watermark() == 2);
+  CHECK(!f.response);
+
+  SUBCASE("until it has joined the ISR") {
+    f.commit(f.fetch(8, 2));
+    f.fetch(8, 3);
+  }
+  SUBCASE("until its broker has left the cluster") { f.partition->broker_left(8); }
+  SUBCASE("until it has not fetched for replica.lag.time.max.ms") {
+    CHECK(!f.partition->maybe_shrink_isr(f.reactor.now().mono + ms(30'000)));
+    CHECK(f.high_watermark() == 2);
+    CHECK(!f.partition->maybe_shrink_isr(f.reactor.now().mono + ms(30'001)));
+  }
+  f.reactor.run();
+  CHECK(f.high_watermark() == 3);
+  CHECK(f.response == ErrorCode::kNone);
+}
+
 }  // namespace
 }  // namespace kz::broker::test
