@@ -80,7 +80,7 @@ void Broker::set_topic_overrides(const std::string& topic, std::map<std::string,
     }
   }
   configs_.set_topic(topic, std::move(overrides));
-  replicas_.set_topic_config(topic, configs_.log_config(topic));
+  replicas_.reload_configs(topic);
 }
 
 void Broker::warn_about_ineffective_changes(const ConfigMap& before, const ConfigMap& now) const {
@@ -132,12 +132,7 @@ void Broker::set_dynamic_broker_config(bool per_broker, const ConfigMap& stored)
   replicas_.leader_quota().set_rate(current->leader_replication_throttled_rate);
   replicas_.follower_quota().set_rate(current->follower_replication_throttled_rate);
   replicas_.alter_log_dirs_quota().set_rate(current->replica_alter_log_dirs_io_max_bytes_per_second);
-  for (const auto& partition : replicas_.all()) {
-    const LogConfig config = configs_.log_config(partition->topic_partition().topic);
-    partition->log().set_config(config);
-    partition->configure(config);
-    replicas_.warn_of_too_few_replicas(*partition);
-  }
+  replicas_.reload_configs(std::nullopt);
 }
 
 }  // namespace kz::broker

@@ -328,6 +328,9 @@ class LogStore {
   virtual Status remove(const TopicPartition& tp) = 0;
   virtual std::vector<std::shared_ptr<PartitionLog>> all() const = 0;
   virtual std::string directory_of(const TopicPartition& tp) const = 0;
+  // Call after the result of config_of has changed for one topic, or for any (nullopt). It reaches every log of the
+  // topic: future logs, logs without a hosted partition, and logs that are being created at that moment.
+  virtual void reload_configs(const std::optional<std::string>& topic) = 0;
 
   // Moves between log directories (KIP-113). During a move, a future log exists in the destination directory. The store
   // owns both logs, and the caller copies the records.

@@ -135,10 +135,12 @@ Result<std::shared_ptr<PartitionLog>> LogManager::get_or_create(const TopicParti
   KZ_RETURN_IF_ERROR(change_log(*directory, tp, [this, directory, tp, config, topic_id, lacks_id]() -> Status {
     if (const auto log = find_log(tp)) return lacks_id(*log) ? log->flusher().set_topic_id(topic_id) : Status{};
     if (directory->offline()) return fail(Errc::kIo, "the log directory is offline");
-    KZ_TRY(Entry created, create(*directory, partition_directory(tp), tp, config, topic_id));
+    KZ_TRY(const Entry created, create(*directory, partition_directory(tp), tp, config, topic_id));
     MutexLock lock(mutex_);
     preferred_dirs_.erase(tp);
-    logs_.emplace(tp, std::move(created));
+    logs_.emplace(tp, created);
+    lock.unlock();
+    reload_config(*created.log);
     return {};
   }));
 
@@ -146,7 +148,8 @@ Result<std::shared_ptr<PartitionLog>> LogManager::get_or_create(const TopicParti
   return fail(Errc::kCancelled, "the log was removed");
 }
 
-// Creates a log and adds it to the directory's log count. The caller inserts it into logs_ or futures_.
+// Creates a log and adds it to the directory's log count. The caller inserts it into logs_ or futures_, and then calls
+// reload_config(), because reload_configs() cannot find the log while it is being created.
 Result<LogManager::Entry> LogManager::create(LogDirectory& directory, const std::string& name, const TopicPartition& tp,
                                              const LogConfig& config, kafka::Uuid topic_id) {
   KZ_TRY(auto log, directory.create(name, tp, config, topic_id, producer_expiration_ms_));
@@ -258,6 +261,24 @@ std::string LogManager::directory_of(const TopicPartition& tp) const {
   MutexLock lock(mutex_);
   const auto it = logs_.find(tp);
   return it == logs_.end() ? std::string() : it->second.directory->path();
+}
+
+void LogManager::reload_configs(const std::optional<std::string>& topic) {
+  std::vector<std::shared_ptr<Log>> affected;
+  MutexLock lock(mutex_);
+  for (const Entries* entries : {&logs_, &futures_}) {
+    const auto first = topic ? entries->lower_bound({*topic, INT32_MIN}) : entries->begin();
+    const auto last = topic ? entries->upper_bound({*topic, INT32_MAX}) : entries->end();
+    for (auto it = first; it != last; ++it) affected.push_back(it->second.log);
+  }
+  lock.unlock();
+  for (const auto& log : affected) reload_config(*log);
+}
+
+void LogManager::reload_config(Log& log) {
+  if (!config_of) return;
+  MutexLock lock(config_mutex_);
+  log.set_config(config_of(log.topic_partition().topic));
 }
 
 Result<Slice> LogManager::load(const Chain& records) const { return read_chain(records); }
@@ -517,9 +538,11 @@ Status LogManager::create_future(const TopicPartition& tp, LogDirectory& to, con
     return fail(Errc::kIo, "the destination directory already exists");
   }
 
-  KZ_TRY(Entry future, create(to, name, tp, current.log->config(), current.log->topic_id()));
+  KZ_TRY(const Entry future, create(to, name, tp, current.log->config(), current.log->topic_id()));
   MutexLock lock(mutex_);
-  futures_.emplace(tp, std::move(future));
+  futures_.emplace(tp, future);
+  lock.unlock();
+  reload_config(*future.log);
   return {};
 }
 

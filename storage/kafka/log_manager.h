@@ -45,6 +45,7 @@ class LogManager final : public LogStore {
   Status remove(const TopicPartition& tp) override;
   std::vector<std::shared_ptr<PartitionLog>> all() const override;
   std::string directory_of(const TopicPartition& tp) const override;
+  void reload_configs(const std::optional<std::string>& topic) override;
   FutureLog future_of(const TopicPartition& tp) const override;
   Status move_to(const TopicPartition& tp, const std::string& directory) override;
   void complete_move(const TopicPartition& tp, int64_t rest_max_bytes,
@@ -80,7 +81,7 @@ class LogManager final : public LogStore {
     std::shared_ptr<Log> log;
     LogDirectory* directory = nullptr;
   };
-  using Entries = std::unordered_map<TopicPartition, Entry, TopicPartitionHash>;
+  using Entries = std::map<TopicPartition, Entry>;
 
   // Runs `change` on the thread of `directory`, while no other change of `tp` runs, and waits as LogStore describes.
   // The change may outlive the call. If `may_queue`, it follows unfinished changes of `tp` on their thread instead.
@@ -97,6 +98,7 @@ class LogManager final : public LogStore {
   void maintain(LogDirectory& directory, Maintenance task, Now now) KZ_EXCLUDES(mutex_);
   void check_stalled_logs(LogDirectory& directory) KZ_EXCLUDES(mutex_);
   LogConfig config_for(const std::string& topic) const;
+  void reload_config(Log& log) KZ_EXCLUDES(mutex_, config_mutex_);
   std::vector<std::shared_ptr<Log>> logs_in(const std::string& path) const KZ_EXCLUDES(mutex_);
   void directory_failed(const std::string& path, const std::string& why) KZ_EXCLUDES(mutex_);
   Entry take(Entries& from, const TopicPartition& tp) KZ_REQUIRES(mutex_);  // log is null if not found
@@ -122,6 +124,8 @@ class LogManager final : public LogStore {
   bool was_clean_ = false;
   bool stopped_ = false;
 
+  // Held from reading a configuration until a log has it, so that an older one cannot overwrite a newer one.
+  Mutex config_mutex_;
   mutable Mutex mutex_;  // never held during log I/O
   Entries logs_ KZ_GUARDED_BY(mutex_);
   Entries futures_ KZ_GUARDED_BY(mutex_);  // future replicas of logs being moved

@@ -271,6 +271,7 @@ ErrorCode ReplicaManager::apply_one(const LeaderAndIsrPartition& requested, Lead
   }
 
   // Make sure that there is a partition with an open log.
+  uint64_t config_version = config_version_;
   if (partition) {
     // The first controller that uses topic ids sends them without a new leader epoch. After a failure, which
     // open_log() logs, the replica works without its id until the next request.
@@ -309,7 +310,12 @@ ErrorCode ReplicaManager::apply_one(const LeaderAndIsrPartition& requested, Lead
     change.resigned.push_back(requested.tp);
   }
 
-  host(std::move(partition));
+  // A new partition has copied its settings from the log, and reload_configs() could not find it until now.
+  host(partition);
+  while (config_version != config_version_) {
+    config_version = config_version_;
+    partition->configure(partition->log().config());
+  }
   return ErrorCode::kNone;
 }
 
@@ -423,15 +429,23 @@ void ReplicaManager::wake_offline() {
   }
 }
 
-void ReplicaManager::set_topic_config(std::string_view topic, const LogConfig& config) {
-  std::vector<HostedPartition> affected;
-  shard(topic).hosted.with([&](const Hosted& hosted) {
-    if (const auto it = hosted.find(topic); it != hosted.end()) affected = it->second;
-  });
-  for (const auto& [number, partition] : affected) {
-    partition->log().set_config(config);
-    if (const auto future = store_.future_of(partition->topic_partition()).log) future->set_config(config);
-    partition->configure(config);
+void ReplicaManager::reload_configs(const std::optional<std::string>& topic) {
+  store_.reload_configs(topic);
+  ++config_version_;  // before the search, so that apply_one() covers a partition that the search misses
+
+  std::vector<std::shared_ptr<Partition>> affected;
+  if (topic) {
+    shard(*topic).hosted.with([&](const Hosted& hosted) {
+      const auto it = hosted.find(*topic);
+      if (it == hosted.end()) return;
+      for (const HostedPartition& p : it->second) affected.push_back(p.partition);
+    });
+  } else {
+    affected = all();
+  }
+
+  for (const auto& partition : affected) {
+    partition->configure(partition->log().config());
     partition->wake_all();
     warn_of_too_few_replicas(*partition);
   }

@@ -117,8 +117,9 @@ class ReplicaManager {
   }
   void apply_metadata(const MetadataUpdate& update);
 
-  // Applies a changed topic configuration to the topic's logs and partitions.
-  void set_topic_config(std::string_view topic, const LogConfig& config);
+  // Applies the current configuration of one topic, or of all (nullopt), to its logs and partitions. Calls must come
+  // from one thread at a time, but may overlap with leadership changes.
+  void reload_configs(const std::optional<std::string>& topic);
   // Warns if this broker leads the partition and it has fewer replicas than min.insync.replicas. Each topic is reported
   // once while this broker hosts it.
   void warn_of_too_few_replicas(const Partition& partition);
@@ -172,6 +173,7 @@ class ReplicaManager {
   mutable std::array<Shard, kShards> shards_;
   Guarded<MetadataImagePtr> image_;
   Guarded<std::set<std::string>> warned_topics_;  // see warn_of_too_few_replicas()
+  std::atomic<uint64_t> config_version_{0};       // counts the calls of reload_configs()
   log::Logger log_;
 };
 

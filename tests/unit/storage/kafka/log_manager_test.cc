@@ -417,3 +417,34 @@ TEST_CASE("index entries that maintenance has written survive a truncation, a cr
   CHECK(entries_in_files() == expected);
   CHECK(read_bases(*m->find_log({"t", 0}), 2).front() == 2);
 }
+
+TEST_CASE("a changed configuration reaches every log of its topic, including one that is being created") {
+  WatchedManagerFixture f;
+  const auto m = f.started();
+  int64_t retention_ms = 1;
+  m->config_of = [&](const std::string&) { return LogConfig{.retention_ms = retention_ms}; };
+  const auto change_to = [&](int64_t value) {
+    retention_ms = value;
+    m->reload_configs("t");
+  };
+  const auto existing = make(*m, {"t", 0});
+  const auto other_topic = make(*m, {"t2", 0});
+
+  // The creation of a log renames its partition.metadata into place.
+  f.watched.after_rename = [&] { change_to(2); };
+  const auto created = make(*m, {"t", 1});
+  CHECK(existing->config().retention_ms == 2);
+  CHECK(created->config().retention_ms == 2);
+  CHECK(other_topic->config().retention_ms == 1);
+
+  f.watched.after_rename = [&] { change_to(3); };
+  REQUIRE(m->move_to({"t", 0}, "/b"));
+  f.watched.after_rename = [] {};
+  const auto future = m->future_of({"t", 0}).log;
+  CHECK(future->config().retention_ms == 3);
+
+  retention_ms = 4;
+  m->reload_configs(std::nullopt);
+  CHECK(future->config().retention_ms == 4);
+  CHECK(other_topic->config().retention_ms == 4);
+}

@@ -25,6 +25,7 @@ class FakeLog final : public PartitionLog {
   bool hold_appends = false;
   bool busy = false;  // simulates a running job; role changes wait until drain_queue()
   std::function<void()> before_append;
+  std::function<void()> before_leader_epoch;
   std::vector<std::move_only_function<void()>> held;
   AppendQueueState queue_state = AppendQueueState::kHasRoom;
   bool is_offline = false;
@@ -126,6 +127,7 @@ class FakeLog final : public PartitionLog {
   bool has_set_aside_records() const override { return false; }
   size_t segment_count() const override { return segments.size(); }
   void begin_leader_epoch(LeaderEpoch epoch, OffsetDone done) override {
+    if (before_leader_epoch) before_leader_epoch();
     fence(epoch, [this, epoch, done = std::move(done)](Offset end) mutable {
       epochs_.emplace_back(epoch, end);
       if (done) done(end);
@@ -274,6 +276,11 @@ class FakeStore final : public LogStore {
     return out;
   }
   std::string directory_of(const TopicPartition&) const override { return "/data"; }
+  void reload_configs(const std::optional<std::string>& topic) override {
+    for (const auto& [tp, log] : logs) {
+      if (!topic || tp.topic == *topic) log->set_config(config_of(tp.topic));
+    }
+  }
   FutureLog future_of(const TopicPartition&) const override { return {}; }
   Status move_to(const TopicPartition& tp, const std::string&) override {
     return logs.contains(tp) ? Status{} : fail(Errc::kNotFound, "log");
