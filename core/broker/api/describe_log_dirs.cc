@@ -79,6 +79,33 @@ void describe_topic_id_mismatches(const ReplicaManager& replicas, const std::str
                  "search the broker's log for \"has topic id\""});
 }
 
+// Adds the logs in `dir` whose replicas were removed while this broker was away. Nothing proves that the other replicas
+// have their records, so only an operator may delete them.
+void describe_unassigned_logs(const ReplicaManager& replicas, const std::string& dir,
+                              std::vector<DescribeLogDirsResponse::KzStalledWork>& out) {
+  const MetadataImagePtr image = replicas.image();
+  std::vector<std::string> names;
+  for (const auto& log : replicas.store().all()) {
+    const TopicPartition& tp = log->topic_partition();
+    const PartitionInfo* partition = image->partition(tp.topic, tp.partition);
+    if (!partition || std::ranges::count(partition->replicas, replicas.self()) > 0) continue;
+    // A replica that is still hosted is being removed right now.
+    if (!replicas.find(tp.topic, tp.partition) && replicas.store().directory_of(tp) == dir) names.push_back(tp.text());
+  }
+  if (names.empty()) return;
+
+  const size_t count = names.size();
+  if (count > kDescribedMax) {
+    names.resize(kDescribedMax);
+    names.push_back(fmt::format("and {} more", count - kDescribedMax));
+  }
+  out.push_back({"unassigned",
+                 fmt::format("{} has logs of partitions that are no longer assigned to this broker: {}", dir,
+                             fmt::join(names, ", ")),
+                 "they are not served, and may have records that the other replicas lack. To free the space, stop the "
+                 "broker, move those directories out of log.dirs, and start it again"});
+}
+
 // Topics vanish from the metadata when their deletion starts, so only the controller knows of one that cannot finish.
 void describe_blocked_deletions(const Controller& controller,
                                 std::vector<DescribeLogDirsResponse::KzStalledWork>& out) {
@@ -142,6 +169,7 @@ void handle(const Services& services, RequestContext& context, kafka::DescribeLo
     // `stalled` is kz's own addition to the response. It lists problems that need an operator, each with advice.
     out.stalled = describe_stalled_work(dir);
     describe_topic_id_mismatches(services.broker.replicas(), dir.path, out.stalled);
+    describe_unassigned_logs(services.broker.replicas(), dir.path, out.stalled);
     for (auto& [topic, partitions] : found[dir.path]) out.topics.push_back({topic, std::move(partitions)});
   }
 

@@ -315,11 +315,11 @@ Task<> Controller::on_broker_startup(std::vector<BrokerId> brokers) {
   batch_.add_update_metadata(brokers, context_.partitions_with_leaders());
   batch_.flush();
 
-  // Tell the new brokers their roles, and which logs to delete because a reassignment removed them meanwhile. Those
-  // removals are kept only in memory, so a log that was removed under an earlier controller stays on disk.
+  // Tell the new brokers their roles, and which replicas a reassignment has removed meanwhile. A broker that has only
+  // lost its session is still running those.
   const std::vector<PartitionReplica> replicas = context_.replicas_on(brokers);
   replicas_.set_online(replicas);
-  for (const BrokerId id : brokers) replicas_.delete_leftovers(id);
+  for (const BrokerId id : brokers) replicas_.stop_leftovers(id);
   batch_.flush();
 
   // Elections, reassignments and topic deletions may have been waiting for these brokers.

@@ -56,11 +56,12 @@ Task<> ReplicaStateMachine::remove(std::vector<PartitionReplica> replicas) {
   batch_.flush();
 }
 
-void ReplicaStateMachine::delete_leftovers(BrokerId id) {
+void ReplicaStateMachine::stop_leftovers(BrokerId id) {
   for (const TopicPartition& tp : leftover_logs_[id]) {
     const ControllerContext::Partition* p = context_.partition(tp);
     const bool moved_back = p && std::ranges::count(p->assignment.replicas, id) > 0;
-    if (!moved_back) batch_.add_stop_replica(id, tp, true);
+    const bool topic_deleted = !context_.topics.contains(tp.topic) || context_.queued_for_deletion(tp.topic);
+    if (!moved_back) batch_.add_stop_replica(id, tp, topic_deleted);
   }
 }
 

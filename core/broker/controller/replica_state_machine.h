@@ -23,8 +23,10 @@ class ReplicaStateMachine {
   Task<> set_offline(std::vector<PartitionReplica> replicas);
   // Like set_offline(), and deletes the logs of those that have left their ISRs.
   Task<> remove(std::vector<PartitionReplica> replicas);
-  // Adds the deletions that the broker has not confirmed to the batch, unless it has been assigned the replica again.
-  void delete_leftovers(BrokerId id);
+  // For a broker that has returned: adds to the batch the removed replicas whose deletion it has not confirmed, unless
+  // it has been assigned them again. They are only stopped. The broker was away when they were removed, so their logs
+  // may have records that no other replica has. Only those of a deleted topic are deleted.
+  void stop_leftovers(BrokerId id);
   void on_log_deleted(BrokerId id, const TopicPartition& tp) { leftover_logs_[id].erase(tp); }
 
  private:

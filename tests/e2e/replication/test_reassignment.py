@@ -175,6 +175,33 @@ def test_replace_and_cancel(cluster, topic):
     writer.check(cluster.bootstrap)
 
 
+@pytest.mark.slow
+def test_a_broker_keeps_a_replica_that_was_removed_while_it_was_down(cluster, topic):
+    controller = controller_of(cluster)
+    away = next(b for b in cluster.brokers if b.id != controller)
+    create(cluster, topic, f"{controller}:{away.id}")
+    away.stop()
+    assert reassign(cluster, topic, p0=[controller]) == {0: (0, None)}
+    wait_in_place(cluster, topic, {0: [controller]})
+    away.start()
+
+    # Control requests are applied in order, so the broker has handled its return once it replicates a newer topic.
+    create(cluster, topic + "-later", f"{away.id}")
+    log = away.data / f"{topic}-0"
+    assert log.exists()
+
+    def unassigned():
+        warnings = json.loads(cluster.tool("status", "-o", "json").stdout)["warnings"]
+        return [w["warning"] for w in warnings if "no longer assigned" in w["warning"] and log.name in w["warning"]]
+
+    assert [warning.split(":")[0] for warning in unassigned()] == [f"broker {away.id}"]
+
+    away.stop()
+    log.rename(away.data.parent / log.name)
+    away.start()
+    assert not unassigned()
+
+
 def test_invalid_reassignments_are_rejected(cluster, topic):
     create(cluster, topic, "0:1")
     for wanted, text in (

@@ -127,13 +127,14 @@ TEST_CASE_FIXTURE(StateMachinesFixture, "PartitionStateMachine plans again after
   CHECK(state("t", 0).leader_epoch == 8);
 }
 
-TEST_CASE_FIXTURE(StateMachinesFixture, "ReplicaStateMachine repeats a deletion until the broker confirms it") {
+TEST_CASE_FIXTURE(StateMachinesFixture,
+                  "ReplicaStateMachine stops a removed replica again until the broker confirms its deletion") {
   context.partition(tp)->assignment.replicas = {1};
   run(replicas.remove({{tp, 2}}));
   CHECK(state("t", 0).isr == std::vector<BrokerId>{1});
   const auto repeats = [&] {
     received[2].requests.clear();
-    replicas.delete_leftovers(2);
+    replicas.stop_leftovers(2);
     batch.flush();
     return !received[2].all<StopReplicaUpdate>().empty();
   };

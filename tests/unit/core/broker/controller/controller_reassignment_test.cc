@@ -208,7 +208,7 @@ TEST_CASE("a new controller resumes a reassignment") {
   CHECK(c.state("t", 0).leader == 2);
 }
 
-TEST_CASE("a broker that was down during a reassignment deletes its old replica when it returns") {
+TEST_CASE("a broker that was down during a reassignment keeps its old log, unless the topic was deleted") {
   Moving c;
   c.reassign(Moved{3, 1});
   c.members[2]->session.abandon();
@@ -217,8 +217,18 @@ TEST_CASE("a broker that was down during a reassignment deletes its old replica 
   c.join({1, 3});
   CHECK(c.assignment() == zkdata::ReplicaAssignment{{3, 1}, {}, {}});
   CHECK(!c.log_deleted(2));
+
+  c.received[2] = {};
+  c.start(2);
+  REQUIRE(c.received[2].all<StopReplicaUpdate>().size() == 1);
+  CHECK(!c.log_deleted(2));
+
+  c.members[2]->session.abandon();
+  c.members[2]->session.close();
+  c.put(zkpath::delete_topic("t"));
   c.start(2);
   CHECK(c.log_deleted(2));
+
   c.received[2] = {};
   c.members[2]->session.abandon();
   c.members[2]->session.close();
