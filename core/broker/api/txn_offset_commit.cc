@@ -20,8 +20,7 @@ namespace {
 struct PendingTxnCommit {
   RequestContext context;
   kafka::TxnOffsetCommitRequest request;
-  kafka::TxnOffsetCommitResponse response;  // unknown partitions already have their error
-  OffsetMap offsets;                        // of the other partitions
+  kafka::TxnOffsetCommitResponse response{};
 };
 
 void respond_to_txn_commit(PendingTxnCommit& pending, const OffsetCodes& codes) {
@@ -38,20 +37,23 @@ void respond_to_txn_commit(PendingTxnCommit& pending, const OffsetCodes& codes) 
   pending.context.respond(pending.response);
 }
 
-void reject_txn_commit(PendingTxnCommit& pending, ErrorCode code) {
-  OffsetCodes codes;
-  for (const auto& [tp, value] : pending.offsets) codes[tp] = code;
-  respond_to_txn_commit(pending, codes);
-}
-
-// Call it on the reactor.
-void store_txn_commit(GroupCoordinator& groups, const std::shared_ptr<PendingTxnCommit>& pending,
-                      const std::optional<TxnGuard>& guard) {
-  const kafka::TxnOffsetCommitRequest& request = pending->request;
+// Stores the offsets, or rejects them with `code`. Call it on the reactor, after the wait for the verification: a topic
+// may have been deleted during that wait.
+void finish_txn_commit(const Broker& broker, GroupCoordinator& groups, const std::shared_ptr<PendingTxnCommit>& pending,
+                       ErrorCode code, const std::optional<TxnGuard>& guard) {
+  kafka::TxnOffsetCommitRequest& request = pending->request;
   Executor& reactor = pending->context.reactor();
+  const Now now = reactor.now();
+  const auto set_times = [&](CommittedOffset& value, const auto&) { value.commit_ms = now.wall_ms; };
+  // take_offsets() returns the offsets of the partitions that exist. It adds every partition to the response, the
+  // others with UNKNOWN_TOPIC_OR_PARTITION.
+  OffsetMap offsets = take_offsets(*broker.image(), request, pending->response, set_times);
+  request.topics.clear();
+  if (offsets.empty() || code != ErrorCode::kNone) return respond_to_txn_commit(*pending, same_code(offsets, code));
+
   groups.offsets().commit_in_txn(request.group_id, request.member_id, request.group_instance_id, request.generation_id,
-                                 {request.producer_id, request.producer_epoch, guard}, std::move(pending->offsets),
-                                 {reactor.now(), &reactor, pending->context.session().client_name()},
+                                 {request.producer_id, request.producer_epoch, guard}, std::move(offsets),
+                                 {now, &reactor, pending->context.session().client_name()},
                                  [pending](const OffsetCodes& codes) { respond_to_txn_commit(*pending, codes); });
 }
 
@@ -65,36 +67,28 @@ ErrorCode txn_commit_verification_error(ErrorCode code, int16_t version) {
 
 void handle(const Services& services, RequestContext& context, kafka::TxnOffsetCommitRequest&& request) {
   const Caller from = caller_of(context);
-  kafka::TxnOffsetCommitResponse response;
-  const auto set_times = [&](CommittedOffset& value, const auto&) { value.commit_ms = from.now.wall_ms; };
-  // take_offsets() returns the offsets of the partitions that exist. It adds every partition to the response, the
-  // others with UNKNOWN_TOPIC_OR_PARTITION.
-  OffsetMap offsets = take_offsets(*services.broker.image(), request, response, set_times);
-  if (offsets.empty()) {
-    context.respond(response);
-    return;
-  }
-
-  request.topics.clear();
-  const auto pending = std::make_shared<PendingTxnCommit>(
-      PendingTxnCommit{context.respond_later(), std::move(request), std::move(response), std::move(offsets)});
+  const auto pending =
+      std::make_shared<PendingTxnCommit>(PendingTxnCommit{context.respond_later(), std::move(request)});
   GroupCoordinator& groups = *services.groups;
-  if (!services.verifier->enabled()) return store_txn_commit(groups, pending, std::nullopt);
+  const auto finish = [&broker = services.broker, &groups, pending](ErrorCode code,
+                                                                    const std::optional<TxnGuard>& guard) {
+    finish_txn_commit(broker, groups, pending, code, guard);
+  };
+  if (!services.verifier->enabled()) return finish(ErrorCode::kNone, std::nullopt);
 
   // The offsets are stored only if the transaction coordinator confirms that the group's partition of
   // __consumer_offsets is part of the transaction.
   const auto partition = groups.offsets().txn_partition_of(pending->request.group_id);
-  if (!partition) return reject_txn_commit(*pending, partition.error());
+  if (!partition) return finish(partition.error(), std::nullopt);
   TransactionVerifier::Request verification{pending->request.transactional_id,
                                             {pending->request.producer_id, pending->request.producer_epoch},
                                             {*partition},
                                             pending->context.reserved_bytes() + pending->context.request_bytes()};
   // With the verdict's guard, the log rejects the offsets if the transaction ends between this check and the append.
   services.verifier->verify(
-      std::move(verification), from, [&groups, pending](const std::vector<TransactionVerifier::Verdict>& verdicts) {
-        const TransactionVerifier::Verdict& verdict = verdicts.front();
-        if (verdict.code == ErrorCode::kNone) return store_txn_commit(groups, pending, verdict.guard);
-        reject_txn_commit(*pending, txn_commit_verification_error(verdict.code, pending->context.version()));
+      std::move(verification), from,
+      [finish, version = pending->context.version()](const std::vector<TransactionVerifier::Verdict>& verdicts) {
+        finish(txn_commit_verification_error(verdicts.front().code, version), verdicts.front().guard);
       });
 }
 

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -22,10 +23,6 @@ struct CommittedOffset {
   int64_t expire_ms = -1;              // -1: use offsets.retention.minutes
   Offset batch = -1;                   // base offset of its batch in __consumer_offsets; the highest one wins
   ClientBudget::Reservation memory{};  // shared with the commits that replace it
-  bool same_value(const CommittedOffset& o) const {
-    return offset == o.offset && leader_epoch == o.leader_epoch && metadata == o.metadata && commit_ms == o.commit_ms &&
-           expire_ms == o.expire_ms;
-  }
 };
 using OffsetMap = std::map<TopicPartition, CommittedOffset>;
 // The memory of one committed offset. It is rounded up, so that the length of the metadata can vary a little.
@@ -35,19 +32,17 @@ size_t committed_offset_bytes(const TopicPartition& tp, const CommittedOffset& v
 // or has failed. `base` is the base offset of the appended batch.
 class CommittedOffsets {
  public:
-  // Identifies a transactional commit: the producer id and a sequence number.
-  using TxnCommit = std::pair<int64_t, uint64_t>;
+  // Identifies a commit in flight: the producer id, if it is transactional, and a sequence number.
+  using Commit = std::pair<std::optional<int64_t>, uint64_t>;
 
   // Sets the offsets that were loaded from the log. `pending_txn` has those of open transactions, by producer id.
   void initialize(OffsetMap offsets, std::map<int64_t, OffsetMap> pending_txn);
   // Charges the loaded offsets to `memory`.
   void charge_restored(ClientBudget& memory);
 
-  void prepare_commit(const OffsetMap& offsets);
-  void complete_commit(const OffsetMap& offsets, bool written, Offset base);
   // The offsets of a transactional commit take effect only when end_txn() commits the transaction.
-  TxnCommit prepare_txn_commit(int64_t producer_id, const OffsetMap& offsets);
-  void complete_txn_commit(TxnCommit commit, bool written, Offset base);
+  Commit prepare_commit(std::optional<int64_t> producer_id, const OffsetMap& offsets);
+  void complete_commit(Commit commit, bool written, Offset base);
   void end_txn(int64_t producer_id, bool committed);
 
   // The offsets that are in effect.
@@ -55,23 +50,21 @@ class CommittedOffsets {
   bool has_pending(const TopicPartition& tp) const;
   bool has_txn(int64_t producer_id) const;  // written or in flight
   // Whether there are neither current nor pending offsets.
-  bool empty() const { return offsets_.empty() && pending_.empty() && pending_txn_.empty() && staged_txn_.empty(); }
+  bool empty() const { return offsets_.empty() && pending_txn_.empty() && in_flight_.empty(); }
 
-  // These three return the partitions whose current offset they removed. The first two also drop their pending commits.
-  std::vector<TopicPartition> remove(const std::vector<TopicPartition>& partitions);
-  std::vector<TopicPartition> remove_all();
-  // Skips the partitions that have a non-transactional commit in flight.
+  // Both return the partitions from which they removed an offset. Each of those needs a tombstone, which deletes all
+  // earlier commits of its partition, including those of open transactions. So remove_if() also drops the pending
+  // commits, and remove_expired() skips the partitions that have one.
+  std::vector<TopicPartition> remove_if(const std::function<bool(const TopicPartition&)>& selected);
   std::vector<TopicPartition> remove_expired(
       const std::function<bool(const TopicPartition&, const CommittedOffset&)>& expired);
 
  private:
   OffsetMap offsets_;
-  OffsetMap pending_;                         // append in flight
   std::map<int64_t, OffsetMap> pending_txn_;  // written, and waiting for the transaction marker; by producer id
-  // Transactional offsets whose append is in flight. They are kept apart from pending_txn_, so that a rejected append
-  // from a fenced producer with the same id does not affect the offsets already written.
-  std::map<TxnCommit, OffsetMap> staged_txn_;
-  uint64_t staged_count_ = 0;
+  // The commits whose append is in flight. They are kept apart, so that a rejected append affects no other commit.
+  std::map<Commit, OffsetMap> in_flight_;
+  uint64_t commit_count_ = 0;
 };
 
 }  // namespace kz::broker

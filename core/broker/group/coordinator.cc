@@ -283,7 +283,7 @@ ErrorCode GroupCoordinator::remove(const std::string& group, Caller caller) {
       return !s.group.consumer_protocol()->members().empty() ? ErrorCode::kNonEmptyGroup
                                                              : ErrorCode::kCoordinatorLoadInProgress;
     }
-    removed = s.group.offsets().remove_all();
+    removed = s.group.offsets().remove_if([](const TopicPartition&) { return true; });
     s.group.append_offset_tombstones(removed);
     s.group.transition_to_dead(caller.now);
     return ErrorCode::kNone;

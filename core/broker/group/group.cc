@@ -683,12 +683,12 @@ ErrorCode Group::check_commit(const std::string& member_id, const std::optional<
 }
 
 void Group::commit(OffsetMap offsets, CommitDone done) {
-  offsets_.prepare_commit(offsets);
+  const auto key = offsets_.prepare_commit(std::nullopt, offsets);
   GroupAppend append;
   append.offsets = offsets;
-  append.done = [offsets = std::move(offsets), d = std::move(done)](Group* group, ErrorCode error, Offset base, Now,
-                                                                    GroupEffects& out) mutable {
-    if (!group->is(GroupState::kDead)) group->offsets_.complete_commit(offsets, error == ErrorCode::kNone, base);
+  append.done = [key, offsets = std::move(offsets), d = std::move(done)](Group* group, ErrorCode error, Offset base,
+                                                                         Now, GroupEffects& out) mutable {
+    group->offsets_.complete_commit(key, error == ErrorCode::kNone, base);
     out.respond(std::move(d), same_code(offsets, error));
   };
   outbox_.push_back(std::move(append));
@@ -703,13 +703,13 @@ ErrorCode Group::check_commit_in_txn(const std::string& member_id, const std::op
 }
 
 void Group::commit_in_txn(VerifiedProducer producer, OffsetMap offsets, CommitDone done) {
-  const auto key = offsets_.prepare_txn_commit(producer.id, offsets);
+  const auto key = offsets_.prepare_commit(producer.id, offsets);
   GroupAppend append;
   append.producer = producer;
   append.offsets = offsets;
   append.done = [key, offsets = std::move(offsets), d = std::move(done)](Group* group, ErrorCode error, Offset base,
                                                                          Now, GroupEffects& out) mutable {
-    group->offsets_.complete_txn_commit(key, error == ErrorCode::kNone, base);
+    group->offsets_.complete_commit(key, error == ErrorCode::kNone, base);
     out.respond(std::move(d), same_code(offsets, error));
   };
   outbox_.push_back(std::move(append));

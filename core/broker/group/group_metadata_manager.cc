@@ -127,6 +127,11 @@ void LoadedGroups::replay(const kafka::BatchView& batch, const kafka::RecordView
   const TopicPartition tp{offset_key.topic, offset_key.partition};
   if (!record.has_value) {
     target.erase(tp);
+    if (batch.transactional()) return;
+    // As in compaction, the tombstone also deletes the earlier commits of transactions that are still open.
+    for (auto& [producer, by_group] : pending) {
+      if (const auto open = by_group.find(offset_key.group); open != by_group.end()) open->second.erase(tp);
+    }
     return;
   }
   const auto decoded = kafka::decode_versioned<kafka::OffsetCommitValue>(value);
@@ -360,13 +365,8 @@ void GroupMetadataManager::on_topics_deleted(const std::vector<std::string>& top
 }
 
 void GroupMetadataManager::remove_topic_offsets(const GroupSlotPtr& slot, const std::vector<std::string>& topics) {
-  slot->with([&](GroupSlot& s) {
-    std::vector<TopicPartition> gone;
-    for (const auto& [tp, value] : s.group.offsets().current()) {
-      if (std::ranges::find(topics, tp.topic) != topics.end()) gone.push_back(tp);
-    }
-    s.group.append_offset_tombstones(s.group.offsets().remove(gone));
-  });
+  const auto deleted = [&](const TopicPartition& tp) { return std::ranges::find(topics, tp.topic) != topics.end(); };
+  slot->with([&](GroupSlot& s) { s.group.append_offset_tombstones(s.group.offsets().remove_if(deleted)); });
   // Any deletion of a topic removes unused groups, as in GroupMetadataManager.cleanupGroupMetadata.
   write_tombstones(slot, {executor_.now(), &executor_});
 }

@@ -1,5 +1,7 @@
 #include "core/broker/group/offset_metadata_manager.h"
 
+#include <set>
+
 #include "core/kafka/internal_topics.h"
 
 namespace kz::broker {
@@ -182,13 +184,13 @@ ErrorCode OffsetMetadataManager::remove_offsets(const std::string& group, const 
     if (g.is(GroupState::kDead)) return unless_resigned(slot, ErrorCode::kGroupIdNotFound);
     if (!g.is(GroupState::kEmpty) && !g.consumer_group()) return ErrorCode::kNonEmptyGroup;
 
-    std::vector<TopicPartition> eligible;
+    std::set<TopicPartition> eligible;
     for (const TopicPartition& tp : partitions) {
       const bool used = g.subscribed_to(tp.topic);
       codes[tp] = used ? ErrorCode::kGroupSubscribedToTopic : ErrorCode::kNone;
-      if (!used) eligible.push_back(tp);
+      if (!used) eligible.insert(tp);
     }
-    g.append_offset_tombstones(g.offsets().remove(eligible));
+    g.append_offset_tombstones(g.offsets().remove_if([&](const TopicPartition& tp) { return eligible.contains(tp); }));
     return ErrorCode::kNone;
   });
 

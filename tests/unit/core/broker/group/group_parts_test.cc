@@ -6,6 +6,27 @@
 namespace kz::broker::test {
 namespace {
 
+TEST_CASE("CommittedOffsets applies each commit in flight by its own result") {
+  const TopicPartition tp{"t", 0};
+  CommittedOffsets offsets;
+  const auto prepare = [&](Offset offset) {
+    return offsets.prepare_commit(std::nullopt, {{tp, {.offset = offset, .metadata = ""}}});
+  };
+  const auto first = prepare(7);
+  SUBCASE("a later one fails before it completes") {
+    offsets.complete_commit(prepare(9), false, -1);
+    offsets.complete_commit(first, true, 0);
+    CHECK(offsets.current().at(tp).offset == 7);
+  }
+  SUBCASE("a later one does not undo its removal") {
+    CHECK(offsets.remove_if([](const TopicPartition&) { return true; }) == std::vector{tp});
+    const auto second = prepare(9);
+    offsets.complete_commit(first, true, 0);
+    offsets.complete_commit(second, false, -1);
+    CHECK(offsets.empty());
+  }
+}
+
 TEST_CASE("GroupMembers keeps the leader, the instance ids and the common protocols consistent") {
   GroupMembers members;
   const auto add = [&](const std::string& id, MemberProtocols protocols) {

@@ -1,6 +1,7 @@
 // Races between group removal, loading and commits. An old group's tombstones must not follow the new group's first
 // commit in the log, or the next load loses that commit.
 #include "core/broker/group/coordinator.h"
+#include "core/broker/txn/write_markers.h"
 #include "core/kafka/internal_topics.h"
 #include "tests/unit/core/broker/api/data_fixture.h"
 
@@ -9,6 +10,7 @@ namespace {
 
 const TopicPartition kTp{"t", 0};
 const std::string kTopic(kafka::kOffsetsTopic);
+constexpr int64_t kProducerId = 5;
 
 struct CoordinatorFixture {
   CoordinatorFixture() {
@@ -48,6 +50,25 @@ struct CoordinatorFixture {
                              [&](OffsetCodes result) { codes = std::move(result); });
     f.reactor.run();
     REQUIRE(codes.at({topic, 0}) == kafka::ErrorCode::kNone);
+  }
+  void commit_in_txn(Offset offset) {
+    OffsetMap offsets;
+    offsets[kTp].offset = offset;
+    offsets[kTp].commit_ms = f.reactor.now().wall_ms;
+    groups->offsets().commit_in_txn("g", "", std::nullopt, -1, {kProducerId, 0, std::nullopt}, std::move(offsets),
+                                    {f.reactor.now(), &f.reactor},
+                                    [](const OffsetCodes& codes) { CHECK(codes.at(kTp) == kafka::ErrorCode::kNone); });
+    f.reactor.run();
+  }
+  void write_commit_marker() {
+    kafka::WriteTxnMarkersRequest request;
+    request.markers.push_back({kProducerId, 0, true, {{kTopic, {0}}}, 0});
+    write_txn_markers(
+        f.broker->replicas(), *groups, std::move(request), ms(1000), {f.reactor.now(), &f.reactor},
+        [](const kafka::WriteTxnMarkersResponse& response) {
+          CHECK(response.markers.at(0).topics.at(0).partitions.at(0).error_code == kafka::ErrorCode::kNone);
+        });
+    f.reactor.run();
   }
   Offset committed() {
     std::map<TopicPartition, OffsetMetadataManager::FetchedOffset> out;
@@ -103,6 +124,68 @@ TEST_CASE("a commit that races with the expiration of the same offset survives t
   c.groups->offsets().expire_offsets({c.f.reactor.now(), &c.f.reactor});
   c.f.reactor.run();
   REQUIRE(meanwhile == kafka::ErrorCode::kNone);
+  c.boot();
+  CHECK(c.committed() == 9);
+}
+
+TEST_CASE("a deletion also removes the pending offsets, and they do not return with the next load") {
+  enum class Pending : uint8_t { kInFlight, kInFlightInTxn, kInOpenTxn, kInOpenTxnBesideCurrent };
+  for (const Pending pending :
+       {Pending::kInFlight, Pending::kInFlightInTxn, Pending::kInOpenTxn, Pending::kInOpenTxnBesideCurrent}) {
+    for (const std::string_view deleted : {"topic", "offset", "group"}) {
+      for (const bool load_before_marker : {false, true}) {
+        INFO("pending ", static_cast<int>(pending), ", deleted ", deleted, ", load ", load_before_marker);
+        CoordinatorFixture c;
+        const Caller caller{c.f.reactor.now(), &c.f.reactor};
+        FakeLog& log = c.f.store.log(kTopic, 0);
+        if (pending == Pending::kInOpenTxnBesideCurrent) c.commit(7, caller.now.wall_ms);
+        log.hold_appends = pending == Pending::kInFlight || pending == Pending::kInFlightInTxn;
+        if (pending == Pending::kInFlight) {
+          c.groups->offsets().commit("g", "", std::nullopt, -1, {{kTp, {.offset = 9, .metadata = ""}}}, caller,
+                                     [](const OffsetCodes&) {});
+        } else {
+          c.commit_in_txn(9);
+        }
+
+        OffsetCodes codes;
+        if (deleted == "topic") c.groups->metadata().on_topics_deleted({kTp.topic});
+        if (deleted == "offset")
+          CHECK(c.groups->offsets().remove_offsets("g", {kTp}, caller, codes) == kafka::ErrorCode::kNone);
+        if (deleted == "group") CHECK(c.groups->remove("g", caller) == kafka::ErrorCode::kNone);
+        log.hold_appends = false;
+        log.drain_queue();
+        c.f.reactor.run();
+
+        if (load_before_marker) c.boot();
+        c.write_commit_marker();
+        CHECK(c.committed() == -1);
+        c.boot();
+        CHECK(c.committed() == -1);
+      }
+    }
+  }
+}
+
+TEST_CASE("a transaction's offset that follows a deletion is kept") {
+  CoordinatorFixture c;
+  c.commit_in_txn(7);
+  c.groups->metadata().on_topics_deleted({kTp.topic});
+  c.commit_in_txn(9);
+  c.write_commit_marker();
+  CHECK(c.committed() == 9);
+  c.boot();
+  CHECK(c.committed() == 9);
+}
+
+TEST_CASE("an offset does not expire while a transaction is replacing it") {
+  CoordinatorFixture c;
+  REQUIRE(c.commit(7, c.f.reactor.now().wall_ms) == kafka::ErrorCode::kNone);
+  c.f.reactor.advance(ms(5000));
+  c.commit_in_txn(9);
+  // Compaction would let a tombstone delete the transaction's record.
+  c.groups->offsets().expire_offsets({c.f.reactor.now(), &c.f.reactor});
+  CHECK(c.committed() == 7);
+  c.write_commit_marker();
   c.boot();
   CHECK(c.committed() == 9);
 }

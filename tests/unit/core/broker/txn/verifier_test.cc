@@ -270,6 +270,19 @@ TEST_CASE("a marker that overtakes a successful verification rejects the write")
   CHECK(n.commit_code_of(commit) == ErrorCode::kInvalidTxnState);
 }
 
+TEST_CASE("an offset is not stored if its topic is deleted during the verification") {
+  VerifyingNode n;
+  n.move_coordinator();
+  const auto commit = n.send_commit();
+  kafka::DeleteTopicsRequest request;
+  request.timeout_ms = 1000;
+  request.topics.emplace_back().name = "t";
+  REQUIRE(n.call<kafka::DeleteTopicsResponse>(request).responses.at(0).error_code == ErrorCode::kNone);
+  n.respond_to_all(ErrorCode::kNone);
+  CHECK(n.commit_code_of(commit) == ErrorCode::kUnknownTopicOrPartition);
+  CHECK(n.data.store.log("__consumer_offsets", 0).log_end_offset() == 0);
+}
+
 TEST_CASE("a coordinator older than the producer's last marker is not consulted") {
   VerifyingNode n;
   n.move_coordinator(2);
