@@ -113,10 +113,12 @@ void finish(const std::shared_ptr<Pending>& pending, std::vector<AppendOutcome> 
 }
 
 // Returns an error if the batch may have overtaken its producer's first batch on a new leader; see FirstBatches.
-ErrorCode check_first_batch(Broker& broker, const AppendEntry& entry, bool after_rejection, TimePoint now) {
+ErrorCode check_first_batch(Broker& broker, const AppendEntry& entry, RejectedBatches& rejections, TimePoint now) {
   if (entry.records.size() < kafka::kBatchHeaderSize) return ErrorCode::kNone;
   const kafka::BatchView batch(entry.records.bytes());
-  if (batch.magic() != 2 || !batch.has_producer_id() || batch.base_sequence() <= 0) return ErrorCode::kNone;
+  if (batch.magic() != 2 || !batch.has_producer_id()) return ErrorCode::kNone;
+  const bool after_rejection =
+      rejections.any() && rejections.note_batch({std::string(entry.topic), entry.partition}, batch.base_sequence());
   const auto partition = broker.replicas().find(entry.topic, entry.partition);
   if (!partition) return ErrorCode::kNone;
   const FirstBatches::Sequence sequence{batch.producer_epoch(), batch.base_sequence()};
@@ -436,10 +438,8 @@ void handle(const Services& services, RequestContext& context, ProduceRequest&& 
       auto& partition = topic.partition_data[i];
       out.partition_responses[i].index = partition.index;
       AppendEntry entry{out.name, partition.index, partition.records ? std::move(*partition.records) : Slice{}};
-      if (has_sequences) {
-        const bool after_rejection = rejections.any() && rejections.note_batch({out.name, partition.index});
-        entry.error = check_first_batch(services.broker, entry, after_rejection, pending->context.now().mono);
-      }
+      if (has_sequences)
+        entry.error = check_first_batch(services.broker, entry, rejections, pending->context.now().mono);
       entries.push_back(std::move(entry));
     }
   }

@@ -40,7 +40,7 @@ class FirstBatches {
     }
     return false;
   }
-  // Call it when the log knows the producer. Its entry would block all later batches if the log forgot it again.
+  // Call it for every batch that bypasses admit(). A stale entry would block all later batches, or admit one too early.
   void forget(int64_t producer_id) { lowest_.erase(producer_id); }
 
  private:

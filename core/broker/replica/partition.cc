@@ -114,9 +114,15 @@ KafkaResult<bool> Partition::make_leader(const LeaderAndIsrPartition& requested)
 
 bool Partition::may_have_overtaken(int64_t producer_id, FirstBatches::Sequence sequence, bool after_rejection,
                                    TimePoint now) {
-  // Only a new leader is at risk. A follower counts too, because it may become the leader before the batch is appended.
-  const bool at_risk = guarded_.with([&](Inner& s) { return !s.is_leader || s.first_batches.is_new_leader(now); });
-  if (!at_risk && !after_rejection) return false;
+  // A batch is at risk after a rejection, and on a new leader. A follower counts too, because it may become the leader
+  // before the batch is appended.
+  const bool at_risk = guarded_.with([&](Inner& s) {
+    if (sequence.second > 0 && (!s.is_leader || s.first_batches.is_new_leader(now) || after_rejection)) return true;
+    // This batch can still be rejected. The one behind it must then not be taken for the producer's first.
+    s.first_batches.forget(producer_id);
+    return false;
+  });
+  if (!at_risk) return false;
   const bool known = log_->has_producer(producer_id);
   return guarded_.with([&](Inner& s) {
     if (known) s.first_batches.forget(producer_id);

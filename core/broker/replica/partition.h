@@ -127,7 +127,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
 
   // Returns the leader epoch to append with, or the reason to reject the append. acks=-1 enforces min.insync.replicas.
   KafkaResult<LeaderEpoch> check_append(int16_t acks) const;
-  // For a batch whose sequence number is not 0: returns true if it must be retried, because it may have overtaken the
+  // For every batch with a sequence number: returns true if it must be retried, because it may have overtaken the
   // producer's first batch. `after_rejection`: its connection has just had a batch rejected for this partition.
   bool may_have_overtaken(int64_t producer_id, FirstBatches::Sequence sequence, bool after_rejection, TimePoint now);
   // Call after an append in `epoch`; end_offset is the offset after its last record. Advances the high watermark if no

@@ -18,10 +18,15 @@ bool RejectedBatches::is_tracked(ErrorCode outcome) {
   return outcome == ErrorCode::kOutOfOrderSequenceNumber || is_retried(outcome);
 }
 
-bool RejectedBatches::note_batch(const TopicPartition& tp) {
+bool RejectedBatches::note_batch(const TopicPartition& tp, int32_t first_sequence) {
   const auto found = rejected_.find(tp);
   if (found == rejected_.end()) return false;
-  if (++found->second.later_batches < kInFlightBatchesMax) return true;
+  Rejection& rejection = found->second;
+  // The producer has gone back to retry an earlier batch, and may pipeline the others behind it again.
+  const bool went_back = first_sequence < rejection.lowest_sequence;
+  if (went_back || rejection.lowest_sequence < 0) rejection.lowest_sequence = first_sequence;
+  rejection.later_batches = went_back ? 0 : rejection.later_batches + 1;
+  if (rejection.later_batches < kInFlightBatchesMax) return true;
   bytes_ -= rejection_bytes(tp);
   rejected_.erase(found);
   return false;

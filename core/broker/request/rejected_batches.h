@@ -31,7 +31,7 @@ class RejectedBatches {
   // An estimate of the memory held.
   size_t bytes() const { return bytes_; }
   // Counts a batch for this partition. Returns true if it may have been pipelined after a rejected batch.
-  bool note_batch(const TopicPartition& tp);
+  bool note_batch(const TopicPartition& tp, int32_t first_sequence);
   // Records a batch's result and returns the error code for the response. A sequence gap after a rejected batch gets
   // that batch's error code.
   kafka::ErrorCode resolve_error(const TopicPartition& tp, kafka::ErrorCode outcome);
@@ -41,8 +41,9 @@ class RejectedBatches {
  private:
   struct Rejection {
     kafka::ErrorCode code;
-    uint32_t request;            // the value of requests_ at the time of the rejection
-    uint32_t later_batches = 0;  // for the same partition
+    uint32_t request;              // the value of requests_ at the time of the rejection
+    uint32_t later_batches = 0;    // for the same partition
+    int32_t lowest_sequence = -1;  // of those batches; -1 before the first one
   };
   static constexpr uint32_t kSweepEvery = 4096;  // requests between sweeps for partitions that get no further batch
   void remove_stale();

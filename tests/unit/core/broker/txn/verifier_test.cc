@@ -256,6 +256,34 @@ TEST_CASE("the first batch waits for a remote coordinator, and holds back its co
   CHECK(n.verifications.empty());
 }
 
+TEST_CASE("a later batch does not overtake the first one, whenever the coordinator returns during the retries") {
+  // A first sequence number above 0 belongs to a producer whose state has expired.
+  for (const int32_t first : {0, 7}) {
+    for (int32_t in_flight = 2; in_flight <= 5; ++in_flight) {
+      for (int32_t outage = 1; outage <= 4 * in_flight; ++outage) {
+        INFO("first ", first, ", in flight ", in_flight, ", the coordinator returns after request ", outage);
+        VerifyingNode n;
+        n.send_batch(1, 0, 9);  // starts the period in which the leader is new
+        n.data.reactor.advance(std::chrono::minutes(6));
+        ++n.producer.id;
+        n.move_coordinator();
+
+        int32_t next = first, requests = 0;
+        for (int round = 0; round < 8; ++round) {
+          for (int32_t sequence = next; sequence < first + in_flight; ++sequence) {
+            const auto outcome = n.send_batch(sequence);
+            const ErrorCode verdict = ++requests > outage ? ErrorCode::kNone : ErrorCode::kCoordinatorLoadInProgress;
+            if (!n.verifications.empty()) n.respond_to_all(verdict);
+            const ErrorCode code = n.code_of(outcome);
+            REQUIRE((code == ErrorCode::kNotEnoughReplicas || (code == ErrorCode::kNone && sequence == next++)));
+          }
+        }
+        CHECK(next == first + in_flight);
+      }
+    }
+  }
+}
+
 TEST_CASE("a marker that overtakes a successful verification rejects the write") {
   VerifyingNode n;
   n.add(false);
