@@ -91,7 +91,10 @@ std::vector<CoordinatorLog::ElectedPartition> CoordinatorLog::on_election(
     const LeaderEpoch epoch = partition->state().leader_epoch;
     const CoordinatorEpochPtr coordinator_epoch = owned_.with([&](auto& all) -> CoordinatorEpochPtr {
       Owned& owned = all[tp.partition];
-      if (owned.coordinator_epoch) return nullptr;  // already the coordinator; only the leader epoch changed
+      if (owned.coordinator_epoch) {  // already the coordinator
+        owned.coordinator_epoch->epoch = epoch;
+        return nullptr;
+      }
       owned = {.coordinator_epoch = std::make_shared<CoordinatorEpoch>(tp.partition, epoch), .loading = true};
       return owned.coordinator_epoch;
     });

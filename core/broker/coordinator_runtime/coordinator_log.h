@@ -30,7 +30,9 @@ kafka::ErrorCode coordinator_error(kafka::ErrorCode code);
 struct CoordinatorEpoch {
   CoordinatorEpoch(int32_t number, LeaderEpoch since) : partition(number), epoch(since) {}
   const int32_t partition;
-  const LeaderEpoch epoch;  // leader epoch at election; transaction markers carry it as the coordinator epoch
+  // The partition's latest leader epoch. Transaction markers carry it as the coordinator epoch. The one at the election
+  // would be fenced forever if another broker has led in between, and this broker has missed that change.
+  std::atomic<LeaderEpoch> epoch;
   std::atomic<bool> resigned{false};
 };
 using CoordinatorEpochPtr = std::shared_ptr<CoordinatorEpoch>;

@@ -391,7 +391,7 @@ void TransactionCoordinator::load(const CoordinatorLog::ElectedPartition& electe
       [&](LoadTimes& times) { times = {times.count + 1, times.total_ms + took_ms, std::max(times.max_ms, took_ms)}; });
   if (!found.empty()) {
     log_.info("Elected as the coordinator of {}-{} at epoch {}: {} transactional ids", kafka::kTransactionsTopic,
-              coordinator_epoch->partition, coordinator_epoch->epoch, found.size());
+              coordinator_epoch->partition, coordinator_epoch->epoch.load(), found.size());
   }
 
   // Resume on the executor, because this thread has no wall clock.

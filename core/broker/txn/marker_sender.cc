@@ -1,5 +1,6 @@
 #include "core/broker/txn/marker_sender.h"
 
+#include <bit>
 #include <utility>
 
 #include "core/base/backoff.h"
@@ -146,11 +147,10 @@ void MarkerSender::handle_response(const std::vector<Part>& parts, const kafka::
       (outcome == MarkerOutcome::kMarked ? marked : remaining).push_back(tp);
     }
 
-    // A newer coordinator exists and finishes the transaction itself, so this one stops.
-    if (fenced) {
+    // A fenced marker is retried too, until this broker learns that it has resigned or has been elected again.
+    if (fenced && std::has_single_bit(static_cast<uint32_t>(part.tries) + 1)) {
       log_.warn("The transaction marker of producer {} was rejected because a newer coordinator has written to {}",
                 part.job->producer.id, remaining.front().text());
-      continue;
     }
     // `false` means that these markers had a leader, so they do not count in awaiting_leader().
     if (!remaining.empty()) retry({part.job, std::move(remaining), part.tries}, false);

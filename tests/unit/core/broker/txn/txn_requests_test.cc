@@ -227,6 +227,34 @@ TEST_CASE("WriteTxnMarkers can abort a hanging transaction") {
   CHECK(last_marker(n, "t", 0)->coordinator_epoch == 3);
 }
 
+TEST_CASE(
+    "a coordinator that has missed another one's leadership completes its transactions when it is elected again") {
+  Node n;
+  TxnClient p = ready(n);
+  n.data.store.log("t", 0).sequences.emplace();
+  const TopicPartition tp{"__transaction_state", coordinator_partition(p.id, 3)};
+  const LeaderEpoch epoch = n.data.broker->replicas().find(tp.topic, tp.partition)->state().leader_epoch;
+  kafka::WriteTxnMarkersRequest of_other;
+  of_other.markers.push_back({p.producer_id, p.epoch, false, {{"t", {0}}}, epoch + 1});
+  n.call<kafka::WriteTxnMarkersResponse>(of_other);
+  REQUIRE(p.add("t") == ErrorCode::kNone);
+  REQUIRE(p.end(false) == ErrorCode::kNone);
+  n.data.reactor.advance(ms(1000));
+  REQUIRE(p.state() == "PrepareAbort");
+
+  LeaderAndIsrUpdate update;
+  const BrokerId self = DataFixture::kSelf;
+  update.partitions.push_back(
+      {tp, n.data.broker->image()->topic(tp.topic)->id, 0, self, epoch + 2, {self}, epoch + 2, {self}, false});
+  ReplicaManager::LeadershipChange change;
+  REQUIRE(n.data.broker->replicas().become_leader_or_follower(update, &change).partitions.at(0).code ==
+          ErrorCode::kNone);
+  n.member->transactions().on_leadership_change(change);
+  n.data.reactor.advance(ms(2000));
+  CHECK(p.state() == "CompleteAbort");
+  CHECK(last_marker(n, "t", 0)->coordinator_epoch == epoch + 2);
+}
+
 TEST_CASE("a marker for __consumer_offsets waits a limited time for the topic's metadata") {
   Node n;
   TxnClient client(n);
