@@ -325,4 +325,27 @@ void CoordinatorLog::append(const CoordinatorEpochPtr& coordinator_epoch, Slice 
   begin_then<AppendOutcome>(caller, lifetime_.token(), begin, std::move(done));
 }
 
+std::vector<CoordinatorLog::TombstoneBatch> CoordinatorLog::tombstone_batches(int32_t partition,
+                                                                              const std::vector<Slice>& keys,
+                                                                              int64_t timestamp) const {
+  int64_t bytes_max = 256 << 10;
+  if (const auto replica = replicas_.find(topic_, partition)) {
+    const LogConfig config = replica->log().config();
+    bytes_max = std::min({bytes_max, config.max_message_bytes, config.segment_bytes});
+  }
+
+  std::vector<TombstoneBatch> out;
+  for (size_t at = 0; at < keys.size();) {
+    kafka::BatchBuilder builder;
+    const auto fits = [&](const Slice& key) {
+      const size_t bytes = kafka::BatchBuilder::size_upper_bound(key.bytes(), std::nullopt, {});
+      return builder.empty() || std::cmp_less_equal(builder.uncompressed_size() + bytes, bytes_max);
+    };
+    const size_t first = at;
+    for (; at < keys.size() && fits(keys[at]); ++at) builder.append(timestamp, keys[at].bytes(), std::nullopt);
+    out.push_back({builder.finish(), at - first});
+  }
+  return out;
+}
+
 }  // namespace kz::broker

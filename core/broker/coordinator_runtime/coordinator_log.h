@@ -88,6 +88,13 @@ class CoordinatorLog {
   using Appended = std::move_only_function<void(const AppendOutcome&, Caller)>;
   void append(const CoordinatorEpochPtr& coordinator_epoch, Slice records, int16_t acks, Duration timeout,
               Caller caller, Appended done, const std::optional<TxnGuard>& guard = std::nullopt);
+  struct TombstoneBatch {
+    Slice records;
+    size_t count = 0;
+  };
+  // Builds the tombstones of `keys`, in that order, in batches that are small enough for the partition's log.
+  std::vector<TombstoneBatch> tombstone_batches(int32_t partition, const std::vector<Slice>& keys,
+                                                int64_t timestamp) const;
 
  private:
   struct Owned {

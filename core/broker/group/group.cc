@@ -737,16 +737,7 @@ std::vector<TopicPartition> Group::remove_expired(int64_t now_ms, int64_t retent
 // or are deleted again. If a classic record follows the records of the consumer protocol, that load writes their
 // tombstones again.
 void Group::append_tombstones(std::vector<GroupRecord> tombstones) {
-  constexpr size_t kBatchBytes = 256 << 10;  // well below the default of max.message.bytes
-  size_t bytes = kBatchBytes;
-  for (GroupRecord& tombstone : tombstones) {
-    if (bytes >= kBatchBytes) {
-      outbox_.emplace_back();
-      bytes = 0;
-    }
-    bytes += tombstone.bytes();
-    outbox_.back().records.push_back(std::move(tombstone));
-  }
+  if (!tombstones.empty()) outbox_.emplace_back().records = std::move(tombstones);
 }
 
 void Group::append_offset_tombstones(const std::vector<TopicPartition>& removed) {

@@ -45,7 +45,8 @@ OffsetCodes same_code(const OffsetMap& offsets, kafka::ErrorCode code);  // for 
 
 class Group;
 
-// A batch for the group's partition of __consumer_offsets. Batches are appended in outbox order.
+// A batch for the group's partition of __consumer_offsets, or several for tombstones. They are appended in outbox
+// order.
 struct GroupAppend {
   std::optional<kafka::GroupMetadataValue> group;  // the group metadata record
   OffsetMap offsets{};

@@ -290,12 +290,19 @@ Slice GroupMetadataManager::encode(const std::string& group, const GroupAppend& 
 // Appends one item of the group's outbox to __consumer_offsets, and later runs its callback, if any, under the group's
 // lock. drain() calls it for one item after the other. `of_consumers` means records of the consumer protocol.
 void GroupMetadataManager::append(const GroupSlotPtr& slot, const std::string& group, GroupAppend item, Caller caller) {
-  Slice records = encode(group, item, caller.now.wall_ms);
   if (!item.done) {  // tombstones, which use acks=0
-    return coordinator_log_.append(slot->coordinator_epoch, std::move(records), 0, {}, caller,
-                                   [](const AppendOutcome&, Caller) {});
+    std::vector<Slice> keys;
+    keys.reserve(item.records.size());
+    for (GroupRecord& tombstone : item.records) keys.push_back(std::move(tombstone.key));
+    for (auto& batch :
+         coordinator_log_.tombstone_batches(slot->coordinator_epoch->partition, keys, caller.now.wall_ms)) {
+      coordinator_log_.append(slot->coordinator_epoch, std::move(batch.records), 0, {}, caller,
+                              [](const AppendOutcome&, Caller) {});
+    }
+    return;
   }
 
+  Slice records = encode(group, item, caller.now.wall_ms);
   const bool of_consumers = !item.records.empty();
   ErrorCode (*const client_error)(ErrorCode) = of_consumers ? consumer_store_error
                                                : item.group ? store_error

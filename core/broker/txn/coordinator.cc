@@ -30,7 +30,6 @@ ErrorCode txn_append_error(ErrorCode code) {
 
 constexpr int64_t kAppendRetryMs = 100;
 constexpr Duration kHeldAddWaitMax = ms(100);  // as add.partitions.to.txn.retry.backoff.max.ms in Kafka 4.0
-constexpr size_t kTombstoneBatchBytes = 16384;
 
 }  // namespace
 
@@ -290,22 +289,20 @@ void TransactionCoordinator::expire(Caller caller) {
   for (auto& [coordinator_epoch, all] : idle) write_tombstones(coordinator_epoch, std::move(all), caller);
 }
 
-// Writes tombstones for expired transactional ids, in batches of the same size as in Apache Kafka.
 void TransactionCoordinator::write_tombstones(const CoordinatorEpochPtr& coordinator_epoch, std::vector<IdPtr> idle,
                                               Caller caller) {
-  size_t at = 0;
-  while (at < idle.size()) {
-    kafka::BatchBuilder builder;
-    std::vector<std::pair<std::string, IdPtr>> batch;
-    for (; at < idle.size() && (builder.empty() || builder.uncompressed_size() < kTombstoneBatchBytes); ++at) {
-      std::string name = idle[at]->with([](const Transaction& t) { return t.id(); });
-      const Slice key = kafka::encode_versioned(kafka::TransactionLogKey{name}, 0);
-      builder.append(caller.now.wall_ms, key.bytes(), std::nullopt);
-      batch.emplace_back(std::move(name), std::move(idle[at]));
-    }
+  const auto name_of = [](const IdPtr& entry) { return entry->with([](const Transaction& t) { return t.id(); }); };
+  std::vector<Slice> keys;
+  keys.reserve(idle.size());
+  for (const IdPtr& entry : idle) keys.push_back(kafka::encode_versioned(kafka::TransactionLogKey{name_of(entry)}, 0));
 
-    coordinator_log_.append(coordinator_epoch, builder.finish(), -1, ms(config_.request_timeout_ms), caller,
-                            [this, batch = std::move(batch)](const AppendOutcome& outcome, Caller) {
+  size_t at = 0;
+  for (auto& tombstones : coordinator_log_.tombstone_batches(coordinator_epoch->partition, keys, caller.now.wall_ms)) {
+    std::vector<std::pair<std::string, IdPtr>> batch;
+    for (; batch.size() < tombstones.count; ++at) batch.emplace_back(name_of(idle[at]), idle[at]);
+
+    coordinator_log_.append(coordinator_epoch, std::move(tombstones.records), -1, ms(config_.request_timeout_ms),
+                            caller, [this, batch = std::move(batch)](const AppendOutcome& outcome, Caller) {
                               const bool removed = outcome.code == ErrorCode::kNone;
                               for (const auto& [name, entry] : batch) {
                                 entry->with([&](Transaction& t) { t.expired(removed); });

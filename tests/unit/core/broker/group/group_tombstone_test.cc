@@ -194,6 +194,12 @@ TEST_CASE("a deleted group stays deleted even if its tombstones exceed max.messa
   CoordinatorFixture c;
   REQUIRE(c.commit(7, c.f.reactor.now().wall_ms) == kafka::ErrorCode::kNone);
   for (const char letter : {'a', 'b', 'c'}) c.commit_partitions(std::string(240, letter), 2000);
+  SUBCASE("the default") {}
+  SUBCASE("a low limit") {
+    LogConfig config;
+    config.max_message_bytes = 100'000;
+    c.f.store.log(kTopic, 0).set_config(config);
+  }
   REQUIRE(c.groups->remove("g", {c.f.reactor.now(), &c.f.reactor}) == kafka::ErrorCode::kNone);
   c.f.reactor.run();
   c.boot();

@@ -197,6 +197,22 @@ TEST_CASE("an open transaction is aborted after its timeout, and an idle id expi
   CHECK(p.end(true) == ErrorCode::kInvalidProducerIdMapping);
 }
 
+TEST_CASE("idle ids expire even if their tombstones exceed max.message.bytes") {
+  ConfigMap properties = kSmall;
+  properties["message.max.bytes"] = "500";
+  properties["transactional.id.expiration.ms"] = "1000";
+  Node n(properties);
+  TxnClient(n).find();
+  for (int i = 0; i < 60; ++i)
+    REQUIRE(TxnClient(n, std::string(50, 'x') + std::to_string(i)).init() == ErrorCode::kNone);
+  n.data.reactor.advance(ms(2000));
+  n.member->transactions().expire({n.data.reactor.now(), &n.data.reactor});
+  n.data.reactor.run();
+  CHECK(n.member->transactions().list()->empty());
+  n.crash_and_restart();
+  CHECK(n.member->transactions().list()->empty());
+}
+
 TEST_CASE("InitProducerId without a transactional id returns a new id in every version") {
   Node n;
   kafka::InitProducerIdRequest request;
