@@ -3,6 +3,7 @@
 #include <set>
 
 #include "core/kafka/internal_topics.h"
+#include "core/text/utf8.h"
 
 namespace kz::broker {
 
@@ -92,7 +93,8 @@ void OffsetMetadataManager::store(const GroupSlotPtr& slot, const std::string& m
     OffsetCodes codes;
     OffsetMap accepted;
     for (auto& [tp, value] : offsets) {
-      const bool fits = value.metadata.size() <= static_cast<size_t>(config_.offset_metadata_max_size);
+      // Despite its name, offset.metadata.max.bytes limits the length of a Java string.
+      const bool fits = utf16_length(value.metadata) <= static_cast<size_t>(config_.offset_metadata_max_size);
       codes[tp] = code != ErrorCode::kNone ? code : fits ? ErrorCode::kNone : ErrorCode::kOffsetMetadataTooLarge;
       if (code != ErrorCode::kNone || !fits) continue;
       if (reserve_offset(g, tp, value, producer.has_value(), caller.client)) {

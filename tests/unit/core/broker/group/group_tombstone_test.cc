@@ -234,6 +234,21 @@ TEST_CASE("offsets have a budget that leaves room for other clients, and stored 
   CHECK(flood() >= accepted / 2 - 1);
 }
 
+TEST_CASE("offset.metadata.max.bytes counts characters") {
+  CoordinatorFixture c;
+  const auto commit = [&](int characters) {
+    OffsetMap offsets;
+    for (int i = 0; i < characters; ++i) offsets[kTp].metadata += "\xe2\x82\xac";
+    OffsetCodes codes;
+    c.groups->offsets().commit("g", "", std::nullopt, -1, std::move(offsets), {c.f.reactor.now(), &c.f.reactor},
+                               [&](OffsetCodes result) { codes = std::move(result); });
+    c.f.reactor.run();
+    return codes.at(kTp);
+  };
+  CHECK(commit(4096) == kafka::ErrorCode::kNone);
+  CHECK(commit(4097) == kafka::ErrorCode::kOffsetMetadataTooLarge);
+}
+
 TEST_CASE("a group has one timer, and a deleted group has none") {
   CoordinatorFixture c;
   const size_t timers = c.f.reactor.timers();
