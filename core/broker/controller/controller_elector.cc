@@ -39,7 +39,12 @@ Task<> ControllerElector::controller_changed() {
     resign(existing.ok() ? "another controller was elected" : "/controller is gone");
   }
   // getData sets no watch on a missing znode, so run() sets one.
-  if (existing.code == ZkCode::kNoNode) co_await run();
+  if (existing.code == ZkCode::kNoNode || is_unconfirmed_claim(existing)) co_await run();
+}
+
+// Whether this broker's claim has created /controller, although its response was lost.
+bool ControllerElector::is_unconfirmed_claim(const ZkResult& controller) const {
+  return claimed_epoch_ && controller.ok() && controller.stat.ephemeral_owner == zk_.session_id();
 }
 
 Future<std::vector<ZkResult>> ControllerElector::read_znodes() {
@@ -51,6 +56,16 @@ Task<> ControllerElector::elect() {
   for (int tries = 0;; ++tries) {
     if (tries > 0) co_await zk_.back_off(tries);
     const std::vector<ZkResult> r = co_await read_znodes();
+    // This broker has won already. Nobody else can be elected, so it must take over even if a read fails at first.
+    if (is_unconfirmed_claim(r[0])) {
+      if (!zk_.check_read(r[1], zkpath::kController, ZkWatch::kDeleted)) co_return;
+      const auto epoch = zkdata::decode_controller_epoch(r[1].data);
+      if (epoch && claimed_epoch_ == *epoch) {
+        co_await on_elected(*epoch, r[1].stat.version);
+        co_return;
+      }
+    }
+
     // Another broker has won already.
     if (r[0].ok()) {
       const auto node = zkdata::decode_controller(r[0].data);
@@ -111,6 +126,7 @@ Task<> ControllerElector::try_register_controller(int32_t epoch, int32_t version
   std::vector<ZkOp> ops;
   ops.push_back(ZkOp::create(zkpath::kController, zkdata::encode_controller(node), ZkMode::kEphemeral));
   ops.push_back(ZkOp::set(zkpath::kControllerEpoch, zkdata::encode_controller_epoch(epoch + 1), version));
+  claimed_epoch_ = epoch + 1;
   const ZkResult claimed = co_await zk_.call(ZkRequest::multi(std::move(ops)));
   if (claimed.ok()) {
     co_await on_elected(epoch + 1, claimed.results[1].stat.version);
@@ -122,21 +138,12 @@ Task<> ControllerElector::try_register_controller(int32_t epoch, int32_t version
     co_return;
   }
 
-  // Our multi may have succeeded on an earlier attempt whose response was lost. The two znodes show whether it did.
-  // If it did but this read fails, the broker holds /controller without becoming active until that znode is deleted.
-  const std::vector<ZkResult> r = co_await read_znodes();
-  const auto existing = r[0].ok() ? zkdata::decode_controller(r[0].data) : fail(Errc::kNotFound);
-  const auto stored_epoch = r[1].ok() ? zkdata::decode_controller_epoch(r[1].data) : fail(Errc::kNotFound);
-  const bool ours = existing && stored_epoch && existing->broker == config_.broker_id && *stored_epoch == epoch + 1 &&
-                    r[0].stat.ephemeral_owner == zk_.session_id();
-  if (ours) {
-    co_await on_elected(epoch + 1, r[1].stat.version);
-  } else {
-    co_await controller_changed();
-  }
+  // Another broker has won, or our multi has succeeded on an earlier attempt whose response was lost.
+  co_await controller_changed();
 }
 
 Task<> ControllerElector::on_elected(int32_t epoch, int32_t version) {
+  claimed_epoch_.reset();
   epoch_ = epoch;
   active_controller_ = config_.broker_id;
   active_.store(true, std::memory_order_release);

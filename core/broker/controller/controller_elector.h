@@ -5,6 +5,7 @@
 #pragma once
 #include <atomic>
 #include <functional>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -39,6 +40,7 @@ class ControllerElector {
 
  private:
   Task<> controller_changed();
+  bool is_unconfirmed_claim(const ZkResult& controller) const;
   Future<std::vector<ZkResult>> read_znodes();
   Task<> elect();
   Task<> try_register_controller(int32_t epoch, int32_t version);
@@ -54,6 +56,7 @@ class ControllerElector {
   std::atomic<bool> active_{false};
   std::atomic<BrokerId> active_controller_{-1};
   std::atomic<int32_t> epoch_{0};
+  std::optional<int32_t> claimed_epoch_;   // of the last claim, until this broker knows that it has won
   std::set<SessionId> retrying_sessions_;  // those with a timer for another election
   Lifetime lifetime_;
 };

@@ -73,6 +73,28 @@ TEST_CASE("a controller whose write is fenced continues with its queued events, 
   CHECK(c.state("t", 0).leader == 1);
 }
 
+TEST_CASE("a broker that has won the election becomes the controller although the response was lost") {
+  Cluster c;
+  Member& first = c.start(1);
+  Member& second = c.start(2);
+  second.session.send_twice = zkpath::kController;
+  // The reads that follow the claim fail.
+  std::function<void()> fail_after_claim = [&] {
+    if (!second.session.send_twice.empty()) return c.executor.post(fail_after_claim);
+    second.session.failing[zkpath::kController] = ZkCode::kNoAuth;
+  };
+  SUBCASE("it can read the result") {}
+  SUBCASE("it can read the result only later") { c.executor.post(fail_after_claim); }
+  first.session.abandon();
+  first.session.close();
+  c.executor.run();
+  second.session.failing.clear();
+  c.executor.advance(kReadRetryDelay);
+  CHECK(second.controller->ready());
+  CHECK(second.controller->epoch() == 2);
+  CHECK(c.zk.data(zkpath::kControllerEpoch) == "2");
+}
+
 TEST_CASE("a topic's znodes are written in Kafka's order and its leader is notified") {
   Cluster c;
   c.start(1);
