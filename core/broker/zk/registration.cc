@@ -254,8 +254,10 @@ void Registration::inspect(std::shared_ptr<Attempt> attempt) {
         const bool gone = removed.ok() || removed.code == ZkCode::kNoNode;
         if (gone) {
           try_register(std::move(attempt));
-        } else {
+        } else if (executor_.now().mono < attempt->deadline) {
           wait(std::move(attempt), owner);
+        } else {
+          attempt->done(zk_error("deleting the registration of this broker's expired session", removed.code));
         }
       }));
       return;

@@ -35,8 +35,9 @@ class FakeZk {
   };
   // "create /a", "set /a", "delete /a" in the order in which they took effect.
   std::vector<std::string> writes;
-  size_t data_max = 0xfffff;        // bytes per znode; larger writes fail
-  std::set<std::string> read_only;  // the paths at which setData fails with NOAUTH
+  size_t data_max = 0xfffff;          // bytes per znode; larger writes fail
+  std::set<std::string> read_only;    // the paths at which setData fails with NOAUTH
+  std::set<std::string> undeletable;  // the same for delete; such an ephemeral node outlives its session
 
   bool has(const std::string& path) const { return nodes_.contains(path); }
   std::string data(const std::string& path) const { return nodes_.at(path).data; }
@@ -99,6 +100,7 @@ class FakeZk {
       }
       case ZkOp::Kind::kDelete:
         if (node == nodes_.end()) return ZkCode::kNoNode;
+        if (undeletable.contains(op.path)) return ZkCode::kNoAuth;
         if (op.version != -1 && op.version != node->second.stat.version) return ZkCode::kBadVersion;
         if (!children(op.path).empty()) return ZkCode::kNotEmpty;
         nodes_.erase(node);

@@ -278,6 +278,30 @@ TEST_CASE("registration waits for the broker's previous session and rejects a du
         "server.properties (and its own log.dirs), or stop the other");
 }
 
+TEST_CASE("registration reports that it cannot delete the znode of its expired session") {
+  Cluster c;
+  FakeZkSession session(c.zk);
+  Registration registration(session, c.executor, c.rng);
+  zkdata::BrokerNode node;
+  node.id = 1;
+  std::optional<Fallible<int64_t>> result;
+  const auto join = [&] {
+    result.reset();
+    registration.register_broker(node, 1000, [&](Fallible<int64_t> r) { result = std::move(r); });
+    c.executor.advance(ms(2000));
+    REQUIRE(result);
+  };
+  join();
+  c.zk.undeletable = {zkpath::broker(1)};
+  session.expire();
+  join();
+  REQUIRE(!result->has_value());
+  CHECK(result->error().text().contains("NOAUTH"));
+  c.zk.undeletable = {};
+  join();
+  CHECK(result->has_value());
+}
+
 TEST_CASE("registration fails while another broker advertises the same address") {
   Cluster c;
   Member& first = c.start(1);
