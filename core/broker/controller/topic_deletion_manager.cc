@@ -35,13 +35,15 @@ Task<> TopicDeletionManager::process_requests() {
 }
 
 Task<> TopicDeletionManager::discard_invalid_requests() {
-  if (!config_.delete_topic_enable && !context_.to_delete.empty()) {
-    // Topic deletion is disabled, so discard the pending requests.
-    std::vector<std::string> names(context_.to_delete.begin(), context_.to_delete.end());
-    context_.to_delete.clear();
-    co_await zk_.delete_children(zkpath::kDeleteTopics, std::move(names));
-  }
-  std::erase_if(context_.to_delete, [&](const std::string& t) { return !context_.topics.contains(t); });
+  // A request without a topic is left over if the previous controller failed just before the end of a deletion. It
+  // would block the creation of a topic with that name. A request for an unreadable topic stays in ZooKeeper.
+  std::vector<std::string> invalid;
+  std::erase_if(context_.to_delete, [&](const std::string& topic) {
+    if (config_.delete_topic_enable && context_.topics.contains(topic)) return false;
+    if (!context_.unreadable_topics.contains(topic)) invalid.push_back(topic);
+    return true;
+  });
+  co_await zk_.delete_children(zkpath::kDeleteTopics, std::move(invalid));
 }
 
 void TopicDeletionManager::notify_deletion() {

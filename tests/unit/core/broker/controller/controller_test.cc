@@ -241,6 +241,13 @@ TEST_CASE("topic deletion waits for a dead broker and resumes when it returns") 
   CHECK(!c.zk.has("/admin/delete_topics/t"));
 }
 
+TEST_CASE("a new controller removes the request for a topic that its predecessor has deleted") {
+  Cluster c;
+  c.put("/admin/delete_topics/gone");
+  c.start(1);
+  CHECK(!c.zk.has("/admin/delete_topics/gone"));
+}
+
 TEST_CASE("a request to delete an unknown topic is removed") {
   Cluster c;
   c.start(1);
