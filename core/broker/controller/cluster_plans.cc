@@ -99,12 +99,12 @@ std::vector<TopicPartition> plan_rebalance(const ControllerContext& context, int
 DeletionPlan plan_deletions(const ControllerContext& context) {
   DeletionPlan plan;
   for (const std::string& topic : context.to_delete) {
-    if (context.deletion_ineligible.contains(topic)) continue;
-    if (context.all_replicas_in_state(topic, ReplicaState::kDeletionSuccessful)) plan.finished.push_back(topic);
-  }
-  if (!plan.finished.empty()) return plan;
+    // This holds for a halted deletion too: the last confirmation can arrive after the failure that has halted it.
+    if (context.all_replicas_in_state(topic, ReplicaState::kDeletionSuccessful)) {
+      plan.finished.push_back(topic);
+      continue;
+    }
 
-  for (const std::string& topic : context.to_delete) {
     const bool started = context.any_replica_in_state(topic, ReplicaState::kDeletionStarted);
     if (started || context.deletion_ineligible.contains(topic)) continue;
     std::ranges::move(context.replicas_in_state(topic, ReplicaState::kDeletionIneligible),

@@ -41,7 +41,7 @@ RequestedElections plan_requested_elections(const ControllerContext& context, co
 std::vector<TopicPartition> plan_rebalance(const ControllerContext& context, int32_t imbalance_percentage);
 
 // One round of topic deletion. `finished` lists the topics whose replicas are all deleted, so that their znodes can be
-// removed. Only if it is empty does `start` list the topics to begin deleting.
+// removed. `start` lists the topics to begin deleting.
 struct DeletionPlan {
   std::vector<std::string> finished;
   std::vector<std::string> start;

@@ -63,6 +63,8 @@ Task<> TopicDeletionManager::fail_replica_deletion(std::vector<PartitionReplica>
   if (replicas.empty()) co_return;
   std::vector<std::string> topics;
   for (const PartitionReplica& r : replicas) {
+    // The deletion no longer needs a broker that has deleted its replica.
+    if (context_.replica_state(r) == ReplicaState::kDeletionSuccessful) continue;
     context_.set_replica_state(r, ReplicaState::kDeletionIneligible);
     topics.push_back(r.first.topic);
   }
@@ -97,10 +99,7 @@ Task<> TopicDeletionManager::resume_topics(std::vector<std::string> topics) {
 
 Task<> TopicDeletionManager::resume() {
   DeletionPlan plan = plan_deletions(context_);
-  while (!plan.finished.empty()) {
-    for (const std::string& topic : plan.finished) co_await complete_deletion(topic);
-    plan = plan_deletions(context_);
-  }
+  for (const std::string& topic : plan.finished) co_await complete_deletion(topic);
   co_await replicas_.set_offline(std::move(plan.retry));
   co_await start_deletion(std::move(plan.start));
   publish_blocked();
@@ -161,23 +160,38 @@ Task<> TopicDeletionManager::start_deletion(std::vector<std::string> topics) {
   batch_.flush();
 }
 
+// Removes the znodes of the topic and of its configuration. Returns the first failure that leaves the topic in place.
+Task<ZkCode> TopicDeletionManager::remove_znodes(std::string topic) {
+  const ZkResult existing = co_await zk_.list_recursive(zkpath::topic(topic));
+  if (!existing.ok()) co_return existing.code;
+
+  // The listing has parents first, so remove in reverse.
+  std::vector<ZkOp> ops;
+  for (auto it = existing.children.rbegin(); it != existing.children.rend(); ++it) ops.push_back(ZkOp::remove(*it));
+  ops.push_back(ZkOp::remove(zkpath::config("topics", topic)));
+  const std::vector<ZkOpResult> removed = co_await zk_.write(std::move(ops));
+  for (size_t i = 0; i < existing.children.size(); ++i) {
+    if (removed[i].code != ZkCode::kOk && removed[i].code != ZkCode::kNoNode) co_return removed[i].code;
+  }
+  co_return ZkCode::kOk;
+}
+
 // Removes the topic's znodes and its state. The controller ignores later watch events for the topic.
 Task<> TopicDeletionManager::complete_deletion(std::string topic) {
-  const ZkResult existing = co_await zk_.list_recursive(zkpath::topic(topic));
-  if (!existing.ok()) {
-    log_.warn("Deletion of topic {} failed: ZooKeeper returned {}", topic, zk_code_name(existing.code));
+  const ZkCode code = co_await remove_znodes(topic);
+  if (code != ZkCode::kOk) {
+    log_.warn(
+        "Deletion of topic {} failed: ZooKeeper returned {}. Check the ACLs of {}, its parent and its descendants. The "
+        "next topic deletion or the next controller tries again",
+        topic, zk_code_name(code), zkpath::topic(topic));
     context_.deletion_ineligible.insert(topic);
     notify_deletion();
     co_return;
   }
 
-  // The listing has parents first, so remove in reverse. The deletion request goes last: if this controller fails
-  // earlier, the next one still finds it.
-  std::vector<ZkOp> ops;
-  for (auto it = existing.children.rbegin(); it != existing.children.rend(); ++it) ops.push_back(ZkOp::remove(*it));
-  ops.push_back(ZkOp::remove(zkpath::config("topics", topic)));
-  ops.push_back(ZkOp::remove(zkpath::delete_topic(topic)));
-  co_await zk_.write(std::move(ops));
+  // The deletion request goes last. Without it, a topic whose znode remains would come back empty.
+  ZkOp request = ZkOp::remove(zkpath::delete_topic(topic));
+  co_await zk_.write(std::move(request));
 
   // Stale entries in /admin/reassign_partitions would block later reassignments.
   if (context_.being_reassigned(topic)) co_await reassignments_.unlist(context_.partitions_of(topic), true);

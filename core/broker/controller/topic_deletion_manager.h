@@ -39,7 +39,7 @@ class TopicDeletionManager {
   // Advances all deletions that are not blocked. resume_topics() first unblocks those of `topics`.
   Task<> resume();
   Task<> resume_topics(std::vector<std::string> topics);
-  // Blocks the deletion of the topics of these replicas, which are offline.
+  // Blocks the deletion of the topics of these replicas, which are offline, unless they are deleted already.
   Task<> fail_replica_deletion(std::vector<PartitionReplica> replicas);
   Task<> on_stop_replica_response(BrokerId broker, LeadershipResult result, std::vector<TopicPartition> requested);
   // The state after the last resume(). May be called from any thread.
@@ -49,6 +49,7 @@ class TopicDeletionManager {
 
  private:
   Task<> start_deletion(std::vector<std::string> topics);
+  Task<ZkCode> remove_znodes(std::string topic);
   Task<> complete_deletion(std::string topic);
   void halt_deletion(const std::vector<std::string>& topics, const char* reason);
   void notify_deletion();

@@ -83,20 +83,19 @@ TEST_CASE("preferred leaders are elected when a broker's imbalance exceeds the t
   CHECK(plan_rebalance(c, 10) == std::vector<TopicPartition>{{"t", 0}});
 }
 
-TEST_CASE("a topic's znodes are deleted after all its replicas, and before other deletions start") {
+TEST_CASE("a topic's znodes are deleted after all its replicas, even if the deletion was halted") {
   ControllerContext c;
   c.live = nodes({{1, 1}});
   for (const char* topic : {"gone", "new", "stuck", "kept"}) lead(c, {topic, 0}, {1}, 1, {1});
   c.to_delete = {"gone", "new", "stuck"};
-  c.deletion_ineligible = {"stuck"};
+  c.deletion_ineligible = {"gone", "stuck"};
   c.set_replica_state({{"gone", 0}, 1}, ReplicaState::kDeletionSuccessful);
   c.set_replica_state({{"new", 0}, 1}, ReplicaState::kOnline);
   c.set_replica_state({{"stuck", 0}, 1}, ReplicaState::kDeletionIneligible);
   DeletionPlan plan = plan_deletions(c);
   CHECK(plan.finished == std::vector<std::string>{"gone"});
-  CHECK(plan.start.empty());
+  CHECK(plan.start == std::vector<std::string>{"new"});
   c.remove_topic("gone");
-  CHECK(plan_deletions(c).start == std::vector<std::string>{"new"});
   c.deletion_ineligible.clear();
   plan = plan_deletions(c);
   CHECK(plan.start == std::vector<std::string>{"new", "stuck"});

@@ -241,6 +241,35 @@ TEST_CASE("topic deletion waits for a dead broker and resumes when it returns") 
   CHECK(!c.zk.has("/admin/delete_topics/t"));
 }
 
+TEST_CASE("topic deletion does not wait for a broker that has failed after deleting its replica") {
+  Cluster c;
+  for (const BrokerId id : {1, 2, 3}) c.start(id);
+  c.create_topic("t", {{2, 3}});
+  c.members.erase(3);
+  c.put("/admin/delete_topics/t");
+  c.members.erase(2);
+  c.executor.run();
+  CHECK(c.members[1]->controller->blocked_deletions() == BlockedDeletions{{"t", {3}}});
+  c.start(3);
+  CHECK(!c.zk.has("/brokers/topics/t"));
+}
+
+TEST_CASE("a topic whose znode cannot be removed stays marked for deletion") {
+  Cluster c;
+  c.start(1);
+  c.create_topic("t", {{1}});
+  c.zk.undeletable = {zkpath::topic("t")};
+  c.put("/admin/delete_topics/t");
+  CHECK(c.zk.has("/admin/delete_topics/t"));
+  c.create_topic("u", {{1}});
+  CHECK(!c.zk.has(zkpath::state({"t", 0})));
+
+  c.zk.undeletable = {};
+  c.put("/admin/delete_topics/u");
+  CHECK(c.zk.children(zkpath::kTopics).empty());
+  CHECK(c.zk.children(zkpath::kDeleteTopics).empty());
+}
+
 TEST_CASE("a new controller removes the request for a topic that its predecessor has deleted") {
   Cluster c;
   c.put("/admin/delete_topics/gone");
