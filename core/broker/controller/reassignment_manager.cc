@@ -102,8 +102,15 @@ Task<> ReassignmentManager::unlist(std::vector<TopicPartition> partitions, bool 
 
 // Each assignment in `next` lists the target replicas, followed by those that are to be removed at the end.
 Task<ReassignmentErrors> ReassignmentManager::reassign(PartitionAssignments next) {
+  // Leaders may have updated their ISRs directly in ZooKeeper.
+  std::vector<TopicPartition> partitions;
+  for (const auto& [tp, assignment] : next) partitions.push_back(tp);
+  co_await partitions_.reload_states(partitions);
+
   // An added replica must start outside the ISR. Otherwise it could be elected before it has caught up.
   ReassignmentErrors results = co_await remove_stale_isr_members(next);
+  // Both steps may have taken away the ISR member on which plan_reassignments() has relied.
+  results.merge(check_dropped_replicas(context_, next));
   for (const auto& [tp, error] : results) next.erase(tp);
 
   // Store the assignments before the first step, so that the next controller can resume. Only the stored ones go on.
@@ -113,19 +120,14 @@ Task<ReassignmentErrors> ReassignmentManager::reassign(PartitionAssignments next
 
   // A replica is dropped if an earlier reassignment was adding it, and `next` cancels or replaces that reassignment.
   const std::vector<PartitionReplica> dropped = plan_dropped_replicas(context_, next);
-  std::vector<TopicPartition> partitions;
+  std::erase_if(partitions, [&](const TopicPartition& tp) { return !next.contains(tp); });
   for (auto& [tp, assignment] : next) {
     if (ControllerContext::Partition* p = context_.partition(tp)) p->assignment = std::move(assignment);
-    partitions.push_back(tp);
   }
-
-  // Leaders may have updated their ISRs directly in ZooKeeper.
-  co_await partitions_.reload_states(partitions);
   mark_led_partitions_offline(context_, dropped);
 
   // Elect leaders for partitions whose leader was dropped, and for leaderless ones that may now have a live replica.
-  // The dropped replicas are removed even if no leader is elected: plan_reassignments() has checked that `next` keeps a
-  // member of the ISR, as it was cached before the reload above.
+  // The dropped replicas are removed even if no leader is elected, because `next` keeps a member of the ISR.
   co_await partitions_.trigger_online_state_change(partitions);
   co_await replicas_.remove(dropped);
 

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <set>
 
+#include "core/kafka/znode/paths.h"
+
 namespace kz::broker {
 
 using kafka::ErrorCode;
@@ -34,6 +36,20 @@ ApiError check_list(const std::vector<BrokerId>& replicas) {
   return {};
 }
 
+ApiError check_isr_remains(const ControllerContext::Partition& p, const TopicPartition& tp,
+                           const zkdata::ReplicaAssignment& next) {
+  // The new assignment must keep an ISR member, or the partition would need an unclean election.
+  const std::vector<BrokerId>& isr = p.leadership.value().isr;
+  // While the partition waits for replicas after an outage, it must keep them all: until the logs are compared, any
+  // replica may be the only one that has the newest records.
+  const bool may_lose = p.leadership->wait_until_ms && !zkdata::without(p.assignment.replicas, next.replicas).empty();
+  if (!may_lose && std::ranges::any_of(isr, [&](BrokerId id) { return among(next.replicas, id); })) return {};
+  return invalid_replicas(
+      fmt::format("Unable to revert partition assignment for {}:{} because it would require an unclean leader "
+                  "election.",
+                  tp.topic, tp.partition));
+}
+
 ApiError check_next(const ControllerContext& context, const TopicPartition& tp, const zkdata::ReplicaAssignment& next,
                     bool only_live) {
   if (only_live && std::ranges::any_of(next.adding, [&](BrokerId id) { return !context.live.contains(id); })) {
@@ -45,18 +61,7 @@ ApiError check_next(const ControllerContext& context, const TopicPartition& tp, 
   const ControllerContext::Partition* p = context.partition(tp);
   if (!p || context.queued_for_deletion(tp.topic))
     return {ErrorCode::kUnknownTopicOrPartition, "The partition does not exist."};
-  if (!p->leadership) return {};
-
-  // The new assignment must keep an ISR member, or the partition would need an unclean election.
-  const std::vector<BrokerId>& isr = p->leadership->isr;
-  // While the partition waits for replicas after an outage, it must keep them all: until the logs are compared, any
-  // replica may be the only one that has the newest records.
-  const bool may_lose = p->leadership->wait_until_ms && !zkdata::without(p->assignment.replicas, next.replicas).empty();
-  if (!may_lose && std::ranges::any_of(isr, [&](BrokerId id) { return among(next.replicas, id); })) return {};
-  return invalid_replicas(
-      fmt::format("Unable to revert partition assignment for {}:{} because it would require an unclean leader "
-                  "election.",
-                  tp.topic, tp.partition));
+  return p->leadership ? check_isr_remains(*p, tp, next) : ApiError{};
 }
 
 }  // namespace
@@ -106,6 +111,22 @@ std::vector<PartitionReplica> plan_dropped_replicas(const ControllerContext& con
     for (const BrokerId id : zkdata::without(p->assignment.replicas, assignment.replicas)) out.push_back({tp, id});
   }
   return out;
+}
+
+ReassignmentErrors check_dropped_replicas(const ControllerContext& context, const PartitionAssignments& next) {
+  ReassignmentErrors rejected;
+  for (const auto& [tp, id] : plan_dropped_replicas(context, next)) {
+    const ControllerContext::Partition& p = *context.partition(tp);
+    if (p.leadership) {
+      if (ApiError error = check_isr_remains(p, tp, next.at(tp)); !error.ok()) rejected[tp] = std::move(error);
+    } else if (context.replica_online(id, tp)) {
+      rejected[tp] = {ErrorCode::kUnknownServerError,
+                      fmt::format("Broker {} may be the only in-sync replica of {}, whose state cannot be read. Check "
+                                  "{} and the controller's log.",
+                                  id, tp.text(), zkpath::state(tp))};
+    }
+  }
+  return rejected;
 }
 
 std::vector<PartitionReplica> stale_isr_members(const ControllerContext& context, const PartitionAssignments& next) {

@@ -36,9 +36,12 @@ ReassignmentPlan plan_reassignments(const ControllerContext& context, const Reas
 
 // Returns the replicas that `next` drops, because their reassignment was canceled or replaced.
 std::vector<PartitionReplica> plan_dropped_replicas(const ControllerContext& context, const PartitionAssignments& next);
+// Returns an error for each partition that may need one of those replicas to keep a leader.
+ReassignmentErrors check_dropped_replicas(const ControllerContext& context, const PartitionAssignments& next);
 
 // Returns the brokers that `next` adds and that are still in the ISR from an earlier assignment. The controller leaves
-// such a member behind if its write of the smaller ISR fails, or if it fails itself before that write.
+// such a member behind if its write of the smaller ISR fails, or if it fails itself before that write. A partition
+// whose ISR has no assigned replica is skipped, because only those brokers have all its records.
 std::vector<PartitionReplica> stale_isr_members(const ControllerContext& context, const PartitionAssignments& next);
 
 // Whether all target replicas are in the ISR and at least one of them is online.

@@ -1,5 +1,7 @@
 // Partition reassignment by request and by znode, including replacement, cancellation and controller failover.
+#include "core/broker/zk/zk_reads.h"
 #include "tests/unit/core/broker/controller/controller_cluster.h"
+#include "tests/unit/core/client/fake_broker.h"
 
 using namespace kz;
 using namespace kz::broker;
@@ -161,6 +163,30 @@ TEST_CASE("a removed replica that has stayed the leader is added again") {
     CHECK(c.state("t", 0).leader == 3);
     CHECK(!c.log_deleted(3));
   }
+}
+
+TEST_CASE("a reassignment is not replaced or canceled if that may drop the only in-sync replica") {
+  Moving c;
+  c.reassign(Moved{3, 4});
+  c.join({1, 2, 3});
+  std::optional<Moved> request;
+  SUBCASE("the leader has shrunk the ISR in ZooKeeper") { c.make_leader(3, {3}); }
+  SUBCASE("the state cannot be read") {
+    c.make_leader(3, {3});
+    c.members[1]->session.failing[zkpath::state(kT)] = ZkCode::kNoAuth;
+  }
+  SUBCASE("the other ISR member is left over from an earlier assignment") {
+    c.start(5);
+    c.make_leader(3, {3, 5});
+    c.put("/isr_change_notification/isr_change_0000000000", zkdata::encode_partition_list({kT}));
+    request = Moved{5};
+  }
+  CHECK(c.reassign(request) != kafka::ErrorCode::kNone);
+  c.members[1]->session.failing.clear();
+  c.executor.advance(kReadRetryDelay);
+  CHECK(c.assignment().adding == Moved{3, 4});
+  CHECK(c.state("t", 0).leader == 3);
+  CHECK(!c.log_deleted(3));
 }
 
 TEST_CASE("a reassignment can be replaced and canceled") {
