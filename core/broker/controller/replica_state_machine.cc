@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/kafka/znode/paths.h"
+
 namespace kz::broker {
 
 void ReplicaStateMachine::set_online(const std::vector<PartitionReplica>& replicas) {
@@ -49,7 +51,13 @@ Task<> ReplicaStateMachine::remove(std::vector<PartitionReplica> replicas) {
     ControllerContext::Partition* p = context_.partition(tp);
     if (p) p->replicas.erase(id);
     // A replica that could not be removed from the ISR keeps its log, because the ISR says that it has all records.
-    if (p && p->leadership && std::ranges::count(p->leadership->isr, id) > 0) continue;
+    if (p && (!p->leadership || std::ranges::count(p->leadership->isr, id) > 0)) {
+      log_.warn(
+          "Keeping the log of the removed replica of {} on broker {}, which may still be in the ISR. Delete its "
+          "directory by hand once {} no longer lists that broker",
+          tp.text(), id, zkpath::state(tp));
+      continue;
+    }
     leftover_logs_[id].insert(tp);
     batch_.add_stop_replica(id, tp, true);
   }

@@ -21,7 +21,7 @@ class ReplicaStateMachine {
   void set_online(const std::vector<PartitionReplica>& replicas);
   // Stops the replicas and removes them from their ISRs.
   Task<> set_offline(std::vector<PartitionReplica> replicas);
-  // Like set_offline(), and deletes the logs of those that have left their ISRs.
+  // Like set_offline(), and deletes the logs of those that are known to have left their ISRs.
   Task<> remove(std::vector<PartitionReplica> replicas);
   // For a broker that has returned: adds to the batch the removed replicas whose deletion it has not confirmed, unless
   // it has been assigned them again. They are only stopped. The broker was away when they were removed, so their logs
@@ -34,6 +34,7 @@ class ReplicaStateMachine {
   ControllerZkClient& zk_;
   RequestBatch& batch_;
   PartitionStateMachine& partitions_;
+  log::Logger log_{"kafka.controller.KafkaController"};
   std::map<BrokerId, std::set<TopicPartition>> leftover_logs_;  // of removed replicas
 };
 

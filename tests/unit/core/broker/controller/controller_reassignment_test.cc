@@ -189,6 +189,20 @@ TEST_CASE("a reassignment is not replaced or canceled if that may drop the only 
   CHECK(!c.log_deleted(3));
 }
 
+TEST_CASE("a dropped replica keeps its log if the state cannot be read, and the controller says so") {
+  Moving c;
+  c.reassign(Moved{3, 4});
+  c.members.erase(3);
+  c.members.erase(4);
+  c.executor.run();
+  c.members[1]->session.failing[zkpath::state(kT)] = ZkCode::kNoAuth;
+  const client::test::CapturedLog captured;
+  CHECK(c.reassign(std::nullopt) == kafka::ErrorCode::kNone);
+  c.start(3);
+  CHECK(!c.log_deleted(3));
+  CHECK(std::ranges::any_of(captured.lines(), [](const auto& line) { return line.contains("t-0 on broker 3"); }));
+}
+
 TEST_CASE("a reassignment can be replaced and canceled") {
   Moving c;
   CHECK(c.reassign(std::nullopt) == kafka::ErrorCode::kNoReassignmentInProgress);
