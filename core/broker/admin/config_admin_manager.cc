@@ -51,9 +51,17 @@ std::expected<ConfigMap, ApiError> config_before(const ConfigAlteration& alterat
 }
 
 // Returns a write that succeeds only if the znode is unchanged since `read`.
-ZkRequest config_write(const std::string& path, const ZkResult& read, const ConfigMap& config) {
-  if (!read.ok()) return ZkRequest::create(path, zkdata::encode_config(config));
-  return ZkRequest::set(path, zkdata::encode_config(config), read.stat.version);
+ZkOp config_write(const std::string& path, const ZkResult& read, const ConfigMap& config) {
+  if (!read.ok()) return ZkOp::create(path, zkdata::encode_config(config));
+  return ZkOp::set(path, zkdata::encode_config(config), read.stat.version);
+}
+
+// A change and its notification are one multi. If the session ended between them, the other brokers would keep the old
+// configuration, such as a shorter retention or a deleted credential. `entity` is the path below /config.
+ZkRequest with_notification(ZkOp change, const std::string& entity) {
+  return ZkRequest::multi(
+      {std::move(change),
+       ZkOp::create(zkpath::kConfigChangePrefix, zkdata::encode_config_change(entity), ZkMode::kPersistentSequential)});
 }
 
 bool touches_security(const ConfigAlteration& alteration, const ConfigMap& stored, const Endpoint& endpoint) {
@@ -305,6 +313,7 @@ Task<ApiError> ConfigAdminManager::alter_stored(const ConfigAlteration& alterati
   const std::string path = zkpath::config(type, entity);
   const Security::Stores& stores = broker_.security().stores;
   bool changes_stores = false;
+  std::string notification;
 
   // Read, change and write the znode. Start again if another writer changes it in between.
   for (;;) {
@@ -331,19 +340,22 @@ Task<ApiError> ConfigAdminManager::alter_stored(const ConfigAlteration& alterati
 
     log_.info("Updating {} {} with new configuration : {}", is_topic ? "topic" : "broker", entity,
               without_passwords(*config));
-    auto writing = zk_send(zk_, config_write(path, znode, *config));
+    auto writing = zk_send(zk_, with_notification(config_write(path, znode, *config), type + "/" + entity));
     const ZkResult written = co_await writing;
-    if (written.ok()) break;
+    if (written.ok()) {
+      notification = written.results.back().path;
+      break;
+    }
 
     // A conflict means that another writer changed, created or deleted the znode. Retrying preserves its change.
+    const ZkCode code = written.results.empty() ? written.code : written.results.front().code;
     const ZkCode existence_conflict = znode.ok() ? ZkCode::kNoNode : ZkCode::kNodeExists;
-    if (written.code != ZkCode::kBadVersion && written.code != existence_conflict)
-      co_return znode_write_error(written.code);
+    if (code != ZkCode::kBadVersion && code != existence_conflict) co_return znode_write_error(written.code);
   }
 
-  // Tell all brokers. The response waits until this one has applied the change, and has loaded any new stores.
-  auto notifying = notify_change(type + "/" + entity);
-  const ApiError notified = co_await notifying;
+  // The response waits until this broker has applied the change, and has loaded any new stores.
+  auto applying = await_applied(std::move(notification));
+  const ApiError notified = co_await applying;
   if (changes_stores) {
     Future<bool> loaded;
     stores.when_loaded([resume = loaded.callback()] { resume(true); });
@@ -420,13 +432,6 @@ Task<std::vector<ApiError>> ConfigAdminManager::run_client_alteration(std::vecto
 Task<ApiError> ConfigAdminManager::alter_client(const ClientAlteration& alteration, bool validate_only) {
   const std::string& entity = alteration.path;
   const std::string path = "/config/" + entity;
-  // A change and its notification are one multi. If the session ended between them, the other brokers would keep
-  // accepting a deleted credential.
-  const auto with_notification = [&entity](ZkOp change) {
-    return ZkRequest::multi(
-        {std::move(change), ZkOp::create(zkpath::kConfigChangePrefix, zkdata::encode_config_change(entity),
-                                         ZkMode::kPersistentSequential)});
-  };
 
   for (;;) {
     auto reading = zk_send(zk_, ZkRequest::get(path));
@@ -441,7 +446,7 @@ Task<ApiError> ConfigAdminManager::alter_client(const ClientAlteration& alterati
     // An entity without any configuration is removed, and not left as an empty znode (KAFKA-14285).
     if (config->empty()) {
       if (!znode.ok()) break;
-      auto removing = zk_send(zk_, with_notification(ZkOp::remove(path, znode.stat.version)));
+      auto removing = zk_send(zk_, with_notification(ZkOp::remove(path, znode.stat.version), entity));
       const ZkResult removed = co_await removing;
       if (removed.code == ZkCode::kBadVersion) continue;
       if (removed.ok() || removed.code == ZkCode::kNoNode) {
@@ -461,8 +466,8 @@ Task<ApiError> ConfigAdminManager::alter_client(const ClientAlteration& alterati
       writes.push_back(ZkRequest::create("/config/" + entity.substr(0, slash)));
     }
     writes.push_back(ZkRequest::create(path, zkdata::encode_config({})));
-    writes.push_back(
-        with_notification(ZkOp::set(path, zkdata::encode_config(*config), znode.ok() ? znode.stat.version : 0)));
+    writes.push_back(with_notification(
+        ZkOp::set(path, zkdata::encode_config(*config), znode.ok() ? znode.stat.version : 0), entity));
     const std::vector<ZkResult> written = co_await zk_send(zk_, std::move(writes));
     const std::vector<ZkOpResult>& steps = written.back().results;  // the set and the notification
     if (written.back().ok()) {

@@ -40,6 +40,21 @@ TEST_CASE("concurrent changes of different configuration keys are both stored") 
   change_both(4, "", "/config/brokers/<default>", {{"log.retention.ms", "5"}, {"log.roll.ms", "6"}});
 }
 
+TEST_CASE("the configuration of a topic or a broker is not stored without its notification") {
+  Node n;
+  n.create("t");
+  n.session->remove("/config/changes", -1, [](const ZkResult&) {});
+  n.data.reactor.run();
+  n.zk.writes.clear();
+  kafka::IncrementalAlterConfigsRequest request;
+  request.resources.push_back({2, "t", {{"retention.ms", 0, "5"}}});
+  request.resources.push_back({4, "", {{"log.retention.ms", 0, "5"}}});
+  const auto response = n.call<kafka::IncrementalAlterConfigsResponse>(request);
+  CHECK(response.responses.at(0).error_code == ErrorCode::kUnknownServerError);
+  CHECK(response.responses.at(1).error_code == ErrorCode::kUnknownServerError);
+  CHECK(n.zk.writes.empty());
+}
+
 TEST_CASE("concurrent changes of one user's quotas and credentials are both stored") {
   Node n;
   const ConfigMap keys = {{"consumer_byte_rate", "5"}, {"producer_byte_rate", "6"}};
