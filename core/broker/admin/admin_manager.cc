@@ -138,6 +138,17 @@ std::expected<zkdata::TopicNode, ApiError> check_growth(const NewPartitions& wan
   return std::move(*topic);
 }
 
+// Writes a znode that has this version. A write that is sent again after a connection loss conflicts with itself, so a
+// conflict counts as a success if the znode has the data.
+Task<ZkCode> replace_znode(ZkPort& zk, std::string path, std::string data, int32_t version) {
+  auto writing = zk_send(zk, ZkRequest::set(path, data, version));
+  const ZkResult written = co_await writing;
+  if (written.code != ZkCode::kBadVersion) co_return written.code;
+  auto reading = zk_send(zk, ZkRequest::get(path));
+  const ZkResult stored = co_await reading;
+  co_return stored.ok() && stored.data == data ? ZkCode::kOk : written.code;
+}
+
 }  // namespace
 
 AdminManager::AdminManager(Broker& broker, Controller& controller, ConfigChanges& changes, ZkPort& zk,
@@ -587,11 +598,11 @@ Task<AdminManager::TopicErrors> AdminManager::run_partition_creation(std::vector
     log_.info("Creating {} partitions for '{}' with the following replica assignment: {}.", added->size(), name,
               *added);
     for (auto& [index, replicas] : *added) topic->partitions[index].replicas = std::move(replicas);
-    auto writing = zk_send(zk_, ZkRequest::set(zkpath::topic(name), zkdata::encode_topic(*topic), znode.stat.version));
-    const ZkResult written = co_await writing;
-    if (!written.ok()) {
-      log_.warn("Adding partitions to topic {} failed: ZooKeeper returned {}", name, zk_code_name(written.code));
-      result = znode_write_error(written.code);
+    auto writing = replace_znode(zk_, zkpath::topic(name), zkdata::encode_topic(*topic), znode.stat.version);
+    const ZkCode code = co_await writing;
+    if (code != ZkCode::kOk) {
+      log_.warn("Adding partitions to topic {} failed: ZooKeeper returned {}", name, zk_code_name(code));
+      result = znode_write_error(code);
       continue;
     }
     for (int32_t i = 0; i < wanted.count; ++i) condition.with_leader.push_back({name, i});

@@ -432,12 +432,15 @@ Task<std::vector<ApiError>> ConfigAdminManager::run_client_alteration(std::vecto
 Task<ApiError> ConfigAdminManager::alter_client(const ClientAlteration& alteration, bool validate_only) {
   const std::string& entity = alteration.path;
   const std::string path = "/config/" + entity;
+  std::optional<ConfigMap> attempted;  // the content of the last write that had a version conflict
 
   for (;;) {
     auto reading = zk_send(zk_, ZkRequest::get(path));
     const ZkResult znode = co_await reading;
     const auto stored = stored_config(znode);
     if (!stored) co_return ApiError{ErrorCode::kUnknownServerError, stored.error().text()};
+    // A write that is sent again after a connection loss conflicts with itself. A deletion cannot be applied twice.
+    if (attempted == *stored) break;
 
     auto config = alteration.change(*stored);
     if (!config) co_return std::move(config.error());
@@ -476,7 +479,10 @@ Task<ApiError> ConfigAdminManager::alter_client(const ClientAlteration& alterati
     }
 
     // BadVersion means that another writer succeeded since the read. Retrying preserves its change.
-    if (written.back().code == ZkCode::kBadVersion) continue;
+    if (written.back().code == ZkCode::kBadVersion) {
+      attempted = std::move(*config);
+      continue;
+    }
     // NoNode means that another writer removed the znode or a parent, unless a create was rejected.
     const auto rejected = [](const ZkResult& r) {
       return !r.ok() && r.code != ZkCode::kNodeExists && r.code != ZkCode::kNoNode;
@@ -490,7 +496,7 @@ Task<ApiError> ConfigAdminManager::alter_client(const ClientAlteration& alterati
     }
   }
 
-  // The entity has no znode any more. A notification makes sure that this broker knows that when it responds.
+  // The znode is already as requested. A notification makes sure that this broker knows that when it responds.
   auto notifying = notify_change(entity);
   co_return co_await notifying;
 }

@@ -55,6 +55,25 @@ TEST_CASE("the configuration of a topic or a broker is not stored without its no
   CHECK(n.zk.writes.empty());
 }
 
+TEST_CASE("CreatePartitions succeeds if its write is sent twice, but not if another change has won") {
+  Node n;
+  n.create("t");
+  std::map<int32_t, ErrorCode> outcomes;
+  const auto grow = [&](int32_t count) {
+    n.member->admin().create_partitions({{"t", count, std::nullopt}}, false, 1000, {},
+                                        [&, count](const auto& results) { outcomes[count] = results.at("t").code; });
+  };
+  n.session->send_twice = zkpath::topic("t");
+  grow(2);
+  n.data.reactor.run();
+  CHECK(outcomes.at(2) == ErrorCode::kNone);
+  grow(3);
+  grow(4);
+  n.data.reactor.run();
+  CHECK(outcomes.at(3) == ErrorCode::kNone);
+  CHECK(outcomes.at(4) == ErrorCode::kUnknownServerError);
+}
+
 TEST_CASE("concurrent changes of one user's quotas and credentials are both stored") {
   Node n;
   const ConfigMap keys = {{"consumer_byte_rate", "5"}, {"producer_byte_rate", "6"}};

@@ -371,6 +371,6 @@ TEST_CASE("a SCRAM credential stops working whatever happens after its deletion 
   }
   kafka::AlterUserScramCredentialsRequest remove;
   remove.deletions.push_back({"a", 2});
-  node.call<kafka::AlterUserScramCredentialsResponse>(remove);
+  CHECK(node.call<kafka::AlterUserScramCredentialsResponse>(remove).results.at(0).error_code == ErrorCode::kNone);
   CHECK_FALSE(known.scram(sasl::ScramMechanism::kSha512, "a"));
 }
