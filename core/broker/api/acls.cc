@@ -124,15 +124,14 @@ void handle(const Services& services, RequestContext& context, kafka::DeleteAcls
     filters.push_back(to_filter(f, static_cast<kafka::PatternType>(f.pattern_type_filter)));
   }
 
-  // If the store cannot read a resource's znode, it returns all cached ACLs of that resource with the error. If none
-  // are cached, the client sees no error.
   auto later = std::make_shared<RequestContext>(context.respond_later());
-  store->remove(std::move(filters), [later](std::vector<std::vector<AclStore::Removed>> removed) {
+  store->remove(std::move(filters), [later](std::vector<AclStore::FilterResult> removed) {
     kafka::DeleteAclsResponse response;
     for (auto& of_filter : removed) {
       auto& result = response.filter_results.emplace_back();
-      result.error_message.reset();
-      for (auto& [binding, error] : of_filter) {
+      result.error_code = of_filter.error.code;
+      result.error_message = of_filter.error.text();
+      for (auto& [binding, error] : of_filter.matches) {
         const auto& [resource, entry] = binding;
         result.matching_acls.push_back({error.code, error.text(), static_cast<int8_t>(resource.type), resource.name,
                                         static_cast<int8_t>(resource.pattern), entry.principal, entry.host,

@@ -266,7 +266,7 @@ Task<> AclStore::do_remove(std::vector<AclFilter> filters, RemoveDone done) {
     for (AclResource& named : filter.named_resources()) resources.insert(std::move(named));
   }
 
-  std::vector<std::vector<Removed>> out(filters.size());
+  std::vector<FilterResult> out(filters.size());
   for (const AclResource& resource : resources) {
     const auto first = std::ranges::find_if(filters, [&](const AclFilter& f) { return f.matches(resource); });
     if (first == filters.end()) continue;
@@ -292,12 +292,15 @@ Task<> AclStore::do_remove(std::vector<AclFilter> filters, RemoveDone done) {
     Task<ApiError> updating = update(resource, drop, broad ? Repair::kIfKnownAndChanged : Repair::kIfChanged);
     const ApiError outcome = co_await updating;
     // Errors are reported for entries. If the znode could not be read, nobody knows which of them match, so all cached
-    // ones carry the error. That may be only the entry of deny_all().
+    // ones carry the error. That may be only the entry of deny_all(). A filter that gets no entry fails as a whole.
     if (!outcome.ok() && removed_by.empty()) {
       for (const AclEntry& entry : authorizer_.acls(resource))
         removed_by[entry] = static_cast<size_t>(first - filters.begin());
+      for (auto f = removed_by.empty() ? first : first + 1; f != filters.end(); ++f) {
+        if (f->matches(resource)) out[static_cast<size_t>(f - filters.begin())].error = outcome;
+      }
     }
-    for (const auto& [entry, filter] : removed_by) out[filter].push_back({{resource, entry}, outcome});
+    for (const auto& [entry, filter] : removed_by) out[filter].matches.push_back({{resource, entry}, outcome});
   }
   done(std::move(out));
 }

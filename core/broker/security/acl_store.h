@@ -40,8 +40,11 @@ class AclStore final : private ZkPort::Listener {
     AclBinding binding;
     ApiError error;
   };
-  // Receives the removed bindings per filter. A binding that matches several filters is reported for the first.
-  using RemoveDone = std::move_only_function<void(std::vector<std::vector<Removed>>)>;
+  struct FilterResult {
+    std::vector<Removed> matches;  // a binding that matches several filters is reported for the first
+    ApiError error;                // a failure that none of the matches carries
+  };
+  using RemoveDone = std::move_only_function<void(std::vector<FilterResult>)>;
   void remove(std::vector<AclFilter> filters, RemoveDone done);
 
  private:

@@ -70,12 +70,12 @@ TEST_CASE("ACL changes reach other brokers and are loaded at startup") {
   of_t.name = "t";
   of_t.type = kafka::ResourceType::kTopic;
   AclFilter all;
-  std::vector<std::vector<AclStore::Removed>> removed;
+  std::vector<AclStore::FilterResult> removed;
   s.stores[0].remove({of_t, all}, [&](auto r) { removed = std::move(r); });
   s.executor.run();
   REQUIRE(removed.size() == 2);
-  CHECK(removed[0].size() == 3);
-  CHECK(removed[1].size() == 1);
+  CHECK(removed[0].matches.size() == 3);
+  CHECK(removed[1].matches.size() == 1);
   CHECK_FALSE(s.zk.has("/kafka-acl/Topic/t"));
   CHECK(s.known(0) == 0);
   CHECK(s.known(1) == 0);
@@ -120,7 +120,7 @@ TEST_CASE("a corrupt ACL znode fails closed: cached ACLs still apply, and a new 
     of_bob.name = "secret";
     of_bob.principal = "User:bob";
     std::vector<AclStore::Removed> removed;
-    s.stores[1].remove({of_bob}, [&](const auto& r) { removed = r.at(0); });
+    s.stores[1].remove({of_bob}, [&](const auto& r) { removed = r.at(0).matches; });
     s.executor.run();
     REQUIRE(removed.size() == 1);
     CHECK_FALSE(removed[0].error.ok());
@@ -132,7 +132,7 @@ TEST_CASE("a corrupt ACL znode fails closed: cached ACLs still apply, and a new 
       AclFilter broad;
       broad.principal = principal;
       std::vector<AclStore::Removed> removed;
-      s.stores[1].remove({broad}, [&](const auto& r) { removed = r.at(0); });
+      s.stores[1].remove({broad}, [&](const auto& r) { removed = r.at(0).matches; });
       s.executor.run();
       REQUIRE(removed.size() == 1);
       CHECK_FALSE(removed[0].error.ok());
@@ -180,7 +180,7 @@ TEST_CASE("an ACL write that was retried reaches the other brokers") {
   }
   s.sessions[0].send_twice = "/kafka-acl/Topic/t";
   size_t removed = 0;
-  s.stores[0].remove({AclFilter{}}, [&](const auto& r) { removed = r.at(0).size(); });
+  s.stores[0].remove({AclFilter{}}, [&](const auto& r) { removed = r.at(0).matches.size(); });
   s.executor.run();
   CHECK(removed == 2);
   CHECK(s.known(1) == 0);
@@ -252,7 +252,7 @@ TEST_CASE("deleting an ACL fails if its znode cannot be read") {
   AclFilter of_user;
   of_user.principal = binding("t", "a").entry.principal;
   std::vector<AclStore::Removed> removed;
-  s.stores[broker].remove({of_user}, [&](const auto& r) { removed = r.at(0); });
+  s.stores[broker].remove({of_user}, [&](const auto& r) { removed = r.at(0).matches; });
   s.executor.run();
   REQUIRE(removed.size() == 1);
   CHECK_FALSE(removed[0].error.ok());
@@ -280,14 +280,30 @@ TEST_CASE("a filter with an unknown resource or pattern type deletes nothing") {
   type.type = static_cast<kafka::ResourceType>(10);  // of a later release
   type.pattern = kafka::PatternType::kLiteral;
   for (const AclFilter& filter : {pattern, type}) {
-    std::vector<std::vector<AclStore::Removed>> removed;
+    std::vector<AclStore::FilterResult> removed;
     s.stores[0].remove({filter}, [&](auto r) { removed = std::move(r); });
     s.executor.run();
     REQUIRE(removed.size() == 1);
-    CHECK(removed[0].empty());
+    CHECK(removed[0].matches.empty());
     CHECK(s.known(0) == 1);
     CHECK(s.zk.has("/kafka-acl/Topic/t"));
   }
+}
+
+TEST_CASE("each DeleteAcls filter fails if its znode cannot be read, even if no ACL of it is cached") {
+  ConfigMap guarded = kSmall;
+  guarded["authorizer.class.name"] = "kafka.security.authorizer.AclAuthorizer";
+  guarded["super.users"] = "User:ANONYMOUS";
+  Node node(guarded);
+  node.session->failing["/kafka-acl/Topic/t"] = ZkCode::kSessionExpired;
+  kafka::DeleteAclsRequest request;
+  request.filters.push_back({2, "t", 3, "User:a", "*", 3, 3});
+  request.filters.push_back({2, "t", 3, "User:b", "*", 3, 3});
+  request.filters.push_back({2, "other", 3, "User:a", "*", 3, 3});
+  const auto results = node.call<kafka::DeleteAclsResponse>(request).filter_results;
+  CHECK(results.at(0).error_code == ErrorCode::kUnknownServerError);
+  CHECK(results.at(1).error_code == ErrorCode::kUnknownServerError);
+  CHECK(results.at(2).error_code == ErrorCode::kNone);
 }
 
 TEST_CASE("CreateAcls, DescribeAcls and DeleteAcls respond as Kafka does") {
