@@ -35,46 +35,56 @@ std::optional<std::string> election_text(ErrorCode code, const TopicPartition& t
   }
 }
 
+// For a request that names no partitions, these are all in the metadata. They carry the error if no election runs.
+std::vector<TopicPartition> requested_partitions(const ElectLeadersRequest& request, const MetadataImage& image) {
+  std::vector<TopicPartition> out;
+  if (request.topic_partitions) {
+    for (const auto& topic : *request.topic_partitions) {
+      for (const int32_t p : topic.partitions) out.push_back({topic.topic, p});
+    }
+    return out;
+  }
+  for (const auto& [name, topic] : image.topics()) {
+    for (const auto& [p, info] : topic->partitions) out.push_back({name, p});
+  }
+  return out;
+}
+
+void add_election_result(ElectLeadersResponse& response, const TopicPartition& tp, ErrorCode code,
+                         std::optional<std::string> message) {
+  auto& topics = response.replica_election_results;
+  if (topics.empty() || topics.back().topic != tp.topic) topics.push_back({tp.topic, {}});
+  topics.back().partition_result.push_back({tp.partition, code, std::move(message)});
+}
+
 }  // namespace
 
 void handle(const Services& services, RequestContext& context, ElectLeadersRequest&& request) {
   constexpr int8_t kUnclean = 1;
   const bool all = !request.topic_partitions;
+  std::vector<TopicPartition> partitions = requested_partitions(request, *services.broker.image());
   // Only the controller elects. The error has a message if this broker has failed to register in ZooKeeper.
   if (const ApiError not_controller = services.admin->check_controller(); !not_controller.ok()) {
     ElectLeadersResponse response;
-    if (all || not_controller.message.empty()) {
-      // Version 0 lacks this field, so its response is empty and shows no error.
+    // Version 0 has no top-level error, and only partition results can carry a message.
+    if (context.version() > 0 && (all || not_controller.message.empty())) {
       response.error_code = not_controller.code;
-    } else {  // only partition results can carry a message
-      for (const auto& topic : *request.topic_partitions) {
-        auto& results = response.replica_election_results.emplace_back(topic.topic).partition_result;
-        for (const int32_t p : topic.partitions) results.push_back({p, not_controller.code, not_controller.message});
-      }
+    } else {
+      for (const TopicPartition& tp : partitions)
+        add_election_result(response, tp, not_controller.code, not_controller.text());
     }
     context.respond(response);
     return;
   }
 
-  std::vector<TopicPartition> partitions;
-  if (request.topic_partitions) {
-    for (const auto& topic : *request.topic_partitions) {
-      for (const int32_t p : topic.partitions) partitions.push_back({topic.topic, p});
-    }
-  }
-
   auto later = std::make_shared<RequestContext>(context.respond_later());
-  services.admin->elect_leaders(
-      request.election_type == kUnclean, std::move(partitions), all, request.timeout_ms,
-      [later](const std::map<TopicPartition, ErrorCode>& results) {
-        ElectLeadersResponse response;
-        for (const auto& [tp, code] : results) {
-          auto& topics = response.replica_election_results;
-          if (topics.empty() || topics.back().topic != tp.topic) topics.push_back({tp.topic, {}});
-          topics.back().partition_result.push_back({tp.partition, code, election_text(code, tp)});
-        }
-        later->respond(response);
-      });
+  services.admin->elect_leaders(request.election_type == kUnclean, std::move(partitions), all, request.timeout_ms,
+                                [later](const std::map<TopicPartition, ErrorCode>& results) {
+                                  ElectLeadersResponse response;
+                                  for (const auto& [tp, code] : results)
+                                    add_election_result(response, tp, code, election_text(code, tp));
+                                  later->respond(response);
+                                });
 }
 
 }  // namespace kz::broker

@@ -28,6 +28,24 @@ TEST_CASE("admin requests report that ZooKeeper has lost its data") {
   CHECK(text(elections.replica_election_results[0].partition_result.at(0).error_message).starts_with(lost));
 }
 
+TEST_CASE("ElectLeaders reports NOT_CONTROLLER for each partition if its response has no other place for it") {
+  Node n;
+  n.create("t");
+  kafka::ElectLeadersRequest request;
+  request.topic_partitions.reset();
+  bool resigned_before = true;
+  SUBCASE("all partitions") {}
+  SUBCASE("a named partition") { request.topic_partitions.emplace().push_back({"t", {0}}); }
+  SUBCASE("all partitions, and the controller resigns with the request in its queue") { resigned_before = false; }
+  if (resigned_before) n.member->controller().shutdown();
+  const auto outcome = n.data.send(request, 0);
+  n.member->controller().shutdown();
+  n.data.reactor.run();
+  const auto results = DataFixture::decode<kafka::ElectLeadersResponse>(*outcome, 0).replica_election_results;
+  REQUIRE(results.size() == 1);
+  CHECK(results[0].partition_result.at(0).error_code == ErrorCode::kNotController);
+}
+
 TEST_CASE("session expiry logs only a few warnings, regardless of the partition count") {
   Node n;
   n.create("t", 440);
