@@ -26,6 +26,17 @@ std::string listener_key(std::string_view listener, std::string_view key) {
 
 constexpr std::string_view kNotDynamic = "it is not a dynamic broker key, or its value is invalid";
 
+// The keys of key stores and trust stores are dynamic only with a listener prefix (SslConfigs.RECONFIGURABLE_CONFIGS).
+bool lacks_listener_prefix(std::string_view name) {
+  return name.starts_with("ssl.keystore.") || name.starts_with("ssl.truststore.") || name == "ssl.key.password";
+}
+
+// Whether `name` cannot be a cluster-wide default. Of the listener-prefixed keys, only limits and thread counts can.
+bool needs_broker_id(std::string_view name, const ConfigKey& key) {
+  if (listener_config_base(name).empty()) return key.dynamic == ConfigDynamic::kPerBroker;
+  return !listener_limit_key(key.name) && key.name != "num.network.threads";
+}
+
 // Returns the values that are valid individually.
 ConfigMap individually_valid(const ConfigMap& stored, bool per_broker, BrokerConfigs::IgnoredKeys& ignored_keys) {
   ConfigMap out;
@@ -37,16 +48,15 @@ ConfigMap individually_valid(const ConfigMap& stored, bool per_broker, BrokerCon
     if (!key || (key->dynamic == ConfigDynamic::kReadOnly && !of_listener) || !parse_config(*key, value) ||
         first_variable(value)) {
       ignored_keys[name] = kNotDynamic;
+    } else if (lacks_listener_prefix(name)) {
+      ignored_keys[name] = "it is dynamic only with the prefix listener.name.NAME.";
+    } else if (!per_broker && needs_broker_id(name, *key)) {
+      ignored_keys[name] = "it can be set for one broker, but not as the default of all brokers";
     } else {
       out[name] = value;
     }
   }
   return out;
-}
-
-// Listener-prefixed keys that may also be set as a cluster-wide default.
-bool cluster_level_listener_key(std::string_view name) {
-  return listener_limit_key(name) || name == "num.network.threads";
 }
 
 // Formats a set like Scala's toString. `kind` is the collection's class name.
@@ -302,12 +312,8 @@ Fallible<void> BrokerConfigs::validate_dynamic(const ConfigMap& properties, bool
     }
     const bool prefixed = !listener_config_base(name).empty();
     if (key->dynamic == ConfigDynamic::kReadOnly && !prefixed) fixed.insert(name);
-    if (key->name.starts_with("ssl.") && key->dynamic == ConfigDynamic::kPerBroker && !prefixed) {
-      unprefixed_security.insert(name);
-    }
-    if (key->dynamic == ConfigDynamic::kPerBroker || (prefixed && !cluster_level_listener_key(key->name))) {
-      broker_only.insert(name);
-    }
+    if (lacks_listener_prefix(name)) unprefixed_security.insert(name);
+    if (needs_broker_id(name, *key)) broker_only.insert(name);
   }
   if (!fixed.empty()) return failure("Cannot update these configs dynamically: " + scala_set(fixed));
   if (!unprefixed_security.empty()) {

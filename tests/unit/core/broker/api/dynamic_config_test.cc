@@ -57,6 +57,21 @@ TEST_CASE("a config provider placeholder is rejected as a dynamic password") {
   }
 }
 
+TEST_CASE("a key that is stored at a level where it is not dynamic is ignored, as by Apache's broker") {
+  BrokerConfigs configs(ConfigMap{{"zookeeper.connect", "z"}, {"ssl.truststore.location", "/static"}});
+  const ConfigMap of_all{{"advertised.listeners", "PLAINTEXT://elsewhere:1"},
+                         {"listener.name.a.ssl.truststore.location", "/of-all"},
+                         {"listener.name.a.max.connections", "5"}};
+  CHECK(configs.set_dynamic(false, of_all).size() == 2);
+  CHECK(configs.set_dynamic(true, {{"ssl.truststore.location", "/own"}, {"ssl.client.auth", "required"}}).size() == 3);
+  CHECK_FALSE(configs.current()->advertised_listeners);
+  CHECK(configs.listener_value("a", "ssl.truststore.location") == "/static");
+  CHECK(configs.listener_limit("a", "max.connections") == 5);
+  // The other TLS keys need no listener prefix.
+  CHECK(configs.listener_value("a", "ssl.client.auth") == "required");
+  CHECK(BrokerConfigs::validate_dynamic({{"ssl.client.auth", "required"}}, true));
+}
+
 TEST_CASE("dynamic updates respect each key's update mode") {
   const auto why = [](const ConfigMap& m, bool per_broker) {
     const auto r = BrokerConfigs::validate_dynamic(m, per_broker);
