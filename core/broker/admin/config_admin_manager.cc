@@ -13,7 +13,6 @@
 #include "core/broker/zk/zk_batch.h"
 #include "core/broker/zk/zk_reads.h"
 #include "core/config/config_table.h"
-#include "core/config/variables.h"
 #include "core/kafka/config_resource.h"
 #include "core/kafka/znode/paths.h"
 #include "core/text/join.h"
@@ -108,11 +107,12 @@ std::expected<ConfigMap, ApiError> close_passwords(Broker& broker, const ConfigA
   return std::move(*closed);
 }
 
-// Removes values with config provider variables that the request does not change. Apache Kafka may have stored them.
-// kz ignores them, and they must not cause a change of another key to be rejected.
-ConfigMap without_stored_variables(ConfigMap config, const ConfigAlteration& alteration) {
+// Removes the invalid broker values that the request does not change, such as those with config provider variables.
+// Apache Kafka or a tool may have stored them. kz ignores them, and they must not cause a change of another key to be
+// rejected.
+ConfigMap without_ignored_values(ConfigMap config, const ConfigAlteration& alteration) {
   std::erase_if(config, [&](const auto& entry) {
-    return config::first_variable(entry.second) &&
+    return !BrokerConfigs::validate_dynamic(ConfigMap{entry}, !alteration.resource_name.empty()) &&
            std::ranges::count(alteration.entries, entry.first, &ConfigAlteration::Entry::name) == 0;
   });
   return config;
@@ -280,10 +280,10 @@ std::expected<ConfigMap, ApiError> ConfigAdminManager::apply_alteration(const Co
   // broker's own configuration, and an empty one the default of all brokers. For a topic, an unknown key or invalid
   // value is accepted if it is unchanged from `stored`, because a newer broker may have written it.
   if (!topic) {
-    Fallible<void> valid =
-        BrokerConfigs::validate_dynamic(without_stored_variables(out, alteration), !alteration.resource_name.empty());
-    if (valid) valid = broker_.configs().check_thread_counts(out);
-    if (valid && !alteration.resource_name.empty()) valid = broker_.configs().check_listeners(out);
+    const ConfigMap applied = without_ignored_values(out, alteration);
+    Fallible<void> valid = BrokerConfigs::validate_dynamic(applied, !alteration.resource_name.empty());
+    if (valid) valid = broker_.configs().check_thread_counts(applied);
+    if (valid && !alteration.resource_name.empty()) valid = broker_.configs().check_listeners(applied);
     if (valid) valid = broker_.configs().check_consistency(!alteration.resource_name.empty(), out);
     if (valid && !alteration.resource_name.empty()) {
       valid = check_listener_security(*broker_.configs().with(out), broker_.security().jaas);

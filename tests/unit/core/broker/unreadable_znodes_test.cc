@@ -127,6 +127,19 @@ TEST_CASE("unreadable: AlterConfigs cannot store a value that would prevent star
   n.crash_and_restart();
 }
 
+TEST_CASE("a stored broker value that is ignored does not block the change of another key") {
+  FailingReadsNode n;
+  n.write("/config/brokers/<default>",
+          zkdata::encode_config({{"listeners", "A://:1"}, {"log.retention.hours", "1"}, {"num.io.threads", "x"}}));
+  n.notify_change("brokers/<default>");
+  kafka::IncrementalAlterConfigsRequest alter;
+  alter.resources.push_back({4, "", {{"log.retention.ms", 0, "9"}}});
+  CHECK(n.call<kafka::IncrementalAlterConfigsResponse>(alter).responses.at(0).error_code == ErrorCode::kNone);
+  CHECK(n.config("other").retention_ms == 9);
+  alter.resources[0].configs[0].name = "log.retention.hours";
+  CHECK(n.call<kafka::IncrementalAlterConfigsResponse>(alter).responses.at(0).error_code == ErrorCode::kInvalidRequest);
+}
+
 TEST_CASE("unreadable: an unreadable change notification only delays the config change") {
   for (const char* path : {"/config/changes", "/config/changes/config_change_0000000000"}) {
     FailingReadsNode n;
