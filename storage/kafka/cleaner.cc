@@ -120,6 +120,7 @@ void LogCleaner::look_for_work(Worker& worker) {
     worker.busy = false;
     return;
   }
+  worker.job = job;
   log_.info("Beginning cleaning of log {}: offsets {} to {}, {:.0f}% dirty",
             partition_directory(job->log->topic_partition()), job->range.first_dirty, job->range.first_uncleanable,
             100 * job->range.dirty_ratio());
@@ -170,13 +171,15 @@ std::shared_ptr<LogCleaner::Job> LogCleaner::choose_dirtiest_log(Worker& worker)
   // The log with the highest dirty ratio comes first. If another worker has taken it meanwhile, try the next.
   std::ranges::stable_sort(dirty, std::greater(), [](const auto& candidate) { return candidate.first; });
   for (const auto& [ratio, log] : dirty) {
+    if (!log->local().begin_cleaning()) continue;
     if (auto job = begin_job(worker, log, now_ms)) return job;
+    log->local().end_cleaning();
   }
   return nullptr;
 }
 
 // Reads the checkpoint and the segments under one lock, so that a truncation between them invalidates the pass. Returns
-// null if another worker was faster, or the log has changed.
+// null if the log has changed, or a worker is still cleaning a deleted log with the same name.
 std::shared_ptr<LogCleaner::Job> LogCleaner::begin_job(Worker& worker, const std::shared_ptr<Log>& log,
                                                        int64_t now_ms) {
   const std::string path = parent_directory(log->dir());
@@ -210,7 +213,6 @@ void LogCleaner::resume(const std::shared_ptr<Job>& job) {
 
   // The swap is a job in the log's queue. When it has run, the pass continues on this worker's thread.
   CleanedSegment& segment = **next;
-  job->worker.job = job;
   job->log->replace_segments(std::move(segment.old), std::move(segment.cleaned), segment.truncation_count,
                              [weak = weak_from_this(), waiting = std::weak_ptr(job)](Status swapped) {
                                const auto self = weak.lock();
@@ -238,6 +240,7 @@ void LogCleaner::finish(const std::shared_ptr<Job>& job, Status result) {
     MutexLock lock(mutex_);
     in_progress_.erase(job->log->topic_partition());
   }
+  job->log->local().end_cleaning();
 
   if (!result) {
     failed(*job, result.error());
@@ -295,11 +298,12 @@ void LogCleaner::failed(const Job& job, const Error& error) {
 }
 
 // Each call reserves a time slot that starts where the previous one ends, and sleeps until its slot starts. A rate
-// change discards the backlog, which could be hours long.
+// change discards the backlog, which could be hours long. Returns false if the worker's pass must end.
 bool LogCleaner::throttle(Worker& worker, int64_t bytes) {
   worker.progress_at = steady_clock::now();
   constexpr double kNoLimit = 1e15;
   const auto rate_now = [this] { return std::max(1.0, rate_max_.load()); };
+  const auto may_continue = [this, &worker] { return !stopping_ && worker.job->pass.still_valid(); };
   const double rate = rate_now();
   if (rate < kNoLimit) {
     steady_clock::time_point begin;
@@ -312,12 +316,13 @@ bool LogCleaner::throttle(Worker& worker, int64_t bytes) {
     }
 
     constexpr std::chrono::milliseconds kSleepMax(100);  // bounds how long stop() waits
-    for (auto now = steady_clock::now(); now < begin && !stopping_ && rate_now() == rate; now = steady_clock::now()) {
+    for (auto now = steady_clock::now(); now < begin && may_continue() && rate_now() == rate;
+         now = steady_clock::now()) {
       worker.progress_at = now;
       std::this_thread::sleep_for(std::min<steady_clock::duration>(begin - now, kSleepMax));
     }
   }
-  return !stopping_;
+  return may_continue();
 }
 
 // The broker calls this once at startup, right after LogManager::load(). Besides reading the checkpoints, it installs

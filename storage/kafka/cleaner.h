@@ -66,7 +66,7 @@ class LogCleaner : public std::enable_shared_from_this<LogCleaner> {
   };
   struct Job;
   struct Worker {
-    std::shared_ptr<Job> job;  // owned here during a segment swap; a reference in the log's queue would form a cycle
+    std::shared_ptr<Job> job;        // the pass in progress; a reference in the log's queue would form a cycle
     std::unique_ptr<DiskPool> pool;  // one thread; null if background_ is false
     std::atomic<bool> busy{false};
     std::atomic<const Directory*> directory{nullptr};  // the one that it accessed last

@@ -50,8 +50,8 @@ class CleaningPass {
   // Returns the offset up to which the log is clean after all new segments are in place. If the offset map filled up,
   // this is below the end of the range, and the next pass continues from here.
   Offset end() const { return end_; }
-  // Returns false if the log was truncated since the pass began.
-  bool still_valid() const { return !log_->segments().truncated_since(view_); }
+  // Returns false if the pass is canceled, or the log was truncated since it began.
+  bool still_valid() const { return !log_->local().is_cleaning_canceled() && !log_->segments().truncated_since(view_); }
   struct Totals {
     int64_t bytes_read = 0;     // total size of the source segments
     int64_t bytes_written = 0;  // total size of the cleaned segments

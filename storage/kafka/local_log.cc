@@ -35,6 +35,12 @@ Segment& LocalLog::active_segment() const {
 
 void LocalLog::set_config(const LogConfig& config) {
   MutexLock lock(mutex());
+  // A cleaning pass keeps the settings with which it began, so it must end if the new ones retain more.
+  if (cleaning_ == Cleaning::kInProgress) {
+    const bool retains_more = !config.compact || config.min_compaction_lag_ms > config_->min_compaction_lag_ms ||
+                              config.delete_retention_ms > config_->delete_retention_ms;
+    if (retains_more) cleaning_ = Cleaning::kCanceled;
+  }
   config_ = std::make_shared<const LogConfig>(config);
   if (config.compact) gaps_.clear();  // the cleaner merges the segments around them
   // The jitter keeps many logs from rolling at once. Deriving it from the partition name keeps it stable.
@@ -593,6 +599,23 @@ std::optional<log_state::CleanableLog> LocalLog::cleanable(Offset cleaned_to) co
   return out;
 }
 
+bool LocalLog::begin_cleaning() {
+  MutexLock lock(mutex());
+  if (cleaning_ != Cleaning::kNone) return false;
+  cleaning_ = Cleaning::kInProgress;
+  return true;
+}
+
+void LocalLog::end_cleaning() {
+  MutexLock lock(mutex());
+  cleaning_ = Cleaning::kNone;
+}
+
+bool LocalLog::is_cleaning_canceled() const {
+  MutexLock lock(mutex());
+  return cleaning_ == Cleaning::kCanceled;
+}
+
 // Invalidates the views before and after the callback. This cancels both the cleaning passes in progress and those
 // that read the cleaner checkpoint while it is being lowered.
 Status LocalLog::before_truncation(Offset offset) {
@@ -628,6 +651,7 @@ Status LocalLog::swap_in(const SegmentList& old, const std::shared_ptr<Segment>&
   // Flushing up to the active segment achieves both; `false` leaves that segment itself out.
   Status ready =
       unchanged ? flusher_.flush_to(active_segment().base(), false) : fail(Errc::kCancelled, "segments to clean");
+  if (ready && is_cleaning_canceled()) ready = fail(Errc::kCancelled, "cleaning");  // checked after the slow flush
 
   // The .swap name must be durable before other renames, because a file system may persist renames out of order.
   if (ready) ready = cleaned->change_suffix(std::string(kSwapSuffix));

@@ -52,6 +52,13 @@ class LocalLog {
   // offline. Timestamps are omitted for segments below `cleaned_to`.
   std::optional<log_state::CleanableLog> cleanable(Offset cleaned_to) const;
 
+  // "Work on a log" in docs/internals/storage.md says which work waits for a cleaning pass, and which cancels it.
+  //
+  // The cleaner calls this before it plans a pass. Returns false if another pass has not ended.
+  bool begin_cleaning() KZ_EXCLUDES(mutex());
+  void end_cleaning() KZ_EXCLUDES(mutex());
+  bool is_cleaning_canceled() const KZ_EXCLUDES(mutex());
+
   Offset begin_epoch(LeaderEpoch epoch) KZ_REQUIRES(job_mutex());  // returns its start offset
   // Appends `run`, whose batches are `bytes`, for a leader or a follower. Returns whether a transaction has ended. If
   // the error is a lack of resources, none of the batches has left a trace.
@@ -66,7 +73,8 @@ class LocalLog {
   // Invalidates the cleaning passes in progress and lowers the cleaner's checkpoint to `offset`.
   Status before_truncation(Offset offset) KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(mutex());
   // Replaces `old`, a run of adjacent inactive segments, with `cleaned`, whose files are sealed, synced and named with
-  // kCleanedSuffix. If the log has changed since its view, deletes the new files and fails with kCancelled.
+  // kCleanedSuffix. If the log has changed since its view, or the cleaning pass is canceled, deletes the new files and
+  // fails with kCancelled.
   Status swap_in(const SegmentList& old, const std::shared_ptr<Segment>& cleaned, uint64_t truncation_count)
       KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(flusher_.flush_mutex_, mutex());
   // Renames the directory of the future replica and returns the new path.
@@ -89,6 +97,8 @@ class LocalLog {
  private:
   friend class Log;                // shares both mutexes
   friend struct LogLocksForTests;  // tests each part without its owner
+
+  enum class Cleaning : uint8_t { kNone, kInProgress, kCanceled };
 
   Mutex& job_mutex() const KZ_RETURNS_MUTEX(jobs_.job_mutex_) { return jobs_.job_mutex_; }
   Mutex& mutex() const KZ_RETURNS_MUTEX(segments_.mutex_) { return segments_.mutex_; }
@@ -122,6 +132,7 @@ class LocalLog {
   bool closed_ KZ_GUARDED_BY(mutex()) = false;
   bool high_watermark_distrusted_ KZ_GUARDED_BY(mutex()) = false;
   std::vector<LogGap> gaps_ KZ_GUARDED_BY(mutex());  // may start below the log start offset
+  Cleaning cleaning_ KZ_GUARDED_BY(mutex()) = Cleaning::kNone;
   LogFlusher flusher_;
 };
 

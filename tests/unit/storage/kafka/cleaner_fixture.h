@@ -8,6 +8,7 @@
 
 #include "storage/kafka/cleaner.h"
 #include "tests/unit/storage/kafka/log_fixture.h"
+#include "tests/unit/storage/watched_fs.h"
 
 namespace kz::test {
 
@@ -108,6 +109,7 @@ struct CleanerFixture {
   std::string entry(Offset offset) const { return "0\n1\nt 0 " + std::to_string(offset) + "\n"; }
 
   sim::SimDisk disk;
+  WatchedFs watched{disk};  // a test that needs its hooks points `fs` at it
   storage::FileSystem* fs = &disk;
   const bool threads;
   std::atomic<int64_t> wall{kTime};

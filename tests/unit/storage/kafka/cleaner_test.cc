@@ -359,3 +359,33 @@ TEST_CASE("delete.retention.ms and file.delete.delay.ms of Long.MaxValue never e
   f.logs->remove_due(kTime + 60'000);
   CHECK(std::ranges::any_of(*f.disk.list("/a/t-0"), [](const auto& name) { return name.ends_with(kDeletedSuffix); }));
 }
+
+TEST_CASE("a cleaning pass ends without removing records if the new settings retain more") {
+  for (const auto hook : {&WatchedFs::before_read, &WatchedFs::before_sync}) {  // in the key scan, or before a swap
+    for (const std::string_view setting : {"policy", "lag", "tombstones", "unrelated"}) {
+      CAPTURE(setting);
+      CleanerFixture f;
+      f.fs = &f.watched;
+      f.start();
+      f.write(40);
+      LogConfig changed = f.config;
+      changed.compact = setting != "policy";
+      if (setting == "lag") ++changed.min_compaction_lag_ms;
+      if (setting == "tombstones") ++changed.delete_retention_ms;
+      if (setting == "unrelated") ++changed.max_message_bytes;
+      Contents at_change;
+      once(f.watched.*hook, [&] {
+        f.log->set_config(changed);
+        at_change = f.contents();
+      });
+      f.cleaner->wake_workers();
+      REQUIRE(at_change != f.compacted(f.active_base()));
+      CHECK(f.contents() == (setting == "unrelated" ? f.compacted(f.active_base()) : at_change));
+
+      f.log->set_config(f.config);
+      f.cleaner->wake_workers();
+      CHECK(f.contents() == f.compacted(f.active_base()));
+      CHECK(f.failures.empty());
+    }
+  }
+}

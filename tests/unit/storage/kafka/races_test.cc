@@ -17,7 +17,6 @@ struct Raced : CleanerFixture {
     start();
     write(40);
   }
-  ~Raced() { crash(); }  // close the files before `watched` is destroyed
   void remove_deleted() {
     logs->remove_due(INT64_MAX);
     watched.open_files().close_idle(SIZE_MAX);
@@ -27,7 +26,6 @@ struct Raced : CleanerFixture {
     REQUIRE(delete_old_segments(*log, kTime) > 0);
     remove_deleted();
   }
-  WatchedFs watched{disk};
 };
 
 }  // namespace
