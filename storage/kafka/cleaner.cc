@@ -25,6 +25,11 @@ CleanerOptions within_bounds(CleanerOptions options) {
   return options;
 }
 
+// Ends the log's cleaning pass, and queues the retention check that has waited for it.
+void resume_retention(Log& log) {
+  if (const std::optional<Now> due = log.local().end_cleaning()) log.delete_old_segments(*due);
+}
+
 }  // namespace
 
 struct LogCleaner::Job {
@@ -173,7 +178,7 @@ std::shared_ptr<LogCleaner::Job> LogCleaner::choose_dirtiest_log(Worker& worker)
   for (const auto& [ratio, log] : dirty) {
     if (!log->local().begin_cleaning()) continue;
     if (auto job = begin_job(worker, log, now_ms)) return job;
-    log->local().end_cleaning();
+    resume_retention(*log);
   }
   return nullptr;
 }
@@ -240,7 +245,7 @@ void LogCleaner::finish(const std::shared_ptr<Job>& job, Status result) {
     MutexLock lock(mutex_);
     in_progress_.erase(job->log->topic_partition());
   }
-  job->log->local().end_cleaning();
+  resume_retention(*job->log);
 
   if (!result) {
     failed(*job, result.error());

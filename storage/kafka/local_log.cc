@@ -351,6 +351,13 @@ Status LocalLog::raise_log_start(Offset offset) {
 }
 
 Result<int> LocalLog::delete_by_retention(Now now) {
+  // A pass starts with the oldest segments. If retention deleted them, a long pass would never finish.
+  {
+    MutexLock lock(mutex());
+    retention_due_ = now;
+    if (cleaning_ == Cleaning::kInProgress) return 0;
+  }
+
   const LogConfig config = *this->config();
   struct Item {
     Offset base;
@@ -408,6 +415,11 @@ Result<int> LocalLog::delete_by_retention(Now now) {
     ok = delete_while("retention time breach", [&](const Item& i) {
       return now.wall_ms - i.segment->largest_timestamp() > config.retention_ms;
     });
+
+  {
+    MutexLock lock(mutex());
+    retention_due_.reset();
+  }
 
   // A roll that fails on a full disk takes the directory offline too, unless stays_online_when_full().
   if (!ok) {
@@ -601,14 +613,15 @@ std::optional<log_state::CleanableLog> LocalLog::cleanable(Offset cleaned_to) co
 
 bool LocalLog::begin_cleaning() {
   MutexLock lock(mutex());
-  if (cleaning_ != Cleaning::kNone) return false;
+  if (cleaning_ != Cleaning::kNone || retention_due_) return false;
   cleaning_ = Cleaning::kInProgress;
   return true;
 }
 
-void LocalLog::end_cleaning() {
+std::optional<Now> LocalLog::end_cleaning() {
   MutexLock lock(mutex());
   cleaning_ = Cleaning::kNone;
+  return retention_due_;
 }
 
 bool LocalLog::is_cleaning_canceled() const {

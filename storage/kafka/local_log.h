@@ -54,9 +54,10 @@ class LocalLog {
 
   // "Work on a log" in docs/internals/storage.md says which work waits for a cleaning pass, and which cancels it.
   //
-  // The cleaner calls this before it plans a pass. Returns false if another pass has not ended.
+  // The cleaner calls this before it plans a pass. Returns false if another pass has not ended, or retention is due.
   bool begin_cleaning() KZ_EXCLUDES(mutex());
-  void end_cleaning() KZ_EXCLUDES(mutex());
+  // Returns the time of a retention check that has waited for the pass. The caller must queue that check again.
+  [[nodiscard]] std::optional<Now> end_cleaning() KZ_EXCLUDES(mutex());
   bool is_cleaning_canceled() const KZ_EXCLUDES(mutex());
 
   Offset begin_epoch(LeaderEpoch epoch) KZ_REQUIRES(job_mutex());  // returns its start offset
@@ -64,7 +65,8 @@ class LocalLog {
   // the error is a lack of resources, none of the batches has left a trace.
   Result<bool> write_run(std::span<NewBatch> run, Bytes bytes, Now now) KZ_REQUIRES(job_mutex())
       KZ_EXCLUDES(flusher_.flush_mutex_, mutex());
-  // Deletes the oldest segments according to the retention settings, and returns their number.
+  // Deletes the oldest segments according to the retention settings, and returns their number. During a cleaning pass,
+  // it deletes none; see end_cleaning().
   Result<int> delete_by_retention(Now now) KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(flusher_.flush_mutex_, mutex());
   // Removes the records from `offset` on, which must not be below the first segment.
   Status truncate(Offset offset) KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(flusher_.flush_mutex_, mutex());
@@ -133,6 +135,7 @@ class LocalLog {
   bool high_watermark_distrusted_ KZ_GUARDED_BY(mutex()) = false;
   std::vector<LogGap> gaps_ KZ_GUARDED_BY(mutex());  // may start below the log start offset
   Cleaning cleaning_ KZ_GUARDED_BY(mutex()) = Cleaning::kNone;
+  std::optional<Now> retention_due_ KZ_GUARDED_BY(mutex());  // of the retention check that is waiting or running
   LogFlusher flusher_;
 };
 

@@ -389,3 +389,33 @@ TEST_CASE("a cleaning pass ends without removing records if the new settings ret
     }
   }
 }
+
+TEST_CASE("retention waits for a cleaning pass and runs before the next one") {
+  CleanerFixture f;
+  f.fs = &f.watched;
+  f.options.dedupe_buffer_bytes = 24 * 4;  // the passes follow each other without a pause
+  f.start();
+  f.write(40);
+  const Offset second = f.log->segments().list().at(1)->base();
+  SUBCASE("DeleteRecords") {
+    once(f.watched.before_read, [&] {
+      REQUIRE(f.log->set_log_start_offset(second));
+      f.logs->enforce_retention(at(kTime));
+    });
+  }
+  SUBCASE("retention.ms") {
+    f.config.del = true;
+    f.log->set_config(f.config);
+    const Now expired = at(f.all.at(second).timestamp + f.config.retention_ms);
+    once(f.watched.before_read, [&f, expired] { f.logs->enforce_retention(expired); });
+  }
+  std::optional<Offset> first_base_after_pass;
+  f.watched.before_sync = [&] {
+    if (!first_base_after_pass && f.disk.present("/a/cleaner-offset-checkpoint"))
+      first_base_after_pass = f.log->segments().first_base();
+  };
+  f.cleaner->wake_workers();
+  f.watched.before_sync = [] {};
+  CHECK(first_base_after_pass == second);
+  CHECK(f.contents() == f.compacted(f.active_base()));
+}

@@ -30,9 +30,13 @@ struct Raced : CleanerFixture {
 
 }  // namespace
 
-TEST_CASE("races: retention deletes segments during compaction") {
+TEST_CASE("races: retention deletes segments during a canceled cleaning pass") {
   Raced f;
-  once(f.watched.after_read, [&] { f.delete_sealed(); });
+  once(f.watched.after_read, [&] {
+    ++f.config.delete_retention_ms;
+    f.log->set_config(f.config);
+    f.delete_sealed();
+  });
   f.cleaner->wake_workers();
   REQUIRE(f.failures.empty());
   f.write(20);
