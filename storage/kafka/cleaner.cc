@@ -187,6 +187,10 @@ std::shared_ptr<LogCleaner::Job> LogCleaner::choose_dirtiest_log(Worker& worker)
 // null if the log has changed, or a worker is still cleaning a deleted log with the same name.
 std::shared_ptr<LogCleaner::Job> LogCleaner::begin_job(Worker& worker, const std::shared_ptr<Log>& log,
                                                        int64_t now_ms) {
+  // The copy of a move would keep a record and miss the tombstone or the abort marker that compaction removes. A move
+  // that starts after this check cancels the pass.
+  if (logs_.future_of(log->topic_partition()).log) return nullptr;
+
   const std::string path = parent_directory(log->dir());
   Directory& directory = directory_at(path);
   worker.directory = &directory;

@@ -624,6 +624,11 @@ std::optional<Now> LocalLog::end_cleaning() {
   return retention_due_;
 }
 
+void LocalLog::cancel_cleaning() {
+  MutexLock lock(mutex());
+  if (cleaning_ == Cleaning::kInProgress) cleaning_ = Cleaning::kCanceled;
+}
+
 bool LocalLog::is_cleaning_canceled() const {
   MutexLock lock(mutex());
   return cleaning_ == Cleaning::kCanceled;

@@ -58,6 +58,7 @@ class LocalLog {
   bool begin_cleaning() KZ_EXCLUDES(mutex());
   // Returns the time of a retention check that has waited for the pass. The caller must queue that check again.
   [[nodiscard]] std::optional<Now> end_cleaning() KZ_EXCLUDES(mutex());
+  void cancel_cleaning() KZ_EXCLUDES(mutex());  // does not wait; a swap that has begun completes
   bool is_cleaning_canceled() const KZ_EXCLUDES(mutex());
 
   Offset begin_epoch(LeaderEpoch epoch) KZ_REQUIRES(job_mutex());  // returns its start offset

@@ -543,6 +543,7 @@ Status LogManager::create_future(const TopicPartition& tp, LogDirectory& to, con
   futures_.emplace(tp, future);
   lock.unlock();
   reload_config(*future.log);
+  current.log->local().cancel_cleaning();  // the cleaner begins no pass while the future replica exists
   return {};
 }
 

@@ -36,7 +36,7 @@ struct CleanerFixture {
 
   void start() {
     storage::LogManagerOptions manager;
-    manager.dirs = {"/a"};
+    manager.dirs = dirs;
     manager.defaults = config;
     manager.wall_ms = [this] { return wall.load(); };
     manager.background = threads;
@@ -104,6 +104,12 @@ struct CleanerFixture {
       if (offset >= end || last[record.key] == offset) out.emplace(offset, record);
     return out;
   }
+  // Copies the rest of the log to its future replica, and tries to complete the move.
+  Result<bool> complete_move() const {
+    const AsyncResult<Result<bool>> moved;
+    logs->complete_move(kCompacted, INT64_MAX, moved.take());
+    return moved.get();
+  }
   Offset active_base() const { return log->segments().view().segments.back()->base(); }
   std::string checkpoint() const { return disk.contents("/a/cleaner-offset-checkpoint"); }
   std::string entry(Offset offset) const { return "0\n1\nt 0 " + std::to_string(offset) + "\n"; }
@@ -113,6 +119,7 @@ struct CleanerFixture {
   storage::FileSystem* fs = &disk;
   const bool threads;
   std::atomic<int64_t> wall{kTime};
+  std::vector<std::string> dirs{"/a"};
   LogConfig config;
   storage::CleanerOptions options;
   std::vector<std::string> failures;

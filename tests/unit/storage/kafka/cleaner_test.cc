@@ -419,3 +419,34 @@ TEST_CASE("retention waits for a cleaning pass and runs before the next one") {
   CHECK(first_base_after_pass == second);
   CHECK(f.contents() == f.compacted(f.active_base()));
 }
+
+TEST_CASE("a log is not compacted while it moves to another log directory") {
+  for (const bool completes : {true, false}) {
+    CAPTURE(completes);
+    for (const std::string_view begins : {"before the pass", "during the pass", "before a restart"}) {
+      CAPTURE(begins);
+      CleanerFixture f;
+      f.fs = &f.watched;
+      f.dirs = {"/a", "/b"};
+      f.start();
+      f.write(40);
+      const auto begin_move = [&] { REQUIRE(f.logs->move_to(kCompacted, "/b")); };
+      if (begins == "during the pass")
+        once(f.watched.before_read, begin_move);
+      else
+        begin_move();
+      if (begins == "before a restart") {
+        f.logs->shutdown();
+        f.crash();
+        f.start();
+      }
+      f.cleaner->wake_workers();
+      f.cleaner->wake_workers();
+      CHECK(f.contents() == f.all);
+
+      REQUIRE((completes ? f.complete_move() == true : f.logs->move_to(kCompacted, "/a").has_value()));
+      f.cleaner->wake_workers();
+      CHECK(f.contents() == f.compacted(f.active_base()));
+    }
+  }
+}
