@@ -1,5 +1,7 @@
 #include "storage/kafka/log_move.h"
 
+#include <algorithm>
+#include <iterator>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -9,6 +11,23 @@
 #include "storage/read_chain.h"
 
 namespace kz::storage {
+
+namespace {
+
+// Returns the size of the batches of `log` that end at or after `start`, which must not be below its first segment.
+Result<int64_t> batch_bytes_from(const Log& log, Offset start) {
+  const SegmentList segments = log.segments().list();
+  const auto first = std::prev(std::ranges::upper_bound(segments, start, {}, &Segment::base));
+  int64_t bytes = 0;
+  for (auto it = first; it != segments.end(); ++it) bytes += (*it)->size();
+  Segment& segment = **first;
+  if (segment.base() == start) return bytes;
+  const auto batch = segment.find(start, segment.size());
+  if (!batch) return fail(Errc::kIo, "failed to read the first segment", segment.base());
+  return bytes - (*batch ? (*batch)->position : segment.size());
+}
+
+}  // namespace
 
 bool LogMove::run(DiskWait) {
   MutexLock no_job(future_->job_mutex());
@@ -24,6 +43,8 @@ Result<bool> LogMove::move() {
 
   // Retention may have advanced the future's log start offset. This fails only if the current log was truncated since.
   if (!current_.local().raise_log_start(future_->log_start_offset())) return false;
+
+  KZ_RETURN_IF_ERROR(compare_sizes());
 
   // Records that were durable on the old disk must be durable on the new one.
   KZ_RETURN_IF_ERROR(future_->flush());
@@ -50,6 +71,20 @@ Result<bool> LogMove::catch_up() {
       return fail(Errc::kIo, "failed to append to the future replica");
     bytes_left -= static_cast<int64_t>(bytes.size());
   }
+}
+
+// Equal ends and epochs do not make the logs equal. The current log may have been compacted while the future's
+// directory was offline, a gap may have been filled, or a corrupt offset may have made the copy skip records.
+Status LogMove::compare_sizes() {
+  const Offset start = current_.log_start_offset();
+  KZ_TRY(const int64_t original, batch_bytes_from(current_, start));
+  KZ_TRY(const int64_t copied, batch_bytes_from(*future_, start));
+  if (copied == original) return {};
+  future_->segments().logger().warn(
+      "Discarding the future replica's records: it has {} bytes from offset {}, but the current replica has {}", copied,
+      start, original);
+  KZ_RETURN_IF_ERROR(future_->local_.truncate_fully(start));
+  return fail(Errc::kCorrupt, "the future replica differs from the current one");
 }
 
 // The delayed removal of the future's deleted segments would look for them under the directory's old name

@@ -15,7 +15,8 @@ class LogMove final : public LogJob {
  public:
   using Done = std::move_only_function<void(Result<bool>)>;
   // Appends the records that `future` still lacks, flushes it, and calls Log::exchange_files() with `promote`.
-  // done(false) means that those records exceed `rest_max_bytes` or that `future` has diverged.
+  // done(false) means that those records exceed `rest_max_bytes` or that `future` has diverged. kCorrupt means that the
+  // complete copy had another size than the log, and has been emptied.
   LogMove(FileSystem& fs, Log& current, std::shared_ptr<Log> future, int64_t rest_max_bytes, Now now,
           LocalLog::PromoteFuture promote, Done done)
       : LogJob(JobThread::kDisk),
@@ -33,6 +34,7 @@ class LogMove final : public LogJob {
  private:
   Result<bool> move() KZ_REQUIRES(current_.job_mutex(), future_->job_mutex());
   Result<bool> catch_up() KZ_REQUIRES(current_.job_mutex(), future_->job_mutex());
+  Status compare_sizes() KZ_REQUIRES(current_.job_mutex(), future_->job_mutex());
   void remove_deleted_segments();
 
   FileSystem& fs_;

@@ -450,3 +450,29 @@ TEST_CASE("a log is not compacted while it moves to another log directory") {
     }
   }
 }
+
+TEST_CASE("a move starts again if the log was compacted while the destination was absent") {
+  CleanerFixture f;
+  f.dirs = {"/a", "/b"};
+  f.start();
+  f.write(40);
+  REQUIRE(f.logs->move_to(kCompacted, "/b"));
+  const std::string first_segment = bytes_of(f.log->read(0, INT64_MAX, INT64_MAX, true)->records);
+  REQUIRE(follow(dynamic_cast<Log&>(*f.logs->future_of(kCompacted).log), Slice::copy_of(first_segment)));
+  const auto restart_with = [&](std::vector<std::string> dirs) {
+    f.logs->shutdown();
+    f.crash();
+    f.dirs = std::move(dirs);
+    f.start();
+  };
+  restart_with({"/a"});
+  f.cleaner->wake_workers();
+  restart_with({"/a", "/b"});
+  const Contents before = f.contents();
+  REQUIRE(before == f.compacted(f.active_base()));
+
+  REQUIRE(!f.complete_move());
+  CHECK(f.logs->directory_of(kCompacted) == "/a");
+  CHECK(f.complete_move() == true);
+  CHECK(f.contents() == before);
+}
