@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/base/corruption.h"
 #include "core/broker/replica/truncation.h"
 #include "core/bytes/reader.h"
 #include "core/log_state/log_divergence.h"
@@ -53,7 +54,7 @@ void copy_round(const std::shared_ptr<Partition>& partition, const std::shared_p
   if (!read) {
     // The records were deleted or truncated in the meantime. An empty result asks for another round.
     if (read.error().code == Errc::kOutOfRange) return done({});
-    return done({Next::kFailed, 0, "failed to read the current log"});
+    return done({is_corruption(read.error()) ? Next::kCorrupt : Next::kFailed, 0, "failed to read the current log"});
   }
 
   if (read->records.empty()) {
@@ -77,12 +78,14 @@ void copy_round(const std::shared_ptr<Partition>& partition, const std::shared_p
   if (must_copy_tail_again) return copy->truncate_to(copy->high_watermark(), kNoRole, on_truncated());
 
   const auto bytes = static_cast<int64_t>(records->size());
-  auto appended = [partition, copy, bytes, end, done = std::move(done)](AppendResult result) mutable {
-    if (!result) return done({Next::kFailed, 0, "failed to append to the future log"});
+  auto appended = [partition, copy, bytes, copy_end, end, done = std::move(done)](AppendResult result) mutable {
+    if (!result && result.error().code != kafka::ErrorCode::kCorruptMessage &&
+        result.error().code != kafka::ErrorCode::kOffsetOutOfRange)
+      return done({Next::kFailed, 0, "failed to append to the future log"});
     // The read stopped at `end`, so a batch beyond it has a corrupt offset. The next round would truncate that batch
-    // and copy it again. Reporting a failure makes it wait for the backoff first.
-    if (copy->log_end_offset() > end)
-      return done({Next::kFailed, 0, "a batch of the current log has a corrupt offset"});
+    // and copy it again. An append ignores a batch with a corrupt length, so the next round would read it again.
+    if (!result || copy->log_end_offset() > end || copy->log_end_offset() == copy_end)
+      return done({Next::kCorrupt, 0, "the current log has a corrupt batch"});
     propagate_offsets(partition->log(), *copy);
     done({copy->log_end_offset() >= end ? Next::kCaughtUp : Next::kMore, bytes, ""});
   };

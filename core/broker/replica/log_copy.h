@@ -11,10 +11,15 @@
 namespace kz::broker {
 
 struct CopyRound {
-  enum class Next : uint8_t { kMore, kCaughtUp /* the copy reached the log end offset */, kFailed };
+  enum class Next : uint8_t {
+    kMore,
+    kCaughtUp,  // the copy reached the log end offset
+    kFailed,
+    kCorrupt,  // the round failed because the current log has invalid data
+  };
   Next next = Next::kMore;
   int64_t bytes = 0;        // bytes copied
-  const char* reason = "";  // set for kFailed
+  const char* reason = "";  // set for kFailed and kCorrupt
 };
 
 // Truncates `copy` if it diverges from the partition's log. Otherwise appends up to max_bytes of missing records, but

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "core/base/corruption.h"
 #include "core/base/error_text.h"
 
 namespace kz::broker {
@@ -118,6 +119,7 @@ void LogDirMoves::on_round_done(const TopicPartition& tp, const CopyRound& round
   if (round.bytes > 0) replicas_.alter_log_dirs_quota().record(round.bytes, executor_.now().mono);
   if (round.next == CopyRound::Next::kCaughtUp) return finish(tp, move);
   if (round.next == CopyRound::Next::kFailed) handle_failure(tp, move, round.reason);
+  if (round.next == CopyRound::Next::kCorrupt) handle_corruption(tp, move, round.reason);
   next();
 }
 
@@ -142,11 +144,13 @@ void LogDirMoves::on_move_finished(const TopicPartition& tp, const Result<bool>&
   --busy_;
 
   if (moved && *moved) {
-    move.last_bytes_max = kLastBytes;
+    move = {};
   } else if (moved) {
     // The future log lags too far for the final step. Allow the next attempt a larger lag.
     move.last_bytes_max = std::min(2 * move.last_bytes_max, INT64_MAX / 4);
     delay(tp, move, kPause);
+  } else if (is_corruption(moved.error())) {
+    handle_corruption(tp, move, moved.error().what);
   } else if (moved.error().code != Errc::kNotFound && moved.error().code != Errc::kCancelled) {
     handle_failure(tp, move, error_text(moved.error()));
   }
@@ -161,6 +165,20 @@ void LogDirMoves::handle_failure(const TopicPartition& tp, Move& move, const std
               future.directory, reason);
     move.logged_failure = reason;
   }
+  delay(tp, move, config_.backoff);
+}
+
+// No retry repairs the log, and a move that never ends would keep its disk space and keep compaction paused.
+void LogDirMoves::handle_corruption(const TopicPartition& tp, Move& move, const std::string& reason) {
+  const LogStore::FutureLog future = replicas_.store().future_of(tp);
+  if (++move.corrupt_attempts < kCorruptAttemptsMax || !future.log) return handle_failure(tp, move, reason);
+  log_.error(
+      "Canceling the move of {} to {}: {}. The replica stays in {}. Examine its segments with `kz dump-log`, repair it "
+      "or replicate it again, and then request the move again",
+      tp.text(), future.directory, reason, replicas_.store().directory_of(tp));
+  move = {};
+  // A move to the current directory deletes the future log. If that fails, the move resumes after the delay.
+  run_([tp, &store = replicas_.store()] { (void)store.move_to(tp, store.directory_of(tp)); });
   delay(tp, move, config_.backoff);
 }
 

@@ -1,6 +1,7 @@
 // Moves replicas between the log directories of this broker (KIP-113). Each replica is copied in rounds, subject to the
 // quota. Up to num.replica.alter.log.dirs.threads replicas are copied at a time, in name order. When the future log has
-// nearly caught up, it replaces the current log.
+// nearly caught up, it replaces the current log. A move is retried after an error, but is canceled if it keeps finding
+// corrupt data.
 // Source: ReplicaAlterLogDirsThread.scala, LocalLeaderEndPoint.scala, ReplicaManager.alterReplicaLogDirs @ 3.4.0.
 // Thread rule: construct and destroy it on its executor. All other calls may come from any thread.
 #pragma once
@@ -48,10 +49,13 @@ class LogDirMoves {
   // How far the future log may lag when the final step starts; appends are blocked during that step. The limit doubles
   // with each attempt, so the move completes even if the log grows faster than the new disk syncs.
   static constexpr int64_t kLastBytes = 1 << 20;
+  // A read that races with a truncation can look corrupt, and a copy that differs from its log may only be outdated.
+  static constexpr int kCorruptAttemptsMax = 3;
   struct Move {
     bool busy = false;        // a round is in progress
     TimerId delay_timer = 0;  // delays the next round
     int64_t last_bytes_max = kLastBytes;
+    int corrupt_attempts = 0;
     std::string logged_failure;  // a failure that repeats is logged once
   };
   void next();
@@ -60,6 +64,7 @@ class LogDirMoves {
   void finish(const TopicPartition& tp, Move& move);
   void on_move_finished(const TopicPartition& tp, const Result<bool>& moved);
   void handle_failure(const TopicPartition& tp, Move& move, const std::string& reason);
+  void handle_corruption(const TopicPartition& tp, Move& move, const std::string& reason);
   void delay(const TopicPartition& tp, Move& move, Duration time);
 
   const LogDirMovesConfig config_;

@@ -244,3 +244,25 @@ TEST_CASE("a log directory move resumes after a broker restart") {
   CHECK(f.m->find_log(kTp)->log_end_offset() == 5);
   f.moves.reset();
 }
+
+TEST_CASE("a move is canceled if the log has a corrupt batch") {
+  Moves f({.threads = 1, .round_bytes = 1});
+  const auto log = f.host(kTp);
+  f.write(*log, 20);
+  const int64_t size = log->size_bytes();
+  const auto corrupt_second_batch = [&](int64_t position, int bit) {
+    f.ManagerFixture::disk.flip_bit("/a/t-0/00000000000000000000.log", size / 20 + position, bit);
+  };
+  SUBCASE("an offset beyond the end of the log") { corrupt_second_batch(6, 0); }
+  SUBCASE("an offset that skips records") { corrupt_second_batch(7, 3); }
+  SUBCASE("a length") { corrupt_second_batch(9, 0); }
+  SUBCASE("a record") { corrupt_second_batch(500, 0); }
+  f.alter({{kTp, "/b"}});
+  for (int rounds = 0; f.m->future_of(kTp).log; ++rounds) {
+    REQUIRE(rounds < 1000);
+    f.disk();
+    f.executor.advance(ms(1000));
+  }
+  CHECK(f.m->directory_of(kTp) == "/a");
+  CHECK(log->size_bytes() == size);
+}
