@@ -41,8 +41,7 @@ class BrokerStorage::Impl {
     logs_.on_directory_failed = [this](const std::string& directory, const std::string& why) {
       directory_failed(directory, why);
     };
-    if (config.log_cleaner_enable)
-      cleaner_ = std::make_shared<storage::LogCleaner>(fs, logs_, cleaner_options(config), seed);
+    cleaner_ = std::make_shared<storage::LogCleaner>(fs, logs_, cleaner_options(config), seed);
   }
 
   Fallible<void> load(const config::BrokerConfigs& configs, unsigned cores, size_t request_bytes_max) {
@@ -59,13 +58,13 @@ class BrokerStorage::Impl {
     const size_t directories = config->data_dirs.size();
     const size_t queued_bytes_max = directories > 1 ? request_bytes_max / (2 * directories) : 2 * request_bytes_max;
     auto loaded = logs_.load(threads, request_bytes_max == 0 ? SIZE_MAX : queued_bytes_max);
-    if (loaded && cleaner_) cleaner_->load();
+    if (loaded) cleaner_->load();
     return loaded;
   }
 
   void reconfigure(const config::KafkaConfig& config) {
     logs_.set_producer_expiration(config.producer_id_expiration_ms);
-    if (!cleaner_) return;
+    if (!config_.log_cleaner_enable) return;
     cleaner_->set_options(cleaner_options(config));
     if (cleaner_backoff_ms_.exchange(config.log_cleaner_backoff_ms) == config.log_cleaner_backoff_ms) return;
     if (executor_ == nullptr || lifetime_.token().expired()) return;
@@ -127,13 +126,13 @@ class BrokerStorage::Impl {
       logs_.schedule(Maintenance::kSetAside, now);
       logs_.schedule(Maintenance::kDiskSpace, now);
     });
-    if (cleaner_) schedule_cleaner();
+    if (config_.log_cleaner_enable) schedule_cleaner();
   }
 
   void stop_timers() { lifetime_.end(); }
 
   void stop(bool clean) {
-    if (cleaner_) cleaner_->stop();
+    cleaner_->stop();
     if (clean)
       logs_.shutdown();
     else
@@ -146,7 +145,9 @@ class BrokerStorage::Impl {
   log::Logger log_{"kafka.server.KafkaServer"};
   broker::EventTimer flushes_;
   storage::LogManager logs_;
-  std::shared_ptr<storage::LogCleaner> cleaner_;  // null: log.cleaner.enable=false
+  // With log.cleaner.enable=false it has no workers, but still lowers its checkpoints when logs are truncated or
+  // deleted.
+  std::shared_ptr<storage::LogCleaner> cleaner_;
   bool embedded_zookeeper_ = false;
 
  private:

@@ -121,3 +121,21 @@ def test_offsets_topic_is_compacted(kz, tmp_path):
         consumer.close()
     finally:
         dev.stop()
+
+
+def test_a_disabled_cleaner_forgets_the_checkpoint_of_a_deleted_topic(kz, tmp_path):
+    """A new topic with that name would count as clean, and could lose a tombstone while the deleted record remains."""
+    dev = kzlib.Dev(kz, tmp_path, properties="log.cleaner.enable=false\n")
+    dev.start()
+    try:
+        dev.create_topic("c", 1, "--config", "cleanup.policy=compact")
+        kzlib.run("kcat", "-b", dev.bootstrap, "-P", "-t", "c", "-K:", input="a:1\nb:1\n", check=0)
+        checkpoint = log_dir(dev, "c-0").parent / "cleaner-offset-checkpoint"
+        dev.stop()
+        checkpoint.write_text("0\n1\nc 0 2\n")
+        dev.start()
+        assert checkpoint.read_text() == "0\n1\nc 0 2\n"
+        dev.tool("topics", "--delete", "--topic", "c", check=0)
+        kzlib.wait_for("the checkpoint to be removed", lambda: checkpoint.read_text() == "0\n0\n")
+    finally:
+        dev.stop()
