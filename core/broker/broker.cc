@@ -54,12 +54,15 @@ Broker::Broker(BrokerConfigs& configs, LogStore& store, BrokerId id, std::string
       passwords_(ConfigPasswords::make(static_config_).value_or(ConfigPasswords())),
       log_("kafka.server.KafkaApis", "KafkaApi-" + std::to_string(id)) {
   store.config_of = [this](const std::string& topic) { return configs_.log_config(topic); };
-  // The store asks this when a disk is full. It keeps such a log online, because no other replica could take over.
-  store.is_only_in_sync_replica = [this](const TopicPartition& tp) {
+  store.shares_isr = [this, id](const TopicPartition& tp) {
     const auto partition = replicas_.find(tp.topic, tp.partition);
     if (!partition) return false;
     const Partition::State state = partition->state();
-    return state.is_leader && state.isr.size() <= 1;
+    if (state.is_leader) return state.isr.size() > 1;
+    // Only the metadata tells a follower that it has joined or left the ISR.
+    const MetadataImagePtr image = replicas_.image();
+    const PartitionInfo* const known = image->partition(tp.topic, tp.partition);
+    return known == nullptr || (known->isr.size() > 1 && std::ranges::count(known->isr, id) > 0);
   };
   store.on_directory_failed = [this, next = store.on_directory_failed, notify = std::move(host.on_directory_failed)](
                                   const std::string& dir, const std::string& why) {

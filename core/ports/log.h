@@ -366,8 +366,8 @@ class LogStore {
 
   // Returns the effective configuration of a topic.
   std::function<LogConfig(const std::string& topic)> config_of;
-  // Whether this replica is the leader and the only member of the ISR. Called from any thread.
-  std::function<bool(const TopicPartition&)> is_only_in_sync_replica;
+  // Whether this replica is in an ISR that has other members. Called from any thread.
+  std::function<bool(const TopicPartition&)> shares_isr;
   // A directory failed; called once per directory, from any thread.
   std::function<void(const std::string& directory, const std::string& why)> on_directory_failed;
   // A directory has completed the changes for which callers got kTimeout. Called from any thread.

@@ -421,7 +421,7 @@ Result<int> LocalLog::delete_by_retention(Now now) {
     retention_due_.reset();
   }
 
-  // A roll that fails on a full disk takes the directory offline too, unless stays_online_when_full().
+  // A roll that fails on a full disk takes the directory offline too, if failover_helps().
   if (!ok) {
     segments_.report_error(ok.error(), "deleting segments");
     return std::unexpected(ok.error());
@@ -499,7 +499,7 @@ Status LocalLog::truncate(Offset offset) {
 }
 
 // Orders its steps like truncate(). If the disk is too full for the new segment, the records stay, but the directory
-// goes offline unless stays_online_when_full().
+// goes offline if failover_helps().
 Status LocalLog::truncate_fully(Offset offset) {
   MutexLock no_flush(flusher_.flush_mutex_);
   segments_.logger().info("Truncating the whole log and restarting at offset {}", offset);
@@ -690,7 +690,7 @@ Status LocalLog::swap_in(const SegmentList& old, const std::shared_ptr<Segment>&
                                       std::string(kCleanedSuffix));
       if (!removed && removed.error().code == Errc::kNotFound) removed = {};
     }
-    // A full disk takes the log directory offline too, unless this is a future replica or the only in-sync replica.
+    // A full disk takes the log directory offline too, if failover_helps().
     if (ready.error().code != Errc::kCancelled) segments_.report_error(ready.error(), "replacing cleaned segments");
     if (!removed && !is_closed_or_offline())
       segments_.report_error(as_fatal(removed.error()), "removing a cleaned segment");

@@ -45,9 +45,8 @@ struct LogEnvironment {
   static constexpr TimePoint kNotFull = TimePoint::max();
   mutable std::atomic<TimePoint> queue_full_since{kNotFull};
   mutable std::atomic<bool> queue_stalled{false};  // batches are rejected, and this has been logged
-  // Returns true if no other in-sync replica could serve the partition. On a full disk such a log stays readable and
-  // rejects appends; any other log takes its directory offline. Optional; called from any thread.
-  std::function<bool(const TopicPartition&)> is_only_in_sync_replica;
+  // See LogStore::shares_isr. If unset (tests), every replica counts as one of several in the ISR.
+  std::function<bool(const TopicPartition&)> shares_isr;
   mutable std::atomic<bool> full{false};  // the disk is full, and this has been logged
   void report_disk_full(const std::string& why) const;
   // Set during a shutdown that syncs the whole file system once. Logs then skip their own syncs.

@@ -439,10 +439,7 @@ Fallible<void> LogManager::load(const LogThreads& threads, size_t queued_bytes_m
     LogEnvironment& environment = *d->environment();
     environment.queued_bytes_max = queued_bytes_max;
     environment.producer_budget = producer_budget_;
-    // On a full disk, the only in-sync replica rejects appends instead of taking the directory offline.
-    environment.is_only_in_sync_replica = [this](const TopicPartition& tp) {
-      return is_only_in_sync_replica && is_only_in_sync_replica(tp);
-    };
+    environment.shares_isr = [this](const TopicPartition& tp) { return !shares_isr || shares_isr(tp); };
     environment.before_truncation = [this](const std::string& log_dir, const TopicPartition& tp, Offset offset) {
       return before_truncation ? before_truncation(log_dir, tp, offset) : Status{};
     };

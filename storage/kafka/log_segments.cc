@@ -68,9 +68,8 @@ LogSegments::LogSegments(LogState& state, std::shared_ptr<const LogEnvironment> 
   }
 }
 
-bool LogSegments::stays_online_when_full() const {
-  return dir().ends_with(kFutureDirectorySuffix) ||
-         (env().is_only_in_sync_replica && env().is_only_in_sync_replica(tp_));
+bool LogSegments::failover_helps() const {
+  return !dir().ends_with(kFutureDirectorySuffix) && (!env().shares_isr || env().shares_isr(tp_));
 }
 
 std::string LogSegments::report_error(const Error& error, const char* doing) {
@@ -79,7 +78,7 @@ std::string LogSegments::report_error(const Error& error, const char* doing) {
 
   // If file descriptors have run out, the disk is healthy and the log is unchanged, so the caller can retry.
   if (error.code == Errc::kTooManyOpenFiles) return why.what();
-  if (error.code == Errc::kDiskFull && stays_online_when_full()) {
+  if (error.code == Errc::kDiskFull && !failover_helps()) {
     env().report_disk_full(why.what());
     return why.what();
   }

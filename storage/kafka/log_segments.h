@@ -98,7 +98,9 @@ class LogSegments {
   friend class SetAsideRecords;
   friend struct LogLocksForTests;  // tests each part without its owner
 
-  bool stays_online_when_full() const KZ_EXCLUDES(mutex_);
+  // Whether the partition gains if this replica goes offline. The only in-sync replica has no successor, and nobody
+  // waits for a replica outside the ISR or for a future replica.
+  bool failover_helps() const KZ_EXCLUDES(mutex_);
   bool contains_locked(const Segment& segment) const KZ_REQUIRES(mutex_);
   void layout_changed() KZ_REQUIRES(mutex_);
 

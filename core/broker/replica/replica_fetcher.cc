@@ -451,6 +451,13 @@ void ReplicaFetcher::on_appended(uint64_t number,
 
 void ReplicaFetcher::apply_append(const Append& append, PartitionFetchState& f, const AppendResult& result) {
   const auto& [tp, generation, leader_high_watermark, leader_log_start] = append;
+  // The leader's offsets also apply if the disk had no room for the records. Retention needs them to free space.
+  if (result || result.error().code == ErrorCode::kKafkaStorageError) {
+    f.partition->follow_high_watermark(f.epoch, leader_high_watermark);
+    PartitionLog& log = f.partition->log();
+    if (leader_log_start > log.log_start_offset()) static_cast<void>(log.set_log_start_offset(leader_log_start));
+  }
+
   if (!result) {
     const bool fenced_by_newer_epoch = result.error().code == ErrorCode::kFencedLeaderEpoch;
     if (!fenced_by_newer_epoch) {
@@ -461,10 +468,6 @@ void ReplicaFetcher::apply_append(const Append& append, PartitionFetchState& f, 
   }
 
   f.tail_checked = true;
-  f.partition->follow_high_watermark(f.epoch, leader_high_watermark);
-  PartitionLog& log = f.partition->log();
-  if (leader_log_start > log.log_start_offset()) static_cast<void>(log.set_log_start_offset(leader_log_start));
-
   f.throttled = should_throttle(f, leader_high_watermark);
   if (f.throttled) return delay(tp, f);
   add_to_session(tp, f);

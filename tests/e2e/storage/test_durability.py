@@ -122,6 +122,29 @@ def test_a_batch_that_a_full_disk_cuts_short_leaves_no_trace(start_cluster, then
 
 
 @pytest.mark.root
+def test_a_follower_that_returns_on_a_full_disk_waits_for_retention(start_cluster):
+    """The follower has no checkpoint of its high watermark, so retention depends on the leader's responses."""
+    cluster = start_cluster(
+        2,
+        on_ext4=True,
+        extra="log.retention.check.interval.ms=500\nreplica.high.watermark.checkpoint.interval.ms=3600000\n",
+    )
+    leader, follower = cluster.brokers
+    create(cluster, "0:1", "segment.bytes=500000", "file.delete.delay.ms=0")
+    append(leader, [str(i).ljust(200000, ".") for i in range(20)])
+    follower.disk.fill()
+    produce(leader, "x" * 200000)
+    assert follower.process.wait_for_exit() == 1  # so that the leader does not wait for an in-sync replica
+    cluster.wait_everywhere("a smaller ISR", "t", lambda found: found[0][2] == [0])
+    cluster.tool("configs", "--alter", "--topic", "t", "--add-config", "retention.bytes=1000000", check=0)
+    follower.disk.fill()
+    follower.start()
+    kzlib.wait_for("a failed append", lambda: "Failed to append the records" in follower.process.output())
+    cluster.wait_in_sync("t", 30 + kzlib.LIMIT)  # retention first runs 30 s after the start
+    assert follower.process.alive()
+
+
+@pytest.mark.root
 @pytest.mark.parametrize(
     "topic_configs, broker_config",
     [(["flush.messages=1"], ""), ([], "log.flush.interval.messages=1\n")],

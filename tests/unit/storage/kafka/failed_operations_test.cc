@@ -182,7 +182,7 @@ TEST_CASE("failed operations: a segment roll followed by a batch that fits the o
 TEST_CASE("failed operations: the segment of a failed roll does not return after a power failure") {
   for (uint64_t seed = 0; seed < 200; ++seed) {
     LogFixture f(seed);
-    f.environment->is_only_in_sync_replica = [](const TopicPartition&) { return true; };
+    f.environment->shares_isr = [](const TopicPartition&) { return false; };
     f.config.segment_bytes = 400;
     f.disk.sync_all();
     auto log = f.create();
@@ -202,7 +202,7 @@ TEST_CASE("failed operations: the segment of a failed roll does not return after
 TEST_CASE("failed operations: an append that a full disk interrupts leaves no trace") {
   for (uint64_t seed = 1; seed <= 5; ++seed) {
     LogFixture f(seed);
-    f.environment->is_only_in_sync_replica = [](const TopicPartition&) { return true; };
+    f.environment->shares_isr = [](const TopicPartition&) { return false; };
     const auto log = f.create();
     REQUIRE(append(*log, batch_of(1)));
     const std::string path = f.dir + "/" + segment_file_name(0, kLogSuffix);

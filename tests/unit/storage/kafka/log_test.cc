@@ -333,7 +333,7 @@ TEST_CASE("a write that fails takes the directory offline and nothing is acknowl
 
 TEST_CASE("the only in-sync replica stays readable on a full disk and resumes when space is freed") {
   LogFixture f;
-  f.environment->is_only_in_sync_replica = [](const TopicPartition&) { return true; };
+  f.environment->shares_isr = [](const TopicPartition&) { return false; };
   f.config.segment_bytes = static_cast<int64_t>(batch_of(1).size());
   auto log = f.create();
   REQUIRE(append(*log, batch_of(1)));
@@ -351,7 +351,7 @@ TEST_CASE("the only in-sync replica stays readable on a full disk and resumes wh
 
 TEST_CASE("retention deletes the old segments even if a full disk prevents the roll") {
   LogFixture f;
-  f.environment->is_only_in_sync_replica = [](const TopicPartition&) { return true; };
+  f.environment->shares_isr = [](const TopicPartition&) { return false; };
   f.config.segment_bytes = static_cast<int64_t>(batch_of(1).size());
   const auto log = f.create();
   for (int i = 0; i < 3; ++i) REQUIRE(append(*log, batch_of(1)));

@@ -72,7 +72,7 @@ TEST_CASE("a log goes offline if its start offset moves back and the checkpoint 
 
 TEST_CASE("a log goes offline if the removal of a failed roll's files cannot be synced") {
   SegmentedLog f;
-  f.environment->is_only_in_sync_replica = [](const TopicPartition&) { return true; };
+  f.environment->shares_isr = [](const TopicPartition&) { return false; };
   f.disk.fail_paths(f.segment(20), Errc::kDiskFull);
   f.disk.fail_operations(FileOperation::kSyncDirectory, 0, 1, Errc::kIo);
   CHECK_FALSE(append(*f.log, batch_of(2)));
