@@ -31,11 +31,8 @@ Status CheckpointWriter::write(std::span<const Content> files) {
     if (text == written_[name]) continue;
     KZ_RETURN_IF_ERROR(write_checkpoint(fs_, dir_, name, *entries));
     written_[name] = std::move(text);
-    directory_synced_ = false;
   }
-  if (!directory_synced_) KZ_RETURN_IF_ERROR(fs_.sync_directory(dir_));
-  directory_synced_ = true;
-  return {};
+  return fs_.sync_directory(dir_);
 }
 
 }  // namespace kz::storage

@@ -29,14 +29,14 @@ class CheckpointWriter {
     const log_state::OffsetCheckpoint* entries;
   };
   CheckpointWriter(FileSystem& fs, std::string dir) : fs_(fs), dir_(std::move(dir)) {}
-  // Replaces the files in order, and then syncs the directory if any has changed since its last sync.
+  // Replaces the files in order, and then syncs the directory. It does so even if no file has changed, because that is
+  // how a broker without producers notices that a file system has failed.
   Status write(std::span<const Content> files);
 
  private:
   FileSystem& fs_;
   const std::string dir_;
   std::map<std::string, std::string> written_;  // the last text, by file name
-  bool directory_synced_ = true;                // a power failure would undo the renames since the last sync
 };
 
 }  // namespace kz::storage

@@ -1,6 +1,7 @@
 #include "storage/kafka/log_segments.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <utility>
 
 #include "core/base/check.h"
@@ -13,6 +14,12 @@
 namespace kz::storage {
 
 namespace {
+
+// kIo stands for every errno without a code of its own. The kernel makes a file system read-only after errors.
+bool is_disk_failure(const Error& error) {
+  return (error.code == Errc::kIo && error.detail != ENOMEM) ||
+         (error.code == Errc::kPermission && error.detail == EROFS);
+}
 
 Failure describe_unreadable(const std::string& file, const Error& error, bool deleted) {
   if (deleted) {
@@ -99,9 +106,15 @@ bool LogSegments::report_unreadable(Segment& segment, Offset offset, const Error
   // readers do not skip it.
   const std::string file = segment.file().current_path();
   const bool deleted = missing && !fs_.exists(file) && fs_.exists(parent_directory(file));
+  const bool fails_over = is_disk_failure(error) && failover_helps();
 
   MutexLock lock(mutex_);
   if (offline() || files_may_vanish() || !contains_locked(segment)) return false;
+  if (fails_over) {
+    lock.unlock();
+    report_error(error, "reading records");
+    return false;
+  }
   if (deleted) segment.set_file_deleted(true);
 
   // Clients retry a failed read at once, so each problem is logged only the first time.

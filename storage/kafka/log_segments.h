@@ -43,7 +43,8 @@ class LogSegments {
   // Takes the log directory offline, unless the operation can be retried. Returns the message for the client.
   std::string report_error(const Error& error, const char* doing) KZ_EXCLUDES(mutex_);
   // Logs once that `segment` is corrupt, deleted or on a failing disk, and lists it in unreadable(). Ignores other
-  // errors, and segments that are leaving the log. Returns Segment::file_deleted(), which it sets.
+  // errors, and segments that are leaving the log. Returns Segment::file_deleted(), which it sets. A failing disk takes
+  // the log directory offline instead if another in-sync replica can serve the records.
   bool report_unreadable(Segment& segment, Offset offset, const Error& error) KZ_EXCLUDES(mutex_);
   void report_readable(Segment& segment) KZ_EXCLUDES(mutex_);
   std::vector<UnreadableSegment> unreadable() const KZ_EXCLUDES(mutex_);

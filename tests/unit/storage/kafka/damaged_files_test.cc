@@ -1,6 +1,7 @@
 // Tests files that were damaged, or that an operator has changed, while the broker was stopped or running.
 #include <algorithm>
 #include <cerrno>
+#include <tuple>
 
 #include "storage/file_error.h"
 #include "storage/kafka/names.h"
@@ -256,8 +257,26 @@ TEST_CASE("appends continue after the active segment was deleted by hand") {
   }
 }
 
-TEST_CASE("a read error is reported until the segment can be read again") {
+TEST_CASE("a read that the disk fails takes the directory offline, so that another in-sync replica leads") {
+  for (const auto& [code, error, is_disk] : {std::tuple(Errc::kIo, EIO, true),
+                                             {Errc::kPermission, EROFS, true},
+                                             {Errc::kPermission, EACCES, false},
+                                             {Errc::kIo, ENOMEM, false},
+                                             {Errc::kTooManyOpenFiles, EMFILE, false}}) {
+    for (const bool by_time : {false, true}) {
+      StoppedLog f;
+      const auto log = f.start();
+      f.disk.fail_paths(f.file(10), code, error);
+      REQUIRE(!(by_time ? log->find_by_timestamp(kTime + 60).has_value() : log->read(12, 1, 30, true).has_value()));
+      CHECK(log->offline() == is_disk);
+      CHECK(f.failures.empty() == !is_disk);
+    }
+  }
+}
+
+TEST_CASE("the only in-sync replica reports a read error until the segment can be read again") {
   StoppedLog f;
+  f.environment->shares_isr = [](const TopicPartition&) { return false; };
   const auto log = f.start();
   f.disk.fail_paths(f.file(10));
   REQUIRE(!log->read(12, 1, INT64_MAX, true));

@@ -206,6 +206,19 @@ TEST_CASE("a failed directory takes its logs offline and is reported once") {
   CHECK(f.disk.present("/b/.kafka_cleanshutdown"));
 }
 
+TEST_CASE("a directory that fails while its checkpoints do not change goes offline") {
+  for (const Errc code : {Errc::kIo, Errc::kTooManyOpenFiles}) {
+    ManagerFixture f;
+    const auto m = f.started();
+    const auto log = make(*m, {"t", 0});
+    m->write_checkpoints();
+    f.disk.fail_paths("/a", code);
+    m->schedule(Maintenance::kHighWatermarks, at(kTime));
+    CHECK(log->offline() == (code == Errc::kIo));
+    CHECK(!m->directories()[1].offline);
+  }
+}
+
 TEST_CASE("flush.ms flushes a log only after the interval has passed") {
   ManagerFixture f;
   auto m = f.started({"/a"});

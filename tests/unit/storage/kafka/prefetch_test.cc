@@ -37,6 +37,7 @@ TEST_CASE("a cached read does no I/O until a disk thread has loaded the records"
     CHECK(fails_with(Errc::kWouldBlock));
   }
   SUBCASE("an error of the disk thread reaches the reader") {
+    f.environment->shares_isr = [](const TopicPartition&) { return false; };  // so that the log stays online
     f.disk.fail_paths(".log");
     jobs[0]();
     CHECK(fails_with(Errc::kIo));
