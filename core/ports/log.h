@@ -370,7 +370,8 @@ class LogStore {
   std::function<bool(const TopicPartition&)> shares_isr;
   // A directory failed; called once per directory, from any thread.
   std::function<void(const std::string& directory, const std::string& why)> on_directory_failed;
-  // A directory has completed the changes for which callers got kTimeout. Called from any thread.
+  // A directory has completed the changes for which callers got kTimeout, or has room for the logs that could not be
+  // created. Called from any thread.
   std::function<void()> on_directory_resumed;
 };
 

@@ -305,6 +305,12 @@ LogStore::DirInfo LogDirectory::info() const {
   return info;
 }
 
+bool LogDirectory::is_full() const {
+  constexpr int64_t kUsableBytesMin = 4 << 20;  // a batch that did not fit leaves up to its own size unused
+  MutexLock lock(mutex_);
+  return 0 <= space_.second && space_.second < kUsableBytesMin;
+}
+
 void LogDirectory::update_space() {
   const auto space = fs_.space(path_);
   MutexLock lock(mutex_);

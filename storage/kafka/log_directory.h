@@ -38,7 +38,7 @@ enum class Maintenance : uint8_t {
   kProducerExpiry,
   kDelayedDeletions,
   kSetAside,    // notices that set-aside records were replayed or dismissed
-  kDiskSpace,   // updates the sizes in directories()
+  kDiskSpace,   // updates the sizes in directories(), and notices that there is room for new logs again
   kStallCheck,  // updates the stalled retention and compaction in directories(), and logs the changes
 };
 
@@ -90,6 +90,7 @@ class LogDirectory {
   // says what has failed; the file, the cause and the remedy are added.
   void report_error(const Error& error, std::string subject);
   bool is_slow() const { return overdue || longest_disk_wait() > options_.change_wait_max; }
+  bool is_full() const KZ_EXCLUDES(mutex_);  // as of the last update_space()
   LogStore::DirInfo info() const;
   void update_space();
   void set_stalled_logs(std::vector<StalledWork> stalled);  // logs the changes

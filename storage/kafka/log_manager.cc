@@ -103,18 +103,21 @@ Status LogManager::change_log(LogDirectory& preferred, const TopicPartition& tp,
   return **result;
 }
 
-// Chooses the directory with the fewest logs among those whose disk responds.
-Result<LogDirectory*> LogManager::choose_directory(const TopicPartition& tp, bool is_new) const {
+// Chooses the directory with the fewest logs among those that have room and whose disk responds. Returns null if all
+// online directories have been tried.
+Result<LogDirectory*> LogManager::choose_directory(const TopicPartition& tp, bool is_new,
+                                                   const std::set<const LogDirectory*>& tried) const {
   MutexLock lock(mutex_);
   if (const auto existing = logs_.find(tp); existing != logs_.end()) return existing->second.directory;
   // The partition's log may be in an offline directory. Creating an empty log in its place would lose the data.
   if (!is_new && !all_online()) return fail(Errc::kIo, "cannot create a log while a log directory is offline");
   if (const auto preferred = preferred_dirs_.find(tp); preferred != preferred_dirs_.end())
-    if (LogDirectory* const wanted = online(preferred->second)) return wanted;
-  const auto& best = *std::ranges::min_element(
-      directories_, {}, [](const auto& d) { return std::tuple(d->offline(), d->is_slow(), d->log_count.load()); });
-  if (best->offline()) return fail(Errc::kIo, "no log directory is online");
-  return best.get();
+    if (LogDirectory* const wanted = online(preferred->second); wanted && !tried.contains(wanted)) return wanted;
+  const auto excluded = [&](const auto& d) { return d->offline() || tried.contains(d.get()); };
+  const auto& best = *std::ranges::min_element(directories_, {}, [&](const auto& d) {
+    return std::tuple(excluded(d), d->is_slow(), d->is_full(), d->log_count.load());
+  });
+  return excluded(best) ? nullptr : best.get();
 }
 
 Result<std::shared_ptr<PartitionLog>> LogManager::get_or_create(const TopicPartition& tp, const LogConfig& config,
@@ -130,22 +133,52 @@ Result<std::shared_ptr<PartitionLog>> LogManager::get_or_create(const TopicParti
   if (found && !lacks_id(*found)) return found;
 
   // Otherwise create the log, or give it its topic id. The change looks again, because an earlier one may have created
-  // it.
-  KZ_TRY(LogDirectory* const directory, choose_directory(tp, is_new));
-  KZ_RETURN_IF_ERROR(change_log(*directory, tp, [this, directory, tp, config, topic_id, lacks_id]() -> Status {
-    if (const auto log = find_log(tp)) return lacks_id(*log) ? log->flusher().set_topic_id(topic_id) : Status{};
-    if (directory->offline()) return fail(Errc::kIo, "the log directory is offline");
-    KZ_TRY(const Entry created, create(*directory, partition_directory(tp), tp, config, topic_id));
-    MutexLock lock(mutex_);
-    preferred_dirs_.erase(tp);
-    logs_.emplace(tp, created);
-    lock.unlock();
-    reload_config(*created.log);
-    return {};
-  }));
+  // it. Another directory is tried only if the failure has left nothing: no broker starts with two logs of a partition.
+  Status changed = fail(Errc::kIo, "no log directory is online");
+  for (std::set<const LogDirectory*> tried;;) {
+    KZ_TRY(LogDirectory* const directory, choose_directory(tp, is_new, tried));
+    if (directory == nullptr) break;
+    const auto left_nothing = std::make_shared<std::atomic<bool>>(false);  // the change may outlive this call
+    changed = change_log(*directory, tp, [this, directory, tp, config, topic_id, lacks_id, left_nothing]() -> Status {
+      if (const auto log = find_log(tp)) return lacks_id(*log) ? log->flusher().set_topic_id(topic_id) : Status{};
+      if (directory->offline()) return fail(Errc::kIo, "the log directory is offline");
+      auto created = create(*directory, partition_directory(tp), tp, config, topic_id);
+      if (!created) {
+        const auto left = fs_.stat(directory->path() + "/" + partition_directory(tp));
+        *left_nothing = !left && left.error().code == Errc::kNotFound;
+        return std::unexpected(created.error());
+      }
+      MutexLock lock(mutex_);
+      preferred_dirs_.erase(tp);
+      logs_.emplace(tp, *created);
+      lock.unlock();
+      reload_config(*created->log);
+      return {};
+    });
+    if (!*left_nothing) break;
+    tried.insert(directory);
+  }
 
+  if (!changed) {
+    MutexLock lock(mutex_);
+    creation_failed_ |= is_resource_exhausted(changed.error());
+    return std::unexpected(changed.error());
+  }
   if (auto log = find(tp)) return log;
   return fail(Errc::kCancelled, "the log was removed");
+}
+
+// The controller treats a replica whose log could not be created as offline. When `directory` has room, this makes it
+// send LeaderAndIsr again. That request lists all replicas of the broker, and inodes or file descriptors may still be
+// lacking, so it is not repeated at once.
+void LogManager::request_failed_creations(const LogDirectory& directory, TimePoint now) {
+  constexpr Duration kPause = ms(30'000);
+  if (directory.is_full()) return;
+  MutexLock lock(mutex_);
+  if (now < next_creation_request_ || !std::exchange(creation_failed_, false)) return;
+  next_creation_request_ = now + kPause;
+  lock.unlock();
+  if (on_directory_resumed) on_directory_resumed();
 }
 
 // Creates a log and adds it to the directory's log count. The caller inserts it into logs_ or futures_, and then calls
@@ -345,7 +378,8 @@ void LogManager::maintain(LogDirectory& d, Maintenance task, Now now) {
       for (const auto& log : logs_in(d.path())) log->refresh_set_aside();
       return;
     case Maintenance::kDiskSpace:
-      return d.update_space();
+      d.update_space();
+      return request_failed_creations(d, now.mono);
     case Maintenance::kStallCheck:
       return check_stalled_logs(d);
   }

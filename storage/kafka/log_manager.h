@@ -4,6 +4,7 @@
 #pragma once
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -88,7 +89,9 @@ class LogManager final : public LogStore {
   Status change_log(LogDirectory& directory, const TopicPartition& tp, std::move_only_function<Status()> change,
                     bool may_queue = false) KZ_EXCLUDES(mutex_);
   bool await_change(LogDirectory& directory, const std::function<bool()>& finished) KZ_REQUIRES(mutex_);
-  Result<LogDirectory*> choose_directory(const TopicPartition& tp, bool is_new) const KZ_EXCLUDES(mutex_);
+  Result<LogDirectory*> choose_directory(const TopicPartition& tp, bool is_new,
+                                         const std::set<const LogDirectory*>& tried) const KZ_EXCLUDES(mutex_);
+  void request_failed_creations(const LogDirectory& directory, TimePoint now) KZ_EXCLUDES(mutex_);
   // The log is null if it is not found.
   Entry current_entry(const TopicPartition& tp) const KZ_EXCLUDES(mutex_);
   Entry future_entry(const TopicPartition& tp) const KZ_EXCLUDES(mutex_);
@@ -131,6 +134,8 @@ class LogManager final : public LogStore {
   Entries futures_ KZ_GUARDED_BY(mutex_);  // future replicas of logs being moved
   // For logs not created yet.
   std::unordered_map<TopicPartition, std::string, TopicPartitionHash> preferred_dirs_ KZ_GUARDED_BY(mutex_);
+  bool creation_failed_ KZ_GUARDED_BY(mutex_) = false;  // for lack of resources; see request_failed_creations()
+  TimePoint next_creation_request_ KZ_GUARDED_BY(mutex_){};
   Rng rng_ KZ_GUARDED_BY(mutex_);
   // The calls of change_log() whose change has not finished. Those of one partition have the same directory.
   std::multimap<TopicPartition, LogDirectory*> changing_ KZ_GUARDED_BY(mutex_);

@@ -15,6 +15,7 @@ class WatchedFs final : public storage::FileSystem {
   std::function<void()> before_read = [] {};
   std::function<void()> after_read = [] {};
   bool room_for_renames = true;
+  std::string full_directory;  // space() reports that it has no room
 
   Result<std::unique_ptr<storage::File>> open(const std::string& path, storage::OpenMode mode) override {
     KZ_TRY(auto file, to_.open(path, mode));
@@ -35,7 +36,9 @@ class WatchedFs final : public storage::FileSystem {
   Status set_modified(const std::string& path, int64_t mtime_ms) override { return to_.set_modified(path, mtime_ms); }
   Result<std::vector<std::string>> list(const std::string& directory) override { return to_.list(directory); }
   Result<std::unique_ptr<storage::FileLock>> lock(const std::string& path) override { return to_.lock(path); }
-  Result<std::pair<int64_t, int64_t>> space(const std::string& path) override { return to_.space(path); }
+  Result<std::pair<int64_t, int64_t>> space(const std::string& path) override {
+    return path == full_directory ? std::pair<int64_t, int64_t>(1 << 30, 0) : to_.space(path);
+  }
 
  private:
   class WatchedFile final : public storage::File {

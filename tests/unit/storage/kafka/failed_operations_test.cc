@@ -296,7 +296,7 @@ TEST_CASE("failed operations: a log that could not be created leaves no director
     ManagerFixture f;
     const auto m = f.started();
     const bool created = fault.during(f.disk, [&] { return m->get_or_create(kSwept, {}, kId, true).has_value(); });
-    REQUIRE(f.disk.present("/a/t-0") == created);
+    REQUIRE(f.disk.present("/a/t-0") + f.disk.present("/b/t-0") == (created ? 1 : 0));
   });
 }
 

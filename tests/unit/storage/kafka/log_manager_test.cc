@@ -219,6 +219,50 @@ TEST_CASE("a directory that fails while its checkpoints do not change goes offli
   }
 }
 
+TEST_CASE("new logs avoid a full directory, although it has the fewest") {
+  WatchedManagerFixture f;
+  f.watched.full_directory = "/a";
+  const auto m = f.started();
+  for (int i = 0; i < 2; ++i) CHECK(make(*m, {"t", i})->dir().starts_with("/b/"));
+  f.watched.full_directory.clear();
+  m->schedule(Maintenance::kDiskSpace, at(kTime));
+  CHECK(make(*m, {"t", 2})->dir() == "/a/t-2");
+}
+
+TEST_CASE("a log that cannot be created in one directory is created in the next") {
+  for (const Errc code : {Errc::kDiskFull, Errc::kIo}) {
+    ManagerFixture f;
+    const auto m = f.started();
+    f.disk.fail_operations(sim::SimDisk::Operation::kOpen, 0, 1, code);
+    CHECK(make(*m, {"t", 0})->dir() == "/b/t-0");
+    CHECK(!f.disk.present("/a/t-0"));
+  }
+}
+
+TEST_CASE("the controller is notified when there is room for a log that could not be created") {
+  ManagerFixture f;
+  const auto m = f.started();
+  int notifications = 0;
+  m->on_directory_resumed = [&] { ++notifications; };
+  const auto notifications_at = [&](int64_t elapsed_ms) {
+    m->schedule(Maintenance::kDiskSpace, {TimePoint{} + ms(elapsed_ms), kTime});
+    return notifications;
+  };
+  f.disk.set_capacity(f.disk.used_bytes());
+  REQUIRE(!m->get_or_create({"t", 0}, {}, kId, true));
+  CHECK(notifications_at(0) == 0);
+  f.disk.set_capacity(INT64_MAX);
+  CHECK(notifications_at(2000) == 1);
+
+  f.disk.fail_paths("t-0", Errc::kTooManyOpenFiles);
+  REQUIRE(!m->get_or_create({"t", 0}, {}, kId, false));
+  CHECK(notifications_at(4000) == 1);
+  CHECK(notifications_at(40'000) == 2);
+  f.disk.fail_paths("");
+  CHECK(m->get_or_create({"t", 0}, {}, kId, false));
+  CHECK(notifications_at(80'000) == 2);
+}
+
 TEST_CASE("flush.ms flushes a log only after the interval has passed") {
   ManagerFixture f;
   auto m = f.started({"/a"});
