@@ -362,10 +362,11 @@ Status Segment::seal() {
     preallocated_ = false;
     unsynced_ = true;
   }
-  KZ_RETURN_IF_ERROR(offset_index_.file().flush(false));
-  KZ_RETURN_IF_ERROR(time_index_.file().flush(false));
-  offset_index_.file().release_memory();
-  time_index_.file().release_memory();
+  // Retention must roll before it can delete the active segment, so this must work on a full disk.
+  for (IndexFile* const index : {&offset_index_.file(), &time_index_.file()}) {
+    if (auto ok = index->flush(false); !ok && ok.error().code != Errc::kDiskFull) return ok;
+    index->release_memory();
+  }
   return {};
 }
 

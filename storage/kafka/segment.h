@@ -79,7 +79,7 @@ class Segment {
   bool fits(Offset offset) const { return offset >= base_ && offset - base_ <= INT32_MAX && offset < INT64_MAX; }
 
   // Makes the segment inactive: appends the largest timestamp to the time index, trims the file, and writes the
-  // indexes.
+  // indexes. On a full disk their entries stay in memory until sync().
   Status seal();
   Status write_buffered();  // writes buffered index entries without syncing
   // Makes the log file and all indexes durable.

@@ -363,6 +363,38 @@ TEST_CASE("retention deletes the old segments even if a full disk prevents the r
   CHECK(f.failures.empty());
 }
 
+TEST_CASE("retention deletes the active segment on a full disk") {
+  LogFixture f;
+  f.environment->shares_isr = [](const TopicPartition&) { return false; };
+  const auto log = f.create();
+  REQUIRE(append(*log, batch_of(100, kTime, {}, 1000)));
+  log->set_high_watermark(100);
+  f.disk.set_capacity(f.disk.used_bytes());
+  CHECK(delete_old_segments(*log, kTime + 2 * f.config.retention_ms) == 1);
+  for (auto& job : f.later) job();
+  CHECK(append(*log, batch_of(1))->first_offset == 100);
+  REQUIRE(log->close());
+  CHECK(read_bases(*f.load(true), 100) == std::vector<Offset>{100});
+}
+
+TEST_CASE("indexes that a roll could not write on a full disk are complete after a restart") {
+  for (const bool clean : {false, true}) {
+    LogFixture f;
+    f.environment->shares_isr = [](const TopicPartition&) { return false; };
+    f.config.index_interval_bytes = 0;
+    f.config.segment_bytes = 3 * std::ssize(batch_of(1).bytes());
+    const auto log = f.create();
+    for (int i = 0; i < 3; ++i) REQUIRE(append(*log, batch_of(1, kTime + i)));
+    f.disk.fail_paths("00000000000000000000.timeindex", Errc::kDiskFull);
+    REQUIRE(append(*log, batch_of(1, kTime + 3)));
+    CHECK(log->recovery_point() == 0);
+    f.disk.fail_paths("");
+    if (clean) REQUIRE(log->close());
+    const auto again = f.load(clean, log->recovery_point());
+    CHECK(again->segments().list().front()->max_timestamp().timestamp == kTime + 2);
+  }
+}
+
 TEST_CASE("preallocate: a segment's file has its full length until the segment is sealed or recovered") {
   LogFixture f;
   f.config.preallocate = true;
