@@ -146,9 +146,11 @@ Offset LocalLog::begin_epoch(LeaderEpoch epoch) {
 }
 
 Result<bool> LocalLog::write_run(std::span<NewBatch> run, Bytes bytes, Now now) {
-  // The first offset of a magic 0 or 1 batch is unknown, so a segment rolled for it starts at the log end offset.
-  const Offset first = run.front().info.magic == 2 ? run.front().info.base_offset : segments_.end_offset();
+  // The first offset of a magic 0 or 1 batch is unknown, so a segment rolled for it starts at the log end offset, or at
+  // the lowest offset from which its indexes reach the end of the run.
   const Offset end = run.back().info.last_offset + 1;
+  const Offset first = run.front().info.magic == 2 ? run.front().info.base_offset
+                                                   : std::max(segments_.end_offset(), end - 1 - INT32_MAX);
   int64_t max_timestamp = -1;
   for (const auto& batch : run) max_timestamp = std::max(max_timestamp, batch.info.max_timestamp);
 

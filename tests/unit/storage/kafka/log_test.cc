@@ -1,4 +1,5 @@
 // Log: appending and reading, offsets, duplicates, segments, time lookup, truncation, retention.
+#include "core/kafka/record/legacy.h"
 #include "tests/unit/storage/kafka/log_fixture.h"
 
 using namespace kz;
@@ -393,6 +394,19 @@ TEST_CASE("indexes that a roll could not write on a full disk are complete after
     const auto again = f.load(clean, log->recovery_point());
     CHECK(again->segments().list().front()->max_timestamp().timestamp == kTime + 2);
   }
+}
+
+TEST_CASE("a follower accepts a message of magic 1 after a gap that no index can span") {
+  constexpr Offset kAfterGap = Offset{INT32_MAX} + 10;
+  LogFixture f;
+  const auto log = f.create();
+  for (const Offset offset : {Offset{0}, kAfterGap}) {
+    Buffer message;
+    kafka::write_legacy(message, 1, offset, kTime, false, as_bytes("k"), as_bytes("v"));
+    REQUIRE(follow(*log, Slice::copy_of(message.bytes())));
+  }
+  CHECK(log->read(1, INT64_MAX, INT64_MAX, true)->end_offset == kAfterGap + 1);
+  CHECK(f.load(false)->log_end_offset() == kAfterGap + 1);
 }
 
 TEST_CASE("preallocate: a segment's file has its full length until the segment is sealed or recovered") {
