@@ -283,8 +283,8 @@ void ReplicaFetcher::process_partition(const TopicPartition& tp, PartitionFetchS
   if (!f.tail_checked && tail_may_be_stale(log, empty ? Bytes() : data.records.slice().bytes(), data.high_watermark)) {
     if (empty) return;
     // By its epochs, the leader has these records, or has compacted them away. Fetching them again is only a
-    // precaution, so the truncated records are treated as an ordinary uncommitted tail and raise no alarm. They are not
-    // set aside even after a lossy election.
+    // precaution, so the truncated records are treated as an ordinary uncommitted tail and raise no alarm, even after a
+    // lossy election. They are still set aside.
     log.distrust_high_watermark(false);
     return truncate(tp, f, log.high_watermark());
   }
