@@ -246,7 +246,14 @@ Status LogManager::remove(const TopicPartition& tp) {
 
   const auto change = [this, tp]() -> Status {
     const Entry entry = remove_from_maps(tp);
-    return entry.log ? schedule_deletion(entry) : fail(Errc::kNotFound, "log");
+    if (!entry.log) return fail(Errc::kNotFound, "log");
+    const Status scheduled = schedule_deletion(entry);
+    if (scheduled || entry.directory->offline()) return scheduled;
+    // The files are still there. If the log were forgotten, a retry would succeed and a new topic would inherit them.
+    MutexLock keeping(mutex_);
+    logs_.emplace(tp, entry);
+    ++entry.directory->log_count;
+    return scheduled;
   };
   const Status removed = change_log(*found.directory, tp, change, true);
 

@@ -81,3 +81,15 @@ TEST_CASE("flushing a deleted log succeeds and leaves the directory online") {
   REQUIRE(d.m->get_or_create({"u", 0}, {}, {}, true));
   CHECK(append(*d.m->find_log({"u", 0}), batch_of(1)));
 }
+
+TEST_CASE("a log whose deletion fails for lack of resources stays, so that a retry deletes it") {
+  for (const Errc code : {Errc::kTooManyOpenFiles, Errc::kDiskFull}) {
+    Deletion d;
+    d.m->shares_isr = [](const TopicPartition&) { return false; };
+    d.m->before_truncation = [code](const std::string&, const TopicPartition&, Offset) -> Status { return fail(code); };
+    REQUIRE(!d.m->remove(d.tp));
+    d.m->before_truncation = nullptr;
+    CHECK(d.m->remove(d.tp));
+    CHECK(!d.disk.present("/a/t-0"));
+  }
+}
