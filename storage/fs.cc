@@ -1,6 +1,7 @@
 // FileSystem helpers that are built on the primitive operations, and so are shared with the simulator.
 #include "storage/fs.h"
 
+#include <algorithm>
 #include <filesystem>
 
 #include "core/base/untrusted_files.h"
@@ -91,10 +92,13 @@ Status FileSystem::copy_file(const std::string& from, const std::string& to) {
   }
 }
 
+// Java drops repeated and trailing slashes too. Clients name a log directory in that form.
 std::string absolute_path(const std::string& path) {
-  if (path.starts_with('/')) return path;
   std::error_code ignored;
-  return std::filesystem::current_path(ignored).string() + "/" + path;
+  std::string out = path.starts_with('/') ? path : std::filesystem::current_path(ignored).string() + "/" + path;
+  out.erase(std::unique(out.begin(), out.end(), [](char a, char b) { return a == '/' && b == '/'; }), out.end());
+  if (out.size() > 1 && out.ends_with('/')) out.pop_back();
+  return out;
 }
 
 std::string parent_directory(const std::string& path) {

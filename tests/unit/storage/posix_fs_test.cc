@@ -171,6 +171,12 @@ TEST_CASE("posix: errors keep their errno") {
   CHECK(status.error().detail == ENOSPC);
 }
 
+TEST_CASE("absolute_path gives a directory the name that Apache's broker reports") {
+  CHECK(absolute_path("/a//b/") == "/a/b");
+  CHECK(absolute_path("//") == "/");
+  CHECK(absolute_path("./a/").ends_with("/./a"));
+}
+
 TEST_CASE("parent_directory") {
   CHECK(parent_directory("/a/b") == "/a");
   CHECK(parent_directory("/a") == "/");
