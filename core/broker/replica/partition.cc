@@ -568,23 +568,26 @@ KafkaResult<std::optional<TimestampOffset>> Partition::offset_for_timestamp(int6
                                                                             std::optional<FetchIsolation> isolation,
                                                                             LeaderEpoch current_leader_epoch,
                                                                             bool any_replica) const {
-  // The copy and the check are not atomic, so `s` can predate an election that check_leader() sees.
-  const State s = state();
-  if (const ErrorCode code = check_leader(current_leader_epoch, any_replica); code != ErrorCode::kNone)
-    return std::unexpected(code);
+  // Right after an election, the high watermark can be below offsets that clients saw on the previous leader. The
+  // latest offset must not move backward, so clients retry until the high watermark has reached the start of this
+  // leader epoch (KIP-207). That is decided together with the role, and before the offset to return is read.
+  bool lagging = false;
+  LeaderEpoch leader_epoch = -1;
+  const ErrorCode code = guarded_.with([&](const Inner& s) {
+    lagging = isolation && s.leader_epoch_start_offset > log_->high_watermark();
+    leader_epoch = s.leader_epoch;
+    return check_leader(s, current_leader_epoch, any_replica);
+  });
+  if (code != ErrorCode::kNone) return std::unexpected(code);
   if (log_->offline()) return std::unexpected(ErrorCode::kKafkaStorageError);
 
   Offset limit = log_->log_end_offset();
   if (isolation == FetchIsolation::kCommitted) limit = log_->last_stable_offset();
   if (isolation == FetchIsolation::kHighWatermark) limit = log_->high_watermark();
 
-  // Right after an election, the high watermark can be below offsets that clients saw on the previous leader. The
-  // latest offset must not move backward, so clients retry until the high watermark has reached the start of this
-  // leader epoch (KIP-207).
-  const bool lagging = isolation && s.leader_epoch_start_offset > log_->high_watermark();
   if (timestamp == ListOffsetsRequest::kLatest) {
     if (lagging) return std::unexpected(ErrorCode::kOffsetNotAvailable);
-    return TimestampOffset{-1, limit, s.leader_epoch};
+    return TimestampOffset{-1, limit, leader_epoch};
   }
 
   if (timestamp == ListOffsetsRequest::kEarliest) {

@@ -26,6 +26,7 @@ class FakeLog final : public PartitionLog {
   bool busy = false;  // simulates a running job; role changes wait until drain_queue()
   std::function<void()> before_append;
   std::function<void()> before_leader_epoch;
+  mutable std::function<void()> after_high_watermark;  // runs once, when the high watermark has been read
   std::vector<std::move_only_function<void()>> held;
   AppendQueueState queue_state = AppendQueueState::kHasRoom;
   bool is_offline = false;
@@ -96,7 +97,11 @@ class FakeLog final : public PartitionLog {
 
   Offset log_start_offset() const override { return start_; }
   Offset log_end_offset() const override { return end_; }
-  Offset high_watermark() const override { return high_watermark_; }
+  Offset high_watermark() const override {
+    const Offset offset = high_watermark_;
+    if (after_high_watermark) std::exchange(after_high_watermark, nullptr)();
+    return offset;
+  }
   Offset last_stable_offset() const override {
     ++visits;
     return std::min(high_watermark_.load(), stable_);

@@ -1,6 +1,7 @@
 // Races between a replica's role changes and other threads. The log delays its jobs so that the test controls the
 // interleaving.
 #include "core/kafka/message/fetch.h"
+#include "core/kafka/message/list_offsets.h"
 #include "tests/unit/core/broker/api/data_fixture.h"
 
 namespace kz::broker::test {
@@ -98,6 +99,20 @@ TEST_CASE("a new leader that is the only ISR member commits an append that was s
   f.append_directly();
   f.log().drain_queue();
   CHECK(f.log().high_watermark() == 1);
+}
+
+TEST_CASE("the latest offset does not move backward if a new leader's high watermark catches up during the lookup") {
+  RacingReplica f;
+  f.set_leader(kPeer, 1);
+  f.append_directly();  // the previous leader may have committed this record
+  f.set_leader(kHere, 2);
+  const auto latest = [&] {
+    return f.partition().offset_for_timestamp(kafka::ListOffsetsRequest::kLatest, FetchIsolation::kHighWatermark, -1,
+                                              false);
+  };
+  f.log().after_high_watermark = [&] { f.log().force_high_watermark(1); };
+  CHECK(!latest());
+  CHECK(latest().value()->offset == 1);
 }
 
 TEST_CASE("an append is acknowledged in a later epoch only if the replica led without interruption") {
