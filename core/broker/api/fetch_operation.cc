@@ -161,9 +161,9 @@ void FetchOperation::update_follower_state() {
     // later request counts as a fetch of this partition, even if it skips the idle entry.
     slot.report_position = false;
     const auto& params = slot.entry->params;
+    const FollowerFetch fetch{.session = lease_.session().last_fetch_time(), .leader_end = slot.result.upper_bound};
     auto progress = slot.partition->follower_fetched(slot.result.read_epoch, options_.replica_id, params.fetch_offset,
-                                                     params.log_start_offset, executor().now().mono,
-                                                     lease_.session().last_fetch_time());
+                                                     params.log_start_offset, executor().now().mono, fetch);
     if (!progress) {
       reject(slot, progress.error());
       continue;

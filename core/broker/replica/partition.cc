@@ -324,13 +324,15 @@ void Partition::wake_log_start_waiters(Inner& s) {
 }
 
 KafkaResult<FollowerProgress> Partition::follower_fetched(LeaderEpoch read_epoch, BrokerId follower, Offset offset,
-                                                          Offset log_start, TimePoint now,
-                                                          const LastFetchTime& session) {
+                                                          Offset log_start, TimePoint now, const FollowerFetch& fetch) {
   return guarded_.with([&](Inner& s) -> KafkaResult<FollowerProgress> {
     KZ_ASSERT_MSG(read_epoch <= s.leader_epoch, "leader epochs never decrease");
     if (!s.has_led_since(read_epoch)) return std::unexpected(ErrorCode::kNotLeaderOrFollower);
     s.advance_time(now);
-    const auto update = s.followers.on_fetch(follower, offset, log_start, log_->log_end_offset(), now, session);
+    // The session keeps a follower caught up until the next append, so it applies only at the current log end offset.
+    const Offset end = log_->log_end_offset();
+    const auto update = s.followers.on_fetch(follower, offset, log_start, fetch.leader_end.value_or(end), now,
+                                             offset >= end ? fetch.session : nullptr);
     if (!update) return std::unexpected(ErrorCode::kUnknownLeaderEpoch);
     if (update->start_moved) wake_log_start_waiters(s);
 
@@ -528,7 +530,7 @@ PartitionRead Partition::read(const PartitionReadRequest& request) const {
   if (out.diverging_epoch) return out;
 
   // An offset between `upper` and the log end offset is valid, but there is nothing to read there yet.
-  const Offset upper = readable_end(request.isolation, high_watermark, last_stable);
+  const Offset upper = out.upper_bound = readable_end(request.isolation, high_watermark, last_stable);
   const auto beyond_log_end = [&] { return request.offset > upper && request.offset > log_->log_end_offset(); };
   if (request.offset < start || beyond_log_end()) {
     reject(ErrorCode::kOffsetOutOfRange);

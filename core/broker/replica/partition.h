@@ -42,6 +42,7 @@ struct PartitionRead {
   Offset high_watermark = -1;
   Offset last_stable_offset = -1;
   Offset log_start_offset = -1;
+  Offset upper_bound = -1;                  // the offset up to which the read could return records
   std::vector<AbortedTxn> aborted;          // read_committed only
   std::optional<EpochEnd> diverging_epoch;  // KIP-595: the reader must truncate
   BrokerId preferred_replica = -1;          // KIP-392: nothing was read; fetch from this replica instead
@@ -68,6 +69,14 @@ struct IsrChange {
   LeaderEpoch leader_epoch = -1;
   int32_t partition_epoch = -1;  // epoch of the state that the change is based on
   std::vector<BrokerId> isr;
+};
+
+// What the leader knows about a follower's fetch, besides its offsets.
+struct FollowerFetch {
+  LastFetchTime session{};
+  // The log end offset before the records for the response were read; by default the current one. A follower that
+  // reaches it has caught up, although the log has grown since.
+  std::optional<Offset> leader_end{};
 };
 
 // Result of follower_fetched().
@@ -146,8 +155,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   // Errors: kNotLeaderOrFollower if this broker has not been leader since read_epoch; kUnknownLeaderEpoch if the
   // follower is not an assigned replica.
   KafkaResult<FollowerProgress> follower_fetched(LeaderEpoch read_epoch, BrokerId follower, Offset offset,
-                                                 Offset log_start, TimePoint now,
-                                                 const LastFetchTime& session = nullptr);
+                                                 Offset log_start, TimePoint now, const FollowerFetch& fetch = {});
   // Call when a broker has left the cluster. A broker in controlled shutdown fetches until the end, so it still looks
   // caught up and would otherwise hold back the high watermark.
   void broker_left(BrokerId id);

@@ -26,6 +26,7 @@ class FakeLog final : public PartitionLog {
   bool busy = false;  // simulates a running job; role changes wait until drain_queue()
   std::function<void()> before_append;
   std::function<void()> before_leader_epoch;
+  std::function<void()> before_read;                   // of read_cached()
   mutable std::function<void()> after_high_watermark;  // runs once, when the high watermark has been read
   std::vector<std::move_only_function<void()>> held;
   AppendQueueState queue_state = AppendQueueState::kHasRoom;
@@ -60,6 +61,7 @@ class FakeLog final : public PartitionLog {
   }
 
   Result<LogReadInfo> read_cached(const LogReadRequest& r) override {
+    if (before_read) before_read();
     if (cold) return fail(Errc::kWouldBlock);
     return r.committed ? read_committed(r.from, r.max_bytes, r.upper_bound, r.at_least_one)
                        : read(r.from, r.max_bytes, r.upper_bound, r.at_least_one);

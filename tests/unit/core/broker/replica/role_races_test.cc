@@ -160,6 +160,28 @@ TEST_CASE("a rejected ISR expansion completes produce requests that waited for t
   CHECK(f.produced == ErrorCode::kNone);
 }
 
+TEST_CASE("a follower that gets all records with each fetch stays in the ISR although the log grows during each read") {
+  RacingReplica f;
+  f.append_directly();
+  f.log().before_read = [&] { f.append_directly(); };
+  for (Offset offset = 0; offset < 40; ++offset) {
+    REQUIRE(!f.partition().maybe_shrink_isr(f.reactor.now().mono));
+    REQUIRE(RacingReplica::data(*f.fetch(kPeer, offset)).records.size() == RacingReplica::batch({"a"}).size());
+    f.reactor.advance(ms(1000));
+  }
+}
+
+TEST_CASE("a session does not keep a follower in the ISR that lacks a record appended during its last read") {
+  RacingReplica f;
+  CHECK(!f.partition().maybe_shrink_isr(f.reactor.now().mono));
+  const auto session = std::make_shared<std::atomic<TimePoint>>();
+  f.produce();
+  REQUIRE(f.partition().follower_fetched(0, kPeer, 0, 0, f.reactor.now().mono, {.session = session, .leader_end = 0}));
+  f.reactor.advance(ms(31'000));
+  *session = f.reactor.now().mono;  // the follower goes on fetching other partitions
+  CHECK(f.partition().maybe_shrink_isr(f.reactor.now().mono));
+}
+
 TEST_CASE("a reader is woken when its bytes are committed in several steps") {
   RacingReplica f;
   for (int i = 0; i < 3; ++i) f.produce();
