@@ -138,6 +138,9 @@ void FetchOperation::fail_slot(Slot& slot, ErrorCode code) {
 }
 
 void FetchOperation::update_follower_state() {
+  if (!from_follower()) return;
+  const bool alive = broker_.image()->alive(options_.replica_id);
+
   // The sender is not a replica of this partition. If it sent a leader epoch, it gets `with_epoch`.
   const auto reject = [&](Slot& slot, ErrorCode with_epoch) {
     fail_slot(slot, slot.entry->params.current_leader_epoch < 0 ? ErrorCode::kNotLeaderOrFollower : with_epoch);
@@ -161,7 +164,8 @@ void FetchOperation::update_follower_state() {
     // later request counts as a fetch of this partition, even if it skips the idle entry.
     slot.report_position = false;
     const auto& params = slot.entry->params;
-    const FollowerFetch fetch{.session = lease_.session().last_fetch_time(), .leader_end = slot.result.upper_bound};
+    const FollowerFetch fetch{
+        .session = lease_.session().last_fetch_time(), .leader_end = slot.result.upper_bound, .alive = alive};
     auto progress = slot.partition->follower_fetched(slot.result.read_epoch, options_.replica_id, params.fetch_offset,
                                                      params.log_start_offset, executor().now().mono, fetch);
     if (!progress) {

@@ -34,6 +34,7 @@ class Isr {
 
   // The ISR as last committed by the controller.
   const std::vector<BrokerId>& committed() const { return committed_; }
+  bool in_maximal_isr(BrokerId id) const;
   // Size of the maximal ISR.
   size_t maximal_size() const;
 
@@ -83,7 +84,6 @@ class Isr {
     bool grace_pending = false;  // in the ISR at the start of this epoch; the next shrink() starts its lag timer
   };
   bool is_caught_up(const Follower& f, Offset leader_end, TimePoint now, Duration lag_max) const;
-  bool in_maximal_isr(BrokerId id) const;
 
   BrokerId self_ = -1;
   std::vector<Follower> followers_;

@@ -335,6 +335,9 @@ KafkaResult<FollowerProgress> Partition::follower_fetched(LeaderEpoch read_epoch
                                              offset >= end ? fetch.session : nullptr);
     if (!update) return std::unexpected(ErrorCode::kUnknownLeaderEpoch);
     if (update->start_moved) wake_log_start_waiters(s);
+    // A broker that has lost its ZooKeeper session may go on fetching. It cannot join the ISR, so the high watermark
+    // must not wait for it either. Source: Partition.isReplicaIsrEligible @ 3.9.1.
+    if (!fetch.alive && !s.followers.in_maximal_isr(follower)) s.followers.reset_follower(follower);
 
     // A follower normally joins the ISR when it reaches the high watermark. But while the ISR is too small, the high
     // watermark is stopped and can be far behind the records acknowledged with acks=1. The follower must then have

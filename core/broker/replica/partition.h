@@ -77,6 +77,7 @@ struct FollowerFetch {
   // The log end offset before the records for the response were read; by default the current one. A follower that
   // reaches it has caught up, although the log has grown since.
   std::optional<Offset> leader_end{};
+  bool alive = true;  // the follower's broker is registered, according to this broker's metadata
 };
 
 // Result of follower_fetched().

@@ -175,6 +175,12 @@ class DataFixture {
     update.live_brokers.push_back({kSelf, {{"PLAINTEXT", "PLAINTEXT", "broker.example", 9092}}, std::nullopt, 1});
     return update;
   }
+  // Makes `peer` and this broker the live brokers, until the next make_topic().
+  void register_peer(BrokerId peer) {
+    MetadataUpdate update = cluster();
+    update.live_brokers.push_back({peer, {{"PLAINTEXT", "PLAINTEXT", "peer.example", 9092}}, std::nullopt, 1});
+    broker->apply_metadata(update);
+  }
 
   template <class Req>
   std::shared_ptr<RequestOutcome> send(const Req& request, int16_t version,

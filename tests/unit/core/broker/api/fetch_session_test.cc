@@ -156,7 +156,10 @@ TEST_CASE("a session serves one request at a time") {
 // A session of partitions 0 and 1 in which both are idle.
 struct IdleSession : SessionFixture {
   explicit IdleSession(BrokerId replica) : replica_id(replica) {
-    if (replica >= 0) make_topic("t", 3, {1, 2}, {kSelf, replica}, 1);
+    if (replica >= 0) {
+      make_topic("t", 3, {1, 2}, {kSelf, replica}, 1);
+      register_peer(replica);
+    }
     id = fetch(next({fetch_at(0, 0), fetch_at(1, 0)})).session_id;
     fetch(next());
   }

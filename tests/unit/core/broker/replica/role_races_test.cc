@@ -13,7 +13,10 @@ constexpr BrokerId kHere = DataFixture::kSelf;
 constexpr BrokerId kPeer = 8;
 
 struct RacingReplica : DataFixture {
-  RacingReplica() { make_topic("t", 2, {1, 2}, {kHere, kPeer}); }
+  RacingReplica() {
+    make_topic("t", 2, {1, 2}, {kHere, kPeer});
+    register_peer(kPeer);
+  }
   FakeLog& log() { return store.log("t", 0); }
   Partition& partition() { return *broker->replicas().find("t", 0); }
   void set_leader(BrokerId leader, LeaderEpoch epoch, const std::vector<BrokerId>& isr = {kHere, kPeer}) {
@@ -180,6 +183,27 @@ TEST_CASE("a session does not keep a follower in the ISR that lacks a record app
   f.reactor.advance(ms(31'000));
   *session = f.reactor.now().mono;  // the follower goes on fetching other partitions
   CHECK(f.partition().maybe_shrink_isr(f.reactor.now().mono));
+}
+
+TEST_CASE("a follower that fetches after its broker has left the cluster") {
+  RacingReplica f;
+  f.broker->apply_metadata(f.cluster());
+  SUBCASE("is not proposed for the ISR and not waited for, until it has registered again") {
+    const IsrChange state{{"t", 0}, {}, 0, 1, {}};
+    f.partition().on_isr_committed(0, 1, {kHere}, f.reactor.now().mono);
+    f.fetch(kPeer, 0);
+    CHECK(!f.partition().pending_isr_change(state));
+    f.produce();
+    CHECK(f.produced == ErrorCode::kNone);
+    f.register_peer(kPeer);
+    f.fetch(kPeer, 1);
+    CHECK(f.partition().pending_isr_change(state));
+  }
+  SUBCASE("advances the high watermark while it is in the ISR") {
+    f.produce();
+    f.fetch(kPeer, 1);
+    CHECK(f.produced == ErrorCode::kNone);
+  }
 }
 
 TEST_CASE("a reader is woken when its bytes are committed in several steps") {
