@@ -228,6 +228,7 @@ KafkaResult<bool> Partition::committed(LeaderEpoch epoch, Offset end_offset) con
   return guarded_.with([&](const Inner& s) -> KafkaResult<bool> {
     KZ_ASSERT_MSG(epoch <= s.leader_epoch, "leader epochs never decrease");
     if (!s.has_led_since(epoch)) return std::unexpected(ErrorCode::kNotLeaderOrFollower);
+    if (log_->offline()) return std::unexpected(ErrorCode::kKafkaStorageError);
     if (log_->high_watermark() < end_offset) return false;
     if (s.followers.maximal_size() < s.min_isr()) {
       return std::unexpected(ErrorCode::kNotEnoughReplicasAfterAppend);
@@ -368,6 +369,8 @@ void Partition::broker_left(BrokerId id) {
 }
 
 std::optional<IsrChange> Partition::maybe_shrink_isr(TimePoint now) {
+  // No follower can fetch from an offline log. They must stay in the ISR, so that the controller can elect one of them.
+  if (log_->offline()) return std::nullopt;
   return guarded_.with([&](Inner& s) -> std::optional<IsrChange> {
     // A follower outside the ISR that has stopped fetching holds back the high watermark only until its time runs out.
     s.advance_time(now);

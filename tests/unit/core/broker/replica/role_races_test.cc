@@ -206,6 +206,17 @@ TEST_CASE("a follower that fetches after its broker has left the cluster") {
   }
 }
 
+TEST_CASE("a leader whose log directory has failed keeps its followers in the ISR, and fails the waiting writes") {
+  RacingReplica f;
+  CHECK(!f.partition().maybe_shrink_isr(f.reactor.now().mono));
+  f.produce();
+  f.log().is_offline = true;
+  f.store.on_directory_failed("/data", "I/O error");
+  f.reactor.run();
+  CHECK(f.produced == ErrorCode::kKafkaStorageError);
+  CHECK(!f.partition().maybe_shrink_isr(f.reactor.now().mono + ms(60'000)));
+}
+
 TEST_CASE("a reader is woken when its bytes are committed in several steps") {
   RacingReplica f;
   for (int i = 0; i < 3; ++i) f.produce();
