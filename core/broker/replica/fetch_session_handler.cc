@@ -1,5 +1,6 @@
 #include "core/broker/replica/fetch_session_handler.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/check.h"
@@ -27,7 +28,9 @@ void forget(kafka::FetchRequest& request, const TopicPartition& tp, const kafka:
 }  // namespace
 
 void FetchSessionHandler::add_partition(const TopicPartition& tp, const PartitionFetch& fetch) {
-  Entry& e = partitions_[tp];
+  const auto [at, added] = partitions_.try_emplace(tp);
+  Entry& e = at->second;
+  if (!added && fetch.params.fetch_offset > e.fetch.params.fetch_offset) e.order = ++last_order_;
   if (std::exchange(e.removed, false)) --removed_count_;
   // A re-created topic has a new id, so the leader's session treats it as a different partition.
   if (e.in_session && e.fetch.topic_id != fetch.topic_id) epoch_ = 0;
@@ -65,7 +68,14 @@ void FetchSessionHandler::build_request(kafka::FetchRequest& request, bool by_id
   if (epoch_ == 0) {
     std::erase_if(partitions_, [](const auto& e) { return e.second.removed; });
     removed_count_ = 0;
-    for (auto& [tp, entry] : partitions_) {
+
+    // The leader fills its response in the order of the request, and only the first partition with records may exceed
+    // the size limits. If it grants no session, the order is ours to rotate, so that no partition starves.
+    std::vector<std::pair<const TopicPartition, Entry>*> ordered;
+    for (auto& partition : partitions_) ordered.push_back(&partition);
+    std::ranges::stable_sort(ordered, {}, [](const auto* partition) { return partition->second.order; });
+    for (auto* partition : ordered) {
+      auto& [tp, entry] = *partition;
       add_to_request(request, tp, entry.fetch);
       entry.sent = entry.in_session = true;
     }

@@ -40,6 +40,7 @@ class FetchSessionHandler {
  private:
   struct Entry {
     PartitionFetch fetch;
+    uint64_t order = 0;       // in a full request; grows when the fetch offset advances
     bool sent = false;        // the leader has received the current parameters
     bool in_session = false;  // the leader's session contains the partition
     bool removed = false;     // erased after a request has listed it as forgotten
@@ -54,6 +55,7 @@ class FetchSessionHandler {
   std::vector<TopicPartition> changed_;  // partitions that the next request must list
   std::set<TopicPartition> without_id_;
   size_t removed_count_ = 0;
+  uint64_t last_order_ = 0;
   int32_t session_id_ = 0;
   int32_t epoch_ = 0;  // 0: the next request is a full fetch, which may create a session
   bool by_id_ = false;

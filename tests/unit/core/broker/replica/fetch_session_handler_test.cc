@@ -92,6 +92,22 @@ TEST_CASE("FetchSessionHandler: a lost response or session forces a full request
   CHECK(leader.named == 2);
 }
 
+TEST_CASE("FetchSessionHandler: without a session, a partition that has received records moves to the end") {
+  FetchSessionHandler session_handler;
+  for (int32_t p = 0; p < 3; ++p) session_handler.add_partition({"t", p}, at(p, 10));
+  // All partitions have a backlog, and each response has room only for the first.
+  std::vector<int32_t> served;
+  for (int round = 0; round < 5; ++round) {
+    kafka::FetchRequest request;
+    session_handler.build_request(request, true);
+    const auto& first = request.topics.at(0).partitions.at(0);
+    served.push_back(first.partition);
+    REQUIRE(session_handler.handle_response({}));
+    session_handler.add_partition({"t", first.partition}, at(first.partition, first.fetch_offset + 1));
+  }
+  CHECK(served == std::vector<int32_t>{0, 1, 2, 0, 1});
+}
+
 TEST_CASE("a follower truncates to where the epochs diverge, never beyond either log's end") {
   kz::broker::test::FakeLog log({"t", 0}, {}, {});
   const auto append = [&](LeaderEpoch epoch, int records) {
