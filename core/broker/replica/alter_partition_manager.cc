@@ -141,7 +141,8 @@ void AlterPartitionManager::handle_response(const Result<kafka::AlterPartitionRe
 bool AlterPartitionManager::handle_partition_result(const IsrChange& sent,
                                                     const kafka::AlterPartitionResponse::PartitionData& result) {
   const auto partition = replicas_.find(sent.tp.topic, sent.tp.partition);
-  if (!partition) return true;
+  // A topic that was deleted and created again starts with the same epochs.
+  if (!partition || is_other_topic(partition->topic_id(), sent.topic_id)) return true;
   switch (result.error_code) {
     case ErrorCode::kNone:
       // No controller removes a leader from the ISR within its epoch, so this is not the state of our leadership.

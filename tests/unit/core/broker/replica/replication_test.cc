@@ -23,6 +23,7 @@ struct ReplicationFixture {
   FakeStore store;
   ReplicaManager replicas{0, store, ms(30000), {}};
   std::set<std::string> asked;  // hosts of leaders
+  kafka::Uuid topic_id;
   std::unique_ptr<ReplicaFetcherManager> replication;
 
   ReplicationFixture() {
@@ -45,6 +46,7 @@ struct ReplicationFixture {
     asked.clear();
     LeaderAndIsrPartition p;
     p.tp = {"t", partition};
+    p.topic_id = topic_id;
     p.leader = leader;
     p.leader_epoch = epoch;
     p.isr = p.replicas = {0, 1, 2, 3};
@@ -103,6 +105,31 @@ TEST_CASE("a leader ignores an AlterPartition response whose ISR lacks the leade
   isr = {0};
   for (int s = 0; s < 30; ++s) f.executor.advance(ms(1000));
   CHECK(f.replicas.find("t", 0)->state().isr == isr);
+}
+
+TEST_CASE("a late AlterPartition response does not change the ISR of a topic that was created again") {
+  ReplicationFixture f;
+  AlterPartitionManager::ResponseHandler respond;
+  const auto hold = [&](const kafka::AlterPartitionRequest&, AlterPartitionManager::ResponseHandler handler) {
+    respond = std::move(handler);
+  };
+  const AlterPartitionManager manager(f.replicas, f.executor, ms(30000), hold);
+  f.topic_id = {1, 1};
+  f.set_leader(0, 0, 0);  // no follower ever fetches
+  for (int s = 0; s < 120; ++s) f.executor.advance(ms(1000));
+  REQUIRE(static_cast<bool>(respond));
+
+  kafka::AlterPartitionResponse response;
+  response.topics.push_back({"t", f.topic_id, {{0, kafka::ErrorCode::kNone}}});
+  auto& result = response.topics[0].partitions[0];
+  result.leader_epoch = 0;
+  result.partition_epoch = 1;
+  result.isr = {0};
+  f.replicas.stop_replicas({1, 1, {{{"t", 0}, -2, true}}});
+  f.topic_id = {2, 2};
+  f.set_leader(0, 0, 0);
+  respond(response, 2);
+  CHECK(f.replicas.find("t", 0)->state().isr == std::vector<BrokerId>{0, 1, 2, 3});
 }
 
 TEST_CASE("a leader is suspected when its connection breaks during a fetch") {
