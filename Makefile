@@ -9,14 +9,14 @@ RUNS ?= 200
 TIME ?= 60
 JOBS ?= $(shell scripts/jobs.sh)
 export JOBS := $(JOBS)
-SUITES ?= lint site test test-long test-sim test-ui interop test-apps model tidy asan tsan fuzz-short soak-short test-release test-packages \
-          test-deploy test-images test-kubernetes test-builds test-arm64
+SUITES ?= lint site test test-long test-sim test-distance test-ui interop test-apps model tidy asan tsan fuzz-short soak-short test-release \
+          test-packages test-deploy test-images test-kubernetes test-builds test-arm64
 
 .DEFAULT_GOAL := build
 .NOTPARALLEL:
 .PHONY: build install uninstall release demo run test test-long test-all test-status test-sim test-ui interop test-apps lint tidy sanitize asan tsan \
         test-release test-packages test-builds test-deploy image test-images test-kubernetes unit sim sim-coverage model soak soak-overload soak-short \
-        test-arm64 repeat-dev fuzz fuzz-minimize fuzz-short bench golden docs site fmt clean help help-all dev
+        test-arm64 test-distance repeat-dev fuzz fuzz-minimize fuzz-short bench golden docs site fmt clean help help-all dev
 
 build: ## Build build/kz with full optimization; installs no packages
 	@scripts/build.sh optimized kz
@@ -57,6 +57,9 @@ lint: packages-lint ## Check formatting, types, Python and shell code
 
 test-sim: packages-test ## Run the simulation tests with all their seeds, in an optimized build
 	@scripts/test.sh sim
+
+test-distance: packages-distance ## Run the replication and ZooKeeper end-to-end tests with a slow loopback [ROUND_TRIP_MS=4]
+	@scripts/test.sh distance
 
 test-ui: packages-ui ## Test the web console in Chromium, against kz and Apache Kafka
 	@scripts/test.sh ui

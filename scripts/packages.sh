@@ -2,7 +2,7 @@
 # Installs the packages that a task needs with apt, and prints their names first. Needs root or sudo only if some are missing.
 # If the system has no apt, or its libraries are too old, the compiler and the libraries come from conda: see conda-env.sh.
 # "arm64" adds what a cross build needs: the tools, and the packages that sysroot.sh unpacks. An arm64 host needs neither.
-# usage: packages.sh build|release|test|test-release|lint|site|interop|apps|ui|clang|systemd|deploy|image|containers|kubernetes|arm64
+# usage: packages.sh build|release|test|test-release|lint|site|interop|distance|apps|ui|clang|systemd|deploy|image|containers|kubernetes|arm64
 set -eu
 cd "$(dirname "$0")/.."
 
@@ -33,6 +33,7 @@ case $task in
   lint) wanted="git clang-format-19 python3-pip shellcheck nodejs npm" ;;
   site) wanted="git python3-pip nodejs npm" ;;
   interop) wanted=$interop ;;
+  distance) wanted="$interop iptables libnetfilter-queue-dev" ;;
   apps) wanted="$test python3-pip default-jdk-headless maven patroni python3-psycopg2 libxml2" ;;
   ui) wanted="$interop chromium fonts-inter fonts-jetbrains-mono fonts-noto-cjk" ;;
   clang) wanted="$test libjemalloc-dev clang-19 lld-19 clang-tidy-19 libclang-rt-19-dev llvm-19" ;;
@@ -48,7 +49,7 @@ case $task in
       sysroot="$libraries libkeyutils-dev libjemalloc-dev libstdc++-12-dev doctest-dev bash busybox-static coreutils netcat-openbsd"
     fi
     ;;
-  *) echo "usage: packages.sh build|release|test|test-release|lint|site|interop|apps|ui|clang|systemd|deploy|image|containers|kubernetes|arm64" >&2; exit 2 ;;
+  *) echo "usage: packages.sh build|release|test|test-release|lint|site|interop|distance|apps|ui|clang|systemd|deploy|image|containers|kubernetes|arm64" >&2; exit 2 ;;
 esac
 
 # Some programs are often installed without apt.

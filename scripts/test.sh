@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The test suites behind the Makefile's targets.
-# usage: test.sh test|long|sim|lint|ui|interop|apps|asan|tsan|release|packages|deploy|images|kubernetes|builds|arm64|unit|bench
-#                [pytest arguments, for ui, interop, apps, deploy and kubernetes]
+# usage: test.sh test|long|sim|distance|lint|ui|interop|apps|asan|tsan|release|packages|deploy|images|kubernetes|builds|arm64|unit|bench
+#                [pytest arguments, for distance, ui, interop, apps, deploy and kubernetes]
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export JOBS=${JOBS:-$(scripts/jobs.sh)}
@@ -19,8 +19,10 @@ build() {  # PRESET TARGET...
   return 1
 }
 
+wrapper=()  # a command that runs pytest
+
 pytest() {  # BINARY ARGUMENT...
-  KZ=$PWD/$1 timeout 3h /usr/bin/python3 -m pytest -q -p no:cacheprovider "${@:2}"
+  KZ=$PWD/$1 timeout 3h "${wrapper[@]}" /usr/bin/python3 -m pytest -q -p no:cacheprovider "${@:2}"
 }
 
 # The tests wait for timeouts half of the time, so there are two workers for each core.
@@ -64,11 +66,19 @@ case ${1:?which suite?} in
     build soak kz_test_{cluster,ensemble,zab,storage,client,admin}
     run_ctest soak -R 'unit_(cluster|ensemble|zab|storage|client|admin)(_slow)?$'
     ;;
+  distance)
+    step "Replication and ZooKeeper with a round trip of ${ROUND_TRIP_MS:=4} ms"
+    build dev kz
+    tests/tools/peers.sh
+    (($# > 1)) || set -- distance tests/e2e/{replication,zookeeper}
+    wrapper=(tests/tools/distance.sh "$ROUND_TRIP_MS")
+    pytest_parallel build/dev/kz "${@:2}"
+    ;;
   lint)
     step "clang-format, ruff and shellcheck"
     git ls-files '*.h' '*.cc' | xargs clang-format-19 --dry-run -Werror
     scripts/ruff.sh check
-    shellcheck scripts/*.sh examples/*/*.sh .ci/*
+    shellcheck scripts/*.sh examples/*/*.sh .ci/* tests/tools/distance.sh
     git ls-files packaging/image/rootfs | grep -v /etc/kz-image | xargs shellcheck
     shellcheck packaging/helm/kz/files/*.sh
     shellcheck --shell=sh packaging/*.sh packaging/cpack/*.sh packaging/cpack/*/p*
