@@ -149,6 +149,7 @@ Task<> Controller::failover(int32_t epoch, int32_t version) {
 
   // Continue the work that the previous controller left unfinished, or that was requested since. nullopt selects all
   // ongoing reassignments, whatever their target brokers are.
+  co_await reassignments_.replace_dropped_leaders();
   co_await reassignments_.resume(reassignments_to(context_, std::nullopt));
   co_await reassignments_.process_znode();
   co_await deletions_.resume();

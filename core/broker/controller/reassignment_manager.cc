@@ -162,6 +162,16 @@ Task<ReassignmentErrors> ReassignmentManager::remove_stale_isr_members(Partition
   co_return rejected;
 }
 
+Task<> ReassignmentManager::replace_dropped_leaders() {
+  std::vector<PartitionReplica> dropped = dropped_leaders(context_);
+  for (const auto& [tp, id] : dropped) {
+    log_.warn("Replacing broker {} as the leader of {}, because it is no longer a replica. It keeps its log", id,
+              tp.text());
+  }
+  co_await partitions_.trigger_online_state_change(mark_led_partitions_offline(context_, dropped));
+  co_await replicas_.set_offline(std::move(dropped));
+}
+
 Task<> ReassignmentManager::resume(std::vector<TopicPartition> partitions) {
   PartitionAssignments unchanged;
   for (const TopicPartition& tp : partitions) unchanged[tp] = context_.partition(tp)->assignment;

@@ -33,6 +33,8 @@ class ReassignmentManager {
   Task<> process_znode();
   // Removes entries from that znode; see plan_unlisting().
   Task<> unlist(std::vector<TopicPartition> partitions, bool replaced);
+  // Moves the leadership off the dropped_leaders() and stops them. Call during a failover.
+  Task<> replace_dropped_leaders();
   // Continues ongoing reassignments after a failover or the start of a broker.
   Task<> resume(std::vector<TopicPartition> partitions);
   // Completes the reassignments whose target replicas are all in sync.

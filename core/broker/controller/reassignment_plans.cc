@@ -145,6 +145,23 @@ std::vector<PartitionReplica> stale_isr_members(const ControllerContext& context
   return out;
 }
 
+std::vector<PartitionReplica> dropped_leaders(const ControllerContext& context) {
+  std::vector<PartitionReplica> out;
+  for (const auto& [name, topic] : context.topics) {
+    if (context.queued_for_deletion(name)) continue;
+    for (const auto& [index, p] : topic.partitions) {
+      const BrokerId leader = p.leadership ? p.leadership->leader : kNoLeader;
+      if (leader < 0 || among(p.assignment.replicas, leader)) continue;
+      const TopicPartition tp{name, index};
+      const auto can_lead = [&, &isr = p.leadership->isr](BrokerId id) {
+        return among(isr, id) && context.stayed_up(id, tp);
+      };
+      if (std::ranges::any_of(p.assignment.replicas, can_lead)) out.push_back({tp, leader});
+    }
+  }
+  return out;
+}
+
 bool reassignment_complete(const ControllerContext& context, const TopicPartition& tp) {
   const ControllerContext::Partition* p = context.partition(tp);
   if (!p) return false;

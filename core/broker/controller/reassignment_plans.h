@@ -44,6 +44,11 @@ ReassignmentErrors check_dropped_replicas(const ControllerContext& context, cons
 // whose ISR has no assigned replica is skipped, because only those brokers have all its records.
 std::vector<PartitionReplica> stale_isr_members(const ControllerContext& context, const PartitionAssignments& next);
 
+// Returns the leaders that are not among their partitions' replicas, and that an in-sync replica can replace. A
+// controller leaves one behind if it fails after storing a cancellation. Such a leader would miss every later leader
+// epoch, and then reject its followers and clients.
+std::vector<PartitionReplica> dropped_leaders(const ControllerContext& context);
+
 // Whether all target replicas are in the ISR and at least one of them is online.
 bool reassignment_complete(const ControllerContext& context, const TopicPartition& tp);
 // Returns the ongoing reassignments whose target includes one of `brokers`, or all of them for nullopt. Topics that are

@@ -232,6 +232,25 @@ TEST_CASE("canceling a reassignment moves leadership off the added replica") {
   CHECK(c.log_deleted(3));
 }
 
+TEST_CASE("a new controller replaces a leader that its predecessor has dropped, if a replica is in sync") {
+  Moving c;
+  // The assignment is that after a cancellation, and the state is that before it.
+  const auto fail_over_with_isr = [&](Moved isr) {
+    c.make_leader(3, std::move(isr));
+    c.admin.remove(zkpath::kController, -1, [](const ZkResult&) {});
+    c.executor.run();
+  };
+  fail_over_with_isr({3});
+  CHECK(c.state("t", 0).leader == 3);
+  CHECK(c.received[3].all<StopReplicaUpdate>().empty());
+
+  fail_over_with_isr({3, 2});
+  CHECK(c.state("t", 0).leader == 2);
+  CHECK(c.state("t", 0).isr == Moved{2});
+  CHECK(c.received[3].all<StopReplicaUpdate>().size() == 1);
+  CHECK(!c.log_deleted(3));
+}
+
 TEST_CASE("a new controller resumes a reassignment") {
   Moving c;
   c.reassign(Moved{3, 2});
