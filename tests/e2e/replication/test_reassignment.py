@@ -175,8 +175,8 @@ def test_replace_and_cancel(cluster, topic):
     writer.check(cluster.bootstrap)
 
 
-@pytest.mark.slow
-def test_a_broker_keeps_a_replica_that_was_removed_while_it_was_down(cluster, topic):
+def remove_replica_of_stopped_broker(cluster, topic):
+    """Returns the id of the controller, which has the only replica now, and the other broker, which runs again."""
     controller = controller_of(cluster)
     away = next(b for b in cluster.brokers if b.id != controller)
     create(cluster, topic, f"{controller}:{away.id}")
@@ -187,6 +187,12 @@ def test_a_broker_keeps_a_replica_that_was_removed_while_it_was_down(cluster, to
 
     # Control requests are applied in order, so the broker has handled its return once it replicates a newer topic.
     create(cluster, topic + "-later", f"{away.id}")
+    return controller, away
+
+
+@pytest.mark.slow
+def test_a_broker_keeps_a_replica_that_was_removed_while_it_was_down(cluster, topic):
+    _, away = remove_replica_of_stopped_broker(cluster, topic)
     log = away.data / f"{topic}-0"
     assert log.exists()
 
@@ -200,6 +206,18 @@ def test_a_broker_keeps_a_replica_that_was_removed_while_it_was_down(cluster, to
     log.rename(away.data.parent / log.name)
     away.start()
     assert not unassigned()
+
+
+@pytest.mark.slow
+def test_a_topic_deletion_includes_the_log_that_a_broker_has_kept(cluster, topic):
+    controller, away = remove_replica_of_stopped_broker(cluster, topic)
+    assert (away.data / f"{topic}-0").exists()
+
+    # The old log has another topic id, and would keep the new replica out of the ISR.
+    cluster.tool("topics", "--delete", "--topic", topic, check=0)
+    create(cluster, topic, f"{controller}:{away.id}")
+    assert reassign(cluster, topic, p0=[away.id]) == {0: (0, None)}
+    wait_in_place(cluster, topic, {0: [away.id]})
 
 
 def test_invalid_reassignments_are_rejected(cluster, topic):
