@@ -50,6 +50,7 @@ Task<> ReplicaStateMachine::remove(std::vector<PartitionReplica> replicas) {
   for (const auto& [tp, id] : replicas) {
     ControllerContext::Partition* p = context_.partition(tp);
     if (p) p->replicas.erase(id);
+    leftover_logs_[id].erase(tp);  // an entry of an earlier topic with this name
     // A replica that could not be removed from the ISR keeps its log, because the ISR says that it has all records.
     if (p && (!p->leadership || std::ranges::count(p->leadership->isr, id) > 0)) {
       log_.warn(
@@ -58,18 +59,26 @@ Task<> ReplicaStateMachine::remove(std::vector<PartitionReplica> replicas) {
           tp.text(), id, zkpath::state(tp));
       continue;
     }
-    leftover_logs_[id].insert(tp);
+    leftover_logs_[id][tp] = false;
     batch_.add_stop_replica(id, tp, true);
   }
   batch_.flush();
 }
 
 void ReplicaStateMachine::stop_leftovers(BrokerId id) {
-  for (const TopicPartition& tp : leftover_logs_[id]) {
+  for (const auto& [tp, topic_deleted] : leftover_logs_[id]) {
     const ControllerContext::Partition* p = context_.partition(tp);
     const bool moved_back = p && std::ranges::count(p->assignment.replicas, id) > 0;
-    const bool topic_deleted = !context_.topics.contains(tp.topic) || context_.queued_for_deletion(tp.topic);
     if (!moved_back) batch_.add_stop_replica(id, tp, topic_deleted);
+  }
+}
+
+void ReplicaStateMachine::delete_leftovers(const std::string& topic) {
+  for (auto& [id, logs] : leftover_logs_) {
+    for (auto it = logs.lower_bound({topic, 0}); it != logs.end() && it->first.topic == topic; ++it) {
+      it->second = true;
+      batch_.add_stop_replica(id, it->first, true);
+    }
   }
 }
 

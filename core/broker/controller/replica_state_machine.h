@@ -2,7 +2,7 @@
 // Owned by the Controller, whose thread rule applies.
 #pragma once
 #include <map>
-#include <set>
+#include <string>
 #include <vector>
 
 #include "core/broker/controller/partition_state_machine.h"
@@ -25,8 +25,11 @@ class ReplicaStateMachine {
   Task<> remove(std::vector<PartitionReplica> replicas);
   // For a broker that has returned: adds to the batch the removed replicas whose deletion it has not confirmed, unless
   // it has been assigned them again. They are only stopped. The broker was away when they were removed, so their logs
-  // may have records that no other replica has. Only those of a deleted topic are deleted.
+  // may have records that no other replica has. Only delete_leftovers() releases them.
   void stop_leftovers(BrokerId id);
+  // Call when the topic's deletion starts. Deletes those logs too: now, or when their brokers return. They would take
+  // the replicas of a new topic with the same name offline.
+  void delete_leftovers(const std::string& topic);
   void on_log_deleted(BrokerId id, const TopicPartition& tp) { leftover_logs_[id].erase(tp); }
 
  private:
@@ -35,7 +38,8 @@ class ReplicaStateMachine {
   RequestBatch& batch_;
   PartitionStateMachine& partitions_;
   log::Logger log_{"kafka.controller.KafkaController"};
-  std::map<BrokerId, std::set<TopicPartition>> leftover_logs_;  // of removed replicas
+  // The logs of removed replicas, each with whether its topic has been deleted.
+  std::map<BrokerId, std::map<TopicPartition, bool>> leftover_logs_;
 };
 
 }  // namespace kz::broker

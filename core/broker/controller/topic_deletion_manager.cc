@@ -157,8 +157,7 @@ Task<> TopicDeletionManager::start_deletion(std::vector<std::string> topics) {
     context_.set_replica_state(r, ReplicaState::kDeletionStarted);
     batch_.add_stop_replica(r.second, r.first, true);
   }
-  // A broker may have kept the log of a removed replica. That log would take a new topic of the same name offline.
-  for (const BrokerId id : context_.live_brokers()) replicas_.stop_leftovers(id);
+  for (const std::string& topic : topics) replicas_.delete_leftovers(topic);
   batch_.flush();
 }
 

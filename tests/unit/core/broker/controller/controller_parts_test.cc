@@ -143,6 +143,16 @@ TEST_CASE_FIXTURE(StateMachinesFixture,
   CHECK_FALSE(repeats());
 }
 
+TEST_CASE_FIXTURE(StateMachinesFixture, "ReplicaStateMachine does not take a topic that has vanished for deleted") {
+  context.partition(tp)->assignment.replicas = {1};
+  run(replicas.remove({{tp, 2}}));
+  context.remove_topic("t");
+  received[2].requests.clear();
+  replicas.stop_leftovers(2);
+  batch.flush();
+  CHECK_FALSE(received[2].all<StopReplicaUpdate>().at(0).partitions.at(0).delete_partition);
+}
+
 TEST_CASE_FIXTURE(StateMachinesFixture, "ReassignmentManager completes only when the target is in sync") {
   run(reassignments.alter({{tp, std::vector<BrokerId>{3}}}, [](const auto&) {}));
   run(reassignments.complete({tp}));
