@@ -105,8 +105,9 @@ Task<> AclStore::load(std::move_only_function<void(ZkCode)> done) {
   }
 
   // Drop cached ACLs whose znodes were deleted while no watch was set. The empty filter matches every cached ACL.
+  std::ranges::sort(all);
   for (const AclBinding& known : authorizer_.find({})) {
-    if (std::ranges::find(all, known.resource) == all.end()) authorizer_.set(known.resource, {});
+    if (!std::ranges::binary_search(all, known.resource)) authorizer_.set(known.resource, {});
   }
 
   Task<> reading = reload(std::move(all));
@@ -123,7 +124,8 @@ Task<> AclStore::reload(std::vector<AclResource> resources) {
       fail_closed(resources[i], zk_code_name(lists[i].code));
       literal_notifications_.on_read_failure(lists[i]);  // reads all ACLs again later
     } else if (auto acls = decode_acls(lists[i].data)) {
-      authorizer_.set(resources[i], std::move(*acls));
+      // While requests are being authorized, set() copies the whole table.
+      if (*acls != authorizer_.acls(resources[i])) authorizer_.set(resources[i], std::move(*acls));
     } else {
       fail_closed(resources[i], "invalid ACL data: " + lists[i].data);
     }

@@ -1,6 +1,8 @@
 // ACL requests and ACL storage in ZooKeeper, with two brokers. Sources: AclAuthorizer.scala, ZkData.scala @ 3.4.0.
 #include "core/broker/security/acl_store.h"
 
+#include <ctime>
+
 #include "core/broker/zk/zk_reads.h"
 #include "tests/unit/core/broker/member_node.h"
 
@@ -389,4 +391,32 @@ TEST_CASE("a SCRAM credential stops working whatever happens after its deletion 
   remove.deletions.push_back({"a", 2});
   CHECK(node.call<kafka::AlterUserScramCredentialsResponse>(remove).results.at(0).error_code == ErrorCode::kNone);
   CHECK_FALSE(known.scram(sasl::ScramMechanism::kSha512, "a"));
+}
+
+// A reload follows each new session, on the thread that must keep that session alive.
+TEST_CASE("a reload of many ACLs costs about as much as the first load, and applies only the differences") {
+  constexpr size_t kTopics = 10'000;
+  Stores s;
+  s.start(0);
+  AclSet acls;
+  for (const char* user : {"a", "b", "c", "d"}) acls.insert(binding("", user).entry);
+  const std::string data = encode_acls(acls);
+  for (size_t i = 0; i < kTopics; ++i) {
+    s.sessions[0].create("/kafka-acl/Topic/t" + std::to_string(i), data, ZkMode::kPersistent, [](const ZkResult&) {});
+  }
+  s.executor.run();
+
+  const std::clock_t before = std::clock();  // CPU time, which other processes do not increase
+  s.start(1);
+  const std::clock_t loaded = std::clock();
+  REQUIRE(s.known(1) == kTopics * acls.size());
+
+  const uint64_t version = s.authorizers[1].version();
+  s.sessions[0].remove("/kafka-acl/Topic/t7", -1, [](const ZkResult&) {});  // without a notification
+  s.sessions[1].expire();
+  s.executor.run();
+  CHECK(std::clock() - loaded < 10 * (loaded - before));
+  CHECK(s.authorizers[1].version() <= version + acls.size());  // the entries of t7
+  CHECK_FALSE(s.may_read(1, "a", "t7"));
+  CHECK(s.known(1) == (kTopics - 1) * acls.size());
 }
