@@ -59,6 +59,8 @@ struct ClusterKind {
   bool cut_links = false;
   bool lossy_restarts = false;
   bool host_losses = false;
+  bool load = false;
+  bool decommissions = false;
   bool undirected = false;  // plant only the bug, without the scenario that provokes it
   bool moves = false;       // move replicas between two log directories
 };
@@ -66,6 +68,8 @@ SeedResult run_cluster(uint64_t seed, const Trace& trace, bool logs, ClusterKind
   using Scenario = kz::sim::ClusterScenario;
   Scenario scenario = kind.transactions ? Scenario::random_with_transactions(seed) : Scenario::from_seed(seed);
   if (kind.host_losses) scenario = Scenario::with_host_losses(seed);
+  if (kind.load) scenario = Scenario::under_load(seed);
+  if (kind.decommissions) scenario.decommission();
   if (bug != nullptr && !kind.undirected) scenario = Scenario::basic(seed);
   if (kind.isr_races) scenario.disturb_isr();
   if (kind.overwrites) scenario.overwrite();
@@ -148,6 +152,10 @@ int main(int argc, char** argv) {
       cluster = kind.lossy_restarts = true;
     } else if (arg == "--host-losses") {
       cluster = kind.host_losses = true;
+    } else if (arg == "--load") {
+      cluster = kind.load = true;
+    } else if (arg == "--decommissions") {
+      cluster = kind.decommissions = true;
     } else if (arg == "--moves") {
       cluster = kind.moves = true;
     } else if (arg == "--undirected") {
@@ -162,7 +170,7 @@ int main(int argc, char** argv) {
       std::fprintf(stderr,
                    "kz_sim: unknown argument '%s' (--seed N, --runs M, --quiet, --zab, --cluster, --transactions, "
                    "--groups, --consumer-groups, --isr-races, --overwrites, --cut-links, --lossy-restarts, --moves, "
-                   "--host-losses, --logs, --plant BUG, --undirected)\n",
+                   "--host-losses, --load, --decommissions, --logs, --plant BUG, --undirected)\n",
                    arg.c_str());
       return 2;
     }

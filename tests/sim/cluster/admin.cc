@@ -21,21 +21,40 @@ constexpr int8_t kTopicResource = 2, kBrokerResource = 4;
 SimAdmin::SimAdmin(World& world, Network& network, Committed& committed, const ClusterScenario& scenario, Party party)
     : SimProtocolClient(world, network, scenario, party, "admin", kTopic), world_(world), committed_(committed) {}
 
+void SimAdmin::elect_uncleanly(const TopicPartition& tp) {
+  requested_.emplace_back([this, tp] { return elect(tp, true); });
+}
+
+void SimAdmin::assign(int32_t partition, std::vector<BrokerId> replicas) {
+  requested_.emplace_back([=, this] { return reassign(partition, replicas); });
+}
+
+void SimAdmin::configure_topic(std::string name, std::string value) {
+  requested_.emplace_back([=, this] { return alter_config(kTopicResource, kTopic, name, value); });
+}
+
+void SimAdmin::configure_brokers(std::string name, int64_t value) {
+  for (BrokerId id = 0; id < scenario_.brokers; ++id) {
+    requested_.emplace_back(
+        [=, this] { return alter_config(kBrokerResource, std::to_string(id), name, std::to_string(value)); });
+  }
+}
+
 Task<> SimAdmin::work() {
   while (!stopping_) {
     auto pausing = pause();
     co_await pausing;
     const bool draws = active_ && !scenario_.operations.empty() && rng_.chance(0.05);
-    if (!draws && unclean_.empty()) continue;
+    if (!draws && requested_.empty()) continue;
     busy_ = true;
     client_->request_metadata();
     for (int i = 0; i < 3; ++i) {
       auto refreshing = pause();
       co_await refreshing;
     }
-    for (std::vector<TopicPartition> left = std::exchange(unclean_, {}); !left.empty(); left.pop_back()) {
-      auto electing = elect(left.back(), true);
-      co_await electing;
+    for (auto left = std::exchange(requested_, {}); !left.empty(); left.pop_back()) {
+      auto sending = left.back()();
+      co_await sending;
     }
     if (draws && active_) {
       on_operation();
@@ -59,7 +78,7 @@ Task<> SimAdmin::perform(AdminOperation operation) {
   const auto partition = static_cast<int32_t>(rng_.between(0, scenario_.partitions - 1));
   switch (operation) {
     case AdminOperation::kReassign:
-      return reassign(partition);
+      return reassign_randomly(partition);
     case AdminOperation::kChangePolicy:
       return alter_config(kTopicResource, kTopic, "cleanup.policy",
                           pick(rng_, {"delete", "delete", "compact", "compact,delete"}));
@@ -87,16 +106,18 @@ Task<> SimAdmin::perform(AdminOperation operation) {
   return elect({kTopic, partition}, false);
 }
 
-Task<> SimAdmin::reassign(int32_t partition) {
+Task<> SimAdmin::reassign_randomly(int32_t partition) {
   std::vector<int32_t> target(static_cast<size_t>(scenario_.brokers));
   std::iota(target.begin(), target.end(), 0);
   for (size_t i = target.size(); i > 1; --i) std::swap(target[i - 1], target[rng_.below(i)]);
   const int fewest = scenario_.may_lose_records() ? scenario_.min_insync : scenario_.replication_factor;
   target.resize(static_cast<size_t>(rng_.between(fewest, scenario_.brokers)));
-  const bool cancel = rng_.chance(0.15);
+  return reassign(partition, rng_.chance(0.15) ? std::nullopt : std::optional(target));
+}
+
+Task<> SimAdmin::reassign(int32_t partition, std::optional<std::vector<BrokerId>> target) {
   kafka::AlterPartitionReassignmentsRequest request{kAdminTimeoutMs, {{kTopic, {{partition, target}}}}};
-  if (cancel) request.topics[0].partitions[0].replicas.reset();
-  const std::string to = cancel ? "canceled" : fmt::format("to [{}]", fmt::join(target, ","));
+  const std::string to = target ? fmt::format("to [{}]", fmt::join(*target, ",")) : "canceled";
   return submit<kafka::AlterPartitionReassignmentsResponse>(controller(), std::move(request),
                                                             fmt::format("REASSIGN {}-{} {}", kTopic, partition, to));
 }
@@ -117,7 +138,7 @@ Task<> SimAdmin::change_setting() {
                         std::to_string(value));
   };
   const std::string side = rng_.chance(0.5) ? "leader" : "follower";
-  switch (rng_.below(6)) {
+  switch (rng_.below(7)) {
     case 0:
       return of_topic("segment.bytes", std::to_string(rng_.between(500, 5000)));
     case 1:
@@ -128,6 +149,8 @@ Task<> SimAdmin::change_setting() {
       return of_topic(side + ".replication.throttled.replicas", "*");
     case 4:
       return of_broker(side + ".replication.throttled.rate", rng_.between(10'000, 30'000));
+    case 5:
+      return of_broker("message.max.bytes", rng_.between(1'000'000, 2'000'000));  // a default of the logs
     default:
       return of_broker("num.replica.fetchers", rng_.between(1, 2));
   }

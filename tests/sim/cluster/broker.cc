@@ -9,7 +9,9 @@
 namespace kz::sim {
 
 SimBroker::SimBroker(World& world, Network& network, Committed& committed, const ClusterScenario& scenario, BrokerId id)
-    : world_(world), network_(network), committed_(committed), scenario_(scenario), id_(id), disk_(world.rng()) {}
+    : world_(world), network_(network), committed_(committed), scenario_(scenario), id_(id), disk_(world.rng()) {
+  disk_.on_path_change([this](const std::string& from, const std::string& to) { before_path_change(from, to); });
+}
 
 SimBroker::~SimBroker() {
   if (up()) end(false);
@@ -22,6 +24,13 @@ void SimBroker::boot() {
   network_.power_on(party());
   process_ = std::make_shared<Process>(world_, network_, party());
   process_->after_step = [this] { after_step(); };
+  if (scenario_.cleaner_bytes_per_second > 0) {
+    process_->run_cleaner_step = [this](World::Work step) {
+      const int64_t before = disk_.bytes_read();
+      step();
+      return ms((disk_.bytes_read() - before) * 1000 / scenario_.cleaner_bytes_per_second);
+    };
+  }
   process_->step([this] { start(); });
 }
 
@@ -56,6 +65,7 @@ void SimBroker::after_step() {
     const SimDisk::Inspection inspection(disk_);
     if (serving_ || !broker_->broker()->replicas().all().empty()) check_recovery();
     check_failed_writes();
+    if (serving() && world_.now >= next_settings_check_) check_settings();
     for (const auto& partition : broker_->broker()->replicas().all()) {
       const std::string& topic = partition->topic_partition().topic;
       if (topic == kTopic || topic == kTxnTopic || topic == kafka::kOffsetsTopic) check(*partition);
@@ -67,6 +77,21 @@ void SimBroker::after_step() {
   } else if (ended_) {
     note(*ended_);
     end(false);
+  }
+}
+
+// A log that has missed a change keeps the old value, and this check is too slow for every step.
+void SimBroker::check_settings() {
+  next_settings_check_ = world_.now + ms(500);
+  const LogConfig reported = broker_->broker()->configs().log_config(kTopic);
+  for (const auto& log : store().all()) {
+    const TopicPartition& tp = log->topic_partition();
+    if (tp.topic != kTopic) continue;
+    for (const auto& copy : {log, store().future_of(tp).log}) {
+      if (!copy || copy->offline() || copy->config() == reported) continue;
+      committed_.fail(fmt::format("{}: the {} log of broker {} has other settings than that broker reports", tp.text(),
+                                  copy == log ? "current" : "future", id_));
+    }
   }
 }
 

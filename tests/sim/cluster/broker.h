@@ -63,6 +63,11 @@ class SimBroker {
   BrokerId controller() const;
   // Called after a step in which this broker, as leader, proposed an ISR change.
   std::function<void(SimBroker&, const broker::IsrChange&)> on_isr_proposal;
+  // Called just before this broker deletes `directory`, which is its replica of the partition.
+  std::function<void(const TopicPartition&, const std::string& directory)> on_deletion;
+  bool has_hosted(const TopicPartition& tp) const { return seen_.contains(tp); }  // since the boot
+  // Returns the offset up to which a finished pass has compacted the replica. Requires up().
+  Offset cleaned_to(const TopicPartition& tp);
   // Returns null if the broker is down or does not host the partition.
   std::shared_ptr<broker::Partition> partition(int32_t number, std::string_view topic = kTopic) const;
   const LogStore& store() const { return broker_->broker()->replicas().store(); }  // requires up()
@@ -93,6 +98,8 @@ class SimBroker {
   void check_recovery();
   void swap_disk(Disk disk);
   void check_failed_writes();
+  void check_settings();
+  void before_path_change(const std::string& from, const std::string& to);
   void corrupt_file();
   void prepare_wrong_start(config::ConfigMap& properties);
   void remove_duplicates();
@@ -132,6 +139,7 @@ class SimBroker {
   std::optional<std::string> ended_;  // the exit reason, set when the process must exit
   bool serving_ = false, stopping_ = false;
   size_t moved_ = 0;
+  TimePoint next_settings_check_;
   std::map<TopicPartition, Seen> seen_;
   // The highest leader epochs, across restarts.
   std::map<std::pair<TopicPartition, std::string>, LeaderEpoch> epochs_;  // by partition and topic id

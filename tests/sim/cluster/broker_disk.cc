@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <ranges>
 
+#include "storage/kafka/checkpoints.h"
 #include "storage/kafka/names.h"
 #include "tests/sim/cluster/broker.h"
 
@@ -97,6 +98,25 @@ void SimBroker::check_failed_writes() {
     const std::string segment = find_invalid_segment(disk_, store().directory_of(tp) + "/" + tp.text());
     if (!segment.empty()) committed_.fail(fmt::format("a failed write of broker {} left bytes in {}", id_, segment));
   }
+}
+
+void SimBroker::before_path_change(const std::string& from, const std::string& to) {
+  const auto name = [](const std::string& path) { return path.substr(path.rfind('/') + 1); };
+  const auto replica = storage::parse_partition_directory(name(from));
+  if (replica && (to.empty() || storage::is_deleted_directory(name(to)))) on_deletion(*replica, from);
+
+  // A step is atomic, so this does what the control reactor of a real broker can do while a disk thread creates a log.
+  if (!scenario_.setting_races || !serving() || !from.empty() || !name(to).starts_with(kTopic)) return;
+  note("SETTING CHANGES during the creation of " + to);
+  config::ConfigMap overrides = broker_->broker()->configs().topic_overrides(kTopic);
+  overrides["max.message.bytes"] = std::to_string(1'000'000 + disk_.operations());
+  broker_->broker()->set_topic_overrides(kTopic, std::move(overrides));
+}
+
+Offset SimBroker::cleaned_to(const TopicPartition& tp) {
+  const SimDisk::Inspection inspection(disk_);
+  auto offsets = storage::read_checkpoint(disk_, store().directory_of(tp), storage::kCleanerCheckpoint);
+  return offsets ? (*offsets)[tp] : 0;
 }
 
 void SimBroker::abandon() {

@@ -34,6 +34,9 @@ ClusterSim::ClusterSim(uint64_t seed, ClusterScenario scenario)
     zookeepers_.push_back(std::make_unique<SimServer>(world_, network_, order_, ensemble_, id));
   for (BrokerId id = 0; id < scenario_.brokers; ++id) {
     brokers_[id] = std::make_unique<SimBroker>(world_, network_, committed_, scenario_, id);
+    brokers_[id]->on_deletion = [this, id](const TopicPartition& tp, const std::string& directory) {
+      check_deletion(*brokers_[id], tp, directory);
+    };
     if (!scenario_.isr_races) continue;
     brokers_[id]->on_isr_proposal = [this](SimBroker& leader, const broker::IsrChange& isr_proposal) {
       faults_.on_isr_proposal(leader, isr_proposal);
@@ -345,7 +348,47 @@ void ClusterSim::continue_without_abandoned() {
   for (const TopicPartition& tp : faults_.leaderless_partitions()) admin_->elect_uncleanly(tp);
   run_until(world_.now + kProgressBound, [this] { return !admin_->busy(); });
   run_for(ms(2000));
+  if (scenario_.decommissions) decommission_abandoned();
   for (const auto& [id, broker] : brokers_) broker->readmit();
+}
+
+// The brokers return without their replicas, and may have the only copy of the records that an election gave up.
+void ClusterSim::decommission_abandoned() {
+  std::vector<BrokerId> others;
+  for (const auto& [id, broker] : brokers_) {
+    if (!broker->abandoned()) others.push_back(id);
+  }
+  if (std::ssize(others) < scenario_.min_insync) return;
+  for (int32_t p = 0; p < scenario_.partitions; ++p) admin_->assign(p, others);
+  run_until(world_.now + kProgressBound, [this] { return !admin_->busy(); });
+  run_for(ms(2000));
+}
+
+void ClusterSim::check_deletion(SimBroker& owner, const TopicPartition& tp, const std::string& directory) {
+  world_.note(owner.party(), "DELETES " + directory);
+  StoredLog only_here = read_stored_log(owner.disk(), directory);
+  std::erase_if(only_here, [&](const auto& entry) {
+    const auto& [offset, batch] = entry;
+    if (kafka::BatchView(as_bytes(batch)).last_offset() < committed_.deletable_below(tp)) return true;
+    // As in Apache Kafka, a running replica is deleted at once, although its successors may just have lost records.
+    return !committed_.was_committed(tp, batch) || (owner.has_hosted(tp) && committed_.was_destroyed(tp, batch));
+  });
+  for (const auto& [id, broker] : brokers_) {
+    for (const std::string& other : directories_with_records(broker->disk(), tp)) {
+      if (only_here.empty()) return;
+      if (id == owner.id() && (other + "/").starts_with(directory + "/")) continue;
+      const StoredLog copy = read_stored_log(broker->disk(), other);
+      std::erase_if(only_here, [&](const auto& entry) {
+        const auto kept = copy.lower_bound(entry.first);
+        if (kept == copy.end()) return false;
+        return same_origin(kept->second, entry.second) ||
+               (kept->first > entry.first && scenario_.cleaner_removes_records(tp.topic));
+      });
+    }
+  }
+  if (only_here.empty()) return;
+  committed_.fail(fmt::format("broker {} deletes {}, which has the only copy of {} committed batches from offset {} on",
+                              owner.id(), directory, only_here.size(), only_here.begin()->first));
 }
 
 void ClusterSim::keep_repairing() {
@@ -366,6 +409,8 @@ void ClusterSim::recover() {
   const bool abandons = scenario_.abandons && scenario_.may_lose_records();
   if (abandons) faults_.abandon_brokers();
   faults_.heal();
+  const bool under_load = scenario_.round_trip > Duration{};
+  if (under_load) network_.set_round_trip(scenario_.round_trip);
   if (abandons) continue_without_abandoned();
   keep_repairing();
   const size_t before = acknowledged();
@@ -373,6 +418,7 @@ void ClusterSim::recover() {
   const auto progressed = [&] { return acknowledged() > before + 10 && !admin_->busy() && faults_.topic_exists(); };
   if (!run_until(world_.now + kProgressBound, progressed))
     committed_.fail("no acknowledged record within 120 s of healing");
+  if (under_load) check_progress();
   for (auto& producer : producers_) producer->stop();
   for (auto& transactor : transactors_) transactor->stop();
   for (auto& member : members_) member->stop();

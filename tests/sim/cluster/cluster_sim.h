@@ -1,5 +1,6 @@
 // Simulates a Kafka cluster from one seed: three brokers, one or three ZooKeeper servers, clients and faults. After the
 // faults are healed, the run checks that:
+// - with a round trip in the scenario, pending operations end while the producers keep writing;
 // - all records are acknowledged within a time limit, and all replicas have the same log;
 // - each producer's records appear in order, and exactly once unless records were lost or deleted;
 // - transactions are atomic, and a read_committed consumer received exactly the committed records;
@@ -68,6 +69,15 @@ class ClusterSim {
   // Ends the faults and waits until the cluster is healthy and idle.
   void recover();
   void continue_without_abandoned();
+  void decommission_abandoned();
+  // Checks that the committed records in `directory`, which `owner` is about to delete, are also somewhere else.
+  void check_deletion(SimBroker& owner, const TopicPartition& tp, const std::string& directory);
+  // Progress under load; see progress.cc.
+  void check_progress();
+  void check_compaction();
+  void check_moves();
+  void check_reassignment(const std::vector<BrokerId>& target);
+  void expect_within(Duration limit, const std::string& event, const std::function<bool()>& has_happened);
   void keep_repairing();
   void report_unsettled();
   // Restarts brokers that have exited, as a process supervisor would.

@@ -32,6 +32,16 @@ StoredLog Committed::log(const TopicPartition& tp) const {
   return out;
 }
 
+bool Committed::was_committed(const TopicPartition& tp, std::string_view batch) const {
+  const auto [first, last] = history(tp).ever_committed.equal_range(kafka::BatchView(as_bytes(batch)).last_offset());
+  return std::any_of(first, last, [&](const auto& entry) { return same_origin(entry.second, batch); });
+}
+
+bool Committed::was_destroyed(const TopicPartition& tp, std::string_view batch) const {
+  const kafka::BatchView view(as_bytes(batch));
+  return history(tp).destroyed.contains({view.last_offset(), view.leader_epoch()});
+}
+
 std::vector<TopicPartition> Committed::partitions() const {
   std::vector<TopicPartition> out;
   for (const auto& [tp, known] : histories_) out.push_back(tp);
@@ -146,6 +156,7 @@ void Committed::holds(BrokerId broker, LeaderEpoch leads_in, const TopicPartitio
         fmt::format("{}: broker {} commits offset {}, leaving a gap after {}", tp.text(), broker, first, end(tp)));
   }
   known.batches[view.last_offset()] = {std::string(as_text(bytes)), leads_in};
+  known.ever_committed.emplace(view.last_offset(), as_text(bytes));
   size_ += static_cast<size_t>(view.count());
   exposes(tp, bytes);
 }

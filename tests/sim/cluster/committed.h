@@ -62,6 +62,9 @@ class Committed {
   // False for a log of a deleted topic.
   bool is_current(std::string_view topic, kafka::Uuid id) const { return topic != kTopic || id == topic_id_; }
   StoredLog log(const TopicPartition& tp) const;
+  // Whether a leader has committed `batch`, even if a later one has given it up.
+  bool was_committed(const TopicPartition& tp, std::string_view batch) const;
+  bool was_destroyed(const TopicPartition& tp, std::string_view batch) const;  // on any disk
   std::vector<TopicPartition> partitions() const;
 
   size_t size() const { return size_; }  // in records
@@ -80,7 +83,8 @@ class Committed {
     kafka::BatchView view() const { return kafka::BatchView(as_bytes(bytes)); }
   };
   struct History {
-    std::map<Offset, Batch> batches;  // by last offset
+    std::map<Offset, Batch> batches;                    // by last offset
+    std::multimap<Offset, std::string> ever_committed;  // by last offset
     std::map<LeaderEpoch, BrokerId> leaders;
     std::map<LeaderEpoch, Offset> epoch_starts;
     std::set<std::pair<Offset, LeaderEpoch>> destroyed;  // last offsets and epochs of batches

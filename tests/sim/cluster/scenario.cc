@@ -30,6 +30,13 @@ void ClusterScenario::add_consumer_groups() {
   partitions += 3;
 }
 
+void ClusterScenario::decommission() {
+  abandons = decommissions = true;
+  power_cut_chance = 1;
+  disk_swap_chance = 0.4;
+  duration = std::min(duration, ms(6000));
+}
+
 // The cleaner removes aborted records even if all keys are unique.
 bool ClusterScenario::cleaner_removes_records(std::string_view topic) const {
   return topic == kTopic ? shared_keys : compact || topic == kafka::kOffsetsTopic;
@@ -115,6 +122,8 @@ ClusterScenario ClusterScenario::from_seed(uint64_t seed) {
   maybe_set(0.1, "inter.broker.protocol.version", pick(rng, {"2.4", "2.6", "2.7", "3.2"}));
   if (s.settings.contains("inter.broker.protocol.version")) std::erase(s.operations, kDeleteTopic);  // needs topic ids
   if (rng.chance(s.abandons ? 0.7 : 0.4)) s.election_wait_ms = pick(rng, {0, 300, 2000});
+  s.decommissions = rng.chance(0.5);
+  s.setting_races = rng.chance(0.2);
   return s;
 }
 
@@ -145,6 +154,33 @@ ClusterScenario ClusterScenario::with_host_losses(uint64_t seed) {
                 {"replica.lag.time.max.ms", "30000"},
                 {"controller.socket.timeout.ms", "30000"},
                 {"replica.socket.timeout.ms", "30000"}};
+  return s;
+}
+
+// Each partition gets about 5 kB/s. A fetch returns at most one segment, so a follower can copy 40 kB/s or more.
+ClusterScenario ClusterScenario::under_load(uint64_t seed) {
+  Rng rng(seed ^ 0x10ad10ad);
+  ClusterScenario s = basic(seed);
+  s.round_trip = ms(pick(rng, {5, 30, 100, 100}));
+  s.throttles = rng.chance(0.5);
+  s.producers = s.min_insync = 1;
+  s.partitions = pick(rng, {1, 1, 1, 2});
+  s.replication_factor = pick(rng, {1, 2, 2, 3});
+  s.think = ms(14) / s.partitions;
+  s.duration = ms(rng.between(3000, 8000));
+  s.segment_bytes = 4000;
+  s.settings["replica.fetch.max.bytes"] = "4000";
+  s.shared_keys = rng.chance(0.5);
+  s.log_dirs = pick(rng, {1, 2});
+  s.outage_share = pick(rng, {0.0, 0.3});
+  s.operations = {AdminOperation::kReassign, AdminOperation::kElectPreferred};
+  if (rng.chance(0.4)) {  // retention deletes segments while the cleaner reads their keys
+    s.compact = false;
+    s.cleaner_bytes_per_second = 16'000 * s.partitions;
+    s.retention_bytes = 40'000;
+    s.idle = ms(22000);
+    s.fault_per_second /= 4;  // a restart suspends retention for 30 s
+  }
   return s;
 }
 

@@ -69,6 +69,15 @@ std::vector<std::string> log_directories(SimDisk& disk, const TopicPartition& tp
   return out;
 }
 
+std::set<std::string> directories_with_records(SimDisk& disk, const TopicPartition& tp) {
+  std::set<std::string> out;
+  for (const std::string& path : files_below(disk, "")) {
+    if (path.contains("/" + tp.text()) && path.contains(".log") && !path.contains("-delete/"))
+      out.insert(storage::parent_directory(path));
+  }
+  return out;
+}
+
 StoredLog read_stored_log(SimDisk& disk, const TopicPartition& tp) {
   StoredLog out;
   for (const std::string& directory : log_directories(disk, tp)) out.merge(read_stored_log(disk, directory));

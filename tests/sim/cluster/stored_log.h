@@ -1,6 +1,7 @@
 // Reads what a simulated disk holds of a partition. It shares no code with the broker's recovery, which it checks.
 #pragma once
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,9 @@ StoredLog read_stored_log(SimDisk& disk, const std::string& directory);
 std::string find_invalid_segment(SimDisk& disk, const std::string& directory);
 // Returns the partition's directories, the most recent log first. An interrupted move can leave two.
 std::vector<std::string> log_directories(SimDisk& disk, const TopicPartition& tp);
+// Returns each directory with segments of the partition, also future replicas and what is set aside, unless it is
+// scheduled for deletion.
+std::set<std::string> directories_with_records(SimDisk& disk, const TopicPartition& tp);
 // Returns the paths of all files below `directory`, sorted. The root is "". Causes no disk faults.
 std::vector<std::string> files_below(SimDisk& disk, const std::string& directory);
 

@@ -19,9 +19,11 @@ std::optional<zkdata::PartitionStateNode> ZkView::state(const TopicPartition& tp
   return decoded ? std::optional(*decoded) : std::nullopt;
 }
 
-std::vector<BrokerId> ZkView::replicas(const TopicPartition& tp) const {
+std::vector<BrokerId> ZkView::replicas(const TopicPartition& tp) const { return assignment(tp).replicas; }
+
+zkdata::ReplicaAssignment ZkView::assignment(const TopicPartition& tp) const {
   auto node = topic(tp.topic);
-  return node ? node->partitions[tp.partition].replicas : std::vector<BrokerId>();
+  return node ? node->partitions[tp.partition] : zkdata::ReplicaAssignment();
 }
 
 bool ZkView::being_deleted(std::string_view topic) const {

@@ -16,6 +16,7 @@ class ZkView {
   std::optional<zkdata::TopicNode> topic(std::string_view name) const;
   std::optional<zkdata::PartitionStateNode> state(const TopicPartition& tp) const;
   std::vector<BrokerId> replicas(const TopicPartition& tp) const;
+  zkdata::ReplicaAssignment assignment(const TopicPartition& tp) const;
   bool being_deleted(std::string_view topic) const;
   BrokerId controller() const;              // -1 if there is none
   int32_t controller_epoch() const;         // of the last controller, or 0 if the znode is invalid

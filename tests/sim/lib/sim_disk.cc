@@ -85,6 +85,10 @@ Status SimDisk::charge(const std::string& path, Operation kind) {
   return fail_if_selected(kind);
 }
 
+void SimDisk::announce(const std::string& from, const std::string& to) const {
+  if (on_path_change_ && !inspected_) on_path_change_(from, to);
+}
+
 SimDisk::Inode SimDisk::find(const std::string& path) const {
   Inode at = root_;
   for (const auto& part : split(path)) {
@@ -162,6 +166,7 @@ Result<std::unique_ptr<File>> SimDisk::open(const std::string& path, OpenMode mo
 Status SimDisk::rename(const std::string& from, const std::string& to) {
   const std::lock_guard lock(mutex_);
   KZ_RETURN_IF_ERROR(charge(from, Operation::kRename));
+  announce(from, to);
   KZ_TRY(const Place source, place(from));
   KZ_TRY(const Place target, place(to));
   const auto it = source.directory->entries.find(source.name);
@@ -195,6 +200,7 @@ Status SimDisk::remove_tree(const std::string& path) {
   KZ_TRY(const Place at, place(path));
   const auto it = at.directory->entries.find(at.name);
   if (it == at.directory->entries.end()) return fail(Errc::kNotFound, "remove_tree", ENOENT);
+  announce(path, "");
   release_tree(*it->second);
   link(at.directory, at.name, nullptr);
   return {};
@@ -203,6 +209,7 @@ Status SimDisk::remove_tree(const std::string& path) {
 Status SimDisk::create_directories(const std::string& path) {
   const std::lock_guard lock(mutex_);
   KZ_RETURN_IF_ERROR(charge(path, Operation::kOther));
+  announce("", path);
   Inode at = root_;
   for (const auto& part : split(path)) {
     auto it = at->entries.find(part);

@@ -85,6 +85,9 @@ class SimDisk final : public storage::FileSystem {
   void set_cache_miss_chance(double chance) { cache_miss_chance_ = chance; }  // for File::is_cached()
   // Calls `other_thread` in File::is_cached(), which is between a reader's check and its read.
   void on_cache_check(std::function<void()> other_thread) { on_cache_check_ = std::move(other_thread); }
+  // Calls `observer` before a path is renamed, a directory is created (`from` is empty) or a tree is removed (`to` is).
+  using PathObserver = std::function<void(const std::string& from, const std::string& to)>;
+  void on_path_change(PathObserver observer) { on_path_change_ = std::move(observer); }
   // Flips one bit in both the cached and the durable contents. The byte must exist.
   void flip_bit(const std::string& path, int64_t position, int bit);
   // Makes reads of this byte return a wrong value until repair_sectors(). Inspections see the right one.
@@ -115,6 +118,7 @@ class SimDisk final : public storage::FileSystem {
   // Counts calls of open, pread, pwritev, sync, truncate, rename, remove, mkdir, list, sync_directory and lock.
   int64_t operations() const;
   int64_t opens() const { return opens_; }
+  int64_t bytes_read() const { return bytes_read_; }
   int64_t slow_operations() const;
   int64_t syncs() const;  // File::sync calls that succeeded
   int64_t failed_syncs() const { return failed_syncs_; }
@@ -137,6 +141,7 @@ class SimDisk final : public storage::FileSystem {
 
   Status charge(const std::string& path, Operation kind);  // counts one operation and applies the faults
   Status fail_if_selected(Operation kind);
+  void announce(const std::string& from, const std::string& to) const;
   Inode find(const std::string& path) const;
   Result<Place> place(const std::string& path) const;
   void link(const Inode& directory, const std::string& name, Inode target);
@@ -179,7 +184,9 @@ class SimDisk final : public storage::FileSystem {
   int fail_errno_ = 0;
   double cache_miss_chance_ = 0;
   std::function<void()> on_cache_check_;
+  PathObserver on_path_change_;
   int64_t opens_ = 0;
+  int64_t bytes_read_ = 0;
   double slow_chance_ = 0;
   Duration slow_each_{};
   Duration delay_{};

@@ -25,6 +25,7 @@ class SimFile final : public File {
       if (inode == inode_ && !disk_.inspected_ && at >= position && at < position + static_cast<int64_t>(count))
         into[static_cast<size_t>(at - position)] ^= std::byte{0x10};
     }
+    disk_.bytes_read_ += static_cast<int64_t>(count);
     return count;
   }
 

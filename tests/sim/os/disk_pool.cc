@@ -14,6 +14,7 @@ struct Pool {
   std::shared_ptr<sim::Process> process;
   bool syncs = false;
   TimePoint free_at;
+  TimePoint throttled_until{};
 };
 
 // Simulator state is kept outside DiskPool, whose class definition is shared with the real implementation.
@@ -55,8 +56,9 @@ KZ_NO_LOCK_ANALYSIS bool DiskPool::submit(Job job) {
 
 KZ_NO_LOCK_ANALYSIS void DiskPool::work() {
   if (queue_.empty()) return;
-  sim::Process& process = *pools().at(this).process;
-  const Duration hang = process.disk_hangs_until - process.world().now;
+  Pool& pool = pools().at(this);
+  sim::Process& process = *pool.process;
+  const Duration hang = std::max(process.disk_hangs_until, pool.throttled_until) - process.world().now;
   if (hang > Duration{} && name_.starts_with("kafka-log")) {
     if (running_.empty()) running_.push_back(std::chrono::steady_clock::now());
     return process.later(hang, [this] {
@@ -66,7 +68,8 @@ KZ_NO_LOCK_ANALYSIS void DiskPool::work() {
   running_.clear();
   Job job = std::move(queue_.front());
   queue_.pop_front();
-  job();
+  if (name_ != "kafka-log-clean" || !process.run_cleaner_step) return job();
+  pool.throttled_until = process.world().now + process.run_cleaner_step(std::move(job));
 }
 
 KZ_NO_LOCK_ANALYSIS void DiskPool::drain() {
@@ -75,6 +78,7 @@ KZ_NO_LOCK_ANALYSIS void DiskPool::drain() {
   const bool runs = pools().at(this).process->alive() || name_ == "kafka-log-write" || name_ == "kafka-log-sync";
   pools().at(this).process->disk_hangs_until = {};  // the caller blocks, and the simulator has only one thread
   while (!queue_.empty()) {
+    pools().at(this).throttled_until = {};
     if (runs) {
       work();
     } else {

@@ -36,7 +36,7 @@ Network::~Network() {
 }
 
 Duration Network::latency() {
-  return std::chrono::microseconds{world_.rng.between(20, world_.rng.chance(0.01) ? 200000 : 1500)};
+  return std::chrono::microseconds{world_.rng.between(20, !round_trip_ && world_.rng.chance(0.01) ? 200000 : 1500)};
 }
 
 void Network::notify_ready(const SocketPtr& socket) {
@@ -112,7 +112,9 @@ void Network::transmit(const SocketPtr& from, World::Work arrive) {
     from->held.push_back(std::move(arrive));
     return;
   }
-  from->last_arrival = std::max(from->last_arrival, world_.now + latency());
+  const bool distant = round_trip_ && std::max(from->local.host, from->remote.host) < kFirstClient;
+  const Duration distance = distant ? *round_trip_ / 2 : Duration{};
+  from->last_arrival = std::max(from->last_arrival, world_.now + distance + latency());
   world_.after(from->last_arrival - world_.now, std::move(arrive));
 }
 

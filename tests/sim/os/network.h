@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -78,6 +79,8 @@ class Network {
   bool reset_one();            // resets a random connection; false if there is none
   void power_off(Party host);  // drops its connections without FIN or RST
   void power_on(Party host) { powered_off_.erase(host); }
+  // Makes the network steady: no packet is delayed by chance, and a round trip between two servers takes this long.
+  void set_round_trip(Duration time) { round_trip_ = time; }
 
  private:
   static constexpr int kConnectAttempts = 6;
@@ -97,6 +100,7 @@ class Network {
   uint16_t next_port_ = 30000;
   std::set<std::pair<Party, Party>> cut_;
   std::set<Party> powered_off_;  // hosts without power
+  std::optional<Duration> round_trip_;
   Which jam_;
   Garble garble_;
 };

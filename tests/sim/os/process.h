@@ -34,6 +34,8 @@ class Process : public std::enable_shared_from_this<Process> {
 
   // Until then, the threads of the log directories start no job.
   TimePoint disk_hangs_until;
+  // Optional. Runs one step of the log cleaner, and returns how long its thread then starts no other.
+  std::function<Duration(World::Work)> run_cleaner_step;
   // Called after each step, outside the step.
   std::function<void()> after_step;
 

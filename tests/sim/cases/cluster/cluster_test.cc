@@ -147,6 +147,27 @@ TEST_CASE("every partition accepts records while one of three hosts is silent" *
   }
 }
 
+TEST_CASE("followers join, and reassignments, moves and compaction end, while producers keep writing" *
+          doctest::test_suite("slow")) {
+  for (uint64_t seed = 1; seed <= seeds(16); ++seed) {
+    const auto violation = ClusterSim(seed, ClusterScenario::under_load(seed)).run();
+    CHECK_MESSAGE(!violation, "seed " << seed << ": " << violation.value_or(""));
+  }
+}
+
+TEST_CASE("a broker that returns without its replicas deletes no last copy of a record" * doctest::test_suite("slow")) {
+  size_t losses = 0;
+  for (uint64_t seed = 1; seed <= seeds(32); ++seed) {
+    ClusterScenario scenario = ClusterScenario::from_seed(seed);
+    scenario.decommission();
+    ClusterSim sim(seed, scenario);
+    const auto violation = sim.run();
+    CHECK_MESSAGE(!violation, "seed " << seed << ": " << violation.value_or(""));
+    losses += sim.losses();
+  }
+  CHECK((losses > 0 || kSanitized));
+}
+
 TEST_CASE("no committed record is lost when a broker restarts with missing data" * doctest::test_suite("slow")) {
   size_t restarts = 0;
   for (uint64_t seed = 1; needs_seed(seed, 40, restarts); ++seed) {
