@@ -71,6 +71,7 @@ void ReplicaFetcher::follow(const std::shared_ptr<Partition>& partition, LeaderE
   f.retracted_end = -1;
   f.retraction_logged = false;
   f.throttled = false;
+  f.leader_high_watermark = -1;
   f.transient_errors = 0;
   f.repair.reset();
   deferred_offsets_.erase(tp);
@@ -276,6 +277,10 @@ void ReplicaFetcher::process_partition(const TopicPartition& tp, PartitionFetchS
 
   if (f.repair) return process_repair(tp, f, data);
 
+  // A follower that has caught up must stay unthrottled after an empty response, because the leader now waits for it.
+  if (data.records.size() > 0 || f.leader_high_watermark < 0) f.leader_high_watermark = data.high_watermark;
+  if (is_subject_to_throttle(f)) must_check_throttle_ = true;
+
   // Until the first append in this epoch, the records above the high watermark may be stale although the leader has
   // found no divergence. Only the leader's first records can decide that, so an empty response changes nothing.
   const bool empty = data.records.size() == 0;
@@ -432,6 +437,7 @@ void ReplicaFetcher::finish_round() {
     slow_appends_.emplace(number, append);
   }
   appends_.clear();
+  if (std::exchange(must_check_throttle_, false)) throttle_lagging_partitions();
   in_flight_ = false;
   send();
 }
@@ -468,16 +474,28 @@ void ReplicaFetcher::apply_append(const Append& append, PartitionFetchState& f, 
   }
 
   f.tail_checked = true;
-  f.throttled = should_throttle(f, leader_high_watermark);
+  f.throttled = is_subject_to_throttle(f) && config_.quota->exceeded(executor_.now().mono);
   if (f.throttled) return delay(tp, f);
   add_to_session(tp, f);
 }
 
 // A follower that has reached the leader's high watermark is never throttled. Source: shouldFollowerThrottle in
 // AbstractFetcherThread.
-bool ReplicaFetcher::should_throttle(const PartitionFetchState& f, Offset leader_high_watermark) const {
+bool ReplicaFetcher::is_subject_to_throttle(const PartitionFetchState& f) const {
   return config_.quota && f.partition->throttled_as_follower() &&
-         f.partition->log().log_end_offset() < leader_high_watermark && config_.quota->exceeded(executor_.now().mono);
+         f.partition->log().log_end_offset() < f.leader_high_watermark;
+}
+
+// Once the quota is exceeded, the partitions that did not fit into the last response wait too. Otherwise each of them
+// would still receive replica.fetch.max.bytes.
+void ReplicaFetcher::throttle_lagging_partitions() {
+  if (!config_.quota->exceeded(executor_.now().mono)) return;
+  for (auto& [tp, f] : followed_) {
+    const bool repairing = f.repair || deferred_offsets_.contains(tp);
+    if (f.busy || repairing || f.delay_timer != 0 || !is_subject_to_throttle(f)) continue;
+    f.throttled = true;
+    delay(tp, f);
+  }
 }
 
 void ReplicaFetcher::handle_failure(const TopicPartition& tp, PartitionFetchState& f, ErrorCode code) {

@@ -68,8 +68,9 @@ class ReplicaFetcher {
     bool busy = false;          // not fetched during fencing, truncation, a slow append or a ListOffsets request
     bool tail_checked = false;  // the records from before this epoch are known to match the leader's
     TimerId delay_timer = 0;
-    bool throttled = false;    // delayed by the replication quota
-    int transient_errors = 0;  // consecutive errors caused by a leadership change
+    bool throttled = false;             // delayed by the replication quota
+    int transient_errors = 0;           // consecutive errors caused by a leadership change
+    Offset leader_high_watermark = -1;  // from the first response in this epoch, or the latest one with records
     // The log start offset in the fetch session. Retention advances the log's own without notifying the fetcher.
     Offset reported_log_start = -1;
     // The log end offset before the leader of this epoch made the follower truncate records that it had sent itself.
@@ -109,7 +110,8 @@ class ReplicaFetcher {
   void delay(const TopicPartition& tp, PartitionFetchState& f) { delay(tp, f, config_.backoff); }
   void delay(const TopicPartition& tp, PartitionFetchState& f, Duration pause);
   void delay_briefly(const TopicPartition& tp, PartitionFetchState& f);
-  bool should_throttle(const PartitionFetchState& f, Offset leader_high_watermark) const;
+  bool is_subject_to_throttle(const PartitionFetchState& f) const;
+  void throttle_lagging_partitions();
   void truncate(const TopicPartition& tp, PartitionFetchState& f, Offset offset);
   void truncate_fully(const TopicPartition& tp, PartitionFetchState& f, Offset start);
   void resume(const TopicPartition& tp, uint64_t generation, Status status);
@@ -138,6 +140,7 @@ class ReplicaFetcher {
   Appends appends_;                    // of the current response
   Appends slow_appends_;               // of earlier responses
   uint64_t last_append_ = 0;
+  bool must_check_throttle_ = false;  // the current response has a throttled partition that lags
   // The leader's offsets from the last response of a repair. They apply only after the leader has accepted an ordinary
   // fetch, and a fetch session does not repeat them.
   std::map<TopicPartition, kafka::FetchResponse::PartitionData> deferred_offsets_;

@@ -5,6 +5,7 @@
 
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/broker/replica/alter_partition_manager.h"
@@ -255,6 +256,57 @@ TEST_CASE("a lagging follower enforces its throttle even if the leader has none"
     f.executor.advance(ms(1000));
   }
   CHECK(copy.log_end_offset() == kBatches);
+}
+
+TEST_CASE("a follower's throttle also delays the lagging partitions that have not received records yet") {
+  constexpr int32_t kPartitions = 50, kInSync = 0;
+  kafka::BatchBuilder builder;
+  builder.append(1, std::nullopt, as_bytes(std::string_view("record")));
+  const Slice batch = builder.finish();
+  ReplicationFixture f;
+  f.replicas.follower_quota().set_rate(static_cast<int64_t>(batch.size()));
+  f.store.config_of = [](const std::string&) {
+    LogConfig config;
+    config.follower_throttled_replicas = {"*"};
+    return config;
+  };
+
+  // Each response has room for one batch. The first ones are empty, so that all partitions join the fetches.
+  bool has_records = false;
+  int requests_without_in_sync = 0;
+  client::test::FakeCluster leaders(f.connector);
+  leaders.on<kafka::FetchRequest, kafka::FetchResponse>([&](const kafka::FetchRequest& request, int16_t) {
+    kafka::FetchResponse response;
+    response.responses.emplace_back().topic = "t";
+    bool has_room = has_records, lists_in_sync = false;
+    for (const auto& requested : request.topics.at(0).partitions) {
+      auto& partition = response.responses[0].partitions.emplace_back();
+      partition.partition_index = requested.partition;
+      partition.high_watermark = requested.partition == kInSync ? 0 : 1;
+      lists_in_sync = lists_in_sync || requested.partition == kInSync;
+      if (requested.fetch_offset < partition.high_watermark && std::exchange(has_room, false))
+        partition.records = kafka::RecordsOut(batch);
+    }
+    if (!lists_in_sync) ++requests_without_in_sync;
+    // The fake leader cannot delay a response. This error makes the follower wait instead.
+    if (has_room || !has_records) response.error_code = kafka::ErrorCode::kUnknownServerError;
+    return std::optional(response);
+  });
+  f.executor.advance(ms(60'000));  // a real clock does not start near zero
+  for (int32_t i = 0; i < kPartitions; ++i) f.set_leader(i, 1, 0);
+  const auto copied = [&] {
+    Offset sum = 0;
+    for (int32_t i = 0; i < kPartitions; ++i) sum += f.store.log("t", i).log_end_offset();
+    return sum;
+  };
+
+  has_records = true;
+  f.executor.advance(ms(20'000));
+  CHECK(copied() >= 8);
+  CHECK(copied() <= 25);
+  f.executor.advance(ms(120'000));
+  CHECK(copied() == kPartitions - 1);
+  CHECK(requests_without_in_sync == 0);
 }
 
 TEST_CASE("a follower reports a log start offset that its own retention has advanced") {
