@@ -194,6 +194,14 @@ bool FetchOperation::should_throttle(const Slot& slot) const {
   if (!from_follower() || !slot.partition->throttled_as_leader()) return false;
   if (!broker_.replicas().leader_quota().exceeded(executor().now().mono)) return false;
   if (slot.entry->params.fetch_offset >= slot.partition->log().high_watermark()) return false;
+
+  // The high watermark waits for a follower that has caught up, so throttling it would stall acks=all producers.
+  const auto caught_up = [&](const FollowerPosition& f) {
+    return f.id == options_.replica_id && f.caught_up &&
+           executor().now().mono - *f.caught_up <= ms(broker_.config().replica_lag_time_max_ms);
+  };
+  if (const auto all = slot.partition->followers(false); all && std::ranges::any_of(*all, caught_up)) return false;
+
   const auto in_sync = slot.partition->followers(true);
   return in_sync && std::ranges::find(*in_sync, options_.replica_id, &FollowerPosition::id) == in_sync->end();
 }

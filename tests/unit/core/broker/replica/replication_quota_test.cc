@@ -61,8 +61,22 @@ TEST_CASE("a leader throttles only followers that are not in the ISR") {
   CHECK(bytes(9) > 0);      // nothing was sent yet
   CHECK(bytes(9) == 0);
   CHECK(bytes(8) > 0);
-  f.broker->set_dynamic_broker_config(true, {});
-  CHECK(bytes(9) > 0);
+
+  SUBCASE("the throttle is removed") {
+    f.broker->set_dynamic_broker_config(true, {});
+    CHECK(bytes(9) > 0);
+  }
+  SUBCASE("the high watermark waits for a follower that has caught up") {
+    f.register_peer(9);
+    CHECK(bytes(9) == 0);
+    f.call<kafka::ProduceResponse>(produce, 9);
+    CHECK(bytes(8, 4) == 0);
+    bytes(9, 2);  // it has reached the log end offset of its previous fetch, but not the high watermark
+    f.call<kafka::ProduceResponse>(produce, 9);
+    CHECK(bytes(8, 6) == 0);
+    CHECK(f.broker->replicas().find("t", 0)->log().high_watermark() == 4);
+    CHECK(bytes(9, 2) > 0);
+  }
 }
 
 }  // namespace
