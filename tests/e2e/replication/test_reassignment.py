@@ -94,8 +94,9 @@ def test_controller_failover_during_a_reassignment(cluster, topic):
     cluster.brokers[old].kill()
     kzlib.wait_for("another controller", lambda: controller_of(cluster) != old)
     assert reassignments_in_progress(cluster, topic) == {0: ([target, other, old], [target], [old])}
-    resume(cluster.brokers[target])
+    # A broker that is down when the reassignment completes keeps its log, so the old one must be back first.
     cluster.brokers[old].start()
+    resume(cluster.brokers[target])
     wait_moved(cluster, topic, {0: [target, other]})
     writer.stop()
     writer.check(cluster.bootstrap)
