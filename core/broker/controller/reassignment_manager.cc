@@ -168,7 +168,11 @@ Task<> ReassignmentManager::replace_dropped_leaders() {
     log_.warn("Replacing broker {} as the leader of {}, because it is no longer a replica. It keeps its log", id,
               tp.text());
   }
-  co_await partitions_.trigger_online_state_change(mark_led_partitions_offline(context_, dropped));
+  // An offline election skips a partition in postponed_failures, which would then lose its leader below. The first
+  // election does not, and it leaves the ISR as it is. The second is for those whose successor is not in the target.
+  const std::vector<TopicPartition> led = mark_led_partitions_offline(context_, dropped);
+  co_await partitions_.elect(led, ElectionKind::kReassign, false);
+  co_await partitions_.trigger_online_state_change(led);
   co_await replicas_.set_offline(std::move(dropped));
 }
 

@@ -251,6 +251,26 @@ TEST_CASE("a new controller replaces a leader that its predecessor has dropped, 
   CHECK(!c.log_deleted(3));
 }
 
+TEST_CASE("a dropped leader is replaced at once if the failed controller was in the ISR") {
+  Moving c;
+  c.make_leader(3, {3, 1, 2});
+  // Broker 4 becomes the controller. It postpones the failure of broker 1 until broker 2 or 3 has responded.
+  for (const BrokerId id : {2, 3}) {
+    c.members.at(id)->controller->shutdown();
+    c.received[id].silent = true;
+  }
+  c.members.erase(1);
+  c.executor.run();
+  CHECK(c.state("t", 0).leader == 2);
+  CHECK(c.state("t", 0).isr == Moved{1, 2});
+
+  REQUIRE(c.received[2].held_confirmations.size() == 1);
+  c.received[2].held_confirmations.front()({});
+  c.executor.run();
+  CHECK(c.state("t", 0).leader == 2);
+  CHECK(c.state("t", 0).isr == Moved{2});
+}
+
 TEST_CASE("a new controller resumes a reassignment") {
   Moving c;
   c.reassign(Moved{3, 2});
