@@ -102,7 +102,8 @@ void describe_unassigned_logs(const ReplicaManager& replicas, const std::string&
   out.push_back({"unassigned",
                  fmt::format("{} has logs of partitions that are no longer assigned to this broker: {}", dir,
                              fmt::join(names, ", ")),
-                 "they are not served, and may have records that the other replicas lack. To free the space, stop the "
+                 "they are not served, and may have records that the other replicas lack. If such a partition has no "
+                 "replica left, reassign it to this broker and run an unclean election. To free the space, stop the "
                  "broker, move those directories out of log.dirs, and start it again"});
 }
 
