@@ -75,8 +75,12 @@ LogSegments::LogSegments(LogState& state, std::shared_ptr<const LogEnvironment> 
   }
 }
 
+// After a move, the log that has the old files counts as renamed for deletion. It serves nobody either.
 bool LogSegments::failover_helps() const {
-  return !dir().ends_with(kFutureDirectorySuffix) && (!env().shares_isr || env().shares_isr(tp_));
+  MutexLock lock(mutex_);
+  const bool is_current = !renamed_for_deletion_ && !dir_.ends_with(kFutureDirectorySuffix);
+  lock.unlock();
+  return is_current && (!env().shares_isr || env().shares_isr(tp_));
 }
 
 std::string LogSegments::report_error(const Error& error, const char* doing) {

@@ -102,6 +102,26 @@ TEST_CASE("a moved log continues in its new directory and existing references st
   CHECK(f.write()->duplicate);
 }
 
+TEST_CASE("a move removes its source if the disk is too full to rename it") {
+  for (const bool shares_isr : {false, true}) {
+    Moving f;
+    f.m->shares_isr = [shares_isr](const TopicPartition&) { return shares_isr; };
+    const std::string before = f.contents();
+    REQUIRE(f.m->move_to(kTp, "/b"));
+    f.disk.on_path_change([&f](const std::string&, const std::string& to) {
+      if (to == "/b/t-0") f.disk.fail_operations(sim::SimDisk::Operation::kRename, 0, 1, Errc::kDiskFull);
+    });
+    REQUIRE(complete_move(*f.m) == true);
+    CHECK(f.failed.empty());
+    CHECK(directories(f.disk, "/a").empty());
+
+    f.disk.power_loss();
+    f.restart();
+    CHECK(f.m->directory_of(kTp) == "/b");
+    CHECK(f.contents() == before);
+  }
+}
+
 TEST_CASE("segments that the future log deleted do not outlive the move (KAFKA-16424)") {
   Moving f(30);
   REQUIRE(f.m->move_to(kTp, "/b"));
