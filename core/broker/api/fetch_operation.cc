@@ -174,7 +174,9 @@ void FetchOperation::update_follower_state() {
     }
 
     slot.follower_current = progress->in_sync;
-    slot.result.high_watermark = slot.partition->log().high_watermark();
+    // Records may have been committed since the read. A follower that saw them in the high watermark would conclude
+    // that it lags, and apply its throttle while acks=all producers wait for it.
+    slot.result.high_watermark = std::min(slot.partition->log().high_watermark(), slot.result.upper_bound);
     // If the follower has caught up, the controller is asked to add it to the ISR.
     if (progress->expansion && isr_ != nullptr) isr_->enqueue(std::move(*progress->expansion));
   }

@@ -174,6 +174,17 @@ TEST_CASE("a follower that gets all records with each fetch stays in the ISR alt
   }
 }
 
+TEST_CASE("a follower is not sent a high watermark that covers records appended during its read") {
+  RacingReplica f;
+  f.set_leader(kHere, 1, {kHere});
+  f.produce();
+  f.log().before_read = [&] { f.produce(); };
+  const auto data = RacingReplica::data(*f.fetch(kPeer, 0));
+  REQUIRE(f.log().high_watermark() == 2);
+  CHECK(data.records.size() == RacingReplica::batch({"a"}).size());
+  CHECK(data.high_watermark == 1);
+}
+
 TEST_CASE("a session does not keep a follower in the ISR that lacks a record appended during its last read") {
   RacingReplica f;
   CHECK(!f.partition().maybe_shrink_isr(f.reactor.now().mono));
