@@ -150,17 +150,24 @@ Task<> TokenStore::process_notifications() {
 }
 
 Task<> TokenStore::reload(std::vector<std::string> ids) {
-  std::vector<ZkRequest> reads;
-  for (const std::string& id : ids) reads.push_back(ZkRequest::get(token_path(id)));
-  const std::vector<ZkResult> nodes = co_await zk_send(zk_, std::move(reads));
-  for (size_t i = 0; i < ids.size(); ++i) {
-    if (nodes[i].code == ZkCode::kNoNode) credentials_.remove_token(ids[i]);
-    if (read_failed(nodes[i])) notifications_.on_read_failure(nodes[i]);
-    if (!nodes[i].ok()) continue;
-    if (auto token = decode_token(nodes[i].data)) {
-      cache_token(std::move(*token));
-    } else {
-      log_.error("The delegation token {} cannot be read", ids[i]);
+  // Deriving a new token's SCRAM credentials takes milliseconds on the thread that keeps the session alive. The round
+  // trip between two batches lets that thread do its other work.
+  constexpr size_t kBatchTokens = 100;
+  for (size_t first = 0; first < ids.size(); first += kBatchTokens) {
+    std::vector<ZkRequest> reads;
+    const size_t end = std::min(first + kBatchTokens, ids.size());
+    for (size_t i = first; i < end; ++i) reads.push_back(ZkRequest::get(token_path(ids[i])));
+    const std::vector<ZkResult> nodes = co_await zk_send(zk_, std::move(reads));
+    for (size_t i = first; i < end; ++i) {
+      const ZkResult& node = nodes[i - first];
+      if (node.code == ZkCode::kNoNode) credentials_.remove_token(ids[i]);
+      if (read_failed(node)) notifications_.on_read_failure(node);
+      if (!node.ok()) continue;
+      if (auto token = decode_token(node.data)) {
+        cache_token(std::move(*token));
+      } else {
+        log_.error("The delegation token {} cannot be read", ids[i]);
+      }
     }
   }
 }

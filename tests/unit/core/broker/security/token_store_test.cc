@@ -167,6 +167,31 @@ TEST_CASE("a broker reloads tokens after its session expired") {
   CHECK(t.owner(1, created.token.id) == "bob");
 }
 
+// Each new token costs milliseconds on the thread that must keep the session alive.
+TEST_CASE("a load of many tokens lets other work run in between") {
+  constexpr size_t kCount = 130;
+  Tokens t;
+  for (size_t i = 0; i < kCount; ++i) {
+    const DelegationToken token{std::to_string(i), "User:a", "User:a", {}, t.now(), t.now() + kDay, t.now() + kDay};
+    t.sessions[0].create("/delegation_token/tokens/" + token.id, encode_token(token, 304), ZkMode::kPersistent,
+                         [](const ZkResult&) {});
+  }
+  t.executor.run();
+
+  bool saw_part = false;
+  int looks_left = 1000;
+  std::function<void()> look = [&] {
+    const size_t known = t.credentials[1].tokens().size();
+    saw_part = saw_part || (known > 0 && known < kCount);
+    if (known < kCount && --looks_left > 0) t.executor.post(look);
+  };
+  t.sessions[1].expire();
+  look();
+  t.executor.run();
+  CHECK(saw_part);
+  CHECK(t.credentials[1].tokens().size() == kCount);
+}
+
 TEST_CASE("expiring a token succeeds only if the other brokers are notified") {
   Tokens t;
   const auto [token, hmac] = t.create("User:a");
