@@ -309,6 +309,26 @@ TEST_CASE("a follower's throttle also delays the lagging partitions that have no
   CHECK(requests_without_in_sync == 0);
 }
 
+TEST_CASE("a follower whose log directory has failed stops fetching") {
+  kafka::BatchBuilder builder;
+  builder.append(1, std::nullopt, as_bytes(std::string_view("record")));
+  const Slice batch = builder.finish();
+  ReplicationFixture f;
+  int downloads = 0;
+  client::test::FakeCluster leaders(f.connector);
+  leaders.on<kafka::FetchRequest, kafka::FetchResponse>([&](const kafka::FetchRequest&, int16_t) {
+    ++downloads;
+    f.store.log("t", 0).is_offline = true;
+    kafka::FetchResponse response;
+    response.responses.emplace_back().topic = "t";
+    response.responses[0].partitions.emplace_back().records = kafka::RecordsOut(batch);
+    return std::optional(response);
+  });
+  f.set_leader(0, 1, 0, false);
+  for (int s = 0; s < 10; ++s) f.executor.advance(ms(1000));
+  CHECK(downloads == 1);
+}
+
 TEST_CASE("a follower reports a log start offset that its own retention has advanced") {
   ReplicationFixture f;
   client::test::FakeCluster leaders(f.connector);
