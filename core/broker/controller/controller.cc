@@ -503,14 +503,11 @@ Task<> Controller::on_leader_and_isr_response(BrokerId broker, LeadershipResult 
   if (fresh.empty()) co_return;
   state_log_.info("Mark {} replicas on broker {} as offline", fresh.size(), broker);
 
-  // The state of a partition without a leader may not change, but its metadata must list the offline replica.
-  std::vector<TopicPartition> leaderless;
-  for (const auto& [tp, id] : fresh) {
-    const ControllerContext::Partition* p = context_.partition(tp);
-    if (p && p->leadership && p->leadership->leader == kNoLeader) leaderless.push_back(tp);
-  }
-  // on_replicas_offline() flushes the batch.
-  if (!leaderless.empty()) batch_.add_update_metadata(context_.live_brokers(), leaderless);
+  // The state of a partition does not change if it has no leader, or if the replica was outside the ISR. Its metadata
+  // must list the offline replica anyway. on_replicas_offline() flushes the batch.
+  std::vector<TopicPartition> affected;
+  for (const auto& [tp, id] : fresh) affected.push_back(tp);
+  batch_.add_update_metadata(context_.live_brokers(), affected);
   co_await on_replicas_offline(fresh);
 
   // The failure may have been temporary, so each replica gets one more attempt. Its response can bring it back online.

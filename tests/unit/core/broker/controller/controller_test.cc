@@ -182,6 +182,24 @@ TEST_CASE("a replica that accepts a role just after it has rejected one is start
   CHECK(second.all<LeaderAndIsrUpdate>().size() == 1);
 }
 
+TEST_CASE("the metadata lists a failed replica that was outside the ISR as offline") {
+  Cluster c;
+  c.start(1);
+  c.create_topic("t", {{1, 2}});
+  ReceivedRequests& second = c.received[2];
+  second.hold_leadership = true;
+  c.start(2);
+  REQUIRE(c.state("t", 0).isr == std::vector<BrokerId>{1});
+
+  c.received[1].requests.clear();
+  LeadershipResult result;
+  result.partitions.push_back({{"t", 0}, kafka::ErrorCode::kKafkaStorageError});
+  std::exchange(second.held_leadership.at(0), nullptr)(std::move(result));
+  c.executor.run();
+  const auto updates = c.received[1].all<MetadataUpdate>();
+  CHECK(updates.at(0).topics.at(0).partitions.at(0).second.offline == std::vector<BrokerId>{2});
+}
+
 TEST_CASE("partitions can be added to a topic unless it is being deleted") {
   Cluster c;
   c.start(1);
