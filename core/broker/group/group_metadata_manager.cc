@@ -368,11 +368,14 @@ void GroupMetadataManager::on_topics_deleted(const std::vector<std::string>& top
   // Record the deletion first. A concurrent load then either sees it or has already cached its groups for the loop
   // below.
   coordinator_log_.record_deleted_topics(topics);
-  for (const GroupSlotPtr& slot : groups_.all()) remove_topic_offsets(slot, topics);
+  std::vector<std::string> sorted = topics;
+  std::ranges::sort(sorted);
+  for (const GroupSlotPtr& slot : groups_.all()) remove_topic_offsets(slot, sorted);
 }
 
+// `topics` must be sorted.
 void GroupMetadataManager::remove_topic_offsets(const GroupSlotPtr& slot, const std::vector<std::string>& topics) {
-  const auto deleted = [&](const TopicPartition& tp) { return std::ranges::find(topics, tp.topic) != topics.end(); };
+  const auto deleted = [&](const TopicPartition& tp) { return std::ranges::binary_search(topics, tp.topic); };
   slot->with([&](GroupSlot& s) { s.group.append_offset_tombstones(s.group.offsets().remove_if(deleted)); });
   // Any deletion of a topic removes unused groups, as in GroupMetadataManager.cleanupGroupMetadata.
   write_tombstones(slot, {executor_.now(), &executor_});
@@ -461,6 +464,7 @@ void GroupMetadataManager::load(const CoordinatorLog::ElectedPartition& elected)
 void GroupMetadataManager::begin_serving(const CoordinatorEpochPtr& coordinator_epoch) {
   std::vector<std::string> deleted = coordinator_log_.deleted_while_loading(*coordinator_epoch);
   if (deleted.empty()) return coordinator_log_.loaded(*coordinator_epoch);
+  std::ranges::sort(deleted);
   // Topics were deleted during the load, and their offsets are removed on the executor, which has the clock. Clients
   // wait until then, because a topic may have been re-created and must not inherit the old offsets.
   executor_.post(lifetime_.guard([this, coordinator_epoch, deleted = std::move(deleted)] {

@@ -128,13 +128,14 @@ Task<> TokenStore::load(std::move_only_function<void(ZkCode)> done) {
 
   Task<std::vector<std::string>> reading = notifications_.read();
   co_await reading;
-  const ZkResult names = co_await zk_send(zk_, ZkRequest::children(kTokens));
+  ZkResult names = co_await zk_send(zk_, ZkRequest::children(kTokens));
   if (read_failed(names) && !done) notifications_.on_read_failure(names);
 
   // Drop cached tokens whose znodes were deleted while no watch was set.
+  std::ranges::sort(names.children);
   for (const auto& known : credentials_.tokens()) {
-    const auto& all = names.children;
-    if (names.ok() && std::ranges::find(all, known.token.id) == all.end()) credentials_.remove_token(known.token.id);
+    if (names.ok() && !std::ranges::binary_search(names.children, known.token.id))
+      credentials_.remove_token(known.token.id);
   }
 
   Task<> tokens = reload(names.children);
