@@ -615,8 +615,9 @@ void LogManager::complete_move(const TopicPartition& tp, int64_t rest_max_bytes,
   auto finish = [this, tp, current, future, done = std::move(done)](Result<bool> replaced) mutable {
     if (replaced && *replaced) {
       log_.info("The current replica is successfully replaced with the future replica for {}", partition_directory(tp));
-      const Status scheduled = schedule_deletion({future.log, current.directory});  // future.log now has the old files
-      // The longer name needs space. If the source stayed, the next startup would find the partition twice and fail.
+      // future.log now has the old files. If they stayed, the next startup would find the partition twice and fail. So
+      // they go even if their directory has just gone offline, or has no space for the longer name.
+      const Status scheduled = current.directory->schedule_deletion(*future.log, name_for_deletion(tp));
       if (!scheduled && scheduled.error().code == Errc::kDiskFull) {
         Status removed = fs_.remove_tree(future.log->dir());
         if (removed) removed = fs_.sync_directory(current.directory->path());

@@ -122,6 +122,24 @@ TEST_CASE("a move removes its source if the disk is too full to rename it") {
   }
 }
 
+TEST_CASE("a move removes its source if another log takes that directory offline during the final step") {
+  Moving f;
+  const std::string before = f.contents();
+  REQUIRE(f.m->move_to({"other", 0}, "/a").error().code == Errc::kNotFound);
+  Log& other = *make(*f.m, {"other", 0});
+  REQUIRE(f.m->move_to(kTp, "/b"));
+  f.disk.on_path_change([&other](const std::string&, const std::string& to) {
+    if (to == "/b/t-0") other.storage_failed({Errc::kDiskFull, "write", 0}, "appending records");
+  });
+  REQUIRE(complete_move(*f.m) == true);
+  CHECK(f.failed == std::vector<std::string>{"/a"});
+
+  f.disk.power_loss();
+  f.restart();
+  CHECK(f.m->directory_of(kTp) == "/b");
+  CHECK(f.contents() == before);
+}
+
 TEST_CASE("segments that the future log deleted do not outlive the move (KAFKA-16424)") {
   Moving f(30);
   REQUIRE(f.m->move_to(kTp, "/b"));
