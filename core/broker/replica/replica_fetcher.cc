@@ -132,6 +132,9 @@ ReplicaFetcher::PartitionFetchState* ReplicaFetcher::current(const TopicPartitio
 
 void ReplicaFetcher::add_to_session(const TopicPartition& tp, PartitionFetchState& f) {
   const PartitionLog& log = f.partition->log();
+  // A log directory stays offline until the broker restarts. Outside the ISR, no new leader epoch ends the fetches.
+  if (log.offline()) return session_.remove_partition(tp);
+
   FetchSessionHandler::PartitionFetch fetch{.topic_id = f.partition->request_topic_id(), .params = {}};
   fetch.params.partition = tp.partition;
   fetch.params.current_leader_epoch = f.epoch;
@@ -457,9 +460,6 @@ void ReplicaFetcher::on_appended(uint64_t number,
 
 void ReplicaFetcher::apply_append(const Append& append, PartitionFetchState& f, const AppendResult& result) {
   const auto& [tp, generation, leader_high_watermark, leader_log_start] = append;
-  // A log directory stays offline until the broker restarts. Outside the ISR, no new leader epoch ends the fetches.
-  if (f.partition->log().offline()) return session_.remove_partition(tp);
-
   // The leader's offsets also apply if the disk had no room for the records. Retention needs them to free space.
   if (result || result.error().code == ErrorCode::kKafkaStorageError) {
     f.partition->follow_high_watermark(f.epoch, leader_high_watermark);

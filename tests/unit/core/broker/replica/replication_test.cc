@@ -314,6 +314,15 @@ TEST_CASE("a follower whose log directory has failed stops fetching") {
   builder.append(1, std::nullopt, as_bytes(std::string_view("record")));
   const Slice batch = builder.finish();
   ReplicationFixture f;
+  SUBCASE("without a throttle") {}
+  SUBCASE("with a throttle that the download exceeds") {
+    f.replicas.follower_quota().set_rate(1);
+    f.store.config_of = [](const std::string&) {
+      LogConfig config;
+      config.follower_throttled_replicas = {"*"};
+      return config;
+    };
+  }
   int downloads = 0;
   client::test::FakeCluster leaders(f.connector);
   leaders.on<kafka::FetchRequest, kafka::FetchResponse>([&](const kafka::FetchRequest&, int16_t) {
@@ -321,11 +330,14 @@ TEST_CASE("a follower whose log directory has failed stops fetching") {
     f.store.log("t", 0).is_offline = true;
     kafka::FetchResponse response;
     response.responses.emplace_back().topic = "t";
-    response.responses[0].partitions.emplace_back().records = kafka::RecordsOut(batch);
+    auto& partition = response.responses[0].partitions.emplace_back();
+    partition.high_watermark = 1;
+    partition.records = kafka::RecordsOut(batch);
     return std::optional(response);
   });
+  f.executor.advance(ms(60'000));  // a real clock does not start near zero
   f.set_leader(0, 1, 0, false);
-  for (int s = 0; s < 10; ++s) f.executor.advance(ms(1000));
+  for (int s = 0; s < 60; ++s) f.executor.advance(ms(1000));
   CHECK(downloads == 1);
 }
 
