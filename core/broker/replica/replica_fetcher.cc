@@ -460,10 +460,11 @@ void ReplicaFetcher::on_appended(uint64_t number,
 
 void ReplicaFetcher::apply_append(const Append& append, PartitionFetchState& f, const AppendResult& result) {
   const auto& [tp, generation, leader_high_watermark, leader_log_start] = append;
-  // The leader's offsets also apply if the disk had no room for the records. Retention needs them to free space.
-  if (result || result.error().code == ErrorCode::kKafkaStorageError) {
+  // The leader's offsets also apply if the disk had no room for the records. Retention needs them to free space. An
+  // offline log may end with records whose flush has failed, and its high watermark must not cover them.
+  PartitionLog& log = f.partition->log();
+  if (result || (result.error().code == ErrorCode::kKafkaStorageError && !log.offline())) {
     f.partition->follow_high_watermark(f.epoch, leader_high_watermark);
-    PartitionLog& log = f.partition->log();
     if (leader_log_start > log.log_start_offset()) static_cast<void>(log.set_log_start_offset(leader_log_start));
   }
 

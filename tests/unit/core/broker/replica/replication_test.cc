@@ -327,18 +327,23 @@ TEST_CASE("a follower whose log directory has failed stops fetching") {
   client::test::FakeCluster leaders(f.connector);
   leaders.on<kafka::FetchRequest, kafka::FetchResponse>([&](const kafka::FetchRequest&, int16_t) {
     ++downloads;
-    f.store.log("t", 0).is_offline = true;
+    // The log has a record whose flush has failed.
+    FakeLog& log = f.store.log("t", 0);
+    log.append_as_follower(batch, 0, f.executor.now(), [](const AppendResult&) {});
+    log.is_offline = true;
     kafka::FetchResponse response;
     response.responses.emplace_back().topic = "t";
     auto& partition = response.responses[0].partitions.emplace_back();
-    partition.high_watermark = 1;
+    partition.high_watermark = 2;
     partition.records = kafka::RecordsOut(batch);
     return std::optional(response);
   });
   f.executor.advance(ms(60'000));  // a real clock does not start near zero
-  f.set_leader(0, 1, 0, false);
+  f.set_leader(0, 1, 0);
   for (int s = 0; s < 60; ++s) f.executor.advance(ms(1000));
   CHECK(downloads == 1);
+  CHECK(f.store.log("t", 0).log_end_offset() == 1);
+  CHECK(f.store.log("t", 0).high_watermark() == 0);
 }
 
 TEST_CASE("a follower reports a log start offset that its own retention has advanced") {
