@@ -94,10 +94,9 @@ void describe_unassigned_logs(const ReplicaManager& replicas, const std::string&
   }
   if (names.empty()) return;
 
-  const size_t count = names.size();
-  if (count > kDescribedMax) {
+  if (names.size() > kDescribedMax) {
     names.resize(kDescribedMax);
-    names.push_back(fmt::format("and {} more", count - kDescribedMax));
+    names.emplace_back("...");
   }
   out.push_back({"unassigned",
                  fmt::format("{} has logs of partitions that are no longer assigned to this broker: {}", dir,

@@ -145,6 +145,10 @@ export const findingsZh: Record<string, string> = {
     "停止该 Broker。如果 Leader 是一个没有此问题的副本，或者主题曾被删除后重建，请把该目录移出 log.dirs。否则是 ZooKeeper 丢失了主题 ID，请把该目录下 partition.metadata 中的 topic_id 改为 {id}，以保留消息。然后启动 Broker",
   "{#count} more logs in {path} have another topic id": "{path} 下还有 {#count} 个分区日志的主题 ID 不一致",
   'search the broker\'s log for "has topic id"': "在 Broker 日志中搜索 `has topic id`",
+  "{path} has logs of partitions that are no longer assigned to this broker: {partitions}":
+    "{path} 下有不再分配给此 Broker 的分区日志：{partitions}",
+  "they are not served, and may have records that the other replicas lack. If such a partition has no replica left, reassign it to this broker and run an unclean election. To free the space, stop the broker, move those directories out of log.dirs, and start it again":
+    "这些日志不对外提供服务，其中可能有其他副本缺少的消息。如果某个分区已没有任何副本，请把它重新分配给此 Broker，再执行 unclean 选举。如需释放空间，请停止该 Broker，把这些目录移出 log.dirs，然后重新启动",
   "{#count} more logs in {path} have a gap or an unreadable segment":
     "{path} 下还有 {#count} 个分区日志存在空洞或无法读取的日志段",
   'search the broker\'s log for "has a gap", and for errors': "在 Broker 日志中搜索 `has a gap` 以及错误信息",
