@@ -94,7 +94,7 @@ class LocalLog {
   // called afterwards.
   Status close() KZ_EXCLUDES(job_mutex());
   // Closes the log and renames its directory to `name` within the log directory. No write, flush or checkpoint runs
-  // during or after the rename. Returns the new path.
+  // during or after the rename. Returns the new path, or the old one if the disk has no space for the new name.
   Result<std::string> rename_for_deletion(const std::string& name) KZ_EXCLUDES(job_mutex());
 
  private:

@@ -229,9 +229,34 @@ Result<std::shared_ptr<Log>> LogDirectory::create(const std::string& name, const
   return log;
 }
 
+namespace {
+
+// Durably removes the directory of a closed log under a name that the next startup would load. The newest segments go
+// first and the topic id last, so that a crash leaves a shorter log and not one with a gap.
+Status remove_log_in_place(FileSystem& fs, const std::string& dir) {
+  KZ_TRY(std::vector<std::string> names, fs.list(dir));
+  std::ranges::sort(names, std::ranges::greater());
+  for (const std::string& name : names) {
+    if (offset_of_file(name)) KZ_RETURN_IF_ERROR(fs.remove(dir + "/" + name));
+  }
+  KZ_RETURN_IF_ERROR(fs.remove_tree(dir));
+  return fs.sync_directory(parent_directory(dir));
+}
+
+}  // namespace
+
 Status LogDirectory::schedule_deletion(Log& log, const std::string& name) {
   const TopicPartition& tp = log.topic_partition();
   KZ_TRY(const std::string to, log.local().rename_for_deletion(name));
+  if (!to.ends_with(name)) {
+    const Status removed = remove_log_in_place(fs_, to);
+    if (removed)
+      log_.info("Removed {} without a delay, because the disk is too full to rename it", to);
+    else
+      report_error(removed.error(), "Error while removing " + to);
+    return removed;
+  }
+
   // If a power failure undid the rename, a new topic with this name could inherit the records.
   if (const Status synced = log.log_end_offset() > 0 ? fs_.sync_directory(path_) : Status{}; !synced) {
     report_error(synced.error(), fmt::format("Error while deleting {} in dir {}", partition_directory(tp), path_));

@@ -75,7 +75,8 @@ class LogDirectory {
   // Creates a log in the subdirectory `name`, and adds it to log_count.
   Result<std::shared_ptr<Log>> create(const std::string& name, const TopicPartition& tp, const LogConfig& config,
                                       kafka::Uuid topic_id, int64_t producer_expiration_ms);
-  // Renames `log` to `name`, and removes its files after file.delete.delay.ms.
+  // Renames `log` to `name`, and removes its files after file.delete.delay.ms. If the disk has no space for that name,
+  // removes them at once.
   Status schedule_deletion(Log& log, const std::string& name);
   void remove_tree_after(int64_t delay_ms, const std::string& tree);
   void remove_due(int64_t wall_ms) { delayed_deletions_.run_due(wall_ms); }

@@ -616,13 +616,8 @@ void LogManager::complete_move(const TopicPartition& tp, int64_t rest_max_bytes,
     if (replaced && *replaced) {
       log_.info("The current replica is successfully replaced with the future replica for {}", partition_directory(tp));
       // future.log now has the old files. If they stayed, the next startup would find the partition twice and fail. So
-      // they go even if their directory has just gone offline, or has no space for the longer name.
-      const Status scheduled = current.directory->schedule_deletion(*future.log, name_for_deletion(tp));
-      if (!scheduled && scheduled.error().code == Errc::kDiskFull) {
-        Status removed = fs_.remove_tree(future.log->dir());
-        if (removed) removed = fs_.sync_directory(current.directory->path());
-        if (!removed) current.directory->report_error(removed.error(), "Error while removing " + future.log->dir());
-      }
+      // they go even if their directory has just gone offline.
+      (void)current.directory->schedule_deletion(*future.log, name_for_deletion(tp));  // reports its errors
       current.directory->checkpoint();
       future.directory->checkpoint();
     }

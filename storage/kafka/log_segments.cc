@@ -268,6 +268,7 @@ Result<std::string> LogSegments::rename_for_deletion(const std::string& new_name
   lock.unlock();
   const Status renamed = fs_.rename(dir(), to);
   lock.lock();
+  if (!renamed && renamed.error().code == Errc::kDiskFull) return dir_;
   if (!renamed) {
     renamed_for_deletion_ = was_renamed;
     return std::unexpected(renamed.error());

@@ -86,7 +86,7 @@ class LogSegments {
   void begin_truncation() KZ_EXCLUDES(mutex_);
   // Ends the log at `offset`, with the segments `remaining`.
   void finish_truncation(Offset offset, SegmentMap remaining) KZ_REQUIRES(mutex_);
-  // Renames the directory within the log directory, and returns the new path.
+  // Renames the directory within the log directory, and returns the new path, or the old one if the disk is too full.
   Result<std::string> rename_for_deletion(const std::string& new_name) KZ_EXCLUDES(mutex_);
   // Takes the segments of `future`, whose directory is now `path`, and leaves it the old ones to delete.
   void exchange(LogSegments& future, const std::string& path) KZ_REQUIRES(mutex_, future.mutex_);

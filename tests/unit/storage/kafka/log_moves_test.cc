@@ -122,6 +122,37 @@ TEST_CASE("a move removes its source if the disk is too full to rename it") {
   }
 }
 
+TEST_CASE("a canceled move removes its copy if the disk is too full to rename it") {
+  Moving f;
+  REQUIRE(f.m->move_to(kTp, "/b"));
+  f.disk.fail_operations(sim::SimDisk::Operation::kRename, 0, 100, Errc::kDiskFull);
+  REQUIRE(f.m->move_to(kTp, "/a"));
+  CHECK(f.failed.empty());
+  f.disk.power_loss();
+  CHECK(directories(f.disk, "/b").empty());
+}
+
+TEST_CASE("a log is deleted if the disk is too full to rename it, and a crash meanwhile leaves no gap") {
+  for (int operations = 1;; ++operations) {
+    Moving f;
+    const std::string before = f.contents();
+    REQUIRE(f.log->flush());
+    f.disk.fail_operations(sim::SimDisk::Operation::kRename, 0, 100, Errc::kDiskFull);
+    f.disk.cut_power_at(operations);
+    const bool removed = f.m->remove(kTp).has_value();
+    f.disk.power_loss();
+    if (removed && f.failed.empty()) {
+      CHECK(directories(f.disk, "/a").empty());
+      break;
+    }
+
+    REQUIRE(operations < 200);
+    f.disk.fail_operations(sim::SimDisk::Operation::kRename, 0, 0, Errc::kDiskFull);
+    f.restart();
+    if (f.log) CHECK(before.starts_with(f.contents()));
+  }
+}
+
 TEST_CASE("a move removes its source if another log takes that directory offline during the final step") {
   Moving f;
   const std::string before = f.contents();
