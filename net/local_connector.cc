@@ -15,6 +15,9 @@ class LocalConnector::LocalConnection final : public Connection {
 
  private:
   void on_frame(Slice frame) override { handler_.on_frame(id(), std::move(frame)); }
+  void on_buffers_changed() override {
+    if (!closed() && bytes_to_send() == 0) handler_.on_drained(id());
+  }
   void on_closed(Error why, std::string first_bytes) override {
     const auto self = shared_from_this();
     if (owner_alive_.expired() || owner_.open_.erase(id()) == 0) return;

@@ -195,28 +195,45 @@ void BrokerConnections::transmit(Node& n, Request request) {
   request.encode = nullptr;
   request.sent = now();
   n.traffic.count_request(frame->size());
+  n.in_flight.push_back(std::move(request));
+  n.drained = false;
   connector_.send(n.conn, std::move(*frame));
-  if (request.options.expect_response) {
-    n.in_flight.push_back(std::move(request));
-  } else {
-    executor_.post(lifetime_.guard(
-        [done = std::move(request.done), version = request.version]() mutable { done(Slice(), version); }));
+}
+
+void BrokerConnections::complete_without_response(Request& request) {
+  executor_.post(lifetime_.guard(
+      [done = std::move(request.done), version = request.version]() mutable { done(Slice(), version); }));
+}
+
+// Completes the oldest requests in flight, up to the first one that expects a response.
+void BrokerConnections::complete_leading_without_response(Node& n) {
+  for (; !n.in_flight.empty() && !n.in_flight.front().options.expect_response; n.in_flight.pop_front()) {
+    complete_without_response(n.in_flight.front());
   }
+}
+
+void BrokerConnections::on_drained(ConnId conn) {
+  Node* n = by_conn(conn);
+  if (n == nullptr) return;
+  n->drained = true;
+  complete_leading_without_response(*n);
 }
 
 void BrokerConnections::on_frame(ConnId conn, Slice frame) {
   Node* n = by_conn(conn);
   if (n == nullptr) return;
   if (n->state == State::kNegotiating) return on_versions(*n, frame);
-  if (n->in_flight.empty()) return drop(*n, Error{Errc::kMalformed, "response without a request", 0});
+  const auto head = std::ranges::find_if(n->in_flight, [](const Request& r) { return r.options.expect_response; });
+  if (head == n->in_flight.end()) return drop(*n, Error{Errc::kMalformed, "response without a request", 0});
   Reader reader(frame);
-  const Request& head = n->in_flight.front();
-  auto id = kafka::decode_response_header(reader, head.api_key, head.version);
-  if (!id || *id != head.correlation_id) {
+  auto id = kafka::decode_response_header(reader, head->api_key, head->version);
+  if (!id || *id != head->correlation_id) {
     return drop(*n, Error{Errc::kMalformed, "correlation id does not match", 0});
   }
+  complete_leading_without_response(*n);  // the broker has read them
   Request request = std::move(n->in_flight.front());
   n->in_flight.pop_front();
+  if (n->drained) complete_leading_without_response(*n);
   n->responded = true;
   n->last_loss.reset();
   n->traffic.count_response(frame.size(), now() - request.sent);
@@ -425,6 +442,10 @@ void BrokerConnections::reset_connection(Node& n, Error why) {
 void BrokerConnections::fail_requests(Node& n, Error why) {
   const TimePoint at = now();
   for (Request& r : n.in_flight) {
+    if (n.drained && !r.options.expect_response) {
+      complete_without_response(r);  // it was sent, so a retry could duplicate it
+      continue;
+    }
     const bool late = r.deadline <= at;
     fail_later(std::move(r.done), late ? Error{Errc::kTimeout, "request timed out", r.api_key} : why, r.version);
   }

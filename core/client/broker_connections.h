@@ -39,9 +39,12 @@ struct VersionRange {
 struct SendOptions {
   int16_t min_version = 0;
   int16_t max_version = INT16_MAX;
-  int32_t timeout_ms = 0;       // measured from the call, including connecting; 0 = request_timeout_ms
-  bool expect_response = true;  // false for acks=0: the callback gets an empty body after the request is sent
-  bool login = false;           // an authentication request, which is sent before the connection is ready
+  int32_t timeout_ms = 0;  // measured from the call, including connecting; 0 = request_timeout_ms
+  // False for acks=0. The callback gets an empty body when the kernel has taken the request and all earlier requests
+  // have their responses. From then on it is safe to close the connection. Earlier, a response could arrive at the
+  // closed socket, and the kernel would reset the connection and discard what it has not sent yet.
+  bool expect_response = true;
+  bool login = false;  // an authentication request, which is sent before the connection is ready
 };
 
 class BrokerConnections;
@@ -191,6 +194,7 @@ class BrokerConnections final : private ConnectionHandler {
     ConnId conn = 0;
     int failures = 0;
     bool responded = false;
+    bool drained = true;             // the kernel has taken all requests in flight
     std::optional<Error> last_loss;  // until a connection gets past last_loss_stage
     ConnectionLoss::Stage last_loss_stage = ConnectionLoss::Stage::kConnecting;
     TimePoint not_before;
@@ -213,6 +217,7 @@ class BrokerConnections final : private ConnectionHandler {
 
   void on_connected(ConnId conn) override;
   void on_frame(ConnId conn, Slice frame) override;
+  void on_drained(ConnId conn) override;
   void on_closed(ConnId conn, Error why, std::string first_bytes) override;
 
   Node* find(BrokerId id) const;
@@ -226,6 +231,8 @@ class BrokerConnections final : private ConnectionHandler {
   void become_ready(Node& n);
   void send_queued(Node& n);
   void transmit(Node& n, Request request);
+  void complete_without_response(Request& request);
+  void complete_leading_without_response(Node& n);
   // Closes the connection after an error and calls handle_connection_loss().
   void drop(Node& n, Error why, std::string first_bytes = {}, std::optional<Rejection> rejection = {});
   // Logs the loss, resets the node and notifies the loss listener.

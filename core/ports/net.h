@@ -24,6 +24,8 @@ class ConnectionHandler {
   virtual ~ConnectionHandler() = default;
   virtual void on_connected(ConnId conn) = 0;
   virtual void on_frame(ConnId conn, Slice frame) = 0;
+  // The kernel has taken all bytes that were passed to Connector::send(). May be called repeatedly, and inside send().
+  virtual void on_drained(ConnId) {}
   // `why` is kRefused, kUnreachable, kResolve, kTimeout, kDisconnected (closed by the peer) or kTooLarge (frame length
   // above the limit). With kTooLarge, `first_bytes` holds the start of the peer's data, which helps to detect TLS, HTTP
   // or the wrong protocol. Otherwise it is empty.
@@ -39,7 +41,7 @@ class Connector {
   virtual ConnId open(const std::string& host, uint16_t port, ConnectionHandler& handler, size_t frame_max) = 0;
   // Sends `body` with a length prefix. Does nothing if the connection is closed.
   virtual void send(ConnId conn, Chain body) = 0;
-  // Closes the connection without calling on_closed().
+  // Closes the connection without calling on_closed(). Discards the bytes that the kernel has not taken yet.
   virtual void close(ConnId conn) = 0;
   // The peer's address as the Java client prints it ("host/ip:port"), available after name resolution.
   virtual std::string peer(ConnId conn) const = 0;

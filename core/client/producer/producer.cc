@@ -42,6 +42,9 @@ Producer::Producer(KafkaClient& client, ProducerConfig config)
       config_(config),
       log_("org.apache.kafka.clients.producer.internals.Sender", client.config().log_prefix),
       wait_source_(client.add_wait_source(std::bind_front(&Producer::add_waits, this))) {
+  // With acks=0, a request is in flight until the kernel has taken it. With one at a time, a request that fails has not
+  // reached the broker completely, and can be sent again.
+  if (config_.acks == 0) config_.max_in_flight = 1;
   client_.set_metadata_listener([this](bool) {
     release_waiting();
     schedule_pump();
@@ -683,7 +686,7 @@ void Producer::retry_or_fail(Partition& p, const BatchPtr& batch, ErrorCode code
   const bool late = at - batch->created >= ms(config_.delivery_timeout_ms);
   const bool sequence_gap = config_.idempotence && code == ErrorCode::kOutOfOrderSequenceNumber;
   const bool retriable = kafka::error_retriable(code) || sequence_gap;
-  if (retriable && !late && config_.acks != 0 && batch->attempts <= config_.retries) {
+  if (retriable && !late && batch->attempts <= config_.retries) {
     log_.debug("Got error produce response on topic-partition {}, retrying. Error: {}", p.tp.text(),
                kafka::error_name(code));
     return requeue(p, batch, at + ms(config_.retry_backoff_ms));

@@ -60,6 +60,28 @@ struct Links {
   }
 };
 
+TEST_CASE("a request without a response completes only after the responses to earlier requests") {
+  Links f;
+  f.stop_responding();
+  f.send_heartbeat();
+  f.executor.settle();
+  const auto first = f.brokers.last_request;
+  f.send_heartbeat({.expect_response = false});
+  f.executor.settle();
+  CHECK(f.responses.empty());
+
+  SUBCASE("the response arrives") {
+    f.brokers.reply(first.conn, first.id, first.version, HeartbeatResponse{});
+    f.executor.settle();
+    CHECK(f.errors() == std::vector{Errc::kInternal, Errc::kInternal});
+  }
+  SUBCASE("the connection is lost") {
+    f.connector.drop(first.conn);
+    f.executor.settle();
+    CHECK(f.errors() == std::vector{Errc::kDisconnected, Errc::kInternal});
+  }
+}
+
 TEST_CASE("a request waits for the connection and uses the highest common version") {
   Links f;
   f.brokers.max_version[HeartbeatRequest::kApiKey] = 2;

@@ -80,6 +80,8 @@ class FakeConnector final : public Connector {
   }
   void send(ConnId conn, Chain body) override {
     if (!conns_[conn].open) return;
+    if (full) return held_.push_back({conn, std::move(body)});
+    conns_[conn].handler->on_drained(conn);
     std::string text;
     for (auto& piece : body.pieces()) text += std::get<Slice>(piece).text();
     Slice frame = Slice::copy_of(text);
@@ -94,6 +96,12 @@ class FakeConnector final : public Connector {
   std::string peer(ConnId conn) const override {
     const Conn& c = conns_.at(conn);
     return c.host + "/127.0.0.1:" + std::to_string(c.port);
+  }
+
+  // Clears `full` and sends the frames that were held for connections that are still open.
+  void drain() {
+    full = false;
+    for (auto& [conn, body] : std::exchange(held_, {})) send(conn, std::move(body));
   }
 
   // The peer's side.
@@ -114,11 +122,13 @@ class FakeConnector final : public Connector {
   std::function<void(ConnId, Slice)> on_send;  // what the scripted peer does with a frame
   std::vector<std::pair<ConnId, Slice>> sent;
   std::vector<std::string> attempts;
+  bool full = false;  // the kernel's send buffers take no more bytes
 
  private:
   FakeExecutor& executor_;
   ConnId next_ = 0;
   std::map<ConnId, Conn> conns_;
+  std::vector<std::pair<ConnId, Chain>> held_;
 };
 
 }  // namespace kz::client::test

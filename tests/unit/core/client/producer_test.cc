@@ -87,6 +87,7 @@ struct ProducerFixture {
         a.error_code = reply;
       }
     }
+    if (request.acks == 0) return std::nullopt;
     return response;
   }
   void send(const std::string& value, const char* topic = "t", uint64_t token = 0) {
@@ -264,17 +265,25 @@ TEST_CASE("a record above max.request.size fails without affecting others") {
   CHECK(f.appended == std::vector<std::string>{"ok"});
 }
 
-TEST_CASE("acks=0 does not wait for a response") {
-  ProducerFixture f({.acks = 0, .idempotence = false});
-  f.brokers.on<kafka::ProduceRequest, kafka::ProduceResponse>(
-      [&](const kafka::ProduceRequest& r, int16_t) -> std::optional<kafka::ProduceResponse> {
-        f.produce(r);
-        return std::nullopt;
-      });
-  f.send("x");
+TEST_CASE("with acks=0, a record is outstanding until the kernel has taken it") {
+  ProducerFixture f({.acks = 0, .batch_size = 1, .idempotence = false});
+  f.send("0");
   f.executor.advance(ms(10));
   CHECK(f.producer->outstanding() == 0);
-  CHECK(f.appended == std::vector<std::string>{"x"});
+
+  f.connector.full = true;
+  for (int i = 1; i < 9; ++i) f.send(std::to_string(i));
+  f.executor.advance(ms(10));
+  CHECK(f.producer->outstanding() == 8);
+  CHECK(f.producer->buffered_bytes() > 0);
+  SUBCASE("the connection stays open") {}
+  SUBCASE("the connection is lost") { f.connector.drop(f.connector.last()); }
+  SUBCASE("the request times out") { f.executor.advance(ms(31'000)); }
+  f.connector.drain();
+  f.executor.advance(ms(5000));
+  CHECK(f.producer->outstanding() == 0);
+  CHECK(f.failed() == 0);
+  CHECK(f.appended == f.numbers(9));
 }
 
 TEST_CASE("keys are partitioned with Java's murmur2; records without keys switch partition per batch") {
