@@ -82,21 +82,24 @@ Producer::Topic& Producer::topic(std::string_view name) {
 
 // Applies the latest metadata to the topic. Returns true if its partitions are known.
 bool Producer::refresh(Topic& t) {
-  if (t.metadata_updates == client_.metadata_updates()) return !t.partitions.empty();
+  if (t.metadata_updates == client_.metadata_updates()) return t.partition_count > 0;
   t.metadata_updates = client_.metadata_updates();
   const TopicInfo* info = client_.cluster().topic(t.name);
-  if (info == nullptr || info->error != ErrorCode::kNone) return !t.partitions.empty();
-  const size_t count = info->partitions.empty() ? 0 : static_cast<size_t>(info->partitions.rbegin()->first) + 1;
-  while (t.partitions.size() < count) {
+  t.partition_count = 0;
+  if (info == nullptr || info->error != ErrorCode::kNone || info->partitions.empty()) return false;
+  t.id = info->id;
+  t.partition_count = info->partitions.rbegin()->first + 1;
+  while (std::ssize(t.partitions) < t.partition_count) {
     auto p = std::make_unique<Partition>();
     p->tp = {t.name, static_cast<int32_t>(t.partitions.size())};
     t.partitions.push_back(std::move(p));
   }
+  for (int32_t i = 0; i < t.partition_count; ++i) t.partitions[static_cast<size_t>(i)]->topic_id = t.id;
   t.available.clear();
   for (const auto& [index, p] : info->partitions) {
     if (p.leader >= 0) t.available.push_back(index);
   }
-  return !t.partitions.empty();
+  return t.partition_count > 0;
 }
 
 void Producer::send(const ProducerRecord& record) {
@@ -117,6 +120,8 @@ void Producer::send(const ProducerRecord& record) {
                         "failed with errors.");
   }
   if (t.waiting.empty() && refresh(t)) return append(t, record);
+  // The last metadata had an error for the topic. The next one decides whether the record fails.
+  if (t.waiting.empty() && client_.cluster().topic(t.name) != nullptr) client_.request_metadata();
   Waiting w;
   w.partition = record.partition;
   if (record.key) w.key = as_text(*record.key);
@@ -134,7 +139,7 @@ void Producer::send(const ProducerRecord& record) {
 }
 
 int32_t Producer::choose(Topic& t, const ProducerRecord& record) {
-  const auto count = static_cast<int32_t>(t.partitions.size());
+  const int32_t count = t.partition_count;
   if (record.partition) return *record.partition;
   if (record.key && !config_.ignore_keys) return kafka::partition_for_key(*record.key, count);
   return t.sticky.partition(t.available, count, client_.rng());
@@ -147,7 +152,7 @@ void Producer::append(Topic& t, const ProducerRecord& record) {
     fail_records(t.name, index, {info}, ErrorCode::kUnknownTopicOrPartition,
                  "org.apache.kafka.common.errors.TimeoutException",
                  "Partition " + std::to_string(index) + " of topic " + t.name + " with partition count " +
-                     std::to_string(t.partitions.size()) + " is not present in metadata after " +
+                     std::to_string(t.partition_count) + " is not present in metadata after " +
                      std::to_string(config_.max_block_ms) + " ms.");
     return;
   }
@@ -776,13 +781,17 @@ void Producer::finish_expired(Partition& p, const BatchPtr& batch) {
          timeout_text(std::move(text), wait_of(p, batch->created)), -1);
 }
 
-// KIP-91: fails the queued batches that were created more than delivery.timeout.ms ago.
+// KIP-91: fails the queued batches that were created more than delivery.timeout.ms ago. Those of a partition
+// that is gone, because its topic was created again with fewer partitions, fail at once.
 void Producer::expire_batches() {
   const TimePoint at = now();
   TimePoint next = TimePoint::max();
-  std::vector<std::pair<Partition*, BatchPtr>> expired;
+  std::vector<std::pair<Partition*, BatchPtr>> expired, gone;
   for (auto& [name, t] : topics_) {
+    refresh(*t);
     for (auto& p : t->partitions) {
+      for (; !p->queue.empty() && p->topic_id != t->id; p->queue.pop_front())
+        gone.emplace_back(p.get(), p->queue.front());
       while (!p->queue.empty()) {
         const TimePoint deadline = p->queue.front()->created + ms(config_.delivery_timeout_ms);
         if (deadline > at) {
@@ -798,6 +807,12 @@ void Producer::expire_batches() {
   const auto alive = lifetime_.token();
   for (auto& [p, batch] : expired) {
     finish_expired(*p, batch);
+    if (alive.expired()) return;
+  }
+  for (auto& [p, batch] : gone) {
+    constexpr ErrorCode kGone = ErrorCode::kUnknownTopicOrPartition;
+    finish(*p, batch, kGone, std::string(kafka::error_exception(kGone)),
+           fmt::format("Topic {} was created again and no longer has partition {}.", p->tp.topic, p->tp.partition), -1);
     if (alive.expired()) return;
   }
 }

@@ -119,6 +119,7 @@ class Producer {
   using BatchPtr = std::shared_ptr<Batch>;
   struct Partition {
     TopicPartition tp;
+    kafka::Uuid topic_id;             // of the last topic with this name that had the partition
     std::deque<BatchPtr> queue;       // batches to send; only the last may be open
     std::vector<BatchPtr> in_flight;  // sorted by Batch::number, like the queue
     // The sequence number for the next new batch. It restarts at 0 in a new epoch, after all in-flight batches
@@ -141,7 +142,9 @@ class Producer {
   };
   struct Topic {
     std::string name;
-    std::vector<std::unique_ptr<Partition>> partitions;
+    kafka::Uuid id;
+    int32_t partition_count = 0;                         // in the latest metadata; 0 while the topic is unknown
+    std::vector<std::unique_ptr<Partition>> partitions;  // never shrinks, because requests in flight refer to them
     std::vector<int32_t> available;
     uint64_t metadata_updates = 0;
     kafka::StickyPartitioner sticky;

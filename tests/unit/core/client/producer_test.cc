@@ -245,6 +245,66 @@ TEST_CASE("records wait for a topic that cannot be created yet") {
   CHECK(f.appended == std::vector<std::string>{"x"});
 }
 
+TEST_CASE("a topic that is created again with fewer partitions") {
+  ProducerFixture f({.linger_ms = 1000});
+  const auto send_keys = [&] {
+    for (const std::string& key : f.numbers(20)) {
+      f.producer->send({.topic = "wide", .key = as_bytes(key), .value = as_bytes(key)});
+    }
+  };
+  const auto refresh = [&] {
+    f.client->request_metadata();
+    f.executor.advance(ms(200));
+  };
+  send_keys();
+  f.executor.advance(ms(2000));
+  f.appended.clear();
+  auto smaller = f.brokers.cluster.topics.back();
+  smaller.partitions.resize(2);
+  smaller.topic_id = kafka::Uuid::random(f.rng);
+  f.brokers.cluster.topics.pop_back();
+
+  SUBCASE("gets the records that are sent later, or while it does not exist") {
+    refresh();
+    send_keys();
+    f.brokers.cluster.topics.push_back(smaller);
+    refresh();
+    send_keys();
+    f.executor.advance(ms(2000));
+    CHECK(f.appended.size() == 40);
+  }
+  SUBCASE("fails the batches of the other partitions at once") {
+    send_keys();
+    f.brokers.cluster.topics.push_back(smaller);
+    refresh();
+    CHECK(f.deliveries.back().message == "Topic wide was created again and no longer has partition 3.");
+    f.executor.advance(ms(2000));
+    CHECK(f.appended.size() + f.failed() == 20);
+  }
+}
+
+TEST_CASE("batches wait while a lagging broker reports fewer partitions of the same topic") {
+  ProducerFixture f({.linger_ms = 1000});
+  f.producer->send({.topic = "wide", .partition = 3, .value = as_bytes("x")});
+  f.executor.advance(ms(200));
+  f.brokers.edit_metadata = [](ConnId, kafka::MetadataResponse& r) { r.topics.at(0).partitions.resize(2); };
+  f.client->request_metadata();
+  f.executor.advance(ms(2000));
+  f.brokers.edit_metadata = nullptr;
+  f.executor.advance(ms(2000));
+  CHECK(f.appended == std::vector<std::string>{"x"});
+}
+
+TEST_CASE("each record for an unauthorized topic fails without waiting for max.block.ms") {
+  ProducerFixture f;
+  f.brokers.cluster.topics.front().error_code = ErrorCode::kTopicAuthorizationFailed;
+  for (size_t sent = 1; sent <= 3; ++sent) {
+    f.send("x");
+    f.executor.advance(ms(1000));
+    CHECK(f.failed() == sent);
+  }
+}
+
 TEST_CASE("a batch that is too large for the broker is split and retried") {
   ProducerFixture f({.linger_ms = 100});
   f.fate = [](int n) { return n == 1 ? ErrorCode::kMessageTooLarge : ErrorCode::kNone; };
