@@ -138,16 +138,36 @@ void Producer::send(const ProducerRecord& record) {
   t.waiting.push_back(std::move(w));
 }
 
-int32_t Producer::choose(Topic& t, const ProducerRecord& record) {
-  const int32_t count = t.partition_count;
-  if (record.partition) return *record.partition;
-  if (record.key && !config_.ignore_keys) return kafka::partition_for_key(*record.key, count);
-  return t.sticky.partition(t.available, count, client_.rng());
+// Returns true if the partition has an open batch with room for a record whose size_upper_bound() is `size`.
+bool Producer::has_room(const Partition& p, size_t size) const {
+  if (p.queue.empty() || p.queue.back()->closed) return false;
+  return p.queue.back()->builder->uncompressed_size() + size - kafka::kBatchHeaderSize <=
+         static_cast<size_t>(config_.batch_size);
+}
+
+void Producer::close_last_batch(Partition& p) {
+  if (!p.queue.empty() && !std::exchange(p.queue.back()->closed, true)) schedule_pump();
+}
+
+// KIP-794: records without a key stay in one partition for at least batch.size bytes, however many requests carry them.
+// The switch waits until the open batch is full, so that it leaves no small batch behind.
+int32_t Producer::sticky_partition(Topic& t, size_t size) {
+  const int32_t current = t.sticky.partition(t.available, t.partition_count, client_.rng());
+  Partition& p = *t.partitions[static_cast<size_t>(current)];
+  if (t.sticky_bytes < static_cast<size_t>(config_.batch_size) || has_room(p, size)) return current;
+  close_last_batch(p);
+  t.sticky_bytes = 0;
+  t.sticky.switch_partition();
+  return t.sticky.partition(t.available, t.partition_count, client_.rng());
 }
 
 void Producer::append(Topic& t, const ProducerRecord& record) {
   const DeliveredRecord info = delivered_record(record);
-  const int32_t index = choose(t, record);
+  const size_t size = kafka::BatchBuilder::size_upper_bound(record.key, record.value, record.headers);
+  const bool sticky = !record.partition && (!record.key || config_.ignore_keys);
+  const int32_t index = sticky             ? sticky_partition(t, size)
+                        : record.partition ? *record.partition
+                                           : kafka::partition_for_key(*record.key, t.partition_count);
   if (index < 0 || static_cast<size_t>(index) >= t.partitions.size()) {
     fail_records(t.name, index, {info}, ErrorCode::kUnknownTopicOrPartition,
                  "org.apache.kafka.common.errors.TimeoutException",
@@ -157,15 +177,9 @@ void Producer::append(Topic& t, const ProducerRecord& record) {
     return;
   }
   Partition& p = *t.partitions[static_cast<size_t>(index)];
-  const size_t size = kafka::BatchBuilder::size_upper_bound(record.key, record.value, record.headers);
   const auto limit = static_cast<size_t>(config_.batch_size);
-  if (p.queue.empty() || p.queue.back()->closed ||
-      p.queue.back()->builder->uncompressed_size() + size - kafka::kBatchHeaderSize > limit) {
-    if (!p.queue.empty() && !p.queue.back()->closed) {
-      p.queue.back()->closed = true;
-      t.sticky.switch_partition();
-      schedule_pump();
-    }
+  if (!has_room(p, size)) {
+    close_last_batch(p);
     auto batch = std::make_shared<Batch>();
     batch->builder = std::make_unique<kafka::BatchBuilder>(kafka::BatchOptions{.codec = config_.codec});
     // If a full batch is still queued, this one will probably fill up too.
@@ -180,16 +194,14 @@ void Producer::append(Topic& t, const ProducerRecord& record) {
     }
   }
   Batch& batch = *p.queue.back();
+  const size_t bytes_before = batch.records.empty() ? 0 : batch.builder->uncompressed_size();
   batch.builder->append(record.timestamp_ms, record.key, record.value, record.headers);
+  if (sticky) t.sticky_bytes += batch.builder->uncompressed_size() - bytes_before;
   batch.records.push_back(info);
   batch.size += size;
   ++record_count_;
   buffered_bytes_ += size;
-  if (batch.builder->uncompressed_size() >= limit) {
-    batch.closed = true;
-    t.sticky.switch_partition();
-    schedule_pump();
-  }
+  if (batch.builder->uncompressed_size() >= limit) close_last_batch(p);
 }
 
 void Producer::release_waiting() {
@@ -514,13 +526,11 @@ void Producer::send_to(BrokerId node, std::vector<Partition*> partitions) {
     const size_t estimate = batch->builder ? batch->builder->uncompressed_size() : batch->bytes.size();
     if (!sent.empty() && bytes + estimate > static_cast<size_t>(config_.max_request_size)) continue;
     p->queue.pop_front();
-    const bool was_open = !batch->closed;
     if (!seal(*p, *batch)) {
       finish(*p, batch, ErrorCode::kUnknownServerError, "org.apache.kafka.common.KafkaException",
              "cannot compress the batch", -1);
       continue;
     }
-    if (was_open) topics_.find(p->tp.topic)->second->sticky.switch_partition();
     bytes += batch->bytes.size();
     ++batch->attempts;
     batch->node = node;

@@ -1,7 +1,7 @@
 // Producer batches records per partition and sends them in produce requests, with ordering, retries and optional
 // idempotence and transactions. Appending a record copies it once and does not allocate per record.
 // Source: KafkaProducer.java, RecordAccumulator.java, Sender.java, TransactionManager.java @ 3.4.0; KIP-98, KIP-91
-// (delivery timeout), KIP-480 (sticky partitioner), KIP-360 (epoch bump).
+// (delivery timeout), KIP-794 (sticky partitioner), KIP-360 (epoch bump).
 // Not thread-safe. All calls and callbacks run on one executor, and a callback never runs inside send().
 #pragma once
 #include <cstdint>
@@ -148,13 +148,16 @@ class Producer {
     std::vector<int32_t> available;
     uint64_t metadata_updates = 0;
     kafka::StickyPartitioner sticky;
+    size_t sticky_bytes = 0;  // appended since the sticky partition was last switched
     std::deque<Waiting> waiting;
   };
 
   Topic& topic(std::string_view name);
   bool refresh(Topic& t);
   void append(Topic& t, const ProducerRecord& record);
-  int32_t choose(Topic& t, const ProducerRecord& record);
+  int32_t sticky_partition(Topic& t, size_t size);
+  bool has_room(const Partition& p, size_t size) const;
+  void close_last_batch(Partition& p);
   void release_waiting();
   void expire_waiting(Topic& t);
   void fail_records(const std::string& topic, int32_t partition, std::vector<DeliveredRecord> records,

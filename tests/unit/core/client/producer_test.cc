@@ -346,7 +346,26 @@ TEST_CASE("with acks=0, a record is outstanding until the kernel has taken it") 
   CHECK(f.appended == f.numbers(9));
 }
 
-TEST_CASE("keys are partitioned with Java's murmur2; records without keys switch partition per batch") {
+TEST_CASE("records without keys stay in one partition for batch.size bytes") {
+  ProducerFixture f({.batch_size = 1000, .linger_ms = 10});
+  SUBCASE("when each is sent alone") {
+    for (int i = 0; i < 16; ++i) {  // 69 bytes each, with the batch header
+      f.send("x", "wide");
+      f.executor.advance(ms(100));
+    }
+    REQUIRE(f.deliveries.size() == 16);
+    for (size_t i = 1; i < 15; ++i) CHECK(f.deliveries[i].partition == f.deliveries[0].partition);
+    CHECK(f.deliveries[15].partition != f.deliveries[0].partition);
+  }
+  SUBCASE("and leave only full batches behind") {
+    for (int i = 0; i < 160; ++i) f.send(std::string(100, 'x'), "wide");
+    f.executor.advance(ms(100));
+    CHECK(f.appended.size() == 160);
+    for (const Delivery& d : f.deliveries) CHECK(d.records.size() == 8);
+  }
+}
+
+TEST_CASE("keys are partitioned with Java's murmur2; records without keys reach all partitions") {
   ProducerFixture f({.batch_size = 100, .linger_ms = 10});
   std::map<int32_t, int> spread;
   f.brokers.on<kafka::ProduceRequest, kafka::ProduceResponse>([&](const kafka::ProduceRequest& r, int16_t) {
