@@ -39,9 +39,14 @@ ProducerLoad::ProducerLoad(ClientSession& session, const client::ProducerConfig&
   });
 }
 
-void ProducerLoad::run(std::function<void()> done) {
+void ProducerLoad::run(std::function<void(bool)> done) {
   done_ = std::move(done);
   schedule();
+}
+
+int64_t ProducerLoad::stored() const {
+  const LoadStats all = total();
+  return plan_.transaction_ms > 0 ? committed_ : all.records - all.failed;
 }
 
 LoadStats ProducerLoad::steady_state() const {
@@ -89,8 +94,8 @@ void ProducerLoad::send_burst() {
   }
   const TimePoint at = steady_now();
   if (sent_ >= plan_.records) {
-    plan_.transaction_ms > 0 ? commit([this] { done_(); }) : producer_.flush([this] { done_(); });
-  } else if (plan_.transaction_ms > 0 && at - transaction_started_ >= ms(plan_.transaction_ms)) {
+    plan_.transaction_ms > 0 ? commit([this] { done_(true); }) : producer_.flush([this] { done_(true); });
+  } else if (plan_.transaction_ms > 0 && (failed_ || at - transaction_started_ >= ms(plan_.transaction_ms))) {
     commit([this] {
       transaction_started_ = steady_now();
       schedule();
@@ -109,7 +114,11 @@ void ProducerLoad::send_burst() {
 void ProducerLoad::commit(std::function<void()> then) {
   scheduled_ = true;  // blocks sending until the commit completes
   producer_.end_transaction(true, [this, then = std::move(then)](const Fallible<void>& ended) {
-    if (!ended) std::fprintf(stderr, "%s\n", ended.error().text().c_str());
+    if (!ended) {
+      std::fprintf(stderr, "%s\n", ended.error().text().c_str());
+      return done_(false);
+    }
+    committed_ = sent_;
     scheduled_ = false;
     then();
   });
@@ -119,6 +128,7 @@ void ProducerLoad::on_delivery(const client::Delivery& d) {
   const TimePoint at = steady_now();
   const int64_t now_us = us(at);
   if (!d.ok()) report_trace({d.exception, d.message});
+  failed_ = failed_ || !d.ok();
   for (const client::DeliveredRecord& r : d.records) {
     // Like Apache's tool, count failed records as sent.
     window_.latency.add(now_us - static_cast<int64_t>(r.token));

@@ -33,8 +33,11 @@ class ProducerLoad {
                std::function<void(const LoadStats&)> on_window);
   ~ProducerLoad() { executor_.cancel(timer_); }
 
-  // Starts sending. Calls `done` when every record has been acknowledged or has failed.
-  void run(std::function<void()> done);
+  // Starts sending. Calls done(true) when every record has been acknowledged or has failed, and done(false) as soon as
+  // a transaction could not be committed.
+  void run(std::function<void(bool completed)> done);
+  // The number of records that were acknowledged and, with transactions, committed.
+  int64_t stored() const;
   // The statistics without the warm-up records.
   LoadStats steady_state() const;
   LoadStats total() const;
@@ -52,13 +55,15 @@ class ProducerLoad {
   LoadPlan plan_;
   Payloads payloads_;
   std::function<void(const LoadStats&)> on_window_;
-  std::function<void()> done_;
+  std::function<void(bool)> done_;
   JavaRandom random_;
   std::string key_;
   TimePoint started_, window_started_, transaction_started_, steady_started_;
   LoadStats window_, total_, steady_state_;
   int64_t delivered_ = 0;
   int64_t sent_ = 0;
+  int64_t committed_ = 0;
+  bool failed_ = false;  // any record
   bool full_ = false;
   bool scheduled_ = false;
   TimerId timer_ = 0;

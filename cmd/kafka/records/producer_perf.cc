@@ -227,7 +227,7 @@ int run_producer_perf(const Invocation& invocation, const Parsed& parsed) {
   if (!setup) return report(invocation, setup.error());
 
   catch_end_signals();
-  std::promise<bool> finished;  // false if the peer is not a usable broker
+  std::promise<bool> finished;  // false if the peer is not a usable broker, or a transaction has failed
   std::atomic<bool> finish_called = false;
   const auto finish = [&](bool ok) {
     if (!finish_called.exchange(true)) finished.set_value(ok);
@@ -256,23 +256,24 @@ int run_producer_perf(const Invocation& invocation, const Parsed& parsed) {
   }
   session.runtime().on_reactor([&] {
     load = std::make_unique<ProducerLoad>(session, setup->producer, plan, std::move(*payloads), on_window);
-    load->run([&] { finish(true); });
+    load->run(finish);
   });
   auto future = finished.get_future();
   while (future.wait_for(std::chrono::milliseconds(50)) != std::future_status::ready) {
     if (end_signal() != 0) break;
   }
   LoadStats total, steady_state;
+  int64_t stored = 0;
   std::map<BrokerId, client::NodeTraffic> traffic;
   session.runtime().on_reactor([&] {
     traffic = session.kafka().connections().traffic();
     total = load->total();
+    stored = load->stored();
     steady_state = load->steady_state();
     load.reset();
   });
   if (end_signal() == 0 && !future.get()) {
-    fmt::print(stderr, "kz producer-perf-test: stopped after {} of {} records\n", total.records,
-               parsed.get("num-records"));
+    fmt::print(stderr, "kz producer-perf-test: stopped after {} of {} records\n", stored, parsed.get("num-records"));
     return 1;
   }
   if (format == Format::kClassic) {

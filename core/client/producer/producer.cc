@@ -333,6 +333,7 @@ void Producer::fail_records(const std::string& name, int32_t partition, std::vec
     if (listener_) listener_(d);
     if (!alive.expired()) released(0, count);
   });
+  abort_transaction();
 }
 
 void Producer::released(size_t bytes, size_t records) {
@@ -402,7 +403,6 @@ bool Producer::sendable(Partition& p, TimePoint at, TimePoint& next) {
     // caused the bump, a retried batch keeps its old epoch, so that the broker can recognize it as a duplicate.
     if (!p.in_flight.empty()) return false;
     if (p.needs_bump && p.epoch == epoch_ && p.producer_id == producer_id_) {
-      if (transactions_) return false;  // the coordinator assigns a new epoch after the transaction ends
       // As in Java's bumpIdempotentProducerEpoch, a producer without a transactional ID bumps its epoch locally.
       if (epoch_ == INT16_MAX) {
         producer_id_ = -1;
@@ -611,9 +611,11 @@ void Producer::fail_queued(ErrorCode code, const std::string& exception, const s
   }
 }
 
-// Fails the queued batches after a record has failed, because the transaction must be aborted.
-void Producer::abort_queued() {
+// Called when a record fails. Its transaction, if any, can then only be aborted, so the queued batches fail too.
+void Producer::abort_transaction() {
+  if (!transactions_ || std::exchange(aborting_, true)) return;
   client_.executor().post(lifetime_.guard([this] {
+    if (!aborting_) return;  // the transaction has ended meanwhile
     fail_queued(ErrorCode::kUnknownServerError, "org.apache.kafka.common.errors.TransactionAbortedException",
                 "Failing batch since transaction was aborted");
   }));
@@ -681,13 +683,13 @@ void Producer::complete(Partition& p, const BatchPtr& batch,
       if (config_.idempotence && !oldest(p, *batch)) {
         return requeue(p, batch, now() + ms(config_.retry_backoff_ms));
       }
-      p.needs_bump = config_.idempotence;
+      p.needs_bump = bumps_epoch();
       return retry_or_fail(p, batch, result.error_code, message);
     case ErrorCode::kUnknownProducerId:
     case ErrorCode::kInvalidProducerEpoch:
       // The broker has lost our producer state (retention or DeleteRecords). Continue with a new epoch.
-      p.needs_bump = config_.idempotence;
-      if (config_.idempotence) return requeue(p, batch, now() + ms(config_.retry_backoff_ms));
+      p.needs_bump = bumps_epoch();
+      if (p.needs_bump) return requeue(p, batch, now() + ms(config_.retry_backoff_ms));
       break;
     default:
       break;
@@ -699,7 +701,7 @@ void Producer::retry_or_fail(Partition& p, const BatchPtr& batch, ErrorCode code
   if (metadata_stale(code)) client_.request_metadata();
   const TimePoint at = now();
   const bool late = at - batch->created >= ms(config_.delivery_timeout_ms);
-  const bool sequence_gap = config_.idempotence && code == ErrorCode::kOutOfOrderSequenceNumber;
+  const bool sequence_gap = bumps_epoch() && code == ErrorCode::kOutOfOrderSequenceNumber;
   const bool retriable = kafka::error_retriable(code) || sequence_gap;
   if (retriable && !late && batch->attempts <= config_.retries) {
     log_.debug("Got error produce response on topic-partition {}, retrying. Error: {}", p.tp.text(),
@@ -774,7 +776,7 @@ void Producer::finish(Partition& p, const BatchPtr& batch, ErrorCode code, std::
   const bool failed = code != ErrorCode::kNone;
   if (!failed) p.acknowledged = now();
   has_delivered_ = has_delivered_ || !failed;
-  if (failed && transactions_ && !std::exchange(aborting_, true)) abort_queued();
+  if (failed) abort_transaction();
   Delivery d{p.tp.topic,  p.tp.partition,           code, std::move(exception), std::move(message),
              base_offset, std::move(batch->records)};
   const size_t count = d.records.size();

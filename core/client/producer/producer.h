@@ -183,7 +183,10 @@ class Producer {
   void init_producer_id();
   void on_producer_id(kafka::ErrorCode error, int64_t id, int16_t epoch);
   void fail_queued(kafka::ErrorCode code, const std::string& exception, const std::string& message);
-  void abort_queued();
+  void abort_transaction();
+  // Whether the producer continues with a new epoch when a broker rejects its sequence or epoch. A transactional one
+  // must abort instead: only its coordinator assigns epochs, and may have given a newer one to another producer.
+  bool bumps_epoch() const { return config_.idempotence && !transactions_; }
   void released(size_t bytes, size_t records);
   Wait wait_of(const Topic& t, TimePoint since) const;
   Wait wait_of(const Partition& p, TimePoint since) const;

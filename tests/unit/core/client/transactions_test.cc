@@ -116,6 +116,27 @@ TEST_CASE("a lost record aborts the transaction, and the next one has a new epoc
   CHECK(f.happened == Events{"add 0", "produce 0 epoch 1", "commit"});
 }
 
+TEST_CASE("a rejected epoch or sequence fails the transaction at once") {
+  for (const ErrorCode error : {ErrorCode::kInvalidProducerEpoch, ErrorCode::kProducerFenced,
+                                ErrorCode::kUnknownProducerId, ErrorCode::kOutOfOrderSequenceNumber}) {
+    CAPTURE(kafka::error_name(error));
+    TransactionFixture f;
+    f.produce_error = error;
+    f.end_error = ErrorCode::kProducerFenced;
+    CHECK(f.transaction(0).starts_with("org.apache.kafka.common.errors.ProducerFencedException"));
+    CHECK(f.happened == Events{"add 0", "produce 0 epoch 0", "abort"});
+  }
+}
+
+TEST_CASE("a record that fails before it is in a batch aborts its transaction") {
+  TransactionFixture f;
+  f.producer->send({.topic = "t", .partition = 0, .value = as_bytes("v")});
+  f.executor.advance(ms(1000));
+  f.producer->send({.topic = "t", .value = as_bytes(std::string(2 << 20, 'x'))});
+  CHECK(f.transaction(0).starts_with("org.apache.kafka.common.errors.TransactionAbortedException"));
+  CHECK(f.happened == Events{"add 0", "produce 0 epoch 0", "abort"});
+}
+
 TEST_CASE("a partition that is being added when its transaction fails is added to the next one again") {
   TransactionFixture f;
   const auto added = [](int32_t partition) {
