@@ -52,8 +52,8 @@ Producer::Producer(KafkaClient& client, ProducerConfig config)
   client_.set_ready_listener([this](BrokerId) { schedule_pump(); });
   if (config_.transactional_id.empty()) return;
   transactions_ = std::make_unique<Transactions>(
-      client_,
-      Transactions::Config{config_.transactional_id, config_.transaction_timeout_ms, config_.retry_backoff_ms});
+      client_, Transactions::Config{config_.transactional_id, config_.transaction_timeout_ms, config_.retry_backoff_ms,
+                                    config_.max_block_ms});
   transactions_->set_changed_listener([this](ErrorCode error) {
     if (error == ErrorCode::kNone) return schedule_pump();
     fail_queued(error, std::string(kafka::error_exception(error)), std::string(kafka::error_message(error)));

@@ -1,5 +1,6 @@
 #include "core/client/producer/transactions.h"
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -32,7 +33,11 @@ Transactions::Transactions(KafkaClient& client, Config config)
       log_("org.apache.kafka.clients.producer.internals.TransactionManager", client.config().log_prefix) {}
 
 void Transactions::later(std::function<void()> fn) {
-  client_.executor().after(ms(config_.retry_backoff_ms), lifetime_.guard(std::move(fn)));
+  // Each transaction may have to wait until the coordinator has completed the previous one, which takes little time.
+  constexpr int32_t kConcurrentTransactionsBackoffMs = 20;
+  const int32_t limit_ms =
+      last_error_ == ErrorCode::kConcurrentTransactions ? kConcurrentTransactionsBackoffMs : INT32_MAX;
+  client_.executor().after(ms(std::min(config_.retry_backoff_ms, limit_ms)), lifetime_.guard(std::move(fn)));
 }
 
 void Transactions::with_coordinator(std::function<void(BrokerId)> fn) {
@@ -51,6 +56,7 @@ void Transactions::with_coordinator(std::function<void(BrokerId)> fn) {
                      if (found && found->error != ErrorCode::kNone && !is_retriable_txn_error(found->error)) {
                        log_.error("Could not find a coordinator with type TRANSACTION with key {}: {}", config_.id,
                                   kafka::error_message(found->error));
+                       return fn(kNoNode);
                      }
                      if (!known) client_.request_metadata();
                      known ? with_coordinator(std::move(fn))
@@ -62,6 +68,7 @@ template <class Req, class Resp>
 void Transactions::send_to_coordinator(Req request, std::function<ErrorCode(const Resp&)> error_of,
                                        std::function<void(ErrorCode, const Resp*)> done) {
   with_coordinator([this, request = std::move(request), error_of, done](BrokerId node) {
+    if (node == kNoNode) return done(last_error_, nullptr);
     SendOptions options;
     options.max_version = kafka::kMaxVersion34<Req>;  // later versions of AddPartitionsToTxn are for brokers
     client_.send<Req, Resp>(
@@ -142,11 +149,18 @@ void Transactions::end(bool commit, std::function<void(ErrorCode)> done) {
   adding_.clear();
   ++ended_;
   if (!begun && !maybe_begun) return done(ErrorCode::kNone);
+  const auto pending = std::make_shared<std::function<void(ErrorCode)>>(std::move(done));
+  const auto finish = [pending](ErrorCode error) {
+    if (*pending) std::exchange(*pending, nullptr)(error);
+  };
+  const TimerId timer = client_.executor().after(ms(config_.max_block_ms),
+                                                 lifetime_.guard([finish] { finish(ErrorCode::kRequestTimedOut); }));
   using Response = kafka::EndTxnResponse;
   send_to_coordinator<kafka::EndTxnRequest, Response>(
       {config_.id, producer_id_, epoch_, commit}, [](const Response& r) { return r.error_code; },
-      [done = std::move(done), begun](ErrorCode error, const Response*) {
-        done(!begun && error == ErrorCode::kInvalidTxnState ? ErrorCode::kNone : error);
+      [this, finish, timer, begun](ErrorCode error, const Response*) {
+        client_.executor().cancel(timer);
+        finish(!begun && error == ErrorCode::kInvalidTxnState ? ErrorCode::kNone : error);
       });
 }
 

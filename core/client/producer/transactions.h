@@ -19,6 +19,7 @@ class Transactions {
     std::string id;
     int32_t timeout_ms = 60000;
     int32_t retry_backoff_ms = 100;
+    int32_t max_block_ms = 60000;  // how long end() waits for the coordinator
   };
   Transactions(KafkaClient& client, Config config);
 
@@ -31,7 +32,8 @@ class Transactions {
   // listener when that completes.
   bool includes(const TopicPartition& tp);
   void set_changed_listener(std::function<void(kafka::ErrorCode)> listener) { changed_ = std::move(listener); }
-  // Commits or aborts. Call it after all records have completed. Sends nothing if the transaction is empty.
+  // Commits or aborts. Call it after all records have completed. Sends nothing if the transaction is empty. After
+  // max_block_ms it reports kRequestTimedOut, and the outcome of the transaction is unknown.
   void end(bool commit, std::function<void(kafka::ErrorCode)> done);
   // The result of the last lookup of the coordinator or request to it.
   kafka::ErrorCode last_error() const { return last_error_; }
@@ -40,6 +42,7 @@ class Transactions {
   template <class Req, class Resp>
   void send_to_coordinator(Req request, std::function<kafka::ErrorCode(const Resp&)> error_of,
                            std::function<void(kafka::ErrorCode, const Resp*)> done);
+  // Calls `fn` with the coordinator's node, or with kNoNode if the lookup has failed permanently with last_error_.
   void with_coordinator(std::function<void(BrokerId)> fn);
   void add_partitions();
   void later(std::function<void()> fn);

@@ -137,6 +137,40 @@ TEST_CASE("a record that fails before it is in a batch aborts its transaction") 
   CHECK(f.happened == Events{"add 0", "produce 0 epoch 0", "abort"});
 }
 
+TEST_CASE("an unauthorized transactional id fails the transaction at once") {
+  TransactionFixture f;
+  f.brokers.on<kafka::FindCoordinatorRequest, kafka::FindCoordinatorResponse>([](const auto&, int16_t) {
+    kafka::FindCoordinatorResponse response;
+    response.coordinators.push_back({.key = "tx", .error_code = ErrorCode::kTransactionalIdAuthorizationFailed});
+    return response;
+  });
+  std::string exception;
+  f.producer->set_listener([&](const Delivery& d) { exception = d.exception; });
+  CHECK(f.transaction(0).starts_with("org.apache.kafka.common.errors.TransactionAbortedException"));
+  CHECK(exception == "org.apache.kafka.common.errors.TransactionalIdAuthorizationException");
+}
+
+TEST_CASE("CONCURRENT_TRANSACTIONS is retried every 20 ms, and a commit waits for max.block.ms at most") {
+  TransactionFixture f;
+  int attempts = 0;
+  f.brokers.on<kafka::EndTxnRequest, kafka::EndTxnResponse>([&](const auto&, int16_t) {
+    return kafka::EndTxnResponse{.error_code = ++attempts <= 10 ? ErrorCode::kConcurrentTransactions
+                                                                : ErrorCode::kCoordinatorNotAvailable};
+  });
+  f.producer->send({.topic = "t", .value = as_bytes("v")});
+  f.executor.advance(ms(1000));
+  Events results;
+  f.producer->end_transaction(
+      true, [&](const Fallible<void>& ended) { results.push_back(ended ? "committed" : ended.error().text()); });
+  f.executor.advance(ms(200));
+  CHECK(attempts >= 10);
+  f.executor.advance(ms(59'000));
+  CHECK(results.empty());
+  f.executor.advance(ms(1000));
+  REQUIRE(results.size() == 1);
+  CHECK(results[0].starts_with("org.apache.kafka.common.errors.TimeoutException"));
+}
+
 TEST_CASE("a partition that is being added when its transaction fails is added to the next one again") {
   TransactionFixture f;
   const auto added = [](int32_t partition) {
