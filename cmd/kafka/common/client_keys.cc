@@ -76,6 +76,7 @@ constexpr ClientKey kKeys[] = {
     key("sasl.oauthbearer.token.endpoint.url", kS, nullptr, kAll, true),
     key("interceptor.classes", kLi, "", kP | kC, false),
     // producer
+    key("retry.backoff.max.ms", kL, "1000", kP, true, Constraint::at_least(0)),
     key("buffer.memory", kL, "33554432", kP, true, Constraint::at_least(0)),
     key("acks", kS, "all", kP, true, Constraint::one_of("all,-1,0,1")),
     key("compression.type", kS, "none", kP, true, Constraint::one_of("none,gzip,snappy,lz4,zstd")),

@@ -33,6 +33,7 @@ std::expected<client::ProducerConfig, ToolError> producer_config(const ClientCon
   p.max_in_flight = c.number32("max.in.flight.requests.per.connection");
   p.retries = c.number32("retries");
   p.retry_backoff_ms = c.number32("retry.backoff.ms");
+  p.retry_backoff_max_ms = c.number32("retry.backoff.max.ms");
   p.request_timeout_ms = c.number32("request.timeout.ms");
   p.delivery_timeout_ms = c.number32("delivery.timeout.ms");
   p.max_block_ms = c.number32("max.block.ms");

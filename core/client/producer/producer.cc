@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/backoff.h"
 #include "core/kafka/message/init_producer_id.h"
 #include "core/kafka/record/compress.h"
 
@@ -380,10 +381,10 @@ void Producer::schedule_pump() {
 
 // Returns true if the partition's first queued batch can be sent now. Otherwise it may lower `next` to the time at
 // which to check again.
-bool Producer::sendable(Partition& p, TimePoint at, TimePoint& next) {
+bool Producer::sendable(Partition& p, BrokerId leader, TimePoint at, TimePoint& next) {
   if (p.queue.empty()) return false;
   Batch& batch = *p.queue.front();
-  if (batch.not_before > at) {
+  if (batch.not_before > at && batch.node == leader) {  // a new leader is tried without a backoff
     next = std::min(next, batch.not_before);
     return false;
   }
@@ -479,7 +480,7 @@ void Producer::pump() {
         next = std::min(next, at + ms(client_.config().reconnect_backoff_ms));
         continue;
       }
-      if (sendable(*p, at, next)) by_node[leader].push_back(p.get());
+      if (sendable(*p, leader, at, next)) by_node[leader].push_back(p.get());
     }
   }
   if (stale) client_.request_metadata();
@@ -681,7 +682,7 @@ void Producer::complete(Partition& p, const BatchPtr& batch,
     case ErrorCode::kOutOfOrderSequenceNumber:
       // This is expected after an earlier batch has failed and will be retried. For the oldest batch it is a real gap.
       if (config_.idempotence && !oldest(p, *batch)) {
-        return requeue(p, batch, now() + ms(config_.retry_backoff_ms));
+        return requeue(p, batch);
       }
       p.needs_bump = bumps_epoch();
       return retry_or_fail(p, batch, result.error_code, message);
@@ -689,7 +690,7 @@ void Producer::complete(Partition& p, const BatchPtr& batch,
     case ErrorCode::kInvalidProducerEpoch:
       // The broker has lost our producer state (retention or DeleteRecords). Continue with a new epoch.
       p.needs_bump = bumps_epoch();
-      if (p.needs_bump) return requeue(p, batch, now() + ms(config_.retry_backoff_ms));
+      if (p.needs_bump) return requeue(p, batch);
       break;
     default:
       break;
@@ -706,7 +707,7 @@ void Producer::retry_or_fail(Partition& p, const BatchPtr& batch, ErrorCode code
   if (retriable && !late && batch->attempts <= config_.retries) {
     log_.debug("Got error produce response on topic-partition {}, retrying. Error: {}", p.tp.text(),
                kafka::error_name(code));
-    return requeue(p, batch, at + ms(config_.retry_backoff_ms));
+    return requeue(p, batch);
   }
   if (retriable && late) return finish_expired(p, batch);
   const std::string text = message.empty() ? std::string(kafka::error_message(code)) : message;
@@ -724,16 +725,17 @@ void Producer::insert_in_order(Partition& p, const BatchPtr& batch) {
   p.queue.insert(std::ranges::lower_bound(p.queue, batch->number, {}, &Batch::number), batch);
 }
 
-void Producer::requeue(Partition& p, const BatchPtr& batch, TimePoint not_before) {
+void Producer::requeue(Partition& p, const BatchPtr& batch) {
   if (aborting_) {
     return finish(p, batch, ErrorCode::kUnknownServerError,
                   "org.apache.kafka.common.errors.TransactionAbortedException",
                   "Failing batch since transaction was aborted", -1);
   }
   std::erase(p.in_flight, batch);
-  batch->not_before = not_before;
+  const ExponentialBackoff backoff{.initial = ms(config_.retry_backoff_ms), .max = ms(config_.retry_backoff_max_ms)};
+  batch->not_before = now() + backoff.delay(batch->attempts - 1);
   insert_in_order(p, batch);
-  arm(not_before);
+  arm(batch->not_before);
 }
 
 // Splits a batch that the broker rejected as too large into two halves. The records keep their sequence numbers.

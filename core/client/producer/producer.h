@@ -33,7 +33,8 @@ struct ProducerConfig {
   int32_t linger_ms = 0;
   int32_t max_in_flight = 5;  // requests per node
   int32_t retries = INT32_MAX;
-  int32_t retry_backoff_ms = 100;
+  int32_t retry_backoff_ms = 100;  // doubles with each attempt of a batch (KIP-580)
+  int32_t retry_backoff_max_ms = 1000;
   int32_t delivery_timeout_ms = 120000;
   int32_t request_timeout_ms = 30000;
   int32_t max_block_ms = 60000;  // how long a record waits for its topic's metadata
@@ -162,7 +163,7 @@ class Producer {
   void expire_waiting(Topic& t);
   void fail_records(const std::string& topic, int32_t partition, std::vector<DeliveredRecord> records,
                     kafka::ErrorCode code, std::string exception, std::string message);
-  bool sendable(Partition& p, TimePoint at, TimePoint& next);
+  bool sendable(Partition& p, BrokerId leader, TimePoint at, TimePoint& next);
   bool seal(Partition& p, Batch& batch);
   void pump();
   void schedule_pump();
@@ -173,7 +174,7 @@ class Producer {
   void complete(Partition& p, const BatchPtr& batch, const kafka::ProduceResponse::PartitionProduceResponse& result);
   void retry_or_fail(Partition& p, const BatchPtr& batch, kafka::ErrorCode code, const std::string& message);
   void insert_in_order(Partition& p, const BatchPtr& batch);
-  void requeue(Partition& p, const BatchPtr& batch, TimePoint not_before);
+  void requeue(Partition& p, const BatchPtr& batch);
   static bool oldest(const Partition& p, const Batch& batch);
   bool split(Partition& p, const BatchPtr& batch);
   void finish(Partition& p, const BatchPtr& batch, kafka::ErrorCode code, std::string exception, std::string message,

@@ -169,6 +169,15 @@ TEST_CASE("batches in flight to a former leader are resent to the new one immedi
   }
 }
 
+TEST_CASE("a batch is retried at a new leader without a backoff") {
+  MovingLeaders f(1, {.retry_backoff_ms = 1000});
+  f.send(0);
+  f.lead(0, 1);
+  f.send(0);
+  f.executor.advance(ms(300));
+  CHECK(f.delivered.size() == 2);
+}
+
 TEST_CASE("every record is delivered once and in order while leaders change and stall at random") {
   for (const bool patient : {true, false}) {
     for (uint64_t seed = 1; seed <= sim::seeds(300); ++seed) {

@@ -216,6 +216,20 @@ TEST_CASE("retries stop at the retry limit or at delivery.timeout.ms") {
   }
 }
 
+TEST_CASE("the retry backoff doubles up to retry.backoff.max.ms") {
+  ProducerFixture f({.retries = 6});
+  std::vector<int64_t> times_ms;
+  f.fate = [&](int) {
+    times_ms.push_back(f.executor.now().wall_ms);
+    return ErrorCode::kNotEnoughReplicas;
+  };
+  f.send("x");
+  f.executor.advance(ms(10'000));
+  std::vector<int64_t> delays_ms;
+  for (size_t i = 1; i < times_ms.size(); ++i) delays_ms.push_back(times_ms[i] - times_ms[i - 1]);
+  CHECK(delays_ms == std::vector<int64_t>{100, 200, 400, 800, 1000, 1000});
+}
+
 TEST_CASE("a topic that does not appear fails its records after max.block.ms") {
   ProducerFixture f({.max_block_ms = 2000});
   f.send("x", "nowhere", 42);
