@@ -396,7 +396,13 @@ bool Producer::sendable(Partition& p, BrokerId leader, TimePoint at, TimePoint& 
       return false;
     }
   }
-  if (!config_.idempotence) return config_.max_in_flight > 1 || p.in_flight.empty();
+  // A batch can overtake an earlier one that fails, unless the broker already knows this producer's sequence. So the
+  // first batch of a partition and each retry are sent alone.
+  if (!p.in_flight.empty()) {
+    const bool retrying = batch.attempts > 0 || p.in_flight.back()->attempts > 1;
+    if (!p.acknowledged || retrying || config_.max_in_flight == 1) return false;
+  }
+  if (!config_.idempotence) return true;
   if (producer_id_ < 0 || p.in_flight.size() >= kSequencedInFlightMax) return false;
   const bool sent_before = batch.base_sequence != kafka::kNoSequence;
   if (p.needs_bump || (!sent_before && (p.epoch != epoch_ || p.producer_id != producer_id_))) {
@@ -417,9 +423,7 @@ bool Producer::sendable(Partition& p, BrokerId leader, TimePoint at, TimePoint& 
     p.next_sequence = 0;
     for (const BatchPtr& queued : p.queue) queued->base_sequence = kafka::kNoSequence;
   }
-  if (transactions_ && !transactions_->includes(p.tp)) return false;
-  // A retried batch must be older than all in-flight batches. Otherwise the broker would see a sequence gap.
-  return batch.base_sequence == kafka::kNoSequence || p.in_flight.empty() || batch.number < p.in_flight.front()->number;
+  return !transactions_ || transactions_->includes(p.tp);
 }
 
 // Closes and encodes the batch, and assigns its sequence number if idempotence is on. Returns false if compression

@@ -178,6 +178,23 @@ TEST_CASE("a batch is retried at a new leader without a backoff") {
   CHECK(f.delivered.size() == 2);
 }
 
+TEST_CASE("a retry waits for the later batches that are still in flight") {
+  MovingLeaders f(1, {});
+  f.send(0);
+  f.broker[0].silent = true;
+  for (int i = 0; i < 3; ++i) f.send(0);
+  const auto asked = f.broker[0].held.at(0).asked;
+  Answer response;
+  response.responses.push_back({.name = "t", .partition_responses = {{.error_code = ErrorCode::kNotEnoughReplicas}}});
+  f.brokers.reply(asked.conn, asked.id, asked.version, response);
+  f.broker[0].held.erase(f.broker[0].held.begin());
+  f.executor.advance(ms(2000));
+  CHECK(f.broker[0].held.size() == 2);
+  f.wake(0);
+  f.executor.advance(ms(2000));
+  CHECK(f.logs[0].values == std::vector{0, 1, 2, 3});
+}
+
 TEST_CASE("every record is delivered once and in order while leaders change and stall at random") {
   for (const bool patient : {true, false}) {
     for (uint64_t seed = 1; seed <= sim::seeds(300); ++seed) {

@@ -130,10 +130,10 @@ TEST_CASE("records are batched for linger.ms, and sent immediately on flush") {
 
 TEST_CASE("a full batch is sent immediately, with at most five requests in flight") {
   ProducerFixture f({.batch_size = 200, .linger_ms = 100000});
-  f.fate = [](int) { return std::nullopt; };
+  f.fate = [](int n) { return n == 1 ? std::optional(ErrorCode::kNone) : std::nullopt; };
   for (int i = 0; i < 40; ++i) f.send(std::string(150, 'x'));
   f.executor.advance(ms(100));
-  CHECK(f.requests == 5);
+  CHECK(f.requests == 1 + 5);
 }
 
 TEST_CASE("sequences keep the order over losses, retries and duplicates") {
@@ -157,6 +157,18 @@ TEST_CASE("sequences keep the order over losses, retries and duplicates") {
     CHECK(f.appended == f.numbers(20));
     CHECK(f.failed() == 0);
     CHECK(f.producer->outstanding() == 0);
+  }
+}
+
+TEST_CASE("no batch overtakes the first batch of a partition, or a retry") {
+  // Without sequences, as for a broker that does not know the producer yet. The leader is ready at the n-th batch.
+  for (int ready = 2; ready < 6; ++ready) {
+    CAPTURE(ready);
+    ProducerFixture f({.batch_size = 1, .idempotence = false});
+    f.fate = [&](int n) { return n < ready ? ErrorCode::kNotLeaderOrFollower : ErrorCode::kNone; };
+    for (int i = 0; i < 10; ++i) f.send(std::to_string(i));
+    f.executor.advance(ms(5000));
+    CHECK(f.appended == f.numbers(10));
   }
 }
 
