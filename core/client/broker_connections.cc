@@ -164,7 +164,8 @@ void BrokerConnections::send_raw(BrokerId id, int16_t api_key, VersionRange clie
   request.options = options;
   request.encode = std::move(encode);
   request.done = std::move(done);
-  request.deadline = now() + ms(options.timeout_ms > 0 ? options.timeout_ms : config_.request_timeout_ms);
+  request.deadline = std::max(now(), n->throttled_until) +
+                     ms(options.timeout_ms > 0 ? options.timeout_ms : config_.request_timeout_ms);
   if (options.login) {
     if (n->state != State::kLoggingIn) {
       return fail_later(std::move(request.done),
@@ -178,6 +179,13 @@ void BrokerConnections::send_raw(BrokerId id, int16_t api_key, VersionRange clie
     ensure_connection(*n);
   }
   arm_deadline(*n);
+}
+
+void BrokerConnections::throttle(BrokerId id, Duration time) {
+  Node* n = find(id);
+  if (n == nullptr || time <= Duration{}) return;
+  n->throttled_until = now() + time;
+  for (Request& r : n->in_flight) r.deadline = r.deadline + time;
 }
 
 void BrokerConnections::transmit(Node& n, Request request) {
@@ -428,6 +436,7 @@ void BrokerConnections::handle_connection_loss(Node& n, Error why, std::string f
 
 void BrokerConnections::reset_connection(Node& n, Error why) {
   n.state = State::kDown;
+  n.throttled_until = {};
   n.login.reset();
   executor_.cancel(std::exchange(n.login_timer, 0));
   by_conn_.erase(std::exchange(n.conn, 0));

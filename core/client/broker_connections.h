@@ -146,6 +146,9 @@ class BrokerConnections final : private ConnectionHandler {
 
   // Starts connecting, after any backoff, unless a connection exists. The ready listener is called on success.
   void connect(BrokerId node);
+  // KIP-219: the broker has announced that it will not read the connection for this long. That time does not count
+  // toward the timeouts of requests.
+  void throttle(BrokerId node, Duration time);
   // Closes the connection and fails its requests.
   void disconnect(BrokerId node);
   bool ready(BrokerId node) const;
@@ -199,6 +202,7 @@ class BrokerConnections final : private ConnectionHandler {
     ConnectionLoss::Stage last_loss_stage = ConnectionLoss::Stage::kConnecting;
     TimePoint not_before;
     TimePoint last_attempt;
+    TimePoint throttled_until;
     std::vector<std::pair<int16_t, VersionRange>> versions;  // sorted by API key
     int16_t api_versions_version = 3;
     int32_t negotiation_id = 0;

@@ -557,6 +557,7 @@ void Producer::send_to(BrokerId node, std::vector<Partition*> partitions) {
       lifetime_.guard(
           [this, node, number, sent = std::move(sent)](Result<kafka::ProduceResponse> response, int16_t) mutable {
             --requests_[node];
+            if (response) client_.connections().throttle(node, ms(response->throttle_time_ms));
             // reclaimed after a leader change
             std::erase_if(sent, [&](const auto& s) { return s.second->request != number; });
             on_response(std::move(sent), std::move(response));

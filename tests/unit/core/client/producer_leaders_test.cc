@@ -195,6 +195,30 @@ TEST_CASE("a retry waits for the later batches that are still in flight") {
   CHECK(f.logs[0].values == std::vector{0, 1, 2, 3});
 }
 
+TEST_CASE("requests do not time out while the broker throttles the producer") {
+  MovingLeaders f(1, {.retries = 0, .request_timeout_ms = 1500});
+  f.send(0);
+  f.broker[0].silent = true;
+  f.send(0);
+  f.send(0);
+  const MovingLeaders::Held first = f.broker[0].held.at(0);
+  f.broker[0].held.erase(f.broker[0].held.begin());
+  Answer response = f.handle_produce(0, first.request);
+  response.throttle_time_ms = 10'000;
+  f.brokers.reply(first.asked.conn, first.asked.id, first.asked.version, response);
+  f.send(0);
+
+  SUBCASE("and then responds") {
+    f.executor.advance(ms(10'000));
+    f.wake(0);
+    CHECK(f.delivered.size() == 4);
+  }
+  SUBCASE("but afterward") {
+    f.executor.advance(ms(11'600));
+    CHECK(f.failed.size() == 2);
+  }
+}
+
 TEST_CASE("every record is delivered once and in order while leaders change and stall at random") {
   for (const bool patient : {true, false}) {
     for (uint64_t seed = 1; seed <= sim::seeds(300); ++seed) {
