@@ -38,6 +38,7 @@ std::expected<client::ProducerConfig, ToolError> producer_config(const ClientCon
   p.delivery_timeout_ms = c.number32("delivery.timeout.ms");
   p.max_block_ms = c.number32("max.block.ms");
   p.max_request_size = c.number32("max.request.size");
+  p.buffer_memory = static_cast<size_t>(c.number("buffer.memory"));
   p.ignore_keys = c.boolean("partitioner.ignore.keys");
   p.idempotence = c.boolean("enable.idempotence");
   const auto config_error = [](std::string message) {

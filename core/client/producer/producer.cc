@@ -188,11 +188,7 @@ void Producer::append(Topic& t, const ProducerRecord& record) {
     batch->created = now();
     batch->number = record_count_;
     p.queue.push_back(std::move(batch));
-    if (config_.linger_ms == 0 || !flushing_.empty()) {
-      schedule_pump();
-    } else {
-      arm(now() + ms(config_.linger_ms));
-    }
+    if (lingers()) arm(now() + ms(config_.linger_ms));
   }
   Batch& batch = *p.queue.back();
   const size_t bytes_before = batch.records.empty() ? 0 : batch.builder->uncompressed_size();
@@ -203,6 +199,7 @@ void Producer::append(Topic& t, const ProducerRecord& record) {
   ++record_count_;
   buffered_bytes_ += size;
   if (batch.builder->uncompressed_size() >= limit) close_last_batch(p);
+  if (!lingers()) schedule_pump();
 }
 
 void Producer::release_waiting() {
@@ -388,7 +385,7 @@ bool Producer::sendable(Partition& p, BrokerId leader, TimePoint at, TimePoint& 
     next = std::min(next, batch.not_before);
     return false;
   }
-  const bool full = batch.closed || p.queue.size() > 1 || config_.linger_ms == 0 || !flushing_.empty();
+  const bool full = batch.closed || p.queue.size() > 1 || !lingers();
   if (!full && batch.attempts == 0) {
     const TimePoint lingered = batch.created + ms(config_.linger_ms);
     if (lingered > at) {

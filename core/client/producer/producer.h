@@ -39,7 +39,8 @@ struct ProducerConfig {
   int32_t request_timeout_ms = 30000;
   int32_t max_block_ms = 60000;  // how long a record waits for its topic's metadata
   int32_t max_request_size = 1048576;
-  bool idempotence = true;  // needs acks -1 and max_in_flight <= 5
+  size_t buffer_memory = 33554432;  // batches do not linger while buffered_bytes() is at least this
+  bool idempotence = true;          // needs acks -1 and max_in_flight <= 5
   bool ignore_keys = false;
   std::string transactional_id{};  // enables transactions; requires idempotence
   int32_t transaction_timeout_ms = 60000;
@@ -159,6 +160,7 @@ class Producer {
   int32_t sticky_partition(Topic& t, size_t size);
   bool has_room(const Partition& p, size_t size) const;
   void close_last_batch(Partition& p);
+  bool lingers() const { return config_.linger_ms > 0 && flushing_.empty() && buffered_bytes_ < config_.buffer_memory; }
   void release_waiting();
   void expire_waiting(Topic& t);
   void fail_records(const std::string& topic, int32_t partition, std::vector<DeliveredRecord> records,

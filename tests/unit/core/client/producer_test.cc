@@ -128,6 +128,16 @@ TEST_CASE("records are batched for linger.ms, and sent immediately on flush") {
   CHECK(f.producer->outstanding() == 0);
 }
 
+TEST_CASE("batches do not linger when buffer.memory is exhausted") {
+  ProducerFixture f({.linger_ms = 100'000, .buffer_memory = 1000});
+  f.send(std::string(500, 'x'));
+  f.executor.advance(ms(100));
+  CHECK(f.requests == 0);
+  f.send(std::string(500, 'x'));
+  f.executor.advance(ms(100));
+  CHECK(f.appended.size() == 2);
+}
+
 TEST_CASE("a full batch is sent immediately, with at most five requests in flight") {
   ProducerFixture f({.batch_size = 200, .linger_ms = 100000});
   f.fate = [](int n) { return n == 1 ? std::optional(ErrorCode::kNone) : std::nullopt; };
