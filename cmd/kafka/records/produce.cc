@@ -201,7 +201,13 @@ class RecordSink {
     session_.runtime().on_reactor([&] { producer_->flush([] {}); });
     wait_until([this] { return pending_ == 0; });
   }
-  // The failure with the lowest line number. Its line is 0 if the connection failed while no record was outstanding.
+  // The lowest line number of any record that has failed.
+  std::optional<uint64_t> first_failed() {
+    const std::lock_guard lock(mutex_);
+    return first_failed_;
+  }
+  // The first failure that no other record has caused. Its line is 0 if the connection failed while no record was
+  // outstanding.
   std::optional<LineError> failure() {
     const std::lock_guard lock(mutex_);
     return peer_problem_ ? peer_problem_ : failure_;
@@ -245,7 +251,10 @@ class RecordSink {
     if (delivery.ok()) stored_ += delivery.records.size();
     if (delivery.ok() || delivery.records.empty()) return;
     const uint64_t line = delivery.records.front().token;
-    if (failure_ && failure_->line < line) return;
+    first_failed_ = std::min(line, first_failed_.value_or(line));
+    const bool cause = delivery.error != kafka::ErrorCode::kOperationNotAttempted;
+    if (failure_ && std::pair(!failure_is_cause_, failure_->line) < std::pair(!cause, line)) return;
+    failure_is_cause_ = cause;
     failure_ = LineError{line, ToolError(delivery.exception, delivery.message, rejection_advice(delivery))};
   }
 
@@ -256,6 +265,8 @@ class RecordSink {
   size_t pending_ = 0;
   size_t stored_ = 0;
   std::optional<LineError> failure_;
+  bool failure_is_cause_ = false;  // false for a valid record that failed together with an invalid one
+  std::optional<uint64_t> first_failed_;
   std::optional<LineError> peer_problem_;
   std::unique_ptr<client::Producer> producer_;  // accessed on the reactor only
   ClientSession session_;
@@ -284,12 +295,16 @@ class InputFeeder {
   // Waits for the outstanding records and returns the first error.
   Done finish() {
     sink_.flush();
+    std::string missing;
     if (auto failure = sink_.failure()) {
+      if (const auto first = sink_.first_failed(); first && *first < failure->line) {
+        missing = "; first not stored: " + place(*first);
+      }
       error_ = std::move(failure->error);
       error_->message = location(failure->line) + plain_error(error_->exception, error_->message);
     }
     if (!error_) return {};
-    error_->message += fmt::format(" (records stored: {})", sink_.stored());
+    error_->message += fmt::format(" (records stored: {}{})", sink_.stored(), missing);
     return std::unexpected(std::move(*error_));
   }
 
@@ -300,11 +315,12 @@ class InputFeeder {
         fmt::format("cannot read {}: {}", sources_.back().second, std::strerror(errno)),
         errno == ENOENT ? "the arguments after the topic are files; pipe text into the command" : "");
   }
-  std::string location(uint64_t line) const {
+  std::string location(uint64_t line) const { return line == 0 ? "" : place(line) + ": "; }
+  std::string place(uint64_t line) const {
     const auto source = std::find_if(sources_.rbegin(), sources_.rend(), [&](const auto& s) { return s.first < line; });
     if (source == sources_.rend()) return "";
-    if (rules_.format == "file") return source->second + ": ";
-    return fmt::format("{}, line {}: ", source->second, line - source->first);
+    if (rules_.format == "file") return source->second;
+    return fmt::format("{}, line {}", source->second, line - source->first);
   }
 
   void add(std::string_view text) {

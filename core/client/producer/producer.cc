@@ -697,6 +697,8 @@ void Producer::complete(Partition& p, const BatchPtr& batch,
     default:
       break;
   }
+  if (!result.record_errors.empty() && !kafka::error_retriable(result.error_code))
+    return finish_invalid(p, batch, result);
   retry_or_fail(p, batch, result.error_code, message);
 }
 
@@ -787,6 +789,27 @@ void Producer::finish(Partition& p, const BatchPtr& batch, ErrorCode code, std::
   const auto alive = lifetime_.token();
   if (listener_) listener_(d);
   if (!alive.expired()) released(batch->size, count);
+}
+
+// KIP-467: fails a batch in which the broker has named the invalid records. Each of those gets its own message.
+void Producer::finish_invalid(Partition& p, const BatchPtr& batch,
+                              const kafka::ProduceResponse::PartitionProduceResponse& result) {
+  std::map<size_t, std::string> messages;
+  const std::string general = result.error_message.value_or(std::string(kafka::error_message(result.error_code)));
+  for (const auto& e : result.record_errors)
+    messages[static_cast<size_t>(e.batch_index)] = e.batch_index_error_message.value_or(general);
+  std::erase(p.in_flight, batch);
+  for (size_t i = 0; i < batch->records.size(); ++i) {
+    if (const auto invalid = messages.find(i); invalid != messages.end()) {
+      fail_records(p.tp.topic, p.tp.partition, {batch->records[i]}, result.error_code,
+                   std::string(kafka::error_exception(result.error_code)), invalid->second);
+    } else {
+      fail_records(p.tp.topic, p.tp.partition, {batch->records[i]}, ErrorCode::kOperationNotAttempted,
+                   "org.apache.kafka.common.KafkaException",
+                   "Failed to append record because it was part of a batch which had one more more invalid records");
+    }
+  }
+  released(batch->size, 0);
 }
 
 void Producer::finish_expired(Partition& p, const BatchPtr& batch) {

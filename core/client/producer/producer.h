@@ -63,6 +63,7 @@ struct DeliveredRecord {
   int32_t value_bytes = -1;
 };
 // The result for consecutive records of one partition. A failure has the Java exception's full class name and message.
+// Valid records that were rejected because their batch had an invalid one have the error kOperationNotAttempted.
 struct Delivery {
   std::string topic;
   int32_t partition = -1;  // -1 if the records failed before a partition was chosen
@@ -181,6 +182,8 @@ class Producer {
   bool split(Partition& p, const BatchPtr& batch);
   void finish(Partition& p, const BatchPtr& batch, kafka::ErrorCode code, std::string exception, std::string message,
               Offset base_offset);
+  void finish_invalid(Partition& p, const BatchPtr& batch,
+                      const kafka::ProduceResponse::PartitionProduceResponse& result);
   void finish_expired(Partition& p, const BatchPtr& batch);
   void expire_batches();
   void init_producer_id();

@@ -30,3 +30,11 @@ def test_a_fenced_perf_producer_fails(dev, topic, tmp_path):
         assert "stopped after 0 of 1000000 records" in first.output()
     finally:
         first.kill()
+
+
+def test_produce_names_the_invalid_line_of_a_batch(dev, topic):
+    dev.create_topic(topic, 1, "--config", "cleanup.policy=compact")
+    lines = '{"key": "k", "value": "v"}\n' * 4 + '{"value": "v"}\n'
+    error = dev.tool("produce", topic, "--input", "jsonl", input=lines, check=1).stderr
+    assert "kz produce: standard input, line 5: " in error
+    assert "(records stored: 0; first not stored: standard input, line 1)" in error

@@ -351,6 +351,26 @@ TEST_CASE("a batch that is too large for the broker is split and retried") {
   CHECK(f.failed() == 0);
 }
 
+TEST_CASE("only the records that the broker names as invalid get its error") {
+  ProducerFixture f({.linger_ms = 100});
+  f.fate = [](int) { return ErrorCode::kInvalidRecord; };
+  f.brokers.on<kafka::ProduceRequest, kafka::ProduceResponse>([&](const kafka::ProduceRequest& r, int16_t) {
+    auto response = f.produce(r);
+    response->responses[0].partition_responses[0].record_errors = {{1, "no key"}};
+    return response;
+  });
+  for (uint64_t token = 0; token < 3; ++token) f.send("x", "t", token);
+  f.executor.advance(ms(1000));
+  REQUIRE(f.deliveries.size() == 3);
+  CHECK(f.deliveries[0].error == ErrorCode::kOperationNotAttempted);
+  CHECK(f.deliveries[1].error == ErrorCode::kInvalidRecord);
+  CHECK(f.deliveries[1].message == "no key");
+  CHECK(f.deliveries[1].records[0].token == 1);
+  CHECK(f.deliveries[2].error == ErrorCode::kOperationNotAttempted);
+  CHECK(f.producer->outstanding() == 0);
+  CHECK(f.producer->buffered_bytes() == 0);
+}
+
 TEST_CASE("a record above max.request.size fails without affecting others") {
   ProducerFixture f({.max_request_size = 1000});
   f.send(std::string(2000, 'x'));
