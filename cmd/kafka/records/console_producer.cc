@@ -261,8 +261,11 @@ int read_lines(const Invocation& invocation, ProducerFeed& feed, const LineReade
     return 1;
   }
   feed.flush();
-  if (end_signal() != 0) return status_at_end(0);
-  return feed.failed() ? 1 : 0;
+  // On a terminal, Ctrl-C is the usual way to end.
+  if (end_signal() != 0 && invocation.by_own_name() && !isatty(0)) {
+    std::fprintf(stderr, "kz console-producer: interrupted after line %s\n", std::to_string(number).c_str());
+  }
+  return status_at_end(feed.failed() ? 1 : 0);
 }
 
 // Whether the list is not empty and every entry has the form host:port.

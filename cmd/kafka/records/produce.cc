@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <condition_variable>
 #include <cstdio>
 #include <cstring>
@@ -20,6 +21,7 @@
 #include "cmd/kafka/common/tool.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/schema_source.h"
+#include "cmd/process/end_signal.h"
 #include "cmd/process/logging.h"
 #include "core/admin/browse/record.h"
 #include "core/admin/browse/topic_offsets.h"
@@ -35,6 +37,7 @@ constexpr size_t kProduceBufferBytes = size_t{16} << 20;
 // The topic's max.message.bytes should decide what is too large. This stays below socket.request.max.bytes.
 constexpr size_t kProduceRequestBytesMax = size_t{64} << 20;
 constexpr int kInputPollMs = 100;
+constexpr int kProduceWaitAfterSignalMs = 3000;
 
 constexpr Option kProduceOptions[] = {
     kLocalServerOption,
@@ -228,9 +231,11 @@ class RecordSink {
   }
   LineError failure_of(const PeerProblem& problem) const {
     if (!problem.stall) return {0, message_only_error(problem.rejection ? problem.rejection->message : problem.hint)};
-    const std::string lost = fmt::format("; unacknowledged records: {}", producer_->outstanding());
+    return unacknowledged(problem.stall->failure_text(), problem.stall->remedy);
+  }
+  LineError unacknowledged(const std::string& why, const std::string& remedy) const {
     return {producer_->lowest_outstanding_token().value_or(0),
-            message_only_error(problem.stall->failure_text() + lost, problem.stall->remedy)};
+            message_only_error(fmt::format("{}; unacknowledged records: {}", why, producer_->outstanding()), remedy)};
   }
   std::string rejection_advice(const client::Delivery& delivery) const {
     if (delivery.error == kafka::ErrorCode::kMessageTooLarge) {
@@ -244,7 +249,16 @@ class RecordSink {
   template <class Condition>
   void wait_until(Condition condition) {
     std::unique_lock lock(mutex_);
-    changed_.wait(lock, [&] { return peer_problem_ || condition(); });
+    while (!changed_.wait_for(lock, std::chrono::milliseconds(kInputPollMs),
+                              [&] { return peer_problem_ || condition(); })) {
+      if (end_signal() == 0 || (waited_after_signal_ms_ += kInputPollMs) < kProduceWaitAfterSignalMs) continue;
+      lock.unlock();
+      return session_.runtime().on_reactor([&] {
+        update([&] {
+          if (pending_ > 0) peer_problem_ = unacknowledged("interrupted", "");
+        });
+      });
+    }
   }
   void count(const client::Delivery& delivery) {
     pending_ -= delivery.records.size();
@@ -264,6 +278,7 @@ class RecordSink {
   size_t buffered_bytes_ = 0;
   size_t pending_ = 0;
   size_t stored_ = 0;
+  int waited_after_signal_ms_ = 0;
   std::optional<LineError> failure_;
   bool failure_is_cause_ = false;  // false for a valid record that failed together with an invalid one
   std::optional<uint64_t> first_failed_;
@@ -303,13 +318,18 @@ class InputFeeder {
       error_ = std::move(failure->error);
       error_->message = location(failure->line) + plain_error(error_->exception, error_->message);
     }
+    if (!error_ && interrupted_)
+      error_ = message_only_error(line_ == 0 ? "interrupted" : "interrupted after " + place(line_));
     if (!error_) return {};
     error_->message += fmt::format(" (records stored: {}{})", sink_.stored(), missing);
     return std::unexpected(std::move(*error_));
   }
 
  private:
-  bool stopped() { return error_ || sink_.failure(); }
+  bool stopped() {
+    interrupted_ = end_signal() != 0;
+    return error_ || interrupted_ || sink_.failure();
+  }
   void fail_to_read() {
     error_ = message_only_error(
         fmt::format("cannot read {}: {}", sources_.back().second, std::strerror(errno)),
@@ -380,6 +400,7 @@ class InputFeeder {
   std::vector<std::pair<uint64_t, std::string>> sources_;  // the number of lines before each input, and its name
   std::vector<RecordSink::Numbered> batch_;
   std::optional<ToolError> error_;
+  bool interrupted_ = false;  // a signal arrived before the end of the input
 };
 
 std::expected<ClientConfig, ToolError> produce_client_config(const Parsed& options) {
@@ -423,6 +444,7 @@ Done produce_input(Tool& tool, InputRules rules) {
   KZ_TRY(const auto sink, open_sink(tool.options, topic));
   InputFeeder feeder(rules, metadata->at(topic).partitions.size(), *sink);
   std::vector<std::string> files(tool.options.words().begin() + 1, tool.options.words().end());
+  catch_end_signals();
   const bool interactive = isatty(STDERR_FILENO) == 1;
   if (rules.tombstone && rules.key) {
     feeder.feed_key(*rules.key);
@@ -444,7 +466,7 @@ int run_produce(const Invocation& invocation, const Parsed& given) {
   if (!rules) return report_usage_error(invocation, rules.error());
   start_tool_logging(LogLayout::kKafkaTool, log::Level::kError);  // connection warnings would repeat the hint
   const auto steps = [&](Tool& tool) { return status_of(produce_input(tool, *rules)); };
-  return run_tool(invocation, parsed, parsed.get("bootstrap-server"), steps, print_uncaught);
+  return status_at_end(run_tool(invocation, parsed, parsed.get("bootstrap-server"), steps, print_uncaught));
 }
 
 }  // namespace

@@ -1,6 +1,12 @@
 """What goes into a producing tool is stored, or the tool says what is missing and exits with a nonzero status."""
 
+import signal
+import subprocess
+
+import pytest
+
 import kzlib
+from kzlib.process import long_timeout_options
 
 
 def stored(dev, topic):
@@ -38,3 +44,44 @@ def test_produce_names_the_invalid_line_of_a_batch(dev, topic):
     error = dev.tool("produce", topic, "--input", "jsonl", input=lines, check=1).stderr
     assert "kz produce: standard input, line 5: " in error
     assert "(records stored: 0; first not stored: standard input, line 1)" in error
+
+
+def start_producer(dev, tool, topic):
+    """Starts a tool that reads from a pipe, and waits until it has stored two lines."""
+    dev.create_topic(topic, 1)
+    argv = [dev.kz, tool, "--bootstrap-server", dev.bootstrap, "--topic", topic, *long_timeout_options(tool)]
+    linger = ["--timeout", 0] if tool == "console-producer" else []
+    p = subprocess.Popen(map(str, argv + linger), stdin=subprocess.PIPE, stderr=subprocess.PIPE, bufsize=0)
+    p.stdin.write(b"one\ntwo\nthr")
+    kzlib.wait_for("two records", lambda: stored(dev, topic) == 2)
+    return p
+
+
+@pytest.mark.parametrize(
+    "tool, message",
+    [
+        ("produce", "interrupted after standard input, line 2 (records stored: 2)"),
+        ("console-producer", "interrupted after line 2"),
+    ],
+    ids=["produce", "console-producer"],
+)
+def test_a_signal_names_the_last_line(dev, topic, tool, message):
+    with start_producer(dev, tool, topic) as p:
+        p.terminate()
+        assert p.wait(kzlib.LIMIT) == 128 + signal.SIGTERM
+        assert message in p.stderr.read().decode()
+    assert stored(dev, topic) == 2
+
+
+@pytest.mark.slow
+def test_a_signal_ends_the_wait_for_a_stopped_broker(own_dev, topic):
+    with start_producer(own_dev, "produce", topic) as p:
+        kzlib.freeze(own_dev.process.pid)
+        try:
+            p.stdin.write(b"ee\n")
+            assert b"waiting for a write" in p.stderr.readline()
+            p.terminate()
+            assert p.wait(kzlib.LIMIT) == 128 + signal.SIGTERM
+        finally:
+            own_dev.kill()
+        assert "interrupted; unacknowledged records: " in p.stderr.read().decode()
