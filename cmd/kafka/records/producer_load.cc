@@ -20,6 +20,14 @@ double seconds_between(TimePoint from, TimePoint to) {
 }
 double seconds_since(TimePoint from) { return seconds_between(from, steady_now()); }
 
+// A failed record does not count as sent. Source: ProducerPerformance.PerfCallback @ 3.9.1.
+void count_record(LoadStats& stats, const client::DeliveredRecord& record, bool ok, int64_t now_us) {
+  ++(ok ? stats.records : stats.failed);
+  if (!ok) return;
+  stats.latency.add(now_us - static_cast<int64_t>(record.token));
+  stats.bytes += std::max(record.value_bytes, 0);
+}
+
 }  // namespace
 
 ProducerLoad::ProducerLoad(ClientSession& session, const client::ProducerConfig& config, LoadPlan plan,
@@ -44,10 +52,7 @@ void ProducerLoad::run(std::function<void(bool)> done) {
   schedule();
 }
 
-int64_t ProducerLoad::stored() const {
-  const LoadStats all = total();
-  return plan_.transaction_ms > 0 ? committed_ : all.records - all.failed;
-}
+int64_t ProducerLoad::stored() const { return plan_.transaction_ms > 0 ? committed_ : total().records; }
 
 LoadStats ProducerLoad::steady_state() const {
   LoadStats out = steady_state_;
@@ -130,29 +135,15 @@ void ProducerLoad::on_delivery(const client::Delivery& d) {
   if (!d.ok()) report_trace({d.exception, d.message});
   failed_ = failed_ || !d.ok();
   for (const client::DeliveredRecord& r : d.records) {
-    // Like Apache's tool, count failed records as sent.
-    window_.latency.add(now_us - static_cast<int64_t>(r.token));
-    window_.bytes += std::max(r.value_bytes, 0);
+    count_record(window_, r, d.ok(), now_us);
+    if (plan_.warmup > 0 && ++delivered_ > plan_.warmup) count_record(steady_state_, r, d.ok(), now_us);
   }
-  window_.records += static_cast<int64_t>(d.records.size());
-  if (!d.ok()) window_.failed += static_cast<int64_t>(d.records.size());
-  if (plan_.warmup > 0) add_steady(d, now_us);
   if (at - window_started_ >= ms(plan_.window_ms)) {
     window_.seconds = seconds_between(window_started_, at);
     on_window_(window_);
     total_.add(window_);
     window_ = {};
     window_started_ = at;
-  }
-}
-
-void ProducerLoad::add_steady(const client::Delivery& d, int64_t now_us) {
-  for (const client::DeliveredRecord& r : d.records) {
-    if (++delivered_ <= plan_.warmup) continue;
-    ++steady_state_.records;
-    steady_state_.latency.add(now_us - static_cast<int64_t>(r.token));
-    steady_state_.bytes += std::max(r.value_bytes, 0);
-    if (!d.ok()) ++steady_state_.failed;
   }
 }
 

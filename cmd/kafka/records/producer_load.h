@@ -48,7 +48,6 @@ class ProducerLoad {
   void send_burst();
   void commit(std::function<void()> then);
   void on_delivery(const client::Delivery& d);
-  void add_steady(const client::Delivery& d, int64_t now_us);
 
   Executor& executor_;
   client::Producer producer_;

@@ -144,7 +144,7 @@ Metrics load_metrics(const LoadStats& total, const std::string& client_id, const
   for (const std::string group : {"producer-metrics:", "producer-topic-metrics:"}) {
     const std::string tags =
         ":{client-id=" + client_id + (group == "producer-metrics:" ? "" : ", topic=" + topic) + "}";
-    out[group + "record-send-total" + tags] = static_cast<double>(total.records - total.failed);
+    out[group + "record-send-total" + tags] = static_cast<double>(total.records);
     out[group + "record-send-rate" + tags] = total.records_per_second();
     out[group + "record-error-total" + tags] = static_cast<double>(total.failed);
     out[group + "record-error-rate" + tags] = static_cast<double>(total.failed) / total.seconds;

@@ -85,3 +85,9 @@ def test_a_signal_ends_the_wait_for_a_stopped_broker(own_dev, topic):
         finally:
             own_dev.kill()
         assert "interrupted; unacknowledged records: " in p.stderr.read().decode()
+
+
+def test_perf_producer_does_not_count_failed_records_as_sent(dev, topic):
+    dev.create_topic(topic, 1, "--config", "max.message.bytes=100")
+    args = ["--topic", topic, "--num-records", 3, "--record-size", 200, "--throughput", -1]
+    assert dev.tool("producer-perf-test", *args, check=1).stdout.startswith("0 records sent, ")
