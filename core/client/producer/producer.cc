@@ -410,6 +410,7 @@ bool Producer::sendable(Partition& p, BrokerId leader, TimePoint at, TimePoint& 
       // As in Java's bumpIdempotentProducerEpoch, a producer without a transactional ID bumps its epoch locally.
       if (epoch_ == INT16_MAX) {
         producer_id_ = -1;
+        schedule_pump();  // to request a new one
         return false;
       }
       ++epoch_;

@@ -211,6 +211,19 @@ TEST_CASE("a failed batch bumps the producer epoch so that later batches succeed
   CHECK(f.producer->outstanding() == 0);
 }
 
+TEST_CASE("a producer that cannot bump its last epoch requests a new producer id") {
+  ProducerFixture f;
+  f.brokers.on<kafka::InitProducerIdRequest, kafka::InitProducerIdResponse>([&](const auto&, int16_t) {
+    const int16_t epoch = ++f.producer_id == 8 ? INT16_MAX : 0;
+    return kafka::InitProducerIdResponse{.producer_id = f.producer_id, .producer_epoch = epoch};
+  });
+  f.fate = [](int n) { return n == 1 ? ErrorCode::kOutOfOrderSequenceNumber : ErrorCode::kNone; };
+  f.send("0");
+  f.executor.advance(ms(5000));
+  CHECK(f.producer_id == 9);
+  CHECK(f.appended == f.numbers(1));
+}
+
 TEST_CASE("retries stop at the retry limit or at delivery.timeout.ms") {
   SUBCASE("retry limit") {
     ProducerFixture f({.retries = 3});
